@@ -52,7 +52,7 @@ static void end_uncompared(struct move_mover *mover, struct mover_copy *copy,
             "paused, the old copy is kept";
         return;
     }
-    mover->counters.uncompared++;
+    mover->history->counters.uncompared++;
     mover_source_end(mover, copy);
 }
 
@@ -61,11 +61,11 @@ static void compare(struct move_mover *mover, struct mover_copy *copy,
                     const struct move_tally *ours, const struct move_turn *turn)
 {
     if (move_tally_equal(ours, &copy->theirs)) {
-        mover->counters.compared++;
+        mover->history->counters.compared++;
         mover_source_end(mover, copy);
         return;
     }
-    mover->counters.differing++;
+    mover->history->counters.differing++;
     copy->differs = true;
     copy->pause_seen = turn->paused;
     copy->obstacle = "rows were lost or changed on the way: the old copy is kept, moves are "

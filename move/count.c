@@ -41,7 +41,7 @@ void mover_count_end(struct move_mover *mover, struct mover_count *count)
     base_free(mover->allocator, count, sizeof(*count));
 }
 
-void mover_counts_retire(struct move_mover *mover)
+void mover_counts_fini(struct move_mover *mover)
 {
     while (mover->counts != NULL)
         mover_count_end(mover, mover->counts);

@@ -34,14 +34,18 @@ struct move_mover_config move_mover_preset(uint32_t group, uint32_t vnode_count,
 
 struct move_mover *move_mover_new(const struct move_mover_config *config,
                                   const struct move_group *group,
-                                  const struct base_allocator *allocator)
+                                  struct move_mover_history *history, struct base_ballot ballot,
+                                  uint64_t now_ms, const struct base_allocator *allocator)
 {
     struct move_mover *mover = base_alloc_zero(allocator, sizeof(*mover));
     TORC_ASSERT(config->chunk_bytes <= config->entry_bytes_max);
     mover->allocator = allocator;
     mover->config = *config;
     mover->group = *group;
-    mover->wake_at_ms = UINT64_MAX;
+    mover->history = history;
+    mover->ballot = ballot;
+    mover->pace = move_pace_begin(now_ms);
+    mover->look_at_all = true;
     mover->leaving = MOVER_NO_VNODE;
     mover->copy_of = base_alloc_zero(allocator, config->vnode_count * sizeof(struct mover_copy *));
     return mover;
@@ -57,27 +61,16 @@ static void received_drop(struct move_mover *mover)
     base_free(mover->allocator, received, received->size);
 }
 
-void move_mover_retire(struct move_mover *mover)
-{
-    if (!mover->leading)
-        return;
-    mover_source_retire(mover);
-    mover_sink_retire(mover);
-    mover_counts_retire(mover);
-    while (mover->received != NULL)
-        received_drop(mover);
-    mover->leading = mover->wants_quiet = false;
-    mover->proposed_count = mover->touched_count = 0;
-    mover->leaving = MOVER_NO_VNODE;
-    mover->wake_at_ms = UINT64_MAX;
-}
-
 void move_mover_free(struct move_mover *mover)
 {
     if (mover == NULL)
         return;
     const struct base_allocator *allocator = mover->allocator;
-    move_mover_retire(mover);
+    mover_source_fini(mover);
+    mover_sink_fini(mover);
+    mover_counts_fini(mover);
+    while (mover->received != NULL)
+        received_drop(mover);
     base_array_free(allocator, mover->touched, &mover->touched_capacity, sizeof(*mover->touched));
     base_array_free(allocator, mover->proposed, &mover->proposed_capacity,
                     sizeof(*mover->proposed));
@@ -86,34 +79,13 @@ void move_mover_free(struct move_mover *mover)
     base_free(allocator, mover, sizeof(*mover));
 }
 
-void move_mover_lead(struct move_mover *mover, struct base_ballot ballot, uint64_t now_ms)
-{
-    /* The names of copies contain the ballot, so their numbers may begin again. */
-    TORC_ASSERT(!mover->leading && base_ballot_compare(ballot, mover->ballot) > 0);
-    mover->leading = true;
-    mover->ballot = ballot;
-    mover->copy_number = 0;
-    mover->delete_at_ms = mover->deleted_from_ms = 0;
-    mover->postponed_ms = mover->awaited_until_ms = 0;
-    mover->copied_from_ms = mover->copied_until_ms = mover->delete_from_ms = 0;
-    mover->pace = move_pace_begin(now_ms);
-    mover->look_at_all = true;
-    mover->wake_at_ms = 0;
-}
-
-bool move_mover_leads(const struct move_mover *mover)
-{
-    return mover->leading;
-}
-
 /* The mover does not know which entries were dropped, so it may propose some of them twice. The
  * second one has no effect. */
 void move_mover_dropped(struct move_mover *mover)
 {
     mover->proposed_count = 0;
     mover->look_at_all = true;
-    if (mover->leading)
-        mover->wake_at_ms = 0;
+    mover->wake_at_ms = 0;
 }
 
 void mover_wake(struct move_mover *mover, uint64_t at_ms)
@@ -187,18 +159,22 @@ static bool is_for_destination(enum move_entry_kind kind)
     return kind == MOVE_ENTRY_CHUNK || kind == MOVE_ENTRY_FINAL || kind == MOVE_ENTRY_ACTIVATE;
 }
 
-enum torc_status move_mover_receive(struct move_mover *mover, const struct move_message *message)
+bool move_mover_is_valid_message(const struct move_mover_config *config,
+                                 const struct move_message *message)
 {
     struct move_entry entry;
-    if (message->to != mover->config.group || message->from == message->to ||
-        message->vnode >= mover->config.vnode_count)
+    if (message->to != config->group || message->from == message->to ||
+        message->vnode >= config->vnode_count)
+        return false;
+    return message->entry.size == 0 ||
+           (move_entry_read(message->entry, &entry) == TORC_OK && is_for_destination(entry.kind) &&
+            entry.vnode == message->vnode && move_copy_equal(&entry.copy, &message->copy));
+}
+
+enum torc_status move_mover_receive(struct move_mover *mover, const struct move_message *message)
+{
+    if (!move_mover_is_valid_message(&mover->config, message))
         return TORC_MALFORMED;
-    if (message->entry.size > 0 &&
-        (move_entry_read(message->entry, &entry) != TORC_OK || !is_for_destination(entry.kind) ||
-         entry.vnode != message->vnode || !move_copy_equal(&entry.copy, &message->copy)))
-        return TORC_MALFORMED;
-    if (!mover->leading)
-        return TORC_OK;
     mover->wake_at_ms = 0;
     if (message->is_answer) {
         mover_source_answered(mover, message);
@@ -225,8 +201,6 @@ enum torc_status move_mover_receive(struct move_mover *mover, const struct move_
 
 void move_mover_applied(struct move_mover *mover, uint32_t vnode)
 {
-    if (!mover->leading)
-        return;
     proposed_applied(mover, vnode);
     struct mover_take *take = mover_take_of(mover, vnode);
     if (take != NULL)
@@ -242,8 +216,7 @@ void move_mover_applied(struct move_mover *mover, uint32_t vnode)
 void move_mover_mapped(struct move_mover *mover)
 {
     mover->look_at_all = true;
-    if (mover->leading)
-        mover->wake_at_ms = 0;
+    mover->wake_at_ms = 0;
 }
 
 void move_mover_wrote(struct move_mover *mover, uint64_t ms)
@@ -270,7 +243,7 @@ static void look(struct move_mover *mover, const struct move_turn *turn)
     if (!mover->look_at_all)
         return;
     mover->look_at_all = false;
-    uint32_t first = mover->look_from;
+    uint32_t first = mover->history->look_from;
     for (uint32_t i = 0; i < mover->config.vnode_count; i++)
         mover_look(mover, (first + i) % mover->config.vnode_count, turn);
 }
@@ -316,7 +289,7 @@ static void measure_outages(struct move_mover *mover, uint64_t now_ms)
                          (copy->stage == MOVER_END && copy->answer == MOVE_ANSWER_ACTIVATED);
         if (!activated || copy->sealed_ms == 0)
             continue;
-        move_outages_add(&mover->counters.outages, now_ms - copy->sealed_ms);
+        move_outages_add(&mover->history->counters.outages, now_ms - copy->sealed_ms);
         copy->sealed_ms = 0;
     }
 }
@@ -363,8 +336,6 @@ static void postpone(struct move_mover *mover, const struct move_turn *turn)
 
 void move_mover_turn(struct move_mover *mover, const struct move_turn *turn)
 {
-    if (!mover->leading)
-        return;
     mover->wake_at_ms = UINT64_MAX;
     mover->wants_quiet = false;
     move_pace_turn(&mover->pace, turn->now_ms, turn->bytes_max);
@@ -433,14 +404,8 @@ bool move_mover_status(const struct move_mover *mover, size_t i, struct move_sta
     return true;
 }
 
-const struct move_mover_counters *move_mover_counters(const struct move_mover *mover)
-{
-    return &mover->counters;
-}
-
 void move_mover_check(const struct move_mover *mover)
 {
-    TORC_ASSERT(mover->leading || (mover->copies == NULL && mover->takes == NULL));
     TORC_ASSERT((mover->received == NULL) == (mover->received_bytes == 0));
     for (const struct mover_copy *copy = mover->copies; copy != NULL; copy = copy->next) {
         size_t bytes = 0;

@@ -3,8 +3,8 @@
  * the cluster map wants elsewhere, takes those that come from other groups, and deletes the old
  * copies of those that have left.
  *
- * The groups' logs alone decide who owns a vnode (move/vnode.h). So everything in here may be lost
- * with the leader. The next leader finishes the vnodes that are sealed, since the log has the name
+ * The groups' logs alone decide who owns a vnode (move/vnode.h). So a mover lives only as long as
+ * one leadership. The next leader finishes the vnodes that are sealed, since the log has the name
  * of the copy and the open keys, and begins all other copies again.
  *
  * The stages of a copy at its source:
@@ -117,25 +117,51 @@ enum { MOVE_OFFERS_MAX = 32 };
 struct move_mover_config move_mover_preset(uint32_t group, uint32_t vnode_count,
                                            size_t entry_bytes_max);
 
-/* Copies `group`. Borrows its context and the allocator until move_mover_free. */
+struct move_mover_counters {
+    uint64_t copies, sealed, activated, refused; /* Moves away from this group. */
+    /* Results of comparing old and new copies. If they could not be compared, the old copy was
+     * deleted all the same. */
+    uint64_t compared, uncompared, differing;
+    uint64_t taken;      /* Moves to this group. */
+    uint64_t sent_again; /* Chunks that were sent again. */
+    uint64_t overflows;  /* Copies that began again because too many keys were written meanwhile. */
+    /* Attempts to seal a vnode that failed because a transaction held a lock for too long. */
+    uint64_t locked;
+    /* How long vnodes had no owner when they moved away: from the turn after SEAL was applied until
+     * this leader knows that the destination owns the vnode. Vnodes that another leader had sealed
+     * are missing. */
+    struct move_outages outages;
+};
+
+/* Each mover of a replica leaves this to the next one. Starts as all zero. */
+struct move_mover_history {
+    struct move_mover_counters counters;
+    /* The search for vnodes to copy starts here, after the last copy that began. So every vnode has
+     * its turn. */
+    uint32_t look_from;
+};
+
+/* Creates the mover of one leadership. Call it when the replica leads at `ballot` and has applied
+ * everything that was chosen before. The names of copies contain the ballot, so no two movers of a
+ * group may get the same one. Copies `config` and `group`. Borrows the group's context, `history`
+ * and the allocator until move_mover_free. */
 struct move_mover *move_mover_new(const struct move_mover_config *config,
                                   const struct move_group *group,
-                                  const struct base_allocator *allocator);
-void move_mover_free(struct move_mover *mover); /* NULL is a no-op. */
+                                  struct move_mover_history *history, struct base_ballot ballot,
+                                  uint64_t now_ms, const struct base_allocator *allocator);
+/* Call this when the leadership ends. NULL is a no-op. */
+void move_mover_free(struct move_mover *mover);
 
-/* Call this when the replica leads and has applied everything that was chosen before. */
-void move_mover_lead(struct move_mover *mover, struct base_ballot ballot, uint64_t now_ms);
-/* Call this when the replica does not lead any more. Forgets everything. */
-void move_mover_retire(struct move_mover *mover);
-bool move_mover_leads(const struct move_mover *mover);
 /* Call this if the replica still leads, but entries that it proposed were dropped and will never be
  * applied. */
 void move_mover_dropped(struct move_mover *mover);
 
 /* ---- Events ---- */
 
-/* Takes a message to this group. Drops it if the replica does not lead. TORC_MALFORMED: no leader
- * sends such a message. */
+/* Returns false if no correct leader sends such a message to this group. */
+bool move_mover_is_valid_message(const struct move_mover_config *config,
+                                 const struct move_message *message);
+/* Takes a message to this group. TORC_MALFORMED: the message is not valid. */
 enum torc_status move_mover_receive(struct move_mover *mover,
                                     const struct move_message *message) TORC_MUST_CHECK;
 /* Call this once for each applied entry about a vnode, even if the entry had no effect. */
@@ -184,22 +210,6 @@ struct move_status {
 /* Gets the status of the vnode at index i, among all that are moving from or to the group. Returns
  * false if there are no more. */
 bool move_mover_status(const struct move_mover *mover, size_t i, struct move_status *ret_status);
-struct move_mover_counters {                     /* All numbers count from move_mover_new on. */
-    uint64_t copies, sealed, activated, refused; /* Moves away from this group. */
-    /* Results of comparing old and new copies. If they could not be compared, the old copy was
-     * deleted all the same. */
-    uint64_t compared, uncompared, differing;
-    uint64_t taken;      /* Moves to this group. */
-    uint64_t sent_again; /* Chunks that were sent again. */
-    uint64_t overflows;  /* Copies that began again because too many keys were written meanwhile. */
-    /* Attempts to seal a vnode that failed because a transaction held a lock for too long. */
-    uint64_t locked;
-    /* How long vnodes had no owner when they moved away: from the turn after SEAL was applied until
-     * this leader knows that the destination owns the vnode. Vnodes that another leader had sealed
-     * are missing. */
-    struct move_outages outages;
-};
-const struct move_mover_counters *move_mover_counters(const struct move_mover *mover);
 /* Aborts if an invariant is broken. */
 void move_mover_check(const struct move_mover *mover);
 

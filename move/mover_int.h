@@ -124,17 +124,15 @@ struct move_mover {
     const struct base_allocator *allocator;
     struct move_mover_config config;
     struct move_group group;
-    bool leading;
-    struct base_ballot ballot;
-    uint64_t copy_number; /* Number of the last copy under this ballot. */
+    struct move_mover_history *history;
+    struct base_ballot ballot; /* Part of the name of each copy. */
+    uint64_t copy_number;      /* Number of the last copy under this ballot. */
     uint64_t wake_at_ms;
 
-    /* Vnodes to look at in the next turn: those in `touched`, or all if `look_at_all`. `look_from`
-     * is the one after the last copy that began, so that every vnode has its turn. */
+    /* Vnodes to look at in the next turn: those in `touched`, or all if `look_at_all`. */
     uint32_t *touched;
     size_t touched_count, touched_capacity;
     bool look_at_all;
-    uint32_t look_from;
 
     struct mover_proposed *proposed;
     size_t proposed_count, proposed_capacity;
@@ -163,7 +161,6 @@ struct move_mover {
 
     uint8_t *scratch;
     size_t scratch_capacity;
-    struct move_mover_counters counters;
 };
 
 /* mover.c */
@@ -186,7 +183,7 @@ void mover_source_look(struct move_mover *mover, uint32_t vnode, const struct mo
                        const struct move_turn *turn);
 void mover_source_answered(struct move_mover *mover, const struct move_message *message);
 void mover_source_turn(struct move_mover *mover, const struct move_turn *turn);
-void mover_source_retire(struct move_mover *mover);
+void mover_source_fini(struct move_mover *mover);
 /* Ends a comparison: the old rows may be deleted. */
 void mover_source_end(struct move_mover *mover, struct mover_copy *copy);
 struct mover_copy *mover_copy_of(const struct move_mover *mover, uint32_t vnode);
@@ -204,7 +201,7 @@ void mover_sink_answer(struct move_mover *mover, uint32_t vnode, uint32_t to,
                        const struct move_turn *turn);
 /* Answers the sources whose entries were applied. */
 void mover_sink_turn(struct move_mover *mover, const struct move_turn *turn);
-void mover_sink_retire(struct move_mover *mover);
+void mover_sink_fini(struct move_mover *mover);
 struct mover_take *mover_take_of(const struct move_mover *mover, uint32_t vnode);
 
 /* count.c */
@@ -219,7 +216,7 @@ void mover_count_end(struct move_mover *mover, struct mover_count *count); /* NU
 /* Returns how many vnodes were taken and are not counted yet. */
 uint32_t mover_counts_open(const struct move_mover *mover);
 void mover_counts_turn(struct move_mover *mover, const struct move_turn *turn);
-void mover_counts_retire(struct move_mover *mover);
+void mover_counts_fini(struct move_mover *mover);
 
 /* compare.c */
 /* Begins the comparison, when the destination owns the vnode. */

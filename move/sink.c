@@ -23,7 +23,7 @@ static void take_end(struct move_mover *mover, struct mover_take *take)
     base_free(mover->allocator, take, sizeof(*take));
 }
 
-void mover_sink_retire(struct move_mover *mover)
+void mover_sink_fini(struct move_mover *mover)
 {
     while (mover->takes != NULL)
         take_end(mover, mover->takes);
@@ -213,7 +213,7 @@ void mover_sink_take(struct move_mover *mover, const struct move_message *messag
     if (!mover_propose(mover, turn, take->vnode, message->entry))
         return; /* The source sends the entry again. */
     note_proposed(take, &entry);
-    mover->counters.taken += entry.kind == MOVE_ENTRY_CHUNK && entry.number == 0;
+    mover->history->counters.taken += entry.kind == MOVE_ENTRY_CHUNK && entry.number == 0;
 }
 
 /* ---- The log and the map ---- */

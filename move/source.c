@@ -96,7 +96,7 @@ void mover_source_end(struct move_mover *mover, struct mover_copy *copy)
     mover_wake(mover, 0);
 }
 
-void mover_source_retire(struct move_mover *mover)
+void mover_source_fini(struct move_mover *mover)
 {
     while (mover->copies != NULL)
         copy_end(mover, mover->copies);
@@ -140,8 +140,8 @@ static void copy_begin(struct move_mover *mover, uint32_t vnode, const struct mo
     struct mover_copy *copy = copy_add(mover, vnode, wish->target, &name, now_ms);
     copy->stage = MOVER_OFFER;
     move_pace_spend_vnode(&mover->pace);
-    mover->look_from = vnode + 1 < mover->config.vnode_count ? vnode + 1 : 0;
-    mover->counters.copies++;
+    mover->history->look_from = vnode + 1 < mover->config.vnode_count ? vnode + 1 : 0;
+    mover->history->counters.copies++;
 }
 
 /* ---- Chunks ---- */
@@ -228,7 +228,7 @@ static void chunks_send(struct move_mover *mover, struct mover_copy *copy,
         bytes += chunk->size;
         if (chunk->sent && !again)
             continue;
-        mover->counters.sent_again += chunk->sent;
+        mover->history->counters.sent_again += chunk->sent;
         chunk->sent = true;
         copy->resend_at_ms = turn->now_ms + mover->config.resend_ms;
         chunk_send(mover, copy, base_bytes_of(chunk->bytes, chunk->size), turn);
@@ -442,14 +442,14 @@ static void copy_turn(struct move_mover *mover, struct mover_copy *copy,
                       const struct move_turn *turn)
 {
     if (copy->overflowed) {
-        mover->counters.overflows++;
+        mover->history->counters.overflows++;
         copy_fail(mover, copy, turn->now_ms, "more keys are written than can be remembered");
         return;
     }
     if (!copy_rows(mover, copy, turn))
         return;
     if (copy->locks_off_until_ms > 0 && turn->now_ms >= copy->locks_off_until_ms) {
-        mover->counters.locked += copy->is_locked;
+        mover->history->counters.locked += copy->is_locked;
         copy->locks_off_until_ms = 0;
         copy->locks_on_until_ms = turn->now_ms + mover->config.lock_wait_ms;
     }
@@ -560,7 +560,7 @@ static void sealed_look(struct move_mover *mover, uint32_t vnode, const struct m
     if (copy == NULL)
         copy = copy_add(mover, vnode, log->to, &log->sealed, turn->now_ms);
     if (copy->stage < MOVER_FINISH) {
-        mover->counters.sealed++;
+        mover->history->counters.sealed++;
         finish_begin(mover, copy, turn->now_ms);
     }
     if (wish->epoch >= copy->name.order && copy->stage != MOVER_COMPARE &&
@@ -680,8 +680,8 @@ static void end_propose(struct move_mover *mover, struct mover_copy *copy,
     };
     if (mover_proposed_of(mover, copy->vnode) > 0 || !mover_propose_own(mover, turn, &entry))
         return;
-    mover->counters.activated += activated;
-    mover->counters.refused += !activated;
+    mover->history->counters.activated += activated;
+    mover->history->counters.refused += !activated;
 }
 
 static void one_turn(struct move_mover *mover, struct mover_copy *copy,

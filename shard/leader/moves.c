@@ -11,7 +11,9 @@ struct shard_moves {
     struct shard_machine *machine;
     const struct cluster_map *map;
     uint64_t map_version; /* Version of the map at the mover's last turn. */
-    struct move_mover *mover;
+    struct move_mover_config config;
+    struct move_mover_history history;
+    struct move_mover *mover;     /* Exists from shard_moves_lead to shard_moves_retire. */
     struct store_value row, open; /* Values that the mover borrows until its next call. */
     uint8_t *request;
     size_t request_capacity;
@@ -130,6 +132,24 @@ struct shard_moves *shard_moves_new(uint32_t group, size_t entry_bytes_max, size
         config.chunk_bytes = chunk_bytes;
         config.window_bytes = 2 * chunk_bytes;
     }
+    moves->config = config;
+    return moves;
+}
+
+void shard_moves_free(struct shard_moves *moves)
+{
+    if (moves == NULL)
+        return;
+    shard_moves_retire(moves);
+    give_back(&moves->row);
+    give_back(&moves->open);
+    base_array_free(moves->allocator, moves->request, &moves->request_capacity, 1);
+    base_free(moves->allocator, moves, sizeof(*moves));
+}
+
+void shard_moves_lead(struct shard_moves *moves, struct base_ballot ballot, uint64_t now_ms)
+{
+    TORC_ASSERT(moves->mover == NULL);
     const struct move_group calls = {
         .vnode = group_vnode,
         .wish = group_wish,
@@ -145,38 +165,24 @@ struct shard_moves *shard_moves_new(uint32_t group, size_t entry_bytes_max, size
         .watch = group_watch,
         .context = moves,
     };
-    moves->mover = move_mover_new(&config, &calls, allocator);
-    const struct shard_vnode_watcher watcher = {.written = group_written, .context = moves};
-    shard_vnodes_set_watcher(machine, &watcher);
-    return moves;
-}
-
-void shard_moves_free(struct shard_moves *moves)
-{
-    if (moves == NULL)
-        return;
-    move_mover_free(moves->mover);
-    shard_vnodes_set_watcher(moves->machine, NULL);
-    give_back(&moves->row);
-    give_back(&moves->open);
-    base_array_free(moves->allocator, moves->request, &moves->request_capacity, 1);
-    base_free(moves->allocator, moves, sizeof(*moves));
-}
-
-void shard_moves_lead(struct shard_moves *moves, struct base_ballot ballot, uint64_t now_ms)
-{
     moves->map_version = moves->map->version;
-    move_mover_lead(moves->mover, ballot, now_ms);
+    moves->mover =
+        move_mover_new(&moves->config, &calls, &moves->history, ballot, now_ms, moves->allocator);
+    const struct shard_vnode_watcher watcher = {.written = group_written, .context = moves};
+    shard_vnodes_set_watcher(moves->machine, &watcher);
 }
 
 void shard_moves_retire(struct shard_moves *moves)
 {
-    move_mover_retire(moves->mover);
+    move_mover_free(moves->mover);
+    moves->mover = NULL;
+    shard_vnodes_set_watcher(moves->machine, NULL);
 }
 
 void shard_moves_dropped(struct shard_moves *moves)
 {
-    move_mover_dropped(moves->mover);
+    if (moves->mover != NULL)
+        move_mover_dropped(moves->mover);
 }
 
 /* ---- Events ---- */
@@ -185,17 +191,21 @@ enum torc_status shard_moves_receive(struct shard_moves *moves, const struct mov
 {
     if (message->entry.size > 0 && !shard_move_fits(moves->machine, message->entry))
         return TORC_MALFORMED;
+    if (moves->mover == NULL)
+        return move_mover_is_valid_message(&moves->config, message) ? TORC_OK : TORC_MALFORMED;
     return move_mover_receive(moves->mover, message);
 }
 
 void shard_moves_applied(struct shard_moves *moves, uint32_t vnode)
 {
-    move_mover_applied(moves->mover, vnode);
+    if (moves->mover != NULL)
+        move_mover_applied(moves->mover, vnode);
 }
 
 void shard_moves_wrote(struct shard_moves *moves, uint64_t ms)
 {
-    move_mover_wrote(moves->mover, ms);
+    if (moves->mover != NULL)
+        move_mover_wrote(moves->mover, ms);
 }
 
 /* ---- The turn ---- */
@@ -238,6 +248,7 @@ static void turn_send(void *context, const struct move_message *message)
 void shard_moves_turn(struct shard_moves *moves, const struct shard_moves_turn *turn,
                       const struct shard_leader_sink *sink)
 {
+    TORC_ASSERT(moves->mover != NULL);
     struct turn at = {moves, sink};
     const struct move_turn calls = {
         .now_ms = turn->now_ms,
@@ -258,20 +269,21 @@ void shard_moves_turn(struct shard_moves *moves, const struct shard_moves_turn *
 
 uint64_t shard_moves_wake_at(const struct shard_moves *moves)
 {
-    bool mapped = move_mover_leads(moves->mover) && moves->map_version != moves->map->version;
-    return mapped ? 0 : move_mover_wake_at(moves->mover);
+    if (moves->mover == NULL)
+        return UINT64_MAX;
+    return moves->map_version != moves->map->version ? 0 : move_mover_wake_at(moves->mover);
 }
 
 /* ---- What moves ask of the leader ---- */
 
 bool shard_moves_want_pause(const struct shard_moves *moves)
 {
-    return move_mover_wants_pause(moves->mover);
+    return moves->mover != NULL && move_mover_wants_pause(moves->mover);
 }
 
 bool shard_moves_wants_quiet(const struct shard_moves *moves)
 {
-    return move_mover_wants_quiet(moves->mover);
+    return moves->mover != NULL && move_mover_wants_quiet(moves->mover);
 }
 
 /* Whether the predicate is true for the vnode of any key of the request. */
@@ -290,24 +302,25 @@ static bool any_vnode(const struct shard_moves *moves, const struct wire_request
 
 bool shard_moves_await(const struct shard_moves *moves, const struct wire_request *request)
 {
-    return move_mover_takes(moves->mover) && any_vnode(moves, request, move_mover_awaits);
+    return moves->mover != NULL && move_mover_takes(moves->mover) &&
+           any_vnode(moves, request, move_mover_awaits);
 }
 
 bool shard_moves_keep_locks_off(const struct shard_moves *moves, const struct wire_request *request)
 {
-    return any_vnode(moves, request, move_mover_keeps_locks_off);
+    return moves->mover != NULL && any_vnode(moves, request, move_mover_keeps_locks_off);
 }
 
 /* ---- Status ---- */
 
 bool shard_moves_status(const struct shard_moves *moves, size_t i, struct move_status *ret_status)
 {
-    return move_mover_status(moves->mover, i, ret_status);
+    return moves->mover != NULL && move_mover_status(moves->mover, i, ret_status);
 }
 
 const struct move_mover_counters *shard_moves_counters(const struct shard_moves *moves)
 {
-    return move_mover_counters(moves->mover);
+    return &moves->history.counters;
 }
 
 bool shard_moves_locked_by(const struct shard_moves *moves, uint32_t vnode, struct txn_age *ret_age)
@@ -330,5 +343,6 @@ bool shard_moves_locked_by(const struct shard_moves *moves, uint32_t vnode, stru
 
 void shard_moves_check(const struct shard_moves *moves)
 {
-    move_mover_check(moves->mover);
+    if (moves->mover != NULL)
+        move_mover_check(moves->mover);
 }

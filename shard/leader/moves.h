@@ -26,9 +26,9 @@ struct shard_moves *shard_moves_new(uint32_t group, size_t entry_bytes_max, size
 void shard_moves_free(struct shard_moves *moves); /* NULL is a no-op. */
 
 /* This replica now leads, and has applied and written everything that earlier leaders had chosen.
- */
+ * Creates the mover. */
 void shard_moves_lead(struct shard_moves *moves, struct base_ballot ballot, uint64_t now_ms);
-/* The replica no longer leads: forgets everything. A no-op if it did not lead. */
+/* The replica no longer leads: frees the mover. A no-op if it did not lead. */
 void shard_moves_retire(struct shard_moves *moves);
 /* Queued requests of this leader were dropped before they were proposed. Moves propose theirs
  * again. */
@@ -48,7 +48,8 @@ struct shard_moves_turn {
     bool quiet;     /* All proposed entries are applied. */
     bool disk_full; /* The group takes no writes that add data. */
 };
-/* Sends and proposes everything that is due. Call it only when all applied changes are written. */
+/* Sends and proposes everything that is due. Call it only on the leader, when all applied changes
+ * are written. */
 void shard_moves_turn(struct shard_moves *moves, const struct shard_moves_turn *turn,
                       const struct shard_leader_sink *sink);
 /* Latest time for the next turn. 0: at once. UINT64_MAX: no timer is running. */
@@ -69,7 +70,7 @@ bool shard_moves_keep_locks_off(const struct shard_moves *moves,
 
 /* As move_mover_status. */
 bool shard_moves_status(const struct shard_moves *moves, size_t i, struct move_status *ret_status);
-/* As move_mover_counters. The counts stay when leadership changes, and end with the process. */
+/* The counts stay when leadership changes, and end with the process. */
 const struct move_mover_counters *shard_moves_counters(const struct shard_moves *moves);
 /* Gets the age of a transaction that has locked a key of the vnode. False: there is none. */
 bool shard_moves_locked_by(const struct shard_moves *moves, uint32_t vnode,

@@ -67,12 +67,13 @@ struct group {
     uint64_t clock;
     struct item queue[QUEUE_MAX];
     size_t queued;
-    bool full;   /* Its disk is full. */
-    bool loses;  /* It loses the last row of each chunk that it receives. */
-    bool old;    /* It runs a version that does not compare rows. */
-    bool quiet;  /* Nothing waited in the queue when the turn began. */
-    size_t next; /* Number of entries that propose_next has added in this turn. */
-    struct move_mover *mover;
+    bool full;                /* Its disk is full. */
+    bool loses;               /* It loses the last row of each chunk that it receives. */
+    bool old;                 /* It runs a version that does not compare rows. */
+    bool quiet;               /* Nothing waited in the queue when the turn began. */
+    size_t next;              /* Number of entries that propose_next has added in this turn. */
+    struct move_mover *mover; /* NULL between two leaders. */
+    struct move_mover_history history;
     uint64_t round;
     size_t map; /* Index of the newest map that it knows. */
     char key[16], value[16];
@@ -478,7 +479,7 @@ static void apply(struct group *group, size_t count)
             move_apply(group, item);
     }
     for (size_t i = 0; i < count; i++) {
-        if (group->queue[i].type == ITEM_MOVE)
+        if (group->queue[i].type == ITEM_MOVE && group->mover != NULL)
             move_mover_applied(group->mover, group->queue[i].vnode);
     }
     group->queued -= count;
@@ -487,11 +488,10 @@ static void apply(struct group *group, size_t count)
 
 /* ---- The world ---- */
 
-static void group_begin(struct world *world, uint32_t id)
+static void lead(struct world *world, struct group *group)
 {
-    struct group *group = &world->groups[id - 1];
     struct move_mover_config config = {
-        .group = id,
+        .group = group->id,
         .vnode_count = VNODES,
         .copies_max = 2,
         .takes_max = 2,
@@ -517,11 +517,18 @@ static void group_begin(struct world *world, uint32_t id)
         .watch = group_watch,
         .context = group,
     };
+    struct base_ballot ballot = {++group->round, group->id, 1};
+    group->mover =
+        move_mover_new(&config, &calls, &group->history, ballot, world->now_ms, world->allocator);
+}
+
+static void group_begin(struct world *world, uint32_t id)
+{
+    struct group *group = &world->groups[id - 1];
     group->world = world;
     group->id = id;
     group->clock = 100 * id;
-    group->mover = move_mover_new(&config, &calls, world->allocator);
-    move_mover_lead(group->mover, (struct base_ballot){++group->round, id, 1}, world->now_ms);
+    lead(world, group);
 }
 
 static struct world *world_new(uint64_t seed)
@@ -604,11 +611,11 @@ static void client(struct world *world, struct group *group)
 /* Replaces the leader. A random part of the entries that it had proposed is lost. */
 static void lose_leader(struct world *world, struct group *group)
 {
-    move_mover_retire(group->mover);
+    move_mover_free(group->mover);
+    group->mover = NULL;
     apply(group, draw(world, group->queued));
     group->queued = 0;
-    struct base_ballot ballot = {++group->round, group->id, 1};
-    move_mover_lead(group->mover, ballot, world->now_ms);
+    lead(world, group);
 }
 
 static void deliver(struct world *world)
@@ -731,7 +738,7 @@ Test(mover, transactions_are_kept_off)
     }
     cr_assert_gt(off, 50);
     cr_assert_gt(on, 50);
-    cr_assert_gt(move_mover_counters(owner->mover)->locked, 2);
+    cr_assert_gt(owner->history.counters.locked, 2);
     cr_assert(move_mover_status(owner->mover, 0, &status));
     cr_assert(status.is_locked);
     cr_assert_eq(owner->vnodes[0].log.state, MOVE_OWNED);
@@ -778,9 +785,8 @@ static enum move_state state_of(const struct group *group, uint32_t vnode)
 
 static void lead_again(struct world *world, struct group *group)
 {
-    move_mover_retire(group->mover);
-    move_mover_lead(group->mover, (struct base_ballot){++group->round, group->id, 1},
-                    world->now_ms);
+    move_mover_free(group->mover);
+    lead(world, group);
 }
 
 /* The rows that left are compared with those that arrived, and then deleted. */
@@ -792,8 +798,8 @@ Test(mover, moved_rows_are_compared)
     order(world, 0, 2);
     run(world, 500);
     cr_assert(is_at_rest(world));
-    cr_assert_eq(move_mover_counters(from->mover)->compared, 1);
-    cr_assert_eq(move_mover_counters(from->mover)->uncompared, 0);
+    cr_assert_eq(from->history.counters.compared, 1);
+    cr_assert_eq(from->history.counters.uncompared, 0);
     world_free(world);
 }
 
@@ -801,7 +807,7 @@ static uint64_t outages_count(const struct group *group)
 {
     uint64_t ms, vnodes, count = 0;
     size_t cursor = 0;
-    while (move_outages_next(&move_mover_counters(group->mover)->outages, &cursor, &ms, &vnodes))
+    while (move_outages_next(&group->history.counters.outages, &cursor, &ms, &vnodes))
         count += vnodes;
     return count;
 }
@@ -822,7 +828,7 @@ Test(mover, outages_are_measured)
     uint64_t seen_ms = world->now_ms - began_ms;
     run(world, 500);
     cr_assert(is_at_rest(world));
-    cr_assert(move_outages_next(&move_mover_counters(from->mover)->outages, &cursor, &ms, &vnodes));
+    cr_assert(move_outages_next(&from->history.counters.outages, &cursor, &ms, &vnodes));
     cr_assert_eq(vnodes, 1);
     cr_assert(ms + 10 >= seen_ms && ms <= seen_ms + 20, "%d ms, not %d", (int)ms, (int)seen_ms);
 
@@ -850,7 +856,7 @@ Test(mover, a_copy_that_differs_is_kept)
         run(world, 500);
         cr_assert_eq(state_of(from, 0), MOVE_SEALED);
         cr_assert_eq(state_of(to, 0), MOVE_OWNED);
-        cr_assert_eq(move_mover_counters(from->mover)->differing, (uint64_t)i + 1);
+        cr_assert_eq(from->history.counters.differing, (uint64_t)i + 1);
         cr_assert(move_mover_status(from->mover, 0, &status));
         cr_assert(status.differs);
         cr_assert_eq(status.state, MOVE_LEAVING);
@@ -892,7 +898,7 @@ Test(mover, a_pause_keeps_what_cannot_be_compared)
     move_mover_mapped(from->mover);
     run(world, 500);
     cr_assert(is_at_rest(world));
-    cr_assert_eq(move_mover_counters(from->mover)->uncompared, 1);
+    cr_assert_eq(from->history.counters.uncompared, 1);
     world_free(world);
 }
 
@@ -907,8 +913,8 @@ Test(mover, older_versions_compare_nothing)
     order(world, 0, 2);
     run(world, 500);
     cr_assert(is_at_rest(world));
-    cr_assert_eq(move_mover_counters(from->mover)->compared, 0);
-    cr_assert_eq(move_mover_counters(from->mover)->uncompared, 1);
+    cr_assert_eq(from->history.counters.compared, 0);
+    cr_assert_eq(from->history.counters.uncompared, 1);
     world_free(world);
 }
 
@@ -962,8 +968,7 @@ Test(mover, faults_lose_nothing)
         cr_assert(is_at_rest(world), "seed %u does not come to rest", (unsigned)seed);
         moves += world->moves;
         for (uint32_t i = 0; i < GROUPS; i++) {
-            const struct move_mover_counters *counters =
-                move_mover_counters(world->groups[i].mover);
+            const struct move_mover_counters *counters = &world->groups[i].history.counters;
             refused += counters->refused;
             overflows += counters->overflows;
             locked += counters->locked;

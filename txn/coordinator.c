@@ -4,7 +4,6 @@
 
 #include "base/assert.h"
 #include "base/mutant.h"
-#include "base/prng.h"
 
 enum coordination_state {
     TXN_VOTING = 1,
@@ -49,7 +48,6 @@ struct question {
 struct txn_coordinator {
     const struct base_allocator *allocator;
     struct txn_coordinator_config config;
-    bool leading;
     struct base_ballot ballot;
     uint64_t counter;  /* Counter of the newest attempt at this ballot. */
     struct txn **txns; /* In order of arrival. */
@@ -60,7 +58,7 @@ struct txn_coordinator {
     size_t action_count, action_capacity;
     struct question *asks;
     size_t ask_count, ask_capacity;
-    struct base_prng prng;
+    struct base_prng *prng;
 };
 
 /* ---- Memory ---- */
@@ -127,30 +125,25 @@ static void txn_remove(struct txn_coordinator *coordinator, size_t index)
 /* ---- Lifecycle ---- */
 
 struct txn_coordinator *txn_coordinator_new(const struct base_allocator *allocator,
-                                            const struct txn_coordinator_config *config)
+                                            const struct txn_coordinator_config *config,
+                                            struct base_ballot ballot, struct base_prng *prng)
 {
     struct txn_coordinator *coordinator = base_alloc_zero(allocator, sizeof(*coordinator));
     TORC_ASSERT(config->transactions_max > 0 && config->attempts_max > 0);
     TORC_ASSERT(config->pause_ms > 0 && config->pause_ms <= config->pause_max_ms);
     coordinator->allocator = allocator;
     coordinator->config = *config;
-    coordinator->prng = base_prng_seeded(config->seed);
+    coordinator->ballot = ballot;
+    coordinator->prng = prng;
     return coordinator;
-}
-
-void txn_coordinator_retire(struct txn_coordinator *coordinator)
-{
-    while (coordinator->txn_count > 0)
-        txn_remove(coordinator, coordinator->txn_count - 1);
-    coordinator->open_count = coordinator->ask_count = 0;
-    coordinator->leading = false;
 }
 
 void txn_coordinator_free(struct txn_coordinator *coordinator)
 {
     if (coordinator == NULL)
         return;
-    txn_coordinator_retire(coordinator);
+    for (size_t i = 0; i < coordinator->txn_count; i++)
+        txn_free(coordinator, coordinator->txns[i]);
     removed_free(coordinator);
     base_array_free(coordinator->allocator, coordinator->txns, &coordinator->txn_capacity,
                     sizeof(*coordinator->txns));
@@ -161,19 +154,10 @@ void txn_coordinator_free(struct txn_coordinator *coordinator)
     base_free(coordinator->allocator, coordinator, sizeof(*coordinator));
 }
 
-void txn_coordinator_lead(struct txn_coordinator *coordinator, struct base_ballot ballot)
-{
-    TORC_ASSERT(!coordinator->leading);
-    TORC_ASSERT(base_ballot_compare(ballot, coordinator->ballot) > 0);
-    coordinator->leading = true;
-    coordinator->ballot = ballot;
-    coordinator->counter = 0;
-}
-
 void txn_coordinator_recover(struct txn_coordinator *coordinator, const struct txn_attempt *attempt,
                              const uint32_t *groups, uint32_t group_count)
 {
-    TORC_ASSERT(coordinator->leading && group_count > 0);
+    TORC_ASSERT(group_count > 0);
     TORC_ASSERT(base_ballot_compare(attempt->ballot, coordinator->ballot) < 0);
     struct txn *txn = txn_new(coordinator, group_count);
     txn->state = TXN_FINISHING;
@@ -255,7 +239,7 @@ static void attempt_begin(struct txn_coordinator *coordinator, struct txn *txn)
 enum torc_status txn_coordinator_begin(struct txn_coordinator *coordinator,
                                        const struct txn_begin *begin)
 {
-    TORC_ASSERT(coordinator->leading && begin->part_count > 0);
+    TORC_ASSERT(begin->part_count > 0);
     if (coordinator->open_count >= coordinator->config.transactions_max || !has_window(coordinator))
         return TORC_FULL;
     struct txn *txn = txn_new(coordinator, begin->part_count);
@@ -359,7 +343,7 @@ void txn_coordinator_abandon(struct txn_coordinator *coordinator, const struct t
 void txn_coordinator_asked(struct txn_coordinator *coordinator, const struct txn_attempt *attempt,
                            uint32_t group)
 {
-    if (!coordinator->leading || coordinator->ask_count == coordinator->config.asks_max)
+    if (coordinator->ask_count == coordinator->config.asks_max)
         return;
     coordinator->asks =
         base_array_reserve(coordinator->allocator, coordinator->asks, &coordinator->ask_capacity,
@@ -454,7 +438,7 @@ static void pause(struct txn_coordinator *coordinator, struct txn *txn, uint64_t
         pause_ms = coordinator->config.pause_max_ms;
     txn->tries++;
     txn->state = TXN_PAUSED;
-    txn->resume_at_ms = now_ms + pause_ms - base_prng_range(&coordinator->prng, 0, pause_ms / 2);
+    txn->resume_at_ms = now_ms + pause_ms - base_prng_range(coordinator->prng, 0, pause_ms / 2);
 }
 
 /* Aborts an attempt whose COMMIT was not proposed. Returns true if the transaction is over, and
@@ -565,7 +549,7 @@ uint32_t txn_coordinator_group(const struct txn_coordinator *coordinator,
 enum txn_decision txn_coordinator_decision(const struct txn_coordinator *coordinator,
                                            const struct txn_attempt *attempt)
 {
-    if (!coordinator->leading || attempt->group != coordinator->config.group)
+    if (attempt->group != coordinator->config.group)
         return TXN_DECISION_NONE;
     int order = base_ballot_compare(attempt->ballot, coordinator->ballot);
     if (order > 0 || (order == 0 && attempt->counter > coordinator->counter))
@@ -606,7 +590,6 @@ static void check_txn(const struct txn_coordinator *coordinator, const struct tx
 void txn_coordinator_check(const struct txn_coordinator *coordinator)
 {
     size_t open = 0;
-    TORC_ASSERT(coordinator->leading || coordinator->txn_count == 0);
     for (size_t i = 0; i < coordinator->txn_count; i++) {
         const struct txn *txn = coordinator->txns[i];
         check_txn(coordinator, txn);

@@ -19,9 +19,9 @@
  * The coordinating group also participates like any other group: it gets PREPARE and ABORT
  * messages. It needs no COMMIT message, because the COMMIT entry itself finishes its part.
  *
- * Ownership: the coordinator copies its arguments. Actions point into the coordinator and are valid
- * until the next turn. Single-threaded and deterministic: time and the random seed come from the
- * caller.
+ * Ownership: the coordinator copies the arguments of events. Actions point into the coordinator and
+ * are valid until the next turn. Single-threaded and deterministic: time and random numbers come
+ * from the caller.
  */
 #ifndef TORC_TXN_COORDINATOR_H
 #define TORC_TXN_COORDINATOR_H
@@ -32,6 +32,7 @@
 
 #include "base/alloc.h"
 #include "base/bytes.h"
+#include "base/prng.h"
 #include "base/status.h"
 #include "txn/attempt.h"
 
@@ -48,7 +49,6 @@ struct txn_coordinator_config {
     /* Longest pause before the second attempt. Doubles for each further one, up to pause_max_ms. */
     uint32_t pause_ms;
     uint32_t pause_max_ms; /* The actual pause is random, at least half of this. */
-    uint64_t seed;         /* Randomizes the pauses. */
 };
 
 /* One group's part of a transaction. */
@@ -75,20 +75,20 @@ enum txn_vote {
 
 /* ---- Lifecycle ---- */
 
+/* Creates the coordinator of one leadership. Call it when the replica leads at `ballot` and has
+ * applied its own barrier. The names of attempts contain the ballot, so no two coordinators of a
+ * group may get the same one. Borrows the allocator, and `prng`, which randomizes the pauses. */
 struct txn_coordinator *txn_coordinator_new(const struct base_allocator *allocator,
-                                            const struct txn_coordinator_config *config);
-void txn_coordinator_free(struct txn_coordinator *coordinator); /* NULL is a no-op. */
+                                            const struct txn_coordinator_config *config,
+                                            struct base_ballot ballot, struct base_prng *prng);
+/* Call it when the leadership ends. The next leader continues the committed attempts from the state
+ * and aborts all others. NULL is a no-op. */
+void txn_coordinator_free(struct txn_coordinator *coordinator);
 
-/* This replica now leads at `ballot` and has applied its own barrier. It must not have been
- * leading. */
-void txn_coordinator_lead(struct txn_coordinator *coordinator, struct base_ballot ballot);
 /* Continues a committed attempt that some groups have not acknowledged. Call it after
- * txn_coordinator_lead, for each such attempt in the state. */
+ * txn_coordinator_new, for each such attempt in the state. */
 void txn_coordinator_recover(struct txn_coordinator *coordinator, const struct txn_attempt *attempt,
                              const uint32_t *groups, uint32_t group_count);
-/* The replica no longer leads: forgets everything. The next leader continues the committed attempts
- * from the state and aborts all others. A no-op if the replica does not lead. */
-void txn_coordinator_retire(struct txn_coordinator *coordinator);
 
 /* ---- Events, each of which may trigger actions ---- */
 

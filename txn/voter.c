@@ -32,7 +32,6 @@ struct txn_voter {
     const struct base_allocator *allocator;
     const struct txn_participant *participant;
     struct txn_voter_config config;
-    bool leading;
     struct item **items;
     size_t item_count, item_capacity;
     size_t bytes; /* Total size of the requests of all items. */
@@ -137,7 +136,7 @@ static uint8_t *copy_bytes(const struct txn_voter *voter, struct base_bytes byte
 
 struct txn_voter *txn_voter_new(const struct base_allocator *allocator,
                                 const struct txn_participant *participant,
-                                const struct txn_voter_config *config)
+                                const struct txn_voter_config *config, uint64_t now_ms)
 {
     struct txn_voter *voter = base_alloc_zero(allocator, sizeof(*voter));
     TORC_ASSERT(config->attempts_max > 0 && config->ask_ms > 0);
@@ -145,21 +144,18 @@ struct txn_voter *txn_voter_new(const struct base_allocator *allocator,
     voter->participant = participant;
     voter->config = *config;
     voter->claims = txn_locks_new(allocator);
+    const struct txn_prepared *prepared;
+    for (size_t i = 0; (prepared = txn_participant_prepared(participant, i)) != NULL; i++)
+        item_add(voter, &prepared->attempt, ITEM_PREPARED)->ask_at_ms = now_ms + config->ask_ms;
     return voter;
-}
-
-void txn_voter_retire(struct txn_voter *voter)
-{
-    while (voter->item_count > 0)
-        item_remove(voter, voter->items[voter->item_count - 1]);
-    voter->leading = false;
 }
 
 void txn_voter_free(struct txn_voter *voter)
 {
     if (voter == NULL)
         return;
-    txn_voter_retire(voter);
+    while (voter->item_count > 0)
+        item_remove(voter, voter->items[voter->item_count - 1]);
     removed_free(voter);
     txn_locks_free(voter->claims);
     base_array_free(voter->allocator, voter->items, &voter->item_capacity, sizeof(*voter->items));
@@ -169,16 +165,6 @@ void txn_voter_free(struct txn_voter *voter)
     base_array_free(voter->allocator, voter->actions, &voter->action_capacity,
                     sizeof(*voter->actions));
     base_free(voter->allocator, voter, sizeof(*voter));
-}
-
-void txn_voter_lead(struct txn_voter *voter, uint64_t now_ms)
-{
-    TORC_ASSERT(!voter->leading && voter->item_count == 0);
-    const struct txn_prepared *prepared;
-    voter->leading = true;
-    for (size_t i = 0; (prepared = txn_participant_prepared(voter->participant, i)) != NULL; i++)
-        item_add(voter, &prepared->attempt, ITEM_PREPARED)->ask_at_ms =
-            now_ms + voter->config.ask_ms;
 }
 
 /* ---- Messages ---- */
@@ -204,8 +190,6 @@ static void wait_begin(struct txn_voter *voter, const struct txn_prepare *prepar
 
 void txn_voter_prepare(struct txn_voter *voter, const struct txn_prepare *prepare)
 {
-    if (!voter->leading)
-        return;
     struct item *item = find_item(voter, &prepare->attempt);
     switch (txn_participant_state(voter->participant, &prepare->attempt)) {
     case TXN_PREPARED:
@@ -225,7 +209,7 @@ void txn_voter_prepare(struct txn_voter *voter, const struct txn_prepare *prepar
 void txn_voter_refuse(struct txn_voter *voter, const struct txn_attempt *attempt,
                       struct base_bytes answer)
 {
-    if (!voter->leading || find_item(voter, attempt) != NULL ||
+    if (find_item(voter, attempt) != NULL ||
         txn_participant_state(voter->participant, attempt) != TXN_UNSEEN)
         return;
     struct item *item = item_add(voter, attempt, ITEM_OVER);
@@ -255,8 +239,6 @@ static void end_unprepared(struct txn_voter *voter, const struct txn_attempt *at
 void txn_voter_end(struct txn_voter *voter, const struct txn_attempt *attempt, enum txn_state end)
 {
     TORC_ASSERT(end == TXN_COMMITTED || end == TXN_ABORTED);
-    if (!voter->leading)
-        return;
     enum txn_state state = txn_participant_state(voter->participant, attempt);
     if (state == TXN_UNSEEN) {
         end_unprepared(voter, attempt, end);
@@ -301,7 +283,7 @@ static void request_drop(struct txn_voter *voter, struct item *item)
 void txn_voter_prepare_applied(struct txn_voter *voter, const struct txn_attempt *attempt,
                                enum txn_prepare_result result, struct base_bytes answer)
 {
-    struct item *item = voter->leading ? find_item(voter, attempt) : NULL;
+    struct item *item = find_item(voter, attempt);
     if (item == NULL || item->state != ITEM_PROPOSED)
         return; /* An earlier leader proposed it. */
     voter->counters.blocked += result == TXN_PREPARE_BLOCKED;
@@ -327,7 +309,7 @@ void txn_voter_prepare_applied(struct txn_voter *voter, const struct txn_attempt
 
 void txn_voter_end_applied(struct txn_voter *voter, const struct txn_attempt *attempt)
 {
-    struct item *item = voter->leading ? find_item(voter, attempt) : NULL;
+    struct item *item = find_item(voter, attempt);
     if (item == NULL)
         return;
     enum txn_state state = txn_participant_state(voter->participant, attempt);
@@ -476,7 +458,6 @@ size_t txn_voter_count(const struct txn_voter *voter)
 void txn_voter_check(const struct txn_voter *voter)
 {
     size_t claims = 0, bytes = 0;
-    TORC_ASSERT(voter->leading || voter->item_count == 0);
     txn_locks_check(voter->claims);
     for (size_t i = 0; i < voter->item_count; i++) {
         const struct item *item = voter->items[i];

@@ -43,15 +43,13 @@ struct txn_voter_config {
     uint32_t ask_ms;
 };
 
+/* Creates the voter of one leadership, which continues with the prepared attempts. Call it when the
+ * replica leads and has applied its own barrier. */
 struct txn_voter *txn_voter_new(const struct base_allocator *allocator,
                                 const struct txn_participant *participant,
-                                const struct txn_voter_config *config);
-void txn_voter_free(struct txn_voter *voter); /* NULL is a no-op. */
-
-/* This replica now leads and has applied its own barrier. Continues with the prepared attempts. */
-void txn_voter_lead(struct txn_voter *voter, uint64_t now_ms);
-/* The replica no longer leads: forgets everything. */
-void txn_voter_retire(struct txn_voter *voter);
+                                const struct txn_voter_config *config, uint64_t now_ms);
+/* Call it when the leadership ends. NULL is a no-op. */
+void txn_voter_free(struct txn_voter *voter);
 
 /* ---- Messages, which may be late or repeated ---- */
 

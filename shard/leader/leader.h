@@ -29,7 +29,7 @@ enum shard_leader_stage {
  * The parts may borrow it to read. */
 struct shard_leadership {
     enum shard_leader_stage stage;
-    struct base_ballot ballot; /* This replica leads at this ballot. */
+    struct base_ballot ballot; /* This replica leads at this ballot, or led at it last. */
 };
 
 struct txn_message;

@@ -285,7 +285,7 @@ static void admit_write(struct shard_service *service, const struct wire_request
 static void stop_leading(struct shard_service *service, struct shard_turn *turn)
 {
     uint64_t number, route;
-    service->leadership = (struct shard_leadership){0};
+    service->leadership.stage = SHARD_FOLLOWS;
     shard_transactions_retire(service->txns);
     shard_moves_retire(service->moves);
     service->timed_slot = 0;
@@ -307,6 +307,8 @@ bool service_follow_leadership(struct shard_service *service, const struct conse
         (!leads || !base_ballot_equal(info->ballot, service->leadership.ballot)))
         stop_leading(service, turn);
     if (leads && !shard_service_leads(service)) {
+        /* Attempts and copies are numbered anew in each leadership, under its ballot. */
+        TORC_ASSERT(base_ballot_compare(info->ballot, service->leadership.ballot) > 0);
         service->leadership = (struct shard_leadership){SHARD_ADMITS, info->ballot};
         shard_upkeep_reset(&service->upkeep);
         service->stamp = (struct shard_stamp){0};

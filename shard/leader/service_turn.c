@@ -114,9 +114,9 @@ static bool unblock(struct shard_service *service)
         return true;
     while (rest.size > 0) {
         struct wire_request request = read_queued(rest);
-        bool barred = service_must_wait(service, &request);
-        bool moved = !barred && shard_waiting_add(&service->waiting, request.encoded);
-        all &= barred || moved;
+        bool must_wait = service_must_wait(service, &request);
+        bool moved = !must_wait && shard_waiting_add(&service->waiting, request.encoded);
+        all &= must_wait || moved;
         if (!moved) {
             bool added = shard_waiting_add(&kept, request.encoded);
             TORC_ASSERT(added);
@@ -214,7 +214,7 @@ static void begin_to_act(struct shard_service *service, uint64_t now_ms)
 {
     service->leadership.stage = SHARD_ACTS;
     shard_moves_lead(service->moves, service->leadership.ballot, now_ms);
-    shard_transactions_lead(service->txns, service->leadership.ballot, now_ms);
+    shard_transactions_lead(service->txns, now_ms);
 }
 
 static void lead_parts(struct shard_service *service, const struct shard_clocks *clocks,

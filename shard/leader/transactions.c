@@ -43,8 +43,10 @@ struct shard_transactions {
     struct shard_transactions_config config;
     struct shard_machine *machine;
     struct shard_owners *owners;
+    /* Coordinator and voter exist only while the leadership is in the stage SHARD_ACTS. */
     struct txn_coordinator *coordinator;
     struct txn_voter *voter;
+    struct base_prng prng; /* Each coordinator borrows it. */
     const struct shard_moves *moves;
     const struct shard_leadership *leadership;
     struct split_request *splits;
@@ -71,11 +73,11 @@ struct shard_transactions_config shard_transactions_preset(uint32_t group, size_
                         .asks_max = TXNS_MAX,
                         .resend_ms = 100,
                         .pause_ms = 2,
-                        .pause_max_ms = 200,
-                        .seed = seed},
+                        .pause_max_ms = 200},
         .voter = {.attempts_max = TXNS_MAX, .bytes_max = TXNS_BYTES_MAX, .ask_ms = 500},
         .entry_bytes_max = entry_bytes_max,
         .bytes_max = TXNS_BYTES_MAX,
+        .seed = seed,
     };
 }
 
@@ -94,8 +96,7 @@ struct shard_transactions *shard_transactions_new(const struct shard_transaction
     txns->owners = owners;
     txns->moves = moves;
     txns->leadership = leadership;
-    txns->coordinator = txn_coordinator_new(allocator, &config->coordinator);
-    txns->voter = txn_voter_new(allocator, shard_machine_participant(machine), &config->voter);
+    txns->prng = base_prng_seeded(config->seed);
     txns->wake_at_ms = UINT64_MAX;
     return txns;
 }
@@ -116,8 +117,10 @@ static void split_free(struct shard_transactions *txns, struct split_request *sp
 
 void shard_transactions_retire(struct shard_transactions *txns)
 {
-    txn_coordinator_retire(txns->coordinator);
-    txn_voter_retire(txns->voter);
+    txn_coordinator_free(txns->coordinator);
+    txn_voter_free(txns->voter);
+    txns->coordinator = NULL;
+    txns->voter = NULL;
     while (txns->splits != NULL) {
         struct split_request *split = txns->splits;
         txns->splits = split->next;
@@ -132,21 +135,21 @@ void shard_transactions_free(struct shard_transactions *txns)
     if (txns == NULL)
         return;
     shard_transactions_retire(txns);
-    txn_coordinator_free(txns->coordinator);
-    txn_voter_free(txns->voter);
     base_array_free(txns->allocator, txns->marks, &txns->mark_capacity, sizeof(*txns->marks));
     base_array_free(txns->allocator, txns->scratch, &txns->scratch_capacity, 1);
     base_free(txns->allocator, txns, sizeof(*txns));
 }
 
-void shard_transactions_lead(struct shard_transactions *txns, struct base_ballot ballot,
-                             uint64_t now_ms)
+void shard_transactions_lead(struct shard_transactions *txns, uint64_t now_ms)
 {
     struct txn_attempt attempt;
     struct base_bytes groups;
     TORC_ASSERT(acts(txns));
-    txn_coordinator_lead(txns->coordinator, ballot);
-    txn_voter_lead(txns->voter, now_ms);
+    TORC_ASSERT(txns->coordinator == NULL);
+    txns->coordinator = txn_coordinator_new(txns->allocator, &txns->config.coordinator,
+                                            txns->leadership->ballot, &txns->prng);
+    txns->voter = txn_voter_new(txns->allocator, shard_machine_participant(txns->machine),
+                                &txns->config.voter, now_ms);
     for (size_t i = 0; shard_machine_unfinished(txns->machine, i, &attempt, &groups) &&
                        !TORC_MUTANT(TXN_NOT_RECOVERED);
          i++) {
@@ -309,6 +312,7 @@ enum torc_status shard_transactions_begin(struct shard_transactions *txns,
                                           const struct wire_request *request,
                                           const uint32_t *groups, uint64_t deadline_ms)
 {
+    TORC_ASSERT(acts(txns));
     if (txns->splits_bytes > 0 &&
         txns->splits_bytes + request->encoded.size > txns->config.bytes_max)
         return TORC_FULL;
@@ -923,7 +927,9 @@ uint64_t shard_transactions_wake_at(const struct shard_transactions *txns)
 
 void shard_transactions_check(const struct shard_transactions *txns)
 {
+    TORC_ASSERT(acts(txns) == (txns->coordinator != NULL));
+    if (!acts(txns))
+        return;
     txn_coordinator_check(txns->coordinator);
-    if (acts(txns))
-        txn_voter_check(txns->voter);
+    txn_voter_check(txns->voter);
 }

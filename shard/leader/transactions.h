@@ -17,7 +17,6 @@
 #include <stdint.h>
 
 #include "base/alloc.h"
-#include "base/ballot.h"
 #include "shard/leader/leader.h"
 #include "shard/leader/moves.h"
 #include "shard/leader/owners.h"
@@ -35,9 +34,10 @@ struct shard_transactions_config {
     size_t entry_bytes_max; /* Size of one request in an entry. */
     /* Size of all requests that the group coordinates at once. A single one may exceed it. */
     size_t bytes_max;
+    uint64_t seed; /* Randomizes the pauses between attempts. */
 };
 
-/* The configuration that nodes use. The seed randomizes the pauses between attempts. */
+/* The configuration that nodes use. */
 struct shard_transactions_config shard_transactions_preset(uint32_t group, size_t entry_bytes_max,
                                                            uint64_t seed);
 
@@ -50,10 +50,9 @@ struct shard_transactions *shard_transactions_new(const struct shard_transaction
 void shard_transactions_free(struct shard_transactions *txns); /* NULL is a no-op. */
 
 /* This replica now leads, and has applied and written everything that earlier leaders had chosen.
- * Continues their committed transactions. */
-void shard_transactions_lead(struct shard_transactions *txns, struct base_ballot ballot,
-                             uint64_t now_ms);
-/* The replica no longer leads: forgets everything. A no-op if it did not lead. */
+ * Creates the coordinator and the voter, and continues the committed transactions. */
+void shard_transactions_lead(struct shard_transactions *txns, uint64_t now_ms);
+/* The replica no longer leads: frees both. A no-op if it did not lead. */
 void shard_transactions_retire(struct shard_transactions *txns);
 
 /* Starts a transaction for a client's request. The request must write, and its first written key

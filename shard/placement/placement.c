@@ -23,7 +23,8 @@ static const uint8_t map_key[] = {'g', 0, 0, 0, 0, 'm'};
 /* A proposed change that is not applied yet. */
 struct placement_pending {
     uint64_t route, id;
-    uint64_t slot; /* The slot in which its entry was proposed. */
+    uint64_t slot;             /* The slot in which its entry was proposed. */
+    struct base_ballot ballot; /* The replica led at this ballot then. */
 };
 
 struct shard_placement {
@@ -33,8 +34,6 @@ struct shard_placement {
     struct shard_group *group;
     struct cluster_map map;
     struct shard_state state; /* The placement group does not use its clock. */
-    bool leading;
-    struct base_ballot ballot;
     /* A change is in `pending` until its entry is applied. Then its result is in `results` until
      * the caller takes it. Together they have at most SHARD_PLACEMENT_PENDING_MAX items. */
     struct placement_pending pending[SHARD_PLACEMENT_PENDING_MAX]; /* In the order of slots. */
@@ -255,25 +254,26 @@ uint32_t shard_placement_leader_node(const struct shard_placement *placement)
     return shard_group_node_of(placement->group, info.leader);
 }
 
+static bool leads_at(const struct consensus_info *info, struct base_ballot ballot)
+{
+    return info->role == CONSENSUS_LEADER && base_ballot_equal(info->ballot, ballot);
+}
+
 /* Results of applied entries are not changed here, even if they are not written yet: they are shown
  * after the write. */
 void shard_placement_lead(struct shard_placement *placement)
 {
     struct consensus_info info;
     shard_group_info(placement->group, &info);
-    bool leads = info.role == CONSENSUS_LEADER;
-    bool lost =
-        placement->leading && (!leads || !base_ballot_equal(info.ballot, placement->ballot));
-    for (uint32_t i = 0; lost && i < placement->pending_count; i++)
-        add_result(placement, placement->pending[i], TORC_UNKNOWN,
-                   "leadership was lost; ask again");
-    if (lost) {
+    /* All pending changes have the same ballot, because this runs before each proposal. */
+    if (placement->pending_count > 0 && !leads_at(&info, placement->pending[0].ballot)) {
+        for (uint32_t i = 0; i < placement->pending_count; i++)
+            add_result(placement, placement->pending[i], TORC_UNKNOWN,
+                       "leadership was lost; ask again");
         placement->pending_count = 0;
-        if (!shard_group_is_stalled(placement->group))
-            placement->shown_count = placement->result_count;
     }
-    placement->leading = leads;
-    placement->ballot = info.ballot;
+    if (!shard_group_is_stalled(placement->group))
+        placement->shown_count = placement->result_count;
 }
 
 /* Checks a change before it is proposed. *ret_unknown says what this version of torc does not know
@@ -310,7 +310,9 @@ enum torc_status shard_placement_change(struct shard_placement *placement, uint6
     struct placement_pending pending = {.route = route, .id = id};
     const char *unknown;
     shard_placement_lead(placement);
-    if (!placement->leading)
+    struct consensus_info info;
+    shard_group_info(placement->group, &info);
+    if (info.role != CONSENSUS_LEADER)
         return TORC_NOT_LEADER;
     if (placement->pending_count + placement->result_count == SHARD_PLACEMENT_PENDING_MAX)
         return TORC_BUSY;
@@ -326,9 +328,9 @@ enum torc_status shard_placement_change(struct shard_placement *placement, uint6
         status = propose(placement, place, now_ms);
     if (status != TORC_OK)
         return status;
-    struct consensus_info info;
     shard_group_info(placement->group, &info);
     pending.slot = info.last;
+    pending.ballot = info.ballot;
     placement->pending[placement->pending_count++] = pending;
     return TORC_OK;
 }

@@ -12,21 +12,23 @@ static const struct txn_coordinator_config config = {.group = HOME,
                                                      .asks_max = 2,
                                                      .resend_ms = RESEND_MS,
                                                      .pause_ms = PAUSE_MS,
-                                                     .pause_max_ms = 40,
-                                                     .seed = 1};
+                                                     .pause_max_ms = 40};
 static const struct base_ballot ballot = {5, 1, 1};
 static const struct txn_age age = {.time = 77, .number = 1};
 
 struct bench {
     struct counting counting;
+    const struct base_allocator *allocator;
+    struct base_prng prng;
     struct txn_coordinator *coordinator;
     struct txn_ready ready;
 };
 
 static void bench_begin(struct bench *bench)
 {
-    bench->coordinator = txn_coordinator_new(counting_init(&bench->counting), &config);
-    txn_coordinator_lead(bench->coordinator, ballot);
+    bench->allocator = counting_init(&bench->counting);
+    bench->prng = base_prng_seeded(1);
+    bench->coordinator = txn_coordinator_new(bench->allocator, &config, ballot, &bench->prng);
 }
 
 static void bench_end(struct bench *bench)
@@ -220,9 +222,8 @@ Test(coordinator, the_next_leader_decides_old_attempts)
     bench_begin(&bench);
     cr_assert_eq(begin(&bench), TORC_OK);
     turn(&bench, 1);
-    txn_coordinator_retire(bench.coordinator);
-    cr_assert_eq(decision_of(&bench, unknown), TXN_DECISION_NONE);
-    txn_coordinator_lead(bench.coordinator, next);
+    txn_coordinator_free(bench.coordinator);
+    bench.coordinator = txn_coordinator_new(bench.allocator, &config, next, &bench.prng);
     txn_coordinator_recover(bench.coordinator, &committed, groups, 3);
     cr_assert_eq(decision_of(&bench, committed), TXN_DECISION_COMMIT);
     cr_assert_eq(decision_of(&bench, unknown), TXN_DECISION_ABORT);

@@ -71,8 +71,8 @@ struct effect {
 struct leader {
     bool alive, serving;
     struct base_ballot ballot;
-    struct txn_coordinator *coordinator;
-    struct txn_voter *voter;
+    struct txn_coordinator *coordinator; /* NULL until the leader serves. */
+    struct txn_voter *voter;             /* NULL also when it is deposed. */
     bool under_way[TXNS];
 };
 
@@ -208,30 +208,25 @@ static void propose(struct group *group, const struct leader *leader, struct ent
 
 /* ---- Leaders ---- */
 
-static void leader_end(struct leader *leader)
+static void voter_end(struct leader *leader)
 {
-    if (!leader->alive)
+    if (leader->voter == NULL)
         return;
     cr_assert_eq(txn_voter_counters(leader->voter)->contradicted, 0);
-    txn_coordinator_free(leader->coordinator);
     txn_voter_free(leader->voter);
+    leader->voter = NULL;
+}
+
+static void leader_end(struct leader *leader)
+{
+    txn_coordinator_free(leader->coordinator);
+    voter_end(leader);
     *leader = (struct leader){0};
 }
 
-static void leader_begin(struct world *world, struct group *group)
+static void leader_begin(struct group *group)
 {
-    struct txn_coordinator_config coordinator = {.group = group->id,
-                                                 .transactions_max = 8,
-                                                 .attempts_max = 1000,
-                                                 .asks_max = 100,
-                                                 .resend_ms = 15,
-                                                 .pause_ms = 2,
-                                                 .pause_max_ms = 40,
-                                                 .seed = group->round};
-    struct txn_voter_config voter = {.attempts_max = 20, .bytes_max = 1000, .ask_ms = 15};
     group->now = (struct leader){.alive = true, .ballot = {++group->round, 1, 1}};
-    group->now.coordinator = txn_coordinator_new(world->allocator, &coordinator);
-    group->now.voter = txn_voter_new(world->allocator, group->participant, &voter);
     propose(group, &group->now, (struct entry){.kind = ENTRY_BARRIER});
 }
 
@@ -240,8 +235,17 @@ static void leader_serve(struct world *world, struct group *group)
 {
     struct leader *leader = &group->now;
     leader->serving = true;
-    txn_coordinator_lead(leader->coordinator, leader->ballot);
-    txn_voter_lead(leader->voter, world->now_ms);
+    struct txn_coordinator_config coordinator = {.group = group->id,
+                                                 .transactions_max = 8,
+                                                 .attempts_max = 1000,
+                                                 .asks_max = 100,
+                                                 .resend_ms = 15,
+                                                 .pause_ms = 2,
+                                                 .pause_max_ms = 40};
+    struct txn_voter_config voter = {.attempts_max = 20, .bytes_max = 1000, .ask_ms = 15};
+    leader->coordinator =
+        txn_coordinator_new(world->allocator, &coordinator, leader->ballot, &world->prng);
+    leader->voter = txn_voter_new(world->allocator, group->participant, &voter, world->now_ms);
     for (size_t i = 0; i < group->unfinished_count; i++) {
         uint32_t groups[GROUPS], count = 0;
         for (uint32_t g = 1; g <= GROUPS; g++) {
@@ -261,10 +265,10 @@ static void elect(struct world *world, struct group *group)
         leader_end(&group->now);
     } else {
         group->before = group->now;
-        txn_voter_retire(group->before.voter); /* Its last messages may still be on the way. */
+        voter_end(&group->before); /* Its last messages may still be on the way. */
     }
     group->queue_count = draw(world, group->queue_count);
-    leader_begin(world, group);
+    leader_begin(group);
 }
 
 /* ---- Applying ---- */
@@ -377,6 +381,7 @@ static void apply(struct world *world, struct group *group, const struct entry *
 {
     struct leader *leader = &group->now;
     struct txn_age age = age_of(entry->txn);
+    enum txn_prepare_result result;
     if (entry->mark.counter > 0)
         raise_mark(group, &entry->mark);
     switch (entry->kind) {
@@ -387,18 +392,23 @@ static void apply(struct world *world, struct group *group, const struct entry *
     case ENTRY_MARK:
         break; /* The mark was raised above. */
     case ENTRY_PREPARE:
-        txn_voter_prepare_applied(leader->voter, &entry->attempt, prepare_run(world, group, entry),
-                                  base_bytes_of(NULL, 0));
+        result = prepare_run(world, group, entry);
+        if (leader->serving)
+            txn_voter_prepare_applied(leader->voter, &entry->attempt, result,
+                                      base_bytes_of(NULL, 0));
         break;
     case ENTRY_END:
         end_run(world, group, &entry->attempt, entry->end);
-        txn_voter_end_applied(leader->voter, &entry->attempt);
+        if (leader->serving)
+            txn_voter_end_applied(leader->voter, &entry->attempt);
         world->attempts_aborted += entry->end == TXN_ABORTED;
         break;
     case ENTRY_COMMIT:
         commit_run(world, group, entry);
-        txn_coordinator_committed(leader->coordinator, &entry->attempt);
-        txn_voter_end_applied(leader->voter, &entry->attempt);
+        if (leader->serving) {
+            txn_coordinator_committed(leader->coordinator, &entry->attempt);
+            txn_voter_end_applied(leader->voter, &entry->attempt);
+        }
         leader->under_way[entry->txn] = false;
         break;
     case ENTRY_REFUSE:
@@ -408,7 +418,8 @@ static void apply(struct world *world, struct group *group, const struct entry *
         break;
     case ENTRY_FORGET:
         forget_run(group, &entry->attempt);
-        txn_coordinator_forgotten(leader->coordinator, &entry->attempt);
+        if (leader->serving)
+            txn_coordinator_forgotten(leader->coordinator, &entry->attempt);
         break;
     }
     txn_participant_check(group->participant);
@@ -521,9 +532,10 @@ static void leader_turn(struct world *world, struct group *group, struct leader 
     txn_coordinator_check(leader->coordinator);
     for (size_t i = 0; i < ready.action_count; i++)
         coordinator_act(world, group, leader, &ready.actions[i]);
+    if (leader->voter == NULL)
+        return;
     txn_voter_turn(leader->voter, world->now_ms, &votes);
-    if (leader == &group->now)
-        txn_voter_check(leader->voter);
+    txn_voter_check(leader->voter);
     for (size_t i = 0; i < votes.action_count; i++)
         voter_act(world, group, leader, &votes.actions[i]);
 }
@@ -553,7 +565,8 @@ static void deliver(struct world *world, const struct message *message)
     base_put_le64(seen, (uint64_t)message->seen);
     switch (message->type) {
     case PREPARE:
-        receive_prepare(world, leader, message);
+        if (!former)
+            receive_prepare(world, leader, message);
         break;
     case VOTE:
         txn_coordinator_vote(leader->coordinator, &message->attempt, message->from, message->vote,
@@ -561,8 +574,9 @@ static void deliver(struct world *world, const struct message *message)
         break;
     case COMMIT:
     case ABORT:
-        txn_voter_end(leader->voter, &message->attempt,
-                      message->type == COMMIT ? TXN_COMMITTED : TXN_ABORTED);
+        if (!former)
+            txn_voter_end(leader->voter, &message->attempt,
+                          message->type == COMMIT ? TXN_COMMITTED : TXN_ABORTED);
         if (!former && chance(world, 200)) /* The mark is raised by an entry. */
             propose(group, leader, (struct entry){.kind = ENTRY_MARK, .mark = message->mark});
         break;
@@ -674,7 +688,7 @@ static void world_begin(struct world *world, uint64_t seed)
         group->participant = txn_participant_new(world->allocator);
         for (unsigned k = 0; k < KEYS; k++)
             group->money[k] = MONEY;
-        leader_begin(world, group);
+        leader_begin(group);
     }
 }
 

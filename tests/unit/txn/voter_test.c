@@ -10,6 +10,7 @@ static const struct txn_voter_config config = {.attempts_max = 4, .bytes_max = 6
 
 struct bench {
     struct counting counting;
+    const struct base_allocator *allocator;
     struct txn_participant *participant;
     struct txn_voter *voter;
     struct txn_voter_ready ready;
@@ -17,10 +18,9 @@ struct bench {
 
 static void bench_begin(struct bench *bench)
 {
-    const struct base_allocator *allocator = counting_init(&bench->counting);
-    bench->participant = txn_participant_new(allocator);
-    bench->voter = txn_voter_new(allocator, bench->participant, &config);
-    txn_voter_lead(bench->voter, 0 /* ms */);
+    bench->allocator = counting_init(&bench->counting);
+    bench->participant = txn_participant_new(bench->allocator);
+    bench->voter = txn_voter_new(bench->allocator, bench->participant, &config, 0 /* ms */);
 }
 
 static void bench_end(struct bench *bench)
@@ -219,8 +219,8 @@ Test(voter, a_prepared_attempt_is_asked_about)
     cr_assert_not_null(find(&bench, TXN_VOTER_SEND_ASK, 1));
     turn(&bench, 11 + ASK_MS);
     cr_assert_eq(bench.ready.action_count, 0);
-    txn_voter_retire(bench.voter);
-    txn_voter_lead(bench.voter, 2000);
+    txn_voter_free(bench.voter);
+    bench.voter = txn_voter_new(bench.allocator, bench.participant, &config, 2000);
     turn(&bench, 2000);
     cr_assert_eq(bench.ready.action_count, 0);
     turn(&bench, 2000 + ASK_MS);
@@ -271,11 +271,6 @@ Test(voter, limits_are_enforced)
     cr_assert_eq(find(&bench, TXN_VOTER_SEND_VOTE, 5)->vote, TXN_VOTE_AGAIN);
     cr_assert_eq(txn_voter_counters(bench.voter)->full, 1);
     cr_assert_eq(txn_voter_count(bench.voter), 4);
-    txn_voter_retire(bench.voter);
-    prepare(&bench, 6, 6, "b", NULL);
-    receive_end(&bench, 7, TXN_ABORTED);
-    turn(&bench, 2);
-    cr_assert_eq(bench.ready.action_count, 0);
     bench_end(&bench);
 }
 

@@ -125,7 +125,7 @@ static void lead(struct world *world, struct group *group)
     const struct base_ballot ballot = {group->leadership.ballot.round + 1, 1, 1};
     shard_transactions_retire(group->txns);
     group->leadership = (struct shard_leadership){SHARD_ACTS, ballot};
-    shard_transactions_lead(group->txns, ballot, world->now_ms);
+    shard_transactions_lead(group->txns, world->now_ms);
 }
 
 static void group_begin(struct world *world, uint32_t id)
@@ -151,8 +151,8 @@ static void group_begin(struct world *world, uint32_t id)
                         .asks_max = 10,
                         .resend_ms = 100,
                         .pause_ms = 10,
-                        .pause_max_ms = 40,
-                        .seed = id},
+                        .pause_max_ms = 40},
+        .seed = id,
         .voter = {.attempts_max = 10, .bytes_max = 10000, .ask_ms = ASK_MS},
         .bytes_max = 10000,
         .entry_bytes_max = ENTRY_MAX,

@@ -11,15 +11,13 @@ enum { GROUP_STALL_RETRY_MS = 5 };
 /* The next thing that shard_group_turn does. */
 enum stage {
     STAGE_CONSENSUS = 0, /* Take the outputs of consensus. */
-    STAGE_APPLY,         /* Apply chosen entries, one batch per call. */
+    STAGE_APPLY,         /* Return chosen entries one by one, and write each full batch. */
     STAGE_END,           /* End the turn. */
 };
 
 struct shard_group {
     const struct base_allocator *allocator;
     struct store_kv *kv;
-    const struct shard_state_type *type;
-    void *state;
     struct shard_group_config config;
     struct consensus_member members[CONSENSUS_MEMBERS_MAX];
     struct consensus *consensus;
@@ -31,11 +29,13 @@ struct shard_group {
     /* Changes of applied entries. Between turns it is empty, unless the store has refused it. */
     struct store_batch *batch;
     uint64_t batch_slot;    /* Last slot in the batch. 0: the batch is empty. */
+    size_t batch_bytes;     /* Size of the entries in the batch. */
     enum torc_status stall; /* Why the store has refused the batch. TORC_OK: it has not. */
 
     enum stage stage; /* STAGE_CONSENSUS between turns. */
     /* The caller has reads in the memory of consensus. A step would invalidate them. */
     bool reads_lent;
+    bool entry_lent; /* The caller is applying the first entry of the queue. */
     uint64_t marked; /* Last chosen mark that was given to the log. */
     uint64_t wake_at;
     enum torc_status trouble; /* Why the group has stopped. TORC_OK: it has not. */
@@ -66,7 +66,6 @@ void shard_group_consensus_config(const struct shard_group_config *config,
 
 enum torc_status shard_group_new(const struct shard_group_config *config,
                                  const struct consensus_boot *boot, struct store_kv *kv,
-                                 const struct shard_state_type *type, void *state,
                                  const struct base_allocator *allocator, uint64_t now_ms,
                                  struct shard_group **ret_group)
 {
@@ -78,8 +77,6 @@ enum torc_status shard_group_new(const struct shard_group_config *config,
     struct shard_group *group = base_alloc_zero(allocator, sizeof(*group));
     group->allocator = allocator;
     group->kv = kv;
-    group->type = type;
-    group->state = state;
     group->config = *config;
     memcpy(group->members, config->members, config->member_count * sizeof(*config->members));
     group->config.members = group->members;
@@ -215,26 +212,38 @@ static void queue_applies(struct shard_group *group, const struct consensus_read
     group->queue_count += ready->apply_count;
 }
 
-/* Applies queued entries into the batch, up to about apply_bytes_max. */
-static enum torc_status fill_batch(struct shard_group *group)
+/* A batch takes entries up to about apply_bytes_max, and none after the store has refused it. */
+static bool batch_takes_entry(const struct shard_group *group)
 {
-    size_t bytes = 0;
-    while (group->queue_count > 0 && bytes < group->config.apply_bytes_max) {
-        struct consensus_apply *next = &group->queue[group->queue_first];
-        struct shard_apply apply = {
-            .slot = next->entry.slot, .barrier = next->barrier, .effective = next->effective};
-        if (next->effective)
-            apply.entry = base_buffer_bytes(next->entry.value);
-        bytes += apply.entry.size + 1;
-        enum torc_status status = group->type->apply(group->state, &apply, group->batch);
-        if (status != TORC_OK)
-            return status;
-        group->batch_slot = apply.slot;
-        base_buffer_unref(next->entry.value);
-        group->queue_first++;
-        group->queue_count--;
+    return group->queue_count > 0 && group->batch_bytes < group->config.apply_bytes_max &&
+           !shard_group_is_stalled(group);
+}
+
+static struct shard_apply lend_entry(struct shard_group *group)
+{
+    const struct consensus_apply *next = &group->queue[group->queue_first];
+    struct shard_apply apply = {
+        .slot = next->entry.slot, .barrier = next->barrier, .effective = next->effective};
+    if (next->effective)
+        apply.entry = base_buffer_bytes(next->entry.value);
+    group->batch_bytes += apply.entry.size + 1;
+    group->entry_lent = true;
+    return apply;
+}
+
+void shard_group_applied(struct shard_group *group, enum torc_status status)
+{
+    TORC_ASSERT(group->entry_lent);
+    group->entry_lent = false;
+    if (status != TORC_OK) {
+        group->trouble = status;
+        return;
     }
-    return TORC_OK;
+    const struct consensus_entry *entry = &group->queue[group->queue_first].entry;
+    group->batch_slot = entry->slot;
+    base_buffer_unref(entry->value);
+    group->queue_first++;
+    group->queue_count--;
 }
 
 /* Writes the batch to the state store. False: the store refused it, and the group is stalled. */
@@ -250,18 +259,10 @@ static bool write_batch(struct shard_group *group, uint64_t now_ms)
         .type = CONSENSUS_APPLIED, .now_ms = now_ms, .u.applied_slot = group->batch_slot};
     store_batch_clear(group->batch);
     group->batch_slot = 0;
+    group->batch_bytes = 0;
     status = consensus_step(group->consensus, &event);
     TORC_ASSERT(status == TORC_OK);
     return true;
-}
-
-/* Applies and writes the next batch. If the store has refused the last one, repeats that write
- * instead. False: the group is stalled or has stopped. */
-static bool apply_batch(struct shard_group *group, uint64_t now_ms)
-{
-    if (!shard_group_is_stalled(group))
-        group->trouble = fill_batch(group);
-    return group->trouble == TORC_OK && write_batch(group, now_ms);
 }
 
 /* ---- The turn ---- */
@@ -279,7 +280,7 @@ static void collect_load(struct shard_group *group, const struct consensus_ready
 
 static bool has_to_apply(const struct shard_group *group)
 {
-    return group->queue_count > 0 || shard_group_is_stalled(group);
+    return group->queue_count > 0 || group->batch_slot != 0;
 }
 
 static void take_outputs(struct shard_group *group, const struct consensus_ready *ready,
@@ -293,9 +294,9 @@ static void take_outputs(struct shard_group *group, const struct consensus_ready
 }
 
 enum shard_group_event shard_group_turn(struct shard_group *group, struct shard_turn *turn,
-                                        struct shard_group_reads *ret_reads)
+                                        struct shard_group_output *ret_output)
 {
-    *ret_reads = (struct shard_group_reads){0};
+    TORC_ASSERT(!group->entry_lent);
     group->reads_lent = false;
     while (group->stage != STAGE_END && group->trouble == TORC_OK) {
         if (group->stage == STAGE_CONSENSUS) {
@@ -304,14 +305,19 @@ enum shard_group_event shard_group_turn(struct shard_group *group, struct shard_
             take_outputs(group, &ready, turn);
             group->stage = has_to_apply(group) ? STAGE_APPLY : STAGE_END;
             if (ready.read_count > 0) {
-                *ret_reads = (struct shard_group_reads){ready.reads, ready.read_count};
+                ret_output->reads = ready.reads;
+                ret_output->read_count = ready.read_count;
                 group->reads_lent = true;
                 return SHARD_GROUP_READS;
             }
         } else if (!has_to_apply(group)) {
             /* Applied entries make reads safe and free the window: look for new outputs. */
             group->stage = STAGE_CONSENSUS;
-        } else if (apply_batch(group, turn->now_ms)) {
+        } else if (batch_takes_entry(group)) {
+            ret_output->apply = lend_entry(group);
+            ret_output->batch = group->batch;
+            return SHARD_GROUP_CHOSEN;
+        } else if (write_batch(group, turn->now_ms)) {
             return SHARD_GROUP_APPLIED;
         } else {
             group->stage = STAGE_END;

@@ -1,10 +1,10 @@
 /*
  * shard/group/group -- one replica of a group. It runs consensus, hands records to the log and
- * messages to the peers, and applies chosen entries to the group's state.
+ * messages to the peers, and writes the changes of chosen entries to the state store.
  *
  * A data group (shard/leader/service.h) and the placement group (shard/placement/placement.h)
  * differ in their state. The owner of the state drives the group: it calls shard_group_turn, which
- * returns what happened. The group itself calls nothing but `apply`.
+ * returns the entries to apply and the reads that have ended. The group never calls its owner.
  */
 #ifndef TORC_SHARD_GROUP_GROUP_H
 #define TORC_SHARD_GROUP_GROUP_H
@@ -18,12 +18,6 @@
 #include "store/kv.h"
 
 struct shard_group; /* Opaque. */
-
-struct shard_state_type {
-    /* Applies one entry into the batch, as shard_machine_apply does. Must not use the group. */
-    enum torc_status (*apply)(void *state, const struct shard_apply *apply,
-                              struct store_batch *batch);
-};
 
 struct shard_timing { /* As in struct consensus_config. */
     uint32_t heartbeat_interval_ms, election_timeout_ms, retransmit_timeout_ms;
@@ -47,11 +41,10 @@ struct shard_group_config {
 /* Makes the configuration for consensus. It borrows `members`. */
 void shard_group_consensus_config(const struct shard_group_config *config,
                                   struct consensus_config *ret_consensus);
-/* Borrows `kv`, `allocator` and `state` for the group's life, and the entries of `boot` for the
+/* Borrows `kv` and `allocator` for the group's life, and the entries of `boot` for the
  * call. TORC_INVALID: the configuration breaks a rule of consensus. */
 enum torc_status shard_group_new(const struct shard_group_config *config,
                                  const struct consensus_boot *boot, struct store_kv *kv,
-                                 const struct shard_state_type *type, void *state,
                                  const struct base_allocator *allocator, uint64_t now_ms,
                                  struct shard_group **ret_group) TORC_MUST_CHECK;
 void shard_group_free(struct shard_group *group); /* NULL is a no-op. */
@@ -73,19 +66,27 @@ bool shard_group_lease_holds(const struct shard_group *group, uint64_t now_ms);
 enum shard_group_event {
     SHARD_GROUP_IDLE = 0, /* Nothing more is due: the turn is over. */
     SHARD_GROUP_READS,    /* Reads that shard_group_read began have ended. */
+    SHARD_GROUP_CHOSEN,   /* The caller must apply the next chosen entry to its state. */
     SHARD_GROUP_APPLIED,  /* Everything applied so far is written, so outcomes may be shown. */
 };
-struct shard_group_reads {
-    const struct consensus_read *list;
-    uint32_t count;
+struct shard_group_output { /* An event sets only its own fields. */
+    /* SHARD_GROUP_READS */
+    const struct consensus_read *reads;
+    uint32_t read_count;
+    /* SHARD_GROUP_CHOSEN: the entry, and the batch that takes its changes. */
+    struct shard_apply apply;
+    struct store_batch *batch;
 };
 /* Runs the group's turn up to the next event, and returns that. Gives records and messages of
- * consensus to `turn`, and applies chosen entries. Call it until it returns SHARD_GROUP_IDLE.
+ * consensus to `turn`. Call it until it returns SHARD_GROUP_IDLE.
  *
- * *ret_reads is empty unless the event is SHARD_GROUP_READS. The reads lie in the memory of
- * consensus: use them before the next call, and do not propose or read until then. */
+ * *ret_output points into the group: use it before the next call. After SHARD_GROUP_READS, do not
+ * propose or read until then. After SHARD_GROUP_CHOSEN, call shard_group_applied next. */
 enum shard_group_event shard_group_turn(struct shard_group *group, struct shard_turn *turn,
-                                        struct shard_group_reads *ret_reads) TORC_MUST_CHECK;
+                                        struct shard_group_output *ret_output) TORC_MUST_CHECK;
+/* Reports that the caller has applied the chosen entry. Any status but TORC_OK stops the group for
+ * good, and the batch is never written. */
+void shard_group_applied(struct shard_group *group, enum torc_status status);
 
 /* Latest time for the next turn, on the monotonic clock. UINT64_MAX: the group has stopped. */
 uint64_t shard_group_wake_at(const struct shard_group *group);

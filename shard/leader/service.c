@@ -396,13 +396,6 @@ void shard_service_request(struct shard_service *service, const struct shard_req
 
 /* ---- The turn of the group ---- */
 
-static enum torc_status on_apply(void *state, const struct shard_apply *apply,
-                                 struct store_batch *batch)
-{
-    struct shard_service *service = state;
-    return shard_machine_apply(service->machine, apply, batch, service->outcomes);
-}
-
 void service_answer_pending(struct shard_service *service, struct wire_client_id client,
                             uint64_t number, struct base_bytes answer, struct shard_turn *turn)
 {
@@ -462,17 +455,21 @@ static void take_outcomes(struct shard_service *service, struct shard_turn *turn
     time_writes(service, turn->now_ms);
 }
 
-const struct shard_state_type shard_service_state = {.apply = on_apply};
-
 void shard_service_run_group(struct shard_service *service, struct shard_turn *turn)
 {
     enum shard_group_event event;
-    struct shard_group_reads reads;
-    while ((event = shard_group_turn(service->group, turn, &reads)) != SHARD_GROUP_IDLE) {
-        if (event == SHARD_GROUP_APPLIED)
+    struct shard_group_output output;
+    while ((event = shard_group_turn(service->group, turn, &output)) != SHARD_GROUP_IDLE) {
+        if (event == SHARD_GROUP_CHOSEN) {
+            enum torc_status status = shard_machine_apply(service->machine, &output.apply,
+                                                          output.batch, service->outcomes);
+            shard_group_applied(service->group, status);
+        } else if (event == SHARD_GROUP_APPLIED) {
             take_outcomes(service, turn);
-        for (uint32_t i = 0; i < reads.count; i++)
-            service_reads_done(service, &reads.list[i], turn);
+        } else {
+            for (uint32_t i = 0; i < output.read_count; i++)
+                service_reads_done(service, &output.reads[i], turn);
+        }
     }
 }
 

@@ -3,8 +3,8 @@
  * and linearizable reads only while it leads.
  *
  * A write takes these steps: shard_service_request() validates and admits it. shard_service_lead()
- * puts all waiting writes into one entry. Consensus chooses the entry, and the group applies it to
- * the machine. The service then finds the route for the answer in the table of pending requests.
+ * puts all waiting writes into one entry. Consensus chooses the entry, and the service applies it
+ * to the machine. It then finds the route for the answer in the table of pending requests.
  *
  * The reads of one message share one consensus read. When it ends, the service evaluates them
  * together.
@@ -50,8 +50,7 @@ enum torc_status shard_service_new(const struct shard_service_config *config,
                                    struct shard_service **ret_service) TORC_MUST_CHECK;
 void shard_service_free(struct shard_service *service); /* NULL is a no-op. */
 
-/* Pass this to shard_group_new, with the service as the state. Then attach the new group. */
-extern const struct shard_state_type shard_service_state;
+/* Lends the service the group that it drives. Call it once, before any request or turn. */
 void shard_service_attach(struct shard_service *service, struct shard_group *group);
 
 struct shard_request_batch { /* One REQUEST message. */

@@ -170,14 +170,11 @@ enum torc_status node_start_replica(struct shard_node *node, struct node_replica
     struct consensus_member members[CONSENSUS_MEMBERS_MAX];
     uint32_t member_count = cluster_map_members(&replica->birth.group, members);
     struct shard_group_config config = group_config(node, replica, members, member_count);
-    bool placement = replica->placement != NULL;
-    status = shard_group_new(&config, &adjusted, node->kv,
-                             placement ? &shard_placement_state : &shard_service_state,
-                             placement ? (void *)replica->placement : (void *)replica->service,
-                             node->allocator, node->now_ms, &replica->consensus);
+    status = shard_group_new(&config, &adjusted, node->kv, node->allocator, node->now_ms,
+                             &replica->consensus);
     if (status != TORC_OK)
         return status;
-    if (placement)
+    if (replica->placement != NULL)
         shard_placement_attach(replica->placement, replica->consensus);
     else
         shard_service_attach(replica->service, replica->consensus);

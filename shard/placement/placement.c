@@ -199,10 +199,9 @@ static void finish_pending(struct shard_placement *placement, uint64_t slot, uin
     placement->pending_count = kept;
 }
 
-static enum torc_status on_apply(void *state, const struct shard_apply *apply,
-                                 struct store_batch *batch)
+static enum torc_status apply_entry(struct shard_placement *placement,
+                                    const struct shard_apply *apply, struct store_batch *batch)
 {
-    struct shard_placement *placement = state;
     TORC_ASSERT(apply->slot == placement->state.slot + 1);
     uint64_t version = placement->map.version, id = 0;
     enum torc_status status = TORC_UNKNOWN;
@@ -233,15 +232,17 @@ static enum torc_status on_apply(void *state, const struct shard_apply *apply,
     return TORC_OK;
 }
 
-const struct shard_state_type shard_placement_state = {.apply = on_apply};
-
 void shard_placement_run_group(struct shard_placement *placement, struct shard_turn *turn)
 {
     enum shard_group_event event;
-    struct shard_group_reads reads;
-    while ((event = shard_group_turn(placement->group, turn, &reads)) != SHARD_GROUP_IDLE) {
-        TORC_ASSERT(event == SHARD_GROUP_APPLIED); /* This group never begins a read. */
-        placement->shown_count = placement->result_count;
+    struct shard_group_output output;
+    while ((event = shard_group_turn(placement->group, turn, &output)) != SHARD_GROUP_IDLE) {
+        TORC_ASSERT(event != SHARD_GROUP_READS); /* This group never begins a read. */
+        if (event == SHARD_GROUP_CHOSEN)
+            shard_group_applied(placement->group,
+                                apply_entry(placement, &output.apply, output.batch));
+        else
+            placement->shown_count = placement->result_count;
     }
 }
 

@@ -33,7 +33,7 @@ enum torc_status shard_placement_new(struct store_kv *kv, struct base_pool *pool
                                      struct shard_placement **ret_placement) TORC_MUST_CHECK;
 void shard_placement_free(struct shard_placement *placement); /* NULL is a no-op. */
 
-extern const struct shard_state_type shard_placement_state;
+/* Lends the placement the group that it drives. Call it once, before any change or turn. */
 void shard_placement_attach(struct shard_placement *placement, struct shard_group *group);
 
 /* The map as of the last entry applied here. Version 0: no map was applied yet. Borrowed until the

@@ -65,13 +65,12 @@ void rig_init(struct rig *rig, size_t pool_size, uint32_t lease_ms)
     }
 }
 
-void rig_start(struct rig *rig, uint32_t id, const struct shard_state_type *type, void *state,
-               void (*run)(struct rig *rig))
+void rig_start(struct rig *rig, uint32_t id, void (*run)(struct rig *rig))
 {
     rig->run = run;
     struct shard_group_config config = config_of(rig, id, 1);
     struct consensus_boot boot = {0};
-    TORC_ASSERT(shard_group_new(&config, &boot, rig->kv, type, state, rig->allocator, rig->now_ms,
+    TORC_ASSERT(shard_group_new(&config, &boot, rig->kv, rig->allocator, rig->now_ms,
                                 &rig->group) == TORC_OK);
 }
 

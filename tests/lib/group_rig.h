@@ -62,9 +62,8 @@ struct rig {
 
 /* `lease_ms`: length of a leader's lease. 0: no leases. */
 void rig_init(struct rig *rig, size_t pool_size, uint32_t lease_ms);
-/* Creates the replica under test over a state. `run` runs the group's turn. */
-void rig_start(struct rig *rig, uint32_t id, const struct shard_state_type *type, void *state,
-               void (*run)(struct rig *rig));
+/* Creates the replica under test. `run` runs the group's turn. */
+void rig_start(struct rig *rig, uint32_t id, void (*run)(struct rig *rig));
 /* Call rig_stop first: it frees only the replica, so that the test can free its state. Then
  * rig_fini frees the rest and asserts that no memory is left. */
 void rig_stop(struct rig *rig);

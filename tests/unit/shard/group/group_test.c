@@ -25,10 +25,9 @@ static enum torc_status propose(struct rig *rig, const char *text)
     return status;
 }
 
-static enum torc_status notes_apply(void *state, const struct shard_apply *apply,
+static enum torc_status notes_apply(struct notes *notes, const struct shard_apply *apply,
                                     struct store_batch *batch)
 {
-    struct notes *notes = state;
     if (apply->slot == notes->bad_slot)
         return TORC_MALFORMED;
     cr_assert_eq(apply->slot, notes->applied + 1);
@@ -37,8 +36,6 @@ static enum torc_status notes_apply(void *state, const struct shard_apply *apply
     store_batch_put(batch, base_bytes_text("slot"), base_bytes_of(&apply->slot, sizeof(uint64_t)));
     return TORC_OK;
 }
-
-static const struct shard_state_type notes_type = {.apply = notes_apply};
 
 static void follow_up(struct rig *rig, struct notes *notes)
 {
@@ -53,12 +50,14 @@ static void run(struct rig *rig)
 {
     struct notes *notes = rig->context;
     enum shard_group_event event;
-    struct shard_group_reads reads;
-    while ((event = shard_group_turn(rig->group, &rig->turn, &reads)) != SHARD_GROUP_IDLE) {
-        cr_assert_eq(event == SHARD_GROUP_READS, reads.count > 0);
-        for (uint32_t i = 0; i < reads.count; i++) {
-            notes->reads += reads.list[i].status == TORC_OK;
-            notes->reads_failed += reads.list[i].status != TORC_OK;
+    struct shard_group_output output;
+    while ((event = shard_group_turn(rig->group, &rig->turn, &output)) != SHARD_GROUP_IDLE) {
+        if (event == SHARD_GROUP_CHOSEN)
+            shard_group_applied(rig->group, notes_apply(notes, &output.apply, output.batch));
+        cr_assert(event != SHARD_GROUP_READS || output.read_count > 0);
+        for (uint32_t i = 0; event == SHARD_GROUP_READS && i < output.read_count; i++) {
+            notes->reads += output.reads[i].status == TORC_OK;
+            notes->reads_failed += output.reads[i].status != TORC_OK;
         }
         if (event != SHARD_GROUP_APPLIED)
             continue;
@@ -73,7 +72,7 @@ static void begin(struct rig *rig, struct notes *notes)
     *notes = (struct notes){0};
     rig_init(rig, 1 << 20, 0 /* lease */);
     rig->context = notes;
-    rig_start(rig, RIG_GROUP, &notes_type, notes, run);
+    rig_start(rig, RIG_GROUP, run);
     rig_lead(rig);
 }
 
@@ -211,7 +210,7 @@ Test(group, a_stopped_group_has_no_lease)
     struct notes notes = {0};
     rig_init(&rig, 1 << 20, 150 /* lease */);
     rig.context = &notes;
-    rig_start(&rig, RIG_GROUP, &notes_type, &notes, run);
+    rig_start(&rig, RIG_GROUP, run);
     rig_lead(&rig);
     rig_run(&rig, 200);
     cr_assert(shard_group_lease_holds(rig.group, rig.now_ms));
@@ -253,8 +252,7 @@ Test(group, a_bad_timing_is_refused)
         .id = 1, .replica = 1, .node = 1, .incarnation = 1, .members = &self, .member_count = 1};
     struct consensus_boot boot = {0};
     struct shard_group *group = NULL;
-    cr_assert_eq(shard_group_new(&config, &boot, NULL, &notes_type, NULL, allocator, 1, &group),
-                 TORC_INVALID);
+    cr_assert_eq(shard_group_new(&config, &boot, NULL, allocator, 1, &group), TORC_INVALID);
     cr_assert_null(group);
     counting_fini(&counting);
 }

@@ -82,7 +82,7 @@ static void bench_init(struct bench *bench, size_t pool_size, size_t entry_bytes
     cr_assert_eq(shard_service_new(&config, &bench->birth, bench->rig.kv, &bench->rig.pool,
                                    bench->rig.allocator, &bench->service),
                  TORC_OK);
-    rig_start(&bench->rig, RIG_GROUP, &shard_service_state, bench->service, run);
+    rig_start(&bench->rig, RIG_GROUP, run);
     shard_service_attach(bench->service, bench->rig.group);
     bench->rig.context = bench;
     bench->rig.lead = lead;

@@ -69,7 +69,7 @@ static void bench_init(struct bench *bench)
     cr_assert_eq(shard_placement_new(bench->rig.kv, &bench->rig.pool, bench->rig.allocator,
                                      &bench->placement),
                  TORC_OK);
-    rig_start(&bench->rig, CLUSTER_PLACEMENT_GROUP, &shard_placement_state, bench->placement, run);
+    rig_start(&bench->rig, CLUSTER_PLACEMENT_GROUP, run);
     shard_placement_attach(bench->placement, bench->rig.group);
     bench->rig.context = bench;
     bench->rig.lead = lead;

@@ -336,12 +336,13 @@ struct consensus *consensus_new(const struct consensus_type *type,
 void consensus_free(struct consensus *machine);
 
 /*
- * Takes one event. Only this function changes the machine's state. TORC_OK TORC_NOT_LEADER
- * propose, read, transfer: this replica does not lead, or does not serve yet TORC_FULL
- * propose, read: a window is full; try again after the next ready TORC_STALE       receive: the
- * message has an older ballot, round or incarnation; ignored TORC_MALFORMED   receive: no correct
- * peer sends such a message; ignored TORC_NOT_FOUND   transfer: there is no such voter, or none
- * that has answered recently
+ * Takes one event. Only this function changes the machine's state. Statuses besides TORC_OK:
+ *
+ *   TORC_NOT_LEADER  propose, read, transfer: this replica does not lead, or does not serve yet
+ *   TORC_FULL        propose, read: a window is full; try again after the next ready
+ *   TORC_STALE       receive: the message has an older ballot, round or incarnation; ignored
+ *   TORC_MALFORMED   receive: no correct peer sends such a message; ignored
+ *   TORC_NOT_FOUND   transfer: there is no such voter, or none that has answered recently
  */
 enum torc_status consensus_step(struct consensus *machine,
                                 const struct consensus_event *event) TORC_MUST_CHECK;

@@ -213,14 +213,14 @@ struct paxos {
     struct paxos_output output;
 };
 
-/* ---- paxos.c */
+/* ---- paxos.c ---- */
 uint32_t paxos_mask_of(uint32_t member);
 /* Index of a replica in `members`, or CONSENSUS_MEMBERS_MAX if it is not a member. */
 uint32_t paxos_member_of(const struct paxos *paxos, uint64_t replica);
 /* A random time between one and two times `wait_ms` from now. */
 uint64_t paxos_random_deadline(struct paxos *paxos, uint64_t wait_ms);
 
-/* ---- output.c */
+/* ---- output.c ---- */
 /* Queues a message. The pointer is valid until the next call. */
 struct consensus_message *paxos_send(struct paxos *paxos, uint32_t member,
                                      enum paxos_message_type type);
@@ -245,11 +245,11 @@ void paxos_output_clear(struct paxos *paxos);
 void paxos_output_free(struct paxos *paxos);
 void paxos_ready(struct consensus *machine, struct consensus_ready *ret_ready);
 
-/* ---- receive.c */
+/* ---- receive.c ---- */
 enum torc_status paxos_receive(struct paxos *paxos, const struct consensus_message *message);
 const char *paxos_message_name(uint8_t type);
 
-/* ---- acceptor.c */
+/* ---- acceptor.c ---- */
 /* Raises the promised ballot and queues the record of it. */
 void paxos_promise_raise(struct paxos *paxos, struct base_ballot ballot);
 /* Stores an entry in the window and queues its record. */
@@ -271,7 +271,7 @@ enum torc_status paxos_on_prepare(struct paxos *paxos, uint32_t from,
 enum torc_status paxos_on_accept(struct paxos *paxos, uint32_t from,
                                  const struct consensus_message *message);
 
-/* ---- election.c */
+/* ---- election.c ---- */
 /* Makes this replica a follower. A leader's reads fail and its transfer ends. */
 void paxos_step_down(struct paxos *paxos);
 /* Follows the leader that sent a valid message with a ballot of at least `promised`. */
@@ -291,7 +291,7 @@ enum torc_status paxos_on_refused(struct paxos *paxos, uint32_t from,
 enum torc_status paxos_on_transfer(struct paxos *paxos, uint32_t from,
                                    const struct consensus_message *message);
 
-/* ---- leader.c */
+/* ---- leader.c ---- */
 /* Phase 1 is complete: proposes the reported entries again, no-ops for empty slots, then the
  * barrier. */
 void paxos_become_leader(struct paxos *paxos);
@@ -306,7 +306,7 @@ bool paxos_serving(const struct paxos *paxos);
 enum torc_status paxos_on_accepted(struct paxos *paxos, uint32_t from,
                                    const struct consensus_message *message);
 
-/* ---- round.c */
+/* ---- round.c ---- */
 /* Sends a heartbeat to all members. */
 void paxos_round_send(struct paxos *paxos);
 /* Sends a round for waiting reads to just enough members for a majority. */
@@ -321,7 +321,7 @@ enum torc_status paxos_on_heartbeat_reply(struct paxos *paxos, uint32_t from,
  * majority and its slot is applied. */
 void paxos_fresh_update(struct paxos *paxos, uint64_t confirmed);
 
-/* ---- learner.c */
+/* ---- learner.c ---- */
 /* Raises the chosen index by one slot. */
 void paxos_chosen_advance(struct paxos *paxos);
 /* Raises the chosen index as far as the leader's chosen index and the accepted entries allow. */
@@ -339,7 +339,7 @@ enum torc_status paxos_on_learn(struct paxos *paxos, uint32_t from,
 enum torc_status paxos_on_learned(struct paxos *paxos, uint32_t from,
                                   const struct consensus_message *message);
 
-/* ---- read.c */
+/* ---- read.c ---- */
 enum torc_status paxos_read(struct paxos *paxos, uint64_t id, enum consensus_read_mode mode);
 /* Sends a round for the reads that have none, unless an earlier round is still unconfirmed. */
 void paxos_reads_start_round(struct paxos *paxos);
@@ -352,7 +352,7 @@ void paxos_lease_renew(struct paxos *paxos, uint64_t sent_ms);
 void paxos_clock_stopped(struct paxos *paxos);
 bool paxos_lease_holds(const struct consensus *machine, uint64_t now_ms);
 
-/* ---- check.c */
+/* ---- check.c ---- */
 void paxos_check(const struct consensus *machine);
 
 #endif /* TORC_PAXOS_PAXOS_INT_H */

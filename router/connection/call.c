@@ -60,7 +60,7 @@ static void call_spare(struct router *router, struct router_call *call)
 }
 
 /* Whether the command that is run now gets no reply. */
-static bool is_muted(const struct router_connection *connection)
+static bool drops_reply(const struct router_connection *connection)
 {
     return connection->replies_off || connection->replies_skipped > 0;
 }
@@ -74,7 +74,7 @@ struct router_call *router_call_new(struct router *router, struct router_connect
     call->command = command;
     call->type = type;
     call->protocol = connection->protocol;
-    call->muted = is_muted(connection);
+    call->drops_reply = drops_reply(connection);
     call->started_us = connection->waiting_us != 0 ? connection->waiting_us : router->now_us;
     if (connection->last_call != NULL)
         connection->last_call->next = call;
@@ -95,7 +95,7 @@ void router_call_run_alone(struct router_call *call)
 struct router_buffer *router_call_out(struct router_call *call)
 {
     struct router_connection *connection = call->connection;
-    return connection->first_call == call && !call->muted ? &connection->output : &call->out;
+    return connection->first_call == call && !call->drops_reply ? &connection->output : &call->out;
 }
 
 void router_call_held(struct router_call *call)
@@ -124,7 +124,7 @@ static void calls_flush(struct router *router, struct router_connection *connect
 {
     while (connection->first_call != NULL && connection->first_call->finished) {
         struct router_call *call = connection->first_call;
-        if (!router_is_closed(connection) && !call->muted)
+        if (!router_is_closed(connection) && !call->drops_reply)
             output_append(connection, &call->out);
         connection->first_call = call->next;
         if (connection->first_call == NULL)
@@ -150,7 +150,7 @@ void router_call_finish(struct router *router, struct router_call *call)
         router->stats.call_us_max = took_us;
     router->dispatcher->ended(router, call, took_us);
     call->finished = true;
-    if (call->muted)
+    if (call->drops_reply)
         router_buffer_clear(&call->out);
     router_call_held(call);
     if (connection->first_call == call)
@@ -162,7 +162,7 @@ struct router_buffer *router_reply_begin(struct router *router,
                                          struct router_connection *connection)
 {
     router_connection_touch(router, connection);
-    if (connection->first_call == NULL && is_muted(connection)) {
+    if (connection->first_call == NULL && drops_reply(connection)) {
         router_buffer_clear(&router->discarded);
         return &router->discarded;
     }
@@ -179,7 +179,7 @@ void router_reply_end(struct router_connection *connection)
     if (call == NULL)
         return;
     TORC_ASSERT(call->finished);
-    if (call->muted)
+    if (call->drops_reply)
         router_buffer_clear(&call->out);
     router_call_held(call);
 }

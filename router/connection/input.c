@@ -111,7 +111,7 @@ void router_input_run(struct router *router, struct router_connection *connectio
         input_run(router, connection);
     if (connection->backlog.size > 0)
         backlog_run(router, connection);
-    /* All complete commands were run. What is left is half a command that the client will not
+    /* All complete commands were run. The rest is half a command that the client will not
      * complete. */
     if (connection->input_ended && connection->backlog.size == 0 &&
         router_input_may_run(router, connection))

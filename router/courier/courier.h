@@ -180,7 +180,7 @@ const char *router_courier_warning(struct router_courier *courier);
  * moment when the courier changes to an older cluster with the same id. */
 const struct router_map *router_courier_map(const struct router_courier *courier);
 
-/* Takes a message of a node. One that makes no sense here is counted and dropped. */
+/* Takes a message of a node. Counts and drops a message that makes no sense here. */
 void router_courier_receive(struct router_courier *courier, const struct wire_envelope *envelope);
 /* The connection to a peer broke. If it led a group, the other replicas are asked at once. */
 void router_courier_peer_lost(struct router_courier *courier, uint32_t peer);

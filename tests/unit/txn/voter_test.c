@@ -260,7 +260,7 @@ Test(voter, an_abort_is_logged_only_after_a_prepare)
     bench_end(&bench);
 }
 
-/* Over the limit, the voter votes AGAIN at once. A follower answers nothing. */
+/* Over the limit, the voter votes AGAIN at once. */
 Test(voter, limits_are_enforced)
 {
     struct bench bench;

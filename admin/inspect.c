@@ -132,13 +132,6 @@ static int facts_print_json(const struct key_facts *facts)
     return 0;
 }
 
-/* Returns true if the ring has as many vnodes as its bits say. Maps come from outside. */
-static bool ring_whole(const Torc__Wire__Map *map)
-{
-    return map->ring->vnode_bits <= RING_VNODE_BITS_MAX &&
-           map->ring->n_owners == UINT64_C(1) << map->ring->vnode_bits;
-}
-
 /* Finds the cluster that the options name, and its map. Returns 0, or the exit status. */
 static int map_find(const struct admin_target_options *where, struct admin_target *ret_target,
                     Torc__Wire__Map **ret_map)
@@ -146,11 +139,6 @@ static int map_find(const struct admin_target_options *where, struct admin_targe
     int code = admin_target_find(where, ret_target);
     if (code == 0)
         code = admin_target_map(ret_target, ret_map);
-    if (code == 0 && !ring_whole(*ret_map)) {
-        torc__wire__map__free_unpacked(*ret_map, NULL);
-        code = admin_fail(
-            "the node that was asked sent a map with a damaged ring; ask another one with --nodes");
-    }
     return code;
 }
 

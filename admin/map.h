@@ -43,4 +43,7 @@ struct admin_map_spec {
 const char *admin_map_make(const struct admin_map_spec *spec, Torc__Wire__Map **ret_map);
 void admin_map_free(Torc__Wire__Map *map);
 
+/* Checks a map that a node has sent, by the same rules as a router (cluster_map_read_routes). */
+bool admin_map_is_valid(const Torc__Wire__Map *message);
+
 #endif /* TORC_ADMIN_MAP_H */

@@ -160,12 +160,10 @@ static bool members_take(struct renewal *renewal)
 {
     const struct admin_map_spec *spec = renewal->spec;
     const Torc__Wire__Map *map = renewal->map;
-    if (map->n_nodes > CLUSTER_MAP_NODES_MAX)
+    if (!admin_map_is_valid(map))
         return false;
     for (int given = 0; given < 2; given++) {
         for (size_t i = 0; i < map->n_nodes; i++) {
-            if (map->nodes[i]->storage.len != WIRE_ID_SIZE)
-                return false;
             uint32_t at = 0;
             while (at < spec->node_count && spec->nodes[at].id != map->nodes[i]->id)
                 at++;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "admin/dev_file.h"
+#include "admin/map.h"
 #include "admin/report.h"
 #include "admin/survey.h"
 #include "base/assert.h"
@@ -71,10 +72,11 @@ int admin_target_find(const struct admin_target_options *options, struct admin_t
 }
 
 struct found_map {        /* The answer of a node. */
-    Torc__Wire__Map *map; /* NULL: the node has none, or does not answer. */
+    Torc__Wire__Map *map; /* NULL: the node has no valid one, or does not answer. */
     const char *address;
     uint64_t made_ms, birth;
     bool answered;
+    bool damaged; /* The node sent a map that breaks a rule. */
 };
 
 static struct found_map map_ask(struct admin_caller *caller, const char *address)
@@ -99,7 +101,8 @@ static struct found_map map_ask(struct admin_caller *caller, const char *address
     found.birth = reply->first_entry_hash;
     reply->map = NULL;
     torc__wire__map_reply__free_unpacked(reply, NULL);
-    if (map != NULL && (map->version == 0 || map->ring == NULL || map->limits == NULL)) {
+    found.damaged = map != NULL && !admin_map_is_valid(map);
+    if (found.damaged) {
         torc__wire__map__free_unpacked(map, NULL);
         map = NULL;
     }
@@ -149,10 +152,13 @@ int admin_target_map(struct admin_target *target, Torc__Wire__Map **ret_map)
 {
     struct found_map best = {.map = NULL};
     const char *mapless = NULL; /* The first node that answers and has no map. */
+    const char *damaged = NULL; /* A node that sent a damaged map. */
     struct admin_caller *caller = admin_caller_new(&target->cluster);
     for (size_t i = 0; i < target->count; i++) {
         struct found_map found = map_ask(caller, target->addresses[i]);
-        if (found.map == NULL && found.answered && mapless == NULL)
+        if (found.damaged)
+            damaged = target->addresses[i];
+        else if (found.map == NULL && found.answered && mapless == NULL)
             mapless = target->addresses[i];
         if (is_better(&found, &best)) {
             struct found_map before = best;
@@ -164,6 +170,9 @@ int admin_target_map(struct admin_target *target, Torc__Wire__Map **ret_map)
     }
     admin_caller_free(caller);
     Torc__Wire__Map *newest = best.map;
+    if (newest == NULL && damaged != NULL)
+        return admin_fail("the node at %s sent a damaged map; ask another one with --nodes",
+                          damaged);
     if (newest == NULL && mapless != NULL)
         return admin_fail("the node at %s has no map, and no other node that was asked has one. "
                           "%s",
@@ -174,8 +183,7 @@ int admin_target_map(struct admin_target *target, Torc__Wire__Map **ret_map)
                           target->dev ? "`torc-admin dev ps` shows what runs here"
                                       : ADMIN_SILENT_HELP);
     nodes_add(target, newest);
-    if (newest->cluster.len == WIRE_ID_SIZE)
-        memcpy(target->cluster.bytes, newest->cluster.data, WIRE_ID_SIZE);
+    memcpy(target->cluster.bytes, newest->cluster.data, WIRE_ID_SIZE);
     *ret_map = newest;
     return 0;
 }

@@ -57,13 +57,13 @@ int admin_target_find(const struct admin_target_options *options, struct admin_t
 
 /*
  * Gets the newest map of any of the nodes. Free it with torc__wire__map__free_unpacked. Returns 0,
- * or 1 after it has printed that no node answers or has a map. Afterwards, the target has the
+ * or 1 after it has printed that no node answers or has a valid map. Afterwards, the target has the
  * cluster's id and every node of the map.
  */
 int admin_target_map(struct admin_target *target, Torc__Wire__Map **ret_map);
 
 /* Gets the map of the node at this address. Free it as above. Returns NULL if the node does not
- * answer or has no map. */
+ * answer or has no valid map (admin_map_is_valid). */
 Torc__Wire__Map *admin_target_map_of(struct admin_caller *caller, const char *address);
 
 /* Convert between an id and its text, "00..ff". admin_id_read returns false if the text is not 32

@@ -12,7 +12,7 @@
 
 enum { NODES = 3, GROUPS = 3, VNODES = 8, FOLLOWER = 1, LEADER = 3 };
 
-static struct wire_id cluster_id = {{0xcc}};
+static struct wire_id cluster_id = {{0xcc}}, storage_ids[NODES] = {{{1}}, {{2}}, {{3}}};
 static char no_text[] = "", version[] = "0.1.0", addresses[NODES][64];
 static Torc__Wire__Node nodes[NODES], *node_list[NODES];
 static Torc__Wire__Replica replicas[GROUPS + 1][NODES], *replica_list[GROUPS + 1][NODES];
@@ -43,6 +43,7 @@ static void shard_fill(uint32_t id)
         replica_list[id][i] = &replicas[id][i];
         reported_list[i][id] = replica;
         replicas[id][i].node = i + 1;
+        replicas[id][i].voter = 1;
         replicas[id][i].id = replica->replica = id * NODES + i + 1;
         replica->group = id;
         replica->trouble = no_text;
@@ -59,6 +60,8 @@ static void set_up(void)
     torc__wire__limits__init(&limits);
     torc__wire__ballot__init(&ballot);
     ballot.round = 1;
+    limits.key_size_max = limits.value_size_max = 100;
+    limits.request_size_max = 1000;
     for (uint32_t id = 0; id <= GROUPS; id++)
         shard_fill(id);
     for (uint32_t i = 0; i < NODES; i++) {
@@ -67,6 +70,7 @@ static void set_up(void)
         node_list[i] = &nodes[i];
         nodes[i].id = replies[i].node = i + 1;
         nodes[i].address = addresses[i];
+        nodes[i].storage = (ProtobufCBinaryData){WIRE_ID_SIZE, storage_ids[i].bytes};
         replies[i].map_version = 5;
         replies[i].replicas = reported_list[i];
         replies[i].n_replicas = GROUPS;
@@ -99,6 +103,7 @@ static void set_up(void)
     map.ring = &ring;
     map.limits = &limits;
     map.next_group = GROUPS;
+    map.next_replica = (GROUPS + 1) * NODES + 1;
     status.map = &map;
     status.count = NODES;
 }

@@ -167,6 +167,7 @@ static void run(const char *path, uint64_t count, size_t value_size, uint64_t be
     struct place *others = places_new(before, false), *places = places_new(count, true);
     rows_write(&stores, OTHER_GROUP, others, before, value_size);
     wait_idle();
+    store_rocks_expect_bulk(stores.rocks, true); /* As a node does during such a move. */
     puts("ready");
     fflush(stdout);
     (void)getchar();

@@ -1,6 +1,5 @@
 #include "store/driver/compactor.h"
 
-#include <errno.h>
 #include <pthread.h>
 #include <rocksdb/c.h>
 #include <signal.h>
@@ -37,6 +36,7 @@ enum {
     /* To leave the low-space state, the disk must have the required space and this fraction of it
      * in addition. */
     ROOM_SHARE = 8,
+    BULK_FREE_GIB = 8, /* Compactions wait only with this much free space beside their own. */
 };
 
 struct store_compactor {
@@ -45,6 +45,7 @@ struct store_compactor {
     uint64_t free_size_min;
     _Atomic uint64_t deleted; /* Rows deleted since the last compaction of the whole store began. */
     _Atomic uint64_t upcoming_size;
+    atomic_bool bulk;
 
     pthread_t thread, worker;
     pthread_mutex_t mutex;
@@ -55,7 +56,8 @@ struct store_compactor {
     /* Used by the thread only: */
     uint64_t compacted;  /* The value of `deleted` when the worker was started. */
     bool worker_started; /* The worker was started and must be joined. */
-    bool low_space;      /* Automatic compactions are disabled. */
+    bool low_space;      /* The next automatic compaction may not fit. */
+    bool disabled;       /* Automatic compactions are disabled. */
     bool checked;
     uint64_t retry_ms;
     uint64_t deleted_seen, deletes_rest_ms; /* Since when `deleted` has been `deleted_seen`. */
@@ -108,6 +110,14 @@ bool store_compaction_fits(uint64_t size, uint64_t free_bytes, uint64_t free_siz
            free_bytes - free_size_min >= size + (low_space ? size / ROOM_SHARE : 0);
 }
 
+bool store_compaction_may_wait(const struct store_levels *levels, uint64_t free_bytes,
+                               bool compacts)
+{
+    return !compacts && levels->first_files < STORE_BULK_FILES_MAX &&
+           store_compaction_fits(store_levels_upcoming_size(levels), free_bytes,
+                                 (uint64_t)BULK_FREE_GIB << 30, false);
+}
+
 bool store_compaction_is_due(uint64_t deleted, uint64_t rows, uint64_t rest_ms, bool low_space)
 {
     uint64_t share = low_space                   ? DELETED_LOW_SHARE
@@ -153,11 +163,11 @@ static struct store_levels levels_of(const struct store_compactor *compactor)
 /* ---- Compactions ---- */
 
 /* RocksDB also saves the option in a file. It does not matter if that fails. */
-static void set_low_space(struct store_compactor *compactor, bool low_space)
+static void set_disabled(struct store_compactor *compactor, bool disabled)
 {
-    const char *name = "disable_auto_compactions", *value = low_space ? "true" : "false";
+    const char *name = "disable_auto_compactions", *value = disabled ? "true" : "false";
     char *error = NULL;
-    compactor->low_space = low_space;
+    compactor->disabled = disabled;
     rocksdb_set_options(compactor->db, 1, &name, &value, &error);
     rocksdb_free(error);
 }
@@ -278,6 +288,13 @@ static uint64_t deletes_rest(struct store_compactor *compactor)
     return now_ms() - compactor->deletes_rest_ms;
 }
 
+/* Returns true if RocksDB runs a compaction, or is about to. */
+static bool compacts(const struct store_compactor *compactor)
+{
+    return !compactor->disabled && (property(compactor, "rocksdb.num-running-compactions") > 0 ||
+                                    property(compactor, "rocksdb.compaction-pending") > 0);
+}
+
 /* Decides whether RocksDB may compact automatically, and whether to start a compaction now. */
 static void check(struct store_compactor *compactor)
 {
@@ -287,11 +304,14 @@ static void check(struct store_compactor *compactor)
     (void)has_failed(compactor); /* A flush or an automatic compaction. */
     bool low_space = !store_compaction_fits(upcoming, free_bytes, compactor->free_size_min,
                                             compactor->low_space);
-    if (low_space != compactor->low_space)
-        set_low_space(compactor, low_space);
+    bool waits =
+        compactor->bulk && store_compaction_may_wait(&levels, free_bytes, compacts(compactor));
+    compactor->low_space = low_space;
+    if ((low_space || waits) != compactor->disabled)
+        set_disabled(compactor, low_space || waits);
     uint64_t rest_ms = deletes_rest(compactor);
     uint64_t unflushed = property(compactor, "rocksdb.cur-size-all-mem-tables");
-    if (now_ms() < compactor->retry_ms ||
+    if (waits || now_ms() < compactor->retry_ms ||
         !store_compaction_fits(unflushed, free_bytes, compactor->free_size_min, false))
         return;
     uint64_t rows = property(compactor, "rocksdb.estimate-num-keys");
@@ -304,16 +324,15 @@ static void check(struct store_compactor *compactor)
 
 /* ---- The thread ---- */
 
-/* Waits. Returns false when the compactor should end. */
+/* Waits for at most this time. Returns false when the compactor should end. */
 static bool pause_for(struct store_compactor *compactor, uint64_t ms)
 {
     uint64_t until_ms = now_ms() + ms;
     struct timespec until = {.tv_sec = (time_t)(until_ms / 1000),
                              .tv_nsec = (long)(until_ms % 1000) * 1000000};
-    int waited = 0;
     pthread_mutex_lock(&compactor->mutex);
-    while (!compactor->stopping && waited != ETIMEDOUT)
-        waited = pthread_cond_timedwait(&compactor->wake, &compactor->mutex, &until);
+    if (!compactor->stopping)
+        (void)pthread_cond_timedwait(&compactor->wake, &compactor->mutex, &until);
     bool go_on = !compactor->stopping;
     pthread_mutex_unlock(&compactor->mutex);
     return go_on;
@@ -345,7 +364,7 @@ struct store_compactor *store_compactor_new(const struct store_compactor_config 
     compactor->path = strdup(config->path);
     TORC_ASSERT(compactor->path != NULL);
     compactor->free_size_min = config->free_size_min;
-    compactor->low_space = config->started_without;
+    compactor->low_space = compactor->disabled = config->started_without;
     pthread_condattr_t attributes;
     pthread_condattr_init(&attributes);
     pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
@@ -376,6 +395,12 @@ void store_compactor_deleted(struct store_compactor *compactor, size_t count)
 {
     if (count > 0)
         compactor->deleted += count;
+}
+
+void store_compactor_expect_bulk(struct store_compactor *compactor, bool bulk)
+{
+    if (atomic_exchange(&compactor->bulk, bulk) != bulk)
+        pthread_cond_signal(&compactor->wake); /* If this is missed, the next check follows soon. */
 }
 
 uint64_t store_compactor_upcoming_size(const struct store_compactor *compactor)

@@ -24,7 +24,9 @@ enum {
      * files. */
     LEVEL0_COMPACTION_FILES = 8,
     LEVEL1_SIZE = 512 << 20,
-    LEVEL0_SLOWDOWN_FILES = 20,
+    /* Leaves room for the files that come during the compaction after a bulk load. RocksDB stops
+     * writes at 36. */
+    LEVEL0_SLOWDOWN_FILES = STORE_BULK_FILES_MAX + 12,
     LEVEL0_FLUSH_FILES_MAX = LEVEL0_SLOWDOWN_FILES - 2,
     /* After a flush without space, RocksDB looks for space every 5 s and then resumes. If it does
      * not resume in this time although there is space, only a new start helps. */
@@ -194,6 +196,9 @@ static struct store_iterator *rocks_iterate(struct store_kv *store,
     iterator->options = rocksdb_readoptions_create();
     if (snapshot != NULL)
         rocksdb_readoptions_set_snapshot(iterator->options, snapshot->snapshot);
+    /* A walk reads each block once, and would push the blocks of clients' reads out of the cache. */
+    if (first.size > 0 && first.data[0] == kv->bulk_key)
+        rocksdb_readoptions_set_fill_cache(iterator->options, 0);
     if (end.size > 0)
         rocksdb_readoptions_set_iterate_upper_bound(
             iterator->options, (const char *)iterator->bounds + first.size, end.size);
@@ -431,6 +436,11 @@ uint64_t store_rocks_upcoming_size(struct store_kv *store)
     const struct rocks_kv *kv = rocks_of(store);
     return store_compactor_upcoming_size(kv->compactor) +
            property(kv, "rocksdb.cur-size-all-mem-tables");
+}
+
+void store_rocks_expect_bulk(struct store_kv *store, bool bulk)
+{
+    store_compactor_expect_bulk(rocks_of(store)->compactor, bulk);
 }
 
 /* ---- Lifecycle ---- */

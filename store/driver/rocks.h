@@ -60,6 +60,9 @@ enum torc_status store_rocks_open(const struct store_rocks_config *config, char 
  * compaction. */
 uint64_t store_rocks_upcoming_size(struct store_kv *kv);
 
+/* Tells whether rows are arriving in bulk. Meanwhile the store compacts less often (compactor.h). */
+void store_rocks_expect_bulk(struct store_kv *kv, bool bulk);
+
 /* True if the error says that RocksDB refused a write because it would have had to wait for flushes
  * or compactions. Public for its test. */
 bool store_rocks_is_stall(const char *error);

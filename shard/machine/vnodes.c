@@ -40,42 +40,39 @@ size_t shard_move_op_write(size_t entry_size, uint8_t *at, size_t capacity)
 struct shard_vnode_scan {
     const struct shard_machine *machine;
     struct store_snapshot *snapshot;
+    struct shard_vnode_range range;
+    /* NULL before the first row is read. An iterator keeps RocksDB's memtables and files alive, and a
+     * leader may hold hundreds of scans that it reads later. */
     struct store_iterator *iterator;
 };
 
-static struct shard_vnode_scan *scan_begin(const struct shard_machine *machine,
-                                           struct base_bytes first,
-                                           const struct shard_vnode_range *range)
+static void scan_seek(struct shard_vnode_scan *scan, struct base_bytes first)
 {
-    struct shard_vnode_scan *scan = base_alloc(machine->allocator, sizeof(*scan));
-    scan->machine = machine;
-    scan->snapshot = store_kv_snapshot(machine->kv);
-    scan->iterator = store_kv_iterate(machine->kv, scan->snapshot, first,
-                                      base_bytes_of(range->end, range->end_size));
-    return scan;
+    scan->iterator = store_kv_iterate(scan->machine->kv, scan->snapshot, first,
+                                      base_bytes_of(scan->range.end, scan->range.end_size));
 }
 
 struct shard_vnode_scan *shard_vnode_scan_new(const struct shard_machine *machine, uint32_t vnode)
 {
     TORC_ASSERT(!machine->unwritten);
-    struct shard_vnode_range range;
-    shard_vnode_range(machine, vnode, 0 /* token */, &range);
-    return scan_begin(machine, base_bytes_of(range.first, sizeof(range.first)), &range);
+    struct shard_vnode_scan *scan = base_alloc_zero(machine->allocator, sizeof(*scan));
+    scan->machine = machine;
+    scan->snapshot = store_kv_snapshot(machine->kv);
+    shard_vnode_range(machine, vnode, 0 /* token */, &scan->range);
+    return scan;
 }
 
 struct shard_vnode_scan *shard_vnode_scan_after(const struct shard_machine *machine,
                                                 struct base_bytes key)
 {
-    TORC_ASSERT(!machine->unwritten);
-    struct shard_vnode_range range;
     unsigned vnode_bits = machine->config.vnode_bits;
     uint64_t token = ring_token(key, vnode_bits);
     size_t size = SHARD_KEY_DATA_SIZE + key.size + 1;
     uint8_t *first = base_alloc(machine->allocator, size);
     shard_key_data_write(first, machine->config.group, token, key);
     first[size - 1] = 0; /* `key` with a zero byte is the first one that can follow `key`. */
-    shard_vnode_range(machine, ring_vnode(token, vnode_bits), 0 /* token */, &range);
-    struct shard_vnode_scan *scan = scan_begin(machine, base_bytes_of(first, size), &range);
+    struct shard_vnode_scan *scan = shard_vnode_scan_new(machine, ring_vnode(token, vnode_bits));
+    scan_seek(scan, base_bytes_of(first, size));
     base_free(machine->allocator, first, size);
     return scan;
 }
@@ -101,6 +98,8 @@ enum torc_status shard_vnode_scan_next(struct shard_vnode_scan *scan, struct mov
 {
     struct base_bytes state_key, value, key;
     uint64_t token;
+    if (scan->iterator == NULL)
+        scan_seek(scan, base_bytes_of(scan->range.first, sizeof(scan->range.first)));
     enum torc_status status = store_iterator_next(scan->iterator, &state_key, &value);
     if (status == TORC_OK)
         status = shard_key_data_read(state_key, &token, &key);

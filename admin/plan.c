@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "move/pace.h"
 #include "ring/checker.h"
 #include "ring/token.h"
 
@@ -228,10 +227,11 @@ struct admin_plan_forecast admin_plan_forecast(const struct admin_plan *plan, ui
             return (struct admin_plan_forecast){.size_known = false};
         double part = (double)shard->gives / shard->owns;
         double bytes = part * (double)shard->size.bytes;
-        forecast.keys += (uint64_t)(part * (double)shard->size.keys);
+        uint64_t keys = (uint64_t)(part * (double)shard->size.keys);
+        forecast.keys += keys;
         forecast.bytes += (uint64_t)bytes;
         uint64_t own_ms =
-            move_pace_duration_ms(shard->gives, (uint64_t)bytes, shard->busy, bytes_max);
+            move_pace_duration_ms(shard->gives, keys, (uint64_t)bytes, shard->load, bytes_max);
         ms = own_ms > ms ? own_ms : ms;
     }
     forecast.ms = ms;

@@ -12,6 +12,7 @@
 #include <stdio.h>
 
 #include "admin/size.h"
+#include "move/pace.h"
 #include "ring/planner.h"
 #include "wire/torc.pb-c.h"
 
@@ -30,7 +31,7 @@ struct admin_plan_shard {
     uint32_t owns, wanted;  /* Vnodes that the map gives the shard now, and as their target. */
     uint32_t gives, gets;   /* Vnodes that the plan moves away from the shard, and to it. */
     struct admin_size size; /* Set by the caller before a forecast. */
-    bool busy;              /* Clients write to the shard. Set by the caller, too. */
+    struct move_load load;  /* The load of the shard's leader. Set by the caller, too. */
 };
 
 struct admin_plan {
@@ -67,7 +68,7 @@ struct admin_plan_forecast {
     bool time_known;
     uint64_t ms;
 };
-/* Estimates the moves of a plan. The caller has set `size` and `busy` of its shards. `bytes_max` is
+/* Estimates the moves of a plan. The caller has set `size` and `load` of its shards. `bytes_max` is
  * the limit per second and shard: 0 for what clients leave, or ADMIN_RATE_OFF. */
 struct admin_plan_forecast admin_plan_forecast(const struct admin_plan *plan, uint64_t bytes_max);
 

@@ -9,8 +9,7 @@
 #include "admin/report.h"
 #include "base/assert.h"
 
-/* Clients write to a shard if its log gets more than BUSY_ENTRIES entries in BUSY_LOOK_MS. */
-enum { BUSY_LOOK_MS = 300, BUSY_ENTRIES = 15 };
+enum { LOAD_LOOK_MS = 500 };
 
 int admin_weights_read(const struct admin_texts *texts, struct admin_weights *ret_weights)
 {
@@ -47,32 +46,36 @@ void admin_throttle_remark(const Torc__Wire__Map *map, FILE *out)
                     admin_bytes(bytes_max, rate));
 }
 
-/* Returns how many entries the shard's log has, or 0 if the shard has no leader. */
-static uint64_t entries_of(const struct admin_status *status, uint32_t shard)
+/* Returns the load of a shard's leader between two statuses. */
+static struct move_load load_of(const struct admin_status *before, const struct admin_status *after,
+                                uint32_t shard)
 {
-    size_t node;
-    const Torc__Wire__ReplicaStatus *leader = admin_status_leader(status, shard, &node);
-    return leader == NULL ? 0 : leader->chosen;
+    size_t first_at, last_at;
+    const Torc__Wire__ReplicaStatus *first = admin_status_leader(before, shard, &first_at);
+    const Torc__Wire__ReplicaStatus *last = admin_status_leader(after, shard, &last_at);
+    if (first == NULL || last == NULL)
+        return (struct move_load){.writing_percent = 0};
+    const Torc__Wire__StatusReply *node = after->nodes[last_at].reply;
+    struct move_load load = {.processors = {node->processors, node->processors_busy_percent}};
+    uint64_t from_ms = before->nodes[first_at].reply->uptime_ms;
+    if (first->replica == last->replica && first->writing_ms < last->writing_ms &&
+        from_ms < node->uptime_ms)
+        load.writing_percent =
+            (uint32_t)((last->writing_ms - first->writing_ms) * 100 / (node->uptime_ms - from_ms));
+    return load;
 }
 
-/* Finds the shards to which clients write, since these give vnodes away more slowly. Call this
- * before the moves begin: they add entries to the logs, too. */
-static void busy_find(const struct admin_target *target, struct admin_plan *plan)
+/* Measures the load of each shard, since busy ones give vnodes away more slowly. */
+static void loads_measure(const struct admin_target *target, struct admin_plan *plan)
 {
-    static struct admin_status now;
-    uint64_t *entries = calloc(plan->shard_count, sizeof(*entries));
-    TORC_ASSERT(entries != NULL);
-    admin_status_discover(target, &now);
+    static struct admin_status before, after;
+    admin_status_discover(target, &before);
+    admin_sleep_ms(LOAD_LOOK_MS);
+    admin_status_discover(target, &after);
     for (size_t i = 0; i < plan->shard_count; i++)
-        entries[i] = entries_of(&now, plan->shards[i].id);
-    admin_status_free(&now);
-    admin_sleep_ms(BUSY_LOOK_MS);
-    admin_status_discover(target, &now);
-    for (size_t i = 0; i < plan->shard_count; i++)
-        plan->shards[i].busy =
-            entries[i] > 0 && entries_of(&now, plan->shards[i].id) > entries[i] + BUSY_ENTRIES;
-    admin_status_free(&now);
-    free(entries);
+        plan->shards[i].load = load_of(&before, &after, plan->shards[i].id);
+    admin_status_free(&before);
+    admin_status_free(&after);
 }
 
 int admin_ring_plan(const struct admin_target *target, const struct admin_status *status,
@@ -86,7 +89,7 @@ int admin_ring_plan(const struct admin_target *target, const struct admin_status
     for (size_t i = 0; i < ret_plan->shard_count; i++)
         ret_plan->shards[i].size = admin_size_ask(status, ret_plan->shards[i].id);
     if (ret_plan->moves > 0)
-        busy_find(target, ret_plan);
+        loads_measure(target, ret_plan);
     *ret_forecast = admin_plan_forecast(
         ret_plan, status->map->moves == NULL ? 0 : status->map->moves->bytes_max);
     return 0;

@@ -6,7 +6,8 @@
 #include "admin/progress.h"
 #include "admin/report.h"
 
-enum { LOOK_MS = 500 };
+/* The last tenth of the moves is watched more closely, so that the command ends soon after them. */
+enum { LOOK_MS = 500, LOOK_END_MS = 100, END_SHARE = 10 };
 
 #define PAUSED_TEXT "moves are paused; `torc-admin rebalance --resume` lets them go on"
 /* Does not suggest resuming the moves: that would delete old copies that may still be needed. */
@@ -145,7 +146,7 @@ int admin_watch(const struct admin_target *target, uint64_t map_version, FILE *o
     signals_take();
     bool done = step(&watch);
     while (!done && ended == 0) {
-        admin_sleep_ms(LOOK_MS);
+        admin_sleep_ms(watch.pace.left < watch.pace.total / END_SHARE ? LOOK_END_MS : LOOK_MS);
         done = step(&watch);
     }
     signals_leave();

@@ -10,7 +10,6 @@ enum {
     /* Finished counts that are kept until their source asks. A source whose count was dropped hears
      * that the rows were not counted. */
     COUNTS_KEPT_MAX = 256,
-    COUNT_COST = 4, /* For the pace, counting a row costs a quarter of copying it. */
 };
 
 struct mover_count *mover_count_of(const struct move_mover *mover, uint32_t vnode,
@@ -125,7 +124,7 @@ void mover_counts_turn(struct move_mover *mover, const struct move_turn *turn)
             return;
         }
         size_t bytes = count_rows(mover, count, left);
-        move_pace_spend(&mover->pace, bytes / COUNT_COST);
+        move_pace_spend(&mover->pace, bytes / MOVE_PACE_COUNT_SHARE);
         left -= bytes < left ? bytes : left;
         if (count->done && count->source != 0)
             mover_sink_answer(mover, count->vnode, count->source, &count->name, MOVE_OBSTACLE_NONE,

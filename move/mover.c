@@ -9,7 +9,7 @@ enum {
     MOVER_RECEIVED_BYTES_MAX = 16 << 20,
     MOVER_RETRY_MS = 5,
     MOVER_POSTPONE_MS = 30000,
-    MOVER_REST_MS = 3000, /* Deletions begin if no copy has gone on for this time. */
+    MOVER_REST_MS = 3000, /* Postponed work begins if no copy has gone on for this time. */
 };
 
 /* ---- Lifecycle ---- */
@@ -222,6 +222,7 @@ void move_mover_mapped(struct move_mover *mover)
 void move_mover_wrote(struct move_mover *mover, uint64_t ms)
 {
     move_pace_wrote(&mover->pace, ms);
+    mover->history->counters.writing_ms += ms;
 }
 
 /* ---- The turn ---- */
@@ -255,10 +256,6 @@ static void delete_rows(struct move_mover *mover, const struct move_turn *turn)
     uint32_t vnode = mover->leaving;
     if (vnode == MOVER_NO_VNODE || mover_proposed_of(mover, vnode) > 0 || mover->postpones)
         return;
-    if (turn->now_ms < mover->delete_from_ms) {
-        mover_wake(mover, mover->delete_from_ms);
-        return;
-    }
     if (mover->group.vnode(mover->group.context, vnode)->state != MOVE_LEAVING) {
         mover->leaving = MOVER_NO_VNODE;
         mover->look_at_all = true;
@@ -308,37 +305,30 @@ static bool copies_go_on(const struct move_mover *mover)
  * With --throttle off, copies have disks and processors for themselves, and what has moved is
  * compared and deleted a little later. RocksDB then has fewer deletes between new rows, for which
  * it would compact the same files again and again. Other groups may still copy when this one has
- * ended, so deletions wait for a moment more. But old rows need space, so nothing waits for longer
+ * ended, so both wait for a moment more. But old rows need space, so nothing waits for longer
  * than MOVER_POSTPONE_MS.
  */
 static void postpone(struct move_mover *mover, const struct move_turn *turn)
 {
-    bool goes_on = copies_go_on(mover);
     bool may_wait = turn->bytes_max == MOVE_PACE_UNLIMITED && !turn->disk_full &&
                     turn->now_ms >= mover->awaited_until_ms;
-    bool first = may_wait && goes_on;
     if (turn->now_ms >= mover->copied_until_ms)
         mover->copied_from_ms = turn->now_ms;
-    if (goes_on)
+    if (copies_go_on(mover))
         mover->copied_until_ms = turn->now_ms + MOVER_REST_MS;
-    mover->delete_from_ms = !may_wait ? 0
-                            : mover->copied_until_ms < mover->copied_from_ms + MOVER_POSTPONE_MS
-                                ? mover->copied_until_ms
-                                : mover->copied_from_ms + MOVER_POSTPONE_MS;
-    if (!first)
-        mover->postponed_ms = 0;
-    else if (mover->postponed_ms == 0)
-        mover->postponed_ms = turn->now_ms;
-    mover->postpones = first && turn->now_ms - mover->postponed_ms < MOVER_POSTPONE_MS;
+    uint64_t until_ms = mover->copied_from_ms + MOVER_POSTPONE_MS;
+    if (mover->copied_until_ms < until_ms)
+        until_ms = mover->copied_until_ms;
+    mover->postpones = may_wait && turn->now_ms < until_ms;
     if (mover->postpones)
-        mover_wake(mover, mover->postponed_ms + MOVER_POSTPONE_MS);
+        mover_wake(mover, until_ms);
 }
 
 void move_mover_turn(struct move_mover *mover, const struct move_turn *turn)
 {
     mover->wake_at_ms = UINT64_MAX;
     mover->wants_quiet = false;
-    move_pace_turn(&mover->pace, turn->now_ms, turn->bytes_max);
+    move_pace_turn(&mover->pace, turn->now_ms, turn->bytes_max, turn->processors);
     postpone(mover, turn);
     /* Counts come first, because new copies may use up what the pace allows. */
     mover_counts_turn(mover, turn);

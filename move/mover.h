@@ -33,6 +33,7 @@
 #include "move/entry.h"
 #include "move/message.h"
 #include "move/outage.h"
+#include "move/pace.h"
 
 struct move_mover; /* Opaque. */
 
@@ -83,6 +84,7 @@ struct move_turn {
     /* Limit for all copies that the group sends, per second. 0: use the capacity that clients
      * leave. */
     uint64_t bytes_max;
+    struct move_processors processors;
     /* Proposes an entry (move/entry.h) for the group's log. Returns false if the log has no room
      * now. */
     bool (*propose)(void *context, struct base_bytes entry);
@@ -131,6 +133,7 @@ struct move_mover_counters {
      * this leader knows that the destination owns the vnode. Vnodes that another leader had sealed
      * are missing. */
     struct move_outages outages;
+    uint64_t writing_ms; /* The sum of the times given to move_mover_wrote. */
 };
 
 /* Each mover of a replica leaves this to the next one. Starts as all zero. */

@@ -140,13 +140,10 @@ struct move_mover {
     /* The list of all copies, and the copy of each vnode or NULL. */
     struct mover_copy *copies, **copy_of;
     struct move_pace pace;
-    /* Comparisons and deletions wait until copies are done. They have waited since
-     * `postponed_ms`. */
-    bool postpones;
-    uint64_t postponed_ms;
+    bool postpones; /* Comparisons and deletions wait until copies are done. */
     /* Copies have gone on since copied_from_ms, with pauses of less than MOVER_REST_MS. They count as
-     * ended at copied_until_ms. No row is deleted before delete_from_ms. */
-    uint64_t copied_from_ms, copied_until_ms, delete_from_ms;
+     * ended at copied_until_ms. */
+    uint64_t copied_from_ms, copied_until_ms;
     /* Until then another group waits for a deletion here, so deletions are not postponed. */
     uint64_t awaited_until_ms;
     bool wants_quiet;

@@ -16,6 +16,9 @@ enum {
     SOURCE_OPEN_MOST = 4096,  /* but never more than this. */
 };
 
+_Static_assert((int)MOVE_PACE_ROW_COST == (int)MOVE_ROW_HEAD_SIZE,
+               "forecasts know the size of rows");
+
 /* ---- Copies ---- */
 
 struct mover_copy *mover_copy_of(const struct move_mover *mover, uint32_t vnode)
@@ -128,6 +131,18 @@ static bool has_room(const struct move_mover *mover)
     return count < MOVE_OFFERS_MAX && active < mover->config.copies_max;
 }
 
+/* Returns true if a copy could send more rows than the pace has allowed. It gets the budget before a
+ * new copy does: the longer a copy takes, the more keys are written meanwhile and sent twice. */
+static bool rows_wait_for_pace(const struct move_mover *mover)
+{
+    if (mover->pace.limit == MOVE_PACE_UNLIMITED)
+        return false;
+    const struct mover_copy *copy = mover->copies;
+    while (copy != NULL && (copy->scan == NULL || copy->bytes >= mover->config.window_bytes))
+        copy = copy->next;
+    return copy != NULL;
+}
+
 static void copy_begin(struct move_mover *mover, uint32_t vnode, const struct move_vnode *log,
                        const struct move_wish *wish, uint64_t now_ms)
 {
@@ -139,7 +154,7 @@ static void copy_begin(struct move_mover *mover, uint32_t vnode, const struct mo
     };
     struct mover_copy *copy = copy_add(mover, vnode, wish->target, &name, now_ms);
     copy->stage = MOVER_OFFER;
-    move_pace_spend_vnode(&mover->pace);
+    move_pace_spend(&mover->pace, MOVE_PACE_VNODE_COST);
     mover->history->look_from = vnode + 1 < mover->config.vnode_count ? vnode + 1 : 0;
     mover->history->counters.copies++;
 }
@@ -601,11 +616,11 @@ void mover_source_look(struct move_mover *mover, uint32_t vnode, const struct mo
         wish.target == mover->config.group || wish.order <= log->epoch || turn->paused ||
         !has_room(mover))
         return;
-    if (move_pace_allows_vnode(&mover->pace)) {
+    if (move_pace_allows(&mover->pace) && !rows_wait_for_pace(mover)) {
         copy_begin(mover, vnode, log, &wish, turn->now_ms);
     } else {
         mover->look_at_all = true;
-        mover_wake(mover, move_pace_wake_vnode_at(&mover->pace));
+        mover_wake(mover, move_pace_wake_at(&mover->pace));
     }
 }
 

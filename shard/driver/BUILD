@@ -42,6 +42,14 @@ cc_library(
     ],
 )
 
+cc_library(
+    name = "processors",
+    srcs = ["processors.c"],
+    hdrs = ["processors.h"],
+    visibility = ["//tests:__subpackages__"],
+    deps = ["//move:pace"],
+)
+
 # Runs instead of a node whose state is damaged.
 cc_library(
     name = "refusal",
@@ -111,6 +119,7 @@ cc_library(
     deps = [
         ":config",
         ":disk",
+        ":processors",
         ":refusal",
         ":renewal",
         ":storage",

@@ -12,6 +12,7 @@
 #include "net/net.h"
 #include "shard/node/clock_watch.h"
 #include "shard/driver/disk.h"
+#include "shard/driver/processors.h"
 #include "shard/driver/refusal.h"
 #include "shard/driver/renewal.h"
 #include "shard/driver/storage.h"
@@ -61,6 +62,7 @@ struct host {
     uint32_t led[CLUSTER_GROUPS_MAX];
     size_t led_count;
     uint32_t map_nodes, map_groups; /* In the map that was logged last. */
+    struct shard_processors processors;
     struct shard_clock_watch clocks;
     uint64_t clock_log_at_ms; /* The next line about a clock may be logged then. */
     int exit_code;
@@ -98,7 +100,8 @@ static bool is_among(struct net_peer *const *peers, size_t count, const struct n
     return i < count;
 }
 
-/* Connects to the nodes of a newer map, and disconnects from addresses that are no longer in it. */
+/* Connects to the nodes of a newer map, and disconnects from addresses that are no longer in it. Tells
+ * the store whether the map sends it rows in bulk. */
 static void follow_map(struct host *host)
 {
     const struct cluster_map *map = shard_node_map(host->node);
@@ -108,6 +111,7 @@ static void follow_map(struct host *host)
     size_t before_count = host->peer_count;
     memcpy(before, host->peers, before_count * sizeof(before[0]));
     host->map_version = map->version;
+    store_rocks_expect_bulk(host->storage.rocks, shard_node_takes_bulk(host->node));
     host->peer_count = 0;
     for (uint32_t i = 0; i < map->node_count; i++) {
         const struct cluster_map_node *node = &map->nodes[i];
@@ -387,6 +391,8 @@ static void on_facts(uv_timer_t *timer)
     struct host *host = timer->data;
     shard_disk_ask_facts(host->disk);
     measure_disk(host);
+    shard_processors_measure(&host->processors);
+    shard_node_processors(host->node, host->processors.measured);
     log_kept_copies(host);
     log_leaders(host);
     flush_last_deletes(host);

@@ -27,6 +27,7 @@ cc_library(
         "//base",
         "//cluster",
         "//move",
+        "//move:pace",
         "//paxos",
         "//shard/machine",
         "//store:kv",

@@ -11,6 +11,7 @@
 
 #include "base/alloc.h"
 #include "base/buffer.h"
+#include "move/pace.h"
 #include "paxos/consensus.h"
 #include "shard/group/codec.h"
 #include "store/record.h"
@@ -95,6 +96,7 @@ struct shard_turn {
     const struct base_allocator *allocator;
     struct base_pool *pool;
     uint64_t now_ms;
+    struct move_processors processors; /* As the driver last measured them. */
     struct shard_log_batch *log;
     struct shard_replies replies;
     /* Returns the outbox for messages to a node. NULL: the node is unknown, drop the message. */

@@ -256,6 +256,7 @@ void shard_moves_turn(struct shard_moves *moves, const struct shard_moves_turn *
         .disk_full = turn->disk_full,
         .paused = moves->map->moves.paused,
         .bytes_max = moves->map->moves.bytes_max,
+        .processors = turn->processors,
         .propose = turn_propose,
         .propose_next = turn_propose_next,
         .send = turn_send,

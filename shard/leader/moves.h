@@ -47,6 +47,7 @@ struct shard_moves_turn {
     uint64_t now_ms;
     bool quiet;     /* All proposed entries are applied. */
     bool disk_full; /* The group takes no writes that add data. */
+    struct move_processors processors;
 };
 /* Sends and proposes everything that is due. Call it only on the leader, when all applied changes
  * are written. */

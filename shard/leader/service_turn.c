@@ -17,6 +17,21 @@ static struct wire_request read_queued(struct base_bytes bytes)
     return request;
 }
 
+/* Whether all these requests are steps of moves. If they were timed as clients' writes, moves would
+ * give way to themselves. */
+static bool are_moves(struct base_bytes requests)
+{
+    while (requests.size > 0) {
+        struct wire_request request = read_queued(requests);
+        struct wire_op op;
+        size_t cursor = 0, size = request.encoded.size;
+        if (!wire_op_next(&request, &cursor, &op) || op.type != WIRE_OP_MOVE)
+            return false;
+        requests = base_bytes_of(requests.data + size, requests.size - size);
+    }
+    return true;
+}
+
 /* Returns a buffer for an entry with requests of this size. NULL: the pool is full. */
 static struct base_buffer *entry_new(struct shard_service *service, size_t requests_size)
 {
@@ -50,13 +65,13 @@ static enum torc_status propose_entry(struct shard_service *service, uint64_t st
     base_buffer_unref(entry);
     if (status != TORC_OK)
         return status;
-    shard_waiting_drop(&service->waiting, size);
-    if (service->timed_slot == 0) {
+    if (service->timed_slot == 0 && !are_moves(base_bytes_of(waiting.data, size))) {
         struct consensus_info info;
         shard_group_info(service->group, &info);
         service->timed_slot = info.last;
         service->timed_from_ms = turn->now_ms;
     }
+    shard_waiting_drop(&service->waiting, size);
     return TORC_OK;
 }
 
@@ -191,14 +206,16 @@ static bool moves_are_due(const struct shard_service *service, uint64_t now_ms)
            (shard_moves_wants_quiet(service->moves) && is_quiet(service));
 }
 
-static void lead_moves(struct shard_service *service, uint64_t now_ms,
+static void lead_moves(struct shard_service *service, const struct shard_turn *turn,
                        const struct shard_leader_sink *sink)
 {
-    if (!moves_are_due(service, now_ms))
+    if (!moves_are_due(service, turn->now_ms))
         return;
-    const struct shard_moves_turn turn = {
-        .now_ms = now_ms, .quiet = is_quiet(service), .disk_full = service->shortage.node != 0};
-    shard_moves_turn(service->moves, &turn, sink);
+    const struct shard_moves_turn moves_turn = {.now_ms = turn->now_ms,
+                                                .quiet = is_quiet(service),
+                                                .disk_full = service->shortage.node != 0,
+                                                .processors = turn->processors};
+    shard_moves_turn(service->moves, &moves_turn, sink);
 }
 
 /* Whether the cluster map wants to remove the group. */
@@ -227,7 +244,7 @@ static void lead_parts(struct shard_service *service, const struct shard_clocks 
                                      .answer = sink_answer,
                                      .context = &at};
     service->upkeep.closes = is_closing(service);
-    lead_moves(service, turn->now_ms, &sink);
+    lead_moves(service, turn, &sink);
     if (!shard_moves_wants_quiet(service->moves))
         shard_upkeep_turn(&service->upkeep, service_next_stamp(service, clocks, turn->now_ms),
                           &sink);

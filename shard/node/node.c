@@ -7,7 +7,9 @@
 #include "base/mutant.h"
 #include "base/version.h"
 #include "cluster/codec.h"
+#include "ring/token.h"
 #include "shard/machine/keys.h"
+#include "shard/machine/vnodes.h"
 #include "shard/node/node_int.h"
 
 enum { NODE_ARENA_SIZE_MAX = 32 * 1024 * 1024 };
@@ -415,13 +417,37 @@ bool shard_node_lease_holds(const struct shard_node *node, uint32_t group, uint6
            shard_group_lease_holds(replica->consensus, now_ms);
 }
 
+void shard_node_processors(struct shard_node *node, struct move_processors processors)
+{
+    node->turn.processors = processors;
+}
+
+bool shard_node_takes_bulk(const struct shard_node *node)
+{
+    const struct cluster_map *map = &node->map;
+    if (map->moves.paused || map->moves.bytes_max != MOVE_PACE_UNLIMITED)
+        return false;
+    for (uint32_t v = 0; v < UINT32_C(1) << map->vnode_bits; v++) {
+        if (map->targets[v] != map->owners[v] && node_find_replica(node, map->targets[v]) != NULL)
+            return true;
+    }
+    return false;
+}
+
 bool shard_node_serves_row(const struct shard_node *node, struct base_bytes state_key)
 {
     uint32_t group;
     if (!shard_key_is_data(state_key, &group))
         return false;
     const struct node_replica *replica = node_find_replica(node, group);
-    return replica != NULL && replica->service != NULL && shard_service_leads(replica->service);
+    uint64_t token;
+    struct base_bytes key;
+    if (replica == NULL || replica->service == NULL || !shard_service_leads(replica->service) ||
+        shard_key_data_read(state_key, &token, &key) != TORC_OK)
+        return false;
+    /* Rows of a vnode that is still arriving would push those that clients read out of the cache. */
+    uint32_t vnode = ring_vnode(token, replica->birth.vnode_bits);
+    return shard_vnode_at(shard_service_machine(replica->service), vnode)->state != MOVE_RECEIVING;
 }
 
 bool shard_node_is_held_up(const struct shard_node *node)

@@ -116,6 +116,8 @@ void shard_node_log_facts(struct shard_node *node, uint64_t bytes, uint64_t batc
  * second. room.c describes the consequences. */
 void shard_node_disk_room(struct shard_node *node, uint64_t free_bytes, uint64_t needed_bytes);
 bool shard_node_disk_is_full(const struct shard_node *node);
+/* Tells how busy the machine is, for the pace of moves. The driver tells this about once a second. */
+void shard_node_processors(struct shard_node *node, struct move_processors processors);
 
 /* Does everything that is due. `wall_ms` is Unix time. */
 void shard_node_turn(struct shard_node *node, uint64_t now_ms, uint64_t wall_ms,
@@ -144,7 +146,10 @@ bool shard_node_machine_info(const struct shard_node *node, uint32_t group,
                              struct shard_machine_info *ret_info);
 /* Whether the replica here leads under a lease that has not run out at `now_ms`. */
 bool shard_node_lease_holds(const struct shard_node *node, uint32_t group, uint64_t now_ms);
-/* Whether clients read this row of the state here, because this node leads the row's group. */
+/* Whether vnodes are moving to a group of this node, with no limit on their rate. Linear in the number
+ * of vnodes. */
+bool shard_node_takes_bulk(const struct shard_node *node);
+/* Whether clients read this row of the state here, because this node leads the group that owns it. */
 bool shard_node_serves_row(const struct shard_node *node, struct base_bytes state_key);
 /* Whether shard_service_is_held_up is true for any group. */
 bool shard_node_is_held_up(const struct shard_node *node);

@@ -99,6 +99,7 @@ static void fill_counters(const struct shard_node *node, const struct move_mover
     uint64_t ms, vnodes;
     size_t cursor = 0, i = 0;
     status->uncompared = counters->uncompared;
+    status->writing_ms = counters->writing_ms;
     while (move_outages_next(&counters->outages, &cursor, &ms, &vnodes))
         moves->outage_count++;
     if (moves->outage_count == 0)
@@ -330,6 +331,8 @@ void node_handle_status(struct shard_node *node, uint64_t route,
     reply.disk_free_bytes = node->room.free_bytes;
     reply.disk_needed_bytes = node->room.needed_bytes;
     reply.disk_full = node->room.full;
+    reply.processors = node->turn.processors.count;
+    reply.processors_busy_percent = node->turn.processors.busy_percent;
     reply.level_min = TORC_LEVEL_MIN;
     reply.level_max = TORC_LEVEL_MAX;
     reply.level = node->level.stored;

@@ -1,0 +1,26 @@
+/*
+ * shard/driver/processors -- measures how busy the processors are on which this process may run.
+ * The pace of moves depends on it (move/pace.h).
+ */
+#ifndef TORC_SHARD_DRIVER_PROCESSORS_H
+#define TORC_SHARD_DRIVER_PROCESSORS_H
+
+#include <sched.h>
+#include <stdint.h>
+#include <stdio.h>
+
+#include "move/pace.h"
+
+/* All zero at first. */
+struct shard_processors {
+    uint64_t ticks, idle_ticks; /* The kernel's counters at the last measurement. */
+    struct move_processors measured;
+};
+
+/* Updates `measured`. Call it about once a second. Changes nothing if the system does not tell. */
+void shard_processors_measure(struct shard_processors *processors);
+/* The same, from a text in the format of /proc/stat. Public for its test. */
+void shard_processors_read(struct shard_processors *processors, FILE *stat,
+                           const cpu_set_t *allowed);
+
+#endif /* TORC_SHARD_DRIVER_PROCESSORS_H */

@@ -35,6 +35,7 @@ struct txn {
     uint32_t refused_by; /* In REFUSED: the group that voted NO. 0: a group voted AGAIN. */
     struct part *parts;
     uint32_t part_count;
+    struct txn_request request; /* Owns its memory. Empty after the commit. */
     struct txn *removed_next;
 };
 
@@ -52,8 +53,9 @@ struct txn_coordinator {
     uint64_t counter;  /* Counter of the newest attempt at this ballot. */
     struct txn **txns; /* In order of arrival. */
     size_t txn_count, txn_capacity;
-    size_t open_count;   /* Transactions that are not committed. */
-    struct txn *removed; /* Freed in the next turn, because actions still point to them. */
+    size_t open_count;    /* Transactions that are not committed. */
+    size_t requests_size; /* The size of their requests. */
+    struct txn *removed;  /* Freed in the next turn, because actions still point to them. */
     struct txn_action *actions;
     size_t action_count, action_capacity;
     struct question *asks;
@@ -63,7 +65,7 @@ struct txn_coordinator {
 
 /* ---- Memory ---- */
 
-static uint8_t *copy_bytes(const struct txn_coordinator *coordinator, struct base_bytes bytes)
+static void *copy_bytes(const struct txn_coordinator *coordinator, struct base_bytes bytes)
 {
     if (bytes.size == 0)
         return NULL;
@@ -91,8 +93,27 @@ static struct txn *txn_new(struct txn_coordinator *coordinator, uint32_t part_co
     return txn;
 }
 
+static void request_keep(const struct txn_coordinator *coordinator, struct txn *txn,
+                         const struct txn_request *request)
+{
+    struct base_bytes groups = base_bytes_of(request->groups, request->op_count * sizeof(uint32_t));
+    txn->request = *request;
+    txn->request.bytes.data = copy_bytes(coordinator, request->bytes);
+    txn->request.groups = copy_bytes(coordinator, groups);
+}
+
+static void request_drop(const struct txn_coordinator *coordinator, struct txn *txn)
+{
+    struct txn_request *request = &txn->request;
+    base_free(coordinator->allocator, (void *)request->bytes.data, request->bytes.size);
+    base_free(coordinator->allocator, (void *)request->groups,
+              request->op_count * sizeof(uint32_t));
+    *request = (struct txn_request){.op_count = 0};
+}
+
 static void txn_free(struct txn_coordinator *coordinator, struct txn *txn)
 {
+    request_drop(coordinator, txn);
     for (uint32_t i = 0; i < txn->part_count; i++) {
         answer_drop(coordinator, &txn->parts[i]);
         base_free(coordinator->allocator, txn->parts[i].request, txn->parts[i].request_size);
@@ -252,7 +273,9 @@ enum torc_status txn_coordinator_begin(struct txn_coordinator *coordinator,
         txn->parts[i].request_size = begin->parts[i].request.size;
     }
     TORC_ASSERT(find_part(txn, coordinator->config.group) != NULL);
+    request_keep(coordinator, txn, &begin->request);
     coordinator->open_count++;
+    coordinator->requests_size += txn->request.bytes.size;
     attempt_begin(coordinator, txn);
     return TORC_OK;
 }
@@ -311,6 +334,8 @@ void txn_coordinator_committed(struct txn_coordinator *coordinator,
     TORC_ASSERT(txn->state == TXN_PROPOSED);
     txn->state = TXN_FINISHING;
     coordinator->open_count--;
+    coordinator->requests_size -= txn->request.bytes.size;
+    request_drop(coordinator, txn);
     for (uint32_t i = 0; i < txn->part_count; i++) {
         txn->parts[i].settled =
             txn->parts[i].group == coordinator->config.group || TORC_MUTANT(TXN_FORGOTTEN_EARLY);
@@ -332,12 +357,18 @@ void txn_coordinator_acknowledged(struct txn_coordinator *coordinator,
         txn->state = TXN_FORGETTING;
 }
 
-void txn_coordinator_abandon(struct txn_coordinator *coordinator, const struct txn_attempt *attempt)
+void txn_coordinator_abandon(struct txn_coordinator *coordinator, const struct txn_attempt *attempt,
+                             struct base_bytes answer)
 {
     struct txn *txn = find_txn(coordinator, attempt);
     TORC_ASSERT(txn != NULL && txn->state == TXN_DECIDED);
     txn->state = TXN_REFUSED;
     txn->refused_by = coordinator->config.group;
+    struct part *own = find_part(txn, txn->refused_by);
+    TORC_ASSERT(own != NULL);
+    answer_drop(coordinator, own);
+    own->answer = copy_bytes(coordinator, answer);
+    own->answer_size = answer.size;
 }
 
 void txn_coordinator_asked(struct txn_coordinator *coordinator, const struct txn_attempt *attempt,
@@ -374,8 +405,13 @@ static void action_add(struct txn_coordinator *coordinator, const struct txn_act
 static void add_action(struct txn_coordinator *coordinator, const struct txn *txn,
                        enum txn_action_type type, uint32_t group, struct base_bytes bytes)
 {
-    struct txn_action action = {
-        .type = type, .attempt = txn->attempt, .age = txn->age, .group = group, .bytes = bytes};
+    struct txn_action action = {.type = type,
+                                .attempt = txn->attempt,
+                                .group = group,
+                                .bytes = bytes,
+                                .age = txn->age,
+                                .deadline_ms = txn->deadline_ms,
+                                .request = txn->request};
     action_add(coordinator, &action);
 }
 
@@ -516,6 +552,7 @@ void txn_coordinator_turn(struct txn_coordinator *coordinator, uint64_t now_ms,
         struct txn *txn = coordinator->txns[i];
         if (is_open(txn) && open_turn(coordinator, txn, now_ms)) {
             coordinator->open_count--;
+            coordinator->requests_size -= txn->request.bytes.size;
             txn_remove(coordinator, i);
             continue;
         }
@@ -574,6 +611,11 @@ size_t txn_coordinator_count(const struct txn_coordinator *coordinator)
     return coordinator->txn_count;
 }
 
+size_t txn_coordinator_requests_size(const struct txn_coordinator *coordinator)
+{
+    return coordinator->requests_size;
+}
+
 static void check_txn(const struct txn_coordinator *coordinator, const struct txn *txn)
 {
     bool own = base_ballot_equal(txn->attempt.ballot, coordinator->ballot);
@@ -589,13 +631,15 @@ static void check_txn(const struct txn_coordinator *coordinator, const struct tx
 
 void txn_coordinator_check(const struct txn_coordinator *coordinator)
 {
-    size_t open = 0;
+    size_t open = 0, requests_size = 0;
     for (size_t i = 0; i < coordinator->txn_count; i++) {
         const struct txn *txn = coordinator->txns[i];
         check_txn(coordinator, txn);
+        requests_size += txn->request.bytes.size;
         open += is_open(txn) || txn->state == TXN_PROPOSED;
         TORC_ASSERT(!is_live(txn) || find_txn(coordinator, &txn->attempt) == txn);
     }
+    TORC_ASSERT(requests_size == coordinator->requests_size);
     TORC_ASSERT(open == coordinator->open_count);
     TORC_ASSERT(open <= coordinator->config.transactions_max);
 }

@@ -57,12 +57,21 @@ struct txn_part {
     struct base_bytes request; /* Not interpreted here. */
 };
 
+/* The client's whole request. The coordinator does not interpret it, but returns it with its actions:
+ * the caller needs it to merge the groups' answers, and to split it again when a key has moved. */
+struct txn_request {
+    struct base_bytes bytes;
+    const uint32_t *groups; /* The group of each operation. */
+    uint32_t op_count;
+};
+
 struct txn_begin {
     struct txn_age age;
     uint64_t deadline_ms; /* No COMMIT is proposed after this time. */
     const struct txn_part *parts;
     /* At least 1, in ascending order of groups. One part must belong to this group. */
     uint32_t part_count;
+    struct txn_request request;
 };
 
 enum txn_vote {
@@ -109,9 +118,9 @@ void txn_coordinator_committed(struct txn_coordinator *coordinator,
 void txn_coordinator_acknowledged(struct txn_coordinator *coordinator,
                                   const struct txn_attempt *attempt, uint32_t group);
 /* The requested COMMIT can never be proposed. The transaction ends as if this group had voted
- * NO. */
-void txn_coordinator_abandon(struct txn_coordinator *coordinator,
-                             const struct txn_attempt *attempt);
+ * NO with this answer. */
+void txn_coordinator_abandon(struct txn_coordinator *coordinator, const struct txn_attempt *attempt,
+                             struct base_bytes answer);
 /* A participant asks how an attempt ended. The next turn answers if this leader knows. */
 void txn_coordinator_asked(struct txn_coordinator *coordinator, const struct txn_attempt *attempt,
                            uint32_t group);
@@ -136,9 +145,12 @@ enum txn_action_type {
 struct txn_action {
     enum txn_action_type type;
     struct txn_attempt attempt;
-    struct txn_age age; /* Not set for recovered attempts. */
     uint32_t group;
     struct base_bytes bytes;
+    /* As in struct txn_begin. Not set for recovered attempts, nor in answers to questions. */
+    struct txn_age age;
+    uint64_t deadline_ms;
+    struct txn_request request; /* Empty after the commit. */
 };
 
 struct txn_ready {
@@ -173,6 +185,8 @@ enum txn_decision txn_coordinator_decision(const struct txn_coordinator *coordin
                                            const struct txn_attempt *attempt);
 
 size_t txn_coordinator_count(const struct txn_coordinator *coordinator);
+/* Returns the size of the requests of all transactions that are not committed. */
+size_t txn_coordinator_requests_size(const struct txn_coordinator *coordinator);
 /* Aborts if an invariant is broken. Linear cost. */
 void txn_coordinator_check(const struct txn_coordinator *coordinator);
 

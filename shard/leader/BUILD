@@ -16,6 +16,7 @@ cc_library(
         "leader.h",
         "moves.h",
         "owners.h",
+        "parts.h",
         "pending.h",
         "service.h",
         "transactions.h",

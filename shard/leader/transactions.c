@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "base/mutant.h"
 #include "ring/token.h"
+#include "shard/leader/parts.h"
 #include "shard/machine/vnodes.h"
 
 enum {
@@ -16,26 +17,14 @@ enum {
     TXNS_ROUNDS_MAX = 8,
 };
 
-/* A client's request that this group coordinates, because its keys belong to several groups.
- *
- * The coordinator (txn/coordinator.h) has the same transaction under the same age, but as one
- * opaque part per group. The original request is kept here to put the groups' results into the
- * order of its operations, and to split it again when a key has moved to another group. */
-struct split_request {
+/* The answer to a transaction whose CHECK has failed. The coordinator has forgotten the transaction,
+ * and the log must record the answer before the client gets it. */
+struct refusal {
+    struct refusal *next;
     struct txn_age age;
-    struct txn_attempt attempt; /* The attempt whose COMMIT is proposed. Zero: none is. */
-    uint8_t *request;           /* Encoded. */
-    size_t request_size;
-    uint32_t *groups; /* One per operation: the group of its key. */
-    uint16_t op_count;
-    uint64_t deadline_ms;
-    bool too_large; /* The merged answer does not fit into an entry. */
-    /* A final refusal, as a request for the log: it must be recorded before the client gets it.
-     * NULL: there is none. */
-    uint8_t *refusal;
-    size_t refusal_size;
-    bool refusal_proposed;
-    struct split_request *next;
+    bool proposed;
+    size_t size;
+    uint8_t request[]; /* For the log. */
 };
 
 struct shard_transactions {
@@ -49,8 +38,7 @@ struct shard_transactions {
     struct base_prng prng; /* Each coordinator borrows it. */
     const struct shard_moves *moves;
     const struct shard_leadership *leadership;
-    struct split_request *splits;
-    size_t splits_bytes;       /* Size of the original requests. */
+    struct refusal *refusals;  /* At most one for each request that waits for its answer. */
     struct txn_attempt *marks; /* The highest mark of each coordinating group. */
     size_t mark_count, mark_capacity;
     uint8_t *scratch;
@@ -106,13 +94,12 @@ static bool acts(const struct shard_transactions *txns)
     return txns->leadership->stage == SHARD_ACTS;
 }
 
-static void split_free(struct shard_transactions *txns, struct split_request *split)
+/* Takes a refusal out of its list, and frees it. */
+static void refusal_end(struct shard_transactions *txns, struct refusal **at)
 {
-    txns->splits_bytes -= split->request_size;
-    base_free(txns->allocator, split->request, split->request_size);
-    base_free(txns->allocator, split->groups, split->op_count * sizeof(*split->groups));
-    base_free(txns->allocator, split->refusal, split->refusal_size);
-    base_free(txns->allocator, split, sizeof(*split));
+    struct refusal *refusal = *at;
+    *at = refusal->next;
+    base_free(txns->allocator, refusal, sizeof(*refusal) + refusal->size);
 }
 
 void shard_transactions_retire(struct shard_transactions *txns)
@@ -121,11 +108,8 @@ void shard_transactions_retire(struct shard_transactions *txns)
     txn_voter_free(txns->voter);
     txns->coordinator = NULL;
     txns->voter = NULL;
-    while (txns->splits != NULL) {
-        struct split_request *split = txns->splits;
-        txns->splits = split->next;
-        split_free(txns, split);
-    }
+    while (txns->refusals != NULL)
+        refusal_end(txns, &txns->refusals);
     txns->wants_room = false;
     txns->wake_at_ms = UINT64_MAX;
 }
@@ -218,70 +202,7 @@ static struct txn_attempt mark_of(const struct shard_transactions *txns, uint32_
     return (struct txn_attempt){group, {1, 0, 0}, 1};
 }
 
-/* ---- Splitting a request ---- */
-
-/* Writes the part of one group: the request with only the operations on the group's keys. Returns
- * its size. */
-static size_t write_part(const struct wire_request *request, const uint32_t *groups, uint32_t group,
-                         uint8_t *at, size_t capacity)
-{
-    size_t size = wire_request_begin(at, capacity, request->client, request->number,
-                                     request->last_time, 0 /* flags */);
-    uint16_t count = 0;
-    struct wire_op op;
-    size_t cursor = 0;
-    for (uint16_t i = 0; wire_op_next(request, &cursor, &op); i++) {
-        if (groups[i] != group)
-            continue;
-        size += wire_op_write(at + size, capacity - size, &op);
-        count++;
-    }
-    wire_request_end(at, size, count);
-    return size;
-}
-
-/* Lists the groups of the operations in ascending order, each once. Returns their number, or max +
- * 1 if there are more than `max`. */
-static uint32_t list_groups(const uint32_t *groups, uint16_t count, uint32_t *list, uint32_t max)
-{
-    uint32_t found = 0;
-    for (uint16_t i = 0; i < count; i++) {
-        uint32_t at = 0;
-        while (at < found && list[at] < groups[i])
-            at++;
-        if (at < found && list[at] == groups[i])
-            continue;
-        if (found == max)
-            return max + 1;
-        memmove(&list[at + 1], &list[at], (found - at) * sizeof(*list));
-        list[at] = groups[i];
-        found++;
-    }
-    return found;
-}
-
-static struct txn_age age_of(const struct wire_request *request)
-{
-    return (struct txn_age){request->last_time, request->client.high, request->client.low,
-                            request->number};
-}
-
-static void split_add(struct shard_transactions *txns, const struct wire_request *request,
-                      const uint32_t *groups, uint64_t deadline_ms)
-{
-    struct split_request *split = base_alloc_zero(txns->allocator, sizeof(*split));
-    split->age = age_of(request);
-    split->deadline_ms = deadline_ms;
-    split->request_size = request->encoded.size;
-    txns->splits_bytes += split->request_size;
-    split->request = base_alloc(txns->allocator, split->request_size);
-    memcpy(split->request, request->encoded.data, split->request_size);
-    split->op_count = request->op_count;
-    split->groups = base_alloc(txns->allocator, split->op_count * sizeof(*split->groups));
-    memcpy(split->groups, groups, split->op_count * sizeof(*split->groups));
-    split->next = txns->splits;
-    txns->splits = split;
-}
+/* ---- Beginning ---- */
 
 /* Splits a request into parts and hands them to the coordinator. Statuses of
  * shard_transactions_begin. */
@@ -289,23 +210,20 @@ static enum torc_status coordinate(struct shard_transactions *txns,
                                    const struct wire_request *request, const uint32_t *groups,
                                    uint64_t deadline_ms)
 {
-    enum { PARTS_MAX = 256 };
-    uint32_t list[PARTS_MAX + 1];
-    struct txn_part parts[PARTS_MAX];
-    uint32_t count = list_groups(groups, request->op_count, list, PARTS_MAX);
-    size_t room = request->encoded.size, size = 0;
-    if (count > PARTS_MAX ||
-        room + SHARD_TXN_VALUE_AT + 256 /* attempt, mark, age */ > txns->config.entry_bytes_max)
+    struct txn_part parts[SHARD_PARTS_MAX];
+    if (request->encoded.size + SHARD_TXN_VALUE_AT + 256 /* attempt, mark, age */ >
+        txns->config.entry_bytes_max)
         return TORC_TOO_LARGE;
-    uint8_t *bytes = scratch(txns, room + (size_t)count * WIRE_REQUEST_HEADER_SIZE);
-    for (uint32_t i = 0; i < count; i++) {
-        size_t part_size =
-            write_part(request, groups, list[i], bytes + size, txns->scratch_capacity - size);
-        parts[i] = (struct txn_part){list[i], base_bytes_of(bytes + size, part_size)};
-        size += part_size;
-    }
-    struct txn_begin begin = {age_of(request), deadline_ms, parts, count};
-    return txn_coordinator_begin(txns->coordinator, &begin);
+    uint8_t *bytes = scratch(txns, shard_parts_size_max(request));
+    const struct txn_begin begin = {
+        .age = {request->last_time, request->client.high, request->client.low, request->number},
+        .deadline_ms = deadline_ms,
+        .parts = parts,
+        .part_count = shard_parts_write(request, groups, bytes, parts),
+        .request = {request->encoded, groups, request->op_count},
+    };
+    return begin.part_count == 0 ? TORC_TOO_LARGE
+                                 : txn_coordinator_begin(txns->coordinator, &begin);
 }
 
 enum torc_status shard_transactions_begin(struct shard_transactions *txns,
@@ -313,33 +231,13 @@ enum torc_status shard_transactions_begin(struct shard_transactions *txns,
                                           const uint32_t *groups, uint64_t deadline_ms)
 {
     TORC_ASSERT(acts(txns));
-    if (txns->splits_bytes > 0 &&
-        txns->splits_bytes + request->encoded.size > txns->config.bytes_max)
+    size_t kept = txn_coordinator_requests_size(txns->coordinator);
+    if (kept > 0 && kept + request->encoded.size > txns->config.bytes_max)
         return TORC_FULL;
     enum torc_status status = coordinate(txns, request, groups, deadline_ms);
-    if (status == TORC_OK) {
-        split_add(txns, request, groups, deadline_ms);
+    if (status == TORC_OK)
         txns->wake_at_ms = 0;
-    }
     return status;
-}
-
-static struct split_request *find_split(const struct shard_transactions *txns,
-                                        const struct txn_age *age)
-{
-    struct split_request *split = txns->splits;
-    while (split != NULL && txn_age_compare(&split->age, age) != 0)
-        split = split->next;
-    return split;
-}
-
-static void split_end(struct shard_transactions *txns, struct split_request *split)
-{
-    struct split_request **at = &txns->splits;
-    while (*at != split)
-        at = &(*at)->next;
-    *at = split->next;
-    split_free(txns, split);
 }
 
 /* Decodes a request that was checked before it was kept. */
@@ -352,20 +250,14 @@ static struct wire_request read_kept(struct base_bytes bytes)
     return request;
 }
 
-static struct wire_request original_request(const struct split_request *split)
-{
-    return read_kept(base_bytes_of(split->request, split->request_size));
-}
-
 /* Returns the vnode that keeps the request's record: that of the first written key
  * (docs/requests.md). */
 static uint32_t record_vnode(const struct shard_transactions *txns,
-                             const struct split_request *split)
+                             const struct wire_request *request)
 {
-    struct wire_request request = original_request(split);
     unsigned vnode_bits = shard_machine_vnode_bits(txns->machine);
     struct wire_op op;
-    for (size_t cursor = 0; wire_op_next(&request, &cursor, &op);) {
+    for (size_t cursor = 0; wire_op_next(request, &cursor, &op);) {
         if (wire_op_writes(op.type))
             return ring_vnode(ring_token(op.key, vnode_bits), vnode_bits);
     }
@@ -373,55 +265,28 @@ static uint32_t record_vnode(const struct shard_transactions *txns,
     return 0;
 }
 
-/* ---- Merging the groups' answers ---- */
-
-struct part_answer {
-    uint32_t group;
-    struct wire_answer answer;
-    size_t cursor; /* Position of the next result that is not merged. */
-};
-
-static size_t merged_size_max(const struct part_answer *answers, uint32_t count)
+/* Writes an answer without results. */
+static struct base_bytes status_answer(uint8_t at[WIRE_ANSWER_HEADER_SIZE],
+                                       enum wire_answer_status status, uint64_t number,
+                                       uint64_t clock, uint64_t detail)
 {
-    size_t size = WIRE_ANSWER_HEADER_SIZE;
-    for (uint32_t i = 0; i < count; i++)
-        size += answers[i].answer.results.size;
-    return size;
+    size_t size = wire_answer_begin(at, WIRE_ANSWER_HEADER_SIZE, status, number, clock, detail);
+    wire_answer_end(at, size, 0);
+    return base_bytes_of(at, size);
 }
 
-/* Writes one answer with the results of all parts, in the order of the request's operations.
- * Returns its size. */
-static size_t merge_answers(const struct split_request *split, struct part_answer *answers,
-                            uint32_t count, uint8_t *at, size_t capacity)
-{
-    uint64_t clock = 0;
-    for (uint32_t i = 0; i < count; i++)
-        clock = answers[i].answer.clock > clock ? answers[i].answer.clock : clock;
-    size_t size = wire_answer_begin(at, capacity, WIRE_DONE, split->age.number, clock, 0);
-    for (uint16_t i = 0; i < split->op_count; i++) {
-        struct part_answer *part = answers;
-        while (part < answers + count && part->group != split->groups[i])
-            part++;
-        TORC_ASSERT(part < answers + count); /* Every group of the request has answered. */
-        struct wire_result result;
-        bool more = wire_result_next(&part->answer, &part->cursor, &result);
-        TORC_ASSERT(more);
-        size += wire_result_write(at + size, capacity - size, &result);
-    }
-    wire_answer_end(at, size, split->op_count);
-    return size;
-}
+/* ---- Committing ---- */
 
 /* Reads the answers that the groups have sent with their YES votes, and lists the groups as a
  * COMMIT entry has them. Returns the number of groups. */
 static uint32_t read_part_answers(const struct shard_transactions *txns,
-                                  const struct txn_attempt *attempt, struct part_answer *answers,
-                                  uint8_t *groups)
+                                  const struct txn_attempt *attempt,
+                                  struct shard_part_answer *answers, uint8_t *groups)
 {
     uint32_t group, count = 0;
     for (; (group = txn_coordinator_group(txns->coordinator, attempt, count)) != 0; count++) {
-        struct part_answer *part = &answers[count];
-        *part = (struct part_answer){.group = group};
+        struct shard_part_answer *part = &answers[count];
+        *part = (struct shard_part_answer){.group = group};
         enum torc_status status = wire_answer_read(
             txn_coordinator_answer(txns->coordinator, attempt, group), &part->answer);
         TORC_ASSERT(status == TORC_OK);
@@ -430,75 +295,72 @@ static uint32_t read_part_answers(const struct shard_transactions *txns,
     return count;
 }
 
-/* Proposes the COMMIT entry, which also records the merged answer. False: the log has no room now,
- * or the entry would be too large and the transaction is abandoned. */
-static bool propose_commit(struct shard_transactions *txns, struct split_request *split,
-                           const struct txn_attempt *attempt, const struct shard_leader_sink *sink)
+static void abandon(struct shard_transactions *txns, const struct txn_action *action,
+                    enum torc_status why)
 {
-    struct part_answer answers[257];
-    uint8_t groups[4 * 257];
-    uint32_t count = read_part_answers(txns, attempt, answers, groups);
-    size_t merged = merged_size_max(answers, count);
+    uint8_t at[WIRE_ANSWER_HEADER_SIZE];
+    txn_coordinator_abandon(
+        txns->coordinator, &action->attempt,
+        status_answer(at, WIRE_REFUSED, action->age.number, 0 /* clock */, why));
+}
+
+/* Proposes the COMMIT entry, which also records the merged answer. Abandons the transaction if there
+ * can be no such entry. */
+static void propose_commit(struct shard_transactions *txns, const struct txn_action *action,
+                           const struct shard_leader_sink *sink)
+{
+    struct shard_part_answer answers[SHARD_PARTS_MAX];
+    uint8_t groups[4 * SHARD_PARTS_MAX];
+    struct wire_request original = read_kept(action->request.bytes);
+    uint32_t count = read_part_answers(txns, &action->attempt, answers, groups);
+    size_t merged = shard_parts_merged_size_max(answers, count);
     struct txn_entry_commit entry = {
-        .attempt = *attempt,
-        .age = split->age,
-        .vnode = record_vnode(txns, split),
+        .attempt = action->attempt,
+        .age = action->age,
+        .vnode = record_vnode(txns, &original),
         .groups = base_bytes_of(groups, 4 * (size_t)count),
     };
     size_t head = SHARD_TXN_VALUE_AT + txn_entry_commit_size(&entry);
     if (head + merged > txns->config.entry_bytes_max) {
-        split->too_large = true;
-        txn_coordinator_abandon(txns->coordinator, attempt);
-        return false;
+        abandon(txns, action, TORC_TOO_LARGE);
+        return;
     }
     uint8_t *request = scratch(txns, head + merged + merged);
-    uint8_t *answer =
-        request + head + merged; /* txn_entry_commit_write copies it into the entry. */
-    entry.answer = base_bytes_of(answer, merge_answers(split, answers, count, answer, merged));
-    size_t size = txn_entry_commit_write(&entry, request + SHARD_TXN_VALUE_AT);
+    /* txn_entry_commit_write copies the answer from here into the entry. */
+    uint8_t *answer = request + head + merged;
+    size_t size = shard_parts_merge(&original, action->request.groups, answers, count, answer);
+    if (size == 0) {
+        abandon(txns, action, TORC_MALFORMED);
+        return;
+    }
+    entry.answer = base_bytes_of(answer, size);
+    size = txn_entry_commit_write(&entry, request + SHARD_TXN_VALUE_AT);
     size = shard_txn_op_write(WIRE_OP_TXN_COMMIT, size, request, txns->scratch_capacity);
-    return propose(txns, sink, base_bytes_of(request, size));
+    if (propose(txns, sink, base_bytes_of(request, size)))
+        txn_coordinator_proposed(txns->coordinator, &action->attempt);
 }
 
 /* ---- Transactions that fail ---- */
 
-static void answer_status(const struct split_request *split, enum wire_answer_status status,
-                          uint64_t detail, const struct shard_leader_sink *sink)
-{
-    uint8_t at[WIRE_ANSWER_HEADER_SIZE];
-    size_t size = wire_answer_begin(at, sizeof(at), status, split->age.number, 0, detail);
-    wire_answer_end(at, size, 0);
-    sink->answer(sink->context,
-                 (struct wire_client_id){split->age.client_high, split->age.client_low},
-                 split->age.number, base_bytes_of(at, size));
-}
-
-/* Returns the index in the original request of operation `index` of a group's part. */
-static uint64_t op_index(const struct split_request *split, uint32_t group, uint64_t index)
-{
-    for (uint16_t i = 0; i < split->op_count; i++) {
-        if (split->groups[i] == group && index-- == 0)
-            return i;
-    }
-    return 0;
-}
-
 /* Prepares the log entry that records a failed CHECK. A retry must get the same answer, even if the
  * CHECK would hold by then. */
-static void make_refusal(struct shard_transactions *txns, struct split_request *split,
-                         uint32_t group, const struct wire_answer *answer)
+static void refusal_add(struct shard_transactions *txns, const struct txn_action *action,
+                        const struct wire_answer *answer)
 {
     uint8_t at[WIRE_ANSWER_HEADER_SIZE];
-    size_t size = wire_answer_begin(at, sizeof(at), answer->status, split->age.number,
-                                    answer->clock, op_index(split, group, answer->detail));
-    wire_answer_end(at, size, 0);
-    struct txn_entry_refuse entry = {split->age, record_vnode(txns, split),
-                                     base_bytes_of(at, size)};
-    split->refusal_size = SHARD_TXN_VALUE_AT + txn_entry_refuse_size(&entry);
-    split->refusal = base_alloc(txns->allocator, split->refusal_size);
-    size = txn_entry_refuse_write(&entry, split->refusal + SHARD_TXN_VALUE_AT);
-    size = shard_txn_op_write(WIRE_OP_TXN_REFUSE, size, split->refusal, split->refusal_size);
-    TORC_ASSERT(size == split->refusal_size);
+    struct wire_request request = read_kept(action->request.bytes);
+    uint64_t index =
+        shard_parts_op_index(&request, action->request.groups, action->group, answer->detail);
+    const struct txn_entry_refuse entry = {
+        action->age, record_vnode(txns, &request),
+        status_answer(at, answer->status, request.number, answer->clock, index)};
+    size_t size = SHARD_TXN_VALUE_AT + txn_entry_refuse_size(&entry);
+    struct refusal *refusal = base_alloc(txns->allocator, sizeof(*refusal) + size);
+    *refusal = (struct refusal){.next = txns->refusals, .age = action->age, .size = size};
+    txns->refusals = refusal;
+    size = txn_entry_refuse_write(&entry, refusal->request + SHARD_TXN_VALUE_AT);
+    size = shard_txn_op_write(WIRE_OP_TXN_REFUSE, size, refusal->request, refusal->size);
+    TORC_ASSERT(size == refusal->size);
 }
 
 static bool has_other_group(const struct shard_transactions *txns, const uint32_t *groups,
@@ -513,17 +375,15 @@ static bool has_other_group(const struct shard_transactions *txns, const uint32_
 /* Starts the transaction again with the new owners, after a group has said that a key has moved.
  * False: the client must try again, because the new owner is not known, or because all keys are in
  * this group by now: then no other group would ever acknowledge the commit, and end it. */
-static bool split_again(struct shard_transactions *txns, struct split_request *split)
+static bool split_again(struct shard_transactions *txns, const struct txn_action *action)
 {
-    struct wire_request request = original_request(split);
-    size_t size = split->op_count * sizeof(*split->groups);
+    struct wire_request request = read_kept(action->request.bytes);
+    size_t size = request.op_count * sizeof(uint32_t);
     uint32_t *groups = base_alloc(txns->allocator, size);
     bool begun = shard_owners_find(txns->owners, &request, groups) &&
-                 has_other_group(txns, groups, split->op_count) &&
-                 memcmp(groups, split->groups, size) != 0 &&
-                 coordinate(txns, &request, groups, split->deadline_ms) == TORC_OK;
-    if (begun)
-        memcpy(split->groups, groups, size);
+                 has_other_group(txns, groups, request.op_count) &&
+                 memcmp(groups, action->request.groups, size) != 0 &&
+                 coordinate(txns, &request, groups, action->deadline_ms) == TORC_OK;
     base_free(txns->allocator, groups, size);
     return begun;
 }
@@ -533,28 +393,24 @@ static bool split_again(struct shard_transactions *txns, struct split_request *s
 static void give_up(struct shard_transactions *txns, const struct txn_action *action,
                     const struct shard_leader_sink *sink)
 {
-    struct split_request *split = find_split(txns, &action->age);
+    const struct txn_age *age = &action->age;
     struct wire_answer answer;
-    TORC_ASSERT(split != NULL);
-    if (split->too_large) {
-        answer_status(split, WIRE_REFUSED, TORC_TOO_LARGE, sink);
-    } else if (action->group == 0 || wire_answer_read(action->bytes, &answer) != TORC_OK) {
-        answer_status(split, WIRE_TOO_LATE, 0, sink);
-    } else if (answer.status == WIRE_CHECK_FAILED && answer.number == split->age.number &&
-               action->group != 0) {
-        make_refusal(txns, split, action->group, &answer);
+    uint8_t at[WIRE_ANSWER_HEADER_SIZE];
+    if (action->group == 0 || wire_answer_read(action->bytes, &answer) != TORC_OK)
+        answer = (struct wire_answer){.status = WIRE_TOO_LATE};
+    if (answer.status == WIRE_CHECK_FAILED && answer.number == age->number) {
+        refusal_add(txns, action, &answer);
         return;
-    } else if (answer.status == WIRE_MOVED && split_again(txns, split)) {
-        return;
-    } else if (answer.status ==
-               WIRE_DONE) { /* A retry: this is the answer of the first execution. */
-        sink->answer(sink->context,
-                     (struct wire_client_id){split->age.client_high, split->age.client_low},
-                     split->age.number, action->bytes);
-    } else {
-        answer_status(split, answer.status, answer.detail, sink);
     }
-    split_end(txns, split);
+    if (answer.status == WIRE_MOVED && split_again(txns, action))
+        return;
+    /* WIRE_DONE: the request is a retry, and the group has sent the answer of its first execution. */
+    struct base_bytes bytes =
+        answer.status == WIRE_DONE
+            ? action->bytes
+            : status_answer(at, answer.status, age->number, 0 /* clock */, answer.detail);
+    sink->answer(sink->context, (struct wire_client_id){age->client_high, age->client_low},
+                 age->number, bytes);
 }
 
 /* Proposes refusals that must be recorded. Waits until no attempt of the transaction has locks
@@ -562,11 +418,9 @@ static void give_up(struct shard_transactions *txns, const struct txn_action *ac
 static void propose_refusals(struct shard_transactions *txns, const struct shard_leader_sink *sink)
 {
     const struct txn_participant *participant = shard_machine_participant(txns->machine);
-    for (struct split_request *split = txns->splits; split != NULL; split = split->next) {
-        if (split->refusal != NULL && !split->refusal_proposed &&
-            !txn_participant_holds(participant, &split->age))
-            split->refusal_proposed =
-                propose(txns, sink, base_bytes_of(split->refusal, split->refusal_size));
+    for (struct refusal *refusal = txns->refusals; refusal != NULL; refusal = refusal->next) {
+        if (!refusal->proposed && !txn_participant_holds(participant, &refusal->age))
+            refusal->proposed = propose(txns, sink, base_bytes_of(refusal->request, refusal->size));
     }
 }
 
@@ -593,11 +447,10 @@ void shard_transactions_refuse_data(struct shard_transactions *txns, bool refuse
 /* Votes NO, because the disk has no room for the data that the part would add. */
 static void refuse_for_space(struct shard_transactions *txns, const struct txn_message *message)
 {
-    uint8_t answer[WIRE_ANSWER_HEADER_SIZE];
-    size_t size =
-        wire_answer_begin(answer, sizeof(answer), WIRE_REFUSED, message->age.number, 0, TORC_FULL);
-    wire_answer_end(answer, size, 0);
-    txn_voter_refuse(txns->voter, &message->attempt, base_bytes_of(answer, size));
+    uint8_t at[WIRE_ANSWER_HEADER_SIZE];
+    txn_voter_refuse(
+        txns->voter, &message->attempt,
+        status_answer(at, WIRE_REFUSED, message->age.number, 0 /* clock */, TORC_FULL));
 }
 
 /* Hands a part to the voter, as the value of its PREPARE entry. False: the part is malformed. */
@@ -696,30 +549,19 @@ enum torc_status shard_transactions_receive(struct shard_transactions *txns,
 
 /* ---- Applied entries ---- */
 
-static void commit_applied(struct shard_transactions *txns, const struct txn_attempt *attempt)
-{
-    struct split_request *split = txns->splits;
-    txn_coordinator_committed(txns->coordinator, attempt);
-    txn_voter_end_applied(txns->voter, attempt);
-    while (split != NULL && txn_attempt_compare(&split->attempt, attempt) != 0)
-        split = split->next;
-    if (split != NULL)
-        split_end(txns, split);
-}
-
 static void refusal_applied(struct shard_transactions *txns, const struct shard_outcome *outcome)
 {
-    struct split_request *split = txns->splits;
-    while (split != NULL &&
-           (split->age.number != outcome->number || split->age.client_low != outcome->client.low ||
-            split->age.client_high != outcome->client.high))
-        split = split->next;
-    if (split == NULL)
+    struct refusal **at = &txns->refusals;
+    while (*at != NULL &&
+           ((*at)->age.number != outcome->number || (*at)->age.client_low != outcome->client.low ||
+            (*at)->age.client_high != outcome->client.high))
+        at = &(*at)->next;
+    if (*at == NULL)
         return;
     if (outcome->result == TXN_PREPARE_DONE)
-        split_end(txns, split);
+        refusal_end(txns, at);
     else
-        split->refusal_proposed = false;
+        (*at)->proposed = false;
 }
 
 void shard_transactions_applied(struct shard_transactions *txns,
@@ -736,7 +578,8 @@ void shard_transactions_applied(struct shard_transactions *txns,
         txn_voter_end_applied(txns->voter, &outcome->attempt);
         break;
     case SHARD_TXN_COMMIT:
-        commit_applied(txns, &outcome->attempt);
+        txn_coordinator_committed(txns->coordinator, &outcome->attempt);
+        txn_voter_end_applied(txns->voter, &outcome->attempt);
         break;
     case SHARD_TXN_REFUSE:
         refusal_applied(txns, outcome);
@@ -764,7 +607,6 @@ static void coordinator_act(struct shard_transactions *txns, const struct txn_ac
         .age = action->age,
         .payload = action->bytes,
     };
-    struct split_request *split;
     uint8_t request[SHARD_TXN_VALUE_AT + TXN_ATTEMPT_SIZE];
     switch (action->type) {
     case TXN_SEND_PREPARE:
@@ -778,11 +620,7 @@ static void coordinator_act(struct shard_transactions *txns, const struct txn_ac
         send(txns, &message, sink);
         break;
     case TXN_PROPOSE_COMMIT:
-        split = find_split(txns, &action->age);
-        if (!propose_commit(txns, split, &action->attempt, sink))
-            break;
-        split->attempt = action->attempt;
-        txn_coordinator_proposed(txns->coordinator, &action->attempt);
+        propose_commit(txns, action, sink);
         break;
     case TXN_PROPOSE_FORGET:
         txn_attempt_write(request + SHARD_TXN_VALUE_AT, &action->attempt);

@@ -46,7 +46,8 @@ static enum torc_status begin(struct bench *bench)
 {
     static const struct txn_part parts[] = {{HOME, {(const uint8_t *)"home", 4}},
                                             {7, {(const uint8_t *)"away", 4}}};
-    struct txn_begin begin = {age, DEADLINE_MS, parts, 2};
+    struct txn_begin begin = {
+        .age = age, .deadline_ms = DEADLINE_MS, .parts = parts, .part_count = 2};
     return txn_coordinator_begin(bench->coordinator, &begin);
 }
 
@@ -283,7 +284,7 @@ Test(coordinator, questions_are_answered)
     cr_assert_eq(count(&bench, TXN_SEND_ABORT, 8), 1);
     vote(&bench, 1, HOME, TXN_VOTE_YES);
     vote(&bench, 1, 7, TXN_VOTE_YES);
-    txn_coordinator_abandon(bench.coordinator, &first);
+    txn_coordinator_abandon(bench.coordinator, &first, base_bytes_of("no", 2));
     txn_coordinator_asked(bench.coordinator, &first, 7);
     turn(&bench, 3);
     cr_assert_eq(count(&bench, TXN_SEND_ABORT, 7), 2);

@@ -324,6 +324,36 @@ Test(txns, a_request_of_two_groups)
     world_end(&world);
 }
 
+/* A YES vote that lacks results is a fault of the other group. The transaction is aborted, and the
+ * process lives. */
+Test(txns, a_vote_with_too_few_results_aborts)
+{
+    static struct world world;
+    world_begin(&world);
+    struct group *home = group_of(&world, A);
+    struct wire_op ops[] = {put(A, 1, "1"), put(B, 1, "2"), put(B, 2, "3")};
+    const struct wire_result result = {.kind = WIRE_RESULT_OK};
+    uint8_t bytes[256];
+    group_of(&world, B)->deaf = true;
+    ask(&world, ops, 3);
+    run(&world, 5);
+    size_t size = wire_answer_begin(bytes, sizeof(bytes), WIRE_DONE, world.number, 0, 0);
+    size += wire_result_write(bytes + size, sizeof(bytes) - size, &result);
+    wire_answer_end(bytes, size, 1);
+    const struct txn_message vote = {.type = TXN_SAYS_VOTE,
+                                     .from = B,
+                                     .to = A,
+                                     .attempt = {A, home->leadership.ballot, 1},
+                                     .vote = TXN_VOTE_YES,
+                                     .payload = base_bytes_of(bytes, size)};
+    cr_assert_eq(shard_transactions_receive(home->txns, &vote), TORC_OK);
+    run(&world, 20);
+    cr_assert_eq(home->answered, 1);
+    cr_assert_eq(home->status, WIRE_REFUSED);
+    expect(&world, A, 1, NULL);
+    world_end(&world);
+}
+
 /* A request that found no room in the log is proposed as soon as there is room, without waiting for
  * a timer. */
 Test(txns, room_in_the_log_wakes)

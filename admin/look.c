@@ -1,6 +1,5 @@
 #include "admin/look.h"
 
-#include "admin/plan.h"
 #include "admin/report.h"
 
 int admin_look(const struct admin_target_options *where, struct admin_target *ret_target,
@@ -14,10 +13,8 @@ int admin_look(const struct admin_target_options *where, struct admin_target *re
         return code;
     torc__wire__map__free_unpacked(map, NULL);
     admin_status_discover(ret_target, ret_status);
-    const char *flaw = ret_status->map == NULL ? "the nodes do not answer any more"
-                                               : admin_plan_map_flaw(ret_status->map);
-    if (flaw == NULL)
+    if (ret_status->map != NULL)
         return 0;
     admin_status_free(ret_status);
-    return admin_fail("%s; `torc-admin status` may say more", flaw);
+    return admin_fail("the nodes do not answer any more; `torc-admin status` may say more");
 }

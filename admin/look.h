@@ -9,9 +9,9 @@
 #include "admin/target.h"
 
 /*
- * Returns 0, or the exit status after it has printed what is wrong. If 0, the status has a map that
- * admin_plan_map_flaw accepts, the caller frees the status, and the target has every node of the
- * map, as admin_status_discover needs.
+ * Returns 0, or the exit status after it has printed what is wrong. If 0, the status has a valid
+ * map, the caller frees the status, and the target has every node of the map, as
+ * admin_status_discover needs.
  */
 int admin_look(const struct admin_target_options *where, struct admin_target *ret_target,
                struct admin_status *ret_status);

@@ -42,8 +42,8 @@ struct admin_moves {
     uint64_t bytes_max; /* Limit in the map's settings: bytes per second and source group. */
 };
 
-/* Reads the moves of all vnodes. The status must have a map that admin_plan_map_flaw accepts, and
- * must outlive the result. The caller frees the result. */
+/* Reads the moves of all vnodes. The status must have a map, and must outlive the result. The caller
+ * frees the result. */
 void admin_moves_read(const struct admin_status *status, struct admin_moves *ret_moves);
 void admin_moves_free(struct admin_moves *moves);
 

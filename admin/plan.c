@@ -5,7 +5,6 @@
 
 #include "base/assert.h"
 #include "ring/checker.h"
-#include "ring/token.h"
 
 /* ---- What is given ---- */
 
@@ -30,22 +29,6 @@ bool admin_weights_add(struct admin_weights *weights, const char *text)
         return false;
     weights->items[weights->count++] = item;
     return true;
-}
-
-const char *admin_plan_map_flaw(const Torc__Wire__Map *map)
-{
-    const Torc__Wire__Ring *ring = map->ring;
-    if (ring == NULL || ring->vnode_bits > RING_VNODE_BITS_MAX ||
-        ring->n_owners != UINT64_C(1) << ring->vnode_bits ||
-        (ring->n_targets != 0 && ring->n_targets != ring->n_owners))
-        return "the map's ring is damaged";
-    for (size_t i = 1; i < map->n_groups; i++) {
-        if (map->groups[i]->id <= map->groups[i - 1]->id)
-            return "the map's groups are not in order";
-    }
-    if (map->n_groups < 2 || map->groups[0]->id != 0)
-        return "the map has no shards";
-    return NULL;
 }
 
 /* ---- Planning ---- */
@@ -176,12 +159,9 @@ const char *admin_plan_make(const Torc__Wire__Map *map, const struct admin_weigh
                             struct admin_plan *ret_plan, char *text)
 {
     struct admin_plan plan;
-    const char *flaw = admin_plan_map_flaw(map);
-    if (flaw != NULL)
-        return flaw;
     plan_begin(map, &plan);
     emptied_find(&plan);
-    flaw = weights_take(&plan, weights, text);
+    const char *flaw = weights_take(&plan, weights, text);
     if (flaw == NULL)
         flaw = targets_make(&plan, text);
     if (flaw != NULL) {
@@ -193,16 +173,12 @@ const char *admin_plan_make(const Torc__Wire__Map *map, const struct admin_weigh
     return NULL;
 }
 
-const char *admin_plan_stay(const Torc__Wire__Map *map, struct admin_plan *ret_plan)
+void admin_plan_stay(const Torc__Wire__Map *map, struct admin_plan *ret_plan)
 {
-    const char *flaw = admin_plan_map_flaw(map);
-    if (flaw != NULL)
-        return flaw;
     plan_begin(map, ret_plan);
     for (uint32_t v = 0; v < ret_plan->vnode_count; v++)
         ret_plan->targets[v] = ret_plan->places[v].owner;
     moves_count(ret_plan);
-    return NULL;
 }
 
 void admin_plan_free(struct admin_plan *plan)

@@ -1,6 +1,7 @@
 /*
  * admin/plan -- decides which vnodes a rebalance moves. A pure function of the cluster's map and
- * the shards' weights: ring/planner makes the plan, and ring/checker checks it.
+ * the shards' weights: ring/planner makes the plan, and ring/checker checks it. The map must be
+ * valid (admin_map_is_valid).
  */
 #ifndef TORC_ADMIN_PLAN_H
 #define TORC_ADMIN_PLAN_H
@@ -49,16 +50,12 @@ struct admin_plan {
  * there are too many weights. */
 bool admin_weights_add(struct admin_weights *weights, const char *text);
 
-/* Checks the rules that a map's ring and groups must keep for a plan. Returns NULL, or what is
- * wrong (static memory). Maps come from outside. */
-const char *admin_plan_map_flaw(const Torc__Wire__Map *map);
-
 /* Plans targets that give each shard its share. Returns NULL, and the caller frees the plan.
  * Otherwise returns the reason, which may be in `text` (ADMIN_PLAN_TEXT_SIZE bytes). */
 const char *admin_plan_make(const Torc__Wire__Map *map, const struct admin_weights *weights,
                             struct admin_plan *ret_plan, char *text);
 /* Makes the plan that stops all moves: every vnode stays where it is. The caller frees it. */
-const char *admin_plan_stay(const Torc__Wire__Map *map, struct admin_plan *ret_plan);
+void admin_plan_stay(const Torc__Wire__Map *map, struct admin_plan *ret_plan);
 void admin_plan_free(struct admin_plan *plan);
 
 /* An estimate of the data that will move, and of the time. */

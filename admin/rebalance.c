@@ -47,12 +47,28 @@ static int level_check(const struct rebalance *run)
 
 /* ---- Saying ---- */
 
+static const char *cost_text(uint64_t bytes_max)
+{
+    if (bytes_max == 0)
+        return "The moves give way to clients that\nwrite: on busy machines they take about 5 % of "
+               "their throughput. The time holds for the present\nload. --throttle RATE sets "
+               "another limit.";
+    if (bytes_max == ADMIN_RATE_OFF)
+        return "Without a throttle, requests can take\nseveral times as long. The time is a guess: "
+               "it depends on disks and processors.";
+    return "The moves take longer than forecast\nif they delay writes by more "
+           "than an eighth or the machines are too slow.";
+}
+
 static void effects_print(const struct rebalance *run)
 {
-    fprintf(run->out,
-            "Clients go on reading and writing, and no request fails. Requests take longer "
-            "meanwhile: with\nfew processors several times as long. --throttle limits that.\n");
-    if (run->status.map->moves != NULL && run->status.map->moves->paused)
+    const Torc__Wire__MoveSettings *now = run->status.map->moves;
+    uint64_t bytes_max = now == NULL ? 0 : now->bytes_max;
+    if (run->options.throttle != NULL)
+        bytes_max = run->options.bytes_max;
+    fprintf(run->out, "Clients go on reading and writing, and no request fails. %s\n",
+            cost_text(bytes_max));
+    if (now != NULL && now->paused)
         admin_print(run->out,
                     "Moves are paused: nothing moves before `torc-admin rebalance --resume`.\n");
 }
@@ -139,9 +155,11 @@ static int plan_make(struct rebalance *run)
 {
     char text[ADMIN_PLAN_TEXT_SIZE];
     struct admin_plan plan;
-    const char *flaw = run->options.cancel
-                           ? admin_plan_stay(run->status.map, &plan)
-                           : admin_plan_make(run->status.map, &run->options.weights, &plan, text);
+    const char *flaw = NULL;
+    if (run->options.cancel)
+        admin_plan_stay(run->status.map, &plan);
+    else
+        flaw = admin_plan_make(run->status.map, &run->options.weights, &plan, text);
     if (flaw != NULL)
         return admin_refuse("%s", flaw);
     admin_plan_free(&run->plan);
@@ -158,13 +176,11 @@ static int map_renew(struct rebalance *run)
     struct admin_caller *caller = admin_caller_new(&run->target.cluster);
     Torc__Wire__Map *map = address == NULL ? NULL : admin_target_map_of(caller, address);
     admin_caller_free(caller);
-    if (map != NULL && admin_plan_map_flaw(map) == NULL) {
+    if (map != NULL) {
         torc__wire__map__free_unpacked(run->status.map, NULL);
         run->status.map = map;
         return 0;
     }
-    if (map != NULL)
-        torc__wire__map__free_unpacked(map, NULL);
     admin_status_free(&run->status);
     return admin_look(&run->options.where, &run->target, &run->status);
 }
@@ -224,8 +240,7 @@ static uint32_t misplaced_count(const struct admin_status *after, const uint32_t
                                 size_t count)
 {
     uint32_t others = 0;
-    if (after->map != NULL && admin_plan_map_flaw(after->map) == NULL &&
-        after->map->ring->n_owners == count) {
+    if (after->map != NULL && after->map->ring->n_owners == count) {
         for (size_t v = 0; v < count; v++)
             others += after->map->ring->owners[v] != wanted[v];
     }
@@ -388,12 +403,12 @@ static int propose(struct rebalance *run)
     if (run->options.throttle == NULL)
         admin_throttle_remark(run->status.map, run->out);
     admin_weights_remark(&run->options.weights, run->out);
+    effects_print(run);
     if (run->options.dry_run)
         return 0;
     int code = level_check(run);
     if (code != 0)
         return code;
-    effects_print(run);
     if (!admin_agree(run->options.yes, "Move them?"))
         return 1;
     if (run->options.throttle != NULL)

@@ -60,7 +60,7 @@ static void status_renew(struct verify *run)
     struct admin_status *next = &run->statuses[run->status == &run->statuses[0]];
     admin_sleep_ms(PAUSE_MS);
     admin_status_discover(&run->target, next);
-    if (next->map == NULL || admin_plan_map_flaw(next->map) != NULL) {
+    if (next->map == NULL) {
         admin_status_free(next);
         return;
     }

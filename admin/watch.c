@@ -2,7 +2,6 @@
 
 #include <signal.h>
 
-#include "admin/plan.h"
 #include "admin/progress.h"
 #include "admin/report.h"
 
@@ -59,8 +58,7 @@ static bool look(struct watch *watch, struct admin_moves *ret_moves)
 {
     admin_status_free(&watch->status);
     admin_status_discover(watch->target, &watch->status);
-    if (watch->status.map == NULL || admin_plan_map_flaw(watch->status.map) != NULL ||
-        watch->status.map->version < watch->map_version)
+    if (watch->status.map == NULL || watch->status.map->version < watch->map_version)
         return false;
     watch->map_version = watch->status.map->version;
     admin_moves_read(&watch->status, ret_moves);

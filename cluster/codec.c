@@ -189,6 +189,7 @@ static bool map_sizes_fit(const Torc__Wire__Map *message)
            message->n_groups > 0 && message->n_groups <= CLUSTER_GROUPS_MAX && ring != NULL &&
            message->limits != NULL && ring->vnode_bits <= CLUSTER_VNODE_BITS_MAX &&
            ring->n_owners == (size_t)1 << ring->vnode_bits && ring->n_epochs == ring->n_owners &&
+           (ring->n_targets == 0 || ring->n_targets == ring->n_owners) &&
            message->n_unasked <= CLUSTER_UNASKED_MAX;
 }
 

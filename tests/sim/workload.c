@@ -33,7 +33,9 @@ static void choose_register(struct sim *sim, struct sim_task *task, bool read)
         set_value(sim, task, "v", ++sim->value_number, sim->options.value_size_max);
 }
 
-/* Returns true if another word might pass the limit on values. */
+/* Returns true if the list gets no more words during the faults. Words that were not appended count
+ * too, so a full list may not even exist. Words are shorter than WORKLOAD_WORD_SIZE_MAX, which
+ * leaves room for the write after the faults. */
 static bool is_full(const struct sim *sim, const struct sim_key *key)
 {
     return key->word_count >= WORKLOAD_WORDS_MAX ||
@@ -150,8 +152,7 @@ bool workload_choose_final(struct sim *sim, struct sim_task *task)
     if (key->kind == SIM_KEY_OWNED) {
         task->op.type = WIRE_OP_GET;
         (void)own_choose(sim, task, key, false);
-    } else if (key->final.written || key->kind == SIM_KEY_EXPIRING ||
-               (key->kind == SIM_KEY_LIST && is_full(sim, key))) {
+    } else if (key->final.written || key->kind == SIM_KEY_EXPIRING) {
         task->op.type = WIRE_OP_GET;
         task->word = key->word_count;
     } else if (key->kind == SIM_KEY_COUNTER) {

@@ -92,7 +92,7 @@ static bool has_rows(const struct sim_host *host, uint32_t group)
         struct store_iterator *rows =
             store_kv_iterate(host->gather, NULL, base_bytes_of(first, sizeof(first)),
                              base_bytes_of(end, sizeof(end)));
-        any = store_iterator_next(rows, &key, &value) == TORC_OK;
+        any = store_iterator_next(rows, &key, &value) != TORC_NOT_FOUND;
         store_iterator_free(rows);
     }
     return any;
@@ -140,7 +140,7 @@ static bool group_at_rest(struct sim *sim, uint32_t group)
     for (uint32_t i = 0; i < members->replica_count; i++) {
         const struct sim_host *host = &sim->hosts[members->replicas[i].node - 1];
         struct consensus_info info;
-        if (host->lost || ((host->damaged_groups | host->corrupt_groups) >> group & 1) != 0)
+        if (host->lost || (host->damaged_groups >> group & 1) != 0)
             continue; /* It may be behind, or down. */
         if (host->node == NULL)
             return false;

@@ -273,17 +273,6 @@ void check_moves_leader(struct sim *sim, uint32_t group)
 
 /* ---- At rest ---- */
 
-/* A leader cannot copy rows that its disk has damaged, and nothing repairs them yet. */
-bool check_vnode_is_stuck(const struct sim *sim, uint32_t vnode)
-{
-    uint32_t corrupt = host_corrupt_groups(sim);
-    for (uint32_t g = 1; g < SIM_GROUPS_MAX; g++) {
-        if ((corrupt >> g & 1) != 0 && sim->moves.vnodes[g][vnode].state != MOVE_AWAY)
-            return true;
-    }
-    return false;
-}
-
 static bool vnode_at_rest(const struct sim *sim, const struct cluster_map *map, uint32_t vnode)
 {
     uint32_t owner = map->owners[vnode];
@@ -301,13 +290,10 @@ bool check_moves_at_rest(struct sim *sim)
     const struct cluster_map *map = moves_map(sim);
     if (!sim_has(sim, SIM_FAULT_moves))
         return true;
-    /* Copies of damaged rows differ from the original, and then the leader pauses all moves. */
-    if (map != NULL && map->moves.paused && host_corrupt_groups(sim) != 0)
-        return true;
     if (map == NULL || map->moves.paused)
         return false;
     for (uint32_t vnode = 0; vnode < vnode_count(sim); vnode++) {
-        if (!vnode_at_rest(sim, map, vnode) && !check_vnode_is_stuck(sim, vnode))
+        if (!vnode_at_rest(sim, map, vnode))
             return false;
     }
     return true;
@@ -352,7 +338,7 @@ static void check_leftovers(struct sim *sim, const struct sim_host *host, uint32
             sim_fail(sim, "ownership", "group %u: node %u has a row whose key does not decode",
                      group, host->id);
         uint32_t vnode = ring_vnode(token, sim->options.vnode_bits);
-        if (sim->moves.owners[vnode] != group && !check_vnode_is_stuck(sim, vnode))
+        if (sim->moves.owners[vnode] != group)
             sim_fail(sim, "ownership",
                      "group %u: node %u still has key %.*s of vnode %u, which is "
                      "group %u's",

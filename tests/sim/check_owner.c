@@ -53,7 +53,7 @@ void check_owners(struct sim *sim)
             struct sim_host *leader = host_leader(sim, g);
             owners += leader != NULL && owns(leader, g, vnode);
         }
-        if (owners != 1 && !check_vnode_is_stuck(sim, vnode))
+        if (owners != 1)
             sim_fail(sim, "ownership", "vnode %u is owned by %u groups", vnode, owners);
     }
 }

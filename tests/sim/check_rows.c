@@ -76,13 +76,6 @@ static void check_index(struct sim *sim, const struct sim_host *host, uint32_t g
     store_iterator_free(rows);
 }
 
-/* Returns true if any node has unreadable rows. If it leads, it finds no expired keys in such a
- * part of the index, and nothing repairs that yet. */
-static bool is_corrupt(const struct sim *sim, uint32_t group)
-{
-    return (host_corrupt_groups(sim) >> group & 1) != 0;
-}
-
 /* An index row without a key is left by a write that did not read the old row. It is removed when
  * its time comes. An index row with a key must have the key's version, or the key would never be
  * removed. */
@@ -96,7 +89,7 @@ static void check_index_row(struct sim *sim, const struct sim_host *host, uint32
         shard_index_read(value, &version) != TORC_OK || key.size > sizeof(at) - SHARD_KEY_DATA_SIZE)
         sim_fail(sim, "agreement", "group %u: node %u has an index row that does not decode", group,
                  host->id);
-    if (!is_corrupt(sim, group) && expiry_ms + ROWS_OVERDUE_MS < base_hlc_to_ms(sim->clocks[group]))
+    if (expiry_ms + ROWS_OVERDUE_MS < base_hlc_to_ms(sim->clocks[group]))
         sim_fail(sim, "agreement",
                  "group %u: node %u still has an index row for key %.*s, which expired at %llu; it "
                  "is %llu",

@@ -119,22 +119,11 @@ static void hear_count(struct sim *sim, const struct resp_reply *reply)
     sim->scan.over = true;
 }
 
-/* A leader with unreadable rows refuses to walk over them, and says so. */
-static bool is_corrupt(const struct sim *sim, const struct resp_reply *reply)
-{
-    return host_corrupt_groups(sim) != 0 && reply->type == '-' &&
-           resp_begins(reply->bytes, "ERR refused: damaged");
-}
-
 void check_scan_heard(struct sim *sim, const struct resp_reply *reply)
 {
     sim->scan.waits = false;
     if (reply->type == '-' && resp_begins(reply->bytes, "TIMEOUT no answer: "))
         return; /* The client asks again. */
-    if (is_corrupt(sim, reply)) {
-        sim->scan.over = true;
-        return;
-    }
     if (reply->type != (sim->scan.counting ? ':' : '*'))
         sim_fail(sim, "scan", "SCAN and DBSIZE are answered by '%c%.*s'", reply->type,
                  (int)reply->bytes.size, (const char *)reply->bytes.data);

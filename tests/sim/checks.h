@@ -200,8 +200,6 @@ bool check_moves_find(const struct sim *sim, uint32_t group, uint32_t vnode,
                       struct sim_move *ret_move);
 /* Returns true if each vnode is where the map wants it, and the map knows. */
 bool check_moves_at_rest(struct sim *sim);
-/* Returns true if the vnode may stay between two groups, because a disk has damaged rows of one. */
-bool check_vnode_is_stuck(const struct sim *sim, uint32_t vnode);
 void check_moves_report(const struct sim *sim);
 /* At rest. */
 void check_moves(struct sim *sim);

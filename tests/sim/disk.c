@@ -78,12 +78,18 @@ void disk_copy_free(struct sim_disk_copy *copy)
 
 /* ---- The storage thread ---- */
 
+void disk_drop(struct sim *sim, struct shard_log_batch *batch)
+{
+    if (batch == NULL)
+        return;
+    shard_log_batch_free(batch, sim->allocator);
+    base_free(sim->allocator, batch, sizeof(*batch));
+}
+
 static void job_clear(struct sim *sim, struct sim_job *job)
 {
-    for (size_t i = 0; i < job->write_count; i++) {
-        shard_log_batch_free(job->writes[i], sim->allocator);
-        base_free(sim->allocator, job->writes[i], sizeof(*job->writes[i]));
-    }
+    for (size_t i = 0; i < job->write_count; i++)
+        disk_drop(sim, job->writes[i]);
     base_array_free(sim->allocator, job->writes, &job->writes_capacity, sizeof(*job->writes));
     base_array_free(sim->allocator, job->trims, &job->trims_capacity, sizeof(*job->trims));
     base_array_free(sim->allocator, job->loads, &job->loads_capacity, sizeof(*job->loads));

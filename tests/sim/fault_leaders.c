@@ -58,10 +58,10 @@ static void delay_transfer(struct sim *sim, struct sim_host *host)
 
 static bool can_elect(const struct sim_host *host, uint32_t group)
 {
-    uint32_t flaws = host->damaged_groups | host->corrupt_groups;
     struct consensus_info info;
     return host->node != NULL && host->identity == SIM_GENUINE && !host->paused && !host->lost &&
-           (flaws >> group & 1) == 0 && shard_node_replica_info(host->node, group, &info);
+           (host->damaged_groups >> group & 1) == 0 &&
+           shard_node_replica_info(host->node, group, &info);
 }
 
 /* Returns a number that stands for the present lives of the nodes that must elect a leader. 0: they

@@ -174,12 +174,25 @@ static struct shard_node_config node_config(const struct sim *sim, const struct 
     return config;
 }
 
-/* The state has unreadable rows, and nothing repairs it yet. */
+/* Returns true if the core has reached an unreadable row since `before`. */
+static bool has_met_damage(const struct sim_host *host, const struct store_sim_kv_counters *before)
+{
+    return store_sim_kv_counters(host->kv).corrupt > before->corrupt;
+}
+
+/* Ends a node for good that has reached an unreadable row, as shard/driver/refusal.h does. The real
+ * process ends inside the read, so no message may leave that the core has made since. */
 static void retire(struct sim *sim, struct sim_host *host)
 {
     host->lost = true;
-    sim->coverage->damaged_states++;
+    sim_happened(sim, SIM_FAULT_state_rot);
     sim_trace(sim, "refuses", host->index, host->life, 0, 0);
+    if (host->node != NULL) {
+        sim->coverage->ended_by_damaged_rows++;
+        host_crash(sim, host, false);
+        return;
+    }
+    sim->coverage->damaged_states++;
     disk_crash(sim, host, false);
     store_kv_close(host->gather);
     store_kv_close(host->cache);
@@ -193,8 +206,6 @@ static void count_store_faults(struct sim *sim, struct sim_host *host,
     struct store_sim_kv_counters after = store_sim_kv_counters(host->kv);
     if (after.full > before->full)
         sim_happened(sim, SIM_FAULT_full);
-    if (after.corrupt > before->corrupt)
-        sim_happened(sim, SIM_FAULT_state_rot);
     if (host->pool.refused > host->pool_refused && host->pool.bytes_max < HOST_POOL_SIZE)
         sim_happened(sim, SIM_FAULT_memory);
     host->pool_refused = host->pool.refused;
@@ -237,7 +248,7 @@ void host_start(struct sim *sim, struct sim_host *host)
     shard_recovery_free(host->recovery);
     host->recovery = NULL;
     count_store_faults(sim, host, &before);
-    if (status == TORC_DAMAGED && host->corrupt_groups != 0) {
+    if (has_met_damage(host, &before)) {
         retire(sim, host);
         return;
     }
@@ -339,43 +350,37 @@ static void note_info(struct sim *sim, struct sim_host *host)
         check_lease(sim, host, g, &info);
         /* No run reaches log_size_max, so logs keep every entry that a voter lacks. Only a replica
          * that had the entry and lost it may ask for a dropped one. */
-        bool damaged = ((host->damaged_groups | host->corrupt_groups) >> g & 1) != 0;
+        bool damaged = (host->damaged_groups >> g & 1) != 0;
         if (info.behind_compaction && !damaged)
             sim_fail(sim, "trimming", "group %u: node %u needs entries that no log holds", g,
                      host->id);
     }
 }
 
-uint32_t host_corrupt_groups(const struct sim *sim)
-{
-    uint32_t corrupt = 0;
-    for (uint32_t i = 0; i < sim->options.nodes; i++)
-        corrupt |= sim->hosts[i].corrupt_groups;
-    return corrupt;
-}
-
-/* The former owner of a vnode must never find that the copy differs from its own rows. Rows that a
- * disk has damaged cannot be counted, so their group is left out. */
+/* The former owner of a vnode must never find that the copy differs from its own rows. */
 static void check_copies(struct sim *sim, const struct sim_host *host)
 {
     struct shard_kept_copy copy;
-    uint32_t corrupt = host_corrupt_groups(sim);
-    for (size_t i = 0; shard_node_kept_copy(host->node, i, &copy); i++) {
-        if (((corrupt >> copy.from | corrupt >> copy.to) & 1) == 0)
-            sim_fail(sim, "copies",
-                     "vnode %u arrived in group %u with other rows than left group %u", copy.vnode,
-                     copy.to, copy.from);
-    }
+    if (shard_node_kept_copy(host->node, 0, &copy))
+        sim_fail(sim, "copies", "vnode %u arrived in group %u with other rows than left group %u",
+                 copy.vnode, copy.to, copy.from);
 }
 
-static void take_turn(struct sim *sim, struct sim_host *host, uint64_t now_ms,
+/* Returns false if the node has ended during the turn. */
+static bool take_turn(struct sim *sim, struct sim_host *host, uint64_t now_ms,
                       struct shard_node_ready *ret_ready)
 {
     struct store_sim_kv_counters before = store_sim_kv_counters(host->kv);
     shard_node_turn(host->node, now_ms, host_wall_ms(sim, host), ret_ready);
+    count_store_faults(sim, host, &before);
+    if (has_met_damage(host, &before)) {
+        disk_drop(sim, ret_ready->log);
+        retire(sim, host);
+        return false;
+    }
     check_copies(sim, host);
     moves_note_group(sim, host);
-    count_store_faults(sim, host, &before);
+    return true;
 }
 
 void host_turn(struct sim *sim, struct sim_host *host)
@@ -389,7 +394,8 @@ void host_turn(struct sim *sim, struct sim_host *host)
     set_faults(sim, host);
     struct shard_node_ready ready;
     uint64_t now_ms = host_now_ms(sim, host);
-    take_turn(sim, host, now_ms, &ready);
+    if (!take_turn(sim, host, now_ms, &ready))
+        return;
     if (ready.fatal != NULL) {
         sim_trace(sim, "fatal", host->index, host->life, 0, 0);
         host->fatal = ready.fatal;
@@ -419,9 +425,14 @@ void host_turn(struct sim *sim, struct sim_host *host)
 bool host_receive(struct sim *sim, struct sim_host *host, const struct sim_head *head,
                   const struct wire_envelope *envelope)
 {
+    struct store_sim_kv_counters before = store_sim_kv_counters(host->kv);
     enum torc_status status = shard_node_receive(host->node, head->on_dealer ? 0 : head->route,
                                                  head->on_dealer, envelope, host_now_ms(sim, host));
     sim_trace(sim, "receive", host->index, head->from, envelope->type, (uint64_t)status);
+    if (has_met_damage(host, &before)) {
+        retire(sim, host);
+        return false;
+    }
     if (status == TORC_STALE || status == TORC_FOREIGN)
         sim->coverage->messages_refused++;
     else if (status != TORC_OK)

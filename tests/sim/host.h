@@ -140,8 +140,6 @@ void host_turn_soon(struct sim *sim, struct sim_host *host);
 /* Gives the node a message. Returns true if the node accepted it. */
 bool host_receive(struct sim *sim, struct sim_host *host, const struct sim_head *head,
                   const struct wire_envelope *envelope);
-/* Returns the groups of which some node has unreadable rows, as a bit mask. */
-uint32_t host_corrupt_groups(const struct sim *sim);
 /* Returns the node that leads a group and serves requests, or NULL. */
 struct sim_host *host_leader(struct sim *sim, uint32_t group);
 

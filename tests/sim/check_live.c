@@ -5,6 +5,7 @@
 
 #include "shard/machine/keys.h"
 #include "tests/sim/checks.h"
+#include "tests/sim/ledger.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/stream.h"
@@ -113,11 +114,41 @@ static bool nothing_is_left(const struct sim *sim, uint32_t group)
     return true;
 }
 
+/* Returns true if the map dropped the group before the node's replica had begun. A replica starts
+ * only when the map marks its id, so this one never will. */
+static bool is_never_born(const struct sim *sim, const struct sim_host *host, uint32_t group)
+{
+    const struct cluster_map *map = moves_map(sim);
+    struct consensus_info info;
+    return map != NULL && group < map->next_group && cluster_map_find_group(map, group) == NULL &&
+           host->node != NULL && !shard_node_replica_info(host->node, group, &info) &&
+           !ledger_replica(sim->ledger, group, host->index)->has_begun;
+}
+
+/* Returns true if the node's replica must vote and catch up after the faults. */
+static bool must_take_part(const struct sim *sim, const struct sim_host *host, uint32_t group)
+{
+    return !host->lost && (host->damaged_groups >> group & 1) == 0 &&
+           !is_never_born(sim, host, group);
+}
+
+/* Faults take at most a minority, so only replicas that are never born can make this false. */
+static bool has_majority(const struct sim *sim, uint32_t group)
+{
+    const struct cluster_map_group *members = &sim->groups[group];
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < members->replica_count; i++)
+        count += must_take_part(sim, &sim->hosts[members->replicas[i].node - 1], group);
+    return count > members->replica_count / 2;
+}
+
 static bool group_at_rest(struct sim *sim, uint32_t group)
 {
     const struct cluster_map *map = moves_map(sim);
     if (map != NULL && cluster_map_has_closed(map, group))
         return nothing_is_left(sim, group);
+    if (!has_majority(sim, group))
+        return true;
     /* A group that is being removed must be gone first. Below this feature level removal works
      * without closing. */
     if (map != NULL && map->feature_level >= CLUSTER_LEVEL_CLOSES) {
@@ -140,7 +171,7 @@ static bool group_at_rest(struct sim *sim, uint32_t group)
     for (uint32_t i = 0; i < members->replica_count; i++) {
         const struct sim_host *host = &sim->hosts[members->replicas[i].node - 1];
         struct consensus_info info;
-        if (host->lost || (host->damaged_groups >> group & 1) != 0)
+        if (!must_take_part(sim, host, group))
             continue; /* It may be behind, or down. */
         if (host->node == NULL)
             return false;

@@ -134,6 +134,8 @@ void check_rows(struct sim *sim)
     for (uint32_t g = 1; g <= sim->group_last; g++) {
         const struct cluster_map_group *members = &sim->groups[g];
         const struct sim_host *first = NULL;
+        if (sim->leaders[g] == 0)
+            continue; /* The group was removed before it had a leader. */
         for (uint32_t i = 0; i < members->replica_count; i++) {
             const struct sim_host *host = &sim->hosts[members->replicas[i].node - 1];
             if (!must_agree(sim, host, g))

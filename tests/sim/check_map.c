@@ -47,6 +47,28 @@ void check_node_map(struct sim *sim, struct sim_host *host)
     ledger->maps[map->version] = hash;
 }
 
+static bool has_group(const struct router_map *map, uint32_t group)
+{
+    for (size_t i = 0; i < map->group_count; i++) {
+        if (map->groups[i].id == group)
+            return true;
+    }
+    return false;
+}
+
+/* Returns true if the newest owner that the router knew of some vnode is a removed group. An answer
+ * had named that group, which then refused the vnode and closed. The router cannot send requests
+ * there, so it begins again with the owners of the map. */
+static bool knew_removed_owner(const struct sim_router *router, const struct router_map *map)
+{
+    for (uint32_t vnode = 0; vnode < map->ring->vnode_count; vnode++) {
+        struct ring_owner known = router->owners[vnode];
+        if (known.epoch > ring_owner_at(map->ring, vnode).epoch && !has_group(map, known.group))
+            return true;
+    }
+    return false;
+}
+
 void check_router_map(struct sim *sim, struct sim_router *router)
 {
     const struct router_map *map = router_courier_map(sim_router_courier(router));
@@ -56,12 +78,13 @@ void check_router_map(struct sim *sim, struct sim_router *router)
     if (map->version < router->map_version)
         sim_fail(sim, "map", "router %u goes back from map %llu to map %llu", router->index + 1,
                  (unsigned long long)router->map_version, (unsigned long long)map->version);
+    bool begins_again = map->version > router->map_version && knew_removed_owner(router, map);
     router->map_version = map->version;
     for (uint32_t vnode = 0; vnode < 1u << sim->options.vnode_bits; vnode++) {
-        uint64_t epoch = ring_owner_at(map->ring, vnode).epoch;
-        if (epoch < router->epochs[vnode])
+        struct ring_owner owner = ring_owner_at(map->ring, vnode);
+        if (owner.epoch < router->owners[vnode].epoch && !begins_again)
             sim_fail(sim, "map", "router %u goes back to an older epoch of vnode %u",
                      router->index + 1, vnode);
-        router->epochs[vnode] = epoch;
+        router->owners[vnode] = owner;
     }
 }

@@ -103,7 +103,7 @@ void sim_router_start(struct sim *sim, uint32_t index)
     router->request_count = 0;
     memset(router->windows, 0, sizeof(router->windows));
     memset(router->credits, 0, sizeof(router->credits));
-    memset(router->epochs, 0, sizeof(router->epochs));
+    memset(router->owners, 0, sizeof(router->owners));
     router->map_version = 0;
     router->is_whole = is_whole(sim, index);
     router->commands_max = 1 + (uint32_t)(sim->options.seed / 4 % SIM_TASKS_MAX);

@@ -55,7 +55,7 @@ struct sim_router {
     size_t request_count, requests_capacity;
     struct sim_credit credits[SIM_NODES_MAX][SIM_GROUPS_MAX];
     uint64_t map_version;
-    uint64_t epochs[SIM_VNODES_MAX];
+    struct ring_owner owners[SIM_VNODES_MAX];
 };
 
 void sim_router_start(struct sim *sim, uint32_t index);

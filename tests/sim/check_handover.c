@@ -207,6 +207,19 @@ void check_sealed(struct sim *sim, const struct sim_host *host, uint32_t group, 
 
 /* ---- Leaders talk about copies ---- */
 
+/* Returns true if this very copy has made the sender's group the owner. The epoch cannot tell: a
+ * later copy may have raised it since the leader made its answer. */
+static bool was_activated(const struct sim *sim, const struct move_message *message)
+{
+    for (size_t i = 0; i < sim->moves.activation_count; i++) {
+        const struct sim_activation *activation = &sim->moves.activations[i];
+        if (activation->group == message->from && activation->vnode == message->vnode &&
+            move_copy_equal(&activation->copy, &message->copy))
+            return true;
+    }
+    return false;
+}
+
 /* Compares an answer about a copy with the log. An answer "activated" or "refused" stays true for
  * ever. */
 static void check_copy_answer(struct sim *sim, const struct sim_host *host,
@@ -223,7 +236,7 @@ static void check_copy_answer(struct sim *sim, const struct sim_host *host,
         wrong = log->epoch < message->copy.order;
         break;
     case MOVE_ANSWER_REFUSED:
-        wrong = taking || order > 0 || log->epoch >= message->copy.order;
+        wrong = taking || order > 0 || was_activated(sim, message);
         break;
     /* Only a leader that has never known this copy, or a later one, may say so. */
     case MOVE_ANSWER_UNKNOWN:

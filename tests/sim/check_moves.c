@@ -93,6 +93,15 @@ static void note_owner(struct sim *sim, uint32_t group, uint32_t vnode)
     sim->moves.owners[vnode] = group;
 }
 
+static void note_activation(struct sim *sim, struct sim_activation activation)
+{
+    struct sim_moves *moves = &sim->moves;
+    moves->activations =
+        base_array_reserve(sim->allocator, moves->activations, &moves->activations_capacity,
+                           moves->activation_count + 1, sizeof(*moves->activations));
+    moves->activations[moves->activation_count++] = activation;
+}
+
 /* Routers that know an epoch believe only higher ones. So a group that owns a vnode again needs a
  * higher epoch than any that was announced. */
 static void check_epoch(struct sim *sim, uint32_t group, uint32_t vnode,
@@ -123,6 +132,8 @@ void check_moves_applied(struct sim *sim, struct sim_host *host, uint32_t group,
         struct move_vnode now = check_moves_read(sim, host, group, vnode), before = *known;
         struct sim_move move;
         *known = now;
+        if (before.epoch < now.copy.order && now.epoch >= now.copy.order)
+            note_activation(sim, (struct sim_activation){group, vnode, now.copy});
         if (now.state != before.state) {
             sim_trace(sim, change_names[now.state], host->index, group, vnode, now.epoch);
             count_change(sim, before.state, now.state);

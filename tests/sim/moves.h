@@ -33,6 +33,12 @@ struct sim_known_copy {
     uint32_t node, life; /* The leader's. */
 };
 
+/* A copy that has made a group the owner of a vnode. */
+struct sim_activation {
+    uint32_t group, vnode;
+    struct move_copy copy;
+};
+
 struct sim_moves {
     /* For moves alone: the rest of a run draws the same without them. */
     struct base_prng prng;
@@ -43,6 +49,8 @@ struct sim_moves {
     uint64_t seen[SIM_GROUPS_MAX]; /* `vnodes` shows each group after this slot. */
     struct move_vnode vnodes[SIM_GROUPS_MAX][SIM_VNODES_MAX];
     struct sim_known_copy known_copies[SIM_GROUPS_MAX][SIM_VNODES_MAX];
+    struct sim_activation *activations; /* All of the run. */
+    size_t activation_count, activations_capacity;
 
     /* By vnode. */
     uint32_t owners[SIM_VNODES_MAX]; /* The owner, or the last one while nobody owns it. */

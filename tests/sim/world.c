@@ -231,6 +231,8 @@ void sim_fini(struct sim *sim)
     for (uint32_t i = 0; i < SIM_GROUPS_MAX; i++)
         base_array_free(sim->allocator, sim->states[i], &sim->states_capacity[i],
                         sizeof(*sim->states[i]));
+    base_array_free(sim->allocator, sim->moves.activations, &sim->moves.activations_capacity,
+                    sizeof(*sim->moves.activations));
     base_array_free(sim->allocator, sim->message, &sim->message_capacity, 1);
     base_array_free(sim->allocator, sim->heap, &sim->heap_capacity, sizeof(*sim->heap));
 }

@@ -125,11 +125,24 @@ static bool is_never_born(const struct sim *sim, const struct sim_host *host, ui
            !ledger_replica(sim->ledger, group, host->index)->has_begun;
 }
 
+/* Returns true if the node wrote a damaged REPLICA record again, and the map had marked the id for
+ * the first one. The node gives such a replica up, also after its log has dropped the damage. */
+static bool has_lost_birth(const struct sim *sim, const struct sim_host *host, uint32_t group)
+{
+    const struct cluster_map *map = moves_map(sim);
+    const struct cluster_map_group *found = map == NULL ? NULL : cluster_map_find_group(map, group);
+    if (found == NULL || group == CLUSTER_PLACEMENT_GROUP || !host->log_harmed)
+        return false;
+    const struct cluster_map_replica *marked = cluster_map_replica_on(found, host->id);
+    const struct ledger_replica *replica = ledger_replica(sim->ledger, group, host->index);
+    return marked->used && marked->used_by != replica->birth_incarnation && !replica->has_begun;
+}
+
 /* Returns true if the node's replica must vote and catch up after the faults. */
 static bool must_take_part(const struct sim *sim, const struct sim_host *host, uint32_t group)
 {
     return !host->lost && (host->damaged_groups >> group & 1) == 0 &&
-           !is_never_born(sim, host, group);
+           !is_never_born(sim, host, group) && !has_lost_birth(sim, host, group);
 }
 
 /* Faults take at most a minority, so only replicas that are never born can make this false. */

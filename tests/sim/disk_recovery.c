@@ -180,7 +180,8 @@ static void refuse(struct sim *sim, struct sim_host *host, enum torc_status stat
 
 /* Returns true if a damaged replica is whole again. That needs the damaged slot as a chosen value,
  * either in the flushed state or as a learned record in the log. The value is chosen, so no promise
- * of the replica was lost with it. Any other damage must stay known
+ * of the replica was lost with it. A REPLICA record holds no promise either, and the node writes it
+ * again if its map shows the id as unused. Any other damage must stay known
  * (docs/adr/0001-log-format.md). */
 static bool is_whole_again(const struct sim_host *host, const struct shard_recovered *replica)
 {
@@ -188,7 +189,7 @@ static bool is_whole_again(const struct sim_host *host, const struct shard_recov
     bool learned = false;
     for (size_t i = 0; i < replica->entry_count; i++)
         learned |= replica->entries[i].slot == slot;
-    return slot > 0 && (learned || replica->flushed >= slot);
+    return replica->birth.size > 0 && (learned || replica->flushed >= slot);
 }
 
 static void note_damage(struct sim *sim, struct sim_host *host)

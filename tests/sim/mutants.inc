@@ -21,7 +21,7 @@
     {"PREPARE_BEFORE_DURABLE", "durable promises ballots", 2},
     {"BALLOT_REUSED", "durable promises ballots", 2},
     {"ACCEPT_KEEPS_PROMISE", "promises durable " VALUES, 2},
-    {"OLD_ACCEPT_TAKEN", "promises " VALUES, 13}, {"LOWEST_BALLOT", VALUES, 766},
+    {"OLD_ACCEPT_TAKEN", "promises " VALUES, 13}, {"LOWEST_BALLOT", VALUES, 1128},
     {"ADOPTS_NOTHING", VALUES, 2}, {"PROMISE_FORGETS_CHOSEN", "durable " VALUES, 5},
     {"ACK_CONTIGUOUS", "durable " VALUES, 2}, {"CHOSEN_BLIND", VALUES, 13},
     {"LEARNED_UNLOGGED", "durable recovery " VALUES, 2},
@@ -82,7 +82,7 @@
     {"READ_UNKNOWN", "resp answers", 26}, {"LIBRARY_UNKNOWN_DENIED", EFFECTS, 12},
     {"STALE_AGE_IGNORED", "own", 938}, {"CHECK_IGNORED", "own", 2},
     {"LAST_TIME_EARLY", "deadline", 6}, {"DEADLINE_EARLY", "deadline", 2},
-    {"RESTAMPED", EFFECTS, 110}, {"SCAN_BOUND_OF_LAST", "scan", 39},
+    {"RESTAMPED", EFFECTS, 110}, {"SCAN_BOUND_OF_LAST", "scan", 43},
     {"STALLED_NOT_READ", "liveness", 239}, {"RETRY_WITH_NEW_ID", EFFECTS, 2},
     {"CREDIT_IGNORED", "credit", 6},
 

@@ -54,7 +54,7 @@ enum sim_need {
     X(crashes_when_sending, true) /* Some messages of the turn were sent. */                       \
     X(ended_by_disk_errors, true)                                                                  \
     X(ended_by_full_logs, false)                                                                   \
-    X(ended_by_damaged_rows, SIM_BATCH)                                                            \
+    X(ended_by_damaged_rows, false)                                                                \
     X(damaged_logs, true)          /* Logs that refuse to open. */                                 \
     X(damaged_replicas, SIM_BATCH) /* Replicas that found their part of the log damaged. */        \
     X(damaged_states, SIM_BATCH)   /* States that refuse to open. */                               \

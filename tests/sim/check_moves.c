@@ -93,6 +93,15 @@ static void note_owner(struct sim *sim, uint32_t group, uint32_t vnode)
     sim->moves.owners[vnode] = group;
 }
 
+static void note_activation(struct sim *sim, struct sim_activation activation)
+{
+    struct sim_moves *moves = &sim->moves;
+    moves->activations =
+        base_array_reserve(sim->allocator, moves->activations, &moves->activations_capacity,
+                           moves->activation_count + 1, sizeof(*moves->activations));
+    moves->activations[moves->activation_count++] = activation;
+}
+
 /* Routers that know an epoch believe only higher ones. So a group that owns a vnode again needs a
  * higher epoch than any that was announced. */
 static void check_epoch(struct sim *sim, uint32_t group, uint32_t vnode,
@@ -123,6 +132,8 @@ void check_moves_applied(struct sim *sim, struct sim_host *host, uint32_t group,
         struct move_vnode now = check_moves_read(sim, host, group, vnode), before = *known;
         struct sim_move move;
         *known = now;
+        if (before.epoch < now.copy.order && now.epoch >= now.copy.order)
+            note_activation(sim, (struct sim_activation){group, vnode, now.copy});
         if (now.state != before.state) {
             sim_trace(sim, change_names[now.state], host->index, group, vnode, now.epoch);
             count_change(sim, before.state, now.state);
@@ -273,17 +284,6 @@ void check_moves_leader(struct sim *sim, uint32_t group)
 
 /* ---- At rest ---- */
 
-/* A leader cannot copy rows that its disk has damaged, and nothing repairs them yet. */
-bool check_vnode_is_stuck(const struct sim *sim, uint32_t vnode)
-{
-    uint32_t corrupt = host_corrupt_groups(sim);
-    for (uint32_t g = 1; g < SIM_GROUPS_MAX; g++) {
-        if ((corrupt >> g & 1) != 0 && sim->moves.vnodes[g][vnode].state != MOVE_AWAY)
-            return true;
-    }
-    return false;
-}
-
 static bool vnode_at_rest(const struct sim *sim, const struct cluster_map *map, uint32_t vnode)
 {
     uint32_t owner = map->owners[vnode];
@@ -301,13 +301,10 @@ bool check_moves_at_rest(struct sim *sim)
     const struct cluster_map *map = moves_map(sim);
     if (!sim_has(sim, SIM_FAULT_moves))
         return true;
-    /* Copies of damaged rows differ from the original, and then the leader pauses all moves. */
-    if (map != NULL && map->moves.paused && host_corrupt_groups(sim) != 0)
-        return true;
     if (map == NULL || map->moves.paused)
         return false;
     for (uint32_t vnode = 0; vnode < vnode_count(sim); vnode++) {
-        if (!vnode_at_rest(sim, map, vnode) && !check_vnode_is_stuck(sim, vnode))
+        if (!vnode_at_rest(sim, map, vnode))
             return false;
     }
     return true;
@@ -352,7 +349,7 @@ static void check_leftovers(struct sim *sim, const struct sim_host *host, uint32
             sim_fail(sim, "ownership", "group %u: node %u has a row whose key does not decode",
                      group, host->id);
         uint32_t vnode = ring_vnode(token, sim->options.vnode_bits);
-        if (sim->moves.owners[vnode] != group && !check_vnode_is_stuck(sim, vnode))
+        if (sim->moves.owners[vnode] != group)
             sim_fail(sim, "ownership",
                      "group %u: node %u still has key %.*s of vnode %u, which is "
                      "group %u's",

@@ -104,11 +104,11 @@ static void fill(struct move_pace *pace, uint64_t now_ms)
 {
     uint64_t passed_ms = least(now_ms - pace->filled_ms, 60000);
     int64_t most = (int64_t)(pace->rate * PACE_BURST_MS / 1000) + 1;
-    if (!pace->rests && pace->rate * passed_ms < 1000)
-        return; /* Rounding would lose fractions, so wait until a whole byte has grown. */
+    /* Earlier calls have rounded off so many thousandths of a byte. */
+    uint64_t fraction = pace->rate * (pace->filled_ms % 1000) % 1000;
     pace->filled_ms = now_ms;
     if (!pace->rests)
-        pace->bytes += (int64_t)(pace->rate * passed_ms / 1000);
+        pace->bytes += (int64_t)((pace->rate * passed_ms + fraction) / 1000);
     if (pace->bytes > most)
         pace->bytes = most;
 }

@@ -312,10 +312,10 @@ static void postpone(struct move_mover *mover, const struct move_turn *turn)
 {
     bool may_wait = turn->bytes_max == MOVE_PACE_UNLIMITED && !turn->disk_full &&
                     turn->now_ms >= mover->awaited_until_ms;
-    if (turn->now_ms >= mover->copied_until_ms)
-        mover->copied_from_ms = turn->now_ms;
     if (copies_go_on(mover))
         mover->copied_until_ms = turn->now_ms + MOVER_REST_MS;
+    else if (turn->now_ms >= mover->copied_until_ms)
+        mover->copied_from_ms = turn->now_ms;
     uint64_t until_ms = mover->copied_from_ms + MOVER_POSTPONE_MS;
     if (mover->copied_until_ms < until_ms)
         until_ms = mover->copied_until_ms;
@@ -375,7 +375,7 @@ bool move_mover_status(const struct move_mover *mover, size_t i, struct move_sta
             .since_ms = copy->since_ms,
             .is_locked = copy->is_locked,
             .differs = copy->differs,
-            .obstacle = copy->obstacle,
+            .obstacle = mover_source_obstacle(mover, copy),
         };
         return true;
     }

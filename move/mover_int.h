@@ -181,6 +181,8 @@ void mover_source_look(struct move_mover *mover, uint32_t vnode, const struct mo
 void mover_source_answered(struct move_mover *mover, const struct move_message *message);
 void mover_source_turn(struct move_mover *mover, const struct move_turn *turn);
 void mover_source_fini(struct move_mover *mover);
+/* Returns why a copy does not end, for people, or NULL. */
+const char *mover_source_obstacle(const struct move_mover *mover, const struct mover_copy *copy);
 /* Ends a comparison: the old rows may be deleted. */
 void mover_source_end(struct move_mover *mover, struct mover_copy *copy);
 struct mover_copy *mover_copy_of(const struct move_mover *mover, uint32_t vnode);

@@ -14,6 +14,12 @@ enum {
                                  owns the vnode. */
     SOURCE_OPEN_DOUBLES = 16, /* After so many rounds, SEAL may name twice as many, */
     SOURCE_OPEN_MOST = 4096,  /* but never more than this. */
+    /* By this round SEAL has been allowed the most keys for a while. */
+    SOURCE_BEHIND_ROUNDS = 7 * SOURCE_OPEN_DOUBLES,
+    SOURCE_BEHIND_SHARE = 8, /* A copy is behind, too, with this part of changes_bytes_max. */
+    /* Rounds do not wait for the pace. If all of them counted for it, a copy that never catches up
+     * would stop all other copies, and its debt would stop them for long afterwards. */
+    SOURCE_PAID_ROUNDS = 16,
 };
 
 _Static_assert((int)MOVE_PACE_ROW_COST == (int)MOVE_ROW_HEAD_SIZE,
@@ -89,6 +95,7 @@ static void copy_fail(struct move_mover *mover, struct mover_copy *copy, uint64_
     copy->stage = MOVER_PAUSE;
     copy->obstacle = obstacle;
     copy->resend_at_ms = now_ms + SOURCE_PAUSE_MS;
+    mover_wake(mover, copy->resend_at_ms);
 }
 
 void mover_source_end(struct move_mover *mover, struct mover_copy *copy)
@@ -341,7 +348,8 @@ static enum torc_status follow_chunk(struct move_mover *mover, struct mover_copy
     size_t rows_size = chunk->size - head;
     copy->round_bytes += rows_size;
     if (rows_size > 0) {
-        move_pace_spend(&mover->pace, chunk->size);
+        if (copy->rounds <= SOURCE_PAID_ROUNDS)
+            move_pace_spend(&mover->pace, chunk->size);
         chunk_add(mover, copy, chunk, (struct move_entry){.kind = MOVE_ENTRY_CHUNK}, rows_size);
     } else {
         chunk_free(mover, chunk);
@@ -361,6 +369,20 @@ static bool is_nearly_done(const struct move_mover *mover, const struct mover_co
         copy->round_bytes <= mover->config.chunk_bytes || copy->rounds >= 2 * SOURCE_OPEN_DOUBLES;
     return left == 0 || (copy->rounds > 0 && left <= most && small &&
                          move_changes_bytes(copy->changes) <= mover->config.entry_bytes_max);
+}
+
+const char *mover_source_obstacle(const struct move_mover *mover, const struct mover_copy *copy)
+{
+    if (copy->stage != MOVER_COPY || copy->is_locked)
+        return copy->obstacle;
+    size_t many_bytes = mover->config.changes_bytes_max / SOURCE_BEHIND_SHARE;
+    if (copy->scan != NULL && move_changes_bytes(copy->changes) > many_bytes)
+        return "clients write so many of its keys that the copy may have to begin again; if this "
+               "lasts, try --throttle off";
+    if (copy->rounds >= SOURCE_BEHIND_ROUNDS && !is_nearly_done(mover, copy))
+        return "the copy has not caught up with clients' writes; if this lasts, they must write "
+               "less to the vnode";
+    return copy->obstacle;
 }
 
 static bool seal_propose(struct move_mover *mover, struct mover_copy *copy,

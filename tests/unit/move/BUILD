@@ -11,12 +11,14 @@ torc_unit_test(
     torc_unit_test(
         name = name,
         deps = [
-                        "//move",
+            "//move",
+            "//move:pace",
             "//tests/lib:counting",
         ],
     )
     for name in [
         "changes_test",
+        "mover_speed_test",
         "mover_test",
         "pace_test",
     ]

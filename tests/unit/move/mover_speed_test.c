@@ -1,0 +1,467 @@
+#include "move/mover.h"
+
+#include <criterion/criterion.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/prng.h"
+
+/*
+ * Times the movers of two groups with the preset configuration, on simulated time. Group 1 gives
+ * all its vnodes to group 2. Each log applies an entry after a fixed time; nothing else takes time.
+ * The map never changes, and nothing fails: mover_test.c has the faults.
+ */
+
+enum { VNODES_MAX = 256, KEY_SIZE = 16, VALUE_MAX = 1024, QUEUE_MAX = 1024, ENTRY_MAX = 16 << 20 };
+
+struct setup {
+    uint32_t vnodes, keys /* in each vnode */, value_size;
+    uint32_t trip_ms; /* The destination acknowledges a chunk after this time. */
+    uint32_t writes_per_ms;
+    uint64_t limit;
+};
+
+struct item { /* An entry that is not applied yet. */
+    uint64_t due_ms;
+    uint8_t *bytes;
+    size_t size;
+};
+
+struct group {
+    struct move_mover *mover;
+    struct move_mover_history history;
+    struct move_vnode logs[VNODES_MAX];
+    uint32_t *versions; /* One for each key. Clients write only at the source. */
+    struct item queue[QUEUE_MAX];
+    size_t applied, proposed;
+    uint32_t log_ms;
+    bool stopped;
+};
+
+static struct world {
+    struct setup setup;
+    struct group from, to;
+    struct base_prng prng;
+    uint64_t now_ms;
+    uint32_t writes_held, writes_proposed;
+    struct item seals[VNODES_MAX];
+    uint32_t arrived, deleted;
+    uint64_t sent_bytes, open_max, outage_ms_max;
+} world;
+
+/* ---- Callbacks of struct move_group ---- */
+
+static const struct move_vnode *group_vnode(void *context, uint32_t vnode)
+{
+    return &((struct group *)context)->logs[vnode];
+}
+
+static struct move_wish group_wish(void *context, uint32_t vnode)
+{
+    (void)context, (void)vnode;
+    return (struct move_wish){.target = 2, .order = 2, .epoch = 1};
+}
+
+static struct move_row row_of(uint8_t key[KEY_SIZE], uint32_t index, uint32_t version)
+{
+    static const uint8_t value[VALUE_MAX];
+    base_put_le32(key, index);
+    return (struct move_row){.key = base_bytes_of(key, KEY_SIZE),
+                             .present = true,
+                             .version = 1 + version,
+                             .value = base_bytes_of(value, world.setup.value_size)};
+}
+
+struct scan {
+    uint32_t first, next;
+    uint8_t key[KEY_SIZE];
+    uint32_t versions[];
+};
+
+static void *group_scan(void *context, uint32_t vnode)
+{
+    size_t size = world.setup.keys * sizeof(uint32_t);
+    struct scan *scan = calloc(1, sizeof(*scan) + size);
+    scan->first = vnode * world.setup.keys;
+    memcpy(scan->versions, ((struct group *)context)->versions + scan->first, size);
+    return scan;
+}
+
+static enum torc_status group_scan_next(void *context, struct move_row *ret_row)
+{
+    struct scan *scan = context;
+    if (scan->next == world.setup.keys)
+        return TORC_NOT_FOUND;
+    *ret_row = row_of(scan->key, scan->first + scan->next, scan->versions[scan->next]);
+    scan->next++;
+    return TORC_OK;
+}
+
+static enum torc_status group_row(void *context, struct base_bytes key, struct move_row *ret_row)
+{
+    static uint8_t own[KEY_SIZE];
+    uint32_t index = base_get_le32(key.data);
+    *ret_row = row_of(own, index, ((struct group *)context)->versions[index]);
+    return TORC_OK;
+}
+
+static struct move_entry entry_of(struct item item)
+{
+    struct move_entry entry;
+    cr_assert_eq(move_entry_read(base_bytes_of(item.bytes, item.size), &entry), TORC_OK);
+    return entry;
+}
+
+static enum torc_status group_open_keys(void *context, uint32_t vnode, struct base_bytes *ret_rows)
+{
+    (void)context;
+    *ret_rows = entry_of(world.seals[vnode]).rows;
+    return TORC_OK;
+}
+
+static bool group_record(void *context, uint32_t vnode, size_t *cursor, struct move_record *ret)
+{
+    (void)context, (void)vnode, (void)cursor, (void)ret;
+    return false;
+}
+
+static uint64_t group_clock(void *context)
+{
+    (void)context;
+    return UINT32_MAX;
+}
+
+static uint64_t group_deleted(void *context, uint32_t vnode)
+{
+    (void)context, (void)vnode;
+    return 0;
+}
+
+static bool group_is_locked(void *context, uint32_t vnode)
+{
+    (void)context, (void)vnode;
+    return false;
+}
+
+static void group_watch(void *context, uint32_t vnode, bool watched)
+{
+    (void)context, (void)vnode, (void)watched; /* The mover hears of all writes. */
+}
+
+/* ---- Logs ---- */
+
+static bool propose(void *context, struct base_bytes entry)
+{
+    struct group *group = context;
+    cr_assert_lt(group->proposed - group->applied, QUEUE_MAX);
+    uint8_t *bytes = memcpy(malloc(entry.size), entry.data, entry.size);
+    group->queue[group->proposed++ % QUEUE_MAX] =
+        (struct item){world.now_ms + group->log_ms, bytes, entry.size};
+    return true;
+}
+
+static void send(void *context, const struct move_message *message)
+{
+    struct group *other = context == &world.from ? &world.to : &world.from;
+    world.sent_bytes += message->entry.size;
+    cr_assert_eq(move_mover_receive(other->mover, message), TORC_OK);
+}
+
+static void raise_to(uint64_t *max, uint64_t value)
+{
+    *max = value > *max ? value : *max;
+}
+
+static void apply(struct group *group, struct item item)
+{
+    struct move_entry entry = entry_of(item);
+    struct move_vnode *log = &group->logs[entry.vnode];
+    struct move_row row;
+    uint64_t rows = 0;
+    for (size_t cursor = 0; move_row_next(entry.rows, &cursor, &row); rows++) {
+        if (row.present)
+            group->versions[base_get_le32(row.key.data)] = (uint32_t)row.version - 1;
+    }
+    if (entry.kind == MOVE_ENTRY_CHUNK) {
+        cr_assert(move_vnode_chunk(log, &entry.copy, entry.number) || entry.number == 0);
+    } else if (entry.kind == MOVE_ENTRY_FINAL) {
+        cr_assert(move_vnode_final(log, &entry.copy, entry.sender, entry.number));
+    } else if (entry.kind == MOVE_ENTRY_SEAL) {
+        cr_assert(move_vnode_seal(log, &entry.copy, entry.to));
+        raise_to(&world.open_max, rows);
+        world.seals[entry.vnode] = item;
+        item.bytes = NULL;
+    } else if (entry.kind == MOVE_ENTRY_ACTIVATE) {
+        cr_assert(move_vnode_activate(log, &entry.copy, entry.sender, entry.number));
+        raise_to(&world.outage_ms_max, world.now_ms - world.seals[entry.vnode].due_ms);
+        uint32_t first = entry.vnode * world.setup.keys;
+        cr_assert_arr_eq(world.from.versions + first, world.to.versions + first,
+                         world.setup.keys * sizeof(uint32_t), "the copy lacks a write");
+        world.arrived++;
+    } else if (entry.kind == MOVE_ENTRY_ACTIVATED) {
+        move_vnode_activated(log, &entry.copy);
+    } else {
+        cr_assert_eq(entry.kind, MOVE_ENTRY_DELETE);
+        move_vnode_deleted(log);
+        world.deleted++;
+    }
+    move_mover_applied(group->mover, entry.vnode);
+    free(item.bytes);
+}
+
+static void writes_apply(void)
+{
+    uint8_t key[KEY_SIZE] = {0};
+    if (world.writes_proposed > 0)
+        move_mover_wrote(world.from.mover, world.from.log_ms);
+    for (; world.writes_proposed > 0; world.writes_proposed--) {
+        uint32_t keys = world.setup.keys;
+        uint32_t index = (uint32_t)base_prng_range(&world.prng, 0, world.setup.vnodes * keys - 1);
+        if (world.from.logs[index / keys].state != MOVE_OWNED)
+            continue;
+        world.from.versions[index]++;
+        base_put_le32(key, index);
+        move_mover_written(world.from.mover, index / keys, base_bytes_of(key, KEY_SIZE));
+    }
+}
+
+/* ---- The world ---- */
+
+static void group_begin(struct group *group, uint32_t id, uint32_t log_ms)
+{
+    const struct move_mover_config config = move_mover_preset(id, world.setup.vnodes, ENTRY_MAX);
+    const struct move_group calls = {
+        .vnode = group_vnode,
+        .wish = group_wish,
+        .scan = group_scan,
+        .scan_next = group_scan_next,
+        .scan_end = free,
+        .row = group_row,
+        .open_keys = group_open_keys,
+        .record = group_record,
+        .clock = group_clock,
+        .deleted = group_deleted,
+        .is_locked = group_is_locked,
+        .watch = group_watch,
+        .context = group,
+    };
+    group->log_ms = log_ms;
+    group->versions = calloc((size_t)world.setup.vnodes * world.setup.keys, sizeof(uint32_t));
+    group->mover = move_mover_new(&config, &calls, &group->history, (struct base_ballot){1, id, 1},
+                                  world.now_ms, base_allocator_system());
+}
+
+static void group_end(struct group *group)
+{
+    move_mover_free(group->mover);
+    free(group->versions);
+    while (group->applied < group->proposed)
+        free(group->queue[group->applied++ % QUEUE_MAX].bytes);
+}
+
+static void world_begin(struct setup setup)
+{
+    world = (struct world){.setup = setup, .prng = base_prng_seeded(1)};
+    world.writes_proposed = setup.writes_per_ms;
+    for (uint32_t v = 0; v < setup.vnodes; v++)
+        world.from.logs[v] = (struct move_vnode){.state = MOVE_OWNED, .epoch = 1};
+    group_begin(&world.from, 1, 1 /* log_ms */);
+    group_begin(&world.to, 2, setup.trip_ms);
+}
+
+static void world_end(void)
+{
+    group_end(&world.from);
+    group_end(&world.to);
+    for (uint32_t v = 0; v < VNODES_MAX; v++)
+        free(world.seals[v].bytes);
+}
+
+static void group_apply(struct group *group)
+{
+    while (group->applied < group->proposed &&
+           group->queue[group->applied % QUEUE_MAX].due_ms <= world.now_ms)
+        apply(group, group->queue[group->applied++ % QUEUE_MAX]);
+}
+
+/* Returns false if no turn was due. */
+static bool group_turn(struct group *group)
+{
+    if (group->stopped || move_mover_wake_at(group->mover) > world.now_ms)
+        return false;
+    const struct move_turn turn = {
+        .now_ms = world.now_ms,
+        .quiet = group->applied == group->proposed,
+        .bytes_max = world.setup.limit,
+        .processors = {.count = 8},
+        .propose = propose,
+        .propose_next = propose,
+        .send = send,
+        .context = group,
+    };
+    move_mover_turn(group->mover, &turn);
+    return true;
+}
+
+static void step(void)
+{
+    world.now_ms++;
+    group_apply(&world.from);
+    group_apply(&world.to);
+    writes_apply();
+    for (int turns = 0; group_turn(&world.to) || group_turn(&world.from); turns++)
+        cr_assert_lt(turns, 2000, "a mover never sleeps");
+    world.writes_held += world.setup.writes_per_ms;
+    if (!move_mover_wants_quiet(world.from.mover)) {
+        world.writes_proposed = world.writes_held;
+        world.writes_held = 0;
+    }
+}
+
+/* Runs until *count includes all vnodes. Returns false if that takes longer than `ms`. */
+static bool run_until_all(const uint32_t *count, uint64_t ms)
+{
+    for (; ms > 0 && *count < world.setup.vnodes; ms--)
+        step();
+    return *count == world.setup.vnodes;
+}
+
+/* ---- Tests ---- */
+
+/* Without a limit comparisons wait, and the next copy begins without them and without a new map. */
+Test(mover_speed, the_next_copy_begins_when_one_has_arrived)
+{
+    world_begin((struct setup){64, 10, 100, .trip_ms = 2, .limit = MOVE_PACE_UNLIMITED});
+    cr_assert(run_until_all(&world.arrived, 200));
+    cr_assert_eq(world.from.history.counters.compared, 0);
+    cr_assert(run_until_all(&world.deleted, 4000));
+    cr_assert_eq(world.from.history.counters.compared, 64);
+    world_end();
+}
+
+/* The first vnode arrives when the budget has paid for it, not after all the others. */
+Test(mover_speed, a_paced_copy_ends_before_others_take_the_budget)
+{
+    world_begin((struct setup){16, 1000, 1000, .trip_ms = 2, .limit = 1 << 20});
+    cr_assert_not(run_until_all(&world.arrived, 1200));
+    cr_assert_eq(world.to.logs[0].state, MOVE_OWNED);
+    cr_assert_leq(world.from.history.counters.copies, 2);
+    world_end();
+}
+
+/* A source that falls silent in the middle of a copy postpones the destination's work for 30 s. */
+Test(mover_speed, a_silent_source_does_not_postpone_work_for_ever)
+{
+    world_begin((struct setup){1, 10000, 1000, .trip_ms = 2, .limit = MOVE_PACE_UNLIMITED});
+    cr_assert_not(run_until_all(&world.arrived, 5));
+    world.from.stopped = true;
+    cr_assert_not(run_until_all(&world.arrived, 29000));
+    cr_assert_neq(move_mover_wake_at(world.to.mover), UINT64_MAX);
+    cr_assert_not(run_until_all(&world.arrived, 2000));
+    cr_assert_eq(move_mover_wake_at(world.to.mover), UINT64_MAX);
+    world_end();
+}
+
+/* The forecast knows all that the mover takes from the budget: vnodes, rows and counts. */
+Test(mover_speed, moves_take_as_long_as_forecast)
+{
+    static const struct setup setups[] = {
+        {64, 1000, 1000, .trip_ms = 2},
+        {64, 1000, 8, .trip_ms = 2, .limit = 1 << 20},
+        {64, 1, 8, .trip_ms = 2, .limit = 10000},
+        {64, 1000, 1000, .trip_ms = 2, .writes_per_ms = 1},
+    };
+    for (size_t i = 0; i < sizeof(setups) / sizeof(*setups); i++) {
+        struct setup setup = setups[i];
+        uint64_t keys = (uint64_t)setup.vnodes * setup.keys;
+        struct move_load load = {{.count = 8}, setup.writes_per_ms > 0 ? 100 : 0};
+        uint64_t ms = move_pace_duration_ms(
+            setup.vnodes, keys, keys * (KEY_SIZE + setup.value_size), load, setup.limit);
+        world_begin(setup);
+        cr_expect_not(run_until_all(&world.arrived, ms * 9 / 10), "setup %zu", i);
+        cr_expect(run_until_all(&world.arrived, ms / 5), "setup %zu", i);
+        world_end();
+    }
+}
+
+/* A copy that chased clients for long leaves no debt that would stop all moves for minutes. */
+Test(mover_speed, moves_go_on_when_a_flood_of_writes_ends)
+{
+    world_begin((struct setup){1, 10000, 1024, 20, .writes_per_ms = 100, .limit = 1 << 20});
+    cr_assert_not(run_until_all(&world.arrived, 30000));
+    world.setup.writes_per_ms = 0;
+    cr_assert(run_until_all(&world.deleted, 15000));
+    world_end();
+}
+
+/* A copy that has failed begins again by itself, without a new map or a message. */
+Test(mover_speed, a_copy_begins_again_after_too_many_writes)
+{
+    world_begin((struct setup){1, 1000000, 16, .trip_ms = 2, .writes_per_ms = 100});
+    while (world.from.history.counters.overflows == 0 && world.now_ms < 20000)
+        step();
+    cr_assert_eq(world.from.history.counters.overflows, 1);
+    world.setup.writes_per_ms = 0;
+    cr_assert(run_until_all(&world.arrived, 20000));
+    world_end();
+}
+
+/* Returns true if the status names an obstacle for most of the next seconds. */
+static bool obstacle_is_named(void)
+{
+    struct move_status status;
+    int named_ms = 0;
+    for (int ms = 0; ms < 4000; ms++) {
+        step();
+        named_ms += move_mover_status(world.from.mover, 0, &status) && status.obstacle != NULL;
+    }
+    return named_ms > 2000;
+}
+
+/* Prints the table in move/README.md, which explains the limits. */
+Test(mover_speed, a_hundred_thousand_writes_a_second)
+{
+    static const struct {
+        struct setup setup;
+        bool ends;
+    } cases[] = {
+        {{256, 1000, 256, .trip_ms = 2}, true},
+        {{256, 1000, 1024, .trip_ms = 20}, true},
+        {{1, 4000, 1024, .trip_ms = 20}, true},
+        /* One window in each round trip. */
+        {{1, 50000, 256, .trip_ms = 2}, true},
+        {{1, 50000, 256, .trip_ms = 16, .limit = MOVE_PACE_UNLIMITED}, true},
+        {{1, 50000, 256, .trip_ms = 20, .limit = MOVE_PACE_UNLIMITED}, false},
+        {{1, 50000, 1024, .trip_ms = 4, .limit = MOVE_PACE_UNLIMITED}, true},
+        {{1, 50000, 1024, .trip_ms = 6, .limit = MOVE_PACE_UNLIMITED}, false},
+        /* The keys that SEAL may name. */
+        {{1, 50000, 16, .trip_ms = 40, .limit = MOVE_PACE_UNLIMITED}, true},
+        {{1, 50000, 16, .trip_ms = 50, .limit = MOVE_PACE_UNLIMITED}, false},
+        /* The keys that a leader remembers. */
+        {{1, 1000000, 256, .trip_ms = 2}, false},
+        {{1, 1000000, 256, .trip_ms = 2, .limit = MOVE_PACE_UNLIMITED}, true},
+    };
+    puts("| vnodes | keys in each | value | round trip | throttle | ends after | sent | open keys "
+         "| no owner |");
+    for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+        struct setup setup = cases[i].setup;
+        setup.writes_per_ms = 100;
+        world_begin(setup);
+        bool ends = run_until_all(&world.arrived, cases[i].ends ? 120000 : 10000);
+        unsigned mib = (unsigned)(world.sent_bytes >> 20);
+        printf("| %u | %u | %u B | %u ms | %s ", setup.vnodes, setup.keys, setup.value_size,
+               setup.trip_ms, setup.limit == 0 ? "default" : "off");
+        if (ends)
+            printf("| %.1f s | %u MiB | %u | %u ms |\n", (double)world.now_ms / 1000, mib,
+                   (unsigned)world.open_max, (unsigned)world.outage_ms_max);
+        else
+            printf("| not in 10 s | %u MiB | | |\n", mib);
+        cr_expect_eq(ends, cases[i].ends, "case %zu", i);
+        cr_expect_eq(world.from.history.counters.overflows > 0, !ends && setup.limit == 0);
+        cr_expect_leq(world.open_max, 4096);
+        cr_expect(ends || obstacle_is_named(), "case %zu: the status gives no reason", i);
+        world_end();
+    }
+    fflush(stdout);
+}

@@ -223,6 +223,8 @@ static void measure_disk(struct host *host)
     uint64_t needed_bytes = shard_driver_free_size_min(host->config, disk_bytes);
     shard_node_disk_room(host->node, free_bytes, needed_bytes);
     bool full = shard_node_disk_is_full(host->node);
+    if (full != host->disk_full)
+        store_rocks_expect_bulk(host->storage.rocks, shard_node_takes_bulk(host->node));
     if (full && !host->disk_full)
         base_log(BASE_LOG_WARN, "disk_nearly_full",
                  "node=%llu dir=\"%s\" free_bytes=%llu coming_bytes=%llu needed_bytes=%llu "

@@ -425,7 +425,7 @@ void shard_node_processors(struct shard_node *node, struct move_processors proce
 bool shard_node_takes_bulk(const struct shard_node *node)
 {
     const struct cluster_map *map = &node->map;
-    if (map->moves.paused || map->moves.bytes_max != MOVE_PACE_UNLIMITED)
+    if (map->moves.paused || map->moves.bytes_max != MOVE_PACE_UNLIMITED || node->room.full)
         return false;
     for (uint32_t v = 0; v < UINT32_C(1) << map->vnode_bits; v++) {
         if (map->targets[v] != map->owners[v] && node_find_replica(node, map->targets[v]) != NULL)

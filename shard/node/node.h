@@ -146,8 +146,8 @@ bool shard_node_machine_info(const struct shard_node *node, uint32_t group,
                              struct shard_machine_info *ret_info);
 /* Whether the replica here leads under a lease that has not run out at `now_ms`. */
 bool shard_node_lease_holds(const struct shard_node *node, uint32_t group, uint64_t now_ms);
-/* Whether vnodes are moving to a group of this node, with no limit on their rate. Linear in the number
- * of vnodes. */
+/* Whether vnodes are moving to a group of this node, with no limit on their rate, and its disk has
+ * room for them. Linear in the number of vnodes. */
 bool shard_node_takes_bulk(const struct shard_node *node);
 /* Whether clients read this row of the state here, because this node leads the group that owns it. */
 bool shard_node_serves_row(const struct shard_node *node, struct base_bytes state_key);

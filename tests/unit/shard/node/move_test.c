@@ -85,11 +85,12 @@ static void order(struct trio *trio, uint32_t from, uint32_t to)
     change(trio, &place);
 }
 
-/* Copies do not wait for clients, as with `torc-admin rebalance --throttle off`. */
-static void hurry(struct trio *trio)
+/* Sets what `torc-admin rebalance` sets with --throttle and --pause. */
+static void moves_set(struct trio *trio, uint64_t bytes_max, bool paused)
 {
     Torc__Wire__MoveSettings settings = TORC__WIRE__MOVE_SETTINGS__INIT;
-    settings.bytes_max = MOVE_PACE_UNLIMITED;
+    settings.bytes_max = bytes_max;
+    settings.paused = paused;
     Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
     place.change_case = TORC__WIRE__PLACE__CHANGE_SET_MOVES;
     place.set_moves = &settings;
@@ -196,7 +197,7 @@ Test(node_move, writes_never_pause)
     struct wire_op ops[BURST];
     struct base_prng prng = base_prng_seeded(1);
     uint64_t number = 0;
-    hurry(trio);
+    moves_set(trio, MOVE_PACE_UNLIMITED, false /* paused */);
     disks_fill(trio, true); /* No vnode moves before the first writes. */
     order(trio, 1, 2);
     disks_fill(trio, false);
@@ -308,5 +309,99 @@ Test(node_move, a_copy_that_differs_pauses_all_moves)
     cr_assert(shard_node_kept_copy(leader, 0, &copy));
     cr_assert(copy.from == 1 && copy.to == 2 && copy.vnode == vnode);
     cr_assert_not(shard_node_kept_copy(leader, 1, &copy));
+    trio_free(trio);
+}
+
+/* Returns for how long clients' writes have waited, in all groups together. */
+static uint64_t writing_ms(struct trio *trio)
+{
+    uint64_t ms = 0;
+    for (uint32_t id = 1; id <= TRIO_NODES; id++) {
+        const Torc__Wire__StatusReply *status = trio_status(trio, id);
+        for (size_t r = 0; r < status->n_replicas; r++)
+            ms += status->replicas[r]->writing_ms;
+    }
+    return ms;
+}
+
+/* Leaders time their clients' writes, but not the entries of moves. */
+Test(node_move, moves_are_not_timed_as_writes)
+{
+    struct trio *trio = serving();
+    uint64_t idle_ms = writing_ms(trio);
+    cr_assert_eq(add_until_done(trio, 1, "key", NULL), 1);
+    uint64_t written_ms = writing_ms(trio);
+    cr_assert_gt(written_ms, idle_ms);
+    order(trio, 1, 2);
+    trio_run(trio, 5000);
+    cr_assert(has_left(trio, 1));
+    cr_assert_eq(writing_ms(trio), written_ms);
+    trio_free(trio);
+}
+
+/* The status passes on what the driver has measured. */
+Test(node_move, the_status_shows_processors)
+{
+    struct trio *trio = serving();
+    shard_node_processors(trio_node(trio, 1), (struct move_processors){4, 70});
+    const Torc__Wire__StatusReply *status = trio_status(trio, 1);
+    cr_assert_eq(status->processors, 4);
+    cr_assert_eq(status->processors_busy_percent, 70);
+    trio_free(trio);
+}
+
+/* Disks have room only for the moment of the question, so that no vnode moves. */
+static bool takes_bulk_with(struct trio *trio, uint64_t bytes_max, bool paused)
+{
+    moves_set(trio, bytes_max, paused);
+    trio_run(trio, 1000);
+    cr_assert_not(shard_node_takes_bulk(trio_node(trio, 1)), "a full disk needs its compactions");
+    disks_fill(trio, false);
+    bool takes = shard_node_takes_bulk(trio_node(trio, 1));
+    disks_fill(trio, true);
+    return takes;
+}
+
+/* A node expects rows in bulk only while vnodes move without a limit. */
+Test(node_move, only_unlimited_moves_are_bulk)
+{
+    struct trio *trio = serving();
+    disks_fill(trio, true);
+    cr_assert_not(takes_bulk_with(trio, MOVE_PACE_UNLIMITED, false));
+    order(trio, 1, 2);
+    cr_assert_not(takes_bulk_with(trio, 0, false));
+    cr_assert_not(takes_bulk_with(trio, 1 << 30, false));
+    cr_assert_not(takes_bulk_with(trio, MOVE_PACE_UNLIMITED, true));
+    cr_assert(takes_bulk_with(trio, MOVE_PACE_UNLIMITED, false));
+    disks_fill(trio, false);
+    trio_run(trio, 5000);
+    cr_assert(has_left(trio, 1));
+    cr_assert_not(shard_node_takes_bulk(trio_node(trio, 1)));
+    trio_free(trio);
+}
+
+/* The destination's leader serves a row only when the row's vnode has arrived. */
+Test(node_move, arriving_rows_are_not_served)
+{
+    struct trio *trio = serving();
+    char key[KEY_SIZE];
+    uint8_t bytes[SHARD_KEY_DATA_SIZE + KEY_SIZE];
+    unsigned i = 0, vnode_bits = newest(trio)->vnode_bits;
+    do
+        key_write(key, i);
+    while (trio_group_of(trio, key) != 1 && ++i < KEYS);
+    uint64_t token = ring_token(base_bytes_text(key), vnode_bits);
+    uint32_t vnode = ring_vnode(token, vnode_bits);
+    shard_key_data_write(bytes, 2, token, base_bytes_text(key));
+    struct base_bytes row = base_bytes_of(bytes, SHARD_KEY_DATA_SIZE + strlen(key));
+    disks_fill(trio, true); /* No vnode moves before the test watches it. */
+    order(trio, 1, 2);
+    disks_fill(trio, false);
+    for (int ms = 0; ms < 5000 && state_of(trio, 1, vnode) != MOVE_SEALED; ms++)
+        trio_run(trio, 1);
+    cr_assert_eq(state_of(trio, 2, vnode), MOVE_RECEIVING);
+    cr_assert_not(shard_node_serves_row(trio_node(trio, trio_leader(trio, 2)), row));
+    trio_run(trio, 100);
+    cr_assert(shard_node_serves_row(trio_node(trio, trio_leader(trio, 2)), row));
     trio_free(trio);
 }

@@ -14,6 +14,7 @@ cc_library(
         "//base",
         "//base:criterion",
         "//base:uv",
+        "//move:pace",
         "//net",
         "//wire:envelope",
         "//wire:op",

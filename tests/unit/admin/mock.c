@@ -106,11 +106,15 @@ static void status_answer(struct mock *mock, uint64_t route, const struct wire_e
     Torc__Wire__Outage outage = TORC__WIRE__OUTAGE__INIT, *outages[] = {&outage};
     Torc__Wire__Ballot ballot = TORC__WIRE__BALLOT__INIT;
     vnodes_arrive(mock);
+    reply.uptime_ms = mock->uptime_ms += 1000;
+    reply.processors = mock->options.load.processors.count;
+    reply.processors_busy_percent = mock->options.load.processors.busy_percent;
     for (size_t i = 0; i < mock->map->n_groups; i++) {
         torc__wire__replica_status__init(&replicas[i]);
         replicas[i].group = mock->map->groups[i]->id;
         replicas[i].role = 3;
         replicas[i].serving = 1;
+        replicas[i].writing_ms = reply.uptime_ms * mock->options.load.writing_percent / 100;
         replicas[i].ballot = &ballot;
         pointers[i] = &replicas[i];
     }

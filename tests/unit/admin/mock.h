@@ -12,6 +12,7 @@
 #include <uv.h>
 
 #include "admin/map.h"
+#include "move/pace.h"
 #include "net/net.h"
 #include "wire/torc.pb-c.h"
 
@@ -36,6 +37,7 @@ struct mock_options {
     uint32_t uncompared;       /* Old copies that shard 1 deleted without a comparison. */
     struct mock_rows old_rows; /* Rows of vnode 0 in shard 1. */
     struct mock_rows new_rows; /* Its rows in the other shards. */
+    struct move_load load;     /* The load of every leader. */
 };
 
 struct mock {
@@ -50,6 +52,7 @@ struct mock {
     uv_async_t stop;
     struct net *net;
     uint64_t number;
+    uint64_t uptime_ms; /* Grows by a second with each status. */
 };
 
 void mock_start(struct mock *mock, const struct mock_options *options);

@@ -177,12 +177,15 @@ Test(plan, the_forecast_follows_sizes_and_rate)
     cr_assert(forecast.size_known && forecast.time_known);
     cr_assert_eq(forecast.keys, 320);
     cr_assert_eq(forecast.bytes, 32000);
-    cr_assert_eq(forecast.ms, 32000 + 32 * 32768);
-    /* Without a limit of the rate, the number of handovers per second determines the duration. */
-    cr_assert_eq(admin_plan_forecast(&plan, 0).ms, 32 * 1000 / 128);
+    uint64_t cost = (32000 + 320 * MOVE_PACE_ROW_COST) * 5 / 4 + 32 * MOVE_PACE_VNODE_COST;
+    cr_assert_eq(forecast.ms, cost);
+    /* Without a limit, the leader's processors set the rate, if it reports them. */
+    cr_assert_eq(admin_plan_forecast(&plan, 0).ms, cost * 1000 / MOVE_PACE_RATE_MAX);
+    plan.shards[0].load.processors.count = 1;
+    cr_assert_eq(admin_plan_forecast(&plan, 0).ms, cost * 1000 / MOVE_PACE_PROCESSOR_RATE);
     /* Beside clients copies begin slowly. */
-    plan.shards[0].busy = true;
-    cr_assert_gt(admin_plan_forecast(&plan, 0).ms, 10 * 32 * 1000 / 128);
+    plan.shards[0].load.writing_percent = 100;
+    cr_assert_gt(admin_plan_forecast(&plan, 0).ms, cost * 1000 / MOVE_PACE_RATE_MIN);
     admin_plan_free(&plan);
 }
 
@@ -204,7 +207,7 @@ Test(plan, text_shows_the_moves_of_each_shard)
                      "    2      32      21  gives 11      about 6,400 keys, 1.0 MiB\n"
                      "    3       0      21  gets  21      about 6,400 keys, 1.0 MiB\n"
                      "\n"
-                     "21 of 64 vnodes move: about 4,200 keys, 672.0 KiB, in about 0.6 s.\n",
+                     "21 of 64 vnodes move: about 4,200 keys, 672.0 KiB, in about 0.8 s.\n",
                      "%s", printed);
     free(printed);
     out = open_memstream(&printed, &size);
@@ -215,7 +218,7 @@ Test(plan, text_shows_the_moves_of_each_shard)
                      "about      expected      measured\n"
                      "keys          4,200             ?\n"
                      "data      672.0 KiB             ?\n"
-                     "time          0.6 s         0.9 s\n",
+                     "time          0.8 s         0.9 s\n",
                      "%s", printed);
     free(printed);
     json_t *json = admin_plan_json(&plan, &forecast);

@@ -13,7 +13,8 @@ static char text[TEXT_SIZE];
 /* The command shows the plan with the sizes that the leaders report, and orders no move. */
 Test(ring_plan, shows_and_changes_nothing, .timeout = 60)
 {
-    static const struct mock_options options = {.shards = 4, .empty_shards = 2};
+    static const struct mock_options options = {
+        .shards = 4, .empty_shards = 2, .load.processors.count = 2};
     mock_start(&mock, &options);
     cr_assert_eq(mock_run(&mock, admin_ring_plan_main, text, sizeof(text), NULL), 0);
     cr_assert_not_null(
@@ -38,4 +39,21 @@ Test(ring_plan, wrong_weights_are_refused, .timeout = 60)
                  2);
     cr_assert_str_eq(text, "torc-admin: there is no shard 7; the cluster has 1, 2\n");
     mock_stop(&mock);
+}
+
+static void forecast_check(struct move_load load, const char *expected)
+{
+    mock_start(&mock, &(struct mock_options){.shards = 2, .empty_shards = 1, .load = load});
+    cr_assert_eq(mock_run(&mock, admin_ring_plan_main, text, sizeof(text), NULL), 0);
+    cr_expect_not_null(strstr(text, expected), "%s", text);
+    mock_stop(&mock);
+}
+
+/* The forecast follows the load that the leader reports. An older node reports none. */
+Test(ring_plan, the_forecast_follows_the_load, .timeout = 60)
+{
+    forecast_check((struct move_load){{0, 0}, 0}, "in about 0.");
+    forecast_check((struct move_load){{1, 90}, 0}, "in about 0.5 s");
+    forecast_check((struct move_load){{1, 10}, 5}, "in about 1.0 s");
+    forecast_check((struct move_load){{1, 90}, 5}, "in about 5.0 s");
 }

@@ -74,3 +74,8 @@ torc_unit_test(
         "//tests/lib:scratch",
     ],
 )
+
+torc_unit_test(
+    name = "processors_test",
+    deps = ["//shard/driver:processors"],
+)

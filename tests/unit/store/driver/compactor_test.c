@@ -62,3 +62,15 @@ Test(store_driver, compactor_begins_nothing_that_may_not_fit)
     cr_assert(store_compaction_fits(80, 110, 20, true));
     cr_assert_not(store_compaction_fits(0, 100, UINT64_MAX, false));
 }
+
+/* Compactions wait only if none runs, level 0 has room for more files, and the disk has plenty. */
+Test(store_driver, compactor_waits_only_within_bounds)
+{
+    struct store_levels levels = {.first_files = STORE_BULK_FILES_MAX - 1, .first_size = 100 * MIB};
+    uint64_t enough = (8192 + 100) * MIB;
+    cr_assert(store_compaction_may_wait(&levels, enough, false));
+    cr_assert_not(store_compaction_may_wait(&levels, enough, true));
+    cr_assert_not(store_compaction_may_wait(&levels, enough - 1, false));
+    levels.first_files++;
+    cr_assert_not(store_compaction_may_wait(&levels, enough, false));
+}

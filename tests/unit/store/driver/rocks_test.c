@@ -772,3 +772,73 @@ TEST_BODY(store_driver, rocks_corruption_in_a_get_ends_the_process, setup, teard
     cr_assert_eq(waitpid(child, &status, 0), child);
     cr_assert(WIFEXITED(status) && WEXITSTATUS(status) == STORE_ROCKS_FAILED_EXIT);
 }
+
+static size_t table_count(void)
+{
+    size_t count = 0;
+    DIR *directory = opendir(path);
+    cr_assert_not_null(directory);
+    for (const struct dirent *entry; (entry = readdir(directory)) != NULL;)
+        count += strstr(entry->d_name, ".sst") != NULL;
+    closedir(directory);
+    return count;
+}
+
+/* Adds files to level 0. They overlap, so a compaction merges them. */
+static void tables_add(struct store_kv *kv, int count)
+{
+    static int number;
+    for (int i = 0; i < count; i++) {
+        char key[16];
+        struct store_value flushed;
+        snprintf(key, sizeof(key), "key%d", ++number);
+        cr_assert_eq(put(kv, "key", base_bytes_text("value")), TORC_OK);
+        cr_assert_eq(put(kv, key, base_bytes_text("value")), TORC_OK);
+        store_kv_flush(kv);
+        while (store_kv_get_flushed(kv, base_bytes_text(key), &flushed) != TORC_OK) {
+            (void)store_kv_unflushed_size(kv);
+            nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
+        }
+        store_value_release(&flushed);
+    }
+}
+
+static bool tables_merge_within(uint64_t ms)
+{
+    for (uint64_t end_ms = now_ms() + ms; table_count() >= 8 && now_ms() < end_ms;)
+        nanosleep(&(struct timespec){.tv_nsec = 5000000}, NULL);
+    return table_count() < 8;
+}
+
+/* Returns a store that has more files in level 0 than it would keep without a bulk load. */
+static struct store_kv *open_store_in_bulk(void)
+{
+    struct statvfs disk;
+    cr_assert_eq(statvfs(folder, &disk), 0);
+    if ((uint64_t)disk.f_bavail * disk.f_frsize < UINT64_C(9) << 30)
+        cr_skip_test("compactions wait only with more than 8 GiB of free space");
+    struct store_kv *kv = open_store(true, 64 << 20);
+    store_rocks_expect_bulk(kv, true);
+    nanosleep(&(struct timespec){.tv_sec = 1}, NULL); /* The compactor looks twice a second. */
+    tables_add(kv, 12);
+    cr_assert_not(tables_merge_within(600));
+    return kv;
+}
+
+/* Compactions wait during a bulk load, and run when it ends. */
+TEST_BODY(store_driver, rocks_compacts_after_a_bulk_load, setup, teardown)
+{
+    struct store_kv *kv = open_store_in_bulk();
+    store_rocks_expect_bulk(kv, false);
+    cr_assert(tables_merge_within(20000));
+    store_kv_close(kv);
+}
+
+/* If a bulk load never ends, the store compacts at 20 files. */
+TEST_BODY(store_driver, rocks_compacts_during_a_long_bulk_load, setup, teardown)
+{
+    struct store_kv *kv = open_store_in_bulk();
+    tables_add(kv, 8);
+    cr_assert(tables_merge_within(20000));
+    store_kv_close(kv);
+}

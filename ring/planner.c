@@ -20,6 +20,7 @@ struct share {
     uint32_t surplus; /* Vnodes that it must give away. */
     uint32_t missing; /* Vnodes that it must get. */
     uint32_t seen;    /* Vnodes that choose_leaving() has passed. */
+    uint32_t left;    /* How many of these leave. */
 };
 
 static bool input_valid(const struct ring_group_weight *groups, size_t group_count,
@@ -196,26 +197,32 @@ static void keep_useful_moves(struct share *shares, const struct ring_group_weig
     }
 }
 
+/* Decides whether the next vnode of a group leaves it. Whenever fewer have left than an even spread
+ * would have by now, `run` neighbours leave together. */
+static bool next_leaves(struct share *owner, uint32_t run)
+{
+    owner->seen++;
+    bool behind = (uint64_t)owner->left * owner->owned < (uint64_t)owner->seen * owner->surplus;
+    bool leaves = owner->left < owner->surplus && (behind || owner->left % run != 0);
+    owner->left += leaves;
+    return leaves;
+}
+
 /* Chooses the vnodes that must leave their owners, gives them the target 0, and returns their
- * number. The vnodes that leave one owner are spread evenly over the ring. */
+ * number. They leave in runs, which are spread evenly over the ring. The rows of a run are neighbours
+ * in the owner's files, so the disk reads them in sequence, and reads ahead nothing that stays. */
 static uint32_t choose_leaving(struct share *shares, const struct ring_group_weight *groups,
                                size_t group_count, const struct ring_vnode_place *places,
                                uint32_t vnode_count, uint32_t *targets)
 {
+    enum { RUN_SHARE = 128 }; /* A run is 32 of 4,096 vnodes. */
+    uint32_t run = vnode_count > RUN_SHARE ? vnode_count / RUN_SHARE : 1;
     uint32_t leaving = 0;
     for (uint32_t v = 0; v < vnode_count; v++) {
         if (targets[v] != places[v].owner)
             continue;
         struct share *owner = share_find(shares, groups, group_count, places[v].owner);
-        bool leaves = true;
-        if (owner != NULL) {
-            /* Adds surplus / owned for each vnode; one leaves whenever the sum passes an integer.
-             */
-            uint64_t before = (uint64_t)owner->seen * owner->surplus / owner->owned;
-            owner->seen++;
-            leaves = (uint64_t)owner->seen * owner->surplus / owner->owned > before;
-        }
-        if (leaves) {
+        if (owner == NULL || next_leaves(owner, run)) {
             targets[v] = 0;
             leaving++;
         }

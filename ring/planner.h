@@ -43,7 +43,7 @@ struct ring_vnode_place {
  * Finds the targets that give each of `groups` its share by weight with the fewest moves. A group
  * that owns vnodes and is not in `groups` gives all of them away. Running moves that still help
  * continue. Others are cancelled, which loses only the data copied so far. The vnodes that a group
- * gives away or gets are spread over the ring.
+ * gives away or gets are spread over the ring, in runs of neighbours.
  *
  * `places` has one row per vnode. Writes ret_targets[0 .. vnode_count). A vnode whose target is its
  * owner stays. TORC_INVALID: as for ring_plan_initial.

@@ -145,7 +145,7 @@ Test(ring_rebalance, is_stable_while_its_moves_go_on)
 }
 
 /* A new group takes the same number of vnodes from each of several equal groups, spread over the
- * ring. */
+ * ring in runs of neighbours. */
 Test(ring_rebalance, a_new_group_takes_from_all_around_the_ring)
 {
     static struct change change = {.vnode_count = 1024};
@@ -158,16 +158,19 @@ Test(ring_rebalance, a_new_group_takes_from_all_around_the_ring)
                                      change.targets),
                  TORC_OK);
     uint32_t moved = 0;
-    uint32_t last = 0;
+    uint32_t last = 0, gaps = 0;
     for (uint32_t v = 0; v < 1024; v++) {
         if (change.targets[v] == owners[v])
             continue;
         cr_assert_eq(change.targets[v], 4);
-        cr_assert_leq(v - last, 16);
+        cr_assert_leq(v - last, 1024 / 8);
+        gaps += v - last > 3;
         last = v;
         moved++;
     }
     cr_assert_eq(moved, 256);
+    cr_assert_geq(last, 1024 - 1024 / 8);
+    cr_assert_leq(gaps, 12);
 }
 
 /* Invalid input is refused. */

@@ -237,6 +237,10 @@ static enum torc_status cache_write(struct store_kv *kv, const struct store_batc
     if (status != TORC_OK || (cache->count == 0 && cache->should_keep == NULL))
         return status;
     struct base_bytes key, value;
+    /* The table is far larger than the processor's cache. Fetched together, its slots arrive in about
+     * the time of a few. */
+    for (size_t cursor = 0; store_batch_next(batch, &cursor, &key, &value);)
+        __builtin_prefetch(&cache->table[slot_home(cache, base_hash_seeded(key, cache->seed))]);
     for (size_t cursor = 0; store_batch_next(batch, &cursor, &key, &value);)
         row_update(cache, key, value);
     return TORC_OK;

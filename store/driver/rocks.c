@@ -495,17 +495,20 @@ static void set_compression(rocksdb_options_t *options)
     rocksdb_options_set_compression_per_level(options, levels, LEVELS);
 }
 
-/* Syncs files while they are written, so that a large file does not reach the disk all at once and
- * delay the syncs of the log. The C interface has no function for the second option. */
-static rocksdb_options_t *sync_while_writing(rocksdb_options_t *options)
+/* Adds the options for which the C interface has no functions. Takes ownership of `options`. */
+static rocksdb_options_t *with_text_options(rocksdb_options_t *options)
 {
+    static const char text[] =
+        /* A large file must not reach the disk all at once, and delay the syncs of the log. */
+        "strict_bytes_per_sync=true;"
+        /* A walk waits for the disk in the loop's thread, so it reads ahead in few large steps. */
+        "block_based_table_factory={initial_auto_readahead_size=262144}";
     char *error = NULL;
-    rocksdb_options_t *paced = rocksdb_options_create();
-    rocksdb_options_set_bytes_per_sync(options, FILE_SYNC_SIZE);
-    rocksdb_get_options_from_string(options, "strict_bytes_per_sync=true", paced, &error);
+    rocksdb_options_t *all = rocksdb_options_create();
+    rocksdb_get_options_from_string(options, text, all, &error);
     TORC_ASSERT(error == NULL);
     rocksdb_options_destroy(options);
-    return paced;
+    return all;
 }
 
 static rocksdb_options_t *options_new(const struct store_rocks_config *config)
@@ -527,6 +530,7 @@ static rocksdb_options_t *options_new(const struct store_rocks_config *config)
     rocksdb_options_set_max_compaction_bytes(options, STORE_COMPACTION_SIZE_MAX);
     rocksdb_options_set_max_open_files(options, config->open_files_max);
     rocksdb_options_set_max_background_jobs(options, config->background_jobs_max);
+    rocksdb_options_set_bytes_per_sync(options, FILE_SYNC_SIZE);
     set_compression(options);
     rocksdb_options_set_info_log_level(options, LOG_LEVEL_WARN);
     rocksdb_options_set_max_log_file_size(options, 1 << 20);
@@ -544,7 +548,7 @@ static rocksdb_options_t *options_new(const struct store_rocks_config *config)
     rocksdb_options_set_block_based_table_factory(options, table);
     rocksdb_cache_destroy(cache); /* The options keep a reference. */
     rocksdb_block_based_options_destroy(table);
-    return sync_while_writing(options);
+    return with_text_options(options);
 }
 
 /* RocksDB reports the reason only as text. */

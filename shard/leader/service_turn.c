@@ -4,6 +4,13 @@
 #include "base/mutant.h"
 #include "shard/leader/service_int.h"
 
+enum {
+    /* An entry of this size takes no further requests. Its bytes are copied several times on their way
+     * to the log and the state, and larger entries do not stay in the processor's cache meanwhile. */
+    ENTRY_FULL_BYTES = 256 << 10,
+    FULL_ENTRIES_MAX = 32, /* Full entries that may be under way beside the usual ones. */
+};
+
 /* ---- Entries ---- */
 
 /* Decodes a queued request. It needs no check of the limits: clients' requests were checked on
@@ -55,7 +62,8 @@ static enum torc_status propose_entry(struct shard_service *service, uint64_t st
         next = size < waiting.size
                    ? wire_request_size(base_bytes_of(waiting.data + size, waiting.size - size))
                    : 0;
-    } while (next > 0 && WIRE_ENTRY_HEADER_SIZE + size + next <= service->config.entry_bytes_max);
+    } while (next > 0 && size < ENTRY_FULL_BYTES &&
+             WIRE_ENTRY_HEADER_SIZE + size + next <= service->config.entry_bytes_max);
     struct base_buffer *entry = entry_new(service, size);
     if (entry == NULL)
         return TORC_FULL;
@@ -95,6 +103,14 @@ static bool may_act(const struct shard_service *service, const struct consensus_
     return info->serving && !info->transferring && !shard_group_is_stalled(service->group);
 }
 
+/* Returns how many entries may be under way. Writes wait so that they share an entry. A full entry
+ * gains nothing from that: it goes at once, so that replicas log it while they apply another. */
+static uint32_t entries_max(const struct shard_service *service)
+{
+    bool full = shard_waiting_bytes(&service->waiting).size >= ENTRY_FULL_BYTES;
+    return service->config.entries_max + (full ? FULL_ENTRIES_MAX : 0);
+}
+
 static void propose_waiting(struct shard_service *service, const struct shard_clocks *clocks,
                             struct shard_turn *turn)
 {
@@ -103,7 +119,7 @@ static void propose_waiting(struct shard_service *service, const struct shard_cl
         shard_group_info(service->group, &info);
         /* To seal a vnode, moves wait until everything that is proposed is applied. */
         bool hold = shard_moves_wants_quiet(service->moves) && may_act(service, &info);
-        if (hold || info.inflight >= service->config.entries_max)
+        if (hold || info.inflight >= entries_max(service))
             return;
         enum torc_status status =
             propose_entry(service, service_next_stamp(service, clocks, turn->now_ms), turn);

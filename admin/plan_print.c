@@ -45,7 +45,8 @@ void admin_plan_print(const struct admin_plan *plan, const struct admin_plan_for
         fprintf(out, ": about %s keys, %s", about_count(forecast->keys, keys),
                 admin_bytes(forecast->bytes, bytes));
     if (plan->moves > 0 && forecast->time_known)
-        fprintf(out, ", in about %s", admin_duration(forecast->ms, time));
+        fprintf(out, ", in about %s",
+                admin_duration(forecast->ms < 100 ? 100 : forecast->ms, time));
     fprintf(out, ".\n");
 }
 

@@ -9,7 +9,7 @@
 #include "admin/report.h"
 #include "base/assert.h"
 
-enum { LOAD_LOOK_MS = 500 };
+enum { LOAD_LOOK_MS = 500, BUSY_ENTRIES = 25 };
 
 int admin_weights_read(const struct admin_texts *texts, struct admin_weights *ret_weights)
 {
@@ -57,6 +57,10 @@ static struct move_load load_of(const struct admin_status *before, const struct 
         return (struct move_load){.writing_percent = 0};
     const Torc__Wire__StatusReply *node = after->nodes[last_at].reply;
     struct move_load load = {.processors = {node->processors, node->processors_busy_percent}};
+    /* Nodes of an earlier version report no load, but their logs show whether clients write. */
+    if (node->processors == 0 && last->writing_ms == 0 &&
+        last->chosen > first->chosen + BUSY_ENTRIES)
+        load.writing_percent = 100;
     uint64_t from_ms = before->nodes[first_at].reply->uptime_ms;
     if (first->replica == last->replica && first->writing_ms < last->writing_ms &&
         from_ms < node->uptime_ms)

@@ -116,7 +116,7 @@ def make_parser() -> Parser:
     parser.add_argument("--soak", type=positive, metavar="MINUTES", help=soak)
     move = "only move vnodes to a fourth shard and back, and measure the speed and the effect on clients"
     parser.add_argument("--move", action="store_true", help=move)
-    parser.add_argument("--size", type=positive, metavar="MIB", help="with --move: size of all keys and values (512)")
+    parser.add_argument("--size", type=positive, metavar="MIB", help="with --move: size of all keys and values (2048)")
     return parser
 
 
@@ -136,7 +136,7 @@ def read_options(arguments: list[str]) -> argparse.Namespace:
     if options.size and not options.move:
         parser.error("--size goes with --move; the others take --keys")
     options.value = options.value or (1000 if options.move else 256)
-    options.size = options.size or 512
+    options.size = options.size or 2048
     if not 24 <= options.value <= 8192:
         parser.error(f"--value is {options.value}; it must be a number of bytes from 24 to 8192")
     if options.cpu not in os.sched_getaffinity(0):

@@ -2,11 +2,13 @@
 
 import argparse
 import json
+import math
 import shutil
 import statistics
 import subprocess
 import time
-from typing import Any, Optional
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any, Callable
 
 import figures
 import outputs
@@ -16,9 +18,14 @@ from servers import ADMIN, BIN, LOAD, Torc
 
 KEY_SIZE, REPLICAS, CLIENTS = 16, 3, 64
 STORE_RATE = f"{BIN}/benchmarks/load/store-rate"
-# Clients are measured without a move, with one, without, ...: the machine changes meanwhile.
-ROUNDS, REST_SECONDS, MOVE_SECONDS, PROFILE_SECONDS, SWITCH_SECONDS = 2, 6, 12, 4, 2
+# Compactions make clients twice as fast or slow within a minute. So clients are measured in many short turns:
+# without a move, with one, without, and so on. A turn is as long as one cycle of the leaders' pace.
+ROUNDS, TURN_SECONDS = 20, 4
+PAUSE_SECONDS, RESUME_SECONDS = 2, 1  # Copies that have begun end, or the first ones begin. Not measured.
 DELETED_SECONDS = 5  # A store compacts so long after the last delete.
+# Weights with which all three old shards give the fourth some more vnodes: 63 in all, or 614.
+FEW_MORE = [f"--weight={shard}={12 if shard < 4 else 13}" for shard in (1, 2, 3, 4)]
+MANY_MORE = ["--weight=4=2"]
 RATE_LEAST, P99_MOST, OPS_LEAST, OUTAGE_MOST, FORECAST_ERROR = 0.4, 1.5, 0.95, 3, 0.2
 
 Found = dict[str, Any]
@@ -47,8 +54,15 @@ def results(programs: list["subprocess.Popen[str]"], word: str = "") -> list[Fou
     return [json.loads(line) for line in said]
 
 
+def moved_text(said: Found) -> str:
+    return (
+        f"  {said['plan']['moves']:,} vnodes, {said['measured']['bytes'] / 1e6:,.0f} MB"
+        f" in {said['measured']['ms'] / 1000:.1f} s, forecast {said['plan']['ms'] / 1000:.1f} s"
+    )
+
+
 class Move:
-    """One cluster: a part of its data moves to a fourth shard without clients, and back with them."""
+    """One cluster: its data moves to a fourth shard, first without clients and throttle, then with them."""
 
     def __init__(self, options: argparse.Namespace, folder: str) -> None:
         self.options, self.folder = options, folder
@@ -56,6 +70,7 @@ class Move:
         self.data = ["--keys", str(self.keys), "--value", str(options.value)]
         self.torc = Torc(f"{folder}/torc", options.port)
         self.found: Found = {"rest": [], "beside": []}
+        self.runs = 0
 
     def admin(self, *words: str) -> str:
         return run([ADMIN, *words, "--dir", self.torc.folder])
@@ -90,61 +105,94 @@ class Move:
         said = results(stores, "\n")
         for folder in folders:
             shutil.rmtree(folder)
+        self.found["bytes"] = said[0]["bytes"]  # Exact, while torc-admin only estimates them.
         self.found["store_bytes_s"] = said[0]["bytes"] / max(one["seconds"] for one in said)
         say(f"the rows of a fourth shard into RocksDB alone: {self.found['store_bytes_s'] / 1e6:.0f} MB/s")
 
+    def settle(self) -> None:
+        """Waits until old copies are compared, deleted and compacted."""
+        self.torc.settle()
+        time.sleep(DELETED_SECONDS)
+        self.torc.settle()
+
     def alone(self) -> None:
+        say("3 to 4 shards, no clients, no throttle")
         self.admin("shard", "add", "--yes")
         watch = spent.Watch(self.torc.pids(), self.folder)
         began = time.monotonic()
         said = self.rebalance("--throttle", "off")
-        said["spent"] = watch.stop(time.monotonic() - began)
-        self.found["alone"] = said
-        say(
-            f"3 to 4 shards, no clients, no throttle: {said['plan']['moves']:,} vnodes,"
-            f" {said['measured']['bytes'] / 1e6:,.0f} MB"
-            f" in {said['measured']['ms'] / 1000:.1f} s, foretold {said['plan']['ms'] / 1000:.1f} s"
-        )
+        ended = time.monotonic()
+        said["spent"] = watch.stop(ended - began)
+        say(moved_text(said))
         say(spent.text(said["spent"]))
+        self.settle()
+        said["settled_seconds"] = time.monotonic() - ended
+        say(f"  old copies were compared, deleted and compacted within {said['settled_seconds']:.0f} s more")
+        self.found["alone"] = said
 
-    def clients(self, name: str, seconds: int) -> Found:
-        """Half of them write, half read."""
+    def clients(self, seconds: int) -> Found:
+        """Runs the clients: half of them write, half read. Each call has other keys, or caches would have them all."""
+        self.runs += 1
         command = [LOAD, "--backend", "resp", "--ports", str(self.torc.port), "--clients", str(CLIENTS // 2)]
         command += ["--seconds", str(seconds)] + self.data
-        writes, reads = results([start(command + ["--op", op]) for op in ("set", "get")])
-        ones = (("SET", writes), ("GET", reads))
-        say(f"  {name:8}" + "".join(
-            f"  {op} {one['ops_s']:7,.0f}/s, p50 {one['p50_us'] / 1000:5.2f}, p99 {one['p99_us'] / 1000:5.1f} ms"
-            for op, one in ones))
+        writes, reads = results(
+            [start(command + ["--op", op, "--seed", str(2 * self.runs + i)]) for i, op in enumerate(("set", "get"))]
+        )
         if writes["errors"] + reads["errors"] > 0:
             raise Failure(f"{writes['errors']} writes and {reads['errors']} reads failed")
         return {"set": writes, "get": reads}
 
-    def beside(self) -> None:
-        say(f"back to 3 shards, {CLIENTS} clients, the usual throttle")
-        self.clients("warm-up", SWITCH_SECONDS)
-        for number in range(ROUNDS):
-            self.found["rest"].append(self.clients("no move", REST_SECONDS))
-            if number == 0:
-                self.found["back"] = self.rebalance("--weight", "4=0", "--detach", "--throttle", "auto")
-            else:
-                self.admin("rebalance", "--resume")
-            (left, before), began = self.moved(), time.monotonic()
-            one = self.clients("moves", MOVE_SECONDS)
+    def turn(self, name: str) -> Found:
+        found = self.clients(TURN_SECONDS)
+        say(f"  {name:8}" + "".join(
+            f"  {op.upper()} {one['ops_s']:7,.0f}/s, p50 {one['p50_us'] / 1000:5.2f},"
+            f" p99 {one['p99_us'] / 1000:5.1f} ms"
+            for op, one in found.items()))
+        return found
+
+    def whole_beside(self) -> None:
+        """Runs a rebalance from its forecast to its end while clients work."""
+        say(f"a whole rebalance, {CLIENTS} clients, the usual throttle")
+        self.clients(2 * TURN_SECONDS)
+        with ThreadPoolExecutor() as pool:
+            running = pool.submit(self.rebalance, "--throttle", "auto", *FEW_MORE)
+            while not running.done():
+                self.clients(TURN_SECONDS)
+        self.found["whole_beside"] = running.result()
+        say(moved_text(self.found["whole_beside"]))
+
+    def in_turns(self) -> None:
+        say("the same clients, with moves paused and resumed in turns")
+        self.admin("rebalance", "--pause")
+        self.found["back"] = self.rebalance("--detach", *MANY_MORE)
+        self.clients(TURN_SECONDS)
+        self.found["rest"].append(self.turn("no move"))
+        for _ in range(ROUNDS):
+            self.admin("rebalance", "--resume")
+            self.clients(RESUME_SECONDS)
+            left, before = self.moved()
+            one = self.turn("moves")
             left_now, after = self.moved()
-            one["vnodes"], one["seconds"] = left - left_now, time.monotonic() - began
+            if left_now == 0:  # With little data, the moves may have ended before the turn did.
+                break
+            one["vnodes"], one["seconds"] = left - left_now, TURN_SECONDS
             one["outages_ms"] = [ms for ms in sorted(after) for _ in range(after[ms] - before.get(ms, 0))]
-            say(f"  {one['vnodes'] / one['seconds']:.1f} vnodes a second")
-            # Not while clients are measured: perf takes its share of the processors.
-            watch = spent.Watch(self.torc.pids(), self.folder)
-            began = time.monotonic()
-            self.clients("profile", PROFILE_SECONDS)
-            seconds = time.monotonic() - began
-            self.admin("rebalance", "--pause")  # Else all is moved before the profile is read.
-            one["spent"] = watch.stop(seconds)
             self.found["beside"].append(one)
-            say(spent.text(one["spent"]))
-        self.found["rest"].append(self.clients("no move", REST_SECONDS))
+            self.admin("rebalance", "--pause")
+            self.clients(PAUSE_SECONDS)
+            self.found["rest"].append(self.turn("no move"))
+        vnodes = sum(one["vnodes"] for one in self.found["beside"])
+        if vnodes == 0:
+            raise Failure("no vnode moved during a whole turn; try another --size")
+        say(f"  {vnodes} vnodes moved in {len(self.found['beside'])} turns")
+        self.admin("rebalance", "--cancel", "--yes")
+        self.admin("rebalance", "--resume")
+
+    def whole_alone(self) -> None:
+        say("a whole rebalance, no clients, the usual throttle")
+        self.torc.settle()
+        self.found["whole_alone"] = self.rebalance("--weight=4=3")
+        say(moved_text(self.found["whole_alone"]))
 
     def run(self) -> Found:
         try:
@@ -152,10 +200,9 @@ class Move:
             self.fill()
             self.store()
             self.alone()
-            self.torc.settle()
-            time.sleep(DELETED_SECONDS)
-            self.torc.settle()
-            self.beside()
+            self.whole_beside()
+            self.in_turns()
+            self.whole_alone()
         finally:
             self.torc.stop()
         return self.found
@@ -164,36 +211,39 @@ class Move:
 # ---- What the run is held to ----
 
 
-def median(found: Found, phase: str, op: str, name: str) -> float:
-    return statistics.median(one[op][name] for one in found[phase])
+def turn_ratios(found: Found, figure: Callable[[Found], float]) -> list[float]:
+    """Divides the figure of each turn with moves by its geometric mean in the turns before and after."""
+    rests = [figure(one) for one in found["rest"]]
+    return [figure(one) / math.sqrt(rests[i] * rests[i + 1]) for i, one in enumerate(found["beside"])]
 
 
-def off_by(measured: float, told: float) -> Optional[float]:
-    return abs(measured / told - 1) if told > 0 and measured > 0 else None
+def off_forecast(said: Found) -> float:
+    return float(abs(said["measured"]["ms"] / said["plan"]["ms"] - 1))
 
 
 def bars(found: Found) -> list[Found]:
-    measured, back = found["alone"]["measured"], found["back"]["plan"]
-    ops = {phase: sum(median(found, phase, op, "ops_s") for op in ("set", "get")) for phase in ("rest", "beside")}
-    outages = [ms for one in found["beside"] for ms in one["outages_ms"]]
-    vnodes_s = sum(one["vnodes"] for one in found["beside"]) / sum(one["seconds"] for one in found["beside"])
+    ops = turn_ratios(found, lambda one: one["set"]["ops_s"] + one["get"]["ops_s"])
+    write_ms = statistics.median(one["set"]["p50_us"] for one in found["rest"]) / 1000
+    outages = [ms / write_ms for one in found["beside"] for ms in one["outages_ms"]]
     listed = [
         ("bytes moved in a second / written into RocksDB alone, no clients, no throttle", ">=", RATE_LEAST,
-         measured["bytes"] / measured["ms"] * 1000 / found["store_bytes_s"]),
-        *(
-            (f"p99 of {op.upper()}s during a move / without", "<=", P99_MOST,
-             median(found, "beside", op, "p99_us") / median(found, "rest", op, "p99_us"))
-            for op in ("set", "get")
-        ),
-        ("operations a second during a move / without", ">=", OPS_LEAST, ops["beside"] / ops["rest"]),
+         found["bytes"] / found["alone"]["measured"]["ms"] * 1000 / found["store_bytes_s"]),
+        ("p99 of SETs during a move / without", "<=", P99_MOST,
+         statistics.geometric_mean(turn_ratios(found, lambda one: one["set"]["p99_us"]))),
+        ("p99 of GETs during a move / without", "<=", P99_MOST,
+         statistics.geometric_mean(turn_ratios(found, lambda one: one["get"]["p99_us"]))),
+        ("operations a second during a move / without", ">=", OPS_LEAST, statistics.geometric_mean(ops)),
+        ("the standard error of that", None, None,
+         statistics.stdev(ops) / math.sqrt(len(ops)) if len(ops) > 1 else None),
         ("time in which a vnode has no owner, median / a SET's p50", "<=", OUTAGE_MOST,
-         statistics.median(outages) * 1000 / median(found, "rest", "set", "p50_us") if outages else None),
-        ("the same, worst", None, None,
-         max(outages) * 1000 / median(found, "rest", "set", "p50_us") if outages else None),
-        ("time of the move without clients: off the forecast by", "<=", FORECAST_ERROR,
-         off_by(measured["ms"], found["alone"]["plan"]["ms"])),
+         statistics.median(outages) if outages else None),
+        ("the same, worst", None, None, max(outages, default=None)),
         ("time of the move beside clients: off the forecast by", "<=", FORECAST_ERROR,
-         off_by(back["moves"] / vnodes_s * 1000, back["ms"]) if vnodes_s > 0 else None),
+         off_forecast(found["whole_beside"])),
+        ("time of the move without clients: off the forecast by", "<=", FORECAST_ERROR,
+         off_forecast(found["whole_alone"])),
+        ("time of the move without a throttle: off the forecast by", "<=", FORECAST_ERROR,
+         off_forecast(found["alone"])),
     ]
     return [
         {"name": name, "relation": relation, "bound": bound, "value": value,

@@ -100,7 +100,8 @@ class Watch:
         self.perf: Optional[subprocess.Popen[bytes]] = None
         if shutil.which("perf"):
             self.samples = tempfile.mktemp(prefix="perf.", dir=folder)
-            command = ["perf", "record", "-q", "-g", "-F", str(SAMPLES_A_SECOND), "-o", self.samples]
+            # A timer, since hardware counters make each switch between threads slow in a virtual machine.
+            command = ["perf", "record", "-q", "-g", "-e", "cpu-clock", "-F", str(SAMPLES_A_SECOND), "-o", self.samples]
             command += ["-p", ",".join(map(str, pids))]
             self.perf = subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
 

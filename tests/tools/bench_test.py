@@ -101,21 +101,24 @@ class BenchTest(unittest.TestCase):
             return {op: {"ops_s": ops_s, "p50_us": 4000, "p99_us": p99_us} for op in ("set", "get")}
 
         found = {
+            "bytes": 550e6,
             "store_bytes_s": 100e6,
-            "alone": {"plan": {"ms": 10000}, "measured": {"ms": 11000, "bytes": 550e6}},
-            "back": {"plan": {"ms": 100000, "moves": 1000}},
-            "rest": [clients(1000, 10000), clients(1200, 12000), clients(1100, 11000)],
-            "beside": [dict(clients(1090, 15000), vnodes=50, seconds=10, outages_ms=[2, 8, 40])],
+            "alone": {"plan": {"ms": 10000}, "measured": {"ms": 11000}},
+            "whole_beside": {"plan": {"ms": 10000}, "measured": {"ms": 20000}},
+            "whole_alone": {"plan": {"ms": 10000}, "measured": {"ms": 9000}},
+            # The machine gets faster from turn to turn, which must not count for or against the moves.
+            "rest": [clients(1000, 10000), clients(4000, 10000), clients(16000, 10000)],
+            "beside": [dict(clients(ops_s, 14000), outages_ms=[2, 8, 40]) for ops_s in (1940, 7760)],
         }
         bars = move.bars(found)
-        self.assertEqual([bar["met"] for bar in bars], [True] * 5 + [None, True, False])
-        self.assertAlmostEqual(bars[0]["value"], 0.5)
-        self.assertAlmostEqual(bars[-1]["value"], 1.0)
+        self.assertEqual([bar["met"] for bar in bars], [True] * 4 + [None, True, None, False, True, True])
+        for bar, value in zip(bars, [0.5, 1.4, 1.4, 0.97, 0, 2, 10, 1, 0.1, 0.1]):
+            self.assertAlmostEqual(bar["value"], value)
         self.assertIn("MISSED", move.bar_table(bars))
 
-        found["beside"] = [dict(clients(1000, 17000), vnodes=0, seconds=10, outages_ms=[])]
+        found["beside"] = [dict(clients(1000, 17000), outages_ms=[])]
         found["alone"]["measured"]["ms"] = 20000
-        self.assertEqual([bar["met"] for bar in move.bars(found)], [False] * 4 + [None, None, False, None])
+        self.assertEqual([bar["met"] for bar in move.bars(found)], [False] * 4 + [None] * 3 + [False, True, False])
 
     def test_samples_count_for_the_part_on_their_stack(self):
         samples = (

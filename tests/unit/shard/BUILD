@@ -128,6 +128,11 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "leader/parts_test",
+    deps = ["//shard/leader"],
+)
+
+torc_unit_test(
     name = "leader/waiting_test",
     deps = [
         "//shard/leader",

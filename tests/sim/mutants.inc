@@ -53,7 +53,7 @@
 
     /* Lives of nodes, and the cluster map. */
     {"INCARNATION_REUSED", "ballots delivery", 2}, {"NO_GREETING", "amnesiac durable promises", 6},
-    {"USED_REPLICA_BUILT", "durable promises amnesiac", 132},
+    {"USED_REPLICA_BUILT", "durable promises amnesiac", 1768},
     {"SECOND_CLUSTER", "agreement birth map", 2}, {"REPEATED_TAKEN", "delivery", 2},
     {"FORMER_LIFE_TAKEN", "delivery", 2}, {"GREETING_REFUSED", "amnesiac durable promises", 11},
     {"WINDOW_OF_FORMER_LIFE", "delivery liveness", 12}, {"OLD_MAP_TAKEN", "map", 260},
@@ -80,7 +80,7 @@
     {"DEPOSED_SAYS_NOT_LEADER", EFFECTS, 29}, {"NOTHING_DONE_EARLY", EFFECTS, 2},
     {"ORDER_IGNORED", "order", 9}, {"REQUEST_TWICE", "delivery " EFFECTS, 2},
     {"READ_UNKNOWN", "resp answers", 26}, {"LIBRARY_UNKNOWN_DENIED", EFFECTS, 12},
-    {"STALE_AGE_IGNORED", "own", 938}, {"CHECK_IGNORED", "own", 2},
+    {"STALE_AGE_IGNORED", "own", 2377}, {"CHECK_IGNORED", "own", 2},
     {"LAST_TIME_EARLY", "deadline", 6}, {"DEADLINE_EARLY", "deadline", 2},
     {"RESTAMPED", EFFECTS, 110}, {"SCAN_BOUND_OF_LAST", "scan", 43},
     {"STALLED_NOT_READ", "liveness", 239}, {"RETRY_WITH_NEW_ID", EFFECTS, 2},
@@ -94,13 +94,13 @@
     {"TXN_ROOM_UNHEARD", "idle", 358},
 
     /* A leader that wakes too late, or without work. */
-    {"LOCKED_EXPIRY_DUE", "idle", 4},
+    {"LOCKED_EXPIRY_DUE", "idle", 7},
 
     /* Disks that are nearly full. */
     {"DELETES_REFUSED", "room", 138},
 
     /* Vnodes that move. */
-    {"MOVE_ACTIVATED_GUESSED", MOVED, 24}, {"MOVE_OLD_COPY_UNANSWERED", MOVED, 649},
+    {"MOVE_ACTIVATED_GUESSED", MOVED, 24}, {"MOVE_OLD_COPY_UNANSWERED", MOVED, 1020},
     {"MOVE_OLD_ANSWER_COUNTS", MOVED, 73}, {"MOVE_CLEANED_EARLY", MOVED, 1},
     {"MOVE_OPEN_UNNAMED", MOVED, 101}, {"MOVE_LOCK_SEALED", MOVED, 100},
     {"MOVE_ROW_LOST", "copies", 57}, {"MOVE_RECORDS_LEFT", MOVED, 300},

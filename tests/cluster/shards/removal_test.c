@@ -99,7 +99,8 @@ int main(void)
     workload_wait(workload, STEP_OPS, WAIT_MS);
     /* Refused, because the shard has keys. */
     CLUSTER_CHECK(ask("shard", "remove", "3", "--yes") == 1);
-    const char *words[] = {"rebalance", NULL}, *arguments[] = {"--yes", "--weight", "3=0", NULL};
+    const char *words[] = {"rebalance", NULL},
+               *arguments[] = {"--yes", "--weight", "3=0", "--throttle=off", NULL};
     if (cluster_ask(&cluster, output, sizeof(output), words, arguments) != 0)
         cluster_fail("rebalance: %s", output);
     remove_and_kill_the_leader(removed);

@@ -254,6 +254,11 @@ static enum torc_status write_below(struct gather *gather)
     return TORC_OK;
 }
 
+enum torc_status store_gather_drain(struct store_kv *kv)
+{
+    return write_below(gather_of(kv));
+}
+
 static void flush_if_wanted(struct gather *gather)
 {
     if (!gather->flush_wanted || write_below(gather) != TORC_OK)

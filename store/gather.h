@@ -25,4 +25,7 @@
 struct store_kv *store_gather_new(const struct base_allocator *allocator, struct store_kv *below,
                                   size_t size_max);
 
+/* Writes the collected batches to the store below now. Statuses of store_kv_write. */
+enum torc_status store_gather_drain(struct store_kv *kv) TORC_MUST_CHECK;
+
 #endif /* TORC_STORE_GATHER_H */

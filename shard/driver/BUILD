@@ -129,6 +129,7 @@ cc_library(
         "//net",
         "//shard/node",
         "//store:cache",
+        "//store:gather",
     ],
 )
 

@@ -149,6 +149,8 @@ bool shard_node_lease_holds(const struct shard_node *node, uint32_t group, uint6
 /* Whether vnodes are moving to a group of this node, with no limit on their rate, and its disk has
  * room for them. Linear in the number of vnodes. */
 bool shard_node_takes_bulk(const struct shard_node *node);
+/* Returns the size of the rows of moved vnodes that groups have deleted since the last call. */
+uint64_t shard_node_take_freed_bytes(struct shard_node *node);
 /* Whether clients read this row of the state here, because this node leads the group that owns it. */
 bool shard_node_serves_row(const struct shard_node *node, struct base_bytes state_key);
 /* Whether shard_service_is_held_up is true for any group. */

@@ -53,7 +53,8 @@ struct node_replica {
     struct shard_placement *placement; /* NULL until the placement group's replica runs. */
     bool dirty;                        /* It has work for the next turn. */
     uint64_t trimmed;                  /* The log was told to drop entries up to this slot. */
-    uint64_t published; /* Version of its vnodes that the map was last told; 0: none. */
+    uint64_t published;   /* Version of its vnodes that the map was last told; 0: none. */
+    uint64_t freed_bytes; /* shard_node_take_freed_bytes has reported so many. */
 
     const char *trouble;       /* Why it does not vote or apply; static text; NULL: it does. */
     uint64_t trouble_since_ms; /* Unix time. */

@@ -30,6 +30,10 @@ enum {
      * vnode that moves away deletes its rows, and the next one follows. */
     DELETED_SOON_SHARE = 1,
     DELETES_REST_MS = 3000, /* After so long without a delete no more are expected. */
+    /* Compact also when deleted rows have a sixth of the size of all files. A cluster that grows from
+     * three shards to four deletes a fifth. */
+    FREED_SHARE = 6,
+    FREED_MIN = 1 << 20,
     DELETED_LOW_MIN = 1,
     DELETED_LOW_SHARE = 32,
     LEVEL0_FILES_MAX = 8, /* With low space, this many files are compacted in any case. */
@@ -44,6 +48,7 @@ struct store_compactor {
     char *path;
     uint64_t free_size_min;
     _Atomic uint64_t deleted; /* Rows deleted since the last compaction of the whole store began. */
+    _Atomic uint64_t freed_bytes, freed_ms; /* Their known size, and when it last grew. */
     _Atomic uint64_t upcoming_size;
     atomic_bool bulk;
 
@@ -124,6 +129,14 @@ bool store_compaction_is_due(uint64_t deleted, uint64_t rows, uint64_t rest_ms, 
                      : rest_ms < DELETES_REST_MS ? DELETED_SOON_SHARE
                                                  : DELETED_SHARE;
     return deleted >= (low_space ? DELETED_LOW_MIN : DELETED_MIN) && deleted >= rows / share;
+}
+
+bool store_compaction_frees_enough(uint64_t freed_bytes, const struct store_levels *levels,
+                                   uint64_t rest_ms)
+{
+    uint64_t size = levels->first_size + levels->second_size + levels->rest_size;
+    return rest_ms >= DELETES_REST_MS && freed_bytes >= FREED_MIN &&
+           freed_bytes >= size / FREED_SHARE;
 }
 
 /* ---- State of the disk and the store ---- */
@@ -227,6 +240,7 @@ static bool create(pthread_t *thread, void *(*body)(void *context), void *contex
 static void start_worker(struct store_compactor *compactor)
 {
     compactor->compacted = atomic_exchange(&compactor->deleted, 0);
+    compactor->freed_bytes = 0;
     compactor->worker_must_stop = false;
     compactor->working = true;
     compactor->worker_started = create(&compactor->worker, compact_all, compactor);
@@ -315,8 +329,11 @@ static void check(struct store_compactor *compactor)
         !store_compaction_fits(unflushed, free_bytes, compactor->free_size_min, false))
         return;
     uint64_t rows = property(compactor, "rocksdb.estimate-num-keys");
+    uint64_t freed_ms =
+        compactor->freed_ms; /* Read before the clock, which is then not behind it. */
     /* The number of rows that an earlier process deleted is unknown, so compact once. */
     if (store_compaction_is_due(compactor->deleted, rows, rest_ms, low_space) ||
+        store_compaction_frees_enough(compactor->freed_bytes, &levels, now_ms() - freed_ms) ||
         (low_space && (!compactor->checked || levels.first_files >= LEVEL0_FILES_MAX)))
         start_worker(compactor);
     compactor->checked = true;
@@ -395,6 +412,12 @@ void store_compactor_deleted(struct store_compactor *compactor, size_t count)
 {
     if (count > 0)
         compactor->deleted += count;
+}
+
+void store_compactor_freed(struct store_compactor *compactor, uint64_t bytes)
+{
+    compactor->freed_ms = now_ms();
+    compactor->freed_bytes += bytes;
 }
 
 void store_compactor_expect_bulk(struct store_compactor *compactor, bool bulk)

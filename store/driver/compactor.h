@@ -41,6 +41,8 @@ void store_compactor_free(struct store_compactor *compactor);
 
 /* Reports that `count` rows were deleted. */
 void store_compactor_deleted(struct store_compactor *compactor, size_t count);
+/* Reports the size of deleted rows, where the caller knows it. */
+void store_compactor_freed(struct store_compactor *compactor, uint64_t bytes);
 
 /* Reports whether rows are arriving in bulk. */
 void store_compactor_expect_bulk(struct store_compactor *compactor, bool bulk);
@@ -75,5 +77,10 @@ bool store_compaction_may_wait(const struct store_levels *levels, uint64_t free_
  * required as long as rows are still being deleted: `rest_ms` is the time since the last delete.
  * With low space, a few are always enough. */
 bool store_compaction_is_due(uint64_t deleted, uint64_t rows, uint64_t rest_ms, bool low_space);
+
+/* True if a compaction would free a good part of the files. `rest_ms` is the time since `freed_bytes`
+ * has last grown. */
+bool store_compaction_frees_enough(uint64_t freed_bytes, const struct store_levels *levels,
+                                   uint64_t rest_ms);
 
 #endif /* TORC_STORE_DRIVER_COMPACTOR_H */

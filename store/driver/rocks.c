@@ -438,6 +438,11 @@ uint64_t store_rocks_upcoming_size(struct store_kv *store)
            property(kv, "rocksdb.cur-size-all-mem-tables");
 }
 
+void store_rocks_freed(struct store_kv *store, uint64_t bytes)
+{
+    store_compactor_freed(rocks_of(store)->compactor, bytes);
+}
+
 void store_rocks_expect_bulk(struct store_kv *store, bool bulk)
 {
     store_compactor_expect_bulk(rocks_of(store)->compactor, bulk);

@@ -60,6 +60,10 @@ enum torc_status store_rocks_open(const struct store_rocks_config *config, char 
  * compaction. */
 uint64_t store_rocks_upcoming_size(struct store_kv *kv);
 
+/* Tells the size of rows that were deleted. The store itself knows only their number, and would not
+ * compact for a few large ones. */
+void store_rocks_freed(struct store_kv *kv, uint64_t bytes);
+
 /* Tells whether rows are arriving in bulk. Meanwhile the store compacts less often (compactor.h). */
 void store_rocks_expect_bulk(struct store_kv *kv, bool bulk);
 

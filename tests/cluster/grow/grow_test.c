@@ -245,6 +245,22 @@ static void grow_and_shrink(const struct variant *variant, struct load *load, ui
     verify();
 }
 
+/* A few large values move in a cluster without clients. No later writes cause compactions here, and too
+ * few rows are deleted to do so. The states must shrink all the same. */
+static void shrink_without_clients(const struct cluster_options *options)
+{
+    enum { VALUE_COUNT = 3 };
+    static const char *const empty[] = {"--weight=3=0", "--throttle=off", NULL};
+    cluster_start(&cluster, options);
+    uint64_t values = (uint64_t)VALUE_COUNT * VALUE_SIZE * cluster.nodes;
+    uint64_t bytes_max = state_bytes() + values + values / 2;
+    values_write(SHARDS, VALUE_COUNT);
+    run_command("rebalance", NULL, empty);
+    printf("states after the moves: %lu MiB\n", (unsigned long)(state_bytes() >> 20));
+    cluster_wait(is_freed, &bytes_max, FREED_MS, "idle disks release the space of moved data");
+    cluster_stop(&cluster);
+}
+
 int main(int argc, char **argv)
 {
     (void)argv;
@@ -252,6 +268,7 @@ int main(int argc, char **argv)
     /* A small write buffer, so that the data is in files whose size the test can measure. */
     struct cluster_options options = {
         .nodes = 3, .shards = SHARDS, .sets = {"state.write_buffer_size=1MiB", NULL}};
+    shrink_without_clients(&options);
     cluster_start(&cluster, &options);
     struct load *load = load_start(&cluster, variant->key_count);
     for (unsigned i = 0; i < variant->rounds; i++)

@@ -74,3 +74,13 @@ Test(store_driver, compactor_waits_only_within_bounds)
     levels.first_files++;
     cr_assert_not(store_compaction_may_wait(&levels, enough, false));
 }
+
+/* A few deleted rows are worth a compaction if they are large, once no more are being deleted. */
+Test(store_driver, compactor_counts_the_size_of_deleted_rows)
+{
+    const struct store_levels levels = {.first_size = 100 * MIB, .rest_size = 500 * MIB};
+    cr_assert(store_compaction_frees_enough(100 * MIB, &levels, 3000));
+    cr_assert_not(store_compaction_frees_enough(99 * MIB, &levels, 3000));
+    cr_assert_not(store_compaction_frees_enough(100 * MIB, &levels, 2999));
+    cr_assert_not(store_compaction_frees_enough(0, &(struct store_levels){0}, 3000));
+}

@@ -249,7 +249,7 @@ static void grow_and_shrink(const struct variant *variant, struct load *load, ui
  * few rows are deleted to do so. The states must shrink all the same. */
 static void shrink_without_clients(const struct cluster_options *options)
 {
-    enum { VALUE_COUNT = 3 };
+    enum { VALUE_COUNT = 70 }; /* Enough for some flushes, and too few for a compaction. */
     static const char *const empty[] = {"--weight=3=0", "--throttle=off", NULL};
     cluster_start(&cluster, options);
     uint64_t values = (uint64_t)VALUE_COUNT * VALUE_SIZE * cluster.nodes;

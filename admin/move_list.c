@@ -75,9 +75,9 @@ void admin_move_list_print(const struct admin_moves *moves, uint64_t now_ms, FIL
                     : moves->differing > 0
                         ? "; moves are paused"
                         : "; moves are paused (`torc-admin rebalance --resume`)");
-    if (moves->left > 0 && moves->bytes_max == ADMIN_RATE_OFF)
+    if (moves->bytes_max == ADMIN_RATE_OFF)
         admin_print(out, "the shards send as fast as they can; " THROTTLE_HINT "\n");
-    else if (moves->left > 0 && moves->bytes_max > 0)
+    else if (moves->bytes_max > 0)
         admin_print(out, "each shard sends at most %s a second; " THROTTLE_HINT "\n",
                     admin_bytes(moves->bytes_max, rate));
     for (uint32_t v = 0; v < moves->count; v++) {

@@ -1,6 +1,8 @@
 #include "admin/pace.h"
 
+#include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 void admin_pace_start(struct admin_pace *pace, const struct admin_moves *moves, uint64_t now_ms)
 {
@@ -26,22 +28,35 @@ bool admin_pace_is_still(const struct admin_pace *pace, uint64_t now_ms)
     return pace->left > 0 && now_ms - pace->changed_ms >= ADMIN_PACE_STILL_MS;
 }
 
+/* Returns the bytes of a unit such as "MiB" or "mb/s". 0: the text is none. */
+static uint64_t unit_read(const char *text)
+{
+    static const struct {
+        const char *name;
+        uint64_t bytes;
+    } units[] = {{"KiB", 1 << 10}, {"MiB", 1 << 20}, {"GiB", 1 << 30},
+                 {"kB", 1000},     {"MB", 1000000},  {"GB", 1000000000}};
+    for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++) {
+        size_t size = strlen(units[i].name);
+        if (strncasecmp(text, units[i].name, size) == 0 &&
+            (text[size] == '\0' || strcmp(text + size, "/s") == 0))
+            return units[i].bytes;
+    }
+    return 0;
+}
+
 bool admin_rate_read(const char *text, uint64_t *ret_bytes_max)
 {
-    static const char *const units[] = {"KiB", "MiB", "GiB"};
-    uint64_t number = 0;
     if (strcmp(text, "auto") == 0 || strcmp(text, "off") == 0) {
         *ret_bytes_max = text[0] == 'a' ? 0 : ADMIN_RATE_OFF;
         return true;
     }
-    const char *at = text;
-    for (; *at >= '0' && *at <= '9' && number < 1000000; at++)
-        number = number * 10 + (uint64_t)(*at - '0');
-    for (unsigned i = 0; i < 3; i++) {
-        if (strcmp(at, units[i]) != 0 || number == 0 || number >= 1000000)
-            continue;
-        *ret_bytes_max = number << (10 * (i + 1));
-        return true;
-    }
-    return false;
+    char *end;
+    double number = strtod(text, &end);
+    double bytes = number * (double)unit_read(end + (*end == ' '));
+    /* strtod also takes signs, exponents and "nan". */
+    if (end != text + strspn(text, "0123456789.") || number >= 1000000 || bytes < 1)
+        return false;
+    *ret_bytes_max = (uint64_t)bytes;
+    return true;
 }

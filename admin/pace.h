@@ -31,7 +31,7 @@ bool admin_pace_is_still(const struct admin_pace *pace, uint64_t now_ms);
 #define ADMIN_RATE_OFF ((uint64_t)INT64_MAX)
 
 /*
- * Reads a rate in bytes per second: "50MiB", "800KiB", "2GiB". "auto" gives 0: shards use the
+ * Reads a rate in bytes per second: "50MiB", "1.5 GiB", "800kB/s". "auto" gives 0: shards use the
  * capacity that clients leave. "off" gives ADMIN_RATE_OFF. Returns false if the text is none of
  * these.
  */

@@ -15,6 +15,10 @@ struct admin_progress {
     const char *unit;  /* "keys" */
     uint64_t total;
     uint64_t start_ms, shown_ms;
+    /* The rate counts from the older of two earlier states, so that it follows changes of speed. */
+    struct admin_progress_mark {
+        uint64_t ms, done;
+    } older, newer;
     /* Prints how much is left, without a percentage. For a task of which a part was done before the
      * start. */
     bool counts_down;

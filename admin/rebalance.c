@@ -476,10 +476,11 @@ static int options_check(struct options *options)
         return admin_refuse("--dry-run, --watch, --pause, --resume and --cancel do different "
                             "things; give one of them");
     if (options->throttle != NULL && !admin_rate_read(options->throttle, &options->bytes_max))
-        return admin_refuse("--throttle is '%s'; it must be what a shard may send in a second, "
-                            "such as 50MiB (KiB, MiB, GiB), auto for what clients leave, or off "
-                            "for no limit",
-                            options->throttle);
+        return admin_refuse(
+            "--throttle is '%s'; it must be what a shard may send in a second, "
+            "such as 50MiB (KiB, MiB, GiB, kB, MB, GB), auto for what clients leave, or off "
+            "for no limit",
+            options->throttle);
     return admin_weights_read(&options->weight_texts, &options->weights);
 }
 

@@ -169,7 +169,7 @@ static int wait_until_gone(const struct removal *removal)
                               "itself after that",
                               removal->shard, reason);
         if (reason != shown && admin_now_ms() - began_ms >= PATIENCE_MS) {
-            admin_print(stderr, "shard %u: %s\n", removal->shard, reason);
+            admin_print(stderr, "waiting for shard %u: %s\n", removal->shard, reason);
             shown = reason;
         }
         admin_sleep_ms(WATCH_MS);

@@ -65,18 +65,29 @@ static bool keys_keep(struct sample *sample, struct base_bytes keys)
     return true;
 }
 
-static bool keys_ask(struct sample *sample)
+static bool keys_ask_once(struct sample *sample)
 {
-    struct wire_op scan = {.type = WIRE_OP_SCAN, .b = KEYS_WANTED};
+    struct wire_op scan = {.type = WIRE_OP_SCAN, .a = sample->end, .b = KEYS_WANTED};
     struct wire_answer answer;
     struct wire_result result;
     size_t cursor = 0;
     struct admin_reading reading = {sample->address, sample->group, &scan, 1 /* operation */};
     if (admin_read_ask(sample->caller, &reading, &answer) != NULL ||
-        !wire_result_next(&answer, &cursor, &result) || result.kind != WIRE_RESULT_KEYS)
+        !wire_result_next(&answer, &cursor, &result) || result.kind != WIRE_RESULT_KEYS ||
+        (result.number != 0 && result.number <= sample->end))
         return false;
     sample->end = result.number;
     return keys_keep(sample, result.bytes);
+}
+
+/* After many deletes, a SCAN covers only a few vnodes, and may find no key in them. */
+static bool keys_ask(struct sample *sample)
+{
+    do {
+        if (!keys_ask_once(sample))
+            return false;
+    } while (sample->found == 0 && sample->end != 0);
+    return true;
 }
 
 /* Asks for the mean size of a sampled key with its value. Keys that no longer exist do not

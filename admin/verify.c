@@ -8,7 +8,6 @@
 #include "admin/json.h"
 #include "admin/look.h"
 #include "admin/options.h"
-#include "admin/plan.h"
 #include "admin/read.h"
 #include "admin/report.h"
 #include "base/assert.h"
@@ -35,6 +34,7 @@ struct verify {
      * moved. */
     bool *suspicious;
     uint64_t keys;
+    bool moving;        /* Vnodes were to move when the walk began. */
     uint64_t waited_ms; /* Time spent on waiting for leaders. */
     json_t *flaws;      /* JSON array of texts. */
 };
@@ -206,6 +206,8 @@ static void verify_begin(struct verify *run)
     run->seen = array_new(run->vnode_count, sizeof(*run->seen));
     run->suspicious = array_new(run->vnode_count, sizeof(*run->suspicious));
     run->flaws = json_array();
+    for (size_t v = 0; v < map->ring->n_targets; v++)
+        run->moving |= map->ring->targets[v] != map->ring->owners[v];
 }
 
 static void verify_end(struct verify *run)
@@ -237,6 +239,8 @@ static void result_print(const struct verify *run)
     char keys[ADMIN_NUMBER_SIZE];
     size_t flaws = json_array_size(run->flaws);
     printf("%s keys read in %zu shards\n", admin_count(run->keys, keys), run->shard_count);
+    if (run->moving)
+        printf("vnodes are moving, so some keys may have been read twice or not at all\n");
     if (flaws == 0)
         printf("each is in the one shard that owns it, and the replicas agree\n");
     for (size_t i = 0; i < flaws; i++)

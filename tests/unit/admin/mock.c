@@ -169,7 +169,9 @@ static void keys_write(const struct mock *mock, uint32_t shard, const struct wir
         uint64_t token = (uint64_t)v << 58 | 2;
         bool has =
             mock->map->ring->owners[v] == shard || (v != 0 && v == mock->options.double_vnode);
-        if (!has || token < scan->a)
+        if (mock->options.short_scans && v > scan->a >> 58)
+            next = (uint64_t)v << 58;
+        if (!has || token < scan->a || next != 0)
             continue;
         if (count++ < scan->b)
             size +=

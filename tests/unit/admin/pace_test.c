@@ -51,11 +51,16 @@ Test(pace, rates_are_read)
     cr_assert_eq(rate, 1024);
     cr_assert(admin_rate_read("2GiB", &rate));
     cr_assert_eq(rate, UINT64_C(2) << 30);
+    cr_assert(admin_rate_read("1.5 MiB", &rate));
+    cr_assert_eq(rate, 3 << 19);
+    cr_assert(admin_rate_read("4mb/s", &rate));
+    cr_assert_eq(rate, 4000000);
     cr_assert(admin_rate_read("auto", &rate));
     cr_assert_eq(rate, 0);
     cr_assert(admin_rate_read("off", &rate));
     cr_assert_eq(rate, ADMIN_RATE_OFF);
-    static const char *const wrong[] = {"", "50", "MiB", "0MiB", "50MB", "50 MiB", "9999999GiB"};
+    static const char *const wrong[] = {"",       "50",       "MiB",   "0MiB",      "-5MB",
+                                        "nanMiB", "1.2.3MiB", "5MiBs", "9999999GiB"};
     for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++)
         cr_assert_not(admin_rate_read(wrong[i], &rate), "%s", wrong[i]);
 }

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/report.h"
+
 /* A file or pipe gets plain lines without a bar or control characters, and none from a short
  * task. */
 Test(progress, plain_lines_without_a_terminal)
@@ -58,5 +60,20 @@ Test(progress, the_rest_of_a_task)
     fclose(out);
     cr_assert_eq(strncmp(text, "moving 1,500 vnodes left  ", 26), 0, "%s", text);
     cr_assert_null(strchr(text, '%'), "%s", text);
+    free(text);
+}
+
+/* The time left follows the recent rate, even if that is below one step a second. */
+Test(progress, a_slow_task_has_a_time_left)
+{
+    char *text;
+    size_t size;
+    FILE *out = open_memstream(&text, &size);
+    struct admin_progress progress = {
+        .out = out, .label = "moving", .unit = "vnodes", .total = 920};
+    progress.newer = (struct admin_progress_mark){admin_now_ms() - 40000, 900};
+    admin_progress_show(&progress, 910);
+    fclose(out);
+    cr_assert_not_null(strstr(text, "0.25/s  40 s left"), "%s", text);
     free(text);
 }

@@ -40,3 +40,19 @@ Test(size, leaders_are_asked, .timeout = 60)
     admin_status_free(&status);
     mock_stop(&mock);
 }
+
+/* A shard is not taken for empty if its first SCAN ends before its first vnode. */
+Test(size, an_empty_first_step_is_not_an_empty_shard, .timeout = 60)
+{
+    static const struct mock_options options = {.shards = 2, .short_scans = true};
+    static struct mock mock;
+    static struct admin_status status;
+    static struct admin_target target = {.count = 1};
+    mock_start(&mock, &options);
+    snprintf(target.addresses[0], sizeof(target.addresses[0]), "%s", mock.address);
+    admin_status_discover(&target, &status);
+    for (uint32_t shard = 1; shard <= 2; shard++)
+        cr_assert_eq(admin_size_ask(&status, shard).keys, MOCK_VNODES / 2);
+    admin_status_free(&status);
+    mock_stop(&mock);
+}

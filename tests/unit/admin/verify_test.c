@@ -18,8 +18,10 @@ Test(verify, a_sound_cluster_passes, .timeout = 60)
     for (uint32_t v = 0; v < MOCK_VNODES; v += 3)
         mock.map->ring->targets[v] = 3;
     cr_assert_eq(mock_run(&mock, admin_verify_main, text, sizeof(text), NULL), 0, "%s", text);
-    cr_assert_str_eq(text, "64 keys read in 3 shards\n"
-                           "each is in the one shard that owns it, and the replicas agree\n");
+    cr_assert_str_eq(text,
+                     "64 keys read in 3 shards\n"
+                     "vnodes are moving, so some keys may have been read twice or not at all\n"
+                     "each is in the one shard that owns it, and the replicas agree\n");
     mock_stop(&mock);
 }
 

@@ -171,6 +171,8 @@ enum torc_status move_mover_receive(struct move_mover *mover,
 void move_mover_applied(struct move_mover *mover, uint32_t vnode);
 /* Call this when an entry that is being applied writes or deletes a key of a watched vnode. */
 void move_mover_written(struct move_mover *mover, uint32_t vnode, struct base_bytes key);
+/* Call this when a transaction has released its locks. */
+void move_mover_unlocked(struct move_mover *mover);
 /* Call this when the cluster map has changed. */
 void move_mover_mapped(struct move_mover *mover);
 /* Reports how long an entry with clients' writes took from its proposal until it was applied. */

@@ -9,7 +9,7 @@ enum {
     SOURCE_OFFER_MS =
         5000, /* If the destination has not taken a vnode by then, another one has its turn. */
     SOURCE_PAUSE_MS = 300,    /* Pause after a copy that failed. */
-    SOURCE_LOCK_MS = 2,       /* Interval of looking whether locks are released. */
+    SOURCE_SEAL_MS = 2,       /* Pause after the log had no room for SEAL. */
     SOURCE_OPEN_MAX = 64,     /* Keys that SEAL may name at first. They are sent while nobody
                                  owns the vnode. */
     SOURCE_OPEN_DOUBLES = 16, /* After so many rounds, SEAL may name twice as many, */
@@ -422,17 +422,15 @@ static void try_to_seal(struct move_mover *mover, struct mover_copy *copy,
     if (copy->locks_off_until_ms == 0)
         copy->locks_off_until_ms = turn->now_ms + mover->config.lock_wait_ms;
     copy->is_locked = mover->group.is_locked(mover->group.context, copy->vnode);
-    if (copy->is_locked) {
-        mover_wake(mover, turn->now_ms + SOURCE_LOCK_MS);
-        return;
-    }
-    mover->wants_quiet = true;
-    /* The leader has a turn as soon as the log is quiet. */
+    /* The mover has an earlier turn as soon as locks are released, or the log is quiet. */
     mover_wake(mover, copy->locks_off_until_ms);
+    if (copy->is_locked)
+        return;
+    mover->wants_quiet = true;
     if (!turn->quiet && !TORC_MUTANT(MOVE_SEALED_AMID_WRITES))
         return;
     if (!seal_propose(mover, copy, turn)) {
-        mover_wake(mover, turn->now_ms + SOURCE_LOCK_MS);
+        mover_wake(mover, turn->now_ms + SOURCE_SEAL_MS);
         return;
     }
     copy->stage = MOVER_SEAL;
@@ -494,6 +492,14 @@ static void copy_turn(struct move_mover *mover, struct mover_copy *copy,
         try_to_seal(mover, copy, turn);
     else
         copy->is_locked = false;
+}
+
+void move_mover_unlocked(struct move_mover *mover)
+{
+    for (const struct mover_copy *copy = mover->copies; copy != NULL; copy = copy->next) {
+        if (copy->is_locked)
+            mover_wake(mover, 0);
+    }
 }
 
 void move_mover_written(struct move_mover *mover, uint32_t vnode, struct base_bytes key)

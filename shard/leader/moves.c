@@ -196,6 +196,12 @@ enum torc_status shard_moves_receive(struct shard_moves *moves, const struct mov
     return move_mover_receive(moves->mover, message);
 }
 
+void shard_moves_unlocked(struct shard_moves *moves)
+{
+    if (moves->mover != NULL)
+        move_mover_unlocked(moves->mover);
+}
+
 void shard_moves_applied(struct shard_moves *moves, uint32_t vnode)
 {
     if (moves->mover != NULL)

@@ -38,6 +38,8 @@ void shard_moves_dropped(struct shard_moves *moves);
  * correct leader sends such a message. */
 enum torc_status shard_moves_receive(struct shard_moves *moves,
                                      const struct move_message *message) TORC_MUST_CHECK;
+/* A transaction has released its locks. */
+void shard_moves_unlocked(struct shard_moves *moves);
 /* An entry about the vnode was applied. */
 void shard_moves_applied(struct shard_moves *moves, uint32_t vnode);
 /* Reports how long clients' writes took from proposal to apply. Moves slow down if that rises. */

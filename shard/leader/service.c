@@ -448,8 +448,10 @@ static void take_outcomes(struct shard_service *service, struct shard_turn *turn
             shard_moves_applied(service->moves, (uint32_t)outcome.number);
         else
             shard_transactions_applied(service->txns, &outcome);
-        service->unlocked |= outcome.kind == SHARD_TXN_END || outcome.kind == SHARD_TXN_COMMIT ||
-                             outcome.kind == SHARD_VNODE_MOVES;
+        bool unlocks = outcome.kind == SHARD_TXN_END || outcome.kind == SHARD_TXN_COMMIT;
+        if (unlocks)
+            shard_moves_unlocked(service->moves);
+        service->unlocked |= unlocks || outcome.kind == SHARD_VNODE_MOVES;
     }
     shard_outcomes_clear(service->outcomes);
     time_writes(service, turn->now_ms);

@@ -477,6 +477,8 @@ static void apply(struct group *group, size_t count)
             vnode->locked = false;
         else
             move_apply(group, item);
+        if (item->type == ITEM_UNLOCK && group->mover != NULL)
+            move_mover_unlocked(group->mover);
     }
     for (size_t i = 0; i < count; i++) {
         if (group->queue[i].type == ITEM_MOVE && group->mover != NULL)
@@ -727,16 +729,18 @@ Test(mover, transactions_are_kept_off)
     struct move_status status;
     owner->vnodes[0].locked = owner->vnodes[0].stays_locked = true;
     order(world, 0, 2);
-    uint64_t off = 0, on = 0;
+    uint64_t off = 0, on = 0, sleeps = 0;
     for (int i = 0; i < 500; i++) {
         step(world);
         bool keeps_off = move_mover_keeps_locks_off(owner->mover, 0);
         off += keeps_off;
+        sleeps += keeps_off && move_mover_wake_at(owner->mover) > world->now_ms + 5;
         on += off > 0 && !keeps_off;
         cr_assert_not(move_mover_keeps_locks_off(owner->mover, 3));
         cr_assert_not(move_mover_wants_quiet(owner->mover));
     }
     cr_assert_gt(off, 50);
+    cr_assert_gt(sleeps, off / 2, "the mover polls for the release of the lock");
     cr_assert_gt(on, 50);
     cr_assert_gt(owner->history.counters.locked, 2);
     cr_assert(move_mover_status(owner->mover, 0, &status));

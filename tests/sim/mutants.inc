@@ -80,7 +80,7 @@
     {"DEPOSED_SAYS_NOT_LEADER", EFFECTS, 29}, {"NOTHING_DONE_EARLY", EFFECTS, 2},
     {"ORDER_IGNORED", "order", 9}, {"REQUEST_TWICE", "delivery " EFFECTS, 2},
     {"READ_UNKNOWN", "resp answers", 26}, {"LIBRARY_UNKNOWN_DENIED", EFFECTS, 12},
-    {"STALE_AGE_IGNORED", "own", 2377}, {"CHECK_IGNORED", "own", 2},
+    {"STALE_AGE_IGNORED", "own", 3069}, {"CHECK_IGNORED", "own", 2},
     {"LAST_TIME_EARLY", "deadline", 6}, {"DEADLINE_EARLY", "deadline", 2},
     {"RESTAMPED", EFFECTS, 110}, {"SCAN_BOUND_OF_LAST", "scan", 43},
     {"STALLED_NOT_READ", "liveness", 239}, {"RETRY_WITH_NEW_ID", EFFECTS, 2},

@@ -50,7 +50,8 @@ static int level_check(const struct rebalance *run)
 static const char *cost_text(uint64_t bytes_max)
 {
     if (bytes_max == 0)
-        return "The moves give way to clients that\nwrite: on busy machines they take about 5 % of "
+        return "The moves give way to clients that\nwrite: on busy machines they take up to 15 % "
+               "of "
                "their throughput. The time holds for the present\nload. --throttle RATE sets "
                "another limit.";
     if (bytes_max == ADMIN_RATE_OFF)

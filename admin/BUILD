@@ -3,8 +3,11 @@ load("@rules_cc//cc:defs.bzl", "cc_binary", "cc_library")
 package(default_visibility = ["//visibility:private"])
 
 package_group(
-    name = "tests",
-    packages = ["//tests/..."],
+    name = "users",
+    packages = [
+        "//admin/...",
+        "//tests/...",
+    ],
 )
 
 # Visible to the test that plants bugs in this file.
@@ -28,7 +31,7 @@ cc_library(
         "progress.h",
         "report.h",
     ],
-    visibility = [":tests"],
+    visibility = [":users"],
     deps = [
         "//base",
         "//base:program",
@@ -40,7 +43,7 @@ cc_library(
     name = "json",
     srcs = ["json.c"],
     hdrs = ["json.h"],
-    visibility = [":tests"],
+    visibility = [":users"],
     deps = [
         ":options",
         "//base",
@@ -59,7 +62,7 @@ cc_library(
         "dev_file.h",
         "process.h",
     ],
-    visibility = [":tests"],
+    visibility = [":users"],
     deps = [
         ":map",
         ":options",
@@ -72,7 +75,7 @@ cc_library(
     name = "supervisor",
     srcs = ["supervisor.c"],
     hdrs = ["supervisor.h"],
-    visibility = [":tests"],
+    visibility = [":users"],
     deps = [
         ":dev_file",
         ":options",
@@ -91,7 +94,7 @@ cc_library(
         "dataset.h",
         "digest.h",
     ],
-    visibility = [":tests"],
+    visibility = [":users"],
     deps = [
         ":options",
         "//base",
@@ -102,7 +105,7 @@ cc_library(
     name = "load",
     srcs = ["load.c"],
     hdrs = ["load.h"],
-    visibility = [":tests"],
+    visibility = [":users"],
     deps = [
         ":dataset",
         ":options",
@@ -117,7 +120,7 @@ cc_library(
     name = "ping",
     srcs = ["ping.c"],
     hdrs = ["ping.h"],
-    visibility = [":tests"],
+    visibility = [":users"],
     deps = ["//base:hiredis"],
 )
 
@@ -132,7 +135,7 @@ cc_library(
         "compare.h",
         "map.h",
     ],
-    visibility = [":tests"],
+    visibility = [":users"],
     deps = [
         "//base",
         "//cluster:map",
@@ -172,7 +175,7 @@ cc_library(
         "target.h",
         "upgrade.h",
     ],
-    visibility = [":tests"],
+    visibility = [":users"],
     deps = [
         ":dev_file",
         ":dev_start",
@@ -224,7 +227,7 @@ cc_library(
         "verify.h",
         "watch.h",
     ],
-    visibility = [":tests"],
+    visibility = [":users"],
     deps = [
         ":cluster",
         ":json",
@@ -252,7 +255,7 @@ cc_library(
         "shard.h",
         "shard_nodes.h",
     ],
-    visibility = [":tests"],
+    visibility = [":users"],
     deps = [
         ":cluster",
         ":json",
@@ -269,7 +272,7 @@ cc_library(
     name = "dev_start",
     srcs = ["dev_start.c"],
     hdrs = ["dev_start.h"],
-    visibility = [":tests"],
+    visibility = [":users"],
     deps = [
         ":dev_file",
         ":options",
@@ -301,6 +304,7 @@ cc_binary(
         ":ring",
         ":shard",
         ":supervisor",
+        "//admin/backup",
         "//base",
         "//base:jansson",
         "//base:program",

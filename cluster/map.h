@@ -33,18 +33,36 @@ enum {
     /* From this one on, a group leaves the map only after it has closed its log. */
     CLUSTER_LEVEL_CLOSES = 3,
     CLUSTER_UNASKED_MAX = 4096, /* Groups in `unasked`. */
+    /* From this one on, replicas install snapshots, and members and nodes change. */
+    CLUSTER_LEVEL_MEMBERS = 4,
+};
+
+enum cluster_node_state {
+    CLUSTER_NODE_ACTIVE = 0,
+    CLUSTER_NODE_DRAINING, /* It gives up its leaders and replicas, and gets no new ones. */
+    CLUSTER_NODE_REMOVED,  /* The same, and it leaves the map with its last replica. */
+};
+
+/* What the map wants of a replica. */
+enum cluster_fate {
+    CLUSTER_STAYS = 0, /* It is a voter, or becomes one. */
+    CLUSTER_LEAVES,    /* Its group removes it once all replicas that stay are voters. */
+    CLUSTER_REBUILDS,  /* The same, and then its node gets a successor with a new id. */
 };
 
 struct cluster_map_node {
     uint32_t id; /* > 0. */
     struct wire_id storage;
     char address[CLUSTER_ADDRESS_SIZE]; /* "tcp://127.0.0.1:7401" */
+    enum cluster_node_state state;
+    bool joined; /* It was not in the first map, so its peers bring it a map. */
 };
 
 struct cluster_map_replica {
     uint64_t id; /* > 0, never used twice. */
     uint32_t node;
-    bool voter;
+    bool voter; /* As the group last reported. The group's log decides. */
+    enum cluster_fate fate;
     /* Its node has begun to build it. This stays true: a used replica whose data is gone is
      * replaced by one with a new id, and never built again (docs/adr/0002). */
     bool used;
@@ -55,6 +73,10 @@ struct cluster_map_group {
     uint32_t id;
     uint32_t consensus; /* CLUSTER_CONSENSUS_*. */
     bool closing;       /* It is being removed. No vnode gets it as a target any more. */
+    /* Rises when a replica is added or gets another fate. 0: the group has its first members. The
+     * group's log keeps the newest order that it has acted on, and ignores maps with a lower one. */
+    uint64_t order;
+    uint64_t reported_slot; /* The slot of the newest report of members that the map has taken. */
     uint32_t replica_count;
     struct cluster_map_replica replicas[CLUSTER_REPLICAS_MAX]; /* Ascending by id. */
 };

@@ -136,6 +136,8 @@ const ProtobufCMessageDescriptor *wire_body_descriptor(enum wire_type type)
         return &torc__wire__status_reply__descriptor;
     case WIRE_TYPE_TRANSACTION:
         return &torc__wire__transaction__descriptor;
+    case WIRE_TYPE_SNAPSHOT:
+        return &torc__wire__snapshot__descriptor;
     case WIRE_TYPE_MOVE:
         return &torc__wire__move__descriptor;
     }

@@ -151,6 +151,8 @@ const char *wire_type_name(enum wire_type type)
         return "status";
     case WIRE_TYPE_TRANSACTION:
         return "transaction";
+    case WIRE_TYPE_SNAPSHOT:
+        return "snapshot";
     case WIRE_TYPE_MOVE:
         return "move";
     }

@@ -48,7 +48,8 @@ enum { WIRE_ENVELOPE_SIZE = 96, WIRE_ENVELOPE_VERSION = 1, WIRE_ID_SIZE = 16 };
     X(WIRE_TYPE_STATUS_REQUEST, 11) /* anybody -> node */                                          \
     X(WIRE_TYPE_STATUS, 12)         /* the answer to STATUS_REQUEST */                             \
     X(WIRE_TYPE_TRANSACTION, 13)    /* leader of a group -> leader of another */                   \
-    X(WIRE_TYPE_MOVE, 14)           /* the same, for vnodes that move */
+    X(WIRE_TYPE_MOVE, 14)           /* the same, for vnodes that move */                           \
+    X(WIRE_TYPE_SNAPSHOT, 15)       /* replica -> replica of the same group */
 
 enum wire_type {
 #define WIRE_TYPE_ENUM(name, number) name = (number),

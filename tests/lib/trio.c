@@ -79,7 +79,7 @@ struct trio {
     Torc__Wire__StatusReply *status;
     Torc__Wire__Welcome *welcome;
     enum wire_type lost;
-    uint64_t sent[WIRE_TYPE_MOVE + 1], sent_to_a_life[WIRE_TYPE_MOVE + 1];
+    uint64_t sent[UINT8_MAX + 1], sent_to_a_life[UINT8_MAX + 1];
     uint64_t loads;
     size_t largest;
     struct shard_node_config config;

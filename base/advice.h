@@ -4,10 +4,15 @@
 #ifndef TORC_BASE_ADVICE_H
 #define TORC_BASE_ADVICE_H
 
-/* Ends a message about a replica or node that is lost for good. */
+/* Ends a message about a node whose data directory is lost for good. */
 #define BASE_ADVICE_LOST                                                                           \
-    "this version cannot replace it; the others go on serving while they are a majority (see "     \
-    "docs/repair.md)"
+    "start a newly formatted node with a new number, and run `torc-admin node replace ID --with "  \
+    "ADDRESS` (see docs/repair.md)"
+
+/* Ends a message about one replica that is lost for good. */
+#define BASE_ADVICE_REPLICA                                                                        \
+    "`torc-admin replica replace` gives it a successor now, or its node does after replace_after " \
+    "(see docs/repair.md)"
 
 /* Ends a message about a node that cannot listen on its address. */
 #define BASE_ADVICE_LISTEN                                                                         \

@@ -116,7 +116,25 @@
     X(MOVE_ANSWERS_FORGOTTEN,                                                                      \
       "a router that gets a map forgets which vnodes have moved since it was made")                \
     X(MOVE_TTL_LEFT, "keys lose their time to live when their vnode moves")                        \
-    X(MOVE_EPOCH_FORGOTTEN, "a group forgets that it owned a vnode when the last row is deleted")
+    X(MOVE_EPOCH_FORGOTTEN, "a group forgets that it owned a vnode when the last row is deleted")  \
+    X(SNAPSHOT_WITHOUT_VIEW, "a snapshot has rows that were written after its slot")               \
+    X(SNAPSHOT_WITHOUT_RECORDS, "a snapshot lacks the records of requests")                        \
+    X(SNAPSHOT_WITHOUT_LOCKS, "a snapshot lacks prepared transactions and their locks")            \
+    X(SNAPSHOT_WITHOUT_EXPIRY, "a snapshot lacks the expiry index")                                \
+    X(SNAPSHOT_WITHOUT_MEMBERS, "a replica does not store the members of its snapshot")            \
+    X(SNAPSHOT_UNMARKED, "a replica overwrites its state without marking it")                      \
+    X(SNAPSHOT_HALF_IS_WHOLE, "a start takes half an installation for a whole one")                \
+    X(SNAPSHOT_OLD_ROWS_KEPT, "a replica keeps old rows that its snapshot does not have")          \
+    X(SNAPSHOT_GAP_TAKEN, "a replica writes a chunk although the one before it is lost")           \
+    X(SNAPSHOT_UNFLUSHED, "a replica relies on a snapshot before it is flushed")                   \
+    X(SNAPSHOT_OLD_LOG_SERVED, "a replica teaches entries from below its snapshot")                \
+    X(TRIM_BY_OWN_STATE, "a large log drops entries that no majority has")                         \
+    X(MEMBERS_UNSTORED, "a replica applies a change of members without storing it")                \
+    X(MEMBERS_OF_OLD_MAP, "a leader changes the members by an outdated map")                       \
+    X(MEMBERS_FROM_BIRTH, "a new replica takes the members in the map for the first ones")         \
+    X(MEMBER_DELETED_EARLY, "a node deletes a replica that its group has not removed")             \
+    X(SUCCESSOR_UNDER_OLD_ID, "a successor answers messages to the id of its predecessor")         \
+    X(SUCCESSOR_ON_OLD_ROWS, "a successor is built before the deletion of old rows is flushed")
 
 enum torc_mutant {
     TORC_MUTANT_NONE = 0,

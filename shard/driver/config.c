@@ -104,8 +104,26 @@ static const struct base_settings_item items[] = {
      .preset = "4GiB",
      .offset = AT(log_size_max),
      .help = "Size of the log past which it drops entries that a replica still lacks; that replica "
-             "must then be rebuilt. At least 8 log segments and 4 times flush_bytes: 1GiB, unless "
+             "then gets a snapshot. At least 8 log segments and 4 times flush_bytes: 1GiB, unless "
              "these are changed."},
+    {.name = "replace_after",
+     .type = BASE_SETTINGS_DURATION,
+     .min = 0,
+     .max = UINT32_MAX,
+     .preset = "600s",
+     .offset = AT(replace_after_ms),
+     .help =
+         "When a node has been silent or a replica lost for so long, its groups get new replicas "
+         "on the nodes that are left. 0: only when an operator says so. Give all nodes the same "
+         "value."},
+    {.name = "rebuild_rate_max",
+     .type = BASE_SETTINGS_SIZE,
+     .min = 0,
+     .max = UINT64_C(1) << 40,
+     .preset = "0",
+     .offset = AT(rebuild_rate_max),
+     .help = "Bytes a second that this node sends to replicas that are being rebuilt. 0: no limit "
+             "while it serves no client, else 4MiB for each processor."},
     {.name = "flush_bytes",
      .type = BASE_SETTINGS_SIZE,
      .min = 1 << 20,

@@ -140,7 +140,7 @@ static uint32_t take_entries(struct shard_disk *disk)
                                           .ballot = record->ballot,
                                           .origin = record->origin,
                                           .kind = (enum consensus_entry_kind)record->tag};
-        if (entry->kind != CONSENSUS_VALUE)
+        if (!consensus_entry_has_value(entry->kind))
             continue;
         entry->value = base_buffer_copy(disk->pool, record->payload);
         if (entry->value == NULL)

@@ -27,6 +27,7 @@ enum {
     /* See flush_last_deletes. */
     HOST_FLUSH_SIZE = 16 << 10, /* With less log since the last flush, a flush is not worth it. */
     HOST_QUIET_SIZE = 4 << 10,  /* Heartbeats and clocks log up to this much in an interval. */
+    HOST_REST_TIMEOUTS = 10,    /* Election timeouts between two heartbeats of a resting group. */
     HOST_DRAIN_MS = 2000,
     HOST_CLOCK_LOG_MS = 1000, /* Shorter stops of the clock are not logged. */
     HOST_CLOCK_LOG_INTERVAL_MS = 10000,
@@ -117,7 +118,7 @@ static void follow_map(struct host *host)
     host->peer_count = 0;
     for (uint32_t i = 0; i < map->node_count; i++) {
         const struct cluster_map_node *node = &map->nodes[i];
-        if (node->id == host->config->node)
+        if (node->id == host->config->node || !cluster_node_has_address(node))
             continue;
         struct net_peer *peer = net_connect(host->net, node->address, host);
         if (peer == NULL) {
@@ -460,6 +461,8 @@ static struct shard_timing timing_of(const struct shard_driver_config *config)
     return (struct shard_timing){.heartbeat_interval_ms = (uint32_t)config->heartbeat_interval_ms,
                                  .election_timeout_ms = (uint32_t)config->election_timeout_ms,
                                  .retransmit_timeout_ms = (uint32_t)config->retransmit_timeout_ms,
+                                 .rest_interval_ms =
+                                     HOST_REST_TIMEOUTS * (uint32_t)config->election_timeout_ms,
                                  .clock_drift_per_mille = 50,
                                  .window_entries_max = 1024,
                                  .window_bytes_max = 16 << 20,
@@ -494,6 +497,9 @@ static bool open_node(struct host *host)
                                          SHARD_LOG_BATCH_SIZE_MAX - STORE_RECORD_HEADER_SIZE,
                                      .log_size_max = config->log_size_max,
                                      .flush_bytes = config->flush_bytes,
+                                     .rebuild_rate_max = config->rebuild_rate_max,
+                                     .replace_after_ms = config->replace_after_ms,
+                                     .restless_groups_max = 32,
                                      .greeting_timeout_ms = (uint32_t)config->greeting_timeout_ms};
     memcpy(node.cluster.bytes, superblock->cluster_id, WIRE_ID_SIZE);
     memcpy(node.storage.bytes, superblock->storage_id, WIRE_ID_SIZE);

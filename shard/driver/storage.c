@@ -164,7 +164,7 @@ static void visit_damage(void *context, uint32_t group, uint64_t replica, uint64
     base_log(BASE_LOG_ERROR, "log_damaged",
              "group=%u replica=%" PRIu64 " slot=%" PRIu64
              " why=\"a record of this replica's log is damaged: the replica never votes again\" "
-             "remedy=\"" BASE_ADVICE_LOST "\"",
+             "remedy=\"" BASE_ADVICE_REPLICA "\"",
              group, replica, slot);
     shard_recovery_damaged(context, group, replica, slot);
 }

@@ -7,6 +7,8 @@
 
 /* ---- Consensus messages ---- */
 
+enum { FIELD_MESSAGES = 1, FIELD_PULSE = 5 }; /* In the message Consensus. */
+
 struct growing_bytes {
     uint8_t *data;
     size_t size, capacity;
@@ -103,18 +105,17 @@ static size_t varint_write(uint8_t *at, uint64_t value)
     return size;
 }
 
-/* Appends a packed message to the body. The body is `repeated GroupMessage messages = 1`, which is
- * encoded as a tag, a length and the bytes of each message. So the messages need not be kept until
+/* Appends a packed message to the body. Each message in a field of the body is
+ * encoded as a tag, a length and its bytes. So the messages need not be kept until
  * all of them are there. */
-static void outbox_append(struct shard_codec_outbox *outbox,
-                          const Torc__Wire__GroupMessage *message)
+static void outbox_append(struct shard_codec_outbox *outbox, int field,
+                          const ProtobufCMessage *message)
 {
-    enum { MESSAGES_TAG = 1 << 3 | 2 };
-    size_t size = torc__wire__group_message__get_packed_size(message);
-    uint8_t head[11] = {MESSAGES_TAG};
+    size_t size = protobuf_c_message_get_packed_size(message);
+    uint8_t head[11] = {(uint8_t)(field << 3 | 2)};
     size_t head_size = 1 + varint_write(head + 1, size);
     memcpy(grow(outbox->allocator, &outbox->body, head_size), head, head_size);
-    torc__wire__group_message__pack(message, grow(outbox->allocator, &outbox->body, size));
+    protobuf_c_message_pack(message, grow(outbox->allocator, &outbox->body, size));
 }
 
 void shard_codec_outbox_add(struct shard_codec_outbox *outbox, uint32_t group,
@@ -135,6 +136,7 @@ void shard_codec_outbox_add(struct shard_codec_outbox *outbox, uint32_t group,
     body.chosen = message->chosen;
     body.durable = message->durable;
     body.floor = message->floor;
+    body.majority_floor = message->majority_floor;
     body.round = message->round;
     body.echo = message->echo;
     body.confirmed = message->confirmed;
@@ -143,7 +145,12 @@ void shard_codec_outbox_add(struct shard_codec_outbox *outbox, uint32_t group,
     outbox_add_entries(outbox, message);
     body.n_entries = message->entry_count;
     body.entries = outbox->list;
-    outbox_append(outbox, &body);
+    outbox_append(outbox, FIELD_MESSAGES, &body.base);
+}
+
+void shard_codec_outbox_add_pulse(struct shard_codec_outbox *outbox, const Torc__Wire__Pulse *pulse)
+{
+    outbox_append(outbox, FIELD_PULSE, &pulse->base);
 }
 
 struct base_bytes shard_codec_outbox_body(const struct shard_codec_outbox *outbox)
@@ -173,7 +180,7 @@ static struct base_ballot ballot_read(const Torc__Wire__Ballot *message)
 static bool entry_head_read(const Torc__Wire__Entry *message, uint64_t slot_before,
                             struct consensus_entry *ret_entry)
 {
-    bool value = message->kind == CONSENSUS_VALUE;
+    bool value = consensus_entry_has_value((enum consensus_entry_kind)message->kind);
     if (message->slot <= slot_before ||
         (!value && message->kind != CONSENSUS_NOOP && message->kind != CONSENSUS_BARRIER) ||
         (!value && message->value_size > 0))
@@ -197,7 +204,7 @@ static enum torc_status entries_read(const Torc__Wire__GroupMessage *body,
             size > payload.size - *payload_at)
             return TORC_MALFORMED;
         slot_before = entries[i].slot;
-        if (entries[i].kind == CONSENSUS_VALUE) {
+        if (consensus_entry_has_value(entries[i].kind)) {
             entries[i].value =
                 base_buffer_copy(pool, base_bytes_of(payload.data + *payload_at, size));
             if (entries[i].value == NULL)
@@ -227,6 +234,7 @@ enum torc_status shard_codec_message_read(const Torc__Wire__GroupMessage *body,
                                         .chosen = body->chosen,
                                         .durable = body->durable,
                                         .floor = body->floor,
+                                        .majority_floor = body->majority_floor,
                                         .round = body->round,
                                         .echo = body->echo,
                                         .confirmed = body->confirmed,

@@ -57,6 +57,8 @@ void shard_codec_outbox_free(struct shard_codec_outbox *outbox);
 /* Encodes the message at once and keeps no reference to it. */
 void shard_codec_outbox_add(struct shard_codec_outbox *outbox, uint32_t group,
                             const struct consensus_message *message);
+void shard_codec_outbox_add_pulse(struct shard_codec_outbox *outbox,
+                                  const Torc__Wire__Pulse *pulse);
 /* The body and payload since the last clear. Borrowed until the next add or clear. */
 struct base_bytes shard_codec_outbox_body(const struct shard_codec_outbox *outbox);
 struct base_bytes shard_codec_outbox_payload(const struct shard_codec_outbox *outbox);

@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "base/mutant.h"
 #include "paxos/paxos.h"
+#include "shard/machine/keys.h"
 
 enum { GROUP_STALL_RETRY_MS = 5 };
 
@@ -19,7 +20,6 @@ struct shard_group {
     const struct base_allocator *allocator;
     struct store_kv *kv;
     struct shard_group_config config;
-    struct consensus_member members[CONSENSUS_MEMBERS_MAX];
     struct consensus *consensus;
 
     /* Chosen entries that are not applied. Each has a reference to its value. */
@@ -50,6 +50,8 @@ void shard_group_consensus_config(const struct shard_group_config *config,
         .incarnation = config->incarnation,
         .members = config->members,
         .member_count = config->member_count,
+        .members_order = config->members_order,
+        .rest_interval_ms = config->timing.rest_interval_ms,
         .heartbeat_interval_ms = config->timing.heartbeat_interval_ms,
         .election_timeout_ms = config->timing.election_timeout_ms,
         .retransmit_timeout_ms = config->timing.retransmit_timeout_ms,
@@ -78,8 +80,7 @@ enum torc_status shard_group_new(const struct shard_group_config *config,
     group->allocator = allocator;
     group->kv = kv;
     group->config = *config;
-    memcpy(group->members, config->members, config->member_count * sizeof(*config->members));
-    group->config.members = group->members;
+    group->config.members = NULL; /* Consensus has the only copy. */
     group->consensus = consensus_new(&paxos_type, allocator, &consensus, boot, now_ms);
     group->batch = store_batch_new(allocator);
     group->wake_at = now_ms;
@@ -113,6 +114,21 @@ enum torc_status shard_group_propose(struct shard_group *group, struct base_buff
     struct consensus_event event = {
         .type = CONSENSUS_PROPOSE, .now_ms = now_ms, .u.propose = value};
     return shard_group_step(group, &event);
+}
+
+enum torc_status shard_group_change(struct shard_group *group,
+                                    const struct consensus_members *members, struct base_pool *pool,
+                                    uint64_t now_ms)
+{
+    uint8_t encoded[CONSENSUS_MEMBERS_SIZE_MAX];
+    size_t size = consensus_members_write(members, encoded);
+    struct base_buffer *value = base_buffer_copy(pool, base_bytes_of(encoded, size));
+    if (value == NULL)
+        return TORC_BUSY;
+    struct consensus_event event = {.type = CONSENSUS_CHANGE, .now_ms = now_ms, .u.propose = value};
+    enum torc_status status = shard_group_step(group, &event);
+    base_buffer_unref(value);
+    return status;
 }
 
 enum torc_status shard_group_read(struct shard_group *group, uint64_t id,
@@ -172,7 +188,9 @@ static void collect_records(struct shard_group *group, const struct consensus_re
                                     .slot = ready->mark};
         shard_log_batch_add(turn->log, group->allocator, &mark, NULL);
     }
-    shard_log_batch_part(turn->log, group->allocator, group->config.id, ready->persist_seq);
+    shard_log_batch_part(
+        turn->log, group->allocator,
+        (struct shard_batch_part){group->config.id, group->config.replica, ready->persist_seq});
 }
 
 static void collect_messages(struct shard_group *group, const struct consensus_ready *ready,
@@ -180,8 +198,7 @@ static void collect_messages(struct shard_group *group, const struct consensus_r
 {
     for (uint32_t i = 0; i < ready->message_count; i++) {
         const struct consensus_message *message = &ready->messages[i];
-        uint32_t node = shard_group_node_of(group, message->to);
-        struct shard_codec_outbox *outbox = turn->outbox(turn->context, node);
+        struct shard_codec_outbox *outbox = turn->outbox(turn->context, message->node);
         if (outbox != NULL)
             shard_codec_outbox_add(outbox, group->config.id, message);
     }
@@ -226,6 +243,12 @@ static struct shard_apply lend_entry(struct shard_group *group)
         .slot = next->entry.slot, .barrier = next->barrier, .effective = next->effective};
     if (next->effective)
         apply.entry = base_buffer_bytes(next->entry.value);
+    if (next->changes_members && !TORC_MUTANT(MEMBERS_UNSTORED)) {
+        uint8_t key[SHARD_KEY_STATE_SIZE];
+        shard_key_members_write(key, group->config.id);
+        store_batch_put(group->batch, base_bytes_of(key, sizeof(key)),
+                        base_buffer_bytes(next->entry.value));
+    }
     group->batch_bytes += apply.entry.size + 1;
     group->entry_lent = true;
     return apply;
@@ -344,6 +367,7 @@ void shard_group_info(const struct shard_group *group, struct consensus_info *re
     ret_info->role = CONSENSUS_FOLLOWER;
     ret_info->serving = false;
     ret_info->leader = 0;
+    ret_info->leader_node = 0;
 }
 
 const struct consensus_counters *shard_group_counters(const struct shard_group *group)
@@ -366,22 +390,40 @@ uint64_t shard_group_replica(const struct shard_group *group)
     return group->config.replica;
 }
 
-uint32_t shard_group_node_of(const struct shard_group *group, uint64_t replica)
+const struct consensus_members *shard_group_members(const struct shard_group *group)
 {
-    for (uint32_t i = 0; i < group->config.member_count; i++) {
-        if (group->members[i].replica == replica)
-            return group->members[i].node;
+    return consensus_members(group->consensus);
+}
+
+const struct consensus_members *shard_group_applied_members(const struct shard_group *group)
+{
+    return consensus_applied_members(group->consensus);
+}
+
+void shard_group_progress(const struct shard_group *group, struct consensus_progress *ret_progress)
+{
+    uint32_t count = consensus_progress(group->consensus, ret_progress);
+    TORC_ASSERT(count == shard_group_members(group)->count);
+}
+
+const struct consensus_member *shard_group_member_on(const struct shard_group *group, uint32_t node)
+{
+    const struct consensus_members *members = shard_group_members(group);
+    for (uint32_t i = 0; i < members->count; i++) {
+        if (members->list[i].node == node)
+            return &members->list[i];
     }
-    return 0;
+    return NULL;
 }
 
 uint32_t shard_group_voters(const struct shard_group *group,
                             uint32_t ret_nodes[CONSENSUS_MEMBERS_MAX])
 {
+    const struct consensus_members *members = shard_group_members(group);
     uint32_t count = 0;
-    for (uint32_t i = 0; i < group->config.member_count; i++) {
-        if (group->members[i].voter)
-            ret_nodes[count++] = group->members[i].node;
+    for (uint32_t i = 0; i < members->count; i++) {
+        if (members->list[i].voter)
+            ret_nodes[count++] = members->list[i].node;
     }
     return count;
 }

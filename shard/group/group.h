@@ -21,6 +21,7 @@ struct shard_group; /* Opaque. */
 
 struct shard_timing { /* As in struct consensus_config. */
     uint32_t heartbeat_interval_ms, election_timeout_ms, retransmit_timeout_ms;
+    uint32_t rest_interval_ms;
     uint32_t lease_ms, clock_drift_per_mille;
     uint32_t window_entries_max;
     size_t window_bytes_max, cache_bytes_max, message_bytes_max;
@@ -31,8 +32,9 @@ struct shard_group_config {
     uint32_t id;
     uint64_t replica;
     uint32_t node, incarnation;
-    const struct consensus_member *members; /* Copied. */
+    const struct consensus_member *members; /* Those of the applied state. Borrowed for the call. */
     uint32_t member_count;
+    uint64_t members_order;
     struct shard_timing timing;
     size_t apply_bytes_max; /* Entries of about this size share one write to the state store. */
     uint64_t seed;
@@ -56,6 +58,10 @@ enum torc_status shard_group_step(struct shard_group *group,
 /* Proposes the bytes in `value` and takes a reference to it. Statuses of shard_group_step. */
 enum torc_status shard_group_propose(struct shard_group *group, struct base_buffer *value,
                                      uint64_t now_ms) TORC_MUST_CHECK;
+/* Proposes these members. TORC_BUSY also if the pool is full. */
+enum torc_status shard_group_change(struct shard_group *group,
+                                    const struct consensus_members *members, struct base_pool *pool,
+                                    uint64_t now_ms) TORC_MUST_CHECK;
 enum torc_status shard_group_read(struct shard_group *group, uint64_t id,
                                   enum consensus_read_mode mode, uint64_t now_ms) TORC_MUST_CHECK;
 
@@ -98,8 +104,13 @@ const struct consensus_counters *shard_group_counters(const struct shard_group *
 const struct consensus_entry *shard_group_entry_at(const struct shard_group *group, uint64_t slot);
 uint32_t shard_group_id(const struct shard_group *group);
 uint64_t shard_group_replica(const struct shard_group *group);
-/* Returns the node of a replica. 0: the replica is no member of the group. */
-uint32_t shard_group_node_of(const struct shard_group *group, uint64_t replica);
+/* As consensus_members, consensus_applied_members and consensus_progress. */
+const struct consensus_members *shard_group_members(const struct shard_group *group);
+const struct consensus_members *shard_group_applied_members(const struct shard_group *group);
+void shard_group_progress(const struct shard_group *group, struct consensus_progress *ret_progress);
+/* Returns the member on a node, or NULL. Valid until the next step. */
+const struct consensus_member *shard_group_member_on(const struct shard_group *group,
+                                                     uint32_t node);
 /* Writes the node ids of the voters, and returns their number. */
 uint32_t shard_group_voters(const struct shard_group *group,
                             uint32_t ret_nodes[CONSENSUS_MEMBERS_MAX]);

@@ -19,12 +19,11 @@ void shard_log_batch_add(struct shard_log_batch *batch, const struct base_alloca
 }
 
 void shard_log_batch_part(struct shard_log_batch *batch, const struct base_allocator *allocator,
-                          uint32_t group, uint64_t persist_seq)
+                          struct shard_batch_part part)
 {
     batch->parts = base_array_reserve(allocator, batch->parts, &batch->parts_capacity,
                                       batch->part_count + 1, sizeof(*batch->parts));
-    batch->parts[batch->part_count++] =
-        (struct shard_batch_part){.group = group, .persist_seq = persist_seq};
+    batch->parts[batch->part_count++] = part;
 }
 
 void shard_log_batch_clear(struct shard_log_batch *batch)

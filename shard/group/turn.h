@@ -19,10 +19,11 @@
 
 /* ---- The log batch ---- */
 
-/* Says that a batch has records of a group. When the batch is durable, the group's consensus is
+/* Says that a batch has records of a replica. When the batch is durable, the replica's consensus is
  * told this persist_seq. */
 struct shard_batch_part {
     uint32_t group;
+    uint64_t replica;
     uint64_t persist_seq;
 };
 
@@ -35,14 +36,15 @@ struct shard_log_batch {
     size_t record_count, part_count;
     size_t bytes;
     size_t records_capacity, buffers_capacity, parts_capacity;
-    void *context; /* For the driver's use. */
+    uint64_t submitted_ms; /* When the node gave it to the driver. */
+    void *context;         /* For the driver's use. */
 };
 
 /* Takes a reference to `buffer`, unless that is NULL, until the batch is cleared. */
 void shard_log_batch_add(struct shard_log_batch *batch, const struct base_allocator *allocator,
                          const struct store_record *record, struct base_buffer *buffer);
 void shard_log_batch_part(struct shard_log_batch *batch, const struct base_allocator *allocator,
-                          uint32_t group, uint64_t persist_seq);
+                          struct shard_batch_part part);
 /* Empties the batch and releases the buffers. Keeps the batch's own memory. */
 void shard_log_batch_clear(struct shard_log_batch *batch);
 void shard_log_batch_free(struct shard_log_batch *batch, const struct base_allocator *allocator);

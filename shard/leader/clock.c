@@ -10,6 +10,10 @@ void shard_clocks_heard(struct shard_clocks *clocks, uint32_t node, uint64_t wal
     uint32_t at = 0;
     while (at < clocks->count && clocks->samples[at].node != node)
         at++;
+    for (uint32_t i = 0; at == SHARD_CLOCK_NODES_MAX && i < clocks->count; i++) {
+        if (clocks->samples[i].heard_ms + SHARD_CLOCK_AGE_MAX_MS < now_ms)
+            at = i; /* Nodes that have left must not fill the table. */
+    }
     if (at == SHARD_CLOCK_NODES_MAX)
         return;
     if (at == clocks->count)
@@ -37,7 +41,7 @@ static void insert_sorted(uint64_t *list, uint32_t *count, uint64_t value)
 uint64_t shard_clocks_median(const struct shard_clocks *clocks, const uint32_t *nodes,
                              uint32_t node_count, uint64_t now_ms)
 {
-    uint64_t shown[16];
+    uint64_t shown[SHARD_CLOCK_NODES_MAX];
     uint32_t count = 0;
     TORC_ASSERT(node_count <= sizeof(shown) / sizeof(shown[0]));
     for (uint32_t i = 0; i < node_count; i++) {

@@ -26,7 +26,7 @@ struct shard_clocks {
 };
 
 /* Stores the wall clock of a node, from a message that has just arrived. The caller passes its own
- * wall clock in the same way, in every turn. If the table is full, new nodes are ignored. */
+ * wall clock in the same way, in every turn. If the table is full of recent samples, new nodes are ignored. */
 void shard_clocks_heard(struct shard_clocks *clocks, uint32_t node, uint64_t wall_ms,
                         uint64_t now_ms);
 

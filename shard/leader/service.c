@@ -173,7 +173,7 @@ uint32_t shard_service_leader_node(const struct shard_service *service)
 {
     struct consensus_info info;
     shard_group_info(service->group, &info);
-    return shard_group_node_of(service->group, info.leader);
+    return info.leader_node;
 }
 
 bool shard_service_leads(const struct shard_service *service)

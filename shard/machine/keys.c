@@ -4,7 +4,7 @@
 #include "move/entry.h"
 
 /* The second byte of the state row. 0: the group has not applied GENESIS. */
-enum { STATE_BEGUN = 1, STATE_CLOSED = 2 };
+enum { STATE_BEGUN = 1, STATE_CLOSED = 2, STATE_INSTALLING = 3 };
 
 /* ---- Keys ---- */
 
@@ -57,6 +57,18 @@ void shard_key_state_write(uint8_t at[SHARD_KEY_STATE_SIZE], uint32_t group)
 {
     key_head(at, 'g', group);
     at[5] = 'a';
+}
+
+void shard_key_members_write(uint8_t at[SHARD_KEY_STATE_SIZE], uint32_t group)
+{
+    key_head(at, 'g', group);
+    at[5] = 'n';
+}
+
+void shard_key_installed_write(uint8_t at[SHARD_KEY_STATE_SIZE], uint32_t group)
+{
+    key_head(at, 'g', group);
+    at[5] = 'i';
 }
 
 void shard_key_limits_write(uint8_t at[SHARD_KEY_STATE_SIZE], uint32_t group)
@@ -225,6 +237,8 @@ void shard_state_write(uint8_t at[SHARD_STATE_SIZE], const struct shard_state *s
     at[0] = SHARD_STATE_VERSION;
     TORC_ASSERT(state->genesis || !state->closed);
     at[1] = state->closed ? STATE_CLOSED : state->genesis ? STATE_BEGUN : 0;
+    if (state->installing)
+        at[1] = STATE_INSTALLING;
     base_put_le32(at + 4, state->barrier.node);
     base_put_le64(at + 8, state->slot);
     base_put_le64(at + 16, state->barrier.round);
@@ -239,14 +253,15 @@ enum torc_status shard_state_read(struct base_bytes bytes, struct shard_state *r
     if (status != TORC_OK)
         return status;
     const uint8_t *at = bytes.data;
-    if (at[1] > STATE_CLOSED || base_get_le16(at + 2) != 0 || base_get_le32(at + 28) != 0)
+    if (at[1] > STATE_INSTALLING || base_get_le16(at + 2) != 0 || base_get_le32(at + 28) != 0)
         return TORC_DAMAGED;
     *ret_state = (struct shard_state){
         .slot = base_get_le64(at + 8),
         .barrier = {base_get_le64(at + 16), base_get_le32(at + 4), base_get_le32(at + 24)},
         .clock = base_get_le64(at + 32),
         .hash = base_get_le64(at + 40),
-        .genesis = at[1] >= STATE_BEGUN,
+        .genesis = at[1] == STATE_BEGUN || at[1] == STATE_CLOSED,
+        .installing = at[1] == STATE_INSTALLING,
         .closed = at[1] == STATE_CLOSED,
     };
     return TORC_OK;

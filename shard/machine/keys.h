@@ -20,7 +20,7 @@ enum {
     SHARD_KEY_SPACE_SIZE = 5,  /* First byte and group. */
     SHARD_KEY_DATA_SIZE = 13,  /* Without the client's key, which follows. */
     SHARD_KEY_INDEX_SIZE = 21, /* Without the client's key, which follows. */
-    SHARD_KEY_STATE_SIZE = 6,  /* Keys with the letters 'a' and 'l'. */
+    SHARD_KEY_STATE_SIZE = 6,  /* Keys with the letters 'a', 'i', 'l' and 'n'. */
     SHARD_KEY_RECORDS_SIZE = 14,
     SHARD_KEY_VNODE_SIZE = 10,
     SHARD_KEY_ATTEMPT_SIZE = 34,
@@ -45,6 +45,8 @@ void shard_key_data_write(uint8_t *at, uint32_t group, uint64_t token, struct ba
 void shard_key_index_write(uint8_t *at, uint32_t group, uint64_t expiry_ms, uint64_t token,
                            struct base_bytes key);
 void shard_key_state_write(uint8_t at[SHARD_KEY_STATE_SIZE], uint32_t group);
+void shard_key_members_write(uint8_t at[SHARD_KEY_STATE_SIZE], uint32_t group);
+void shard_key_installed_write(uint8_t at[SHARD_KEY_STATE_SIZE], uint32_t group);
 void shard_key_limits_write(uint8_t at[SHARD_KEY_STATE_SIZE], uint32_t group);
 void shard_key_records_write(uint8_t at[SHARD_KEY_RECORDS_SIZE], uint32_t group, uint64_t slot);
 void shard_key_vnode_write(uint8_t at[SHARD_KEY_VNODE_SIZE], uint32_t group, uint32_t vnode);
@@ -108,6 +110,8 @@ struct shard_state { /* The group as a whole. */
     uint64_t hash;
     bool genesis;
     bool closed; /* The group owns no vnode, and never will. */
+    /* A snapshot is being written over the state of `slot`, so the other rows mean nothing. */
+    bool installing;
 };
 void shard_state_write(uint8_t at[SHARD_STATE_SIZE], const struct shard_state *state);
 enum torc_status shard_state_read(struct base_bytes bytes,

@@ -39,7 +39,7 @@ static enum torc_status state_load(struct shard_machine *machine)
         return status;
     status = shard_state_read(value.bytes, &machine->state);
     store_value_release(&value);
-    return status;
+    return status == TORC_OK && machine->state.installing ? TORC_DAMAGED : status;
 }
 
 static enum torc_status limits_load(struct shard_machine *machine)
@@ -85,7 +85,7 @@ static enum torc_status records_load(struct shard_machine *machine)
  * of torc knows: this one would ignore what they say. Reads one row of each kind. */
 static enum torc_status letters_check(struct shard_machine *machine)
 {
-    static const char known[] = "acflmoprv"; /* shard/machine/machine.h has the list. */
+    static const char known[] = "acfilmnoprv"; /* shard/machine/machine.h has the list. */
     uint8_t first[SHARD_KEY_STATE_SIZE], end[SHARD_KEY_SPACE_SIZE];
     shard_key_state_write(first, machine->config.group);
     shard_key_space_end_write(end, 'g', machine->config.group);

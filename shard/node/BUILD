@@ -16,8 +16,10 @@ cc_library(
     ],
     hdrs = [
         "clock_watch.h",
+        "member_step.h",
         "node.h",
         "recovery.h",
+        "slowness.h",
         "untouched.h",
     ],
     copts = TORC_CORE_COPTS,
@@ -35,6 +37,7 @@ cc_library(
         "//shard/leader",
         "//shard/machine",
         "//shard/placement",
+        "//shard/snapshot",
         "//store:kv",
         "//store:record",
         "//wire:body",

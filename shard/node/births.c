@@ -24,7 +24,12 @@
 const char *node_lost_text(void)
 {
     return "it was built once and has no data here: it never votes again under this replica "
-           "id; " BASE_ADVICE_LOST;
+           "id; " BASE_ADVICE_REPLICA;
+}
+
+bool node_is_made_by_init(const struct cluster_map_group *group)
+{
+    return group->id == CLUSTER_PLACEMENT_GROUP && group->order == 0;
 }
 
 /* ---- The record ---- */
@@ -71,12 +76,13 @@ struct node_replica *node_begin_birth(struct shard_node *node, const struct clus
 {
     struct cluster_birth birth;
     cluster_birth_of(map, group->id, node->allocator, &birth);
-    if (first_entry != NULL) {
-        birth.first_entry_hash = base_hash(base_buffer_bytes(first_entry));
+    if (group->id == CLUSTER_PLACEMENT_GROUP) {
+        birth.first_entry_hash =
+            first_entry == NULL ? map->birth.hash : base_hash(base_buffer_bytes(first_entry));
         birth.made_ms = map->birth.made_ms;
-    } else {
-        set_incarnation(node, &birth.group);
     }
+    if (first_entry == NULL)
+        set_incarnation(node, &birth.group);
     struct base_bytes encoded;
     cluster_birth_encode(&birth, node->allocator, &encoded);
     struct base_buffer *payload = base_buffer_copy(node->pool, encoded);
@@ -97,7 +103,8 @@ struct node_replica *node_begin_birth(struct shard_node *node, const struct clus
     base_buffer_unref(payload);
     if (first_entry != NULL)
         write_first_entry(node, replica, first_entry);
-    shard_log_batch_part(node->turn.log, node->allocator, replica->group, 0);
+    shard_log_batch_part(node->turn.log, node->allocator,
+                         (struct shard_batch_part){replica->group, replica->replica, 0});
     return replica;
 }
 
@@ -110,7 +117,7 @@ static void start_empty(struct shard_node *node, struct node_replica *replica,
     TORC_ASSERT(status == TORC_OK); /* Nothing of it was stored by anybody else. */
 }
 
-/* Starts a replica of the placement group. Its id needs no mark: only `torc-admin init` makes such
+/* Starts a first replica of the placement group. Its id needs no mark: only `torc-admin init` makes such
  * replicas, together with the first map. */
 static void start_placement(struct shard_node *node, struct node_replica *replica)
 {
@@ -142,27 +149,55 @@ bool node_birth_was_marked(const struct shard_node *node, const struct node_repl
     const struct cluster_map_replica *record = recorded_replica(node, replica);
     /* Earlier versions had the id marked first, and wrote that into the record. Otherwise anything
      * but the record shows that consensus had started. */
-    return replica->group == CLUSTER_PLACEMENT_GROUP || record == NULL || record->used ||
+    return node_is_made_by_init(&replica->birth.group) || record == NULL || record->used ||
            recovered->damaged || !base_ballot_is_none(recovered->promised) ||
            recovered->chosen > 0 || recovered->flushed > 0 || recovered->entry_count > 0;
 }
 
 /* ---- The mark ---- */
 
-/* Asks the placement group to mark the id. The answer is the next map. */
-static void ask_to_mark(struct shard_node *node, uint32_t to, const struct node_replica *replica)
+enum { MARKS_MAX = 512 }; /* In one turn. */
+
+struct marks {
+    Torc__Wire__MarkUsed list[MARKS_MAX], *pointers[MARKS_MAX];
+    size_t count;
+};
+
+static void add_mark(struct shard_node *node, struct marks *marks,
+                     const struct node_replica *replica)
 {
     const struct cluster_map_replica *record = recorded_replica(node, replica);
-    Torc__Wire__MarkUsed mark = TORC__WIRE__MARK_USED__INIT;
-    mark.replica = replica->replica;
-    mark.node = node->config.id;
-    mark.incarnation = record == NULL ? 0 : record->used_by;
-    mark.storage = (ProtobufCBinaryData){.len = WIRE_ID_SIZE, .data = node->config.storage.bytes};
+    if (marks->count == MARKS_MAX)
+        return;
+    Torc__Wire__MarkUsed *mark = marks->pointers[marks->count] = &marks->list[marks->count];
+    marks->count++;
+    torc__wire__mark_used__init(mark);
+    mark->replica = replica->replica;
+    mark->node = node->config.id;
+    mark->incarnation = record == NULL ? 0 : record->used_by;
+    mark->storage = (ProtobufCBinaryData){.len = WIRE_ID_SIZE, .data = node->config.storage.bytes};
+}
+
+/* Asks the placement group to mark the ids. The answer is the next map. */
+static void ask_to_mark(struct shard_node *node, struct marks *marks)
+{
     Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
-    place.id = replica->replica;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_MARK_USED;
-    place.mark_used = &mark;
-    node_place(node, to, &place);
+    uint32_t to = node_place_target(node);
+    if (node->map.feature_level >= CLUSTER_LEVEL_MEMBERS) {
+        Torc__Wire__MarkAllUsed all = TORC__WIRE__MARK_ALL_USED__INIT;
+        all.marks = marks->pointers;
+        all.n_marks = marks->count;
+        place.change_case = TORC__WIRE__PLACE__CHANGE_MARK_ALL_USED;
+        place.mark_all_used = &all;
+        node_place(node, to, &place);
+        return;
+    }
+    for (size_t i = 0; i < marks->count; i++) {
+        place.id = marks->list[i].replica;
+        place.change_case = TORC__WIRE__PLACE__CHANGE_MARK_USED;
+        place.mark_used = &marks->list[i];
+        node_place(node, to, &place);
+    }
 }
 
 /* Starts the replica if the map marked its id for this record, and gives it up if the mark is for
@@ -185,26 +220,26 @@ static void take_mark(struct shard_node *node, struct node_replica *replica,
 bool node_births_turn(struct shard_node *node)
 {
     bool waiting = false;
-    uint32_t to = 0;
-    for (uint32_t g = 1; g < node->map.group_count; g++) {
+    struct marks marks;
+    marks.count = 0;
+    for (uint32_t g = 0; g < node->map.group_count; g++) {
         const struct cluster_map_group *group = &node->map.groups[g];
         const struct cluster_map_replica *wanted = cluster_map_replica_on(group, node->config.id);
-        if (wanted == NULL)
+        if (wanted == NULL || node_is_made_by_init(group))
             continue;
         struct node_replica *replica = node_find_replica(node, group->id);
         if (replica == NULL && (!wanted->used || TORC_MUTANT(USED_REPLICA_BUILT)))
-            waiting |=
-                !node_map_is_kept(node) || node_begin_birth(node, &node->map, group, NULL) == NULL;
-        if (replica == NULL || replica->state == NODE_REPLICA_BORN)
+            waiting |= node_has_remains(node, group->id) || !node_map_is_kept(node) ||
+                       node_begin_birth(node, &node->map, group, NULL) == NULL;
+        if (replica == NULL || replica->replica != wanted->id ||
+            replica->state == NODE_REPLICA_BORN)
             continue;
-        if (wanted->used) {
+        if (wanted->used)
             take_mark(node, replica, wanted);
-            continue;
-        }
-        if (to == 0)
-            to = node_place_target(node);
-        ask_to_mark(node, to, replica);
-        waiting = true;
+        else
+            add_mark(node, &marks, replica);
     }
-    return waiting;
+    if (marks.count > 0)
+        ask_to_mark(node, &marks);
+    return waiting || marks.count > 0;
 }

@@ -10,11 +10,25 @@
 static const uint8_t hint_key[] = {'m', 'm', 'a', 'p'};
 /* The value has the birth of the cluster: made_ms and hash, 8 bytes each. */
 static const uint8_t birth_key[] = {'m', 'b', 'o', 'r', 'n'};
-enum { BIRTH_ROW_SIZE = 16 };
+enum { BIRTH_ROW_SIZE = 16, MAP_BUSY_INTERVAL_MS = 100 };
 
 enum { PLACE_SELF = 0 }; /* The route of changes that this node itself asks for. */
 
 /* ---- Taking a map ---- */
+
+static void find_shared_groups(struct shard_node *node)
+{
+    for (uint32_t g = 0; g < node->map.group_count; g++) {
+        const struct cluster_map_group *group = &node->map.groups[g];
+        if (cluster_map_replica_on(group, node->config.id) == NULL)
+            continue;
+        for (uint32_t i = 0; i < group->replica_count; i++) {
+            struct node_peer *peer = node_find_peer(node, group->replicas[i].node);
+            if (peer != NULL)
+                peer->shares_group = true;
+        }
+    }
+}
 
 /* Makes the list of peers from the map. Keeps what is known of a peer, unless its storage id has
  * changed. */
@@ -33,9 +47,11 @@ static void rebuild_peers(struct shard_node *node)
         struct node_peer *known = node_find_peer(node, from->id);
         if (known != NULL && memcmp(&known->storage, &from->storage, sizeof(from->storage)) == 0) {
             peers[at] = *known;
+            peers[at].shares_group = false;
             known->outbox = NULL;
         } else {
             peers[at].id = from->id;
+            peers[at].heard_ms = node->now_ms;
             peers[at].storage = from->storage;
             peers[at].outbox = shard_codec_outbox_new(node->allocator);
         }
@@ -46,6 +62,7 @@ static void rebuild_peers(struct shard_node *node)
     base_free(node->allocator, node->peers, node->peer_count * sizeof(*node->peers));
     node->peers = peers;
     node->peer_count = count;
+    find_shared_groups(node);
 }
 
 static bool same_nodes(const struct cluster_map *a, const struct cluster_map *b)
@@ -85,9 +102,14 @@ static void write_map_hint(struct shard_node *node, bool flush)
 
 bool node_map_is_kept(const struct shard_node *node)
 {
+    const struct node_replica *placement = node_find_replica(node, CLUSTER_PLACEMENT_GROUP);
+    return (placement != NULL && node_is_made_by_init(&placement->birth.group)) ||
+           node_map_is_flushed(node);
+}
+
+bool node_map_is_flushed(const struct shard_node *node)
+{
     struct store_value hint;
-    if (node_find_replica(node, CLUSTER_PLACEMENT_GROUP) != NULL)
-        return true;
     if (store_kv_get_flushed(node->kv, base_bytes_of(hint_key, sizeof(hint_key)), &hint) != TORC_OK)
         return false;
     store_value_release(&hint);
@@ -114,6 +136,7 @@ void node_read_map_hint(struct shard_node *node)
     /* Ignore a stored map that does not decode. It cannot be from a newer version: such data has a
      * higher level, and this version refuses to open it. */
     if (cluster_map_decode(hint.bytes, &node->map) == TORC_OK) {
+        node->nodes_version = node->map.version;
         read_birth(node);
         rebuild_peers(node);
         node->place_at_ms = node->now_ms;
@@ -132,6 +155,17 @@ static struct cluster_map_birth cluster_birth(const struct shard_node *node)
                                       .hash = placement->birth.first_entry_hash};
 }
 
+/* Returns the node's map as a message. Free it with torc__wire__map__free_unpacked. */
+static Torc__Wire__Map *map_message(const struct shard_node *node)
+{
+    struct base_bytes encoded;
+    cluster_map_encode(&node->map, node->allocator, &encoded);
+    Torc__Wire__Map *map = torc__wire__map__unpack(NULL, encoded.size, encoded.data);
+    TORC_ASSERT(map != NULL);
+    base_free(node->allocator, (void *)(uintptr_t)encoded.data, encoded.size);
+    return map;
+}
+
 static void send_map(struct shard_node *node, uint64_t route, uint64_t known_version)
 {
     Torc__Wire__MapReply reply = TORC__WIRE__MAP_REPLY__INIT;
@@ -140,17 +174,10 @@ static void send_map(struct shard_node *node, uint64_t route, uint64_t known_ver
     reply.first_entry_hash = birth.hash;
     reply.heard_node = node->map.witness.node;
     reply.version = node->map.version;
-    struct base_bytes encoded = {0};
-    if (node->map.version > known_version)
-        cluster_map_encode(&node->map, node->allocator, &encoded);
-    Torc__Wire__Map *map = NULL;
-    if (encoded.size > 0)
-        map = torc__wire__map__unpack(NULL, encoded.size, encoded.data);
-    reply.map = map;
+    reply.map = node->map.version > known_version ? map_message(node) : NULL;
     node_send(node, 0, route, WIRE_TYPE_MAP, &reply.base, base_bytes_of(NULL, 0));
-    if (map != NULL)
-        torc__wire__map__free_unpacked(map, NULL);
-    base_free(node->allocator, (void *)(uintptr_t)encoded.data, encoded.size);
+    if (reply.map != NULL)
+        torc__wire__map__free_unpacked(reply.map, NULL);
 }
 
 void node_take_map(struct shard_node *node, const struct cluster_map *map)
@@ -168,6 +195,12 @@ void node_take_map(struct shard_node *node, const struct cluster_map *map)
         node_greet(node); /* Peers know whether this log is complete. */
     write_map_hint(node, nodes_change);
     node->place_at_ms = node->now_ms;
+    if (nodes_change)
+        node->nodes_version = map->version;
+    if (!node->members_change)
+        node->members_at_ms = node->now_ms;
+    for (size_t i = 0; i < node->replica_count; i++)
+        node->replicas[i]->rests_until_ms = 0; /* The map may have work for its leader. */
     for (uint32_t i = 0; i < node->subscriber_count; i++)
         send_map(node, node->subscribers[i], map->version - 1);
 }
@@ -195,7 +228,7 @@ void node_handle_map_request(struct shard_node *node, uint64_t route,
         subscribe(node, route);
 }
 
-void node_handle_map(struct shard_node *node, const Torc__Wire__MapReply *reply)
+static void take_newer_map(struct shard_node *node, const Torc__Wire__MapReply *reply)
 {
     struct cluster_map_birth birth = cluster_birth(node);
     struct cluster_map_birth found = {.made_ms = reply->made_ms, .hash = reply->first_entry_hash};
@@ -221,6 +254,47 @@ void node_handle_map(struct shard_node *node, const Torc__Wire__MapReply *reply)
     cluster_map_fini(&map);
 }
 
+/* Brings the map to a peer that may know no node to ask: it is new, or was away while nodes changed.
+ * Nodes of the first map get that one from `init` alone, together with the placement group. */
+static void bring_map(struct shard_node *node, uint32_t to, uint64_t its_version)
+{
+    const struct cluster_map_node *peer = cluster_map_find_node(&node->map, to);
+    if (node->map.feature_level < CLUSTER_LEVEL_MEMBERS || node->map.birth.hash == 0 ||
+        peer == NULL || its_version >= node->nodes_version ||
+        (its_version == 0 && !peer->joined && node->map.groups[0].order == 0))
+        return;
+    Torc__Wire__Init init = TORC__WIRE__INIT__INIT;
+    init.map = map_message(node);
+    init.made_ms = node->map.birth.made_ms;
+    init.running_hash = node->map.birth.hash;
+    node_send(node, to, 0, WIRE_TYPE_INIT, &init.base, base_bytes_of(NULL, 0));
+    torc__wire__map__free_unpacked(init.map, NULL);
+}
+
+/* Takes a map that a node has brought, if it names this node with its data directory. */
+static void take_brought_map(struct shard_node *node, const Torc__Wire__Init *init)
+{
+    Torc__Wire__MapReply reply = TORC__WIRE__MAP_REPLY__INIT;
+    reply.map = init->map;
+    reply.made_ms = init->made_ms;
+    reply.first_entry_hash = init->running_hash;
+    for (size_t i = 0; init->map != NULL && i < init->map->n_nodes; i++) {
+        const Torc__Wire__Node *named = init->map->nodes[i];
+        if (named->id == node->config.id && named->storage.len == WIRE_ID_SIZE &&
+            memcmp(named->storage.data, node->config.storage.bytes, WIRE_ID_SIZE) == 0) {
+            take_newer_map(node, &reply);
+            return;
+        }
+    }
+    node->counters.refused_foreign++;
+}
+
+void node_handle_map(struct shard_node *node, uint32_t from, const Torc__Wire__MapReply *reply)
+{
+    take_newer_map(node, reply);
+    bring_map(node, from, reply->version);
+}
+
 void node_send_result(struct shard_node *node, uint64_t route, uint64_t id, enum torc_status status,
                       const char *text, uint32_t leader_node)
 {
@@ -240,6 +314,10 @@ void node_handle_place(struct shard_node *node, uint64_t route, const Torc__Wire
     if (place->change_case == TORC__WIRE__PLACE__CHANGE_RAISE_LEVEL &&
         node_level_answer(node, route, place))
         return;
+    if (place->change_case == TORC__WIRE__PLACE__CHANGE_TRANSFER_LEADERS) {
+        node_handle_transfer(node, route, place);
+        return;
+    }
     struct node_replica *replica = node_find_replica(node, CLUSTER_PLACEMENT_GROUP);
     if (replica == NULL || replica->state != NODE_REPLICA_RUNNING) {
         node_send_result(node, route, place->id, TORC_NOT_LEADER,
@@ -353,6 +431,10 @@ static void accept_init(struct shard_node *node, uint64_t route, const struct cl
 
 void node_handle_init(struct shard_node *node, uint64_t route, const Torc__Wire__Init *init)
 {
+    if (init->running_hash != 0) {
+        take_brought_map(node, init);
+        return;
+    }
     if (init->renewal != NULL) {
         node_handle_renewal(node, route, init->renewal);
         return;
@@ -406,6 +488,12 @@ void node_handle_result(struct shard_node *node, const Torc__Wire__Result *resul
 
 /* ---- The turn ---- */
 
+/* Each step of a change of members waits for the map, so nodes ask more often meanwhile. */
+static uint32_t map_interval_ms(const struct shard_node *node)
+{
+    return node->members_change ? MAP_BUSY_INTERVAL_MS : NODE_MAP_INTERVAL_MS;
+}
+
 /* Returns the peer to ask in this interval. If the clocks of all nodes agree, each node is asked by one
  * other. So even a node without replicas hears from a peer. If it has lost its data, it learns in this
  * way that its cluster exists, and does not become a second one
@@ -415,16 +503,15 @@ static uint32_t map_peer(const struct shard_node *node)
     size_t next = 0; /* Index of the first peer with a higher id. */
     while (next < node->peer_count && node->peers[next].id < node->config.id)
         next++;
-    return node->peers[(next + node->wall_ms / NODE_MAP_INTERVAL_MS) % node->peer_count].id;
+    return node->peers[(next + node->wall_ms / map_interval_ms(node)) % node->peer_count].id;
 }
 
-/* Asks a peer for a newer map. Members of the placement group have the newest one. They send the
- * request only so that the peer hears from them. */
+/* Asks a peer for a newer map. Members of the placement group ask too: their replica may lag, or may
+ * have been removed. */
 static void ask_for_map(struct shard_node *node)
 {
-    bool informed = node_find_replica(node, CLUSTER_PLACEMENT_GROUP) != NULL;
     Torc__Wire__MapRequest request = TORC__WIRE__MAP_REQUEST__INIT;
-    request.known_version = informed ? UINT64_MAX : node->map.version;
+    request.known_version = node->map.version;
     node_send(node, map_peer(node), 0, WIRE_TYPE_MAP_REQUEST, &request.base,
               base_bytes_of(NULL, 0));
 }
@@ -444,8 +531,8 @@ void node_map_turn(struct shard_node *node)
     }
     if (node->now_ms < node->map_at_ms)
         return;
-    node->map_at_ms = node->now_ms + NODE_MAP_INTERVAL_MS;
-    if (!node_map_is_kept(node))
+    node->map_at_ms = node->now_ms + map_interval_ms(node);
+    if (!node_map_is_flushed(node))
         write_map_hint(node, true); /* The store was busy. */
     ask_for_map(node);
 }

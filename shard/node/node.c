@@ -82,6 +82,9 @@ enum torc_status shard_node_new(const struct shard_node_config *config,
     node->pool = pool;
     node->kv = kv;
     node->config = *config;
+    if (config->snapshot_chunk_bytes == 0)
+        node->config.snapshot_chunk_bytes = NODE_SNAPSHOT_CHUNK_BYTES;
+    node->repairs = (struct node_repairs){.followed_ms = now_ms, .whole_ms = now_ms};
     node->arena = wire_arena_new(allocator, NODE_ARENA_SIZE_MAX);
     node->now_ms = node->started_ms = now_ms;
     node->wall_ms = wall_ms;
@@ -101,8 +104,10 @@ enum torc_status shard_node_new(const struct shard_node_config *config,
     for (size_t i = 0; i < shard_recovery_count(recovery); i++) {
         const struct shard_recovered *recovered = shard_recovery_at(recovery, i);
         /* Without its REPLICA record a replica is lost, and the status says so. The others run. */
-        if (recovered->damaged && recovered->birth.size == 0)
+        if (recovered->damaged && recovered->birth.size == 0) {
+            node_add_removal(node, recovered->group, recovered->replica);
             continue;
+        }
         enum torc_status status = node_recover_replica(node, recovered);
         if (status != TORC_OK) {
             *ret_text = "a replica's birth record or state does not decode";
@@ -156,9 +161,10 @@ void shard_node_stored(struct shard_node *node, struct shard_log_batch *log, uin
     TORC_ASSERT(batch >= node->durable_batch);
     node->now_ms = node->turn.now_ms = now_ms;
     node->durable_batch = batch;
+    node_pulse_stored(node, log);
     for (size_t i = 0; i < log->part_count; i++) {
         struct node_replica *replica = node_find_replica(node, log->parts[i].group);
-        if (replica == NULL) {
+        if (replica == NULL || replica->replica != log->parts[i].replica) {
             node_removal_stored(node, &log->parts[i]);
             continue;
         }
@@ -166,12 +172,9 @@ void shard_node_stored(struct shard_node *node, struct shard_log_batch *log, uin
             node_birth_stored(node, replica);
             continue;
         }
-        struct consensus_event event = {.type = CONSENSUS_PERSISTED,
-                                        .now_ms = now_ms,
-                                        .u.persisted_seq = log->parts[i].persist_seq};
-        enum torc_status status = shard_group_step(replica->consensus, &event);
-        TORC_ASSERT(status == TORC_OK || status == TORC_DAMAGED);
-        replica->dirty = true;
+        node_tell_replica(node, replica,
+                          (struct consensus_event){.type = CONSENSUS_PERSISTED,
+                                                   .u.persisted_seq = log->parts[i].persist_seq});
     }
     give_batch(node, log);
 }
@@ -181,14 +184,11 @@ void shard_node_loaded(struct shard_node *node, uint32_t group,
 {
     node->now_ms = node->turn.now_ms = now_ms;
     struct node_replica *replica = node_find_replica(node, group);
-    if (replica == NULL)
+    if (replica == NULL || replica->consensus == NULL)
         return; /* The replica ended after it asked. */
-    struct consensus_event event = {.type = CONSENSUS_LOADED,
-                                    .now_ms = now_ms,
-                                    .u.loaded = {.entries = entries, .entry_count = entry_count}};
-    enum torc_status status = shard_group_step(replica->consensus, &event);
-    TORC_ASSERT(status == TORC_OK || status == TORC_DAMAGED);
-    replica->dirty = true;
+    node_tell_replica(
+        node, replica,
+        (struct consensus_event){.type = CONSENSUS_LOADED, .u.loaded = {entries, entry_count}});
 }
 
 /* ---- The turn ---- */
@@ -226,17 +226,27 @@ static void greet(struct shard_node *node)
     }
 }
 
-static uint64_t replica_wake_at(const struct shard_node *node, const struct node_replica *replica)
+uint64_t node_next_tick(const struct shard_node *node, uint32_t interval_ms)
 {
-    if (replica->state != NODE_REPLICA_RUNNING)
+    return (node->now_ms / interval_ms + 1) * interval_ms;
+}
+
+static uint64_t earlier(uint64_t a_ms, uint64_t b_ms)
+{
+    return a_ms < b_ms ? a_ms : b_ms;
+}
+
+/* Runs the parts that watch nodes and rebuild replicas. Returns when one is due again. */
+static uint64_t turn_repair(struct shard_node *node)
+{
+    if (node->map.feature_level < CLUSTER_LEVEL_MEMBERS)
         return UINT64_MAX;
-    if (replica->dirty)
-        return node->now_ms;
-    uint64_t wake_at = shard_group_wake_at(replica->consensus);
-    if (replica->service == NULL)
-        return wake_at;
-    uint64_t expiry_at = shard_service_wake_at(replica->service, &node->clocks, node->now_ms);
-    return expiry_at < wake_at ? expiry_at : wake_at;
+    uint64_t at_ms = node_pulse_turn(node);
+    node_handover_turn(node);
+    at_ms = earlier(at_ms, node_members_turn(node));
+    at_ms = earlier(at_ms, node_repairs_turn(node));
+    at_ms = earlier(at_ms, node_snapshots_in_turn(node));
+    return earlier(at_ms, node_snapshots_out_turn(node));
 }
 
 static void turn_replicas(struct shard_node *node)
@@ -244,8 +254,7 @@ static void turn_replicas(struct shard_node *node)
     /* A replica of the placement group may bring the first map, and with it nodes to greet. */
     for (size_t i = 0; i < node->replica_count && !node->greeting; i++) {
         struct node_replica *replica = node->replicas[i];
-        if (replica->state == NODE_REPLICA_RUNNING &&
-            replica_wake_at(node, replica) <= node->now_ms)
+        if (node_replica_wake_at(node, replica) <= node->now_ms)
             node_run_replica(node, replica);
     }
 }
@@ -255,7 +264,7 @@ static uint64_t node_wake_at(const struct shard_node *node)
     if (node->greeting)
         return node->greet_at_ms < node->greeting_until_ms ? node->greet_at_ms
                                                            : node->greeting_until_ms;
-    uint64_t wake_at = node->trim_at_ms;
+    uint64_t wake_at = earlier(node->trim_at_ms, node->repair_at_ms);
     if (node->place_at_ms < wake_at && node->place_at_ms != 0)
         wake_at = node->place_at_ms;
     if (node->map_at_ms < wake_at && node->map_at_ms != 0)
@@ -269,7 +278,7 @@ static uint64_t node_wake_at(const struct shard_node *node)
     if (node->removed_answer_count > 0)
         wake_at = node->now_ms;
     for (size_t i = 0; i < node->replica_count; i++) {
-        uint64_t at = replica_wake_at(node, node->replicas[i]);
+        uint64_t at = node_replica_wake_at(node, node->replicas[i]);
         if (at < wake_at)
             wake_at = at;
     }
@@ -289,6 +298,7 @@ static void finish_ready(struct shard_node *node, struct shard_node_ready *ret_r
                                            .fatal_found = node->fatal_found};
     if (node->turn.log->record_count > 0) {
         node->unflushed_bytes += node->turn.log->bytes;
+        node_pulse_submitted(node, node->turn.log);
         ret_ready->log = node->turn.log;
         node->turn.log = take_batch(node);
     }
@@ -322,6 +332,7 @@ void shard_node_turn(struct shard_node *node, uint64_t now_ms, uint64_t wall_ms,
     if (!node->greeting) {
         node_map_turn(node);
         node_removed_answers_turn(node);
+        node->repair_at_ms = turn_repair(node);
         turn_replicas(node);
         node_publish_turn(node);
         node_closing_turn(node);
@@ -340,12 +351,9 @@ void shard_node_clock_stood(struct shard_node *node, uint64_t now_ms)
     node->now_ms = node->turn.now_ms = now_ms;
     for (size_t i = 0; i < node->replica_count; i++) {
         struct node_replica *replica = node->replicas[i];
-        if (replica->state != NODE_REPLICA_RUNNING)
-            continue;
-        struct consensus_event event = {.type = CONSENSUS_CLOCK_STOOD, .now_ms = now_ms};
-        enum torc_status status = shard_group_step(replica->consensus, &event);
-        TORC_ASSERT(status == TORC_OK || status == TORC_DAMAGED);
-        replica->dirty = true;
+        if (replica->consensus != NULL)
+            node_tell_replica(node, replica,
+                              (struct consensus_event){.type = CONSENSUS_CLOCK_STOOD});
     }
 }
 
@@ -354,12 +362,8 @@ void shard_node_drain(struct shard_node *node, uint64_t now_ms)
     node->now_ms = node->turn.now_ms = now_ms;
     for (size_t i = 0; i < node->replica_count; i++) {
         struct node_replica *replica = node->replicas[i];
-        if (replica->state != NODE_REPLICA_RUNNING)
-            continue;
-        struct consensus_event event = {
-            .type = CONSENSUS_TRANSFER, .now_ms = now_ms, .u.transfer_to = 0};
-        enum torc_status status = shard_group_step(replica->consensus, &event);
-        replica->dirty = replica->dirty || status == TORC_OK;
+        if (replica->state == NODE_REPLICA_RUNNING)
+            node_hand_over_to(node, replica, 0 /* any voter */);
     }
 }
 
@@ -386,7 +390,7 @@ bool shard_node_replica_info(const struct shard_node *node, uint32_t group,
                              struct consensus_info *ret_info)
 {
     const struct node_replica *replica = node_find_replica(node, group);
-    if (replica == NULL || replica->state != NODE_REPLICA_RUNNING)
+    if (replica == NULL || replica->consensus == NULL)
         return false;
     shard_group_info(replica->consensus, ret_info);
     return true;
@@ -398,6 +402,13 @@ const struct consensus_counters *shard_node_replica_counters(const struct shard_
     const struct node_replica *replica = node_find_replica(node, group);
     return replica == NULL || replica->consensus == NULL ? NULL
                                                          : shard_group_counters(replica->consensus);
+}
+
+const struct consensus_members *shard_node_members(const struct shard_node *node, uint32_t group)
+{
+    const struct node_replica *replica = node_find_replica(node, group);
+    return replica == NULL || replica->consensus == NULL ? NULL
+                                                         : shard_group_members(replica->consensus);
 }
 
 bool shard_node_machine_info(const struct shard_node *node, uint32_t group,
@@ -436,7 +447,8 @@ bool shard_node_takes_bulk(const struct shard_node *node)
 
 uint64_t shard_node_take_freed_bytes(struct shard_node *node)
 {
-    uint64_t bytes = 0;
+    uint64_t bytes = node->freed_bytes;
+    node->freed_bytes = 0;
     for (size_t i = 0; i < node->replica_count; i++) {
         struct node_replica *replica = node->replicas[i];
         if (replica->service == NULL)
@@ -496,7 +508,11 @@ void shard_node_check(const struct shard_node *node)
     for (size_t i = 0; i < node->replica_count; i++) {
         const struct node_replica *replica = node->replicas[i];
         TORC_ASSERT(i == 0 || node->replicas[i - 1]->group < replica->group);
-        TORC_ASSERT((replica->consensus != NULL) == (replica->state == NODE_REPLICA_RUNNING));
+        bool runs = replica->state == NODE_REPLICA_RUNNING,
+             installs = replica->state == NODE_REPLICA_INSTALLING;
+        TORC_ASSERT((replica->consensus != NULL) == (runs || installs));
+        TORC_ASSERT((replica->service != NULL || replica->placement != NULL) == runs);
+        TORC_ASSERT(replica->rebuild.install == NULL || installs);
         if (replica->service != NULL && replica->consensus != NULL)
             shard_service_check(replica->service);
     }

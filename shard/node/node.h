@@ -22,6 +22,7 @@
 #include "cluster/map.h"
 #include "shard/node/recovery.h"
 #include "shard/group/turn.h"
+#include "shard/snapshot/install.h"
 #include "store/kv.h"
 #include "wire/envelope.h"
 
@@ -40,8 +41,12 @@ struct shard_node_config {
     uint32_t entries_max;                            /* The same, for each group. */
     size_t entry_bytes_max, waiting_bytes_max;       /* The same. */
     size_t move_chunk_bytes;                         /* The same. */
-    uint64_t log_size_max; /* Above it the log drops entries that a voter lacks. */
-    uint64_t flush_bytes;  /* Log bytes between two flushes of the state. */
+    uint64_t log_size_max;       /* Above it the log drops entries that a minority lacks. */
+    uint64_t flush_bytes;        /* Log bytes between two flushes of the state. */
+    size_t snapshot_chunk_bytes; /* 0: the default. */
+    uint64_t rebuild_rate_max; /* Bytes of snapshots that the node sends a second. 0: automatic. */
+    uint64_t replace_after_ms; /* Dead nodes and lost replicas get successors then. 0: never. */
+    uint32_t restless_groups_max; /* With more groups than this, the node lets idle ones rest. */
     uint32_t greeting_timeout_ms;
     uint64_t seed;
 };
@@ -144,12 +149,18 @@ const struct consensus_counters *shard_node_replica_counters(const struct shard_
 /* Describes the state machine of a data group's replica; false: no such replica runs here. */
 bool shard_node_machine_info(const struct shard_node *node, uint32_t group,
                              struct shard_machine_info *ret_info);
+/* The newest members in the log of the replica here. NULL: none takes part in consensus. */
+const struct consensus_members *shard_node_members(const struct shard_node *node, uint32_t group);
+/* How far the replica here has come with a snapshot that it installs. */
+enum snapshot_stage shard_node_install_stage(const struct shard_node *node, uint32_t group);
+/* Whether this node is much slower than a peer, so that it hands its groups over. */
+bool shard_node_is_slow(const struct shard_node *node);
 /* Whether the replica here leads under a lease that has not run out at `now_ms`. */
 bool shard_node_lease_holds(const struct shard_node *node, uint32_t group, uint64_t now_ms);
 /* Whether vnodes are moving to a group of this node, with no limit on their rate, and its disk has
  * room for them. Linear in the number of vnodes. */
 bool shard_node_takes_bulk(const struct shard_node *node);
-/* Returns the size of the rows of moved vnodes that groups have deleted since the last call. */
+/* Returns the size of the rows of moved vnodes and old replicas that were deleted since the last call. */
 uint64_t shard_node_take_freed_bytes(struct shard_node *node);
 /* Whether clients read this row of the state here, because this node leads the group that owns it. */
 bool shard_node_serves_row(const struct shard_node *node, struct base_bytes state_key);

@@ -10,7 +10,10 @@
 #include "shard/leader/service.h"
 #include "shard/node/node.h"
 #include "shard/node/replica.h"
+#include "shard/node/slowness.h"
 #include "shard/placement/placement.h"
+#include "shard/snapshot/rows.h"
+#include "shard/snapshot/sender.h"
 #include "wire/body.h"
 #include "wire/dedup.h"
 
@@ -29,6 +32,9 @@ enum {
     NODE_MESSAGE_SIZE = 4 << 20,    /* A peer's outbox of this size is sent within the turn. */
     NODE_SENDS_KEPT_MAX = 16 << 20, /* Memory for messages that is kept for the next turn. */
     NODE_REQUESTERS_MAX = 256,
+    NODE_SENDINGS_MAX = 8, /* Snapshots that the node sends at once. */
+    NODE_SNAPSHOT_CHUNK_BYTES = 256 << 10,
+    NODE_SILENT_MS = 3000, /* A peer that sends nothing for so long gets no new replicas. */
 };
 
 struct node_room { /* The free space of a node's disk. */
@@ -36,6 +42,26 @@ struct node_room { /* The free space of a node's disk. */
     bool full;         /* Less is free than needed. */
     bool spent;        /* The reserve for deletes, reads and elections is used up. */
     uint64_t heard_ms; /* When the peer told this; 0: never. Unused for the node's own disk. */
+};
+
+struct node_peer_pulse {
+    uint64_t sent_ms, arrived_ms; /* The peer's newest pulse, by its clock and by this node's. */
+    uint64_t cost_ms;
+    struct shard_delays trips;
+    struct shard_slowness slowness;
+    bool is_faster;       /* The peer should lead instead of this node. */
+    bool is_silent;       /* Resting groups were woken because the peer sends nothing. */
+    uint32_t incarnation; /* They were last woken for this one. */
+};
+
+struct node_pulse {
+    uint64_t at_ms, to_all_at_ms;
+    uint64_t unstored;          /* Log batches that the driver has. */
+    uint64_t waits_since_ms;    /* None of them has come back since then. */
+    uint64_t stored, stored_ms; /* Batches since the last pulse, and the sum of their times. */
+    struct shard_delays syncs;
+    uint32_t disk_ms, link_ms;
+    bool is_slow;
 };
 
 struct node_peer {
@@ -48,6 +74,9 @@ struct node_peer {
     struct wire_window from_dealer, from_router; /* One window per socket. */
     struct shard_codec_outbox *outbox;
     struct node_room room;
+    uint64_t heard_ms; /* Its last message; before the first, when it became a peer. */
+    bool shares_group; /* The map has a group with replicas on both nodes. */
+    struct node_peer_pulse pulse;
 };
 
 /* A router or client, and which of its messages have arrived. The node handles a message once: a
@@ -58,22 +87,52 @@ struct node_requester {
     struct wire_window window;
 };
 
+enum node_removal_stage {
+    NODE_REMOVAL_WAITS = 0, /* The map may still have the replica. */
+    NODE_REMOVAL_DROPS,     /* The DROP record is being written. */
+    NODE_REMOVAL_DELETES,
+    NODE_REMOVAL_FLUSHES,
+    NODE_REMOVAL_FAILED, /* Rows are damaged. The next start tries again. */
+};
+
 struct node_removal { /* A group without a replica here, whose data must still be deleted. */
-    uint32_t group;
-    bool log_is_dropped; /* Only rows are left. */
+    enum node_removal_stage stage;
+    uint64_t replica; /* 0: the process found only rows. */
+    struct snapshot_walk rows;
+    uint64_t fence; /* Written after the last deletion. */
 };
 
 struct node_removals {
     struct node_removal *list;
     size_t count, capacity;
-    uint64_t map_version; /* The last map that was searched for removed groups. */
-    uint64_t at_ms;       /* When the next rows are deleted; 0: there are none. */
-    /* Where the next deletion goes on: the group, its key space, and the last key that was deleted
-     * there (size 0: none). */
-    uint32_t group;
-    size_t space;
-    uint8_t *last_key;
-    size_t last_key_size, last_key_capacity;
+    uint64_t map_version; /* The last map that was searched for removed replicas. */
+    uint64_t at_ms;       /* When the next step is due; 0: there is none. */
+    uint64_t fence;       /* The newest one. */
+};
+
+struct node_sending { /* A snapshot that a replica here sends. */
+    struct node_replica *from;
+    struct node_remote to;
+    struct snapshot_sender *sender;
+    uint64_t heard_ms;
+};
+
+struct node_sendings {
+    struct node_sending list[NODE_SENDINGS_MAX];
+    size_t count, last; /* `last` sent the last chunk. */
+    uint64_t next_us;   /* The rate allows the next chunk then. */
+};
+
+struct node_receivings { /* Snapshots that replicas here need. */
+    uint64_t at_ms, flush_at_ms;
+    size_t next; /* Position of the replica whose turn it is to ask. */
+};
+
+struct node_repairs {
+    uint64_t at_ms;
+    uint64_t followed_ms; /* The node last did not lead the placement group then. */
+    uint64_t whole_ms;    /* The node last had no lost replica then. */
+    uint32_t last;        /* Position in the map of the last group with a lost replica. */
 };
 
 struct node_level {          /* Feature levels of the stored data. */
@@ -113,6 +172,7 @@ struct shard_node {
     uint64_t fatal_expected, fatal_found;
 
     struct cluster_map map;
+    uint64_t nodes_version;  /* Older maps may have other nodes or addresses. */
     struct node_peer *peers; /* The nodes of the map except this one, ascending by id. */
     size_t peer_count;
     uint64_t subscribers[NODE_SUBSCRIBERS_MAX];
@@ -127,6 +187,17 @@ struct shard_node {
     uint64_t publish_at_ms; /* 0: the map knows everything that groups here own. */
     uint64_t published_map; /* The map's version at the last comparison with these groups. */
     struct node_removals removals;
+    uint64_t freed_bytes; /* Deleted rows of old replicas, for shard_node_take_freed_bytes. */
+    uint64_t round_min;   /* The highest round that a replica which has ended here promised. */
+    struct node_sendings out;
+    struct node_receivings in;
+    struct node_repairs repairs;
+    struct node_pulse pulse;
+    uint64_t members_at_ms, handover_at_ms;
+    uint64_t repair_at_ms; /* The earliest timer of the parts that turn_repair runs. */
+    bool members_change;   /* The map waits for a change of members in some group. */
+    uint32_t handover_count;
+    uint64_t request_ms;  /* When a client's request last came; 0: never. */
     uint64_t closing_map; /* The map's version when closing groups were last looked for. */
     uint64_t closing_at_ms;
     struct node_removed_answer *removed_answers; /* Delivered to leaders here in the next turn. */
@@ -169,6 +240,66 @@ struct node_peer *node_find_peer(struct shard_node *node, uint32_t id);
 /* Keeps the node from taking part in anything until its peers have said how much of its log they
  * saw durable, or greeting_timeout_ms has passed. */
 void node_greet(struct shard_node *node);
+
+/* The next multiple of the interval. Timers that are due together share a turn. */
+uint64_t node_next_tick(const struct shard_node *node, uint32_t interval_ms);
+
+/* The functions *_turn of the next five files return when they are due again. */
+
+/* snapshots_out.c */
+void node_send_snapshot(struct shard_node *node, const struct node_replica *from,
+                        struct node_remote to, const struct snapshot_message *message);
+/* Takes a message of a receiver. TORC_MALFORMED. */
+enum torc_status node_snapshots_out_receive(struct shard_node *node, struct node_replica *replica,
+                                            struct node_remote asker,
+                                            const struct snapshot_message *message);
+uint64_t node_snapshots_out_turn(struct shard_node *node);
+/* The slot of the oldest snapshot that the replica sends. UINT64_MAX: it sends none. */
+uint64_t node_snapshots_out_slot(const struct shard_node *node, const struct node_replica *replica);
+void node_snapshots_out_end(struct shard_node *node, const struct node_replica *replica);
+
+/* snapshots_in.c */
+bool node_needs_snapshot(const struct shard_node *node, const struct node_replica *replica);
+/* Takes a message of a sender. TORC_MALFORMED; other statuses say why it was ignored. */
+enum torc_status node_snapshots_in_receive(struct shard_node *node, struct node_replica *replica,
+                                           struct node_remote sender,
+                                           const struct snapshot_message *message);
+uint64_t node_snapshots_in_turn(struct shard_node *node);
+
+/* members.c */
+struct node_members_message {
+    Torc__Wire__Replica list[CONSENSUS_MEMBERS_MAX], *pointers[CONSENSUS_MEMBERS_MAX];
+    size_t count;
+};
+void node_members_message(const struct consensus_members *members,
+                          struct node_members_message *ret_message);
+uint64_t node_members_turn(struct shard_node *node);
+
+/* repairs.c */
+/* Whether the map has a replica of the group here that never votes again. */
+bool node_replica_is_lost(const struct shard_node *node, const struct cluster_map_group *group);
+uint64_t node_repairs_turn(struct shard_node *node);
+
+/* pulse.c */
+/* Call it for every message of a peer, before the message is handled. */
+void node_peer_heard(struct shard_node *node, struct node_peer *peer);
+void node_pulse_heard(struct shard_node *node, struct node_peer *peer,
+                      const Torc__Wire__Pulse *pulse);
+/* Call these when a log batch goes to the driver, and when it comes back. */
+void node_pulse_submitted(struct shard_node *node, struct shard_log_batch *batch);
+void node_pulse_stored(struct shard_node *node, const struct shard_log_batch *batch);
+uint64_t node_pulse_turn(struct shard_node *node);
+
+/* handover.c */
+enum node_handover_reason { NODE_IS_SLOW = 1, NODE_DRAINS, NODE_REPLICA_LEAVES };
+/* Hands the group over to a voter on that node (0: any). Statuses of CONSENSUS_TRANSFER. */
+enum torc_status node_hand_over_to(struct shard_node *node, struct node_replica *replica,
+                                   uint32_t to_node);
+/* Hands it over to a voter that suits the reason. False: there is none. */
+bool node_hand_over(struct shard_node *node, struct node_replica *replica,
+                    enum node_handover_reason reason);
+void node_handover_turn(struct shard_node *node);
+void node_handle_transfer(struct shard_node *node, uint64_t route, const Torc__Wire__Place *place);
 
 /* trim.c */
 /* Tells the log that it may drop the group's entries up to the slot. */
@@ -228,10 +359,12 @@ void node_read_map_hint(struct shard_node *node);
 /* Returns whether the node would find a map after a crash. Without one it would know no other node
  * that it could ask for the map. */
 bool node_map_is_kept(const struct shard_node *node);
+/* The same, even without its replica of the placement group. */
+bool node_map_is_flushed(const struct shard_node *node);
 void node_handle_init(struct shard_node *node, uint64_t route, const Torc__Wire__Init *init);
 void node_handle_map_request(struct shard_node *node, uint64_t route,
                              const Torc__Wire__MapRequest *request);
-void node_handle_map(struct shard_node *node, const Torc__Wire__MapReply *reply);
+void node_handle_map(struct shard_node *node, uint32_t from, const Torc__Wire__MapReply *reply);
 void node_handle_place(struct shard_node *node, uint64_t route, const Torc__Wire__Place *place);
 void node_handle_result(struct shard_node *node, const Torc__Wire__Result *result);
 /* Asks for the map and builds the replicas that the map wants here, as far as that is due. */
@@ -251,6 +384,8 @@ void node_place(struct shard_node *node, uint32_t to, const Torc__Wire__Place *p
 struct node_replica *node_begin_birth(struct shard_node *node, const struct cluster_map *map,
                                       const struct cluster_map_group *group,
                                       struct base_buffer *first_entry);
+/* Whether `init` builds the replicas of the group, and no node by itself. */
+bool node_is_made_by_init(const struct cluster_map_group *group);
 /* Goes on with a birth whose REPLICA record is durable now. */
 void node_birth_stored(struct shard_node *node, struct node_replica *replica);
 /* Returns whether the log proves that the replica's id was marked as used. Then the replica may
@@ -266,12 +401,16 @@ const char *node_lost_text(void);
 /* The persist_seq of the DROP record of a removed group. When that is durable, the log has dropped
  * the replica. */
 #define NODE_DROPPED UINT64_MAX
+/* Notes data of a replica that does not run, to be deleted once the map lets go of it. */
+void node_add_removal(struct shard_node *node, uint32_t group, uint64_t replica);
+/* Whether such data of the group is still here. Then no replica of it may be built. */
+bool node_has_remains(const struct shard_node *node, uint32_t group);
 /* Looks for rows of groups that have no replica here. */
 void node_removals_init(struct shard_node *node);
 void node_removals_free(struct shard_node *node);
 /* Call this when records of a replica that has ended are durable. */
 void node_removal_stored(struct shard_node *node, const struct shard_batch_part *part);
-/* Ends the replicas of removed groups and deletes their data, as far as that is due. */
+/* Ends removed replicas and deletes their data, as far as that is due. */
 void node_removals_turn(struct shard_node *node);
 
 /* closing.c */
@@ -312,6 +451,19 @@ struct base_bytes node_room_tell(struct shard_node *node, struct base_bytes body
 void node_room_heard(struct shard_node *node, uint32_t peer_id, const Torc__Wire__Consensus *body);
 /* Decides for every group that is led here whether it takes writes that add data. */
 void node_room_judge(struct shard_node *node);
+
+/* status_repair.c: each function fills in fields of a message, which then point into `memory`. */
+struct node_repair_status {
+    Torc__Wire__Rebuild rebuild;
+    struct node_members_message members;
+};
+void node_status_of_repair(const struct shard_node *node, const struct node_replica *replica,
+                           struct node_repair_status *memory, Torc__Wire__ReplicaStatus *status);
+struct node_peers_status {
+    Torc__Wire__SilentPeer list[CLUSTER_MAP_NODES_MAX], *pointers[CLUSTER_MAP_NODES_MAX];
+};
+void node_status_of_peers(const struct shard_node *node, struct node_peers_status *memory,
+                          Torc__Wire__StatusReply *reply);
 
 /* status.c */
 void node_handle_status(struct shard_node *node, uint64_t route,

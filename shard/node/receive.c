@@ -29,6 +29,7 @@ static enum torc_status check_peer(struct shard_node *node, struct node_peer *pe
         peer->incarnation = envelope->incarnation;
     if (envelope->durable_batch > peer->durable_batch)
         peer->durable_batch = envelope->durable_batch;
+    node_peer_heard(node, peer);
     shard_clocks_heard(&node->clocks, peer->id, envelope->wall_ms, node->now_ms);
     return TORC_OK;
 }
@@ -61,13 +62,25 @@ static void note_incarnation(struct shard_node *node, const struct wire_envelope
 
 /* ---- Consensus ---- */
 
+/* Whether the sender is a member on another node. One that is no member here is heard all the same:
+ * this replica may not have the change that added it. */
+static bool is_elsewhere(const struct node_replica *replica, uint64_t sender,
+                         const struct node_peer *peer)
+{
+    const struct consensus_member *member =
+        consensus_members_find(shard_group_members(replica->consensus), sender);
+    return member != NULL && member->node != peer->id;
+}
+
 static void receive_group_message(struct shard_node *node, const struct node_peer *peer,
-                                  uint32_t group, const struct consensus_message *message)
+                                  uint32_t group, struct consensus_message *message)
 {
     struct node_replica *replica = node_find_replica(node, group);
+    if (TORC_MUTANT(SUCCESSOR_UNDER_OLD_ID) && replica != NULL)
+        message->to = replica->replica;
+    message->node = peer->id;
     if (replica == NULL || replica->consensus == NULL || replica->replica != message->to ||
-        shard_group_node_of(replica->consensus, message->from) != peer->id ||
-        message->incarnation != peer->incarnation) {
+        is_elsewhere(replica, message->from, peer) || message->incarnation != peer->incarnation) {
         node->counters.refused_replica++;
         return;
     }
@@ -78,12 +91,14 @@ static void receive_group_message(struct shard_node *node, const struct node_pee
     replica->dirty = true;
 }
 
-static void receive_consensus(struct shard_node *node, const struct node_peer *peer,
+static void receive_consensus(struct shard_node *node, struct node_peer *peer,
                               const Torc__Wire__Consensus *body, struct base_bytes payload)
 {
     if (node->greeting)
         return; /* The node takes part in nothing yet. */
     node_room_heard(node, peer->id, body);
+    if (body->pulse != NULL)
+        node_pulse_heard(node, peer, body->pulse);
     size_t payload_at = 0;
     for (size_t i = 0; i < body->n_messages; i++) {
         struct consensus_message message;
@@ -100,6 +115,26 @@ static void receive_consensus(struct shard_node *node, const struct node_peer *p
         receive_group_message(node, peer, body->messages[i]->group, &message);
         shard_codec_release(&message);
     }
+}
+
+static void receive_snapshot(struct shard_node *node, const struct node_peer *peer,
+                             const Torc__Wire__Snapshot *body, struct base_bytes payload)
+{
+    struct node_replica *replica = node_find_replica(node, body->group);
+    if (node->greeting || node->map.feature_level < CLUSTER_LEVEL_MEMBERS || replica == NULL ||
+        replica->consensus == NULL || replica->replica != body->to || body->from == 0) {
+        node->counters.refused_replica++;
+        return;
+    }
+    const struct node_remote from = {peer->id, body->from};
+    const struct snapshot_message message = {(enum snapshot_message_type)body->type, body->slot,
+                                             body->offset, body->limit, payload};
+    enum torc_status status = TORC_MALFORMED;
+    if (body->type >= SNAPSHOT_WANT && body->type <= SNAPSHOT_DONE)
+        status = node_snapshots_out_receive(node, replica, from, &message);
+    else if (body->type >= SNAPSHOT_OFFER && body->type <= SNAPSHOT_GONE)
+        status = node_snapshots_in_receive(node, replica, from, &message);
+    node->counters.refused_malformed += status == TORC_MALFORMED;
 }
 
 /* ---- Greeting ---- */
@@ -182,6 +217,7 @@ static void receive_request(struct shard_node *node, uint64_t route,
         node_send(node, 0, route, WIRE_TYPE_REPLY, &reply.base, base_bytes_of(NULL, 0));
         return;
     }
+    node->request_ms = node->now_ms;
     struct shard_request_batch batch = {.route = route,
                                         .sequence = body->sequence,
                                         .request_count = body->request_count,
@@ -196,7 +232,8 @@ static void receive_request(struct shard_node *node, uint64_t route,
 static bool is_from_peer(enum wire_type type)
 {
     return type == WIRE_TYPE_CONSENSUS || type == WIRE_TYPE_WELCOME || type == WIRE_TYPE_MAP ||
-           type == WIRE_TYPE_RESULT || type == WIRE_TYPE_TRANSACTION || type == WIRE_TYPE_MOVE;
+           type == WIRE_TYPE_RESULT || type == WIRE_TYPE_TRANSACTION || type == WIRE_TYPE_MOVE ||
+           type == WIRE_TYPE_SNAPSHOT;
 }
 
 /* Whether the type answers a question of this node. Such messages count only on the connection that
@@ -221,10 +258,12 @@ static enum torc_status receive_from_peer(struct shard_node *node, struct node_p
         node_receive_transaction(node, (const Torc__Wire__Transaction *)body, envelope->payload);
     else if (envelope->type == WIRE_TYPE_MOVE)
         node_receive_move(node, peer, (const Torc__Wire__Move *)body, envelope->payload);
+    else if (envelope->type == WIRE_TYPE_SNAPSHOT)
+        receive_snapshot(node, peer, (const Torc__Wire__Snapshot *)body, envelope->payload);
     else if (envelope->type == WIRE_TYPE_WELCOME)
         receive_welcome(node, peer, (const Torc__Wire__Welcome *)body);
     else if (envelope->type == WIRE_TYPE_MAP)
-        node_handle_map(node, (const Torc__Wire__MapReply *)body);
+        node_handle_map(node, peer->id, (const Torc__Wire__MapReply *)body);
     else
         node_handle_result(node, (const Torc__Wire__Result *)body);
     return TORC_OK;

@@ -138,7 +138,7 @@ static void add_entry(struct shard_recovery *recovery, struct shard_recovered *g
                                     .ballot = record->ballot,
                                     .origin = record->origin,
                                     .kind = (enum consensus_entry_kind)record->tag};
-    if (entry.kind == CONSENSUS_VALUE) {
+    if (consensus_entry_has_value(entry.kind)) {
         entry.value = base_buffer_copy(recovery->pool, record->payload);
         if (entry.value == NULL) {
             recovery->pool_full = true;

@@ -1,11 +1,12 @@
 /*
- * Deletes the data of groups that were removed from the map.
+ * Deletes the replicas that the map no longer has, because their group or they alone were removed.
  *
- *     the map no longer has the group ──▶ the replica ends, and a DROP record goes to the log
- *                                     ──▶ the record is durable: rows are deleted, some at a time
+ *     the replica ends, and a DROP record goes to the log
+ *         ──▶ the record is durable: rows are deleted, some at a time
+ *         ──▶ the deletion is flushed: the node may build another replica of the group
  *
- * The map lets go of a group only when the group has closed (cluster_map_has_closed). From then on
- * nobody needs its data, not even that of a replica which lags.
+ * The map lets go of a group only when the group has closed, and of a replica only when the group's
+ * log has removed it. From then on nobody needs its data.
  *
  * The process may die at any moment. If DROP was not durable, the next one finds the replica again.
  * Otherwise it finds rows of a group without a replica, and goes on deleting them.
@@ -13,42 +14,43 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/mutant.h"
 #include "shard/machine/keys.h"
 #include "shard/node/node_int.h"
 
-enum {
-    REMOVALS_INTERVAL_MS = 5,
-    /* One batch deletes at most this much, so that the turn stays short. */
-    REMOVALS_ROWS_MAX = 256,
-    REMOVALS_BYTES_MAX = 1 << 20,
-};
+enum { REMOVALS_INTERVAL_MS = 5, REMOVALS_WAIT_MS = 100 };
 
-/* The key spaces of a group, in the order in which they are emptied. A start looks for rows only in
- * the last one, so that one must be emptied last. */
-static const char spaces[] = {'d', 'e', 'g'};
+/* A row with a number that is never used twice, written after deletions. The store flushes in order,
+ * so the deletions are flushed once this row is. */
+static const uint8_t fence_key[] = {'m', 'f', 'e', 'n', 'c', 'e'};
 
-static struct node_removal *find_removal(struct shard_node *node, uint32_t group)
+static struct node_removal *find_removal(const struct shard_node *node, uint32_t group)
 {
     for (size_t i = 0; i < node->removals.count; i++) {
-        if (node->removals.list[i].group == group)
+        if (node->removals.list[i].rows.group == group)
             return &node->removals.list[i];
     }
     return NULL;
 }
 
-static struct node_removal *add_removal(struct shard_node *node, uint32_t group)
+bool node_has_remains(const struct shard_node *node, uint32_t group)
+{
+    return find_removal(node, group) != NULL;
+}
+
+void node_add_removal(struct shard_node *node, uint32_t group, uint64_t replica)
 {
     struct node_removals *removals = &node->removals;
+    TORC_ASSERT(find_removal(node, group) == NULL);
     removals->list = base_array_reserve(node->allocator, removals->list, &removals->capacity,
                                         removals->count + 1, sizeof(*removals->list));
-    struct node_removal *removal = &removals->list[removals->count++];
-    *removal = (struct node_removal){.group = group};
-    return removal;
+    removals->list[removals->count++] = (struct node_removal){
+        .replica = replica, .rows = {.allocator = node->allocator, .kv = node->kv, .group = group}};
 }
 
 /* ---- After a start ---- */
 
-/* Finds the next group, from `group` on, that has a row in the last space. */
+/* Finds the next group, from `group` on, that has a row in the space that is deleted last. */
 static bool next_group(const struct shard_node *node, uint32_t group, uint32_t *ret_group)
 {
     uint8_t first[SHARD_KEY_SPACE_SIZE], end[SHARD_KEY_SPACE_SIZE];
@@ -66,10 +68,11 @@ static bool next_group(const struct shard_node *node, uint32_t group, uint32_t *
 
 void node_removals_init(struct shard_node *node)
 {
-    uint32_t group = CLUSTER_PLACEMENT_GROUP + 1;
+    uint32_t group = CLUSTER_PLACEMENT_GROUP;
+    node->removals.fence = (uint64_t)node->config.incarnation << 32;
     while (next_group(node, group, &group)) {
-        if (node_find_replica(node, group) == NULL)
-            add_removal(node, group)->log_is_dropped = true;
+        if (node_find_replica(node, group) == NULL && find_removal(node, group) == NULL)
+            node_add_removal(node, group, 0 /* no log */);
         if (group++ == UINT32_MAX)
             return;
     }
@@ -78,144 +81,163 @@ void node_removals_init(struct shard_node *node)
 void node_removals_free(struct shard_node *node)
 {
     struct node_removals *removals = &node->removals;
+    for (size_t i = 0; i < removals->count; i++)
+        snapshot_walk_fini(&removals->list[i].rows);
     base_array_free(node->allocator, removals->list, &removals->capacity, sizeof(*removals->list));
-    base_array_free(node->allocator, removals->last_key, &removals->last_key_capacity, 1);
 }
 
-/* ---- The replica ---- */
+/* ---- The log ---- */
+
+/* Whether the map has let go of the replica. A map from before its birth says nothing about it. */
+static bool is_removed(const struct cluster_map *map, uint32_t node, uint32_t group_id,
+                       uint64_t replica)
+{
+    const struct cluster_map_group *group = cluster_map_find_group(map, group_id);
+    if (group == NULL)
+        return cluster_map_has_closed(map, group_id);
+    const struct cluster_map_replica *here = cluster_map_replica_on(group, node);
+    return group->order > 0 && replica < map->next_replica &&
+           (here == NULL || here->id != replica ||
+            (TORC_MUTANT(MEMBER_DELETED_EARLY) && here->fate != CLUSTER_STAYS));
+}
+
+/* Whether the remains may go. Those of a lost replica stay until the map has replaced it. */
+static bool may_remove(const struct shard_node *node, const struct node_removal *removal)
+{
+    const struct cluster_map_group *group = cluster_map_find_group(&node->map, removal->rows.group);
+    const struct cluster_map_replica *here =
+        group == NULL ? NULL : cluster_map_replica_on(group, node->config.id);
+    if (here != NULL && (removal->replica == 0 || removal->replica == here->id))
+        return !node_replica_is_lost(node, group); /* A birth waits for the place. */
+    return is_removed(&node->map, node->config.id, removal->rows.group, removal->replica);
+}
+
+static void drop_log(struct shard_node *node, struct node_removal *removal)
+{
+    const struct store_record record = {
+        .kind = STORE_RECORD_DROP, .group = removal->rows.group, .replica = removal->replica};
+    removal->stage = removal->replica == 0 ? NODE_REMOVAL_DELETES : NODE_REMOVAL_DROPS;
+    if (removal->replica == 0)
+        return;
+    shard_log_batch_add(node->turn.log, node->allocator, &record, NULL);
+    shard_log_batch_part(node->turn.log, node->allocator,
+                         (struct shard_batch_part){record.group, record.replica, NODE_DROPPED});
+}
 
 void node_removal_stored(struct shard_node *node, const struct shard_batch_part *part)
 {
     struct node_removal *removal = find_removal(node, part->group);
-    TORC_ASSERT(removal != NULL);
+    TORC_ASSERT(removal != NULL && removal->replica == part->replica);
     if (part->persist_seq != NODE_DROPPED)
         return; /* Records that the replica wrote before it ended. */
-    removal->log_is_dropped = true;
+    removal->stage = NODE_REMOVAL_DELETES;
     node->removals.at_ms = node->now_ms;
     /* The log frees segments only when it trims, so it is told to trim nothing. */
     node_trim(node, part->group, 0);
 }
 
-/* Ends the replica and has the log drop it. */
-static void drop_replica(struct shard_node *node, struct node_replica *replica)
+static void follow_map(struct shard_node *node)
 {
-    const struct store_record record = {
-        .kind = STORE_RECORD_DROP, .group = replica->group, .replica = replica->replica};
-    struct node_removal *removal = find_removal(node, replica->group);
-    if (removal == NULL)
-        removal = add_removal(node, replica->group);
-    removal->log_is_dropped = false;
-    shard_log_batch_add(node->turn.log, node->allocator, &record, NULL);
-    shard_log_batch_part(node->turn.log, node->allocator, replica->group, NODE_DROPPED);
-    node_end_replica(node, replica);
+    struct node_removals *removals = &node->removals;
+    removals->map_version = node->map.version;
+    removals->at_ms = node->now_ms;
+    for (size_t i = 0; i < removals->count; i++) {
+        if (removals->list[i].stage == NODE_REMOVAL_WAITS && may_remove(node, &removals->list[i]))
+            drop_log(node, &removals->list[i]);
+    }
+    for (size_t i = 0; i < node->replica_count; i++) {
+        struct node_replica *replica = node->replicas[i];
+        if (!is_removed(&node->map, node->config.id, replica->group, replica->replica))
+            continue;
+        if (replica->group == CLUSTER_PLACEMENT_GROUP && !node_map_is_flushed(node)) {
+            removals->map_version = 0; /* A crash would leave the node without a map: look again. */
+            continue;
+        }
+        node_add_removal(node, replica->group, replica->replica);
+        drop_log(node, find_removal(node, replica->group));
+        node_end_replica(node, replica);
+    }
 }
 
 /* ---- Rows ---- */
 
-/* Adds the deletion of the next rows to the batch. TORC_OK: the key space has more; TORC_NOT_FOUND:
- * it has no more; TORC_DAMAGED. */
-static enum torc_status collect_rows(struct shard_node *node, struct store_batch *batch,
-                                     uint32_t group)
+static bool write_fence(struct shard_node *node)
 {
-    uint8_t first[SHARD_KEY_SPACE_SIZE], end[SHARD_KEY_SPACE_SIZE];
-    char space = spaces[node->removals.space];
-    shard_key_space_write(first, space, group);
-    shard_key_space_end_write(end, space, group);
-    struct base_bytes from = base_bytes_of(first, sizeof(first));
-    if (node->removals.last_key_size > 0)
-        from = base_bytes_of(node->removals.last_key, node->removals.last_key_size);
-    /* From another group's key on, the rows of all groups in between would go. */
-    TORC_ASSERT(from.size >= sizeof(first) && memcmp(from.data, first, sizeof(first)) == 0);
-    struct store_iterator *rows =
-        store_kv_iterate(node->kv, NULL, from, base_bytes_of(end, sizeof(end)));
-    struct base_bytes key, value;
-    size_t bytes = 0;
-    enum torc_status status = TORC_OK;
-    for (int i = 0; i < REMOVALS_ROWS_MAX && bytes < REMOVALS_BYTES_MAX && status == TORC_OK; i++) {
-        status = store_iterator_next(rows, &key, &value);
-        if (status != TORC_OK)
-            break;
-        store_batch_delete(batch, key);
-        bytes += key.size + value.size;
-    }
-    store_iterator_free(rows);
-    return status;
+    uint8_t value[sizeof(node->removals.fence)];
+    base_put_le64(value, ++node->removals.fence);
+    struct store_batch *batch = store_batch_new(node->allocator);
+    store_batch_put(batch, base_bytes_of(fence_key, sizeof(fence_key)),
+                    base_bytes_of(value, sizeof(value)));
+    enum torc_status status = store_kv_write(node->kv, batch);
+    store_batch_free(batch);
+    return status == TORC_OK;
 }
 
-/* Notes where the next batch begins. From the start of the key space it would step over all rows
- * that were deleted before, because the store keeps traces of them for a while. */
-static void note_last_key(struct node_removals *removals, const struct base_allocator *allocator,
-                          const struct store_batch *batch)
+static uint64_t flushed_fence(const struct shard_node *node)
 {
-    struct base_bytes key, value, last = {NULL, 0};
-    for (size_t cursor = 0; store_batch_next(batch, &cursor, &key, &value);)
-        last = key;
-    if (last.size == 0)
-        return;
-    removals->last_key = base_array_reserve(allocator, removals->last_key,
-                                            &removals->last_key_capacity, last.size, 1);
-    memcpy(removals->last_key, last.data, last.size);
-    removals->last_key_size = last.size;
-}
-
-static void finish_removal(struct shard_node *node, struct node_removal *removal)
-{
-    *removal = node->removals.list[--node->removals.count];
-    node->removals.space = 0;
-    store_kv_flush(node->kv); /* A crash brings back rows whose deletion was not flushed. */
+    struct store_value value;
+    if (store_kv_get_flushed(node->kv, base_bytes_of(fence_key, sizeof(fence_key)), &value) !=
+        TORC_OK)
+        return 0;
+    uint64_t fence = value.bytes.size == sizeof(fence) ? base_get_le64(value.bytes.data) : 0;
+    store_value_release(&value);
+    return fence;
 }
 
 static void delete_rows(struct shard_node *node, struct node_removal *removal)
 {
-    if (node->removals.group != removal->group) { /* Another one has come before the last one. */
-        node->removals.group = removal->group;
-        node->removals.space = 0;
-        node->removals.last_key_size = 0;
+    enum torc_status status =
+        snapshot_walk_delete(&removal->rows, false /* keep_start */, &node->freed_bytes);
+    if (status == TORC_DAMAGED)
+        removal->stage = NODE_REMOVAL_FAILED;
+    if (status == TORC_NOT_FOUND && write_fence(node)) {
+        removal->stage = NODE_REMOVAL_FLUSHES;
+        removal->fence = node->removals.fence;
     }
-    struct store_batch *batch = store_batch_new(node->allocator);
-    enum torc_status found = collect_rows(node, batch, removal->group);
-    enum torc_status written =
-        store_batch_count(batch) == 0 ? TORC_OK : store_kv_write(node->kv, batch);
-    if (written == TORC_OK)
-        note_last_key(&node->removals, node->allocator, batch);
-    store_batch_free(batch);
-    if (written != TORC_OK || found == TORC_OK)
-        return; /* Rows are left, or the store was busy or full: the next turn goes on. */
-    node->removals.last_key_size = 0;
-    node->removals.space++;
-    /* The next start finds damaged rows again, and tries again. */
-    if (found == TORC_DAMAGED || node->removals.space == sizeof(spaces))
-        finish_removal(node, removal);
 }
 
-/* ---- The turn ---- */
-
-/* Returns a group whose rows may be deleted; NULL: there is none. */
-static struct node_removal *next_removal(struct shard_node *node)
+/* Forgets the removals that are flushed. Until then a crash brings rows back, which a successor
+ * would take for its own. Returns whether others still wait. */
+static bool finish_flushed(struct shard_node *node)
 {
-    for (size_t i = 0; i < node->removals.count; i++) {
-        struct node_removal *removal = &node->removals.list[i];
-        if (removal->log_is_dropped && cluster_map_has_closed(&node->map, removal->group))
-            return removal;
+    struct node_removals *removals = &node->removals;
+    uint64_t flushed = flushed_fence(node);
+    bool waits = false;
+    for (size_t i = removals->count; i-- > 0;) {
+        struct node_removal *removal = &removals->list[i];
+        if (removal->stage != NODE_REMOVAL_FLUSHES)
+            continue;
+        if (removal->fence > flushed && !TORC_MUTANT(SUCCESSOR_ON_OLD_ROWS)) {
+            waits = true;
+            continue;
+        }
+        snapshot_walk_fini(&removal->rows);
+        *removal = removals->list[--removals->count];
+        node->place_at_ms = node->now_ms;
     }
-    return NULL;
+    return waits;
 }
 
 void node_removals_turn(struct shard_node *node)
 {
     struct node_removals *removals = &node->removals;
-    if (removals->map_version != node->map.version) {
-        removals->map_version = node->map.version;
-        removals->at_ms = node->now_ms;
-        for (size_t i = 0; i < node->replica_count; i++) {
-            if (cluster_map_has_closed(&node->map, node->replicas[i]->group))
-                drop_replica(node, node->replicas[i]);
-        }
-    }
+    if (removals->map_version != node->map.version)
+        follow_map(node);
     if (removals->at_ms == 0 || node->now_ms < removals->at_ms)
         return;
-    struct node_removal *removal = next_removal(node);
-    if (removal != NULL)
-        delete_rows(node, removal);
-    removals->at_ms = removal == NULL ? 0 : node->now_ms + REMOVALS_INTERVAL_MS;
+    removals->at_ms = 0;
+    if (removals->count == 0)
+        return;
+    bool waits = finish_flushed(node);
+    for (size_t i = 0; i < removals->count; i++) {
+        if (removals->list[i].stage == NODE_REMOVAL_DELETES) {
+            delete_rows(node, &removals->list[i]);
+            removals->at_ms = node->now_ms + REMOVALS_INTERVAL_MS;
+            return;
+        }
+    }
+    if (waits) {
+        store_kv_flush(node->kv);
+        removals->at_ms = node->now_ms + REMOVALS_WAIT_MS;
+    }
 }

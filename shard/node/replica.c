@@ -4,6 +4,7 @@
 
 #include "base/advice.h"
 #include "base/assert.h"
+#include "base/mutant.h"
 #include "shard/node/node_int.h"
 
 /* ---- The table of replicas ---- */
@@ -51,14 +52,19 @@ enum { NODE_REPLICA_STATES = NODE_REPLICA_ENDED + 1 };
 
 /* The arrows of the diagram in replica.h, and those of a start. */
 static const bool may_follow[NODE_REPLICA_STATES][NODE_REPLICA_STATES] = {
-    [NODE_REPLICA_NEW] =
-        {[NODE_REPLICA_BORN] = true, [NODE_REPLICA_UNMARKED] = true, [NODE_REPLICA_RUNNING] = true},
+    [NODE_REPLICA_NEW] = {[NODE_REPLICA_BORN] = true,
+                          [NODE_REPLICA_UNMARKED] = true,
+                          [NODE_REPLICA_RUNNING] = true,
+                          [NODE_REPLICA_INSTALLING] = true},
     [NODE_REPLICA_BORN] = {[NODE_REPLICA_UNMARKED] = true,
                            [NODE_REPLICA_RUNNING] = true,
                            [NODE_REPLICA_ENDED] = true},
-    [NODE_REPLICA_UNMARKED] =
-        {[NODE_REPLICA_RUNNING] = true, [NODE_REPLICA_LOST] = true, [NODE_REPLICA_ENDED] = true},
-    [NODE_REPLICA_RUNNING] = {[NODE_REPLICA_ENDED] = true},
+    [NODE_REPLICA_UNMARKED] = {[NODE_REPLICA_RUNNING] = true,
+                               [NODE_REPLICA_INSTALLING] = true,
+                               [NODE_REPLICA_LOST] = true,
+                               [NODE_REPLICA_ENDED] = true},
+    [NODE_REPLICA_RUNNING] = {[NODE_REPLICA_INSTALLING] = true, [NODE_REPLICA_ENDED] = true},
+    [NODE_REPLICA_INSTALLING] = {[NODE_REPLICA_RUNNING] = true, [NODE_REPLICA_ENDED] = true},
     [NODE_REPLICA_LOST] = {[NODE_REPLICA_ENDED] = true},
 };
 
@@ -79,18 +85,27 @@ void node_set_trouble(struct shard_node *node, struct node_replica *replica, con
     replica->trouble_stays = true;
 }
 
-/* Notes what keeps the replica from voting or applying now, and may end by itself. */
-static void update_passing_trouble(struct shard_node *node, struct node_replica *replica)
+/* Returns what keeps the replica from voting or applying now, and may end by itself; or NULL. */
+static const char *passing_trouble(const struct shard_node *node,
+                                   const struct node_replica *replica,
+                                   const struct consensus_info *info)
 {
-    static const char behind[] = "the entries that it lacks are no longer in the leader's log: it "
-                                 "needs a rebuild and does not vote on new ones; " BASE_ADVICE_LOST;
-    static const char full[] = "the disk has no room for its state: it applies nothing until there "
-                               "is some";
-    struct consensus_info info;
-    shard_group_info(replica->consensus, &info);
-    const char *text = info.behind_compaction                               ? behind
-                       : shard_group_stall(replica->consensus) == TORC_FULL ? full
-                                                                            : NULL;
+    if (replica->rebuild.is_needed && node->room.full)
+        return "it needs a snapshot, and waits until its disk has room";
+    if (replica->rebuild.is_needed)
+        return "it is being rebuilt from a snapshot";
+    if (info->behind_compaction)
+        return "the entries that it lacks are no longer in the leader's log: it needs a rebuild, "
+               "which begins when `torc-admin upgrade` has raised the feature level";
+    if (shard_group_stall(replica->consensus) == TORC_FULL)
+        return "the disk has no room for its state: it applies nothing until there is some";
+    return NULL;
+}
+
+static void update_passing_trouble(struct shard_node *node, struct node_replica *replica,
+                                   const struct consensus_info *info)
+{
+    const char *text = passing_trouble(node, replica, info);
     if (replica->trouble_stays || replica->trouble == text)
         return;
     replica->trouble = text;
@@ -101,8 +116,7 @@ static void update_passing_trouble(struct shard_node *node, struct node_replica 
 
 static struct shard_group_config group_config(const struct shard_node *node,
                                               const struct node_replica *replica,
-                                              const struct consensus_member *members,
-                                              uint32_t member_count)
+                                              const struct consensus_members *members)
 {
     struct shard_timing timing = node->config.timing;
     timing.lease_ms = replica->birth.lease_ms;
@@ -113,25 +127,23 @@ static struct shard_group_config group_config(const struct shard_node *node,
                                        .replica = replica->replica,
                                        .node = node->config.id,
                                        .incarnation = node->config.incarnation,
-                                       .members = members,
-                                       .member_count = member_count,
+                                       .members = members->list,
+                                       .member_count = members->count,
+                                       .members_order = members->order,
                                        .timing = timing,
                                        .apply_bytes_max = node->config.apply_bytes_max,
                                        .seed = node->config.seed ^
                                                replica->replica * UINT64_C(0x9E3779B97F4A7C15)};
 }
 
-static enum torc_status open_state(struct shard_node *node, struct node_replica *replica,
-                                   struct consensus_boot *boot)
+static enum torc_status open_state(struct shard_node *node, struct node_replica *replica)
 {
     if (replica->group == CLUSTER_PLACEMENT_GROUP) {
         enum torc_status status =
             shard_placement_new(node->kv, node->pool, node->allocator, &replica->placement);
-        if (status != TORC_OK)
-            return status;
-        boot->applied = shard_placement_applied(replica->placement);
-        boot->barrier = shard_placement_barrier(replica->placement);
-        return TORC_OK;
+        if (status == TORC_OK)
+            shard_placement_attach(replica->placement, replica->consensus);
+        return status;
     }
     struct shard_service_config config = {
         .machine = {.group = replica->group,
@@ -151,38 +163,60 @@ static enum torc_status open_state(struct shard_node *node, struct node_replica 
         .seed = node->config.seed ^ replica->replica};
     enum torc_status status = shard_service_new(&config, &replica->birth, node->kv, node->pool,
                                                 node->allocator, &replica->service);
+    if (status == TORC_OK)
+        shard_service_attach(replica->service, replica->consensus);
+    return status;
+}
+
+/* Adds what the state store knows to what the log has. */
+static enum torc_status read_start(const struct shard_node *node,
+                                   const struct node_replica *replica, struct consensus_boot *boot,
+                                   struct consensus_members *ret_members)
+{
+    struct snapshot_start start;
+    enum torc_status status = snapshot_start_read(node->kv, replica->group, &start);
     if (status != TORC_OK)
         return status;
-    struct shard_machine_info info;
-    shard_machine_info(shard_service_machine(replica->service), &info);
-    boot->applied = info.applied;
-    boot->barrier = info.barrier;
+    /* Once members have changed, the map no longer tells with which ones the log began. */
+    bool joins = replica->birth.group.order > 0 && !TORC_MUTANT(MEMBERS_FROM_BIRTH);
+    if (start.members.count == 0 && !joins)
+        start.members.count = cluster_map_members(&replica->birth.group, start.members.list);
+    boot->installing = start.state.installing || (joins && start.state.slot == 0);
+    if (start.members.count == 0 && !boot->installing)
+        return TORC_DAMAGED;
+    boot->applied = start.state.slot;
+    boot->barrier = start.state.barrier;
+    boot->round_min = node->round_min;
+    if (boot->compacted < start.installed && !TORC_MUTANT(SNAPSHOT_OLD_LOG_SERVED))
+        boot->compacted = start.installed;
+    *ret_members = start.members;
     return TORC_OK;
 }
 
 enum torc_status node_start_replica(struct shard_node *node, struct node_replica *replica,
                                     const struct consensus_boot *boot)
 {
-    struct consensus_boot adjusted = *boot;
-    enum torc_status status = open_state(node, replica, &adjusted);
+    struct consensus_boot whole = *boot;
+    struct consensus_members members;
+    const struct cluster_map_replica *born =
+        cluster_map_replica_on(&replica->birth.group, node->config.id);
+    if (born == NULL || born->id != replica->replica)
+        return TORC_DAMAGED;
+    enum torc_status status = read_start(node, replica, &whole, &members);
     if (status != TORC_OK)
         return status;
-    struct consensus_member members[CONSENSUS_MEMBERS_MAX];
-    uint32_t member_count = cluster_map_members(&replica->birth.group, members);
-    struct shard_group_config config = group_config(node, replica, members, member_count);
-    status = shard_group_new(&config, &adjusted, node->kv, node->allocator, node->now_ms,
+    struct shard_group_config config = group_config(node, replica, &members);
+    status = shard_group_new(&config, &whole, node->kv, node->allocator, node->now_ms,
                              &replica->consensus);
+    if (status == TORC_OK && !whole.installing)
+        status = open_state(node, replica);
     if (status != TORC_OK)
         return status;
-    if (replica->placement != NULL)
-        shard_placement_attach(replica->placement, replica->consensus);
-    else
-        shard_service_attach(replica->service, replica->consensus);
-    if (adjusted.amnesiac)
+    if (whole.amnesiac)
         node_set_trouble(
             node, replica,
-            "its log is damaged: it never votes again under this replica id; " BASE_ADVICE_LOST);
-    node_replica_enter(replica, NODE_REPLICA_RUNNING);
+            "its log is damaged: it never votes again under this replica id; " BASE_ADVICE_REPLICA);
+    node_replica_enter(replica, whole.installing ? NODE_REPLICA_INSTALLING : NODE_REPLICA_RUNNING);
     replica->dirty = true;
     return TORC_OK;
 }
@@ -231,7 +265,7 @@ static void lead(struct shard_node *node, struct node_replica *replica)
 {
     if (replica->service != NULL)
         shard_service_lead(replica->service, &node->clocks, &node->turn);
-    else
+    else if (replica->placement != NULL)
         shard_placement_lead(replica->placement);
 }
 
@@ -243,29 +277,55 @@ static void send_placement_results(struct shard_node *node, struct shard_placeme
                          shard_placement_leader_node(placement));
 }
 
+static void run_group(struct shard_node *node, struct node_replica *replica)
+{
+    if (replica->service != NULL) {
+        shard_service_run_group(replica->service, &node->turn);
+    } else if (replica->placement != NULL) {
+        shard_placement_run_group(replica->placement, &node->turn);
+    } else {
+        struct shard_group_output output;
+        enum shard_group_event event = shard_group_turn(replica->consensus, &node->turn, &output);
+        TORC_ASSERT(event == SHARD_GROUP_IDLE); /* A replica without a state only votes. */
+    }
+}
+
+void node_tell_replica(struct shard_node *node, struct node_replica *replica,
+                       struct consensus_event event)
+{
+    event.now_ms = node->now_ms;
+    enum torc_status status = shard_group_step(replica->consensus, &event);
+    TORC_ASSERT(status == TORC_OK || status == TORC_DAMAGED);
+    replica->dirty = true;
+}
+
 static void step(struct shard_node *node, struct node_replica *replica)
 {
-    struct consensus_event tick = {.type = CONSENSUS_TICK, .now_ms = node->now_ms};
-    enum torc_status status = shard_group_step(replica->consensus, &tick);
-    TORC_ASSERT(status == TORC_OK || status == TORC_DAMAGED);
+    bool may_rest = node->map.feature_level >= CLUSTER_LEVEL_MEMBERS &&
+                    node->replica_count > node->config.restless_groups_max;
+    if (may_rest != replica->may_rest)
+        node_tell_replica(node, replica,
+                          (struct consensus_event){.type = CONSENSUS_REST, .u.may_rest = may_rest});
+    replica->may_rest = may_rest;
+    node_tell_replica(node, replica, (struct consensus_event){.type = CONSENSUS_TICK});
+    replica->dirty = false;
     for (int round = 0; round < NODE_ROUNDS_MAX; round++) {
         lead(node, replica);
-        if (replica->service != NULL)
-            shard_service_run_group(replica->service, &node->turn);
-        else
-            shard_placement_run_group(replica->placement, &node->turn);
+        run_group(node, replica);
         if (replica->service == NULL || !shard_service_has_work(replica->service))
             break;
     }
     if (shard_group_trouble(replica->consensus) == TORC_OK)
         return;
     lead(node, replica); /* Gives up what is pending. */
-    node_set_trouble(node, replica, "its state or a chosen entry does not decode: it has stopped");
+    node_set_trouble(
+        node, replica,
+        "its state or a chosen entry does not decode: it has stopped; " BASE_ADVICE_REPLICA);
 }
 
 void node_run_replica(struct shard_node *node, struct node_replica *replica)
 {
-    replica->dirty = false;
+    struct consensus_info info;
     step(node, replica);
     if (replica->placement != NULL) {
         send_placement_results(node, replica->placement);
@@ -273,13 +333,77 @@ void node_run_replica(struct shard_node *node, struct node_replica *replica)
         if (map->version > node->map.version)
             node_take_map(node, map);
     }
-    update_passing_trouble(node, replica);
+    shard_group_info(replica->consensus, &info);
+    bool needed = (info.installing || info.behind_compaction) && node_needs_snapshot(node, replica);
+    if (needed && !replica->rebuild.is_needed)
+        node->in.at_ms = node->now_ms;
+    replica->rebuild.is_needed = needed;
+    update_passing_trouble(node, replica, &info);
+    replica->rests_until_ms = 0;
+    if (info.resting)
+        replica->rests_until_ms = node_replica_wake_at(node, replica);
+}
+
+uint64_t node_replica_wake_at(const struct shard_node *node, const struct node_replica *replica)
+{
+    if (replica->consensus == NULL || replica->state == NODE_REPLICA_ENDED)
+        return UINT64_MAX;
+    if (replica->dirty)
+        return node->now_ms;
+    if (replica->rests_until_ms != 0)
+        return replica->rests_until_ms;
+    uint64_t wake_at = shard_group_wake_at(replica->consensus);
+    if (replica->service == NULL)
+        return wake_at;
+    uint64_t expiry_at = shard_service_wake_at(replica->service, &node->clocks, node->now_ms);
+    return expiry_at < wake_at ? expiry_at : wake_at;
+}
+
+/* ---- Another state ---- */
+
+bool node_give_up_state(struct shard_node *node, struct node_replica *replica)
+{
+    struct consensus_event event = {.type = CONSENSUS_INSTALL, .now_ms = node->now_ms};
+    if (shard_group_step(replica->consensus, &event) != TORC_OK)
+        return false;
+    step(node, replica); /* Answers what an earlier leadership has left. */
+    if (replica->placement != NULL)
+        send_placement_results(node, replica->placement);
+    node_send_collected(node); /* Answers to clients need the state. */
+    shard_service_free(replica->service);
+    shard_placement_free(replica->placement);
+    replica->service = NULL;
+    replica->placement = NULL;
+    replica->published = replica->freed_bytes = 0;
+    node_replica_enter(replica, NODE_REPLICA_INSTALLING);
+    replica->dirty = true;
+    return true;
+}
+
+void node_take_installed_state(struct shard_node *node, struct node_replica *replica,
+                               const struct snapshot_start *start)
+{
+    if (open_state(node, replica) != TORC_OK) {
+        node_set_trouble(node, replica,
+                         "its snapshot does not decode: it has stopped; " BASE_ADVICE_REPLICA);
+        return;
+    }
+    node_tell_replica(
+        node, replica,
+        (struct consensus_event){
+            .type = CONSENSUS_INSTALLED,
+            .u.installed = {start->state.slot, start->state.barrier, &start->members}});
+    replica->trimmed = start->state.slot;
+    node_trim(node, replica->group, replica->trimmed);
+    node_replica_enter(replica, NODE_REPLICA_RUNNING);
 }
 
 /* ---- The end ---- */
 
 static void free_replica(struct shard_node *node, struct node_replica *replica)
 {
+    node_snapshots_out_end(node, replica);
+    snapshot_install_free(replica->rebuild.install);
     shard_group_free(replica->consensus);
     shard_service_free(replica->service);
     shard_placement_free(replica->placement);
@@ -290,10 +414,14 @@ static void free_replica(struct shard_node *node, struct node_replica *replica)
 
 void node_end_replica(struct shard_node *node, struct node_replica *replica)
 {
-    bool was_running = replica->state == NODE_REPLICA_RUNNING;
+    struct consensus_info info;
     node_replica_enter(replica, NODE_REPLICA_ENDED);
-    if (!was_running)
+    if (replica->consensus == NULL)
         return;
+    /* A successor has the same node and incarnation, so only its rounds tell the ballots apart. */
+    shard_group_info(replica->consensus, &info);
+    if (info.ballot.round > node->round_min)
+        node->round_min = info.ballot.round;
     shard_group_end(replica->consensus);
     lead(node, replica); /* Finds that consensus has ended, and answers what is pending. */
 }

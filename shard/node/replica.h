@@ -11,13 +11,21 @@
  *            ▼                        ▼
  *         RUNNING                   LOST
  *
+ *                     node_give_up_state
+ *           RUNNING ──────────────────────────▶ INSTALLING
+ *                   ◀──────────────────────────
+ *                    node_take_installed_state
+ *
+ * A replica that joins a running group, or that a crash met in an installation, begins as INSTALLING
+ * where others begin as RUNNING.
+ *
  * A process that starts finds replicas in the log (node_recover_replica). Each goes on as UNMARKED
- * if its id may still be free, else as RUNNING. When the map no longer has the group, the replica
+ * if its id may still be free, else as RUNNING. When the map no longer has the replica, it
  * goes from any state to ENDED (node_end_replica) and is freed when that turn ends. Nothing else
  * changes a state, and replica.c refuses every other change.
  *
- * A replica votes, promises and applies only while it is RUNNING: `consensus` and the state machine
- * exist from then on.
+ * A replica has `consensus`, and votes, while it is RUNNING or INSTALLING. It has a state machine
+ * only while it is RUNNING.
  */
 #ifndef TORC_SHARD_NODE_REPLICA_H
 #define TORC_SHARD_NODE_REPLICA_H
@@ -31,6 +39,7 @@
 #include "shard/leader/service.h"
 #include "shard/node/recovery.h"
 #include "shard/placement/placement.h"
+#include "shard/snapshot/install.h"
 
 struct shard_node;
 
@@ -39,8 +48,21 @@ enum node_replica_state {
     NODE_REPLICA_BORN,     /* Its REPLICA record is being written to the log. */
     NODE_REPLICA_UNMARKED, /* The record is durable. The placement group is asked to mark the id. */
     NODE_REPLICA_RUNNING,
+    NODE_REPLICA_INSTALLING, /* It has no state until a snapshot is written. */
     NODE_REPLICA_LOST, /* An earlier replica with this id may have voted, and its log is gone. */
     NODE_REPLICA_ENDED,
+};
+
+struct node_remote { /* A replica on another node. */
+    uint32_t node;
+    uint64_t replica;
+};
+
+struct node_rebuild { /* The snapshot that a replica needs. */
+    bool is_needed;
+    struct node_remote sender;        /* The replica that was asked. */
+    uint64_t asked_until_ms;          /* It may make an offer until then. */
+    struct snapshot_install *install; /* NULL: there is no offer yet. */
 };
 
 struct node_replica {
@@ -55,6 +77,14 @@ struct node_replica {
     uint64_t trimmed;                  /* The log was told to drop entries up to this slot. */
     uint64_t published;   /* Version of its vnodes that the map was last told; 0: none. */
     uint64_t freed_bytes; /* shard_node_take_freed_bytes has reported so many. */
+
+    struct node_rebuild rebuild;
+    const char
+        *change_obstacle;    /* What the next change of members waits for; static text, or NULL. */
+    uint64_t handover_at_ms; /* It tries no hand-over before then. */
+    bool may_rest;           /* As consensus was last told. */
+    /* While it rests: when its next turn is due, so that no turn of the node has to ask. Else 0. */
+    uint64_t rests_until_ms;
 
     const char *trouble;       /* Why it does not vote or apply; static text; NULL: it does. */
     uint64_t trouble_since_ms; /* Unix time. */
@@ -79,13 +109,24 @@ enum torc_status node_recover_replica(struct shard_node *node,
  * the replica must be freed with the node. */
 enum torc_status node_start_replica(struct shard_node *node, struct node_replica *replica,
                                     const struct consensus_boot *boot) TORC_MUST_CHECK;
+/* Closes the state, so that a snapshot may overwrite it. False: not now. */
+bool node_give_up_state(struct shard_node *node, struct node_replica *replica);
+/* Opens the state that an installation has written and flushed. */
+void node_take_installed_state(struct shard_node *node, struct node_replica *replica,
+                               const struct snapshot_start *start);
+
 /* Ends the replica, and answers all clients that still wait for it. */
 void node_end_replica(struct shard_node *node, struct node_replica *replica);
 /* Frees the replicas that have ended. Not before their last answers have been sent. */
 void node_free_ended_replicas(struct shard_node *node);
 void node_free_replicas(struct shard_node *node);
 
-/* Runs one turn of a running replica: its timers, its requests and the entries that were chosen. */
+/* Passes an event that cannot fail to consensus, with the node's time. */
+void node_tell_replica(struct shard_node *node, struct node_replica *replica,
+                       struct consensus_event event);
+/* When the replica's next turn is due. */
+uint64_t node_replica_wake_at(const struct shard_node *node, const struct node_replica *replica);
+/* Runs one turn of a replica with consensus: its timers, its requests and the entries that were chosen. */
 void node_run_replica(struct shard_node *node, struct node_replica *replica);
 /* Slot up to which the flushed state has the replica's entries. */
 uint64_t node_replica_flushed(const struct node_replica *replica);

@@ -118,18 +118,6 @@ static struct shard_shortage judge(struct shard_node *node, const struct node_re
     return (struct shard_shortage){full_node, full->free_bytes, full->needed_bytes};
 }
 
-/* Hands the leadership of the group over to a voter with room. */
-static void hand_over(struct shard_node *node, struct node_replica *replica, uint32_t to_node)
-{
-    const struct cluster_map_replica *to = cluster_map_replica_on(&replica->birth.group, to_node);
-    if (to == NULL)
-        return;
-    struct consensus_event event = {
-        .type = CONSENSUS_TRANSFER, .now_ms = node->now_ms, .u.transfer_to = to->id};
-    enum torc_status status = shard_group_step(replica->consensus, &event);
-    replica->dirty = replica->dirty || status == TORC_OK;
-}
-
 void node_room_judge(struct shard_node *node)
 {
     for (size_t i = 0; i < node->replica_count; i++) {
@@ -140,7 +128,7 @@ void node_room_judge(struct shard_node *node)
         struct shard_shortage shortage = judge(node, replica, &roomy);
         shard_service_set_shortage(replica->service, &shortage);
         if (node->room.full && shortage.node == 0 && shard_service_leads(replica->service))
-            hand_over(node, replica, roomy);
+            node_hand_over_to(node, replica, roomy);
     }
 }
 

@@ -171,13 +171,13 @@ static const char *lost_replica(const struct shard_node *node, uint32_t at,
 {
     const struct cluster_map_group *group = &node->map.groups[at];
     const struct cluster_map_replica *here = cluster_map_replica_on(group, node->config.id);
-    if (here == NULL || node_find_replica(node, group->id) != NULL)
+    const struct node_replica *replica = node_find_replica(node, group->id);
+    if (here == NULL || replica != NULL)
         return NULL;
     status->group = group->id;
     status->replica = here->id;
-    /* Only `init` builds replicas of the placement group. It gives the node its map at the same
-     * time, so a node that has a map had the replica, too. */
-    return group->id == CLUSTER_PLACEMENT_GROUP || here->used ? node_lost_text() : is_built;
+    status->lost = node_replica_is_lost(node, group);
+    return status->lost ? node_lost_text() : is_built;
 }
 
 struct status_message {
@@ -185,6 +185,7 @@ struct status_message {
     Torc__Wire__ReplicaStatus **pointers;
     Torc__Wire__Ballot *ballots;
     struct status_moves *moves;
+    struct node_repair_status *repairs;
     size_t count, capacity;
 };
 
@@ -196,8 +197,12 @@ static void fill_replicas(const struct shard_node *node, struct status_message *
         torc__wire__replica_status__init(status);
         status->group = replica->group;
         status->replica = replica->replica;
-        if (replica->state == NODE_REPLICA_RUNNING) {
+        status->lost = replica->trouble_stays;
+        if (replica->consensus != NULL) {
             fill_consensus(replica, status, &message->ballots[message->count]);
+            node_status_of_repair(node, replica, &message->repairs[message->count], status);
+        }
+        if (replica->state == NODE_REPLICA_RUNNING) {
             fill_state(replica, status);
             fill_moves(node, replica, &message->moves[message->count], status);
         }
@@ -308,6 +313,7 @@ void node_handle_status(struct shard_node *node, uint64_t route,
         message.list = base_alloc(allocator, capacity * sizeof(*message.list));
         message.pointers = base_alloc(allocator, capacity * sizeof(Torc__Wire__ReplicaStatus *));
         message.ballots = base_alloc(allocator, capacity * sizeof(*message.ballots));
+        message.repairs = base_alloc(allocator, capacity * sizeof(*message.repairs));
         message.moves = base_alloc_zero(allocator, capacity * sizeof(*message.moves));
     }
     fill_replicas(node, &message);
@@ -336,12 +342,15 @@ void node_handle_status(struct shard_node *node, uint64_t route,
     reply.level_min = TORC_LEVEL_MIN;
     reply.level_max = TORC_LEVEL_MAX;
     reply.level = node->level.stored;
+    struct node_peers_status peers;
+    node_status_of_peers(node, &peers, &reply);
     struct status_rows *rows = rows_new(node, request->vnode_rows);
     reply.vnode_rows = rows == NULL ? NULL : &rows->message;
     node_send(node, 0, route, WIRE_TYPE_STATUS, &reply.base, base_bytes_of(NULL, 0));
     base_free(allocator, rows, sizeof(*rows));
     for (size_t i = 0; i < message.count; i++)
         free_moves(node, &message.moves[i]);
+    base_free(allocator, message.repairs, capacity * sizeof(*message.repairs));
     base_free(allocator, message.moves, capacity * sizeof(*message.moves));
     base_free(allocator, message.list, capacity * sizeof(*message.list));
     base_free(allocator, message.pointers, capacity * sizeof(Torc__Wire__ReplicaStatus *));

@@ -14,20 +14,41 @@ void shard_node_log_facts(struct shard_node *node, uint64_t bytes, uint64_t batc
     node->log_is_large = bytes > node->config.log_size_max;
 }
 
+static uint64_t lower(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+/* Returns the last slot that a log which is too large may drop. A replica that lacks it will write a
+ * snapshot over its state, so a majority must have it without that one. */
+static uint64_t droppable_slot(const struct shard_node *node, const struct node_replica *replica,
+                               const struct consensus_info *info)
+{
+    if (node->map.feature_level < CLUSTER_LEVEL_MEMBERS || TORC_MUTANT(TRIM_BY_OWN_STATE))
+        return UINT64_MAX; /* No replica gives up its state. */
+    /* A snapshot is of no use without the entries after it. They may double the log. */
+    if (node->log_bytes / 2 < node->config.log_size_max)
+        return lower(info->majority_floor, node_snapshots_out_slot(node, replica));
+    return info->majority_floor;
+}
+
 /* Returns the slot up to which the log may drop the replica's entries. They must be in the flushed
- * state, and every voter must have them. While the log is too large, a quarter of the flushed
- * entries that a voter lacks goes too, oldest first: a voter that lags only a little finds what it
- * still needs, and one that lags more needs a rebuild. */
+ * state, and every member must have them. While the log is too large, a quarter of the other
+ * entries goes too, oldest first: a member that lags only a little finds what it still needs, and
+ * one that lags more gets a snapshot. */
 static uint64_t trim_slot(const struct shard_node *node, const struct node_replica *replica)
 {
     struct consensus_info info;
     shard_group_info(replica->consensus, &info);
+    if (info.floor <= replica->trimmed && !node->log_is_large)
+        return replica->trimmed;
     uint64_t flushed = node_replica_flushed(replica);
     uint64_t slot = flushed < info.floor && !TORC_MUTANT(TRIM_BEFORE_FLUSH) ? flushed : info.floor;
     if (slot < replica->trimmed)
         slot = replica->trimmed;
-    if (node->log_is_large && flushed > slot)
-        slot += (flushed - slot) / 4;
+    uint64_t last = lower(flushed, droppable_slot(node, replica, &info));
+    if (node->log_is_large && last > slot)
+        slot += (last - slot + 3) / 4;
     return slot;
 }
 
@@ -46,7 +67,7 @@ void node_trim_turn(struct shard_node *node)
     }
     if (node->now_ms < node->trim_at_ms)
         return;
-    node->trim_at_ms = node->now_ms + NODE_TRIM_INTERVAL_MS;
+    node->trim_at_ms = node_next_tick(node, NODE_TRIM_INTERVAL_MS);
     for (size_t i = 0; i < node->replica_count; i++) {
         struct node_replica *replica = node->replicas[i];
         if (replica->state != NODE_REPLICA_RUNNING)

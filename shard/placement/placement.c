@@ -252,7 +252,7 @@ uint32_t shard_placement_leader_node(const struct shard_placement *placement)
 {
     struct consensus_info info;
     shard_group_info(placement->group, &info);
-    return shard_group_node_of(placement->group, info.leader);
+    return info.leader_node;
 }
 
 static bool leads_at(const struct consensus_info *info, struct base_ballot ballot)

@@ -594,8 +594,7 @@ static const char *open_advice(enum torc_status status)
     case TORC_IO:
         return "the disk or the directory's permissions are at fault";
     default:
-        return "the state is damaged, and this version cannot have it rebuilt from the other "
-               "replicas";
+        return "the state is damaged, and `torc-admin node replace` rebuilds it on a new node";
     }
 }
 

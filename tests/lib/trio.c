@@ -263,7 +263,7 @@ static void disk_load(struct trio *trio, struct trio_host *host, const struct sh
                                                   .ballot = found->ballot,
                                                   .origin = found->origin,
                                                   .kind = (enum consensus_entry_kind)found->tag};
-        if (entries[count].kind == CONSENSUS_VALUE)
+        if (consensus_entry_has_value(entries[count].kind))
             entries[count].value = base_buffer_copy(&host->pool, found->payload);
         count++;
     }

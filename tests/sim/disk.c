@@ -247,9 +247,9 @@ static bool load(struct sim *sim, struct sim_host *host, const struct shard_load
                                                   .ballot = record.ballot,
                                                   .origin = record.origin,
                                                   .kind = (enum consensus_entry_kind)record.tag};
-        if (entries[count].kind == CONSENSUS_VALUE)
+        if (consensus_entry_has_value(entries[count].kind))
             entries[count].value = base_buffer_copy(&host->pool, record.payload);
-        if (entries[count].kind == CONSENSUS_VALUE && entries[count].value == NULL)
+        if (consensus_entry_has_value(entries[count].kind) && entries[count].value == NULL)
             break; /* The pool is full: the node gets what was read so far. */
         count++;
     }

@@ -31,7 +31,7 @@ static void fuzz_consensus(struct base_bytes bytes, struct base_bytes payload)
         TORC_ASSERT(payload_at <= payload.size);
         for (uint32_t e = 0; e < message.entry_count; e++) {
             TORC_ASSERT(message.entries[e].slot > (e == 0 ? 0 : message.entries[e - 1].slot));
-            TORC_ASSERT((message.entries[e].kind == CONSENSUS_VALUE) ==
+            TORC_ASSERT(consensus_entry_has_value(message.entries[e].kind) ==
                         (message.entries[e].value != NULL));
         }
         taken = payload_at;

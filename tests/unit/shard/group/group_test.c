@@ -266,8 +266,8 @@ Test(group, members_are_known)
     uint32_t nodes[CONSENSUS_MEMBERS_MAX];
     cr_assert_eq(shard_group_voters(rig.group, nodes), 3);
     cr_assert_eq(nodes[2], 3);
-    cr_assert_eq(shard_group_node_of(rig.group, 2), 2);
-    cr_assert_eq(shard_group_node_of(rig.group, 99), 0);
+    cr_assert_eq(shard_group_member_on(rig.group, 2)->replica, 2);
+    cr_assert_null(shard_group_member_on(rig.group, 99));
     cr_assert_eq(shard_group_id(rig.group), RIG_GROUP);
     cr_assert_eq(shard_group_replica(rig.group), 1);
     end(&rig);

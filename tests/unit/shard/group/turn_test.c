@@ -103,7 +103,7 @@ Test(turn, a_batch_holds_its_buffers)
     struct store_record mark = {.kind = STORE_RECORD_MARK, .group = 1, .replica = 1, .slot = 1};
     shard_log_batch_add(&batch, allocator, &entry, buffer);
     shard_log_batch_add(&batch, allocator, &mark, NULL);
-    shard_log_batch_part(&batch, allocator, 1, 5);
+    shard_log_batch_part(&batch, allocator, (struct shard_batch_part){1, 7, 5});
     base_buffer_unref(buffer);
     cr_assert_eq(pool.buffer_count, 1);
     cr_assert_eq(batch.record_count, 2);

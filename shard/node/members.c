@@ -1,0 +1,135 @@
+/*
+ * Changes the members of the groups that are led here as the map wants (member_step.h), and tells
+ * the placement group what their logs say.
+ */
+#include "base/assert.h"
+#include "shard/node/member_step.h"
+#include "shard/node/node_int.h"
+
+enum {
+    BUSY_INTERVAL_MS = 100,
+    IDLE_INTERVAL_MS = 1000,
+    REPORTS_MAX = 256, /* Groups in one message. */
+    LAG_WINDOW_SHARE =
+        4, /* A learner may lag by this part of the window when it becomes a voter. */
+};
+
+struct reports {
+    Torc__Wire__Group groups[REPORTS_MAX], *pointers[REPORTS_MAX];
+    struct node_members_message members[REPORTS_MAX];
+    size_t count;
+};
+
+void node_members_message(const struct consensus_members *members,
+                          struct node_members_message *ret_message)
+{
+    ret_message->count = members->count;
+    for (uint32_t i = 0; i < members->count; i++) {
+        Torc__Wire__Replica *replica = ret_message->pointers[i] = &ret_message->list[i];
+        torc__wire__replica__init(replica);
+        replica->id = members->list[i].replica;
+        replica->node = members->list[i].node;
+        replica->voter = members->list[i].voter;
+    }
+}
+
+static void add_report(struct reports *reports, const struct node_replica *replica,
+                       uint64_t applied)
+{
+    const struct consensus_members *members = shard_group_applied_members(replica->consensus);
+    size_t at = reports->count++;
+    Torc__Wire__Group *group = reports->pointers[at] = &reports->groups[at];
+    node_members_message(members, &reports->members[at]);
+    torc__wire__group__init(group);
+    group->id = replica->group;
+    group->order = members->order;
+    group->reported_slot = applied;
+    group->replicas = reports->members[at].pointers;
+    group->n_replicas = members->count;
+}
+
+static void send_reports(struct shard_node *node, struct reports *reports)
+{
+    Torc__Wire__ReportMembers report = TORC__WIRE__REPORT_MEMBERS__INIT;
+    report.groups = reports->pointers;
+    report.n_groups = reports->count;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_REPORT_MEMBERS;
+    place.report_members = &report;
+    node_place(node, node_place_target(node), &place);
+}
+
+/* Takes the next step. Returns what the group waits for, or NULL. */
+static const char *advance(struct shard_node *node, struct node_replica *replica,
+                           const struct cluster_map_group *wanted,
+                           const struct consensus_info *info)
+{
+    struct consensus_progress progress[CONSENSUS_MEMBERS_MAX];
+    shard_group_progress(replica->consensus, progress);
+    uint64_t lag_max = node->config.timing.window_entries_max / LAG_WINDOW_SHARE + 1;
+    struct shard_member_step step = shard_member_step(&(struct shard_member_facts){
+        .leader = replica->replica,
+        .wanted = wanted,
+        .members = shard_group_members(replica->consensus),
+        .progress = progress,
+        .caught_up_slot = info->chosen > lag_max ? info->chosen - lag_max : 1});
+    if (step.action == SHARD_MEMBERS_STAY)
+        return step.obstacle;
+    if (step.action == SHARD_MEMBERS_HAND_OVER)
+        return node_hand_over(node, replica, NODE_REPLICA_LEAVES)
+                   ? NULL
+                   : "no other voter can take over from the leader";
+    enum torc_status status =
+        shard_group_change(replica->consensus, &step.members, node->pool, node->now_ms);
+    replica->dirty = true;
+    return status == TORC_CONDITION ? "the voters that answer would be no majority after the change"
+                                    : NULL;
+}
+
+static bool is_changing(const struct cluster_map_group *group)
+{
+    for (uint32_t i = 0; i < group->replica_count && group->order > 0; i++) {
+        if (!group->replicas[i].voter || group->replicas[i].fate != CLUSTER_STAYS)
+            return true;
+    }
+    return false;
+}
+
+uint64_t node_members_turn(struct shard_node *node)
+{
+    if (node->now_ms < node->members_at_ms)
+        return node->members_at_ms;
+    struct reports *reports = NULL;
+    bool changed_before = node->members_change;
+    node->members_change = false;
+    for (uint32_t g = 0; g < node->map.group_count; g++) {
+        const struct cluster_map_group *wanted = &node->map.groups[g];
+        struct node_replica *replica =
+            wanted->order == 0 ? NULL : node_find_replica(node, wanted->id);
+        struct consensus_info info;
+        node->members_change |= is_changing(wanted);
+        if (replica == NULL || replica->state != NODE_REPLICA_RUNNING)
+            continue;
+        shard_group_info(replica->consensus, &info);
+        replica->change_obstacle = NULL;
+        if (!info.serving || info.changing)
+            continue;
+        replica->change_obstacle = advance(node, replica, wanted, &info);
+        if (!shard_members_are_news(shard_group_applied_members(replica->consensus), wanted))
+            continue;
+        if (reports == NULL) {
+            reports = base_alloc(node->allocator, sizeof(*reports));
+            reports->count = 0;
+        }
+        if (reports->count < REPORTS_MAX)
+            add_report(reports, replica, info.applied);
+    }
+    if (node->members_change && !changed_before)
+        node->map_at_ms = node->now_ms;
+    if (reports != NULL)
+        send_reports(node, reports);
+    base_free(node->allocator, reports, sizeof(*reports));
+    node->members_at_ms =
+        node_next_tick(node, node->members_change ? BUSY_INTERVAL_MS : IDLE_INTERVAL_MS);
+    return node->members_at_ms;
+}

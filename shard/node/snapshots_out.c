@@ -1,0 +1,191 @@
+/*
+ * Sends snapshots to replicas that ask for them, all within one rate.
+ *
+ * A node that serves no client sends as fast as its receivers write. Otherwise it sends small chunks
+ * at a rate that follows its processors, because a client's request may wait behind each chunk.
+ */
+#include "base/assert.h"
+#include "shard/node/node_int.h"
+
+enum {
+    CLIENTS_RECENT_MS = 1000,
+    CLIENTS_CHUNK_DIVISOR = 4,
+    RATE_BESIDE_CLIENTS = 4 << 20, /* Bytes a second for each processor. */
+    BURST_US = 2000, /* The sender may make up for so much time in which it sent nothing. */
+};
+
+void node_send_snapshot(struct shard_node *node, const struct node_replica *from,
+                        struct node_remote to, const struct snapshot_message *message)
+{
+    Torc__Wire__Snapshot body = TORC__WIRE__SNAPSHOT__INIT;
+    body.group = from->group;
+    body.type = message->type;
+    body.from = from->replica;
+    body.to = to.replica;
+    body.slot = message->slot;
+    body.offset = message->offset;
+    body.limit = message->limit;
+    node_send(node, to.node, 0, WIRE_TYPE_SNAPSHOT, &body.base, message->bytes);
+}
+
+static uint64_t slot_of(const struct node_sending *sending)
+{
+    return snapshot_sender_offer(sending->sender).slot;
+}
+
+static void end_sending(struct shard_node *node, struct node_sending *sending)
+{
+    snapshot_sender_free(sending->sender);
+    *sending = node->out.list[--node->out.count];
+}
+
+static struct node_sending *find_sending(struct shard_node *node, const struct node_replica *from,
+                                         uint64_t to)
+{
+    for (size_t i = 0; i < node->out.count; i++) {
+        if (node->out.list[i].from == from && node->out.list[i].to.replica == to)
+            return &node->out.list[i];
+    }
+    return NULL;
+}
+
+/* Takes a snapshot of `slot_min` or later. NULL: not now, and the receiver asks again. */
+static struct node_sending *begin_sending(struct shard_node *node, struct node_replica *from,
+                                          struct node_remote to, uint64_t slot_min)
+{
+    struct snapshot_start start;
+    if (node->out.count == NODE_SENDINGS_MAX || from->state != NODE_REPLICA_RUNNING ||
+        shard_group_trouble(from->consensus) != TORC_OK ||
+        snapshot_start_read(node->kv, from->group, &start) != TORC_OK ||
+        start.state.slot < slot_min)
+        return NULL;
+    start.members = *shard_group_applied_members(from->consensus);
+    struct node_sending *sending = &node->out.list[node->out.count++];
+    *sending = (struct node_sending){
+        .from = from,
+        .to = to,
+        .sender = snapshot_sender_new(node->allocator, node->kv, from->group, &start)};
+    return sending;
+}
+
+static void answer_want(struct shard_node *node, struct node_replica *replica,
+                        struct node_remote asker, uint64_t slot_min)
+{
+    struct node_sending *sending = find_sending(node, replica, asker.replica);
+    if (sending != NULL && (slot_of(sending) < slot_min || slot_of(sending) < replica->trimmed)) {
+        end_sending(node, sending);
+        sending = NULL;
+    }
+    if (sending == NULL)
+        sending = begin_sending(node, replica, asker, slot_min);
+    if (sending == NULL)
+        return;
+    sending->heard_ms = node->now_ms;
+    struct snapshot_message offer = snapshot_sender_offer(sending->sender);
+    node_send_snapshot(node, replica, asker, &offer);
+}
+
+enum torc_status node_snapshots_out_receive(struct shard_node *node, struct node_replica *replica,
+                                            struct node_remote asker,
+                                            const struct snapshot_message *message)
+{
+    if (message->type == SNAPSHOT_WANT) {
+        answer_want(node, replica, asker, message->slot);
+        return TORC_OK;
+    }
+    struct node_sending *sending = find_sending(node, replica, asker.replica);
+    bool holds = sending != NULL && slot_of(sending) == message->slot;
+    if (message->type == SNAPSHOT_RESEND) {
+        struct snapshot_message answer = {.type = SNAPSHOT_GONE, .slot = message->slot};
+        if (holds)
+            answer = snapshot_sender_offer(sending->sender);
+        node_send_snapshot(node, replica, asker, &answer);
+    }
+    if (!holds)
+        return TORC_OK;
+    sending->heard_ms = node->now_ms;
+    if (message->type != SNAPSHOT_DONE)
+        return snapshot_sender_receive(sending->sender, message);
+    end_sending(node, sending);
+    return TORC_OK;
+}
+
+/* ---- The turn ---- */
+
+static bool serves_clients(const struct shard_node *node)
+{
+    return node->request_ms != 0 && node->now_ms - node->request_ms < CLIENTS_RECENT_MS;
+}
+
+/* Bytes a second. 0: no limit. */
+static uint64_t rate(const struct shard_node *node)
+{
+    if (node->config.rebuild_rate_max != 0 || !serves_clients(node))
+        return node->config.rebuild_rate_max;
+    uint64_t processors = node->turn.processors.count;
+    return RATE_BESIDE_CLIENTS * (processors == 0 ? 1 : processors);
+}
+
+static void send_chunk(struct shard_node *node, struct node_sending *sending)
+{
+    struct snapshot_message chunk;
+    size_t size = node->config.snapshot_chunk_bytes;
+    if (serves_clients(node))
+        size = size / CLIENTS_CHUNK_DIVISOR + 1;
+    if (snapshot_sender_chunk(sending->sender, size, &chunk) != TORC_OK) {
+        end_sending(node, sending);
+        return;
+    }
+    node_send_snapshot(node, sending->from, sending->to, &chunk);
+    uint64_t now_us = node->now_ms * 1000, bytes_per_second = rate(node);
+    if (node->out.next_us + BURST_US < now_us)
+        node->out.next_us = now_us - BURST_US;
+    if (bytes_per_second != 0)
+        node->out.next_us += chunk.bytes.size * UINT64_C(1000000) / bytes_per_second;
+}
+
+/* Returns the position of the next sender with a chunk, taking them in turn; `count` if none has. */
+static size_t next_sending(const struct node_sendings *out)
+{
+    for (size_t i = 1; i <= out->count; i++) {
+        size_t at = (out->last + i) % out->count;
+        if (snapshot_sender_has_chunk(out->list[at].sender))
+            return at;
+    }
+    return out->count;
+}
+
+uint64_t node_snapshots_out_turn(struct shard_node *node)
+{
+    struct node_sendings *out = &node->out;
+    for (size_t i = out->count; i-- > 0;) {
+        if (node->now_ms - out->list[i].heard_ms >= SNAPSHOT_SILENCE_MS)
+            end_sending(node, &out->list[i]);
+    }
+    size_t at = next_sending(out);
+    if (at < out->count && out->next_us / 1000 <= node->now_ms) {
+        out->last = at;
+        send_chunk(node, &out->list[at]);
+    }
+    if (next_sending(out) == out->count)
+        return UINT64_MAX;
+    return out->next_us / 1000 > node->now_ms ? out->next_us / 1000 : node->now_ms;
+}
+
+uint64_t node_snapshots_out_slot(const struct shard_node *node, const struct node_replica *replica)
+{
+    uint64_t slot = UINT64_MAX;
+    for (size_t i = 0; i < node->out.count; i++) {
+        if (node->out.list[i].from == replica && slot_of(&node->out.list[i]) < slot)
+            slot = slot_of(&node->out.list[i]);
+    }
+    return slot;
+}
+
+void node_snapshots_out_end(struct shard_node *node, const struct node_replica *replica)
+{
+    for (size_t i = node->out.count; i-- > 0;) {
+        if (node->out.list[i].from == replica)
+            end_sending(node, &node->out.list[i]);
+    }
+}

@@ -1,0 +1,77 @@
+/*
+ * The parts of a node's status that are about rebuilds, members and peers.
+ */
+#include "ring/token.h"
+#include "shard/node/node_int.h"
+
+/* Rows arrive in the order of their tokens, and vnodes are about equal in size. */
+static uint32_t written_per_mille(const struct cluster_map *map, uint32_t group,
+                                  const struct snapshot_progress *progress)
+{
+    uint64_t token;
+    struct base_bytes key;
+    if (progress->last_key.size == 0)
+        return 0;
+    if (!shard_key_is_data(progress->last_key, &group) ||
+        shard_key_data_read(progress->last_key, &token, &key) != TORC_OK)
+        return 1000;
+    uint32_t current = ring_vnode(token, map->vnode_bits), owned = 0, written = 0;
+    for (uint32_t vnode = 0; vnode < UINT32_C(1) << map->vnode_bits; vnode++) {
+        owned += map->owners[vnode] == group;
+        written += map->owners[vnode] == group && vnode < current;
+    }
+    return owned == 0 ? 0 : 1000 * written / owned;
+}
+
+void node_status_of_repair(const struct shard_node *node, const struct node_replica *replica,
+                           struct node_repair_status *memory, Torc__Wire__ReplicaStatus *status)
+{
+    if (status->role == CONSENSUS_LEADER) {
+        node_members_message(shard_group_members(replica->consensus), &memory->members);
+        status->members = memory->members.pointers;
+        status->n_members = memory->members.count;
+        if (replica->change_obstacle != NULL)
+            status->change_obstacle = (char *)(uintptr_t)replica->change_obstacle;
+    }
+    if (!replica->rebuild.is_needed)
+        return;
+    Torc__Wire__Rebuild *rebuild = status->rebuild = &memory->rebuild;
+    torc__wire__rebuild__init(rebuild);
+    if (replica->rebuild.install == NULL)
+        return;
+    const struct snapshot_progress *progress = snapshot_install_progress(replica->rebuild.install);
+    rebuild->from_node = replica->rebuild.sender.node;
+    rebuild->bytes = progress->bytes;
+    rebuild->per_mille = written_per_mille(&node->map, replica->group, progress);
+    rebuild->running_ms = node->now_ms - progress->began_ms;
+}
+
+void node_status_of_peers(const struct shard_node *node, struct node_peers_status *memory,
+                          Torc__Wire__StatusReply *reply)
+{
+    static const char removed[] =
+        "it was removed from the cluster: stop it, and delete its data directory";
+    reply->replace_after_ms = node->config.replace_after_ms;
+    if (node->map.feature_level < CLUSTER_LEVEL_MEMBERS)
+        return; /* Without pulses, silence means nothing. */
+    if (cluster_map_find_node(&node->map, node->config.id) == NULL) {
+        reply->trouble = (char *)(uintptr_t)removed;
+        return;
+    }
+    reply->disk_ms = node->pulse.disk_ms;
+    reply->link_ms = node->pulse.link_ms;
+    reply->slow = node->pulse.is_slow;
+    reply->silent_peers = memory->pointers;
+    uint32_t nodes[CLUSTER_MAP_NODES_MAX] = {node->config.id};
+    for (size_t i = 0; i < node->peer_count; i++) {
+        Torc__Wire__SilentPeer *silent = &memory->list[i];
+        torc__wire__silent_peer__init(silent);
+        silent->node = nodes[i + 1] = node->peers[i].id;
+        silent->silent_ms = node->now_ms - node->peers[i].heard_ms;
+        if (silent->silent_ms >= NODE_SILENT_MS)
+            memory->pointers[reply->n_silent_peers++] = silent;
+    }
+    reply->clock_ahead_ms =
+        (int64_t)shard_clocks_median(&node->clocks, nodes, 1, node->now_ms) -
+        (int64_t)shard_clocks_median(&node->clocks, nodes, node->map.node_count, node->now_ms);
+}

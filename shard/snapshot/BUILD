@@ -1,0 +1,20 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+load("//:torc.bzl", "TORC_CORE_COPTS")
+
+# Copies the state of a group from one replica to another. Pure.
+cc_library(
+    name = "snapshot",
+    srcs = glob(["*.c"]),
+    hdrs = glob(["*.h"]),
+    copts = TORC_CORE_COPTS,
+    visibility = [
+        "//shard/node:__pkg__",
+        "//tests:__subpackages__",
+    ],
+    deps = [
+        "//base",
+        "//paxos",
+        "//shard/machine",
+        "//store:kv",
+    ],
+)

@@ -1,0 +1,282 @@
+#include "shard/snapshot/install.h"
+
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/mutant.h"
+#include "shard/machine/flushed.h"
+#include "shard/snapshot/rows.h"
+
+enum {
+    CLEAR_INTERVAL_MS = 1,
+    STORE_RETRY_MS = 5,
+    FLUSH_POLL_MS = 20,
+    RESEND_MS_MAX = SNAPSHOT_SILENCE_MS / 4,
+    WAITING_MAX = 64,
+};
+
+struct snapshot_install {
+    const struct base_allocator *allocator;
+    struct store_kv *kv;
+    struct snapshot_install_config config;
+    struct snapshot_progress progress;
+    struct snapshot_walk old_rows;
+    struct snapshot_key last_key;
+    struct store_batch *batch;
+    /* Copies of chunks that came too early, or that the store was too busy to take. */
+    struct snapshot_message waiting[WAITING_MAX];
+    size_t waiting_count;
+    bool store_is_busy;
+    bool has_news; /* The sender has not been told of the newest rows that are written. */
+    uint64_t heard_ms, resend_at_ms;
+    uint32_t
+        resend_ms; /* Doubles while nothing arrives, so that repeats do not fill a slow link. */
+};
+
+enum torc_status snapshot_install_new(const struct snapshot_install_config *config,
+                                      const struct snapshot_message *offer, struct store_kv *kv,
+                                      const struct base_allocator *allocator, uint64_t now_ms,
+                                      struct snapshot_install **ret_install)
+{
+    struct snapshot_start start = {.installed = offer->slot};
+    struct base_bytes bytes = offer->bytes;
+    if (bytes.size < SHARD_STATE_SIZE ||
+        shard_state_read(base_bytes_of(bytes.data, SHARD_STATE_SIZE), &start.state) != TORC_OK ||
+        consensus_members_read(
+            base_bytes_of(bytes.data + SHARD_STATE_SIZE, bytes.size - SHARD_STATE_SIZE),
+            &start.members) != TORC_OK ||
+        start.state.installing || start.state.slot != offer->slot || offer->slot > INT64_MAX)
+        return TORC_MALFORMED;
+    if (offer->slot <= config->applied)
+        return TORC_STALE;
+    struct snapshot_install *install = base_alloc(allocator, sizeof(*install));
+    *install = (struct snapshot_install){
+        .allocator = allocator,
+        .kv = kv,
+        .config = *config,
+        .progress = {.stage = SNAPSHOT_MARKING, .start = start, .began_ms = now_ms},
+        .old_rows = {.allocator = allocator, .kv = kv, .group = config->group},
+        .batch = store_batch_new(allocator),
+        .heard_ms = now_ms,
+        .resend_ms = config->resend_ms,
+    };
+    *ret_install = install;
+    return TORC_OK;
+}
+
+static void drop_waiting(struct snapshot_install *install, size_t i)
+{
+    struct base_bytes bytes = install->waiting[i].bytes;
+    base_free(install->allocator, (void *)(uintptr_t)bytes.data, bytes.size + 1);
+    install->waiting[i] = install->waiting[--install->waiting_count];
+}
+
+void snapshot_install_free(struct snapshot_install *install)
+{
+    if (install == NULL)
+        return;
+    while (install->waiting_count > 0)
+        drop_waiting(install, 0);
+    snapshot_walk_fini(&install->old_rows);
+    snapshot_key_fini(&install->last_key, install->allocator);
+    store_batch_free(install->batch);
+    base_free(install->allocator, install, sizeof(*install));
+}
+
+/* ---- Chunks ---- */
+
+/* Puts the rows into the batch. False: they are not ascending rows of the group after *last_key. */
+static bool put_rows(struct snapshot_install *install, struct base_bytes rest,
+                     struct base_bytes *last_key)
+{
+    while (rest.size >= SNAPSHOT_ROW_HEAD_SIZE) {
+        uint64_t key_size = base_get_le32(rest.data), value_size = base_get_le32(rest.data + 4);
+        uint64_t size = SNAPSHOT_ROW_HEAD_SIZE + key_size + value_size;
+        if (size > rest.size)
+            return false;
+        struct base_bytes key = base_bytes_of(rest.data + SNAPSHOT_ROW_HEAD_SIZE, key_size);
+        if (!snapshot_key_is_of(key, install->config.group) || snapshot_key_is_start(key) ||
+            base_bytes_compare(key, *last_key) <= 0)
+            return false;
+        store_batch_put(install->batch, key, base_bytes_of(key.data + key_size, value_size));
+        *last_key = key;
+        rest = base_bytes_of(rest.data + size, rest.size - size);
+    }
+    return rest.size == 0;
+}
+
+/* Writes the next chunk of the stream. TORC_MALFORMED. TORC_BUSY: the store did not take it. */
+static enum torc_status write_chunk(struct snapshot_install *install,
+                                    const struct snapshot_message *chunk)
+{
+    struct snapshot_progress *progress = &install->progress;
+    struct base_bytes last_key = progress->last_key;
+    bool is_last = chunk->type == SNAPSHOT_LAST_ROWS;
+    store_batch_clear(install->batch);
+    if (!put_rows(install, chunk->bytes, &last_key) || (chunk->bytes.size == 0 && !is_last))
+        return TORC_MALFORMED;
+    if (is_last || TORC_MUTANT(SNAPSHOT_HALF_IS_WHOLE)) {
+        struct snapshot_start start = progress->start;
+        if (TORC_MUTANT(SNAPSHOT_WITHOUT_MEMBERS))
+            start.members.count = 0;
+        snapshot_start_put(install->batch, install->config.group, &start);
+    }
+    install->store_is_busy = store_kv_write(install->kv, install->batch) != TORC_OK;
+    if (install->store_is_busy)
+        return TORC_BUSY;
+    if (chunk->bytes.size > 0)
+        snapshot_key_set(&install->last_key, install->allocator, last_key);
+    progress->last_key = base_bytes_of(install->last_key.data, install->last_key.size);
+    progress->bytes = chunk->offset + chunk->bytes.size;
+    if (is_last)
+        progress->stage = SNAPSHOT_FLUSHING;
+    install->has_news = true;
+    return TORC_OK;
+}
+
+static void keep_waiting(struct snapshot_install *install, const struct snapshot_message *chunk)
+{
+    for (size_t i = 0; i < install->waiting_count; i++) {
+        if (install->waiting[i].offset == chunk->offset)
+            return;
+    }
+    if (install->waiting_count == WAITING_MAX)
+        return;
+    uint8_t *copy = base_alloc(install->allocator, chunk->bytes.size + 1);
+    if (chunk->bytes.size > 0)
+        memcpy(copy, chunk->bytes.data, chunk->bytes.size);
+    install->waiting[install->waiting_count] = *chunk;
+    install->waiting[install->waiting_count++].bytes.data = copy;
+}
+
+static void write_waiting(struct snapshot_install *install)
+{
+    size_t i = 0;
+    while (i < install->waiting_count && install->progress.stage == SNAPSHOT_RECEIVING) {
+        const struct snapshot_message *chunk = &install->waiting[i];
+        if (chunk->offset > install->progress.bytes) {
+            i++;
+            continue;
+        }
+        if (chunk->offset == install->progress.bytes && write_chunk(install, chunk) == TORC_BUSY)
+            return;
+        drop_waiting(install, i);
+        i = 0;
+    }
+}
+
+enum torc_status snapshot_install_receive(struct snapshot_install *install,
+                                          const struct snapshot_message *message, uint64_t now_ms)
+{
+    struct snapshot_progress *progress = &install->progress;
+    if (message->slot != progress->start.state.slot || progress->stage >= SNAPSHOT_FLUSHING)
+        return TORC_OK;
+    install->heard_ms = progress->wake_at_ms = now_ms;
+    if (message->type == SNAPSHOT_GONE)
+        progress->stage = SNAPSHOT_FAILED;
+    if (message->type == SNAPSHOT_OFFER || progress->stage != SNAPSHOT_RECEIVING ||
+        message->offset < progress->bytes ||
+        message->offset - progress->bytes >= install->config.window_bytes)
+        return TORC_OK;
+    bool is_next = message->offset == progress->bytes || TORC_MUTANT(SNAPSHOT_GAP_TAKEN);
+    enum torc_status status = is_next ? write_chunk(install, message) : TORC_BUSY;
+    if (status != TORC_BUSY)
+        return status;
+    keep_waiting(install, message);
+    return TORC_OK;
+}
+
+/* ---- The turn ---- */
+
+static void write_marker(struct snapshot_install *install)
+{
+    const struct snapshot_start marker = {
+        .state = {.slot = install->config.applied, .installing = true}};
+    store_batch_clear(install->batch);
+    snapshot_start_put(install->batch, install->config.group, &marker);
+    install->store_is_busy =
+        !TORC_MUTANT(SNAPSHOT_UNMARKED) && store_kv_write(install->kv, install->batch) != TORC_OK;
+    if (!install->store_is_busy)
+        install->progress.stage = SNAPSHOT_CLEARING;
+}
+
+static void clear(struct snapshot_install *install, uint64_t *freed_bytes)
+{
+    enum torc_status status =
+        TORC_MUTANT(SNAPSHOT_OLD_ROWS_KEPT)
+            ? TORC_NOT_FOUND
+            : snapshot_walk_delete(&install->old_rows, true /* keep_start */, freed_bytes);
+    install->store_is_busy = status == TORC_BUSY;
+    if (status == TORC_DAMAGED)
+        install->progress.stage = SNAPSHOT_FAILED;
+    if (status != TORC_NOT_FOUND)
+        return;
+    install->progress.stage = SNAPSHOT_RECEIVING;
+    install->resend_at_ms = 0;
+    install->resend_ms = install->config.resend_ms;
+}
+
+/* Makes the message that is due, if any. A RESEND without room only keeps the sender waiting. */
+static bool ask(struct snapshot_install *install, uint64_t now_ms,
+                struct snapshot_message *ret_message)
+{
+    const struct snapshot_progress *progress = &install->progress;
+    bool has_room = progress->stage == SNAPSHOT_RECEIVING && !install->store_is_busy;
+    struct snapshot_message message = {.slot = progress->start.state.slot,
+                                       .offset = progress->bytes,
+                                       .limit = progress->bytes +
+                                                (has_room ? install->config.window_bytes : 0)};
+    if (install->has_news) {
+        message.type = progress->stage == SNAPSHOT_RECEIVING ? SNAPSHOT_PULL : SNAPSHOT_DONE;
+        install->resend_ms = install->config.resend_ms;
+    } else if (progress->stage < SNAPSHOT_FLUSHING && now_ms >= install->resend_at_ms) {
+        message.type = SNAPSHOT_RESEND;
+        message.bytes = progress->last_key;
+    } else {
+        return false;
+    }
+    if (install->resend_ms > RESEND_MS_MAX)
+        install->resend_ms = RESEND_MS_MAX;
+    install->resend_at_ms = now_ms + install->resend_ms;
+    install->resend_ms *= 2;
+    install->has_news = false;
+    *ret_message = message;
+    return true;
+}
+
+bool snapshot_install_turn(struct snapshot_install *install, uint64_t now_ms, uint64_t *freed_bytes,
+                           struct snapshot_message *ret_message)
+{
+    struct snapshot_progress *progress = &install->progress;
+    if (now_ms < progress->wake_at_ms)
+        return false;
+    install->store_is_busy = false;
+    if (progress->stage == SNAPSHOT_MARKING)
+        write_marker(install);
+    else if (progress->stage == SNAPSHOT_CLEARING)
+        clear(install, freed_bytes);
+    else if (progress->stage == SNAPSHOT_RECEIVING)
+        write_waiting(install);
+    else if (progress->stage == SNAPSHOT_FLUSHING &&
+             (shard_state_flushed_slot(install->kv, install->config.group) ==
+                  progress->start.state.slot ||
+              TORC_MUTANT(SNAPSHOT_UNFLUSHED)))
+        progress->stage = SNAPSHOT_INSTALLED;
+    if (progress->stage < SNAPSHOT_FLUSHING && now_ms - install->heard_ms >= SNAPSHOT_SILENCE_MS)
+        progress->stage = SNAPSHOT_FAILED;
+
+    bool asks = ask(install, now_ms, ret_message);
+    if (install->store_is_busy)
+        progress->wake_at_ms = now_ms + STORE_RETRY_MS;
+    else if (progress->stage == SNAPSHOT_RECEIVING)
+        progress->wake_at_ms = install->resend_at_ms;
+    else
+        progress->wake_at_ms =
+            now_ms + (progress->stage == SNAPSHOT_CLEARING ? CLEAR_INTERVAL_MS : FLUSH_POLL_MS);
+    return asks;
+}
+
+const struct snapshot_progress *snapshot_install_progress(const struct snapshot_install *install)
+{
+    return &install->progress;
+}

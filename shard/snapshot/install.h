@@ -1,0 +1,66 @@
+/*
+ * shard/snapshot/install -- writes one snapshot over a group's rows in the store.
+ *
+ *     MARKING ──▶ CLEARING ──▶ RECEIVING ──▶ FLUSHING ──▶ INSTALLED
+ *        └───────────┴────────────┴──▶ FAILED: the sender is gone; begin again with another offer
+ *
+ * A crash leaves the store with its first batches up to some point. The first batch replaces the
+ * state row by a marker, and the last one writes the new state row. So a start finds the old state,
+ * the marker, or the whole new state.
+ */
+#ifndef TORC_SHARD_SNAPSHOT_INSTALL_H
+#define TORC_SHARD_SNAPSHOT_INSTALL_H
+
+#include "shard/snapshot/message.h"
+#include "shard/snapshot/start.h"
+
+struct snapshot_install; /* Opaque. */
+
+enum { SNAPSHOT_SILENCE_MS = 5000 }; /* Either side gives up if it hears nothing for so long. */
+
+enum snapshot_stage {
+    SNAPSHOT_NO_STAGE = 0,
+    SNAPSHOT_MARKING,
+    SNAPSHOT_CLEARING, /* Deletes the old rows. */
+    SNAPSHOT_RECEIVING,
+    SNAPSHOT_FLUSHING, /* All is written. The caller must have the store flushed. */
+    SNAPSHOT_INSTALLED,
+    SNAPSHOT_FAILED,
+};
+
+struct snapshot_install_config {
+    uint32_t group;
+    uint64_t applied;    /* The slot of the old state. */
+    size_t window_bytes; /* How far the sender may be ahead of the rows that are written. */
+    uint32_t resend_ms;
+};
+
+struct snapshot_progress {
+    enum snapshot_stage stage;
+    struct snapshot_start start; /* Where consensus goes on afterwards. */
+    uint64_t began_ms;
+    uint64_t bytes;             /* Size of the rows that are written. */
+    struct base_bytes last_key; /* Empty: no row is written. */
+    uint64_t wake_at_ms;
+};
+
+/* Takes an OFFER, and writes nothing before the first turn. Borrows kv and allocator.
+ * TORC_MALFORMED. TORC_STALE: the snapshot is not newer than the old state. */
+enum torc_status snapshot_install_new(const struct snapshot_install_config *config,
+                                      const struct snapshot_message *offer, struct store_kv *kv,
+                                      const struct base_allocator *allocator, uint64_t now_ms,
+                                      struct snapshot_install **ret_install) TORC_MUST_CHECK;
+void snapshot_install_free(struct snapshot_install *install); /* NULL is a no-op. */
+
+/* Takes a message of the replica that made the offer. TORC_MALFORMED: nothing of it was written. */
+enum torc_status snapshot_install_receive(struct snapshot_install *install,
+                                          const struct snapshot_message *message,
+                                          uint64_t now_ms) TORC_MUST_CHECK;
+/* Does the next step, and adds the size of deleted rows to *freed_bytes. True: send *ret_message,
+ * which is valid until the next call. */
+bool snapshot_install_turn(struct snapshot_install *install, uint64_t now_ms, uint64_t *freed_bytes,
+                           struct snapshot_message *ret_message);
+/* Valid until the installation is freed. */
+const struct snapshot_progress *snapshot_install_progress(const struct snapshot_install *install);
+
+#endif /* TORC_SHARD_SNAPSHOT_INSTALL_H */

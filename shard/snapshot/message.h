@@ -1,0 +1,38 @@
+/*
+ * shard/snapshot/message -- messages between the sender of a snapshot and its receiver.
+ *
+ * The applied slot names a snapshot. Its rows form one stream of bytes in the order of their keys,
+ * and offsets count these bytes. So a late or repeated chunk is either the right one for its offset,
+ * or is ignored. A row in the stream is
+ *
+ *     u32 size of the key, u32 size of the value, key, value
+ */
+#ifndef TORC_SHARD_SNAPSHOT_MESSAGE_H
+#define TORC_SHARD_SNAPSHOT_MESSAGE_H
+
+#include <stdint.h>
+
+#include "base/bytes.h"
+
+enum { SNAPSHOT_ROW_HEAD_SIZE = 8 };
+
+enum snapshot_message_type { /* Nodes send these numbers to each other. */
+                             /* From the receiver: */
+                             SNAPSHOT_WANT = 1, /* It needs a snapshot of `slot` or a later one. */
+                             SNAPSHOT_PULL, /* It has written all up to `offset`, and takes chunks that begin below `limit`. */
+                             SNAPSHOT_RESEND, /* The same, and chunks may be lost. `bytes`: the last key that it has written. */
+                             SNAPSHOT_DONE, /* It has all rows. */
+                             /* From the sender: */
+                             SNAPSHOT_OFFER, /* It holds a snapshot of `slot`. `bytes`: the state row, then the members. */
+                             SNAPSHOT_ROWS,      /* `bytes`: whole rows, from `offset` on. */
+                             SNAPSHOT_LAST_ROWS, /* The same, and no row follows. */
+                             SNAPSHOT_GONE,      /* It holds no snapshot of `slot`. */
+};
+
+struct snapshot_message {
+    enum snapshot_message_type type;
+    uint64_t slot, offset, limit;
+    struct base_bytes bytes;
+};
+
+#endif /* TORC_SHARD_SNAPSHOT_MESSAGE_H */

@@ -5,7 +5,7 @@
 
 enum { PENDING_NONE = UINT32_MAX };
 
-/* An element of a fixed array. Used slots form a list in order of arrival, free slots another one.
+/* An element of an array that grows with the load. Used slots form a list in order of arrival, free slots another one.
  */
 struct pending_slot {
     struct wire_client_id client;
@@ -18,26 +18,20 @@ struct shard_pending {
     const struct base_allocator *allocator;
     struct pending_slot *slots;
     uint32_t *index; /* Hash table with open addressing. Slot numbers, or PENDING_NONE. */
-    uint32_t slot_count, index_size, used;
+    uint32_t slot_count, index_size, used, used_max;
     uint32_t first, last, free;
 };
+
+static void grow(struct shard_pending *pending);
 
 struct shard_pending *shard_pending_new(const struct base_allocator *allocator, size_t count_max)
 {
     TORC_ASSERT(count_max > 0 && count_max < PENDING_NONE / 4);
     struct shard_pending *pending = base_alloc_zero(allocator, sizeof(*pending));
     pending->allocator = allocator;
-    pending->slot_count = (uint32_t)count_max;
-    pending->index_size = 8;
-    while (pending->index_size < 2 * count_max)
-        pending->index_size *= 2;
-    pending->slots = base_alloc_zero(allocator, count_max * sizeof(*pending->slots));
-    pending->index = base_alloc(allocator, pending->index_size * sizeof(*pending->index));
-    for (uint32_t i = 0; i < pending->index_size; i++)
-        pending->index[i] = PENDING_NONE;
-    for (uint32_t i = 0; i < pending->slot_count; i++)
-        pending->slots[i].after = i + 1 < pending->slot_count ? i + 1 : PENDING_NONE;
+    pending->used_max = (uint32_t)count_max;
     pending->first = pending->last = PENDING_NONE;
+    grow(pending);
     return pending;
 }
 
@@ -58,7 +52,7 @@ size_t shard_pending_count(const struct shard_pending *pending)
 
 bool shard_pending_is_full(const struct shard_pending *pending)
 {
-    return pending->used == pending->slot_count;
+    return pending->used == pending->used_max;
 }
 
 static uint32_t home(const struct shard_pending *pending, struct wire_client_id client,
@@ -83,12 +77,35 @@ static uint32_t find(const struct shard_pending *pending, struct wire_client_id 
     return at;
 }
 
+/* Doubles the table, whose slots are all used. They keep their numbers. */
+static void grow(struct shard_pending *pending)
+{
+    size_t capacity = pending->slot_count;
+    pending->slots = base_array_reserve(pending->allocator, pending->slots, &capacity, capacity + 1,
+                                        sizeof(*pending->slots));
+    pending->slot_count = (uint32_t)capacity;
+    pending->free = pending->used;
+    for (uint32_t i = pending->used; i < pending->slot_count; i++)
+        pending->slots[i].after = i + 1 < pending->slot_count ? i + 1 : PENDING_NONE;
+
+    base_free(pending->allocator, pending->index, pending->index_size * sizeof(*pending->index));
+    pending->index_size = 2 * pending->slot_count;
+    TORC_ASSERT((pending->index_size & (pending->index_size - 1)) == 0);
+    pending->index = base_alloc(pending->allocator, pending->index_size * sizeof(*pending->index));
+    for (uint32_t i = 0; i < pending->index_size; i++)
+        pending->index[i] = PENDING_NONE;
+    for (uint32_t i = 0; i < pending->used; i++)
+        pending->index[find(pending, pending->slots[i].client, pending->slots[i].number)] = i;
+}
+
 void shard_pending_add(struct shard_pending *pending, struct wire_client_id client, uint64_t number,
                        uint64_t route)
 {
+    TORC_ASSERT(!shard_pending_is_full(pending));
+    if (pending->free == PENDING_NONE)
+        grow(pending);
     uint32_t at = find(pending, client, number);
     TORC_ASSERT(pending->index[at] == PENDING_NONE);
-    TORC_ASSERT(pending->free != PENDING_NONE);
     uint32_t taken = pending->free;
     struct pending_slot *slot = &pending->slots[taken];
     pending->free = slot->after;

@@ -41,9 +41,7 @@ enum torc_status shard_service_new(const struct shard_service_config *config,
         (struct shard_upkeep){.allocator = allocator, .birth = birth, .machine = machine};
     service->outcomes = shard_outcomes_new(allocator);
     service->answers = shard_outcomes_new(allocator);
-    service->reads = base_alloc_zero(allocator, config->read_batches_max * sizeof(*service->reads));
-    for (uint32_t i = 0; i < config->read_batches_max; i++)
-        service->reads[i].next_free = i + 1 < config->read_batches_max ? i + 1 : SERVICE_READ_NONE;
+    service->reads_free = SERVICE_READ_NONE;
     *ret_service = service;
     return TORC_OK;
 }
@@ -58,10 +56,9 @@ void shard_service_free(struct shard_service *service)
     if (service == NULL)
         return;
     const struct base_allocator *allocator = service->allocator;
-    for (uint32_t i = 0; i < service->config.read_batches_max; i++)
+    for (uint32_t i = 0; i < service->reads_count; i++)
         base_buffer_unref(service->reads[i].requests);
-    base_free(allocator, service->reads,
-              service->config.read_batches_max * sizeof(*service->reads));
+    base_array_free(allocator, service->reads, &service->reads_capacity, sizeof(*service->reads));
     shard_waiting_fini(&service->waiting);
     shard_waiting_fini(&service->blocked);
     base_array_free(allocator, service->groups, &service->groups_capacity,

@@ -63,6 +63,8 @@ struct shard_service {
     struct shard_outcomes *answers;  /* From reads and request records, sent at once. */
 
     struct service_reads *reads;
+    size_t reads_capacity;
+    uint32_t reads_count; /* Slots, used or free. Grows up to read_batches_max. */
     uint32_t reads_free;  /* First free slot, or SERVICE_READ_NONE. */
     uint32_t reads_again; /* Number of slots with `again` set. */
 

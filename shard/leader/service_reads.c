@@ -69,13 +69,28 @@ static void begin_reads(struct shard_service *service, uint32_t slot, struct sha
         refuse_reads(service, slot, WIRE_NOT_LEADER, shard_service_leader_node(service), turn);
 }
 
+/* Returns the first free slot, after adding one if there is none; or SERVICE_READ_NONE. */
+static uint32_t first_free_slot(struct shard_service *service)
+{
+    if (service->reads_free == SERVICE_READ_NONE &&
+        service->reads_count < service->config.read_batches_max) {
+        service->reads =
+            base_array_reserve(service->allocator, service->reads, &service->reads_capacity,
+                               service->reads_count + 1, sizeof(*service->reads));
+        service->reads[service->reads_count] =
+            (struct service_reads){.next_free = SERVICE_READ_NONE};
+        service->reads_free = service->reads_count++;
+    }
+    return service->reads_free;
+}
+
 void service_reads_take(struct shard_service *service, const struct service_list *list,
                         enum consensus_read_mode mode, uint64_t route, struct shard_turn *turn)
 {
     size_t size = 0;
     for (size_t i = 0; i < list->count; i++)
         size += list->items[i].size;
-    uint32_t slot = service->reads_free;
+    uint32_t slot = first_free_slot(service);
     struct base_buffer *requests =
         slot == SERVICE_READ_NONE ? NULL : base_buffer_new(service->pool, size);
     if (requests == NULL) {
@@ -171,7 +186,7 @@ void service_reads_done(struct shard_service *service, const struct consensus_re
                         struct shard_turn *turn)
 {
     uint32_t slot = (uint32_t)read->id;
-    TORC_ASSERT(slot < service->config.read_batches_max);
+    TORC_ASSERT(slot < service->reads_count);
     if (service->reads[slot].requests == NULL || read_id(service, slot) != read->id)
         return;
     if (read->status != TORC_OK)
@@ -186,7 +201,7 @@ void service_reads_done(struct shard_service *service, const struct consensus_re
 
 void service_reads_refuse_all(struct shard_service *service, struct shard_turn *turn)
 {
-    for (uint32_t i = 0; i < service->config.read_batches_max; i++) {
+    for (uint32_t i = 0; i < service->reads_count; i++) {
         if (service->reads[i].requests != NULL)
             refuse_reads(service, i, WIRE_NOT_LEADER, shard_service_leader_node(service), turn);
     }
@@ -195,7 +210,7 @@ void service_reads_refuse_all(struct shard_service *service, struct shard_turn *
 
 void service_reads_unlock(struct shard_service *service)
 {
-    for (uint32_t i = 0; i < service->config.read_batches_max && service->unlocked; i++) {
+    for (uint32_t i = 0; i < service->reads_count && service->unlocked; i++) {
         if (service->reads[i].requests == NULL || !service->reads[i].locked)
             continue;
         service->reads[i].locked = false;
@@ -207,7 +222,7 @@ void service_reads_begin_again(struct shard_service *service, struct shard_turn 
 {
     if (service->upkeep.tick_wanted || shard_upkeep_is_waiting(&service->upkeep))
         return;
-    for (uint32_t i = 0; i < service->config.read_batches_max && service->reads_again > 0; i++) {
+    for (uint32_t i = 0; i < service->reads_count && service->reads_again > 0; i++) {
         if (service->reads[i].requests == NULL || !service->reads[i].again)
             continue;
         service->reads[i].again = false;

@@ -141,7 +141,7 @@ struct base_bytes shard_answer_moved(struct shard_run *run, struct wire_client_i
                                      uint64_t number, uint32_t vnode)
 {
     /* `to` is the group that got the vnode from this one. 0: this group never owned it. */
-    uint32_t group = run->machine->vnodes[vnode].move.to;
+    uint32_t group = shard_vnode_state(run->machine, vnode)->move.to;
     return answer_refusal(run, client, number, WIRE_MOVED, (uint64_t)vnode << 32 | group);
 }
 

@@ -138,7 +138,7 @@ enum torc_status shard_machine_open(const struct shard_machine_config *config, s
     machine->kv = kv;
     machine->allocator = allocator;
     machine->limits = config->limits;
-    machine->vnodes = base_alloc_zero(allocator, sizeof(*machine->vnodes) << config->vnode_bits);
+    shard_vnode_pages_init(machine);
     machine->vnodes_version = 1;
     shard_records_init(&machine->records, allocator);
     machine->participant = txn_participant_new(allocator);
@@ -166,7 +166,7 @@ void shard_machine_close(struct shard_machine *machine)
     shard_memory_free(allocator, &machine->key);
     shard_memory_free(allocator, &machine->value);
     shard_memory_free(allocator, &machine->tokens);
-    base_free(allocator, machine->vnodes, sizeof(*machine->vnodes) << machine->config.vnode_bits);
+    shard_vnode_pages_fini(machine);
     base_free(allocator, machine, sizeof(*machine));
 }
 
@@ -278,7 +278,7 @@ void shard_machine_check(const struct shard_machine *machine)
 {
     uint32_t owned = 0;
     for (uint32_t vnode = 0; vnode >> machine->config.vnode_bits == 0; vnode++) {
-        const struct shard_vnode_state *state = &machine->vnodes[vnode];
+        const struct shard_vnode_state *state = shard_vnode_state(machine, vnode);
         owned += state->move.state == MOVE_OWNED;
         move_vnode_check(&state->move);
         TORC_ASSERT(state->deleted <= machine->state.clock);

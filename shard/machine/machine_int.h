@@ -81,8 +81,10 @@ struct shard_machine {
 
     struct shard_state state;
     struct wire_limits limits;
-    uint64_t limits_version;          /* 0: the limits are those of `config`. */
-    struct shard_vnode_state *vnodes; /* 2^vnode_bits of them. */
+    uint64_t limits_version; /* 0: the limits are those of `config`. */
+    /* The states of all vnodes, in pages. A page is NULL until the group has one of its vnodes: among
+     * many groups, each has few. */
+    struct shard_vnode_state **vnode_pages;
     uint32_t vnodes_owned;
     uint64_t vnodes_version; /* Rises whenever the state of a vnode's move or ownership changes. */
     struct shard_vnodes_watch watch;
@@ -298,6 +300,12 @@ void shard_vnode_deleted(struct shard_run *run, uint32_t vnode, uint64_t clock);
 /* Stores a vnode after an entry has changed it. `before` is its previous state. */
 void shard_vnode_changed(struct shard_run *run, uint32_t vnode, enum move_state before);
 /* TORC_OK, TORC_DAMAGED, TORC_NEWER. */
+void shard_vnode_pages_init(struct shard_machine *machine);
+void shard_vnode_pages_fini(struct shard_machine *machine);
+/* Valid until the next entry is applied. */
+const struct shard_vnode_state *shard_vnode_state(const struct shard_machine *machine,
+                                                  uint32_t vnode);
+struct shard_vnode_state *shard_vnode_to_change(struct shard_machine *machine, uint32_t vnode);
 enum torc_status shard_vnodes_open(struct shard_machine *machine) TORC_MUST_CHECK;
 bool shard_genesis_fits(const struct shard_machine *machine, struct base_bytes value);
 void shard_genesis_run(struct shard_run *run, struct base_bytes value);

@@ -128,7 +128,7 @@ static void records_take(struct shard_run *run, const struct move_entry *entry)
 static void clocks_take(struct shard_run *run, const struct move_entry *entry)
 {
     struct shard_machine *machine = run->machine;
-    struct shard_vnode_state *vnode = &machine->vnodes[entry->vnode];
+    struct shard_vnode_state *vnode = shard_vnode_to_change(machine, entry->vnode);
     uint64_t clock = entry->clock < SHARD_CLOCK_STAMP_MAX ? entry->clock : SHARD_CLOCK_STAMP_MAX;
     if (TORC_MUTANT(MOVE_CLOCK_LEFT))
         return;
@@ -219,7 +219,7 @@ static void gone_drop(struct shard_run *run, size_t size)
 static enum torc_status delete_run(struct shard_run *run, uint32_t vnode)
 {
     struct shard_machine *machine = run->machine;
-    if (machine->vnodes[vnode].move.state != MOVE_LEAVING)
+    if (shard_vnode_state(machine, vnode)->move.state != MOVE_LEAVING)
         return TORC_OK;
     if (machine->deletion.vnode != vnode)
         machine->deletion = (struct shard_deletion){.vnode = vnode};
@@ -238,7 +238,8 @@ static enum torc_status delete_run(struct shard_run *run, uint32_t vnode)
     if (status != TORC_OK && status != TORC_NOT_FOUND)
         return status;
     gone_drop(run, size);
-    if (status == TORC_NOT_FOUND && move_vnode_deleted(&machine->vnodes[vnode].move))
+    if (status == TORC_NOT_FOUND &&
+        move_vnode_deleted(&shard_vnode_to_change(machine, vnode)->move))
         shard_vnode_changed(run, vnode, MOVE_LEAVING);
     return TORC_OK;
 }
@@ -249,7 +250,7 @@ static enum torc_status delete_run(struct shard_run *run, uint32_t vnode)
  * then the entry has no effect. */
 static bool vnode_step(struct shard_run *run, const struct move_entry *entry)
 {
-    struct move_vnode *vnode = &run->machine->vnodes[entry->vnode].move;
+    struct move_vnode *vnode = &shard_vnode_to_change(run->machine, entry->vnode)->move;
     switch (entry->kind) {
     case MOVE_ENTRY_CHUNK:
         return move_vnode_chunk(vnode, &entry->copy, entry->number);
@@ -308,10 +309,10 @@ static enum torc_status entry_run(struct shard_run *run, const struct move_entry
 {
     if (entry->kind == MOVE_ENTRY_DELETE)
         return delete_run(run, entry->vnode);
-    enum move_state before = run->machine->vnodes[entry->vnode].move.state;
+    enum move_state before = shard_vnode_state(run->machine, entry->vnode)->move.state;
     bool steps = vnode_step(run, entry);
     /* Chunk 0 of a newer copy may end an older one without being taken itself. */
-    if (steps || run->machine->vnodes[entry->vnode].move.state != before)
+    if (steps || shard_vnode_state(run->machine, entry->vnode)->move.state != before)
         shard_vnode_changed(run, entry->vnode, before);
     return steps ? step_finish(run, entry) : TORC_OK;
 }

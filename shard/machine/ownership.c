@@ -6,17 +6,53 @@
  *
  * The value of GENESIS: u32 vnode, u64 epoch for each vnode, in the order of vnodes.
  */
-enum { GENESIS_ITEM_SIZE = 12 };
+enum { GENESIS_ITEM_SIZE = 12, PAGE_VNODES = 16 };
 
 static uint32_t vnode_count(const struct shard_machine *machine)
 {
     return UINT32_C(1) << machine->config.vnode_bits;
 }
 
+static size_t page_count(const struct shard_machine *machine)
+{
+    return (vnode_count(machine) + PAGE_VNODES - 1) / PAGE_VNODES;
+}
+
+void shard_vnode_pages_init(struct shard_machine *machine)
+{
+    machine->vnode_pages = base_alloc_zero(
+        machine->allocator, page_count(machine) * sizeof(struct shard_vnode_state *));
+}
+
+void shard_vnode_pages_fini(struct shard_machine *machine)
+{
+    for (size_t i = 0; i < page_count(machine); i++)
+        base_free(machine->allocator, machine->vnode_pages[i],
+                  PAGE_VNODES * sizeof(struct shard_vnode_state));
+    base_free(machine->allocator, machine->vnode_pages,
+              page_count(machine) * sizeof(struct shard_vnode_state *));
+}
+
+const struct shard_vnode_state *shard_vnode_state(const struct shard_machine *machine,
+                                                  uint32_t vnode)
+{
+    static const struct shard_vnode_state never_here;
+    const struct shard_vnode_state *page = machine->vnode_pages[vnode / PAGE_VNODES];
+    return page == NULL ? &never_here : &page[vnode % PAGE_VNODES];
+}
+
+struct shard_vnode_state *shard_vnode_to_change(struct shard_machine *machine, uint32_t vnode)
+{
+    struct shard_vnode_state **page = &machine->vnode_pages[vnode / PAGE_VNODES];
+    if (*page == NULL)
+        *page = base_alloc_zero(machine->allocator, PAGE_VNODES * sizeof(**page));
+    return &(*page)[vnode % PAGE_VNODES];
+}
+
 bool shard_vnode_owned(const struct shard_machine *machine, uint32_t vnode)
 {
     TORC_ASSERT(vnode < vnode_count(machine));
-    enum move_state state = machine->vnodes[vnode].move.state;
+    enum move_state state = shard_vnode_state(machine, vnode)->move.state;
     return state == MOVE_OWNED || (state == MOVE_SEALED && TORC_MUTANT(MOVE_SEALED_SERVES));
 }
 
@@ -34,7 +70,7 @@ bool shard_vnode_next_owned(const struct shard_machine *machine, uint32_t vnode,
 
 bool shard_vnode_is_in_transit(const struct shard_machine *machine, uint32_t vnode)
 {
-    enum move_state state = machine->vnodes[vnode].move.state;
+    enum move_state state = shard_vnode_state(machine, vnode)->move.state;
     return state == MOVE_RECEIVING || state == MOVE_SEALED;
 }
 
@@ -68,14 +104,14 @@ static void vnode_write(struct shard_run *run, uint32_t vnode)
     uint8_t key[SHARD_KEY_VNODE_SIZE];
     uint8_t value[SHARD_VNODE_MOVED_SIZE];
     shard_key_vnode_write(key, run->machine->config.group, vnode);
-    size_t size = shard_vnode_state_write(value, &run->machine->vnodes[vnode]);
+    size_t size = shard_vnode_state_write(value, shard_vnode_state(run->machine, vnode));
     shard_run_put(run, base_bytes_of(key, sizeof(key)), base_bytes_of(value, size));
 }
 
 void shard_vnode_deleted(struct shard_run *run, uint32_t vnode, uint64_t clock)
 {
     TORC_ASSERT(shard_vnode_owned(run->machine, vnode));
-    struct shard_vnode_state *state = &run->machine->vnodes[vnode];
+    struct shard_vnode_state *state = shard_vnode_to_change(run->machine, vnode);
     if (clock <= state->deleted)
         return;
     state->deleted = clock;
@@ -85,7 +121,7 @@ void shard_vnode_deleted(struct shard_run *run, uint32_t vnode, uint64_t clock)
 void shard_vnode_changed(struct shard_run *run, uint32_t vnode, enum move_state before)
 {
     struct shard_machine *machine = run->machine;
-    enum move_state state = machine->vnodes[vnode].move.state;
+    enum move_state state = shard_vnode_state(machine, vnode)->move.state;
     machine->vnodes_owned += state == MOVE_OWNED;
     machine->vnodes_owned -= before == MOVE_OWNED;
     machine->vnodes_version++;
@@ -122,7 +158,7 @@ void shard_genesis_run(struct shard_run *run, struct base_bytes value)
     machine->state.genesis = true;
     for (size_t at = 0; at < value.size; at += GENESIS_ITEM_SIZE) {
         uint32_t vnode = base_get_le32(value.data + at);
-        machine->vnodes[vnode].move = (struct move_vnode){
+        shard_vnode_to_change(machine, vnode)->move = (struct move_vnode){
             .state = MOVE_OWNED,
             .epoch = base_get_le64(value.data + at + 4),
         };
@@ -165,7 +201,7 @@ bool shard_machine_is_unused(const struct shard_machine *machine)
         txn_participant_prepared_count(machine->participant) > 0)
         return false;
     for (uint32_t vnode = 0; vnode < vnode_count(machine); vnode++) {
-        if (machine->vnodes[vnode].move.state != MOVE_AWAY)
+        if (shard_vnode_state(machine, vnode)->move.state != MOVE_AWAY)
             return false;
     }
     return true;
@@ -191,7 +227,7 @@ static enum torc_status vnode_load(struct shard_machine *machine, struct base_by
         return status;
     if (vnode >= vnode_count(machine) || state.deleted > machine->state.clock)
         return TORC_DAMAGED;
-    machine->vnodes[vnode] = state;
+    *shard_vnode_to_change(machine, vnode) = state;
     machine->vnodes_owned += state.move.state == MOVE_OWNED;
     return TORC_OK;
 }

@@ -55,7 +55,7 @@ static void row_set_absent(const struct shard_run *run, uint64_t token, struct s
 {
     const struct shard_machine *machine = run->machine;
     uint32_t vnode = ring_vnode(token, machine->config.vnode_bits);
-    uint64_t deleted = machine->vnodes[vnode].deleted;
+    uint64_t deleted = shard_vnode_state(machine, vnode)->deleted;
     uint64_t expired = row->stored ? base_hlc_from_ms(row->expiry_ms) : 0;
     row->live = false;
     row->version = deleted > expired ? deleted : expired;

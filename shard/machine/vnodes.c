@@ -6,13 +6,13 @@
 const struct move_vnode *shard_vnode_at(const struct shard_machine *machine, uint32_t vnode)
 {
     TORC_ASSERT(vnode >> machine->config.vnode_bits == 0);
-    return &machine->vnodes[vnode].move;
+    return &shard_vnode_state(machine, vnode)->move;
 }
 
 uint64_t shard_vnode_deleted_at(const struct shard_machine *machine, uint32_t vnode)
 {
     TORC_ASSERT(vnode >> machine->config.vnode_bits == 0);
-    return machine->vnodes[vnode].deleted;
+    return shard_vnode_state(machine, vnode)->deleted;
 }
 
 bool shard_vnode_is_locked(const struct shard_machine *machine, uint32_t vnode)

@@ -50,11 +50,14 @@ torc_unit_test(
         "node/births_test",
         "node/level_test",
         "node/map_test",
+        "node/member_step_test",
         "node/move_test",
         "node/publish_test",
         "node/receive_test",
         "node/removals_test",
+        "node/repair_test",
         "node/replica_test",
+        "node/slowness_test",
         "node/start_test",
         "node/status_test",
         "node/transaction_test",
@@ -281,6 +284,7 @@ torc_unit_test(
         "machine",
         "node",
         "placement",
+        "snapshot",
     ]
 ]
 

@@ -1,0 +1,22 @@
+load("//tests:defs.bzl", "torc_unit_test")
+
+[
+    torc_unit_test(
+        name = name,
+        srcs = [
+            "fixture.h",
+            name + ".c",
+        ],
+        deps = [
+            "//shard/snapshot",
+            "//store:sim_kv",
+            "//tests/lib:counting",
+        ],
+    )
+    for name in [
+        "install_test",
+        "rows_test",
+        "sender_test",
+        "start_test",
+    ]
+]

@@ -1,0 +1,148 @@
+#include "shard/snapshot/install.h"
+
+#include <string.h>
+
+#include "base/prng.h"
+#include "shard/snapshot/sender.h"
+#include "tests/unit/shard/snapshot/fixture.h"
+
+enum { FLYING_MAX = 16, CHUNK_MAX = 400 };
+
+static const struct snapshot_install_config config = {GROUP, OLD_SLOT, 4 * CHUNK_MAX, 10};
+static struct snapshot_sender *sender;
+static struct snapshot_install *install;
+static struct base_prng prng;
+static uint64_t now_ms, freed;
+
+/* The network: a message overwrites a random place, and a random place is delivered. So messages
+ * are lost, repeated and reordered. */
+static struct {
+    struct snapshot_message message;
+    uint8_t bytes[2 * CHUNK_MAX];
+} flying[FLYING_MAX];
+
+static void post(struct snapshot_message message)
+{
+    uint64_t at = base_prng_range(&prng, 0, FLYING_MAX - 1);
+    if (message.bytes.size > 0)
+        memcpy(flying[at].bytes, message.bytes.data, message.bytes.size);
+    message.bytes.data = flying[at].bytes;
+    flying[at].message = message;
+}
+
+static void begin(uint64_t seed)
+{
+    open_stores();
+    memset(flying, 0, sizeof(flying));
+    prng = base_prng_seeded(seed);
+    struct snapshot_start start = start_at(NEW_SLOT);
+    sender = snapshot_sender_new(allocator, source, GROUP, &start);
+    struct snapshot_message offer = snapshot_sender_offer(sender);
+    cr_assert_eq(snapshot_install_new(&config, &offer, target, allocator, now_ms, &install),
+                 TORC_OK);
+}
+
+static void run_until(enum snapshot_stage stage)
+{
+    for (uint64_t end_ms = now_ms + 1000000;
+         snapshot_install_progress(install)->stage < stage && now_ms < end_ms;) {
+        struct snapshot_message message = flying[base_prng_range(&prng, 0, FLYING_MAX - 1)].message;
+        enum torc_status status = TORC_OK;
+        if (message.type == SNAPSHOT_PULL || message.type == SNAPSHOT_RESEND)
+            status = snapshot_sender_receive(sender, &message);
+        else if (message.type >= SNAPSHOT_OFFER)
+            status = snapshot_install_receive(install, &message, now_ms);
+        if (status != TORC_OK)
+            break;
+        if (snapshot_install_turn(install, ++now_ms, &freed, &message))
+            post(message);
+        if (snapshot_sender_has_chunk(sender) &&
+            snapshot_sender_chunk(sender, base_prng_range(&prng, 1, CHUNK_MAX), &message) ==
+                TORC_OK)
+            post(message);
+    }
+    cr_assert_eq(snapshot_install_progress(install)->stage, stage);
+}
+
+static void end(void)
+{
+    snapshot_install_free(install);
+    snapshot_sender_free(sender);
+    close_stores();
+}
+
+/* The copy is that of the offer's slot, over a bad network, with a busy store and later writes. */
+Test(snapshot_install, the_copy_is_exact)
+{
+    for (uint64_t seed = 1; seed <= 20; seed++) {
+        begin(seed);
+        uint64_t wanted = digest(source, GROUP), neighbour = digest(target, GROUP + 1);
+        fill(source, GROUP, NEW_SLOT + 1);
+        store_sim_kv_faults_set(target, (struct store_sim_kv_faults){.write_busy_ppm = 200000});
+        run_until(SNAPSHOT_FLUSHING);
+        struct snapshot_message message;
+        snapshot_install_turn(install, now_ms += 60000, &freed, &message);
+        cr_assert_eq(snapshot_install_progress(install)->stage, SNAPSHOT_FLUSHING);
+        store_kv_flush(target);
+        run_until(SNAPSHOT_INSTALLED);
+        cr_assert_eq(digest(target, GROUP), wanted);
+        cr_assert_eq(digest(target, GROUP + 1), neighbour);
+        cr_assert_eq(stored_start(target).members.order, NEW_SLOT);
+        cr_assert_eq(stored_start(target).installed, NEW_SLOT);
+        end();
+    }
+}
+
+/* A crash after any batch leaves the old state, the marker, or the whole new state. */
+Test(snapshot_install, no_crash_leaves_half_a_state_unmarked)
+{
+    for (uint64_t kept = 0, all = 1; kept <= all; kept++) {
+        begin(1);
+        uint64_t old = digest(target, GROUP);
+        run_until(SNAPSHOT_FLUSHING);
+        all = store_sim_kv_unflushed_batches(target);
+        store_sim_kv_crash(target, kept);
+        struct shard_state state = stored_start(target).state;
+        cr_assert_eq(state.installing, kept > 0 && kept < all);
+        cr_assert_eq(state.slot, kept == all ? NEW_SLOT : OLD_SLOT);
+        if (!state.installing)
+            cr_assert_eq(digest(target, GROUP), kept == 0 ? old : digest(source, GROUP));
+        end();
+    }
+}
+
+/* No chunk writes outside its group or over the marker, and a silent sender is given up. */
+Test(snapshot_install, bad_chunks_write_nothing)
+{
+    static const uint8_t rows[][14] = {{6, 0, 0, 0, 0, 0, 0, 0, 'd', 0, 0, 0, GROUP + 1, 1},
+                                       {6, 0, 0, 0, 0, 0, 0, 0, 'm', 0, 0, 0, GROUP, 1},
+                                       {6, 0, 0, 0, 0, 0, 0, 0, 'g', 0, 0, 0, GROUP, 'a'},
+                                       {6, 0, 0, 0, 255, 255, 255, 255, 'd', 0, 0, 0, GROUP, 1},
+                                       {0}};
+    begin(1);
+    run_until(SNAPSHOT_RECEIVING);
+    uint64_t batches = store_sim_kv_unflushed_batches(target);
+    struct snapshot_message message = {.type = SNAPSHOT_LAST_ROWS, .slot = NEW_SLOT};
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        message.bytes = base_bytes_of(rows[i], sizeof(rows[i]));
+        cr_assert_eq(snapshot_install_receive(install, &message, now_ms), TORC_MALFORMED);
+    }
+    cr_assert_eq(store_sim_kv_unflushed_batches(target), batches);
+    snapshot_install_turn(install, now_ms + SNAPSHOT_SILENCE_MS, &freed, &message);
+    cr_assert_eq(snapshot_install_progress(install)->stage, SNAPSHOT_FAILED);
+    end();
+}
+
+/* An offer that is cut short, or no newer than the state, begins nothing. */
+Test(snapshot_install, bad_offers_are_refused)
+{
+    begin(1);
+    struct snapshot_install *other;
+    struct snapshot_message offer = snapshot_sender_offer(sender);
+    struct snapshot_install_config newer = {GROUP, NEW_SLOT, 1, 1};
+    cr_assert_eq(snapshot_install_new(&newer, &offer, target, allocator, 0, &other), TORC_STALE);
+    while (offer.bytes.size-- > 0)
+        cr_assert_eq(snapshot_install_new(&config, &offer, target, allocator, 0, &other),
+                     TORC_MALFORMED);
+    end();
+}

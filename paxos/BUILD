@@ -15,25 +15,31 @@ package_group(
 
 SOURCES = [
     "acceptor.c",
+    "change.c",
     "check.c",
     "consensus.c",
     "election.c",
     "format.c",
+    "install.c",
     "leader.c",
     "learner.c",
+    "members.c",
     "mutants.c",
     "output.c",
     "paxos.c",
     "paxos_int.h",
+    "peers.c",
     "quorum.c",
     "read.c",
     "receive.c",
+    "rest.c",
     "round.c",
     "window.c",
 ]
 
 HEADERS = [
     "consensus.h",
+    "members.h",
     "mutant.h",
     "paxos.h",
     "quorum.h",
@@ -60,7 +66,10 @@ cc_library(
 # Only the types of the interface, for code that works with either library or needs neither.
 cc_library(
     name = "interface",
-    hdrs = ["consensus.h"],
+    hdrs = [
+        "consensus.h",
+        "members.h",
+    ],
     visibility = [
         "//cluster:__pkg__",
         "//tests:__subpackages__",

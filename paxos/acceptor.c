@@ -17,6 +17,7 @@ void paxos_promise_raise(struct paxos *paxos, struct base_ballot ballot)
     paxos->learn_at_ms = 0;
     paxos->leader = 0;
     paxos->candidate = 0;
+    paxos->resting = false;
     paxos->fresh.round = 0;
     paxos->election_at_ms = paxos_random_deadline(paxos, paxos->config.election_timeout_ms);
     paxos->silence_max_ms = paxos->election_at_ms - paxos->now_ms;
@@ -37,6 +38,9 @@ struct paxos_slot *paxos_entry_put(struct paxos *paxos, const struct consensus_e
         slot->seq = 0;
     else
         paxos_record(paxos, kind, &slot->entry);
+    if (entry->slot == paxos->chosen + 1 &&
+        (paxos->change_pending || entry->kind == CONSENSUS_MEMBERS))
+        paxos_members_update(paxos);
     return slot;
 }
 
@@ -109,7 +113,7 @@ enum torc_status paxos_on_prepare(struct paxos *paxos, uint32_t from,
 {
     if (message->first == 0)
         return TORC_MALFORMED;
-    if (!paxos->may_vote)
+    if (paxos->amnesiac)
         return TORC_STALE;
     int order = base_ballot_compare(message->ballot, paxos->promised);
     if (order < 0) {
@@ -148,7 +152,7 @@ enum torc_status paxos_on_prepare(struct paxos *paxos, uint32_t from,
     return TORC_OK;
 }
 
-/* Accepts one entry at the promised ballot. Returns false if there is no room. Otherwise the entry
+/* Accepts one entry at the promised ballot. Returns false if it cannot yet. Otherwise the entry
  * may be acknowledged once batch *ret_seq is durable. */
 static bool accept(struct paxos *paxos, const struct consensus_entry *entry, uint64_t *ret_seq)
 {
@@ -164,6 +168,9 @@ static bool accept(struct paxos *paxos, const struct consensus_entry *entry, uin
     }
     if (entry->slot > paxos_slot_max(paxos))
         return false;
+    if (entry->kind == CONSENSUS_MEMBERS && entry->slot != paxos->chosen + 1 &&
+        !PAXOS_MUTANT(CHANGE_OVER_HOLE))
+        return false;
     /* The next slot to be chosen always has room, so a full window cannot block it. */
     bool full = paxos->unchosen_bytes + paxos_value_size(entry) > paxos->config.window_bytes_max;
     if (full && entry->slot != paxos->chosen + 1)
@@ -176,7 +183,7 @@ static void accept_all(struct paxos *paxos, const struct consensus_message *mess
 {
     for (uint32_t i = 0; i < message->entry_count; i++) {
         uint64_t seq;
-        if (!accept(paxos, &message->entries[i], &seq) || !paxos->may_vote)
+        if (!accept(paxos, &message->entries[i], &seq) || paxos->amnesiac)
             continue;
         uint64_t slot = message->entries[i].slot;
         struct consensus_message reply = {

@@ -26,7 +26,7 @@ static void check_slots(const struct paxos *paxos)
         TORC_ASSERT(base_ballot_compare(entry->ballot, paxos->promised) <= 0);
         TORC_ASSERT(base_ballot_compare(entry->origin, entry->ballot) <= 0);
         TORC_ASSERT(!base_ballot_is_none(entry->origin));
-        TORC_ASSERT((entry->kind == CONSENSUS_VALUE) == (entry->value != NULL));
+        TORC_ASSERT(consensus_entry_has_value(entry->kind) == (entry->value != NULL));
         TORC_ASSERT(slot->seq <= paxos_seq_next(paxos));
         if (s > paxos->chosen)
             held += paxos_value_size(entry);
@@ -40,10 +40,11 @@ static void check_slots(const struct paxos *paxos)
 static void check_role(const struct paxos *paxos)
 {
     if (paxos->role != CONSENSUS_FOLLOWER)
-        TORC_ASSERT(paxos->may_vote);
+        TORC_ASSERT(paxos_stands(paxos));
     if (paxos->role != CONSENSUS_LEADER) {
         TORC_ASSERT(paxos->read_count == 0);
         TORC_ASSERT(paxos->transfer_to == 0);
+        TORC_ASSERT(paxos->kept_change == NULL);
         return;
     }
     TORC_ASSERT(base_ballot_equal(paxos->ballot, paxos->promised));
@@ -61,7 +62,8 @@ static void check_role(const struct paxos *paxos)
 void paxos_check(const struct consensus *machine)
 {
     const struct paxos *paxos = (const struct paxos *)machine;
-    TORC_ASSERT(paxos->may_vote == (!paxos->amnesiac && paxos->members[paxos->self].voter));
+    TORC_ASSERT(paxos->members.count > 0 || paxos->installing);
+    TORC_ASSERT((paxos->voters & ~paxos->member_mask) == 0);
     TORC_ASSERT(paxos->round_max >= paxos->promised.round);
     TORC_ASSERT(paxos->read_count <= paxos->config.reads_max);
     check_order(paxos);

@@ -4,22 +4,15 @@
 
 static bool members_valid(const struct consensus_config *config)
 {
-    bool self = false;
-    uint32_t voters = 0;
+    if (config->replica == 0 || config->node == 0)
+        return false;
     for (uint32_t i = 0; i < config->member_count; i++) {
-        const struct consensus_member *member = &config->members[i];
-        if (member->replica == 0 || member->node == 0)
+        if (config->members[i].replica == config->replica &&
+            config->members[i].node != config->node)
             return false;
-        for (uint32_t j = 0; j < i; j++) {
-            if (config->members[j].replica >= member->replica)
-                return false;
-            if (config->members[j].node == member->node)
-                return false;
-        }
-        self |= member->replica == config->replica && member->node == config->node;
-        voters += member->voter;
     }
-    return self && voters > 0;
+    return config->member_count == 0 ||
+           consensus_members_valid(config->members, config->member_count);
 }
 
 static bool times_valid(const struct consensus_config *config)
@@ -33,7 +26,7 @@ static bool times_valid(const struct consensus_config *config)
 
 enum torc_status consensus_config_check(const struct consensus_config *config)
 {
-    if (config->member_count == 0 || config->member_count > CONSENSUS_MEMBERS_MAX)
+    if (config->member_count > CONSENSUS_MEMBERS_MAX)
         return TORC_INVALID;
     if (config->incarnation == 0 || !members_valid(config) || !times_valid(config))
         return TORC_INVALID;
@@ -50,6 +43,7 @@ struct consensus *consensus_new(const struct consensus_type *type,
                                 const struct consensus_boot *boot, uint64_t now_ms)
 {
     TORC_ASSERT(consensus_config_check(config) == TORC_OK);
+    TORC_ASSERT(config->member_count > 0 || boot->installing);
     struct consensus *machine = type->create(allocator, config, boot, now_ms);
     TORC_ASSERT(machine->type == type);
     return machine;
@@ -74,6 +68,13 @@ enum torc_status consensus_step(struct consensus *machine, const struct consensu
         break;
     case CONSENSUS_TRANSFER:
         TORC_ASSERT(status == TORC_OK || status == TORC_NOT_LEADER || status == TORC_NOT_FOUND);
+        break;
+    case CONSENSUS_CHANGE:
+        TORC_ASSERT(status == TORC_OK || status == TORC_NOT_LEADER || status == TORC_BUSY ||
+                    status == TORC_INVALID || status == TORC_CONDITION);
+        break;
+    case CONSENSUS_INSTALL:
+        TORC_ASSERT(status == TORC_OK || status == TORC_BUSY);
         break;
     default:
         TORC_ASSERT(status == TORC_OK);
@@ -100,6 +101,16 @@ uint32_t consensus_progress(const struct consensus *machine,
                             struct consensus_progress *ret_progress)
 {
     return machine->type->progress(machine, ret_progress);
+}
+
+const struct consensus_members *consensus_members(const struct consensus *machine)
+{
+    return machine->type->members(machine, false /* applied */);
+}
+
+const struct consensus_members *consensus_applied_members(const struct consensus *machine)
+{
+    return machine->type->members(machine, true /* applied */);
 }
 
 const struct consensus_counters *consensus_counters(const struct consensus *machine)

@@ -41,38 +41,33 @@
 #include "base/ballot.h"
 #include "base/buffer.h"
 #include "base/status.h"
+#include "paxos/members.h"
 
 struct consensus; /* Opaque. */
 
 /* ---- Configuration and recovery ---- */
 
-struct consensus_member {
-    uint64_t replica; /* Replica id: above 0, never used twice in a cluster. */
-    uint32_t node;    /* The node (process) that hosts the replica. */
-    bool voter;       /* False: a learner, which receives entries and never votes. */
-};
-
-enum {
-    CONSENSUS_MEMBERS_MAX = 9,
-    CONSENSUS_WINDOW_MAX = 1 << 16, /* Upper bound of window_entries_max. */
-};
+enum { CONSENSUS_WINDOW_MAX = 1 << 16 }; /* Upper bound of window_entries_max. */
 
 struct consensus_config {
-    uint64_t replica; /* Id of this replica, one of `members`. */
+    uint64_t replica; /* Id of this replica. It need not be one of `members`. */
     uint32_t node;    /* Id of this node. */
     /* Number of this start of the process. The driver raises and syncs it before it sends
      * anything. */
     uint32_t incarnation;
-    /* Sorted by replica id, each on its own node. The machine copies the array. */
+    /* The members as of boot.applied (consensus_members_valid). The machine copies the array. */
     const struct consensus_member *members;
-    uint32_t member_count; /* 1..CONSENSUS_MEMBERS_MAX. */
+    uint32_t member_count; /* 0: a new replica, whose snapshot will bring them. */
+    uint64_t members_order;
 
     uint32_t heartbeat_interval_ms;
     /* A follower that hears no leader for one to two times this long starts an election. The exact
      * time is random. Invariant: at least 3 * heartbeat_interval_ms. */
     uint32_t election_timeout_ms;
     uint32_t retransmit_timeout_ms; /* Unacknowledged messages are sent again after this time. */
-    uint32_t lease_ms;              /* 0: no leases. Otherwise below election_timeout_ms. */
+    uint32_t
+        rest_interval_ms; /* Time between the heartbeats of a resting group. 0: it never rests. */
+    uint32_t lease_ms;    /* 0: no leases. Otherwise below election_timeout_ms. */
     /* How far the rates of two clocks may differ. Only leases depend on it. */
     uint32_t clock_drift_per_mille;
 
@@ -92,7 +87,13 @@ enum consensus_entry_kind {
     CONSENSUS_NOOP,      /* Fills a hole in the log. Has no effect. */
     /* A new leader's first entry. Entries of earlier leaders have no effect after it. */
     CONSENSUS_BARRIER,
+    CONSENSUS_MEMBERS, /* Its value has the members from this slot on (paxos/members.h). */
 };
+
+static inline bool consensus_entry_has_value(enum consensus_entry_kind kind)
+{
+    return kind == CONSENSUS_VALUE || kind == CONSENSUS_MEMBERS;
+}
 
 struct consensus_entry {
     uint64_t slot;             /* From 1. 0: no entry. */
@@ -100,7 +101,7 @@ struct consensus_entry {
     /* The ballot that first proposed the entry. A later leader that proposes it again keeps it. */
     struct base_ballot origin;
     enum consensus_entry_kind kind;
-    struct base_buffer *value; /* NULL unless kind is CONSENSUS_VALUE. */
+    struct base_buffer *value; /* NULL unless consensus_entry_has_value. */
 };
 
 /* Records that the driver must make durable, in the given order. */
@@ -131,6 +132,8 @@ struct consensus_boot {
     bool amnesiac;
     /* The longest lease that this replica may have granted before the restart. */
     uint32_t lease_wait_ms;
+    bool installing;    /* The replica begins as after CONSENSUS_INSTALL. */
+    uint64_t round_min; /* A predecessor on this node may have used ballots up to this round. */
 };
 
 /* ---- Messages ---- */
@@ -141,6 +144,9 @@ struct consensus_message {
     uint8_t type;         /* Defined by the implementation; never 0. */
     uint64_t from, to;    /* Replica ids. */
     uint32_t incarnation; /* Incarnation of the sender. */
+    /* The other replica's node: where to send it, or where it came from. In a received message it may
+     * be 0 if the sender is a member. */
+    uint32_t node;
     /* The ballot that the message is about. A reply repeats the ballot of its request. */
     struct base_ballot ballot;
     /* A second ballot, for example the higher one that the sender has promised. */
@@ -148,7 +154,8 @@ struct consensus_message {
     uint64_t first, last; /* Range of slots, both ends included. */
     uint64_t chosen;      /* Chosen index of the sender. */
     uint64_t durable; /* The sender's synced log or state has the chosen values up to this slot. */
-    uint64_t floor;   /* The same, for every voter. */
+    uint64_t floor;   /* The same, for every member. */
+    uint64_t majority_floor; /* The same, for a majority of the voters. */
     /* Numbers of heartbeat rounds, and of rounds that were answered. */
     uint64_t round, echo, confirmed;
     uint32_t flags; /* Defined by the implementation. */
@@ -173,6 +180,15 @@ enum consensus_event_type {
     /* The driver's clock stood still for a while. Times measured before now no longer count for any
      * lease. */
     CONSENSUS_CLOCK_STOOD,
+    /* u.propose has other members. The leader proposes them when all earlier slots are chosen, and
+     * takes no proposals until then. It drops them if too few voters answer by that time. */
+    CONSENSUS_CHANGE,
+    /* A snapshot is about to overwrite the state. The replica goes on voting, but applies nothing
+     * and does not stand for election. */
+    CONSENSUS_INSTALL,
+    CONSENSUS_INSTALLED, /* The snapshot is durable. Its slot is above the applied one. */
+    CONSENSUS_REST,      /* Allows or forbids the group to rest while this replica leads. */
+    CONSENSUS_WAKE,      /* Ends a rest, because another replica's node fell silent or came back. */
 };
 
 enum consensus_read_mode {
@@ -201,6 +217,13 @@ struct consensus_event {
         } loaded;
         uint64_t trimmed_slot;
         uint64_t transfer_to; /* Id of the replica that shall lead. 0: the most up-to-date voter. */
+        struct {
+            uint64_t slot;
+            struct base_ballot barrier;
+            const struct consensus_members *members;
+        } installed;
+        bool may_rest;
+        uint64_t heard_ms; /* CONSENSUS_WAKE: when that node was last heard. */
     } u;
 };
 
@@ -211,6 +234,8 @@ struct consensus_apply {
     /* False: the entry must change nothing. That holds for no-ops, for barriers, and for values
      * whose origin is below the newest barrier applied before them (docs/consensus.md, rule 3). */
     bool effective;
+    bool
+        changes_members; /* The driver stores the value with the applied slot. Never `effective`. */
     /* The newest barrier up to and including this entry. The driver stores it with the applied
      * slot. */
     struct base_ballot barrier;
@@ -259,17 +284,22 @@ struct consensus_info {
     /* The replica leads and is handing leadership over, so it takes no proposals. */
     bool transferring;
     bool amnesiac; /* The replica lost log records. It never votes again. */
-    /* The replica needs entries that no log has any more. It must be rebuilt. */
+    /* The replica needs entries that its leader has dropped, so it needs a snapshot. */
     bool behind_compaction;
+    bool installing;
+    bool changing; /* A change of members is not applied yet. */
+    bool resting;
     /* The leader's own ballot. On other replicas, the highest promised ballot. */
     struct base_ballot ballot;
     uint64_t leader; /* The replica that leads, as far as this one knows. 0: unknown. */
+    uint32_t leader_node;
     uint64_t chosen, applied;
     uint64_t last;    /* Highest slot with an entry. */
     uint64_t durable; /* See consensus_message. */
-    /* Every voter holds the slots up to here durably. The log may drop them once the flushed state
+    /* Every member holds the slots up to here durably. The log may drop them once the flushed state
      * has them. */
     uint64_t floor;
+    uint64_t majority_floor; /* A majority of the voters does. Even a large log drops no more. */
     uint64_t compacted;
     /* The applied state has every write that was acknowledged before this time of the driver's
      * clock. 0: unknown. Serves stale reads. */
@@ -282,6 +312,9 @@ struct consensus_progress {
     uint64_t replica;
     uint64_t durable;
     uint64_t heard_ms; /* Time of the member's last answer. 0: none yet. */
+    uint64_t chosen;
+    bool answers; /* It has answered this leader recently. */
+    bool amnesiac, installing;
 };
 
 /* Counters of rare events, for coverage tables and metrics. They never influence behaviour. */
@@ -313,6 +346,7 @@ struct consensus_type {
     uint32_t (*progress)(const struct consensus *machine, struct consensus_progress *ret_progress);
     const struct consensus_counters *(*counters)(const struct consensus *machine);
     const struct consensus_entry *(*entry)(const struct consensus *machine, uint64_t slot);
+    const struct consensus_members *(*members)(const struct consensus *machine, bool applied);
     void (*check)(const struct consensus *machine);
 };
 
@@ -338,11 +372,14 @@ void consensus_free(struct consensus *machine);
 /*
  * Takes one event. Only this function changes the machine's state. Statuses besides TORC_OK:
  *
- *   TORC_NOT_LEADER  propose, read, transfer: this replica does not lead, or does not serve yet
+ *   TORC_NOT_LEADER  propose, read, transfer, change: this replica does not lead
  *   TORC_FULL        propose, read: a window is full; try again after the next ready
  *   TORC_STALE       receive: the message has an older ballot, round or incarnation; ignored
  *   TORC_MALFORMED   receive: no correct peer sends such a message; ignored
  *   TORC_NOT_FOUND   transfer: there is no such voter, or none that has answered recently
+ *   TORC_BUSY        change, install: not now; try again later
+ *   TORC_INVALID     change: it is more than one step, or removes the leader
+ *   TORC_CONDITION   change: the voters that answer are no majority before it, or after it
  */
 enum torc_status consensus_step(struct consensus *machine,
                                 const struct consensus_event *event) TORC_MUST_CHECK;
@@ -357,6 +394,11 @@ void consensus_info(const struct consensus *machine, struct consensus_info *ret_
  * CONSENSUS_MEMBERS_MAX. Only a leader's numbers are meaningful. */
 uint32_t consensus_progress(const struct consensus *machine,
                             struct consensus_progress *ret_progress);
+/* The members after the newest change in the log, and those of the applied state. Borrowed until
+ * the next step. */
+const struct consensus_members *consensus_members(const struct consensus *machine);
+const struct consensus_members *consensus_applied_members(const struct consensus *machine);
+
 /* Borrowed until consensus_free. */
 const struct consensus_counters *consensus_counters(const struct consensus *machine);
 /* The entry that this replica has accepted or learned in a slot. Slots above `applied` are always

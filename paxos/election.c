@@ -18,12 +18,15 @@ void paxos_step_down(struct paxos *paxos)
         paxos_reads_fail(paxos);
         paxos->load.peer = 0;
         paxos->transfer_to = 0;
+        paxos_change_drop(paxos);
         paxos->fresh.round = 0;
     }
     paxos->role = CONSENSUS_FOLLOWER;
     paxos->leader = 0;
     paxos->resend_at_ms = 0;
+    paxos->resting = false;
     paxos_window_drop(&paxos->reported, paxos->reported.last);
+    paxos_members_update(paxos);
     paxos->election_at_ms = paxos_random_deadline(paxos, paxos->config.election_timeout_ms);
 }
 
@@ -33,8 +36,9 @@ void paxos_follow(struct paxos *paxos, uint32_t from, struct base_ballot ballot)
         paxos_promise_raise(paxos, ballot);
     if (paxos->role != CONSENSUS_FOLLOWER)
         paxos_step_down(paxos);
-    paxos->leader = paxos->members[from].replica;
+    paxos->leader = paxos->peers[from].replica;
     paxos->candidate = 0;
+    paxos->resting = false;
     paxos->heard_ms = paxos->now_ms;
     paxos->election_at_ms = paxos->now_ms + paxos->silence_max_ms;
 }
@@ -49,12 +53,12 @@ static bool hears_other_leader(const struct paxos *paxos, uint64_t replica)
     bool other = (paxos->leader != 0 && paxos->leader != replica) ||
                  (paxos->candidate != 0 && paxos->candidate != replica);
     return other && (PAXOS_MUTANT(LEADER_HEARD_FOREVER) ||
-                     paxos->now_ms - paxos->heard_ms < paxos->config.election_timeout_ms);
+                     paxos->now_ms - paxos->heard_ms < paxos_patience_ms(paxos));
 }
 
 void paxos_election_now(struct paxos *paxos)
 {
-    if (paxos->role == CONSENSUS_FOLLOWER && paxos->may_vote && !hears_other_leader(paxos, 0))
+    if (paxos->role == CONSENSUS_FOLLOWER && paxos_stands(paxos) && !hears_other_leader(paxos, 0))
         paxos->election_at_ms = paxos->now_ms;
 }
 
@@ -81,12 +85,14 @@ static void prepare_send(struct paxos *paxos, uint32_t member)
     }
 }
 
-/* Sends the current stage's request to the voters that have not fully answered it. */
+/* Sends the current stage's request to the voters, before and after a change that is not chosen, that
+ * have not fully answered it. */
 static void ask_voters(struct paxos *paxos)
 {
     paxos->resend_at_ms = paxos->now_ms + paxos->config.retransmit_timeout_ms;
-    for (uint32_t i = 0; i < paxos->config.member_count; i++) {
-        if (i == paxos->self || (paxos->voters & ~paxos->yes_votes & paxos_mask_of(i)) == 0)
+    for (uint32_t i = 0; i < paxos->peer_count; i++) {
+        if (i == paxos->self ||
+            ((paxos->voters | paxos->chosen_voters) & ~paxos->yes_votes & paxos_mask_of(i)) == 0)
             continue;
         if (paxos->stage == PAXOS_CANVASSING)
             canvass_send(paxos, i);
@@ -104,11 +110,24 @@ static struct base_ballot ballot_above_all(const struct paxos *paxos)
     };
 }
 
+/* Only the promises tell whether a change that is not chosen will stay, so either majority will do. */
+static bool canvass_is_won(const struct paxos *paxos)
+{
+    return paxos_quorum_reached(paxos->yes_votes, paxos->voters) ||
+           paxos_quorum_reached(paxos->yes_votes, paxos->chosen_voters);
+}
+
+static bool election_is_won(const struct paxos *paxos)
+{
+    return paxos_quorum_reached(paxos->yes_votes, paxos->voters) &&
+           (paxos->voters & paxos_mask_of(paxos->self)) != 0;
+}
+
 static void own_promise_durable(struct paxos *paxos)
 {
     paxos->stage = PAXOS_PREPARING;
     paxos->yes_votes = paxos_mask_of(paxos->self);
-    if (paxos_quorum_reached(paxos->yes_votes, paxos->voters))
+    if (election_is_won(paxos))
         paxos_become_leader(paxos);
     else
         ask_voters(paxos);
@@ -119,17 +138,18 @@ static void own_promise_durable(struct paxos *paxos)
  * lower ballot. */
 static void prepare_begin(struct paxos *paxos, struct base_ballot handover)
 {
-    TORC_ASSERT(paxos->may_vote);
+    TORC_ASSERT(paxos_stands(paxos));
     paxos->ballot = ballot_above_all(paxos);
     paxos->role = CONSENSUS_CANDIDATE;
     paxos->stage = PAXOS_PROMISING;
     paxos->handover = handover;
+    paxos->change_reported = false;
     paxos->yes_votes = 0;
     paxos->resend_at_ms = paxos->now_ms + paxos->config.retransmit_timeout_ms;
     paxos_promise_raise(paxos, paxos->ballot);
     paxos_window_fini(&paxos->reported);
     paxos_window_init(&paxos->reported, paxos->allocator, paxos->chosen + 1);
-    for (uint32_t i = 0; i < paxos->config.member_count; i++)
+    for (uint32_t i = 0; i < paxos->peer_count; i++)
         paxos->peers[i].promise_next = paxos->chosen + 1;
     if (PAXOS_MUTANT(PREPARE_BEFORE_DURABLE) || PAXOS_MUTANT(BALLOT_REUSED))
         own_promise_durable(paxos);
@@ -155,10 +175,11 @@ static void canvass_begin(struct paxos *paxos)
     paxos->stage = PAXOS_CANVASSING;
     paxos->leader = 0;
     paxos->ballot = ballot_above_all(paxos);
+    paxos->resting = false;
     paxos->canvass++;
     paxos->yes_votes = paxos_mask_of(paxos->self);
     paxos->election_at_ms = paxos_random_deadline(paxos, paxos->config.election_timeout_ms);
-    if (paxos_quorum_reached(paxos->yes_votes, paxos->voters))
+    if (canvass_is_won(paxos))
         prepare_begin(paxos, none);
     else
         ask_voters(paxos);
@@ -166,12 +187,13 @@ static void canvass_begin(struct paxos *paxos)
 
 void paxos_election_tick(struct paxos *paxos)
 {
-    if (!paxos->may_vote)
+    if (!paxos_stands(paxos))
         return;
     if (paxos->now_ms >= paxos->election_at_ms) {
         if (paxos->role == CONSENSUS_CANDIDATE)
             paxos_step_down(paxos);
-        canvass_begin(paxos);
+        if (paxos_stands(paxos)) /* A reported change may have been its only reason. */
+            canvass_begin(paxos);
     } else if (paxos->role == CONSENSUS_CANDIDATE && paxos->now_ms >= paxos->resend_at_ms) {
         ask_voters(paxos);
     }
@@ -182,8 +204,10 @@ enum torc_status paxos_on_canvass(struct paxos *paxos, uint32_t from,
 {
     if (message->first == 0)
         return TORC_MALFORMED;
-    if (!paxos->may_vote)
+    if (paxos->amnesiac)
         return TORC_STALE;
+    if (paxos->role == CONSENSUS_LEADER || paxos->leader == message->from)
+        paxos_rest_wake(paxos, paxos->now_ms);
     bool heard = hears_other_leader(paxos, message->from);
     bool behind = message->first < paxos->window.first;
     bool granted = paxos_lease_forbids(paxos, message->from, (struct base_ballot){.round = 0});
@@ -213,7 +237,7 @@ enum torc_status paxos_on_canvass_reply(struct paxos *paxos, uint32_t from,
     if ((message->flags & PAXOS_YES) == 0)
         return TORC_OK;
     paxos->yes_votes |= paxos_mask_of(from);
-    if (paxos_quorum_reached(paxos->yes_votes, paxos->voters))
+    if (canvass_is_won(paxos))
         prepare_begin(paxos, (struct base_ballot){.round = 0});
     return TORC_OK;
 }
@@ -233,6 +257,28 @@ static void keep_better(struct paxos *paxos, const struct consensus_entry *entry
             return;
     }
     paxos_window_put(&paxos->reported, entry)->learned = chosen;
+    paxos->change_reported |= entry->kind == CONSENSUS_MEMBERS;
+}
+
+/* Learns the reported entries that are chosen, and so which members count. Without a change there is
+ * no need: the leader proposes them again. False: this replica has turned out to be no voter. */
+static bool follow_reported_members(struct paxos *paxos)
+{
+    if (!paxos->change_reported && !paxos->change_pending)
+        return true;
+    uint32_t asked = paxos->voters | paxos->chosen_voters;
+    const struct paxos_slot *next;
+    while ((next = paxos_window_get(&paxos->reported, paxos->chosen + 1)) != NULL &&
+           next->learned) {
+        struct consensus_entry entry = next->entry;
+        entry.ballot = paxos->promised;
+        paxos_entry_put(paxos, &entry, CONSENSUS_RECORD_LEARNED);
+        paxos_chosen_advance(paxos);
+    }
+    paxos_members_update(paxos);
+    if (((paxos->voters | paxos->chosen_voters) & ~asked) != 0)
+        paxos->resend_at_ms = paxos->now_ms;
+    return paxos_stands(paxos);
 }
 
 enum torc_status paxos_on_promise(struct paxos *paxos, uint32_t from,
@@ -252,6 +298,13 @@ enum torc_status paxos_on_promise(struct paxos *paxos, uint32_t from,
     for (uint32_t i = 0; i < message->entry_count; i++)
         keep_better(paxos, &message->entries[i], message->entries[i].slot <= chosen);
     peer->promise_next = message->last + 1;
+    if (!follow_reported_members(paxos)) {
+        paxos_step_down(paxos);
+        return TORC_OK;
+    }
+    from = paxos_member_of(paxos, message->from); /* New members may have taken its place. */
+    if (from == PAXOS_PEERS_MAX)
+        return TORC_OK;
     if (!end && !PAXOS_MUTANT(PROMISE_PART_COUNTS)) {
         /* A long report takes many messages. The candidate gives up only when none arrives for a
          * while. */
@@ -260,7 +313,7 @@ enum torc_status paxos_on_promise(struct paxos *paxos, uint32_t from,
         return TORC_OK;
     }
     paxos->yes_votes |= paxos_mask_of(from);
-    if (paxos_quorum_reached(paxos->yes_votes, paxos->voters))
+    if (election_is_won(paxos))
         paxos_become_leader(paxos);
     return TORC_OK;
 }
@@ -288,7 +341,7 @@ enum torc_status paxos_on_transfer(struct paxos *paxos, uint32_t from,
                                    const struct consensus_message *message)
 {
     (void)from;
-    if (!paxos->may_vote || paxos->role != CONSENSUS_FOLLOWER ||
+    if (!paxos_stands(paxos) || paxos->role != CONSENSUS_FOLLOWER ||
         !base_ballot_equal(message->ballot, paxos->promised) ||
         paxos_lease_forbids(paxos, paxos->config.replica, message->ballot))
         return TORC_STALE;

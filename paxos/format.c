@@ -45,7 +45,9 @@ static void put_value(struct text *text, const struct consensus_entry *entry)
         put(text, " noop");
     if (entry->kind == CONSENSUS_BARRIER)
         put(text, " barrier");
-    if (entry->value == NULL)
+    if (entry->kind == CONSENSUS_MEMBERS)
+        put(text, " members");
+    if (entry->kind != CONSENSUS_VALUE)
         return;
     put(text, " \"");
     for (uint32_t i = 0; i < entry->value->size && i < SHOWN_MAX; i++) {

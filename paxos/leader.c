@@ -23,6 +23,7 @@ static void count_accepts(struct paxos *paxos)
             break;
         paxos_chosen_advance(paxos);
     }
+    paxos_change_try(paxos);
 }
 
 /* The leader counts its own accept only once it is durable, like every other voter's. */
@@ -48,8 +49,9 @@ void paxos_leader_persisted(struct paxos *paxos)
     }
 }
 
-static void propose(struct paxos *paxos, struct consensus_entry entry)
+void paxos_propose_entry(struct paxos *paxos, struct consensus_entry entry)
 {
+    paxos_rest_end(paxos);
     entry.ballot = paxos->ballot;
     if (base_ballot_is_none(entry.origin))
         entry.origin = paxos->ballot;
@@ -58,10 +60,7 @@ static void propose(struct paxos *paxos, struct consensus_entry entry)
         count_own_accepts(paxos);
 }
 
-/* Returns the entry that the new leader must propose in slot `s` after phase 1: the chosen value if
- * one was reported, else the value with the highest ballot. If nothing was reported, no value can
- * be chosen there, and the leader proposes a no-op. */
-static struct consensus_entry adopt(struct paxos *paxos, uint64_t s)
+const struct paxos_slot *paxos_best_slot(const struct paxos *paxos, uint64_t s)
 {
     const struct paxos_slot *own = paxos_window_get(&paxos->window, s);
     const struct paxos_slot *found = paxos_window_get(&paxos->reported, s);
@@ -71,6 +70,15 @@ static struct consensus_entry adopt(struct paxos *paxos, uint64_t s)
         if (found->learned || (PAXOS_MUTANT(LOWEST_BALLOT) ? order < 0 : order > 0))
             best = found;
     }
+    return best;
+}
+
+/* Returns the entry that the new leader must propose in slot `s` after phase 1: the chosen value if
+ * one was reported, else the value with the highest ballot. If nothing was reported, no value can
+ * be chosen there, and the leader proposes a no-op. */
+static struct consensus_entry adopt(struct paxos *paxos, uint64_t s)
+{
+    const struct paxos_slot *best = paxos_best_slot(paxos, s);
     if (best == NULL || PAXOS_MUTANT(ADOPTS_NOTHING)) {
         paxos->counters.holes_filled++;
         return (struct consensus_entry){.slot = s, .kind = CONSENSUS_NOOP};
@@ -93,9 +101,11 @@ static void reset_for_leading(struct paxos *paxos)
     paxos->transfer_to = 0;
     paxos->load.peer = 0;
     paxos->fresh.round = 0;
-    for (uint32_t i = 0; i < paxos->config.member_count; i++) {
+    for (uint32_t i = 0; i < paxos->peer_count; i++) {
         struct paxos_peer *peer = &paxos->peers[i];
         *peer = (struct paxos_peer){
+            .replica = peer->replica,
+            .node = peer->node,
             .incarnation = peer->incarnation,
             .amnesiac = peer->amnesiac,
             .heard_ms = paxos->now_ms,
@@ -116,8 +126,9 @@ void paxos_become_leader(struct paxos *paxos)
      * barrier. */
     paxos->barrier_slot = last + 1;
     for (uint64_t s = paxos->chosen + 1; s <= last; s++)
-        propose(paxos, adopt(paxos, s));
-    propose(paxos, (struct consensus_entry){.slot = last + 1, .kind = CONSENSUS_BARRIER});
+        paxos_propose_entry(paxos, adopt(paxos, s));
+    paxos_propose_entry(paxos,
+                        (struct consensus_entry){.slot = last + 1, .kind = CONSENSUS_BARRIER});
     paxos_window_drop(&paxos->reported, paxos->reported.last);
     paxos_round_send(paxos);
 }
@@ -131,15 +142,20 @@ enum torc_status paxos_propose(struct paxos *paxos, struct base_buffer *value)
     bool too_many = slot > paxos_slot_max(paxos);
     bool too_large = paxos->unchosen_bytes > 0 &&
                      paxos->unchosen_bytes + value->size > paxos->config.window_bytes_max;
-    if (too_many || too_large)
+    if (too_many || too_large || paxos->kept_change != NULL)
         return TORC_FULL;
-    propose(paxos, (struct consensus_entry){.slot = slot, .kind = CONSENSUS_VALUE, .value = value});
+    paxos_propose_entry(
+        paxos, (struct consensus_entry){.slot = slot, .kind = CONSENSUS_VALUE, .value = value});
     return TORC_OK;
 }
 
 static bool gets_entries(const struct paxos *paxos, uint32_t member)
 {
-    return member != paxos->self && !paxos->peers[member].amnesiac;
+    const struct paxos_peer *peer = &paxos->peers[member];
+    bool has_no_room =
+        peer->installing && peer->chosen + paxos->config.window_entries_max <= paxos->chosen;
+    return member != paxos->self && (paxos->member_mask & paxos_mask_of(member)) != 0 &&
+           !peer->amnesiac && !has_no_room;
 }
 
 static void accept_send(struct paxos *paxos, uint32_t member, uint32_t place, uint64_t first,
@@ -166,7 +182,7 @@ void paxos_leader_flush(struct paxos *paxos)
     while (paxos->sent < end) {
         uint64_t first = paxos->sent + 1;
         uint32_t place = paxos_send_range(paxos, first, end, &paxos->sent);
-        for (uint32_t i = 0; i < paxos->config.member_count; i++) {
+        for (uint32_t i = 0; i < paxos->peer_count; i++) {
             if (gets_entries(paxos, i))
                 accept_send(paxos, i, place, first, paxos->sent);
         }
@@ -207,7 +223,7 @@ static void resend(struct paxos *paxos)
     paxos->resend_at_ms = 0;
     if (paxos->sent <= paxos->chosen)
         return;
-    for (uint32_t i = 0; i < paxos->config.member_count; i++) {
+    for (uint32_t i = 0; i < paxos->peer_count; i++) {
         if (gets_entries(paxos, i) && (paxos->voters & paxos_mask_of(i)) != 0)
             resend_to(paxos, i);
     }
@@ -242,17 +258,16 @@ static bool can_take_over(const struct paxos *paxos, uint32_t member)
 {
     const struct paxos_peer *peer = &paxos->peers[member];
     return member != paxos->self && (paxos->voters & paxos_mask_of(member)) != 0 &&
-           !peer->amnesiac && peer->round > 0 &&
-           paxos->now_ms - peer->heard_ms < paxos->config.election_timeout_ms;
+           !peer->installing && paxos_peer_answers(paxos, member);
 }
 
 static uint32_t most_advanced(const struct paxos *paxos)
 {
-    uint32_t best = CONSENSUS_MEMBERS_MAX;
-    for (uint32_t i = 0; i < paxos->config.member_count; i++) {
+    uint32_t best = PAXOS_PEERS_MAX;
+    for (uint32_t i = 0; i < paxos->peer_count; i++) {
         if (!can_take_over(paxos, i))
             continue;
-        if (best == CONSENSUS_MEMBERS_MAX || paxos->peers[i].chosen > paxos->peers[best].chosen)
+        if (best == PAXOS_PEERS_MAX || paxos->peers[i].chosen > paxos->peers[best].chosen)
             best = i;
     }
     return best;
@@ -261,8 +276,12 @@ static uint32_t most_advanced(const struct paxos *paxos)
 static void transfer_begin(struct paxos *paxos, uint32_t member)
 {
     TORC_ASSERT(member != paxos->self);
-    paxos->transfer_to = paxos->members[member].replica;
-    paxos->transfer_until_ms = paxos->now_ms + paxos->config.election_timeout_ms;
+    paxos->transfer_to = paxos->peers[member].replica;
+    paxos_change_drop(paxos);
+    paxos_rest_end(paxos);
+    /* Round trips: the last entries are chosen, the target hears of that, and it takes over. */
+    paxos->transfer_until_ms =
+        paxos->now_ms + paxos->config.election_timeout_ms + 3 * paxos->peers[member].trip_ms;
     paxos->transfer_sent_ms = 0;
     /* The target may become leader while other voters still honour this leader's lease. So the
      * leader gives up its lease for the rest of this ballot: messages may arrive late, so it must
@@ -276,9 +295,9 @@ enum torc_status paxos_transfer(struct paxos *paxos, uint64_t replica)
     if (paxos->role != CONSENSUS_LEADER)
         return TORC_NOT_LEADER;
     uint32_t member = replica == 0 ? most_advanced(paxos) : paxos_member_of(paxos, replica);
-    if (member == CONSENSUS_MEMBERS_MAX || !can_take_over(paxos, member))
+    if (member == PAXOS_PEERS_MAX || !can_take_over(paxos, member))
         return TORC_NOT_FOUND;
-    if (paxos->transfer_to == paxos->members[member].replica)
+    if (paxos->transfer_to == paxos->peers[member].replica)
         return TORC_OK;
     transfer_begin(paxos, member);
     /* The heartbeat tells the target the chosen index. Its answer says which entries it has. */
@@ -306,11 +325,13 @@ void paxos_transfer_try(struct paxos *paxos)
 
 void paxos_leader_tick(struct paxos *paxos)
 {
-    uint64_t heard[CONSENSUS_MEMBERS_MAX] = {0};
-    for (uint32_t i = 0; i < paxos->config.member_count; i++)
+    uint64_t heard[PAXOS_PEERS_MAX] = {0};
+    for (uint32_t i = 0; i < paxos->peer_count; i++)
         heard[i] = i == paxos->self ? paxos->now_ms : paxos->peers[i].heard_ms;
     uint64_t quorum_ms = paxos_quorum_value(heard, paxos->voters);
-    if (paxos->now_ms - quorum_ms >= paxos->config.election_timeout_ms) {
+    if (quorum_ms < paxos->woken_ms)
+        quorum_ms = paxos->woken_ms;
+    if (paxos->now_ms - quorum_ms >= paxos_patience_ms(paxos)) {
         paxos_step_down(paxos);
         return;
     }

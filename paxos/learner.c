@@ -17,6 +17,12 @@ void paxos_chosen_advance(struct paxos *paxos)
     struct paxos_slot *slot = paxos_window_get(&paxos->window, ++paxos->chosen);
     TORC_ASSERT(slot != NULL);
     paxos->unchosen_bytes -= paxos_value_size(&slot->entry);
+    bool changes = paxos_entry_members(&slot->entry, &paxos->chosen_members);
+    if (changes)
+        paxos->change_slot = paxos->chosen;
+    const struct paxos_slot *next = paxos_window_get(&paxos->window, paxos->chosen + 1);
+    if (changes || (next != NULL && next->entry.kind == CONSENSUS_MEMBERS))
+        paxos_members_update(paxos);
 }
 
 /* True if the leader proposed this entry, which makes it the value that the leader calls chosen. */
@@ -56,7 +62,7 @@ static bool is_missing(struct paxos *paxos, uint64_t s)
 /* Asks the leader for the first run of slots that are chosen and missing here. */
 static void request_missing(struct paxos *paxos)
 {
-    if (paxos->role != CONSENSUS_FOLLOWER || paxos->leader == 0 ||
+    if (paxos->role != CONSENSUS_FOLLOWER || paxos->leader == 0 || paxos->installing ||
         paxos->leader_chosen <= paxos->chosen) {
         paxos->learn_at_ms = 0;
         return;
@@ -103,9 +109,12 @@ enum torc_status paxos_on_learned(struct paxos *paxos, uint32_t from,
     }
     for (uint32_t i = 0; i < message->entry_count; i++) {
         struct consensus_entry entry = message->entries[i];
+        if (entry.kind == CONSENSUS_MEMBERS)
+            paxos_mark_chosen(paxos);
         if (entry.slot <= paxos->chosen)
             continue;
-        if (entry.slot > paxos_slot_max(paxos))
+        if (entry.slot >
+            (entry.kind == CONSENSUS_MEMBERS ? paxos->chosen + 1 : paxos_slot_max(paxos)))
             break;
         const struct paxos_slot *slot = paxos_window_get(&paxos->window, entry.slot);
         if (slot != NULL && slot->learned)
@@ -145,6 +154,7 @@ enum torc_status paxos_on_learn(struct paxos *paxos, uint32_t from,
     if (paxos->role != CONSENSUS_LEADER || !base_ballot_equal(message->ballot, paxos->ballot) ||
         first > paxos->chosen)
         return TORC_STALE;
+    paxos_rest_end(paxos);
     uint64_t last = message->last < paxos->chosen ? message->last : paxos->chosen;
     if (first >= paxos->window.first) {
         uint32_t place = paxos_send_range(paxos, first, last, &last);
@@ -197,7 +207,7 @@ void paxos_loaded(struct paxos *paxos, const struct consensus_entry *entries, ui
  * catch up. */
 void paxos_apply_ready(struct paxos *paxos)
 {
-    while (paxos->handed_out < paxos->chosen) {
+    while (paxos->handed_out < paxos->chosen && !paxos->installing) {
         const struct paxos_slot *slot = paxos_window_get(&paxos->window, paxos->handed_out + 1);
         TORC_ASSERT(slot != NULL);
         if (slot->seq > paxos->seq_persisted && !PAXOS_MUTANT(APPLIED_UNLOGGED))
@@ -205,7 +215,8 @@ void paxos_apply_ready(struct paxos *paxos)
         const struct consensus_entry *entry = &slot->entry;
         int order = base_ballot_compare(entry->origin, paxos->barrier);
         bool value = entry->kind == CONSENSUS_VALUE;
-        struct consensus_apply apply = {.entry = *entry};
+        struct consensus_apply apply = {.entry = *entry,
+                                        .changes_members = entry->kind == CONSENSUS_MEMBERS};
         apply.effective = value && (order >= 0 || PAXOS_MUTANT(NO_BARRIER_RULE));
         if (entry->kind == CONSENSUS_BARRIER && order > 0)
             paxos->barrier = entry->origin;
@@ -240,6 +251,7 @@ void paxos_applied(struct paxos *paxos, uint64_t slot)
         paxos->applied++;
         const struct paxos_slot *applied = paxos_window_get(&paxos->window, paxos->applied);
         paxos->cached_bytes += paxos_entry_cost(&applied->entry);
+        paxos_entry_members(&applied->entry, &paxos->applied_members);
     }
     evict(paxos);
     paxos_fresh_update(paxos, 0);

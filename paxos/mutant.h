@@ -44,7 +44,21 @@
     X(PROMISE_PART_COUNTS, "a promise in several parts counts after its first part")               \
     X(LEASE_BACK_AFTER_TRANSFER, "a leader takes its lease back when a transfer fails")            \
     X(FLOOR_WITHOUT_SILENT, "the log drops entries that a silent voter may still need")            \
-    X(LEASE_KEPT_OVER_STOP, "a leader keeps its lease although its clock stood still")
+    X(LEASE_KEPT_OVER_STOP, "a leader keeps its lease although its clock stood still")             \
+    PAXOS_MUTANTS_OF_CHANGES(X)
+
+/* These need changes of members or snapshots, which the simulator has and the harness has not. */
+#define PAXOS_MUTANTS_OF_CHANGES(X)                                                                \
+    X(LEARNER_COUNTED, "a learner counts for a majority")                                          \
+    X(CHANGE_AMID_UNCHOSEN, "a change is proposed with unchosen slots before it")                  \
+    X(CHANGE_OVER_HOLE, "a replica accepts a change although it lacks earlier entries")            \
+    X(CHANGE_BY_OLD_MEMBERS, "a change is counted among the members before it")                    \
+    X(LEASE_SURVIVES_CHANGE, "a leader keeps its lease when it proposes a change")                 \
+    X(SUCCESSOR_REUSES_ROUNDS, "a successor uses the ballots of its predecessor again")            \
+    X(INSTALL_FORGETS_ABOVE, "a replica forgets the entries above its snapshot")                   \
+    X(INSTALL_KEEPS_MEMBERS, "a replica keeps the members from before its snapshot")               \
+    X(INSTALLING_IS_DURABLE, "a replica without a state reports entries as durable")               \
+    X(FLOOR_WITHOUT_LEARNERS, "the log drops entries that a learner still needs")
 
 enum paxos_mutant {
     PAXOS_MUTANT_NONE = 0,
@@ -52,6 +66,7 @@ enum paxos_mutant {
     PAXOS_MUTANT_LIST(PAXOS_MUTANT_ENUM)
 #undef PAXOS_MUTANT_ENUM
         PAXOS_MUTANT_COUNT,
+    PAXOS_MUTANT_FIRST_OF_CHANGES = PAXOS_MUTANT_LEARNER_COUNTED,
 };
 
 #ifdef TORC_MUTANTS

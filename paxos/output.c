@@ -9,7 +9,7 @@
 struct consensus_message *paxos_send(struct paxos *paxos, uint32_t member,
                                      enum paxos_message_type type)
 {
-    TORC_ASSERT(member < paxos->config.member_count && member != paxos->self);
+    TORC_ASSERT(member < paxos->peer_count && member != paxos->self);
     struct paxos_output *out = &paxos->output;
     TORC_ASSERT(!out->borrowed);
     uint32_t count = out->message_count + 1;
@@ -21,8 +21,9 @@ struct consensus_message *paxos_send(struct paxos *paxos, uint32_t member,
     *message = (struct consensus_message){
         .type = (uint8_t)type,
         .from = paxos->config.replica,
-        .to = paxos->members[member].replica,
+        .to = paxos->peers[member].replica,
         .incarnation = paxos->config.incarnation,
+        .node = paxos->peers[member].node,
     };
     return message;
 }
@@ -67,6 +68,8 @@ uint32_t paxos_send_range(struct paxos *paxos, uint64_t first, uint64_t last, ui
 
 static void send_reply(struct paxos *paxos, const struct consensus_message *reply)
 {
+    if (paxos_member_of(paxos, reply->to) == PAXOS_PEERS_MAX)
+        return; /* The table had no room to keep the asker. It asks again. */
     if (reply->type == PAXOS_PROMISE) {
         paxos_promise_report(paxos, reply);
         return;
@@ -77,7 +80,7 @@ static void send_reply(struct paxos *paxos, const struct consensus_message *repl
     message->first = reply->first;
     message->last = reply->last;
     message->chosen = paxos->chosen;
-    message->durable = paxos->durable;
+    message->durable = paxos_durable(paxos);
 }
 
 /* Extends an acknowledgement that is still queued to cover the next slots. False: they do not fit
@@ -199,7 +202,7 @@ static uint64_t wake_at(const struct paxos *paxos)
             at = earliest(at, paxos->widen_at_ms);
         if (paxos->transfer_to != 0)
             at = earliest(at, paxos->transfer_until_ms);
-    } else if (paxos->may_vote) {
+    } else if (paxos_stands(paxos)) {
         at = paxos->election_at_ms;
         if (paxos->role == CONSENSUS_CANDIDATE)
             at = earliest(at, paxos->resend_at_ms);

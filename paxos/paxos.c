@@ -4,21 +4,6 @@
 
 #include "paxos/paxos_int.h"
 
-uint32_t paxos_mask_of(uint32_t member)
-{
-    TORC_ASSERT(member < CONSENSUS_MEMBERS_MAX);
-    return UINT32_C(1) << member;
-}
-
-uint32_t paxos_member_of(const struct paxos *paxos, uint64_t replica)
-{
-    for (uint32_t i = 0; i < paxos->config.member_count; i++) {
-        if (paxos->members[i].replica == replica)
-            return i;
-    }
-    return CONSENSUS_MEMBERS_MAX;
-}
-
 uint64_t paxos_random_deadline(struct paxos *paxos, uint64_t wait_ms)
 {
     return paxos->now_ms + base_prng_range(&paxos->prng, wait_ms, 2 * wait_ms);
@@ -27,13 +12,15 @@ uint64_t paxos_random_deadline(struct paxos *paxos, uint64_t wait_ms)
 static void configure(struct paxos *paxos, const struct consensus_config *config)
 {
     paxos->config = *config;
-    memcpy(paxos->members, config->members, config->member_count * sizeof(*paxos->members));
-    paxos->config.members = paxos->members;
-    paxos->self = paxos_member_of(paxos, config->replica);
+    paxos->config.members = NULL;
+    paxos->applied_members.order = config->members_order;
+    paxos->applied_members.count = config->member_count;
     for (uint32_t i = 0; i < config->member_count; i++) {
-        if (paxos->members[i].voter)
-            paxos->voters |= paxos_mask_of(i);
+        paxos->applied_members.list[i] = config->members[i];
+        paxos_peer_add(paxos, config->members[i].replica, config->members[i].node);
     }
+    paxos->chosen_members = paxos->applied_members;
+    paxos->self = paxos_peer_add(paxos, config->replica, config->node);
     paxos->prng = base_prng_seeded(config->seed);
 }
 
@@ -52,24 +39,26 @@ static void recover(struct paxos *paxos, const struct consensus_boot *boot)
     paxos->compacted = boot->compacted;
     TORC_ASSERT(boot->compacted <= boot->applied);
     paxos_window_init(&paxos->window, paxos->allocator, boot->applied + 1);
+    uint64_t mark = boot->chosen;
     for (uint32_t i = 0; i < boot->entry_count; i++) {
         const struct consensus_entry *entry = &boot->entries[i];
         TORC_ASSERT(entry->slot > paxos->window.last);
         paxos_window_put(&paxos->window, entry);
         paxos->promised = higher(paxos->promised, entry->ballot);
+        /* A change proves that the slots before it are chosen, even if a crash cut off its mark. */
+        if (entry->kind == CONSENSUS_MEMBERS && entry->slot - 1 > mark && !boot->amnesiac)
+            mark = entry->slot - 1;
     }
+    paxos->unchosen_bytes = paxos_window_bytes_above(&paxos->window, paxos->chosen);
+    paxos_members_update(paxos);
     /* A mark covers only slots whose records precede it in the log. If one of them is missing, the
      * log lost it, and the mark counts only up to that slot. */
-    while (paxos->chosen < boot->chosen &&
-           paxos_window_get(&paxos->window, paxos->chosen + 1) != NULL)
-        paxos->chosen++;
-    for (uint64_t s = paxos->chosen + 1; s <= paxos->window.last; s++) {
-        const struct paxos_slot *slot = paxos_window_get(&paxos->window, s);
-        if (slot != NULL)
-            paxos->unchosen_bytes += paxos_value_size(&slot->entry);
-    }
+    while (paxos->chosen < mark && paxos_window_get(&paxos->window, paxos->chosen + 1) != NULL)
+        paxos_chosen_advance(paxos);
     paxos->durable = paxos->chosen;
     paxos->round_max = paxos->promised.round;
+    if (paxos->round_max < boot->round_min && !PAXOS_MUTANT(SUCCESSOR_REUSES_ROUNDS))
+        paxos->round_max = boot->round_min;
     paxos->grant_until_ms = paxos->now_ms + boot->lease_wait_ms + (boot->lease_wait_ms > 0);
     if (PAXOS_MUTANT(LEASE_FORGOTTEN_AT_BOOT))
         paxos->grant_until_ms = 0;
@@ -86,12 +75,8 @@ static struct consensus *create(const struct base_allocator *allocator,
     configure(paxos, config);
     recover(paxos, boot);
     paxos_window_init(&paxos->reported, allocator, 1);
-    paxos->amnesiac = boot->amnesiac;
-    paxos->may_vote = paxos->members[paxos->self].voter && !boot->amnesiac;
-    if (PAXOS_MUTANT(AMNESIAC_VOTES)) {
-        paxos->amnesiac = false;
-        paxos->may_vote = paxos->members[paxos->self].voter;
-    }
+    paxos->amnesiac = boot->amnesiac && !PAXOS_MUTANT(AMNESIAC_VOTES);
+    paxos->installing = boot->installing;
     paxos->role = CONSENSUS_FOLLOWER;
     paxos->election_at_ms = paxos_random_deadline(paxos, config->election_timeout_ms);
     paxos->silence_max_ms = paxos->election_at_ms - now_ms;
@@ -102,6 +87,7 @@ static void destroy(struct consensus *machine)
 {
     struct paxos *paxos = (struct paxos *)machine;
     paxos_output_free(paxos);
+    paxos_change_drop(paxos);
     paxos_window_fini(&paxos->window);
     paxos_window_fini(&paxos->reported);
     base_array_free(paxos->allocator, paxos->pending, &paxos->pending_capacity,
@@ -171,6 +157,19 @@ static enum torc_status step(struct consensus *machine, const struct consensus_e
     case CONSENSUS_CLOCK_STOOD:
         paxos_clock_stopped(paxos);
         return TORC_OK;
+    case CONSENSUS_CHANGE:
+        return paxos_change(paxos, event->u.propose);
+    case CONSENSUS_INSTALL:
+        return paxos_install(paxos);
+    case CONSENSUS_INSTALLED:
+        paxos_installed(paxos, event);
+        return TORC_OK;
+    case CONSENSUS_REST:
+        paxos->may_rest = event->u.may_rest;
+        return TORC_OK;
+    case CONSENSUS_WAKE:
+        paxos_rest_wake(paxos, event->u.heard_ms);
+        return TORC_OK;
     }
     TORC_ASSERT(!"an event of no known type");
     return TORC_OK;
@@ -185,13 +184,19 @@ static void info(const struct consensus *machine, struct consensus_info *ret_inf
         .transferring = paxos->transfer_to != 0,
         .amnesiac = paxos->amnesiac,
         .behind_compaction = paxos->behind_compaction,
+        .installing = paxos->installing,
+        .changing = paxos->kept_change != NULL || paxos->change_pending ||
+                    paxos->change_slot > paxos->applied,
+        .resting = paxos->resting,
         .ballot = paxos->promised,
         .leader = paxos->leader,
+        .leader_node = paxos->leader == 0 ? 0 : paxos->promised.node,
         .chosen = paxos->chosen,
         .applied = paxos->applied,
         .last = paxos->window.last,
-        .durable = paxos->durable,
+        .durable = paxos_durable(paxos),
         .floor = paxos->floor,
+        .majority_floor = paxos->majority_floor,
         .compacted = paxos->compacted,
         .fresh_at_ms = paxos->fresh_at_ms,
     };
@@ -202,16 +207,27 @@ static void info(const struct consensus *machine, struct consensus_info *ret_inf
 static uint32_t progress(const struct consensus *machine, struct consensus_progress *ret_progress)
 {
     const struct paxos *paxos = (const struct paxos *)machine;
-    for (uint32_t i = 0; i < paxos->config.member_count; i++) {
-        const struct paxos_peer *peer = &paxos->peers[i];
-        bool self = i == paxos->self;
+    for (uint32_t i = 0; i < paxos->members.count; i++) {
+        uint32_t at = paxos_member_of(paxos, paxos->members.list[i].replica);
+        const struct paxos_peer *peer = &paxos->peers[at];
+        bool self = at == paxos->self;
         ret_progress[i] = (struct consensus_progress){
-            .replica = paxos->members[i].replica,
+            .replica = peer->replica,
             .durable = self ? paxos->durable : peer->durable,
             .heard_ms = self ? paxos->now_ms : peer->heard_ms,
+            .chosen = self ? paxos->chosen : peer->chosen,
+            .answers = paxos_peer_answers(paxos, at),
+            .amnesiac = peer->amnesiac,
+            .installing = peer->installing,
         };
     }
-    return paxos->config.member_count;
+    return paxos->members.count;
+}
+
+static const struct consensus_members *members(const struct consensus *machine, bool applied)
+{
+    const struct paxos *paxos = (const struct paxos *)machine;
+    return applied ? &paxos->applied_members : &paxos->members;
 }
 
 static const struct consensus_counters *counters(const struct consensus *machine)
@@ -238,5 +254,6 @@ const struct consensus_type paxos_type = {
     .progress = progress,
     .counters = counters,
     .entry = entry,
+    .members = members,
     .check = paxos_check,
 };

@@ -38,8 +38,10 @@ enum {
     PAXOS_END = 4, /* PROMISE: the sender accepted nothing above `last`. */
     /* PREPARE: the leader of ballot `other` gave up its lease for this candidate. */
     PAXOS_HANDOVER = 8,
-    PAXOS_AMNESIAC = 16, /* HEARTBEAT_REPLY: do not count the sender as a voter. */
-    PAXOS_GONE = 32,     /* LEARNED: the leader's log no longer has slot `first`. */
+    PAXOS_AMNESIAC = 16,   /* HEARTBEAT_REPLY: do not count the sender as a voter. */
+    PAXOS_GONE = 32,       /* LEARNED: the leader's log no longer has slot `first`. */
+    PAXOS_INSTALLING = 64, /* HEARTBEAT_REPLY: the sender has given up its state. */
+    PAXOS_RESTS = 128,     /* HEARTBEAT: the next one may come only after rest_interval_ms. */
 };
 
 #endif /* TORC_PAXOS_PAXOS_H */

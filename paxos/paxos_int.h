@@ -5,6 +5,8 @@
  *   paxos.c     life, events        acceptor.c  promises, accepts      election.c  canvass, phase 1
  *   receive.c   checks messages     leader.c    phase 2, transfer      round.c     heartbeat rounds
  *   output.c    builds the ready    learner.c   chosen, catch-up       read.c      reads, leases
+ *   peers.c     other replicas      change.c    changes of members     rest.c      idle groups
+ *   install.c   snapshots
  */
 #ifndef TORC_PAXOS_PAXOS_INT_H
 #define TORC_PAXOS_PAXOS_INT_H
@@ -21,6 +23,8 @@ enum {
     /* Messages with a ballot round of more bits are malformed: no cluster elects leaders that
      * often. */
     PAXOS_ROUND_BITS = 48,
+    /* Room for the members before and after a change, and for replicas that are neither. */
+    PAXOS_PEERS_MAX = 2 * CONSENSUS_MEMBERS_MAX + 4,
     PAXOS_SPAN_MAX = 1 << 20, /* Upper bound on slots in memory, whatever their size. */
 };
 
@@ -31,8 +35,11 @@ enum paxos_stage {
     PAXOS_PREPARING,
 };
 
-/* This replica's knowledge of one member. The array has the order of the configuration. */
+/* This replica's knowledge of one replica of the group. Masks have one bit for each index of
+ * `peers`. A change of members moves no index, so votes under way stay with their replica. */
 struct paxos_peer {
+    uint64_t replica;
+    uint32_t node;
     uint32_t incarnation; /* The highest incarnation seen. Messages of lower ones are dropped. */
     bool amnesiac;        /* The member said that it lost its log. The leader never counts it. */
     /* Used by a candidate: */
@@ -44,6 +51,8 @@ struct paxos_peer {
     uint64_t answer_ms;
     uint64_t chosen;  /* As the member last reported. */
     uint64_t durable; /* As the member last reported. */
+    bool installing;  /* As the member last reported. */
+    uint64_t trip_ms; /* How long its answer to `round` took. */
 };
 
 /* A reply that promises durability. It is sent when log batch `seq` is durable. */
@@ -109,11 +118,23 @@ struct paxos {
 
     /* Configuration. */
     struct consensus_config config;
-    struct consensus_member members[CONSENSUS_MEMBERS_MAX];
-    uint32_t self;   /* Index of this replica in `members`. */
-    uint32_t voters; /* Mask of the members that vote. */
+    uint32_t self; /* Index of this replica in `peers`. */
     bool amnesiac;
-    bool may_vote; /* True for a voter that has not lost its log. */
+    bool installing;
+
+    /* Members, as of the slots `applied`, `chosen` and `chosen` + 1. The log has no change above that. */
+    struct consensus_members applied_members, chosen_members, members;
+    bool change_pending;          /* Slot `chosen` + 1 has a change. */
+    uint64_t change_slot;         /* The newest change that is chosen. */
+    uint32_t member_mask, voters; /* The peers in `members`, and the voters among them. */
+    uint32_t chosen_voters;
+    struct base_buffer *kept_change; /* The leader proposes it when all its entries are chosen. */
+
+    /* Resting. */
+    bool may_rest, resting;
+    uint64_t rest_round; /* The leader has announced a rest since this round. 0: it has not. */
+    uint64_t busy_ms;    /* When the leader last had something to do. */
+    uint64_t woken_ms;   /* When its last rest ended. Silence before then means nothing. */
 
     /* Acceptor. Invariant: `promised` is at least the ballot of every entry in the window. */
     struct base_ballot promised;
@@ -136,7 +157,7 @@ struct paxos {
     uint64_t handed_out; /* The highest slot that ready.apply has returned. */
     uint64_t applied;
     uint64_t durable;
-    uint64_t floor;
+    uint64_t floor, majority_floor;
     uint64_t compacted;
     struct base_ballot barrier; /* The newest barrier up to `handed_out`. */
     /* The chosen index that the leader of ballot `promised` reported. */
@@ -167,6 +188,7 @@ struct paxos {
     uint32_t yes_votes;
     /* Phase 1: the best entry that any promise reported for each slot. */
     struct paxos_window reported;
+    bool change_reported;  /* A promise had a change of members. */
     uint64_t resend_at_ms; /* When a candidate or leader repeats unanswered messages. */
     /* The ballot of the leader that asked this replica to take over. */
     struct base_ballot handover;
@@ -206,7 +228,8 @@ struct paxos {
      * still. */
     uint64_t clock_stopped_ms;
 
-    struct paxos_peer peers[CONSENSUS_MEMBERS_MAX];
+    struct paxos_peer peers[PAXOS_PEERS_MAX];
+    uint32_t peer_count, peer_next;
     struct paxos_pending *pending;
     size_t pending_capacity;
     uint32_t pending_count;
@@ -214,11 +237,50 @@ struct paxos {
 };
 
 /* ---- paxos.c ---- */
-uint32_t paxos_mask_of(uint32_t member);
-/* Index of a replica in `members`, or CONSENSUS_MEMBERS_MAX if it is not a member. */
-uint32_t paxos_member_of(const struct paxos *paxos, uint64_t replica);
 /* A random time between one and two times `wait_ms` from now. */
 uint64_t paxos_random_deadline(struct paxos *paxos, uint64_t wait_ms);
+
+/* ---- peers.c ---- */
+
+uint32_t paxos_mask_of(uint32_t member);
+/* Index of a replica in `peers`, or PAXOS_PEERS_MAX if it is not there. */
+uint32_t paxos_member_of(const struct paxos *paxos, uint64_t replica);
+/* The same, but adds the replica if necessary. */
+uint32_t paxos_peer_add(struct paxos *paxos, uint64_t replica, uint32_t node);
+/* Whether the peer has answered this leader recently. */
+bool paxos_peer_answers(const struct paxos *paxos, uint32_t member);
+
+/* ---- change.c ---- */
+
+/* If the entry is a change, sets *members to its members and returns true. */
+bool paxos_entry_members(const struct consensus_entry *entry, struct consensus_members *members);
+/* Sets `members` and the masks from `chosen_members` and the entry after the chosen ones. */
+void paxos_members_update(struct paxos *paxos);
+/* Whether this replica stands for election. */
+bool paxos_stands(const struct paxos *paxos);
+enum torc_status paxos_change(struct paxos *paxos, struct base_buffer *value);
+/* Proposes the kept change if all earlier slots are chosen. */
+void paxos_change_try(struct paxos *paxos);
+void paxos_change_drop(struct paxos *paxos);
+
+/* ---- install.c ---- */
+
+enum torc_status paxos_install(struct paxos *paxos);
+void paxos_installed(struct paxos *paxos, const struct consensus_event *event);
+/* The slot that this replica may report as durable. */
+uint64_t paxos_durable(const struct paxos *paxos);
+
+/* ---- rest.c ---- */
+
+/* The leader has something to do, so it does not rest for a while. */
+void paxos_rest_end(struct paxos *paxos);
+/* Decides whether the heartbeat that is being sent announces a rest, and when the next is due. */
+void paxos_rest_plan(struct paxos *paxos);
+/* The leader has announced a rest to this follower. */
+void paxos_rest_follow(struct paxos *paxos);
+void paxos_rest_wake(struct paxos *paxos, uint64_t heard_ms);
+/* How long the other side may be silent: an election timeout, or more during a rest. */
+uint64_t paxos_patience_ms(const struct paxos *paxos);
 
 /* ---- output.c ---- */
 /* Queues a message. The pointer is valid until the next call. */
@@ -295,6 +357,11 @@ enum torc_status paxos_on_transfer(struct paxos *paxos, uint32_t from,
 /* Phase 1 is complete: proposes the reported entries again, no-ops for empty slots, then the
  * barrier. */
 void paxos_become_leader(struct paxos *paxos);
+/* Returns the better of the own and the reported entry of a slot: a chosen one, else the one with the
+ * higher ballot. NULL: there is neither. */
+const struct paxos_slot *paxos_best_slot(const struct paxos *paxos, uint64_t s);
+/* Proposes the entry at the leader's ballot. */
+void paxos_propose_entry(struct paxos *paxos, struct consensus_entry entry);
 enum torc_status paxos_propose(struct paxos *paxos, struct base_buffer *value);
 enum torc_status paxos_transfer(struct paxos *paxos, uint64_t replica);
 void paxos_transfer_try(struct paxos *paxos);

@@ -27,7 +27,7 @@ bool paxos_quorum_reached(uint32_t mask, uint32_t voters)
 uint64_t paxos_quorum_value(const uint64_t *values, uint32_t voters)
 {
     TORC_ASSERT(voters != 0);
-    /* A majority has reached a value if enough voters are at it or above it. There are at most nine
+    /* A majority has reached a value if enough voters are at it or above it. There are few
      * voters, so comparing all pairs is cheaper than sorting. */
     uint64_t best = 0;
     for (uint32_t i = 0; voters >> i != 0; i++) {

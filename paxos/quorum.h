@@ -1,7 +1,7 @@
 /*
  * paxos/quorum -- the arithmetic of majorities. Stateless, so tests can cover it as a truth table.
  *
- * Bit i of a mask stands for member i of the configuration. CONSENSUS_MEMBERS_MAX is 9.
+ * Bit i of a mask stands for the replica with index i, which is below 31.
  */
 #ifndef TORC_PAXOS_QUORUM_H
 #define TORC_PAXOS_QUORUM_H

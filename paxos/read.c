@@ -41,6 +41,7 @@ enum torc_status paxos_read(struct paxos *paxos, uint64_t id, enum consensus_rea
         return TORC_NOT_LEADER;
     if (paxos->read_count >= paxos->config.reads_max)
         return TORC_FULL;
+    paxos_rest_end(paxos);
     struct paxos_read read = {.id = id, .slot = paxos->chosen};
     /* Writes that earlier leaders acknowledged lie below the barrier. This leader may not know yet
      * that they are chosen, so the read waits for the barrier. */

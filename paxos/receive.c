@@ -32,9 +32,12 @@ static bool entries_valid(const struct consensus_message *message)
         if (entry->slot <= slot || entry->slot < message->first || entry->slot > message->last)
             return false;
         slot = entry->slot;
-        bool value = entry->kind == CONSENSUS_VALUE;
-        if (entry->kind < CONSENSUS_VALUE || entry->kind > CONSENSUS_BARRIER ||
-            value != (entry->value != NULL))
+        struct consensus_members members;
+        if (entry->kind < CONSENSUS_VALUE || entry->kind > CONSENSUS_MEMBERS ||
+            consensus_entry_has_value(entry->kind) != (entry->value != NULL))
+            return false;
+        if (entry->kind == CONSENSUS_MEMBERS &&
+            (!paxos_entry_members(entry, &members) || entry->slot - 1 > message->chosen))
             return false;
         if (base_ballot_is_none(entry->origin) ||
             base_ballot_compare(entry->origin, entry->ballot) > 0 ||
@@ -60,23 +63,20 @@ static bool sent_by_ballot_owner(uint8_t type)
     }
 }
 
-static bool well_formed(const struct paxos *paxos, uint32_t from,
+static bool well_formed(const struct paxos *paxos, uint32_t from_node,
                         const struct consensus_message *message)
 {
-    if (message->to != paxos->config.replica || from == paxos->self ||
-        from == CONSENSUS_MEMBERS_MAX || message->incarnation == 0)
+    if (message->to != paxos->config.replica || message->from == 0 || from_node == 0 ||
+        from_node == paxos->config.node || message->incarnation == 0)
         return false;
     if (base_ballot_is_none(message->ballot) || !ballot_valid(message->ballot) ||
         !ballot_valid(message->other))
         return false;
     if (message->last == UINT64_MAX || message->first > message->last + 1)
         return false;
-    if (sent_by_ballot_owner(message->type)) {
-        const struct consensus_member *owner = &paxos->members[from];
-        if (!owner->voter || message->ballot.node != owner->node ||
-            message->ballot.incarnation != message->incarnation)
-            return false;
-    }
+    if (sent_by_ballot_owner(message->type) &&
+        (message->ballot.node != from_node || message->ballot.incarnation != message->incarnation))
+        return false;
     return entries_valid(message);
 }
 
@@ -136,8 +136,10 @@ static enum torc_status dispatch_by_incarnation(struct paxos *paxos, uint32_t fr
 enum torc_status paxos_receive(struct paxos *paxos, const struct consensus_message *message)
 {
     uint32_t from = paxos_member_of(paxos, message->from);
-    if (!well_formed(paxos, from, message))
+    uint32_t node = from < PAXOS_PEERS_MAX ? paxos->peers[from].node : message->node;
+    if (!well_formed(paxos, node, message))
         return TORC_MALFORMED;
+    from = paxos_peer_add(paxos, message->from, node);
     enum torc_status status = dispatch_by_incarnation(paxos, from, message);
     if (status == TORC_MALFORMED)
         return status;

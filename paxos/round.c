@@ -37,13 +37,17 @@ void paxos_fresh_update(struct paxos *paxos, uint64_t confirmed)
     fresh->round = 0;
 }
 
-/* Raises the floor: the slots that every voter durably holds as chosen. No voter will ask for them
- * again. */
+/* Raises the floors: the slots that every member durably holds as chosen, which none will ask for
+ * again, and those that a majority of the voters holds. */
 static void floor_update(struct paxos *paxos)
 {
-    uint64_t least = paxos->durable;
-    for (uint32_t i = 0; i < paxos->config.member_count; i++) {
-        bool counts = i != paxos->self && (paxos->voters & paxos_mask_of(i)) != 0;
+    uint64_t least = paxos->durable, durable[PAXOS_PEERS_MAX] = {0};
+    uint32_t members = PAXOS_MUTANT(FLOOR_WITHOUT_LEARNERS) ? paxos->voters : paxos->member_mask;
+    for (uint32_t i = 0; i < paxos->peer_count; i++) {
+        durable[i] = i == paxos->self           ? paxos->durable
+                     : paxos->peers[i].amnesiac ? 0
+                                                : paxos->peers[i].durable;
+        bool counts = i != paxos->self && (members & paxos_mask_of(i)) != 0;
         if (PAXOS_MUTANT(FLOOR_WITHOUT_SILENT))
             counts &= paxos->now_ms - paxos->peers[i].heard_ms < paxos->config.election_timeout_ms;
         if (counts && paxos->peers[i].durable < least)
@@ -51,12 +55,15 @@ static void floor_update(struct paxos *paxos)
     }
     if (least > paxos->floor)
         paxos->floor = least;
+    uint64_t of_majority = paxos_quorum_value(durable, paxos->voters);
+    if (of_majority > paxos->majority_floor)
+        paxos->majority_floor = of_majority;
 }
 
 static void update_confirmed(struct paxos *paxos)
 {
-    uint64_t rounds[CONSENSUS_MEMBERS_MAX] = {0};
-    for (uint32_t i = 0; i < paxos->config.member_count; i++)
+    uint64_t rounds[PAXOS_PEERS_MAX] = {0};
+    for (uint32_t i = 0; i < paxos->peer_count; i++)
         rounds[i] = i == paxos->self ? paxos->round : paxos->peers[i].round;
     uint64_t confirmed = paxos_quorum_value(rounds, paxos->voters);
     if (confirmed <= paxos->confirmed)
@@ -93,6 +100,8 @@ static void heartbeat_send(struct paxos *paxos, uint32_t member)
     message->chosen = paxos->chosen;
     message->durable = paxos->durable;
     message->floor = paxos->floor;
+    message->majority_floor = paxos->majority_floor;
+    message->flags = paxos->rest_round != 0 ? PAXOS_RESTS : 0;
     message->round = paxos->round;
     message->confirmed = paxos->confirmed;
     if (barrier_is_chosen(paxos)) {
@@ -104,8 +113,8 @@ static void heartbeat_send(struct paxos *paxos, uint32_t member)
 
 static void heartbeat_send_rest(struct paxos *paxos)
 {
-    for (uint32_t i = 0; i < paxos->config.member_count; i++) {
-        if ((paxos->round_asked & paxos_mask_of(i)) == 0)
+    for (uint32_t i = 0; i < paxos->peer_count; i++) {
+        if ((paxos->member_mask & ~paxos->round_asked & paxos_mask_of(i)) != 0)
             heartbeat_send(paxos, i);
     }
     paxos->widen_at_ms = 0;
@@ -114,7 +123,7 @@ static void heartbeat_send_rest(struct paxos *paxos)
 void paxos_round_send(struct paxos *paxos)
 {
     round_begin(paxos);
-    paxos->heartbeat_at_ms = paxos_next_heartbeat(paxos);
+    paxos_rest_plan(paxos);
     floor_update(paxos);
     heartbeat_send_rest(paxos);
     update_confirmed(paxos);
@@ -124,13 +133,13 @@ void paxos_round_send(struct paxos *paxos)
  * order after this one, so that all leaders on a node ask the same peer. */
 static uint32_t most_responsive(const struct paxos *paxos)
 {
-    uint32_t best = CONSENSUS_MEMBERS_MAX;
-    for (uint32_t k = 1; k < paxos->config.member_count; k++) {
-        uint32_t i = (paxos->self + k) % paxos->config.member_count;
+    uint32_t best = PAXOS_PEERS_MAX;
+    for (uint32_t k = 1; k < paxos->peer_count; k++) {
+        uint32_t i = (paxos->self + k) % paxos->peer_count;
         const struct paxos_peer *peer = &paxos->peers[i];
         if ((paxos->voters & ~paxos->round_asked & paxos_mask_of(i)) == 0 || peer->amnesiac)
             continue;
-        if (best == CONSENSUS_MEMBERS_MAX || peer->round > paxos->peers[best].round)
+        if (best == PAXOS_PEERS_MAX || peer->round > paxos->peers[best].round)
             best = i;
     }
     return best;
@@ -141,7 +150,7 @@ void paxos_round_for_reads(struct paxos *paxos)
     round_begin(paxos);
     while (!paxos_quorum_reached(paxos->round_asked, paxos->voters)) {
         uint32_t member = most_responsive(paxos);
-        if (member == CONSENSUS_MEMBERS_MAX)
+        if (member == PAXOS_PEERS_MAX)
             break;
         heartbeat_send(paxos, member);
     }
@@ -161,7 +170,7 @@ void paxos_round_widen(struct paxos *paxos)
 static void heartbeat_answer(struct paxos *paxos, uint32_t from,
                              const struct consensus_message *message)
 {
-    if (paxos->config.lease_ms > 0 && paxos->may_vote) {
+    if (paxos->config.lease_ms > 0 && !paxos->amnesiac) {
         /* The leader counts its lease from the moment it sent the heartbeat, and subtracts the
          * clock drift. This grant starts later, and is one millisecond longer because clocks are
          * rounded down. So it outlasts the lease. */
@@ -174,8 +183,9 @@ static void heartbeat_answer(struct paxos *paxos, uint32_t from,
     reply->echo = message->round;
     reply->round = paxos->now_ms;
     reply->chosen = paxos->chosen;
-    reply->durable = paxos->durable;
-    reply->flags = paxos->amnesiac ? PAXOS_AMNESIAC : 0;
+    reply->durable = paxos_durable(paxos);
+    reply->flags =
+        (paxos->amnesiac ? PAXOS_AMNESIAC : 0) | (paxos->installing ? PAXOS_INSTALLING : 0);
 }
 
 enum torc_status paxos_on_heartbeat(struct paxos *paxos, uint32_t from,
@@ -190,6 +200,10 @@ enum torc_status paxos_on_heartbeat(struct paxos *paxos, uint32_t from,
         paxos->leader_chosen = message->chosen;
     if (message->floor > paxos->floor)
         paxos->floor = message->floor;
+    if (message->majority_floor > paxos->majority_floor)
+        paxos->majority_floor = message->majority_floor;
+    if ((message->flags & PAXOS_RESTS) != 0)
+        paxos_rest_follow(paxos);
     paxos_learn(paxos);
     paxos_fresh_update(paxos, message->confirmed);
     /* The heartbeat returns this replica's own clock reading. A reading of an earlier incarnation
@@ -220,8 +234,18 @@ enum torc_status paxos_on_heartbeat_reply(struct paxos *paxos, uint32_t from,
         return TORC_OK;
     }
     peer->heard_ms = paxos->now_ms;
-    if (message->echo > peer->round)
+    if (message->echo > peer->round) {
         peer->round = message->echo;
+        peer->installing = (message->flags & PAXOS_INSTALLING) != 0;
+        if (paxos->round - peer->round < PAXOS_ROUNDS_KEPT)
+            peer->trip_ms = paxos->now_ms - paxos->round_ms[peer->round % PAXOS_ROUNDS_KEPT];
+        if (peer->trip_ms > paxos->config.election_timeout_ms)
+            peer->trip_ms = paxos->config.election_timeout_ms;
+    }
+    if (peer->installing) {
+        peer->durable = 0;
+        paxos_rest_end(paxos);
+    }
     update_confirmed(paxos);
     paxos_transfer_try(paxos);
     return TORC_OK;

@@ -80,6 +80,16 @@ void paxos_window_drop(struct paxos_window *window, uint64_t slot)
     }
 }
 
+size_t paxos_window_bytes_above(const struct paxos_window *window, uint64_t slot)
+{
+    size_t bytes = 0;
+    while (slot++ < window->last) {
+        const struct paxos_slot *found = paxos_window_get(window, slot);
+        bytes += found == NULL ? 0 : paxos_value_size(&found->entry);
+    }
+    return bytes;
+}
+
 size_t paxos_value_size(const struct consensus_entry *entry)
 {
     return entry->value == NULL ? 0 : entry->value->size;

@@ -46,6 +46,9 @@ struct paxos_slot *paxos_window_put(struct paxos_window *window,
                                     const struct consensus_entry *entry);
 /* Removes all entries up to `slot` <= last. */
 void paxos_window_drop(struct paxos_window *window, uint64_t slot);
+/* Size of the values in the slots above `slot`. */
+size_t paxos_window_bytes_above(const struct paxos_window *window, uint64_t slot);
+
 /* Size of the entry's value in bytes. */
 size_t paxos_value_size(const struct consensus_entry *entry);
 /* Size of the value plus the memory that the window needs for the slot. */

@@ -1,5 +1,5 @@
 /*
- * mutants_test [NAME...] -- proves that the harness notices every broken rule of the list in
+ * mutants_test [NAME...] -- proves that the harness notices every broken rule of the first list in
  * paxos/mutant.h. Each mutant runs in its own process, seed after seed, until a check fails. A
  * mutant that survives the last seed fails this test.
  */
@@ -80,7 +80,7 @@ static bool caught(enum paxos_mutant mutant)
 int main(int argc, char **argv)
 {
     bool all = true;
-    for (int mutant = PAXOS_MUTANT_NONE + 1; mutant < PAXOS_MUTANT_COUNT; mutant++) {
+    for (int mutant = PAXOS_MUTANT_NONE + 1; mutant < PAXOS_MUTANT_FIRST_OF_CHANGES; mutant++) {
         bool wanted = argc < 2;
         for (int i = 1; i < argc; i++)
             wanted |= strcmp(argv[i], names[mutant]) == 0;

@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "admin/backup/commands.h"
 #include "admin/dev.h"
 #include "admin/explain.h"
 #include "admin/init.h"
@@ -51,7 +50,6 @@ static const struct command commands[] = {
     {"rebalance", "move vnodes until each shard has its share", admin_rebalance_main, true},
     {"move list", "vnodes that move now", admin_move_list_main, true},
     {"move compare", "keys that a move has lost or changed", admin_move_compare_main, true},
-    ADMIN_BACKUP_COMMANDS
     {"upgrade", "raise the feature level after a new version was installed", admin_upgrade_main,
      true},
 };

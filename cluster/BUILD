@@ -32,8 +32,16 @@ cc_library(
 # The map, and what each change does to it. Pure.
 cc_library(
     name = "cluster",
-    srcs = ["change.c"],
-    hdrs = ["change.h"],
+    srcs = [
+        "change.c",
+        "nodes.c",
+        "repair.c",
+    ],
+    hdrs = [
+        "change.h",
+        "nodes.h",
+        "repair.h",
+    ],
     copts = TORC_CORE_COPTS,
     visibility = ["//visibility:public"],
     deps = [

@@ -4,6 +4,7 @@
 
 #include "base/version.h"
 #include "cluster/codec.h"
+#include "cluster/nodes.h"
 
 /* Epochs and orders from outside must be lower, so that the next ones never overflow. */
 #define CHANGE_EPOCH_MAX (UINT64_C(1) << 62)
@@ -42,6 +43,17 @@ static enum torc_status mark_used(struct cluster_map *map, const Torc__Wire__Mar
     replica->used = true;
     replica->used_by = change->incarnation;
     map->version++;
+    return TORC_OK;
+}
+
+static enum torc_status mark_all_used(struct cluster_map *map,
+                                      const Torc__Wire__MarkAllUsed *change)
+{
+    uint64_t version = map->version;
+    const char *ignored; /* The node learns from the next map which of its marks were taken. */
+    for (size_t i = 0; i < change->n_marks; i++)
+        mark_used(map, change->marks[i], &ignored);
+    map->version = version + (map->version != version);
     return TORC_OK;
 }
 
@@ -121,6 +133,10 @@ static enum torc_status check_nodes(const struct cluster_map *map,
         if (cluster_map_find_node(map, change->nodes[i]) == NULL) {
             *ret_text = "the map does not have one of the nodes; `torc-admin status` lists them";
             return TORC_NOT_FOUND;
+        }
+        if (cluster_map_find_node(map, change->nodes[i])->state != CLUSTER_NODE_ACTIVE) {
+            *ret_text = "one of the nodes is being drained, and gets no replicas";
+            return TORC_CONDITION;
         }
         for (size_t j = 0; j < i; j++) {
             if (change->nodes[j] == change->nodes[i]) {
@@ -233,6 +249,7 @@ static enum torc_status close_group(struct cluster_map *map, const Torc__Wire__C
     if (status != TORC_OK)
         return status;
     cluster_map_remove_group(map, change->id);
+    cluster_nodes_drop_removed(map);
     map->version++;
     return TORC_OK;
 }
@@ -422,6 +439,8 @@ const char *cluster_change_unknown(const Torc__Wire__Place *place)
 /* The lowest feature level at which a change does something. */
 static uint32_t level_of(Torc__Wire__Place__ChangeCase change)
 {
+    if (change >= TORC__WIRE__PLACE__CHANGE_ADD_NODE)
+        return CLUSTER_LEVEL_MEMBERS;
     return change == TORC__WIRE__PLACE__CHANGE_CLOSE_GROUP ||
                    change == TORC__WIRE__PLACE__CHANGE_RETURN_GROUP
                ? CLUSTER_LEVEL_CLOSES
@@ -456,8 +475,12 @@ enum torc_status cluster_change_apply(struct cluster_map *map, const Torc__Wire_
         return close_group(map, place->close_group, ret_text);
     case TORC__WIRE__PLACE__CHANGE_RETURN_GROUP:
         return return_group(map, place->return_group, ret_text);
-    default:
+    case TORC__WIRE__PLACE__CHANGE_MARK_ALL_USED:
+        return mark_all_used(map, place->mark_all_used);
+    case TORC__WIRE__PLACE__CHANGE__NOT_SET:
         *ret_text = cluster_change_unknown(place);
         return TORC_UNSUPPORTED;
+    default:
+        return cluster_nodes_change(map, place, ret_text);
     }
 }

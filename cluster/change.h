@@ -7,6 +7,7 @@
  *
  *   below CLUSTER_LEVEL_MOVES   only MARK_USED and RAISE_LEVEL change anything
  *   below CLUSTER_LEVEL_CLOSES  REMOVE_GROUP removes the group at once
+ *   below CLUSTER_LEVEL_MEMBERS nodes and replicas stay as they are
  *   at every level              a change that this version does not know changes nothing
  */
 #ifndef TORC_CLUSTER_CHANGE_H
@@ -31,9 +32,9 @@ const char *cluster_change_unknown(const Torc__Wire__Place *place);
  *   TORC_EXISTS       the replica or group is there already
  *   TORC_STALE        it was made for another version of the map
  *   TORC_CONDITION    the group that is to be removed is still needed, or the target of a vnode is
- *                     being removed
+ *                     being removed, or a replica cannot have that successor
  *   TORC_FOREIGN      the node has another storage id
- *   TORC_FULL         the map has no room for more groups
+ *   TORC_FULL         the map has no room for more groups or nodes
  *   TORC_UNSUPPORTED  the map's feature level is too low, or this version does not know the change
  *   TORC_NEWER        the cluster rises to a level that this version does not know, so the node
  *                     must stop

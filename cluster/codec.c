@@ -39,6 +39,8 @@ void cluster_group_message(const struct cluster_map_group *from, Torc__Wire__Gro
     group->id = from->id;
     group->consensus = from->consensus;
     group->closing = from->closing;
+    group->order = from->order;
+    group->reported_slot = from->reported_slot;
     group->n_replicas = from->replica_count;
     group->replicas = list;
     for (uint32_t i = 0; i < from->replica_count; i++) {
@@ -48,6 +50,7 @@ void cluster_group_message(const struct cluster_map_group *from, Torc__Wire__Gro
         replicas[i].voter = from->replicas[i].voter;
         replicas[i].used = from->replicas[i].used;
         replicas[i].used_by = from->replicas[i].used_by;
+        replicas[i].fate = from->replicas[i].fate;
         list[i] = &replicas[i];
     }
 }
@@ -65,6 +68,8 @@ static void map_message_moves(const struct cluster_map *map, struct map_message 
     message->ring.orders = map->orders;
     message->map.unasked = map->unasked;
     message->map.n_unasked = map->unasked_count;
+    message->map.former_nodes = map->former_nodes;
+    message->map.n_former_nodes = map->former_node_count;
 }
 
 static void map_message_build(const struct cluster_map *map, const struct base_allocator *allocator,
@@ -81,6 +86,8 @@ static void map_message_build(const struct cluster_map *map, const struct base_a
         node->id = map->nodes[i].id;
         node->storage = id_bytes(&map->nodes[i].storage);
         node->address = map->nodes[i].address;
+        node->state = map->nodes[i].state;
+        node->joined = map->nodes[i].joined;
     }
     message->groups = base_alloc(allocator, map->group_count * sizeof(*message->groups));
     message->group_list = base_alloc(allocator, map->group_count * sizeof(*message->group_list));
@@ -146,12 +153,14 @@ static bool id_read(ProtobufCBinaryData bytes, struct wire_id *ret_id)
     return true;
 }
 
-static bool node_read(const Torc__Wire__Node *message, struct cluster_map_node *ret_node)
+bool cluster_node_read(const Torc__Wire__Node *message, struct cluster_map_node *ret_node)
 {
     size_t address_size = strlen(message->address);
     if (address_size == 0 || address_size >= CLUSTER_ADDRESS_SIZE)
         return false;
     ret_node->id = message->id;
+    ret_node->state = (enum cluster_node_state)message->state;
+    ret_node->joined = message->joined != 0;
     memcpy(ret_node->address, message->address, address_size + 1);
     return id_read(message->storage, &ret_node->storage);
 }
@@ -163,14 +172,18 @@ bool cluster_group_read(const Torc__Wire__Group *message, struct cluster_map_gro
     ret_group->id = message->id;
     ret_group->consensus = message->consensus;
     ret_group->closing = message->closing != 0;
+    ret_group->order = message->order;
+    ret_group->reported_slot = message->reported_slot;
     ret_group->replica_count = (uint32_t)message->n_replicas;
     for (uint32_t i = 0; i < ret_group->replica_count; i++) {
         const Torc__Wire__Replica *replica = message->replicas[i];
-        ret_group->replicas[i] = (struct cluster_map_replica){.id = replica->id,
-                                                              .node = replica->node,
-                                                              .voter = replica->voter,
-                                                              .used = replica->used,
-                                                              .used_by = replica->used_by};
+        ret_group->replicas[i] =
+            (struct cluster_map_replica){.id = replica->id,
+                                         .node = replica->node,
+                                         .voter = replica->voter,
+                                         .fate = (enum cluster_fate)replica->fate,
+                                         .used = replica->used,
+                                         .used_by = replica->used_by};
     }
     return true;
 }
@@ -190,7 +203,8 @@ static bool map_sizes_fit(const Torc__Wire__Map *message)
            message->limits != NULL && ring->vnode_bits <= CLUSTER_VNODE_BITS_MAX &&
            ring->n_owners == (size_t)1 << ring->vnode_bits && ring->n_epochs == ring->n_owners &&
            (ring->n_targets == 0 || ring->n_targets == ring->n_owners) &&
-           message->n_unasked <= CLUSTER_UNASKED_MAX;
+           message->n_unasked <= CLUSTER_UNASKED_MAX &&
+           message->n_former_nodes <= CLUSTER_FORMER_NODES_MAX;
 }
 
 /* Reads the fields that maps have from CLUSTER_LEVEL_MOVES on. For an earlier map it sets them so
@@ -210,6 +224,7 @@ static bool map_read_moves(const Torc__Wire__Map *message, struct cluster_map *r
     memcpy(ret_map->orders, ring->orders, ring->n_owners * sizeof(*ret_map->orders));
     ret_map->next_group = message->next_group;
     cluster_map_set_unasked(ret_map, message->unasked, (uint32_t)message->n_unasked);
+    cluster_map_add_former_nodes(ret_map, message->former_nodes, (uint32_t)message->n_former_nodes);
     if (message->moves != NULL)
         ret_map->moves = (struct cluster_map_moves){.paused = message->moves->paused,
                                                     .bytes_max = message->moves->bytes_max};
@@ -230,7 +245,7 @@ static bool map_read_routes(const Torc__Wire__Map *message, struct cluster_map *
     ret_map->read_mode = message->read_mode;
     ret_map->lease_ms = message->lease_ms;
     for (uint32_t i = 0; i < ret_map->node_count; i++) {
-        if (!node_read(message->nodes[i], &ret_map->nodes[i]))
+        if (!cluster_node_read(message->nodes[i], &ret_map->nodes[i]))
             return false;
     }
     for (uint32_t i = 0; i < ret_map->group_count; i++) {

@@ -33,6 +33,8 @@ enum torc_status cluster_map_read(const Torc__Wire__Map *message,
 enum torc_status cluster_map_read_routes(const Torc__Wire__Map *message,
                                          struct cluster_map *map) TORC_MUST_CHECK;
 
+/* Reads a node. False: its address or storage id has a wrong size. */
+bool cluster_node_read(const Torc__Wire__Node *message, struct cluster_map_node *ret_node);
 /* Reads a group. False: it has too many replicas. Nothing else is checked, since the other rules
  * need the whole map: see cluster_map_flaw. */
 bool cluster_group_read(const Torc__Wire__Group *message, struct cluster_map_group *ret_group);

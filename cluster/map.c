@@ -24,6 +24,7 @@ void cluster_map_fini(struct cluster_map *map)
     base_free(allocator, map->targets, vnode_count(map) * sizeof(*map->targets));
     base_free(allocator, map->orders, vnode_count(map) * sizeof(*map->orders));
     base_free(allocator, map->unasked, map->unasked_count * sizeof(*map->unasked));
+    base_free(allocator, map->former_nodes, map->former_node_count * sizeof(*map->former_nodes));
     cluster_map_init(map, allocator);
 }
 
@@ -66,6 +67,7 @@ void cluster_map_copy(struct cluster_map *map, const struct cluster_map *from)
     map->next_replica = from->next_replica;
     map->next_group = from->next_group;
     cluster_map_set_unasked(map, from->unasked, from->unasked_count);
+    cluster_map_add_former_nodes(map, from->former_nodes, from->former_node_count);
     map->moves = from->moves;
     map->read_mode = from->read_mode;
     map->lease_ms = from->lease_ms;
@@ -119,6 +121,43 @@ void cluster_map_remove_group(struct cluster_map *map, uint32_t id)
     memcpy(map->groups, old, at * sizeof(*old));
     memcpy(map->groups + at, old + at + 1, (count - 1 - at) * sizeof(*old));
     base_free(map->allocator, old, count * sizeof(*old));
+}
+
+void cluster_map_add_node(struct cluster_map *map, const struct cluster_map_node *node)
+{
+    TORC_ASSERT(map->node_count < CLUSTER_MAP_NODES_MAX);
+    struct cluster_map_node *old = map->nodes;
+    uint32_t count = map->node_count++, at = count;
+    map->nodes = base_alloc(map->allocator, map->node_count * sizeof(*old));
+    memcpy(map->nodes, old, count * sizeof(*old));
+    for (; at > 0 && old[at - 1].id > node->id; at--)
+        map->nodes[at] = old[at - 1];
+    map->nodes[at] = *node;
+    base_free(map->allocator, old, count * sizeof(*old));
+}
+
+void cluster_map_remove_node(struct cluster_map *map, uint32_t id)
+{
+    TORC_ASSERT(cluster_map_find_node(map, id) != NULL && map->node_count > 1);
+    struct cluster_map_node *old = map->nodes;
+    uint32_t count = map->node_count--;
+    map->nodes = base_alloc(map->allocator, map->node_count * sizeof(*old));
+    for (uint32_t i = 0; i < map->node_count; i++)
+        map->nodes[i] = old[old[i].id < id ? i : i + 1];
+    base_free(map->allocator, old, count * sizeof(*old));
+    cluster_map_add_former_nodes(map, &id, 1);
+}
+
+void cluster_map_add_former_nodes(struct cluster_map *map, const uint32_t *ids, uint32_t count)
+{
+    uint32_t *old = map->former_nodes, old_count = map->former_node_count;
+    if (count == 0)
+        return;
+    map->former_node_count += count;
+    map->former_nodes = base_alloc(map->allocator, map->former_node_count * sizeof(*old));
+    for (uint32_t i = 0; i < map->former_node_count; i++)
+        map->former_nodes[i] = i < old_count ? old[i] : ids[i - old_count];
+    base_free(map->allocator, old, old_count * sizeof(*old));
 }
 
 /* ---- Rules ---- */
@@ -283,6 +322,28 @@ const char *cluster_map_route_flaw(const struct cluster_map *map)
     return flaw == NULL ? ring_flaw(map) : flaw;
 }
 
+static const char *members_flaw(const struct cluster_map *map)
+{
+    for (uint32_t i = 0; i < map->node_count; i++) {
+        if ((uint32_t)map->nodes[i].state > CLUSTER_NODE_REMOVED)
+            return "a node's state is unknown";
+    }
+    for (uint32_t g = 0; g < map->group_count; g++) {
+        const struct cluster_map_group *group = &map->groups[g];
+        uint32_t staying = 0;
+        for (uint32_t i = 0; i < group->replica_count; i++) {
+            if ((uint32_t)group->replicas[i].fate > CLUSTER_REBUILDS)
+                return "a replica's fate is unknown";
+            staying += group->replicas[i].fate == CLUSTER_STAYS;
+        }
+        if (staying == 0)
+            return "no replica of a group stays";
+        if (group->order > 0 && (map->feature_level < CLUSTER_LEVEL_MEMBERS || map->version == 1))
+            return "a group's members have changed, in a first map or below feature level 4";
+    }
+    return NULL;
+}
+
 const char *cluster_map_flaw(const struct cluster_map *map)
 {
     const char *flaw = cluster_map_route_flaw(map);
@@ -300,7 +361,8 @@ const char *cluster_map_flaw(const struct cluster_map *map)
     }
     if (!replica_ids_distinct(map))
         return "two replicas have the same id";
-    if (map->feature_level >= CLUSTER_LEVEL_MOVES)
+    flaw = members_flaw(map);
+    if (flaw == NULL && map->feature_level >= CLUSTER_LEVEL_MOVES)
         flaw = targets_flaw(map);
     return flaw == NULL && map->feature_level >= CLUSTER_LEVEL_CLOSES ? closing_flaw(map) : flaw;
 }
@@ -314,6 +376,20 @@ const struct cluster_map_node *cluster_map_find_node(const struct cluster_map *m
             return &map->nodes[i];
     }
     return NULL;
+}
+
+bool cluster_map_had_node(const struct cluster_map *map, uint32_t id)
+{
+    for (uint32_t i = 0; i < map->former_node_count; i++) {
+        if (map->former_nodes[i] == id)
+            return true;
+    }
+    return cluster_map_find_node(map, id) != NULL;
+}
+
+bool cluster_node_has_address(const struct cluster_map_node *node)
+{
+    return memcmp(node->address, CLUSTER_NO_ADDRESS, sizeof(CLUSTER_NO_ADDRESS) - 1) != 0;
 }
 
 const struct cluster_map_group *cluster_map_find_group(const struct cluster_map *map, uint32_t id)

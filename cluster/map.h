@@ -35,6 +35,7 @@ enum {
     CLUSTER_UNASKED_MAX = 4096, /* Groups in `unasked`. */
     /* From this one on, replicas install snapshots, and members and nodes change. */
     CLUSTER_LEVEL_MEMBERS = 4,
+    CLUSTER_FORMER_NODES_MAX = 65536,
 };
 
 enum cluster_node_state {
@@ -43,7 +44,7 @@ enum cluster_node_state {
     CLUSTER_NODE_REMOVED,  /* The same, and it leaves the map with its last replica. */
 };
 
-/* What the map wants of a replica. */
+/* The map wants one of these for each replica. */
 enum cluster_fate {
     CLUSTER_STAYS = 0, /* It is a voter, or becomes one. */
     CLUSTER_LEAVES,    /* Its group removes it once all replicas that stay are voters. */
@@ -128,6 +129,8 @@ struct cluster_map {
      * still own a vnode. Ascending. */
     uint32_t *unasked;
     uint32_t unasked_count;
+    uint32_t *former_nodes; /* Ids of nodes that have left. No node gets them again. */
+    uint32_t former_node_count;
     struct wire_limits limits;
     uint64_t next_replica; /* As next_group. */
     uint32_t read_mode;    /* enum consensus_read_mode. */
@@ -150,6 +153,17 @@ void cluster_map_copy(struct cluster_map *map, const struct cluster_map *from);
 void cluster_map_add_group(struct cluster_map *map, const struct cluster_map_group *group);
 /* The group must be in the map, and not be its only one. */
 void cluster_map_remove_group(struct cluster_map *map, uint32_t id);
+
+/* Inserts a copy of the node, in the order of ids. The map must have room, and not have the id. */
+void cluster_map_add_node(struct cluster_map *map, const struct cluster_map_node *node);
+/* Makes a node without replicas a former one. */
+void cluster_map_remove_node(struct cluster_map *map, uint32_t id);
+/* Appends copies of the ids to the former nodes. */
+void cluster_map_add_former_nodes(struct cluster_map *map, const uint32_t *ids, uint32_t count);
+bool cluster_map_had_node(const struct cluster_map *map, uint32_t id); /* Now or formerly. */
+/* The address of a dead node whose successor has taken its real one: this, then its id. */
+#define CLUSTER_NO_ADDRESS "replaced:"
+bool cluster_node_has_address(const struct cluster_map_node *node);
 
 /* At most CLUSTER_UNASKED_MAX, ascending; copied. */
 void cluster_map_set_unasked(struct cluster_map *map, const uint32_t *ids, uint32_t count);

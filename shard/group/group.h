@@ -32,7 +32,7 @@ struct shard_group_config {
     uint32_t id;
     uint64_t replica;
     uint32_t node, incarnation;
-    const struct consensus_member *members; /* Those of the applied state. Borrowed for the call. */
+    const struct consensus_member *members; /* The applied members. Borrowed for the call. */
     uint32_t member_count;
     uint64_t members_order;
     struct shard_timing timing;

@@ -13,7 +13,7 @@
 #include "cluster/map.h"
 #include "paxos/consensus.h"
 
-struct shard_member_facts { /* What the leader knows. */
+struct shard_member_facts { /* The leader's knowledge. */
     uint64_t leader;
     const struct cluster_map_group *wanted;
     const struct consensus_members *members;

@@ -79,10 +79,9 @@ struct node_replica {
     uint64_t freed_bytes; /* shard_node_take_freed_bytes has reported so many. */
 
     struct node_rebuild rebuild;
-    const char
-        *change_obstacle;    /* What the next change of members waits for; static text, or NULL. */
-    uint64_t handover_at_ms; /* It tries no hand-over before then. */
-    bool may_rest;           /* As consensus was last told. */
+    const char *change_obstacle; /* Static text, or NULL. */
+    uint64_t handover_at_ms;     /* It tries no hand-over before then. */
+    bool may_rest;               /* As consensus was last told. */
     /* While it rests: when its next turn is due, so that no turn of the node has to ask. Else 0. */
     uint64_t rests_until_ms;
 

@@ -284,7 +284,6 @@ torc_unit_test(
         "machine",
         "node",
         "placement",
-        "snapshot",
     ]
 ]
 

@@ -63,7 +63,7 @@ Test(member_step, the_log_shuts_out_older_maps)
     cr_assert_str_eq(step(), "the leader waits for a newer map");
 }
 
-/* Of two voters that are rebuilt in place, the silent one goes first, and the other waits. */
+/* If two voters are rebuilt in place, the silent one goes first, and the other waits. */
 Test(member_step, voters_are_rebuilt_one_at_a_time)
 {
     wanted.replica_count = 3;

@@ -1,4 +1,4 @@
-load("//tests:defs.bzl", "torc_unit_test")
+load("//tests:defs.bzl", "torc_purity_test", "torc_unit_test")
 
 [
     torc_unit_test(
@@ -20,3 +20,8 @@ load("//tests:defs.bzl", "torc_unit_test")
         "start_test",
     ]
 ]
+
+torc_purity_test(
+    name = "purity_test",
+    core = "//shard/snapshot",
+)

@@ -1,0 +1,23 @@
+/*
+ * cluster/nodes -- the changes of the map that concern nodes and the replicas on them. They are part
+ * of cluster/change.h, which has the statuses, and need CLUSTER_LEVEL_MEMBERS.
+ */
+#ifndef TORC_CLUSTER_NODES_H
+#define TORC_CLUSTER_NODES_H
+
+#include "cluster/map.h"
+#include "wire/torc.pb-c.h"
+
+/* Applies AddNode, SetNodeState, SetNodeAddress, ReplaceReplicas or ReportMembers. */
+enum torc_status cluster_nodes_change(struct cluster_map *map, const Torc__Wire__Place *place,
+                                      const char **ret_text) TORC_MUST_CHECK;
+
+/* Orders a successor on `node` for replica number `at` of the group, and takes its id from
+ * *next_replica. Returns NULL, or why that is not possible (static text); nothing is changed then. */
+const char *cluster_group_replace(struct cluster_map_group *group, uint32_t at, uint32_t node,
+                                  uint64_t *next_replica);
+
+/* Lets removed nodes leave the map once they have no replica. Does not raise the version. */
+void cluster_nodes_drop_removed(struct cluster_map *map);
+
+#endif /* TORC_CLUSTER_NODES_H */

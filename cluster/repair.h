@@ -1,0 +1,39 @@
+/*
+ * cluster/repair -- plans which replicas get successors, and on which nodes. The same input gives the
+ * same plan. A plan has at most one step for each group, so the map accepts all of it at once.
+ */
+#ifndef TORC_CLUSTER_REPAIR_H
+#define TORC_CLUSTER_REPAIR_H
+
+#include "cluster/map.h"
+
+enum cluster_liveness { /* Arrays of these have the order of the map's nodes. */
+                        CLUSTER_ALIVE = 0,
+                        CLUSTER_FULL, /* The node lives, but has no room for more. */
+                        CLUSTER_SILENT,
+                        CLUSTER_DEAD, /* The node has been silent for too long. */
+};
+
+struct cluster_replacement {
+    uint64_t replica;
+    uint32_t node; /* Gets the successor. */
+};
+
+enum cluster_obstacle { CLUSTER_NO_OBSTACLE = 0, CLUSTER_NO_MAJORITY, CLUSTER_NO_NODE };
+
+/* Says what keeps a replica of the group from getting a successor on another node. */
+enum cluster_obstacle cluster_repair_obstacle(const struct cluster_map *map,
+                                              const enum cluster_liveness *liveness,
+                                              const struct cluster_map_group *group);
+
+/* Plans successors for replicas on nodes that are dead or not active, each on the living node with the
+ * fewest replicas. Returns the number of steps, at most `max`. */
+size_t cluster_repair_plan(const struct cluster_map *map, const enum cluster_liveness *liveness,
+                           struct cluster_replacement *ret_steps, size_t max);
+
+/* Plans the fewest steps that give a node its share of the replicas, from the nodes with the most.
+ * `ret_steps` has room for one per group. */
+size_t cluster_share_plan(const struct cluster_map *map, const enum cluster_liveness *liveness,
+                          uint32_t node, struct cluster_replacement *ret_steps);
+
+#endif /* TORC_CLUSTER_REPAIR_H */

@@ -133,7 +133,6 @@
     X(MEMBERS_OF_OLD_MAP, "a leader changes the members by an outdated map")                       \
     X(MEMBERS_FROM_BIRTH, "a new replica takes the members in the map for the first ones")         \
     X(MEMBER_DELETED_EARLY, "a node deletes a replica that its group has not removed")             \
-    X(SUCCESSOR_UNDER_OLD_ID, "a successor answers messages to the id of its predecessor")         \
     X(SUCCESSOR_ON_OLD_ROWS, "a successor is built before the deletion of old rows is flushed")
 
 enum torc_mutant {

@@ -180,18 +180,26 @@ static void send_map(struct shard_node *node, uint64_t route, uint64_t known_ver
         torc__wire__map__free_unpacked(reply.map, NULL);
 }
 
+static bool is_welcomed(const struct shard_node *node)
+{
+    for (size_t i = 0; i < node->peer_count; i++) {
+        if (node->peers[i].welcomed)
+            return true;
+    }
+    return false;
+}
+
 void node_take_map(struct shard_node *node, const struct cluster_map *map)
 {
     TORC_ASSERT(map->version > node->map.version || TORC_MUTANT(OLD_MAP_TAKEN));
     if (!node_level_admits(node, map))
         return;
-    bool knew_nobody = node->map.version == 0;
     struct cluster_map_birth birth = cluster_birth(node);
     bool nodes_change = !same_nodes(&node->map, map);
     cluster_map_copy(&node->map, map);
     node->map.birth = birth;
     rebuild_peers(node);
-    if (knew_nobody && node->config.recovered_batch > 0)
+    if (nodes_change && !is_welcomed(node) && node->config.recovered_batch > 0)
         node_greet(node); /* Peers know whether this log is complete. */
     write_map_hint(node, nodes_change);
     node->place_at_ms = node->now_ms;

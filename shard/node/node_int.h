@@ -49,6 +49,7 @@ struct node_peer_pulse {
     uint64_t cost_ms;
     struct shard_delays trips;
     struct shard_slowness slowness;
+    bool is_due;          /* This turn sends it a pulse. */
     bool is_faster;       /* The peer should lead instead of this node. */
     bool is_silent;       /* Resting groups were woken because the peer sends nothing. */
     uint32_t incarnation; /* They were last woken for this one. */
@@ -288,6 +289,8 @@ void node_pulse_heard(struct shard_node *node, struct node_peer *peer,
 /* Call these when a log batch goes to the driver, and when it comes back. */
 void node_pulse_submitted(struct shard_node *node, struct shard_log_batch *batch);
 void node_pulse_stored(struct shard_node *node, const struct shard_log_batch *batch);
+/* Adds a pulse to the peer's outbox if one is due. */
+void node_pulse_send(struct shard_node *node, struct node_peer *peer);
 uint64_t node_pulse_turn(struct shard_node *node);
 
 /* handover.c */

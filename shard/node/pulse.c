@@ -116,8 +116,11 @@ static void watch(struct shard_node *node, struct node_peer *peer)
                                               compares ? pulse->cost_ms : own_ms, node->now_ms);
 }
 
-static void send_pulse(struct shard_node *node, struct node_peer *peer)
+void node_pulse_send(struct shard_node *node, struct node_peer *peer)
 {
+    if (!peer->pulse.is_due)
+        return;
+    peer->pulse.is_due = false;
     Torc__Wire__Pulse pulse = TORC__WIRE__PULSE__INIT;
     pulse.sent_ms = node->now_ms;
     if (peer->pulse.sent_ms != 0)
@@ -143,8 +146,7 @@ uint64_t node_pulse_turn(struct shard_node *node)
             struct node_peer *peer = &node->peers[i];
             watch(node, peer);
             pulse->is_slow |= peer->pulse.is_faster;
-            if (to_all || peer->shares_group)
-                send_pulse(node, peer);
+            peer->pulse.is_due = to_all || peer->shares_group;
         }
     }
     return pulse->at_ms;

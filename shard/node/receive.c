@@ -76,8 +76,6 @@ static void receive_group_message(struct shard_node *node, const struct node_pee
                                   uint32_t group, struct consensus_message *message)
 {
     struct node_replica *replica = node_find_replica(node, group);
-    if (TORC_MUTANT(SUCCESSOR_UNDER_OLD_ID) && replica != NULL)
-        message->to = replica->replica;
     message->node = peer->id;
     if (replica == NULL || replica->consensus == NULL || replica->replica != message->to ||
         is_elsewhere(replica, message->from, peer) || message->incarnation != peer->incarnation) {

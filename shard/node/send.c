@@ -65,6 +65,7 @@ void node_send(struct shard_node *node, uint32_t to, uint64_t route, enum wire_t
 /* Sends what the groups of this node have for the peer, as one message. */
 static void send_outbox(struct shard_node *node, struct node_peer *peer)
 {
+    node_pulse_send(node, peer);
     struct base_bytes body = shard_codec_outbox_body(peer->outbox);
     if (body.size == 0)
         return;

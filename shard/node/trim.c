@@ -48,7 +48,7 @@ static uint64_t trim_slot(const struct shard_node *node, const struct node_repli
         slot = replica->trimmed;
     uint64_t last = lower(flushed, droppable_slot(node, replica, &info));
     if (node->log_is_large && last > slot)
-        slot += (last - slot + 3) / 4;
+        slot += (last - slot) / 4;
     return slot;
 }
 

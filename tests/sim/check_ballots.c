@@ -21,8 +21,7 @@ static bool owns(const struct sim_host *host, struct base_ballot ballot)
 static void check_leads(struct sim *sim, const struct sim_host *host, uint32_t group,
                         struct base_ballot ballot)
 {
-    uint32_t promises = ledger_ballot(sim->ledger, group, ballot)->promises;
-    if (!ledger_quorum(&sim->ledger->groups[group], promises))
+    if (!ledger_ballot(sim->ledger, group, ballot)->leads)
         sim_fail(sim, "ballots", "S2: group %u: node %u proposes without a quorum of promises",
                  group, host->id);
 }
@@ -48,7 +47,9 @@ static bool was_chosen_below(const struct sim *sim, const struct ledger_slot *sl
     const struct ledger *ledger = sim->ledger;
     for (uint32_t p = slot->chosen == 0 ? 0 : slot->proposals; p != 0;
          p = ledger->proposals[p].next) {
-        if (ledger_quorum(&ledger->groups[record->group], ledger->proposals[p].acceptors) &&
+        if (ledger_quorum(
+                &ledger->groups[record->group].members[ledger->proposals[p].members].members,
+                ledger->proposals[p].acceptors) &&
             base_ballot_compare(ledger->proposals[p].ballot, record->ballot) < 0)
             return true;
     }
@@ -58,7 +59,7 @@ static bool was_chosen_below(const struct sim *sim, const struct ledger_slot *sl
 /* This ballot fills this slot for the first time. */
 static void check_proposed(struct sim *sim, const struct sim_host *host,
                            const struct ledger_slot *slot, const struct store_record *record,
-                           uint64_t value)
+                           uint64_t value, const struct consensus_members *members)
 {
     sim->coverage->adopted_foreign +=
         record->origin.node != host->id && slot->logged[host->index] == 0;
@@ -67,7 +68,11 @@ static void check_proposed(struct sim *sim, const struct sim_host *host,
         sim_fail(sim, "ballots",
                  "S2: group %u, slot %llu: node %u accepts a value that nobody proposed",
                  record->group, at, host->id);
+    struct ledger_ballot *ballot = ledger_ballot(sim->ledger, record->group, record->ballot);
+    ballot->leads |= ledger_quorum(members, ballot->promises);
     check_leads(sim, host, record->group, record->ballot);
+    if (record->tag == CONSENSUS_MEMBERS)
+        check_change_proposed(sim, host, record, members);
     if (!base_ballot_equal(record->origin, record->ballot) &&
         !is_adopted(sim->ledger, slot, record, value))
         sim_fail(sim, "ballots",
@@ -88,6 +93,18 @@ static void check_same(struct sim *sim, const struct sim_host *host, uint32_t gr
                  (unsigned long long)slot, host->id);
 }
 
+/* Returns the index of the members whose majority chooses a new proposal. */
+static uint32_t members_of(struct sim *sim, const struct store_record *record, uint64_t value)
+{
+    struct ledger_members change = {.slot = record->slot, .value = value};
+    if (record->tag != CONSENSUS_MEMBERS)
+        return ledger_members_at(sim->ledger, record->group, record->slot - 1, record->ballot);
+    if (consensus_members_read(record->payload, &change.members) != TORC_OK)
+        sim_fail(sim, "members", "group %u: a change does not decode", record->group);
+    ledger_add_members(sim->ledger, record->group, &change);
+    return (uint32_t)sim->ledger->groups[record->group].members_count - 1;
+}
+
 uint32_t check_entry_given(struct sim *sim, const struct sim_host *host,
                            const struct store_record *record)
 {
@@ -99,11 +116,14 @@ uint32_t check_entry_given(struct sim *sim, const struct sim_host *host,
         check_same(sim, host, record->group, record->slot, proposal, value);
         return proposal;
     }
+    uint32_t members = members_of(sim, record, value);
     if (record->kind == STORE_RECORD_LEARNED)
         check_chosen_value(sim, host, record->group, record->slot, value, "is taught");
     else
-        check_proposed(sim, host, slot, record, value);
-    struct ledger_proposal added = {.ballot = record->ballot,
+        check_proposed(sim, host, slot, record, value,
+                       &sim->ledger->groups[record->group].members[members].members);
+    struct ledger_proposal added = {.members = members,
+                                    .ballot = record->ballot,
                                     .origin = record->origin,
                                     .kind = (enum consensus_entry_kind)record->tag,
                                     .value = value};

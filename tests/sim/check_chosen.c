@@ -39,7 +39,7 @@ void check_marked(struct sim *sim, const struct sim_host *host, uint32_t group, 
     struct ledger *ledger = sim->ledger;
     struct ledger_replica *replica = ledger_replica(ledger, group, host->index);
     check_chosen_claim(sim, host, group, slot, "marks");
-    for (uint64_t s = replica->mark_logged + 1; s <= slot; s++) {
+    for (uint64_t s = slot; s > replica->mark_logged && s > replica->installed; s--) {
         uint32_t given = ledger_slot(ledger, group, s)->logged[host->index];
         if (given == 0)
             sim_fail(sim, "chosen",

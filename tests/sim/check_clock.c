@@ -20,8 +20,10 @@ static uint64_t second_fastest_ms(const struct sim *sim, uint32_t group)
 {
     const struct cluster_map_group *members = &sim->groups[group];
     uint64_t fastest = 0, next = 0;
-    for (uint32_t i = 0; i < members->replica_count; i++) {
-        uint64_t ms = host_wall_ms(sim, &sim->hosts[members->replicas[i].node - 1]);
+    for (uint32_t i = 0; i < sim->options.nodes; i++) {
+        if (members->order == 0 && cluster_map_replica_on(members, i + 1) == NULL)
+            continue; /* Once members have changed, any node may have had a voter. */
+        uint64_t ms = host_wall_ms(sim, &sim->hosts[i]);
         if (ms > fastest) {
             next = fastest;
             fastest = ms;

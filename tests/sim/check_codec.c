@@ -52,6 +52,8 @@ static void check_consensus(struct sim *sim, const struct wire_envelope *envelop
         shard_codec_outbox_add(codec->outbox, body->messages[i]->group, &message);
         shard_codec_release(&message);
     }
+    if (body->pulse != NULL)
+        shard_codec_outbox_add_pulse(codec->outbox, body->pulse);
     struct base_bytes messages = shard_codec_outbox_body(codec->outbox);
     Torc__Wire__Consensus disk = TORC__WIRE__CONSENSUS__INIT;
     disk.disk_free_bytes = body->disk_free_bytes;

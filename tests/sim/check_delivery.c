@@ -8,12 +8,15 @@
 #include "tests/sim/checks.h"
 #include "tests/sim/sim.h"
 
-/* Returns true for a wiped node without a map. It does not know its peers, so it cannot recognise
- * repeated messages. It takes part in nothing. */
-static bool knows_nobody(const struct sim *sim, uint32_t place)
+/* Returns true if a node gets a message from one that is not in its map. It cannot recognise repeats
+ * then. It takes only maps and changes of the map from such a node, which do no harm twice. */
+static bool is_stranger(const struct sim *sim, const struct sim_head *head)
 {
-    return place < SIM_NODES_MAX && sim->hosts[place].identity == SIM_WIPED &&
-           shard_node_map(sim->hosts[place].node)->version == 0;
+    if (head->to >= SIM_NODES_MAX)
+        return false;
+    const struct cluster_map *map = shard_node_map(sim->hosts[head->to].node);
+    return map->version == 0 ||
+           (head->from < SIM_NODES_MAX && cluster_map_find_node(map, head->from + 1) == NULL);
 }
 
 void check_delivery(struct sim *sim, struct sim_packet *packet,
@@ -21,7 +24,8 @@ void check_delivery(struct sim *sim, struct sim_packet *packet,
 {
     const struct sim_head *head = &packet->head;
     if (head->from == SIM_TOOL || envelope->type == WIRE_TYPE_HELLO ||
-        envelope->type == WIRE_TYPE_MAP_REQUEST || knows_nobody(sim, head->to))
+        envelope->type == WIRE_TYPE_MAP_REQUEST || envelope->type == WIRE_TYPE_INIT ||
+        is_stranger(sim, head))
         return;
     uint64_t taker = sim_route(head->to, life);
     if (packet->taken == taker)

@@ -76,9 +76,8 @@ static void check_report(struct sim *sim, const struct sim_host *host, uint32_t 
         ledger_ballot(ledger, group, message->ballot)->promises |= 1u << host->index;
 }
 
-/* Logs drop old entries because of these two numbers: the slots that the sender has synced, and the
- * slots that every voter has synced. */
-static void check_floors(struct sim *sim, const struct sim_host *host, uint32_t group,
+/* Logs drop old entries because of the slots that senders call synced. */
+static void check_synced(struct sim *sim, const struct sim_host *host, uint32_t group,
                          const struct consensus_message *message)
 {
     struct ledger *ledger = sim->ledger;
@@ -86,14 +85,7 @@ static void check_floors(struct sim *sim, const struct sim_host *host, uint32_t 
         sim_fail(sim, "durable",
                  "S8: group %u: node %u says that slots up to %llu are synced, and they are not",
                  group, host->id, (unsigned long long)message->durable);
-    for (uint32_t i = 0; message->floor > 0 && i < sim->options.nodes; i++) {
-        const struct ledger_replica *replica = ledger_replica(ledger, group, i);
-        if (replica != NULL && replica->voter &&
-            !ledger_has_synced(ledger, group, i, message->floor))
-            sim_fail(sim, "durable",
-                     "S8: group %u: node %u says that all voters have slot %llu, and one has not",
-                     group, host->id, (unsigned long long)message->floor);
-    }
+    check_floors(sim, host, group, message);
 }
 
 /* Returns true if the message says that its sender has promised the message's ballot. */
@@ -116,7 +108,7 @@ void check_durable_message(struct sim *sim, const struct sim_host *host, uint32_
     if (vouches(message->type) && base_ballot_compare(replica->promise_synced, message->ballot) < 0)
         sim_fail(sim, "durable", "S4: group %u: node %u sends a ballot above its synced promise",
                  group, host->id);
-    check_floors(sim, host, group, message);
+    check_synced(sim, host, group, message);
     if (message->type == PAXOS_PREPARE)
         ledger_ballot(sim->ledger, group, message->ballot)->promises |= 1u << host->index;
     else if (message->type == PAXOS_PROMISE)

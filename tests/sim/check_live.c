@@ -99,13 +99,14 @@ static bool has_rows(const struct sim_host *host, uint32_t group)
     return any;
 }
 
-/* Returns true if no node has anything left of a removed group. */
-static bool nothing_is_left(const struct sim *sim, uint32_t group)
+/* Returns true if no node has anything of the group, but those of `members`. NULL: it has none. */
+static bool nothing_is_left(const struct sim *sim, uint32_t group,
+                            const struct cluster_map_group *members)
 {
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
         const struct sim_host *host = &sim->hosts[i];
         struct consensus_info info;
-        if (host->lost)
+        if (host->lost || (members != NULL && cluster_map_replica_on(members, host->id) != NULL))
             continue;
         if (host->node == NULL || shard_node_replica_info(host->node, group, &info) ||
             has_rows(host, group))
@@ -141,6 +142,8 @@ static bool has_lost_birth(const struct sim *sim, const struct sim_host *host, u
 /* Returns true if the node's replica must vote and catch up after the faults. */
 static bool must_take_part(const struct sim *sim, const struct sim_host *host, uint32_t group)
 {
+    if (repairs_are_wanted(sim))
+        return true; /* Lost replicas get successors. */
     return !host->lost && (host->damaged_groups >> group & 1) == 0 &&
            !is_never_born(sim, host, group) && !has_lost_birth(sim, host, group);
 }
@@ -155,11 +158,33 @@ static bool has_majority(const struct sim *sim, uint32_t group)
     return count > members->replica_count / 2;
 }
 
+/* Returns true if the map and the log have the same members: whole voters, on active nodes. */
+static bool is_repaired(struct sim *sim, const struct cluster_map *map, uint32_t group)
+{
+    const struct cluster_map_group *wanted =
+        map == NULL ? NULL : cluster_map_find_group(map, group);
+    const struct consensus_members *members = ledger_chosen_members(sim->ledger, group, UINT64_MAX);
+    if (wanted == NULL || wanted->replica_count != sim->options.replicas ||
+        members->count != wanted->replica_count)
+        return false;
+    for (uint32_t i = 0; i < members->count; i++) {
+        const struct cluster_map_replica *replica = &wanted->replicas[i];
+        if (replica->id != members->list[i].replica || !members->list[i].voter || !replica->voter ||
+            replica->fate != CLUSTER_STAYS ||
+            cluster_map_find_node(map, replica->node)->state != CLUSTER_NODE_ACTIVE ||
+            (sim->hosts[replica->node - 1].damaged_groups >> group & 1) != 0)
+            return false;
+    }
+    return nothing_is_left(sim, group, wanted);
+}
+
 static bool group_at_rest(struct sim *sim, uint32_t group)
 {
     const struct cluster_map *map = moves_map(sim);
     if (map != NULL && cluster_map_has_closed(map, group))
-        return nothing_is_left(sim, group);
+        return nothing_is_left(sim, group, NULL);
+    if (repairs_are_wanted(sim) && !is_repaired(sim, map, group))
+        return false;
     if (!has_majority(sim, group))
         return true;
     /* A group that is being removed must be gone first. Below this feature level removal works
@@ -210,8 +235,30 @@ bool check_at_rest(struct sim *sim)
     return check_moves_at_rest(sim);
 }
 
+static void report_members(struct sim *sim)
+{
+    for (uint32_t g = 0; g <= sim->group_last; g++) {
+        const struct cluster_map_group *group = &sim->groups[g];
+        fprintf(stderr, "group %u: voters %#x; in the map:", g,
+                ledger_voters(ledger_chosen_members(sim->ledger, g, UINT64_MAX)));
+        for (const struct cluster_map_replica *at = group->replicas;
+             at < group->replicas + group->replica_count; at++)
+            fprintf(stderr, " %llu on %u%s%s%s;", (unsigned long long)at->id, at->node,
+                    at->used ? "" : " unused", at->voter ? "" : " learns",
+                    at->fate == CLUSTER_STAYS ? "" : " leaves");
+        fputc('\n', stderr);
+    }
+    for (const struct sim_host *host = sim->hosts; host < sim->hosts + sim->options.nodes; host++)
+        fprintf(stderr, "node %u: map %llu, damaged groups %#x%s\n", host->id,
+                (unsigned long long)host->map_version, host->damaged_groups,
+                host->lost           ? ", lost"
+                : host->node == NULL ? ", down"
+                                     : "");
+}
+
 void check_live_report(struct sim *sim)
 {
+    report_members(sim);
     fprintf(stderr, "keys read: %u of %u\n", sim->keys_read, sim->key_count);
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
         const struct sim_host *host = &sim->hosts[i];
@@ -226,7 +273,9 @@ void check_live_report(struct sim *sim)
                     info.serving ? " serving" : "", (unsigned long long)info.chosen,
                     (unsigned long long)info.applied, (unsigned long long)host->applied[g],
                     (unsigned long long)info.last,
-                    info.behind_compaction ? " behind compaction" : "");
+                    info.installing          ? " installing"
+                    : info.behind_compaction ? " behind compaction"
+                                             : "");
         }
     }
     check_moves_report(sim);

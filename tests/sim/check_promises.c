@@ -14,6 +14,13 @@ void check_promise_given(struct sim *sim, const struct sim_host *host, uint32_t 
         sim_fail(sim, "promises", "S5: group %u: node %u promises a lower ballot than before",
                  group, host->id);
     replica->promise_logged = ballot;
+    if (ballot.node != host->id)
+        return;
+    struct ledger_ballot *own = ledger_ballot(sim->ledger, group, ballot);
+    if (own->owner != 0 && own->owner != replica->id)
+        sim_fail(sim, "ballots", "S5: group %u: two replicas on node %u use one ballot", group,
+                 host->id);
+    own->owner = replica->id;
 }
 
 /* To accept an entry at a ballot, a replica must have promised that ballot. */

@@ -18,6 +18,9 @@ void check_found(struct sim *sim, const struct sim_host *host, const struct stor
                  host->id, record->group);
     if (record->kind != STORE_RECORD_ENTRY && record->kind != STORE_RECORD_LEARNED)
         return;
+    const struct ledger_replica *replica = ledger_replica(ledger, record->group, host->index);
+    if (record->replica <= replica->dropped || replica->drop_synced)
+        return; /* A DROP record follows. */
     uint64_t value =
         ledger_value((enum consensus_entry_kind)record->tag, record->origin, record->payload);
     const struct ledger_slot *slot = ledger_slot(ledger, record->group, record->slot);
@@ -139,6 +142,7 @@ static void check_replica(struct sim *sim, const struct sim_host *host,
         check_unseen_slots(sim, host, recovered);
     }
     replica->damaged = recovered->damaged;
+    check_snapshot_recovered(sim, host, group);
     replica->birth_synced = replica->birth_logged = true;
     replica->has_begun = recovered->chosen > 0 || recovered->flushed > 0 ||
                          recovered->entry_count > 0 || !base_ballot_is_none(recovered->promised);
@@ -157,6 +161,8 @@ static void check_replica(struct sim *sim, const struct sim_host *host,
 static void check_missing(struct sim *sim, const struct sim_host *host, uint32_t group)
 {
     struct ledger_replica *replica = ledger_replica(sim->ledger, group, host->index);
+    if (replica != NULL)
+        replica->drop_synced = replica->drop_logged;
     if (replica == NULL || !replica->birth_logged || replica->drop_logged)
         return;
     if (replica->birth_synced)
@@ -165,7 +171,7 @@ static void check_missing(struct sim *sim, const struct sim_host *host, uint32_t
         ledger_slot(sim->ledger, group, s)->logged[host->index] = 0;
     replica->birth_logged = replica->has_begun = false;
     replica->promise_logged = (struct base_ballot){0};
-    replica->mark_logged = 0;
+    replica->mark_logged = replica->last = 0;
     replica->applied = 0;
 }
 
@@ -185,5 +191,7 @@ void check_recovered(struct sim *sim, const struct sim_host *host)
         if (!found[g])
             check_missing(sim, host, g);
     }
-    sim->ledger->found_count = 0;
+    for (const struct ledger_found *at = sim->ledger->found; sim->ledger->found_count > 0;
+         sim->ledger->found_count--, at++)
+        ledger_slot(sim->ledger, at->group, at->slot)->found = 0;
 }

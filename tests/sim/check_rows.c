@@ -19,6 +19,16 @@ static struct store_iterator *iterate(const struct sim_host *host, char letter, 
                             base_bytes_of(end, sizeof(end)));
 }
 
+static enum torc_status next_shared(struct store_iterator *rows, struct base_bytes *ret_key,
+                                    struct base_bytes *ret_value)
+{
+    enum torc_status status;
+    while ((status = store_iterator_next(rows, ret_key, ret_value)) == TORC_OK &&
+           check_row_is_local(*ret_key))
+        continue;
+    return status;
+}
+
 static void compare_space(struct sim *sim, const struct sim_host *one, const struct sim_host *other,
                           uint32_t group, char letter)
 {
@@ -27,8 +37,8 @@ static void compare_space(struct sim *sim, const struct sim_host *one, const str
     struct base_bytes key, value, other_key, other_value;
     enum torc_status status;
     do {
-        status = store_iterator_next(of_one, &key, &value);
-        if (store_iterator_next(of_other, &other_key, &other_value) != status ||
+        status = next_shared(of_one, &key, &value);
+        if (next_shared(of_other, &other_key, &other_value) != status ||
             (status == TORC_OK &&
              (!base_bytes_equal(key, other_key) || !base_bytes_equal(value, other_value))))
             sim_fail(sim, "agreement",

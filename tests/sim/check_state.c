@@ -37,7 +37,8 @@ static void compare(struct sim *sim, const struct sim_host *host, uint32_t group
     if (slot->known && slot->hash != state->hash)
         sim_fail(sim, "agreement", "group %u, slot %llu: node %u has another state", group,
                  (unsigned long long)state->slot, host->id);
-    *slot = (struct sim_state){.hash = state->hash, .known = true};
+    slot->hash = state->hash;
+    slot->known = true;
 }
 
 void check_state(struct sim *sim, struct sim_host *host)
@@ -45,7 +46,7 @@ void check_state(struct sim *sim, struct sim_host *host)
     for (uint32_t g = 0; g <= sim->group_last; g++) {
         struct consensus_info info;
         struct shard_state state;
-        if (!shard_node_replica_info(host->node, g, &info))
+        if (!shard_node_replica_info(host->node, g, &info) || info.installing)
             continue;
         sim->coverage->stalls += host->state_busy && host->applied[g] < info.chosen;
         /* Usually nothing was written then, so look only now and then. */
@@ -70,6 +71,7 @@ void check_state(struct sim *sim, struct sim_host *host)
         sim_trace(sim, "applied", host->index, g, state.slot, state.hash);
         sim_note(sim, state.hash);
         compare(sim, host, g, &state);
+        check_members(sim, host, g, &info);
         check_owner(sim, host, g);
         check_moves_applied(sim, host, g, state.slot, alone, clock_before);
     }

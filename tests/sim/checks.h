@@ -214,4 +214,26 @@ void check_sealed(struct sim *sim, const struct sim_host *host, uint32_t group, 
 void check_move_message(struct sim *sim, const struct sim_host *host,
                         const struct wire_envelope *envelope);
 
+/* check_members.c */
+void check_change_proposed(struct sim *sim, const struct sim_host *host,
+                           const struct store_record *record,
+                           const struct consensus_members *after);
+void check_change_logged(struct sim *sim, const struct sim_host *host,
+                         const struct store_record *record);
+void check_members(struct sim *sim, const struct sim_host *host, uint32_t group,
+                   const struct consensus_info *info);
+bool check_is_member(struct sim *sim, uint32_t group, uint64_t replica);
+void check_floors(struct sim *sim, const struct sim_host *host, uint32_t group,
+                  const struct consensus_message *message);
+void check_trimmed(struct sim *sim, const struct sim_host *host, uint32_t group, uint64_t slot);
+
+/* check_snapshots.c */
+bool check_row_is_local(struct base_bytes key); /* Replicas need not agree on such a row. */
+void check_snapshot_received(struct sim *sim, const struct sim_host *host,
+                             const struct wire_envelope *envelope);
+/* An installation has reached another stage, or has ended. */
+void check_snapshot_stage(struct sim *sim, struct sim_host *host, uint32_t group,
+                          enum snapshot_stage stage);
+void check_snapshot_recovered(struct sim *sim, const struct sim_host *host, uint32_t group);
+
 #endif /* TORC_TESTS_SIM_CHECKS_H */

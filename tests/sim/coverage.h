@@ -25,6 +25,12 @@ enum sim_need {
     X(destination_died_##step, need)                                                               \
     X(follower_died_##step, need)
 
+/* Two rows for each step of a change of members, and of the installation of a snapshot. They count
+ * deaths of the group's leader, and of another member: during an installation, the one that installs. */
+#define SIM_REPAIR_DEATHS_LIST(X, step, need)                                                      \
+    X(leader_died_##step, need)                                                                    \
+    X(member_died_##step, need)
+
 #define SIM_COVERAGE_LIST(X)                                                                       \
     SIM_FAULT_LIST(X)                                                                              \
     /* Messages between nodes and routers. */                                                      \
@@ -112,8 +118,26 @@ enum sim_need {
     X(moves_paused, true)                                                                          \
     X(groups_added, true)                                                                          \
     X(groups_removed, SIM_BATCH)                                                                   \
-    X(replicas_dropped, SIM_BATCH) /* Nodes deleted their replica of a removed group. */           \
+    X(replicas_dropped, SIM_BATCH) /* Nodes deleted a replica. */                                  \
     X(maps_taken, true)                                                                            \
+    /* Members and snapshots. */                                                                   \
+    X(changes_proposed, true)                                                                      \
+    X(changes_adopted, true)   /* A later leader proposed them again. */                           \
+    X(node_replacements, true) /* The operator asked for them. */                                  \
+    X(nodes_left, true)                                                                            \
+    X(successors_in_place, true) /* A node built its second replica of a group. */                 \
+    X(snapshots_installed, true)                                                                   \
+    X(states_overwritten, true) /* The replica had a state before. */                              \
+    X(resting_turns, true)                                                                         \
+    SIM_REPAIR_DEATHS_LIST(X, ordered, true)                                                       \
+    SIM_REPAIR_DEATHS_LIST(X, proposed, true)                                                      \
+    SIM_REPAIR_DEATHS_LIST(X, learning, true)                                                      \
+    SIM_REPAIR_DEATHS_LIST(X, promoted, true)                                                      \
+    SIM_REPAIR_DEATHS_LIST(X, removed, true)                                                       \
+    SIM_REPAIR_DEATHS_LIST(X, marking, SIM_BATCH)                                                  \
+    SIM_REPAIR_DEATHS_LIST(X, clearing, SIM_BATCH)                                                 \
+    SIM_REPAIR_DEATHS_LIST(X, pulling, true)                                                       \
+    SIM_REPAIR_DEATHS_LIST(X, flushing, true)                                                      \
     /* Requests. */                                                                                \
     X(answered_from_records, true)                                                                 \
     X(late_copies_refused, true)                                                                   \

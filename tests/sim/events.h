@@ -40,6 +40,7 @@ enum sim_event_type {
     /* The operator. */
     SIM_INIT,    /* Sends the first map. */
     SIM_UPGRADE, /* Raises the feature level. */
+    SIM_REPAIRS, /* Changes nodes or replicas. */
     SIM_MOVES,   /* Changes which group should own which vnode. */
 };
 

@@ -73,7 +73,9 @@
     X(late_copies, true)  /* A client repeats a request long after its answer. */                  \
     /* Moves. */                                                                                   \
     X(moves, true)     /* Vnodes move between groups; groups are added and removed. */             \
-    X(handovers, true) /* Nodes fail, or orders change, while a vnode changes hands. */
+    X(handovers, true) /* Nodes fail, or orders change, while a vnode changes hands. */            \
+    /* Members. */                                                                                 \
+    X(repairs, true) /* Nodes and replicas come, go and die for good; logs are small. */
 
 enum sim_fault {
 #define SIM_FAULT_ENUM(name, need) SIM_FAULT_##name,

@@ -61,7 +61,7 @@ static bool can_elect(const struct sim_host *host, uint32_t group)
     struct consensus_info info;
     return host->node != NULL && host->identity == SIM_GENUINE && !host->paused && !host->lost &&
            (host->damaged_groups >> group & 1) == 0 &&
-           shard_node_replica_info(host->node, group, &info);
+           shard_node_replica_info(host->node, group, &info) && !info.installing;
 }
 
 /* Returns a number that stands for the present lives of the nodes that must elect a leader. 0: they
@@ -72,6 +72,8 @@ static uint64_t lives_that_elect(const struct sim *sim, uint32_t group,
     const struct cluster_map_group *members = &sim->groups[group];
     uint64_t lives = 0;
     uint32_t count = 0;
+    if (members->order > 0)
+        return 0; /* The map does not tell who votes while members change. */
     for (uint32_t i = 0; i < members->replica_count; i++) {
         const struct sim_host *host = &sim->hosts[members->replicas[i].node - 1];
         if (host == candidate || !can_elect(host, group))

@@ -48,15 +48,6 @@ void moves_begin(struct sim *sim)
     continue_after(sim, 1);
 }
 
-static void send_to_all(struct sim *sim, Torc__Wire__Place *place)
-{
-    place->id = ++sim->tool_number;
-    for (uint32_t i = 0; i < sim->options.nodes; i++) {
-        if (sim->hosts[i].node != NULL)
-            map_tool_send(sim, i, WIRE_TYPE_PLACE, &place->base);
-    }
-}
-
 /* ---- Vnodes ---- */
 
 struct orders {
@@ -91,7 +82,7 @@ static void send_orders(struct sim *sim, struct orders *orders)
     place.change_case = TORC__WIRE__PLACE__CHANGE_SET_TARGETS;
     place.set_targets = &change;
     sim_trace(sim, "targets", SIM_TOOL, orders->count, orders->vnodes[0], orders->targets[0]);
-    send_to_all(sim, &place);
+    map_change(sim, &place);
 }
 
 void moves_order(struct sim *sim, uint32_t vnode, uint32_t target)
@@ -150,7 +141,7 @@ static void pause(struct sim *sim, bool paused)
     place.set_moves = &change;
     sim->coverage->moves_paused += paused;
     sim_trace(sim, paused ? "moves pause" : "moves go on", SIM_TOOL, 0, 0, 0);
-    send_to_all(sim, &place);
+    map_change(sim, &place);
 }
 
 /* ---- Groups ---- */
@@ -158,11 +149,15 @@ static void pause(struct sim *sim, bool paused)
 void moves_note_group(struct sim *sim, const struct sim_host *host)
 {
     const struct cluster_map *map = shard_node_map(host->node);
+    if (map->version <= sim->groups_version || host->identity != SIM_GENUINE)
+        return;
+    sim->groups_version = map->version;
+    for (uint32_t i = 0; i < map->group_count; i++)
+        sim->groups[map->groups[i].id] = map->groups[i];
     const struct cluster_map_group *newest = &map->groups[map->group_count - 1];
-    if (map->version == 0 || host->identity != SIM_GENUINE || newest->id <= sim->group_last)
+    if (newest->id <= sim->group_last)
         return;
     TORC_ASSERT(newest->id == sim->group_last + 1 && newest->id < SIM_GROUPS_MAX);
-    sim->groups[newest->id] = *newest;
     sim->group_last = newest->id;
     ledger_add_group(sim, newest->id);
     sim->coverage->groups_added++;
@@ -190,7 +185,7 @@ static void add_group(struct sim *sim, const struct cluster_map *map)
     if (map->next_group == SIM_GROUPS_MAX)
         return;
     for (uint32_t i = 0; i < sim->options.replicas; i++)
-        nodes[i] = 1 + (map->next_group + i) % sim->options.nodes;
+        nodes[i] = map->nodes[(map->next_group + i) % map->node_count].id;
     change.id = map->next_group;
     change.nodes = nodes;
     change.n_nodes = sim->options.replicas;
@@ -198,7 +193,7 @@ static void add_group(struct sim *sim, const struct cluster_map *map)
     place.change_case = TORC__WIRE__PLACE__CHANGE_ADD_GROUP;
     place.add_group = &change;
     sim_trace(sim, "add group", SIM_TOOL, change.id, 0, 0);
-    send_to_all(sim, &place);
+    map_change(sim, &place);
 }
 
 static bool has_vnodes(const struct sim *sim, const struct cluster_map *map, uint32_t group)
@@ -250,7 +245,7 @@ static void remove_group(struct sim *sim, const struct cluster_map *map)
     place.change_case = TORC__WIRE__PLACE__CHANGE_REMOVE_GROUP;
     place.remove_group = &change;
     sim_trace(sim, "remove group", SIM_TOOL, group, 0, 0);
-    send_to_all(sim, &place);
+    map_change(sim, &place);
 }
 
 /* ---- Changes at random times ---- */

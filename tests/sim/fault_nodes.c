@@ -1,7 +1,9 @@
 /* Faults of nodes: slow and suspended ones, wrong clocks, and disks that are not the node's own.
  * Faults of routers. */
 #include "base/assert.h"
+#include "cluster/codec.h"
 #include "tests/sim/faults.h"
+#include "tests/sim/operator.h"
 #include "tests/sim/sim.h"
 
 enum {
@@ -100,27 +102,33 @@ void fault_slow_leader(struct sim *sim, struct sim_host *leader)
 /* ---- Wrong disks ---- */
 
 /* A node asks the peers in the map that its state holds. Without a map it knows nobody to ask. */
-static bool knows_peers(struct store_kv *kv)
+static bool knows_peer(struct sim *sim, struct store_kv *kv, uint32_t peer)
 {
-    struct store_value map;
-    if (store_kv_get(kv, NULL, base_bytes_of("mmap", 4), &map) != TORC_OK)
+    struct store_value stored;
+    struct cluster_map map;
+    if (store_kv_get(kv, NULL, base_bytes_of("mmap", 4), &stored) != TORC_OK)
         return false;
-    store_value_release(&map);
-    return true;
+    cluster_map_init(&map, sim->allocator);
+    bool knows = cluster_map_decode(stored.bytes, &map) == TORC_OK &&
+                 cluster_map_find_node(&map, peer) != NULL;
+    cluster_map_fini(&map);
+    store_value_release(&stored);
+    return knows;
 }
 
 struct sim_host *fault_witness(struct sim *sim, const struct sim_host *host, struct store_kv *kv,
                                uint64_t batch)
 {
-    if (!knows_peers(kv))
-        return NULL;
+    if (repairs_may_leave(sim, host))
+        return NULL; /* Its peers forget it when it leaves the map. */
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
         struct sim_host *peer = &sim->hosts[i];
         if (peer->corrupt_groups != 0)
             continue; /* It may end at any moment, before it has told the node. */
         /* A peer without a map does not know the node. */
         if (i != host->index && peer->node != NULL && peer->identity == SIM_GENUINE &&
-            shard_node_map(peer->node)->version > 0 && peer->seen_batch[host->index] > batch)
+            shard_node_map(peer->node)->version > 0 && peer->seen_batch[host->index] > batch &&
+            knows_peer(sim, kv, peer->id) && !repairs_may_leave(sim, peer))
             return peer;
     }
     return NULL;

@@ -146,6 +146,7 @@ void host_crash(struct sim *sim, struct sim_host *host, bool power)
 {
     TORC_ASSERT(host->node != NULL);
     sim->coverage->deaths++;
+    repairs_note_death(sim, host);
     sim_trace(sim, power ? "power loss" : "crash", host->index, host->life, 0, 0);
     close_process(sim, host, power);
     faults_note_disk(sim, host);
@@ -159,10 +160,19 @@ void host_crash(struct sim *sim, struct sim_host *host, bool power)
     sim_note(sim, keep);
 }
 
+static bool has_small_logs(const struct sim *sim)
+{
+    return sim->map.feature_level >= CLUSTER_LEVEL_MEMBERS && sim->options.small_log_size != 0;
+}
+
 static struct shard_node_config node_config(const struct sim *sim, const struct sim_host *host,
                                             uint64_t batch)
 {
     struct shard_node_config config = sim->options.node;
+    if (!repairs_are_wanted(sim))
+        config.replace_after_ms = 0;
+    if (has_small_logs(sim))
+        config.log_size_max = sim->options.small_log_size;
     config.cluster = sim->cluster;
     memcpy(config.storage.bytes, host->superblock.storage_id, WIRE_ID_SIZE);
     config.id = host->id;
@@ -247,6 +257,7 @@ void host_start(struct sim *sim, struct sim_host *host)
                        host_now_ms(sim, host), host_wall_ms(sim, host), &text, &host->node);
     shard_recovery_free(host->recovery);
     host->recovery = NULL;
+    memset(host->applied, 0, sizeof(host->applied));
     count_store_faults(sim, host, &before);
     if (has_met_damage(host, &before)) {
         retire(sim, host);
@@ -256,7 +267,6 @@ void host_start(struct sim *sim, struct sim_host *host)
         sim_fail(sim, "recovery", "node %u does not start: %s", host->id, text);
     store_cache_keep_written(host->cache, serves_row, host->node);
     memset(host->seen_batch, 0, sizeof(host->seen_batch));
-    memset(host->applied, 0, sizeof(host->applied));
     host->map_version = 0;
     sim_trace(sim, "start", host->index, host->life, batch, config.incarnation);
     sim_note(sim, batch);
@@ -348,10 +358,10 @@ static void note_info(struct sim *sim, struct sim_host *host)
             sim_trace(sim, "leads", host->index, g, info.ballot.round, info.applied);
         }
         check_lease(sim, host, g, &info);
-        /* No run reaches log_size_max, so logs keep every entry that a voter lacks. Only a replica
-         * that had the entry and lost it may ask for a dropped one. */
+        /* Below log_size_max, logs keep every entry that a first member lacks. Only a replica that had
+         * the entry and lost it may ask for a dropped one. */
         bool damaged = (host->damaged_groups >> g & 1) != 0;
-        if (info.behind_compaction && !damaged)
+        if (info.behind_compaction && !damaged && !has_small_logs(sim) && sim->groups[g].order == 0)
             sim_fail(sim, "trimming", "group %u: node %u needs entries that no log holds", g,
                      host->id);
     }
@@ -403,6 +413,7 @@ void host_turn(struct sim *sim, struct sim_host *host)
         host_crash(sim, host, false);
         return;
     }
+    bool has_stepped = repairs_note_steps(sim, host);
     check_idle(sim, host, &ready, now_ms);
     disk_submit(sim, host, &ready);
     if (faults_trip(sim, host, SIM_POINT_APPLIED))
@@ -420,6 +431,8 @@ void host_turn(struct sim *sim, struct sim_host *host)
     check_node_map(sim, host);
     if (host->turns++ % HOST_CHECK_TURNS == 0)
         shard_node_check(host->node);
+    if (has_stepped)
+        repairs_crash_at_step(sim, host);
 }
 
 bool host_receive(struct sim *sim, struct sim_host *host, const struct sim_head *head,
@@ -438,9 +451,12 @@ bool host_receive(struct sim *sim, struct sim_host *host, const struct sim_head 
     else if (status != TORC_OK)
         sim_fail(sim, "codec", "node %u refuses a message of type %s: %s", host->id,
                  wire_type_name(envelope->type), torc_status_text(status));
-    if (status == TORC_OK && head->from < SIM_NODES_MAX &&
+    if (status == TORC_OK && head->from < SIM_NODES_MAX && envelope->type != WIRE_TYPE_INIT &&
+        cluster_map_find_node(shard_node_map(host->node), envelope->node) != NULL &&
         envelope->durable_batch > host->seen_batch[head->from])
         host->seen_batch[head->from] = envelope->durable_batch;
+    if (envelope->type == WIRE_TYPE_SNAPSHOT)
+        check_snapshot_received(sim, host, envelope);
     host_turn_soon(sim, host);
     return status == TORC_OK;
 }

@@ -116,7 +116,9 @@ struct sim_host {
     uint64_t map_version;    /* The newest map in this life. */
     uint64_t seen_batch[SIM_NODES_MAX]; /* Durable batches that its peers told, in this life. */
     uint64_t applied[SIM_GROUPS_MAX];   /* The last slot that check_state.c looked at. */
-    uint32_t vnode_next;                /* The next vnode that check_owner.c looks at. */
+    enum snapshot_stage stages[SIM_GROUPS_MAX]; /* After the last turn. */
+    uint32_t steps[SIM_GROUPS_MAX]; /* The same for changes of members (fault_repairs.c). */
+    uint32_t vnode_next;            /* The next vnode that check_owner.c looks at. */
 };
 
 void host_init(struct sim *sim, uint32_t index);

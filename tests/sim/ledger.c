@@ -29,14 +29,12 @@ static void choose_first_map(struct sim *sim)
 
 void ledger_add_group(struct sim *sim, uint32_t group)
 {
-    const struct cluster_map_group *members = &sim->groups[group];
-    struct ledger_group *in = &sim->ledger->groups[group];
-    for (uint32_t i = 0; i < members->replica_count; i++) {
-        const struct cluster_map_replica *member = &members->replicas[i];
-        in->replicas[member->node - 1] =
-            (struct ledger_replica){.id = member->id, .voter = member->voter};
-        in->voters |= (uint32_t)member->voter << (member->node - 1);
-    }
+    struct ledger_members first = {0};
+    first.members.count = cluster_map_members(&sim->groups[group], first.members.list);
+    ledger_add_members(sim->ledger, group, &first);
+    for (uint32_t i = 0; i < first.members.count; i++)
+        ledger_new_replica(sim->ledger, group, first.members.list[i].node - 1,
+                           first.members.list[i].replica);
 }
 
 void ledger_init(struct sim *sim)
@@ -60,6 +58,8 @@ void ledger_fini(struct sim *sim)
                         sizeof(*group->slots));
         base_array_free(sim->allocator, group->answered, &group->answered_capacity,
                         sizeof(*group->answered));
+        base_array_free(sim->allocator, group->members, &group->members_capacity,
+                        sizeof(*group->members));
         base_array_free(sim->allocator, group->reigns, &group->reigns_capacity,
                         sizeof(*group->reigns));
         base_array_free(sim->allocator, group->ballots, &group->ballots_capacity,
@@ -135,10 +135,61 @@ struct ledger_replica *ledger_replica(struct ledger *ledger, uint32_t group, uin
     return replica->id == 0 ? NULL : replica;
 }
 
-bool ledger_quorum(const struct ledger_group *group, uint32_t nodes)
+void ledger_new_replica(struct ledger *ledger, uint32_t group, uint32_t node, uint64_t id)
 {
-    int voters = __builtin_popcount(group->voters);
-    return 2 * __builtin_popcount(nodes & group->voters) > voters;
+    struct ledger_group *in = &ledger->groups[group];
+    struct ledger_replica *replica = &in->replicas[node];
+    for (uint64_t s = 1; s <= replica->last; s++)
+        in->slots[s].logged[node] = in->slots[s].synced[node] = 0;
+    *replica = (struct ledger_replica){
+        .id = id,
+        .dropped = replica->last > 0 || replica->has_begun ? replica->id : replica->dropped};
+}
+
+void ledger_add_members(struct ledger *ledger, uint32_t group, const struct ledger_members *members)
+{
+    struct ledger_group *in = &ledger->groups[group];
+    GROW(ledger, in->members, in->members_capacity, in->members_count + 1);
+    in->members[in->members_count++] = *members;
+}
+
+uint32_t ledger_members_at(const struct ledger *ledger, uint32_t group, uint64_t slot,
+                           struct base_ballot ballot)
+{
+    const struct ledger_group *in = &ledger->groups[group];
+    uint32_t newest = 0;
+    for (uint32_t i = (uint32_t)in->members_count; i-- > 1;) {
+        const struct ledger_members *change = &in->members[i];
+        if (change->slot > slot || change->slot <= in->members[newest].slot)
+            continue;
+        uint32_t own = ledger_find(ledger, &in->slots[change->slot], ballot);
+        if (change->value ==
+            (own != 0 ? ledger->proposals[own].value : in->slots[change->slot].chosen))
+            newest = i;
+    }
+    return newest;
+}
+
+const struct consensus_members *ledger_chosen_members(const struct ledger *ledger, uint32_t group,
+                                                      uint64_t slot)
+{
+    return &ledger->groups[group]
+                .members[ledger_members_at(ledger, group, slot, (struct base_ballot){0})]
+                .members;
+}
+
+uint32_t ledger_voters(const struct consensus_members *members)
+{
+    uint32_t nodes = 0;
+    for (uint32_t i = 0; i < members->count; i++)
+        nodes |= (uint32_t)members->list[i].voter << (members->list[i].node - 1);
+    return nodes;
+}
+
+bool ledger_quorum(const struct consensus_members *members, uint32_t nodes)
+{
+    uint32_t voters = ledger_voters(members);
+    return 2 * __builtin_popcount(nodes & voters) > __builtin_popcount(voters);
 }
 
 struct ledger_ballot *ledger_ballot(struct ledger *ledger, uint32_t group,
@@ -169,9 +220,11 @@ bool ledger_accepted(struct ledger *ledger, uint32_t group, uint64_t slot, uint3
 {
     struct ledger_group *in = &ledger->groups[group];
     struct ledger_proposal *accepted = &ledger->proposals[proposal];
-    accepted->acceptors |= 1u << node;
+    const struct consensus_members *members = &in->members[accepted->members].members;
+    if (consensus_members_find(members, in->replicas[node].id) != NULL)
+        accepted->acceptors |= 1u << node;
     struct ledger_slot *at = &in->slots[slot];
-    if (!ledger_quorum(in, accepted->acceptors) || at->chosen == accepted->value)
+    if (!ledger_quorum(members, accepted->acceptors) || at->chosen == accepted->value)
         return true;
     if (at->chosen != 0)
         return false;

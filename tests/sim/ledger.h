@@ -22,6 +22,7 @@ struct ledger_proposal {
     uint64_t value;
     uint32_t next;      /* The next proposal for the same slot. 0: none. */
     uint32_t acceptors; /* Bits of nodes that have accepted and synced it at some time. */
+    uint32_t members;   /* Their majority chooses it: an index of ledger_group.members. */
     enum consensus_entry_kind kind;
     struct base_ballot origin; /* The first ballot at which the value was proposed. */
     uint64_t counters;         /* Bits of keys: the counters that its requests add to. */
@@ -40,12 +41,13 @@ struct ledger_slot {
 
 /* The replica of a group on a node. */
 struct ledger_replica {
-    uint64_t id; /* 0: there is none. */
-    bool voter;
+    uint64_t id;        /* 0: there is none. */
+    uint64_t dropped;   /* The highest id of a replica that has run here and was deleted. */
+    uint64_t installed; /* The slot of its last snapshot. */
     bool birth_logged, birth_synced; /* The record with which it begins. */
     uint32_t birth_incarnation;      /* The node's, when it wrote that record. */
     bool has_begun;                  /* It has written something after that record. */
-    bool drop_logged, drop_synced;   /* The record that deletes it, since its group was removed. */
+    bool drop_logged, drop_synced;   /* The record that deletes it. */
     bool damaged;                    /* Its log lost records: it must never vote again. */
     struct base_ballot promise_logged, promise_synced;
     uint64_t mark_logged, mark_synced; /* Slots up to here are marked as chosen. */
@@ -62,6 +64,14 @@ struct ledger_replica {
 struct ledger_ballot {
     struct base_ballot ballot;
     uint32_t promises; /* Bits of nodes that promised it and reported all that they had accepted. */
+    uint64_t owner;    /* The replica that stands with it. */
+    bool leads;        /* A majority had promised it when it first proposed. */
+};
+
+/* A change that was proposed, or the first members (slot 0). */
+struct ledger_members {
+    uint64_t slot, value;
+    struct consensus_members members;
 };
 
 /* At `at_us`, writes up to `slot` had been answered. */
@@ -80,10 +90,12 @@ struct ledger_group {
     size_t slots_capacity;
     uint64_t chosen; /* Every slot up to here is chosen. */
     struct ledger_replica replicas[SIM_NODES_MAX];
-    uint32_t voters;            /* Bits of nodes. */
-    uint64_t effects;           /* check_effects.c has looked at the slots up to here. */
-    struct base_ballot barrier; /* The newest barrier in these slots. */
-    uint64_t moved;             /* The last of these slots that changed the state of a vnode. */
+    struct ledger_members *members;
+    size_t members_count, members_capacity;
+    uint64_t floor, majority_floor; /* The highest that a leader has told. */
+    uint64_t effects;               /* check_effects.c has looked at the slots up to here. */
+    struct base_ballot barrier;     /* The newest barrier in these slots. */
+    uint64_t moved;                 /* The last of these slots that changed the state of a vnode. */
     /* In both arrays times and values rise. */
     struct ledger_answered *answered;
     size_t answered_count, answered_capacity;
@@ -173,8 +185,19 @@ uint32_t ledger_add(struct ledger *ledger, struct ledger_slot *slot,
                     const struct ledger_proposal *proposal);
 /* Returns the replica of a group on a node, or NULL. */
 struct ledger_replica *ledger_replica(struct ledger *ledger, uint32_t group, uint32_t node);
-/* Returns true if these nodes (bits) have a majority of the group's voters. */
-bool ledger_quorum(const struct ledger_group *group, uint32_t nodes);
+/* Forgets the node's last replica of the group, since it builds this one. */
+void ledger_new_replica(struct ledger *ledger, uint32_t group, uint32_t node, uint64_t id);
+void ledger_add_members(struct ledger *ledger, uint32_t group,
+                        const struct ledger_members *members);
+/* Returns the index of the members after the newest change up to the slot that the ballot has
+ * proposed, or that is chosen in a slot where it has proposed nothing. */
+uint32_t ledger_members_at(const struct ledger *ledger, uint32_t group, uint64_t slot,
+                           struct base_ballot ballot);
+const struct consensus_members *ledger_chosen_members(const struct ledger *ledger, uint32_t group,
+                                                      uint64_t slot);
+uint32_t ledger_voters(const struct consensus_members *members); /* Bits of nodes. */
+/* Returns true if these nodes (bits) have a majority of the voters. */
+bool ledger_quorum(const struct consensus_members *members, uint32_t nodes);
 struct ledger_ballot *ledger_ballot(struct ledger *ledger, uint32_t group,
                                     struct base_ballot ballot);
 /* Records that a node has accepted a proposal in synced storage. Returns false if that would choose

@@ -12,7 +12,7 @@ static void make_groups(struct sim *sim)
 {
     const struct sim_options *options = &sim->options;
     struct cluster_map *map = &sim->map;
-    TORC_ASSERT(options->nodes > 0);
+    TORC_ASSERT(map->node_count > 0);
     map->next_replica = 1;
     for (uint32_t g = 0; g <= options->groups; g++) {
         map->groups[g].id = g;
@@ -21,7 +21,7 @@ static void make_groups(struct sim *sim)
         for (uint32_t i = 0; i < options->replicas; i++)
             map->groups[g].replicas[i] =
                 (struct cluster_map_replica){.id = map->next_replica++,
-                                             .node = 1 + (g + i) % options->nodes,
+                                             .node = 1 + (g + i) % map->node_count,
                                              .voter = true,
                                              .used = g == 0};
     }
@@ -32,14 +32,14 @@ void map_make(struct sim *sim)
     const struct sim_options *options = &sim->options;
     struct cluster_map *map = &sim->map;
     cluster_map_init(map, sim->allocator);
-    cluster_map_reserve(map, options->nodes, options->groups + 1, options->vnode_bits);
+    cluster_map_reserve(map, repairs_first_nodes(sim), options->groups + 1, options->vnode_bits);
     map->cluster = sim->cluster;
     map->version = 1;
     map->feature_level = upgrade_first_level(sim);
     map->read_mode = options->lease_ms > 0 ? CONSENSUS_READ_LEASE : CONSENSUS_READ_QUORUM;
     map->lease_ms = options->lease_ms;
     map->limits = options->limits;
-    for (uint32_t i = 0; i < options->nodes; i++) {
+    for (uint32_t i = 0; i < map->node_count; i++) {
         map->nodes[i].id = i + 1;
         memcpy(map->nodes[i].storage.bytes, sim->hosts[i].superblock.storage_id, WIRE_ID_SIZE);
         memcpy(map->nodes[i].address, sim->addresses[i], CLUSTER_ADDRESS_SIZE);
@@ -78,6 +78,15 @@ void map_tool_send(struct sim *sim, uint32_t to, enum wire_type type, const Prot
     base_free(sim->allocator, packed, size);
 }
 
+void map_change(struct sim *sim, Torc__Wire__Place *place)
+{
+    place->id = ++sim->tool_number;
+    for (uint32_t i = 0; i < sim->options.nodes; i++) {
+        if (sim->hosts[i].node != NULL)
+            map_tool_send(sim, i, WIRE_TYPE_PLACE, &place->base);
+    }
+}
+
 void map_send_first(struct sim *sim, uint32_t to, const struct cluster_map *map)
 {
     struct base_bytes encoded;
@@ -102,7 +111,7 @@ static bool wants_map(const struct sim *sim, const struct sim_host *host)
 void map_send(struct sim *sim)
 {
     bool missing = false;
-    for (uint32_t i = 0; i < sim->options.nodes; i++) {
+    for (uint32_t i = 0; i < sim->map.node_count; i++) {
         missing |= sim->hosts[i].starts_late;
         if (!wants_map(sim, &sim->hosts[i]))
             continue;

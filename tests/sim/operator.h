@@ -11,6 +11,7 @@
 
 #include "cluster/map.h"
 #include "wire/envelope.h"
+#include "wire/torc.pb-c.h"
 
 struct sim;
 struct sim_host;
@@ -22,6 +23,9 @@ void map_send(struct sim *sim);
 /* Sends a map to one node, as `init` does. */
 void map_send_first(struct sim *sim, uint32_t to, const struct cluster_map *map);
 void map_tool_send(struct sim *sim, uint32_t to, enum wire_type type, const ProtobufCMessage *body);
+
+/* Asks all nodes for a change of the map. */
+void map_change(struct sim *sim, Torc__Wire__Place *place);
 
 /* upgrade.c: `upgrade`, which raises the feature level. */
 bool upgrade_is_wanted(const struct sim *sim);
@@ -38,6 +42,17 @@ const struct cluster_map *moves_map(const struct sim *sim);
 void moves_note_group(struct sim *sim, const struct sim_host *host);
 /* Asks for another owner of a vnode. */
 void moves_order(struct sim *sim, uint32_t vnode, uint32_t target);
+
+/* fault_repairs.c: `node` and `replica`, and crashes at the steps of these changes. */
+bool repairs_are_wanted(const struct sim *sim);
+uint32_t repairs_first_nodes(const struct sim *sim); /* So many are in the first map. */
+/* Returns true for the one living node that the operator drains and removes. */
+bool repairs_may_leave(const struct sim *sim, const struct sim_host *host);
+void repairs_continue(struct sim *sim);
+/* Call it after the core's turn. True: a change or an installation has taken a step. */
+bool repairs_note_steps(struct sim *sim, struct sim_host *host);
+void repairs_crash_at_step(struct sim *sim, struct sim_host *host);
+void repairs_note_death(struct sim *sim, struct sim_host *host);
 
 /* second_init.c: sends `init` to a wiped node at the end of a run, and checks that it refuses. */
 void second_init_refused(struct sim *sim);

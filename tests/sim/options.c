@@ -6,6 +6,8 @@ enum {
     WAITING_SCARCE_SEEDS = 10, /* One seed in so many. */
     /* Drawn kinds that happen in every run: one more than a run needs. */
     FAULT_KINDS_MIN = 6,
+    REPAIRS_PER_MILLE = 400, /* Runs in which members change. */
+    REPAIRS_CHAOS_US_MAX = 40000000,
     MOVES_PER_MILLE = 350,     /* Runs with moves. */
     HANDOVERS_PER_MILLE = 800, /* Runs with faults during handovers, among those with moves. */
     /* The limit on values exceeds the largest written value by at least this. */
@@ -77,8 +79,7 @@ static void draw_node(struct base_prng *prng, struct sim_options *options)
     options->sector_size = 128u << draw(prng, 0, 2);
     options->batch_size_max = 1u << draw(prng, 14, 16);
     options->segment_size = 4u * options->batch_size_max;
-    /* No run fills it: nothing rebuilds a replica yet that needs entries which all logs have
-     * dropped. */
+    /* No run fills it. Some with repairs take small_log_size instead. */
     node->log_size_max = 1024 * options->segment_size + 4 * node->flush_bytes;
     /* Nodes run with 1 in production. With more, a deposed leader leaves more entries behind. */
     static const uint32_t entries[] = {1, 2, 8, 64};
@@ -162,6 +163,27 @@ static void draw_moves(struct sim_options *options)
         options->faults |= UINT64_C(1) << SIM_FAULT_handovers;
 }
 
+static void draw_repairs(struct sim_options *options)
+{
+    struct base_prng drawn = base_prng_seeded(options->seed ^ UINT64_C(0x726570616972));
+    struct base_prng *prng = &drawn;
+    struct shard_node_config *node = &options->node;
+    if (!chance(prng, REPAIRS_PER_MILLE))
+        return;
+    options->faults |= UINT64_C(1) << SIM_FAULT_repairs;
+    options->nodes = SIM_NODES_MAX;
+    options->replicas = 3;
+    while (options->chaos_us > REPAIRS_CHAOS_US_MAX)
+        options->chaos_us /= 2; /* Five nodes cost more. */
+    options->small_log_size = draw(prng, 0, 3) * options->segment_size;
+    node->snapshot_chunk_bytes = (size_t)256 << draw(prng, 0, 8);
+    node->rebuild_rate_max = chance(prng, 300) ? draw(prng, 200000, 2000000) : 0;
+    node->replace_after_ms = draw(prng, 1000, 15000);
+    if (chance(prng, 600))
+        node->timing.rest_interval_ms =
+            node->timing.election_timeout_ms * (uint32_t)draw(prng, 1, 10);
+}
+
 void sim_options_draw(struct sim_options *options, uint64_t seed)
 {
     struct base_prng drawn = base_prng_seeded(seed);
@@ -196,6 +218,7 @@ void sim_options_draw(struct sim_options *options, uint64_t seed)
     draw_limits(options);
     draw_faults(options);
     draw_moves(options);
+    draw_repairs(options);
 }
 
 /* Prints the weights of the kinds that the run has. */

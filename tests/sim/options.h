@@ -68,6 +68,7 @@ struct sim_options {
     uint32_t sector_size;
     uint64_t segment_size;
     uint32_t batch_size_max;
+    uint64_t small_log_size; /* log_size_max where replicas can get snapshots. 0: the usual one. */
 
     uint32_t keys; /* In each kind. */
     uint32_t value_size_max;

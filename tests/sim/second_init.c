@@ -17,7 +17,9 @@ static struct sim_host *choose(struct sim *sim)
 {
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
         struct sim_host *host = &sim->hosts[(sim->options.seed + i) % sim->options.nodes];
-        if (host->node != NULL && host->identity == SIM_GENUINE && !host->lost)
+        if (host->node != NULL && host->identity == SIM_GENUINE && !host->lost &&
+            cluster_map_find_node(moves_map(sim), host->id) != NULL &&
+            cluster_map_find_node(moves_map(sim), host->id)->state == CLUSTER_NODE_ACTIVE)
             return host;
     }
     return NULL;
@@ -34,7 +36,7 @@ static void make_single_map(struct sim *sim, const struct sim_host *host,
     ret_map->feature_level = 1;
     ret_map->read_mode = CONSENSUS_READ_QUORUM;
     ret_map->limits = sim->options.limits;
-    ret_map->nodes[0] = sim->map.nodes[host->index];
+    ret_map->nodes[0] = *cluster_map_find_node(moves_map(sim), host->id);
     memcpy(ret_map->nodes[0].storage.bytes, host->superblock.storage_id, WIRE_ID_SIZE);
     for (uint32_t g = 0; g < 2; g++) {
         ret_map->groups[g] = (struct cluster_map_group){

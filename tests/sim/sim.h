@@ -37,6 +37,7 @@ struct ledger;
 /* The state of a group after a slot, as the first replica had it that got there. */
 struct sim_state {
     uint64_t hash;
+    uint64_t rows; /* A hash of all rows. 0: check_snapshots.c has not looked. */
     bool known;
 };
 
@@ -63,6 +64,7 @@ struct sim {
     struct wire_id cluster;
     struct cluster_map map;                          /* The first one. */
     struct cluster_map_group groups[SIM_GROUPS_MAX]; /* All groups that ever were. */
+    uint64_t groups_version;                         /* They are as this map has them. */
     uint32_t group_last;                             /* The highest id of them. */
     struct sim_host hosts[SIM_NODES_MAX];
     struct sim_router routers[SIM_ROUTERS_MAX];

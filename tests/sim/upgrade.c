@@ -20,6 +20,8 @@ bool upgrade_is_wanted(const struct sim *sim)
 uint32_t upgrade_first_level(const struct sim *sim)
 {
     enum { OLDER_SEEDS = 8 };
+    if (repairs_are_wanted(sim))
+        return upgrade_is_wanted(sim) ? CLUSTER_LEVEL_CLOSES : CLUSTER_LEVEL_MEMBERS;
     if (!sim_has(sim, SIM_FAULT_moves))
         return 1;
     if (upgrade_is_wanted(sim))
@@ -39,7 +41,7 @@ void upgrade_begin(struct sim *sim)
 /* Returns true if the node's data is marked with the new level. */
 static bool is_marked(const struct sim_host *host)
 {
-    return host->node != NULL && host->superblock.feature_level >= CLUSTER_LEVEL_CLOSES;
+    return host->node != NULL && host->superblock.feature_level >= CLUSTER_LEVEL_MEMBERS;
 }
 
 static bool all_marked(const struct sim *sim)
@@ -55,7 +57,8 @@ static bool is_raised(const struct sim *sim)
 {
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
         const struct sim_host *host = &sim->hosts[i];
-        if (host->node != NULL && shard_node_map(host->node)->feature_level >= CLUSTER_LEVEL_CLOSES)
+        if (host->node != NULL &&
+            shard_node_map(host->node)->feature_level >= CLUSTER_LEVEL_MEMBERS)
             return true;
     }
     return false;
@@ -69,14 +72,10 @@ void upgrade_continue(struct sim *sim)
         sim->coverage->levels_raised++;
         return;
     }
-    change.level = CLUSTER_LEVEL_CLOSES;
+    change.level = CLUSTER_LEVEL_MEMBERS;
     change.stored_data = !all_marked(sim);
-    place.id = ++sim->tool_number;
     place.change_case = TORC__WIRE__PLACE__CHANGE_RAISE_LEVEL;
     place.raise_level = &change;
-    for (uint32_t i = 0; i < sim->options.nodes; i++) {
-        if (sim->hosts[i].node != NULL)
-            map_tool_send(sim, i, WIRE_TYPE_PLACE, &place.base);
-    }
+    map_change(sim, &place);
     sim_push(sim, (struct sim_event){.at_us = sim->now_us + UPGRADE_RETRY_US, .type = SIM_UPGRADE});
 }

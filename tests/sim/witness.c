@@ -18,10 +18,15 @@ static void check_birth(struct sim *sim, const struct sim_host *host, uint32_t g
         cluster_map_find_group(shard_node_map(host->node), group_id);
     const struct cluster_map_replica *replica =
         group == NULL ? NULL : cluster_map_replica_on(group, host->id);
-    if (group_id == CLUSTER_PLACEMENT_GROUP || taken->has_begun)
+    if (taken->id <= taken->dropped)
+        sim_fail(sim, "durable", "S10: group %u: node %u uses the id of a replica that it deleted",
+                 group_id, host->id);
+    if ((group_id == CLUSTER_PLACEMENT_GROUP && taken->id < sim->map.next_replica) ||
+        taken->has_begun)
         return;
-    /* A group that was removed has taken its marks along. */
-    if (group == NULL && group_id < shard_node_map(host->node)->next_group)
+    /* A group or replica that was removed has taken its mark along. */
+    if ((replica == NULL || replica->id > taken->id) &&
+        taken->id < shard_node_map(host->node)->next_replica)
         return;
     if (replica == NULL || replica->id != taken->id || !replica->used ||
         replica->used_by != taken->birth_incarnation)
@@ -30,15 +35,17 @@ static void check_birth(struct sim *sim, const struct sim_host *host, uint32_t g
                  group_id, host->id);
 }
 
-/* A node deletes its replica of a removed group. Its map must say that the group is closed, and no
+/* A node deletes its replica. If that is still a member and can vote, the map must say that the group is closed, and no
  * vnode may be left there, by the newest stored state of the group. */
 static void check_drop(struct sim *sim, const struct sim_host *host, uint32_t group)
 {
-    ledger_replica(sim->ledger, group, host->index)->drop_logged = true;
+    struct ledger_replica *replica = ledger_replica(sim->ledger, group, host->index);
+    replica->drop_logged = true;
+    sim->hosts[host->index].applied[group] = sim->hosts[host->index].damaged_slot[group] = 0;
     bool closed = cluster_map_has_closed(shard_node_map(host->node), group);
     for (uint32_t vnode = 0; vnode < 1u << sim->options.vnode_bits; vnode++)
         closed &= sim->moves.vnodes[group][vnode].state == MOVE_AWAY;
-    if (!closed)
+    if (!closed && !replica->damaged && check_is_member(sim, group, replica->id))
         sim_fail(sim, "ownership", "group %u: node %u deletes a replica that is still needed",
                  group, host->id);
     sim->hosts[host->index].damaged_groups &=
@@ -53,6 +60,12 @@ static void note_logged(struct sim *sim, const struct sim_host *host,
     struct ledger *ledger = sim->ledger;
     uint32_t node = host->index;
     struct ledger_replica *replica = ledger_replica(ledger, record->group, node);
+    if (record->kind == STORE_RECORD_REPLICA &&
+        (replica == NULL || replica->drop_synced || !replica->birth_logged)) {
+        sim->coverage->successors_in_place += replica != NULL && replica->drop_synced;
+        ledger_new_replica(ledger, record->group, node, record->replica);
+        replica = ledger_replica(ledger, record->group, node);
+    }
     if (replica == NULL || replica->id != record->replica)
         sim_fail(sim, "durable",
                  "node %u logs a record of replica %llu of group %u, which it does not have",
@@ -63,9 +76,6 @@ static void note_logged(struct sim *sim, const struct sim_host *host,
     }
     switch (record->kind) {
     case STORE_RECORD_REPLICA:
-        /* The replica's first record was damaged before anything else was written. It had promised
-         * nothing, so it may begin again. */
-        replica->damaged &= replica->has_begun;
         replica->birth_logged = true;
         replica->birth_incarnation = host->superblock.incarnation;
         return;
@@ -78,6 +88,8 @@ static void note_logged(struct sim *sim, const struct sim_host *host,
         if (!learned)
             check_promise_kept(sim, host, record->group, record->ballot);
         uint32_t proposal = check_entry_given(sim, host, record);
+        if (record->tag == CONSENSUS_MEMBERS)
+            check_change_logged(sim, host, record);
         struct ledger_slot *slot = ledger_slot(ledger, record->group, record->slot);
         sim->coverage->learned_over_another +=
             learned && slot->logged[node] != 0 && slot->logged[node] != proposal;
@@ -148,8 +160,10 @@ void witness_stored(struct sim *sim, const struct sim_host *host,
 void witness_trimmed(struct sim *sim, const struct sim_host *host, uint32_t group, uint64_t slot)
 {
     struct ledger_replica *replica = ledger_replica(sim->ledger, group, host->index);
-    if (host->identity == SIM_GENUINE && slot > replica->trimmed)
+    if (host->identity == SIM_GENUINE && slot > replica->trimmed) {
+        check_trimmed(sim, host, group, slot);
         replica->trimmed = slot;
+    }
 }
 
 /* ---- Recovery ---- */
@@ -268,6 +282,7 @@ static void consensus_sent(struct sim *sim, const struct sim_host *host,
                                             .chosen = from->chosen,
                                             .durable = from->durable,
                                             .floor = from->floor,
+                                            .majority_floor = from->majority_floor,
                                             .flags = from->flags,
                                             .entry_count = (uint32_t)from->n_entries};
         check_message(sim, host, from->group, &message, entries);

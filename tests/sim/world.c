@@ -16,7 +16,8 @@ enum {
     WORLD_ARENA_SIZE = 1 << 22,
     WORLD_SENTENCE_SIZE = 1 << 16,
     WORLD_EXTENSIONS_MAX = 40,
-    WORLD_MOVE_US = 1000000, /* How long one vnode may take to move, at rest. */
+    WORLD_REPAIRS_US = 60000000, /* How long all repairs may take, at rest. */
+    WORLD_MOVE_US = 1000000,     /* How long one vnode may take to move, at rest. */
 };
 
 _Noreturn void sim_fail(const struct sim *sim, const char *checker, const char *format, ...)
@@ -166,6 +167,9 @@ static void handle(struct sim *sim, const struct sim_event *event)
     case SIM_MOVES:
         moves_continue(sim);
         return;
+    case SIM_REPAIRS:
+        repairs_continue(sim);
+        return;
     case SIM_HANDOVER:
         handovers_continue(sim, event);
         return;
@@ -293,6 +297,7 @@ static void create_cluster(struct sim *sim)
     sim_push(sim, (struct sim_event){.at_us = sim->now_us + 1, .type = SIM_FAULT});
     upgrade_begin(sim);
     moves_begin(sim);
+    repairs_continue(sim);
 }
 
 /* Returns how many slots the slowest replicas still have to apply, over all groups. A node that is
@@ -323,6 +328,8 @@ static uint64_t rest_limit_us(const struct sim *sim)
     uint64_t trip_us = 2 * (options->delay_us_max + options->sync_us_max + options->turn_us_max);
     uint64_t moving_us =
         sim_has(sim, SIM_FAULT_moves) ? (20ull + (1u << options->vnode_bits)) * WORLD_MOVE_US : 0;
+    if (repairs_are_wanted(sim))
+        moving_us += WORLD_REPAIRS_US;
     return moving_us + 5000000 + 20000ull * timing->election_timeout_ms +
            3000ull * options->request_timeout_ms + slots_missed(sim) * trip_us +
            (uint64_t)options->keys * SIM_KEY_KINDS * 200000;
@@ -362,6 +369,7 @@ uint64_t sim_run(struct sim *sim)
     run_faults(sim);
     faults_heal(sim);
     reach_rest(sim);
+    sim->coverage->nodes_left += moves_map(sim)->former_node_count;
     check_owners(sim);
     check_moves(sim);
     check_rows(sim);

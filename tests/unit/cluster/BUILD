@@ -8,12 +8,15 @@ package(default_visibility = ["//visibility:private"])
         deps = [
             "//cluster",
             "//tests/lib:counting",
+            "//tests/lib:simple_map",
         ],
     )
     for name in [
         "change_test",
         "codec_test",
         "map_test",
+        "nodes_test",
+        "repair_test",
     ]
 ]
 

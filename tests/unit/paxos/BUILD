@@ -33,9 +33,11 @@ cc_library(
     )
     for name in [
         "acceptor_test",
+        "change_test",
         "consensus_test",
         "leader_test",
         "learner_test",
+        "members_test",
         "receive_test",
     ]
 ]

@@ -137,16 +137,18 @@ TEST_BODY(paxos_acceptor, an_amnesiac_learns_and_never_votes, setup, teardown)
     expect_no_votes();
 }
 
-/* A learner accepts entries and applies them when they are chosen, but never votes. */
-TEST_BODY(paxos_acceptor, a_learner_takes_entries_and_acknowledges_none, setup, teardown)
+/* A learner may have been promoted without knowing it, so it answers. Its leader decides what counts. */
+TEST_BODY(paxos_acceptor, a_learner_answers_and_starts_no_election, setup, teardown)
 {
     rig.members[0].voter = false;
-    rig.config.lease_ms = 50;
     rig_start(&rig, NULL);
     receive_chosen_value();
     cr_assert_eq(rig_info(&rig).applied, 1);
-    cr_assert_eq(rig_sent(&rig, PAXOS_HEARTBEAT_REPLY, 2)->flags, 0);
-    expect_no_votes();
+    cr_assert_not_null(rig_sent(&rig, PAXOS_ACCEPTED, 2));
+    for (int i = 0; i < 10; i++)
+        rig_tick(&rig, RIG_ELECTION_MS);
+    cr_assert_null(rig_sent(&rig, PAXOS_CANVASS, 0));
+    cr_assert_null(rig_sent(&rig, PAXOS_PREPARE, 0));
 }
 
 /* A replica takes over only from the leader of its promised ballot, not from an earlier leader, nor

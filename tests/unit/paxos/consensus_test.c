@@ -32,10 +32,9 @@ TEST_BODY(consensus, config_check_finds_each_broken_invariant, setup, teardown)
     rig.config.change;                                                                             \
     cr_assert_not(valid(), #change);                                                               \
     rig.config = good
-    BREAKS(replica = 9);
+    BREAKS(replica = 0);
     BREAKS(node = 99);
     BREAKS(incarnation = 0);
-    BREAKS(member_count = 0);
     BREAKS(member_count = CONSENSUS_MEMBERS_MAX + 1);
     BREAKS(heartbeat_interval_ms = 0);
     BREAKS(heartbeat_interval_ms = RIG_ELECTION_MS / 3 + 1);

@@ -170,7 +170,7 @@ TEST_BODY(paxos_leader, does_not_wait_for_a_learner, setup, teardown)
     rig_tick(&rig, rig.config.retransmit_timeout_ms);
     cr_assert_not_null(rig_sent(&rig, PAXOS_ACCEPT, 2));
     cr_assert_null(rig_sent(&rig, PAXOS_ACCEPT, 3));
-    /* The floor depends on the voters only. */
+    /* The log keeps what the learner lacks, unless it grows too large. */
     rig_receive(&rig, 2,
                 (struct consensus_message){.type = PAXOS_ACCEPTED,
                                            .ballot = ballot,
@@ -183,8 +183,8 @@ TEST_BODY(paxos_leader, does_not_wait_for_a_learner, setup, teardown)
     rig_tick(&rig, RIG_HEARTBEAT_MS);
     rig_sync(&rig);
     rig_tick(&rig, RIG_HEARTBEAT_MS);
-    cr_assert_eq(rig_sent(&rig, PAXOS_HEARTBEAT, 2)->floor, rig_info(&rig).durable);
-    cr_assert_geq(rig_sent(&rig, PAXOS_HEARTBEAT, 2)->floor, chosen);
+    cr_assert_eq(rig_sent(&rig, PAXOS_HEARTBEAT, 2)->floor, 0);
+    cr_assert_geq(rig_sent(&rig, PAXOS_HEARTBEAT, 2)->majority_floor, chosen);
 }
 
 /* The leader keeps the send times of the newest 64 rounds only. The confirmation of an older round

@@ -79,9 +79,6 @@ TEST_BODY(paxos_receive, invalid_headers_are_malformed, setup, teardown)
     MALFORMED_WITH(heartbeat, last = UINT64_MAX);
     MALFORMED_WITH(heartbeat, first = 2);
     MALFORMED_WITH(heartbeat, type = 0);
-    struct consensus_message learners = heartbeat;
-    learners.ballot = rig_ballot(1, 3);
-    cr_assert_eq(rig_receive(&rig, 3, learners), TORC_MALFORMED, "a learner cannot lead");
     cr_assert_eq(rig_receive(&rig, 2, heartbeat), TORC_OK);
 
     struct consensus_event event = {.type = CONSENSUS_RECEIVE};

@@ -25,7 +25,7 @@ Test(keys, layout_is_fixed)
     shard_data_head_write(at, 1, 2);
     cr_assert_eq(memcmp(at, "\1\0\0\0\0\0\0\0\2\0\0\0\0\0\0\0", SHARD_DATA_HEAD_SIZE), 0);
 
-    struct shard_state state = {1, {2, 3, 4}, 5, 6, true, false};
+    struct shard_state state = {1, {2, 3, 4}, 5, 6, true, false, false};
     shard_state_write(at, &state);
     cr_assert_eq(memcmp(at,
                         "\1\1\0\0\3\0\0\0\1\0\0\0\0\0\0\0\2\0\0\0\0\0\0\0"
@@ -144,7 +144,7 @@ Test(keys, values_are_validated)
     shard_state_write(at, &state);
     cr_assert_eq(shard_state_read(base_bytes_of(at, SHARD_STATE_SIZE), &state_read), TORC_OK);
     cr_assert(state_read.genesis && state_read.closed);
-    at[1] = 3;
+    at[1] = 4;
     cr_assert_eq(shard_state_read(base_bytes_of(at, SHARD_STATE_SIZE), &state_read), TORC_DAMAGED);
     state.genesis = state.closed = false;
     shard_state_write(at, &state);

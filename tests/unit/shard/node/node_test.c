@@ -626,7 +626,7 @@ Test(node, a_used_replica_without_data_stays_away)
     cr_assert_eq(status->n_replicas, 2);
     cr_assert_eq(status->replicas[0]->group + status->replicas[1]->group, 0 + 1);
     for (size_t i = 0; i < status->n_replicas; i++) {
-        cr_assert_not_null(strstr(status->replicas[i]->trouble, "replace it"));
+        cr_assert_not_null(strstr(status->replicas[i]->trouble, "replica replace"));
     }
     trio_free(trio);
 }
@@ -651,7 +651,7 @@ Test(node, a_damaged_replica_record_costs_one_replica)
     cr_assert_eq(status->n_replicas, 3);
     for (size_t i = 0; i < status->n_replicas; i++) {
         const Torc__Wire__ReplicaStatus *replica = status->replicas[i];
-        cr_assert_eq(strstr(replica->trouble, "replace it") != NULL, replica->group != 2);
+        cr_assert_eq(strstr(replica->trouble, "replica replace") != NULL, replica->group != 2);
     }
     trio_free(trio);
 }

@@ -78,7 +78,7 @@ Test(node_receive, consensus_of_another_replica_is_refused)
                                             .round = 1};
     struct consensus_message wrong[] = {right, right, right, right};
     wrong[0].to = 1000; /* The id of an earlier replica. */
-    wrong[1].from = 1000;
+    wrong[1].from = replicas[0].id;
     wrong[2].from = replicas[2].id; /* That replica is on node 3. */
     wrong[3].incarnation = 2;
     struct consensus_info info;

@@ -7,6 +7,7 @@
 int admin_dev_up_main(int argc, char **argv);
 int admin_dev_ps_main(int argc, char **argv);
 int admin_dev_restart_main(int argc, char **argv);
+int admin_dev_replace_main(int argc, char **argv);
 int admin_dev_down_main(int argc, char **argv);
 
 #endif /* TORC_ADMIN_DEV_H */

@@ -28,6 +28,11 @@ bool admin_dev_is_router(const struct admin_dev *dev, size_t index)
     return index == dev->node_count;
 }
 
+uint32_t admin_dev_node_id(const struct admin_dev *dev, size_t index)
+{
+    return dev->new_ids[index] != 0 ? dev->new_ids[index] : (uint32_t)index + 1;
+}
+
 const char *admin_dev_name(const struct admin_dev *dev, size_t index,
                            char buffer[ADMIN_DEV_NAME_SIZE])
 {
@@ -107,8 +112,8 @@ int admin_dev_store(const struct admin_dev *dev)
 {
     json_t *nodes = json_array();
     for (uint32_t i = 0; i < dev->node_count; i++)
-        json_array_append_new(
-            nodes, json_pack("{s:i, s:s}", "node", (int)i + 1, "storage", dev->storage[i]));
+        json_array_append_new(nodes, json_pack("{s:i, s:s}", "node", (int)admin_dev_node_id(dev, i),
+                                               "storage", dev->storage[i]));
     json_t *json =
         json_pack("{s:i, s:s, s:s, s:i, s:i, s:i, s:o}", "version", DEV_FILE_VERSION, "phase",
                   phase_names[dev->phase], "cluster", dev->cluster, "port", (int)dev->port,
@@ -160,6 +165,10 @@ static const char *dev_read(json_t *json, struct admin_dev *dev)
             !(is_id(storage) || (dev->phase == ADMIN_DEV_FORMATTING && storage[0] == '\0')))
             return "a node's storage id does not have 32 hexadecimal digits (0-9, a-f)";
         memcpy(dev->storage[i], storage, strlen(storage) + 1);
+        json_int_t id = json_integer_value(json_object_get(json_array_get(nodes, i), "node"));
+        if (id < 0 || id > INT_MAX)
+            return "a node's number is out of range";
+        dev->new_ids[i] = (size_t)id == i + 1 ? 0 : (uint32_t)id;
     }
     return NULL;
 }

@@ -39,8 +39,10 @@ struct admin_dev {
     uint16_t port;         /* The router's RESP port. Node i has port + i. */
     uint32_t lease_ms;     /* Duration of leader leases. 0: no leases. */
     uint64_t segment_size; /* For a first start. 0: the default. Not in the file. */
-    /* Index i has the storage id of node i + 1. */
+    /* Index i is about process s(i + 1). */
     char storage[ADMIN_DEV_NODES_MAX][ADMIN_ID_TEXT_SIZE];
+    uint32_t
+        new_ids[ADMIN_DEV_NODES_MAX]; /* The node's number after `dev replace`. 0: it is i + 1. */
 };
 
 /* The content of run.json. Index i < node_count is node i + 1, index node_count is the router. */
@@ -60,7 +62,8 @@ size_t admin_dev_find(const struct admin_dev *dev, const char *name);
 /* Returns the number of processes: all nodes and the router. */
 size_t admin_dev_process_count(const struct admin_dev *dev);
 bool admin_dev_is_router(const struct admin_dev *dev, size_t index);
-/* Writes the address of node index + 1, such as "tcp://127.0.0.1:7380". Returns buffer. */
+uint32_t admin_dev_node_id(const struct admin_dev *dev, size_t index);
+/* Writes the address of a node, such as "tcp://127.0.0.1:7380". Returns buffer. */
 const char *admin_dev_address(const struct admin_dev *dev, size_t index,
                               char buffer[ADMIN_DEV_ADDRESS_SIZE]);
 /* Writes the path DIR/NAME and the suffix: ".log", ".yaml", or "" for the data directory. */

@@ -104,9 +104,13 @@ int admin_dev_initialise(struct admin_dev *dev, uint64_t deadline_ms,
  * that. */
 static bool has_foreign_node(const struct admin_dev *dev, const struct admin_status *status)
 {
-    for (size_t i = 0; i < status->count && i < dev->node_count; i++) {
-        char storage[33], dir[PATH_MAX];
-        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
+    for (size_t i = 0; i < dev->node_count; i++) {
+        char storage[33], dir[PATH_MAX], address[ADMIN_DEV_ADDRESS_SIZE];
+        const Torc__Wire__StatusReply *reply = NULL;
+        for (size_t j = 0; j < status->count; j++) {
+            if (strcmp(status->nodes[j].address, admin_dev_address(dev, i, address)) == 0)
+                reply = status->nodes[j].reply;
+        }
         if (reply == NULL)
             continue;
         admin_id_text(reply->storage.data, reply->storage.len, storage);

@@ -212,14 +212,16 @@ static void id_make(char ret_text[ADMIN_ID_TEXT_SIZE])
         snprintf(ret_text + 2 * i, 3, "%02x", bytes[i]);
 }
 
-static int node_format(struct admin_dev *dev, const char *binary, uint32_t index)
+int admin_dev_format_node(struct admin_dev *dev, const struct admin_binaries *binaries,
+                          uint32_t index)
 {
     char dir[PATH_MAX], node[16], size[24], output[PROGRAM_OUTPUT_SIZE_MAX];
-    snprintf(node, sizeof(node), "%u", index + 1);
+    snprintf(node, sizeof(node), "%u", admin_dev_node_id(dev, index));
     snprintf(size, sizeof(size), "%lu", (unsigned long)dev->segment_size);
     admin_dev_path(dev, index, "", dir);
-    const char *argv[] = {binary,   "format", "--dir",          dir,  "--cluster", dev->cluster,
-                          "--node", node,     "--segment-size", size, NULL};
+    const char *argv[] = {binaries->shard,  "format",     "--dir",  dir,
+                          "--cluster",      dev->cluster, "--node", node,
+                          "--segment-size", size,         NULL};
     if (dev->segment_size == 0)
         argv[8] = NULL;
     int code = program_run((char *const *)(uintptr_t)argv, output);
@@ -236,7 +238,7 @@ int admin_dev_format(struct admin_dev *dev, const struct admin_binaries *binarie
     dev->phase = ADMIN_DEV_FORMATTING;
     int code = admin_dev_store(dev);
     for (uint32_t i = 0; i < dev->node_count && code == 0; i++)
-        code = node_format(dev, binaries->shard, i);
+        code = admin_dev_format_node(dev, binaries, i);
     if (code != 0)
         return code;
     dev->phase = ADMIN_DEV_FORMATTED;
@@ -253,10 +255,11 @@ int admin_dev_check_dirs(const struct admin_dev *dev)
         if (access(superblocks[0], F_OK) == 0 || access(superblocks[1], F_OK) == 0)
             continue;
         return admin_fail("%s must hold the data of node %u (storage id %s), but %s; put it back, "
-                          "or remove %s to lose this cluster and begin a new one",
-                          dir, i + 1, dev->storage[i],
+                          "or let the other nodes fill a new one with `torc-admin dev replace "
+                          "s%u`, or remove %s to lose this cluster and begin a new one",
+                          dir, admin_dev_node_id(dev, i), dev->storage[i],
                           access(dir, F_OK) == 0 ? "it holds no superblock" : "it is missing",
-                          dev->dir);
+                          i + 1, dev->dir);
     }
     return 0;
 }
@@ -293,7 +296,7 @@ static void settings_write(const struct admin_dev *dev, size_t index, FILE *out)
         seeds_write(dev, out);
     } else {
         char address[ADMIN_DEV_ADDRESS_SIZE], dir[PATH_MAX];
-        fprintf(out, "node: %zu\n", index + 1);
+        fprintf(out, "node: %u\n", admin_dev_node_id(dev, index));
         quoted_write(out, "listen", admin_dev_address(dev, index, address));
         admin_dev_path(dev, index, "", dir);
         quoted_write(out, "dir", dir);

@@ -35,6 +35,9 @@ int admin_dev_check_ports(const struct admin_dev *dev);
 /* Prepares a first start: writes cluster.json, then makes each data directory with `torc-shard
  * format`. */
 int admin_dev_format(struct admin_dev *dev, const struct admin_binaries *binaries);
+/* Makes one data directory, and notes its storage id in *dev. */
+int admin_dev_format_node(struct admin_dev *dev, const struct admin_binaries *binaries,
+                          uint32_t index);
 /* Prepares a later start: checks that each data directory has a superblock. torc-shard checks the
  * rest of its content. Never formats a directory. */
 int admin_dev_check_dirs(const struct admin_dev *dev);

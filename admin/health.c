@@ -4,8 +4,15 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "admin/rebuilds.h"
 #include "admin/report.h"
 #include "admin/target.h"
+#include "cluster/map.h"
+
+enum {
+    CLOCK_OFFSET_MS_MAX = 2000,
+    STARTED_MS = 3000, /* A node has reached its peers so long after its start. */
+};
 
 const char *admin_health_name(enum admin_health_state state)
 {
@@ -54,7 +61,7 @@ static void copies_judge(const Torc__Wire__ReplicaStatus *leader, struct admin_h
 static void group_judge(const struct admin_status *status, uint32_t id, struct admin_health *health)
 {
     const Torc__Wire__Group *group = admin_status_map_group(status, id);
-    size_t leader_node, missing = 0;
+    size_t leader_node, voters = 0, missing = 0;
     const Torc__Wire__ReplicaStatus *leader = admin_status_leader(status, id, &leader_node);
     if (leader != NULL) {
         if (leader->trouble[0] != '\0')
@@ -63,15 +70,19 @@ static void group_judge(const struct admin_status *status, uint32_t id, struct a
         copies_judge(leader, health);
         return;
     }
-    for (size_t i = 0; group != NULL && i < group->n_replicas; i++)
+    for (size_t i = 0; group != NULL && i < group->n_replicas; i++) {
+        if (group->order > 0 && !group->replicas[i]->voter)
+            continue;
+        voters++;
         missing += admin_status_missing(status, id, group->replicas[i]) != NULL;
+    }
     if (missing == 0)
         problem_add(health, ADMIN_UNAVAILABLE, "group %u has no leader that serves", id);
     else
         problem_add(health, ADMIN_UNAVAILABLE,
                     "group %u has no leader that serves: %zu of its %zu replicas are missing, and "
                     "it needs %zu",
-                    id, missing, group->n_replicas, group->n_replicas / 2 + 1);
+                    id, missing, voters, voters / 2 + 1);
 }
 
 /*
@@ -109,11 +120,104 @@ static const char *mapless_text(const struct admin_status *status,
             continue;
         bool same = node->storage.len == reply->storage.len &&
                     memcmp(node->storage.data, reply->storage.data, node->storage.len) == 0;
+        if (same && node->joined)
+            return " yet: the other nodes must reach its address";
         return same ? ": `init` did not reach it; repeat the same `init`"
                     : ": it was formatted again after its data was lost. " ADMIN_LOST_HELP;
     }
-    return status->map != NULL ? ", and the cluster's map does not have this node"
-                               : ". " ADMIN_MAPLESS_HELP;
+    return status->map != NULL
+               ? ", and the cluster's map does not have this node: `torc-admin node add ADDRESS` "
+                 "or `torc-admin node replace ID --with ADDRESS` takes it in"
+               : ". " ADMIN_MAPLESS_HELP;
+}
+
+/* Writes since when the other nodes have not heard the node, and when they replace its replicas. */
+static const char *silence_text(const struct admin_status *status, uint32_t id,
+                                char text[ADMIN_NOTE_SIZE])
+{
+    char silent[ADMIN_NUMBER_SIZE], after[ADMIN_NUMBER_SIZE];
+    size_t at;
+    text[0] = '\0';
+    if (admin_status_leader(status, CLUSTER_PLACEMENT_GROUP, &at) == NULL)
+        return text;
+    const Torc__Wire__StatusReply *judge = status->nodes[at].reply;
+    for (size_t i = 0; i < judge->n_silent_peers && judge->replace_after_ms > 0; i++) {
+        if (judge->silent_peers[i]->node == id)
+            snprintf(text, ADMIN_NOTE_SIZE,
+                     ". It has been silent for %s; after %s, other nodes take its replicas if "
+                     "there are enough of them",
+                     admin_duration(judge->silent_peers[i]->silent_ms, silent),
+                     admin_duration(judge->replace_after_ms, after));
+    }
+    return text;
+}
+
+static void silent_judge(const struct admin_status *status, const struct admin_status_node *node,
+                         struct admin_health *health)
+{
+    char silence[ADMIN_NOTE_SIZE];
+    const Torc__Wire__Map *map = status->map;
+    uint32_t replicas = 0;
+    bool leaves = false;
+    for (size_t i = 0; map != NULL && i < map->n_nodes; i++)
+        leaves |= map->nodes[i]->id == node->id && map->nodes[i]->state == CLUSTER_NODE_REMOVED;
+    for (size_t g = 0; map != NULL && g < map->n_groups; g++) {
+        for (size_t i = 0; i < map->groups[g]->n_replicas; i++)
+            replicas += map->groups[g]->replicas[i]->node == node->id;
+    }
+    if (leaves)
+        problem_add(health, ADMIN_DEGRADED,
+                    "node %u is being removed, and %u of its replicas still wait for their "
+                    "successors; `torc-admin node remove %u` follows that",
+                    node->id, replicas, node->id);
+    else if (map != NULL && replicas == 0)
+        problem_add(health, ADMIN_DEGRADED,
+                    "node %u at %s %s, and has no replicas: start it again, or run `torc-admin "
+                    "node remove %u --dead`",
+                    node->id, node->address, node->reason, node->id);
+    else
+        problem_add(
+            health, ADMIN_DEGRADED,
+            "node %u at %s %s: start it again; if it ends, the last lines of its log say why. If "
+            "it is gone for good, run `torc-admin node replace %u --with ADDRESS`%s",
+            node->id, node->address, node->reason, node->id,
+            silence_text(status, node->id, silence));
+}
+
+/* Reports what the node has measured about itself and its peers. */
+static void measures_judge(const struct admin_status *status, const Torc__Wire__StatusReply *reply,
+                           struct admin_health *health)
+{
+    char text[ADMIN_REBUILDS_TEXT_SIZE];
+    struct admin_rebuilds rebuilds = {0};
+    admin_rebuilds_add(&rebuilds, reply);
+    if (rebuilds.count > 0)
+        problem_add(health, ADMIN_DEGRADED, "node %u is %s", reply->node,
+                    admin_rebuilds_text(&rebuilds, text));
+    if (reply->slow)
+        problem_add(health, ADMIN_DEGRADED,
+                    "node %u is slow, and lets others lead: a sync takes %u ms, a round trip %u ms "
+                    "(docs/operations/slow-node.md)",
+                    reply->node, reply->disk_ms, reply->link_ms);
+    uint64_t offset_ms = reply->clock_ahead_ms < 0 ? -(uint64_t)reply->clock_ahead_ms
+                                                   : (uint64_t)reply->clock_ahead_ms;
+    if (offset_ms > CLOCK_OFFSET_MS_MAX)
+        problem_add(health, ADMIN_DEGRADED,
+                    "the clock of node %u is %s %s the others (docs/operations/wrong-clock.md)",
+                    reply->node, admin_duration(offset_ms, text),
+                    reply->clock_ahead_ms < 0 ? "behind" : "ahead of");
+    for (size_t i = 0; i < reply->n_silent_peers; i++) {
+        const Torc__Wire__SilentPeer *silent = reply->silent_peers[i];
+        for (size_t j = 0; j < status->count; j++) {
+            const Torc__Wire__StatusReply *peer = status->nodes[j].reply;
+            if (peer != NULL && peer->node == silent->node && peer->initialised &&
+                peer->trouble[0] == '\0' && peer->uptime_ms > STARTED_MS)
+                problem_add(health, ADMIN_DEGRADED,
+                            "node %u has not heard node %u for %s, though both run: check the "
+                            "network between them",
+                            reply->node, peer->node, admin_duration(silent->silent_ms, text));
+        }
+    }
 }
 
 static void node_judge(const struct admin_status *status, const struct admin_status_node *node,
@@ -123,10 +227,7 @@ static void node_judge(const struct admin_status *status, const struct admin_sta
     if (node->younger)
         return; /* births_judge reports this node. */
     if (node->reply == NULL && id != 0) {
-        problem_add(health, ADMIN_DEGRADED,
-                    "node %u at %s %s: start it again; if it ends, the last lines of its log say "
-                    "why",
-                    id, node->address, node->reason);
+        silent_judge(status, node, health);
         return;
     }
     if (node->reply == NULL) {
@@ -140,10 +241,11 @@ static void node_judge(const struct admin_status *status, const struct admin_sta
         problem_add(health, ADMIN_DEGRADED, "node %u at %s: %s", id, node->address,
                     node->reply->trouble);
     disk_judge(node, health);
+    measures_judge(status, node->reply, health);
     for (size_t i = 0; i < node->reply->n_replicas; i++) {
         const Torc__Wire__ReplicaStatus *replica = node->reply->replicas[i];
         size_t leader_node;
-        if (replica->trouble[0] != '\0' &&
+        if (replica->trouble[0] != '\0' && replica->rebuild == NULL &&
             admin_status_leader(status, replica->group, &leader_node) != replica)
             problem_add(health, ADMIN_DEGRADED, "node %u, group %u: %s", id, replica->group,
                         replica->trouble);

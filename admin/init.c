@@ -216,7 +216,7 @@ static int nodes_read(const char *text, struct admin_map_spec *spec)
 {
     while (*text != '\0') {
         size_t size = strcspn(text, ",");
-        struct cluster_map_node node;
+        struct cluster_map_node node = {0};
         char storage[40];
         char one[160];
         int end = 0;

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "admin/backup/commands.h"
 #include "admin/dev.h"
 #include "admin/explain.h"
 #include "admin/init.h"
@@ -10,6 +11,7 @@
 #include "admin/json.h"
 #include "admin/move_compare.h"
 #include "admin/move_list.h"
+#include "admin/nodes/commands.h"
 #include "admin/options.h"
 #include "admin/rebalance.h"
 #include "admin/report.h"
@@ -34,6 +36,7 @@ static const struct command commands[] = {
     {"dev ps", "its processes", admin_dev_ps_main, false},
     {"dev status", "its id, nodes, groups and leaders", admin_status_main, false},
     {"dev restart", "end and start one of its processes", admin_dev_restart_main, false},
+    {"dev replace", "replace one of its nodes by an empty one", admin_dev_replace_main, false},
     {"dev down", "end all of it", admin_dev_down_main, false},
     {"dev admin", "-- COMMAND: another command (below) about it", dev_admin_main, false},
     {"format", "make a node's data directory", admin_format_main, false},
@@ -50,6 +53,20 @@ static const struct command commands[] = {
     {"rebalance", "move vnodes until each shard has its share", admin_rebalance_main, true},
     {"move list", "vnodes that move now", admin_move_list_main, true},
     {"move compare", "keys that a move has lost or changed", admin_move_compare_main, true},
+    {"node list", "the nodes: state, replicas, leaders, free space", admin_node_list_main, true},
+    {"node add", "add a node, and give it its share of the replicas", admin_node_add_main, true},
+    {"node drain", "move all replicas off a node", admin_node_drain_main, true},
+    {"node remove", "drain a node, and take it out of the cluster", admin_node_remove_main, true},
+    {"node replace", "put a new node in the place of a dead or wiped one", admin_node_replace_main,
+     true},
+    {"node address", "tell the cluster a node's new address", admin_node_address_main, true},
+    {"replica list", "the replicas: voters, learners, copies under way", admin_replica_list_main,
+     true},
+    {"replica replace", "rebuild one replica, or move it", admin_replica_replace_main, true},
+    {"leader transfer", "let another node lead a group", admin_leader_transfer_main, true},
+    {"leader balance", "spread the leaders evenly", admin_leader_balance_main, true},
+    {"backup", "copy one instant of all keys into a directory", admin_backup_main, true},
+    {"restore", "fill an empty cluster from a backup", admin_restore_main, true},
     {"upgrade", "raise the feature level after a new version was installed", admin_upgrade_main,
      true},
 };
@@ -72,7 +89,7 @@ static bool help_print(const char *first, FILE *out)
             fprintf(out, "Usage: torc-admin COMMAND [OPTIONS]\n"
                          "       torc-admin --help | --version\n\n"
                          "Commands (each has --help, with examples):\n");
-        fprintf(out, "  %-12s %s\n", words, commands[i].summary);
+        fprintf(out, "  %-16s %s\n", words, commands[i].summary);
     }
     return count > 0;
 }

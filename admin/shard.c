@@ -10,6 +10,7 @@
 #include "admin/look.h"
 #include "admin/report.h"
 #include "admin/shard_nodes.h"
+#include "cluster/map.h"
 
 enum {
     SAFE_REPLICAS = 3, /* With three replicas, the shard still has a majority after one is lost. */
@@ -95,8 +96,11 @@ static int additions_plan(const struct admin_status *status, struct additions *a
 {
     static struct admin_shard_nodes nodes;
     const Torc__Wire__Map *map = status->map;
-    if (additions->replica_count == 0) /* As many replicas as the newest shard has. */
-        additions->replica_count = (uint32_t)map->groups[map->n_groups - 1]->n_replicas;
+    if (additions->replica_count == 0) { /* As many replicas as the newest shard keeps. */
+        const Torc__Wire__Group *newest = map->groups[map->n_groups - 1];
+        for (size_t i = 0; i < newest->n_replicas; i++)
+            additions->replica_count += newest->replicas[i]->fate != CLUSTER_LEAVES;
+    }
     if (additions->replica_count > ADMIN_SHARD_REPLICAS_MAX)
         additions->replica_count = ADMIN_SHARD_REPLICAS_MAX;
     admin_shard_nodes_read(status, &nodes);

@@ -1,6 +1,7 @@
 #include "admin/shard_nodes.h"
 
 #include "base/assert.h"
+#include "cluster/map.h"
 
 static const char *obstacle_of(const struct admin_status *status, uint32_t id)
 {
@@ -23,6 +24,8 @@ void admin_shard_nodes_read(const struct admin_status *status, struct admin_shar
     for (size_t i = 0; i < map->n_nodes && i < ADMIN_TARGET_NODES_MAX; i++) {
         struct admin_shard_node node = {.id = map->nodes[i]->id,
                                         .obstacle = obstacle_of(status, map->nodes[i]->id)};
+        if (map->nodes[i]->state != CLUSTER_NODE_ACTIVE)
+            node.obstacle = "is drained";
         for (size_t g = 0; g < map->n_groups; g++) {
             for (size_t r = 0; r < map->groups[g]->n_replicas; r++)
                 node.replica_count += map->groups[g]->replicas[r]->node == node.id;

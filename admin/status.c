@@ -6,6 +6,7 @@
 
 #include "admin/health.h"
 #include "admin/report.h"
+#include "cluster/map.h"
 
 enum { ROLE_LEADER = 3, WATCH_MS = 1000 };
 
@@ -30,6 +31,10 @@ static void node_ask(struct admin_caller *caller, struct admin_status_node *node
 {
     Torc__Wire__StatusRequest request = TORC__WIRE__STATUS_REQUEST__INIT;
     struct wire_envelope answer;
+    if (strncmp(node->address, CLUSTER_NO_ADDRESS, strlen(CLUSTER_NO_ADDRESS)) == 0) {
+        node->reason = "was replaced";
+        return;
+    }
     request.id = id;
     struct admin_question question = {.address = node->address,
                                       .type = WIRE_TYPE_STATUS_REQUEST,
@@ -108,9 +113,18 @@ static bool map_nodes_ask(struct admin_caller *caller, struct admin_status *stat
     return births_ask(caller, status, first);
 }
 
-/* Removes a node that is listed twice, because it was also asked at another address than the one in
- * the map, such as "localhost". */
-static void repeated_nodes_drop(struct admin_status *status)
+static bool has_left(const Torc__Wire__Map *map, const struct admin_status_node *node)
+{
+    for (size_t i = 0; map != NULL && i < map->n_former_nodes; i++) {
+        if (map->former_nodes[i] == admin_status_node_id(node))
+            return map_node_at(map, node->address) == NULL;
+    }
+    return false;
+}
+
+/* Removes nodes that have left the cluster. Also removes a node that is listed twice, because it was also
+ * asked at another address than the one in the map, such as "localhost". */
+static void surplus_nodes_drop(struct admin_status *status)
 {
     size_t kept = 0;
     for (size_t i = 0; i < status->count; i++) {
@@ -123,8 +137,9 @@ static void repeated_nodes_drop(struct admin_status *status)
                         map_node_at(status->map, other->address) != NULL &&
                         map_node_at(status->map, node->address) == NULL);
         }
-        if (repeated) {
-            torc__wire__status_reply__free_unpacked(node->reply, NULL);
+        if (repeated || has_left(status->map, node)) {
+            if (node->reply != NULL)
+                torc__wire__status_reply__free_unpacked(node->reply, NULL);
             node->reply = NULL;
             node->address = NULL;
         }
@@ -160,7 +175,7 @@ void admin_status_discover(const struct admin_target *target, struct admin_statu
         }
     }
     admin_caller_free(caller);
-    repeated_nodes_drop(ret_status);
+    surplus_nodes_drop(ret_status);
     for (size_t i = 0; i < ret_status->count; i++) {
         struct admin_status_node *node = &ret_status->nodes[i];
         const Torc__Wire__Node *known = map_node_at(ret_status->map, node->address);
@@ -345,7 +360,9 @@ int admin_status_main(int argc, char **argv)
         "              incarnation, epoch and map_version (both: of its map), version, uptime_ms,\n"
         "              initialised (it has a map), trouble (what keeps it from taking part),\n"
         "              log_bytes, log_batches, log_syncs, disk_free_bytes, disk_needed_bytes,\n"
-        "              disk_full\n"
+        "              disk_full, disk_ms, link_ms, slow, clock_ahead_ms, rebuilds (replicas that "
+        "it\n"
+        "              copies), rebuilds_left_ms (0: not known)\n"
         "  groups[]    group (0: the cluster map; others: shards), leader (a node, or null),\n"
         "              missing[] (node, replica, reason) and replicas[]:\n"
         "    group, node, replica, role, serving, leader, ballot (round, node, incarnation)\n"

@@ -6,6 +6,7 @@
 
 #include "admin/health.h"
 #include "admin/json.h"
+#include "admin/rebuilds.h"
 #include "admin/report.h"
 #include "admin/status.h"
 
@@ -180,7 +181,7 @@ static json_t *node_json(const struct admin_status_node *node)
         return json_pack("{s:s, s:b, s:s, s:o}", "address", node->address, "answers", 0, "reason",
                          node->reason, "node",
                          node->id == 0 ? json_null() : json_integer((json_int_t)node->id));
-    return json_pack(
+    json_t *json = json_pack(
         "{s:s, s:b, s:I, s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:s, s:b, s:I, s:I, s:b, s:o}",
         "address", node->address, "answers", 1, "node", (json_int_t)reply->node, "storage",
         admin_id_text(reply->storage.data, reply->storage.len, storage), "incarnation",
@@ -191,6 +192,15 @@ static json_t *node_json(const struct admin_status_node *node)
         (int)reply->initialised, "disk_free_bytes", (json_int_t)reply->disk_free_bytes,
         "disk_needed_bytes", (json_int_t)reply->disk_needed_bytes, "disk_full",
         (int)reply->disk_full, "trouble", text_json(reply->trouble));
+    struct admin_rebuilds rebuilds = {0};
+    admin_rebuilds_add(&rebuilds, reply);
+    json_object_update_new(json, json_pack("{s:I, s:I, s:b, s:I, s:I, s:I}", "disk_ms",
+                                           (json_int_t)reply->disk_ms, "link_ms",
+                                           (json_int_t)reply->link_ms, "slow", (int)reply->slow,
+                                           "clock_ahead_ms", (json_int_t)reply->clock_ahead_ms,
+                                           "rebuilds", (json_int_t)rebuilds.count,
+                                           "rebuilds_left_ms", (json_int_t)rebuilds.left_ms));
+    return json;
 }
 
 /* Lists the replicas that no node reports. The field "replicas" does not have them. */

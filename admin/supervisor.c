@@ -189,18 +189,28 @@ static void respawn_due(struct supervisor *supervisor)
     }
 }
 
-/* Handles "restart s1": ends the process if it runs, then starts it. Writes the answer. */
-static void restart(struct supervisor *supervisor, const char *name, char *answer,
-                    size_t answer_size)
+/* Handles "stop s1", and writes the answer. Returns the index of the process, or SIZE_MAX. */
+static size_t stop(struct supervisor *supervisor, const char *name, char *answer,
+                   size_t answer_size)
 {
     size_t index = admin_dev_find(supervisor->dev, name);
     if (index == SIZE_MAX) {
         snprintf(answer, answer_size, "there is no process %.40s; `torc-admin dev ps` lists them",
                  name);
-        return;
+        return index;
     }
     admin_supervisor_stop(supervisor->dev, &supervisor->run, index, stderr);
-    if (process_start(supervisor, index, answer, answer_size)) {
+    supervisor->respawn_at_ms[index] = 0;
+    snprintf(answer, answer_size, "ok");
+    return index;
+}
+
+/* Handles "restart s1": ends the process if it runs, then starts it. Writes the answer. */
+static void restart(struct supervisor *supervisor, const char *name, char *answer,
+                    size_t answer_size)
+{
+    size_t index = stop(supervisor, name, answer, answer_size);
+    if (index != SIZE_MAX && process_start(supervisor, index, answer, answer_size)) {
         say("%s started again (pid %d)", name, (int)supervisor->run.processes[index].pid);
         snprintf(answer, answer_size, "ok");
     }
@@ -225,8 +235,11 @@ static bool control_serve(struct supervisor *supervisor)
         snprintf(answer, sizeof(answer), "ok");
     } else if (strncmp(request, "restart ", 8) == 0) {
         restart(supervisor, request + 8, answer, sizeof(answer));
+    } else if (strncmp(request, "stop ", 5) == 0) {
+        stop(supervisor, request + 5, answer, sizeof(answer));
     } else {
-        snprintf(answer, sizeof(answer), "the supervisor knows only 'restart ID' and 'down'");
+        snprintf(answer, sizeof(answer),
+                 "the supervisor knows only 'stop ID', 'restart ID' and 'down'");
     }
     admin_run_store(supervisor->dev, &supervisor->run);
     send(fd, answer, strlen(answer), MSG_NOSIGNAL);

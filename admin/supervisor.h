@@ -4,7 +4,7 @@
  *
  * The supervisor holds DIR/lock while it runs. So a directory has at most one supervisor, and a
  * free lock means that there is none. Other commands reach it over the Unix socket DIR/control:
- * they send one line ("restart s1", "down") and get one line ("ok", or the reason).
+ * they send one line ("stop s1", "restart s1", "down") and get one line ("ok", or the reason).
  */
 #ifndef TORC_ADMIN_SUPERVISOR_H
 #define TORC_ADMIN_SUPERVISOR_H

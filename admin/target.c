@@ -63,7 +63,7 @@ int admin_target_find(const struct admin_target_options *options, struct admin_t
     ret_target->dev = true;
     bool good = admin_id_read(dev.cluster, strlen(dev.cluster), &ret_target->cluster);
     for (uint32_t i = 0; i < dev.node_count; i++) {
-        ret_target->ids[i] = i + 1;
+        ret_target->ids[i] = admin_dev_node_id(&dev, i);
         admin_dev_address(&dev, i, ret_target->addresses[ret_target->count++]);
     }
     return good ? 0

@@ -7,6 +7,7 @@
 
 #include "admin/options.h"
 #include "admin/call.h"
+#include "base/advice.h"
 #include "wire/torc.pb-c.h"
 
 enum { ADMIN_TARGET_NODES_MAX = 256, ADMIN_TARGET_ADDRESS_SIZE = 128 };
@@ -47,8 +48,8 @@ int admin_target_find(const struct admin_target_options *options, struct admin_t
     "of its log say why"
 /* Advice for a node that lost its data. */
 #define ADMIN_LOST_HELP                                                                            \
-    "A shard goes on serving while it has a majority of its replicas; a lost node cannot be "      \
-    "replaced yet, that comes with a later version"
+    "A shard goes on serving while it has a majority of its replicas. To rebuild "                 \
+    "them, " BASE_ADVICE_LOST
 /* Advice for a node that answers but has no map. */
 #define ADMIN_MAPLESS_HELP                                                                         \
     "`torc-admin init` makes a new, empty cluster. If the node belonged to a cluster, its data "   \

@@ -167,8 +167,8 @@ static void replicas_compare(struct verify *run, const Torc__Wire__StatusReply *
         for (size_t j = 0; other != NULL && j < other->n_replicas; j++) {
             const Torc__Wire__ReplicaStatus *twin = other->replicas[j];
             if (twin->group == replica->group && other->node > reply->node &&
-                twin->applied == replica->applied && twin->applied != 0 &&
-                twin->state_hash != replica->state_hash)
+                twin->applied == replica->applied && twin->applied != 0 && twin->rebuild == NULL &&
+                replica->rebuild == NULL && twin->state_hash != replica->state_hash)
                 flaw_add(run, "the replicas of group %u on nodes %u and %u have different states",
                          twin->group, reply->node, other->node);
         }

@@ -11,7 +11,8 @@
 
 /* Ends a message about one replica that is lost for good. */
 #define BASE_ADVICE_REPLICA                                                                        \
-    "`torc-admin replica replace` gives it a successor now, or its node does after replace_after " \
+    "`torc-admin replica replace GROUP NODE` gives it a successor now, or its node does after "    \
+    "replace_after "                                                                               \
     "(see docs/repair.md)"
 
 /* Ends a message about a node that cannot listen on its address. */

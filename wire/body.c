@@ -129,6 +129,7 @@ const ProtobufCMessageDescriptor *wire_body_descriptor(enum wire_type type)
     case WIRE_TYPE_PLACE:
         return &torc__wire__place__descriptor;
     case WIRE_TYPE_RESULT:
+    case WIRE_TYPE_BACKUP_REPLY:
         return &torc__wire__result__descriptor;
     case WIRE_TYPE_STATUS_REQUEST:
         return &torc__wire__status_request__descriptor;
@@ -136,6 +137,8 @@ const ProtobufCMessageDescriptor *wire_body_descriptor(enum wire_type type)
         return &torc__wire__status_reply__descriptor;
     case WIRE_TYPE_TRANSACTION:
         return &torc__wire__transaction__descriptor;
+    case WIRE_TYPE_BACKUP:
+        return &torc__wire__backup__descriptor;
     case WIRE_TYPE_SNAPSHOT:
         return &torc__wire__snapshot__descriptor;
     case WIRE_TYPE_MOVE:

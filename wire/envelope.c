@@ -151,6 +151,10 @@ const char *wire_type_name(enum wire_type type)
         return "status";
     case WIRE_TYPE_TRANSACTION:
         return "transaction";
+    case WIRE_TYPE_BACKUP:
+        return "backup";
+    case WIRE_TYPE_BACKUP_REPLY:
+        return "backup_reply";
     case WIRE_TYPE_SNAPSHOT:
         return "snapshot";
     case WIRE_TYPE_MOVE:

@@ -1,9 +1,10 @@
 /*
- * admin/backup/commands -- the rows that backups add to the table of commands.
+ * admin/backup/commands -- `backup` and `restore`. README.md says why a backup holds one instant.
  */
 #ifndef TORC_ADMIN_BACKUP_COMMANDS_H
 #define TORC_ADMIN_BACKUP_COMMANDS_H
 
-#define ADMIN_BACKUP_COMMANDS
+int admin_backup_main(int argc, char **argv);
+int admin_restore_main(int argc, char **argv);
 
 #endif /* TORC_ADMIN_BACKUP_COMMANDS_H */

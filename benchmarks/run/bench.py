@@ -109,14 +109,17 @@ def make_parser() -> Parser:
     parser.add_argument("--rounds", type=positive, help="number of rounds (3)")
     parser.add_argument("--seconds", type=positive, help="duration of a measurement (5)")
     parser.add_argument("--keys", type=positive, help="number of keys (1000000)")
-    parser.add_argument("--value", type=positive, help="size of a value in bytes (256; with --move 1000)")
+    parser.add_argument("--value", type=positive, help="size of a value in bytes (256; --move, --repair: 1000)")
     parser.add_argument("--cpu", type=int, default=0, metavar="N", help="shared CPU in pinned cases (0)")
     parser.add_argument("--micro", action="store_true", help="only measure the parts of torc, without servers")
     soak = "only run torc under load, to find resources that grow"
     parser.add_argument("--soak", type=positive, metavar="MINUTES", help=soak)
     move = "only move vnodes to a fourth shard and back, and measure the speed and the effect on clients"
     parser.add_argument("--move", action="store_true", help=move)
-    parser.add_argument("--size", type=positive, metavar="MIB", help="with --move: size of all keys and values (2048)")
+    repair = "only measure the rebuild of a wiped node, the time without a leader, and 1,000 idle groups"
+    parser.add_argument("--repair", nargs="?", const="all", choices=["all", "rebuild", "failover", "groups"],
+                        help=repair)
+    parser.add_argument("--size", type=positive, metavar="MIB", help="--move, --repair: size of the data (2048)")
     return parser
 
 
@@ -133,9 +136,12 @@ def read_options(arguments: list[str]) -> argparse.Namespace:
     others = (options.soak, options.micro, options.only, options.quick, options.rounds, options.keys)
     if options.move and any(others):
         parser.error("--move runs alone: beside it there are --size, --value, --json, --keep, --dir and --port")
-    if options.size and not options.move:
-        parser.error("--size goes with --move; the others take --keys")
-    options.value = options.value or (1000 if options.move else 256)
+    if options.repair and (options.move or any(others)):
+        parser.error("--repair runs alone: beside it there are --size, --value, --json, --keep, --dir and --port")
+    options.change = "move" if options.move else "repair" if options.repair else None
+    if options.size and not options.change:
+        parser.error("--size goes with --move or --repair; the others take --keys")
+    options.value = options.value or (1000 if options.change else 256)
     options.size = options.size or 2048
     if not 24 <= options.value <= 8192:
         parser.error(f"--value is {options.value}; it must be a number of bytes from 24 to 8192")
@@ -411,7 +417,7 @@ def check_ports(first: int) -> None:
 def prepare(options: argparse.Namespace) -> None:
     if not options.micro:
         check_ports(options.port)
-    what = "micro" if options.micro else "torc" if options.soak or options.move else "all"
+    what = "micro" if options.micro else "torc" if options.soak or options.change else "all"
     if subprocess.run(["tools/bench.sh", what, options.dir], check=False).returncode != 0:
         raise Failure("the programs could not be built; the reason is above")
     options.go_client = os.path.join(options.dir, "etcd-load")
@@ -431,10 +437,10 @@ def check_outputs(options: argparse.Namespace) -> None:
     if options.micro:
         return
     option = "--json" if options.json else "--dir"
-    name = "move.json" if options.move else "soak.json" if options.soak else "bench.json"
+    name = f"{options.change}.json" if options.change else "soak.json" if options.soak else "bench.json"
     options.json = options.json or os.path.join(options.dir, name)
     stem = options.json.removesuffix(".json")
-    beside = [] if options.move else [f"{stem}.svg", f"{stem}.csv" if options.soak else f"{stem}.md"]
+    beside = [] if options.change else [f"{stem}.svg", f"{stem}.csv" if options.soak else f"{stem}.md"]
     outputs.check([options.json, *beside], option)
 
 
@@ -453,6 +459,10 @@ def work(options: argparse.Namespace) -> bool:
             from move import run_move
 
             return run_move(options, folder, machine(options))
+        if options.repair:
+            from repair import run_repair
+
+            return run_repair(options, folder, machine(options))
         return compare(options, folder)
     finally:
         if options.keep:

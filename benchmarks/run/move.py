@@ -5,53 +5,27 @@ import json
 import math
 import shutil
 import statistics
-import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
-from typing import Any, Callable
+from typing import Callable
 
-import figures
 import outputs
 import spent
-from processes import Failure, die_with_parent, run
-from servers import ADMIN, BIN, LOAD, Torc
+from filled import CLIENTS, TURN_SECONDS, Filled, Found, bar_table, judged, results, say, start
+from processes import Failure, run
+from servers import ADMIN, BIN
 
-KEY_SIZE, REPLICAS, CLIENTS = 16, 3, 64
+REPLICAS = 3
 STORE_RATE = f"{BIN}/benchmarks/load/store-rate"
 # Compactions make clients twice as fast or slow within a minute. So clients are measured in many short turns:
-# without a move, with one, without, and so on. A turn is as long as one cycle of the leaders' pace.
-ROUNDS, TURN_SECONDS = 20, 4
+# without a move, with one, without, and so on.
+ROUNDS = 20
 PAUSE_SECONDS, RESUME_SECONDS = 2, 1  # Copies that have begun end, or the first ones begin. Not measured.
 DELETED_SECONDS = 5  # A store compacts so long after the last delete.
 # Weights with which all three old shards give the fourth some more vnodes: 63 in all, or 614.
 FEW_MORE = [f"--weight={shard}={12 if shard < 4 else 13}" for shard in (1, 2, 3, 4)]
 MANY_MORE = ["--weight=4=2"]
 RATE_LEAST, P99_MOST, OPS_LEAST, OUTAGE_MOST, FORECAST_ERROR = 0.4, 1.5, 0.95, 3, 0.2
-
-Found = dict[str, Any]
-
-
-def say(words: str) -> None:
-    print(words, flush=True)
-
-
-def start(command: list[str]) -> "subprocess.Popen[str]":
-    return subprocess.Popen(
-        command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, preexec_fn=die_with_parent
-    )
-
-
-def results(programs: list["subprocess.Popen[str]"], word: str = "") -> list[Found]:
-    """Sends `word` to programs that run side by side. Each prints one line of JSON."""
-    for program in programs:
-        assert program.stdin is not None
-        program.stdin.write(word)
-        program.stdin.flush()
-    said = [program.communicate()[0] for program in programs]
-    for program in programs:
-        if program.returncode != 0:
-            raise Failure(f"{program.args!r}: exit {program.returncode}; what it said is above")
-    return [json.loads(line) for line in said]
 
 
 def moved_text(said: Found) -> str:
@@ -61,16 +35,12 @@ def moved_text(said: Found) -> str:
     )
 
 
-class Move:
+class Move(Filled):
     """One cluster: its data moves to a fourth shard, first without clients and throttle, then with them."""
 
     def __init__(self, options: argparse.Namespace, folder: str) -> None:
-        self.options, self.folder = options, folder
-        self.keys = max(4, (options.size << 20) // (KEY_SIZE + options.value))
-        self.data = ["--keys", str(self.keys), "--value", str(options.value)]
-        self.torc = Torc(f"{folder}/torc", options.port)
+        super().__init__(options, folder)
         self.found: Found = {"rest": [], "beside": []}
-        self.runs = 0
 
     def admin(self, *words: str) -> str:
         return run([ADMIN, *words, "--dir", self.torc.folder])
@@ -87,12 +57,6 @@ class Move:
         for one in (one for shard in said["unavailable"] for one in shard["times"]):
             outages[one["ms"]] = outages.get(one["ms"], 0) + one["vnodes"]
         return int(said["left"]), outages
-
-    def fill(self) -> None:
-        say(f"3 shards get {self.keys:,} keys of {KEY_SIZE} + {self.options.value} bytes")
-        router = [LOAD, "--backend", "resp", "--ports", str(self.torc.port)]
-        run(router + ["--op", "fill", "--clients", "64", "--pipeline", "16"] + self.data)
-        self.torc.settle()
 
     def store(self) -> None:
         """Writes the rows that the fourth shard will get into one store for each of its replicas."""
@@ -129,26 +93,6 @@ class Move:
         said["settled_seconds"] = time.monotonic() - ended
         say(f"  old copies were compared, deleted and compacted within {said['settled_seconds']:.0f} s more")
         self.found["alone"] = said
-
-    def clients(self, seconds: int) -> Found:
-        """Runs the clients: half of them write, half read. Each call has other keys, or caches would have them all."""
-        self.runs += 1
-        command = [LOAD, "--backend", "resp", "--ports", str(self.torc.port), "--clients", str(CLIENTS // 2)]
-        command += ["--seconds", str(seconds)] + self.data
-        writes, reads = results(
-            [start(command + ["--op", op, "--seed", str(2 * self.runs + i)]) for i, op in enumerate(("set", "get"))]
-        )
-        if writes["errors"] + reads["errors"] > 0:
-            raise Failure(f"{writes['errors']} writes and {reads['errors']} reads failed")
-        return {"set": writes, "get": reads}
-
-    def turn(self, name: str) -> Found:
-        found = self.clients(TURN_SECONDS)
-        say(f"  {name:8}" + "".join(
-            f"  {op.upper()} {one['ops_s']:7,.0f}/s, p50 {one['p50_us'] / 1000:5.2f},"
-            f" p99 {one['p99_us'] / 1000:5.1f} ms"
-            for op, one in found.items()))
-        return found
 
     def whole_beside(self) -> None:
         """Runs a rebalance from its forecast to its end while clients work."""
@@ -245,20 +189,7 @@ def bars(found: Found) -> list[Found]:
         ("time of the move without a throttle: off the forecast by", "<=", FORECAST_ERROR,
          off_forecast(found["alone"])),
     ]
-    return [
-        {"name": name, "relation": relation, "bound": bound, "value": value,
-         "met": None if value is None or bound is None else value >= bound if relation == ">=" else value <= bound}
-        for name, relation, bound, value in listed
-    ]
-
-
-def bar_table(listed: list[Found]) -> str:
-    lines = ["| bar | wanted | measured | |", "|---|---|---|---|"]
-    for one in listed:
-        wanted = "" if one["bound"] is None else f"{one['relation']} {one['bound']}"
-        met = {True: "met", False: "MISSED"}.get(one["met"], "" if one["bound"] is None else "not measured")
-        lines.append(f"| {one['name']} | {wanted} | {figures.number(one['value'])} | {met} |")
-    return "\n".join(lines)
+    return judged(listed)
 
 
 def run_move(options: argparse.Namespace, folder: str, machine: Found) -> bool:

@@ -326,7 +326,7 @@ enum shard_group_event shard_group_turn(struct shard_group *group, struct shard_
             struct consensus_ready ready;
             consensus_ready(group->consensus, &ready);
             take_outputs(group, &ready, turn);
-            group->stage = has_to_apply(group) ? STAGE_APPLY : STAGE_END;
+            group->stage = has_to_apply(group) && !turn->is_held ? STAGE_APPLY : STAGE_END;
             if (ready.read_count > 0) {
                 ret_output->reads = ready.reads;
                 ret_output->read_count = ready.read_count;

@@ -1,5 +1,6 @@
 #include "base/mutant.h"
 #include "shard/machine/machine_int.h"
+#include "shard/machine/prepared.h"
 
 /*
  * Applies the entries of two-phase commit (txn/README.md) to this group's state.
@@ -7,15 +8,8 @@
  * PREPARE runs the group's part of the transaction without changing any row. It locks the keys, and
  * stores the changes and the answer in one row, the prepared row. COMMIT or END then makes these
  * changes or drops them, and releases the locks.
- *
- * A prepared row: u8 version, 3 zero, u32 locks, u32 changes, u32 answer size, age, u64 since; for
- * each lock u8 mode, u8 zero, u16 key size, key; for each change u16 key size, u16 zero, u32 row
- * size, key, the new row of data (expiry SHARD_ROW_DELETED_MS: the key is deleted); the answer.
  */
 enum {
-    PREPARED_HEAD_SIZE = 16 + TXN_AGE_SIZE + 8,
-    PREPARED_LOCK_SIZE = 4,
-    PREPARED_CHANGE_SIZE = 8,
     ENDED_SIZE = 2,                   /* u8 version, u8 committed */
     MARK_SIZE = 1 + TXN_ATTEMPT_SIZE, /* u8 version, the mark */
     UNFINISHED_HEAD_SIZE = 4,         /* u8 version, 3 zero; then the groups */
@@ -190,94 +184,6 @@ static void mark_raise(struct shard_run *run, const struct txn_attempt *mark)
 
 /* ---- Prepared rows ---- */
 
-struct prepared {
-    struct txn_age age;
-    uint64_t since;
-    uint32_t lock_count, change_count;
-    struct base_bytes locks, changes, answer;
-};
-
-struct change {
-    struct base_bytes key;
-    uint64_t version, expiry_ms;
-    bool deleted;
-    struct base_bytes value;
-};
-
-static bool lock_next(struct base_bytes locks, size_t *cursor, struct txn_lock_want *ret_lock)
-{
-    size_t rest = locks.size - *cursor;
-    const uint8_t *at = locks.data + *cursor;
-    if (rest < PREPARED_LOCK_SIZE)
-        return false;
-    size_t key_size = base_get_le16(at + 2);
-    if ((at[0] != TXN_LOCK_SHARED && at[0] != TXN_LOCK_EXCLUSIVE) || at[1] != 0 || key_size == 0 ||
-        key_size > rest - PREPARED_LOCK_SIZE)
-        return false;
-    *ret_lock = (struct txn_lock_want){base_bytes_of(at + PREPARED_LOCK_SIZE, key_size),
-                                       (enum txn_lock_mode)at[0]};
-    *cursor += PREPARED_LOCK_SIZE + key_size;
-    return true;
-}
-
-static bool change_next(struct base_bytes changes, size_t *cursor, struct change *ret_change)
-{
-    size_t rest = changes.size - *cursor;
-    const uint8_t *at = changes.data + *cursor;
-    if (rest < PREPARED_CHANGE_SIZE)
-        return false;
-    size_t key_size = base_get_le16(at), row_size = base_get_le32(at + 4);
-    if (key_size == 0 || row_size < SHARD_DATA_HEAD_SIZE ||
-        key_size > rest - PREPARED_CHANGE_SIZE || row_size > rest - PREPARED_CHANGE_SIZE - key_size)
-        return false;
-    const uint8_t *row = at + PREPARED_CHANGE_SIZE + key_size;
-    *ret_change = (struct change){
-        .key = base_bytes_of(at + PREPARED_CHANGE_SIZE, key_size),
-        .version = base_get_le64(row),
-        .expiry_ms = base_get_le64(row + 8),
-        .deleted = base_get_le64(row + 8) == SHARD_ROW_DELETED_MS,
-        .value = base_bytes_of(row + SHARD_DATA_HEAD_SIZE, row_size - SHARD_DATA_HEAD_SIZE),
-    };
-    *cursor += PREPARED_CHANGE_SIZE + key_size + row_size;
-    return ret_change->expiry_ms <= SHARD_ROW_DELETED_MS;
-}
-
-/* Checks a prepared row, and splits it into its parts. */
-static enum torc_status prepared_read(struct base_bytes bytes, struct prepared *ret_prepared)
-{
-    if (bytes.size < PREPARED_HEAD_SIZE)
-        return TORC_DAMAGED;
-    if (bytes.data[0] != SHARD_STATE_VERSION)
-        return bytes.data[0] > SHARD_STATE_VERSION ? TORC_NEWER : TORC_DAMAGED;
-    struct prepared prepared = {
-        .age = txn_age_read(bytes.data + 16),
-        .since = base_get_le64(bytes.data + 16 + TXN_AGE_SIZE),
-        .lock_count = base_get_le32(bytes.data + 4),
-        .change_count = base_get_le32(bytes.data + 8),
-    };
-    struct base_bytes rest =
-        base_bytes_of(bytes.data + PREPARED_HEAD_SIZE, bytes.size - PREPARED_HEAD_SIZE);
-    struct txn_lock_want lock;
-    struct change change;
-    size_t at = 0;
-    for (uint32_t i = 0; i < prepared.lock_count; i++) {
-        if (!lock_next(rest, &at, &lock))
-            return TORC_DAMAGED;
-    }
-    size_t changes_at = at;
-    for (uint32_t i = 0; i < prepared.change_count; i++) {
-        if (!change_next(rest, &at, &change))
-            return TORC_DAMAGED;
-    }
-    if (rest.size - at != base_get_le32(bytes.data + 12))
-        return TORC_DAMAGED;
-    prepared.locks = base_bytes_of(rest.data, changes_at);
-    prepared.changes = base_bytes_of(rest.data + changes_at, at - changes_at);
-    prepared.answer = base_bytes_of(rest.data + at, rest.size - at);
-    *ret_prepared = prepared;
-    return TORC_OK;
-}
-
 /* Returns room for `more` bytes at the end of the row, which *size bytes have so far. The row may
  * move. */
 static uint8_t *prepared_grow(struct shard_machine *machine, size_t *size, size_t more)
@@ -291,11 +197,11 @@ static size_t locks_write(struct shard_machine *machine, size_t size,
                           const struct txn_lock_want *wants, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
-        uint8_t *at = prepared_grow(machine, &size, PREPARED_LOCK_SIZE + wants[i].key.size);
+        uint8_t *at = prepared_grow(machine, &size, SHARD_PREPARED_LOCK_SIZE + wants[i].key.size);
         at[0] = (uint8_t)wants[i].mode;
         at[1] = 0;
         base_put_le16(at + 2, (uint16_t)wants[i].key.size);
-        memcpy(at + PREPARED_LOCK_SIZE, wants[i].key.data, wants[i].key.size);
+        memcpy(at + SHARD_PREPARED_LOCK_SIZE, wants[i].key.data, wants[i].key.size);
     }
     return size;
 }
@@ -305,12 +211,13 @@ static size_t changes_write(struct shard_machine *machine, size_t size)
     struct base_bytes state_key, row;
     for (size_t cursor = 0; store_batch_next(machine->tentative, &cursor, &state_key, &row);) {
         size_t key_size = state_key.size - SHARD_KEY_DATA_SIZE;
-        uint8_t *at = prepared_grow(machine, &size, PREPARED_CHANGE_SIZE + key_size + row.size);
+        uint8_t *at =
+            prepared_grow(machine, &size, SHARD_PREPARED_CHANGE_SIZE + key_size + row.size);
         base_put_le16(at, (uint16_t)key_size);
         base_put_le16(at + 2, 0);
         base_put_le32(at + 4, (uint32_t)row.size);
-        memcpy(at + PREPARED_CHANGE_SIZE, state_key.data + SHARD_KEY_DATA_SIZE, key_size);
-        memcpy(at + PREPARED_CHANGE_SIZE + key_size, row.data, row.size);
+        memcpy(at + SHARD_PREPARED_CHANGE_SIZE, state_key.data + SHARD_KEY_DATA_SIZE, key_size);
+        memcpy(at + SHARD_PREPARED_CHANGE_SIZE + key_size, row.data, row.size);
     }
     return size;
 }
@@ -322,8 +229,8 @@ static void prepared_put(struct shard_run *run, const struct txn_entry_prepare *
     struct shard_machine *machine = run->machine;
     struct attempt_key key;
     size_t size = 0;
-    uint8_t *head = prepared_grow(machine, &size, PREPARED_HEAD_SIZE);
-    memset(head, 0, PREPARED_HEAD_SIZE);
+    uint8_t *head = prepared_grow(machine, &size, SHARD_PREPARED_HEAD_SIZE);
+    memset(head, 0, SHARD_PREPARED_HEAD_SIZE);
     head[0] = SHARD_STATE_VERSION;
     base_put_le32(head + 4, (uint32_t)want_count);
     base_put_le32(head + 8, (uint32_t)store_batch_count(machine->tentative));
@@ -418,7 +325,7 @@ static enum torc_status prepare_run(struct shard_run *run, struct base_bytes val
 /* ---- COMMIT and END ---- */
 
 /* Makes one change of a committed attempt, with the version that PREPARE gave to it. */
-static enum torc_status change_run(struct shard_run *run, const struct change *change)
+static enum torc_status change_run(struct shard_run *run, const struct shard_change *change)
 {
     struct shard_row old;
     unsigned vnode_bits = run->machine->config.vnode_bits;
@@ -442,12 +349,13 @@ static enum torc_status change_run(struct shard_run *run, const struct change *c
     return TORC_OK;
 }
 
-static enum torc_status changes_run(struct shard_run *run, const struct prepared *prepared)
+static enum torc_status changes_run(struct shard_run *run, const struct shard_prepared *prepared)
 {
     uint64_t clock = run->clock;
-    struct change change;
+    struct shard_change change;
     enum torc_status status = TORC_OK;
-    for (size_t at = 0; status == TORC_OK && change_next(prepared->changes, &at, &change);) {
+    for (size_t at = 0;
+         status == TORC_OK && shard_prepared_change_next(prepared->changes, &at, &change);) {
         if (!TORC_MUTANT(TXN_HALF) || at < prepared->changes.size)
             status = change_run(run, &change);
     }
@@ -462,7 +370,7 @@ static enum torc_status prepared_end(struct shard_run *run, const struct txn_att
     struct shard_machine *machine = run->machine;
     struct attempt_key key;
     struct store_value held = {0};
-    struct prepared prepared;
+    struct shard_prepared prepared;
     struct base_bytes row_key = attempt_key(machine, SHARD_ATTEMPT_PREPARED, attempt, &key);
     if (shard_run_get(run, row_key, &held) != TORC_OK)
         return TORC_DAMAGED;
@@ -473,7 +381,7 @@ static enum torc_status prepared_end(struct shard_run *run, const struct txn_att
     memcpy(bytes, held.bytes.data, held.bytes.size);
     if (held.handle != NULL)
         store_value_release(&held);
-    if (prepared_read(row, &prepared) != TORC_OK)
+    if (shard_prepared_read(row, &prepared) != TORC_OK)
         return TORC_DAMAGED;
     if (end == TXN_COMMITTED) {
         enum torc_status status = changes_run(run, &prepared);
@@ -709,16 +617,16 @@ static enum torc_status prepared_load(struct shard_machine *machine, struct base
                                       struct base_bytes value)
 {
     struct txn_attempt attempt;
-    struct prepared prepared;
+    struct shard_prepared prepared;
     enum torc_status status = shard_key_attempt_read(key, &attempt);
     if (status == TORC_OK)
-        status = prepared_read(value, &prepared);
+        status = shard_prepared_read(value, &prepared);
     if (status != TORC_OK)
         return status;
     size_t size = ((size_t)prepared.lock_count + 1) * sizeof(struct txn_lock_want), count = 0;
     struct txn_lock_want *wants = (struct txn_lock_want *)(void *)shard_memory_reserve(
         machine->allocator, &machine->locks, size);
-    for (size_t at = 0; lock_next(prepared.locks, &at, &wants[count]);)
+    for (size_t at = 0; shard_prepared_lock_next(prepared.locks, &at, &wants[count]);)
         count++;
     enum txn_state state = txn_participant_state(machine->participant, &attempt);
     if ((state != TXN_UNSEEN && state != TXN_FORGOTTEN) || prepared.since > machine->state.clock ||
@@ -816,13 +724,13 @@ enum torc_status shard_machine_prepared_answer(struct shard_machine *machine,
 {
     TORC_ASSERT(!machine->unwritten);
     struct attempt_key key;
-    struct prepared prepared;
+    struct shard_prepared prepared;
     struct store_value value;
     enum torc_status status = store_kv_get(
         machine->kv, NULL, attempt_key(machine, SHARD_ATTEMPT_PREPARED, attempt, &key), &value);
     if (status != TORC_OK)
         return status;
-    status = prepared_read(value.bytes, &prepared);
+    status = shard_prepared_read(value.bytes, &prepared);
     if (status != TORC_OK) {
         store_value_release(&value);
         return TORC_DAMAGED;

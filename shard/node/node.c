@@ -143,6 +143,7 @@ void shard_node_free(struct shard_node *node)
     base_array_free(allocator, node->sends.bytes, &node->sends.bytes_capacity, 1);
     base_free(allocator, node->entries, SHARD_CODEC_ENTRIES_MAX * sizeof(struct consensus_entry));
     base_array_free(allocator, node->room_body, &node->room_body_capacity, 1);
+    node_backups_free(node);
     node_removals_free(node);
     node_removed_answers_free(node);
     node_renewal_free(node);
@@ -243,6 +244,7 @@ static uint64_t turn_repair(struct shard_node *node)
         return UINT64_MAX;
     uint64_t at_ms = node_pulse_turn(node);
     node_handover_turn(node);
+    at_ms = earlier(at_ms, node_backups_turn(node));
     at_ms = earlier(at_ms, node_members_turn(node));
     at_ms = earlier(at_ms, node_repairs_turn(node));
     at_ms = earlier(at_ms, node_snapshots_in_turn(node));

@@ -33,6 +33,7 @@ enum {
     NODE_SENDS_KEPT_MAX = 16 << 20, /* Memory for messages that is kept for the next turn. */
     NODE_REQUESTERS_MAX = 256,
     NODE_SENDINGS_MAX = 8, /* Snapshots that the node sends at once. */
+    NODE_BACKUPS_MAX = 4,
     NODE_SNAPSHOT_CHUNK_BYTES = 256 << 10,
     NODE_SILENT_MS = 3000, /* A peer that sends nothing for so long gets no new replicas. */
 };
@@ -129,6 +130,13 @@ struct node_receivings { /* Snapshots that replicas here need. */
     size_t next; /* Position of the replica whose turn it is to ask. */
 };
 
+struct node_backup {
+    uint64_t cut; /* The tool's id for it. */
+    struct store_snapshot *view;
+    uint64_t holds_until_ms; /* Not 0: no group applies entries. */
+    uint64_t used_ms;
+};
+
 struct node_repairs {
     uint64_t at_ms;
     uint64_t followed_ms; /* The node last did not lead the placement group then. */
@@ -192,6 +200,8 @@ struct shard_node {
     uint64_t round_min;   /* The highest round that a replica which has ended here promised. */
     struct node_sendings out;
     struct node_receivings in;
+    struct node_backup backups[NODE_BACKUPS_MAX];
+    size_t backup_count;
     struct node_repairs repairs;
     struct node_pulse pulse;
     uint64_t members_at_ms, handover_at_ms;
@@ -245,7 +255,7 @@ void node_greet(struct shard_node *node);
 /* The next multiple of the interval. Timers that are due together share a turn. */
 uint64_t node_next_tick(const struct shard_node *node, uint32_t interval_ms);
 
-/* The functions *_turn of the next five files return when they are due again. */
+/* The functions *_turn of the next six files return when they are due again. */
 
 /* snapshots_out.c */
 void node_send_snapshot(struct shard_node *node, const struct node_replica *from,
@@ -266,6 +276,11 @@ enum torc_status node_snapshots_in_receive(struct shard_node *node, struct node_
                                            struct node_remote sender,
                                            const struct snapshot_message *message);
 uint64_t node_snapshots_in_turn(struct shard_node *node);
+
+/* backups.c */
+void node_handle_backup(struct shard_node *node, uint64_t route, const Torc__Wire__Backup *request);
+uint64_t node_backups_turn(struct shard_node *node);
+void node_backups_free(struct shard_node *node);
 
 /* members.c */
 struct node_members_message {

@@ -288,6 +288,9 @@ static enum torc_status dispatch(struct shard_node *node, struct node_peer *peer
     case WIRE_TYPE_PLACE:
         node_handle_place(node, route, (const Torc__Wire__Place *)body);
         return TORC_OK;
+    case WIRE_TYPE_BACKUP:
+        node_handle_backup(node, route, (const Torc__Wire__Backup *)body);
+        return TORC_OK;
     case WIRE_TYPE_STATUS_REQUEST:
         node_handle_status(node, route, (const Torc__Wire__StatusRequest *)body);
         return TORC_OK;

@@ -1,8 +1,8 @@
 /*
  * Tests with real processes for how long the log keeps entries. The log and the replay at a start
  * stay bounded under load. A node that was down catches up from the leader's log, and votes again.
- * A node that was down while the log went past log_size_max needs a rebuild, reports that, and does
- * not hold up the others.
+ * A node that was down while the log went past log_size_max does not hold up the others,
+ * and comes back by a snapshot.
  */
 #include <pthread.h>
 #include <signal.h>
@@ -82,11 +82,10 @@ static uint64_t largest_log(const struct cluster *cluster)
     return most;
 }
 
-/* Reads the trouble that a node's replica of the only shard reports, or "". Returns since when. */
-static uint64_t trouble_of(const struct cluster *cluster, uint32_t node, char text[256])
+/* Reads the trouble that a node's replica of the only shard reports, or "". */
+static void trouble_of(const struct cluster *cluster, uint32_t node, char text[256])
 {
     json_t *status = cluster_status(cluster), *group, *replica;
-    uint64_t since_ms = 0;
     size_t i, j;
     text[0] = '\0';
     json_array_foreach(json_object_get(status, "groups"), i, group)
@@ -97,17 +96,9 @@ static uint64_t trouble_of(const struct cluster *cluster, uint32_t node, char te
                 json_integer_value(json_object_get(replica, "group")) != 1)
                 continue;
             snprintf(text, 256, "%s", json_string_value(json_object_get(replica, "trouble")));
-            since_ms = (uint64_t)json_integer_value(json_object_get(replica, "trouble_since_ms"));
         }
     }
     json_decref(status);
-    return since_ms;
-}
-
-static bool needs_rebuild(void *context)
-{
-    char text[256];
-    return trouble_of(context, 3, text) > 0 && strstr(text, "needs a rebuild") != NULL;
 }
 
 /* Reads the numbers in the newest "recovered" line of a node's log. */
@@ -180,40 +171,18 @@ static void lagging_node_catches_up_and_votes(struct cluster *cluster)
     cluster_wait_converged(cluster, WAIT_MS);
 }
 
-/* Returns true if one write is acknowledged in time. */
-static bool write_one(const struct cluster *cluster, unsigned timeout_ms)
+static void node_without_log_entries_comes_back(struct cluster *cluster)
 {
-    struct client *client = client_open(cluster->port, timeout_ms);
-    struct client_answer answer = client_command(client, "SET", "one", "value", NULL);
-    client_close(client);
-    return answer.outcome == CLIENT_OK;
-}
-
-static void node_without_log_entries_needs_a_rebuild(struct cluster *cluster)
-{
-    static char output[65536];
-    const char *words[] = {"status", NULL}, *none[] = {NULL};
     cluster_signal(cluster, "s3", SIGKILL);
     for (int round = 0; round < 6; round++) {
         write_mib(cluster, 40);
         CLUSTER_CHECK(largest_log(cluster) <= (uint64_t)(LOG_MIB + 3 * SEGMENT_MIB) * MIB);
     }
     cluster_restart(cluster, "s3");
-    cluster_wait(needs_rebuild, cluster, WAIT_MS, "s3 says that it needs a rebuild");
-    CLUSTER_CHECK(cluster_ask(cluster, output, sizeof(output), words, none) == 0);
-    CLUSTER_CHECK(strstr(output, "needs a rebuild") != NULL && strstr(output, "since") != NULL);
-    /* The other two nodes keep serving, and a restart of s3 does not help. */
     write_mib(cluster, 8);
-    cluster_restart(cluster, "s3");
-    cluster_wait(needs_rebuild, cluster, WAIT_MS, "s3 still says that it needs a rebuild");
-    /* s3 does not count towards a majority, and does not become leader. */
+    cluster_wait_converged(cluster, WAIT_MS);
     cluster_signal(cluster, "s2", SIGKILL);
-    CLUSTER_CHECK(!write_one(cluster, 3000));
-    CLUSTER_CHECK(cluster_leader(cluster, 1) != 3);
-    cluster_restart(cluster, "s2");
-    cluster_wait_served(cluster, WAIT_MS);
-    write_mib(cluster, 8);
-    CLUSTER_CHECK(needs_rebuild(cluster));
+    write_mib(cluster, 1);
 }
 
 int main(void)
@@ -228,7 +197,7 @@ int main(void)
     cluster_start(&cluster, &options);
     log_and_replay_are_bounded(&cluster);
     lagging_node_catches_up_and_votes(&cluster);
-    node_without_log_entries_needs_a_rebuild(&cluster);
+    node_without_log_entries_comes_back(&cluster);
     cluster_stop(&cluster);
     return 0;
 }

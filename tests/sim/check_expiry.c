@@ -41,7 +41,14 @@ static uint64_t max_of(uint64_t a, uint64_t b)
 static uint64_t clock_ms(const struct sim *sim, const struct sim_key *key)
 {
     uint32_t group = check_moves_owner(sim, base_bytes_text(key->name));
-    return base_hlc_to_ms(sim->clocks[group]);
+    uint64_t clock = sim->clocks[group];
+    /* A leader answers a retry from a chosen entry even if its store has not taken that yet. */
+    for (uint32_t i = 0; i < sim->options.nodes; i++) {
+        struct shard_machine_info info;
+        if (sim->hosts[i].node != NULL && shard_node_machine_info(sim->hosts[i].node, group, &info))
+            clock = max_of(clock, info.clock);
+    }
+    return base_hlc_to_ms(clock);
 }
 
 void check_expiry_free(struct sim *sim, struct sim_key *key)

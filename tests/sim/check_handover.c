@@ -169,7 +169,7 @@ void check_handover(struct sim *sim, const struct sim_host *destination, uint32_
 /* ---- A group gives a vnode away ---- */
 
 /* No vnode with a locked key may be given away: the transaction that has the lock is still to
- * commit or abort, and only the owner can do that. shard/machine/txn.c has the layout of prepared
+ * commit or abort, and only the owner can do that. shard/machine/prepared.h has the layout of prepared
  * transactions. */
 enum { PREPARED_HEAD_SIZE = 56, PREPARED_LOCK_SIZE = 4 };
 

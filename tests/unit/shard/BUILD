@@ -284,6 +284,7 @@ torc_unit_test(
         "machine",
         "node",
         "placement",
+        "snapshot",
     ]
 ]
 

@@ -1,0 +1,272 @@
+#include "admin/backup/archive.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "admin/progress.h"
+#include "admin/report.h"
+#include "base/alloc.h"
+#include "base/hash.h"
+
+enum {
+    FORMAT = 1,
+    BLOCK_HEAD_SIZE = 12,
+    RECORD_HEAD_SIZE = 16,
+    BLOCK_SIZE_WANTED = 1 << 20,
+    BLOCK_SIZE_MAX = 128 << 20, /* Above the largest record, which ends a block. */
+};
+
+#define KEYS         "keys.torc"
+#define MANIFEST     "backup.json"
+#define NEW_MANIFEST "backup.json.new"
+
+/* Computes the checksum of a block, with that of the block before in the place of its own. */
+static uint64_t chain(uint8_t *block, size_t size, uint64_t before)
+{
+    base_put_le64(block, before);
+    return base_hash(base_bytes_of(block, size));
+}
+
+json_t *admin_manifest_json(const struct admin_manifest *manifest)
+{
+    return json_pack("{s:i, s:s, s:s, s:I, s:I, s:o}", "format", FORMAT, "cluster",
+                     manifest->cluster, "taken", manifest->taken, "keys",
+                     (json_int_t)manifest->keys, "bytes", (json_int_t)manifest->bytes, "checksum",
+                     json_sprintf("%016" PRIx64, manifest->checksum));
+}
+
+/* ---- Writing ---- */
+
+static bool fail_write(const struct admin_archive *archive)
+{
+    admin_fail("%s cannot be written: %s", archive->dir, strerror(errno));
+    return false;
+}
+
+static bool is_unused(const char *dir)
+{
+    DIR *listing = opendir(dir);
+    bool unused = listing != NULL;
+    for (const struct dirent *entry; unused && (entry = readdir(listing)) != NULL;) {
+        const char *name = entry->d_name;
+        unused = name[0] == '.' || strcmp(name, "lost+found") == 0 || strcmp(name, KEYS) == 0 ||
+                 strcmp(name, NEW_MANIFEST) == 0;
+    }
+    if (listing != NULL)
+        closedir(listing);
+    return unused;
+}
+
+bool admin_archive_create(struct admin_archive *archive, const char *dir)
+{
+    *archive = (struct admin_archive){.dir = dir, .dir_fd = -1, .size = BLOCK_HEAD_SIZE};
+    if (mkdir(dir, 0700) == 0 || errno == EEXIST)
+        archive->dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (archive->dir_fd < 0)
+        return fail_write(archive);
+    bool is_taken = flock(archive->dir_fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+    if (is_taken || !is_unused(dir)) {
+        admin_fail("%s %s; give each backup a new directory", dir,
+                   is_taken ? "is being written by another backup" : "is not empty");
+        return false;
+    }
+    int fd = openat(archive->dir_fd, KEYS, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    archive->file = fd < 0 ? NULL : fdopen(fd, "w");
+    return archive->file != NULL || fail_write(archive);
+}
+
+static bool write_block(struct admin_archive *archive)
+{
+    size_t size = archive->size;
+    if (size == BLOCK_HEAD_SIZE)
+        return true;
+    base_put_le32(archive->block + 8, (uint32_t)size);
+    archive->manifest.checksum = chain(archive->block, size, archive->manifest.checksum);
+    base_put_le64(archive->block, archive->manifest.checksum);
+    archive->manifest.bytes += size;
+    archive->size = BLOCK_HEAD_SIZE;
+    return fwrite(archive->block, size, 1, archive->file) == 1 || fail_write(archive);
+}
+
+bool admin_archive_add(struct admin_archive *archive, const struct admin_record *record)
+{
+    size_t size = RECORD_HEAD_SIZE + record->key.size + record->value.size;
+    archive->block = base_array_reserve(base_allocator_system(), archive->block, &archive->capacity,
+                                        archive->size + size, 1);
+    uint8_t *at = archive->block + archive->size;
+    base_put_le32(at, (uint32_t)record->key.size);
+    base_put_le32(at + 4, (uint32_t)record->value.size);
+    base_put_le64(at + 8, record->expiry_ms);
+    memcpy(at + RECORD_HEAD_SIZE, record->key.data, record->key.size);
+    if (record->value.size > 0)
+        memcpy(at + RECORD_HEAD_SIZE + record->key.size, record->value.data, record->value.size);
+    archive->size += size;
+    archive->manifest.keys++;
+    return archive->size < BLOCK_SIZE_WANTED || write_block(archive);
+}
+
+static bool write_manifest(const struct admin_archive *archive)
+{
+    json_t *json = admin_manifest_json(&archive->manifest);
+    int fd = openat(archive->dir_fd, NEW_MANIFEST, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    int parent_fd = openat(archive->dir_fd, "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    bool good = fd >= 0 && json_dumpfd(json, fd, JSON_INDENT(2)) == 0 && write(fd, "\n", 1) == 1 &&
+                fsync(fd) == 0 &&
+                renameat(archive->dir_fd, NEW_MANIFEST, archive->dir_fd, MANIFEST) == 0 &&
+                fsync(archive->dir_fd) == 0;
+    if (!good)
+        fail_write(archive);
+    if (fd >= 0)
+        close(fd);
+    if (parent_fd >= 0) {
+        (void)fsync(parent_fd); /* Above a mount point this may fail, and is not needed. */
+        close(parent_fd);
+    }
+    json_decref(json);
+    return good;
+}
+
+bool admin_archive_finish(struct admin_archive *archive)
+{
+    if (!write_block(archive))
+        return false;
+    if (fflush(archive->file) != 0 || fsync(fileno(archive->file)) != 0)
+        return fail_write(archive);
+    (void)posix_fadvise(fileno(archive->file), 0, 0, POSIX_FADV_DONTNEED);
+    archive->is_finished =
+        admin_archive_read(archive->dir, &archive->manifest, "verifying", NULL, NULL) &&
+        write_manifest(archive);
+    return archive->is_finished;
+}
+
+void admin_archive_close(struct admin_archive *archive)
+{
+    if (archive->file != NULL && !archive->is_finished)
+        unlinkat(archive->dir_fd, KEYS, 0);
+    if (archive->file != NULL)
+        fclose(archive->file);
+    if (archive->dir_fd >= 0)
+        close(archive->dir_fd);
+    base_array_free(base_allocator_system(), archive->block, &archive->capacity, 1);
+}
+
+/* ---- Reading ---- */
+
+bool admin_archive_manifest(const char *dir, struct admin_manifest *ret_manifest)
+{
+    char path[PATH_MAX];
+    json_error_t error;
+    const char *cluster, *taken, *checksum;
+    json_int_t keys, bytes;
+    snprintf(path, sizeof(path), "%s/" MANIFEST, dir);
+    json_t *json = json_load_file(path, JSON_REJECT_DUPLICATES, &error);
+    bool good = false;
+    if (json_integer_value(json_object_get(json, "format")) > FORMAT) {
+        admin_fail("a newer torc has made the backup in %s; restore it with that version", dir);
+    } else if (json == NULL || json_unpack_ex(json, &error, 0, "{s:s, s:s, s:I, s:I, s:s}",
+                                              "cluster", &cluster, "taken", &taken, "keys", &keys,
+                                              "bytes", &bytes, "checksum", &checksum) != 0) {
+        admin_fail("%s holds no finished backup (" MANIFEST ": %s)", dir, error.text);
+    } else {
+        *ret_manifest = (struct admin_manifest){.keys = (uint64_t)keys,
+                                                .bytes = (uint64_t)bytes,
+                                                .checksum = strtoull(checksum, NULL, 16)};
+        snprintf(ret_manifest->cluster, sizeof(ret_manifest->cluster), "%.*s",
+                 (int)strspn(cluster, "0123456789abcdef"), cluster);
+        snprintf(ret_manifest->taken, sizeof(ret_manifest->taken), "%.*s",
+                 (int)strspn(taken, "0123456789-:TZ"), taken);
+        good = true;
+    }
+    json_decref(json);
+    return good;
+}
+
+struct reader {
+    FILE *file;
+    uint8_t *block;
+    size_t at, size, capacity;
+    struct admin_manifest seen;
+};
+
+/* The next two functions return NULL, or what is wrong. */
+static const char *read_block(struct reader *reader)
+{
+    uint8_t head[BLOCK_HEAD_SIZE];
+    if (fread(head, sizeof(head), 1, reader->file) != 1)
+        return ferror(reader->file) ? strerror(errno) : "the file ends too early";
+    size_t size = base_get_le32(head + 8);
+    if (size <= BLOCK_HEAD_SIZE || size > BLOCK_SIZE_MAX)
+        return "a block has a wrong size";
+    reader->block =
+        base_array_reserve(base_allocator_system(), reader->block, &reader->capacity, size, 1);
+    memcpy(reader->block, head, sizeof(head));
+    if (fread(reader->block + sizeof(head), size - sizeof(head), 1, reader->file) != 1)
+        return ferror(reader->file) ? strerror(errno) : "the file ends too early";
+    reader->seen.checksum = chain(reader->block, size, reader->seen.checksum);
+    if (reader->seen.checksum != base_get_le64(head))
+        return "a block has a wrong checksum";
+    reader->seen.bytes += size;
+    reader->at = BLOCK_HEAD_SIZE;
+    reader->size = size;
+    return NULL;
+}
+
+static const char *read_record(struct reader *reader, struct admin_record *ret_record)
+{
+    const char *flaw = reader->at == reader->size ? read_block(reader) : NULL;
+    if (flaw != NULL)
+        return flaw;
+    const uint8_t *at = reader->block + reader->at;
+    size_t rest = reader->size - reader->at;
+    if (rest < RECORD_HEAD_SIZE)
+        return "a record is cut off";
+    size_t key_size = base_get_le32(at), value_size = base_get_le32(at + 4);
+    if (key_size == 0 || key_size + value_size > rest - RECORD_HEAD_SIZE)
+        return "a record has a wrong size";
+    *ret_record = (struct admin_record){base_bytes_of(at + RECORD_HEAD_SIZE, key_size),
+                                        base_bytes_of(at + RECORD_HEAD_SIZE + key_size, value_size),
+                                        base_get_le64(at + 8)};
+    reader->at += RECORD_HEAD_SIZE + key_size + value_size;
+    reader->seen.keys++;
+    return NULL;
+}
+
+bool admin_archive_read(const char *dir, const struct admin_manifest *manifest, const char *label,
+                        admin_record_taker take, void *context)
+{
+    char path[PATH_MAX];
+    struct admin_progress progress;
+    snprintf(path, sizeof(path), "%s/" KEYS, dir);
+    struct reader reader = {.file = fopen(path, "re")};
+    if (reader.file == NULL) {
+        admin_fail("%s cannot be read: %s", path, strerror(errno));
+        return false;
+    }
+    admin_progress_start(&progress, stderr, label, "keys", manifest->keys);
+    const char *flaw = NULL;
+    bool good = true;
+    while (good && reader.seen.keys < manifest->keys) {
+        struct admin_record record;
+        flaw = read_record(&reader, &record);
+        good = flaw == NULL && (take == NULL || take(context, &record));
+        admin_progress_show(&progress, reader.seen.keys);
+    }
+    admin_progress_end(&progress, reader.seen.keys);
+    if (good &&
+        (reader.at != reader.size || fgetc(reader.file) != EOF ||
+         reader.seen.bytes != manifest->bytes || reader.seen.checksum != manifest->checksum))
+        flaw = "it is not the file that " MANIFEST " describes";
+    if (flaw != NULL)
+        admin_fail("%s is damaged after byte %" PRIu64 ": %s; use another copy of the backup", path,
+                   reader.seen.bytes, flaw);
+    fclose(reader.file);
+    base_array_free(base_allocator_system(), reader.block, &reader.capacity, 1);
+    return good && flaw == NULL;
+}

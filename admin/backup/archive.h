@@ -1,0 +1,56 @@
+/*
+ * admin/backup/archive -- writes and reads the directory of a backup. README.md has the format.
+ *
+ * Functions that return false have printed what is wrong.
+ */
+#ifndef TORC_ADMIN_BACKUP_ARCHIVE_H
+#define TORC_ADMIN_BACKUP_ARCHIVE_H
+
+#include <jansson.h>
+#include <stdbool.h>
+
+#include "base/bytes.h"
+
+struct admin_record {
+    struct base_bytes key, value;
+    uint64_t expiry_ms; /* Unix time. 0: none. */
+};
+
+/* Takes one record, which is borrowed. False ends the walk. */
+typedef bool (*admin_record_taker)(void *context, const struct admin_record *record);
+
+struct admin_manifest {
+    char cluster[33], taken[32];    /* The cluster's id, and the time as "2026-01-02T03:04:05Z". */
+    uint64_t keys, bytes, checksum; /* These describe the file of keys. */
+};
+
+json_t *admin_manifest_json(const struct admin_manifest *manifest);
+
+/* ---- Writing ---- */
+
+struct admin_archive {
+    const char *dir;
+    int dir_fd;
+    FILE *file;
+    uint8_t *block;
+    size_t size, capacity;
+    struct admin_manifest manifest; /* The caller sets `cluster` and `taken`. */
+    bool is_finished;
+};
+
+/* The directory must be missing, empty, or left by a backup that did not finish. Close the archive in any case. */
+bool admin_archive_create(struct admin_archive *archive, const char *dir);
+bool admin_archive_add(struct admin_archive *archive, const struct admin_record *record);
+/* Syncs the keys and reads them back from the disk. Only then writes the manifest. */
+bool admin_archive_finish(struct admin_archive *archive);
+/* Deletes the keys unless the archive was finished. */
+void admin_archive_close(struct admin_archive *archive);
+
+/* ---- Reading ---- */
+
+bool admin_archive_manifest(const char *dir, struct admin_manifest *ret_manifest);
+/* Checks every byte, and gives each record to `take` (or NULL). Shows its progress under `label`. */
+bool admin_archive_read(const char *dir, const struct admin_manifest *manifest, const char *label,
+                        admin_record_taker take, void *context);
+
+#endif /* TORC_ADMIN_BACKUP_ARCHIVE_H */

@@ -1,0 +1,160 @@
+/*
+ * The command `backup`: takes a cut, and copies its keys into an archive. If a node fails, it begins again.
+ */
+#include <inttypes.h>
+#include <time.h>
+
+#include "admin/backup/commands.h"
+#include "admin/backup/cut.h"
+#include "admin/json.h"
+#include "admin/report.h"
+
+enum { TRIES_MAX = 8, RETRY_PAUSE_MS = 500, TRY_AGAIN = -1 };
+
+struct backup {
+    const char *dir;
+    uint64_t mib_per_second; /* 0: no limit. */
+    uint64_t began_ms;
+    struct admin_view view;
+    struct admin_cut cut;
+    struct admin_archive archive;
+};
+
+static bool take_record(void *context, const struct admin_record *record)
+{
+    struct backup *backup = context;
+    if (backup->mib_per_second != 0) {
+        uint64_t due_ms = backup->began_ms +
+                          backup->archive.manifest.bytes * 1000 / (backup->mib_per_second << 20);
+        uint64_t now_ms = admin_now_ms();
+        if (due_ms > now_ms)
+            admin_sleep_ms((unsigned)(due_ms - now_ms));
+    }
+    return admin_archive_add(&backup->archive, record);
+}
+
+/* Returns the exit status, or TRY_AGAIN with the reason in the cut. */
+static int copy(struct backup *backup)
+{
+    struct admin_cut *cut = &backup->cut;
+    struct admin_manifest *manifest = &backup->archive.manifest;
+    struct timespec now;
+    struct tm utc;
+    const char *flaw;
+    clock_gettime(CLOCK_REALTIME, &now);
+    strftime(manifest->taken, sizeof(manifest->taken), "%Y-%m-%dT%H:%M:%SZ",
+             gmtime_r(&now.tv_sec, &utc));
+    admin_id_text(backup->view.map.cluster.bytes, WIRE_ID_SIZE, manifest->cluster);
+    if (!admin_cut_take(cut, &backup->view))
+        return TRY_AGAIN;
+    backup->began_ms = admin_now_ms();
+    const struct admin_states states = {cut->shards, cut->shard_count, backup->view.map.vnode_bits,
+                                        admin_cut_read, cut};
+    if (admin_extract(&states, take_record, backup, &flaw))
+        return 0;
+    if (flaw != NULL)
+        snprintf(cut->failure, sizeof(cut->failure), "%s", flaw);
+    return cut->failure[0] != '\0' ? TRY_AGAIN : 1;
+}
+
+static int try_once(struct backup *backup)
+{
+    int code = 2;
+    if (admin_archive_create(&backup->archive, backup->dir)) {
+        code = copy(backup);
+        admin_cut_end(&backup->cut);
+    }
+    if (code == 0 && !admin_archive_finish(&backup->archive))
+        code = 1;
+    admin_archive_close(&backup->archive);
+    return code;
+}
+
+static int make(struct backup *backup)
+{
+    if (backup->view.map.feature_level < CLUSTER_LEVEL_MEMBERS)
+        return admin_fail("the cluster has feature level %u, and backups need level %d. "
+                          "`torc-admin upgrade` raises it",
+                          backup->view.map.feature_level, CLUSTER_LEVEL_MEMBERS);
+    for (int tries = 1;; tries++) {
+        int code = try_once(backup);
+        if (code != TRY_AGAIN)
+            return code;
+        if (tries == TRIES_MAX)
+            return admin_fail(
+                "no backup was made in %d tries: %s. `torc-admin status` may say more", tries,
+                backup->cut.failure);
+        fprintf(stderr, "beginning again: %s\n", backup->cut.failure);
+        admin_sleep_ms(RETRY_PAUSE_MS);
+        admin_view_refresh(&backup->view);
+    }
+}
+
+static void report(const struct backup *backup, bool json)
+{
+    char keys[ADMIN_NUMBER_SIZE], bytes[ADMIN_NUMBER_SIZE];
+    const struct admin_manifest *manifest = &backup->archive.manifest;
+    if (json) {
+        json_t *result = admin_manifest_json(manifest);
+        json_object_set_new(result, "held_ms", json_integer((json_int_t)backup->cut.held_ms));
+        admin_json_print(result);
+        return;
+    }
+    printf("%s is verified: %s keys (%s) of cluster %s, as of %s.\n", backup->dir,
+           admin_count(manifest->keys, keys), admin_bytes(manifest->bytes, bytes),
+           manifest->cluster, manifest->taken);
+    if (backup->cut.held_ms > 0)
+        printf("Requests waited at most %" PRIu64 " ms for the cut.\n", backup->cut.held_ms);
+}
+
+int admin_backup_main(int argc, char **argv)
+{
+    static struct backup backup;
+    struct admin_target_options where = {NULL, NULL};
+    bool json = false, check = false;
+    const struct admin_option options[] = {
+        ADMIN_TARGET_OPTIONS(where),
+        {"--rate", ADMIN_OPTION_NUMBER, "MIB", "copy at most so many MiB a second (no limit)",
+         &backup.mib_per_second, 1, 1 << 20},
+        {"--check", ADMIN_OPTION_FLAG, NULL,
+         "only verify the backup that is there; needs no cluster", &check, 0, 0},
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
+    };
+    static const struct admin_usage usage = {
+        "torc-admin backup DIRECTORY [OPTIONS]",
+        "Copies all keys of a running cluster, as they were at one instant, into a new directory "
+        "on\n"
+        "this machine. Then it reads the copy back and verifies it. The backup has every write "
+        "that\n"
+        "was acknowledged before, and each transaction whole or not at all.\n"
+        "\n"
+        "Exit status:\n"
+        "  0  the backup is complete and verified\n"
+        "  1  there is no complete backup\n"
+        "  2  the command line is wrong, or the directory cannot be used\n"
+        "\n"
+        "Fields of --json: format, cluster, taken (UTC), keys, bytes, checksum, and\n"
+        "  held_ms  requests waited at most so long for the cut\n",
+        "  torc-admin backup /backups/monday --nodes tcp://10.0.0.1:7380\n"
+        "  torc-admin backup /backups/monday --check\n",
+        1, 1};
+    size_t count;
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &count);
+    if (code >= 0)
+        return code;
+    backup.dir = argv[1];
+    if (check) {
+        struct admin_manifest *manifest = &backup.archive.manifest;
+        code = !admin_archive_manifest(backup.dir, manifest) ||
+               !admin_archive_read(backup.dir, manifest, "verifying", NULL, NULL);
+    } else {
+        code = admin_view_open(&backup.view, &where);
+        if (code == 0)
+            code = make(&backup);
+        admin_view_close(&backup.view);
+    }
+    if (code == 0)
+        report(&backup, json);
+    return code;
+}

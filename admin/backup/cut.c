@@ -1,0 +1,197 @@
+#include "admin/backup/cut.h"
+
+#include <stdarg.h>
+#include <string.h>
+#include <sys/random.h>
+
+#include "admin/report.h"
+#include "base/assert.h"
+
+enum {
+    STEP_TIMEOUT_MS = 1000,
+    READ_TIMEOUT_MS = 20000,
+    KEEP_INTERVAL_MS = 10000,
+    ROW_HEAD_SIZE = 8
+};
+
+__attribute__((format(printf, 2, 3))) static bool fail(struct admin_cut *cut, const char *format,
+                                                       ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    if (cut->failure[0] == '\0')
+        vsnprintf(cut->failure, sizeof(cut->failure), format, arguments);
+    va_end(arguments);
+    return false;
+}
+
+/* *ret_rows is valid until the node is asked again. */
+static bool ask(struct admin_cut *cut, const struct admin_cut_node *node,
+                Torc__Wire__Backup *request, struct base_bytes *ret_rows)
+{
+    bool is_urgent = request->step != TORC__WIRE__BACKUP__STEP__READ &&
+                     request->step != TORC__WIRE__BACKUP__STEP__KEEP;
+    const struct admin_question question = {.address = node->node.address,
+                                            .type = WIRE_TYPE_BACKUP,
+                                            .body = &request->base,
+                                            .answer_type = WIRE_TYPE_BACKUP_REPLY,
+                                            .timeout_ms =
+                                                is_urgent ? STEP_TIMEOUT_MS : READ_TIMEOUT_MS};
+    struct wire_envelope answer;
+    request->cut = cut->id;
+    request->id = ++cut->questions;
+    if (admin_caller_ask(node->caller, &question, &answer) != TORC_OK ||
+        answer.node != node->node.id)
+        return fail(cut, "node %u does not answer", node->node.id);
+    Torc__Wire__Result *result =
+        torc__wire__result__unpack(NULL, answer.body.size, answer.body.data);
+    if (result == NULL)
+        return fail(cut, "the answer of node %u cannot be read", node->node.id);
+    bool good = result->id == request->id && result->status == TORC_OK;
+    if (!good)
+        fail(cut, "node %u %s", node->node.id,
+             result->id == request->id ? result->text : "answers too late");
+    torc__wire__result__free_unpacked(result, NULL);
+    *ret_rows = answer.payload;
+    return good;
+}
+
+static bool ask_all(struct admin_cut *cut, Torc__Wire__Backup__Step step)
+{
+    Torc__Wire__Backup request = TORC__WIRE__BACKUP__INIT;
+    struct base_bytes none;
+    bool good = true;
+    request.step = step;
+    cut->kept_ms = admin_now_ms();
+    for (size_t i = 0; i < cut->node_count && (good || step == TORC__WIRE__BACKUP__STEP__END); i++)
+        good &= ask(cut, &cut->nodes[i], &request, &none);
+    return good;
+}
+
+/* ---- Taking it ---- */
+
+static struct base_ballot ballot_of(const Torc__Wire__ReplicaStatus *replica)
+{
+    if (replica == NULL || replica->ballot == NULL || replica->lost)
+        return (struct base_ballot){0};
+    return (struct base_ballot){.round = replica->ballot->round,
+                                .node = replica->ballot->node,
+                                .incarnation = replica->ballot->incarnation};
+}
+
+static bool note_leaders(struct admin_cut *cut, const struct admin_view *view)
+{
+    for (uint32_t g = 1; g < view->map.group_count; g++) {
+        const struct cluster_map_replica *leader = admin_view_leader(view, &view->map.groups[g]);
+        if (leader == NULL)
+            return fail(cut, "shard %u has no leader", view->map.groups[g].id);
+        size_t at = 0;
+        while (at < cut->node_count && cut->nodes[at].node.id != leader->node)
+            at++;
+        if (at == cut->node_count)
+            cut->nodes[cut->node_count++] =
+                (struct admin_cut_node){*cluster_map_find_node(&view->map, leader->node),
+                                        admin_caller_new(&view->map.cluster)};
+        cut->shards[cut->shard_count] = view->map.groups[g].id;
+        cut->leaders[cut->shard_count] = &cut->nodes[at];
+        cut->ballots[cut->shard_count++] = ballot_of(admin_view_replica(view, leader));
+    }
+    return true;
+}
+
+/* Whether most voters still have the leader's ballot. Then no other leader has answered a client so far. */
+static bool has_led_throughout(const struct admin_view *view, uint32_t shard,
+                               struct base_ballot ballot)
+{
+    size_t at, voters = 0, loyal = 0;
+    const Torc__Wire__ReplicaStatus *leader = admin_status_leader(&view->status, shard, &at);
+    if (leader == NULL || base_ballot_compare(ballot_of(leader), ballot) != 0)
+        return false;
+    for (size_t i = 0; i < leader->n_members; i++) {
+        const struct cluster_map_replica member = {.id = leader->members[i]->id,
+                                                   .node = leader->members[i]->node};
+        if (!leader->members[i]->voter)
+            continue;
+        voters++;
+        loyal += base_ballot_compare(ballot_of(admin_view_replica(view, &member)), ballot) == 0;
+    }
+    return loyal > voters / 2;
+}
+
+bool admin_cut_take(struct admin_cut *cut, struct admin_view *view)
+{
+    memset(cut, 0, sizeof(*cut));
+    TORC_ASSERT(getrandom(&cut->id, sizeof(cut->id), 0) == sizeof(cut->id));
+    /* END does nothing here but open the connections, so that clients do not wait for that. */
+    if (!note_leaders(cut, view) || !ask_all(cut, TORC__WIRE__BACKUP__STEP__END))
+        return false;
+    uint64_t began_ms = admin_now_ms();
+    if (!ask_all(cut, TORC__WIRE__BACKUP__STEP__HOLD) ||
+        !ask_all(cut, TORC__WIRE__BACKUP__STEP__RELEASE))
+        return false;
+    cut->held_ms = admin_now_ms() - began_ms + 1;
+    uint32_t next_group = view->map.next_group;
+    admin_view_refresh(view);
+    if (view->map.next_group != next_group)
+        return fail(cut, "a shard was added");
+    for (size_t i = 0; i < cut->shard_count; i++) {
+        if (!has_led_throughout(view, cut->shards[i], cut->ballots[i]))
+            return fail(cut, "shard %u has changed its leader", cut->shards[i]);
+    }
+    return true;
+}
+
+void admin_cut_end(struct admin_cut *cut)
+{
+    (void)ask_all(cut, TORC__WIRE__BACKUP__STEP__END); /* Nodes also give up by themselves. */
+    for (size_t i = 0; i < cut->node_count; i++)
+        admin_caller_free(cut->nodes[i].caller);
+    cut->node_count = 0;
+}
+
+/* ---- Reading it ---- */
+
+static bool take_rows(struct admin_cut *cut, const struct admin_row_range *range,
+                      struct base_bytes rows, struct base_bytes *ret_last)
+{
+    while (rows.size > 0) {
+        size_t key_size = rows.size < ROW_HEAD_SIZE ? 0 : base_get_le32(rows.data);
+        size_t size =
+            key_size == 0 ? SIZE_MAX : ROW_HEAD_SIZE + key_size + base_get_le32(rows.data + 4);
+        if (size > rows.size)
+            return fail(cut, "rows of shard %u cannot be read", cut->shards[range->shard_at]);
+        *ret_last = base_bytes_of(rows.data + ROW_HEAD_SIZE, key_size);
+        if (!range->take(range->context, *ret_last,
+                         base_bytes_of(ret_last->data + key_size, size - ROW_HEAD_SIZE - key_size)))
+            return false;
+        rows = base_bytes_of(rows.data + size, rows.size - size);
+    }
+    return true;
+}
+
+bool admin_cut_read(void *context, const struct admin_row_range *range)
+{
+    static uint8_t next[2 * UINT16_MAX]; /* Has room for every key of the state. */
+    struct admin_cut *cut = context;
+    Torc__Wire__Backup request = TORC__WIRE__BACKUP__INIT;
+    request.step = TORC__WIRE__BACKUP__STEP__READ;
+    request.first =
+        (ProtobufCBinaryData){range->first.size, (uint8_t *)(uintptr_t)range->first.data};
+    request.end = (ProtobufCBinaryData){range->end.size, (uint8_t *)(uintptr_t)range->end.data};
+    for (;;) {
+        struct base_bytes rows = {0}, last = {0};
+        if (admin_now_ms() - cut->kept_ms >= KEEP_INTERVAL_MS &&
+            !ask_all(cut, TORC__WIRE__BACKUP__STEP__KEEP))
+            return false;
+        if (!ask(cut, cut->leaders[range->shard_at], &request, &rows) ||
+            !take_rows(cut, range, rows, &last))
+            return false;
+        if (last.size == 0)
+            return true;
+        if (last.size >= sizeof(next))
+            return fail(cut, "shard %u has a key that is too long", cut->shards[range->shard_at]);
+        memcpy(next, last.data, last.size);
+        next[last.size] = 0; /* This makes the next higher key. */
+        request.first = (ProtobufCBinaryData){last.size + 1, next};
+    }
+}

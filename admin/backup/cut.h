@@ -1,0 +1,35 @@
+/*
+ * admin/backup/cut -- makes the leaders of all shards keep the states that they had at one instant, and
+ * reads rows of these states.
+ */
+#ifndef TORC_ADMIN_BACKUP_CUT_H
+#define TORC_ADMIN_BACKUP_CUT_H
+
+#include "admin/backup/extract.h"
+#include "admin/nodes/view.h"
+
+struct admin_cut {
+    uint64_t id, questions;
+    uint64_t held_ms; /* No leader has stopped applying for longer. */
+    uint64_t kept_ms; /* The nodes were last told to keep their states then. */
+    struct admin_cut_node {
+        struct cluster_map_node node;
+        struct admin_caller *caller;
+    } nodes[CLUSTER_MAP_NODES_MAX]; /* Those that lead a shard. */
+    size_t node_count;
+    /* These three have the same order. */
+    uint32_t shards[CLUSTER_GROUPS_MAX];
+    struct admin_cut_node *leaders[CLUSTER_GROUPS_MAX];
+    struct base_ballot ballots[CLUSTER_GROUPS_MAX];
+    size_t shard_count;
+    char failure
+        [256]; /* Why a function has returned false. "": the taker of the rows has ended it. */
+};
+
+/* Takes a cut by a fresh view, and refreshes that. End the cut in any case. */
+bool admin_cut_take(struct admin_cut *cut, struct admin_view *view);
+/* Is the `read` of struct admin_states, with the cut as its context. */
+bool admin_cut_read(void *context, const struct admin_row_range *range);
+void admin_cut_end(struct admin_cut *cut);
+
+#endif /* TORC_ADMIN_BACKUP_CUT_H */

@@ -1,0 +1,174 @@
+#include "admin/backup/extract.h"
+
+#include <stdlib.h>
+
+#include "admin/progress.h"
+#include "ring/token.h"
+#include "shard/machine/keys.h"
+#include "shard/machine/prepared.h"
+#include "store/kv.h"
+
+struct owner {
+    uint32_t shard; /* 0: none so far. */
+    uint64_t epoch;
+};
+
+struct extraction {
+    const struct admin_states *states;
+    admin_record_taker take;
+    void *context;
+    const char *flaw;
+    uint32_t shard;       /* Its rows are being read. */
+    struct owner *owners; /* One for each vnode. */
+    /* Attempts that their coordinators have committed. Ascending, as shards and their rows are. */
+    struct txn_attempt *committed;
+    size_t committed_count, committed_capacity;
+    struct store_batch
+        *changed; /* The keys that these attempts have still to change in the shard. */
+    struct admin_progress progress;
+    uint32_t vnode, vnodes_done;
+};
+
+static bool fail(struct extraction *run, const char *flaw)
+{
+    run->flaw = flaw;
+    return false;
+}
+
+static const char undecodable[] =
+    "a row of the state does not decode; use the torc-admin of the nodes' version";
+
+/* A sealed vnode still has all its rows, and they are the newest until a higher epoch has an owner. */
+static bool take_vnode(void *context, struct base_bytes key, struct base_bytes value)
+{
+    struct extraction *run = context;
+    struct shard_vnode_state state;
+    uint32_t vnode;
+    if (shard_key_vnode_read(key, &vnode) != TORC_OK || vnode >> run->states->vnode_bits != 0 ||
+        shard_vnode_state_read(value, &state) != TORC_OK)
+        return fail(run, undecodable);
+    struct owner *owner = &run->owners[vnode];
+    if (state.move.state != MOVE_OWNED && state.move.state != MOVE_SEALED)
+        return true;
+    if (owner->shard != 0 && owner->epoch == state.move.epoch)
+        return fail(run, "two shards own the same vnode");
+    if (owner->shard == 0 || owner->epoch < state.move.epoch)
+        *owner = (struct owner){run->shard, state.move.epoch};
+    return true;
+}
+
+static bool take_committed(void *context, struct base_bytes key, struct base_bytes value)
+{
+    struct extraction *run = context;
+    (void)value;
+    run->committed =
+        base_array_reserve(base_allocator_system(), run->committed, &run->committed_capacity,
+                           run->committed_count + 1, sizeof(*run->committed));
+    return shard_key_attempt_read(key, &run->committed[run->committed_count++]) == TORC_OK ||
+           fail(run, undecodable);
+}
+
+static int compare_attempts(const void *a, const void *b)
+{
+    return txn_attempt_compare(a, b);
+}
+
+static bool take_prepared(void *context, struct base_bytes key, struct base_bytes value)
+{
+    struct extraction *run = context;
+    struct txn_attempt attempt;
+    struct shard_prepared prepared;
+    struct shard_change change;
+    if (shard_key_attempt_read(key, &attempt) != TORC_OK ||
+        shard_prepared_read(value, &prepared) != TORC_OK)
+        return fail(run, undecodable);
+    if (run->committed_count == 0 || bsearch(&attempt, run->committed, run->committed_count,
+                                             sizeof(attempt), compare_attempts) == NULL)
+        return true;
+    for (size_t at = 0; shard_prepared_change_next(prepared.changes, &at, &change);) {
+        store_batch_put(run->changed, change.key, base_bytes_of("", 0));
+        if (!change.deleted &&
+            !run->take(run->context,
+                       &(struct admin_record){change.key, change.value, change.expiry_ms}))
+            return false;
+    }
+    return true;
+}
+
+static bool take_data(void *context, struct base_bytes state_key, struct base_bytes value)
+{
+    struct extraction *run = context;
+    struct shard_data data;
+    struct base_bytes key, none;
+    uint64_t token;
+    if (shard_key_data_read(state_key, &token, &key) != TORC_OK ||
+        shard_data_read(value, &data) != TORC_OK)
+        return fail(run, undecodable);
+    uint32_t vnode = ring_vnode(token, run->states->vnode_bits);
+    if (run->owners[vnode].shard != run->shard ||
+        store_batch_find(run->changed, key, &none) == TORC_OK)
+        return true;
+    run->vnodes_done += vnode != run->vnode;
+    run->vnode = vnode;
+    admin_progress_show(&run->progress, run->vnodes_done);
+    return run->take(run->context, &(struct admin_record){key, data.value, data.expiry_ms});
+}
+
+/* Reads the rows of one kind: 'd' for the clients' keys, else a letter of the group's own rows. */
+static bool read_rows(struct extraction *run, size_t shard_at, char letter,
+                      bool (*take)(void *context, struct base_bytes key, struct base_bytes value))
+{
+    uint8_t first[SHARD_KEY_STATE_SIZE], end[SHARD_KEY_STATE_SIZE];
+    size_t size = letter == 'd' ? SHARD_KEY_SPACE_SIZE : SHARD_KEY_STATE_SIZE;
+    run->shard = run->states->shards[shard_at];
+    if (letter == 'd') {
+        shard_key_space_write(first, letter, run->shard);
+        shard_key_space_end_write(end, letter, run->shard);
+    } else {
+        shard_key_letter_write(first, end, run->shard, letter);
+    }
+    const struct admin_row_range range = {shard_at, base_bytes_of(first, size),
+                                          base_bytes_of(end, size), take, run};
+    return run->states->read(run->states->context, &range);
+}
+
+static bool extract(struct extraction *run, size_t vnode_count)
+{
+    for (size_t i = 0; i < run->states->shard_count; i++) {
+        if (!read_rows(run, i, 'v', take_vnode) ||
+            !read_rows(run, i, SHARD_ATTEMPT_COMMITTED, take_committed))
+            return false;
+    }
+    for (size_t vnode = 0; vnode < vnode_count; vnode++) {
+        if (run->owners[vnode].shard == 0)
+            return fail(run, "no shard owns one of the vnodes");
+    }
+    for (size_t i = 0; i < run->states->shard_count; i++) {
+        store_batch_clear(run->changed);
+        if (!read_rows(run, i, SHARD_ATTEMPT_PREPARED, take_prepared) ||
+            !read_rows(run, i, 'd', take_data))
+            return false;
+    }
+    return true;
+}
+
+bool admin_extract(const struct admin_states *states, admin_record_taker take, void *context,
+                   const char **ret_flaw)
+{
+    const struct base_allocator *allocator = base_allocator_system();
+    size_t vnode_count = (size_t)1 << states->vnode_bits;
+    struct extraction run = {.states = states,
+                             .take = take,
+                             .context = context,
+                             .owners =
+                                 base_alloc_zero(allocator, vnode_count * sizeof(struct owner)),
+                             .changed = store_batch_new(allocator)};
+    admin_progress_start(&run.progress, stderr, "copying", "vnodes", vnode_count);
+    bool good = extract(&run, vnode_count);
+    admin_progress_end(&run.progress, good ? vnode_count : run.vnodes_done);
+    store_batch_free(run.changed);
+    base_array_free(allocator, run.committed, &run.committed_capacity, sizeof(*run.committed));
+    base_free(allocator, run.owners, vnode_count * sizeof(struct owner));
+    *ret_flaw = run.flaw;
+    return good;
+}

@@ -1,0 +1,31 @@
+/*
+ * admin/backup/extract -- finds the clients' keys in the states that all shards had at one instant. It takes
+ * each vnode from the shard that owned it last, and finishes the transactions that were committed.
+ */
+#ifndef TORC_ADMIN_BACKUP_EXTRACT_H
+#define TORC_ADMIN_BACKUP_EXTRACT_H
+
+#include "admin/backup/archive.h"
+
+struct admin_row_range {
+    size_t shard_at;              /* The position of the shard in `shards`. */
+    struct base_bytes first, end; /* Keys of the state; `end` is not in the range. */
+    bool (*take)(void *context, struct base_bytes key, struct base_bytes value);
+    void *context;
+};
+
+struct admin_states {
+    const uint32_t *shards; /* Ascending. */
+    size_t shard_count;
+    uint32_t vnode_bits;
+    /* Gives each row of the range to its `take`, in order. False if that or the reading fails. */
+    bool (*read)(void *context, const struct admin_row_range *range);
+    void *context;
+};
+
+/* Gives each key to `take` once. If it fails, *ret_flaw says what is wrong with the states (static text), or is
+ * NULL if `read` or `take` has failed. */
+bool admin_extract(const struct admin_states *states, admin_record_taker take, void *context,
+                   const char **ret_flaw);
+
+#endif /* TORC_ADMIN_BACKUP_EXTRACT_H */

@@ -1,0 +1,109 @@
+/*
+ * The command `restore`. It writes the keys of a backup as a client does, so the cluster may have any shape.
+ */
+#include "admin/agree.h"
+#include "admin/backup/commands.h"
+#include "admin/backup/writer.h"
+#include "admin/json.h"
+#include "admin/nodes/view.h"
+#include "admin/report.h"
+
+struct restore {
+    const char *dir;
+    bool overwrite, agreed, json;
+    struct admin_manifest manifest;
+    struct admin_view view;
+    uint64_t lasting; /* Keys of the backup without an expiry. */
+};
+
+static bool check_record(void *context, const struct admin_record *record)
+{
+    struct restore *restore = context;
+    const struct wire_limits *limits = &restore->view.map.limits;
+    restore->lasting += record->expiry_ms == 0;
+    if (record->key.size <= limits->key_size_max && record->value.size <= limits->value_size_max)
+        return true;
+    admin_fail("the backup has a key of %zu bytes with a value of %zu, and the cluster's limits "
+               "are %u and %u",
+               record->key.size, record->value.size, limits->key_size_max, limits->value_size_max);
+    return false;
+}
+
+static int fill(struct restore *restore, struct admin_writer *writer)
+{
+    char keys[ADMIN_NUMBER_SIZE], number[ADMIN_NUMBER_SIZE], cluster[33];
+    const struct admin_manifest *manifest = &restore->manifest;
+    uint64_t count;
+    if (!admin_writer_count(writer, &count))
+        return 1;
+    if (count > 0 && !restore->overwrite)
+        return admin_fail("the cluster has %s keys, so nothing was restored. Restore into a new "
+                          "cluster. To finish a restore that was interrupted, add --overwrite",
+                          admin_count(count, number));
+    fprintf(restore->json ? stderr : stdout,
+            "%s keys of cluster %s, as of %s, go into cluster %s, which has %s.\n",
+            admin_count(manifest->keys, keys), manifest->cluster, manifest->taken,
+            admin_id_text(restore->view.map.cluster.bytes, WIRE_ID_SIZE, cluster),
+            count == 0 ? "none" : admin_count(count, number));
+    if (!admin_agree(restore->agreed, "Restore them?"))
+        return 1;
+    if (!admin_archive_read(restore->dir, manifest, "verifying", check_record, restore))
+        return 2;
+    if (!admin_archive_read(restore->dir, manifest, "restoring", admin_writer_put, writer) ||
+        !admin_writer_count(writer, &count))
+        return admin_fail("the restore is not complete; run it again with --overwrite");
+    if (count < restore->lasting)
+        return admin_fail("all keys were acknowledged, but the cluster has only %s; stop its "
+                          "clients, and run it again with --overwrite",
+                          admin_count(count, number));
+    if (restore->json)
+        admin_json_print(json_pack("{s:I, s:I, s:s}", "restored", (json_int_t)manifest->keys,
+                                   "keys", (json_int_t)count, "taken", manifest->taken));
+    else
+        printf("Restored. The cluster has %s keys%s.\n", admin_count(count, number),
+               count < manifest->keys ? "; the others have expired" : "");
+    return 0;
+}
+
+int admin_restore_main(int argc, char **argv)
+{
+    static struct restore restore;
+    struct admin_target_options where = {NULL, NULL};
+    const struct admin_option options[] = {
+        ADMIN_TARGET_OPTIONS(where),
+        {"--overwrite", ADMIN_OPTION_FLAG, NULL,
+         "also if the cluster has keys; those not in the backup stay", &restore.overwrite, 0, 0},
+        ADMIN_YES_OPTION(restore.agreed),
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &restore.json, 0, 0},
+    };
+    static const struct admin_usage usage = {
+        "torc-admin restore DIRECTORY [OPTIONS]",
+        "Verifies a backup, and fills an empty cluster with it. The cluster may have any number "
+        "of\n"
+        "nodes, shards and replicas: `torc-admin init` makes it. Keep clients away until the end.\n"
+        "\n"
+        "Exit status:\n"
+        "  0  all keys are restored\n"
+        "  1  something did not work, or the answer was not yes; it says what was done\n"
+        "  2  the command line is wrong or the backup is damaged, and nothing was written\n"
+        "\n"
+        "Fields of --json: restored (keys of the backup), keys (of the cluster now), taken (UTC)\n",
+        "  torc-admin restore /backups/monday --nodes tcp://10.0.1.1:7380\n", 1, 1};
+    size_t count;
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &count);
+    if (code >= 0)
+        return code;
+    restore.dir = argv[1];
+    if (!admin_archive_manifest(restore.dir, &restore.manifest))
+        return 2;
+    code = admin_view_open(&restore.view, &where);
+    if (code == 0) {
+        struct admin_writer *writer = admin_writer_new(&restore.view.map);
+        code = writer == NULL ? 1 : fill(&restore, writer);
+        if (writer != NULL)
+            admin_writer_free(writer);
+    }
+    admin_view_close(&restore.view);
+    return code;
+}

@@ -1,0 +1,170 @@
+#include "admin/backup/writer.h"
+
+#include <poll.h>
+
+#include "admin/report.h"
+#include "admin/target.h"
+#include "ring/token.h"
+#include "router/torc.h"
+
+enum {
+    BATCHES_MAX = 128,
+    BATCH_KEYS_MAX = 256,
+    BATCH_SIZE_MAX = 128 << 10, /* A larger value has a batch of its own. */
+    OP_OVERHEAD = 64,
+    UNDER_WAY_SIZE_MAX = 32 << 20,
+    TIMEOUT_MS = 10000,
+    COUNT_TIMEOUT_MS = 50000,
+    SILENCE_MS_MAX = 60000,
+    POLL_MS = 100,
+};
+
+struct batch {
+    struct admin_writer *writer;
+    struct torc_request *request; /* NULL: the batch is free. */
+    size_t size;
+    uint32_t shard;
+    bool is_sent;
+};
+
+struct admin_writer {
+    const struct cluster_map *map;
+    struct torc *torc;
+    struct batch batches[BATCHES_MAX], *open;
+    size_t count, size; /* These sum up the batches that are not free. */
+    uint64_t answered_ms;
+    bool has_failed;
+};
+
+struct admin_writer *admin_writer_new(const struct cluster_map *map)
+{
+    char cluster[33], text[TORC_TEXT_SIZE];
+    const char *seeds[CLUSTER_REPLICAS_MAX];
+    struct torc_options options = {.struct_size = sizeof(options),
+                                   .cluster =
+                                       admin_id_text(map->cluster.bytes, WIRE_ID_SIZE, cluster),
+                                   .seeds = seeds,
+                                   .completion = TORC_COMPLETE_BY_DISPATCH,
+                                   .timeout_ms = TIMEOUT_MS};
+    for (uint32_t i = 0; i < map->groups[0].replica_count; i++) {
+        const struct cluster_map_node *node =
+            cluster_map_find_node(map, map->groups[0].replicas[i].node);
+        if (cluster_node_has_address(node))
+            seeds[options.seed_count++] = node->address;
+    }
+    struct torc *torc;
+    if (torc_open(&options, text, &torc) != TORC_OK) {
+        admin_fail("the cluster cannot be reached: %s", text);
+        return NULL;
+    }
+    struct admin_writer *writer = base_alloc_zero(base_allocator_system(), sizeof(*writer));
+    writer->map = map;
+    writer->torc = torc;
+    return writer;
+}
+
+void admin_writer_free(struct admin_writer *writer)
+{
+    writer->has_failed = true; /* Calls that end now need no message. */
+    torc_close(writer->torc);
+    for (size_t i = 0; i < BATCHES_MAX; i++)
+        torc_request_free(writer->batches[i].request);
+    base_free(base_allocator_system(), writer, sizeof(*writer));
+}
+
+static void fail(struct admin_writer *writer, const char *reason)
+{
+    if (!writer->has_failed)
+        admin_fail("the cluster takes no more keys: %s; `torc-admin status` may say more", reason);
+    writer->has_failed = true;
+}
+
+static void on_reply(void *context, const struct torc_reply *reply)
+{
+    struct batch *batch = context;
+    struct admin_writer *writer = batch->writer;
+    enum torc_status status = torc_reply_status(reply);
+    batch->is_sent = false;
+    if (status == TORC_TIMEOUT || status == TORC_UNKNOWN || status == TORC_BUSY)
+        return;
+    for (size_t i = 0; i < torc_request_count(batch->request); i++) {
+        const struct torc_result *result = torc_reply_result(reply, i);
+        if (result == NULL || result->status != TORC_OK)
+            fail(writer,
+                 result == NULL ? torc_reply_text(reply) : torc_status_text(result->status));
+    }
+    writer->answered_ms = admin_now_ms();
+    writer->count--;
+    writer->size -= batch->size;
+    torc_request_free(batch->request);
+    *batch = (struct batch){0};
+}
+
+/* Sends all batches, and waits until at most `count_max` are left. */
+static bool flush(struct admin_writer *writer, size_t count_max)
+{
+    writer->open = NULL;
+    writer->answered_ms = admin_now_ms();
+    while (!writer->has_failed) {
+        for (struct batch *batch = writer->batches; batch < writer->batches + BATCHES_MAX;
+             batch++) {
+            if (batch->request == NULL || batch->is_sent)
+                continue;
+            enum torc_status status =
+                torc_submit(writer->torc, batch->request, NULL, on_reply, batch);
+            batch->is_sent = status == TORC_OK;
+            if (status != TORC_OK && status != TORC_BUSY)
+                fail(writer, torc_status_text(status));
+        }
+        if (writer->count <= count_max && writer->size <= UNDER_WAY_SIZE_MAX)
+            break;
+        (void)poll(&(struct pollfd){.fd = torc_fd(writer->torc), .events = POLLIN}, 1, POLL_MS);
+        torc_dispatch(writer->torc, 0);
+        if (admin_now_ms() - writer->answered_ms > SILENCE_MS_MAX)
+            fail(writer, "it has acknowledged nothing for a minute");
+    }
+    return !writer->has_failed;
+}
+
+bool admin_writer_put(void *context, const struct admin_record *record)
+{
+    struct admin_writer *writer = context;
+    const struct cluster_map *map = writer->map;
+    uint32_t shard =
+        map->owners[ring_vnode(ring_token(record->key, map->vnode_bits), map->vnode_bits)];
+    size_t size = OP_OVERHEAD + record->key.size + record->value.size;
+    struct batch *batch = writer->open;
+    if (batch == NULL || batch->shard != shard || batch->size + size > BATCH_SIZE_MAX ||
+        torc_request_count(batch->request) == BATCH_KEYS_MAX) {
+        if (!flush(writer, BATCHES_MAX - 1))
+            return false;
+        for (batch = writer->batches; batch->request != NULL;)
+            batch++;
+        *batch = (struct batch){.writer = writer, .request = torc_request_new(), .shard = shard};
+        writer->open = batch;
+        writer->count++;
+    }
+    const struct torc_write expiry = {.struct_size = sizeof(expiry),
+                                      .expiry = TORC_EXPIRY_ABSOLUTE,
+                                      .expiry_ms = (int64_t)record->expiry_ms};
+    /* torc_submit reports an error of this call. */
+    (void)torc_request_put(batch->request, torc_bytes(record->key.data, record->key.size),
+                           torc_bytes(record->value.data, record->value.size),
+                           record->expiry_ms == 0 ? NULL : &expiry);
+    batch->size += size;
+    writer->size += size;
+    return true;
+}
+
+bool admin_writer_count(struct admin_writer *writer, uint64_t *ret_count)
+{
+    const struct torc_call_options options = {.struct_size = sizeof(options),
+                                              .timeout_ms = COUNT_TIMEOUT_MS};
+    if (!flush(writer, 0))
+        return false;
+    enum torc_status status = torc_count(writer->torc, &options, ret_count);
+    if (status != TORC_OK)
+        admin_fail("the cluster's keys cannot be counted: %s; `torc-admin status` may say more",
+                   torc_status_text(status));
+    return status == TORC_OK;
+}

@@ -1,0 +1,22 @@
+/*
+ * admin/backup/writer -- writes a stream of keys to a cluster. It gathers keys of one shard into a request,
+ * keeps many requests under way, and repeats those without a sure answer.
+ *
+ * Functions that return false or NULL have printed what is wrong.
+ */
+#ifndef TORC_ADMIN_BACKUP_WRITER_H
+#define TORC_ADMIN_BACKUP_WRITER_H
+
+#include "admin/backup/archive.h"
+#include "cluster/map.h"
+
+struct admin_writer;
+
+struct admin_writer *admin_writer_new(const struct cluster_map *map); /* Borrows the map. */
+void admin_writer_free(struct admin_writer *writer);
+/* Is an admin_record_taker, with the writer as its context. No key may come twice. */
+bool admin_writer_put(void *context, const struct admin_record *record);
+/* Waits until every key is acknowledged, and counts the keys of the cluster. */
+bool admin_writer_count(struct admin_writer *writer, uint64_t *ret_count);
+
+#endif /* TORC_ADMIN_BACKUP_WRITER_H */

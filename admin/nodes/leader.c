@@ -1,0 +1,215 @@
+/*
+ * The commands `leader transfer` and `leader balance`. The map does not say who leads, so they ask the
+ * present leaders directly, and look whether the wanted ones have taken over.
+ */
+#include "admin/json.h"
+#include "admin/nodes/commands.h"
+#include "admin/nodes/view.h"
+#include "admin/report.h"
+
+enum { TRANSFER_MS_MAX = 15000, LOOK_INTERVAL_MS = 200 };
+
+#define LEADER_HELP                                                                                \
+    "Requests of a group wait for a moment while its leader changes, and none fails.\n"            \
+    "\n"                                                                                           \
+    "Exit status: 0, the wanted nodes lead; 1, some do not; 2, the command line is wrong.\n"       \
+    "Field of --json: moved, the number of groups that got another leader.\n"
+
+struct transfers {
+    uint32_t groups[CLUSTER_GROUPS_MAX], nodes[CLUSTER_GROUPS_MAX];
+    size_t count;
+};
+
+static void add(struct transfers *transfers, uint32_t group, uint32_t node)
+{
+    transfers->groups[transfers->count] = group;
+    transfers->nodes[transfers->count++] = node;
+}
+
+/* Returns the node that leads the group, or 0. */
+static uint32_t leader_of(const struct admin_view *view, uint32_t id)
+{
+    const struct cluster_map_group *group = cluster_map_find_group(&view->map, id);
+    const struct cluster_map_replica *leader =
+        group == NULL ? NULL : admin_view_leader(view, group);
+    return leader == NULL ? 0 : leader->node;
+}
+
+/* Returns why the replica should not lead, or NULL. */
+static const char *obstacle_of(const struct admin_view *view,
+                               const struct cluster_map_replica *replica)
+{
+    if (replica == NULL)
+        return "has no replica of the group";
+    const Torc__Wire__StatusReply *node = admin_view_node(view, replica->node);
+    const Torc__Wire__ReplicaStatus *status = admin_view_replica(view, replica);
+    if (node == NULL)
+        return "does not answer";
+    if (status == NULL || !replica->voter || status->trouble[0] != '\0' || status->rebuild != NULL)
+        return "has a replica that is not ready";
+    if (replica->fate != CLUSTER_STAYS ||
+        cluster_map_find_node(&view->map, replica->node)->state != CLUSTER_NODE_ACTIVE)
+        return "gives its replica up";
+    return node->slow ? "is slow" : node->disk_full ? "has a full disk" : NULL;
+}
+
+/* ---- Plans ---- */
+
+static int plan_transfer(const struct admin_view *view, char **arguments, struct transfers *plan)
+{
+    const struct cluster_map_group *group = admin_view_named_group(view, arguments[0]);
+    const struct cluster_map_node *node =
+        group == NULL ? NULL : admin_view_named_node(view, arguments[1]);
+    if (node == NULL)
+        return 2;
+    const char *obstacle = obstacle_of(view, cluster_map_replica_on(group, node->id));
+    if (obstacle != NULL)
+        return admin_fail(
+            "node %u cannot lead group %u: it %s. `torc-admin replica list` shows the others",
+            node->id, group->id, obstacle);
+    if (leader_of(view, group->id) != node->id)
+        add(plan, group->id, node->id);
+    return 0;
+}
+
+static size_t position(const struct cluster_map *map, uint32_t node)
+{
+    return (size_t)(cluster_map_find_node(map, node) - map->nodes);
+}
+
+/* Moves a shard's leader while another of its nodes leads at least two shards less. */
+static void plan_balance(const struct admin_view *view, struct transfers *plan)
+{
+    const struct cluster_map *map = &view->map;
+    uint32_t loads[CLUSTER_MAP_NODES_MAX] = {0}, wanted[CLUSTER_GROUPS_MAX] = {0};
+    for (uint32_t g = 1; g < map->group_count; g++) {
+        wanted[g] = leader_of(view, map->groups[g].id);
+        if (wanted[g] != 0)
+            loads[position(map, wanted[g])]++;
+    }
+    for (bool improved = true; improved;) {
+        improved = false;
+        for (uint32_t g = 1; g < map->group_count; g++) {
+            for (uint32_t i = 0; i < map->groups[g].replica_count && wanted[g] != 0; i++) {
+                const struct cluster_map_replica *replica = &map->groups[g].replicas[i];
+                size_t from = position(map, wanted[g]), to = position(map, replica->node);
+                if (loads[to] + 1 >= loads[from] || obstacle_of(view, replica) != NULL)
+                    continue;
+                loads[from]--;
+                loads[to]++;
+                wanted[g] = replica->node;
+                improved = true;
+            }
+        }
+    }
+    for (uint32_t g = 1; g < map->group_count; g++) {
+        if (wanted[g] != leader_of(view, map->groups[g].id))
+            add(plan, map->groups[g].id, wanted[g]);
+    }
+}
+
+/* ---- Carrying a plan out ---- */
+
+/* Asks a node to hand over the groups of the plan that it leads. `leaders` has the order of the plan. */
+static void ask(const struct admin_view *view, const struct cluster_map_node *node,
+                const struct transfers *plan, const uint32_t *leaders)
+{
+    static struct transfers own;
+    own.count = 0;
+    for (size_t i = 0; i < plan->count; i++) {
+        if (leaders[i] == node->id && plan->nodes[i] != node->id)
+            add(&own, plan->groups[i], plan->nodes[i]);
+    }
+    Torc__Wire__TransferLeaders transfer = TORC__WIRE__TRANSFER_LEADERS__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    transfer.groups = own.groups;
+    transfer.nodes = own.nodes;
+    transfer.n_groups = transfer.n_nodes = own.count;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_TRANSFER_LEADERS;
+    place.transfer_leaders = &transfer;
+    const struct admin_question question = {.address = node->address,
+                                            .type = WIRE_TYPE_PLACE,
+                                            .body = &place.base,
+                                            .answer_type = WIRE_TYPE_RESULT,
+                                            .timeout_ms = ADMIN_STATUS_TIMEOUT_MS};
+    struct admin_caller *caller = admin_caller_new(&view->map.cluster);
+    struct wire_envelope answer;
+    if (own.count > 0 && admin_caller_ask(caller, &question, &answer) != TORC_OK)
+        fprintf(stderr, "node %u does not answer\n", node->id);
+    admin_caller_free(caller);
+}
+
+static int carry_out(struct admin_view *view, const struct transfers *plan)
+{
+    static uint32_t leaders[CLUSTER_GROUPS_MAX];
+    uint64_t deadline_ms = admin_now_ms() + TRANSFER_MS_MAX;
+    /* A leader takes no writes while it tries to hand over, so the pauses between the tries grow. */
+    for (unsigned pause_ms = LOOK_INTERVAL_MS;; pause_ms *= 2) {
+        size_t open = plan->count;
+        for (size_t i = 0; i < plan->count; i++) {
+            leaders[i] = leader_of(view, plan->groups[i]);
+            open = leaders[i] == plan->nodes[i] ? open : i;
+        }
+        if (open == plan->count)
+            return 0;
+        if (admin_now_ms() + pause_ms >= deadline_ms)
+            return admin_fail("node %u has not taken group %u over; `torc-admin status` shows "
+                              "whether it lags or is cut off",
+                              plan->nodes[open], plan->groups[open]);
+        for (uint32_t i = 0; i < view->map.node_count; i++)
+            ask(view, &view->map.nodes[i], plan, leaders);
+        admin_sleep_ms(pause_ms);
+        admin_view_refresh(view);
+    }
+}
+
+static int run(const struct admin_usage *usage, int argc, char **argv)
+{
+    static struct admin_view view;
+    static struct transfers plan;
+    struct admin_target_options where = {NULL, NULL};
+    bool json = false, agreed = false;
+    const struct admin_option options[] = {
+        ADMIN_TARGET_OPTIONS(where),
+        {"--yes", ADMIN_OPTION_FLAG, NULL, "has no effect: this command does not ask", &agreed, 0,
+         0},
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
+    };
+    size_t count;
+    int code = admin_options_read(usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &count);
+    if (code >= 0)
+        return code;
+    code = admin_view_open(&view, &where);
+    if (code == 0 && count == 0)
+        plan_balance(&view, &plan);
+    else if (code == 0)
+        code = plan_transfer(&view, argv + 1, &plan);
+    if (code == 0)
+        code = carry_out(&view, &plan);
+    if (code == 0 && json)
+        admin_json_print(json_pack("{s:I}", "moved", (json_int_t)plan.count));
+    else if (code == 0)
+        printf("Done: %zu %s another leader.\n", plan.count,
+               plan.count == 1 ? "group has" : "groups have");
+    admin_view_close(&view);
+    return code;
+}
+
+int admin_leader_transfer_main(int argc, char **argv)
+{
+    static const struct admin_usage usage = {
+        "torc-admin leader transfer GROUP NODE [OPTIONS]",
+        "Lets NODE lead GROUP, until the next election.\n" LEADER_HELP,
+        "  torc-admin leader transfer 3 2\n", 2, 2};
+    return run(&usage, argc, argv);
+}
+
+int admin_leader_balance_main(int argc, char **argv)
+{
+    static const struct admin_usage usage = {
+        "torc-admin leader balance [OPTIONS]",
+        "Spreads the leaders of the shards evenly over the nodes. No data moves.\n" LEADER_HELP,
+        "  torc-admin leader balance --nodes tcp://10.0.0.1:7380\n", 0, 0};
+    return run(&usage, argc, argv);
+}

@@ -1,0 +1,134 @@
+/*
+ * The commands `node drain` and `node remove`. They only set the node's state in the map. The leader of the
+ * placement group then orders successors for its replicas.
+ */
+#include "admin/agree.h"
+#include "admin/nodes/commands.h"
+#include "admin/nodes/order.h"
+#include "admin/report.h"
+
+static int set_state(struct admin_order *order, uint32_t node, enum cluster_node_state state)
+{
+    Torc__Wire__SetNodeState set = TORC__WIRE__SET_NODE_STATE__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    set.node = node;
+    set.state = state;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_NODE_STATE;
+    place.set_node_state = &set;
+    return admin_order_place(order, &place);
+}
+
+/* Refuses what could not end even if all other nodes ran. */
+static int check_room(const struct cluster_map *map, uint32_t node, uint32_t *ret_replicas)
+{
+    uint32_t others = 0;
+    *ret_replicas = 0;
+    for (uint32_t i = 0; i < map->node_count; i++)
+        others += map->nodes[i].id != node && map->nodes[i].state == CLUSTER_NODE_ACTIVE;
+    for (const struct cluster_map_group *group = map->groups;
+         group < map->groups + map->group_count; group++) {
+        uint32_t wanted = 0;
+        for (uint32_t i = 0; i < group->replica_count; i++)
+            wanted += group->replicas[i].fate != CLUSTER_LEAVES;
+        *ret_replicas += cluster_map_replica_on(group, node) != NULL;
+        if (wanted > others && cluster_map_replica_on(group, node) != NULL)
+            return admin_fail("group %u needs %u nodes, and only %u would be left, so nothing was "
+                              "changed. First add one with `torc-admin node add ADDRESS`, or use "
+                              "`torc-admin node replace %u --with ADDRESS`",
+                              group->id, wanted, others, node);
+    }
+    return 0;
+}
+
+static int empty(struct admin_order *order, const struct cluster_map_node *node,
+                 enum cluster_node_state state, const char *result)
+{
+    const struct admin_goal goal = {.leaver = node->id};
+    uint32_t replicas;
+    if (node->state < state) {
+        if (check_room(&order->view.map, node->id, &replicas) != 0)
+            return 1;
+        fprintf(admin_order_out(order), "Node %u at %s gives its %u replicas to other nodes%s.\n",
+                node->id, node->address, replicas,
+                state == CLUSTER_NODE_REMOVED ? ", and leaves the cluster for good" : "");
+        if (!admin_agree(order->agreed, "Go on?") || set_state(order, node->id, state) != 0)
+            return 1;
+    }
+    return admin_order_finish(order, &goal, result);
+}
+
+static int drain(struct admin_order *order)
+{
+    char result[ADMIN_BLOCKER_SIZE];
+    const struct cluster_map_node *node = admin_view_named_node(&order->view, order->arguments[0]);
+    if (node == NULL)
+        return 2;
+    if (!order->flag) {
+        snprintf(
+            result, sizeof(result),
+            "The node has no replicas. `torc-admin node remove %u` takes it out of the cluster.",
+            node->id);
+        return empty(order, node, CLUSTER_NODE_DRAINING, result);
+    }
+    snprintf(result, sizeof(result),
+             "The node may get replicas again. `torc-admin node add %s` gives it its share.",
+             node->address);
+    int code = set_state(order, node->id, CLUSTER_NODE_ACTIVE);
+    return code != 0 ? code : admin_order_finish(order, &(struct admin_goal){0}, result);
+}
+
+int admin_node_drain_main(int argc, char **argv)
+{
+    static const struct admin_option cancel = {
+        "--cancel", ADMIN_OPTION_FLAG,
+        NULL,       "end the drain; replicas that are on their way go on",
+        NULL,       0,
+        0};
+    static const struct admin_usage usage = {
+        "torc-admin node drain ID [--cancel] [OPTIONS]",
+        "Moves all leaders and replicas of node ID to other nodes. Each replica leaves only when "
+        "its\n"
+        "successor votes. The node stays in the cluster, and gets no new ones. A restart needs no\n"
+        "drain: a node hands its leaders over when it gets SIGTERM.\n" ADMIN_ORDER_HELP,
+        "  torc-admin node drain 2 --nodes tcp://10.0.0.1:7380\n"
+        "  torc-admin node drain 2 --cancel\n",
+        1, 1};
+    return admin_order_main(&usage, &cancel, drain, argc, argv);
+}
+
+static int remove_node(struct admin_order *order)
+{
+    static const char result[] =
+        "The node has left. Stop it, and take it out of the routers' seeds.";
+    if (admin_view_names_former_node(&order->view, order->arguments[0]))
+        return admin_order_finish(order, &(struct admin_goal){0}, result);
+    const struct cluster_map_node *node = admin_view_named_node(&order->view, order->arguments[0]);
+    if (node == NULL)
+        return 2;
+    bool answers = admin_view_node(&order->view, node->id) != NULL;
+    if (node->state == CLUSTER_NODE_ACTIVE && answers && order->flag)
+        return admin_fail("node %u is not dead: it answers. Check the number, or leave --dead out",
+                          node->id);
+    if (node->state == CLUSTER_NODE_ACTIVE && !answers && !order->flag)
+        return admin_fail("node %u does not answer. If it is gone for good, run `torc-admin node "
+                          "remove %u --dead`",
+                          node->id, node->id);
+    return empty(order, node, CLUSTER_NODE_REMOVED, result);
+}
+
+int admin_node_remove_main(int argc, char **argv)
+{
+    static const struct admin_option dead = {
+        "--dead", ADMIN_OPTION_FLAG,
+        NULL,     "the node does not answer, and will not come back",
+        NULL,     0,
+        0};
+    static const struct admin_usage usage = {
+        "torc-admin node remove ID [--dead] [OPTIONS]",
+        "Drains node ID, and takes it out of the cluster. No node gets its number "
+        "again.\n" ADMIN_ORDER_HELP,
+        "  torc-admin node remove 2 --nodes tcp://10.0.0.1:7380\n"
+        "  torc-admin node remove 5 --dead --yes\n",
+        1, 1};
+    return admin_order_main(&usage, &dead, remove_node, argc, argv);
+}

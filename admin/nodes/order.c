@@ -1,0 +1,175 @@
+#include "admin/nodes/order.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "admin/agree.h"
+#include "admin/json.h"
+#include "admin/rebuilds.h"
+#include "admin/report.h"
+
+enum {
+    PATIENCE_S_DEFAULT = 30,
+    LOOK_INTERVAL_MS = 200,
+    LINE_INTERVAL_MS = 5000,
+    BLOCKER_AGE_MS = 3000, /* Elections and restarts block for less, and need no operator. */
+    STALL_MS = 20000,
+};
+
+int admin_order_main(const struct admin_usage *usage, const struct admin_option *own,
+                     int (*run)(struct admin_order *order), int argc, char **argv)
+{
+    static struct admin_order order = {.patience_s = PATIENCE_S_DEFAULT};
+    struct admin_target_options where = {NULL, NULL};
+    struct admin_option options[] = {
+        own == NULL ? (struct admin_option){0} : *own,
+        ADMIN_TARGET_OPTIONS(where),
+        ADMIN_YES_OPTION(order.agreed),
+        {"--detach", ADMIN_OPTION_FLAG, NULL, "do not wait until it is done", &order.detach, 0, 0},
+        {"--patience", ADMIN_OPTION_NUMBER, "SECONDS", "how long to wait while it is blocked (30)",
+         &order.patience_s, 1, 86400},
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &order.json, 0, 0},
+    };
+    options[0].target =
+        options[0].type == ADMIN_OPTION_FLAG ? (void *)&order.flag : (void *)&order.text;
+    size_t first = own == NULL, count;
+    int code = admin_options_read(usage, options + first,
+                                  sizeof(options) / sizeof(options[0]) - first, argc, argv, &count);
+    if (code >= 0)
+        return code;
+    order.arguments = argv + 1;
+    code = admin_view_open(&order.view, &where);
+    if (code == 0 && order.view.map.feature_level < CLUSTER_LEVEL_MEMBERS)
+        code = admin_fail("the cluster has feature level %u, and nodes and replicas change from "
+                          "level %d on. `torc-admin upgrade` raises it",
+                          order.view.map.feature_level, CLUSTER_LEVEL_MEMBERS);
+    order.began_ms = admin_now_ms();
+    if (code == 0)
+        code = run(&order);
+    admin_view_close(&order.view);
+    return code;
+}
+
+FILE *admin_order_out(const struct admin_order *order)
+{
+    return order->json ? stderr : stdout;
+}
+
+int admin_order_place(struct admin_order *order, Torc__Wire__Place *place)
+{
+    char text[ADMIN_PLACE_TEXT_SIZE];
+    if (order->view.status.map == NULL)
+        return admin_fail("the nodes do not answer any more; `torc-admin status` may say more");
+    place->id = 1;
+    order->began_ms = admin_now_ms();
+    if (admin_place(order->view.status.map, place, ADMIN_PLACE_TIMEOUT_MS, text) != TORC_OK)
+        return admin_fail("%s", text);
+    admin_view_refresh(&order->view);
+    return 0;
+}
+
+int admin_order_steps(struct admin_order *order, const struct admin_goal *goal)
+{
+    static uint64_t replicas[CLUSTER_GROUPS_MAX];
+    static uint32_t nodes[CLUSTER_GROUPS_MAX];
+    Torc__Wire__ReplaceReplicas replace = TORC__WIRE__REPLACE_REPLICAS__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    for (size_t i = 0; i < goal->step_count; i++) {
+        replicas[i] = goal->steps[i].replica;
+        nodes[i] = goal->steps[i].node;
+    }
+    replace.replicas = replicas;
+    replace.nodes = nodes;
+    replace.n_replicas = replace.n_nodes = goal->step_count;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_REPLACE_REPLICAS;
+    place.replace_replicas = &replace;
+    return goal->step_count == 0 ? 0 : admin_order_place(order, &place);
+}
+
+/* ---- Waiting ---- */
+
+struct watch {
+    uint64_t line_ms;
+    uint64_t free_ms, going_ms; /* When last no group was blocked, and when last any was not. */
+    uint32_t groups;            /* So many were left at `advanced_ms`. */
+    uint64_t bytes, advanced_ms;
+    char said[ADMIN_BLOCKER_SIZE];
+};
+
+static void clear_line(void)
+{
+    if (isatty(STDERR_FILENO))
+        fputs("\r\033[K", stderr);
+}
+
+static void show(struct watch *watch, const struct admin_view *view,
+                 const struct admin_goal_rest *rest, uint64_t now_ms)
+{
+    struct admin_rebuilds rebuilds = {0};
+    char text[ADMIN_REBUILDS_TEXT_SIZE];
+    for (uint32_t i = 0; i < view->map.node_count; i++)
+        admin_rebuilds_add(&rebuilds, view->replies[i]);
+    /* A copy that begins again and again never gets further than before. */
+    if (rest->groups != watch->groups || rebuilds.bytes > watch->bytes) {
+        watch->groups = rest->groups;
+        watch->bytes = rebuilds.bytes;
+        watch->advanced_ms = now_ms;
+    }
+    clear_line();
+    if (now_ms - watch->free_ms >= BLOCKER_AGE_MS && strcmp(watch->said, rest->text) != 0) {
+        admin_print(stderr, "blocked: %s\n", rest->text);
+        memcpy(watch->said, rest->text, sizeof(watch->said));
+    } else if (rest->blocked == 0 && now_ms - watch->advanced_ms >= STALL_MS) {
+        admin_print(stderr,
+                    "no progress for %d s%s%s. `torc-admin status` shows nodes that do not hear "
+                    "each other. If a copy begins again and again, clients write faster than it "
+                    "goes: raise the setting rebuild_rate_max\n",
+                    STALL_MS / 1000, rest->text[0] == '\0' ? "" : "; ", rest->text);
+        watch->advanced_ms = now_ms;
+    }
+    if (!isatty(STDERR_FILENO) && now_ms - watch->line_ms < LINE_INTERVAL_MS)
+        return;
+    watch->line_ms = now_ms;
+    fprintf(stderr, "groups left: %u%s%s%s", rest->groups, rebuilds.count == 0 ? "" : "; ",
+            admin_rebuilds_text(&rebuilds, text), isatty(STDERR_FILENO) ? "" : "\n");
+}
+
+int admin_order_wait(struct admin_order *order, const struct admin_goal *goal)
+{
+    uint64_t now_ms = admin_now_ms();
+    struct watch watch = {.line_ms = now_ms, .free_ms = now_ms, .going_ms = now_ms};
+    struct admin_goal_rest rest;
+    for (;; now_ms = admin_now_ms()) {
+        admin_goal_rest(&order->view, goal, &rest);
+        watch.free_ms = rest.blocked == 0 ? now_ms : watch.free_ms;
+        watch.going_ms = rest.blocked < rest.groups ? now_ms : watch.going_ms;
+        if (rest.groups == 0 || now_ms - watch.going_ms >= order->patience_s * 1000)
+            break;
+        show(&watch, &order->view, &rest, now_ms);
+        admin_sleep_ms(LOOK_INTERVAL_MS);
+        admin_view_refresh(&order->view);
+    }
+    clear_line();
+    if (rest.groups == 0)
+        return 0;
+    admin_fail("blocked: %s. The order stays, and the cluster goes on as soon as it can",
+               rest.text);
+    return ADMIN_EXIT_BLOCKED;
+}
+
+int admin_order_finish(struct admin_order *order, const struct admin_goal *goal, const char *result)
+{
+    char took[ADMIN_NUMBER_SIZE];
+    int code = order->detach ? 0 : admin_order_wait(order, goal);
+    if (code != 0)
+        return code;
+    uint64_t elapsed_ms = admin_now_ms() - order->began_ms;
+    if (order->json)
+        admin_json_print(
+            json_pack("{s:b, s:I}", "done", !order->detach, "elapsed_ms", (json_int_t)elapsed_ms));
+    else if (order->detach)
+        admin_print(stdout, "Ordered. `torc-admin replica list` shows how far it is.\n");
+    else
+        admin_print(stdout, "Done in %s. %s\n", admin_duration(elapsed_ms, took), result);
+    return 0;
+}

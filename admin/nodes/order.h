@@ -1,0 +1,52 @@
+/*
+ * admin/nodes/order -- the steps that commands share which change nodes or replicas: read the command
+ * line, ask the operator, change the map, and follow the cluster while it does the work.
+ *
+ * The functions return 0, or the exit status after they have printed what is wrong.
+ */
+#ifndef TORC_ADMIN_NODES_ORDER_H
+#define TORC_ADMIN_NODES_ORDER_H
+
+#include "admin/nodes/goal.h"
+
+enum { ADMIN_EXIT_BLOCKED = 3 };
+
+#define ADMIN_ORDER_HELP                                                                           \
+    "The cluster does the work: Ctrl-C ends only the waiting, and the same command waits again.\n" \
+    "\n"                                                                                           \
+    "Exit status:\n"                                                                               \
+    "  0  it is done (with --detach: it is ordered)\n"                                             \
+    "  1  something did not work, or the answer was not yes\n"                                     \
+    "  2  the command line is wrong, and nothing was done\n"                                       \
+    "  3  it is ordered, and blocked; the message says what helps\n"                               \
+    "\n"                                                                                           \
+    "Fields of --json:\n"                                                                          \
+    "  done        false with --detach\n"                                                          \
+    "  elapsed_ms  time since the order\n"
+
+struct admin_order {
+    struct admin_view view;
+    char **arguments;
+    const char *text; /* The value of the command's own option; NULL: not given. */
+    bool flag;        /* The same, if that option is a flag. */
+    bool agreed, detach, json;
+    uint64_t patience_s, began_ms;
+};
+
+/* Runs a command. `own` is its one own option, without a target; or NULL. */
+int admin_order_main(const struct admin_usage *usage, const struct admin_option *own,
+                     int (*run)(struct admin_order *order), int argc, char **argv);
+
+/* The stream for text that is meant for people. */
+FILE *admin_order_out(const struct admin_order *order);
+/* Asks the placement group for the change, and refreshes the view. */
+int admin_order_place(struct admin_order *order, Torc__Wire__Place *place);
+/* Does that for the steps of the goal. */
+int admin_order_steps(struct admin_order *order, const struct admin_goal *goal);
+/* Shows the progress until the goal is reached, or until all that is left has been blocked for some time. */
+int admin_order_wait(struct admin_order *order, const struct admin_goal *goal);
+/* Waits unless --detach was given, and prints the result. */
+int admin_order_finish(struct admin_order *order, const struct admin_goal *goal,
+                       const char *result);
+
+#endif /* TORC_ADMIN_NODES_ORDER_H */

@@ -1,0 +1,69 @@
+/*
+ * The command `replica replace`.
+ */
+#include "admin/agree.h"
+#include "admin/nodes/commands.h"
+#include "admin/nodes/order.h"
+#include "admin/report.h"
+
+static int replace(struct admin_order *order)
+{
+    static const char result[] = "The successor votes.";
+    const struct admin_view *view = &order->view;
+    const struct cluster_map_group *group = admin_view_named_group(view, order->arguments[0]);
+    const struct cluster_map_node *from =
+        group == NULL ? NULL : admin_view_named_node(view, order->arguments[1]);
+    const struct cluster_map_node *to =
+        from == NULL || order->text == NULL ? from : admin_view_named_node(view, order->text);
+    if (to == NULL)
+        return 2;
+    struct admin_goal goal = {.joiner = to->id};
+    const struct cluster_map_replica *old = cluster_map_replica_on(group, from->id);
+    const struct cluster_map_replica *there = cluster_map_replica_on(group, to->id);
+    const Torc__Wire__ReplicaStatus *status = old == NULL ? NULL : admin_view_replica(view, old);
+    bool is_successor =
+        there != NULL &&
+        (old == NULL || (old == there && !old->voter && (status == NULL || !status->lost)));
+    if (is_successor) /* The command was given before. */
+        return admin_order_finish(order, &goal, result);
+    if (old == NULL)
+        return admin_refuse(
+            "group %u has no replica on node %u; `torc-admin replica list` shows where it has",
+            group->id, from->id);
+    if (view->liveness[to - view->map.nodes] != CLUSTER_ALIVE)
+        return admin_fail(
+            "node %u does not answer, or its disk is full; choose another one with --to", to->id);
+    if (to == from)
+        fprintf(admin_order_out(order),
+                "Node %u deletes its replica of group %u, and copies it again. The group has one "
+                "voter less until then.\n",
+                from->id, group->id);
+    else
+        fprintf(admin_order_out(order), "The replica of group %u moves from node %u to node %u.\n",
+                group->id, from->id, to->id);
+    const struct cluster_replacement step = {old->id, to->id};
+    goal.steps = &step;
+    goal.step_count = 1;
+    if (!admin_agree(order->agreed, "Go on?") || admin_order_steps(order, &goal) != 0)
+        return 1;
+    return admin_order_finish(order, &goal, result);
+}
+
+int admin_replica_replace_main(int argc, char **argv)
+{
+    static const struct admin_option to = {
+        "--to", ADMIN_OPTION_TEXT,
+        "NODE", "where the successor is built (on the same node)",
+        NULL,   0,
+        0};
+    static const struct admin_usage usage = {
+        "torc-admin replica replace GROUP NODE [--to NODE] [OPTIONS]",
+        "Gives the replica of GROUP on NODE a successor, which gets a copy from the group's "
+        "leader.\n"
+        "That repairs a damaged replica, or moves one. A shard's group has the shard's "
+        "number.\n" ADMIN_ORDER_HELP,
+        "  torc-admin replica replace 3 2\n"
+        "  torc-admin replica replace 3 2 --to 5 --nodes tcp://10.0.0.1:7380\n",
+        2, 2};
+    return admin_order_main(&usage, &to, replace, argc, argv);
+}

@@ -1,0 +1,79 @@
+#include "shard/machine/prepared.h"
+
+#include "shard/machine/machine_int.h"
+
+bool shard_prepared_lock_next(struct base_bytes locks, size_t *cursor,
+                              struct txn_lock_want *ret_lock)
+{
+    size_t rest = locks.size - *cursor;
+    const uint8_t *at = locks.data + *cursor;
+    if (rest < SHARD_PREPARED_LOCK_SIZE)
+        return false;
+    size_t key_size = base_get_le16(at + 2);
+    if ((at[0] != TXN_LOCK_SHARED && at[0] != TXN_LOCK_EXCLUSIVE) || at[1] != 0 || key_size == 0 ||
+        key_size > rest - SHARD_PREPARED_LOCK_SIZE)
+        return false;
+    *ret_lock = (struct txn_lock_want){base_bytes_of(at + SHARD_PREPARED_LOCK_SIZE, key_size),
+                                       (enum txn_lock_mode)at[0]};
+    *cursor += SHARD_PREPARED_LOCK_SIZE + key_size;
+    return true;
+}
+
+bool shard_prepared_change_next(struct base_bytes changes, size_t *cursor,
+                                struct shard_change *ret_change)
+{
+    size_t rest = changes.size - *cursor;
+    const uint8_t *at = changes.data + *cursor;
+    if (rest < SHARD_PREPARED_CHANGE_SIZE)
+        return false;
+    size_t key_size = base_get_le16(at), row_size = base_get_le32(at + 4);
+    if (key_size == 0 || row_size < SHARD_DATA_HEAD_SIZE ||
+        key_size > rest - SHARD_PREPARED_CHANGE_SIZE ||
+        row_size > rest - SHARD_PREPARED_CHANGE_SIZE - key_size)
+        return false;
+    const uint8_t *row = at + SHARD_PREPARED_CHANGE_SIZE + key_size;
+    *ret_change = (struct shard_change){
+        .key = base_bytes_of(at + SHARD_PREPARED_CHANGE_SIZE, key_size),
+        .version = base_get_le64(row),
+        .expiry_ms = base_get_le64(row + 8),
+        .deleted = base_get_le64(row + 8) == SHARD_ROW_DELETED_MS,
+        .value = base_bytes_of(row + SHARD_DATA_HEAD_SIZE, row_size - SHARD_DATA_HEAD_SIZE),
+    };
+    *cursor += SHARD_PREPARED_CHANGE_SIZE + key_size + row_size;
+    return ret_change->expiry_ms <= SHARD_ROW_DELETED_MS;
+}
+
+enum torc_status shard_prepared_read(struct base_bytes bytes, struct shard_prepared *ret_prepared)
+{
+    if (bytes.size < SHARD_PREPARED_HEAD_SIZE)
+        return TORC_DAMAGED;
+    if (bytes.data[0] != SHARD_STATE_VERSION)
+        return bytes.data[0] > SHARD_STATE_VERSION ? TORC_NEWER : TORC_DAMAGED;
+    struct shard_prepared prepared = {
+        .age = txn_age_read(bytes.data + 16),
+        .since = base_get_le64(bytes.data + 16 + TXN_AGE_SIZE),
+        .lock_count = base_get_le32(bytes.data + 4),
+        .change_count = base_get_le32(bytes.data + 8),
+    };
+    struct base_bytes rest =
+        base_bytes_of(bytes.data + SHARD_PREPARED_HEAD_SIZE, bytes.size - SHARD_PREPARED_HEAD_SIZE);
+    struct txn_lock_want lock;
+    struct shard_change change;
+    size_t at = 0;
+    for (uint32_t i = 0; i < prepared.lock_count; i++) {
+        if (!shard_prepared_lock_next(rest, &at, &lock))
+            return TORC_DAMAGED;
+    }
+    size_t changes_at = at;
+    for (uint32_t i = 0; i < prepared.change_count; i++) {
+        if (!shard_prepared_change_next(rest, &at, &change))
+            return TORC_DAMAGED;
+    }
+    if (rest.size - at != base_get_le32(bytes.data + 12))
+        return TORC_DAMAGED;
+    prepared.locks = base_bytes_of(rest.data, changes_at);
+    prepared.changes = base_bytes_of(rest.data + changes_at, at - changes_at);
+    prepared.answer = base_bytes_of(rest.data + at, rest.size - at);
+    *ret_prepared = prepared;
+    return TORC_OK;
+}

@@ -1,0 +1,43 @@
+/*
+ * shard/machine/prepared -- reads the row in which a group keeps its part of a prepared transaction.
+ *
+ * A prepared row: u8 version, 3 zero, u32 locks, u32 changes, u32 answer size, age, u64 since; for
+ * each lock u8 mode, u8 zero, u16 key size, key; for each change u16 key size, u16 zero, u32 row
+ * size, key, the new row of data (expiry SHARD_ROW_DELETED_MS: the key is deleted); the answer.
+ */
+#ifndef TORC_SHARD_MACHINE_PREPARED_H
+#define TORC_SHARD_MACHINE_PREPARED_H
+
+#include "txn/entry.h"
+#include "txn/locks.h"
+
+enum {
+    SHARD_PREPARED_HEAD_SIZE = 16 + TXN_AGE_SIZE + 8,
+    SHARD_PREPARED_LOCK_SIZE = 4,
+    SHARD_PREPARED_CHANGE_SIZE = 8,
+};
+
+struct shard_prepared {
+    struct txn_age age;
+    uint64_t since;
+    uint32_t lock_count, change_count;
+    struct base_bytes locks, changes, answer;
+};
+
+struct shard_change {
+    struct base_bytes key;
+    uint64_t version, expiry_ms;
+    bool deleted;
+    struct base_bytes value;
+};
+
+/* Checks a row, and splits it into its parts. TORC_DAMAGED, TORC_NEWER. */
+enum torc_status shard_prepared_read(struct base_bytes bytes,
+                                     struct shard_prepared *ret_prepared) TORC_MUST_CHECK;
+/* These walk over a part, from *cursor = 0 on. False: the end. */
+bool shard_prepared_lock_next(struct base_bytes locks, size_t *cursor,
+                              struct txn_lock_want *ret_lock);
+bool shard_prepared_change_next(struct base_bytes changes, size_t *cursor,
+                                struct shard_change *ret_change);
+
+#endif /* TORC_SHARD_MACHINE_PREPARED_H */

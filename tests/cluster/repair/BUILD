@@ -1,0 +1,58 @@
+load("@rules_cc//cc:defs.bzl", "cc_binary", "cc_library")
+load("//tests/cluster:defs.bzl", "torc_cluster_test")
+
+cc_library(
+    name = "support",
+    testonly = True,
+    srcs = [
+        "hosts.c",
+        "shell.c",
+    ],
+    hdrs = [
+        "hosts.h",
+        "shell.h",
+    ],
+    deps = [
+        "//tests/cluster/lib:beside",
+        "//tests/cluster/lib:cluster",
+    ],
+)
+
+# A library for LD_PRELOAD that makes the syncs of a node's log slow.
+cc_binary(
+    name = "libslow_disk.so",
+    testonly = True,
+    srcs = ["slow_disk.c"],
+    linkshared = True,
+)
+
+torc_cluster_test(
+    name = "nodes_test",
+    deps = [
+        ":support",
+        "//tests/cluster/lib:workload",
+    ],
+)
+
+torc_cluster_test(
+    name = "slow_test",
+    args = ["$(location :libslow_disk.so)"],
+    data = [":libslow_disk.so"],
+    deps = [
+        ":support",
+        "//tests/cluster/lib:workload",
+    ],
+)
+
+torc_cluster_test(
+    name = "commands_test",
+    deps = [":support"],
+)
+
+torc_cluster_test(
+    name = "backup_test",
+    deps = [
+        ":support",
+        "//tests/cluster/lib:seeds",
+    ],
+)

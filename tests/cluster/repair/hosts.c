@@ -1,0 +1,144 @@
+#include "tests/cluster/repair/hosts.h"
+
+#include <sched.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <unistd.h>
+
+#include "tests/cluster/lib/beside.h"
+
+#define ID "7c1f0e2d3b4a59687796a5b4c3d2e1f0"
+
+static char dir[SCRATCH_PATH_SIZE], storages[HOSTS_COUNT + 1][CLUSTER_ID_DIGITS + 1];
+static const char *node_settings;
+static pid_t pids[HOSTS_COUNT + 1]; /* The first is the router. */
+
+static bool write_text(const char *path, const char *text)
+{
+    FILE *file = fopen(path, "we");
+    return file != NULL && (fputs(text, file) >= 0) & (fclose(file) == 0);
+}
+
+static bool enter_namespaces(void)
+{
+    char users[32], groups[32];
+    snprintf(users, sizeof(users), "0 %u 1", geteuid());
+    snprintf(groups, sizeof(groups), "0 %u 1", getegid());
+    if (geteuid() != 0 &&
+        (unshare(CLONE_NEWUSER) != 0 || !write_text("/proc/self/setgroups", "deny") ||
+         !write_text("/proc/self/uid_map", users) || !write_text("/proc/self/gid_map", groups)))
+        return false;
+    /* `ip netns` keeps its names under /run, of which the test gets its own. */
+    return unshare(CLONE_NEWNET | CLONE_NEWNS) == 0 &&
+           mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) == 0 &&
+           mount("none", "/run", "tmpfs", 0, NULL) == 0 &&
+           write_text("/proc/sys/net/ipv4/ip_forward", "1");
+}
+
+static void make_network(void)
+{
+    if (!enter_namespaces()) {
+        printf("SKIPPED: this system does not let the test make network namespaces\n");
+        exit(0);
+    }
+    CLUSTER_CHECK(setenv("PATH", "/usr/sbin:/usr/bin:/sbin:/bin", 1) == 0);
+    shell(0, "ip link set lo up; nft 'add table ip test; add chain ip test drops { type filter "
+             "hook forward priority 0; }'");
+    shell(0,
+          "for n in $(seq %d); do ip netns add host$n;"
+          " ip link add name to$n type veth peer name eth0 netns host$n;"
+          " ip address add 10.77.$n.1/24 dev to$n; ip link set to$n up;"
+          " ip -n host$n address add 10.77.$n.2/24 dev eth0; ip -n host$n link set eth0 up;"
+          " ip -n host$n route add default via 10.77.$n.1; done",
+          HOSTS_COUNT);
+}
+
+void hosts_start(unsigned host)
+{
+    char line[3 * SCRATCH_PATH_SIZE], log[SCRATCH_PATH_SIZE + 16];
+    snprintf(log, sizeof(log), "%s/s%u.log", dir, host);
+    if (host == 0)
+        snprintf(line, sizeof(line), "exec '%s' --config '%s/router.yaml'", cluster_router_binary(),
+                 dir);
+    else
+        snprintf(line, sizeof(line),
+                 "TORC_TEST_DIR='%s/s%u' exec nsenter --net=/run/netns/host%u '%s' --config "
+                 "'%s/s%u.yaml'",
+                 dir, host, host, cluster_shard_binary(), dir, host);
+    pids[host] = beside_start(log, (const char *[]){"/bin/sh", "-c", line, NULL});
+}
+
+void hosts_format(unsigned host, unsigned node)
+{
+    char name[16], settings[2 * SCRATCH_PATH_SIZE];
+    const char *output = shell(0,
+                               "d='%s/s%u'; rm -rf \"$d\"; '%s' format --dir \"$d\" --cluster " ID
+                               " --node %u --segment-size 20971520",
+                               dir, host, cluster_shard_binary(), node);
+    CLUSTER_CHECK(sscanf(output, "storage=%32s", storages[host]) == 1);
+    snprintf(name, sizeof(name), "s%u.yaml", host);
+    snprintf(settings, sizeof(settings),
+             "cluster: '" ID "'\nnode: %u\ndir: '%s/s%u'\nlisten: 'tcp://10.77.%u.2:7380'\n%s",
+             node, dir, host, host, node_settings);
+    scratch_write(dir, name, settings);
+    hosts_start(host);
+}
+
+void hosts_kill(unsigned host)
+{
+    if (!beside_runs(pids[host]))
+        cluster_fail("process %u has ended by itself:\n%s", host,
+                     shell(SHELL_ANY, "tail '%s/s%u.log'", dir, host));
+    kill(pids[host], SIGKILL);
+    beside_stop(pids[host]);
+    pids[host] = 0;
+}
+
+void hosts_begin(const char *settings)
+{
+    make_network();
+    scratch_make(dir);
+    node_settings = settings;
+    for (unsigned host = 1; host <= 3; host++)
+        hosts_format(host, host);
+    shell(0, "'%s' init --cluster " ID " --nodes 1=%s=%s,2=%s=%s,3=%s=%s", cluster_admin_binary(),
+          HOSTS_ADDRESS(1), storages[1], HOSTS_ADDRESS(2), storages[2], HOSTS_ADDRESS(3),
+          storages[3]);
+    /* The router has to go on when its only seed leaves. */
+    scratch_write(dir, "router.yaml",
+                  "cluster: '" ID
+                  "'\nresp.listen: '127.0.0.1:7379'\nseeds: ['" HOSTS_ADDRESS(1) "']\n");
+    hosts_start(0);
+    shell_aim("--nodes", HOSTS_ADDRESS(3));
+    shell(0,
+          "for i in $(seq 300); do redis-cli -p %d dbsize 2>&1 | grep -qx 0 && exit; sleep 0.1; "
+          "done; false",
+          HOSTS_RESP_PORT);
+}
+
+void hosts_end(void)
+{
+    for (unsigned host = 0; host <= HOSTS_COUNT; host++) {
+        if (pids[host] != 0)
+            hosts_kill(host);
+    }
+    scratch_remove(dir);
+}
+
+const char *hosts_dir(void)
+{
+    return dir;
+}
+
+void hosts_drop(unsigned from, unsigned to)
+{
+    shell(0, "nft add rule ip test drops ip saddr 10.77.%u.2 ip daddr 10.77.%u.2 counter drop",
+          from, to);
+}
+
+void hosts_heal(void)
+{
+    CLUSTER_CHECK(strstr(shell(0, "nft list chain ip test drops; nft flush chain ip test drops"),
+                         "packets 0 ") == NULL);
+}

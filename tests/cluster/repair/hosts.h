@@ -1,0 +1,28 @@
+/*
+ * tests/cluster/repair/hosts -- runs each node of a cluster on a host of its own: a network namespace with
+ * the address 10.77.N.2. The test has a namespace too. It routes between the hosts, and runs the router and
+ * the clients. Nothing is connected to the machine's network, and all of it ends with the test.
+ */
+#ifndef TORC_TESTS_CLUSTER_REPAIR_HOSTS_H
+#define TORC_TESTS_CLUSTER_REPAIR_HOSTS_H
+
+#include "tests/cluster/repair/shell.h"
+
+enum { HOSTS_COUNT = 5, HOSTS_RESP_PORT = 7379 };
+#define HOSTS_ADDRESS(host) "tcp://10.77." #host ".2:7380"
+
+/* Starts nodes 1 to 3 on hosts 1 to 3, with three shards and a router. `settings` are lines of YAML for all
+ * nodes. If the system allows no namespaces, the test ends as skipped. */
+void hosts_begin(const char *settings);
+void hosts_end(void);
+const char *hosts_dir(void); /* Host N has its data in the directory sN here. */
+
+/* Gives the host an empty data directory for that node, and starts it. */
+void hosts_format(unsigned host, unsigned node);
+void hosts_start(unsigned host);
+void hosts_kill(unsigned host);
+/* Drops all packets from one host to another, and none in the other direction. */
+void hosts_drop(unsigned from, unsigned to);
+void hosts_heal(void);
+
+#endif /* TORC_TESTS_CLUSTER_REPAIR_HOSTS_H */

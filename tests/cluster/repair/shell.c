@@ -1,0 +1,55 @@
+#include "tests/cluster/repair/shell.h"
+
+#include <stdarg.h>
+#include <string.h>
+
+enum { LINE_SIZE = 8192, AWAIT_MS = 60000 };
+
+static const char *aim[2];
+
+const char *shell(int code, const char *format, ...)
+{
+    static char output[1 << 20];
+    char line[LINE_SIZE];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(line, sizeof(line), format, arguments);
+    va_end(arguments);
+    uint64_t began_ms = cluster_now_ms();
+    int found =
+        cluster_program(output, sizeof(output), (const char *[]){"/bin/sh", "-ec", line, NULL});
+    if (code == SHELL_ANY)
+        return output;
+    printf("$ %s  # %u ms\n%s", line, (unsigned)(cluster_now_ms() - began_ms), output);
+    fflush(stdout);
+    if (found != code)
+        cluster_fail("the exit status is %d, and not %d", found, code);
+    return output;
+}
+
+void shell_aim(const char *option, const char *value)
+{
+    aim[0] = option;
+    aim[1] = value;
+}
+
+const char *shell_admin(int code, const char *format, ...)
+{
+    char words[LINE_SIZE / 2];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(words, sizeof(words), format, arguments);
+    va_end(arguments);
+    return shell(code, "'%s' %s %s '%s' </dev/null", cluster_admin_binary(), words, aim[0], aim[1]);
+}
+
+void shell_await(const char *command, const char *text)
+{
+    uint64_t began_ms = cluster_now_ms();
+    for (const char *output;
+         strstr(output = shell_admin(SHELL_ANY, "%s", command), text) == NULL;) {
+        if (cluster_now_ms() - began_ms > AWAIT_MS)
+            cluster_fail("`%s` does not say '%s':\n%s", command, text, output);
+    }
+    printf("`%s` says '%s' after %u ms\n", command, text, (unsigned)(cluster_now_ms() - began_ms));
+}

@@ -197,13 +197,13 @@ static void measures_judge(const struct admin_status *status, const Torc__Wire__
     if (reply->slow)
         problem_add(health, ADMIN_DEGRADED,
                     "node %u is slow, and lets others lead: a sync takes %u ms, a round trip %u ms "
-                    "(docs/operations/slow-node.md)",
+                    "(docs/operations.md#a-slow-disk-or-link)",
                     reply->node, reply->disk_ms, reply->link_ms);
     uint64_t offset_ms = reply->clock_ahead_ms < 0 ? -(uint64_t)reply->clock_ahead_ms
                                                    : (uint64_t)reply->clock_ahead_ms;
     if (offset_ms > CLOCK_OFFSET_MS_MAX)
         problem_add(health, ADMIN_DEGRADED,
-                    "the clock of node %u is %s %s the others (docs/operations/wrong-clock.md)",
+                    "the clock of node %u is %s %s the others (docs/operations.md#a-wrong-clock)",
                     reply->node, admin_duration(offset_ms, text),
                     reply->clock_ahead_ms < 0 ? "behind" : "ahead of");
     for (size_t i = 0; i < reply->n_silent_peers; i++) {

@@ -19,8 +19,10 @@ void paxos_promise_raise(struct paxos *paxos, struct base_ballot ballot)
     paxos->candidate = 0;
     paxos->resting = false;
     paxos->fresh.round = 0;
+    uint64_t timeout_ms = paxos->config.election_timeout_ms;
     paxos->election_at_ms = paxos_random_deadline(paxos, paxos->config.election_timeout_ms);
-    paxos->silence_max_ms = paxos->election_at_ms - paxos->now_ms;
+    /* Clients wait while a dead leader is missed, so the first try has only a third of the usual spread. */
+    paxos->silence_max_ms = timeout_ms + (paxos->election_at_ms - paxos->now_ms - timeout_ms) / 3;
 }
 
 struct paxos_slot *paxos_entry_put(struct paxos *paxos, const struct consensus_entry *entry,

@@ -123,7 +123,7 @@ static const struct base_settings_item items[] = {
      .preset = "0",
      .offset = AT(rebuild_rate_max),
      .help = "Bytes a second that this node sends to replicas that are being rebuilt. 0: no limit "
-             "while it serves no client, else 4MiB for each processor."},
+             "while it serves no client, else 8MiB for each processor."},
     {.name = "flush_bytes",
      .type = BASE_SETTINGS_SIZE,
      .min = 1 << 20,
@@ -147,7 +147,7 @@ static const struct base_settings_item items[] = {
      .preset = "300ms",
      .offset = AT(election_timeout_ms),
      .help = "How long a replica waits without hearing from its leader before it stands for "
-             "election. After each change of leader, it draws a time from this to twice this."},
+             "election. After each change of leader, it draws a time of up to a third more."},
     {.name = "heartbeat_interval_ms",
      .type = BASE_SETTINGS_DURATION,
      .min = 10,

@@ -299,6 +299,7 @@ static void finish_ready(struct shard_node *node, struct shard_node_ready *ret_r
                                            .fatal_expected = node->fatal_expected,
                                            .fatal_found = node->fatal_found};
     if (node->turn.log->record_count > 0) {
+        node->logged_bytes += node->turn.log->bytes;
         node->unflushed_bytes += node->turn.log->bytes;
         node_pulse_submitted(node, node->turn.log);
         ret_ready->log = node->turn.log;
@@ -438,6 +439,12 @@ void shard_node_processors(struct shard_node *node, struct move_processors proce
 bool shard_node_takes_bulk(const struct shard_node *node)
 {
     const struct cluster_map *map = &node->map;
+    for (uint32_t g = 1; g < map->group_count && !node->room.full; g++) {
+        const struct cluster_map_replica *here =
+            cluster_map_replica_on(&map->groups[g], node->config.id);
+        if (here != NULL && !here->voter)
+            return true;
+    }
     if (map->moves.paused || map->moves.bytes_max != MOVE_PACE_UNLIMITED || node->room.full)
         return false;
     for (uint32_t v = 0; v < UINT32_C(1) << map->vnode_bits; v++) {

@@ -157,8 +157,8 @@ enum snapshot_stage shard_node_install_stage(const struct shard_node *node, uint
 bool shard_node_is_slow(const struct shard_node *node);
 /* Whether the replica here leads under a lease that has not run out at `now_ms`. */
 bool shard_node_lease_holds(const struct shard_node *node, uint32_t group, uint64_t now_ms);
-/* Whether vnodes are moving to a group of this node, with no limit on their rate, and its disk has
- * room for them. Linear in the number of vnodes. */
+/* Whether new replicas are built here, or vnodes move here with no limit on their rate, and the disk has room
+ * for them. Linear in the size of the map. */
 bool shard_node_takes_bulk(const struct shard_node *node);
 /* Returns the size of the rows of moved vnodes and old replicas that were deleted since the last call. */
 uint64_t shard_node_take_freed_bytes(struct shard_node *node);

@@ -117,6 +117,7 @@ struct node_sending { /* A snapshot that a replica here sends. */
     struct node_remote to;
     struct snapshot_sender *sender;
     uint64_t heard_ms;
+    uint64_t logged_bytes; /* The node had logged so much when the snapshot was taken. */
 };
 
 struct node_sendings {
@@ -127,7 +128,8 @@ struct node_sendings {
 
 struct node_receivings { /* Snapshots that replicas here need. */
     uint64_t at_ms, flush_at_ms;
-    size_t next; /* Position of the replica whose turn it is to ask. */
+    uint32_t busy_sender; /* A node that sends a snapshot here, or was asked to. 0: none. */
+    size_t next;          /* Position of the replica whose turn it is to ask. */
 };
 
 struct node_backup {
@@ -234,6 +236,7 @@ struct shard_node {
     uint64_t log_bytes, log_batches, log_syncs;
     /* The log was above log_size_max at the last measurement, and was not trimmed since. */
     bool log_is_large;
+    uint64_t logged_bytes;    /* Handed to the log since the start. */
     uint64_t unflushed_bytes; /* Handed to the log since the last flush was asked for. */
     struct node_room room;    /* This node's disk. */
     uint8_t *room_body;       /* Scratch: a message with the state of the disk. */

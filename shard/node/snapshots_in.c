@@ -71,9 +71,12 @@ static bool ask_leader(struct shard_node *node, struct node_replica *replica)
     /* Without the placement group's state, only the stored copy of the map names the peers. */
     bool has_to_wait =
         replica->group == CLUSTER_PLACEMENT_GROUP ? !node_map_is_flushed(node) : node->room.full;
+    /* Snapshots of one node share its rate, so a second one would only make the first last longer. */
+    has_to_wait |= info.leader_node == node->in.busy_sender;
     if (info.leader_node == 0 || info.leader_node == node->config.id || has_to_wait)
         return false;
     replica->rebuild.sender = (struct node_remote){info.leader_node, info.leader};
+    node->in.busy_sender = info.leader_node;
     replica->rebuild.asked_until_ms = node->now_ms + node->config.timing.election_timeout_ms;
     node_send_snapshot(node, replica, replica->rebuild.sender,
                        &(struct snapshot_message){.type = SNAPSHOT_WANT, .slot = info.applied + 1});
@@ -120,6 +123,7 @@ uint64_t node_snapshots_in_turn(struct shard_node *node)
     if (node->now_ms < node->in.at_ms)
         return node->in.at_ms;
     node->in.at_ms = node->now_ms + node->config.timing.heartbeat_interval_ms;
+    node->in.busy_sender = 0;
     size_t needing = 0, receiving = 0, flushing = 0;
     for (size_t i = 0; i < node->replica_count; i++) {
         struct node_replica *replica = node->replicas[i];
@@ -127,9 +131,12 @@ uint64_t node_snapshots_in_turn(struct shard_node *node)
         if (replica->rebuild.install != NULL) {
             enum snapshot_stage stage = advance(node, replica);
             receiving += stage < SNAPSHOT_FLUSHING;
+            if (stage < SNAPSHOT_FLUSHING)
+                node->in.busy_sender = replica->rebuild.sender.node;
             flushing += stage == SNAPSHOT_FLUSHING;
         } else if (node->now_ms < replica->rebuild.asked_until_ms) {
             receiving++;
+            node->in.busy_sender = replica->rebuild.sender.node;
         } else {
             replica->rebuild.sender.replica = 0; /* A late offer would exceed RECEIVERS_MAX. */
         }

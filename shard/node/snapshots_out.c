@@ -10,7 +10,7 @@
 enum {
     CLIENTS_RECENT_MS = 1000,
     CLIENTS_CHUNK_DIVISOR = 4,
-    RATE_BESIDE_CLIENTS = 4 << 20, /* Bytes a second for each processor. */
+    RATE_BESIDE_CLIENTS = 8 << 20, /* Bytes a second for each processor. */
     BURST_US = 2000, /* The sender may make up for so much time in which it sent nothing. */
 };
 
@@ -64,6 +64,7 @@ static struct node_sending *begin_sending(struct shard_node *node, struct node_r
     *sending = (struct node_sending){
         .from = from,
         .to = to,
+        .logged_bytes = node->logged_bytes,
         .sender = snapshot_sender_new(node->allocator, node->kv, from->group, &start)};
     return sending;
 }
@@ -112,15 +113,20 @@ enum torc_status node_snapshots_out_receive(struct shard_node *node, struct node
 
 /* ---- The turn ---- */
 
-static bool serves_clients(const struct shard_node *node)
+/* A snapshot that the log outgrows would begin again for ever. So one that comes near that no longer gives way. */
+static bool gives_way(const struct shard_node *node)
 {
+    for (size_t i = 0; i < node->out.count; i++) {
+        if (node->logged_bytes - node->out.list[i].logged_bytes > node->config.log_size_max / 2)
+            return false;
+    }
     return node->request_ms != 0 && node->now_ms - node->request_ms < CLIENTS_RECENT_MS;
 }
 
 /* Bytes a second. 0: no limit. */
 static uint64_t rate(const struct shard_node *node)
 {
-    if (node->config.rebuild_rate_max != 0 || !serves_clients(node))
+    if (node->config.rebuild_rate_max != 0 || !gives_way(node))
         return node->config.rebuild_rate_max;
     uint64_t processors = node->turn.processors.count;
     return RATE_BESIDE_CLIENTS * (processors == 0 ? 1 : processors);
@@ -130,7 +136,7 @@ static void send_chunk(struct shard_node *node, struct node_sending *sending)
 {
     struct snapshot_message chunk;
     size_t size = node->config.snapshot_chunk_bytes;
-    if (serves_clients(node))
+    if (gives_way(node))
         size = size / CLIENTS_CHUNK_DIVISOR + 1;
     if (snapshot_sender_chunk(sending->sender, size, &chunk) != TORC_OK) {
         end_sending(node, sending);

@@ -503,7 +503,7 @@ static void client_receive(struct trio *trio, const struct wire_envelope *envelo
     struct base_bytes body = envelope->body;
     if (envelope->type == WIRE_TYPE_REPLY) {
         client_reply(trio, envelope);
-    } else if (envelope->type == WIRE_TYPE_RESULT) {
+    } else if (envelope->type == WIRE_TYPE_RESULT || envelope->type == WIRE_TYPE_BACKUP_REPLY) {
         client_result(trio, envelope);
     } else if (envelope->type == WIRE_TYPE_STATUS) {
         torc__wire__status_reply__free_unpacked(trio->status, NULL);

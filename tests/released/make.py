@@ -145,6 +145,12 @@ def weights(shards):
     return [word for shard, weight in shards.items() for word in ("--weight", f"{shard}={weight}")]
 
 
+def replace_replicas(cluster: Cluster) -> None:
+    """Leaves changes of members in the logs, installed snapshots in the states, and a former node in the map."""
+    cluster.run("replace", "s3")
+    cluster.admin("replica", "replace", "1", "2", "--yes")
+
+
 def add_shards(cluster):
     """Adds a shard that has vnodes, and three that have given theirs away again. The last has a single replica."""
     added = cluster.admin("shard", "add", "--count", "3", "--yes")["added"]
@@ -159,7 +165,7 @@ def remove_shards(cluster, added):
     """Removes one shard, and begins to remove another, which cannot close. Returns when vnodes move to a third one."""
     grown, removed, ready, closing = (item["shard"] for item in added)
     # A shard cannot close while its only replica is down. That node also misses the removal of the other shard.
-    cluster.kill([cluster.running()[f"s{added[-1]['nodes'][0]}"]])
+    cluster.kill([cluster.running()[f"s{min(added[-1]['nodes'][0], 3)}"]])
     cluster.admin("shard", "remove", str(removed), "--yes")
     cluster.admin("rebalance", "--yes", "--detach", "--throttle", "200KiB", *weights({ready: 0, closing: 0}))
     cluster.admin("shard", "remove", str(closing), "--yes", "--detach")
@@ -189,6 +195,7 @@ def make(commit, port, directory):
     cluster = Cluster(directory, port)
     cluster.admin("upgrade", "--yes")
     writers = [write_keys(port)]
+    replace_replicas(cluster)
     added = add_shards(cluster)  # Before the load, because vnodes move slowly beside clients.
     load = Load(port)
     remove_shards(cluster, added)

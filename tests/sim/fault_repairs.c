@@ -91,6 +91,16 @@ static void replace_replica(struct sim *sim, const struct cluster_map *map)
     map_change(sim, &place);
 }
 
+/* A backup makes a node hold its state, and dies. */
+static void hold_node(struct sim *sim)
+{
+    Torc__Wire__Backup hold = TORC__WIRE__BACKUP__INIT;
+    hold.cut = sim->now_us;
+    hold.step = TORC__WIRE__BACKUP__STEP__HOLD;
+    if (sim->now_us >= sim->quiet_until_us)
+        map_tool_send(sim, fault_any_host(sim)->index, WIRE_TYPE_BACKUP, &hold.base);
+}
+
 static bool may_crash(struct sim *sim, const struct sim_host *host)
 {
     return sim->born && !sim->healed && sim->now_us >= sim->quiet_until_us &&
@@ -121,6 +131,8 @@ void repairs_continue(struct sim *sim)
             set_state(sim);
         else if (kind < 9)
             stop_node(sim, kind == 6);
+        else if (kind == 9)
+            hold_node(sim);
         else
             replace_replica(sim, map);
         sim_happened(sim, SIM_FAULT_repairs);

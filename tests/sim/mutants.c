@@ -52,8 +52,9 @@ static const struct known_bug known[] = {
 static const char all_checkers[] =
     "agreement amnesiac answers assertion ballots birth bounds chosen clock codec copies counters "
     "coverage credit deadline delivery durable effects expiry handover idle lease library "
-    "linearizability liveness log map order own ownership promises reads recovery resp room routes "
-    "scan trimming words";
+    "linearizability liveness log map members order own ownership promises reads recovery resp "
+    "room routes "
+    "scan snapshots trimming words";
 
 static const struct known_bug *known_checkers_of(const char *name)
 {
@@ -119,15 +120,18 @@ static void *share(size_t size)
     return memory;
 }
 
-/* Returns true if a seed belongs to the first half of the search. For bugs of moves these are the
- * runs with moves, for other bugs those without: they stay the same when the code for moves
- * changes. */
+/* Returns true if a seed belongs to the first half of the search. For bugs of repairs and of moves these
+ * are the runs that have them. For other bugs they are the runs with neither, which change less often. */
 static bool is_tried_first(const struct mutant *mutant, uint64_t seed)
 {
     struct sim_options options;
     sim_options_draw(&options, seed);
     bool moves = (options.faults >> SIM_FAULT_moves & 1) != 0;
-    return moves == (strncmp(mutant->name, "MOVE_", strlen("MOVE_")) == 0);
+    bool repairs = (options.faults >> SIM_FAULT_repairs & 1) != 0;
+    const struct known_bug *bug = known_checkers_of(mutant->name);
+    if (bug != NULL && bug >= known_checkers_of(FIRST_OF_REPAIRS))
+        return repairs;
+    return strncmp(mutant->name, "MOVE_", strlen("MOVE_")) == 0 ? moves : !moves && !repairs;
 }
 
 /* The order of the search: first the seeds that is_for chooses, then the others, then all again.

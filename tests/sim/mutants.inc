@@ -112,7 +112,8 @@
     {"MOVE_ANSWERS_FORGOTTEN", "map " MOVED, 15}, {"MOVE_TTL_LEFT", MOVED, 31},
     {"MOVE_EPOCH_FORGOTTEN", MOVED, 1},
 
-/* Members and snapshots. */
+/* Members and snapshots. These come last. */
+#define FIRST_OF_REPAIRS "SNAPSHOT_WITHOUT_VIEW"
 {"SNAPSHOT_WITHOUT_VIEW", "snapshots agreement", 0},
 {"SNAPSHOT_WITHOUT_RECORDS", "snapshots agreement", 0},
 {"SNAPSHOT_WITHOUT_LOCKS", "snapshots agreement", 0},

@@ -79,7 +79,8 @@ void hosts_format(unsigned host, unsigned node)
     CLUSTER_CHECK(sscanf(output, "storage=%32s", storages[host]) == 1);
     snprintf(name, sizeof(name), "s%u.yaml", host);
     snprintf(settings, sizeof(settings),
-             "cluster: '" ID "'\nnode: %u\ndir: '%s/s%u'\nlisten: 'tcp://10.77.%u.2:7380'\n%s",
+             "cluster: '" ID
+             "'\nnode: %u\ndir: '%s/s%u'\nlisten: 'tcp://10.77.%u.2:7380'\ninsecure: true\n%s",
              node, dir, host, host, node_settings);
     scratch_write(dir, name, settings);
     hosts_start(host);

@@ -69,10 +69,12 @@ int main(int argc, char **argv)
     shell_await("status", "node 1 is slow");
     shell(0, "cd '%s'; rm s1.slow", hosts_dir());
 
-    /* The clients' own traffic fills the queue of the narrow link. */
-    expect_handover(2,
-                    "tc -n host2 qdisc add dev eth0 root tbf rate 200kbit burst 2k latency 150ms");
-    shell(0, "tc -n host2 qdisc del dev eth0 root");
+    /* The clients' own traffic fills the queue of the narrow link. Questions would wait in it too, so the
+     * test looks once, when the time is up. */
+    shell_admin(0, "leader transfer 1 2");
+    shell(0, "tc -n host2 qdisc add dev eth0 root tbf rate 400kbit burst 2k latency 2s; sleep 4.9; "
+             "tc -n host2 qdisc del dev eth0 root");
+    CLUSTER_CHECK(others_lead(&(unsigned){2}));
 
     workload_wait(workload, 100, WAIT_MS);
     workload_end(workload);

@@ -226,3 +226,29 @@ torc_unit_test(
         "//wire:proto",
     ],
 )
+
+torc_unit_test(
+    name = "rebuilds_test",
+    deps = ["//admin:cluster"],
+)
+
+torc_unit_test(
+    name = "nodes/goal_test",
+    deps = ["//admin/nodes"],
+)
+
+torc_unit_test(
+    name = "backup/archive_test",
+    deps = [
+        "//admin/backup",
+        "//tests/lib:scratch",
+    ],
+)
+
+torc_unit_test(
+    name = "backup/extract_test",
+    deps = [
+        "//admin/backup",
+        "//tests/lib:trio_map",
+    ],
+)

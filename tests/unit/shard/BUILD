@@ -52,6 +52,7 @@ torc_unit_test(
         "node/map_test",
         "node/member_step_test",
         "node/move_test",
+        "node/backups_test",
         "node/publish_test",
         "node/receive_test",
         "node/removals_test",
@@ -284,7 +285,6 @@ torc_unit_test(
         "machine",
         "node",
         "placement",
-        "snapshot",
     ]
 ]
 

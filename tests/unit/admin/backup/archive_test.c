@@ -1,0 +1,73 @@
+#include "admin/backup/archive.h"
+
+#include <criterion/criterion.h>
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "tests/lib/scratch.h"
+
+static char dir[SCRATCH_PATH_SIZE];
+static struct admin_manifest manifest;
+
+static void write_archive(size_t value_size)
+{
+    static uint8_t value[1 << 20];
+    struct admin_archive archive;
+    cr_assert(admin_archive_create(&archive, scratch_make(dir)));
+    for (uint64_t i = 0; i < 3; i++)
+        cr_assert(admin_archive_add(
+            &archive,
+            &(struct admin_record){base_bytes_text("key"), base_bytes_of(value, value_size), i}));
+    cr_assert_not(admin_archive_manifest(dir, &manifest));
+    cr_assert(admin_archive_finish(&archive));
+    admin_archive_close(&archive);
+    cr_assert(admin_archive_manifest(dir, &manifest));
+}
+
+static bool take(void *context, const struct admin_record *record)
+{
+    cr_assert_eq(record->expiry_ms, (*(uint64_t *)context)++);
+    return true;
+}
+
+static bool is_whole(void)
+{
+    uint64_t count = 0;
+    return admin_archive_read(dir, &manifest, "reading", take, &count);
+}
+
+static int open_keys(void)
+{
+    cr_assert(is_whole() && chdir(dir) == 0);
+    return open("keys.torc", O_RDWR | O_CLOEXEC);
+}
+
+/* Every byte is covered, and the file cannot get longer or shorter. */
+Test(admin_archive, any_change_is_found)
+{
+    write_archive(5);
+    int fd = open_keys();
+    for (off_t at = 0; at < (off_t)manifest.bytes; at++) {
+        uint8_t byte;
+        cr_assert(pread(fd, &byte, 1, at) == 1 && pwrite(fd, &(uint8_t){byte ^ 1}, 1, at) == 1);
+        cr_assert_not(is_whole());
+        cr_assert(pwrite(fd, &byte, 1, at) == 1);
+    }
+    for (off_t size = (off_t)manifest.bytes + 1; size >= 0; size--)
+        cr_assert(ftruncate(fd, size) == 0 && is_whole() == (size == (off_t)manifest.bytes));
+    close(fd);
+    scratch_remove(dir);
+}
+
+/* A block that is whole but in the wrong place gives no record. */
+Test(admin_archive, blocks_are_chained)
+{
+    static uint8_t block[2 << 20];
+    write_archive(1 << 20);
+    int fd = open_keys();
+    size_t size = manifest.bytes / 3;
+    cr_assert(pread(fd, block, size, 0) > 0 && pwrite(fd, block, size, (off_t)size) > 0);
+    cr_assert_not(is_whole());
+    close(fd);
+    scratch_remove(dir);
+}

@@ -1,0 +1,99 @@
+/* Extracts the keys of a trio after every millisecond of a transaction, and of a move. */
+#include "admin/backup/extract.h"
+
+#include <criterion/criterion.h>
+
+#include "ring/token.h"
+#include "tests/lib/trio_map.h"
+
+enum { KEYS = 8 };
+
+static const char letters[] = "abcdefgh";
+static struct trio *trio;
+
+static bool read_rows(void *context, const struct admin_row_range *range)
+{
+    struct base_bytes key, value;
+    struct store_iterator *rows =
+        store_kv_iterate(trio_kv(context, trio_leader(context, (uint32_t)range->shard_at + 1)),
+                         NULL, range->first, range->end);
+    while (store_iterator_next(rows, &key, &value) == TORC_OK)
+        cr_assert(range->take(range->context, key, value));
+    store_iterator_free(rows);
+    return true;
+}
+
+static bool add_size(void *context, const struct admin_record *record)
+{
+    *(size_t *)context += record->value.size;
+    return true;
+}
+
+static size_t size_of_values(void)
+{
+    static const uint32_t shards[] = {1, 2, 3};
+    const struct admin_states states = {shards, 3, trio_map(trio)->vnode_bits, read_rows, trio};
+    const char *flaw;
+    size_t size = 0;
+    cr_assert(admin_extract(&states, add_size, &size, &flaw));
+    return size;
+}
+
+/* Gives all keys a value of this size, or deletes them if it is 0. */
+static void write_all(size_t size)
+{
+    struct wire_op ops[KEYS];
+    struct trio_answer answer;
+    for (size_t i = 0; i < KEYS; i++)
+        ops[i] = (struct wire_op){.type = size == 0 ? WIRE_OP_DELETE : WIRE_OP_PUT,
+                                  .key = base_bytes_of(&letters[i], 1),
+                                  .value = base_bytes_of(letters, size)};
+    size_t before = size_of_values();
+    uint64_t done = trio_done(trio);
+    cr_assert_not(trio_request_ops(trio, trio_leader(trio, trio_group_of(trio, "a")), done + 1, ops,
+                                   KEYS, 0, &answer));
+    for (int ms = 0; ms < 100; ms++) {
+        trio_run(trio, 1);
+        size_t now = size_of_values();
+        cr_assert(now == KEYS * size || (now == before && trio_done(trio) == done));
+    }
+    cr_assert_eq(trio_done(trio), done + 1);
+}
+
+static void start(void)
+{
+    trio = trio_new(3);
+    trio_init(trio);
+    cr_assert(trio_run_until_serving(trio, 5000));
+    trio_raise_level(trio, CLUSTER_LEVEL_MEMBERS);
+    write_all(1);
+}
+
+/* Shards apply a commit later than its coordinator does. */
+Test(admin_extract, a_transaction_is_whole_or_absent, .init = start)
+{
+    write_all(5);
+    write_all(0);
+    trio_free(trio);
+}
+
+/* For a while two shards have the rows, and for a moment none owns them. */
+Test(admin_extract, a_moving_key_comes_once, .init = start)
+{
+    uint32_t bits = trio_map(trio)->vnode_bits, target = trio_group_of(trio, "a") % 3 + 1;
+    uint32_t vnode = ring_vnode(ring_token(base_bytes_text("a"), bits), bits);
+    Torc__Wire__SetTargets targets = TORC__WIRE__SET_TARGETS__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    targets.vnodes = &vnode;
+    targets.targets = &target;
+    targets.n_vnodes = targets.n_targets = 1;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_TARGETS;
+    place.set_targets = &targets;
+    trio_send(trio, trio_leader(trio, 0), WIRE_TYPE_PLACE, &place.base);
+    for (int ms = 0; ms < 2000; ms++) {
+        trio_run(trio, 1);
+        cr_assert_eq(size_of_values(), KEYS);
+    }
+    cr_assert_eq(trio_newest_map(trio)->owners[vnode], target);
+    trio_free(trio);
+}

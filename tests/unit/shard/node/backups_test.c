@@ -1,0 +1,77 @@
+/* A node that holds its state for a backup. */
+#include <criterion/criterion.h>
+
+#include "tests/lib/trio_map.h"
+
+static struct trio *trio;
+static uint32_t leader;
+
+static void start(void)
+{
+    trio = trio_new(1);
+    trio_init(trio);
+    cr_assert(trio_run_until_serving(trio, 5000));
+    trio_raise_level(trio, CLUSTER_LEVEL_MEMBERS);
+    leader = trio_leader(trio, 1);
+}
+
+static void finish(void)
+{
+    trio_free(trio);
+}
+
+TestSuite(node_backups, .init = start, .fini = finish);
+
+static bool take_step(uint64_t cut, Torc__Wire__Backup__Step step)
+{
+    Torc__Wire__Backup request = TORC__WIRE__BACKUP__INIT;
+    request.id = trio_result(trio)->count + 1;
+    request.cut = cut;
+    request.step = step;
+    trio_send(trio, leader, WIRE_TYPE_BACKUP, &request.base);
+    trio_run(trio, 5);
+    cr_assert_eq(trio_result(trio)->id, request.id);
+    return trio_result(trio)->status == TORC_OK;
+}
+
+#define STEP(cut, step) take_step(cut, TORC__WIRE__BACKUP__STEP__##step)
+
+static void hold_a_write(void)
+{
+    struct trio_answer answer;
+    struct wire_op op = {
+        .type = WIRE_OP_PUT, .key = base_bytes_text("key"), .value = base_bytes_text("value")};
+    cr_assert(STEP(1, HOLD));
+    cr_assert_not(trio_request(trio, leader, 1, &op, 800, &answer));
+    cr_assert_eq(trio_leader(trio, 1), leader);
+}
+
+/* The leader keeps its group during a hold, and answers right after the release. */
+Test(node_backups, writes_wait_for_the_release)
+{
+    hold_a_write();
+    cr_assert(STEP(1, RELEASE));
+    cr_assert_eq(trio_done(trio), 1);
+}
+
+/* A tool that dies or is late stops no client, and gets no cut. */
+Test(node_backups, a_hold_ends_by_itself)
+{
+    hold_a_write();
+    trio_run(trio, 210);
+    cr_assert_eq(trio_done(trio), 1);
+    cr_assert_not(STEP(1, RELEASE));
+}
+
+/* Views keep old data on the disk, so they are few, and go when nobody asks for them. */
+Test(node_backups, views_are_bounded)
+{
+    for (uint64_t cut = 1; cut <= 4; cut++)
+        cr_assert(STEP(cut, HOLD) && STEP(cut, RELEASE));
+    cr_assert_not(STEP(5, HOLD));
+    cr_assert_not(STEP(1, READ)); /* It has no range. */
+    trio_run(trio, 40000);
+    cr_assert(STEP(1, KEEP));
+    trio_run(trio, 40000);
+    cr_assert(STEP(1, KEEP) && !STEP(2, KEEP) && STEP(5, HOLD));
+}

@@ -49,6 +49,14 @@ bool wire_window_take(struct wire_window *window, uint32_t incarnation, uint64_t
     return true;
 }
 
+bool wire_address_window_take(struct wire_address_window *window,
+                              const struct wire_envelope *envelope)
+{
+    if (memcmp(&window->storage, &envelope->storage, sizeof(window->storage)) != 0)
+        *window = (struct wire_address_window){.storage = envelope->storage};
+    return wire_window_take(&window->window, envelope->incarnation, envelope->number);
+}
+
 bool wire_envelope_is_for(const struct wire_envelope *envelope, uint32_t node, uint32_t incarnation)
 {
     return (envelope->to_node == 0 || envelope->to_node == node) &&

@@ -31,6 +31,17 @@ struct wire_window {
  * empty window. */
 bool wire_window_take(struct wire_window *window, uint32_t incarnation, uint64_t number);
 
+/* The window of whichever node answers at one address. All zero: nothing seen. */
+struct wire_address_window {
+    struct wire_id storage;
+    struct wire_window window;
+};
+
+/* As wire_window_take. A node that replaces another at the address counts from the beginning, so it starts
+ * with an empty window. */
+bool wire_address_window_take(struct wire_address_window *window,
+                              const struct wire_envelope *envelope);
+
 /* True if the message is addressed to this node in this incarnation. A sender may leave either of
  * them open. */
 bool wire_envelope_is_for(const struct wire_envelope *envelope, uint32_t node,

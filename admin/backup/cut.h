@@ -15,7 +15,7 @@ struct admin_cut {
     struct admin_cut_node {
         struct cluster_map_node node;
         struct admin_caller *caller;
-    } nodes[CLUSTER_MAP_NODES_MAX]; /* Those that lead a shard. */
+    } nodes[CLUSTER_MAP_NODES_MAX]; /* Only nodes that lead a shard are here. */
     size_t node_count;
     /* These three have the same order. */
     uint32_t shards[CLUSTER_GROUPS_MAX];

@@ -17,8 +17,8 @@ enum { ADMIN_BLOCKER_SIZE = 512 };
 
 struct admin_goal_rest {
     uint32_t groups;  /* Groups that still have to change. */
-    uint32_t blocked; /* Those of them that cannot go on without an operator. */
-    /* What blocks the first of these, and what helps. If none is blocked: what a leader waits for, or "". */
+    uint32_t blocked; /* So many of them cannot go on without an operator. */
+    /* Says what blocks the first of these, and what helps. If none is blocked: what a leader waits for, or "". */
     char text[ADMIN_BLOCKER_SIZE];
 };
 

@@ -1,4 +1,4 @@
-"""./dev bench --repair: how fast a wiped node is rebuilt, how long a dead leader is missed, and what idle groups cost."""
+"""./dev bench --repair: the rebuild of a wiped node, the time without a leader, and the cost of idle groups."""
 
 import argparse
 import json

@@ -34,7 +34,8 @@ enum {
 
 struct host_peer { /* A node. The core's peer number is the index. */
     struct net_peer *net;
-    struct wire_window window; /* Which of its messages have arrived, to drop repeated ones. */
+    struct wire_address_window
+        window; /* Which of its messages have arrived, to drop repeated ones. */
 };
 
 struct host {
@@ -98,7 +99,8 @@ static void connect_peers(struct host *host)
         const char *address = router_courier_peer_address(courier, (uint32_t)host->peer_count);
         struct host_peer *peer = &host->peers[host->peer_count];
         *peer = (struct host_peer){.net = net_connect(host->net, address, NULL)};
-        if (peer->net == NULL)
+        if (peer->net == NULL &&
+            strncmp(address, CLUSTER_NO_ADDRESS, strlen(CLUSTER_NO_ADDRESS)) != 0)
             base_log(BASE_LOG_ERROR, "peer_address",
                      "id=%s address=\"%s\" why=\"nothing can connect to this address of a node\" "
                      "remedy=\"correct the setting seeds, or the node's address\"",
@@ -141,8 +143,7 @@ static void on_answer(void *context, struct net_peer *net_peer, struct base_byte
         status = TORC_NOT_FOUND;
     else if (status == TORC_OK && !wire_envelope_is_for(&envelope, 0, host->incarnation))
         status = TORC_STALE;
-    else if (status == TORC_OK &&
-             !wire_window_take(&host->peers[i].window, envelope.incarnation, envelope.number))
+    else if (status == TORC_OK && !wire_address_window_take(&host->peers[i].window, &envelope))
         status = TORC_STALE;
     if (status != TORC_OK) {
         base_log(BASE_LOG_DEBUG, "message_refused", "id=%s size=%zu why=\"%s\"", host->config->id,

@@ -124,8 +124,8 @@ static void follow_map(struct host *host)
         if (peer == NULL) {
             base_log(BASE_LOG_ERROR, "peer_address",
                      "node=%u address=\"%s\" why=\"nothing can connect to this address of a node\" "
-                     "remedy=\"while no client has written anything, run `torc-admin init` again "
-                     "with the right address\"",
+                     "remedy=\"run `torc-admin node address ID ADDRESS`; or, while no client has "
+                     "written anything, `torc-admin init` again with the right address\"",
                      node->id, node->address);
             continue;
         }

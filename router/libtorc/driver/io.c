@@ -24,7 +24,8 @@ enum {
 
 struct io_peer { /* A node. The courier's peer number is the index. */
     struct net_peer *net;
-    struct wire_window window; /* Which of its messages have arrived, to drop repeated ones. */
+    struct wire_address_window
+        window; /* Which of its messages have arrived, to drop repeated ones. */
 };
 
 struct libtorc_io {
@@ -117,7 +118,7 @@ static void on_answer(void *context, struct net_peer *net_peer, struct base_byte
         i++;
     if (i == io->peer_count || wire_envelope_read(message, &envelope) != TORC_OK ||
         !wire_envelope_is_for(&envelope, 0, io->incarnation) ||
-        !wire_window_take(&io->peers[i].window, envelope.incarnation, envelope.number))
+        !wire_address_window_take(&io->peers[i].window, &envelope))
         return;
     on_event(io);
     router_courier_receive(libtorc_client_courier(io->client), &envelope);

@@ -1,5 +1,5 @@
 /*
- * What an operator of a dev cluster sees: refusals, a drain that is blocked, `dev replace`, and a dead node
+ * Tests what an operator of a dev cluster sees: refusals, a drain that is blocked, `dev replace`, and a dead node
  * whose replicas get successors without any command.
  */
 #include <signal.h>
@@ -38,16 +38,30 @@ static void a_blocked_drain_says_what_helps(void)
     SHELL_SAYS(shell_admin(1, "node drain 2 --yes"), "only 2 would be left");
 }
 
+static void read_keys(void)
+{
+    shell(0, "test \"$(redis-cli -p %u mget $(seq 1 2 200))\" = \"$(seq 2 2 200)\"", cluster.port);
+}
+
+static void read_from(unsigned leader)
+{
+    shell_admin(0, "leader transfer 1 %u", leader);
+    read_keys();
+}
+
 static void wiped_nodes_are_replaced(void)
 {
     shell_admin(0, "replica replace 0 3 --yes");
-    shell_admin(0, "dev replace s2");
+    /* The router has heard the second life of node 4 at this address, and must listen to the new node. */
+    read_from(4);
+    shell_admin(0, "dev replace s4");
+    read_from(5);
     cluster_down(&cluster);
     shell(0, "rm -r '%s/s3'", cluster.dir);
     SHELL_SAYS(shell_admin(1, "dev up --detach --no-load"), "dev replace s3");
     shell_admin(0, "dev replace 3");
     shell_await("status", "is healthy");
-    cluster_signal(&cluster, "s4", SIGKILL); /* Only the two new nodes are left. */
+    cluster_signal(&cluster, "s2", SIGKILL); /* Only the two new nodes are left. */
 }
 
 int main(void)
@@ -61,7 +75,7 @@ int main(void)
     a_dead_node_loses_its_replicas();
     a_blocked_drain_says_what_helps();
     wiped_nodes_are_replaced();
-    shell(0, "test \"$(redis-cli -p %u mget $(seq 1 2 200))\" = \"$(seq 2 2 200)\"", cluster.port);
+    read_keys();
     cluster_stop(&cluster);
     return 0;
 }

@@ -152,25 +152,32 @@ static const char *silence_text(const struct admin_status *status, uint32_t id,
     return text;
 }
 
+static uint32_t state_of(const Torc__Wire__Map *map, uint32_t id)
+{
+    for (size_t i = 0; map != NULL && i < map->n_nodes; i++) {
+        if (map->nodes[i]->id == id)
+            return map->nodes[i]->state;
+    }
+    return CLUSTER_NODE_ACTIVE;
+}
+
+static uint32_t replicas_on(const Torc__Wire__Map *map, uint32_t id)
+{
+    uint32_t count = 0;
+    for (size_t g = 0; map != NULL && g < map->n_groups; g++) {
+        for (size_t i = 0; i < map->groups[g]->n_replicas; i++)
+            count += map->groups[g]->replicas[i]->node == id;
+    }
+    return count;
+}
+
 static void silent_judge(const struct admin_status *status, const struct admin_status_node *node,
                          struct admin_health *health)
 {
     char silence[ADMIN_NOTE_SIZE];
-    const Torc__Wire__Map *map = status->map;
-    uint32_t replicas = 0;
-    bool leaves = false;
-    for (size_t i = 0; map != NULL && i < map->n_nodes; i++)
-        leaves |= map->nodes[i]->id == node->id && map->nodes[i]->state == CLUSTER_NODE_REMOVED;
-    for (size_t g = 0; map != NULL && g < map->n_groups; g++) {
-        for (size_t i = 0; i < map->groups[g]->n_replicas; i++)
-            replicas += map->groups[g]->replicas[i]->node == node->id;
-    }
-    if (leaves)
-        problem_add(health, ADMIN_DEGRADED,
-                    "node %u is being removed, and %u of its replicas still wait for their "
-                    "successors; `torc-admin node remove %u` follows that",
-                    node->id, replicas, node->id);
-    else if (map != NULL && replicas == 0)
+    if (state_of(status->map, node->id) == CLUSTER_NODE_REMOVED)
+        return;
+    if (status->map != NULL && replicas_on(status->map, node->id) == 0)
         problem_add(health, ADMIN_DEGRADED,
                     "node %u at %s %s, and has no replicas: start it again, or run `torc-admin "
                     "node remove %u --dead`",
@@ -226,6 +233,12 @@ static void node_judge(const struct admin_status *status, const struct admin_sta
     uint32_t id = admin_status_node_id(node);
     if (node->younger)
         return; /* births_judge reports this node. */
+    if (state_of(status->map, id) != CLUSTER_NODE_ACTIVE && replicas_on(status->map, id) > 0)
+        problem_add(health, ADMIN_DEGRADED,
+                    "node %u%s gives its replicas up, and still has %u; `torc-admin node drain %u` "
+                    "follows that, and says what blocks it",
+                    id, node->reply == NULL ? ", which is silent," : "",
+                    replicas_on(status->map, id), id);
     if (node->reply == NULL && id != 0) {
         silent_judge(status, node, health);
         return;

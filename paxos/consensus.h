@@ -279,6 +279,7 @@ enum consensus_role { CONSENSUS_FOLLOWER = 1, CONSENSUS_CANDIDATE, CONSENSUS_LEA
 
 /* A copy of the state that drivers and operators need. */
 struct consensus_info {
+    uint64_t round_max; /* The next own ballot has a higher round. */
     enum consensus_role role;
     bool serving; /* The replica leads and has applied its own barrier. */
     /* The replica leads and is handing leadership over, so it takes no proposals. */

@@ -187,6 +187,7 @@ static void info(const struct consensus *machine, struct consensus_info *ret_inf
         .installing = paxos->installing,
         .changing = paxos->kept_change != NULL || paxos->change_pending ||
                     paxos->change_slot > paxos->applied,
+        .round_max = paxos->round_max,
         .resting = paxos->resting,
         .ballot = paxos->promised,
         .leader = paxos->leader,

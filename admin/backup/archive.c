@@ -34,6 +34,13 @@ static uint64_t chain(uint8_t *block, size_t size, uint64_t before)
     return base_hash(base_bytes_of(block, size));
 }
 
+/* The chain begins with the texts of the manifest, so it covers them too. */
+static uint64_t chain_start(const struct admin_manifest *manifest)
+{
+    return base_hash_seeded(base_bytes_text(manifest->taken),
+                            base_hash(base_bytes_text(manifest->cluster)));
+}
+
 json_t *admin_manifest_json(const struct admin_manifest *manifest)
 {
     return json_pack("{s:i, s:s, s:s, s:I, s:I, s:o}", "format", FORMAT, "cluster",
@@ -85,6 +92,8 @@ bool admin_archive_create(struct admin_archive *archive, const char *dir)
 static bool write_block(struct admin_archive *archive)
 {
     size_t size = archive->size;
+    if (archive->manifest.bytes == 0)
+        archive->manifest.checksum = chain_start(&archive->manifest);
     if (size == BLOCK_HEAD_SIZE)
         return true;
     base_put_le32(archive->block + 8, (uint32_t)size);
@@ -211,7 +220,8 @@ static const char *read_block(struct reader *reader)
         return ferror(reader->file) ? strerror(errno) : "the file ends too early";
     reader->seen.checksum = chain(reader->block, size, reader->seen.checksum);
     if (reader->seen.checksum != base_get_le64(head))
-        return "a block has a wrong checksum";
+        return reader->seen.bytes == 0 ? "the first block, or " MANIFEST ", has a wrong checksum"
+                                       : "a block has a wrong checksum";
     reader->seen.bytes += size;
     reader->at = BLOCK_HEAD_SIZE;
     reader->size = size;
@@ -244,7 +254,7 @@ bool admin_archive_read(const char *dir, const struct admin_manifest *manifest, 
     char path[PATH_MAX];
     struct admin_progress progress;
     snprintf(path, sizeof(path), "%s/" KEYS, dir);
-    struct reader reader = {.file = fopen(path, "re")};
+    struct reader reader = {.file = fopen(path, "re"), .seen.checksum = chain_start(manifest)};
     if (reader.file == NULL) {
         admin_fail("%s cannot be read: %s", path, strerror(errno));
         return false;

@@ -2,6 +2,7 @@
  * The command `backup`: takes a cut, and copies its keys into an archive. If a node fails, it begins again.
  */
 #include <inttypes.h>
+#include <signal.h>
 #include <time.h>
 
 #include "admin/backup/commands.h"
@@ -20,6 +21,15 @@ struct backup {
     struct admin_archive archive;
 };
 
+static volatile sig_atomic_t is_interrupted;
+
+/* Lets the command release the nodes' views and delete its file. A second signal ends it at once. */
+static void interrupt(int number)
+{
+    is_interrupted = true;
+    signal(number, SIG_DFL);
+}
+
 static bool take_record(void *context, const struct admin_record *record)
 {
     struct backup *backup = context;
@@ -30,7 +40,7 @@ static bool take_record(void *context, const struct admin_record *record)
         if (due_ms > now_ms)
             admin_sleep_ms((unsigned)(due_ms - now_ms));
     }
-    return admin_archive_add(&backup->archive, record);
+    return !is_interrupted && admin_archive_add(&backup->archive, record);
 }
 
 /* Returns the exit status, or TRY_AGAIN with the reason in the cut. */
@@ -76,8 +86,12 @@ static int make(struct backup *backup)
         return admin_fail("the cluster has feature level %u, and backups need level %d. "
                           "`torc-admin upgrade` raises it",
                           backup->view.map.feature_level, CLUSTER_LEVEL_MEMBERS);
+    signal(SIGINT, interrupt);
+    signal(SIGTERM, interrupt);
     for (int tries = 1;; tries++) {
         int code = try_once(backup);
+        if (code != 0 && is_interrupted)
+            return admin_fail("interrupted: no backup was made");
         if (code != TRY_AGAIN)
             return code;
         if (tries == TRIES_MAX)
@@ -111,13 +125,15 @@ int admin_backup_main(int argc, char **argv)
 {
     static struct backup backup;
     struct admin_target_options where = {NULL, NULL};
-    bool json = false, check = false;
+    bool json = false, check = false, agreed = false;
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(where),
         {"--rate", ADMIN_OPTION_NUMBER, "MIB", "copy at most so many MiB a second (no limit)",
          &backup.mib_per_second, 1, 1 << 20},
         {"--check", ADMIN_OPTION_FLAG, NULL,
          "only verify the backup that is there; needs no cluster", &check, 0, 0},
+        {"--yes", ADMIN_OPTION_FLAG, NULL, "has no effect: this command does not ask", &agreed, 0,
+         0},
         {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
     };
     static const struct admin_usage usage = {

@@ -1,6 +1,8 @@
 /*
  * The command `restore`. It writes the keys of a backup as a client does, so the cluster may have any shape.
  */
+#include <string.h>
+
 #include "admin/agree.h"
 #include "admin/backup/commands.h"
 #include "admin/backup/writer.h"
@@ -36,14 +38,17 @@ static int fill(struct restore *restore, struct admin_writer *writer)
     uint64_t count;
     if (!admin_writer_count(writer, &count))
         return 1;
+    admin_id_text(restore->view.map.cluster.bytes, WIRE_ID_SIZE, cluster);
+    if (count > 0 && !restore->overwrite && strcmp(cluster, manifest->cluster) == 0)
+        return admin_fail("this cluster has keys, and the id of the one that the backup is from, "
+                          "so nothing was restored. Name a new cluster with --nodes or --dir");
     if (count > 0 && !restore->overwrite)
         return admin_fail("the cluster has %s keys, so nothing was restored. Restore into a new "
                           "cluster. To finish a restore that was interrupted, add --overwrite",
                           admin_count(count, number));
     fprintf(restore->json ? stderr : stdout,
             "%s keys of cluster %s, as of %s, go into cluster %s, which has %s.\n",
-            admin_count(manifest->keys, keys), manifest->cluster, manifest->taken,
-            admin_id_text(restore->view.map.cluster.bytes, WIRE_ID_SIZE, cluster),
+            admin_count(manifest->keys, keys), manifest->cluster, manifest->taken, cluster,
             count == 0 ? "none" : admin_count(count, number));
     if (!admin_agree(restore->agreed, "Restore them?"))
         return 1;

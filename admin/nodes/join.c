@@ -21,6 +21,14 @@ static int check_answer(const struct cluster_map *map, const struct admin_status
     uint32_t unused = map->nodes[map->node_count - 1].id;
     while (unused == 0 || cluster_map_had_node(map, unused))
         unused++;
+    for (const struct cluster_map_node *node = map->nodes;
+         reply == NULL && node < map->nodes + map->node_count; node++) {
+        if (node->joined && strcmp(node->address, asked->address) == 0)
+            return admin_fail("node %u has joined at %s, and %s. Start it, and the cluster goes "
+                              "on. If it is lost, start a new node with the number %u, and run "
+                              "`torc-admin node replace %u --with ADDRESS`",
+                              node->id, node->address, asked->reason, unused, node->id);
+    }
     if (reply == NULL || reply->storage.len != WIRE_ID_SIZE)
         return admin_fail("the node at %s %s. A new node needs `torc-shard format --dir DIR "
                           "--cluster %s --node %u`, and must run",
@@ -107,6 +115,9 @@ static int add(struct admin_order *order)
         return code;
     struct admin_goal goal = {.joiner = node.id, .steps = steps};
     bool is_new = cluster_map_find_node(&view->map, node.id) == NULL;
+    if (!is_new && cluster_map_find_node(&view->map, node.id)->state != CLUSTER_NODE_ACTIVE)
+        return admin_fail("node %u is drained; first run `torc-admin node drain %u --cancel`",
+                          node.id, node.id);
     fprintf(admin_order_out(order), "Node %u at %s %s the cluster%s.\n", node.id, node.address,
             is_new ? "joins" : "is in", order->flag ? "" : ", and gets its share of the replicas");
     code =
@@ -150,7 +161,8 @@ static void describe_replacement(const struct admin_order *order, uint32_t old,
     uint32_t count = 0, leaderless = 0;
     for (uint32_t g = 0; g < view->map.group_count; g++) {
         const struct cluster_map_group *group = &view->map.groups[g];
-        if (cluster_map_replica_on(group, old) == NULL)
+        const struct cluster_map_replica *replica = cluster_map_replica_on(group, old);
+        if (replica == NULL || replica->fate == CLUSTER_LEAVES)
             continue;
         count++;
         leaderless +=
@@ -165,6 +177,23 @@ static void describe_replacement(const struct admin_order *order, uint32_t old,
             admin_order_out(order),
             "WARNING: %u of these groups have no majority, and nothing is rebuilt without one\n",
             leaderless);
+}
+
+/* Returns a silent node that has the successor of one of the old node's replicas, or 0. */
+static uint32_t silent_heir(const struct admin_view *view, uint32_t old)
+{
+    for (uint32_t g = 0; g < view->map.group_count; g++) {
+        const struct cluster_map_group *group = &view->map.groups[g];
+        const struct cluster_map_replica *leaving = cluster_map_replica_on(group, old);
+        for (uint32_t i = 0;
+             leaving != NULL && leaving->fate == CLUSTER_LEAVES && i < group->replica_count; i++) {
+            const struct cluster_map_replica *other = &group->replicas[i];
+            if (other->fate == CLUSTER_STAYS && !other->voter &&
+                admin_view_node(view, other->node) == NULL)
+                return other->node;
+        }
+    }
+    return 0;
 }
 
 static int replace(struct admin_order *order)
@@ -185,10 +214,18 @@ static int replace(struct admin_order *order)
         return admin_fail(
             "node %s has left the cluster already; `torc-admin node add %s` adds the new one",
             order->arguments[0], node.address);
-    if (!is_new && !has_left && old->state != CLUSTER_NODE_REMOVED)
-        return admin_fail("node %u at %s is in the cluster already; `torc-admin node remove %u` "
-                          "moves the replicas of node %u to the others",
-                          node.id, node.address, old->id, old->id);
+    if (has_left)
+        return admin_order_finish(order, &goal, "The old node had left already.");
+    if (!is_new && old->state != CLUSTER_NODE_REMOVED)
+        return admin_fail("node %u at %s is in the cluster already; `torc-admin node remove %u%s` "
+                          "moves the replicas of node %u to the nodes that have the fewest",
+                          node.id, node.address, old->id,
+                          admin_view_node(view, old->id) == NULL ? " --dead" : "", old->id);
+    uint32_t heir = silent_heir(view, old->id);
+    if (is_new && heir != 0)
+        return admin_fail("the replicas of node %u already go to node %u, which does not answer. "
+                          "Start it, or run `torc-admin node replace %u --with %s`",
+                          old->id, heir, heir, node.address);
     if (is_new) {
         describe_replacement(order, old->id, &node);
         code = add_to_map(order, &node, old->id);

@@ -32,10 +32,15 @@ static int check_room(const struct cluster_map *map, uint32_t node, uint32_t *re
             wanted += group->replicas[i].fate != CLUSTER_LEAVES;
         *ret_replicas += cluster_map_replica_on(group, node) != NULL;
         if (wanted > others && cluster_map_replica_on(group, node) != NULL)
-            return admin_fail("group %u needs %u nodes, and only %u would be left, so nothing was "
-                              "changed. First add one with `torc-admin node add ADDRESS`, or use "
-                              "`torc-admin node replace %u --with ADDRESS`",
-                              group->id, wanted, others, node);
+            return admin_fail(
+                "group %u needs %u nodes, and only %u would be left, so nothing was changed. First "
+                "add one with `torc-admin node add ADDRESS`%s, or use `torc-admin node replace %u "
+                "--with ADDRESS`",
+                group->id, wanted, others,
+                others + 1 < map->node_count
+                    ? ", or keep a drained one with `torc-admin node drain ID --cancel`"
+                    : "",
+                node);
     }
     return 0;
 }
@@ -99,7 +104,7 @@ int admin_node_drain_main(int argc, char **argv)
 static int remove_node(struct admin_order *order)
 {
     static const char result[] =
-        "The node has left. Stop it, and take it out of the routers' seeds.";
+        "The node has left. Stop it if it runs, and take it out of the routers' seeds.";
     if (admin_view_names_former_node(&order->view, order->arguments[0]))
         return admin_order_finish(order, &(struct admin_goal){0}, result);
     const struct cluster_map_node *node = admin_view_named_node(&order->view, order->arguments[0]);

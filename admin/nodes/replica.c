@@ -30,6 +30,10 @@ static int replace(struct admin_order *order)
         return admin_refuse(
             "group %u has no replica on node %u; `torc-admin replica list` shows where it has",
             group->id, from->id);
+    if (there != NULL && there != old && there->fate != CLUSTER_LEAVES &&
+        old->fate != CLUSTER_LEAVES)
+        return admin_fail("node %u has a replica of group %u already; choose another one with --to",
+                          to->id, group->id);
     if (view->liveness[to - view->map.nodes] != CLUSTER_ALIVE)
         return admin_fail(
             "node %u does not answer, or its disk is full; choose another one with --to", to->id);

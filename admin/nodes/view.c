@@ -32,9 +32,18 @@ int admin_view_open(struct admin_view *view, const struct admin_target_options *
 {
     memset(view, 0, sizeof(*view));
     cluster_map_init(&view->map, base_allocator_system());
-    int code = admin_look(where, &view->target, &view->status);
+    int code = admin_target_find(where, &view->target);
     if (code != 0)
         return code;
+    admin_status_discover(&view->target, &view->status);
+    if (view->status.map ==
+        NULL) { /* This waits longer for silent nodes, and says what is wrong. */
+        admin_status_free(&view->status);
+        code = admin_look(where, &view->target, &view->status);
+    }
+    if (code != 0)
+        return code;
+    view->target.cluster = view->status.cluster;
     take_status(view);
     return view->map.version == 0;
 }

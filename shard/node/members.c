@@ -129,7 +129,10 @@ uint64_t node_members_turn(struct shard_node *node)
     if (reports != NULL)
         send_reports(node, reports);
     base_free(node->allocator, reports, sizeof(*reports));
-    node->members_at_ms =
-        node_next_tick(node, node->members_change ? BUSY_INTERVAL_MS : IDLE_INTERVAL_MS);
+    /* The first try only wakes a resting group. The next must come before it rests again. */
+    uint32_t busy_ms = node->config.timing.election_timeout_ms / 2;
+    if (busy_ms > BUSY_INTERVAL_MS)
+        busy_ms = BUSY_INTERVAL_MS;
+    node->members_at_ms = node_next_tick(node, node->members_change ? busy_ms : IDLE_INTERVAL_MS);
     return node->members_at_ms;
 }

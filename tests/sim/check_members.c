@@ -60,6 +60,17 @@ void check_members(struct sim *sim, const struct sim_host *host, uint32_t group,
                  host->id, (unsigned long long)info->chosen);
 }
 
+void check_rounds(struct sim *sim, struct sim_host *host, uint32_t group,
+                  const struct consensus_info *info)
+{
+    if (info->round_max < host->own_rounds[group])
+        sim_fail(sim, "ballots",
+                 "group %u: the new replica on node %u may use a ballot of the old one again",
+                 group, host->id);
+    if (info->role == CONSENSUS_LEADER)
+        host->own_rounds[group] = info->ballot.round;
+}
+
 bool check_is_member(struct sim *sim, uint32_t group, uint64_t replica)
 {
     return consensus_members_find(ledger_chosen_members(sim->ledger, group, UINT64_MAX), replica) !=

@@ -223,6 +223,9 @@ void check_change_logged(struct sim *sim, const struct sim_host *host,
 void check_members(struct sim *sim, const struct sim_host *host, uint32_t group,
                    const struct consensus_info *info);
 bool check_is_member(struct sim *sim, uint32_t group, uint64_t replica);
+/* A ballot names a node and its life, so a successor in the same life must go on with higher rounds. */
+void check_rounds(struct sim *sim, struct sim_host *host, uint32_t group,
+                  const struct consensus_info *info);
 void check_floors(struct sim *sim, const struct sim_host *host, uint32_t group,
                   const struct consensus_message *message);
 void check_trimmed(struct sim *sim, const struct sim_host *host, uint32_t group, uint64_t slot);

@@ -134,7 +134,7 @@ enum sim_need {
     SIM_REPAIR_DEATHS_LIST(X, learning, true)                                                      \
     SIM_REPAIR_DEATHS_LIST(X, promoted, true)                                                      \
     SIM_REPAIR_DEATHS_LIST(X, removed, true)                                                       \
-    SIM_REPAIR_DEATHS_LIST(X, marking, SIM_BATCH)                                                  \
+    SIM_REPAIR_DEATHS_LIST(X, marking, SIM_FREE)                                                   \
     SIM_REPAIR_DEATHS_LIST(X, clearing, SIM_BATCH)                                                 \
     SIM_REPAIR_DEATHS_LIST(X, pulling, true)                                                       \
     SIM_REPAIR_DEATHS_LIST(X, flushing, true)                                                      \

@@ -185,6 +185,8 @@ bool repairs_note_steps(struct sim *sim, struct sim_host *host)
                              : STEP_NONE;
         enum snapshot_stage stage =
             info.installing ? shard_node_install_stage(host->node, g) : SNAPSHOT_NO_STAGE;
+        if (info.role != 0)
+            check_rounds(sim, host, g, &info);
         if (stage != host->stages[g])
             check_snapshot_stage(sim, host, g, stage);
         has_stepped |= stage != host->stages[g] || (step != host->steps[g] && sim_chance(sim, 300));
@@ -198,7 +200,10 @@ bool repairs_note_steps(struct sim *sim, struct sim_host *host)
 void repairs_crash_at_step(struct sim *sim, struct sim_host *host)
 {
     struct sim_host *victim = sim_chance(sim, 700) ? host : fault_some_host(sim);
-    if (sim_chance(sim, CRASH_PER_MILLE) && may_crash(sim, victim))
+    bool marks = false; /* This stage outlasts a turn only if the store is busy, which is rare. */
+    for (uint32_t g = 0; g <= sim->group_last; g++)
+        marks |= host->stages[g] == SNAPSHOT_MARKING;
+    if (sim_chance(sim, marks ? 700 : CRASH_PER_MILLE) && may_crash(sim, victim))
         (void)fault_crash(sim, victim, sim_has(sim, SIM_FAULT_power) && sim_chance(sim, 500));
 }
 
@@ -225,6 +230,7 @@ void repairs_note_death(struct sim *sim, struct sim_host *host)
             if (other->stages[g] != SNAPSHOT_NO_STAGE && (other == host || leads))
                 ++*by_stage[other->stages[g]][other != host];
         }
+        host->own_rounds[g] = 0;
         host->steps[g] = STEP_NONE;
         host->stages[g] = SNAPSHOT_NO_STAGE;
     }

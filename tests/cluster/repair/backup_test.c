@@ -105,6 +105,11 @@ static void take_backups(struct cluster *cluster, long acknowledged[BACKUPS])
           cluster->port, LARGE_SIZE - 1);
     for (size_t i = 0; i <= PAYERS; i++)
         CLUSTER_CHECK(pthread_create(&threads[i], NULL, i == 0 ? write_chain : pay, NULL) == 0);
+    for (int i = 0; i < 4;
+         i++) /* So many would use up the views of a node, if they left theirs behind. */
+        shell(SHELL_ANY, "timeout -s INT 0.3 '%s' backup '%s/0' --rate 1 --dir '%s'",
+              cluster_admin_binary(), cluster->scratch, cluster->dir);
+    shell(0, "rm -rf '%s/0'", cluster->scratch);
     shell_admin(0, "shard add --yes");
     cluster_wait(all_keys_exist, NULL, 30000, "the clients have written all keys");
     shell_admin(0, "rebalance --yes --detach --throttle off --weight 4=4");

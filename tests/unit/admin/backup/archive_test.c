@@ -47,6 +47,9 @@ Test(admin_archive, any_change_is_found)
 {
     write_archive(5);
     int fd = open_keys();
+    manifest.taken[0] = '2';
+    cr_assert_not(is_whole());
+    manifest.taken[0] = '\0';
     for (off_t at = 0; at < (off_t)manifest.bytes; at++) {
         uint8_t byte;
         cr_assert(pread(fd, &byte, 1, at) == 1 && pwrite(fd, &(uint8_t){byte ^ 1}, 1, at) == 1);

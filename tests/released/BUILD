@@ -19,5 +19,12 @@ load("//tests/cluster:defs.bzl", "torc_cluster_test")
         "20d0a18",
         "8134d34",
         "c16b9f9",
+        "6d3fbb0",
     ]
 ]
+
+filegroup(
+    name = "backups",
+    srcs = glob(["backup-*/*"]),
+    visibility = ["//tests:__subpackages__"],
+)

@@ -239,6 +239,7 @@ torc_unit_test(
 
 torc_unit_test(
     name = "backup/archive_test",
+    data = ["//tests/released:backups"],
     deps = [
         "//admin/backup",
         "//tests/lib:scratch",

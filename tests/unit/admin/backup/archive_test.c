@@ -74,3 +74,24 @@ Test(admin_archive, blocks_are_chained)
     close(fd);
     scratch_remove(dir);
 }
+
+static bool take_released(void *context, const struct admin_record *record)
+{
+    bool expires = base_bytes_equal(record->key, base_bytes_text("later"));
+    const char *value = expires                                                      ? "x"
+                        : base_bytes_equal(record->key, base_bytes_text("greeting")) ? "hello"
+                                                                                     : "";
+    ++*(int *)context;
+    return base_bytes_equal(record->value, base_bytes_text(value)) &&
+           record->expiry_ms == (expires ? 4102444800123 : 0);
+}
+
+/* Every later version has to read this backup. */
+Test(admin_archive, the_first_format_stays_readable)
+{
+    static const char released[] = "tests/released/backup-1";
+    int count = 0;
+    cr_assert(admin_archive_manifest(released, &manifest) &&
+              admin_archive_read(released, &manifest, "reading", take_released, &count));
+    cr_assert_eq(count, 3);
+}

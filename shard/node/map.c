@@ -136,6 +136,8 @@ void node_read_map_hint(struct shard_node *node)
     /* Ignore a stored map that does not decode. It cannot be from a newer version: such data has a
      * higher level, and this version refuses to open it. */
     if (cluster_map_decode(hint.bytes, &node->map) == TORC_OK) {
+        /* The mark came before the map, unless the disk has lost what it called synced. */
+        (void)node_level_raise(node, node->map.feature_level);
         node->nodes_version = node->map.version;
         read_birth(node);
         rebuild_peers(node);

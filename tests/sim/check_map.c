@@ -30,7 +30,9 @@ void check_node_map(struct sim *sim, struct sim_host *host)
     if (map->version < host->map_version)
         sim_fail(sim, "map", "node %u goes back from map %llu to map %llu", host->id,
                  (unsigned long long)host->map_version, (unsigned long long)map->version);
-    if (map->feature_level > host->superblock.feature_level)
+    /* A disk that lied may have lost the mark, and kept the stored map with which the node starts. */
+    bool may_lack_mark = host->map_version == 0 && host->log_harmed;
+    if (map->feature_level > host->superblock.feature_level && !may_lack_mark)
         sim_fail(sim, "map", "node %u takes a map of level %u, and its data is marked with %u",
                  host->id, map->feature_level, host->superblock.feature_level);
     host->map_version = map->version;

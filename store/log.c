@@ -295,6 +295,15 @@ bool store_log_range(const struct store_log *log, uint32_t group_number, uint64_
     return true;
 }
 
+uint64_t store_log_unbroken_from(const struct store_log *log, uint32_t group_number, uint64_t last)
+{
+    const struct store_log_group *group = store_log_index_find(&log->index, group_number);
+    uint64_t first = last + 1;
+    for (size_t i = group == NULL ? 0 : group->count; i-- > 0;)
+        first -= group->entries[group->first + i].slot == first - 1;
+    return first;
+}
+
 /* --- Position, statistics, check --- */
 
 bool store_log_position_is_saved(const struct store_log *log)

@@ -145,6 +145,9 @@ enum torc_status store_log_read(struct store_log *log, uint32_t group, uint64_t 
  * missing. Returns false if there are none. */
 bool store_log_range(const struct store_log *log, uint32_t group, uint64_t *ret_first,
                      uint64_t *ret_last);
+/* The lowest slot from which all slots up to `last` can be read; last + 1 if that one cannot. After an open,
+ * trimmed entries whose segments still exist are back, and there may be gaps between them. */
+uint64_t store_log_unbroken_from(const struct store_log *log, uint32_t group, uint64_t last);
 
 /*
  * Drops the group's entries up to `slot`. The flushed state must have them. Segments without needed

@@ -218,7 +218,7 @@ run_tier harness plain "$both" harness
 ((long == 0)) || run_tier threads tsan "$both" tsan
 in_base asan shutdown >/dev/null 2>&1 || true # The next tests need its memory.
 ((long == 0)) || in_base tsan shutdown >/dev/null 2>&1 || true
-run_tier process plain 1 process
+run_tier process plain 3 process # Most of them have the tag `exclusive`, and run alone.
 [[ -z ${CI:-} ]] || bazel shutdown
 
 if ((${#failures[@]} > 0)); then

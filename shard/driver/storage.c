@@ -177,10 +177,10 @@ static uint64_t visit_flushed(void *context, uint32_t group)
 static void note_loadable(struct host_storage *storage)
 {
     for (size_t i = 0; i < shard_recovery_count(storage->recovery); i++) {
-        uint32_t group = shard_recovery_at(storage->recovery, i)->group;
-        uint64_t first, last;
-        if (store_log_range(storage->log, group, &first, &last))
-            shard_recovery_loadable(storage->recovery, group, first);
+        const struct shard_recovered *replica = shard_recovery_at(storage->recovery, i);
+        shard_recovery_loadable(
+            storage->recovery, replica->group,
+            store_log_unbroken_from(storage->log, replica->group, replica->flushed));
     }
 }
 

@@ -201,7 +201,8 @@ void node_take_map(struct shard_node *node, const struct cluster_map *map)
     cluster_map_copy(&node->map, map);
     node->map.birth = birth;
     rebuild_peers(node);
-    if (nodes_change && !is_welcomed(node) && node->config.recovered_batch > 0)
+    if (nodes_change && !is_welcomed(node) && !node->has_taken_part &&
+        node->config.recovered_batch > 0)
         node_greet(node); /* Peers know whether this log is complete. */
     write_map_hint(node, nodes_change);
     node->place_at_ms = node->now_ms;

@@ -193,6 +193,8 @@ struct shard_node {
     size_t replica_count, replicas_capacity;
 
     bool greeting;
+    bool
+        has_taken_part; /* A replica has heard a peer. A greeting would come too late, and only stop it. */
     uint64_t greeting_until_ms, greet_at_ms;
     uint64_t place_at_ms, trim_at_ms, map_at_ms;
     uint64_t publish_at_ms; /* 0: the map knows everything that groups here own. */

@@ -84,6 +84,7 @@ static void receive_group_message(struct shard_node *node, const struct node_pee
     }
     struct consensus_event event = {
         .type = CONSENSUS_RECEIVE, .now_ms = node->now_ms, .u.receive = message};
+    node->has_taken_part = true;
     if (shard_group_step(replica->consensus, &event) == TORC_MALFORMED)
         node->counters.refused_malformed++;
     replica->dirty = true;

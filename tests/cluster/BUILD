@@ -3,6 +3,7 @@ load("//tests/cluster:defs.bzl", "torc_cluster_test")
 
 torc_cluster_test(
     name = "dev_test",
+    alone = False,
     deps = [
         "//base:jansson",
         "//tests/lib:scratch",
@@ -149,6 +150,7 @@ torc_cluster_test(
 
 torc_cluster_test(
     name = "directory_test",
+    alone = False,
     deps = ["//tests/cluster/lib:workload"],
 )
 

@@ -8,15 +8,18 @@ CLUSTER_BINARIES = [
     "//shard/driver:torc-shard",
 ]
 
-def torc_cluster_test(name, srcs = None, deps = [], data = [], size = "medium", tags = [], args = []):
-    """A program that starts clusters through //tests/cluster/lib; one at a time."""
+def torc_cluster_test(name, srcs = None, deps = [], data = [], size = "medium", tags = [], args = [], alone = True):
+    """A program that starts clusters through //tests/cluster/lib.
+
+    It runs alone, unless it mostly waits and measures no time.
+    """
     torc_program_test(
         name = name,
         srcs = srcs,
         args = args,
         data = CLUSTER_BINARIES + data,
         size = size,
-        tags = ["process", "exclusive"] + tags,
+        tags = ["process"] + (["exclusive"] if alone else []) + tags,
         deps = deps + [
             "//tests/cluster/lib:client",
             "//tests/cluster/lib:cluster",

@@ -64,10 +64,10 @@ static enum torc_status open_log(struct sim *sim, struct sim_host *host,
 static void note_loadable(struct sim_host *host)
 {
     for (size_t i = 0; i < shard_recovery_count(host->recovery); i++) {
-        uint32_t group = shard_recovery_at(host->recovery, i)->group;
-        uint64_t first, last;
-        if (store_log_range(host->log, group, &first, &last))
-            shard_recovery_loadable(host->recovery, group, first);
+        const struct shard_recovered *replica = shard_recovery_at(host->recovery, i);
+        shard_recovery_loadable(
+            host->recovery, replica->group,
+            store_log_unbroken_from(host->log, replica->group, replica->flushed));
     }
 }
 

@@ -16,16 +16,19 @@ cc_library(
 
 torc_cluster_test(
     name = "init_test",
+    alone = False,
     deps = [":operator"],
 )
 
 torc_cluster_test(
     name = "lost_node_test",
+    alone = False,
     deps = [":operator"],
 )
 
 torc_cluster_test(
     name = "renew_test",
+    alone = False,
     deps = [
         ":operator",
         "//admin:cluster",
@@ -36,5 +39,6 @@ torc_cluster_test(
 
 torc_cluster_test(
     name = "two_clusters_test",
+    alone = False,
     deps = [":operator"],
 )

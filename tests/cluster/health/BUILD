@@ -4,11 +4,13 @@ load("//tests/cluster:defs.bzl", "torc_cluster_test")
 # Tests of the reports that an operator gets while something is wrong.
 torc_cluster_test(
     name = "status_test",
+    alone = False,
     deps = ["//base:jansson"],
 )
 
 torc_cluster_test(
     name = "state_damage_test",
+    alone = False,
     deps = ["//base:jansson"],
 )
 

@@ -271,6 +271,20 @@ static bool port_free(uint16_t port)
     return free;
 }
 
+/* Keeps other tests away from a port until this one ends, also while its cluster is down. The claim is the
+ * UDP port of the same number. */
+static bool port_claim(uint16_t port)
+{
+    struct sockaddr_in address = {
+        .sin_family = AF_INET, .sin_port = htons(port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    CLUSTER_CHECK(fd >= 0);
+    if (port_free(port) && bind(fd, (const struct sockaddr *)&address, sizeof(address)) == 0)
+        return true;
+    close(fd);
+    return false;
+}
+
 /*
  * Returns the first of nodes + 1 free ports in a row: one for the router, and one for each node.
  * The port before them is free too, for tests that need it. All of them are below the range of
@@ -283,7 +297,7 @@ static uint16_t ports_find(uint32_t nodes)
     for (uint32_t tried = 0; tried < span; tried++) {
         uint16_t port = (uint16_t)(PORT_FIRST + (first + tried) % span);
         uint32_t free_count = 0;
-        while (free_count <= nodes + 1 && port_free((uint16_t)(port - 1 + free_count)))
+        while (free_count <= nodes + 1 && port_claim((uint16_t)(port - 1 + free_count)))
             free_count++;
         if (free_count > nodes + 1)
             return port;

@@ -46,6 +46,7 @@ torc_cluster_test(
 
 torc_cluster_test(
     name = "commands_test",
+    alone = False,
     deps = [":support"],
 )
 

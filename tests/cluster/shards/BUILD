@@ -3,6 +3,7 @@ load("//tests/cluster:defs.bzl", "torc_cluster_test")
 
 torc_unit_test(
     name = "place_test",
+    alone = False,
     deps = [
         "//admin:cluster",
         "//tests/lib:mock_cluster",
@@ -11,6 +12,7 @@ torc_unit_test(
 
 torc_cluster_test(
     name = "shard_test",
+    alone = False,
     deps = [
         "//admin:cluster",
         "//base:jansson",
@@ -21,6 +23,7 @@ torc_cluster_test(
 
 torc_cluster_test(
     name = "removal_test",
+    alone = False,
     deps = [
         "//base:jansson",
         "//tests/cluster/lib:workload",

@@ -3,7 +3,6 @@ load("//tests/cluster:defs.bzl", "torc_cluster_test")
 
 torc_unit_test(
     name = "place_test",
-    alone = False,
     deps = [
         "//admin:cluster",
         "//tests/lib:mock_cluster",

@@ -146,7 +146,7 @@ TEST_BODY(supervisor, says_what_ended_and_restarts_on_demand, set_up, tear_down)
     cr_assert(alive(0));
     cr_assert_neq(pid_of(0), before);
     expect_ask("restart s9", "there is no process s9; `torc-admin dev ps` lists them");
-    expect_ask("explode", "the supervisor knows only 'restart ID' and 'down'");
+    expect_ask("explode", "the supervisor knows only 'stop ID', 'restart ID' and 'down'");
     expect_ask("down", "ok");
     waitpid(pid, NULL, 0);
 }

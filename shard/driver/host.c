@@ -67,6 +67,10 @@ struct host {
     uint32_t map_nodes, map_groups; /* In the map that was logged last. */
     struct shard_processors processors;
     struct shard_clock_watch clocks;
+    struct host_gap {
+        uint32_t node; /* Its clock shows the gap. */
+        uint64_t noticed_ms, missed_ms;
+    } gap;
     uint64_t clock_log_at_ms; /* The next line about a clock may be logged then. */
     int exit_code;
 };
@@ -198,6 +202,11 @@ static void watch_clocks(struct host *host, uint32_t node, uint64_t wall_ms, uin
     if (missed_ms == 0)
         return;
     shard_node_clock_stood(host->node, now);
+    /* Pulses that waited during the pause show one gap in many small steps. */
+    if (now - host->gap.noticed_ms > HOST_CLOCK_LOG_MS)
+        host->gap = (struct host_gap){.node = node, .noticed_ms = now};
+    if (host->gap.node == node)
+        missed_ms = host->gap.missed_ms += missed_ms;
     /* A short gap may also be a message that travelled faster than all before it. */
     if (missed_ms < HOST_CLOCK_LOG_MS || now < host->clock_log_at_ms)
         return;

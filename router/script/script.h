@@ -1,0 +1,98 @@
+/*
+ * router/script/script -- compiles and runs Lua scripts, with the sandbox, libraries, conversions
+ * and errors of Redis.
+ *
+ * This folder knows no command, key or data type. A run stops when its script calls a command, and
+ * goes on when the caller has the reply, in Redis's protocol. It also stops after each slice of
+ * work, so the caller can serve other clients. Any number of runs may be stopped at once.
+ *
+ * Deterministic: the same script, arguments and replies give the same steps. Single-threaded.
+ * Arguments are borrowed for the call, unless a comment says otherwise.
+ */
+#ifndef TORC_ROUTER_SCRIPT_SCRIPT_H
+#define TORC_ROUTER_SCRIPT_SCRIPT_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "base/alloc.h"
+#include "base/bytes.h"
+#include "router/buffer.h"
+
+struct router_scripts;    /* Opaque: the interpreter, and the cache of compiled scripts. */
+struct router_script;     /* Opaque: one compiled script. */
+struct router_script_run; /* Opaque. */
+
+enum { ROUTER_SCRIPT_SHA_SIZE = 40 };
+
+struct router_scripts_config {
+    size_t memory_max; /* Bytes that all runs may use together. */
+    /* Bytes of cached scripts past which the least recently used ones are dropped. */
+    size_t cache_size_max;
+};
+
+/* Borrows `allocator` for its life. The interpreter starts with the first script. */
+struct router_scripts *router_scripts_new(const struct base_allocator *allocator,
+                                          const struct router_scripts_config *config);
+/* All runs must be freed, and all scripts released. NULL is a no-op. */
+void router_scripts_free(struct router_scripts *scripts);
+
+/* ---- The cache ---- */
+
+/* Compiles and caches a script, unless it is cached. The caller releases it. NULL: it does not
+ * compile, and Redis's error was appended to `error`, without line end ("ERR ..."). */
+struct router_script *router_scripts_load(struct router_scripts *scripts, struct base_bytes text,
+                                          struct router_buffer *error);
+/* Finds a script by its SHA-1, in any case. The caller releases it. NULL: it is not cached. */
+struct router_script *router_scripts_find(struct router_scripts *scripts, struct base_bytes sha);
+/* Empties the cache. Scripts that are not released yet can still run. */
+void router_scripts_flush(struct router_scripts *scripts);
+size_t router_scripts_count(const struct router_scripts *scripts);
+size_t router_scripts_memory(const struct router_scripts *scripts); /* Bytes, for INFO. */
+
+void router_script_release(struct router_script *script); /* NULL is a no-op. */
+/* In lower case. Valid as long as the script. */
+struct base_bytes router_script_sha(const struct router_script *script);
+
+/* What a first line such as "#!lua flags=no-writes" declares. */
+enum router_script_access {
+    ROUTER_SCRIPT_UNDECLARED, /* There is no such line. */
+    ROUTER_SCRIPT_WRITES,
+    ROUTER_SCRIPT_NO_WRITES,
+};
+enum router_script_access router_script_access(const struct router_script *script);
+
+/* ---- Runs ---- */
+
+struct router_script_input {
+    const struct base_bytes *words; /* KEYS, then ARGV. Borrowed for the life of the run. */
+    size_t key_count, word_count;
+    unsigned protocol; /* Of the script's own reply: 2 or 3. */
+};
+
+enum router_script_state {
+    ROUTER_SCRIPT_CALLS = 1, /* It waits for the reply to a command. */
+    ROUTER_SCRIPT_YIELDS,    /* It has used up a slice: some 100 microseconds of work. */
+    ROUTER_SCRIPT_ENDED,     /* It has returned, or raised an error. Its commands count. */
+    ROUTER_SCRIPT_FAILED,    /* It has broken a limit. Its commands must take no effect. */
+};
+
+/* What the pointers point to is valid until the next call for this run. */
+struct router_script_step {
+    enum router_script_state state;
+    const struct base_bytes *args; /* CALLS: the command, at least one word. */
+    size_t arg_count;
+    unsigned protocol;       /* CALLS: the protocol that the reply must have (redis.setresp). */
+    struct base_bytes reply; /* ENDED, FAILED: one complete reply for the client. */
+};
+
+/* Borrows the script for the life of the run. Runs nothing yet. */
+struct router_script_run *router_script_run_new(struct router_script *script,
+                                                const struct router_script_input *input);
+/* Runs to the next stop. `reply`: after CALLS one complete reply, which may be an error; else empty. */
+struct router_script_step router_script_run_step(struct router_script_run *run,
+                                                 struct base_bytes reply);
+/* Frees a run in any state. No further code of the script runs. NULL is a no-op. */
+void router_script_run_free(struct router_script_run *run);
+
+#endif /* TORC_ROUTER_SCRIPT_SCRIPT_H */

@@ -133,7 +133,29 @@
     X(MEMBERS_OF_OLD_MAP, "a leader changes the members by an outdated map")                       \
     X(MEMBERS_FROM_BIRTH, "a new replica takes the members in the map for the first ones")         \
     X(MEMBER_DELETED_EARLY, "a node deletes a replica that its group has not removed")             \
-    X(SUCCESSOR_ON_OLD_ROWS, "a successor is built before the deletion of old rows is flushed")
+    X(SUCCESSOR_ON_OLD_ROWS, "a successor is built before the deletion of old rows is flushed")    \
+    X(SWAP_NOT_MOVED, "a group ignores the table of databases in a vnode that it gets")            \
+    X(SWAP_LOCKS_NOTHING, "requests run while a swap of databases is prepared")                    \
+    X(SWAP_BETWEEN_PARTS, "a transaction commits with parts from before and after a swap")         \
+    X(RESERVED_FOR_EVER, "a reservation does not end by itself")                                   \
+    X(WALK_PASSES_PREPARED, "a walk does not wait for transactions that were prepared")            \
+    X(READ_UNCONFIRMED, "a read over several groups ends after its first round")                   \
+    X(READ_CONFIRMS_ONE_GROUP, "a read over several groups compares only the first one")           \
+    X(COMMIT_CHECKS_WRITTEN_ONLY, "a script's commit checks only the keys that it writes")         \
+    X(COMMIT_SKIPS_ABSENT, "a script's commit does not check keys that were absent")               \
+    X(COMMIT_SKIPS_DELETES, "a script's commit lacks its deletions")                               \
+    X(COMMIT_LOSES_EXPIRY, "a script's commit writes values without their expiries")               \
+    X(READ_ONLY_UNCHECKED, "a script that only reads does not check its keys again")               \
+    X(OWN_WRITE_UNSEEN, "a script does not see that it has deleted a key")                         \
+    X(RERUN_KEEPS_REPLY, "a script that runs again keeps the reply of its first run")              \
+    X(RERUN_AFTER_UNKNOWN, "transactions run again after an unknown outcome")                      \
+    X(WATCH_UNCHECKED, "an EXEC that nodes run does not check the watched keys")                   \
+    X(WATCH_IGNORES_BATCH, "an EXEC misses writes of earlier transactions of its batch")           \
+    X(WATCH_NOT_COMMITTED, "an EXEC that the router runs does not commit on its watched keys")     \
+    X(WATCH_ABSENT_BY_STATE, "a watched key may be written and deleted again")                     \
+    X(CONNECTION_UNCLAIMED, "transactions of one connection run side by side")                     \
+    X(SEVERAL_KEYS_ONE_BY_ONE, "MSET, MGET and DEL take effect key by key")                        \
+    X(DATABASE_IGNORED, "commands in a transaction use database 0")
 
 enum torc_mutant {
     TORC_MUTANT_NONE = 0,

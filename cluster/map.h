@@ -35,6 +35,8 @@ enum {
     CLUSTER_UNASKED_MAX = 4096, /* Groups in `unasked`. */
     /* From this one on, replicas install snapshots, and members and nodes change. */
     CLUSTER_LEVEL_MEMBERS = 4,
+    /* From this one on, requests may use databases and reservations (wire_request_is_extended). */
+    CLUSTER_LEVEL_DATABASES = 5,
     CLUSTER_FORMER_NODES_MAX = 65536,
 };
 

@@ -1,6 +1,7 @@
 #include "ring/token.h"
 
 #include "base/hash.h"
+#include "base/key.h"
 
 struct base_bytes ring_tag(struct base_bytes key)
 {
@@ -20,6 +21,12 @@ struct base_bytes ring_tag(struct base_bytes key)
 uint64_t ring_token(struct base_bytes key, unsigned vnode_bits)
 {
     TORC_ASSERT(vnode_bits <= RING_VNODE_BITS_MAX);
+    if (base_key_is_marked(key)) {
+        struct base_key read = base_key_read(key);
+        if (read.kind == BASE_KEY_TABLE)
+            return base_key_table_token(key);
+        key = read.name;
+    }
     uint64_t position = base_hash(key);
     struct base_bytes tag = ring_tag(key);
     if (tag.size == key.size)

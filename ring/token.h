@@ -7,7 +7,8 @@
  *   top vnode_bits bits   from the XXH3-64 of the key's hash tag, or of the key if it has no tag
  *   all other bits        from the XXH3-64 of the whole key
  *
- * So keys with the same tag share a vnode, and still have different tokens.
+ * So keys with the same tag share a vnode, and still have different tokens. Only the name of a key
+ * counts (base/key.h): it has the same token in all databases, so a swap of databases moves no row.
  */
 #ifndef TORC_RING_TOKEN_H
 #define TORC_RING_TOKEN_H

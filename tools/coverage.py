@@ -17,7 +17,7 @@ import tempfile
 from collections.abc import Iterator
 from typing import Any
 
-MODULES = ["base", "ring", "paxos", "store", "txn", "move", "cluster", "shard", "router", "wire"]
+MODULES = ["base", "ring", "paxos", "store", "txn", "move", "value", "cluster", "shard", "router", "wire"]
 LEFT_OUT = ("TORC_ASSERT", "TORC_MUTANT", "PAXOS_MUTANT")
 PARTS = ("sim", "unit", "both")
 

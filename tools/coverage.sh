@@ -7,7 +7,7 @@ set -euo pipefail
 # shellcheck source=tools/lib.sh
 source tools/lib.sh
 
-modules=(base ring paxos store txn move shard router wire)
+modules=(base ring paxos store txn move value shard router wire)
 seeds=100
 report=()
 while (($# > 0)); do

@@ -23,6 +23,7 @@ package_group(
         "//router/...",
         "//shard/...",
         "//tests/...",
+        "//value",
     ],
 )
 

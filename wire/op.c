@@ -1,6 +1,7 @@
 #include "wire/op.h"
 
 #include "base/assert.h"
+#include "base/key.h"
 #include "wire/cover.h"
 
 /* ---- Valid fields of each operation ---- */
@@ -14,6 +15,7 @@ enum {
     MODE_NONE = 1 << WIRE_EXPIRY_NONE,
     MODE_TIMED = 1 << WIRE_EXPIRY_RELATIVE | 1 << WIRE_EXPIRY_ABSOLUTE,
     MODE_ANY = MODE_NONE | MODE_TIMED | 1 << WIRE_EXPIRY_KEEP,
+    FLAGS_WALK = WIRE_OP_COVER | WIRE_OP_ALL_DATABASES,
 };
 
 /* Each operation has exactly one valid encoding: every field that it does not use must be 0. */
@@ -43,9 +45,12 @@ static const struct op_shape shapes[] = {
     [WIRE_OP_EXPIRE] = {BIT_ALWAYS | BIT_EXPIRY, MODE_TIMED, WIRE_OP_RETURN_OLD, .key = true},
     [WIRE_OP_PERSIST] = {BIT_ALWAYS, MODE_NONE, WIRE_OP_RETURN_OLD, .key = true},
     [WIRE_OP_CHECK] = {BIT_STATE, MODE_NONE, .key = true},
-    [WIRE_OP_SCAN] = {BIT_ALWAYS, MODE_NONE, WIRE_OP_COVER, .a = true, .b = true, .alone = true},
-    [WIRE_OP_COUNT] = {BIT_ALWAYS, MODE_NONE, WIRE_OP_COVER, .a = true, .b = true, .alone = true},
-    [WIRE_OP_CLEAR] = {BIT_ALWAYS, MODE_NONE, WIRE_OP_COVER, .a = true, .b = true, .alone = true},
+    [WIRE_OP_SCAN] = {BIT_ALWAYS, MODE_NONE, FLAGS_WALK, .value = true, .a = true, .b = true,
+                      .alone = true},
+    [WIRE_OP_COUNT] = {BIT_ALWAYS, MODE_NONE, FLAGS_WALK | WIRE_OP_LIST_DATABASES, .value = true,
+                       .a = true, .b = true, .alone = true},
+    [WIRE_OP_CLEAR] = {BIT_ALWAYS, MODE_NONE, FLAGS_WALK, .value = true, .a = true, .b = true,
+                       .alone = true},
     [WIRE_OP_GENESIS] = {BIT_ALWAYS, MODE_NONE, .value = true, .leader = true},
     [WIRE_OP_TICK] = {BIT_ALWAYS, MODE_NONE, .leader = true},
     [WIRE_OP_REMOVE_EXPIRED] = {BIT_ALWAYS, MODE_NONE, .value = true, .leader = true},
@@ -63,6 +68,8 @@ static const struct op_shape shapes[] = {
     [WIRE_OP_TXN_FORGET] = {BIT_ALWAYS, MODE_NONE, .value = true, .leader = true},
     [WIRE_OP_MOVE] = {BIT_ALWAYS, MODE_NONE, .value = true, .leader = true},
     [WIRE_OP_CLOSE] = {BIT_ALWAYS, MODE_NONE, .leader = true},
+    [WIRE_OP_RESERVE] = {BIT_ALWAYS, MODE_NONE, .key = true, .b = true},
+    [WIRE_OP_SWAP] = {BIT_ALWAYS, MODE_NONE, .key = true, .a = true, .b = true},
 };
 
 bool wire_op_writes(enum wire_op_type type)
@@ -123,7 +130,10 @@ static bool op_fits(const struct wire_op *op)
     bool timed = (MODE_TIMED >> op->expiry_mode & 1) != 0;
     if (!shape->b && !timed && op->b != 0)
         return false;
-    if (shape->alone && op->b == 0)
+    if (shape->alone && (op->b == 0 || op->value.size > 1))
+        return false;
+    if (op->type == WIRE_OP_SWAP && (op->a >= BASE_DATABASES_MAX || op->b >= BASE_DATABASES_MAX ||
+                                     base_key_read(op->key).kind != BASE_KEY_TABLE))
         return false;
     if ((op->flags & WIRE_OP_NO_END) != 0 && (op->b != 0 || (op->flags & WIRE_OP_BITS) != 0))
         return false;
@@ -134,7 +144,8 @@ static bool op_fits(const struct wire_op *op)
 
 static bool op_within(const struct wire_op *op, const struct wire_limits *limits)
 {
-    if (op->key.size > limits->key_size_max)
+    if (op->key.size > limits->key_size_max && op->type != WIRE_OP_SWAP &&
+        base_key_read(op->key).name.size > limits->key_size_max)
         return false;
     /* Only the size of the request limits these. They are not values of a client. */
     if (shapes[op->type].leader)
@@ -270,6 +281,23 @@ bool wire_request_writes(const struct wire_request *request)
             return true;
     }
     return false;
+}
+
+bool wire_op_answers_value(const struct wire_op *op)
+{
+    return op->type == WIRE_OP_GET || op->type == WIRE_OP_GET_RANGE ||
+           op->type == WIRE_OP_ADD_DECIMAL || (op->flags & WIRE_OP_RETURN_OLD) != 0;
+}
+
+bool wire_request_is_extended(const struct wire_request *request)
+{
+    struct wire_op op;
+    for (size_t cursor = 0; wire_op_next(request, &cursor, &op);) {
+        if (op.type >= WIRE_OP_RESERVE || op.flags >= WIRE_OP_ALL_DATABASES ||
+            base_key_is_marked(op.key) || (shapes[op.type].alone && op.value.size > 0))
+            return true;
+    }
+    return request->op_count > WIRE_OPS_BASIC_MAX;
 }
 
 enum torc_status wire_entry_read(struct base_bytes bytes, struct wire_entry *ret_entry)

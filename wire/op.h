@@ -55,13 +55,16 @@ enum {
     WIRE_RESULT_HEADER_SIZE = 24,
     WIRE_KEY_HEADER_SIZE = 10, /* Before each key in the answer to a SCAN: u64 token, u16 size. */
     WIRE_LIMITS_SIZE = 12,     /* Size of the value of LIMITS: the fields of struct wire_limits. */
-    WIRE_OPS_MAX = 4096,       /* Limit of operations in one request. */
+    WIRE_OPS_MAX = 32768,      /* Limit of operations in one request. */
+    WIRE_OPS_BASIC_MAX = 4096, /* A request with more is extended. */
+    WIRE_GROUPS_MAX = 256,     /* Limit of groups whose keys a request that writes may have. */
+    WIRE_DATABASE_SET_SIZE = 32, /* A bit for each database, the lowest first. */
 };
 
 /*
  * Lists the operations with their numbers, and whether they may change the state. The comments give
  * the arguments, then the result. SCAN, COUNT and CLEAR walk over many keys, and must be the only
- * operation of their request. "By the leader" marks operations that only internal requests have. A
+ * operation of their request. Their value is the u8 database, or empty for 0. "By the leader" marks operations that only internal requests have. A
  * request checks all its CHECKs before it runs any other operation.
  */
 #define WIRE_OP_LIST(X)                                                                            \
@@ -96,7 +99,11 @@ enum {
     X(WIRE_OP_TXN_FORGET, 27, true)                                                                \
     /* A step of a vnode that moves between groups, by the leader. move/entry.h has the value. */  \
     X(WIRE_OP_MOVE, 28, true)                                                                      \
-    X(WIRE_OP_CLOSE, 29, true) /* the group will never own a vnode again; by the leader */
+    X(WIRE_OP_CLOSE, 29, true) /* the group will never own a vnode again; by the leader */         \
+    /* b: milliseconds. Changes nothing, but the leader holds back writes of other clients. */     \
+    X(WIRE_OP_RESERVE, 30, true)                                                                   \
+    /* a, b: databases. A request has one for each vnode, with the key of the vnode's table. */    \
+    X(WIRE_OP_SWAP, 31, true)
 
 enum wire_op_type {
 #define WIRE_OP_ENUM(name, number, writes) name = (number),
@@ -137,6 +144,10 @@ enum wire_op_flags {
     /* BIT_POSITION: b is 0, and the range ends with the value. If all its bits are 1, the first 0
      * is right after the value. Not with BITS. */
     WIRE_OP_NO_END = 8,
+    /* SCAN, COUNT, CLEAR: all databases. SCAN then gives whole keys (base/key.h), not just names. */
+    WIRE_OP_ALL_DATABASES = 32,
+    /* COUNT with a cover: the result's bytes begin with the set of databases whose keys the walk has passed. */
+    WIRE_OP_LIST_DATABASES = 64,
 };
 
 enum wire_request_flags {
@@ -176,7 +187,8 @@ struct wire_request {
 };
 
 enum wire_answer_status {
-    WIRE_DONE = 1,     /* The request ran. Each operation has a result. */
+    /* The request ran. Each operation has a result. detail: how often databases were swapped. */
+    WIRE_DONE = 1,
     WIRE_CHECK_FAILED, /* A CHECK failed, so nothing was changed. Final. detail: its index. */
     WIRE_TOO_LATE,     /* This copy of the request ran after its last time, and did nothing. */
     /* The group does not own a key. detail: vnode << 32 | group that owns it, or 0. */
@@ -279,6 +291,11 @@ bool wire_op_next(const struct wire_request *request, size_t *cursor, struct wir
 /* Return true if an operation may change the state. Such a request needs a log entry. */
 bool wire_request_writes(const struct wire_request *request);
 bool wire_op_writes(enum wire_op_type type);
+/* Returns true if the operation's result has a value, which takes room in the answer. */
+bool wire_op_answers_value(const struct wire_op *op);
+/* Returns true if the request uses something that nodes know only from feature level 5 on:
+ * databases, reservations, or more than WIRE_OPS_BASIC_MAX operations. */
+bool wire_request_is_extended(const struct wire_request *request);
 
 /* Reads a log entry, but not the requests in it. TORC_MALFORMED: the entry is invalid. */
 struct wire_entry {
@@ -310,6 +327,13 @@ enum torc_status wire_key_next(struct base_bytes keys, size_t *cursor, uint64_t 
 /* ---- Writing into the caller's memory. The *_size functions return the exact size. ---- */
 
 size_t wire_op_size(const struct wire_op *op);
+/* Returns a write that changes nothing, since no key has its version. A request that only reads
+ * goes through the log with it, and takes locks if it spans groups. */
+static inline struct wire_op wire_op_empty_write(struct base_bytes key)
+{
+    return (struct wire_op){
+        .type = WIRE_OP_DELETE, .condition = WIRE_IF_VERSION, .a = UINT64_MAX, .key = key};
+}
 /* Writes the header of a request. Write each operation after it with wire_op_write, then call
  * wire_request_end, which sets the count and the size. Each function returns the number of bytes
  * written, and aborts if the capacity is too small. */

@@ -18,6 +18,7 @@ cc_library(
         "owners.h",
         "parts.h",
         "pending.h",
+        "reservations.h",
         "service.h",
         "transactions.h",
         "upkeep.h",

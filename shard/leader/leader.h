@@ -54,6 +54,9 @@ struct shard_leader_sink {
     /* Answers a client whose request has no entry in the log. Ignored if nobody waits for it. */
     void (*answer)(void *context, struct wire_client_id client, uint64_t number,
                    struct base_bytes answer);
+    /* Called before the PREPARE of a part is proposed. False: other requests come first, and the
+     * transaction must try again. NULL: always true. */
+    bool (*may_lock)(void *context, const struct wire_request *part);
     void *context;
 };
 

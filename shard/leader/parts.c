@@ -95,7 +95,8 @@ size_t shard_parts_merge(const struct wire_request *request, const uint32_t *gro
     uint64_t clock = 0;
     for (uint32_t i = 0; i < count; i++)
         clock = answers[i].answer.clock > clock ? answers[i].answer.clock : clock;
-    size_t size = wire_answer_begin(at, capacity, WIRE_DONE, request->number, clock, 0);
+    size_t size = wire_answer_begin(at, capacity, WIRE_DONE, request->number, clock,
+                                    answers[0].answer.detail);
     for (uint16_t i = 0; i < request->op_count; i++) {
         struct shard_part_answer *part = answers;
         while (part < answers + count && part->group != groups[i])

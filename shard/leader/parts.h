@@ -13,7 +13,7 @@
 #include "txn/coordinator.h"
 #include "wire/op.h"
 
-enum { SHARD_PARTS_MAX = 256 };
+enum { SHARD_PARTS_MAX = WIRE_GROUPS_MAX };
 
 /* Returns the most bytes that the parts of a request have together. */
 size_t shard_parts_size_max(const struct wire_request *request);

@@ -39,6 +39,7 @@ enum torc_status shard_service_new(const struct shard_service_config *config,
                                            &service->leadership, allocator);
     service->upkeep =
         (struct shard_upkeep){.allocator = allocator, .birth = birth, .machine = machine};
+    service->reservations = shard_reservations_new(allocator);
     service->outcomes = shard_outcomes_new(allocator);
     service->answers = shard_outcomes_new(allocator);
     service->reads_free = SERVICE_READ_NONE;
@@ -64,6 +65,7 @@ void shard_service_free(struct shard_service *service)
     base_array_free(allocator, service->groups, &service->groups_capacity,
                     sizeof(*service->groups));
     shard_transactions_free(service->txns);
+    shard_reservations_free(service->reservations);
     shard_owners_free(service->owners);
     shard_moves_free(service->moves);
     list_free(service, &service->usual_reads);
@@ -83,7 +85,7 @@ void shard_service_attach(struct shard_service *service, struct shard_group *gro
 
 /* ---- Clock, answers, credit ---- */
 
-static uint64_t machine_clock(const struct shard_service *service)
+uint64_t service_machine_clock(const struct shard_service *service)
 {
     struct shard_machine_info info;
     shard_machine_info(service->machine, &info);
@@ -101,7 +103,7 @@ uint64_t service_median_ms(const struct shard_service *service, const struct sha
 uint64_t service_next_stamp(struct shard_service *service, const struct shard_clocks *clocks,
                             uint64_t now_ms)
 {
-    return shard_stamp_next(&service->stamp, machine_clock(service),
+    return shard_stamp_next(&service->stamp, service_machine_clock(service),
                             service_median_ms(service, clocks, now_ms), now_ms);
 }
 
@@ -115,7 +117,7 @@ void service_answer_status(struct shard_service *service, struct shard_turn *tur
                            enum wire_answer_status status, uint64_t number, uint64_t detail)
 {
     shard_replies_add_status(&turn->replies, turn->allocator, route, shard_group_id(service->group),
-                             status, number, machine_clock(service), detail);
+                             status, number, service_machine_clock(service), detail);
 }
 
 bool service_reads_unasked(const struct shard_service *service)
@@ -218,10 +220,12 @@ static enum torc_status begin_transaction(struct shard_service *service,
     return shard_transactions_begin(service->txns, request, service->groups, now_ms + left_ms);
 }
 
-bool service_must_wait(const struct shard_service *service, const struct wire_request *request)
+/* Whether all replicas can apply the request. If not, the sender has a newer map, and this node will
+ * soon have it too. */
+static bool fits_level(const struct shard_service *service, const struct wire_request *request)
 {
-    return (shard_txn_has_locked(service->machine, request) && !TORC_MUTANT(TXN_LOCKS_UNSEEN)) ||
-           shard_moves_await(service->moves, request);
+    return service->config.map->feature_level >= CLUSTER_LEVEL_DATABASES ||
+           !wire_request_is_extended(request);
 }
 
 /* Takes one request that writes. Queues it, starts a transaction for it, or answers it. */
@@ -232,6 +236,10 @@ static void admit_write(struct shard_service *service, const struct wire_request
         return;
     if (WIRE_ENTRY_HEADER_SIZE + request->encoded.size > service->config.entry_bytes_max) {
         service_answer_status(service, turn, route, WIRE_REFUSED, request->number, TORC_TOO_LARGE);
+        return;
+    }
+    if (!shard_request_keys_fit(service->machine, request)) {
+        service_answer_status(service, turn, route, WIRE_REFUSED, request->number, TORC_INVALID);
         return;
     }
     enum torc_status status =
@@ -254,14 +262,13 @@ static void admit_write(struct shard_service *service, const struct wire_request
         service_answer_status(service, turn, route, WIRE_REFUSED, request->number, TORC_FULL);
         return;
     }
-    if (status == TORC_OK && shard_pending_is_full(service->pending))
+    if (status == TORC_OK &&
+        (shard_pending_is_full(service->pending) || !fits_level(service, request)))
         status = TORC_BUSY;
     if (status == TORC_OK && spans) {
         status = begin_transaction(service, request, stamp, turn->now_ms);
     } else if (status == TORC_OK) {
-        struct shard_waiting *list =
-            service_must_wait(service, request) ? &service->blocked : &service->waiting;
-        status = shard_waiting_add(list, request->encoded) ? TORC_OK : TORC_BUSY;
+        status = service_queue_write(service, request, turn->now_ms) ? TORC_OK : TORC_BUSY;
     }
     if (status != TORC_OK) {
         bool large = status == TORC_TOO_LARGE;
@@ -284,6 +291,7 @@ static void stop_leading(struct shard_service *service, struct shard_turn *turn)
     uint64_t number, route;
     service->leadership.stage = SHARD_FOLLOWS;
     shard_transactions_retire(service->txns);
+    (void)shard_reservations_expire(service->reservations, UINT64_MAX);
     shard_moves_retire(service->moves);
     service->timed_slot = 0;
     service_waiting_refuse(service, &service->waiting, turn);
@@ -412,7 +420,7 @@ static void block(struct shard_service *service, const struct shard_outcome *out
 {
     uint64_t route;
     if (!shard_pending_has(service->pending, outcome->client, outcome->number) ||
-        shard_waiting_add(&service->blocked, outcome->answer))
+        service_block(service, outcome->answer, turn->now_ms))
         return;
     if (shard_pending_take(service->pending, outcome->client, outcome->number, &route))
         service_answer_status(service, turn, route, WIRE_BUSY, outcome->number, 0);

@@ -1,12 +1,13 @@
 /*
  * shard/leader/service_int -- shared by the files of the service: service.c (requests, leadership
- * and outcomes), service_turn.c (the leader's turn) and service_reads.c.
+ * and outcomes), service_turn.c (the leader's turn), service_locks.c and service_reads.c.
  */
 #ifndef TORC_SHARD_LEADER_SERVICE_INT_H
 #define TORC_SHARD_LEADER_SERVICE_INT_H
 
 #include "shard/leader/moves.h"
 #include "shard/leader/pending.h"
+#include "shard/leader/reservations.h"
 #include "shard/leader/service.h"
 #include "shard/leader/upkeep.h"
 #include "shard/leader/waiting.h"
@@ -21,13 +22,16 @@ enum {
 /* The reads of one message. They wait for one consensus read, or for a later attempt. */
 struct service_reads {
     struct base_buffer *requests; /* NULL: the slot is free. */
-    size_t answered;              /* Size of the requests at the front that are answered. */
+    size_t first, end;            /* The part of the requests that is not answered. */
     uint64_t route;
     uint32_t generation; /* In the id of the consensus read. Differs for each use of the slot. */
     uint32_t next_free;
     enum consensus_read_mode mode;
     bool again;  /* Needs a new consensus read. */
-    bool locked; /* Needs one when a lock is released, or when an awaited vnode has come. */
+    bool locked; /* Goes on when a lock is released, or when an awaited vnode has come. */
+    uint64_t came_ms;
+    uint64_t
+        confirmed_clock; /* The group's clock after the first consensus read. 0: none has ended. */
 };
 
 /* Reads of the message that shard_service_request is taking. */
@@ -51,7 +55,9 @@ struct shard_service {
     struct shard_pending *pending;
     struct shard_waiting waiting; /* Writes that wait for an entry. */
     struct shard_waiting blocked; /* Writes that wait for a lock or a moving vnode. */
-    bool unlocked; /* A lock was released or a vnode moved: look at `blocked` again. */
+    bool unlocked;             /* A lock was released or a vnode moved: look at `blocked` again. */
+    uint64_t blocked_since_ms; /* Since when the first of `blocked` is the first. */
+    struct shard_reservations *reservations;
     struct shard_transactions *txns;
     struct shard_moves *moves;
     /* Measures how long clients' writes take: the slot and start of one entry. Slot 0: none now. */
@@ -91,6 +97,7 @@ void service_show_answers(struct shard_service *service, struct shard_turn *turn
 /* Answers a client's request if it is pending here. Otherwise does nothing. */
 void service_answer_pending(struct shard_service *service, struct wire_client_id client,
                             uint64_t number, struct base_bytes answer, struct shard_turn *turn);
+uint64_t service_machine_clock(const struct shard_service *service);
 /* Returns the median of the voters' clocks. */
 uint64_t service_median_ms(const struct shard_service *service, const struct shard_clocks *clocks,
                            uint64_t now_ms);
@@ -106,11 +113,26 @@ bool service_follow_leadership(struct shard_service *service, const struct conse
  * because tests/cluster/follower_reads.sed turns the bug on there. */
 bool service_reads_unasked(const struct shard_service *service);
 
-/* Whether a request must wait for a lock, or for a vnode that the group is about to own. */
-bool service_must_wait(const struct shard_service *service, const struct wire_request *request);
+/* service_locks.c */
+
+/* Queues a client's write for the next entry, or until it need not wait any more. False: no room. */
+bool service_queue_write(struct shard_service *service, const struct wire_request *request,
+                         uint64_t now_ms);
+/* Queues a write until it need not wait any more. False: no room. */
+bool service_block(struct shard_service *service, struct base_bytes request, uint64_t now_ms);
+/* Lets the reads and writes go on that need not wait any more. */
+void service_unblock(struct shard_service *service, struct shard_turn *turn);
+/* See `may_lock` in struct shard_leader_sink. */
+bool service_may_lock(struct shard_service *service, const struct wire_request *part,
+                      uint64_t now_ms);
 
 /* service_turn.c */
-/* Empties a queue and answers its requests NOT_LEADER. They did nothing, so the requesters may send
+
+/* Decodes a queued request. It needs no check of the limits: clients' requests were checked on
+ * arrival, and the leader's own requests, such as a chunk of a vnode, may exceed the limits. */
+struct wire_request service_read_queued(
+    struct base_bytes
+        bytes); /* Empties a queue and answers its requests NOT_LEADER. They did nothing, so the requesters may send
  * them to another node. */
 void service_waiting_refuse(struct shard_service *service, struct shard_waiting *waiting,
                             struct shard_turn *turn);
@@ -130,8 +152,8 @@ void service_reads_done(struct shard_service *service, const struct consensus_re
                         struct shard_turn *turn);
 /* Answers all waiting reads NOT_LEADER, because the leadership is lost. */
 void service_reads_refuse_all(struct shard_service *service, struct shard_turn *turn);
-/* Marks reads that wait for a lock or a vnode to begin again, if one of these has changed. */
-void service_reads_unlock(struct shard_service *service);
+/* Answers the reads that waited for a lock or a vnode, as far as they need not wait any more. */
+void service_reads_unlock(struct shard_service *service, struct shard_turn *turn);
 /* Begins new consensus reads for all reads that need one, once the group's clock needs no TICK. */
 void service_reads_begin_again(struct shard_service *service, struct shard_turn *turn);
 

@@ -25,7 +25,7 @@ static void free_reads(struct shard_service *service, uint32_t slot)
     reads->again = reads->locked = false;
     base_buffer_unref(reads->requests);
     reads->requests = NULL;
-    reads->answered = 0;
+    reads->confirmed_clock = 0;
     reads->generation++;
     reads->next_free = service->reads_free;
     service->reads_free = slot;
@@ -33,8 +33,7 @@ static void free_reads(struct shard_service *service, uint32_t slot)
 
 static struct base_bytes unanswered(const struct service_reads *reads)
 {
-    struct base_bytes all = base_buffer_bytes(reads->requests);
-    return base_bytes_of(all.data + reads->answered, all.size - reads->answered);
+    return base_bytes_of(reads->requests->data + reads->first, reads->end - reads->first);
 }
 
 /* Answers all unanswered reads of a message with one status, and frees the slot. */
@@ -110,6 +109,9 @@ void service_reads_take(struct shard_service *service, const struct service_list
     }
     service->reads_free = service->reads[slot].next_free;
     service->reads[slot].requests = requests;
+    service->reads[slot].first = 0;
+    service->reads[slot].end = size;
+    service->reads[slot].came_ms = turn->now_ms;
     service->reads[slot].route = route;
     service->reads[slot].mode = mode;
     begin_reads(service, slot, turn);
@@ -121,42 +123,74 @@ static void read_again(struct shard_service *service, uint32_t slot)
     service->reads_again++;
 }
 
-/* Answers the reads of a message from the current state. Stops at a read that cannot be answered
- * now: the turn's answers are full, the key has expired but the group's clock is behind, or the key
- * is locked. That read and those behind it need a new consensus read later. */
+/* A walk takes no notice of locks. But a transaction that was prepared before the walk came may have
+ * been answered already, and then the walk must see its keys. */
+static bool walk_must_wait(const struct shard_service *service, const struct service_reads *reads,
+                           const struct wire_request *request)
+{
+    const struct txn_participant *participant = shard_machine_participant(service->machine);
+    const struct txn_prepared *prepared;
+    uint8_t type = request->ops.data[0];
+    if ((type != WIRE_OP_SCAN && type != WIRE_OP_COUNT) || TORC_MUTANT(WALK_PASSES_PREPARED))
+        return false;
+    for (size_t i = 0; (prepared = txn_participant_prepared(participant, i)) != NULL; i++) {
+        if (prepared->hold.since <= reads->confirmed_clock)
+            return true;
+    }
+    return false;
+}
+
+/* Statuses of shard_machine_read, and TORC_FULL: the answers of this turn are full. */
+static enum torc_status evaluate_read(struct shard_service *service,
+                                      const struct service_reads *reads,
+                                      const struct wire_request *request, struct shard_turn *turn)
+{
+    if (shard_replies_are_full(&turn->replies))
+        return TORC_FULL;
+    if (shard_moves_await(service->moves, request) || walk_must_wait(service, reads, request))
+        return TORC_BUSY;
+    enum torc_status status =
+        shard_machine_read(service->machine, request, service->stamp.last, service->answers);
+    if (status == TORC_OK)
+        service_show_answers(service, turn, reads->route);
+    else
+        shard_outcomes_clear(service->answers);
+    return status;
+}
+
+/* Answers the reads of a message from the current state. Keeps those that meet a lock, and goes on
+ * with the others. Stops if the turn's answers are full, or if a key has expired but the group's
+ * clock is behind: then the rest needs a new consensus read. */
 static void evaluate_reads(struct shard_service *service, uint32_t slot, struct shard_turn *turn)
 {
     struct service_reads *reads = &service->reads[slot];
-    for (struct base_bytes rest; (rest = unanswered(reads)).size > 0;) {
-        if (shard_replies_are_full(&turn->replies)) {
-            read_again(service, slot);
-            return;
+    uint8_t *bytes = reads->requests->data;
+    enum torc_status status = TORC_OK;
+    size_t kept = 0;
+    if (reads->confirmed_clock == 0)
+        reads->confirmed_clock = service_machine_clock(service);
+    while (reads->first < reads->end) {
+        struct wire_request request = service_read_queued(unanswered(reads));
+        status = evaluate_read(service, reads, &request, turn);
+        if (status != TORC_OK && status != TORC_BUSY)
+            break;
+        if (status == TORC_BUSY) {
+            memmove(bytes + kept, request.encoded.data, request.encoded.size);
+            kept += request.encoded.size;
         }
-        struct wire_request request;
-        enum torc_status status =
-            wire_request_read(rest, &service->config.machine.limits, &request);
-        TORC_ASSERT(status == TORC_OK);
-        if (shard_moves_await(service->moves, &request)) {
-            reads->locked = true;
-            return;
-        }
-        status =
-            shard_machine_read(service->machine, &request, service->stamp.last, service->answers);
-        if (status != TORC_OK) {
-            shard_outcomes_clear(service->answers);
-            service->upkeep.tick_wanted |= status == TORC_STALE;
-            if (status == TORC_STALE)
-                read_again(service, slot);
-            else if (status == TORC_BUSY)
-                reads->locked = true;
-            else
-                refuse_reads(service, slot, WIRE_REFUSED, (uint64_t)status, turn);
-            return;
-        }
-        service_show_answers(service, turn, reads->route);
-        reads->answered += request.encoded.size;
+        reads->first += request.encoded.size;
     }
-    free_reads(service, slot);
+    reads->first -= kept;
+    memmove(bytes + reads->first, bytes, kept);
+    service->upkeep.tick_wanted |= status == TORC_STALE;
+    if (status == TORC_STALE || status == TORC_FULL)
+        read_again(service, slot);
+    else if (status == TORC_DAMAGED)
+        refuse_reads(service, slot, WIRE_REFUSED, (uint64_t)status, turn);
+    else if (kept > 0)
+        reads->locked = true;
+    else
+        free_reads(service, slot);
 }
 
 /* The replica need not lead for this. So it cannot move the group's clock, and may show keys that
@@ -208,13 +242,15 @@ void service_reads_refuse_all(struct shard_service *service, struct shard_turn *
     TORC_ASSERT(service->reads_again == 0);
 }
 
-void service_reads_unlock(struct shard_service *service)
+/* These reads have had their consensus read, and any later state is new enough for them. With another
+ * round they would find a hot key locked again, each time. */
+void service_reads_unlock(struct shard_service *service, struct shard_turn *turn)
 {
-    for (uint32_t i = 0; i < service->reads_count && service->unlocked; i++) {
+    for (uint32_t i = 0; i < service->reads_count; i++) {
         if (service->reads[i].requests == NULL || !service->reads[i].locked)
             continue;
         service->reads[i].locked = false;
-        read_again(service, i);
+        evaluate_reads(service, i, turn);
     }
 }
 

@@ -13,9 +13,7 @@ enum {
 
 /* ---- Entries ---- */
 
-/* Decodes a queued request. It needs no check of the limits: clients' requests were checked on
- * arrival, and the leader's own requests, such as a chunk of a vnode, may exceed the limits. */
-static struct wire_request read_queued(struct base_bytes bytes)
+struct wire_request service_read_queued(struct base_bytes bytes)
 {
     static const struct wire_limits none = {UINT32_MAX, UINT32_MAX, UINT32_MAX};
     struct wire_request request;
@@ -29,7 +27,7 @@ static struct wire_request read_queued(struct base_bytes bytes)
 static bool are_moves(struct base_bytes requests)
 {
     while (requests.size > 0) {
-        struct wire_request request = read_queued(requests);
+        struct wire_request request = service_read_queued(requests);
         struct wire_op op;
         size_t cursor = 0, size = request.encoded.size;
         if (!wire_op_next(&request, &cursor, &op) || op.type != WIRE_OP_MOVE)
@@ -88,7 +86,7 @@ void service_waiting_refuse(struct shard_service *service, struct shard_waiting 
 {
     uint32_t leader = shard_service_leader_node(service);
     for (struct base_bytes rest; (rest = shard_waiting_bytes(waiting)).size > 0;) {
-        struct wire_request request = read_queued(rest);
+        struct wire_request request = service_read_queued(rest);
         uint64_t route;
         if (shard_pending_take(service->pending, request.client, request.number, &route))
             service_answer_status(service, turn, route, WIRE_NOT_LEADER, request.number, leader);
@@ -132,31 +130,6 @@ static void propose_waiting(struct shard_service *service, const struct shard_cl
         if (!TORC_MUTANT(TXN_ROOM_UNHEARD))
             shard_transactions_room(service->txns);
     }
-}
-
-/* Queues blocked writes for the next entry if they need not wait any more, in their order. False:
- * the queue has no room for some of them. */
-static bool unblock(struct shard_service *service)
-{
-    struct base_bytes rest = shard_waiting_bytes(&service->blocked);
-    struct shard_waiting kept = shard_waiting_empty(service->allocator, service->blocked.size_max);
-    bool all = true;
-    if (!service->unlocked || rest.size == 0)
-        return true;
-    while (rest.size > 0) {
-        struct wire_request request = read_queued(rest);
-        bool must_wait = service_must_wait(service, &request);
-        bool moved = !must_wait && shard_waiting_add(&service->waiting, request.encoded);
-        all &= must_wait || moved;
-        if (!moved) {
-            bool added = shard_waiting_add(&kept, request.encoded);
-            TORC_ASSERT(added);
-        }
-        rest = base_bytes_of(rest.data + request.encoded.size, rest.size - request.encoded.size);
-    }
-    shard_waiting_fini(&service->blocked);
-    service->blocked = kept;
-    return all;
 }
 
 /* ---- Upkeep, transactions and moves ---- */
@@ -204,6 +177,12 @@ static void sink_answer(void *context, struct wire_client_id client, uint64_t nu
 {
     struct lead_turn *at = context;
     service_answer_pending(at->service, client, number, answer, at->turn);
+}
+
+static bool sink_may_lock(void *context, const struct wire_request *part)
+{
+    struct lead_turn *at = context;
+    return service_may_lock(at->service, part, at->turn->now_ms);
 }
 
 /* Whether all proposed entries are applied. */
@@ -258,6 +237,7 @@ static void lead_parts(struct shard_service *service, const struct shard_clocks 
                                      .propose_entry = sink_propose_entry,
                                      .send = sink_send,
                                      .answer = sink_answer,
+                                     .may_lock = sink_may_lock,
                                      .context = &at};
     service->upkeep.closes = is_closing(service);
     lead_moves(service, turn, &sink);
@@ -283,9 +263,9 @@ void shard_service_lead(struct shard_service *service, const struct shard_clocks
         return;
     if (service->leadership.stage != SHARD_ACTS)
         begin_to_act(service, turn->now_ms);
+    /* First, or the next transaction would take each released lock before those that wait. */
+    service_unblock(service, turn);
     lead_parts(service, clocks, turn);
-    service_reads_unlock(service);
-    service->unlocked = !unblock(service);
     propose_waiting(service, clocks, turn);
     if (service->reads_again > 0)
         service_reads_begin_again(service, turn);
@@ -320,6 +300,8 @@ uint64_t shard_service_wake_at(const struct shard_service *service,
         return wake_at;
     if (shard_transactions_wake_at(service->txns) < wake_at)
         wake_at = shard_transactions_wake_at(service->txns);
+    if (shard_reservations_wake_at(service->reservations) < wake_at)
+        wake_at = shard_reservations_wake_at(service->reservations);
     if (shard_moves_wake_at(service->moves) < wake_at)
         wake_at = shard_moves_wake_at(service->moves);
     /* Expired keys cannot be removed now, and a timer for them would be due all the time. */

@@ -296,12 +296,11 @@ static uint32_t read_part_answers(const struct shard_transactions *txns,
 }
 
 static void abandon(struct shard_transactions *txns, const struct txn_action *action,
-                    enum torc_status why)
+                    enum wire_answer_status status, enum torc_status why)
 {
     uint8_t at[WIRE_ANSWER_HEADER_SIZE];
-    txn_coordinator_abandon(
-        txns->coordinator, &action->attempt,
-        status_answer(at, WIRE_REFUSED, action->age.number, 0 /* clock */, why));
+    txn_coordinator_abandon(txns->coordinator, &action->attempt,
+                            status_answer(at, status, action->age.number, 0 /* clock */, why));
 }
 
 /* Proposes the COMMIT entry, which also records the merged answer. Abandons the transaction if there
@@ -313,6 +312,13 @@ static void propose_commit(struct shard_transactions *txns, const struct txn_act
     uint8_t groups[4 * SHARD_PARTS_MAX];
     struct wire_request original = read_kept(action->request.bytes);
     uint32_t count = read_part_answers(txns, &action->attempt, answers, groups);
+    for (uint32_t i = 1; i < count && !TORC_MUTANT(SWAP_BETWEEN_PARTS); i++) {
+        /* One part ran before a swap of databases and one after it. The client tries again. */
+        if (answers[i].answer.detail != answers[0].answer.detail) {
+            abandon(txns, action, WIRE_BUSY, TORC_OK);
+            return;
+        }
+    }
     size_t merged = shard_parts_merged_size_max(answers, count);
     struct txn_entry_commit entry = {
         .attempt = action->attempt,
@@ -322,7 +328,7 @@ static void propose_commit(struct shard_transactions *txns, const struct txn_act
     };
     size_t head = SHARD_TXN_VALUE_AT + txn_entry_commit_size(&entry);
     if (head + merged > txns->config.entry_bytes_max) {
-        abandon(txns, action, TORC_TOO_LARGE);
+        abandon(txns, action, WIRE_REFUSED, TORC_TOO_LARGE);
         return;
     }
     uint8_t *request = scratch(txns, head + merged + merged);
@@ -330,7 +336,7 @@ static void propose_commit(struct shard_transactions *txns, const struct txn_act
     uint8_t *answer = request + head + merged;
     size_t size = shard_parts_merge(&original, action->request.groups, answers, count, answer);
     if (size == 0) {
-        abandon(txns, action, TORC_MALFORMED);
+        abandon(txns, action, WIRE_REFUSED, TORC_MALFORMED);
         return;
     }
     entry.answer = base_bytes_of(answer, size);
@@ -477,6 +483,7 @@ static bool receive_prepare(struct shard_transactions *txns, const struct txn_me
     struct txn_lock_want *wants = base_alloc(txns->allocator, wants_size);
     uint8_t *value = base_alloc(txns->allocator, size);
     (void)txn_entry_prepare_write(&entry, value);
+    request = shard_request_stored(txns->machine, &request);
     struct txn_prepare prepare = {
         .attempt = message->attempt,
         .age = message->age,
@@ -656,17 +663,19 @@ static bool propose_prepare(struct shard_transactions *txns, const struct txn_vo
 }
 
 /* Whether the part may lock its keys now. It may not in a vnode that is about to leave and waits
- * for its locks to go, nor in one that is about to come, which the group does not own yet. Then the
+ * for its locks to go, nor in one that is about to come, which the group does not own yet, nor if other requests come first. Then the
  * coordinator tries again after a pause, as if the attempt had ended: an attempt that waited here
  * would keep its locks in other groups. */
-static bool may_prepare(struct shard_transactions *txns, const struct txn_voter_action *action)
+static bool may_prepare(struct shard_transactions *txns, const struct txn_voter_action *action,
+                        const struct shard_leader_sink *sink)
 {
     struct txn_entry_prepare entry;
     enum torc_status status = txn_entry_prepare_read(action->bytes, &entry);
     TORC_ASSERT(status == TORC_OK); /* receive_prepare wrote it. */
     struct wire_request request = read_kept(entry.request);
     if (!shard_moves_keep_locks_off(txns->moves, &request) &&
-        !shard_moves_await(txns->moves, &request))
+        !shard_moves_await(txns->moves, &request) &&
+        (sink->may_lock == NULL || sink->may_lock(sink->context, &request)))
         return true;
     txn_voter_proposed(txns->voter, &action->attempt);
     txn_voter_prepare_applied(txns->voter, &action->attempt, TXN_PREPARE_OVER,
@@ -715,7 +724,7 @@ static void voter_act(struct shard_transactions *txns, const struct txn_voter_ac
                                   .payload = {NULL, 0}};
     switch (action->type) {
     case TXN_VOTER_PROPOSE_PREPARE:
-        if (may_prepare(txns, action) && propose_prepare(txns, action, sink))
+        if (may_prepare(txns, action, sink) && propose_prepare(txns, action, sink))
             txn_voter_proposed(txns->voter, &action->attempt);
         break;
     case TXN_VOTER_PROPOSE_END:

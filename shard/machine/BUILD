@@ -7,14 +7,13 @@ cc_library(
     srcs = glob(["*.c"]) + ["machine_int.h"],
     hdrs = [
         "arrivals.h",
-        "bits.h",
         "chunks.h",
+        "database_table.h",
         "flushed.h",
         "keys.h",
         "machine.h",
         "merge.h",
         "prepared.h",
-        "range.h",
         "records.h",
         "vnodes.h",
     ],
@@ -31,6 +30,7 @@ cc_library(
         "//ring",
         "//store:kv",
         "//txn",
+        "//value",
         "//wire:op",
     ],
 )

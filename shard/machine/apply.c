@@ -96,9 +96,9 @@ static struct request_plan request_plan(struct shard_machine *machine,
     size_t cursor = 0;
     for (uint16_t i = 0; wire_op_next(request, &cursor, &op); i++) {
         unsigned vnode_bits = machine->config.vnode_bits;
-        tokens[i] = op.key.size > 0             ? ring_token(op.key, vnode_bits)
-                    : op.flags == WIRE_OP_COVER ? op.a
-                                                : 0;
+        tokens[i] = op.key.size > 0                   ? ring_token(op.key, vnode_bits)
+                    : (op.flags & WIRE_OP_COVER) != 0 ? op.a
+                                                      : 0;
         if (!wire_op_writes(op.type))
             continue;
         if (!plan.writes && op.key.size > 0)
@@ -118,7 +118,7 @@ static bool find_moved_vnode(const struct shard_machine *machine,
     size_t cursor = 0;
     for (uint16_t i = 0; wire_op_next(request, &cursor, &op); i++) {
         uint32_t vnode = ring_vnode(plan->tokens[i], machine->config.vnode_bits);
-        bool names_vnode = op.key.size > 0 || op.flags == WIRE_OP_COVER;
+        bool names_vnode = op.key.size > 0 || (op.flags & WIRE_OP_COVER) != 0;
         if (names_vnode && !shard_vnode_owned(machine, vnode)) {
             *ret_vnode = vnode;
             return true;
@@ -207,7 +207,7 @@ static enum torc_status request_run(struct shard_run *run, const struct wire_req
         return TORC_OK;
     }
     shard_answer_begin(run, WIRE_DONE, request->number, after > run->stamp ? after : run->stamp,
-                       0 /* detail */);
+                       machine->databases.swaps);
     run->values_left = machine->limits.request_size_max;
     struct wire_op op;
     size_t cursor = 0;
@@ -427,8 +427,12 @@ static enum torc_status entry_apply(struct shard_run *run, const struct wire_ent
         status = wire_request_read(rest, &no_limits, &request);
         TORC_ASSERT(status == TORC_OK);
         bool internal = (request.flags & WIRE_REQUEST_INTERNAL) != 0;
+        if (!internal)
+            request = shard_request_stored(machine, &request);
         status =
             internal ? internal_request_apply(run, &request) : client_request_apply(run, &request);
+        if (status == TORC_OK)
+            status = shard_databases_update(run);
         at += request.encoded.size;
     }
     records_put(run, slot);
@@ -469,6 +473,7 @@ void shard_machine_applied(struct shard_machine *machine)
     shard_memory_trim(machine->allocator, &machine->key);
     shard_memory_trim(machine->allocator, &machine->value);
     shard_memory_trim(machine->allocator, &machine->tokens);
+    shard_memory_trim(machine->allocator, &machine->stored_ops);
     shard_memory_trim(machine->allocator, &machine->locks);
     shard_memory_trim(machine->allocator, &machine->prepared);
 }
@@ -481,6 +486,8 @@ enum torc_status shard_machine_read(struct shard_machine *machine,
 {
     TORC_ASSERT(!machine->unwritten);
     TORC_ASSERT(!wire_request_writes(request));
+    struct wire_request stored = shard_request_stored(machine, request);
+    request = &stored;
     struct request_plan plan = request_plan(machine, request);
     struct shard_run run = {
         .machine = machine,

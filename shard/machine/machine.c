@@ -124,6 +124,8 @@ static enum torc_status machine_load(struct shard_machine *machine)
         status = shard_index_open(machine);
     if (status == TORC_OK)
         status = shard_txn_open(machine);
+    if (status == TORC_OK)
+        status = shard_databases_update(&(struct shard_run){.machine = machine});
     return status;
 }
 
@@ -166,6 +168,7 @@ void shard_machine_close(struct shard_machine *machine)
     shard_memory_free(allocator, &machine->key);
     shard_memory_free(allocator, &machine->value);
     shard_memory_free(allocator, &machine->tokens);
+    shard_memory_free(allocator, &machine->stored_ops);
     shard_vnode_pages_fini(machine);
     base_free(allocator, machine, sizeof(*machine));
 }

@@ -193,7 +193,16 @@ bool shard_machine_unfinished(const struct shard_machine *machine, size_t i,
 enum torc_status shard_machine_prepared_answer(struct shard_machine *machine,
                                                const struct txn_attempt *attempt,
                                                struct store_value *ret_value) TORC_MUST_CHECK;
-/* Returns true if a transaction has a lock that conflicts with the request. Applied now, a write
+/* Returns the request with its keys as they are stored and locked, which differ after a swap of
+ * databases. `encoded` stays as it is. Valid until the next call that changes the machine. */
+struct wire_request shard_request_stored(struct shard_machine *machine,
+                                         const struct wire_request *request);
+/* Returns true if all keys of a request are those of clients, or if it is one swap of all vnodes. */
+bool shard_request_keys_fit(const struct shard_machine *machine,
+                            const struct wire_request *request);
+/* Returns true if the request must wait because a swap of databases is prepared. */
+bool shard_swap_holds_back(const struct shard_machine *machine, const struct wire_request *request);
+/* Returns true if a transaction has a lock that conflicts with the stored request. Applied now, a write
  * would be LOCKED; a read would return TORC_BUSY. */
 bool shard_txn_has_locked(const struct shard_machine *machine, const struct wire_request *request);
 /* Returns true if the group owns the vnode in the applied state. */

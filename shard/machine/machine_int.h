@@ -11,6 +11,7 @@
 #include "base/hlc.h"
 #include "ring/token.h"
 #include "shard/machine/arrivals.h"
+#include "shard/machine/database_table.h"
 #include "shard/machine/keys.h"
 #include "shard/machine/machine.h"
 #include "shard/machine/records.h"
@@ -101,6 +102,12 @@ struct shard_machine {
 
     struct shard_memory key, value; /* Buffers for the row that is being read or written. */
     struct shard_memory tokens;     /* uint64_t for each operation of the current request. */
+
+    struct shard_database_table databases;
+    uint64_t
+        databases_version; /* The vnodes_version at which it was read. 0: a swap has run since. */
+    uint32_t swaps_prepared;
+    struct shard_memory stored_ops; /* For shard_request_stored. */
 
     struct txn_participant *participant;
     struct shard_unfinished *unfinished; /* In the order of attempts. */
@@ -232,6 +239,12 @@ void shard_txn_close(struct shard_machine *machine);
 bool shard_txn_locks_vnode(const struct shard_machine *machine, uint32_t vnode);
 /* Returns true if the bytes are exactly one answer, as request records store it. */
 bool shard_answer_fits(struct base_bytes bytes);
+
+/* ---- databases.c ---- */
+
+/* Reads the table of databases again if it may have changed. TORC_OK, TORC_DAMAGED. */
+enum torc_status shard_databases_update(struct shard_run *run) TORC_MUST_CHECK;
+void shard_swap_run(struct shard_run *run, const struct wire_op *op, uint64_t token);
 
 /* ---- move.c ---- */
 

@@ -36,12 +36,19 @@ static enum txn_lock_mode lock_mode(const struct wire_op *op)
     return wire_op_writes(op->type) ? TXN_LOCK_EXCLUSIVE : TXN_LOCK_SHARED;
 }
 
+static bool is_of_swap(const struct txn_lock_want *first_lock)
+{
+    return base_key_read(first_lock->key).kind == BASE_KEY_TABLE;
+}
+
 bool shard_txn_has_locked(const struct shard_machine *machine, const struct wire_request *request)
 {
     const struct txn_locks *locks = txn_participant_locks(machine->participant);
     struct wire_op op;
     if (txn_locks_count(locks) == 0)
         return false;
+    if (shard_swap_holds_back(machine, request))
+        return true;
     for (size_t cursor = 0; wire_op_next(request, &cursor, &op);) {
         /* CLEAR has no key, and may meet any lock. SCAN and COUNT may pass over locked keys. */
         if (op.key.size > 0 ? txn_locks_conflict(locks, op.key, lock_mode(&op))
@@ -271,6 +278,7 @@ static enum torc_status prepare_evaluate(struct shard_run *run,
     struct wire_request request;
     bool read = request_read(entry->request, &request);
     TORC_ASSERT(read);
+    request = shard_request_stored(machine, &request);
     enum shard_request_fate fate;
     struct base_bytes answer = {NULL, 0};
     struct shard_run tentative = *run;
@@ -294,6 +302,7 @@ static enum torc_status prepare_evaluate(struct shard_run *run,
         size_t count = shard_txn_wants(&request, wants);
         txn_participant_prepare(machine->participant, &entry->attempt, &entry->age, since, wants,
                                 count);
+        machine->swaps_prepared += is_of_swap(&wants[0]);
         prepared_put(run, entry, since, wants, count, answer);
         prepare_outcome(run, &entry->attempt, TXN_PREPARE_DONE, base_bytes_of(NULL, 0));
     }
@@ -387,6 +396,11 @@ static enum torc_status prepared_end(struct shard_run *run, const struct txn_att
         enum torc_status status = changes_run(run, &prepared);
         if (status != TORC_OK)
             return status;
+    }
+    struct txn_lock_want lock;
+    if (shard_prepared_lock_next(prepared.locks, &(size_t){0}, &lock) && is_of_swap(&lock)) {
+        machine->swaps_prepared--;
+        machine->databases_version = 0;
     }
     attempt_row_delete(run, SHARD_ATTEMPT_PREPARED, attempt);
     attempt_finish(run, attempt, end);
@@ -633,6 +647,7 @@ static enum torc_status prepared_load(struct shard_machine *machine, struct base
         txn_locks_decide(txn_participant_locks(machine->participant), NULL, wants, count) !=
             TXN_LOCK_FREE)
         return TORC_DAMAGED;
+    machine->swaps_prepared += count > 0 && is_of_swap(&wants[0]);
     txn_participant_prepare(machine->participant, &attempt, &prepared.age, prepared.since, wants,
                             count);
     return TORC_OK;

@@ -18,6 +18,8 @@ enum {
     /* Deleted rows that RocksDB still has to step over. Their number is estimated from the recent
      * deletions, as if these were spread evenly over the ring. Not for CLEAR, as above. */
     WALK_DELETED_MAX = 2048,
+    /* A walk passes so many keys of other databases, or as many as it is asked for. */
+    WALK_OTHERS_MIN = 2048,
 };
 
 /* A walk over the rows of data. */
@@ -81,26 +83,53 @@ struct walk_found {
      * with first_vnode. */
     uint32_t *counts;
     uint32_t first_vnode, vnodes;
+    uint64_t others;                           /* Number of keys of other databases. */
+    uint8_t databases[WIRE_DATABASE_SET_SIZE]; /* The databases of all keys that were passed. */
 };
 
 _Static_assert(WALK_ROWS_MAX < 1 << WIRE_EXPIRING_BITS, "wire_expiring has room for all rows");
 
-static void found_add(struct walk *walk, struct walk_found *found, bool keys, uint64_t token,
-                      struct base_bytes key)
+/* Appends a key to the machine's value buffer. CLEAR needs it as it is stored, and the answer to a
+ * SCAN has it as the client knows it. */
+static void key_append(struct shard_machine *machine, const struct wire_op *op,
+                       struct walk_found *found, uint64_t token, struct base_bytes key)
 {
-    found->count++;
-    if (found->counts != NULL)
-        found->counts[ring_vnode(token, walk->run->machine->config.vnode_bits) -
-                      found->first_vnode]++;
-    if (!keys)
-        return;
-    struct shard_machine *machine = walk->run->machine;
-    size_t size = WIRE_KEY_HEADER_SIZE + key.size;
-    uint8_t *at = shard_memory_reserve(machine->allocator, &machine->value, found->size + size);
-    found->size += wire_key_write(at + found->size, size, token, key);
+    struct base_key read = base_key_read(key);
+    size_t size = WIRE_KEY_HEADER_SIZE + BASE_KEY_HEAD_SIZE + key.size;
+    uint8_t *at =
+        shard_memory_reserve(machine->allocator, &machine->value, found->size + size) + found->size;
+    if (op->type == WIRE_OP_SCAN && (op->flags & WIRE_OP_ALL_DATABASES) == 0)
+        key = read.name;
+    else if (op->type == WIRE_OP_SCAN && read.name.size <= UINT16_MAX - BASE_KEY_HEAD_SIZE)
+        key = base_key_write(at + WIRE_KEY_HEADER_SIZE,
+                             shard_database_given(&machine->databases, read.database), read.name);
+    found->size += wire_key_write(at, size, token, key);
 }
 
-static enum torc_status walk_collect(struct walk *walk, const struct wire_op *op, bool keys,
+/* Takes a key that exists. False: the operation is not about its database. */
+static bool found_add(struct walk *walk, const struct wire_op *op, struct walk_found *found,
+                      uint64_t token, struct base_bytes key)
+{
+    struct shard_machine *machine = walk->run->machine;
+    struct base_key read = base_key_read(key);
+    if (read.kind == BASE_KEY_TABLE)
+        return false;
+    uint8_t database = shard_database_given(&machine->databases, read.database);
+    found->databases[database / 8] |= (uint8_t)(1 << database % 8);
+    if ((op->flags & WIRE_OP_ALL_DATABASES) == 0 &&
+        database != (op->value.size > 0 ? op->value.data[0] : 0)) {
+        found->others++;
+        return false;
+    }
+    found->count++;
+    if (found->counts != NULL)
+        found->counts[ring_vnode(token, machine->config.vnode_bits) - found->first_vnode]++;
+    if (op->type != WIRE_OP_COUNT)
+        key_append(machine, op, found, token, key);
+    return true;
+}
+
+static enum torc_status walk_collect(struct walk *walk, const struct wire_op *op,
                                      struct walk_found *found)
 {
     const struct shard_machine *machine = walk->run->machine;
@@ -128,6 +157,7 @@ static enum torc_status walk_collect(struct walk *walk, const struct wire_op *op
             continue;
         }
         bool full = found->count >= op->b || rows >= WALK_ROWS_MAX ||
+                    (found->others >= op->b && found->others >= WALK_OTHERS_MIN) ||
                     found->size + WIRE_KEY_HEADER_SIZE + key.size > WALK_BYTES_MAX ||
                     (values_size >= WALK_VALUES_MAX && op->type != WIRE_OP_CLEAR);
         if (rows > 0 && full && token >> 1 != last_token >> 1) {
@@ -144,8 +174,7 @@ static enum torc_status walk_collect(struct walk *walk, const struct wire_op *op
             return status;
         if (shard_expired(data.expiry_ms, walk->run->clock))
             continue;
-        found_add(walk, found, keys, token, key);
-        if (data.expiry_ms != 0) {
+        if (found_add(walk, op, found, token, key) && data.expiry_ms != 0) {
             uint64_t ttl_ms = data.expiry_ms - base_hlc_to_ms(walk->run->clock);
             found->expiring++;
             found->ttl_ms += ttl_ms < BASE_HLC_MS_MAX ? ttl_ms : BASE_HLC_MS_MAX;
@@ -186,7 +215,12 @@ static struct base_bytes cover_write(struct shard_run *run, const struct wire_op
         found->next == 0 ? found->vnodes : ring_vnode(found->next - 1, bits) + 1 - first;
     size_t size = found->counts == NULL ? found->size : 0, counts_size = count * sizeof(uint32_t);
     uint8_t *at = shard_memory_reserve(machine->allocator, &machine->value,
-                                       size + counts_size + wire_cover_size(count));
+                                       size + sizeof(found->databases) + counts_size +
+                                           wire_cover_size(count));
+    if ((op->flags & WIRE_OP_LIST_DATABASES) != 0) {
+        memcpy(at, found->databases, sizeof(found->databases));
+        size = sizeof(found->databases);
+    }
     for (uint32_t i = 0; i < count && found->counts != NULL; i++) {
         if (!shard_vnode_owned(machine, first + i))
             continue;
@@ -207,7 +241,7 @@ static enum torc_status walk_run(struct shard_run *run, const struct wire_op *op
 {
     struct walk walk;
     walk_open(&walk, run, op);
-    enum torc_status status = walk_collect(&walk, op, op->type != WIRE_OP_COUNT, found);
+    enum torc_status status = walk_collect(&walk, op, found);
     shard_merge_close(&walk.merge);
     if (status == TORC_OK && op->type == WIRE_OP_CLEAR)
         status = walk_clear(run, found->size);
@@ -220,7 +254,7 @@ enum torc_status shard_walk_run(struct shard_run *run, const struct wire_op *op)
     unsigned vnode_bits = run->machine->config.vnode_bits;
     struct walk_found found = {.first_vnode = ring_vnode(op->a, vnode_bits)};
     found.vnodes = (UINT32_C(1) << vnode_bits) - found.first_vnode;
-    bool covers = op->flags == WIRE_OP_COVER;
+    bool covers = (op->flags & WIRE_OP_COVER) != 0;
     size_t counts_size = covers && op->type != WIRE_OP_SCAN ? found.vnodes * sizeof(uint32_t) : 0;
     if (counts_size > 0)
         found.counts = base_alloc_zero(allocator, counts_size);

@@ -218,16 +218,6 @@ torc_unit_test(
 )
 
 torc_unit_test(
-    name = "machine/bits_test",
-    deps = ["//shard/machine"],
-)
-
-torc_unit_test(
-    name = "machine/range_test",
-    deps = ["//shard/machine"],
-)
-
-torc_unit_test(
     name = "machine/flushed_test",
     deps = [
         "//shard/machine",

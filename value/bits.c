@@ -1,4 +1,4 @@
-#include "shard/machine/bits.h"
+#include "value/bits.h"
 
 #include "base/assert.h"
 
@@ -8,7 +8,7 @@ struct span {
     uint8_t first_mask, last_mask;
 };
 
-static struct span span_of(struct base_bytes bytes, struct shard_range range)
+static struct span span_of(struct base_bytes bytes, struct value_range range)
 {
     TORC_ASSERT(range.count > 0);
     uint64_t last = range.first + range.count - 1;
@@ -29,7 +29,7 @@ static uint64_t count_ones(uint64_t word)
     return word * UINT64_C(0x0101010101010101) >> 56;
 }
 
-uint64_t shard_bits_count(struct base_bytes bytes, struct shard_range range)
+uint64_t value_bits_count(struct base_bytes bytes, struct value_range range)
 {
     if (range.count == 0)
         return 0;
@@ -46,7 +46,7 @@ uint64_t shard_bits_count(struct base_bytes bytes, struct shard_range range)
     return count + count_ones(data[span.last] & span.last_mask);
 }
 
-int64_t shard_bits_find(struct base_bytes bytes, struct shard_range range, bool bit)
+int64_t value_bits_find(struct base_bytes bytes, struct value_range range, bool bit)
 {
     if (range.count == 0)
         return -1;

@@ -1,4 +1,4 @@
-#include "shard/machine/bits.h"
+#include "value/bits.h"
 
 #include <criterion/criterion.h>
 
@@ -31,11 +31,11 @@ Test(bits, are_those_found_one_by_one)
                 count += bit;
                 if (found[bit] < 0)
                     found[bit] = (int64_t)last;
-                struct shard_range range = {first, last - first + 1};
+                struct value_range range = {first, last - first + 1};
                 struct base_bytes value = base_bytes_of(bytes, size);
-                cr_assert_eq(shard_bits_count(value, range), count);
-                cr_assert_eq(shard_bits_find(value, range, false), found[0]);
-                cr_assert_eq(shard_bits_find(value, range, true), found[1]);
+                cr_assert_eq(value_bits_count(value, range), count);
+                cr_assert_eq(value_bits_find(value, range, false), found[0]);
+                cr_assert_eq(value_bits_find(value, range, true), found[1]);
             }
         }
     }
@@ -44,7 +44,7 @@ Test(bits, are_those_found_one_by_one)
 /* An empty range has no ones, and no bit is found in it. */
 Test(bits, nothing_has_none)
 {
-    struct shard_range range = {0};
-    cr_assert_eq(shard_bits_count(base_bytes_of(NULL, 0), range), 0);
-    cr_assert_eq(shard_bits_find(base_bytes_of(NULL, 0), range, false), -1);
+    struct value_range range = {0};
+    cr_assert_eq(value_bits_count(base_bytes_of(NULL, 0), range), 0);
+    cr_assert_eq(value_bits_find(base_bytes_of(NULL, 0), range, false), -1);
 }

@@ -1,10 +1,10 @@
-#include "shard/machine/range.h"
+#include "value/range.h"
 
 #include <criterion/criterion.h>
 
 static void expect(int64_t first, int64_t last, uint64_t size, uint64_t from, uint64_t count)
 {
-    struct shard_range range = shard_range_clip(first, last, size, true);
+    struct value_range range = value_range_clip(first, last, size, true);
     cr_assert(range.first == from && range.count == count, "%lld %lld of %llu: %llu, %llu",
               (long long)first, (long long)last, (unsigned long long)size,
               (unsigned long long)range.first, (unsigned long long)range.count);
@@ -37,6 +37,6 @@ Test(range, before_the_beginning_is_the_beginning)
     expect(0, -100, 5, 0, 1);
     expect(-200, -100, 5, 0, 1);
     expect(-100, -200, 5, 0, 0);
-    struct shard_range range = shard_range_clip(-100, -200, 5, false);
+    struct value_range range = value_range_clip(-100, -200, 5, false);
     cr_assert(range.first == 0 && range.count == 1);
 }

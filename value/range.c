@@ -1,4 +1,4 @@
-#include "shard/machine/range.h"
+#include "value/range.h"
 
 #include "base/assert.h"
 
@@ -10,9 +10,9 @@ static int64_t absolute(int64_t at, int64_t size)
     return at < 0 ? 0 : at;
 }
 
-struct shard_range shard_range_clip(int64_t first, int64_t last, uint64_t size, bool in_order)
+struct value_range value_range_clip(int64_t first, int64_t last, uint64_t size, bool in_order)
 {
-    struct shard_range nothing = {0};
+    struct value_range nothing = {0};
     TORC_ASSERT(size <= INT64_MAX);
     if (in_order && first < 0 && last < 0 && first > last)
         return nothing;
@@ -22,5 +22,5 @@ struct shard_range shard_range_clip(int64_t first, int64_t last, uint64_t size, 
         to = whole - 1;
     if (from > to)
         return nothing;
-    return (struct shard_range){(uint64_t)from, (uint64_t)(to - from) + 1};
+    return (struct value_range){(uint64_t)from, (uint64_t)(to - from) + 1};
 }

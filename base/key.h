@@ -1,0 +1,59 @@
+/*
+ * base/key -- the form of a key in requests and in the state: its database and its name.
+ *
+ *     name                            a key of database 0
+ *     mark 'k' u8 database, name      a key of another database, or a name that begins with the mark
+ *     mark 't' 0, u16 top of a token  a vnode's table of databases (shard/machine/databases.c)
+ *
+ * The mark has 12 bytes, 7 of them drawn at random, so no key from before databases begins with it.
+ * Each pair of database and name has exactly one form, and no two pairs have the same. The other
+ * letters are free for further kinds of rows. Stored data has these forms, so they must never change.
+ */
+#ifndef TORC_BASE_KEY_H
+#define TORC_BASE_KEY_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+
+#define BASE_KEY_MARK "\xfftorc\x9e\x1c\xd3\x87\xf6\x05\xb2"
+
+enum {
+    BASE_KEY_MARK_SIZE = sizeof(BASE_KEY_MARK) - 1,
+    BASE_KEY_HEAD_SIZE = BASE_KEY_MARK_SIZE + 2,
+    BASE_KEY_TABLE_SIZE = BASE_KEY_HEAD_SIZE + 2,
+    BASE_DATABASES_MAX = 256,
+};
+
+enum base_key_kind { BASE_KEY_NAMED = 1, BASE_KEY_TABLE, BASE_KEY_INVALID };
+
+struct base_key {
+    enum base_key_kind kind;
+    uint8_t database;       /* 0 unless it is NAMED. */
+    struct base_bytes name; /* Borrowed. All bytes of the key, unless it is NAMED. */
+};
+
+static inline bool base_key_is_marked(struct base_bytes key)
+{
+    return key.size >= BASE_KEY_MARK_SIZE &&
+           memcmp(key.data, BASE_KEY_MARK, BASE_KEY_MARK_SIZE) == 0;
+}
+
+struct base_key base_key_read(struct base_bytes key);
+
+/* Returns how many bytes stand before the name: 0 or BASE_KEY_HEAD_SIZE. */
+static inline size_t base_key_head_size(uint8_t database, struct base_bytes name)
+{
+    return database != 0 || base_key_is_marked(name) ? BASE_KEY_HEAD_SIZE : 0;
+}
+
+/* Writes a key to `at`, which has room for head and name, and returns it. The name is not empty. */
+struct base_bytes base_key_write(uint8_t *at, uint8_t database, struct base_bytes name);
+
+/* Writes the key of the table in the vnode that begins with `token`. The key has that token. */
+struct base_bytes base_key_table_write(uint8_t at[BASE_KEY_TABLE_SIZE], uint64_t token);
+uint64_t base_key_table_token(struct base_bytes key);
+
+#endif /* TORC_BASE_KEY_H */

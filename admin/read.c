@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "cluster/map.h"
 
 enum { READ_TIMEOUT_MS = 2000 };
 
@@ -64,4 +65,9 @@ const char *admin_read_ask(struct admin_caller *caller, const struct admin_readi
     enum torc_status status = admin_caller_ask(caller, &question, &envelope);
     base_free(base_allocator_system(), bytes, capacity);
     return status == TORC_OK ? answer_read(&envelope, ret_answer) : "the leader does not answer";
+}
+
+uint8_t admin_read_all_databases(const Torc__Wire__Map *map)
+{
+    return map->feature_level >= CLUSTER_LEVEL_DATABASES ? WIRE_OP_ALL_DATABASES : 0;
 }

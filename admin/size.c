@@ -31,6 +31,7 @@ struct sample {
     struct admin_caller *caller;
     const char *address; /* Address of the leader's node. */
     uint32_t group;
+    uint8_t flags; /* Of the SCAN. */
     uint64_t found, end;
     struct base_bytes keys[VALUES_WANTED]; /* The sampled keys, which point into `memory`. */
     uint16_t key_count;
@@ -67,7 +68,8 @@ static bool keys_keep(struct sample *sample, struct base_bytes keys)
 
 static bool keys_ask_once(struct sample *sample)
 {
-    struct wire_op scan = {.type = WIRE_OP_SCAN, .a = sample->end, .b = KEYS_WANTED};
+    struct wire_op scan = {
+        .type = WIRE_OP_SCAN, .flags = sample->flags, .a = sample->end, .b = KEYS_WANTED};
     struct wire_answer answer;
     struct wire_result result;
     size_t cursor = 0;
@@ -118,11 +120,11 @@ static bool mean_ask(struct sample *sample, double *ret_mean)
 
 struct admin_size admin_size_ask(const struct admin_status *status, uint32_t group)
 {
+    TORC_ASSERT(status->map != NULL);
     struct admin_size size = {.known = false};
-    struct sample sample = {.group = group};
+    struct sample sample = {.group = group, .flags = admin_read_all_databases(status->map)};
     uint32_t node;
     double mean = 0;
-    TORC_ASSERT(status->map != NULL);
     sample.address = admin_read_leader(status, status->map, group, &node);
     if (sample.address == NULL)
         return size;

@@ -104,7 +104,7 @@ enum torc_status {
     TORC_FOREIGN = 15,
     TORC_NEWER = 16,
     TORC_DAMAGED = 17,     /* The stored data is damaged. */
-    TORC_UNSUPPORTED = 18, /* The request only reads, and its keys belong to several shards. */
+    TORC_UNSUPPORTED = 18, /* The cluster's feature level is too low for the request. */
     TORC_CONDITION = 19,   /* A condition did not hold. */
     TORC_CLOSED = 20       /* The handle was closed before the call was done. */
 };
@@ -348,6 +348,21 @@ struct torc_reply *torc_add(struct torc *torc, struct torc_bytes key, int64_t de
                             const struct torc_call_options *options);
 struct torc_reply *torc_append(struct torc *torc, struct torc_bytes key, struct torc_bytes value,
                                const struct torc_call_options *options);
+
+/* Looks at what was read, and appends operations to `writes`, or none. It may be called again, so it
+ * should change nothing else. */
+typedef void (*torc_decide)(void *context, const struct torc_reply *read,
+                            struct torc_request *writes);
+/*
+ * Sends `reads`, which may only read, and calls `decide`. Then sends its operations, on condition
+ * that no key of `reads` has changed. If one has, begins again after a short pause: at most
+ * tries_max times in all (0: 32), and then the status is TORC_BUSY. Returns the last reply, which the
+ * caller frees: that of the operations, or that of `reads` if there are none or if reading has
+ * failed. `options` are for each request.
+ */
+struct torc_reply *torc_transact(struct torc *torc, const struct torc_request *reads,
+                                 torc_decide decide, void *context, uint32_t tries_max,
+                                 const struct torc_call_options *options);
 
 /* ---- Replies ---- */
 

@@ -4,6 +4,7 @@
 
 #include "admin/progress.h"
 #include "ring/token.h"
+#include "shard/machine/database_table.h"
 #include "shard/machine/keys.h"
 #include "shard/machine/prepared.h"
 #include "store/kv.h"
@@ -25,6 +26,9 @@ struct extraction {
     size_t committed_count, committed_capacity;
     struct store_batch
         *changed; /* The keys that these attempts have still to change in the shard. */
+    struct shard_database_table databases;
+    bool has_databases; /* Until then, prepared rows are read only for that table. */
+    uint8_t key[BASE_KEY_HEAD_SIZE + UINT16_MAX];
     struct admin_progress progress;
     uint32_t vnode, vnodes_done;
 };
@@ -73,6 +77,20 @@ static int compare_attempts(const void *a, const void *b)
     return txn_attempt_compare(a, b);
 }
 
+/* A backup has the numbers of databases as clients use them, and so needs no table. */
+static bool take_record(struct extraction *run, struct admin_record record)
+{
+    struct base_key key = base_key_read(record.key);
+    if (!run->has_databases && key.kind == BASE_KEY_TABLE)
+        return shard_database_table_read(record.value, &run->databases) == TORC_OK ||
+               fail(run, undecodable);
+    if (!run->has_databases || key.kind == BASE_KEY_TABLE)
+        return true;
+    record.key =
+        base_key_write(run->key, shard_database_given(&run->databases, key.database), key.name);
+    return run->take(run->context, &record);
+}
+
 static bool take_prepared(void *context, struct base_bytes key, struct base_bytes value)
 {
     struct extraction *run = context;
@@ -88,8 +106,7 @@ static bool take_prepared(void *context, struct base_bytes key, struct base_byte
     for (size_t at = 0; shard_prepared_change_next(prepared.changes, &at, &change);) {
         store_batch_put(run->changed, change.key, base_bytes_of("", 0));
         if (!change.deleted &&
-            !run->take(run->context,
-                       &(struct admin_record){change.key, change.value, change.expiry_ms}))
+            !take_record(run, (struct admin_record){change.key, change.value, change.expiry_ms}))
             return false;
     }
     return true;
@@ -111,7 +128,7 @@ static bool take_data(void *context, struct base_bytes state_key, struct base_by
     run->vnodes_done += vnode != run->vnode;
     run->vnode = vnode;
     admin_progress_show(&run->progress, run->vnodes_done);
-    return run->take(run->context, &(struct admin_record){key, data.value, data.expiry_ms});
+    return take_record(run, (struct admin_record){key, data.value, data.expiry_ms});
 }
 
 /* Reads the rows of one kind: 'd' for the clients' keys, else a letter of the group's own rows. */
@@ -132,6 +149,22 @@ static bool read_rows(struct extraction *run, size_t shard_at, char letter,
     return run->states->read(run->states->context, &range);
 }
 
+/* Reads the table of vnode 0, which a committed swap may still have to change. */
+static bool read_databases(struct extraction *run)
+{
+    uint8_t name[BASE_KEY_TABLE_SIZE], key[SHARD_KEY_DATA_SIZE + BASE_KEY_TABLE_SIZE + 1] = {0};
+    size_t at = 0;
+    run->shard = run->owners[0].shard;
+    while (run->states->shards[at] != run->shard)
+        at++;
+    shard_key_data_write(key, run->shard, 0 /* token */, base_key_table_write(name, 0));
+    const struct admin_row_range range = {at, base_bytes_of(key, sizeof(key) - 1),
+                                          base_bytes_of(key, sizeof(key)), take_data, run};
+    run->has_databases = run->states->read(run->states->context, &range) &&
+                         read_rows(run, at, SHARD_ATTEMPT_PREPARED, take_prepared);
+    return run->has_databases;
+}
+
 static bool extract(struct extraction *run, size_t vnode_count)
 {
     for (size_t i = 0; i < run->states->shard_count; i++) {
@@ -143,6 +176,8 @@ static bool extract(struct extraction *run, size_t vnode_count)
         if (run->owners[vnode].shard == 0)
             return fail(run, "no shard owns one of the vnodes");
     }
+    if (!read_databases(run))
+        return false;
     for (size_t i = 0; i < run->states->shard_count; i++) {
         store_batch_clear(run->changed);
         if (!read_rows(run, i, SHARD_ATTEMPT_PREPARED, take_prepared) ||

@@ -9,6 +9,7 @@
 #include "admin/json.h"
 #include "admin/nodes/view.h"
 #include "admin/report.h"
+#include "base/key.h"
 
 struct restore {
     const char *dir;
@@ -23,7 +24,14 @@ static bool check_record(void *context, const struct admin_record *record)
     struct restore *restore = context;
     const struct wire_limits *limits = &restore->view.map.limits;
     restore->lasting += record->expiry_ms == 0;
-    if (record->key.size <= limits->key_size_max && record->value.size <= limits->value_size_max)
+    if (base_key_is_marked(record->key) &&
+        restore->view.map.feature_level < CLUSTER_LEVEL_DATABASES) {
+        admin_fail("the backup has several databases, and this cluster only one; run `torc-admin "
+                   "upgrade` first");
+        return false;
+    }
+    if (base_key_read(record->key).name.size <= limits->key_size_max &&
+        record->value.size <= limits->value_size_max)
         return true;
     admin_fail("the backup has a key of %zu bytes with a value of %zu, and the cluster's limits "
                "are %u and %u",

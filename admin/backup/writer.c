@@ -5,7 +5,7 @@
 #include "admin/report.h"
 #include "admin/target.h"
 #include "ring/token.h"
-#include "router/torc.h"
+#include "router/libtorc/driver/all_databases.h"
 
 enum {
     BATCHES_MAX = 128,
@@ -140,7 +140,8 @@ bool admin_writer_put(void *context, const struct admin_record *record)
             return false;
         for (batch = writer->batches; batch->request != NULL;)
             batch++;
-        *batch = (struct batch){.writer = writer, .request = torc_request_new(), .shard = shard};
+        *batch = (struct batch){
+            .writer = writer, .request = libtorc_request_new_whole_keys(), .shard = shard};
         writer->open = batch;
         writer->count++;
     }
@@ -162,7 +163,7 @@ bool admin_writer_count(struct admin_writer *writer, uint64_t *ret_count)
                                               .timeout_ms = COUNT_TIMEOUT_MS};
     if (!flush(writer, 0))
         return false;
-    enum torc_status status = torc_count(writer->torc, &options, ret_count);
+    enum torc_status status = libtorc_count_all_databases(writer->torc, &options, ret_count);
     if (status != TORC_OK)
         admin_fail("the cluster's keys cannot be counted: %s; `torc-admin status` may say more",
                    torc_status_text(status));

@@ -57,6 +57,8 @@ void router_courier_free(struct router_courier *courier)
         router_request_destroy(courier, courier->deadlines[i]);
     base_array_free(allocator, courier->deadlines, &courier->deadline_capacity,
                     sizeof(struct router_request *));
+    while (courier->split_reads != NULL)
+        router_split_read_free(courier, courier->split_reads);
     while (courier->spare != NULL) {
         struct router_request *request = courier->spare;
         courier->spare = request->next;
@@ -197,6 +199,13 @@ void router_courier_map_version(struct router_courier *courier, uint32_t node, u
 {
     if (courier->map == NULL || version > courier->map->version)
         courier->map_ask_node = node;
+}
+
+bool router_courier_seeks_leader(const struct router_courier *courier, uint32_t id)
+{
+    const struct router_group *group = router_courier_group(courier, id);
+    return group != NULL && group->leader == ROUTER_NO_LEADER &&
+           group->waiting.count + group->sent.count > 0;
 }
 
 void router_courier_reroute(struct router_courier *courier, struct router_group *group)

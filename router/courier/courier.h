@@ -29,6 +29,7 @@
 
 #include "base/alloc.h"
 #include "base/bytes.h"
+#include "router/buffer.h"
 #include "router/courier/map.h"
 #include "wire/envelope.h"
 #include "wire/op.h"
@@ -45,6 +46,8 @@ enum { ROUTER_TIMEOUT_MS_MAX = 50000 };
 enum { ROUTER_ADDRESS_SIZE_MAX = 128 };
 _Static_assert((int)CLUSTER_ADDRESS_SIZE <= (int)ROUTER_ADDRESS_SIZE_MAX,
                "peers have room for both");
+
+#define ROUTER_NEEDS_UPGRADE "this needs feature level 5: run `torc-admin upgrade`"
 
 /* Each operation, and each request that was added as a whole, has exactly one outcome. */
 enum router_outcome_type {
@@ -139,6 +142,13 @@ void router_courier_add(struct router_courier *courier, uint64_t owner, const st
 void router_courier_add_walk(struct router_courier *courier, const struct wire_op *op, void *call,
                              uint32_t part);
 
+/* Encodes an operation at the end of `ops`. */
+static inline void router_ops_append(struct router_buffer *ops, const struct wire_op *op)
+{
+    size_t size = wire_op_size(op);
+    wire_op_write(router_buffer_grow(ops, size), size, op);
+}
+
 struct router_courier_request {
     struct base_bytes ops; /* Encoded, as wire_request_read takes them. */
     uint16_t op_count;
@@ -151,11 +161,10 @@ struct router_courier_request {
 /*
  * Adds a request whose operations take effect together, or not at all. It goes to the group of the
  * first key that it writes, which keeps its record, and has it committed by the groups of all its
- * keys.
+ * keys. If it writes nothing, it reads all its keys at one instant.
  *
- * `done` may be called before this returns: with REFUSED and TORC_UNSUPPORTED when the request
- * writes nothing and its keys belong to several groups, and with NOTHING_DONE when its deadline has
- * passed.
+ * `done` may be called before this returns: with REFUSED when the cluster's feature level is too low
+ * for the request, and with NOTHING_DONE when its deadline has passed.
  */
 void router_courier_add_request(struct router_courier *courier,
                                 const struct router_courier_request *added);
@@ -180,6 +189,10 @@ const char *router_courier_warning(struct router_courier *courier);
  * moment when the courier changes to an older cluster with the same id. */
 const struct router_map *router_courier_map(const struct router_courier *courier);
 
+/* The group that owns a key, as far as the courier knows. There must be a map. */
+uint32_t router_courier_key_group(const struct router_courier *courier, struct base_bytes key);
+/* Whether requests wait for the group, and the courier knows no leader of it. */
+bool router_courier_seeks_leader(const struct router_courier *courier, uint32_t id);
 /* Takes a message of a node. Counts and drops a message that makes no sense here. */
 void router_courier_receive(struct router_courier *courier, const struct wire_envelope *envelope);
 /* The connection to a peer broke. If it led a group, the other replicas are asked at once. */

@@ -43,6 +43,7 @@ struct router_request {
     bool keyed;   /* Goes to the group of a key or token. If false, it only waits for a map. */
     bool ordered; /* Later requests of its owner on its key wait for it. */
     bool whole;   /* All its operations have one recipient, and one outcome. */
+    bool is_part; /* Its outcome goes to a read over several groups (split_read.c). */
     bool stale;   /* Any replica may answer it. */
     /* is_question: the courier itself asks whether a disk of the group is full, and no client gets
      * the outcome. has_questions: the request waits for such questions (request.c). */
@@ -176,6 +177,7 @@ struct router_courier {
     struct router_request *spare; /* Chained by next. */
     size_t spare_count;
 
+    struct router_split_read *split_reads;
     struct wire_arena *arena;
     struct router_buffer bodies, payloads;
     /* Bytes of large requests and answers that were copied or sent in this turn. Copying them holds
@@ -235,6 +237,20 @@ const char *router_request_shortage(const struct router_courier *courier,
 /* Ends a request whose deadline has passed, or that came too late. */
 void router_request_fail(struct router_courier *courier, struct router_request *request);
 void router_request_destroy(struct router_courier *courier, struct router_request *request);
+
+/* Like router_courier_add_request, but also takes a request whose deadline has passed. */
+void router_request_add_whole(struct router_courier *courier,
+                              const struct router_courier_request *added, bool is_part);
+
+/* split_read.c */
+
+/* Begins a request that only reads, and has keys of several groups. */
+void router_split_read_begin(struct router_courier *courier,
+                             const struct router_courier_request *request);
+/* Takes the outcome of a part. NULL: its keys are no longer in one group. */
+void router_split_read_done(struct router_courier *courier, struct router_split_read *read,
+                            uint32_t part, const struct router_outcome *outcome);
+void router_split_read_free(struct router_courier *courier, struct router_split_read *read);
 
 /* group.c */
 struct router_group *router_group_new(struct router_courier *courier, uint32_t id);

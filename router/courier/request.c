@@ -20,7 +20,7 @@ enum {
 /* The owner of questions about disks, and of the request that waits for them. */
 static const uint64_t no_owner = UINT64_MAX;
 
-_Static_assert((int)REQUEST_OPS_MAX <= (int)WIRE_OPS_MAX, "a request can have them");
+_Static_assert((int)REQUEST_OPS_MAX <= (int)WIRE_OPS_BASIC_MAX, "a request can have them");
 
 void router_request_list_append(struct router_request_list *list, struct router_request *request)
 {
@@ -165,12 +165,6 @@ static void request_recycle(struct router_courier *courier, struct router_reques
     courier->spare_count++;
 }
 
-static bool answers_value(const struct wire_op *op)
-{
-    return op->type == WIRE_OP_GET || op->type == WIRE_OP_GET_RANGE ||
-           op->type == WIRE_OP_ADD_DECIMAL || (op->flags & WIRE_OP_RETURN_OLD) != 0;
-}
-
 static uint64_t timeout_us(const struct router_courier *courier)
 {
     uint64_t us = (uint64_t)courier->config.request_timeout_ms * 1000;
@@ -205,7 +199,7 @@ static void op_append(struct router_courier *courier, struct router_request *req
     router_courier_large(courier, size);
     recipient_append(courier, request, recipient);
     wire_request_end(request->bytes.data, request->bytes.size, (uint16_t)request->recipient_count);
-    request->value_ops += answers_value(op);
+    request->value_ops += wire_op_answers_value(op);
 }
 
 /* Returns how many values fit into one answer if each has the largest size. */
@@ -223,7 +217,7 @@ static bool values_fit(const struct router_courier *courier, const struct router
                        const struct wire_op *op)
 {
     return (!request->writes && !wire_op_writes(op->type)) ||
-           request->value_ops + answers_value(op) <= values_max(courier);
+           request->value_ops + wire_op_answers_value(op) <= values_max(courier);
 }
 
 /* The largest size of a request that several operations share. 0: there is no map, so the limit is
@@ -236,7 +230,7 @@ static size_t shared_size_max(const struct router_courier *courier)
     return limit < REQUEST_SIZE_MAX ? limit : REQUEST_SIZE_MAX;
 }
 
-static uint32_t key_group(const struct router_courier *courier, struct base_bytes key)
+uint32_t router_courier_key_group(const struct router_courier *courier, struct base_bytes key)
 {
     const struct ring *ring = courier->map->ring;
     return ring_lookup(ring, ring_token(key, ring->vnode_bits));
@@ -245,7 +239,8 @@ static uint32_t key_group(const struct router_courier *courier, struct base_byte
 /* The group that owns the operation's key, or the token at which it begins. */
 static uint32_t op_group(const struct router_courier *courier, const struct wire_op *op)
 {
-    return op->key.size > 0 ? key_group(courier, op->key) : ring_lookup(courier->map->ring, op->a);
+    return op->key.size > 0 ? router_courier_key_group(courier, op->key)
+                            : ring_lookup(courier->map->ring, op->a);
 }
 
 /* Whether writes to the key may be refused because a disk is nearly full. Then each operation has
@@ -253,7 +248,7 @@ static uint32_t op_group(const struct router_courier *courier, const struct wire
 static bool is_read_only(const struct router_courier *courier, struct base_bytes key)
 {
     return courier->map != NULL &&
-           router_courier_group(courier, key_group(courier, key))->read_only;
+           router_courier_group(courier, router_courier_key_group(courier, key))->read_only;
 }
 
 static bool may_join(const struct router_courier *courier, const struct router_request *request,
@@ -374,7 +369,14 @@ void router_courier_add_request(struct router_courier *courier,
         refuse_late(courier, added);
         return;
     }
+    router_request_add_whole(courier, added, false /* is_part */);
+}
+
+void router_request_add_whole(struct router_courier *courier,
+                              const struct router_courier_request *added, bool is_part)
+{
     struct router_request *request = request_new(courier, added->deadline_us, added->flags);
+    request->is_part = is_part;
     request->whole = true;
     request->keyed = true;
     request->stale = (added->flags & WIRE_REQUEST_STALE) != 0;
@@ -428,17 +430,46 @@ static bool spans_groups(const struct router_courier *courier, const struct rout
     return false;
 }
 
-static void refuse_several_groups(struct router_courier *courier, struct router_request *request)
+/* Whether the cluster's feature level allows the request. */
+static bool fits_level(const struct router_courier *courier, const struct router_request *request)
+{
+    struct wire_request ops = whole_ops(request);
+    return courier->map->feature_level >= CLUSTER_LEVEL_DATABASES ||
+           !wire_request_is_extended(&ops);
+}
+
+static void refuse_for_level(struct router_courier *courier, struct router_request *request)
 {
     struct router_outcome outcome = {
-        .type = ROUTER_REFUSED,
-        .status = TORC_UNSUPPORTED,
-        .reason = "it reads keys of several shards, and writes none; a common {tag} keeps keys "
-                  "together",
-    };
+        .type = ROUTER_REFUSED, .status = TORC_UNSUPPORTED, .reason = ROUTER_NEEDS_UPGRADE};
     courier->counters.refused++;
-    request->state = ROUTER_REQUEST_HELD; /* In no list. */
+    request->state = ROUTER_REQUEST_UNROUTED;
+    router_request_list_append(&courier->unrouted, request);
     router_request_finish(courier, request, &outcome, NULL);
+}
+
+static void request_forget(struct router_courier *courier, struct router_request *request);
+
+/* Replaces a request that reads keys of several groups by one request for each group. */
+static void split_read(struct router_courier *courier, struct router_request *request)
+{
+    const struct router_courier_request read = {
+        .ops = whole_ops(request).ops,
+        .op_count = request->op_count,
+        /* Stale replicas of different groups have no common instant. */
+        .flags = request->stale ? 0 : request->bytes.data[1],
+        .deadline_us = request->deadline_us,
+        .call = request->recipients[0].call,
+        .part = request->recipients[0].part,
+    };
+    request->state = ROUTER_REQUEST_HELD; /* In no list. */
+    request_forget(courier, request);
+    if (request->is_part)
+        router_split_read_done(courier, read.call, read.part, NULL);
+    else
+        router_split_read_begin(courier, &read);
+    request->recipient_count = 0;
+    request_recycle(courier, request);
 }
 
 /* Ends a request of router_courier_await_map. */
@@ -462,9 +493,13 @@ void router_request_route(struct router_courier *courier, struct router_request 
         finish_wait_for_map(courier, request);
         return;
     }
+    if (!fits_level(courier, request)) {
+        refuse_for_level(courier, request);
+        return;
+    }
     /* Nodes run a request over several groups as a transaction, but only if it writes. */
     if (request->whole && !request->writes && spans_groups(courier, request)) {
-        refuse_several_groups(courier, request);
+        split_read(courier, request);
         return;
     }
     struct router_group *before = request->group;
@@ -544,6 +579,11 @@ static void recipients_tell(struct router_courier *courier, struct router_reques
     size_t cursor = 0;
     if (request->is_question)
         return;
+    if (request->is_part) {
+        router_split_read_done(courier, request->recipients[0].call, request->recipients[0].part,
+                               outcome);
+        return;
+    }
     for (size_t i = 0; i < count; i++) {
         struct wire_result result;
         if (answer != NULL && !request->whole) {
@@ -598,7 +638,7 @@ static void ops_remove(struct router_courier *courier, struct router_request *re
     for (size_t i = 0; i < count; i++) {
         bool more = wire_op_next(&encoded, &ops_size, &op);
         TORC_ASSERT(more);
-        request->value_ops -= answers_value(&op);
+        request->value_ops -= wire_op_answers_value(&op);
     }
     memmove(ops, ops + ops_size, size - ops_size);
     request->bytes.size -= ops_size;
@@ -674,7 +714,7 @@ static void split_operations(struct router_courier *courier, struct router_reque
     request->bytes.size = size;
     request->recipient_count = 1;
     request->writes = request->recipients[0].writes;
-    request->value_ops = answers_value(&first);
+    request->value_ops = wire_op_answers_value(&first);
     router_request_unlist(courier, request);
     renumber(courier, request);
     router_request_route(courier, request);
@@ -710,7 +750,8 @@ static bool ask_other_groups(struct router_courier *courier, struct router_reque
     struct router_request *first = NULL, *last = NULL;
     struct wire_op op;
     for (size_t cursor = 0; wire_op_next(&ops, &cursor, &op);) {
-        struct router_group *group = router_courier_group(courier, key_group(courier, op.key));
+        struct router_group *group =
+            router_courier_group(courier, router_courier_key_group(courier, op.key));
         if (group == request->group || !wire_op_writes(op.type) ||
             group->questioned_for == request->number)
             continue;
@@ -751,7 +792,7 @@ const char *router_request_shortage(const struct router_courier *courier,
         return request->group->shortage;
     for (size_t cursor = 0; request->whole && request->keyed && wire_op_next(&ops, &cursor, &op);) {
         const struct router_group *group =
-            router_courier_group(courier, key_group(courier, op.key));
+            router_courier_group(courier, router_courier_key_group(courier, op.key));
         if (group->read_only && wire_op_writes(op.type))
             return group->shortage;
     }

@@ -76,6 +76,10 @@ bool router_sweep_ask(const struct router_sweep *sweep, const struct router_map 
     *ret_op = (struct wire_op){.type = sweep->type,
                                .flags = sweep->named ? WIRE_OP_COVER : 0,
                                .b = owns_first ? sweep->count : sweep->share};
+    if (!sweep->all_databases)
+        ret_op->value = base_bytes_of(&sweep->database, sweep->database != 0);
+    else if (map->feature_level >= CLUSTER_LEVEL_DATABASES)
+        ret_op->flags |= WIRE_OP_ALL_DATABASES;
     return find_open(sweep, map->ring, group, &ret_op->a);
 }
 

@@ -18,8 +18,11 @@
 #include "router/courier/map.h"
 #include "wire/op.h"
 
-/* All zero before the first pass. The fields belong to sweep.c. */
+/* All zero before the first pass. The caller may set the first two fields; the others belong to
+ * sweep.c. */
 struct router_sweep {
+    uint8_t database;
+    bool all_databases;
     const struct base_allocator *allocator;
     enum wire_op_type type; /* SCAN, COUNT or CLEAR. */
     uint64_t count;         /* Keys that the owner of the first token is asked for. */

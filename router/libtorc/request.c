@@ -3,6 +3,7 @@
 #include <stdbool.h>
 
 #include "base/alloc.h"
+#include "base/key.h"
 
 /* The public enums have the numbers of those in wire/op.h, so they are copied and not
  * translated. */
@@ -83,14 +84,19 @@ static enum torc_status append(struct torc_request *request, struct torc_bytes k
     if (key.size == 0)
         return fail(request, TORC_INVALID);
     size_t room = LIBTORC_REQUEST_SIZE_MAX - request->ops.size;
-    if (key.size > UINT16_MAX || request->op_count == WIRE_OPS_MAX || front.size > room ||
-        op.value.size > room || WIRE_OP_HEADER_SIZE + key.size + front.size + op.value.size > room)
+    size_t key_size =
+        key.size + (request->has_whole_keys ? 0 : base_key_head_size(0, bytes_of(key)));
+    if (key.size > UINT16_MAX || key_size > UINT16_MAX || request->op_count == WIRE_OPS_BASIC_MAX ||
+        front.size > room || op.value.size > room ||
+        WIRE_OP_HEADER_SIZE + key_size + front.size + op.value.size > room)
         return fail(request, TORC_TOO_LARGE);
     op.key = bytes_of(key);
-    size_t head_size = WIRE_OP_HEADER_SIZE + key.size, value_size = front.size + op.value.size;
+    size_t head_size = WIRE_OP_HEADER_SIZE + key_size, value_size = front.size + op.value.size;
     uint8_t *at = router_buffer_grow(&request->ops, head_size + value_size);
     if (front.size > 0)
         memcpy(at + head_size, front.data, front.size);
+    if (key_size > key.size)
+        op.key = base_key_write(at + WIRE_OP_HEADER_SIZE, 0 /* database */, op.key);
     if (op.value.size > 0)
         memcpy(at + head_size + front.size, op.value.data, op.value.size);
     op.value = base_bytes_of(at + head_size, value_size); /* The value is in its place already. */

@@ -17,6 +17,7 @@ struct torc_request {
     struct router_buffer ops;
     uint16_t op_count;
     bool writes;
+    bool has_whole_keys;    /* Its keys name their databases (base/key.h). */
     enum torc_status error; /* The error of the first operation that could not be appended. */
 };
 

@@ -27,7 +27,9 @@ cc_library(
         "handle.h",
         "scan.c",
         "single.c",
+        "transact.c",
     ],
+    hdrs = ["all_databases.h"],
     linkopts = ["-lpthread"],
     visibility = [
         "//admin:__subpackages__",

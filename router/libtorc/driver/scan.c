@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
+#include "router/libtorc/driver/all_databases.h"
 #include "router/libtorc/driver/handle.h"
 #include "router/libtorc/driver/io.h"
 #include "router/libtorc/request.h"
@@ -136,6 +137,18 @@ enum torc_status torc_count(struct torc *torc, const struct torc_call_options *o
                             uint64_t *ret_count)
 {
     struct libtorc_walk walk = {.type = WIRE_OP_COUNT, .count = COUNT_STEP};
+    enum torc_status status = walk_all(torc, options, &walk);
+    if (status == TORC_OK)
+        *ret_count = walk.sum;
+    return status;
+}
+
+enum torc_status libtorc_count_all_databases(struct torc *torc,
+                                             const struct torc_call_options *options,
+                                             uint64_t *ret_count)
+{
+    struct libtorc_walk walk = {
+        .type = WIRE_OP_COUNT, .count = COUNT_STEP, .sweep.all_databases = true};
     enum torc_status status = walk_all(torc, options, &walk);
     if (status == TORC_OK)
         *ret_count = walk.sum;

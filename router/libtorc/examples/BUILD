@@ -18,6 +18,7 @@ package(default_visibility = ["//visibility:private"])
         ],
     )
     for source in [
+        "bank.c",
         "conditions.c",
         "poll.c",
         "put_get.c",

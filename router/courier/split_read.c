@@ -1,0 +1,258 @@
+/*
+ * router/courier/split_read -- reads keys of several groups at one instant, without the log.
+ *
+ * The first round reads each group's part, and the second asks for the versions again. Reads are
+ * linearizable and wait for locks. So if no version has changed, all keys had these values at every
+ * instant between the rounds. If one has, the read begins again. After some tries it goes as a
+ * transaction, which locks the keys and so cannot fail for ever.
+ */
+#include "router/courier/courier_int.h"
+
+#include "base/assert.h"
+#include "base/mutant.h"
+
+enum { TRIES_MAX = 2 };
+
+enum round { ROUND_READ, ROUND_CONFIRM, ROUND_LOCK };
+
+struct part {
+    uint32_t group;
+    uint16_t op_count;
+    struct router_buffer ops, results;
+    size_t cursor; /* The next result to merge. */
+};
+
+struct router_split_read {
+    struct router_courier_request request; /* Its operations are in `ops`. */
+    struct router_buffer ops;
+    uint16_t *part_of; /* For each operation. */
+    struct part *parts;
+    size_t part_count, part_capacity, pending;
+    enum round round;
+    uint32_t tries;
+    bool changed;
+    uint64_t clock, swaps;         /* Of the answers so far. Clock 0: there is none. */
+    uint64_t failed_check;         /* The first one. op_count: none. */
+    struct router_outcome failure; /* Type 0: none. */
+    struct router_split_read *next, **link;
+};
+
+static void parts_clear(struct router_split_read *read)
+{
+    for (; read->part_count > 0; read->part_count--) {
+        router_buffer_fini(&read->parts[read->part_count - 1].ops);
+        router_buffer_fini(&read->parts[read->part_count - 1].results);
+    }
+}
+
+void router_split_read_free(struct router_courier *courier, struct router_split_read *read)
+{
+    *read->link = read->next;
+    if (read->next != NULL)
+        read->next->link = read->link;
+    parts_clear(read);
+    router_buffer_fini(&read->ops);
+    base_array_free(courier->allocator, read->parts, &read->part_capacity, sizeof(*read->parts));
+    base_free(courier->allocator, read->part_of, read->request.op_count * sizeof(*read->part_of));
+    base_free(courier->allocator, read, sizeof(*read));
+}
+
+/* ---- Rounds ---- */
+
+static bool op_next(const struct router_buffer *ops, size_t *cursor, struct wire_op *ret_op)
+{
+    return wire_op_next(&(struct wire_request){.ops = router_buffer_bytes(ops)}, cursor, ret_op);
+}
+
+static bool result_next(const struct part *part, size_t *cursor, struct wire_result *ret_result)
+{
+    return wire_result_next(&(struct wire_answer){.results = router_buffer_bytes(&part->results)},
+                            cursor, ret_result);
+}
+
+/* Adds an operation to the part of a group. Returns the index of that part. */
+static uint16_t part_add(const struct router_courier *courier, struct router_split_read *read,
+                         uint32_t group, const struct wire_op *op)
+{
+    uint16_t i = 0;
+    while (i < read->part_count && read->parts[i].group != group)
+        i++;
+    if (i == read->part_count) {
+        read->parts = base_array_reserve(courier->allocator, read->parts, &read->part_capacity,
+                                         ++read->part_count, sizeof(*read->parts));
+        read->parts[i] = (struct part){.group = group,
+                                       .ops = router_buffer_empty(courier->allocator),
+                                       .results = router_buffer_empty(courier->allocator)};
+    }
+    router_ops_append(&read->parts[i].ops, op);
+    read->parts[i].op_count++;
+    return i;
+}
+
+/* The last part may end the read at once, which frees it. */
+static void parts_send(struct router_courier *courier, struct router_split_read *read)
+{
+    size_t count = read->pending = read->part_count;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct router_courier_request request = {
+            .ops = router_buffer_bytes(&read->parts[i].ops),
+            .op_count = read->parts[i].op_count,
+            .flags = read->round == ROUND_LOCK ? 0 : read->request.flags,
+            .deadline_us = read->request.deadline_us,
+            .call = read,
+            .part = i,
+        };
+        router_request_add_whole(courier, &request, true /* is_part */);
+    }
+}
+
+static void try_begin(struct router_courier *courier, struct router_split_read *read)
+{
+    bool extended = courier->map != NULL && courier->map->feature_level >= CLUSTER_LEVEL_DATABASES;
+    bool locks = read->tries++ >= TRIES_MAX &&
+                 read->request.op_count < (extended ? WIRE_OPS_MAX : WIRE_OPS_BASIC_MAX);
+    struct wire_op op = {0};
+    parts_clear(read);
+    for (size_t i = 0, cursor = 0; op_next(&read->ops, &cursor, &op); i++) {
+        uint32_t group =
+            locks || courier->map == NULL ? 0 : router_courier_key_group(courier, op.key);
+        read->part_of[i] = part_add(courier, read, group, &op);
+    }
+    if (locks) {
+        op = wire_op_empty_write(op.key);
+        (void)part_add(courier, read, 0, &op);
+    }
+    read->round = locks ? ROUND_LOCK : ROUND_READ;
+    read->changed = false;
+    read->clock = 0;
+    parts_send(courier, read);
+}
+
+static void confirm_begin(struct router_courier *courier, struct router_split_read *read)
+{
+    for (struct part *part = read->parts; part < read->parts + read->part_count; part++) {
+        struct router_buffer stats = router_buffer_empty(courier->allocator);
+        struct wire_op op;
+        for (size_t cursor = 0; op_next(&part->ops, &cursor, &op);)
+            router_ops_append(&stats, &(struct wire_op){.type = WIRE_OP_STAT, .key = op.key});
+        router_buffer_fini(&part->ops);
+        part->ops = stats;
+    }
+    read->round = ROUND_CONFIRM;
+    parts_send(courier, read);
+}
+
+void router_split_read_begin(struct router_courier *courier,
+                             const struct router_courier_request *request)
+{
+    struct router_split_read *read = base_alloc(courier->allocator, sizeof(*read));
+    *read = (struct router_split_read){
+        .request = *request,
+        .ops = router_buffer_empty(courier->allocator),
+        .part_of = base_alloc(courier->allocator, request->op_count * sizeof(*read->part_of)),
+        .failed_check = request->op_count,
+        .next = courier->split_reads,
+        .link = &courier->split_reads,
+    };
+    if (read->next != NULL)
+        read->next->link = &read->next;
+    courier->split_reads = read;
+    router_buffer_append(&read->ops, request->ops);
+    try_begin(courier, read);
+}
+
+/* ---- Answers ---- */
+
+static void finish(struct router_courier *courier, struct router_split_read *read,
+                   const struct router_outcome *outcome)
+{
+    courier->sink.done(courier->sink.context, read->request.call, read->request.part, outcome);
+    router_split_read_free(courier, read);
+}
+
+/* Ends the read with one answer, which has the results in the order of the operations. */
+static void finish_answered(struct router_courier *courier, struct router_split_read *read)
+{
+    struct router_buffer bytes = router_buffer_empty(courier->allocator);
+    bool holds = read->failed_check == read->request.op_count;
+    uint16_t count = holds ? read->request.op_count : 0;
+    wire_answer_begin(router_buffer_grow(&bytes, WIRE_ANSWER_HEADER_SIZE), WIRE_ANSWER_HEADER_SIZE,
+                      holds ? WIRE_DONE : WIRE_CHECK_FAILED, 0 /* number */, read->clock,
+                      holds ? read->swaps : read->failed_check);
+    for (uint16_t i = 0; i < count; i++) {
+        struct part *part = &read->parts[read->part_of[i]];
+        struct wire_result result;
+        bool more = result_next(part, &part->cursor, &result);
+        TORC_ASSERT(more); /* The courier checks that there is a result for each operation. */
+        if (bytes.size + result.bytes.size > INT32_MAX)
+            result = (struct wire_result){.kind = WIRE_RESULT_ERROR, .error = WIRE_ERROR_TOO_LARGE};
+        size_t size = wire_result_size(&result);
+        wire_result_write(router_buffer_grow(&bytes, size), size, &result);
+    }
+    wire_answer_end(bytes.data, bytes.size, count);
+    struct wire_answer answer;
+    enum torc_status status = wire_answer_read(router_buffer_bytes(&bytes), &answer);
+    TORC_ASSERT(status == TORC_OK);
+    finish(
+        courier, read,
+        &(struct router_outcome){.type = ROUTER_ANSWERED, .answer = &answer, .clock = read->clock});
+    router_buffer_fini(&bytes);
+}
+
+static bool versions_differ(const struct part *part, const struct wire_answer *answer)
+{
+    struct wire_result first, second;
+    for (size_t a = 0, b = 0;
+         result_next(part, &a, &first) && wire_result_next(answer, &b, &second);) {
+        if (first.version != second.version)
+            return true;
+    }
+    return false;
+}
+
+static void answer_take(struct router_split_read *read, uint32_t part,
+                        const struct wire_answer *answer)
+{
+    if (answer->status ==
+        WIRE_CHECK_FAILED) { /* That is true of one instant, whatever the others say. */
+        for (uint64_t i = 0, left = answer->detail; i < read->failed_check; i++) {
+            if (read->part_of[i] == part && left-- == 0)
+                read->failed_check = i;
+        }
+        read->changed = true;
+        return;
+    }
+    read->changed |= read->clock != 0 && answer->detail != read->swaps;
+    read->swaps = answer->detail;
+    if (read->round != ROUND_CONFIRM) {
+        router_buffer_append(&read->parts[part].results, answer->results);
+        read->clock = answer->clock > read->clock ? answer->clock : read->clock;
+    } else if (part == 0 || !TORC_MUTANT(READ_CONFIRMS_ONE_GROUP)) {
+        read->changed |= versions_differ(&read->parts[part], answer);
+    }
+}
+
+void router_split_read_done(struct router_courier *courier, struct router_split_read *read,
+                            uint32_t part, const struct router_outcome *outcome)
+{
+    if (outcome == NULL)
+        read->changed = true;
+    else if (outcome->type == ROUTER_ANSWERED)
+        answer_take(read, part, outcome->answer);
+    else if (read->failure.type == 0)
+        read->failure = *outcome;
+    if (--read->pending > 0)
+        return;
+    bool holds = read->failed_check == read->request.op_count;
+    if (read->failure.type == ROUTER_UNKNOWN) /* The transaction changes nothing in any case. */
+        read->failure.type = ROUTER_NOTHING_DONE;
+    if (holds && read->failure.type != 0)
+        finish(courier, read, &read->failure);
+    else if (holds && read->changed)
+        try_begin(courier, read);
+    else if (holds && read->round == ROUND_READ && read->part_count > 1 &&
+             !TORC_MUTANT(READ_UNCONFIRMED))
+        confirm_begin(courier, read);
+    else
+        finish_answered(courier, read);
+}

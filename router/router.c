@@ -5,6 +5,16 @@
 #include "router/connection/call.h"
 #include "router/connection/connection.h"
 
+static struct router_config with_presets(struct router_config config)
+{
+    config.databases = config.databases > 0 ? config.databases : 16;
+    config.script_time_max_ms = config.script_time_max_ms > 0 ? config.script_time_max_ms : 5000;
+    config.script_memory_max = config.script_memory_max > 0 ? config.script_memory_max : 256 << 20;
+    config.transaction_size_max =
+        config.transaction_size_max > 0 ? config.transaction_size_max : 256 << 20;
+    return config;
+}
+
 struct router *router_new(const struct base_allocator *allocator,
                           const struct router_config *config, uint64_t now_us)
 {
@@ -12,11 +22,11 @@ struct router *router_new(const struct base_allocator *allocator,
     TORC_ASSERT(config->client_output_pause <= config->client_output_max);
     struct router *router = base_alloc_zero(allocator, sizeof(*router));
     router->allocator = allocator;
-    router->config = *config;
+    router->config = with_presets(*config);
     router->now_us = now_us;
     router->started_us = now_us;
     router->dispatcher = &router_command_dispatcher;
-    router->command_state = router_command_state_new(allocator, config);
+    router->command_state = router_command_state_new(allocator, &router->config);
     router->scratch = router_buffer_empty(allocator);
     router->discarded = router_buffer_empty(allocator);
     router->slots = base_alloc_zero(allocator, config->clients_max * sizeof(*router->slots));
@@ -72,13 +82,17 @@ void router_turn(struct router *router, uint64_t now_us, uint64_t unix_us)
 void router_ready(struct router *router, struct router_ready *ret_ready)
 {
     router->action_count = 0;
+    router_transactions_resume(router);
     router_connections_settle(router);
     router_admit_waiting(router);
+    uint64_t transactions_at_us = router_transactions_start(router);
     router_memory_evict(router);
     ret_ready->message_count = router_courier_messages(router->courier, &ret_ready->messages);
     ret_ready->actions = router->actions;
     ret_ready->action_count = router->action_count;
     ret_ready->wake_at_us = router_courier_wake_at_us(router->courier);
+    if (transactions_at_us < ret_ready->wake_at_us)
+        ret_ready->wake_at_us = transactions_at_us;
     ret_ready->warning = router_courier_warning(router->courier);
     router_unread_ask(router, ret_ready);
     if (router->turn_large_delayed || router->resumes_first != NULL)

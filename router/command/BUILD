@@ -12,6 +12,7 @@ cc_library(
         "computed/*.c",
         "key/*.c",
         "local/*.c",
+        "transaction/*.c",
     ]),
     hdrs = [
         "all_keys/cursor.h",
@@ -35,6 +36,9 @@ cc_library(
         "local/latency.h",
         "local/local.h",
         "local/slowlog.h",
+        "transaction/statements.h",
+        "transaction/transaction_int.h",
+        "transaction/workspace.h",
     ],
     copts = TORC_CORE_COPTS,
     textual_hdrs = ["commands.def"],
@@ -48,7 +52,9 @@ cc_library(
         "//router/connection",
         "//router/courier",
         "//router/resp",
+        "//router/script",
         "//router:buffer",
+        "//value",
         "//wire:op",
     ],
 )

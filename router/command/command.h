@@ -5,7 +5,9 @@
  * which file to open:
  *
  *     KEY(function)        operations on the keys that it names     key/plan.h
- *     ATOMIC(function)     the same, all of them or none            key/plan.h
+ *     ATOMIC(function)     reads and writes in a transaction        transaction/copy.c
+ *     SCRIPT(how)          a script, by its text or its SHA-1       transaction/eval.c
+ *     OWN(function)        a call of its own kind                   transaction/multi.c
  *     COMPUTED(struct)     values are read, and the router makes    computed/computation.h
  *                          something of them
  *     ALL_KEYS(struct)     a walk over the keys of all groups       all_keys/walk.h
@@ -23,6 +25,10 @@
 #include "base/bytes.h"
 #include "router/buffer.h"
 
+struct router;
+struct router_command;
+struct router_connection;
+struct router_execution;
 struct router_planning;
 struct router_local;
 struct router_computation;
@@ -33,6 +39,23 @@ struct router_walk_type;
 typedef bool router_plan_function(struct router_planning *planning);
 /* Writes the reply. */
 typedef void router_local_function(struct router_local *local);
+
+/* Wants its rows. If none is missing, changes them and writes the reply. */
+typedef void router_atomic_function(const struct router_execution *execution);
+
+/* The result of beginning a command. */
+enum router_begun {
+    ROUTER_BEGUN_LATER,   /* It has not begun. The connection waits. */
+    ROUTER_BEGUN_REPLIED, /* The reply is written. */
+    ROUTER_BEGUN_CALL,    /* A call is under way, or has ended already. */
+};
+
+/* connection->resp has the words. */
+typedef enum router_begun router_begin_function(struct router *router,
+                                                struct router_connection *connection,
+                                                const struct router_command *command);
+
+enum router_script_source { ROUTER_NO_SCRIPT, ROUTER_SCRIPT_BY_TEXT, ROUTER_SCRIPT_BY_SHA };
 
 enum router_command_flags {
     /* Redis's names, as COMMAND INFO shows them. */
@@ -48,11 +71,11 @@ enum router_command_flags {
     ROUTER_FLAG_NO_ASYNC_LOADING = 1 << 9,
     ROUTER_FLAG_NO_MULTI = 1 << 10,
     ROUTER_FLAG_ALLOW_BUSY = 1 << 11,
-    /* The router's own flags, which clients do not see. dispatch.h explains the first two. */
-    ROUTER_FLAG_AFTER_MULTI = 1 << 12,  /* Runs after a refused MULTI. */
-    ROUTER_FLAG_AFTER_SELECT = 1 << 13, /* Runs after a refused SELECT or SWAPDB. */
-    ROUTER_FLAG_ANY_ARITY = 1 << 14,    /* With a wrong number of words its function is called
-                                           too, and replies the error. */
+    /* The router's own flags, which clients do not see. */
+    ROUTER_FLAG_NOT_QUEUED = 1 << 12,   /* It runs at once after MULTI. */
+    ROUTER_FLAG_AFTER_COMMIT = 1 << 13, /* If a script calls it, it runs after the commit. */
+    ROUTER_FLAG_REPEATABLE = 1 << 14,   /* It is LOCAL, but may run with each run of an EXEC. */
+    ROUTER_FLAG_MAY_WRITE = 1 << 24,    /* It runs commands, which may write. */
     ROUTER_FLAG_WHILE_PAUSED = 1 << 15, /* CLIENT PAUSE does not hold it back. */
     ROUTER_FLAG_SETS_REPLIES = 1 << 16, /* It changes whether commands have replies. So its
                                            function calls router_local_begin_reply itself. */
@@ -65,7 +88,9 @@ struct router_command {
 
     /* One of these is set; none for a container. INFO has two: it may have to count keys first. */
     router_plan_function *plan;
-    router_plan_function *plan_atomic;
+    router_atomic_function *atomic;
+    enum router_script_source script;
+    router_begin_function *begin;
     const struct router_computation *computation;
     const struct router_walk_type *walk;
     router_local_function *local;
@@ -76,6 +101,7 @@ struct router_command {
     int8_t first_key, last_key, key_step; /* As in COMMAND INFO; 0: no keys; last -1: to the end. */
     /* How it uses its keys, in the terms of COMMAND GETKEYSANDFLAGS. NULL: as its flags say. */
     const char *key_access;
+    const char *second_key_access; /* NULL: the same. */
     /* The same for commands where that depends on the words. */
     const char *(*key_access_of)(const struct base_bytes *args, size_t arg_count, size_t key);
     /* Replaces passwords among the words, so that SLOWLOG does not show them. */
@@ -115,6 +141,17 @@ bool router_command_is_container(const struct router_command *command);
 bool router_command_arity_fits(const struct router_command *command, size_t arg_count);
 /* How many keys a command of that many words has. */
 size_t router_command_key_count(const struct router_command *command, size_t arg_count);
+/* Which words are keys. For a script: the keys that it declares. */
+struct router_key_words {
+    size_t first, count, step;
+};
+struct router_key_words router_command_keys(const struct router_command *command,
+                                            const struct base_bytes *args, size_t arg_count);
+/* Whether the router replies without a node. */
+static inline bool router_command_is_local(const struct router_command *command)
+{
+    return command->local != NULL || command->refusal != NULL;
+}
 /* Cuts a word as Redis shows it in errors: after `max` bytes, and before a zero byte. */
 struct base_bytes router_command_shown(struct base_bytes word, size_t max);
 

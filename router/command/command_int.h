@@ -8,6 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/key.h"
 #include "base/prng.h"
 #include "router/command/all_keys/key_count.h"
 #include "router/command/command.h"
@@ -21,20 +22,15 @@ struct router_command_state {
     const struct base_allocator *allocator;
     struct router_slowlog slowlog;
     struct router_latency latency;
-    struct base_prng prng; /* For RANDOMKEY. */
-    bool scan_is_dense;    /* The last page of SCAN ended in the vnode in which it began. */
+    struct router_transactions *transactions;
+    struct router_buffer key; /* For router_key_in. */
+    struct base_prng prng;    /* For RANDOMKEY. */
+    bool scan_is_dense;       /* The last page of SCAN ended in the vnode in which it began. */
     /* The keys as INFO counts them: */
-    struct router_key_count *key_count;
-    bool counting;            /* An INFO counts now. */
+    struct router_key_count *key_counts[BASE_DATABASES_MAX]; /* NULL: no key of it was seen. */
+    bool counting;                                           /* An INFO counts now. */
     uint64_t counted_us;      /* When the last count began; 0: never. */
     uint64_t count_failed_us; /* When nodes did not answer one; 0: they did. */
-};
-
-/* The result of beginning a command. */
-enum router_begun {
-    ROUTER_BEGUN_LATER,   /* It has not begun. The connection waits. */
-    ROUTER_BEGUN_REPLIED, /* The reply is written. */
-    ROUTER_BEGUN_CALL,    /* A call is under way, or has ended already. */
 };
 
 /* Each begins a command of one kind. connection->resp has its words. */
@@ -44,10 +40,6 @@ enum router_begun router_walk_begin(struct router *router, struct router_connect
                                     const struct router_command *command);
 enum router_begun router_local_begin(struct router *router, struct router_connection *connection,
                                      const struct router_command *command);
-
-/* Calls the function of a LOCAL command, even if the number of words is wrong. */
-void router_local_run(struct router *router, struct router_connection *connection,
-                      const struct router_command *command);
 
 /* Replies with the error in router->scratch, or with `text`. */
 enum router_begun router_fail(struct router *router, struct router_connection *connection);
@@ -69,6 +61,11 @@ void router_command_error(struct router *router, struct router_call *call,
 /* The cluster's limits. Without a map they are the limits that most clusters have, and
  * request_size_max is 0. */
 const struct wire_limits *router_limits(const struct router *router);
+/* The deadline of a command that begins now. */
+static inline uint64_t router_deadline_us(const struct router *router)
+{
+    return router->now_us + (uint64_t)router->config.courier.request_timeout_ms * 1000;
+}
 /* Whether nodes refused an operation because something in it is longer than a limit allows. */
 static inline bool router_is_too_large(const struct router_outcome *outcome)
 {
@@ -84,16 +81,32 @@ bool router_info_has_keyspace(uint32_t sections);
 void router_info_reply(struct router *router, uint32_t asked, unsigned protocol,
                        struct router_buffer *out);
 
-/* ---- Commands that need more than one operation for each key ---- */
+/* ---- database.c ---- */
 
-struct router_plan;
+/* A client's key as nodes know it. Valid as long as `name`, and until the next call. */
+struct base_bytes router_key_in(struct router *router, uint8_t database, struct base_bytes name);
+/* Reads the number of a database. Returns NULL, or Redis's error. */
+const char *router_database_read(const struct router *router, struct base_bytes word,
+                                 uint8_t *ret_database);
 
-/* key/msetnx.c: the size of the request that the plan becomes. */
-size_t router_atomic_size(const struct router_plan *plan, const struct base_bytes *args);
-void router_atomic_begin(struct router *router, struct router_connection *connection,
-                         const struct router_command *command, const struct router_plan *plan);
-/* computed/compute.c */
-void router_compute_begin(struct router *router, struct router_connection *connection,
-                          const struct router_command *command, const struct router_plan *plan);
+/* ---- order.c ---- */
+
+/* Whether the command may begin beside the connection's calls. False: the connection waits. */
+bool router_order_admit(struct router_connection *connection, const struct router_command *command,
+                        bool is_transaction);
+
+/* ---- transaction/ ---- */
+
+struct router_transactions *router_transactions_new(const struct base_allocator *allocator,
+                                                    const struct router_config *config);
+void router_transactions_free(const struct base_allocator *allocator,
+                              struct router_transactions *all);
+/* Begins a transaction of one command, which has been admitted. */
+router_begin_function router_transaction_of_command;
+router_begin_function router_multi_queue;
+/* Forgets the queued commands and the watched keys. */
+void router_multi_discard(struct router_connection *connection);
+/* Appends lines for INFO. */
+void router_scripts_info(const struct router *router, struct router_buffer *text);
 
 #endif /* TORC_ROUTER_COMMAND_COMMAND_INT_H */

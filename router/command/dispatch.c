@@ -2,35 +2,36 @@
 
 #include "router/command/all_keys/walk.h"
 #include "router/command/command_int.h"
+#include "router/command/handlers.h"
 
 /* ---- Whether a command may begin ---- */
 
-/* The error for a command behind a refused MULTI, SELECT or SWAPDB. NULL: it may run. */
-static const char *refusal_after(const struct router_connection *connection,
-                                 const struct router_command *command)
+static bool is_exec(const struct router_command *command)
 {
-    if (connection->multi_refused && (command->flags & ROUTER_FLAG_AFTER_MULTI) == 0)
-        return "ERR not done, because MULTI was refused before it: send DISCARD to go on without a "
-               "transaction";
-    if (connection->select_refused && (command->flags & ROUTER_FLAG_AFTER_SELECT) == 0)
-        return "ERR not done, because SELECT or SWAPDB was refused before it: send SELECT 0 to go "
-               "on, there is no other database";
-    return NULL;
+    return command->begin == router_exec_begin;
 }
 
-static bool is_paused(const struct router *router, const struct router_command *command)
+static bool is_paused(const struct router *router, const struct router_connection *connection,
+                      const struct router_command *command)
 {
     if (router->pause == ROUTER_PAUSE_WRITES)
-        return (command->flags & ROUTER_FLAG_WRITE) != 0;
+        return is_exec(command)
+                   ? connection->multi.writes
+                   : (command->flags & (ROUTER_FLAG_WRITE | ROUTER_FLAG_MAY_WRITE)) != 0;
     return router->pause == ROUTER_PAUSE_EVERYTHING &&
            (command->flags & ROUTER_FLAG_WHILE_PAUSED) == 0;
 }
 
-/* Whether the command waits for all earlier ones of the connection, and holds back all later
- * ones. */
-static bool runs_alone(const struct router_command *command, bool walks)
+/* Whether the command waits for all earlier ones of the connection. A LOCAL command must not overtake
+ * an EXEC or a script: SCRIPT EXISTS would miss the script of an earlier EVAL. */
+static bool waits_for_all(const struct router_connection *connection,
+                          const struct router_command *command, bool walks)
 {
-    return walks || command->plan_atomic != NULL || command->computation != NULL;
+    if (is_exec(command))
+        return connection->multi.runs_alone;
+    return walks || command->begin != NULL ||
+           (command->local != NULL && command->local != router_local_multi &&
+            connection->key_sets[1].has_all && connection->transactions_size > 0);
 }
 
 static enum router_begun wait_for(struct router_connection *connection, enum router_wait wait)
@@ -43,13 +44,12 @@ static enum router_begun begin(struct router *router, struct router_connection *
                                const struct router_command *command)
 {
     const struct router_resp *resp = &connection->resp;
-    const char *refusal = refusal_after(connection, command);
     bool walks = router_walk_is_needed(router, command, resp->args, resp->arg_count);
-    if (refusal != NULL)
-        return router_fail_text(router, connection, refusal);
-    if (is_paused(router, command))
+    if (is_paused(router, connection, command))
         return wait_for(connection, ROUTER_WAIT_PAUSE);
-    if (runs_alone(command, walks) && connection->first_call != NULL)
+    if (connection->multi.open && (command->flags & ROUTER_FLAG_NOT_QUEUED) == 0)
+        return router_multi_queue(router, connection, command);
+    if (connection->first_call != NULL && waits_for_all(connection, command, walks))
         return wait_for(connection, ROUTER_WAIT_REPLIES);
     if (command->refusal != NULL)
         return router_fail_text(router, connection, command->refusal);
@@ -57,7 +57,16 @@ static enum router_begun begin(struct router *router, struct router_connection *
         return router_walk_begin(router, connection, command);
     if (command->local != NULL)
         return router_local_begin(router, connection, command);
-    return router_key_begin(router, connection, command);
+    if (command->plan != NULL || command->computation != NULL)
+        return router_key_begin(router, connection, command);
+    if ((command->begin == NULL || is_exec(command)) &&
+        !router_order_admit(connection, command, true /* is_transaction */))
+        return ROUTER_BEGUN_LATER;
+    if (command->begin != NULL)
+        return command->begin(router, connection, command);
+    if (!router_admit(router, connection, 1 /* operation */, 0 /* bytes */))
+        return ROUTER_BEGUN_LATER;
+    return router_transaction_of_command(router, connection, command);
 }
 
 /* ---- Commands ---- */
@@ -66,12 +75,12 @@ static enum router_begun begin(struct router *router, struct router_connection *
 static void malformed(struct router *router, struct router_connection *connection,
                       const struct router_command *command)
 {
-    if ((command->flags & ROUTER_FLAG_ANY_ARITY) != 0) {
-        router_local_run(router, connection, command);
-        return;
-    }
+    connection->multi.failed = true;
+    if (is_exec(command))
+        router_multi_discard(connection);
     router->scratch.size = 0;
-    router_buffer_format(&router->scratch, "ERR wrong number of arguments for '%s' command",
+    router_buffer_format(&router->scratch, "%s wrong number of arguments for '%s' command",
+                         is_exec(command) ? "EXECABORT Transaction discarded because of:" : "ERR",
                          command->name);
     router_fail(router, connection);
 }
@@ -91,6 +100,7 @@ static bool run(struct router *router, struct router_connection *connection)
     const struct router_command *command =
         router_command_find_words(resp->args, resp->arg_count, &router->scratch);
     if (command == NULL) {
+        connection->multi.failed = true;
         router_fail(router, connection);
         router_reply_end(connection);
     } else if (!router_command_arity_fits(command, resp->arg_count)) {
@@ -120,7 +130,8 @@ struct router_command_state *router_command_state_new(const struct base_allocato
     struct router_command_state *state = base_alloc_zero(allocator, sizeof(*state));
     state->allocator = allocator;
     state->prng = base_prng_seeded(config->courier.client.high ^ config->courier.client.low);
-    state->key_count = router_key_count_new(allocator);
+    state->transactions = router_transactions_new(allocator, config);
+    state->key = router_buffer_empty(allocator);
     router_latency_init(&state->latency, allocator);
     router_slowlog_init(&state->slowlog, allocator, config->slowlog_slower_than_us,
                         config->slowlog_entries_max);
@@ -131,6 +142,9 @@ void router_command_state_free(struct router_command_state *state)
 {
     router_slowlog_fini(&state->slowlog);
     router_latency_fini(&state->latency);
-    router_key_count_free(state->key_count);
+    for (size_t i = 0; i < BASE_DATABASES_MAX; i++)
+        router_key_count_free(state->key_counts[i]);
+    router_transactions_free(state->allocator, state->transactions);
+    router_buffer_fini(&state->key);
     base_free(state->allocator, state, sizeof(*state));
 }

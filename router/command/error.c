@@ -49,7 +49,7 @@ static void append_partial(const struct router_call *call, struct router_buffer 
 static bool append_outcome(const struct router_call *call, struct router_buffer *text)
 {
     const struct router_tally *tally = &call->tally;
-    bool writes = (call->command->flags & ROUTER_FLAG_WRITE) != 0;
+    bool writes = (call->command->flags & (ROUTER_FLAG_WRITE | ROUTER_FLAG_MAY_WRITE)) != 0;
     bool walks = call->command->walk != NULL;
     bool partial = writes && !walks && call->part_count > 1 &&
                    tally->nothing_done + tally->refused < call->part_count;

@@ -8,7 +8,9 @@
 #include "router/command/command.h"
 
 #define KEY(function)               router_plan_function function
-#define ATOMIC(function)            router_plan_function function
+#define ATOMIC(function)            router_atomic_function function
+#define SCRIPT(how)                 struct router_command
+#define OWN(function)               router_begin_function function
 #define COMPUTED(name)              extern const struct router_computation name
 #define ALL_KEYS(name)              extern const struct router_walk_type name
 #define LOCAL(function)             router_local_function function
@@ -18,6 +20,8 @@
 #include "router/command/commands.def"
 #undef KEY
 #undef ATOMIC
+#undef SCRIPT
+#undef OWN
 #undef COMPUTED
 #undef ALL_KEYS
 #undef LOCAL

@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "router/command/handlers.h"
+#include "router/resp/number.h"
 #include "router/resp/word.h"
 
 enum {
@@ -23,9 +24,10 @@ enum {
     NO_ASYNC_LOADING = ROUTER_FLAG_NO_ASYNC_LOADING,
     NO_MULTI = ROUTER_FLAG_NO_MULTI,
     ALLOW_BUSY = ROUTER_FLAG_ALLOW_BUSY,
-    AFTER_MULTI = ROUTER_FLAG_AFTER_MULTI,
-    AFTER_SELECT = ROUTER_FLAG_AFTER_SELECT,
-    ANY_ARITY = ROUTER_FLAG_ANY_ARITY,
+    NOT_QUEUED = ROUTER_FLAG_NOT_QUEUED,
+    AFTER_COMMIT = ROUTER_FLAG_AFTER_COMMIT,
+    REPEATABLE = ROUTER_FLAG_REPEATABLE,
+    MAY_WRITE = ROUTER_FLAG_MAY_WRITE,
     WHILE_PAUSED = ROUTER_FLAG_WHILE_PAUSED,
     SETS_REPLIES = ROUTER_FLAG_SETS_REPLIES,
     NO_KEYSPACE = ROUTER_FLAG_NO_KEYSPACE,
@@ -33,7 +35,9 @@ enum {
 
 /* NOLINTBEGIN(bugprone-macro-parentheses): initializers cannot stand in parentheses. */
 #define KEY(function)                .plan = function
-#define ATOMIC(function)             .plan_atomic = function
+#define ATOMIC(function)             .atomic = function
+#define SCRIPT(how)                  .script = how
+#define OWN(function)                .begin = function
 #define COMPUTED(name)               .computation = &name
 #define ALL_KEYS(name)               .walk = &name
 #define LOCAL(function)              .local = function
@@ -165,6 +169,18 @@ size_t router_command_key_count(const struct router_command *command, size_t arg
     size_t first = (size_t)command->first_key;
     size_t last = command->last_key < 0 ? arg_count - 1 : (size_t)command->last_key;
     return last < first ? 0 : (last - first) / (size_t)command->key_step + 1;
+}
+
+struct router_key_words router_command_keys(const struct router_command *command,
+                                            const struct base_bytes *args, size_t arg_count)
+{
+    int64_t count;
+    if (command->script == ROUTER_NO_SCRIPT)
+        return (struct router_key_words){(size_t)command->first_key,
+                                         router_command_key_count(command, arg_count),
+                                         (size_t)command->key_step};
+    bool valid = router_number_read(args[2], &count) && (uint64_t)count <= arg_count - 3;
+    return (struct router_key_words){.first = 3, .count = valid ? (size_t)count : 0, .step = 1};
 }
 
 struct base_bytes router_command_shown(struct base_bytes word, size_t max)

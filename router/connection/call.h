@@ -61,6 +61,8 @@ struct router_call {
     void *work;                 /* Data of its type. Freed with work_free. */
     struct router_call *next;   /* The next command of the connection; or the next spare call. */
 
+    uint8_t swapped[2]; /* For SWAPDB. */
+
     /* For commands on keys: router/command/key/run.c. */
     void (*reply)(const struct router_key_result *result, struct router_buffer *out);
     const char *error;                /* For `reply`. */

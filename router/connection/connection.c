@@ -66,6 +66,7 @@ static struct router_connection *connection_new(struct router *router,
     connection->output = router_buffer_empty(allocator);
     connection->writing = router_buffer_empty(allocator);
     connection->name = router_buffer_empty(allocator);
+    connection->queued = connection->watches = router_buffer_empty(allocator);
     return connection;
 }
 
@@ -108,6 +109,8 @@ void router_connection_free(struct router *router, struct router_connection *con
     router_buffer_fini(&connection->output);
     router_buffer_fini(&connection->writing);
     router_buffer_fini(&connection->name);
+    router_buffer_fini(&connection->queued);
+    router_buffer_fini(&connection->watches);
     base_free(router->allocator, connection, sizeof(*connection));
 }
 

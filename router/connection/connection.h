@@ -39,6 +39,22 @@ enum router_wait {
     ROUTER_WAIT_REPLIES, /* It runs alone, so all earlier calls must end first. */
 };
 
+/* The state between MULTI and EXEC. */
+struct router_multi {
+    bool open;
+    bool failed; /* A command could not be queued, so EXEC does nothing. */
+    bool writes;
+    bool runs_alone;  /* A command may change the connection's settings. */
+    uint8_t database; /* After the queued commands. */
+    uint32_t count;
+};
+
+/* The keys that calls of a connection may have: router/command/order.c. */
+struct router_key_set {
+    bool has_some, has_all;
+    uint8_t bits[128];
+};
+
 struct router_connection {
     uint32_t slot; /* Its number for the driver, until it is CLOSED. */
     uint64_t id;   /* CLIENT ID. Never used again. */
@@ -69,9 +85,16 @@ struct router_connection {
     bool replies_off; /* CLIENT REPLY OFF. */
     /* The number of next commands without a reply: CLIENT REPLY SKIP. */
     uint8_t replies_skipped;
-    bool no_evict;                      /* CLIENT NO-EVICT. */
-    bool multi_refused, select_refused; /* Later commands are refused: router/command/dispatch.h. */
+    bool no_evict; /* CLIENT NO-EVICT. */
+    uint8_t database;
     const struct router_command *last_command; /* The last well-formed one; NULL: none yet. */
+
+    /* Transactions: router/command/transaction. */
+    struct router_multi multi;
+    struct router_buffer queued, watches;
+    bool watch_failed;
+    size_t transactions_size;          /* Bytes that its transactions hold. 0: none is under way. */
+    struct router_key_set key_sets[2]; /* Of single operations, and of transactions. */
 
     struct router_call *first_call, *last_call; /* In the order of their commands. */
     uint32_t call_count;
@@ -97,6 +120,7 @@ struct router_stats {
     uint64_t connections, connections_refused, connections_killed, connections_evicted;
     uint64_t connections_http; /* Closed because they spoke HTTP. */
     uint64_t commands, errors;
+    uint64_t transactions, batches, conflicts, reservations;
     uint64_t bytes_in, bytes_out;
     uint64_t calls, call_us_total, call_us_max; /* Calls that have ended. */
 };

@@ -9,14 +9,15 @@
 enum { EVICT_MIN = 64 * 1024 }; /* Bytes. Closing a smaller client would free too little. */
 
 /* Counts the size of `input` and not its capacity: for a large argument the capacity includes the
- * part that has not arrived, for which the system has given no memory yet. Only a call that runs
- * alone has `work`, so only the first call is asked. */
+ * part that has not arrived, for which the system has given no memory yet. Only the first call is
+ * asked: others with `work` are transactions, which transactions_size counts. */
 static size_t held_size(const struct router_connection *connection)
 {
     const struct router_call *first = connection->first_call;
     size_t size = connection->input.size + connection->backlog.size + connection->output.capacity +
                   connection->writing.capacity + connection->name.capacity + connection->held_size +
-                  router_resp_size(&connection->resp);
+                  connection->queued.capacity + connection->watches.capacity +
+                  connection->transactions_size + router_resp_size(&connection->resp);
     if (first != NULL && first->work != NULL)
         size += first->type->work_size(first->work);
     return size;

@@ -3,6 +3,7 @@
 #include <stddef.h>
 #include <string.h>
 
+#include "base/key.h"
 #include "router/courier/courier.h"
 
 static const char *const levels[] = {"debug", "info", "warn", "error", NULL};
@@ -150,7 +151,38 @@ static const struct base_settings_item items[] = {
      .preset = "256MiB",
      .offset = AT(inflight_size_max),
      .help = "The same in bytes of keys and values."},
+    {.name = "transaction_size_max",
+     .type = BASE_SETTINGS_SIZE,
+     .min = 16 << 20,
+     .max = 1 << 30,
+     .preset = "256MiB",
+     .offset = AT(transaction_size_max),
+     .help = "Memory for the queued commands of a MULTI, for the values that a transaction or "
+             "script reads, and for its replies. Past it, the transaction ends with an error and "
+             "does nothing."},
+    {.name = "script_memory_max",
+     .type = BASE_SETTINGS_SIZE,
+     .min = 16 << 20,
+     .max = UINT64_C(1) << 40,
+     .preset = "256MiB",
+     .offset = AT(script_memory_max),
+     .help = "Memory for all Lua scripts that run. Past it, a script ends with an error and does "
+             "nothing. Cached scripts may take a quarter as much."},
     /* These have the names of Redis, since tools ask for them with CONFIG GET. */
+    {.name = "databases",
+     .type = BASE_SETTINGS_INTEGER,
+     .min = 1,
+     .max = BASE_DATABASES_MAX,
+     .preset = "16",
+     .offset = AT(databases),
+     .help = "How many databases clients can SELECT. Keys of further databases stay stored."},
+    {.name = "busy-reply-threshold",
+     .type = BASE_SETTINGS_INTEGER,
+     .min = 1,
+     .max = 3600000,
+     .preset = "5000",
+     .offset = AT(script_time_max_ms),
+     .help = "A script is stopped after so many milliseconds, and then has done nothing."},
     {.name = "slowlog-log-slower-than",
      .type = BASE_SETTINGS_INTEGER,
      .min = 0,

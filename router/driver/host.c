@@ -359,6 +359,10 @@ static void make_router(struct host *host)
         .process_id = (uint32_t)getpid(),
         .slowlog_slower_than_us = (int64_t)config->slowlog_slower_than_us,
         .slowlog_entries_max = (uint32_t)config->slowlog_entries_max,
+        .databases = (uint32_t)config->databases,
+        .script_time_max_ms = (uint32_t)config->script_time_max_ms,
+        .script_memory_max = config->script_memory_max,
+        .transaction_size_max = config->transaction_size_max,
         .settings = host->settings,
         .setting_count = host->setting_count,
     };

@@ -69,6 +69,11 @@ void router_reply_null(struct router_buffer *out, unsigned protocol)
     router_buffer_text(out, protocol == ROUTER_PROTOCOL_3 ? "_\r\n" : "$-1\r\n");
 }
 
+void router_reply_null_array(struct router_buffer *out, unsigned protocol)
+{
+    router_buffer_text(out, protocol == ROUTER_PROTOCOL_3 ? "_\r\n" : "*-1\r\n");
+}
+
 void router_reply_array(struct router_buffer *out, size_t count)
 {
     head(out, '*', (int64_t)count);

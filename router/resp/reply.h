@@ -22,6 +22,7 @@ void router_reply_integer(struct router_buffer *out, int64_t number);
 void router_reply_bulk(struct router_buffer *out, struct base_bytes bytes);
 void router_reply_bulk_text(struct router_buffer *out, const char *text);
 void router_reply_null(struct router_buffer *out, unsigned protocol);
+void router_reply_null_array(struct router_buffer *out, unsigned protocol);
 /* These write the head of a list. The caller writes `count` items, or pairs of items, behind it. */
 void router_reply_array(struct router_buffer *out, size_t count);
 void router_reply_set(struct router_buffer *out, unsigned protocol, size_t count);

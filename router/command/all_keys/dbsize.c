@@ -42,12 +42,22 @@ static bool flush_begin(struct router *router, const struct base_bytes *args, si
     return false;
 }
 
-static void flush_reply(struct router *router, struct router_call *call, struct router_buffer *out)
+void router_flush_reply(struct router *router, struct router_call *call, struct router_buffer *out)
 {
     (void)router;
     (void)call;
     router_reply_simple(out, "OK");
 }
 
+const struct router_walk_type router_flushdb = {
+    .begin = flush_begin, .step_end = router_walk_to_end, .reply = router_flush_reply};
+
+static bool flush_all_begin(struct router *router, const struct base_bytes *args, size_t arg_count,
+                            struct router_walk *walk)
+{
+    walk->sweep.all_databases = true;
+    return flush_begin(router, args, arg_count, walk);
+}
+
 const struct router_walk_type router_flushall = {
-    .begin = flush_begin, .step_end = router_walk_to_end, .reply = flush_reply};
+    .begin = flush_all_begin, .step_end = router_walk_to_end, .reply = router_flush_reply};

@@ -14,6 +14,7 @@
 enum {
     COUNT_FRESH_US = 1000000,
     COUNT_RETRY_US = 10000000, /* The pause after nodes have not answered a count. */
+    DATABASE_SHIFT = 24,       /* The number of a part has the database above the group. */
 };
 
 /* Whether a count can begin and should succeed. INFO must also reply while nodes are away. */
@@ -52,32 +53,66 @@ static bool begin(struct router *router, const struct base_bytes *args, size_t a
     return true;
 }
 
-static void ask_next(struct router *router, struct router_call *call, uint32_t group)
+/* The count of database 0 also tells which other databases have keys. */
+static void ask_next(struct router *router, struct router_call *call, uint8_t database,
+                     uint32_t group)
 {
     const struct router_walk *walk = call->work;
     struct wire_op op;
     const struct router_map *map = router_courier_map(router->courier);
-    if (router_key_count_ask(router->command_state->key_count, map, group, walk->count, &op))
-        router_walk_ask(router, call, group, &op);
+    if (!router_key_count_ask(router->command_state->key_counts[database], map, group, walk->count,
+                              &op))
+        return;
+    op.value = base_bytes_of(&database, database != 0);
+    if (database == 0 && walk->lists_databases)
+        op.flags |= WIRE_OP_LIST_DATABASES;
+    router_walk_ask(router, call, (uint32_t)database << DATABASE_SHIFT | group, &op);
+}
+
+static void ask_groups(struct router *router, struct router_call *call, uint8_t database)
+{
+    const struct router_map *map = router_courier_map(router->courier);
+    struct router_key_count **count = &router->command_state->key_counts[database];
+    if (*count == NULL)
+        *count = router_key_count_new(router->allocator);
+    for (size_t i = 0; i < map->group_count; i++)
+        ask_next(router, call, database, map->groups[i].id);
 }
 
 static void ask(struct router *router, struct router_call *call)
 {
-    const struct router_map *map = router_courier_map(router->courier);
-    router->command_state->counting = true;
-    router->command_state->counted_us = router->now_us;
-    for (size_t i = 0; i < map->group_count; i++)
-        ask_next(router, call, map->groups[i].id);
+    struct router_command_state *state = router->command_state;
+    struct router_walk *walk = call->work;
+    walk->lists_databases =
+        router_courier_map(router->courier)->feature_level >= CLUSTER_LEVEL_DATABASES;
+    state->counting = true;
+    state->counted_us = router->now_us;
+    for (size_t i = 0; i < BASE_DATABASES_MAX; i++) {
+        if (i == 0 || (walk->lists_databases && state->key_counts[i] != NULL))
+            ask_groups(router, call, (uint8_t)i);
+    }
 }
 
 /* When a group comes to the end of its keys, it does one more step from the beginning. So a group
  * with few keys is always counted completely. */
-static void take(struct router *router, struct router_call *call, uint32_t group,
+static void take(struct router *router, struct router_call *call, uint32_t part,
                  const struct wire_result *result)
 {
-    const struct router_map *map = router_courier_map(router->courier);
-    if (router_key_count_take(router->command_state->key_count, map, group, result))
-        ask_next(router, call, group);
+    struct router_key_count **counts = router->command_state->key_counts;
+    const struct router_walk *walk = call->work;
+    uint8_t database = (uint8_t)(part >> DATABASE_SHIFT);
+    uint32_t group = part & ((1 << DATABASE_SHIFT) - 1);
+    struct wire_result rest = *result;
+    if (database == 0 && walk->lists_databases && rest.bytes.size >= WIRE_DATABASE_SET_SIZE) {
+        for (size_t i = 1; i < BASE_DATABASES_MAX; i++) {
+            if (counts[i] == NULL && (rest.bytes.data[i / 8] >> i % 8 & 1) != 0)
+                ask_groups(router, call, (uint8_t)i);
+        }
+        rest.bytes = base_bytes_of(rest.bytes.data + WIRE_DATABASE_SET_SIZE,
+                                   rest.bytes.size - WIRE_DATABASE_SET_SIZE);
+    }
+    if (router_key_count_take(counts[database], router_courier_map(router->courier), group, &rest))
+        ask_next(router, call, database, group);
 }
 
 static void reply(struct router *router, struct router_call *call, struct router_buffer *out)

@@ -41,7 +41,7 @@ static bool step_end(struct router *router, struct router_call *call)
 {
     const struct router_walk *walk = call->work;
     take_rows(router, call);
-    if (walk->too_large || !walk->bounded || router_is_closed(call->connection))
+    if (walk->too_large || !walk->bounded || router_walk_is_abandoned(call))
         return true;
     router_walk_step(router, call, walk->bound);
     return false;

@@ -40,7 +40,7 @@ static bool step_end(struct router *router, struct router_call *call)
     struct router_walk *walk = call->work;
     take_rows(walk);
     bool round = walk->wrapped && (!walk->bounded || walk->bound >= walk->origin);
-    if (round || walk->found_count >= CANDIDATES || router_is_closed(call->connection))
+    if (round || walk->found_count >= CANDIDATES || router_walk_is_abandoned(call))
         return true;
     walk->wrapped |= !walk->bounded;
     router_walk_step(router, call, walk->bounded ? walk->bound : 0);

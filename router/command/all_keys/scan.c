@@ -68,7 +68,7 @@ static bool step_end(struct router *router, struct router_call *call)
     struct router_walk *walk = call->work;
     const struct ring *ring = router_courier_map(router->courier)->ring;
     uint64_t cut = router_cursor_floor(walk->bound);
-    bool is_over = !walk->bounded || cut > walk->origin || router_is_closed(call->connection);
+    bool is_over = !walk->bounded || cut > walk->origin || router_walk_is_abandoned(call);
     /* If a vnode has more keys than a page, the reply ends within it, and the answers of other
      * groups were in vain. So the next SCAN asks only the owner of the vnode. */
     walk->one_group = walk->bounded && ring_vnode(walk->bound, ring->vnode_bits) ==

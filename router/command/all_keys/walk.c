@@ -144,7 +144,26 @@ static bool step_end(struct router *router, struct router_call *call)
         walk->bounded = walk->last_next != 0;
         walk->bound = walk->last_next;
     }
+    if (walk->host != NULL && walk->op == WIRE_OP_SCAN)
+        walk->host->correct_rows(router, walk);
     return walk->type->step_end(router, call);
+}
+
+static void walk_end(struct router *router, struct router_call *call, bool answered)
+{
+    static const struct router_outcome malformed = {.type = ROUTER_REFUSED,
+                                                    .status = TORC_MALFORMED};
+    const struct router_walk *walk = call->work;
+    if (answered || walk->type->always_replies)
+        walk->type->reply(router, call, router_call_out(call));
+    else if (walk->host == NULL)
+        router_command_error(router, call, router_call_out(call));
+    if (walk->host == NULL)
+        router_call_finish(router, call);
+    else
+        walk->host->ended(call, answered                      ? NULL
+                                : call->tally.worst.type != 0 ? &call->tally.worst
+                                                              : &malformed);
 }
 
 /* Begins the first step. Called as soon as there is a map. */
@@ -152,10 +171,16 @@ static void walk_ask(struct router *router, struct router_call *call)
 {
     struct router_walk *walk = call->work;
     walk->begun = true;
-    if (walk->type->ask != NULL)
+    if (walk->type->ask != NULL) {
         walk->type->ask(router, call);
-    else
+    } else if (walk->sweep.database != 0 &&
+               router_courier_map(router->courier)->feature_level < CLUSTER_LEVEL_DATABASES) {
+        router_call_tally(
+            call, &(struct router_outcome){.type = ROUTER_REFUSED, .reason = ROUTER_NEEDS_UPGRADE});
+        walk_end(router, call, false /* answered */);
+    } else {
         router_walk_step(router, call, walk->origin);
+    }
 }
 
 static void walk_done(struct router *router, struct router_call *call, uint32_t group,
@@ -176,11 +201,7 @@ static void walk_done(struct router *router, struct router_call *call, uint32_t 
     bool answered = call->tally.answered == call->part_count;
     if (answered && !step_end(router, call))
         return;
-    if (answered || walk->type->always_replies)
-        walk->type->reply(router, call, router_call_out(call));
-    else
-        router_command_error(router, call, router_call_out(call));
-    router_call_finish(router, call);
+    walk_end(router, call, answered);
 }
 
 /* ---- Beginning ---- */
@@ -192,32 +213,25 @@ bool router_walk_is_needed(const struct router *router, const struct router_comm
     return type != NULL && (type->is_needed == NULL || type->is_needed(router, args, arg_count));
 }
 
-static struct router_walk *walk_new(struct router *router, const struct router_walk_type *type)
+const struct router_call_type router_walk_call = {walk_done, walk_free, walk_size};
+
+struct router_walk *router_walk_new(struct router *router, const struct router_command *command,
+                                    const struct base_bytes *args, size_t arg_count,
+                                    uint8_t database)
 {
     struct router_walk *walk = base_alloc_zero(router->allocator, sizeof(*walk));
-    walk->type = type;
-    walk->pattern = router_buffer_empty(router->allocator);
-    walk->rows = router_buffer_empty(router->allocator);
-    walk->found = router_buffer_empty(router->allocator);
-    return walk;
+    walk->type = command->walk;
+    walk->sweep.database = database;
+    walk->pattern = walk->rows = walk->found = router_buffer_empty(router->allocator);
+    router->scratch.size = 0;
+    if (walk->type->begin(router, args, arg_count, walk))
+        return walk;
+    walk_free(router, walk);
+    return NULL;
 }
 
-enum router_begun router_walk_begin(struct router *router, struct router_connection *connection,
-                                    const struct router_command *command)
+void router_walk_start(struct router *router, struct router_call *call)
 {
-    static const struct router_call_type walk_call = {walk_done, walk_free, walk_size};
-    const struct router_resp *resp = &connection->resp;
-    if (!router_admit(router, connection, 1 /* operation */, 0 /* bytes */))
-        return ROUTER_BEGUN_LATER;
-    struct router_walk *walk = walk_new(router, command->walk);
-    router->scratch.size = 0;
-    if (!walk->type->begin(router, resp->args, resp->arg_count, walk)) {
-        walk_free(router, walk);
-        return router_fail(router, connection);
-    }
-    struct router_call *call = router_command_call(router, connection, command, &walk_call);
-    call->work = walk;
-    router_call_run_alone(call);
     if (router_courier_map(router->courier) != NULL) {
         walk_ask(router, call);
     } else {
@@ -225,5 +239,21 @@ enum router_begun router_walk_begin(struct router *router, struct router_connect
         call->part_count = 1;
         router_courier_await_map(router->courier, call);
     }
+}
+
+enum router_begun router_walk_begin(struct router *router, struct router_connection *connection,
+                                    const struct router_command *command)
+{
+    const struct router_resp *resp = &connection->resp;
+    if (!router_admit(router, connection, 1 /* operation */, 0 /* bytes */))
+        return ROUTER_BEGUN_LATER;
+    struct router_walk *walk =
+        router_walk_new(router, command, resp->args, resp->arg_count, connection->database);
+    if (walk == NULL)
+        return router_fail(router, connection);
+    struct router_call *call = router_command_call(router, connection, command, &router_walk_call);
+    call->work = walk;
+    router_call_run_alone(call);
+    router_walk_start(router, call);
     return ROUTER_BEGUN_CALL;
 }

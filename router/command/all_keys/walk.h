@@ -20,8 +20,20 @@
 
 enum { ROUTER_WALK_COUNT_MAX = 10000 }; /* Keys that one group is asked for at once. */
 
+struct router_walk;
+
+/* A transaction in which a walk runs. */
+struct router_walk_host {
+    /* Called when a step has ended. It may change walk->rows. */
+    void (*correct_rows)(struct router *router, struct router_walk *walk);
+    /* Called instead of router_call_finish. `failure` NULL: call->out has the reply. */
+    void (*ended)(struct router_call *call, const struct router_outcome *failure);
+};
+
 struct router_walk {
     const struct router_walk_type *type;
+    const struct router_walk_host *host; /* NULL: none. */
+    void *host_context;
     enum wire_op_type op; /* SCAN, COUNT or CLEAR. */
     uint64_t origin;      /* The token at which the command begins. */
     uint64_t count;       /* Keys that are asked for at a time. */
@@ -44,6 +56,7 @@ struct router_walk {
     bool wrapped;   /* RANDOMKEY has passed the end of the ring. It ends at `origin`. */
 
     uint32_t info_sections; /* INFO: the sections that the client asks for. */
+    bool lists_databases;   /* INFO: the nodes are asked which databases have keys. */
 };
 
 struct router_walk_type {
@@ -70,6 +83,23 @@ struct router_walk_type {
 /* Whether the command with these words needs a walk. */
 bool router_walk_is_needed(const struct router *router, const struct router_command *command,
                            const struct base_bytes *args, size_t arg_count);
+
+/* The type of a call whose work is a walk. */
+extern const struct router_call_type router_walk_call;
+/* NULL: the words are wrong, and the error is in router->scratch. */
+struct router_walk *router_walk_new(struct router *router, const struct router_command *command,
+                                    const struct base_bytes *args, size_t arg_count,
+                                    uint8_t database);
+/* The call may have ended when this returns. */
+void router_walk_start(struct router *router, struct router_call *call);
+/* The reply of FLUSHDB and FLUSHALL. */
+void router_flush_reply(struct router *router, struct router_call *call, struct router_buffer *out);
+/* Whether the walk may stop early, because nobody waits for its keys any more. */
+static inline bool router_walk_is_abandoned(const struct router_call *call)
+{
+    return router_is_closed(call->connection) &&
+           ((const struct router_walk *)call->work)->host == NULL;
+}
 
 /* ---- Functions for the types ---- */
 

@@ -27,9 +27,9 @@ bool router_bitop_check(const struct base_bytes *args, size_t arg_count,
         router_buffer_text(error, "ERR syntax error");
     else if (bitop == ROUTER_BITOP_NOT && arg_count != 4)
         router_buffer_text(error, "ERR BITOP NOT must be called with a single source key.");
-    else if (arg_count - 3 >= WIRE_OPS_MAX)
+    else if (arg_count - 3 >= WIRE_OPS_BASIC_MAX)
         router_buffer_format(error, "ERR too many keys: the limit is %u sources",
-                             (unsigned)WIRE_OPS_MAX - 1);
+                             (unsigned)WIRE_OPS_BASIC_MAX - 1);
     else
         return true;
     return false;

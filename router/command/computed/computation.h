@@ -2,8 +2,7 @@
  * router/command/computed/computation -- the interface of commands for which the router reads whole
  * values, and computes a reply or a new value.
  *
- * compute.c reads the values, writes the result, and begins again if another client has changed a
- * value meanwhile. The commands only compute: bitfield.c, bitop.c, lcs.c.
+ * transaction/execute.c gives them the values, and writes the result. The commands only compute: bitfield.c, bitop.c, lcs.c.
  */
 #ifndef TORC_ROUTER_COMMAND_COMPUTED_COMPUTATION_H
 #define TORC_ROUTER_COMMAND_COMPUTED_COMPUTATION_H
@@ -23,7 +22,7 @@ struct router_computing {
     size_t value_size_max;
     bool any_taken;              /* A source was taken before. */
     struct router_buffer value;  /* The value to write, if the command writes. */
-    struct router_buffer second; /* compute.c does not use it. */
+    struct router_buffer second; /* Only the command uses it. */
     struct router_buffer reply;  /* The reply. The client gets it after the write. */
 };
 

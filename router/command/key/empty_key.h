@@ -10,10 +10,10 @@
 
 #include <stdint.h>
 
-#include "base/bytes.h"
+#include "base/key.h"
 
-/* No cluster can have longer keys: an operation has 16 bits for the size. */
-enum { ROUTER_KEY_SIZE_MOST = UINT16_MAX };
+/* No cluster can have longer keys: an operation has 16 bits for the size of database and name. */
+enum { ROUTER_KEY_SIZE_MOST = UINT16_MAX - BASE_KEY_HEAD_SIZE };
 
 /* The key as the nodes know it. */
 struct base_bytes router_key_stored(struct base_bytes key);

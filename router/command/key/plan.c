@@ -1,8 +1,10 @@
 #include "router/command/key/plan.h"
 
 #include "base/assert.h"
+#include "router/command/computed/computation.h"
 #include "router/command/key/empty_key.h"
 #include "router/resp/number.h"
+#include "router/resp/reply.h"
 
 bool router_planning_fail(struct router_planning *planning, const char *text)
 {
@@ -91,7 +93,7 @@ bool router_plan_make(const struct router_command *command, router_plan_function
         .op_count = router_command_key_count(command, arg_count),
         .first_key = (size_t)command->first_key,
         .key_step = (size_t)command->key_step,
-        .key_size_max = limits->request_size_max > 0 ? limits->key_size_max : ROUTER_KEY_SIZE_MOST,
+        .key_size_max = router_key_size_max(limits),
     };
     struct router_planning planning = {command, args, arg_count, limits, &plan, error};
     plan.op.key = args[plan.first_key];
@@ -135,4 +137,37 @@ bool router_plan_misses(const struct router_plan *plan, const struct wire_op *op
 const struct wire_result *router_plan_absent(const struct router_plan *plan)
 {
     return may_be_too_long(plan, 0) ? absent_result(&plan->op) : NULL;
+}
+
+router_plan_function *router_plan_function_of(const struct router_command *command)
+{
+    return command->computation != NULL ? command->computation->plan : command->plan;
+}
+
+size_t router_key_size_max(const struct wire_limits *limits)
+{
+    return limits->request_size_max > 0 && limits->key_size_max < ROUTER_KEY_SIZE_MOST
+               ? limits->key_size_max
+               : ROUTER_KEY_SIZE_MOST;
+}
+
+void router_plan_reply_add(struct router_plan_reply *reply, const struct wire_result *result,
+                           uint64_t clock)
+{
+    const struct router_plan *plan = reply->plan;
+    const struct router_key_result each = {reply->command,    result,     clock, reply->protocol,
+                                           plan->op.key.size, plan->error};
+    bool is_last = ++reply->count == plan->op_count;
+    reply->sum = (int64_t)((uint64_t)reply->sum + (uint64_t)router_key_number(result));
+    if (plan->op_count == 1 && !plan->if_all_absent) {
+        router_key_reply_write(plan->reply, &each, reply->out);
+    } else if (plan->lists_values) {
+        if (reply->count == 1)
+            router_reply_array(reply->out, plan->op_count);
+        router_key_reply_write(router_key_reply_value, &each, reply->out);
+    } else if (is_last && (plan->adds_up || plan->if_all_absent)) {
+        router_reply_integer(reply->out, plan->adds_up ? reply->sum : 1);
+    } else if (is_last) {
+        router_reply_simple(reply->out, "OK");
+    }
 }

@@ -4,7 +4,7 @@
  *
  * Each command has a function (router_plan_function). It gets a router_planning, and fills in
  * planning->plan: the operation, and the function that makes the reply of its result. These
- * functions are in string.c, number.c, bitmap.c, expiry.c, generic.c, msetnx.c, object.c and
+ * functions are in string.c, number.c, bitmap.c, expiry.c, generic.c, object.c and
  * restore.c.
  */
 #ifndef TORC_ROUTER_COMMAND_KEY_PLAN_H
@@ -27,6 +27,8 @@ struct router_plan {
     /* The reply for several keys is an array of their values, or the sum of their numbers, or else
      * OK. */
     bool lists_values, adds_up;
+    bool
+        if_all_absent; /* The command does nothing if one of its keys exists, and replies 0 or 1. */
     bool writes_first; /* COMPUTED: the command writes the first key. */
 
     /* Set by router_plan_make. */
@@ -69,6 +71,24 @@ bool router_plan_misses(const struct router_plan *plan, const struct wire_op *op
 /* The result of the plan's operations for an absent key. NULL: they could create the key, so a key
  * that is too long is an error. */
 const struct wire_result *router_plan_absent(const struct router_plan *plan);
+
+/* The function of a KEY or COMPUTED command. NULL: it is of another kind. */
+router_plan_function *router_plan_function_of(const struct router_command *command);
+/* Longer keys cannot exist. */
+size_t router_key_size_max(const struct wire_limits *limits);
+
+/* Makes the reply of a command whose results come in the order of its keys. */
+struct router_plan_reply {
+    const struct router_command *command;
+    const struct router_plan *plan;
+    unsigned protocol;
+    struct router_buffer *out;
+    size_t count; /* These two begin as 0. */
+    int64_t sum;
+};
+/* Takes the next result. After the last one the reply is complete. */
+void router_plan_reply_add(struct router_plan_reply *reply, const struct wire_result *result,
+                           uint64_t clock);
 
 /* ---- Helpers for the functions of commands ---- */
 

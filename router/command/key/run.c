@@ -1,10 +1,10 @@
 /*
- * router/command/key/run -- runs commands on keys: one operation for each key, all at the same
- * time.
+ * router/command/key/run -- begins commands on keys. A command on several keys becomes a
+ * transaction. Any other one, and one that is too large for that, sends an operation for each key.
  */
 #include "router/command/command_int.h"
 
-#include "router/command/computed/computation.h"
+#include "base/mutant.h"
 #include "router/command/key/plan.h"
 #include "router/resp/reply.h"
 
@@ -125,6 +125,13 @@ static size_t plan_size(const struct router_plan *plan, const struct base_bytes 
     return size;
 }
 
+static void operation_send(struct router *router, struct router_call *call, struct wire_op op,
+                           uint32_t part)
+{
+    op.key = router_key_in(router, call->connection->database, op.key);
+    router_courier_add(router->courier, call->connection->id, &op, call, part);
+}
+
 /* Sends the operations. The call may have ended when this returns. */
 static void operations_begin(struct router *router, struct router_connection *connection,
                              const struct router_command *command, const struct router_plan *plan)
@@ -150,29 +157,34 @@ static void operations_begin(struct router *router, struct router_connection *co
             router_call_done(router, call, (uint32_t)i,
                              &(struct router_outcome){.type = ROUTER_ANSWERED, .result = &miss});
         else
-            router_courier_add(router->courier, connection->id, &op, call, (uint32_t)i);
+            operation_send(router, call, op, (uint32_t)i);
     }
 }
 
-static bool make_plan(struct router *router, const struct router_connection *connection,
-                      const struct router_command *command, struct router_plan *ret_plan)
+/* Whether the command runs as a transaction. */
+static bool is_atomic(const struct router *router, const struct router_command *command,
+                      const struct router_plan *plan, size_t size)
 {
-    router_plan_function *function = command->plan;
-    if (command->plan_atomic != NULL)
-        function = command->plan_atomic;
-    else if (command->computation != NULL)
-        function = command->computation->plan;
-    router_buffer_clear(&router->scratch);
-    return router_plan_make(command, function, connection->resp.args, connection->resp.arg_count,
-                            router_limits(router), ret_plan, &router->scratch);
+    const struct router_map *map = router_courier_map(router->courier);
+    if (command->computation != NULL || plan->if_all_absent)
+        return true;
+    if (plan->op_count == 1 || TORC_MUTANT(SEVERAL_KEYS_ONE_BY_ONE))
+        return false;
+    size_t count_max = map != NULL && map->feature_level >= CLUSTER_LEVEL_DATABASES
+                           ? WIRE_OPS_MAX
+                           : WIRE_OPS_BASIC_MAX;
+    if (map != NULL && map->group_count > WIRE_GROUPS_MAX)
+        count_max = WIRE_GROUPS_MAX;
+    size += WIRE_REQUEST_HEADER_SIZE + plan->op_count * (WIRE_OP_HEADER_SIZE + BASE_KEY_HEAD_SIZE);
+    return plan->op_count < count_max &&
+           size <=
+               (map != NULL ? map->limits.request_size_max : router_limits(router)->value_size_max);
 }
 
 /* Whether the operations could be sent if nothing else were under way. If not, they never can, and
  * the error is in router->scratch. */
-static bool could_fit(struct router *router, const struct router_plan *plan,
-                      const struct base_bytes *args, bool atomic, size_t op_count, size_t size)
+static bool could_fit(struct router *router, size_t op_count, size_t size)
 {
-    const struct router_map *map = router_courier_map(router->courier);
     if (!router_courier_could_fit(router->courier, op_count, size)) {
         router->scratch.size = 0;
         router_buffer_format(
@@ -183,14 +195,6 @@ static bool could_fit(struct router *router, const struct router_plan *plan,
             router->config.courier.inflight_size_max);
         return false;
     }
-    if (atomic && map != NULL && router_atomic_size(plan, args) > map->limits.request_size_max) {
-        router->scratch.size = 0;
-        router_buffer_format(
-            &router->scratch,
-            "ERR command is too large: %zu bytes, the limit request_size_max is %u",
-            router_atomic_size(plan, args), (unsigned)map->limits.request_size_max);
-        return false;
-    }
     return true;
 }
 
@@ -198,21 +202,21 @@ enum router_begun router_key_begin(struct router *router, struct router_connecti
                                    const struct router_command *command)
 {
     const struct base_bytes *args = connection->resp.args;
-    bool atomic = command->plan_atomic != NULL;
     struct router_plan plan;
-    if (!make_plan(router, connection, command, &plan))
+    router_buffer_clear(&router->scratch);
+    if (!router_plan_make(command, router_plan_function_of(command), args,
+                          connection->resp.arg_count, router_limits(router), &plan,
+                          &router->scratch))
         return router_fail(router, connection);
     size_t size = plan_size(&plan, args);
-    size_t op_count = plan.op_count * (atomic ? 2 : 1); /* Each key also has a check. */
-    if (!could_fit(router, &plan, args, atomic, op_count, size))
+    bool atomic = is_atomic(router, command, &plan, size);
+    if (!could_fit(router, plan.op_count, size))
         return router_fail(router, connection);
-    if (!router_admit(router, connection, op_count, size))
+    if (!router_order_admit(connection, command, atomic) ||
+        !router_admit(router, connection, plan.op_count, size))
         return ROUTER_BEGUN_LATER;
     if (atomic)
-        router_atomic_begin(router, connection, command, &plan);
-    else if (command->computation != NULL)
-        router_compute_begin(router, connection, command, &plan);
-    else
-        operations_begin(router, connection, command, &plan);
+        return router_transaction_of_command(router, connection, command);
+    operations_begin(router, connection, command, &plan);
     return ROUTER_BEGUN_CALL;
 }

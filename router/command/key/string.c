@@ -248,6 +248,12 @@ bool router_plan_mset(struct router_planning *planning)
     return router_planning_simple(planning, WIRE_OP_PUT, router_key_reply_ok);
 }
 
+bool router_plan_msetnx(struct router_planning *planning)
+{
+    planning->plan->if_all_absent = true;
+    return router_plan_mset(planning);
+}
+
 bool router_plan_append(struct router_planning *planning)
 {
     planning->plan->op.value = planning->args[2];

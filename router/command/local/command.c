@@ -159,6 +159,8 @@ void router_local_command_docs(struct router_local *local)
 static const char *key_access(const struct router_command *command, const struct base_bytes *args,
                               size_t arg_count, size_t key)
 {
+    if (key == 1 && command->second_key_access != NULL)
+        return command->second_key_access;
     if (command->key_access_of != NULL)
         return command->key_access_of(args, arg_count, key);
     if (command->key_access != NULL)
@@ -196,7 +198,7 @@ static const struct router_command *find_with_keys(struct router_local *local)
     const struct router_command *command = router_command_find_words(args, arg_count, unknown);
     if (command == NULL)
         router_local_fail(local, "ERR Invalid command specified");
-    else if (command->first_key == 0)
+    else if (command->first_key == 0 && command->script == ROUTER_NO_SCRIPT)
         router_local_fail(local, "ERR The command has no key arguments");
     else if (!router_command_arity_fits(command, arg_count))
         router_local_fail(local, "ERR Invalid number of arguments specified for command");
@@ -212,10 +214,10 @@ static void reply_keys(struct router_local *local, bool with_access)
     size_t arg_count = local->arg_count - 2;
     if (command == NULL)
         return;
-    size_t count = router_command_key_count(command, arg_count);
-    router_reply_array(local->out, count);
-    for (size_t i = 0; i < count; i++) {
-        struct base_bytes key = args[(size_t)command->first_key + i * (size_t)command->key_step];
+    struct router_key_words keys = router_command_keys(command, args, arg_count);
+    router_reply_array(local->out, keys.count);
+    for (size_t i = 0; i < keys.count; i++) {
+        struct base_bytes key = args[keys.first + i * keys.step];
         if (with_access)
             reply_key(key, key_access(command, args, arg_count, i), local->connection->protocol,
                       local->out);

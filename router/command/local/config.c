@@ -20,6 +20,8 @@ enum {
     CONFIG_MAXMEMORY_POLICY,
     CONFIG_SLOWLOG_SLOWER,
     CONFIG_SLOWLOG_LENGTH,
+    CONFIG_SCRIPT_TIME,
+    CONFIG_SCRIPT_TIME_OLD_NAME,
     CONFIG_COUNT,
 };
 
@@ -34,11 +36,13 @@ static const struct {
 } changeable[CONFIG_COUNT] = {
     {"save", "", "') - every write is on disk before its answer", 0, 0},
     {"appendonly", "yes", "') - every write is on disk before its answer", 0, 0},
-    {"databases", "1", "') - there is one database", 0, 0},
+    {"databases", NULL, NULL, 1, BASE_DATABASES_MAX},
     {"maxmemory", "0", "') - data lies on the disks of the nodes", 0, 0},
     {"maxmemory-policy", "noeviction", "') - no key is evicted", 0, 0},
     {"slowlog-log-slower-than", NULL, NULL, -1, 1000000000},
     {"slowlog-max-len", NULL, NULL, 0, 65536},
+    {"busy-reply-threshold", NULL, NULL, 1, 3600000},
+    {"lua-time-limit", NULL, NULL, 1, 3600000},
 };
 
 /* Returns the index in `changeable`. CONFIG_COUNT: there is no such parameter. */
@@ -57,9 +61,14 @@ static const char *changeable_value(const struct router *router, size_t which,
     const struct router_slowlog *slowlog = &router->command_state->slowlog;
     if (changeable[which].fixed != NULL)
         return changeable[which].fixed;
-    int64_t value =
-        which == CONFIG_SLOWLOG_SLOWER ? slowlog->slower_than_us : (int64_t)slowlog->entries_max;
-    memory[router_number_write(value, memory)] = '\0';
+    const int64_t values[CONFIG_COUNT] = {
+        [CONFIG_DATABASES] = router->config.databases,
+        [CONFIG_SLOWLOG_SLOWER] = slowlog->slower_than_us,
+        [CONFIG_SLOWLOG_LENGTH] = (int64_t)slowlog->entries_max,
+        [CONFIG_SCRIPT_TIME] = router->config.script_time_max_ms,
+        [CONFIG_SCRIPT_TIME_OLD_NAME] = router->config.script_time_max_ms,
+    };
+    memory[router_number_write(values[which], memory)] = '\0';
     return memory;
 }
 
@@ -194,6 +203,12 @@ void router_local_config_set(struct router_local *local)
     for (size_t i = 2; i < local->arg_count; i += 2) {
         if (!check_value(local, local->args + i, &change))
             return;
+    }
+    if (change.wanted[CONFIG_DATABASES])
+        local->router->config.databases = (uint32_t)change.values[CONFIG_DATABASES];
+    for (size_t i = CONFIG_SCRIPT_TIME; i <= CONFIG_SCRIPT_TIME_OLD_NAME; i++) {
+        if (change.wanted[i])
+            local->router->config.script_time_max_ms = (uint32_t)change.values[i];
     }
     if (change.wanted[CONFIG_SLOWLOG_SLOWER])
         slowlog->slower_than_us = change.values[CONFIG_SLOWLOG_SLOWER];

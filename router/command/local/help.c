@@ -149,6 +149,18 @@ static const char *const object[] = {
     NULL,
 };
 
+static const char *const script[] = {
+    "EXISTS <sha1> [<sha1> ...]",
+    "    Tell which of these scripts are in the cache of this router.",
+    "FLUSH [ASYNC|SYNC]",
+    "    Empty that cache.",
+    "KILL",
+    "    Stop the scripts that run for long. They take no effect.",
+    "LOAD <script>",
+    "    Put a script into the cache, and return its SHA-1.",
+    NULL,
+};
+
 static const char *const slowlog[] = {
     "GET [<count>]",
     "    Return top <count> entries from the slowlog (default: 10, -1 mean all).",
@@ -214,6 +226,11 @@ void router_local_module_help(struct router_local *local)
 void router_local_object_help(struct router_local *local)
 {
     reply_lines(local, "OBJECT", object);
+}
+
+void router_local_script_help(struct router_local *local)
+{
+    reply_lines(local, "SCRIPT", script);
 }
 
 void router_local_slowlog_help(struct router_local *local)

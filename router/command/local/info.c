@@ -71,6 +71,7 @@ static void info_memory(const struct router *router, struct router_buffer *text)
     router_buffer_format(
         text, "# Memory\r\nused_memory:%zu\r\nmaxmemory:0\r\nmaxmemory_policy:noeviction\r\n",
         router_memory_clients(router) + router_courier_inflight_size(router->courier));
+    router_scripts_info(router, text);
 }
 
 static void info_persistence(const struct router *router, struct router_buffer *text)
@@ -124,6 +125,12 @@ static void info_torc(const struct router *router, struct router_buffer *text)
         text, "messages_received:%llu\r\nmessages_rejected:%llu\r\nhellos:%llu\r\n",
         (unsigned long long)counters->messages_received,
         (unsigned long long)counters->messages_rejected, (unsigned long long)counters->probes);
+    router_buffer_format(text, "transactions:%llu\r\ntransaction_batches:%llu\r\n",
+                         (unsigned long long)router->stats.transactions,
+                         (unsigned long long)router->stats.batches);
+    router_buffer_format(text, "transaction_conflicts:%llu\r\ntransaction_reservations:%llu\r\n",
+                         (unsigned long long)router->stats.conflicts,
+                         (unsigned long long)router->stats.reservations);
     struct router_group_info group;
     for (size_t i = 0; router_courier_group_info(router->courier, i, &group); i++)
         router_buffer_format(text, "group%u:leader=%u,waiting=%zu,sent=%zu\r\n",
@@ -134,12 +141,17 @@ static void info_torc(const struct router *router, struct router_buffer *text)
 /* As in Redis, an empty database has no line. */
 static void info_keyspace(const struct router *router, struct router_buffer *text)
 {
-    struct router_key_sum sum = router_key_count_total(router->command_state->key_count);
     router_buffer_text(text, "# Keyspace\r\n");
-    if (sum.keys > 0)
-        router_buffer_format(text, "db0:keys=%llu,expires=%llu,avg_ttl=%llu\r\n",
-                             (unsigned long long)sum.keys, (unsigned long long)sum.expires,
-                             (unsigned long long)(sum.expires == 0 ? 0 : sum.ttl_ms / sum.expires));
+    for (unsigned i = 0; i < BASE_DATABASES_MAX; i++) {
+        const struct router_key_count *count = router->command_state->key_counts[i];
+        struct router_key_sum sum =
+            count == NULL ? (struct router_key_sum){0} : router_key_count_total(count);
+        if (sum.keys > 0)
+            router_buffer_format(
+                text, "db%u:keys=%llu,expires=%llu,avg_ttl=%llu\r\n", i,
+                (unsigned long long)sum.keys, (unsigned long long)sum.expires,
+                (unsigned long long)(sum.expires == 0 ? 0 : sum.ttl_ms / sum.expires));
+    }
 }
 
 static const struct {

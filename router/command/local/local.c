@@ -81,8 +81,8 @@ static size_t words_size(const struct router_resp *resp)
     return size;
 }
 
-void router_local_run(struct router *router, struct router_connection *connection,
-                      const struct router_command *command)
+static void run(struct router *router, struct router_connection *connection,
+                const struct router_command *command)
 {
     struct router_local local = {
         .router = router,
@@ -102,6 +102,6 @@ enum router_begun router_local_begin(struct router *router, struct router_connec
     if (!router_admit(router, connection, 0 /* operations */, words_size(&connection->resp)))
         return ROUTER_BEGUN_LATER;
     connection->last_command = command; /* Now, so that CLIENT LIST shows itself. */
-    router_local_run(router, connection, command);
+    run(router, connection, command);
     return ROUTER_BEGUN_REPLIED;
 }

@@ -33,60 +33,12 @@ void router_local_reset(struct router_local *local)
 {
     struct router_connection *connection = local->connection;
     connection->replies_off = false;
-    connection->multi_refused = connection->select_refused = false;
+    connection->database = 0;
+    router_multi_discard(connection);
     connection->protocol = ROUTER_PROTOCOL_2;
     router_buffer_clear(&connection->name);
     router_local_begin_reply(local);
     router_reply_simple(local->out, "RESET");
-}
-
-/* ---- Databases ---- */
-
-/* Refuses later commands (router/command/dispatch.h). After a refused MULTI the next commands are
- * refused anyway, so a failed SELECT in there has no effect behind it. */
-static void refuse_database(struct router_connection *connection)
-{
-    if (!connection->multi_refused)
-        connection->select_refused = true;
-}
-
-static bool read_index(struct base_bytes word, int64_t *ret_index)
-{
-    return router_number_read(word, ret_index) && *ret_index <= INT32_MAX &&
-           *ret_index >= INT32_MIN;
-}
-
-void router_local_select(struct router_local *local)
-{
-    int64_t index;
-    bool fits = local->arg_count == 2;
-    bool valid = fits && read_index(local->args[1], &index);
-    if (valid && index == 0) {
-        local->connection->select_refused = false;
-        router_local_ok(local);
-        return;
-    }
-    refuse_database(local->connection);
-    if (!fits)
-        router_local_fail_arity(local);
-    else
-        router_local_fail(local, valid ? "ERR DB index is out of range"
-                                       : "ERR value is not an integer or out of range");
-}
-
-void router_local_swapdb(struct router_local *local)
-{
-    int64_t first, second;
-    if (!read_index(local->args[1], &first)) {
-        router_local_fail(local, "ERR invalid first DB index");
-    } else if (!read_index(local->args[2], &second)) {
-        router_local_fail(local, "ERR invalid second DB index");
-    } else if (first == 0 && second == 0) {
-        router_local_ok(local);
-    } else {
-        refuse_database(local->connection);
-        router_local_fail(local, "ERR DB index is out of range");
-    }
 }
 
 /* ---- Users ---- */

@@ -1,0 +1,242 @@
+/*
+ * router/command/transaction/batch -- begins a batch, sends its requests, and decides what becomes of its
+ * transactions. Outcomes only make a batch ready. It goes on at the end of the turn, so nothing here
+ * runs inside the courier.
+ */
+#include "router/command/transaction/transaction_int.h"
+
+#include "base/assert.h"
+#include "base/mutant.h"
+
+static void size_count(struct router_batch *batch, size_t size)
+{
+    struct router_connection *connection = batch->first->call->connection;
+    connection->transactions_size = connection->transactions_size - batch->counted_size + size;
+    batch->counted_size = size;
+}
+
+void router_batch_free(struct router_batch *batch)
+{
+    struct router *router = batch->router;
+    if (batch->first != NULL) {
+        size_count(batch, 0);
+        router_transactions_of(router)->changed = true;
+    }
+    for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch)
+        at->batch = NULL;
+    if (batch->walk != NULL)
+        router_call_free(router, batch->walk);
+    router_eval_end(&batch->eval);
+    router_buffer_fini(&batch->eval.reply);
+    router_workspace_fini(&batch->space);
+    base_free(router->allocator, batch, sizeof(*batch));
+}
+
+bool router_batch_overflows(struct router_batch *batch)
+{
+    struct router_connection *connection = batch->first->call->connection;
+    size_t size = batch->space.size;
+    if (size > batch->counted_size + ROUTER_BUFFER_KEEP_MAX) {
+        size_count(batch, size);
+        router_connection_touch(batch->router, connection);
+    }
+    size_t replies =
+        batch->current == NULL
+            ? 0
+            : batch->current->reply.size + batch->current->deferred.size + batch->eval.reply.size;
+    size_t most = batch->router->config.transaction_size_max;
+    /* The memory of a closed connection is not counted, and nothing else would limit it. */
+    if (router_is_closed(connection))
+        most = batch->limits.value_size_max;
+    batch->overflows |=
+        batch->space.count > ROUTER_TRANSACTION_KEYS_MAX || size > most || replies > most;
+    return batch->overflows;
+}
+
+/* ---- Requests ---- */
+
+void router_batch_send(struct router_batch *batch, size_t op_count, uint32_t part)
+{
+    struct router_buffer *ops = &router_transactions_of(batch->router)->ops;
+    const struct router_courier_request request = {
+        .ops = router_buffer_bytes(ops),
+        .op_count = (uint16_t)op_count,
+        .deadline_us = batch->deadline_us,
+        .call = batch->first->call,
+        .part = part,
+    };
+    batch->overflows |= op_count > WIRE_OPS_MAX ||
+                        (batch->limits.request_size_max > 0 &&
+                         WIRE_REQUEST_HEADER_SIZE + ops->size > batch->limits.request_size_max);
+    if (!batch->overflows) {
+        batch->pending++;
+        batch->first->call->pending++;
+        router_courier_add_request(batch->router->courier, &request);
+    }
+    router_buffer_clear(ops);
+}
+
+void router_batch_settle(struct router_batch *batch, const struct router_outcome *failure)
+{
+    if (failure != NULL && router_is_too_large(failure))
+        batch->overflows = true;
+    else if (failure != NULL && batch->failure.type == 0)
+        batch->failure = *failure;
+    if (batch->failure.type == ROUTER_UNKNOWN && batch->phase == ROUTER_PHASE_RESERVING)
+        batch->failure.type = ROUTER_NOTHING_DONE;
+    if (--batch->pending == 0)
+        router_batch_list_append(&router_transactions_of(batch->router)->ready, batch);
+}
+
+void router_batch_done(struct router *router, struct router_call *call, uint32_t part,
+                       const struct router_outcome *outcome)
+{
+    struct router_batch *batch = ((struct router_transaction *)call->work)->batch;
+    bool answered = outcome->type == ROUTER_ANSWERED;
+    (void)router;
+    if (answered && batch->phase == ROUTER_PHASE_DIRECT)
+        router_direct_answered(batch, outcome->answer);
+    else if (answered)
+        router_optimistic_answered(batch, part, outcome->answer);
+    router_batch_settle(batch, answered ? NULL : outcome);
+}
+
+/* ---- The end ---- */
+
+/* Frees the batch and ends all its transactions. `failure` NULL: they have taken effect. */
+static void end(struct router_batch *batch, const struct router_outcome *failure)
+{
+    struct router *router = batch->router;
+    struct router_transaction *next = batch->first;
+    router_batch_free(batch);
+    for (struct router_transaction *at; (at = next) != NULL;) {
+        next = at->next_in_batch;
+        if (failure == NULL)
+            router_transaction_succeed(router, at);
+        else
+            router_transaction_fail(router, at, failure);
+    }
+}
+
+/* Nothing was done, and one transaction may be the cause. So they run again in smaller batches, as far
+ * as they have time left. */
+static void break_up(struct router_batch *batch)
+{
+    struct router *router = batch->router;
+    struct router_transaction *next = batch->first;
+    struct router_outcome failure = batch->failure;
+    size_t count_max = batch->count / 2;
+    router_batch_free(batch);
+    for (struct router_transaction *at; (at = next) != NULL;) {
+        next = at->next_in_batch;
+        at->batch_count_max = count_max;
+        router_buffer_fini(&at->last_keys);
+        if (failure.type == ROUTER_NOTHING_DONE && at->deadline_us <= router->now_us)
+            router_transaction_fail(router, at, &failure);
+    }
+}
+
+static void fail(struct router_batch *batch)
+{
+    static const struct router_outcome too_large = {
+        .type = ROUTER_REFUSED,
+        .status = TORC_TOO_LARGE,
+        .reason = "the transaction is too large, and nothing was done: it may have 32767 reads and "
+                  "writes of keys in 256 shards, write request_size_max bytes, and read "
+                  "transaction_size_max",
+    };
+    struct router_outcome failure = batch->failure;
+    if (failure.type == ROUTER_NOTHING_DONE && failure.group == 0 && batch->first->conflicts > 0)
+        failure.reason = "other clients kept changing its keys";
+    if (failure.type == ROUTER_UNKNOWN && TORC_MUTANT(RERUN_AFTER_UNKNOWN)) {
+        batch->first->deadline_us = router_deadline_us(batch->router);
+        router_batch_free(batch);
+    } else if (failure.type != ROUTER_UNKNOWN && batch->count > 1) {
+        break_up(batch);
+    } else if (failure.type != 0) {
+        end(batch, &failure);
+    } else if (batch->limits.request_size_max != router_limits(batch->router)->request_size_max) {
+        router_batch_free(batch); /* It began before the router knew the limits. */
+    } else if (batch->phase == ROUTER_PHASE_DIRECT) {
+        /* The router reads values one by one, and writes each key once. That may fit. */
+        batch->first->traits |= ROUTER_COMPUTES;
+        router_batch_free(batch);
+    } else {
+        end(batch, &too_large);
+    }
+}
+
+/* ---- Going on ---- */
+
+/* Whether the operations of all transactions can simply go into one request. A failed CHECK would stop
+ * all of them. And a request that writes cannot be repeated if its answer lacks room for a value. */
+static bool is_direct(const struct router_batch *batch)
+{
+    const unsigned both = ROUTER_WRITES | ROUTER_RETURNS_VALUES;
+    return (batch->traits & ROUTER_COMPUTES) == 0 &&
+           (batch->count == 1 ||
+            ((batch->traits & ROUTER_IS_CONDITIONAL) == 0 && (batch->traits & both) != both));
+}
+
+static void begin(struct router_batch *batch)
+{
+    batch->began_us = batch->router->now_us;
+    batch->limits = *router_limits(batch->router);
+    batch->deadline_us = UINT64_MAX;
+    batch->router->stats.batches++;
+    for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
+        at->batch = batch;
+        at->is_void = false;
+        at->reply.size = TORC_MUTANT(RERUN_KEEPS_REPLY) ? at->reply.size : 0;
+        at->deferred.size = 0;
+        batch->traits |= at->traits;
+        batch->deadline_us =
+            at->deadline_us < batch->deadline_us ? at->deadline_us : batch->deadline_us;
+    }
+    if (is_direct(batch))
+        router_direct_send(batch);
+    else
+        router_optimistic_begin(batch);
+}
+
+/* The time in which a script computes does not count towards its deadline, but only in its first run. */
+static void resume(struct router_batch *batch)
+{
+    if (batch->yielded_us != 0 && batch->first->is_slow && batch->first->conflicts == 0)
+        batch->deadline_us = batch->first->deadline_us += batch->router->now_us - batch->yielded_us;
+    batch->yielded_us = 0;
+}
+
+void router_batch_advance(struct router_batch *batch)
+{
+    TORC_ASSERT(batch->pending == 0);
+    if (batch->failure.type != 0 || batch->overflows) {
+        fail(batch);
+        return;
+    }
+    if (batch->conflicts)
+        router_optimistic_remember(batch);
+    if (batch->conflicts || batch->merged_into != NULL) {
+        router_batch_free(batch);
+        return;
+    }
+    if (batch->phase == ROUTER_PHASE_DIRECT || batch->phase == ROUTER_PHASE_COMMITTING) {
+        end(batch, NULL);
+        return;
+    }
+    batch->pending = 1; /* An outcome may come at once, and must not make the batch ready yet. */
+    if (batch->phase == ROUTER_PHASE_FORMING)
+        begin(batch);
+    resume(batch);
+    enum router_progress progress =
+        batch->phase == ROUTER_PHASE_DIRECT ? ROUTER_DONE : router_optimistic_advance(batch);
+    if (progress == ROUTER_LEAVES) {
+        router_batch_free(batch);
+    } else if (progress == ROUTER_YIELDS) {
+        batch->pending = 0;
+        batch->yielded_us = batch->router->now_us;
+        router_batch_list_append(&router_transactions_of(batch->router)->yielded, batch);
+    } else {
+        router_batch_settle(batch, NULL);
+    }
+}

@@ -1,0 +1,189 @@
+/*
+ * router/command/transaction/eval -- EVAL and its variants: runs a script, and the commands that it calls.
+ */
+#include "router/command/transaction/transaction_int.h"
+
+#include "router/resp/number.h"
+#include "router/resp/reply.h"
+
+enum {
+    /* A script that stops more often, for a slice or for keys, leaves its batch. */
+    SLOW_FROM_SLICES = 32,
+    FIRST_KEY = 3,
+};
+
+void router_eval_end(struct router_eval *eval)
+{
+    router_script_run_free(eval->run);
+    router_script_release(eval->script);
+    router_buffer_clear(&eval->reply);
+    *eval = (struct router_eval){.reply = eval->reply};
+}
+
+/* ---- Beginning ---- */
+
+static const char *key_count_read(const struct router_statement *statement, int64_t *ret_count)
+{
+    if (!router_number_read(statement->args[2], ret_count))
+        return "ERR value is not an integer or out of range";
+    if (*ret_count > (int64_t)statement->arg_count - FIRST_KEY)
+        return "ERR Number of keys can't be greater than number of args";
+    return *ret_count < 0 ? "ERR Number of keys can't be negative" : NULL;
+}
+
+static bool fail(struct router *router, const char *text)
+{
+    router_buffer_text(&router->scratch, text);
+    return false;
+}
+
+/* False: the error is in router->scratch. */
+static bool begin(const struct router_execution *execution)
+{
+    static const char missing[] = "NOSCRIPT No matching script. Please use EVAL.";
+    const struct router_statement *statement = execution->statement;
+    struct router *router = execution->batch->router;
+    struct router_scripts *scripts = router_transactions_of(router)->scripts;
+    struct router_eval *eval = &execution->batch->eval;
+    bool by_sha = statement->command->script == ROUTER_SCRIPT_BY_SHA;
+    int64_t key_count;
+    const char *error = by_sha && statement->args[1].size != ROUTER_SCRIPT_SHA_SIZE
+                            ? missing
+                            : key_count_read(statement, &key_count);
+    router->scratch.size = 0;
+    if (error != NULL)
+        return fail(router, error);
+    eval->script = by_sha ? router_scripts_find(scripts, statement->args[1])
+                          : router_scripts_load(scripts, statement->args[1], &router->scratch);
+    if (eval->script == NULL)
+        return fail(router, by_sha ? missing : "");
+    eval->read_only = (statement->command->flags & ROUTER_FLAG_READONLY) != 0;
+    if (eval->read_only && router_script_access(eval->script) == ROUTER_SCRIPT_WRITES)
+        return fail(router, "ERR Can not execute a script with write flag using *_ro command.");
+    eval->read_only |= router_script_access(eval->script) == ROUTER_SCRIPT_NO_WRITES;
+    eval->database = statement->database;
+    eval->began_us = router->now_us;
+    eval->run = router_script_run_new(
+        eval->script, &(struct router_script_input){.words = statement->args + FIRST_KEY,
+                                                    .key_count = (size_t)key_count,
+                                                    .word_count = statement->arg_count - FIRST_KEY,
+                                                    .protocol = execution->protocol});
+    return true;
+}
+
+/* ---- The script's commands ---- */
+
+static const char *refusal_of(const struct router_eval *eval, const struct router_command *command)
+{
+    if (command == NULL)
+        return "ERR Unknown Redis command called from script";
+    if (!router_command_arity_fits(command, eval->step.arg_count))
+        return "ERR Wrong number of args calling Redis command from script";
+    if ((command->flags & ROUTER_FLAG_NOSCRIPT) != 0 || command->begin != NULL)
+        return "ERR This Redis command is not allowed from script";
+    if (eval->read_only && (command->flags & (ROUTER_FLAG_WRITE | ROUTER_FLAG_AFTER_COMMIT)) != 0)
+        return "ERR Write commands are not allowed from read-only scripts.";
+    return NULL;
+}
+
+/* The command sees the script's protocol and database, and SELECT changes only the script's. */
+static void call_local(struct router_batch *batch, const struct router_statement *statement)
+{
+    struct router_connection *connection = batch->current->call->connection;
+    unsigned protocol = connection->protocol;
+    uint8_t database = connection->database;
+    connection->protocol = batch->eval.step.protocol;
+    connection->database = batch->eval.database;
+    router_statement_run_local(batch->router, connection, statement, &batch->eval.reply);
+    batch->eval.database = connection->database;
+    connection->protocol = protocol;
+    connection->database = database;
+}
+
+static enum router_progress call(struct router_batch *batch)
+{
+    struct router_eval *eval = &batch->eval;
+    batch->router->scratch.size = 0;
+    const struct router_statement statement = {
+        .command = router_command_find_words(eval->step.args, eval->step.arg_count,
+                                             &batch->router->scratch),
+        .args = eval->step.args,
+        .arg_count = eval->step.arg_count,
+        .database = eval->database,
+    };
+    const char *refusal = refusal_of(eval, statement.command);
+    if (refusal != NULL) {
+        router_reply_error(&eval->reply, refusal);
+    } else if ((statement.command->flags & ROUTER_FLAG_AFTER_COMMIT) != 0) {
+        router_statement_append(&batch->current->deferred, &statement);
+        router_reply_integer(&eval->reply, 0 /*PUBSUB*/);
+    } else if (router_command_is_local(statement.command)) {
+        call_local(batch, &statement);
+    } else {
+        return router_execute(
+            &(struct router_execution){batch, &statement, eval->step.protocol, &eval->reply});
+    }
+    return ROUTER_DONE;
+}
+
+/* ---- Running ---- */
+
+/* Ends the whole transaction with an error, and without effect. The workspace cannot take back the
+ * writes of one transaction, so that needs a batch of its own. */
+static enum router_progress abandon(struct router_batch *batch, struct base_bytes reply)
+{
+    if (!router_optimistic_go_alone(batch))
+        return ROUTER_LEAVES;
+    batch->current->is_void = true;
+    batch->current->reply.size = 0;
+    router_buffer_append(&batch->current->reply, reply);
+    if (batch->eval.killed) /* It must not run again, whatever has become of its keys. */
+        batch->read_count = batch->reserved_group = 0;
+    router_eval_end(&batch->eval);
+    return ROUTER_DONE;
+}
+
+static enum router_progress steps_run(const struct router_execution *execution)
+{
+    struct router_batch *batch = execution->batch;
+    struct router_eval *eval = &batch->eval;
+    do {
+        enum router_progress progress =
+            eval->step.state == ROUTER_SCRIPT_CALLS ? call(batch) : ROUTER_DONE;
+        if (progress != ROUTER_DONE)
+            return progress;
+        eval->step = router_script_run_step(eval->run, router_buffer_bytes(&eval->reply));
+        batch->work++;
+        batch->space.copied += eval->reply.size;
+        router_buffer_clear(&eval->reply);
+    } while (eval->step.state == ROUTER_SCRIPT_CALLS && !router_optimistic_is_spent(batch));
+    if (eval->step.state == ROUTER_SCRIPT_FAILED)
+        return abandon(batch, eval->step.reply);
+    if (eval->step.state != ROUTER_SCRIPT_ENDED)
+        return ROUTER_YIELDS;
+    router_buffer_append(execution->out, eval->step.reply);
+    router_eval_end(eval);
+    return ROUTER_DONE;
+}
+
+enum router_progress router_eval_run(const struct router_execution *execution)
+{
+    struct router_batch *batch = execution->batch;
+    struct router *router = batch->router;
+    struct router_eval *eval = &batch->eval;
+    if (eval->script == NULL && !begin(execution)) {
+        router_reply_error_bytes(execution->out, router_buffer_bytes(&router->scratch));
+        router_eval_end(eval);
+        return ROUTER_DONE;
+    }
+    if (eval->killed)
+        return abandon(batch,
+                       base_bytes_text("-ERR Script killed by user with SCRIPT KILL...\r\n"));
+    if (router->now_us - eval->began_us > (uint64_t)router->config.script_time_max_ms * 1000)
+        return abandon(
+            batch, base_bytes_text("-BUSY Script ran for longer than the limit "
+                                   "busy-reply-threshold and was stopped: nothing was done\r\n"));
+    if (++eval->slices > SLOW_FROM_SLICES && !router_optimistic_go_alone(batch))
+        return ROUTER_LEAVES;
+    return steps_run(execution);
+}

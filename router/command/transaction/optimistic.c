@@ -1,0 +1,250 @@
+/*
+ * router/command/transaction/optimistic -- runs a batch on the router, and commits it on condition that
+ * what it has read is unchanged (Kung and Robinson, On Optimistic Methods for Concurrency Control, 1981).
+ *
+ *     (reserve) ──▶ read ──▶ run commands ──▶ CHECKs and writes ──▶ replies
+ *         ▲          ▲──── a key is missing ┘        │
+ *         └────────────── a check has failed ────────┘
+ *
+ * The reads are of different instants, so a run may see a state that never was. But nothing of a run
+ * leaves the router before the checks have held, not even its error.
+ */
+#include "router/command/transaction/transaction_int.h"
+
+#include "base/mutant.h"
+
+enum {
+    RESERVE_FROM_CONFLICTS = 2,
+    RESERVE_MS_MIN = 50,
+    /* A batch yields after so many commands, or bytes of values. */
+    WORK_MAX = 512,
+    COPIED_MAX = 1 << 20,
+};
+
+static struct router_buffer *ops_of(const struct router_batch *batch)
+{
+    return &router_transactions_of(batch->router)->ops;
+}
+
+static struct wire_op read_op(const struct router_row *row)
+{
+    return (struct wire_op){.type = row->wanted == ROUTER_DEPTH_VALUE ? WIRE_OP_GET : WIRE_OP_STAT,
+                            .key = row->key};
+}
+
+/* ---- Before the run ---- */
+
+static void want_all(struct router_batch *batch, const struct router_buffer *ops)
+{
+    struct wire_op op;
+    for (size_t cursor = 0; router_ops_next(ops, &cursor, &op);)
+        router_workspace_want(&batch->space, router_workspace_row(&batch->space, op.key),
+                              op.type == WIRE_OP_GET ? ROUTER_DEPTH_VALUE : ROUTER_DEPTH_STAT);
+}
+
+void router_optimistic_begin(struct router_batch *batch)
+{
+    batch->current = batch->first;
+    for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
+        want_all(batch, &at->watches);
+        want_all(batch, &at->last_keys);
+        for (size_t i = 0; i < at->statements.count && !router_batch_overflows(batch); i++)
+            router_execute_want(batch, &at->statements.list[i]);
+        uint32_t ms = RESERVE_MS_MIN + (uint32_t)(2 * at->last_us / 1000);
+        if (at->conflicts >= RESERVE_FROM_CONFLICTS && ms > batch->reserve_ms)
+            batch->reserve_ms = ms;
+    }
+    batch->phase = batch->reserve_ms > 0 ? ROUTER_PHASE_RESERVING : ROUTER_PHASE_RUNNING;
+}
+
+/* Reserves the wanted keys of the next group. All routers go by ascending groups, so they do not wait
+ * for each other in a circle. False: there is no further group. */
+static bool reserve_next(struct router_batch *batch)
+{
+    const struct router_courier *courier = batch->router->courier;
+    const struct router_map *map = router_courier_map(courier);
+    uint32_t next = UINT32_MAX;
+    size_t count = 0;
+    if (map == NULL || map->feature_level < CLUSTER_LEVEL_DATABASES)
+        return false;
+    for (struct router_row *row = batch->space.wanted; row != NULL; row = row->next_wanted) {
+        uint32_t group = router_courier_key_group(courier, row->key);
+        if (group <= batch->reserved_group || group > next)
+            continue;
+        if (group < next)
+            ops_of(batch)->size = count = 0;
+        next = group;
+        row->observed = true; /* Its check ends the reservation. */
+        router_ops_append(
+            ops_of(batch),
+            &(struct wire_op){.type = WIRE_OP_RESERVE, .b = batch->reserve_ms, .key = row->key});
+        count++;
+    }
+    if (count == 0)
+        return false;
+    batch->reserved_group = next;
+    batch->router->stats.reservations++;
+    router_batch_send(batch, count, 0 /* part */);
+    return true;
+}
+
+static void read_wanted(struct router_batch *batch)
+{
+    for (; batch->space.wanted != NULL; batch->space.wanted = batch->space.wanted->next_wanted) {
+        struct wire_op op = read_op(batch->space.wanted);
+        router_ops_append(ops_of(batch), &op);
+        batch->read_count++;
+        router_batch_send(batch, 1 /* operation */, batch->space.wanted->index);
+    }
+}
+
+/* ---- The run ---- */
+
+bool router_optimistic_is_spent(const struct router_batch *batch)
+{
+    return batch->work >= WORK_MAX || batch->space.copied >= COPIED_MAX;
+}
+
+bool router_optimistic_go_alone(struct router_batch *batch)
+{
+    router_transactions_of(batch->router)->changed |= !batch->current->is_slow;
+    batch->current->is_slow = true;
+    return batch->count == 1;
+}
+
+static bool watches_hold(struct router_batch *batch)
+{
+    const struct router_buffer *watches = &batch->current->watches;
+    struct wire_op op;
+    for (size_t cursor = 0; router_ops_next(watches, &cursor, &op);) {
+        const struct router_row *row = router_workspace_find(&batch->space, op.key);
+        if (row->version != op.a || (row->written && !TORC_MUTANT(WATCH_IGNORES_BATCH)))
+            return false;
+    }
+    for (size_t cursor = 0;
+         router_ops_next(watches, &cursor, &op) && !TORC_MUTANT(WATCH_NOT_COMMITTED);) {
+        struct router_row *row = router_workspace_find(&batch->space, op.key);
+        row->observed = row->watched = true;
+    }
+    return true;
+}
+
+static enum router_progress statement_run(struct router_batch *batch,
+                                          const struct router_statement *statement)
+{
+    struct router_transaction *transaction = batch->current;
+    const struct router_command *command = statement->command;
+    const struct router_execution execution = {batch, statement, transaction->call->protocol,
+                                               &transaction->reply};
+    if (command->script != ROUTER_NO_SCRIPT)
+        return router_eval_run(&execution);
+    if (!router_command_is_local(command))
+        return router_execute(&execution);
+    if ((command->flags & ROUTER_FLAG_REPEATABLE) != 0)
+        router_statement_run_local(batch->router, transaction->call->connection, statement,
+                                   execution.out);
+    return ROUTER_DONE;
+}
+
+static enum router_progress transaction_run(struct router_batch *batch)
+{
+    struct router_transaction *transaction = batch->current;
+    if (batch->statement == 0 && batch->eval.script == NULL && batch->walk == NULL &&
+        !watches_hold(batch))
+        router_transaction_decline(transaction);
+    for (; !transaction->is_void && batch->statement < transaction->statements.count;
+         batch->statement++) {
+        struct router_statement *statement = &transaction->statements.list[batch->statement];
+        if (router_batch_overflows(batch))
+            return ROUTER_WAITS;
+        enum router_progress progress =
+            router_optimistic_is_spent(batch) ? ROUTER_YIELDS : statement_run(batch, statement);
+        if (progress != ROUTER_DONE)
+            return progress;
+        statement->reply_end = transaction->reply.size;
+        batch->work++;
+    }
+    return ROUTER_DONE;
+}
+
+/* ---- The commit ---- */
+
+static void commit(struct router_batch *batch)
+{
+    struct router_buffer *ops = ops_of(batch);
+    size_t checks = router_workspace_checks(&batch->space, ops), writes = 0;
+    batch->phase = ROUTER_PHASE_COMMITTING;
+    if (batch->count > 1 || !batch->first->is_void)
+        writes = router_workspace_writes(&batch->space, ops);
+    if (writes == 0 && batch->reserved_group != 0) { /* Only a write ends reservations. */
+        struct wire_op op = wire_op_empty_write(batch->space.rows[0]->key);
+        router_ops_append(ops, &op);
+        writes++;
+    }
+    /* A single read is of one instant by itself. */
+    if (writes > 0 || (checks > 0 && batch->read_count > 1 && !TORC_MUTANT(READ_ONLY_UNCHECKED)))
+        router_batch_send(batch, checks + writes, 0 /* part */);
+    router_buffer_clear(ops);
+}
+
+enum router_progress router_optimistic_advance(struct router_batch *batch)
+{
+    if (batch->phase == ROUTER_PHASE_RESERVING && reserve_next(batch))
+        return ROUTER_WAITS;
+    enum router_progress progress = batch->space.wanted == NULL ? ROUTER_DONE : ROUTER_WAITS;
+    batch->phase = ROUTER_PHASE_RUNNING;
+    batch->work = batch->space.copied = 0;
+    while (progress == ROUTER_DONE && batch->current != NULL &&
+           (progress = transaction_run(batch)) == ROUTER_DONE) {
+        batch->space.size += batch->count > 1 ? batch->current->reply.size : 0;
+        batch->current = batch->current->next_in_batch;
+        batch->statement = 0;
+    }
+    if (progress == ROUTER_DONE)
+        commit(batch);
+    else if (progress == ROUTER_WAITS && !router_batch_overflows(batch))
+        read_wanted(batch);
+    return progress;
+}
+
+/* Has all transactions claim the key whose check has failed. They may not have declared it. */
+static void conflict_take(struct router_batch *batch, uint64_t check)
+{
+    batch->conflicts = true;
+    for (size_t i = 0; i < batch->space.count; i++) {
+        if (!batch->space.rows[i]->observed || check-- != 0)
+            continue;
+        for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch)
+            router_transaction_claim(batch->router, at, batch->space.rows[i]->key);
+    }
+}
+
+void router_optimistic_answered(struct router_batch *batch, uint32_t part,
+                                const struct wire_answer *answer)
+{
+    struct wire_result result;
+    if (batch->phase == ROUTER_PHASE_COMMITTING && answer->status == WIRE_CHECK_FAILED)
+        conflict_take(batch, answer->detail);
+    if (batch->phase != ROUTER_PHASE_RUNNING || router_batch_overflows(batch))
+        return;
+    if (wire_result_next(answer, &(size_t){0}, &result) && result.kind != WIRE_RESULT_ERROR)
+        router_workspace_fill(&batch->space, batch->space.rows[part], &result, answer->clock);
+    else
+        batch->failure = (struct router_outcome){.type = ROUTER_REFUSED, .status = TORC_MALFORMED};
+}
+
+void router_optimistic_remember(struct router_batch *batch)
+{
+    batch->router->stats.conflicts++;
+    for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
+        at->conflicts++;
+        at->last_us = batch->router->now_us - batch->began_us;
+        at->last_keys.size = 0;
+    }
+    for (size_t i = 0; i < batch->space.count; i++) {
+        const struct router_row *row = batch->space.rows[i];
+        struct wire_op op = read_op(row);
+        if (row->observed || row->written)
+            router_ops_append(&batch->first->last_keys, &op);
+    }
+}

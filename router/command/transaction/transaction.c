@@ -1,0 +1,243 @@
+/*
+ * router/command/transaction/transaction -- a transaction from its command to its reply.
+ */
+#include "router/command/transaction/transaction_int.h"
+
+#include "base/assert.h"
+#include "base/hash.h"
+#include "base/mutant.h"
+#include "router/command/local/local.h"
+#include "router/resp/reply.h"
+
+/* ---- Statements ---- */
+
+bool router_statement_plan(struct router *router, const struct router_statement *statement,
+                           const struct wire_limits *limits, struct router_plan *ret_plan)
+{
+    router_buffer_clear(&router->scratch);
+    return router_plan_make(statement->command, router_plan_function_of(statement->command),
+                            statement->args, statement->arg_count, limits, ret_plan,
+                            &router->scratch);
+}
+
+void router_statement_run_local(struct router *router, struct router_connection *connection,
+                                const struct router_statement *statement, struct router_buffer *out)
+{
+    struct router_local local = {router,          connection,           statement->command,
+                                 statement->args, statement->arg_count, out};
+    if (statement->command->refusal != NULL)
+        router_local_fail(&local, statement->command->refusal);
+    else
+        statement->command->local(&local);
+}
+
+/* ---- What a transaction needs ---- */
+
+void router_transaction_claim(struct router *router, struct router_transaction *transaction,
+                              struct base_bytes key)
+{
+    struct router_claim claim = {.hash = base_hash(key)};
+    for (size_t i = 0; i < transaction->claim_count; i++) {
+        if (transaction->claims[i].hash == claim.hash)
+            return;
+    }
+    if (router_courier_map(router->courier) != NULL)
+        claim.group = router_courier_key_group(router->courier, key);
+    transaction->claim_count += transaction->claim_count < ROUTER_CLAIMS_MAX;
+    transaction->claims[transaction->claim_count - 1] = claim;
+}
+
+static unsigned traits_of(struct router *router, const struct router_statement *statement,
+                          bool in_exec)
+{
+    struct router_plan plan;
+    if (router_command_is_local(statement->command))
+        return 0;
+    if (statement->command->plan == NULL)
+        return ROUTER_COMPUTES |
+               ((statement->command->flags & ROUTER_FLAG_READONLY) != 0 ? 0 : ROUTER_WRITES);
+    if (!router_statement_plan(router, statement, router_limits(router), &plan))
+        return 0;
+    if (plan.if_all_absent) /* A failed CHECK would stop the other commands too. */
+        return ROUTER_WRITES | (in_exec ? ROUTER_COMPUTES : ROUTER_IS_CONDITIONAL);
+    return (plan.writes ? ROUTER_WRITES : 0U) |
+           (wire_op_answers_value(&plan.op) ? ROUTER_RETURNS_VALUES : 0U);
+}
+
+static bool spans_groups(const struct router_transaction *transaction)
+{
+    for (size_t i = 1; i < transaction->claim_count; i++) {
+        if (transaction->claims[i].group != transaction->claims[0].group)
+            return true;
+    }
+    return false;
+}
+
+static void analyse(struct router *router, struct router_transaction *transaction)
+{
+    struct wire_op watch;
+    for (size_t cursor = 0; router_ops_next(&transaction->watches, &cursor, &watch);) {
+        transaction->traits |= ROUTER_IS_CONDITIONAL;
+        router_transaction_claim(router, transaction, watch.key);
+    }
+    for (size_t i = 0; i < transaction->statements.count; i++) {
+        struct router_statement *statement = &transaction->statements.list[i];
+        struct router_key_words keys =
+            router_command_keys(statement->command, statement->args, statement->arg_count);
+        if (TORC_MUTANT(DATABASE_IGNORED))
+            statement->database = 0;
+        transaction->traits |= traits_of(router, statement, transaction->is_exec);
+        for (size_t k = 0; k < keys.count && transaction->claim_count < ROUTER_CLAIMS_MAX; k++)
+            router_transaction_claim(router, transaction,
+                                     router_key_in(router, statement->database,
+                                                   statement->args[keys.first + k * keys.step]));
+    }
+    /* Any other transaction neither takes locks nor runs again, so it need not wait for its turn. */
+    bool takes_locks = (transaction->traits & ROUTER_WRITES) != 0 && spans_groups(transaction);
+    if (!takes_locks && (transaction->traits & ROUTER_COMPUTES) == 0)
+        transaction->claim_count = 0;
+}
+
+/* ---- Beginning and end ---- */
+
+static void transaction_free(struct router *router, void *work)
+{
+    struct router_transactions *all = router_transactions_of(router);
+    struct router_transaction *transaction = work;
+    if (transaction->batch != NULL) /* The router is being freed. */
+        router_batch_free(transaction->batch);
+    *(transaction->previous != NULL ? &transaction->previous->next : &all->first) =
+        transaction->next;
+    *(transaction->next != NULL ? &transaction->next->previous : &all->last) =
+        transaction->previous;
+    transaction->call->connection->transactions_size -= transaction->counted_size;
+    transaction->call->work = NULL;
+    router_statements_fini(&transaction->statements);
+    router_buffer_fini(&transaction->watches);
+    router_buffer_fini(&transaction->last_keys);
+    router_buffer_fini(&transaction->reply);
+    router_buffer_fini(&transaction->deferred);
+    base_free(router->allocator, transaction, sizeof(*transaction));
+}
+
+static size_t transaction_size(const void *work)
+{
+    const struct router_transaction *transaction = work;
+    return transaction->reply.capacity + transaction->deferred.capacity;
+}
+
+void router_transaction_begin(struct router *router, struct router_connection *connection,
+                              const struct router_command *command, bool is_exec)
+{
+    static const struct router_call_type type = {router_batch_done, transaction_free,
+                                                 transaction_size};
+    struct router_transactions *all = router_transactions_of(router);
+    struct router_buffer empty = router_buffer_empty(router->allocator);
+    struct router_transaction *transaction = base_alloc(router->allocator, sizeof(*transaction));
+    *transaction = (struct router_transaction){
+        .call = router_command_call(router, connection, command, &type),
+        .statements = router_statements_take(&connection->queued),
+        .watches = is_exec ? connection->watches : empty,
+        .is_exec = is_exec,
+        .deadline_us = router_deadline_us(router),
+        .batch_count_max = ROUTER_BATCH_COUNT_MAX,
+        .last_keys = empty,
+        .reply = empty,
+        .deferred = empty,
+        .previous = all->last,
+    };
+    if (is_exec)
+        connection->watches = empty;
+    *(all->last != NULL ? &all->last->next : &all->first) = transaction;
+    all->last = transaction;
+    all->changed = true;
+    transaction->call->work = transaction;
+    transaction->call->pending = transaction->call->part_count = 1;
+    transaction->counted_size = sizeof(*transaction) + transaction->statements.bytes.capacity +
+                                transaction->statements.list_size + transaction->watches.capacity;
+    connection->transactions_size += transaction->counted_size;
+    router->stats.transactions++;
+    analyse(router, transaction);
+}
+
+enum router_begun router_transaction_of_command(struct router *router,
+                                                struct router_connection *connection,
+                                                const struct router_command *command)
+{
+    const struct router_resp *resp = &connection->resp;
+    TORC_ASSERT(connection->queued.size == 0);
+    router_statement_append(&connection->queued,
+                            &(struct router_statement){.command = command,
+                                                       .args = resp->args,
+                                                       .arg_count = resp->arg_count,
+                                                       .database = connection->database});
+    router_transaction_begin(router, connection, command, false /* is_exec */);
+    return ROUTER_BEGUN_CALL;
+}
+
+void router_transaction_decline(struct router_transaction *transaction)
+{
+    transaction->is_void = true;
+    if (transaction->is_exec)
+        router_reply_null_array(&transaction->reply, transaction->call->protocol);
+    else
+        router_reply_integer(&transaction->reply, 0);
+}
+
+static void finish(struct router *router, struct router_transaction *transaction)
+{
+    struct router_call *call = transaction->call;
+    transaction_free(router, transaction);
+    call->pending = 0;
+    router_call_finish(router, call);
+}
+
+/* Runs the LOCAL commands of an EXEC, and puts their replies between the others. They run only now,
+ * since the transaction might have run several times, or failed. */
+static void exec_complete(struct router *router, struct router_transaction *transaction)
+{
+    struct router_connection *connection = transaction->call->connection;
+    struct router_buffer all = router_buffer_empty(router->allocator);
+    router_reply_array(&all, transaction->statements.count);
+    for (size_t i = 0, at = 0; i < transaction->statements.count; i++) {
+        const struct router_statement *statement = &transaction->statements.list[i];
+        if (statement->reply_end > at)
+            router_buffer_append(
+                &all, base_bytes_of(transaction->reply.data + at, statement->reply_end - at));
+        else if (!router_is_closed(connection) ||
+                 (statement->command->flags & ROUTER_FLAG_AFTER_COMMIT) != 0)
+            router_statement_run_local(router, connection, statement, &all);
+        at = statement->reply_end;
+    }
+    router_buffer_fini(&transaction->reply);
+    transaction->reply = all;
+}
+
+void router_transaction_succeed(struct router *router, struct router_transaction *transaction)
+{
+    struct router_connection *connection = transaction->call->connection;
+    struct router_statements deferred = router_statements_take(&transaction->deferred);
+    for (size_t i = 0; i < deferred.count && !transaction->is_void; i++) {
+        router_buffer_clear(&router->discarded);
+        router_statement_run_local(router, connection, &deferred.list[i], &router->discarded);
+    }
+    router_statements_fini(&deferred);
+    if (transaction->is_exec && !transaction->is_void)
+        exec_complete(router, transaction);
+    connection->reply_size_mean = connection->reply_size_mean / 2 + transaction->reply.size / 2;
+    router->stats.errors += transaction->reply.data[0] == '-';
+    router_buffer_append(router_call_out(transaction->call),
+                         router_buffer_bytes(&transaction->reply));
+    finish(router, transaction);
+}
+
+void router_transaction_fail(struct router *router, struct router_transaction *transaction,
+                             const struct router_outcome *outcome)
+{
+    struct router_outcome own = *outcome;
+    if (own.type == ROUTER_UNKNOWN && (transaction->traits & ROUTER_WRITES) == 0)
+        own.type = ROUTER_NOTHING_DONE;
+    router_call_tally(transaction->call, &own);
+    router_command_error(router, transaction->call, router_call_out(transaction->call));
+    finish(router, transaction);
+}

@@ -1,0 +1,233 @@
+/*
+ * router/command/transaction/transaction_int -- what the files of this folder share. README.md has the way
+ * of a transaction through them.
+ */
+#ifndef TORC_ROUTER_COMMAND_TRANSACTION_TRANSACTION_INT_H
+#define TORC_ROUTER_COMMAND_TRANSACTION_TRANSACTION_INT_H
+
+#include "router/command/command_int.h"
+#include "router/command/key/plan.h"
+#include "router/command/transaction/statements.h"
+#include "router/command/transaction/workspace.h"
+#include "router/script/script.h"
+
+enum {
+    ROUTER_CLAIMS_MAX = 16, /* Claims only avoid conflicts, so further keys need none. */
+    ROUTER_BATCH_COUNT_MAX = 256,
+    ROUTER_BATCH_SIZE_MAX = 256 << 10, /* Bytes of commands. A larger transaction runs alone. */
+    ROUTER_TRANSACTION_KEYS_MAX = WIRE_OPS_MAX - 1,
+};
+
+/* What a transaction does. For a batch: what any of its transactions does. */
+enum router_traits {
+    ROUTER_WRITES = 1,
+    ROUTER_RETURNS_VALUES = 2,
+    ROUTER_IS_CONDITIONAL = 4, /* It watches keys, or is an MSETNX. */
+    ROUTER_COMPUTES = 8,       /* Nodes cannot run it by themselves. */
+};
+
+struct router_claim {
+    uint64_t hash;
+    uint32_t group; /* 0: not known. */
+};
+
+/* An EXEC, a script, or a command on several keys. It is the work of a call. */
+struct router_transaction {
+    struct router_call *call;
+    struct router_statements statements;
+    struct router_buffer watches; /* Encoded CHECKs. */
+    bool is_exec;
+    unsigned traits;
+    uint64_t deadline_us;
+    size_t counted_size; /* Its part of connection->transactions_size. */
+
+    struct router_claim claims[ROUTER_CLAIMS_MAX];
+    size_t claim_count;
+    size_t batch_count_max;
+    bool is_slow; /* It runs alone, and others do not wait for it. */
+    uint32_t conflicts;
+    /* The keys that its last batch had, as encoded reads, and how long that batch took. */
+    struct router_buffer last_keys;
+    uint64_t last_us;
+
+    /* What the present run has brought. */
+    struct router_buffer reply;    /* Of all statements but those that run after the commit. */
+    struct router_buffer deferred; /* Statements of scripts that run after the commit. */
+    bool is_void;                  /* Nothing takes effect, and `reply` is all of the reply. */
+
+    struct router_batch *batch; /* NULL: it waits. */
+    struct router_transaction *previous, *next, *next_in_batch;
+};
+
+enum router_phase {
+    ROUTER_PHASE_FORMING, /* Transactions may still join. */
+    ROUTER_PHASE_DIRECT,  /* Nodes run its operations. The later phases are for other batches. */
+    ROUTER_PHASE_RESERVING,
+    ROUTER_PHASE_RUNNING,
+    ROUTER_PHASE_COMMITTING,
+};
+
+/* The script that a batch runs now. */
+struct router_eval {
+    struct router_script *script; /* NULL: none. */
+    struct router_script_run *run;
+    struct router_script_step step; /* CALLS: that command has no reply yet. */
+    struct router_buffer reply;
+    uint8_t database;
+    bool read_only, killed;
+    uint32_t slices;
+    uint64_t began_us;
+};
+
+/* Transactions that run one after the other, and take effect by one request. */
+struct router_batch {
+    struct router *router;
+    struct router_transaction *first, *last;
+    size_t count, count_max, size;
+    struct router_batch *merged_into; /* While it is FORMING. */
+    enum router_phase phase;
+    unsigned traits;
+    struct wire_limits limits; /* As they were when it began. */
+    uint64_t began_us, deadline_us;
+    uint64_t yielded_us; /* Since when it lets others run. 0: it does not. */
+
+    size_t pending;                /* Requests and walks without an outcome. */
+    struct router_outcome failure; /* Type 0: none. */
+    bool conflicts;                /* A check of the commit has failed. */
+    bool overflows;                /* It has too many keys or bytes. */
+
+    struct router_workspace space;
+    size_t counted_size; /* Its part of transactions_size of the first transaction's connection. */
+    size_t read_count;
+    uint32_t reserve_ms, reserved_group; /* Groups up to that one were asked. */
+    struct router_transaction *current;
+    size_t statement; /* The next one of `current`. */
+    size_t work;      /* Commands that it has run since it last stopped. */
+    struct router_eval eval;
+    struct router_call *walk;
+
+    struct router_batch *next; /* In the list of ready or of yielded batches. */
+};
+
+struct router_batch_list {
+    struct router_batch *first, *last;
+};
+
+struct router_transactions {
+    struct router_transaction *first, *last; /* All, in the order of their arrival. */
+    bool changed;                            /* One that waits may be able to begin. */
+    uint64_t lapse_at_us;                    /* When claims lapse for which one waits. */
+    struct router_batch_list ready, yielded;
+    struct router_claimed *claimed; /* scheduler.c */
+    size_t claimed_capacity;
+    struct router_scripts *scripts;
+    struct router_buffer ops; /* For the request that is being made. */
+};
+
+static inline struct router_transactions *router_transactions_of(const struct router *router)
+{
+    return router->command_state->transactions;
+}
+
+static inline bool router_ops_next(const struct router_buffer *ops, size_t *cursor,
+                                   struct wire_op *ret_op)
+{
+    return wire_op_next(&(struct wire_request){.ops = router_buffer_bytes(ops)}, cursor, ret_op);
+}
+
+/* ---- transaction.c ---- */
+
+/* Begins a transaction of connection->queued. For an EXEC it takes connection->watches too. */
+void router_transaction_begin(struct router *router, struct router_connection *connection,
+                              const struct router_command *command, bool is_exec);
+void router_transaction_claim(struct router *router, struct router_transaction *transaction,
+                              struct base_bytes key);
+/* Both end a transaction that is in no batch, and free it. */
+void router_transaction_succeed(struct router *router, struct router_transaction *transaction);
+void router_transaction_fail(struct router *router, struct router_transaction *transaction,
+                             const struct router_outcome *outcome);
+/* Makes the reply of a transaction whose condition does not hold. */
+void router_transaction_decline(struct router_transaction *transaction);
+/* Makes the plan of a KEY or COMPUTED statement. False: the error is in router->scratch. */
+bool router_statement_plan(struct router *router, const struct router_statement *statement,
+                           const struct wire_limits *limits, struct router_plan *ret_plan);
+/* Runs a LOCAL or REFUSED statement. */
+void router_statement_run_local(struct router *router, struct router_connection *connection,
+                                const struct router_statement *statement,
+                                struct router_buffer *out);
+
+/* ---- scheduler.c ---- */
+
+void router_batch_list_append(struct router_batch_list *list, struct router_batch *batch);
+
+/* ---- batch.c ---- */
+
+/* Goes on with a batch that is ready, or has yielded. May free it. */
+void router_batch_advance(struct router_batch *batch);
+/* Its transactions wait again. */
+void router_batch_free(struct router_batch *batch);
+/* Sends transactions->ops as one request, and empties it. Sets `overflows` if it is too large. */
+void router_batch_send(struct router_batch *batch, size_t op_count, uint32_t part);
+/* Takes the outcome of a request. */
+void router_batch_done(struct router *router, struct router_call *call, uint32_t part,
+                       const struct router_outcome *outcome);
+/* Counts a request or walk as ended. `failure` may be NULL. */
+void router_batch_settle(struct router_batch *batch, const struct router_outcome *failure);
+/* Sets `overflows` if the workspace or the replies have passed a limit, and returns it. */
+bool router_batch_overflows(struct router_batch *batch);
+
+/* ---- direct.c ---- */
+
+void router_direct_send(struct router_batch *batch);
+/* Makes the replies of all transactions. */
+void router_direct_answered(struct router_batch *batch, const struct wire_answer *answer);
+
+/* ---- optimistic.c ---- */
+
+enum router_progress {
+    ROUTER_DONE,
+    ROUTER_WAITS,  /* For rows or a walk. Nothing has changed, and the same call comes again. */
+    ROUTER_YIELDS, /* Other clients come first, then the same call comes again. */
+    ROUTER_LEAVES, /* The present transaction must run alone, so the batch breaks up. */
+};
+
+void router_optimistic_begin(struct router_batch *batch);
+/* DONE: the commit is under way, or none is needed. */
+enum router_progress router_optimistic_advance(struct router_batch *batch);
+void router_optimistic_answered(struct router_batch *batch, uint32_t part,
+                                const struct wire_answer *answer);
+/* Prepares the next run of the transactions after a conflict. */
+void router_optimistic_remember(struct router_batch *batch);
+/* Whether the batch has run for so long that it must yield. */
+bool router_optimistic_is_spent(const struct router_batch *batch);
+/* Marks the present transaction as slow. False: it must leave its batch. */
+bool router_optimistic_go_alone(struct router_batch *batch);
+
+/* ---- execute.c ---- */
+
+/* One command that runs on the workspace of a batch. */
+struct router_execution {
+    struct router_batch *batch;
+    const struct router_statement *statement;
+    unsigned protocol;
+    struct router_buffer *out;
+};
+
+/* Wants the rows that the words of a statement name. */
+void router_execute_want(struct router_batch *batch, const struct router_statement *statement);
+/* Runs a command on keys. Not for scripts and LOCAL commands. */
+enum router_progress router_execute(const struct router_execution *execution);
+/* Returns the wanted row of a client's key. NULL: the key is too long to exist. */
+struct router_row *router_execute_row(struct router_batch *batch, uint8_t database,
+                                      struct base_bytes name, enum router_depth depth);
+/* Runs an operation on such a row. */
+const struct wire_result *router_execute_op(struct router_batch *batch,
+                                            const struct router_row *row, struct wire_op op);
+
+/* ---- listing.c, eval.c ---- */
+
+enum router_progress router_listing_run(const struct router_execution *execution);
+enum router_progress router_eval_run(const struct router_execution *execution);
+void router_eval_end(struct router_eval *eval);
+
+#endif /* TORC_ROUTER_COMMAND_TRANSACTION_TRANSACTION_INT_H */

@@ -1,0 +1,214 @@
+#include "router/command/transaction/workspace.h"
+
+#include "base/assert.h"
+#include "base/hash.h"
+#include "base/mutant.h"
+#include "router/courier/courier.h"
+
+void router_workspace_fini(struct router_workspace *space)
+{
+    for (size_t i = 0; i < space->count; i++) {
+        struct router_row *row = space->rows[i];
+        router_buffer_fini(&row->value);
+        base_free(space->allocator, row, sizeof(*row) + row->key.size);
+    }
+    base_array_free(space->allocator, space->rows, &space->capacity, sizeof(struct router_row *));
+    base_free(space->allocator, space->buckets, space->bucket_count * sizeof(struct router_row *));
+    base_free(space->allocator, space->spare.data, space->spare.capacity);
+}
+
+/* ---- Rows ---- */
+
+struct router_row *router_workspace_find(const struct router_workspace *space,
+                                         struct base_bytes key)
+{
+    struct router_row *row =
+        space->count == 0 ? NULL : space->buckets[base_hash(key) & (space->bucket_count - 1)];
+    while (row != NULL && !base_bytes_equal(row->key, key))
+        row = row->next_in_bucket;
+    return row;
+}
+
+static void bucket_add(struct router_workspace *space, struct router_row *row)
+{
+    struct router_row **bucket = &space->buckets[row->hash & (space->bucket_count - 1)];
+    row->next_in_bucket = *bucket;
+    *bucket = row;
+}
+
+static void buckets_grow(struct router_workspace *space)
+{
+    base_free(space->allocator, space->buckets, space->bucket_count * sizeof(struct router_row *));
+    space->bucket_count = space->count == 0 ? 4 : 4 * space->bucket_count;
+    space->buckets =
+        base_alloc_zero(space->allocator, space->bucket_count * sizeof(struct router_row *));
+    for (size_t i = 0; i < space->count; i++)
+        bucket_add(space, space->rows[i]);
+}
+
+struct router_row *router_workspace_row(struct router_workspace *space, struct base_bytes key)
+{
+    struct router_row *row = router_workspace_find(space, key);
+    if (row != NULL)
+        return row;
+    if (space->count == space->bucket_count)
+        buckets_grow(space);
+    row = base_alloc(space->allocator, sizeof(*row) + key.size);
+    *row = (struct router_row){.index = (uint32_t)space->count,
+                               .value = router_buffer_empty(space->allocator),
+                               .key = base_bytes_of(row + 1, key.size),
+                               .hash = base_hash(key)};
+    memcpy(row + 1, key.data, key.size);
+    bucket_add(space, row);
+    space->rows = base_array_reserve(space->allocator, space->rows, &space->capacity,
+                                     space->count + 1, sizeof(struct router_row *));
+    space->rows[space->count++] = row;
+    space->size += sizeof(*row) + key.size;
+    return row;
+}
+
+/* ---- Reading ---- */
+
+void router_workspace_want(struct router_workspace *space, struct router_row *row,
+                           enum router_depth depth)
+{
+    if (depth <= row->wanted)
+        return;
+    if (row->wanted == row->read) {
+        row->next_wanted = space->wanted;
+        space->wanted = row;
+    }
+    row->wanted = depth;
+}
+
+void router_workspace_want_for(struct router_workspace *space, const struct wire_op *op)
+{
+    struct router_row *row = router_workspace_row(space, op->key);
+    bool ignores_bytes =
+        (op->type == WIRE_OP_STAT || op->type == WIRE_OP_PUT || op->type == WIRE_OP_DELETE) &&
+        !wire_op_answers_value(op) && op->condition != WIRE_IF_VALUE;
+    /* Only a read brings the clock of the key's group. */
+    if (op->expiry_mode == WIRE_EXPIRY_RELATIVE || op->expiry_mode == WIRE_EXPIRY_ABSOLUTE)
+        router_workspace_want(space, row, ROUTER_DEPTH_STAT);
+    if (!row->written && !value_op_is_blind(&space->run, op))
+        router_workspace_want(space, row, ignores_bytes ? ROUTER_DEPTH_STAT : ROUTER_DEPTH_VALUE);
+}
+
+void router_workspace_fill(struct router_workspace *space, struct router_row *row,
+                           const struct wire_result *result, uint64_t clock)
+{
+    bool live = result->kind != WIRE_RESULT_NIL;
+    /* A second read may find a newer version. Then the commit fails, since it checks the first. */
+    if (row->read == ROUTER_DEPTH_NONE) {
+        row->was_live = live;
+        row->version = result->version;
+        row->clock = clock;
+    }
+    row->wanted = row->read = live ? row->wanted : ROUTER_DEPTH_VALUE;
+    if (row->written)
+        return;
+    row->now = (struct value_row){.live = live, .stored = live, .expiry_ms = result->number};
+    if (result->kind == WIRE_RESULT_STAT && row->read == ROUTER_DEPTH_STAT) {
+        row->now.value.size = (size_t)base_get_le64(result->bytes.data);
+        return;
+    }
+    router_buffer_append(&row->value, result->bytes);
+    row->now.value = router_buffer_bytes(&row->value);
+    space->size += row->value.capacity;
+}
+
+/* ---- Writing ---- */
+
+static uint8_t *room(void *context, size_t size)
+{
+    struct router_workspace *space = context;
+    space->spare.allocator = space->allocator;
+    router_buffer_clear(&space->spare);
+    return router_buffer_grow(&space->spare, size + 1);
+}
+
+void router_workspace_erase(struct router_row *row)
+{
+    row->written = true;
+    row->now = (struct value_row){.live = false};
+}
+
+const struct wire_result *router_workspace_run(struct router_workspace *space,
+                                               const struct wire_op *op, uint32_t value_size_max)
+{
+    struct router_row *row = router_workspace_find(space, op->key);
+    struct value_run *run = &space->run;
+    TORC_ASSERT(row != NULL && row->wanted == row->read);
+    *run = (struct value_run){.clock = row->clock,
+                              .value_size_max = value_size_max,
+                              .values_left = SIZE_MAX,
+                              .room = room,
+                              .context = space};
+    row->observed |= !row->written && !value_op_is_blind(run, op);
+    space->copied += row->value.size + op->value.size;
+    struct value_row old = row->now;
+    if (TORC_MUTANT(OWN_WRITE_UNSEEN) && !old.live && row->was_live)
+        old = (struct value_row){.live = true, .value = router_buffer_bytes(&row->value)};
+    value_op_run(run, op, &old);
+    if (run->change == VALUE_DELETED)
+        router_workspace_erase(row);
+    if (run->change == VALUE_WRITTEN) {
+        struct router_buffer before = row->value;
+        row->value = space->spare;
+        row->value.size = run->size;
+        space->spare = before;
+        space->size = space->size - before.capacity + row->value.capacity;
+        row->written = true;
+        row->now = (struct value_row){.live = true,
+                                      .stored = true,
+                                      .expiry_ms = run->expiry_ms,
+                                      .value = router_buffer_bytes(&row->value)};
+    }
+    return &run->result;
+}
+
+/* ---- The commit ---- */
+
+size_t router_workspace_checks(const struct router_workspace *space, struct router_buffer *ops)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < space->count; i++) {
+        const struct router_row *row = space->rows[i];
+        /* The version of an absent key also changes with deletions of other keys. */
+        bool by_version = row->was_live || row->watched;
+        if (!row->observed || (TORC_MUTANT(COMMIT_CHECKS_WRITTEN_ONLY) && !row->written) ||
+            (TORC_MUTANT(COMMIT_SKIPS_ABSENT) && !by_version))
+            continue;
+        router_ops_append(
+            ops, &(struct wire_op){.type = WIRE_OP_CHECK,
+                                   .condition = by_version ? WIRE_IF_VERSION : WIRE_IF_ABSENT,
+                                   .a = by_version ? row->version : 0,
+                                   .key = row->key});
+        count++;
+    }
+    return count;
+}
+
+size_t router_workspace_writes(const struct router_workspace *space, struct router_buffer *ops)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < space->count; i++) {
+        const struct router_row *row = space->rows[i];
+        struct wire_op op = {.type = WIRE_OP_PUT, .key = row->key, .value = row->now.value};
+        if (!row->written || (TORC_MUTANT(COMMIT_SKIPS_DELETES) && !row->now.live))
+            continue;
+        if (!row->now.live && row->was_live) {
+            op.type = WIRE_OP_DELETE;
+        } else if (!row->now.live) {
+            /* The key may have been created and deleted here, which WATCH must notice. A DELETE of an
+             * absent key would leave no trace, but a PUT that has expired does. */
+            op.expiry_mode = WIRE_EXPIRY_ABSOLUTE;
+        } else if (row->now.expiry_ms != 0 && !TORC_MUTANT(COMMIT_LOSES_EXPIRY)) {
+            op.expiry_mode = WIRE_EXPIRY_ABSOLUTE;
+            op.b = row->now.expiry_ms;
+        }
+        router_ops_append(ops, &op);
+        count++;
+    }
+    return count;
+}

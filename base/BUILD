@@ -189,6 +189,22 @@ cc_library(
 )
 
 cc_library(
+    name = "lua",
+    linkopts = [
+        "-llua5.1-bitop",
+        "-llua5.1",
+        "-lm",
+    ],
+    visibility = ["//router/script:__pkg__"],
+)
+
+cc_library(
+    name = "md",
+    linkopts = ["-lmd"],
+    visibility = ["//router/script:__pkg__"],
+)
+
+cc_library(
     name = "yaml",
     linkopts = ["-lyaml"],
     visibility = [":shells"],

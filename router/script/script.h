@@ -6,7 +6,8 @@
  * goes on when the caller has the reply, in Redis's protocol. It also stops after each slice of
  * work, so the caller can serve other clients. Any number of runs may be stopped at once.
  *
- * Deterministic: the same script, arguments and replies give the same steps. Single-threaded.
+ * Deterministic: the same script, arguments and replies give the same commands and result
+ * (README.md has the exceptions). Single-threaded.
  * Arguments are borrowed for the call, unless a comment says otherwise.
  */
 #ifndef TORC_ROUTER_SCRIPT_SCRIPT_H
@@ -14,6 +15,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 #include "base/alloc.h"
 #include "base/bytes.h"
@@ -29,6 +31,8 @@ struct router_scripts_config {
     size_t memory_max; /* Bytes that all runs may use together. */
     /* Bytes of cached scripts past which the least recently used ones are dropped. */
     size_t cache_size_max;
+    /* For redis.acl_check_cmd: whether these words name a command. NULL: all words do. */
+    bool (*is_command)(const struct base_bytes *args, size_t arg_count);
 };
 
 /* Borrows `allocator` for its life. The interpreter starts with the first script. */
@@ -54,7 +58,7 @@ void router_script_release(struct router_script *script); /* NULL is a no-op. */
 /* In lower case. Valid as long as the script. */
 struct base_bytes router_script_sha(const struct router_script *script);
 
-/* What a first line such as "#!lua flags=no-writes" declares. */
+/* The access that a first line such as "#!lua flags=no-writes" declares. */
 enum router_script_access {
     ROUTER_SCRIPT_UNDECLARED, /* There is no such line. */
     ROUTER_SCRIPT_WRITES,
@@ -67,7 +71,8 @@ enum router_script_access router_script_access(const struct router_script *scrip
 struct router_script_input {
     const struct base_bytes *words; /* KEYS, then ARGV. Borrowed for the life of the run. */
     size_t key_count, word_count;
-    unsigned protocol; /* Of the script's own reply: 2 or 3. */
+    unsigned protocol; /* Protocol of the script's own reply: 2 or 3. */
+    uint32_t seed;     /* The run begins as after math.randomseed(seed). */
 };
 
 enum router_script_state {
@@ -77,7 +82,7 @@ enum router_script_state {
     ROUTER_SCRIPT_FAILED,    /* It has broken a limit. Its commands must take no effect. */
 };
 
-/* What the pointers point to is valid until the next call for this run. */
+/* The arguments and the reply are valid until the next call for this run. */
 struct router_script_step {
     enum router_script_state state;
     const struct base_bytes *args; /* CALLS: the command, at least one word. */

@@ -1,0 +1,61 @@
+/* Small functions that the libraries share. */
+#include "router/script/script_int.h"
+
+struct router_buffer *router_lua_scratch(lua_State *lua)
+{
+    struct router_buffer *scratch = &router_vm_of(lua)->scratch;
+    router_buffer_clear(scratch);
+    return scratch;
+}
+
+void router_lua_append(lua_State *lua, struct router_buffer *out, struct base_bytes bytes)
+{
+    router_buffer_append(out, bytes);
+    router_lua_spend(lua, 2 + bytes.size / ROUTER_LUA_BYTES_PER_UNIT);
+}
+
+void router_lua_push_scratch(lua_State *lua)
+{
+    struct router_buffer *scratch = &router_vm_of(lua)->scratch;
+    lua_pushlstring(lua, scratch->size > 0 ? (const char *)scratch->data : "", scratch->size);
+    router_buffer_clear(scratch);
+}
+
+void router_lua_push_bytes(lua_State *lua, struct base_bytes bytes)
+{
+    lua_pushlstring(lua, bytes.size > 0 ? (const char *)bytes.data : "", bytes.size);
+    router_lua_spend(lua, ROUTER_LUA_VALUE_UNITS + bytes.size / ROUTER_LUA_BYTES_PER_UNIT);
+}
+
+struct base_bytes router_lua_check_bytes(lua_State *lua, int index)
+{
+    size_t size;
+    const char *data = luaL_checklstring(lua, index, &size);
+    return base_bytes_of(data, size);
+}
+
+int64_t router_lua_integer_of(lua_Number number)
+{
+    return number >= -0x1p63 && number < 0x1p63 ? (int64_t)number : INT64_MIN;
+}
+
+void router_lua_replace(lua_State *lua, const luaL_Reg *functions)
+{
+    for (; functions->name != NULL; functions++) {
+        lua_getfield(lua, -1, functions->name);
+        lua_pushcclosure(lua, functions->func, 1);
+        lua_setfield(lua, -2, functions->name);
+    }
+}
+
+int router_lua_call_original(lua_State *lua)
+{
+    /* Without a frame of its own, the function's errors have the usual name and line. */
+    return lua_tocfunction(lua, lua_upvalueindex(1))(lua);
+}
+
+void router_lua_set_text(lua_State *lua, const char *name, const char *text)
+{
+    lua_pushstring(lua, text);
+    lua_setfield(lua, -2, name);
+}

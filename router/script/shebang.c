@@ -1,0 +1,77 @@
+/* Reads a first line such as "#!lua flags=no-writes,allow-stale". */
+#include <ctype.h>
+
+#include "router/script/script_int.h"
+
+static bool is(struct base_bytes word, const char *text)
+{
+    return base_bytes_equal(word, base_bytes_text(text));
+}
+
+static struct base_bytes take(struct base_bytes *rest, size_t size)
+{
+    struct base_bytes taken = base_bytes_of(rest->data, size);
+    *rest = base_bytes_of(rest->data + size, rest->size - size);
+    return taken;
+}
+
+static struct base_bytes take_word(struct base_bytes *line)
+{
+    size_t size = 0;
+    while (size < line->size && !isspace(line->data[size]))
+        size++;
+    struct base_bytes word = take(line, size);
+    while (line->size > 0 && isspace(line->data[0]))
+        take(line, 1);
+    return word;
+}
+
+static bool refuse(struct router_buffer *error, const char *text, struct base_bytes word)
+{
+    router_buffer_format(error, "ERR %s%.*s", text, (int)word.size, (const char *)word.data);
+    return false;
+}
+
+static bool read_flags(struct base_bytes flags, struct router_buffer *error,
+                       enum router_script_access *access)
+{
+    for (;;) {
+        const uint8_t *comma = memchr(flags.data, ',', flags.size);
+        struct base_bytes flag = take(&flags, comma ? (size_t)(comma - flags.data) : flags.size);
+        if (is(flag, "no-writes"))
+            *access = ROUTER_SCRIPT_NO_WRITES;
+        else if (!is(flag, "allow-oom") && !is(flag, "allow-stale") && !is(flag, "no-cluster") &&
+                 !is(flag, "allow-cross-slot-keys"))
+            return refuse(error, "Unexpected flag in script shebang: ", flag);
+        if (comma == NULL)
+            return true;
+        take(&flags, 1);
+    }
+}
+
+bool router_script_read_shebang(struct base_bytes *text, struct router_buffer *error,
+                                enum router_script_access *ret_access)
+{
+    if (text->size < 2 || memcmp(text->data, "#!", 2) != 0) {
+        *ret_access = ROUTER_SCRIPT_UNDECLARED;
+        return true;
+    }
+    const uint8_t *end = memchr(text->data, '\n', text->size);
+    if (end == NULL)
+        return refuse(error, "Invalid script shebang", base_bytes_text(""));
+    struct base_bytes line = take(text, (size_t)(end - text->data));
+    struct base_bytes engine = take_word(&line);
+    if (!is(engine, "#!lua"))
+        return refuse(error, "Unexpected engine in script shebang: ", engine);
+
+    enum router_script_access access = ROUTER_SCRIPT_WRITES;
+    while (line.size > 0) {
+        struct base_bytes option = take_word(&line), flags = option;
+        if (flags.size < strlen("flags=") || !is(take(&flags, strlen("flags=")), "flags="))
+            return refuse(error, "Unknown lua shebang option: ", option);
+        if (flags.size > 0 && !read_flags(flags, error, &access))
+            return false;
+    }
+    *ret_access = access;
+    return true;
+}

@@ -1,0 +1,76 @@
+/* Counts the work of a run, and stops the run after each slice. */
+#include "router/script/script_int.h"
+
+enum {
+    SLICE_UNITS = 10000,
+    HOOK_UNITS = 250,
+    BLOCK_UNITS = 6,
+    COLLECTOR_STEP_UNITS = 200,
+    /* One instruction can compare, join or parse whole strings, and the hook cannot see that. So
+     * each instruction costs a unit more for this many bytes of the run's largest string. */
+    STRING_SIZE_PER_UNIT = 32 * 1024,
+    TABLE_NODE_SIZE = 40,
+};
+
+static void add_work(struct router_vm *vm, size_t units)
+{
+    struct router_script_run *run = vm->run;
+    run->work += units;
+    if (run->work < SLICE_UNITS)
+        return;
+    run->work = 0;
+    run->has_yielded = true;
+    router_vm_stop(vm, (struct router_script_step){.state = ROUTER_SCRIPT_YIELDS});
+}
+
+void router_lua_spend(lua_State *lua, size_t units)
+{
+    struct router_vm *vm = router_vm_of(lua);
+    if (router_vm_is_over_limit(vm))
+        router_vm_enforce_limit(vm);
+    add_work(vm, units);
+}
+
+static void on_count(lua_State *lua, lua_Debug *event)
+{
+    (void)event;
+    router_lua_spend(lua, (size_t)lua_gethookcount(lua) * router_vm_of(lua)->run->instruction_cost);
+    router_lua_switch_thread(lua);
+}
+
+void router_lua_switch_thread(lua_State *thread)
+{
+    struct router_vm *vm = router_vm_of(thread);
+    vm->current = thread;
+    lua_sethook(thread, on_count, LUA_MASKCOUNT, (int)(HOOK_UNITS / vm->run->instruction_cost) + 1);
+}
+
+/* Lua does not tell an allocator the type of a block. Arrays and stacks grow by resizing. So a
+ * large new block is a string, unless it has the size of a table's hash part. */
+static size_t instruction_cost_of(size_t size)
+{
+    size_t node_count = size / TABLE_NODE_SIZE;
+    bool is_hash_part = size % TABLE_NODE_SIZE == 0 && (node_count & (node_count - 1)) == 0;
+    return 1 + (is_hash_part ? size / 4 : size) / STRING_SIZE_PER_UNIT;
+}
+
+void router_vm_count_block(struct router_vm *vm, size_t old_size, size_t size)
+{
+    struct router_script_run *run = vm->run;
+    run->work += BLOCK_UNITS + size / ROUTER_LUA_BYTES_PER_UNIT;
+    if (old_size == 0 && size >= STRING_SIZE_PER_UNIT &&
+        instruction_cost_of(size) > run->instruction_cost)
+        run->instruction_cost = instruction_cost_of(size);
+    if (run->work >= SLICE_UNITS || router_vm_is_over_limit(vm))
+        lua_sethook(vm->current, on_count, LUA_MASKCOUNT, 1);
+}
+
+void router_lua_collect(lua_State *lua)
+{
+    struct router_vm *vm = router_vm_of(lua);
+    /* The cycle that is under way keeps all that it has marked, so a second one follows. */
+    for (int cycle_count = 0; cycle_count < 2;) {
+        cycle_count += lua_gc(lua, LUA_GCSTEP, 0);
+        add_work(vm, COLLECTOR_STEP_UNITS);
+    }
+}

@@ -39,6 +39,33 @@ int64_t router_lua_integer_of(lua_Number number)
     return number >= -0x1p63 && number < 0x1p63 ? (int64_t)number : INT64_MIN;
 }
 
+int64_t router_lua_signed_of(uint64_t bits, size_t size)
+{
+    uint64_t sign = (uint64_t)1 << (8 * size - 1);
+    return (int64_t)((bits ^ sign) - sign);
+}
+
+union real {
+    float narrow;
+    uint32_t narrow_bits;
+    double wide;
+    uint64_t wide_bits;
+};
+
+lua_Number router_lua_float_of(uint64_t bits, size_t size)
+{
+    if (size == sizeof(float))
+        return (union real){.narrow_bits = (uint32_t)bits}.narrow;
+    return (union real){.wide_bits = bits}.wide;
+}
+
+uint64_t router_lua_float_bits(lua_Number number, size_t size)
+{
+    if (size == sizeof(float))
+        return (union real){.narrow = (float)number}.narrow_bits;
+    return (union real){.wide = number}.wide_bits;
+}
+
 void router_lua_replace(lua_State *lua, const luaL_Reg *functions)
 {
     for (; functions->name != NULL; functions++) {

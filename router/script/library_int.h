@@ -41,6 +41,11 @@ void router_lua_push_bytes(lua_State *lua, struct base_bytes bytes);
 struct base_bytes router_lua_check_bytes(lua_State *lua, int index);
 /* Truncates. NaN and numbers out of range give INT64_MIN, as in Redis on x86-64. */
 int64_t router_lua_integer_of(lua_Number number);
+/* Returns the value of a two's complement number of 1 to 8 bytes. */
+int64_t router_lua_signed_of(uint64_t bits, size_t size);
+/* These convert from and to IEEE 754 with 4 or 8 bytes. */
+lua_Number router_lua_float_of(uint64_t bits, size_t size);
+uint64_t router_lua_float_bits(lua_Number number, size_t size);
 /* Sets functions in the table on top of the stack. Each can call the function that it replaces
  * with router_lua_call_original, if that function has no upvalues. */
 void router_lua_replace(lua_State *lua, const luaL_Reg *functions);

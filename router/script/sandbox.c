@@ -34,8 +34,7 @@ static void open_stock_libraries(lua_State *lua)
 static void open_library(lua_State *lua, const char *name, void (*open)(lua_State *lua))
 {
     luaL_findtable(lua, LUA_GLOBALSINDEX, name, 0);
-    if (open != NULL)
-        open(lua);
+    open(lua);
     router_lua_protect(lua);
     lua_setglobal(lua, name);
 }
@@ -79,10 +78,13 @@ void router_lua_open_sandbox(lua_State *lua)
     lua_rawseti(lua, LUA_REGISTRYINDEX, ROUTER_VM_GLOBALS);
 
     open_library(lua, "bit", router_lua_open_bit);
+    open_library(lua, "cjson", router_lua_open_json);
+    open_library(lua, "cmsgpack", router_lua_open_msgpack);
     open_library(lua, "coroutine", router_lua_open_coroutine);
     open_library(lua, "math", router_lua_open_math);
     open_library(lua, "redis", router_lua_open_redis);
-    open_library(lua, "string", NULL);
+    open_library(lua, "string", router_lua_open_string);
+    open_library(lua, "struct", router_lua_open_struct);
     open_library(lua, "table", router_lua_open_table);
 
     lua_pushliteral(lua, "");

@@ -48,6 +48,7 @@ struct router_vm *router_vm_take(struct router_script_run *run, void (*body)(voi
         return NULL;
     DL_APPEND(scripts->busy, vm);
     vm->run = run;
+    vm->json = router_json_defaults();
     if (vm->lua == NULL) {
         vm->lua = lua_newstate(router_vm_resize, vm);
         lua_gc(vm->lua, LUA_GCSTOP, 0);

@@ -21,6 +21,7 @@ micro)
     exit
     ;;
 torc) ;; # No other peer.
+redis) install_packages redis-server ;;
 *)
     mapfile -t names < <(sed 's/#.*//' benchmarks/packages.txt | tr -s ' ' '\n' | sed '/^$/d')
     # Debian's packages may start a server when they are installed.

@@ -24,6 +24,7 @@ cc_library(
 cc_library(
     name = "load",
     srcs = [
+        "commands.c",
         "etcd.c",
         "load.c",
         "options.c",
@@ -40,6 +41,7 @@ cc_library(
         ":data",
         ":summary",
         "//base",
+        "//ring",
         "//router/libtorc/driver:torc",
         "//router:torc_h",
     ],

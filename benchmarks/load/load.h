@@ -33,7 +33,8 @@ struct load_options {
     const struct load_backend *backend;
     uint16_t ports[LOAD_PORTS_MAX];
     unsigned port_count;
-    const char *cluster; /* For libtorc: id of the cluster. */
+    const char *cluster;           /* For libtorc: id of the cluster. */
+    const char *commands, *owners; /* For load_commands. */
     enum load_mode mode;
     /* Send WAIT 1 after the SETs of a round. They count as errors unless it returns 1 or more. */
     bool wait;
@@ -100,7 +101,7 @@ struct load_backend {
     void (*close)(struct load *load);
 };
 
-extern const struct load_backend load_resp, load_resp_cluster, load_etcd, load_torc;
+extern const struct load_backend load_resp, load_resp_cluster, load_etcd, load_torc, load_commands;
 
 /* Runs until all clients have finished. */
 void load_run(struct load *load);

@@ -14,6 +14,9 @@ static const char help[] =
     "  --ports P[,P...]   ports of the servers; resp and etcd use the first\n"
     "  --cluster ID       libtorc: the cluster's id\n"
     "  --op OP            set, get, mix (half and half) or fill (each key once)\n"
+    "  --commands TEXT    instead of --backend and --op: commands of Redis, joined by ';'. The\n"
+    "                     words KEY, OTHER (a second key) and VALUE are replaced\n"
+    "  --owners TEXT      a character for each vnode's shard; OTHER is then not in KEY's shard\n"
     "  --wait             WAIT 1 after the SETs of a round (RESP)\n"
     "  --clients N        clients; each waits for its replies before it goes on (1)\n"
     "  --pipeline N       requests that a client sends together, at most 64 (1)\n"
@@ -124,6 +127,15 @@ static bool read_option(const char *name, const char *text, struct load_options 
         options->cluster = text;
         return true;
     }
+    if (strcmp(name, "--commands") == 0) {
+        options->backend = &load_commands;
+        options->commands = text;
+        return true;
+    }
+    if (strcmp(name, "--owners") == 0) {
+        options->owners = text;
+        return true;
+    }
     if (strcmp(name, "--choice") == 0) {
         options->zipf = strcmp(text, "zipf") == 0;
         return options->zipf || strcmp(text, "uniform") == 0;
@@ -135,7 +147,8 @@ static bool read_option(const char *name, const char *text, struct load_options 
  * NULL. */
 static const char *check_combination(struct load_options *options, bool op_given)
 {
-    if (options->backend == NULL || options->port_count == 0 || !op_given)
+    if (options->backend == NULL || options->port_count == 0 ||
+        (!op_given && options->commands == NULL))
         return "--backend, --ports and --op are required";
     bool resp = options->backend == &load_resp || options->backend == &load_resp_cluster;
     if (options->wait && !resp)

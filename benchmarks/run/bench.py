@@ -119,6 +119,7 @@ def make_parser() -> Parser:
     repair = "only measure the rebuild of a wiped node, the time without a leader, and 1,000 idle groups"
     parser.add_argument("--repair", nargs="?", const="all", choices=["all", "rebuild", "failover", "groups"],
                         help=repair)
+    parser.add_argument("--transactions", action="store_true", help="only measure writes over two shards, and scripts")
     parser.add_argument("--size", type=positive, metavar="MIB", help="--move, --repair: size of the data (2048)")
     return parser
 
@@ -143,6 +144,9 @@ def read_options(arguments: list[str]) -> argparse.Namespace:
         parser.error("--size goes with --move or --repair; the others take --keys")
     options.value = options.value or (1000 if options.change else 256)
     options.size = options.size or 2048
+    if options.transactions and (options.change or any(others)):
+        parser.error("--transactions runs alone: beside it there are --value, --json, --keep, --dir and --port")
+    options.change = "transactions" if options.transactions else options.change
     if not 24 <= options.value <= 8192:
         parser.error(f"--value is {options.value}; it must be a number of bytes from 24 to 8192")
     if options.cpu not in os.sched_getaffinity(0):
@@ -418,6 +422,7 @@ def prepare(options: argparse.Namespace) -> None:
     if not options.micro:
         check_ports(options.port)
     what = "micro" if options.micro else "torc" if options.soak or options.change else "all"
+    what = "redis" if options.transactions else what
     if subprocess.run(["tools/bench.sh", what, options.dir], check=False).returncode != 0:
         raise Failure("the programs could not be built; the reason is above")
     options.go_client = os.path.join(options.dir, "etcd-load")
@@ -463,6 +468,10 @@ def work(options: argparse.Namespace) -> bool:
             from repair import run_repair
 
             return run_repair(options, folder, machine(options))
+        if options.transactions:
+            from transactions import run_transactions
+
+            return run_transactions(options, folder, machine(options))
         return compare(options, folder)
     finally:
         if options.keep:

@@ -1,8 +1,6 @@
 /* The script's own coroutines. The engine has to know which one runs, to interrupt it. */
 #include "router/script/script_int.h"
 
-enum { SWITCH_UNITS = 50 }; /* Covers the instructions that the hook has not reported yet. */
-
 /* NULL: the coroutine can be resumed. */
 static const char *blocking_status(lua_State *lua, lua_State *thread)
 {
@@ -27,7 +25,7 @@ static bool transfer(lua_State *lua, lua_State *thread, int count)
         lua_pushfstring(lua, "cannot resume %s coroutine", blocking);
         return false;
     }
-    router_lua_spend(lua, SWITCH_UNITS * router_vm_of(lua)->run->instruction_cost);
+    router_lua_spend_period(lua); /* A switch restarts the count of the hook. */
     if (!lua_checkstack(thread, count))
         luaL_error(lua, "too many arguments to resume");
     lua_xmove(lua, thread, count);

@@ -41,7 +41,7 @@ struct router_fiber {
     void (*body)(void *context);
     void *context;
     uint8_t *stack; /* Lowest address above the guard. */
-    bool is_started;
+    bool is_started, was_deep;
     jmp_buf inside, outside;
 
     /* For the sanitizers. */
@@ -136,8 +136,17 @@ void router_fiber_rewind(struct router_fiber *fiber)
     fiber->is_started = false;
 }
 
+void router_fiber_note_depth(struct router_fiber *fiber)
+{
+    if ((uint8_t *)__builtin_frame_address(0) < fiber->stack + STACK_SIZE - KEPT_SIZE)
+        fiber->was_deep = true;
+}
+
 void router_fiber_shrink(struct router_fiber *fiber)
 {
+    if (!fiber->was_deep)
+        return;
+    fiber->was_deep = false;
     router_fiber_rewind(fiber);
     madvise(fiber->stack, STACK_SIZE - KEPT_SIZE, MADV_DONTNEED);
 }

@@ -23,7 +23,9 @@ void router_fiber_enter(struct router_fiber *fiber);
 void router_fiber_leave(struct router_fiber *fiber);
 /* Forgets where the body has stopped: the next router_fiber_enter calls it again. */
 void router_fiber_rewind(struct router_fiber *fiber);
-/* Rewinds, and gives the pages of deep calls back to the system. */
+/* For the body. Notes how deep its stack is now. */
+void router_fiber_note_depth(struct router_fiber *fiber);
+/* If a deep stack was noted, rewinds and gives its pages back to the system. */
 void router_fiber_shrink(struct router_fiber *fiber);
 
 #endif /* TORC_ROUTER_SCRIPT_FIBER_H */

@@ -81,6 +81,26 @@ int router_lua_call_original(lua_State *lua)
     return lua_tocfunction(lua, lua_upvalueindex(1))(lua);
 }
 
+void router_lua_parse_number(lua_State *lua, int index)
+{
+    if (lua_type(lua, index) != LUA_TSTRING)
+        return;
+    router_lua_spend(lua, ROUTER_LUA_VALUE_UNITS + lua_objlen(lua, index) / 4);
+    if (lua_isnumber(lua, index)) {
+        lua_pushnumber(lua, lua_tonumber(lua, index));
+        lua_replace(lua, index);
+    }
+}
+
+int router_lua_call_with_numbers(lua_State *lua)
+{
+    int count = lua_gettop(lua);
+    router_lua_spend(lua, (size_t)count);
+    for (int i = 1; i <= count; i++)
+        router_lua_parse_number(lua, i);
+    return router_lua_call_original(lua);
+}
+
 void router_lua_set_text(lua_State *lua, const char *name, const char *text)
 {
     lua_pushstring(lua, text);

@@ -23,6 +23,8 @@ enum {
 
 /* Counts work. May stop the run, collect garbage, or fail the run and never return. */
 void router_lua_spend(lua_State *lua, size_t units);
+/* The same for the instructions of one period of the hook. */
+void router_lua_spend_period(lua_State *lua);
 /* Tells the engine which coroutine runs from now on. */
 void router_lua_switch_thread(lua_State *thread);
 /* Collects all garbage, in slices. */
@@ -50,6 +52,10 @@ uint64_t router_lua_float_bits(lua_Number number, size_t size);
  * with router_lua_call_original, if that function has no upvalues. */
 void router_lua_replace(lua_State *lua, const luaL_Reg *functions);
 int router_lua_call_original(lua_State *lua);
+/* Converts an argument to a number if it is a numeric string, and counts the work. */
+void router_lua_parse_number(lua_State *lua, int index);
+/* Replaces a function that takes many numbers, each of which may be a long string. */
+int router_lua_call_with_numbers(lua_State *lua);
 /* Sets a field of the table on top of the stack. */
 void router_lua_set_text(lua_State *lua, const char *name, const char *text);
 

@@ -25,6 +25,8 @@ static void fail(struct router_vm *vm)
         router_vm_stop(vm, step);
         TORC_ASSERT(false);
     }
+    if (vm->run->step.state != ROUTER_SCRIPT_CALLS) /* Else the caller may read the arguments. */
+        router_buffer_fini(&vm->out);
     vm->run->step = step;
     router_vm_wipe(vm);
 }
@@ -36,6 +38,8 @@ void router_vm_check_block(struct router_vm *vm, size_t size)
         max = ROUTER_VM_ALLOWANCE;
     if (size > max || (vm->heap_size + size) / OVERDRAFT_FACTOR > max)
         fail(vm);
+    if (vm->run->checked_size > vm->heap_size)
+        vm->run->checked_size = vm->heap_size;
 }
 
 static bool is_full(const struct router_scripts *scripts)
@@ -68,7 +72,11 @@ static struct router_vm *find_largest(const struct router_scripts *scripts)
 void router_vm_enforce_limit(struct router_vm *vm)
 {
     struct router_scripts *scripts = vm->scripts;
-    router_lua_collect(vm->current);
+    /* Far past the limit the run must not yield, or the overdrafts of many runs would add up. */
+    if (scripts->charged_size - scripts->config.memory_max > scripts->config.memory_max / 2)
+        lua_gc(vm->current, LUA_GCCOLLECT, 0);
+    else
+        router_lua_collect(vm->current);
     vm->run->checked_size = vm->heap_size;
     for (struct router_vm *other = scripts->busy; other != NULL && is_full(scripts);
          other = other->next) {

@@ -39,8 +39,14 @@ static int set_seed(lua_State *lua)
 
 void router_lua_open_math(lua_State *lua)
 {
-    const luaL_Reg functions[] = {{"random", draw}, {"randomseed", set_seed}, {0}};
-    luaL_register(lua, NULL, functions);
+    const luaL_Reg functions[] = {
+        {"max", router_lua_call_with_numbers},
+        {"min", router_lua_call_with_numbers},
+        {"random", draw},
+        {"randomseed", set_seed},
+        {0},
+    };
+    router_lua_replace(lua, functions);
 }
 
 /* The stock function overruns its buffer for a width of -2^31 modulo 2^32 (CVE-2024-31449). */
@@ -56,6 +62,12 @@ static int to_hex(lua_State *lua)
 
 void router_lua_open_bit(lua_State *lua)
 {
-    const luaL_Reg functions[] = {{"tohex", to_hex}, {0}};
+    const luaL_Reg functions[] = {
+        {"band", router_lua_call_with_numbers},
+        {"bor", router_lua_call_with_numbers},
+        {"bxor", router_lua_call_with_numbers},
+        {"tohex", to_hex},
+        {0},
+    };
     router_lua_replace(lua, functions);
 }

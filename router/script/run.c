@@ -141,9 +141,7 @@ struct router_script_step router_script_run_step(struct router_script_run *run,
     }
     run->reply = reply;
     run->is_collected = false;
-    vm->is_running = true;
-    router_fiber_enter(vm->fiber);
-    vm->is_running = false;
+    router_vm_resume(vm);
     if (run->step.state == ROUTER_SCRIPT_FAILED)
         router_buffer_fini(&vm->out);
     if (is_over(run))

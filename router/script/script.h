@@ -33,6 +33,9 @@ struct router_scripts_config {
     size_t cache_size_max;
     /* For redis.acl_check_cmd: whether these words name a command. NULL: all words do. */
     bool (*is_command)(const struct base_bytes *args, size_t arg_count);
+    /* A monotonic clock, which only ends slices. NULL: slices end by counted work alone. That is
+     * repeatable, but a script of very slow instructions can make a slice last for seconds. */
+    uint64_t (*now_us)(void);
 };
 
 /* Borrows `allocator` for its life. The interpreter starts with the first script. */

@@ -78,9 +78,10 @@ struct router_script_run {
 
     size_t work;             /* Units since the slice began. */
     size_t instruction_cost; /* Units. */
-    bool has_yielded;
+    uint64_t busy_us;        /* Running time since the slice began, if there is a clock. */
+    uint64_t clock_us;       /* Its last reading. */
 
-    size_t checked_size; /* The heap's size after the last check of the limit. */
+    size_t checked_size; /* The heap's smallest size since the last check of the limit. */
     bool is_collected;   /* It has not run since its garbage was collected. */
 };
 
@@ -117,6 +118,8 @@ void router_vm_enforce_limit(struct router_vm *vm);
 
 /* ---- slice.c ---- */
 
+/* Runs the fiber to its next stop. */
+void router_vm_resume(struct router_vm *vm);
 /* Counts the work of an allocation. Never stops the run. */
 void router_vm_count_block(struct router_vm *vm, size_t old_size, size_t size);
 

@@ -3,7 +3,8 @@
 
 enum {
     SLICE_UNITS = 10000,
-    HOOK_UNITS = 250,
+    SLICE_US = 250,
+    HOOK_UNITS = 100,
     BLOCK_UNITS = 6,
     COLLECTOR_STEP_UNITS = 200,
     /* One instruction can compare, join or parse whole strings, and the hook cannot see that. So
@@ -12,14 +13,34 @@ enum {
     TABLE_NODE_SIZE = 40,
 };
 
+/* Returns the time since the last reading, or 0 if there is no clock. */
+static uint64_t read_clock(struct router_vm *vm)
+{
+    uint64_t last_us = vm->run->clock_us;
+    if (vm->scripts->config.now_us != NULL)
+        vm->run->clock_us = vm->scripts->config.now_us();
+    return vm->run->clock_us - last_us;
+}
+
+void router_vm_resume(struct router_vm *vm)
+{
+    read_clock(vm);
+    vm->is_running = true;
+    router_fiber_enter(vm->fiber);
+    vm->is_running = false;
+    if (vm->run->step.state == ROUTER_SCRIPT_CALLS)
+        vm->run->busy_us += read_clock(vm);
+}
+
 static void add_work(struct router_vm *vm, size_t units)
 {
     struct router_script_run *run = vm->run;
     run->work += units;
-    if (run->work < SLICE_UNITS)
+    router_fiber_note_depth(vm->fiber);
+    if (run->work < SLICE_UNITS && run->busy_us < SLICE_US)
         return;
     run->work = 0;
-    run->has_yielded = true;
+    run->busy_us = 0;
     router_vm_stop(vm, (struct router_script_step){.state = ROUTER_SCRIPT_YIELDS});
 }
 
@@ -31,10 +52,18 @@ void router_lua_spend(lua_State *lua, size_t units)
     add_work(vm, units);
 }
 
+void router_lua_spend_period(lua_State *lua)
+{
+    struct router_vm *vm = router_vm_of(lua);
+    size_t cost = vm->scripts->config.now_us == NULL ? vm->run->instruction_cost : 1;
+    vm->run->busy_us += read_clock(vm);
+    router_lua_spend(lua, (size_t)lua_gethookcount(lua) * cost);
+}
+
 static void on_count(lua_State *lua, lua_Debug *event)
 {
     (void)event;
-    router_lua_spend(lua, (size_t)lua_gethookcount(lua) * router_vm_of(lua)->run->instruction_cost);
+    router_lua_spend_period(lua);
     router_lua_switch_thread(lua);
 }
 

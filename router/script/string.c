@@ -290,22 +290,56 @@ static int metered(lua_State *lua)
     return count;
 }
 
+/* Calls the stock function for one directive at a time. */
+static int format_in_pieces(lua_State *lua)
+{
+    struct base_bytes text = router_lua_check_bytes(lua, 1);
+    struct router_buffer *out = router_lua_scratch(lua);
+    for (int index = 2; text.size > 0;) {
+        const uint8_t *mark = memchr(text.data, '%', text.size);
+        size_t size = mark == NULL ? text.size : (size_t)(mark - text.data);
+        if (size > 0) {
+            router_lua_append(lua, out, base_bytes_of(text.data, size));
+        } else {
+            size = 1 + strspn((const char *)text.data + 1, "-+ #.0123456789");
+            size += size < text.size;
+            int value = text.data[1] == '%' ? 1 : index++;
+            luaL_argcheck(lua, !lua_isnone(lua, value), value, "no value");
+            if (value > 1 && lua_type(lua, value) == LUA_TSTRING)
+                router_lua_spend(lua, lua_objlen(lua, value) / 4);
+            lua_pushvalue(lua, lua_upvalueindex(1));
+            router_lua_push_bytes(lua, base_bytes_of(text.data, size));
+            lua_pushvalue(lua, value);
+            lua_call(lua, 2, 1);
+            router_lua_append(lua, out, router_lua_check_bytes(lua, -1));
+            lua_pop(lua, 1);
+        }
+        text = base_bytes_of(text.data + size, text.size - size);
+    }
+    router_lua_push_scratch(lua);
+    return 1;
+}
+
+static int format(lua_State *lua)
+{
+    enum { WHOLE_SIZE_MAX = 64 * 1024, NUMBER_SIZE_MAX = 512 };
+    size_t size = 0;
+    for (int i = lua_gettop(lua); i > 0; i--)
+        size += lua_type(lua, i) == LUA_TSTRING ? lua_objlen(lua, i) : NUMBER_SIZE_MAX;
+    router_lua_spend(lua, size / ROUTER_LUA_BYTES_PER_UNIT);
+    return size > WHOLE_SIZE_MAX ? format_in_pieces(lua) : metered(lua);
+}
+
 void router_lua_open_string(lua_State *lua)
 {
     const luaL_Reg functions[] = {
-        {"byte", metered},
-        {"dump", metered},
-        {"find", find},
-        {"format", metered},
-        {"gfind", match_all},
-        {"gmatch", match_all},
-        {"gsub", substitute},
-        {"lower", lower},
-        {"match", match_first},
-        {"rep", repeat},
-        {"reverse", reverse},
-        {"upper", upper},
-        {0},
+        {"byte", metered},     {"char", router_lua_call_with_numbers},
+        {"dump", metered},     {"find", find},
+        {"format", format},    {"gfind", match_all},
+        {"gmatch", match_all}, {"gsub", substitute},
+        {"lower", lower},      {"match", match_first},
+        {"rep", repeat},       {"reverse", reverse},
+        {"upper", upper},      {0},
     };
     router_lua_replace(lua, functions);
 }

@@ -123,6 +123,7 @@ static int pack(lua_State *lua)
             router_lua_append(lua, out,
                               field.size > 0 ? base_bytes_of(text.data, field.size) : text);
         } else if (field.kind != SETTING && field.kind != PADDING) {
+            router_lua_parse_number(lua, index);
             pack_number(&format, field, luaL_checknumber(lua, index++), out);
         }
         if (field.kind == PADDING || field.kind == TERMINATED)

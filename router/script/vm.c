@@ -100,8 +100,7 @@ void router_vm_give_back(struct router_vm *vm)
         vm_free(vm);
         return;
     }
-    if (vm->run->has_yielded)
-        router_fiber_shrink(vm->fiber);
+    router_fiber_shrink(vm->fiber);
     router_buffer_clear(&vm->out);
     vm->run = NULL;
     LL_PREPEND(scripts->spare, vm);

@@ -25,10 +25,10 @@
 
 enum {
     /* Rates of one leader, in bytes a second. */
-    MOVE_PACE_RATE_MIN = 256 << 10,
+    MOVE_PACE_RATE_MIN = 192 << 10,
     MOVE_PACE_RATE_MAX = 16 << 20,
-    MOVE_PACE_PROCESSOR_RATE = 2 << 20,        /* The ceiling for each processor. */
-    MOVE_PACE_BUSY_PROCESSOR_RATE = 128 << 10, /* The same, beside clients on a busy machine. */
+    MOVE_PACE_PROCESSOR_RATE = 2 << 20,       /* The ceiling for each processor. */
+    MOVE_PACE_BUSY_PROCESSOR_RATE = 96 << 10, /* The same, beside clients on a busy machine. */
     /* Bytes that a vnode counts for beside its rows. However small it is, it costs entries in two
      * logs, and a moment in which no client can write to the group. */
     MOVE_PACE_VNODE_COST = 32 << 10,

@@ -55,5 +55,5 @@ Test(ring_plan, the_forecast_follows_the_load, .timeout = 60)
     forecast_check((struct move_load){{0, 0}, 0}, "in about 0.");
     forecast_check((struct move_load){{1, 90}, 0}, "in about 0.5 s");
     forecast_check((struct move_load){{1, 10}, 5}, "in about 1.0 s");
-    forecast_check((struct move_load){{1, 90}, 5}, "in about 5.0 s");
+    forecast_check((struct move_load){{1, 90}, 5}, "in about 6.3 s");
 }

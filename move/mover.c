@@ -45,6 +45,10 @@ struct move_mover *move_mover_new(const struct move_mover_config *config,
     mover->history = history;
     mover->ballot = ballot;
     mover->pace = move_pace_begin(now_ms);
+    /* The last leader may have postponed many comparisons. They must not keep this one from copying,
+     * because the destination does not count before its unfinished copies have ended. */
+    mover->copied_from_ms = now_ms;
+    mover->copied_until_ms = now_ms + MOVER_REST_MS;
     mover->look_at_all = true;
     mover->leaving = MOVER_NO_VNODE;
     mover->copy_of = base_alloc_zero(allocator, config->vnode_count * sizeof(struct mover_copy *));
@@ -244,6 +248,7 @@ static void look(struct move_mover *mover, const struct move_turn *turn)
     if (!mover->look_at_all)
         return;
     mover->look_at_all = false;
+    mover->begins_no_more = false;
     uint32_t first = mover->history->look_from;
     for (uint32_t i = 0; i < mover->config.vnode_count; i++)
         mover_look(mover, (first + i) % mover->config.vnode_count, turn);
@@ -328,6 +333,7 @@ void move_mover_turn(struct move_mover *mover, const struct move_turn *turn)
 {
     mover->wake_at_ms = UINT64_MAX;
     mover->wants_quiet = false;
+    mover->begins_no_more = false;
     move_pace_turn(&mover->pace, turn->now_ms, turn->bytes_max, turn->processors);
     postpone(mover, turn);
     /* Counts come first, because new copies may use up what the pace allows. */

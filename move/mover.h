@@ -101,9 +101,9 @@ struct move_mover_config {
     uint32_t group;
     uint32_t vnode_count;
     /* Copies that the group sends at once. An offer that the destination does not accept yet does
-     * not count, but there are at most MOVE_OFFERS_MAX copies in all. */
+     * not count, nor does a sealed vnode, but there are at most MOVE_OFFERS_MAX copies in all. */
     uint32_t copies_max;
-    uint32_t takes_max;  /* Copies that the group takes at once. */
+    uint32_t takes_max;  /* Copies that the group takes at once, without the sealed ones. */
     size_t chunk_bytes;  /* Size of a chunk, unless a single row is larger. */
     size_t window_bytes; /* Size of the chunks of one copy that are sent and not acknowledged. */
     size_t changes_bytes_max; /* Total size of the keys that are written during one copy. */

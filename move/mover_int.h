@@ -133,12 +133,16 @@ struct move_mover {
     uint32_t *touched;
     size_t touched_count, touched_capacity;
     bool look_at_all;
+    bool begins_no_more; /* One vnode had to wait for room or budget, so the next ones wait too. */
 
     struct mover_proposed *proposed;
     size_t proposed_count, proposed_capacity;
 
-    /* The list of all copies, and the copy of each vnode or NULL. */
+    /* The list of all copies, the oldest first, and the copy of each vnode or NULL. */
     struct mover_copy *copies, **copy_of;
+    /* Read from snapshots in this turn. A read may wait for the disk, and the node can neither log
+     * nor apply meanwhile. So all copies together read about one chunk in a turn. */
+    size_t scanned_bytes;
     struct move_pace pace;
     bool postpones; /* Comparisons and deletions wait until copies are done. */
     /* Copies have gone on since copied_from_ms, with pauses of less than MOVER_REST_MS. They count as

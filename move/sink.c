@@ -138,7 +138,7 @@ static bool may_begin(const struct move_mover *mover, const struct mover_take *t
     const struct move_vnode *log = log_of(mover, take->vnode);
     uint32_t taking = mover->postpones ? 0 : mover_counts_open(mover);
     for (const struct mover_take *other = mover->takes; other != NULL; other = other->next)
-        taking += other != take && other->chunks > 0;
+        taking += other != take && other->chunks > 0 && other->finals == 0;
     *ret_obstacle = MOVE_OBSTACLE_NONE;
     if (mover->group.wish(mover->group.context, take->vnode).order > take->name.order)
         return false; /* The map has changed since. The source's map will too. */

@@ -10,6 +10,7 @@ enum {
         5000, /* If the destination has not taken a vnode by then, another one has its turn. */
     SOURCE_PAUSE_MS = 300,    /* Pause after a copy that failed. */
     SOURCE_SEAL_MS = 2,       /* Pause after the log had no room for SEAL. */
+    SOURCE_RESERVE_MS = 50,   /* For this time, budget is reserved for an offered copy. */
     SOURCE_OPEN_MAX = 64,     /* Keys that SEAL may name at first. They are sent while nobody
                                  owns the vnode. */
     SOURCE_OPEN_DOUBLES = 16, /* After so many rounds, SEAL may name twice as many, */
@@ -112,6 +113,8 @@ void mover_source_fini(struct move_mover *mover)
         copy_end(mover, mover->copies);
 }
 
+/* Adds a copy behind the others. So neighbouring vnodes are read in the order of their rows, and what
+ * the store reads ahead for one vnode serves the next. */
 static struct mover_copy *copy_add(struct move_mover *mover, uint32_t vnode, uint32_t to,
                                    const struct move_copy *name, uint64_t now_ms)
 {
@@ -120,20 +123,23 @@ static struct mover_copy *copy_add(struct move_mover *mover, uint32_t vnode, uin
     copy->to = to;
     copy->name = *name;
     copy->since_ms = now_ms;
-    copy->next = mover->copies;
-    mover->copies = mover->copy_of[vnode] = copy;
+    struct mover_copy **at = &mover->copies;
+    while (*at != NULL)
+        at = &(*at)->next;
+    *at = mover->copy_of[vnode] = copy;
     return copy;
 }
 
 /* Returns true if another copy may begin. Copies that the destination does not take yet do not count,
- * nor do those that have arrived. */
+ * nor do those that are sealed or have arrived: their snapshots are sent. */
 static bool has_room(const struct move_mover *mover)
 {
     uint32_t count = 0, active = 0;
     for (const struct mover_copy *copy = mover->copies; copy != NULL; copy = copy->next) {
         bool arrived = copy->stage == MOVER_COMPARE;
         count += !arrived || !mover->postpones;
-        active += !arrived && (copy->stage != MOVER_OFFER || copy->obstacle == NULL);
+        active += !arrived && copy->stage != MOVER_FINISH &&
+                  (copy->stage != MOVER_OFFER || copy->obstacle == NULL);
     }
     return count < MOVE_OFFERS_MAX && active < mover->config.copies_max;
 }
@@ -148,6 +154,34 @@ static bool rows_wait_for_pace(const struct move_mover *mover)
     while (copy != NULL && (copy->scan == NULL || copy->bytes >= mover->config.window_bytes))
         copy = copy->next;
     return copy != NULL;
+}
+
+/* Returns true if the first chunks of copies that were just offered will use up the budget. Older
+ * offers do not count, so that a silent destination does not hold up the others. */
+static bool offers_need_budget(const struct move_mover *mover, uint64_t now_ms)
+{
+    if (mover->pace.limit == MOVE_PACE_UNLIMITED)
+        return false;
+    size_t offers = 0;
+    for (const struct mover_copy *copy = mover->copies; copy != NULL; copy = copy->next)
+        offers += copy->stage == MOVER_OFFER && now_ms - copy->since_ms < SOURCE_RESERVE_MS;
+    return (int64_t)(offers * mover->config.chunk_bytes) >= mover->pace.bytes;
+}
+
+/* Returns true if there are room and budget for another copy. Without budget, it has the mover look
+ * again later. */
+static bool copy_may_begin(struct move_mover *mover, uint64_t now_ms)
+{
+    if (!has_room(mover))
+        return false;
+    if (!move_pace_allows(&mover->pace) || rows_wait_for_pace(mover))
+        mover_wake(mover, move_pace_wake_at(&mover->pace));
+    else if (offers_need_budget(mover, now_ms))
+        mover_wake(mover, now_ms + SOURCE_RESERVE_MS);
+    else
+        return true;
+    mover->look_at_all = true;
+    return false;
 }
 
 static void copy_begin(struct move_mover *mover, uint32_t vnode, const struct move_vnode *log,
@@ -319,6 +353,7 @@ static enum torc_status scan_chunk(struct move_mover *mover, struct mover_copy *
     }
     size_t rows_size = chunk->size - head;
     if (rows_size > 0) {
+        mover->scanned_bytes += chunk->size;
         move_pace_spend(&mover->pace, chunk->size);
         chunk_add(mover, copy, chunk, (struct move_entry){.kind = MOVE_ENTRY_CHUNK}, rows_size);
     } else {
@@ -445,6 +480,10 @@ static bool copy_rows(struct move_mover *mover, struct mover_copy *copy,
     enum torc_status status = TORC_OK;
     while (copy->scan != NULL && status == TORC_OK && copy->bytes < mover->config.window_bytes &&
            move_pace_allows(&mover->pace)) {
+        if (mover->scanned_bytes >= mover->config.chunk_bytes) {
+            mover_wake(mover, turn->now_ms);
+            break;
+        }
         status = scan_chunk(mover, copy);
         if (status != TORC_NOT_FOUND)
             continue;
@@ -604,6 +643,7 @@ static void sealed_look(struct move_mover *mover, uint32_t vnode, const struct m
         copy = copy_add(mover, vnode, log->to, &log->sealed, turn->now_ms);
     if (copy->stage < MOVER_FINISH) {
         mover->history->counters.sealed++;
+        mover->look_at_all = true; /* There is room for another copy. */
         finish_begin(mover, copy, turn->now_ms);
     }
     if (wish->epoch >= copy->name.order && copy->stage != MOVER_COMPARE &&
@@ -642,14 +682,12 @@ void mover_source_look(struct move_mover *mover, uint32_t vnode, const struct mo
     }
     if (copy != NULL || log->state != MOVE_OWNED || wish.target == 0 ||
         wish.target == mover->config.group || wish.order <= log->epoch || turn->paused ||
-        !has_room(mover))
+        mover->begins_no_more)
         return;
-    if (move_pace_allows(&mover->pace) && !rows_wait_for_pace(mover)) {
+    if (copy_may_begin(mover, turn->now_ms))
         copy_begin(mover, vnode, log, &wish, turn->now_ms);
-    } else {
-        mover->look_at_all = true;
-        mover_wake(mover, move_pace_wake_at(&mover->pace));
-    }
+    else
+        mover->begins_no_more = true;
 }
 
 /* Returns the reason, for people, why the destination does not take a vnode. */
@@ -765,6 +803,7 @@ static void one_turn(struct move_mover *mover, struct mover_copy *copy,
 void mover_source_turn(struct move_mover *mover, const struct move_turn *turn)
 {
     struct mover_copy *next;
+    mover->scanned_bytes = 0;
     for (struct mover_copy *copy = mover->copies; copy != NULL; copy = next) {
         next = copy->next;
         one_turn(mover, copy, turn);

@@ -807,6 +807,56 @@ Test(mover, moved_rows_are_compared)
     world_free(world);
 }
 
+/* Neighbouring vnodes are read in their order, and a turn reads only a part of them. */
+Test(mover, the_oldest_copy_reads_first)
+{
+    struct world *world = calm_world();
+    struct group *from = &world->groups[0];
+    struct move_status first, second;
+    world->unlimited = true;
+    for (uint32_t v = 0; v < VNODES; v += GROUPS) {
+        fill(world, from, v);
+        order(world, v, 2);
+    }
+    group_step(world, from);
+    cr_assert_eq(world->message_count, 2);
+    for (size_t i = 0; i < 2; i++) {
+        struct move_message answer = world->messages[i].message;
+        answer.from = 2;
+        answer.to = 1;
+        answer.entry = base_bytes_of(NULL, 0);
+        answer.is_answer = true;
+        answer.answer = MOVE_ANSWER_TAKING;
+        answer.chunks = 1;
+        cr_assert_eq(move_mover_receive(from->mover, &answer), TORC_OK);
+    }
+    group_step(world, from);
+    cr_assert(move_mover_status(from->mover, 0, &first));
+    cr_assert(move_mover_status(from->mover, 1, &second));
+    cr_assert_eq(first.vnode, 0);
+    cr_assert_gt(first.sent_rows, 0);
+    cr_assert_eq(second.sent_rows, 0);
+    cr_assert_leq(move_mover_wake_at(from->mover), world->now_ms);
+    world_free(world);
+}
+
+/* Without a throttle, a new leader goes on postponing the comparisons that it inherits. */
+Test(mover, a_new_leader_postpones_too)
+{
+    struct world *world = calm_world();
+    struct group *from = &world->groups[0];
+    world->unlimited = true;
+    fill(world, from, 0);
+    order(world, 0, 2);
+    run(world, 2500);
+    lead_again(world, from);
+    run(world, 2000);
+    cr_assert_eq(from->history.counters.compared, 0);
+    run(world, 2000);
+    cr_assert_eq(from->history.counters.compared, 1);
+    world_free(world);
+}
+
 static uint64_t outages_count(const struct group *group)
 {
     uint64_t ms, vnodes, count = 0;

@@ -19,8 +19,8 @@ REPLICAS = 3
 STORE_RATE = f"{BIN}/benchmarks/load/store-rate"
 # Compactions make clients twice as fast or slow within a minute. So clients are measured in many short turns:
 # without a move, with one, without, and so on.
-ROUNDS = 20
-PAUSE_SECONDS, RESUME_SECONDS = 2, 1  # Copies that have begun end, or the first ones begin. Not measured.
+ROUNDS, SHORT_SECONDS = 40, 3
+DRAIN_SECONDS_MAX = 120  # After a pause, copies that have begun must end within this time.
 DELETED_SECONDS = 5  # A store compacts so long after the last delete.
 # Weights with which all three old shards give the fourth some more vnodes: 63 in all, or 614.
 FEW_MORE = [f"--weight={shard}={12 if shard < 4 else 13}" for shard in (1, 2, 3, 4)]
@@ -33,6 +33,22 @@ def moved_text(said: Found) -> str:
         f"  {said['plan']['moves']:,} vnodes, {said['measured']['bytes'] / 1e6:,.0f} MB"
         f" in {said['measured']['ms'] / 1000:.1f} s, forecast {said['plan']['ms'] / 1000:.1f} s"
     )
+
+
+def joined(runs: list[tuple[int, Found]]) -> Found:
+    """Takes the seconds and figures of several runs of the clients, and returns their means over time."""
+    lengths = [seconds for seconds, _ in runs]
+    found: Found = {"seconds": sum(lengths)}
+    for op in ("set", "get"):
+        found[op] = {
+            name: statistics.fmean([one[op][name] for _, one in runs], lengths)
+            for name in ("ops_s", "p50_us", "p99_us")
+        }
+    return found
+
+
+def ops_s(turn: Found) -> float:
+    return float(turn["set"]["ops_s"] + turn["get"]["ops_s"])
 
 
 class Move(Filled):
@@ -105,30 +121,44 @@ class Move(Filled):
         self.found["whole_beside"] = running.result()
         say(moved_text(self.found["whole_beside"]))
 
+    def moves_go_on(self) -> bool:
+        moves = json.loads(self.admin("move", "list", "--json"))["moves"]
+        return any(one["step"] != "waits" and not one["obstacle"] for one in moves)
+
+    def turn_with_moves(self) -> Found:
+        """Lasts until all copies that it began are compared and deleted, so that they cannot slow the next turn."""
+        self.admin("rebalance", "--resume")
+        runs = [(SHORT_SECONDS, self.clients(SHORT_SECONDS))]
+        self.admin("rebalance", "--pause")
+        while self.moves_go_on():
+            if len(runs) > DRAIN_SECONDS_MAX:
+                raise Failure(f"moves go on {DRAIN_SECONDS_MAX} s after they were paused")
+            runs.append((1, self.clients(1)))
+        return joined(runs)
+
     def in_turns(self) -> None:
         say("the same clients, with moves paused and resumed in turns")
         self.admin("rebalance", "--pause")
         self.found["back"] = self.rebalance("--detach", *MANY_MORE)
         self.clients(TURN_SECONDS)
-        self.found["rest"].append(self.turn("no move"))
+        self.found["rest"].append(self.clients(SHORT_SECONDS))
         for _ in range(ROUNDS):
-            self.admin("rebalance", "--resume")
-            self.clients(RESUME_SECONDS)
             left, before = self.moved()
-            one = self.turn("moves")
+            one = self.turn_with_moves()
             left_now, after = self.moved()
             if left_now == 0:  # With little data, the moves may have ended before the turn did.
                 break
-            one["vnodes"], one["seconds"] = left - left_now, TURN_SECONDS
+            one["vnodes"] = left - left_now
             one["outages_ms"] = [ms for ms in sorted(after) for _ in range(after[ms] - before.get(ms, 0))]
             self.found["beside"].append(one)
-            self.admin("rebalance", "--pause")
-            self.clients(PAUSE_SECONDS)
-            self.found["rest"].append(self.turn("no move"))
+            self.found["rest"].append(self.clients(SHORT_SECONDS))
+            say(f"  {ops_s(one):7,.0f} ops/s while {one['vnodes']} vnodes moved in {one['seconds']} s,"
+                f" then {ops_s(self.found['rest'][-1]):7,.0f} without moves")
         vnodes = sum(one["vnodes"] for one in self.found["beside"])
         if vnodes == 0:
             raise Failure("no vnode moved during a whole turn; try another --size")
-        say(f"  {vnodes} vnodes moved in {len(self.found['beside'])} turns")
+        seconds = sum(one["seconds"] for one in self.found["beside"])
+        say(f"  {vnodes} vnodes moved in {len(self.found['beside'])} turns of {seconds} s together")
         self.admin("rebalance", "--cancel", "--yes")
         self.admin("rebalance", "--resume")
 
@@ -166,7 +196,7 @@ def off_forecast(said: Found) -> float:
 
 
 def bars(found: Found) -> list[Found]:
-    ops = turn_ratios(found, lambda one: one["set"]["ops_s"] + one["get"]["ops_s"])
+    ops = turn_ratios(found, ops_s)
     write_ms = statistics.median(one["set"]["p50_us"] for one in found["rest"]) / 1000
     outages = [ms / write_ms for one in found["beside"] for ms in one["outages_ms"]]
     listed = [

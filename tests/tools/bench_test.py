@@ -120,6 +120,12 @@ class BenchTest(unittest.TestCase):
         found["alone"]["measured"]["ms"] = 20000
         self.assertEqual([bar["met"] for bar in move.bars(found)], [False] * 4 + [None] * 3 + [False, True, False])
 
+    def test_runs_of_a_turn_count_by_their_length(self):
+        def clients(figure):
+            return {op: {"ops_s": figure, "p50_us": figure, "p99_us": figure} for op in ("set", "get")}
+
+        self.assertEqual(move.joined([(3, clients(100)), (1, clients(500))]), dict(clients(200), seconds=4))
+
     def test_samples_count_for_the_part_on_their_stack(self):
         samples = (
             "torc-shard\n\t1 memcpy\n\t2 mover_source_turn\n\t3 shard_node_turn",

@@ -10,6 +10,7 @@ torc_unit_test(
 [
     torc_unit_test(
         name = name,
+        srcs = [name + ".c"] + (["mover_world.h"] if name == "mover_test" else []),
         deps = [
             "//move",
             "//move:pace",

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "router/command/dispatch.h"
+#include "router/command/local/pubsub.h"
 #include "router/connection/call.h"
 #include "router/connection/connection.h"
 
@@ -26,6 +27,9 @@ struct router *router_new(const struct base_allocator *allocator,
     struct router_courier_sink sink = {router_call_done, router};
     router->courier = router_courier_new(allocator, &config->courier, sink);
     router_courier_turn(router->courier, now_us);
+    router->relay = router_relay_new(router->courier);
+    router->subscriptions =
+        (struct router_subscriptions){.allocator = allocator, .seed = config->courier.seed};
     return router;
 }
 
@@ -34,6 +38,7 @@ void router_free(struct router *router)
     if (router == NULL)
         return;
     const struct base_allocator *allocator = router->allocator;
+    router_relay_free(router->relay);
     router_courier_free(router->courier);
     while (router->connections != NULL)
         router_connection_free(router, router->connections);
@@ -75,10 +80,13 @@ void router_ready(struct router *router, struct router_ready *ret_ready)
     router_connections_settle(router);
     router_admit_waiting(router);
     router_memory_evict(router);
+    uint64_t pubsub_at_us = router_pubsub_send(router);
     ret_ready->message_count = router_courier_messages(router->courier, &ret_ready->messages);
     ret_ready->actions = router->actions;
     ret_ready->action_count = router->action_count;
     ret_ready->wake_at_us = router_courier_wake_at_us(router->courier);
+    if (pubsub_at_us < ret_ready->wake_at_us)
+        ret_ready->wake_at_us = pubsub_at_us;
     ret_ready->warning = router_courier_warning(router->courier);
     router_unread_ask(router, ret_ready);
     if (router->turn_large_delayed || router->resumes_first != NULL)
@@ -100,14 +108,17 @@ bool router_drained(const struct router *router)
         if (at->first_call != NULL || at->output.size > 0 || at->is_writing)
             return false;
     }
-    return router->draining;
+    return router->draining && router_relay_is_drained(router->relay);
 }
 
 /* ---- Nodes ---- */
 
 void router_receive(struct router *router, const struct wire_envelope *envelope)
 {
-    router_courier_receive(router->courier, envelope);
+    if (envelope->type == WIRE_TYPE_RELAY)
+        router_pubsub_receive(router, envelope);
+    else
+        router_courier_receive(router->courier, envelope);
 }
 
 void router_peer_lost(struct router *router, uint32_t peer)

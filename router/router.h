@@ -136,7 +136,7 @@ void router_connection_closed(struct router *router, uint32_t slot);
 /* Prepares for the end of the process. No further command begins, and those under way are
  * answered. */
 void router_drain(struct router *router);
-/* Whether, after router_drain, all replies are written. */
+/* Whether, after router_drain, all replies are written and all published messages sent. */
 bool router_drained(const struct router *router);
 
 /* ---- Nodes ---- */

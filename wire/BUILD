@@ -9,6 +9,7 @@ exports_files(
         "body.c",
         "envelope.c",
         "op.c",
+        "relay.c",
     ],
     visibility = ["//tests:__subpackages__"],
 )
@@ -53,6 +54,16 @@ cc_library(
         "dedup.h",
         "envelope.h",
     ],
+    copts = TORC_CORE_COPTS,
+    visibility = [":users"],
+    deps = ["//base"],
+)
+
+# Batches of published messages. Pure.
+cc_library(
+    name = "relay",
+    srcs = ["relay.c"],
+    hdrs = ["relay.h"],
     copts = TORC_CORE_COPTS,
     visibility = [":users"],
     deps = ["//base"],

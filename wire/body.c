@@ -141,6 +141,8 @@ const ProtobufCMessageDescriptor *wire_body_descriptor(enum wire_type type)
         return &torc__wire__backup__descriptor;
     case WIRE_TYPE_SNAPSHOT:
         return &torc__wire__snapshot__descriptor;
+    case WIRE_TYPE_RELAY:
+        return &torc__wire__relay__descriptor;
     case WIRE_TYPE_MOVE:
         return &torc__wire__move__descriptor;
     }

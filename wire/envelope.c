@@ -157,6 +157,8 @@ const char *wire_type_name(enum wire_type type)
         return "backup_reply";
     case WIRE_TYPE_SNAPSHOT:
         return "snapshot";
+    case WIRE_TYPE_RELAY:
+        return "relay";
     case WIRE_TYPE_MOVE:
         return "move";
     }

@@ -34,6 +34,7 @@ cc_library(
         "key/reply.h",
         "local/latency.h",
         "local/local.h",
+        "local/pubsub.h",
         "local/slowlog.h",
     ],
     copts = TORC_CORE_COPTS,

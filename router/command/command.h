@@ -40,6 +40,7 @@ enum router_command_flags {
     ROUTER_FLAG_READONLY = 1 << 1,
     ROUTER_FLAG_DENYOOM = 1 << 2,
     ROUTER_FLAG_ADMIN = 1 << 3,
+    ROUTER_FLAG_PUBSUB = 1 << 30,
     ROUTER_FLAG_LOADING = 1 << 4,
     ROUTER_FLAG_STALE = 1 << 5,
     ROUTER_FLAG_FAST = 1 << 6,

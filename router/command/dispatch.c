@@ -2,6 +2,7 @@
 
 #include "router/command/all_keys/walk.h"
 #include "router/command/command_int.h"
+#include "router/command/local/pubsub.h"
 
 /* ---- Whether a command may begin ---- */
 
@@ -47,6 +48,9 @@ static enum router_begun begin(struct router *router, struct router_connection *
     bool walks = router_walk_is_needed(router, command, resp->args, resp->arg_count);
     if (refusal != NULL)
         return router_fail_text(router, connection, refusal);
+    enum router_begun begun;
+    if (router_pubsub_intercepts(router, connection, command, &begun))
+        return begun;
     if (is_paused(router, command))
         return wait_for(connection, ROUTER_WAIT_PAUSE);
     if (runs_alone(command, walks) && connection->first_call != NULL)

@@ -78,8 +78,9 @@ static bool is_documented(const struct router_command *command)
 
 void router_command_document(struct router_buffer *out)
 {
-    static const char *const groups[] = {"string", "bitmap",  "generic",   "connection",
-                                         "server", "cluster", "scripting", "transactions"};
+    static const char *const groups[] = {"string",     "bitmap",       "generic",
+                                         "connection", "server",       "cluster",
+                                         "scripting",  "transactions", "pubsub"};
     router_buffer_text(out, introduction);
     for (size_t g = 0; g < sizeof(groups) / sizeof(groups[0]); g++) {
         router_buffer_format(out, "\n## Group %s\n", groups[g]);

@@ -9,6 +9,7 @@ cc_library(
         "backlog.h",
         "call.h",
         "connection.h",
+        "subscriptions.h",
     ],
     copts = TORC_CORE_COPTS,
     visibility = [

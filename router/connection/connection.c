@@ -53,6 +53,8 @@ static struct router_connection *connection_new(struct router *router,
     const struct base_allocator *allocator = router->allocator;
     struct router_connection *connection = base_alloc_zero(allocator, sizeof(*connection));
     connection->id = ++router->connection_last_id;
+    connection->subscriber =
+        (struct router_subscriber){.connection = connection, .id = connection->id};
     connection->state = ROUTER_CONNECTION_OPEN;
     connection->reading = true;
     connection->protocol = ROUTER_PROTOCOL_2;
@@ -102,6 +104,7 @@ void router_connection_free(struct router *router, struct router_connection *con
         router->connections = connection->next;
     if (connection->next != NULL)
         connection->next->previous = connection->previous;
+    router_subscriptions_end(&router->subscriptions, &connection->subscriber);
     router_resp_fini(&connection->resp);
     router_buffer_fini(&connection->input);
     router_backlog_clear(&connection->backlog);
@@ -126,6 +129,7 @@ static void connection_close(struct router *router, struct router_connection *co
     router->slots[connection->slot] = NULL;
     router->slots_free[router->slots_free_count++] = connection->slot;
     router->connection_count--;
+    router_subscriptions_end(&router->subscriptions, &connection->subscriber);
     router_buffer_fini(&connection->input);
     router_backlog_clear(&connection->backlog);
     router_buffer_fini(&connection->output);

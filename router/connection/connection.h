@@ -15,7 +15,9 @@
 
 #include "router/buffer.h"
 #include "router/connection/backlog.h"
+#include "router/connection/subscriptions.h"
 #include "router/courier/courier.h"
+#include "router/courier/relay.h"
 #include "router/resp/resp.h"
 #include "router/router.h"
 
@@ -36,6 +38,7 @@ enum router_wait {
     ROUTER_WAIT_NOTHING,
     ROUTER_WAIT_ROOM,    /* Too much is under way. The connection is in the queue for room. */
     ROUTER_WAIT_PAUSE,   /* CLIENT PAUSE holds it back. */
+    ROUTER_WAIT_RELAY,   /* SUBSCRIBE or PUBLISH waits for the nodes that relay messages. */
     ROUTER_WAIT_REPLIES, /* It runs alone, so all earlier calls must end first. */
 };
 
@@ -76,6 +79,8 @@ struct router_connection {
     struct router_call *first_call, *last_call; /* In the order of their commands. */
     uint32_t call_count;
     size_t counted_size; /* Its part of router->clients_size. */
+
+    struct router_subscriber subscriber;
 
     /* Whether the client reads its replies: unread_replies.c. */
     bool watched; /* The driver reports at intervals how much the client has not received. */
@@ -144,6 +149,11 @@ struct router {
     size_t turn_large;       /* Bytes of the large commands that began in this turn. */
     bool turn_large_delayed; /* Another large command waits for the next turn. */
 
+    /* Publish and subscribe: router/command/local/pubsub.h. */
+    struct router_subscriptions subscriptions;
+    struct router_relay *relay;
+    bool subscribers_wait, publishers_wait; /* Such connections may have ROUTER_WAIT_RELAY. */
+
     struct router_call *spare_calls;
     size_t spare_call_count, call_count;
     struct router_buffer scratch;   /* Texts of errors. */
@@ -202,6 +212,8 @@ bool router_admit(struct router *router, struct router_connection *connection, s
 void router_admit_waiting(struct router *router);
 
 /* ---- memory.c ---- */
+
+enum { ROUTER_EVICT_MIN = 64 * 1024 }; /* Bytes. Closing a smaller client would free too little. */
 
 /* Updates the counted memory of a connection. O(1). */
 void router_memory_count(struct router *router, struct router_connection *connection);

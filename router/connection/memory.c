@@ -6,8 +6,6 @@
 
 #include "router/connection/call.h"
 
-enum { EVICT_MIN = 64 * 1024 }; /* Bytes. Closing a smaller client would free too little. */
-
 /* Counts the size of `input` and not its capacity: for a large argument the capacity includes the
  * part that has not arrived, for which the system has given no memory yet. Only a call that runs
  * alone has `work`, so only the first call is asked. */
@@ -19,7 +17,7 @@ static size_t held_size(const struct router_connection *connection)
                   router_resp_size(&connection->resp);
     if (first != NULL && first->work != NULL)
         size += first->type->work_size(first->work);
-    return size;
+    return size + connection->subscriber.size;
 }
 
 void router_memory_count(struct router *router, struct router_connection *connection)
@@ -29,11 +27,11 @@ void router_memory_count(struct router *router, struct router_connection *connec
     connection->counted_size = size;
 }
 
-/* NULL: no client that may be closed holds more than EVICT_MIN. */
+/* NULL: no client that may be closed holds more than ROUTER_EVICT_MIN. */
 static struct router_connection *find_largest(const struct router *router)
 {
     struct router_connection *largest = NULL;
-    size_t size = EVICT_MIN;
+    size_t size = ROUTER_EVICT_MIN;
     for (struct router_connection *at = router->connections; at != NULL; at = at->next) {
         if (!router_is_closed(at) && !at->no_evict && at->counted_size > size) {
             largest = at;
@@ -67,7 +65,7 @@ static size_t connection_size(const struct router_connection *connection)
     for (const struct router_call *call = connection->first_call; call != NULL; call = call->next)
         size += sizeof(*call) + call->out.capacity + call->words.capacity +
                 call->value_capacity * sizeof(*call->values);
-    return size;
+    return size + connection->subscriber.size;
 }
 
 size_t router_memory_clients(const struct router *router)

@@ -10,6 +10,7 @@ cc_library(
         "covered.h",
         "map.h",
         "cluster_choice.h",
+        "relay.h",
         "seed_answers.h",
         "sweep.h",
     ],
@@ -28,5 +29,6 @@ cc_library(
         "//wire:envelope",
         "//wire:op",
         "//wire:proto",
+        "//wire:relay",
     ],
 )

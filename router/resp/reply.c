@@ -79,6 +79,11 @@ void router_reply_set(struct router_buffer *out, unsigned protocol, size_t count
     head(out, protocol == ROUTER_PROTOCOL_3 ? '~' : '*', (int64_t)count);
 }
 
+void router_reply_push(struct router_buffer *out, unsigned protocol, size_t count)
+{
+    head(out, protocol == ROUTER_PROTOCOL_3 ? '>' : '*', (int64_t)count);
+}
+
 void router_reply_map(struct router_buffer *out, unsigned protocol, size_t pair_count)
 {
     if (protocol == ROUTER_PROTOCOL_3)

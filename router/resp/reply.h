@@ -25,6 +25,7 @@ void router_reply_null(struct router_buffer *out, unsigned protocol);
 /* These write the head of a list. The caller writes `count` items, or pairs of items, behind it. */
 void router_reply_array(struct router_buffer *out, size_t count);
 void router_reply_set(struct router_buffer *out, unsigned protocol, size_t count);
+void router_reply_push(struct router_buffer *out, unsigned protocol, size_t count);
 void router_reply_map(struct router_buffer *out, unsigned protocol, size_t pair_count);
 /* Text for people: a verbatim string in RESP3, a bulk string in RESP2. */
 void router_reply_verbatim(struct router_buffer *out, unsigned protocol, struct base_bytes text);

@@ -19,6 +19,7 @@ cc_library(
         "member_step.h",
         "node.h",
         "recovery.h",
+        "relay.h",
         "slowness.h",
         "untouched.h",
     ],
@@ -43,6 +44,7 @@ cc_library(
         "//wire:body",
         "//wire:envelope",
         "//wire:op",
+        "//wire:relay",
     ],
 )
 

@@ -78,6 +78,10 @@ enum torc_status shard_node_new(const struct shard_node_config *config,
     }
     struct shard_node *node = base_alloc_zero(allocator, sizeof(*node));
     node->requesters = base_alloc_zero(allocator, NODE_REQUESTERS_MAX * sizeof(*node->requesters));
+    node->relay =
+        (struct shard_relay){.allocator = allocator, .send = node_send_relayed, .context = node};
+    if (config->incarnation > 1)
+        node->relay.serves_at_ms = now_ms + SHARD_RELAY_WARM_UP_MS;
     node->allocator = allocator;
     node->pool = pool;
     node->kv = kv;
@@ -148,6 +152,7 @@ void shard_node_free(struct shard_node *node)
     node_removed_answers_free(node);
     node_renewal_free(node);
     node_level_free(node);
+    shard_relay_fini(&node->relay);
     cluster_map_fini(&node->map);
     wire_arena_free(node->arena);
     base_free(allocator, node->requesters, NODE_REQUESTERS_MAX * sizeof(*node->requesters));

@@ -9,6 +9,7 @@
 #include "shard/leader/clock.h"
 #include "shard/leader/service.h"
 #include "shard/node/node.h"
+#include "shard/node/relay.h"
 #include "shard/node/replica.h"
 #include "shard/node/slowness.h"
 #include "shard/placement/placement.h"
@@ -249,6 +250,7 @@ struct shard_node {
     struct node_level level;
     struct node_requester *requesters; /* NODE_REQUESTERS_MAX. */
     uint32_t requester_count, requester_next;
+    struct shard_relay relay;
 };
 
 /* node.c */
@@ -337,6 +339,9 @@ void node_send(struct shard_node *node, uint32_t to, uint64_t route, enum wire_t
 /* The same with a body that is packed already. */
 void node_send_packed(struct shard_node *node, uint32_t to, uint64_t route, enum wire_type type,
                       struct base_bytes body, struct base_bytes payload);
+/* Called as `send` of shard_relay. */
+void node_send_relayed(void *context, uint64_t route, const Torc__Wire__Relay *body,
+                       struct base_bytes payload);
 /* Returns the outbox in which groups collect their messages to a peer. NULL: there is no such peer.
  * Called as `outbox` of shard_turn. */
 struct shard_codec_outbox *node_turn_outbox(void *context, uint32_t peer_id);

@@ -225,6 +225,14 @@ static void receive_request(struct shard_node *node, uint64_t route,
     replica->dirty = true;
 }
 
+static enum torc_status receive_relay(struct shard_node *node, uint64_t route,
+                                      const Torc__Wire__Relay *body, struct base_bytes payload)
+{
+    enum torc_status status = shard_relay_receive(&node->relay, route, body, payload, node->now_ms);
+    node->counters.refused_malformed += status == TORC_MALFORMED;
+    return status;
+}
+
 /* ---- Dispatch ---- */
 
 /* Whether only peers send messages of this type. */
@@ -292,6 +300,8 @@ static enum torc_status dispatch(struct shard_node *node, struct node_peer *peer
     case WIRE_TYPE_BACKUP:
         node_handle_backup(node, route, (const Torc__Wire__Backup *)body);
         return TORC_OK;
+    case WIRE_TYPE_RELAY:
+        return receive_relay(node, route, (const Torc__Wire__Relay *)body, envelope->payload);
     case WIRE_TYPE_STATUS_REQUEST:
         node_handle_status(node, route, (const Torc__Wire__StatusRequest *)body);
         return TORC_OK;

@@ -62,6 +62,12 @@ void node_send(struct shard_node *node, uint32_t to, uint64_t route, enum wire_t
     end_message(node, to, route, type, base_bytes_of(at + WIRE_ENVELOPE_SIZE, body_size), payload);
 }
 
+void node_send_relayed(void *context, uint64_t route, const Torc__Wire__Relay *body,
+                       struct base_bytes payload)
+{
+    node_send(context, 0, route, WIRE_TYPE_RELAY, &body->base, payload);
+}
+
 /* Sends what the groups of this node have for the peer, as one message. */
 static void send_outbox(struct shard_node *node, struct node_peer *peer)
 {

@@ -138,6 +138,14 @@ static void compare_final_replies(uint16_t torc_port, uint16_t redis_port, struc
         "CLIENT REPLY OFF\r\nRESET\r\nCLIENT REPLY SKIP\r\nRESET\r\nPING\r\nQUIT\r\n",
         "CLIENT REPLY SKIP\r\nCLIENT REPLY FOO\r\nCLIENT REPLY FOO\r\nQUIT\r\n",
         "GET a\r\nCLIENT KILL SKIPME no TYPE normal LADDR 1.1.1.1:1\r\nQUIT\r\n",
+        /* Subscriptions have several replies. */
+        "GET a\r\nSUBSCRIBE a b a\r\nPSUBSCRIBE a* b*\r\nUNSUBSCRIBE b c\r\nUNSUBSCRIBE\r\n"
+        "UNSUBSCRIBE\r\nPUNSUBSCRIBE\r\nPUNSUBSCRIBE\r\nPING\r\nQUIT\r\n",
+        "SUBSCRIBE a\r\nPING\r\nPING x\r\nPING x y\r\nGET a\r\nGET\r\nFOO\r\nCLIENT ID\r\nQUIT\r\n",
+        "SUBSCRIBE \"\"\r\nPUBLISH a b\r\nRESET\r\nPUBSUB CHANNELS\r\nQUIT\r\n",
+        "CLIENT REPLY OFF\r\nHELLO 3\r\nSUBSCRIBE a\r\nPUBLISH a x\r\nCLIENT REPLY ON\r\n"
+        "PSUBSCRIBE *\r\nPUBLISH a y\r\nPING\r\nPUBSUB NUMSUB a b\r\nPUBSUB NUMPAT\r\n"
+        "PUBSUB CHANNELS ?\r\nUNSUBSCRIBE\r\nUNSUBSCRIBE\r\nQUIT\r\n",
     };
     for (size_t i = 0; i < sizeof(streams) / sizeof(streams[0]); i++) {
         read_final_replies(torc_port, streams[i], torc);

@@ -58,19 +58,25 @@ void router_local_client_setinfo(struct router_local *local)
         router_local_fail_word(local, "ERR Unrecognized option '", local->args[2], "'");
 }
 
-/* The types of clients in Redis. All clients of a router are normal. */
-enum client_type { TYPE_NORMAL, TYPE_OTHER };
+/* The types of clients in Redis. A router has no masters and replicas among its clients. */
+enum client_type { TYPE_ANY, TYPE_NORMAL, TYPE_PUBSUB, TYPE_OTHER };
+
+static bool has_type(const struct router_connection *connection, enum client_type type)
+{
+    bool subscribes = router_subscriber_count(&connection->subscriber) > 0;
+    return type == TYPE_ANY || type == (subscribes ? TYPE_PUBSUB : TYPE_NORMAL);
+}
 
 static bool read_type(struct router_local *local, struct base_bytes word,
                       enum client_type *ret_type)
 {
-    bool normal = router_word_is(word, "normal");
-    if (!normal && !router_word_is(word, "slave") && !router_word_is(word, "replica") &&
-        !router_word_is(word, "pubsub") && !router_word_is(word, "master")) {
+    bool normal = router_word_is(word, "normal"), pubsub = router_word_is(word, "pubsub");
+    if (!normal && !router_word_is(word, "slave") && !router_word_is(word, "replica") && !pubsub &&
+        !router_word_is(word, "master")) {
         router_local_fail_word(local, "ERR Unknown client type '", word, "'");
         return false;
     }
-    *ret_type = normal ? TYPE_NORMAL : TYPE_OTHER;
+    *ret_type = normal ? TYPE_NORMAL : pubsub ? TYPE_PUBSUB : TYPE_OTHER;
     return true;
 }
 
@@ -79,6 +85,8 @@ static bool read_type(struct router_local *local, struct base_bytes word,
 static void describe_flags(const struct router_connection *connection, struct router_buffer *text)
 {
     size_t start = text->size;
+    if (has_type(connection, TYPE_PUBSUB))
+        router_buffer_text(text, "P");
     if (connection->wait == ROUTER_WAIT_PAUSE)
         router_buffer_text(text, "b");
     if (connection->state == ROUTER_CONNECTION_KILLED)
@@ -98,7 +106,7 @@ static void describe(const struct router *router, const struct router_connection
     size_t replies = connection->writing.size + connection->held_size;
     size_t memory = sizeof(*connection) + connection->input.capacity + connection->backlog.size +
                     connection->output.capacity + connection->writing.capacity +
-                    connection->name.capacity + connection->held_size;
+                    connection->name.capacity + connection->held_size + connection->subscriber.size;
     const char *command = "NULL";
     if (connection->last_command != NULL)
         command = connection->last_command->name;
@@ -110,8 +118,11 @@ static void describe(const struct router *router, const struct router_connection
                          (unsigned long long)(router->now_us - connection->opened_us) / 1000000,
                          (unsigned long long)(router->now_us - connection->heard_us) / 1000000);
     describe_flags(connection, text);
+    router_buffer_format(text, " db=0 sub=%zu psub=%zu",
+                         connection->subscriber.topics[ROUTER_CHANNEL].count,
+                         connection->subscriber.topics[ROUTER_PATTERN].count);
     router_buffer_format(text,
-                         " db=0 sub=0 psub=0 ssub=0 multi=-1 qbuf=%zu qbuf-free=%zu argv-mem=0 "
+                         " ssub=0 multi=-1 qbuf=%zu qbuf-free=%zu argv-mem=0 "
                          "multi-mem=0 rbs=%zu rbp=0 obl=%zu oll=%u omem=%zu tot-mem=%zu",
                          connection->input.size + connection->backlog.size,
                          connection->input.capacity - connection->input.size,
@@ -184,7 +195,7 @@ static bool list_text(struct router_local *local, struct router_connection *cons
                       struct router_buffer *text)
 {
     const struct router *router = local->router;
-    enum client_type type = TYPE_NORMAL;
+    enum client_type type = TYPE_ANY;
     if (local->arg_count > 3 && router_word_is(local->args[2], "id"))
         return list_ids(local, list, text);
     if (local->arg_count == 4 && router_word_is(local->args[2], "type")) {
@@ -194,10 +205,11 @@ static bool list_text(struct router_local *local, struct router_connection *cons
         router_local_fail(local, "ERR syntax error");
         return false;
     }
-    for (uint32_t i = 0; type == TYPE_NORMAL && i < router->connection_count; i++) {
+    for (uint32_t i = 0; i < router->connection_count; i++) {
         if (is_too_long(router, text))
             break;
-        describe(router, list[i], text);
+        if (has_type(list[i], type))
+            describe(router, list[i], text);
     }
     return true;
 }
@@ -281,7 +293,7 @@ static bool kill_options(struct router_local *local, struct kill_filter *filter)
 static bool filter_fits(const struct kill_filter *filter,
                         const struct router_connection *connection)
 {
-    return connection->state < ROUTER_CONNECTION_KILLED &&
+    return connection->state < ROUTER_CONNECTION_KILLED && has_type(connection, filter->type) &&
            (filter->id == 0 || (int64_t)connection->id == filter->id) &&
            (filter->address == NULL ||
             base_bytes_equal(*filter->address, base_bytes_text(connection->address))) &&
@@ -295,7 +307,7 @@ static uint32_t kill_matching(struct router_local *local, const struct kill_filt
 {
     struct router_connection *at = local->router->connections;
     uint32_t count = 0;
-    for (; at != NULL && filter->type == TYPE_NORMAL; at = at->next) {
+    for (; at != NULL; at = at->next) {
         bool self = at == local->connection;
         if (!filter_fits(filter, at) || (self && filter->skips_self))
             continue;
@@ -308,7 +320,7 @@ static uint32_t kill_matching(struct router_local *local, const struct kill_filt
 
 void router_local_client_kill(struct router_local *local)
 {
-    struct kill_filter filter = {.type = TYPE_NORMAL, .skips_self = true};
+    struct kill_filter filter = {.type = TYPE_ANY, .skips_self = true};
     if (local->arg_count > 3) {
         if (kill_options(local, &filter))
             router_reply_integer(local->out, kill_matching(local, &filter));

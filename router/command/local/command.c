@@ -38,12 +38,19 @@ static void reply_flags(const struct router_command *command, unsigned protocol,
         const char *name;
     } names[] = {
         /* In Redis's order. */
-        {ROUTER_FLAG_WRITE, "write"},       {ROUTER_FLAG_READONLY, "readonly"},
-        {ROUTER_FLAG_DENYOOM, "denyoom"},   {ROUTER_FLAG_ADMIN, "admin"},
-        {ROUTER_FLAG_NOSCRIPT, "noscript"}, {ROUTER_FLAG_LOADING, "loading"},
-        {ROUTER_FLAG_STALE, "stale"},       {ROUTER_FLAG_FAST, "fast"},
-        {ROUTER_FLAG_NO_AUTH, "no_auth"},   {ROUTER_FLAG_NO_ASYNC_LOADING, "no_async_loading"},
-        {ROUTER_FLAG_NO_MULTI, "no_multi"}, {ROUTER_FLAG_ALLOW_BUSY, "allow_busy"},
+        {ROUTER_FLAG_WRITE, "write"},
+        {ROUTER_FLAG_READONLY, "readonly"},
+        {ROUTER_FLAG_DENYOOM, "denyoom"},
+        {ROUTER_FLAG_ADMIN, "admin"},
+        {ROUTER_FLAG_PUBSUB, "pubsub"},
+        {ROUTER_FLAG_NOSCRIPT, "noscript"},
+        {ROUTER_FLAG_LOADING, "loading"},
+        {ROUTER_FLAG_STALE, "stale"},
+        {ROUTER_FLAG_FAST, "fast"},
+        {ROUTER_FLAG_NO_AUTH, "no_auth"},
+        {ROUTER_FLAG_NO_ASYNC_LOADING, "no_async_loading"},
+        {ROUTER_FLAG_NO_MULTI, "no_multi"},
+        {ROUTER_FLAG_ALLOW_BUSY, "allow_busy"},
     };
     size_t count = 0;
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
@@ -245,7 +252,7 @@ static bool is_in_category(const struct router_command *command, struct base_byt
     } by_flag[] = {
         {"write", ROUTER_FLAG_WRITE},     {"read", ROUTER_FLAG_READONLY},
         {"admin", ROUTER_FLAG_ADMIN},     {"fast", ROUTER_FLAG_FAST},
-        {"dangerous", ROUTER_FLAG_ADMIN},
+        {"dangerous", ROUTER_FLAG_ADMIN}, {"pubsub", ROUTER_FLAG_PUBSUB},
     };
     static const char *const by_group[] = {"string", "bitmap", "connection", "scripting"};
     for (size_t i = 0; i < sizeof(by_flag) / sizeof(by_flag[0]); i++) {

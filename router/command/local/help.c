@@ -133,6 +133,17 @@ static const char *const module[] = {
     NULL,
 };
 
+static const char *const pubsub[] = {
+    "CHANNELS [<pattern>]",
+    "    Return the currently active channels matching a <pattern> (default: '*').",
+    "NUMPAT",
+    "    Return number of subscriptions to patterns.",
+    "NUMSUB [<channel> ...]",
+    "    Return the number of subscribers for the specified channels, excluding",
+    "    pattern subscriptions(default: no channels).",
+    NULL,
+};
+
 static const char *const object[] = {
     "ENCODING <key>",
     "    Return the kind of internal representation used in order to store the value",
@@ -209,6 +220,11 @@ void router_local_memory_help(struct router_local *local)
 void router_local_module_help(struct router_local *local)
 {
     reply_lines(local, "MODULE", module);
+}
+
+void router_local_pubsub_help(struct router_local *local)
+{
+    reply_lines(local, "PUBSUB", pubsub);
 }
 
 void router_local_object_help(struct router_local *local)

@@ -58,6 +58,13 @@ static void info_stats(const struct router *router, struct router_buffer *text)
     router_buffer_format(text, "evicted_clients:%llu\r\nclients_closed_for_http:%llu\r\n",
                          (unsigned long long)stats->connections_evicted,
                          (unsigned long long)stats->connections_http);
+    const struct router_relay_counters *relayed = router_relay_counters(router->relay);
+    router_buffer_format(text, "pubsub_channels:%zu\r\npubsub_patterns:%zu\r\n",
+                         router->subscriptions.topics[ROUTER_CHANNEL].count,
+                         router->subscriptions.topics[ROUTER_PATTERN].count);
+    router_buffer_format(text, "pubsub_messages_dropped:%llu\r\npubsub_batches_missed:%llu\r\n",
+                         (unsigned long long)relayed->messages_dropped,
+                         (unsigned long long)relayed->batches_missed);
     router_buffer_format(text, "total_error_replies:%llu\r\n", (unsigned long long)stats->errors);
     router_buffer_format(
         text, "key_commands:%llu\r\nkey_command_us_average:%llu\r\nkey_command_us_max:%llu\r\n",

@@ -3,14 +3,25 @@
  */
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
+#include "router/command/local/pubsub.h"
 #include "router/resp/number.h"
 #include "router/resp/reply.h"
 #include "router/resp/word.h"
+
+/* A subscriber in RESP2 expects every reply in the form of a message. */
+static void reply_pong_message(struct router_local *local)
+{
+    router_reply_array(local->out, 2);
+    router_reply_bulk_text(local->out, "pong");
+    router_reply_bulk(local->out, local->arg_count == 2 ? local->args[1] : base_bytes_text(""));
+}
 
 void router_local_ping(struct router_local *local)
 {
     if (local->arg_count > 2)
         router_local_fail_arity(local);
+    else if (router_pubsub_is_restricted(local->connection))
+        reply_pong_message(local);
     else if (local->arg_count == 2)
         router_reply_bulk(local->out, local->args[1]);
     else
@@ -36,6 +47,7 @@ void router_local_reset(struct router_local *local)
     connection->multi_refused = connection->select_refused = false;
     connection->protocol = ROUTER_PROTOCOL_2;
     router_buffer_clear(&connection->name);
+    router_subscriptions_end(&local->router->subscriptions, &connection->subscriber);
     router_local_begin_reply(local);
     router_reply_simple(local->out, "RESET");
 }

@@ -12,6 +12,7 @@
 #define TIMES           "EX %s|PX %m|EXAT %S|PXAT %M"
 #define EXPIRES         "%k %s ?{NX|XX|GT|LT|GT XX|LT XX|NX GT|GT LT|FOO}"
 #define NO_TRANSACTIONS "refused with all commands behind it, which redis-server queues"
+#define SUBSCRIBES      "several replies to one command, which compare_test.c compares"
 #define SERVER          "a server's own state, in which router and Redis differ in every field"
 
 static const struct grammar grammars[] = {
@@ -153,7 +154,15 @@ static const struct grammar grammars[] = {
     {"pexpiretime", "%k", GRAMMAR_TIME, GRAMMAR_ANY},
     {"ping", "?{%v}", GRAMMAR_SAME, GRAMMAR_ANY},
     {"psetex", "%k %m %v", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"psubscribe", SUBSCRIBES, GRAMMAR_SAME, GRAMMAR_NEVER},
     {"pttl", "%k", GRAMMAR_TIME, GRAMMAR_ANY},
+    {"publish", "%k %v", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"pubsub", "?{FOO|%v}", GRAMMAR_SAME, GRAMMAR_EXACT},
+    {"pubsub|channels", "?{%p}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"pubsub|help", "", GRAMMAR_ERRORS, GRAMMAR_ANY},
+    {"pubsub|numpat", "", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"pubsub|numsub", "*{%k}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"punsubscribe", SUBSCRIBES, GRAMMAR_SAME, GRAMMAR_NEVER},
     {"quit", "?{%v}", GRAMMAR_CLOSES, GRAMMAR_ANY},
     {"randomkey", "", GRAMMAR_ERRORS, GRAMMAR_ALONE},
     {"readonly", "", GRAMMAR_SAME, GRAMMAR_ANY},
@@ -184,6 +193,7 @@ static const struct grammar grammars[] = {
     {"slowlog|len", "", GRAMMAR_ERRORS, GRAMMAR_ANY},
     {"slowlog|reset", "", GRAMMAR_SAME, GRAMMAR_ANY},
     {"strlen", "%k", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"subscribe", SUBSCRIBES, GRAMMAR_SAME, GRAMMAR_NEVER},
     {"substr", "%k %r %r", GRAMMAR_SAME, GRAMMAR_ANY},
     {"swapdb", "{0 0|abc 0|0 abc}", GRAMMAR_SAME, GRAMMAR_EXACT},
     {"sync", SERVER, GRAMMAR_SAME, GRAMMAR_NEVER},
@@ -192,6 +202,7 @@ static const struct grammar grammars[] = {
     {"ttl", "%k", GRAMMAR_TIME, GRAMMAR_ANY},
     {"type", "%k", GRAMMAR_SAME, GRAMMAR_ANY},
     {"unlink", "+{%k}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"unsubscribe", SUBSCRIBES, GRAMMAR_SAME, GRAMMAR_NEVER},
     {"unwatch", NO_TRANSACTIONS, GRAMMAR_SAME, GRAMMAR_NEVER},
     {"wait", "{abc 0|0 -1|0 abc|-1 0}", GRAMMAR_SAME, GRAMMAR_EXACT},
     {"watch", NO_TRANSACTIONS, GRAMMAR_SAME, GRAMMAR_NEVER},

@@ -86,3 +86,26 @@ torc_planted_bugs_test(
     fuzz = "op_fuzz",
     deps = ["//wire:op"],
 )
+
+filegroup(
+    name = "relay_corpus",
+    srcs = glob(["corpus/relay/*"]),
+)
+
+torc_fuzz_test(
+    name = "relay_fuzz",
+    corpus = [":relay_corpus"],
+    deps = ["//wire:relay"],
+)
+
+torc_planted_bugs_test(
+    name = "relay_bugs_test",
+    bugs = {
+        "size": "s/if (size > rest->size)/if (size > rest->size + 8)/",
+        "rest": "s/return batch.size == 0;/return true;/",
+    },
+    core = "//wire:relay.c",
+    corpus = ":relay_corpus",
+    fuzz = "relay_fuzz",
+    deps = ["//wire:relay"],
+)

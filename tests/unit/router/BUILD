@@ -36,6 +36,7 @@ package(default_visibility = ["//visibility:private"])
         "command/key/lzf_test",
         "command/local/slowlog_test",
         "connection/backlog_test",
+        "connection/subscriptions_test",
         "courier/cluster_choice_test",
         "courier/covered_test",
         "courier/full_disk_test",
@@ -75,6 +76,16 @@ torc_unit_test(
     deps = [
         ":courier_world",
         "//ring",
+    ],
+)
+
+torc_unit_test(
+    name = "courier/relay_test",
+    deps = [
+        ":small_router",
+        "//router/courier",
+        "//shard/node",
+        "//tests/lib:simple_map",
     ],
 )
 
@@ -185,6 +196,7 @@ cc_library(
         "command/local/config_test",
         "command/local/info_test",
         "command/local/local_test",
+        "command/local/pubsub_test",
         "command/local/server_test",
         "command/local/session_test",
     ]

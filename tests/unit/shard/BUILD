@@ -55,6 +55,7 @@ torc_unit_test(
         "node/backups_test",
         "node/publish_test",
         "node/receive_test",
+        "node/relay_test",
         "node/removals_test",
         "node/repair_test",
         "node/replica_test",

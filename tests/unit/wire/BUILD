@@ -49,3 +49,13 @@ torc_purity_test(
     name = "op_purity_test",
     core = "//wire:op",
 )
+
+torc_unit_test(
+    name = "relay_test",
+    deps = ["//wire:relay"],
+)
+
+torc_purity_test(
+    name = "relay_purity_test",
+    core = "//wire:relay",
+)

@@ -1,0 +1,206 @@
+#include "router/command/local/pubsub.h"
+
+#include "router/command/glob.h"
+#include "router/command/handlers.h"
+#include "router/command/local/local.h"
+#include "router/resp/reply.h"
+
+enum { UNREAD_MAX = 32 << 20 }; /* Bytes for one subscriber: Redis's usual hard limit. */
+
+/* ---- Whether a command may begin ---- */
+
+bool router_pubsub_is_restricted(const struct router_connection *connection)
+{
+    return connection->protocol == ROUTER_PROTOCOL_2 &&
+           router_subscriber_count(&connection->subscriber) > 0;
+}
+
+static bool subscribes(const struct router_command *command)
+{
+    return command->local == router_local_subscribe || command->local == router_local_psubscribe;
+}
+
+static bool is_for_subscribers(const struct router_command *command)
+{
+    router_local_function *function = command->local;
+    return subscribes(command) || function == router_local_unsubscribe ||
+           function == router_local_punsubscribe || function == router_local_ping ||
+           function == router_local_quit || function == router_local_reset;
+}
+
+static enum router_wait wait_of(struct router *router, const struct router_connection *connection,
+                                const struct router_command *command)
+{
+    /* PUBLISH must follow earlier writes. And messages overtake replies that wait for their turn, so
+     * the replies to SUBSCRIBE and HELLO must not be among those. */
+    if (command->local != NULL && connection->first_call != NULL)
+        return ROUTER_WAIT_REPLIES;
+    if (command->local == router_local_publish) {
+        if (router->pause != ROUTER_PAUSE_NOTHING)
+            return ROUTER_WAIT_PAUSE;
+        if (!router_relay_has_room(router->relay)) {
+            router->publishers_wait = true;
+            return ROUTER_WAIT_RELAY;
+        }
+    } else if (subscribes(command) && !router_relay_is_listening(router->relay)) {
+        router->subscribers_wait = true;
+        return ROUTER_WAIT_RELAY;
+    }
+    return ROUTER_WAIT_NOTHING;
+}
+
+bool router_pubsub_intercepts(struct router *router, struct router_connection *connection,
+                              const struct router_command *command, enum router_begun *ret_begun)
+{
+    if ((command->flags & ROUTER_FLAG_PUBSUB) == 0 &&
+        router_subscriber_count(&connection->subscriber) == 0)
+        return false;
+    if (router_pubsub_is_restricted(connection) && !is_for_subscribers(command)) {
+        router->scratch.size = 0;
+        router_buffer_format(&router->scratch,
+                             "ERR Can't execute '%s': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / "
+                             "PING / QUIT / RESET are allowed in this context",
+                             command->name);
+        *ret_begun = router_fail(router, connection);
+        return true;
+    }
+    connection->wait = wait_of(router, connection, command);
+    if (connection->wait == ROUTER_WAIT_NOTHING)
+        return false;
+    *ret_begun = ROUTER_BEGUN_LATER;
+    return true;
+}
+
+/* ---- Delivering ---- */
+
+/* Closes a subscriber that has no room for a message. This cannot wait for the end of the turn: a
+ * message is copied for each subscriber, so one turn could take any amount of memory. */
+static bool fits_or_close(struct router *router, struct router_connection *connection, size_t size)
+{
+    size_t unread = router_unread_size(connection) + size;
+    if (unread > UNREAD_MAX || unread > router->config.client_output_max) {
+        router->stats.connections_killed++;
+        connection->close_reason =
+            "it left more than 32 MiB, or client_output_max bytes, of published messages unread";
+    } else if (router->clients_size + size > router->config.clients_size_max &&
+               unread > ROUTER_EVICT_MIN && !connection->no_evict) {
+        router->stats.connections_evicted++;
+        connection->close_reason =
+            "all clients together held clients_size_max bytes, and a message for this one came";
+    } else {
+        return true;
+    }
+    connection->state = ROUTER_CONNECTION_KILLED;
+    return false;
+}
+
+static void topic_deliver(struct router *router, const struct router_topic *topic,
+                          enum router_topic_kind kind, const struct wire_published *message)
+{
+    bool by_pattern = kind == ROUTER_PATTERN;
+    size_t size = wire_published_size(message) + (by_pattern ? topic->name.size : 0);
+    for (const struct router_link *at = topic->subscribers.first; at != NULL; at = at->next) {
+        const struct router_subscriber *subscriber = at->item;
+        struct router_connection *connection = subscriber->connection;
+        struct router_buffer *out = &connection->output;
+        router_connection_touch(router, connection);
+        if (connection->state != ROUTER_CONNECTION_OPEN || !fits_or_close(router, connection, size))
+            continue;
+        router_reply_push(out, connection->protocol, by_pattern ? 4 : 3);
+        router_reply_bulk_text(out, by_pattern ? "pmessage" : "message");
+        if (by_pattern)
+            router_reply_bulk(out, topic->name);
+        router_reply_bulk(out, message->channel);
+        router_reply_bulk(out, message->text);
+        router_memory_count(router, connection);
+    }
+}
+
+/* The next pattern from *cursor on that matches the channel. NULL: there is none. */
+static const struct router_topic *pattern_next(const struct router_link **cursor,
+                                               struct base_bytes channel)
+{
+    while (*cursor != NULL) {
+        const struct router_topic *pattern = (*cursor)->item;
+        *cursor = (*cursor)->next;
+        if (router_glob_match(pattern->name, channel))
+            return pattern;
+    }
+    return NULL;
+}
+
+size_t router_pubsub_receivers(const struct router *router, struct base_bytes channel)
+{
+    const struct router_link *cursor = router->subscriptions.topics[ROUTER_PATTERN].first;
+    const struct router_topic *topic =
+        router_subscriptions_find(&router->subscriptions, ROUTER_CHANNEL, channel);
+    size_t count = topic == NULL ? 0 : topic->subscribers.count;
+    while ((topic = pattern_next(&cursor, channel)) != NULL)
+        count += topic->subscribers.count;
+    return count;
+}
+
+/* Returns the same number as router_pubsub_receivers. */
+static size_t deliver(struct router *router, const struct wire_published *message)
+{
+    const struct router_link *cursor = router->subscriptions.topics[ROUTER_PATTERN].first;
+    const struct router_topic *topic =
+        router_subscriptions_find(&router->subscriptions, ROUTER_CHANNEL, message->channel);
+    size_t count = 0;
+    if (topic != NULL) {
+        topic_deliver(router, topic, ROUTER_CHANNEL, message);
+        count = topic->subscribers.count;
+    }
+    while ((topic = pattern_next(&cursor, message->channel)) != NULL) {
+        topic_deliver(router, topic, ROUTER_PATTERN, message);
+        count += topic->subscribers.count;
+    }
+    return count;
+}
+
+void router_local_publish(struct router_local *local)
+{
+    const struct wire_published message = {.channel = local->args[1], .text = local->args[2]};
+    if (message.channel.size + message.text.size > WIRE_PUBLISHED_SIZE_MAX) {
+        router_local_fail(local, "ERR channel and message are longer than 9 MiB together");
+        return;
+    }
+    router_relay_publish(local->router->relay, &message);
+    router_reply_integer(local->out, (int64_t)deliver(local->router, &message));
+}
+
+/* ---- Other routers ---- */
+
+void router_pubsub_receive(struct router *router, const struct wire_envelope *envelope)
+{
+    struct wire_published message;
+    struct base_bytes batch = router_relay_receive(router->relay, envelope);
+    /* A router that drains waits until all output is written, which a busy channel would prevent. */
+    while (!router->draining && wire_published_next(&batch, &message))
+        deliver(router, &message);
+}
+
+/* Lets all connections that wait for the relays try their commands again in the next turn. */
+static void waiting_resume(struct router *router)
+{
+    router->publishers_wait = router->subscribers_wait = false;
+    for (struct router_connection *at = router->connections; at != NULL; at = at->next) {
+        if (at->wait != ROUTER_WAIT_RELAY)
+            continue;
+        at->wait = ROUTER_WAIT_NOTHING;
+        router_connection_touch(router, at);
+    }
+}
+
+uint64_t router_pubsub_send(struct router *router)
+{
+    if (router->subscribers_wait || router->subscriptions.entry_count > 0)
+        router_relay_listen(router->relay);
+    uint64_t at_us = router_relay_send(router->relay);
+    if ((router->subscribers_wait && router_relay_is_listening(router->relay)) ||
+        (router->publishers_wait && router_relay_has_room(router->relay))) {
+        waiting_resume(router);
+        return router->now_us;
+    }
+    return at_us;
+}

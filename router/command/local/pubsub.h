@@ -1,0 +1,29 @@
+/*
+ * router/command/local/pubsub -- publish and subscribe (docs/pubsub.md): when its commands may
+ * begin, and how messages reach the subscribers of this router. subscribe.c has the commands that
+ * change and list subscriptions.
+ *
+ * PUBLISH appends to the output of subscribers at once, and the publisher may be one of them. So do
+ * not call its function while a connection's output ends in half a reply.
+ */
+#ifndef TORC_ROUTER_COMMAND_LOCAL_PUBSUB_H
+#define TORC_ROUTER_COMMAND_LOCAL_PUBSUB_H
+
+#include "router/command/command_int.h"
+
+/* RESP2 cannot tell messages from replies, so its subscribers may send only a few commands. */
+bool router_pubsub_is_restricted(const struct router_connection *connection);
+/* Call it before any command begins. True: the command was refused or has to wait, as *ret_begun
+ * says. */
+bool router_pubsub_intercepts(struct router *router, struct router_connection *connection,
+                              const struct router_command *command, enum router_begun *ret_begun);
+
+/* The reply that PUBLISH would have now: the subscriptions of this router that match. */
+size_t router_pubsub_receivers(const struct router *router, struct base_bytes channel);
+
+/* Takes a message of the type RELAY, and delivers what other routers have published. */
+void router_pubsub_receive(struct router *router, const struct wire_envelope *envelope);
+/* Sends to the relays, after the commands of a turn have run. Returns when the next turn is due. */
+uint64_t router_pubsub_send(struct router *router);
+
+#endif /* TORC_ROUTER_COMMAND_LOCAL_PUBSUB_H */

@@ -1,0 +1,116 @@
+/*
+ * router/command/local/subscribe -- commands that change and list the subscriptions of this router.
+ */
+#include "router/command/glob.h"
+#include "router/command/handlers.h"
+#include "router/command/local/local.h"
+#include "router/resp/reply.h"
+
+/* Confirms one change. `name` NULL: there was nothing to unsubscribe from. As in Redis, CLIENT REPLY
+ * OFF does not silence this. */
+static void confirm(struct router_local *local, const struct base_bytes *name, size_t count)
+{
+    struct router_connection *connection = local->connection;
+    struct router_buffer *out =
+        local->out == &local->router->discarded ? &connection->output : local->out;
+    router_reply_push(out, connection->protocol, 3);
+    router_reply_bulk_text(out, local->command->name);
+    if (name != NULL)
+        router_reply_bulk(out, *name);
+    else
+        router_reply_null(out, connection->protocol);
+    router_reply_integer(out, (int64_t)count);
+}
+
+static void subscribe(struct router_local *local, enum router_topic_kind kind)
+{
+    struct router_subscriber *subscriber = &local->connection->subscriber;
+    for (size_t i = 1; i < local->arg_count; i++) {
+        router_subscriptions_add(&local->router->subscriptions, subscriber, kind, local->args[i]);
+        confirm(local, &local->args[i], router_subscriber_count(subscriber));
+    }
+}
+
+static void unsubscribe_all(struct router_local *local, enum router_topic_kind kind)
+{
+    struct router_subscriber *subscriber = &local->connection->subscriber;
+    if (subscriber->topics[kind].count == 0)
+        confirm(local, NULL, router_subscriber_count(subscriber));
+    while (subscriber->topics[kind].count > 0) {
+        const struct router_topic *topic = subscriber->topics[kind].first->item;
+        confirm(local, &topic->name, router_subscriber_count(subscriber) - 1);
+        router_subscriptions_remove(&local->router->subscriptions, subscriber, kind, topic->name);
+    }
+}
+
+static void unsubscribe(struct router_local *local, enum router_topic_kind kind)
+{
+    struct router_subscriber *subscriber = &local->connection->subscriber;
+    if (local->arg_count == 1)
+        unsubscribe_all(local, kind);
+    for (size_t i = 1; i < local->arg_count; i++) {
+        router_subscriptions_remove(&local->router->subscriptions, subscriber, kind,
+                                    local->args[i]);
+        confirm(local, &local->args[i], router_subscriber_count(subscriber));
+    }
+}
+
+void router_local_subscribe(struct router_local *local)
+{
+    subscribe(local, ROUTER_CHANNEL);
+}
+
+void router_local_psubscribe(struct router_local *local)
+{
+    subscribe(local, ROUTER_PATTERN);
+}
+
+void router_local_unsubscribe(struct router_local *local)
+{
+    unsubscribe(local, ROUTER_CHANNEL);
+}
+
+void router_local_punsubscribe(struct router_local *local)
+{
+    unsubscribe(local, ROUTER_PATTERN);
+}
+
+/* ---- PUBSUB ---- */
+
+void router_local_pubsub_channels(struct router_local *local)
+{
+    if (local->arg_count > 3) {
+        router_local_fail_subcommand(local, "PUBSUB");
+        return;
+    }
+    struct router_buffer names = router_buffer_empty(local->router->allocator);
+    const struct router_link *at = local->router->subscriptions.topics[ROUTER_CHANNEL].first;
+    size_t count = 0;
+    for (; at != NULL; at = at->next) {
+        const struct router_topic *channel = at->item;
+        if (local->arg_count == 3 && !router_glob_match(local->args[2], channel->name))
+            continue;
+        router_reply_bulk(&names, channel->name);
+        count++;
+    }
+    router_reply_array(local->out, count);
+    router_buffer_append(local->out, router_buffer_bytes(&names));
+    router_buffer_fini(&names);
+}
+
+void router_local_pubsub_numsub(struct router_local *local)
+{
+    router_reply_array(local->out, 2 * (local->arg_count - 2));
+    for (size_t i = 2; i < local->arg_count; i++) {
+        const struct router_topic *channel = router_subscriptions_find(
+            &local->router->subscriptions, ROUTER_CHANNEL, local->args[i]);
+        router_reply_bulk(local->out, local->args[i]);
+        router_reply_integer(local->out, channel == NULL ? 0 : (int64_t)channel->subscribers.count);
+    }
+}
+
+void router_local_pubsub_numpat(struct router_local *local)
+{
+    router_reply_integer(local->out,
+                         (int64_t)local->router->subscriptions.topics[ROUTER_PATTERN].count);
+}

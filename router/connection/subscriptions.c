@@ -1,0 +1,201 @@
+#include "router/connection/subscriptions.h"
+
+#include "base/assert.h"
+#include "base/hash.h"
+
+enum { BUCKETS_MIN = 16, NO_SUBSCRIBER = 0 };
+
+/* One hash table has both topics and subscriptions. Each begins with this. */
+struct router_subscription_entry {
+    struct router_subscription_entry *next;
+    uint64_t hash;
+    uint64_t subscriber_id; /* NO_SUBSCRIBER: the entry is the topic itself. */
+    struct topic_entry *topic;
+};
+
+struct topic_entry {
+    struct router_subscription_entry entry;
+    enum router_topic_kind kind;
+    struct router_topic shown;
+    struct router_link in_all;
+    uint8_t name[];
+};
+
+struct subscription {
+    struct router_subscription_entry entry;
+    struct router_link in_topic, in_subscriber;
+};
+
+/* ---- Lists ---- */
+
+static void list_append(struct router_list *list, struct router_link *link, void *item)
+{
+    *link = (struct router_link){.previous = list->last, .item = item};
+    *(list->last != NULL ? &list->last->next : &list->first) = link;
+    list->last = link;
+    list->count++;
+}
+
+static void list_remove(struct router_list *list, const struct router_link *link)
+{
+    TORC_ASSERT(list->count > 0);
+    *(link->previous != NULL ? &link->previous->next : &list->first) = link->next;
+    *(link->next != NULL ? &link->next->previous : &list->last) = link->previous;
+    list->count--;
+}
+
+/* ---- The table ---- */
+
+static uint64_t hash_of(const struct router_subscriptions *all, uint64_t subscriber_id,
+                        struct base_bytes name)
+{
+    return base_hash_seeded(name, all->seed + subscriber_id);
+}
+
+static struct router_subscription_entry **bucket_of(const struct router_subscriptions *all,
+                                                    uint64_t hash)
+{
+    return &all->buckets[hash & (all->bucket_count - 1)];
+}
+
+static struct router_subscription_entry *table_find(const struct router_subscriptions *all,
+                                                    uint64_t subscriber_id,
+                                                    enum router_topic_kind kind,
+                                                    struct base_bytes name)
+{
+    if (all->entry_count == 0)
+        return NULL;
+    uint64_t hash = hash_of(all, subscriber_id, name);
+    struct router_subscription_entry *at = *bucket_of(all, hash);
+    while (at != NULL &&
+           (at->hash != hash || at->subscriber_id != subscriber_id || at->topic->kind != kind ||
+            !base_bytes_equal(at->topic->shown.name, name)))
+        at = at->next;
+    return at;
+}
+
+static void bucket_push(struct router_subscriptions *all, struct router_subscription_entry *entry)
+{
+    entry->next = *bucket_of(all, entry->hash);
+    *bucket_of(all, entry->hash) = entry;
+}
+
+static void table_grow(struct router_subscriptions *all)
+{
+    struct router_subscription_entry **old = all->buckets;
+    size_t old_count = all->bucket_count;
+    all->bucket_count = old_count == 0 ? BUCKETS_MIN : 2 * old_count;
+    all->buckets = base_alloc_zero(all->allocator, all->bucket_count * sizeof(*old));
+    for (size_t i = 0; i < old_count; i++) {
+        while (old[i] != NULL) {
+            struct router_subscription_entry *entry = old[i];
+            old[i] = entry->next;
+            bucket_push(all, entry);
+        }
+    }
+    base_free(all->allocator, old, old_count * sizeof(*old));
+}
+
+static void table_add(struct router_subscriptions *all, struct router_subscription_entry *entry,
+                      uint64_t subscriber_id, struct topic_entry *topic)
+{
+    if (all->entry_count++ == all->bucket_count)
+        table_grow(all);
+    entry->hash = hash_of(all, subscriber_id, topic->shown.name);
+    entry->subscriber_id = subscriber_id;
+    entry->topic = topic;
+    bucket_push(all, entry);
+}
+
+static void table_remove(struct router_subscriptions *all,
+                         const struct router_subscription_entry *entry)
+{
+    struct router_subscription_entry **at = bucket_of(all, entry->hash);
+    while (*at != entry)
+        at = &(*at)->next;
+    *at = entry->next;
+    if (--all->entry_count > 0)
+        return;
+    base_array_free(all->allocator, all->buckets, &all->bucket_count, sizeof(*all->buckets));
+    all->buckets = NULL;
+}
+
+/* ---- Subscriptions ---- */
+
+static struct topic_entry *topic_of(struct router_subscriptions *all, enum router_topic_kind kind,
+                                    struct base_bytes name)
+{
+    struct router_subscription_entry *found = table_find(all, NO_SUBSCRIBER, kind, name);
+    if (found != NULL)
+        return found->topic;
+    struct topic_entry *topic = base_alloc(all->allocator, sizeof(*topic) + name.size);
+    topic->kind = kind;
+    topic->shown = (struct router_topic){.name = base_bytes_of(topic->name, name.size)};
+    if (name.size > 0)
+        memcpy(topic->name, name.data, name.size);
+    table_add(all, &topic->entry, NO_SUBSCRIBER, topic);
+    list_append(&all->topics[kind], &topic->in_all, &topic->shown);
+    return topic;
+}
+
+static size_t subscription_size(struct base_bytes name)
+{
+    return sizeof(struct subscription) + sizeof(struct topic_entry) + name.size;
+}
+
+void router_subscriptions_add(struct router_subscriptions *all,
+                              struct router_subscriber *subscriber, enum router_topic_kind kind,
+                              struct base_bytes name)
+{
+    TORC_ASSERT(subscriber->id != NO_SUBSCRIBER);
+    if (table_find(all, subscriber->id, kind, name) != NULL)
+        return;
+    struct topic_entry *topic = topic_of(all, kind, name);
+    struct subscription *subscription = base_alloc(all->allocator, sizeof(*subscription));
+    table_add(all, &subscription->entry, subscriber->id, topic);
+    list_append(&topic->shown.subscribers, &subscription->in_topic, subscriber);
+    list_append(&subscriber->topics[kind], &subscription->in_subscriber, &topic->shown);
+    subscriber->size += subscription_size(name);
+}
+
+void router_subscriptions_remove(struct router_subscriptions *all,
+                                 struct router_subscriber *subscriber, enum router_topic_kind kind,
+                                 struct base_bytes name)
+{
+    TORC_ASSERT(subscriber->id != NO_SUBSCRIBER);
+    struct subscription *subscription =
+        (struct subscription *)table_find(all, subscriber->id, kind, name);
+    if (subscription == NULL)
+        return;
+    struct topic_entry *topic = subscription->entry.topic;
+    subscriber->size -= subscription_size(name);
+    list_remove(&subscriber->topics[kind], &subscription->in_subscriber);
+    list_remove(&topic->shown.subscribers, &subscription->in_topic);
+    table_remove(all, &subscription->entry);
+    base_free(all->allocator, subscription, sizeof(*subscription));
+    if (topic->shown.subscribers.count > 0)
+        return;
+    list_remove(&all->topics[kind], &topic->in_all);
+    table_remove(all, &topic->entry);
+    base_free(all->allocator, topic, sizeof(*topic) + name.size);
+}
+
+void router_subscriptions_end(struct router_subscriptions *all,
+                              struct router_subscriber *subscriber)
+{
+    for (enum router_topic_kind kind = 0; kind < ROUTER_TOPIC_KINDS; kind++) {
+        while (subscriber->topics[kind].first != NULL) {
+            const struct router_topic *topic = subscriber->topics[kind].first->item;
+            router_subscriptions_remove(all, subscriber, kind, topic->name);
+        }
+    }
+    TORC_ASSERT(subscriber->size == 0);
+}
+
+const struct router_topic *router_subscriptions_find(const struct router_subscriptions *all,
+                                                     enum router_topic_kind kind,
+                                                     struct base_bytes name)
+{
+    const struct router_subscription_entry *found = table_find(all, NO_SUBSCRIBER, kind, name);
+    return found == NULL ? NULL : &found->topic->shown;
+}

@@ -1,0 +1,71 @@
+/*
+ * router/connection/subscriptions -- which connections have subscribed to which channels and
+ * patterns. A topic is a channel or a pattern with at least one subscriber.
+ *
+ * Adding, removing and finding take constant time. All lists are in the order of arrival. The
+ * structs are open so that callers can walk the lists; only subscriptions.c changes them.
+ */
+#ifndef TORC_ROUTER_CONNECTION_SUBSCRIPTIONS_H
+#define TORC_ROUTER_CONNECTION_SUBSCRIPTIONS_H
+
+#include "base/alloc.h"
+#include "base/bytes.h"
+
+struct router_connection;
+
+enum router_topic_kind { ROUTER_CHANNEL, ROUTER_PATTERN, ROUTER_TOPIC_KINDS };
+
+struct router_link {
+    struct router_link *previous, *next;
+    void *item;
+};
+
+struct router_list {
+    struct router_link *first, *last;
+    size_t count;
+};
+
+/* The part of a connection. With all but `connection` and `id` zero, it has no subscriptions. */
+struct router_subscriber {
+    struct router_connection *connection;
+    uint64_t id;                                   /* Unique, and not 0. */
+    struct router_list topics[ROUTER_TOPIC_KINDS]; /* Items: struct router_topic. */
+    size_t size; /* Bytes of its subscriptions, as if it shared no topic. */
+};
+
+struct router_topic {
+    struct base_bytes name;
+    struct router_list subscribers; /* Items: struct router_subscriber. */
+};
+
+/* With all but `allocator` and `seed` zero, it is empty. An empty one holds no memory. */
+struct router_subscriptions {
+    const struct base_allocator *allocator;
+    uint64_t seed; /* Seeds the hash, so that clients cannot choose names that collide. */
+    struct router_list topics[ROUTER_TOPIC_KINDS]; /* Items: struct router_topic. */
+    struct router_subscription_entry **buckets;
+    size_t bucket_count, entry_count;
+};
+
+static inline size_t router_subscriber_count(const struct router_subscriber *subscriber)
+{
+    return subscriber->topics[ROUTER_CHANNEL].count + subscriber->topics[ROUTER_PATTERN].count;
+}
+
+/* Copies the name. A no-op if the subscription exists. */
+void router_subscriptions_add(struct router_subscriptions *all,
+                              struct router_subscriber *subscriber, enum router_topic_kind kind,
+                              struct base_bytes name);
+/* A no-op if the subscription does not exist. `name` may be the topic's own. */
+void router_subscriptions_remove(struct router_subscriptions *all,
+                                 struct router_subscriber *subscriber, enum router_topic_kind kind,
+                                 struct base_bytes name);
+/* Removes all subscriptions of the subscriber. */
+void router_subscriptions_end(struct router_subscriptions *all,
+                              struct router_subscriber *subscriber);
+/* NULL: the name has no subscriber. Valid until the next removal. */
+const struct router_topic *router_subscriptions_find(const struct router_subscriptions *all,
+                                                     enum router_topic_kind kind,
+                                                     struct base_bytes name);
+
+#endif /* TORC_ROUTER_CONNECTION_SUBSCRIPTIONS_H */

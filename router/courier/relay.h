@@ -1,0 +1,51 @@
+/*
+ * router/courier/relay -- exchanges published messages with other routers, by way of nodes
+ * (docs/pubsub.md).
+ *
+ * The first nodes of the map are the relays. A router with subscribers listens at all of them. A
+ * router that publishes sends numbered batches to one of them, each after the answer to the one
+ * before, and turns to the next relay when an answer is late. Receivers drop a batch unless its
+ * number is the highest of its publisher so far.
+ *
+ * The time, the map and the list of outgoing messages are those of the courier.
+ */
+#ifndef TORC_ROUTER_COURIER_RELAY_H
+#define TORC_ROUTER_COURIER_RELAY_H
+
+#include "router/courier/courier.h"
+#include "wire/relay.h"
+
+struct router_relay; /* Opaque. */
+
+struct router_relay_counters {
+    uint64_t messages_dropped; /* Published here, and confirmed by no relay. */
+    uint64_t batches_missed;   /* Gaps in the numbers of other routers. */
+};
+
+/* Borrows the courier, which must be freed later than the relay. */
+struct router_relay *router_relay_new(struct router_courier *courier);
+void router_relay_free(struct router_relay *relay);
+
+/* Whether the queue is short. If not, publishers that can wait should do so. */
+bool router_relay_has_room(const struct router_relay *relay);
+/* Queues a copy of the message for the other routers. Drops it if the queue is far too long. */
+void router_relay_publish(struct router_relay *relay, const struct wire_published *message);
+/* Whether no published message waits for a relay. */
+bool router_relay_is_drained(const struct router_relay *relay);
+
+/* Asks for the messages of other routers. Call it in every turn in which they are wanted. */
+void router_relay_listen(struct router_relay *relay);
+/* Whether the relays have confirmed that, or have had enough time to. */
+bool router_relay_is_listening(const struct router_relay *relay);
+
+/* Takes a message of the type RELAY. Returns a valid batch for the subscribers, borrowed from the
+ * envelope, or no bytes. */
+struct base_bytes router_relay_receive(struct router_relay *relay,
+                                       const struct wire_envelope *envelope);
+/* Sends what is due. Call it before router_courier_messages. Returns when it is due again;
+ * UINT64_MAX: never. */
+uint64_t router_relay_send(struct router_relay *relay);
+
+const struct router_relay_counters *router_relay_counters(const struct router_relay *relay);
+
+#endif /* TORC_ROUTER_COURIER_RELAY_H */

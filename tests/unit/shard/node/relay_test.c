@@ -1,0 +1,108 @@
+#include "shard/node/relay.h"
+
+#include <criterion/criterion.h>
+
+#define STEP(name) TORC__WIRE__RELAY__STEP__##name
+
+enum { PUBLISHER = 5000, BATCH_SIZE = 1 << 20 };
+
+static struct shard_relay relay;
+static size_t sent[STEP(BUSY) + 1];
+static uint64_t position, now_ms;
+
+static void record(void *context, uint64_t route, const Torc__Wire__Relay *body,
+                   struct base_bytes payload)
+{
+    (void)context;
+    cr_assert_eq(payload.size > 0, body->step == STEP(DELIVER));
+    sent[body->step]++;
+    if (route != PUBLISHER)
+        position = body->position;
+}
+
+static void begin(void)
+{
+    relay = (struct shard_relay){.allocator = base_allocator_system(), .send = record};
+}
+
+static void end(void)
+{
+    shard_relay_fini(&relay);
+}
+
+TestSuite(node_relay, .init = begin, .fini = end);
+
+/* Returns how many routers get a batch because of this message. */
+static size_t say(uint64_t route, Torc__Wire__Relay__Step step)
+{
+    static uint8_t batch[BATCH_SIZE];
+    Torc__Wire__Relay body = TORC__WIRE__RELAY__INIT;
+    body.step = step;
+    body.position = position;
+    base_put_le32(batch, BATCH_SIZE - WIRE_PUBLISHED_HEADER_SIZE);
+    sent[STEP(DELIVER)] = 0;
+    struct base_bytes payload = base_bytes_of(batch, step == STEP(PUBLISH) ? BATCH_SIZE : 0);
+    cr_assert_eq(shard_relay_receive(&relay, route, &body, payload, now_ms), TORC_OK);
+    return sent[STEP(DELIVER)];
+}
+
+/* Other routers get batches until they leave or their lease ends. */
+Test(node_relay, listeners_come_and_go)
+{
+    say(1, STEP(LISTEN));
+    say(2, STEP(LISTEN));
+    say(PUBLISHER, STEP(LISTEN));
+    cr_assert_eq(say(PUBLISHER, STEP(PUBLISH)), 2);
+    say(1, STEP(LEAVE));
+    cr_assert_eq(say(PUBLISHER, STEP(PUBLISH)), 1);
+    now_ms = WIRE_RELAY_LEASE_MS;
+    cr_assert_eq(say(PUBLISHER, STEP(PUBLISH)), 0);
+    cr_assert_eq(sent[STEP(PUBLISHED)], 3);
+}
+
+/* A batch is confirmed only if the router gets it. */
+Test(node_relay, a_slow_router_slows_publishers)
+{
+    size_t count = 0;
+    say(1, STEP(LISTEN));
+    while (sent[STEP(BUSY)] == 0)
+        count += say(PUBLISHER, STEP(PUBLISH));
+    cr_assert_eq(count, SHARD_RELAY_UNREAD_PAUSE / BATCH_SIZE);
+    cr_assert_eq(sent[STEP(PUBLISHED)], count);
+    say(1, STEP(LISTEN));
+    cr_assert_eq(say(PUBLISHER, STEP(PUBLISH)), 1);
+}
+
+/* It gets batches again when it has confirmed the earlier ones. */
+Test(node_relay, a_stalled_router_misses_batches)
+{
+    size_t count = 0;
+    position = UINT64_MAX - 5;
+    say(1, STEP(LISTEN));
+    now_ms = SHARD_RELAY_STALL_MS;
+    for (size_t i = 0; i < 100; i++)
+        count += say(PUBLISHER, STEP(PUBLISH));
+    cr_assert_eq(count, SHARD_RELAY_UNREAD_MAX / BATCH_SIZE - 1);
+    say(1, STEP(LISTEN));
+    cr_assert_eq(say(PUBLISHER, STEP(PUBLISH)), 1);
+}
+
+/* Both the table and the bytes for all routers have a limit. */
+Test(node_relay, many_routers_are_bounded)
+{
+    for (uint64_t route = 1; route <= SHARD_RELAY_LISTENERS_MAX + 1; route++)
+        say(route, STEP(LISTEN));
+    cr_assert_eq(sent[STEP(LISTENING)], SHARD_RELAY_LISTENERS_MAX);
+    cr_assert_eq(say(PUBLISHER, STEP(PUBLISH)), SHARD_RELAY_ALL_UNREAD_MAX / BATCH_SIZE - 1);
+}
+
+/* Neither a batch that comes too early after a restart, nor a malformed one, is confirmed. */
+Test(node_relay, refused_batches_get_no_answer)
+{
+    Torc__Wire__Relay body = TORC__WIRE__RELAY__INIT;
+    body.step = STEP(PUBLISH);
+    cr_assert_eq(shard_relay_receive(&relay, 1, &body, base_bytes_text("x"), 0), TORC_MALFORMED);
+    relay.serves_at_ms = 1;
+    say(PUBLISHER, STEP(PUBLISH));
+    cr_assert_eq(sent[STEP(PUBLISHED)], 0);
+}

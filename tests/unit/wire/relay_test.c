@@ -1,0 +1,23 @@
+#include "wire/relay.h"
+
+#include <criterion/criterion.h>
+
+static const uint8_t two[] = {2, 0, 0, 0, 1, 0, 0, 0, 'c', 'h', 'x', 0, 0, 0, 0, 0, 0, 0, 0};
+
+/* Routers of different versions read each other's batches. */
+Test(wire_relay, the_bytes_stay)
+{
+    const struct wire_published first = {base_bytes_text("ch"), base_bytes_text("x")}, empty = {0};
+    uint8_t bytes[sizeof(two)];
+    wire_published_write(&first, bytes);
+    wire_published_write(&empty, bytes + wire_published_size(&first));
+    cr_assert_arr_eq(bytes, two, sizeof(two));
+}
+
+/* A batch ends where a message ends, and sizes do not wrap around. */
+Test(wire_relay, cut_batches_are_invalid)
+{
+    for (size_t size = 0; size <= sizeof(two); size++)
+        cr_assert_eq(wire_relay_batch_is_valid(base_bytes_of(two, size)), size == 11 || size == 19);
+    cr_assert_not(wire_relay_batch_is_valid(base_bytes_of("\xff\xff\xff\xff\1\0\0\0", 8)));
+}

@@ -309,6 +309,7 @@ cc_binary(
         ":supervisor",
         "//admin/backup",
         "//admin/nodes",
+        "//admin/txn",
         "//base",
         "//base:jansson",
         "//base:program",

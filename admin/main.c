@@ -18,6 +18,7 @@
 #include "admin/ring_plan.h"
 #include "admin/shard.h"
 #include "admin/status.h"
+#include "admin/txn/commands.h"
 #include "admin/upgrade.h"
 #include "admin/verify.h"
 #include "base/program.h"
@@ -65,6 +66,8 @@ static const struct command commands[] = {
     {"replica replace", "rebuild one replica, or move it", admin_replica_replace_main, true},
     {"leader transfer", "let another node lead a group", admin_leader_transfer_main, true},
     {"leader balance", "spread the leaders evenly", admin_leader_balance_main, true},
+    {"txn list", "transactions over several shards that are under way", admin_txn_list_main, true},
+    {"txn show", "ID: one of them, with its locks", admin_txn_show_main, true},
     {"backup", "copy one instant of all keys into a directory", admin_backup_main, true},
     {"restore", "fill an empty cluster from a backup", admin_restore_main, true},
     {"upgrade", "raise the feature level after a new version was installed", admin_upgrade_main,

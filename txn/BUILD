@@ -29,6 +29,7 @@ cc_library(
         "locks.h",
         "message.h",
         "participant.h",
+        "view.h",
         "voter.h",
     ],
     copts = TORC_CORE_COPTS,

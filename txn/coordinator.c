@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/mutant.h"
+#include "txn/view.h"
 
 enum coordination_state {
     TXN_VOTING = 1,
@@ -31,6 +32,7 @@ struct txn {
     struct txn_attempt attempt; /* In PAUSED: the last attempt, which is over. */
     struct txn_age age;
     uint64_t deadline_ms, resume_at_ms;
+    uint64_t since_ms; /* Its first turn. Only for txn/view.h. */
     uint32_t tries;
     uint32_t refused_by; /* In REFUSED: the group that voted NO. 0: a group voted AGAIN. */
     struct part *parts;
@@ -550,6 +552,8 @@ void txn_coordinator_turn(struct txn_coordinator *coordinator, uint64_t now_ms,
     asks_answer(coordinator);
     for (size_t i = 0; i < coordinator->txn_count;) {
         struct txn *txn = coordinator->txns[i];
+        if (txn->since_ms == 0)
+            txn->since_ms = now_ms;
         if (is_open(txn) && open_turn(coordinator, txn, now_ms)) {
             coordinator->open_count--;
             coordinator->requests_size -= txn->request.bytes.size;
@@ -614,6 +618,36 @@ size_t txn_coordinator_count(const struct txn_coordinator *coordinator)
 size_t txn_coordinator_requests_size(const struct txn_coordinator *coordinator)
 {
     return coordinator->requests_size;
+}
+
+struct txn_coordinated_view txn_coordinator_view(const struct txn_coordinator *coordinator,
+                                                 size_t index)
+{
+    static const char *const names[] = {
+        [TXN_VOTING] = "voting",        [TXN_REFUSED] = "aborting",
+        [TXN_PAUSED] = "retrying",      [TXN_DECIDED] = "committing",
+        [TXN_PROPOSED] = "committing",  [TXN_FINISHING] = "committed",
+        [TXN_FORGETTING] = "committed", [TXN_LEAVING] = "committed",
+    };
+    TORC_ASSERT(index < coordinator->txn_count);
+    const struct txn *txn = coordinator->txns[index];
+    return (struct txn_coordinated_view){.attempt = txn->attempt,
+                                         .age = txn->age,
+                                         .state = names[txn->state],
+                                         .since_ms = txn->since_ms,
+                                         .retries = txn->tries,
+                                         .group_count = txn->part_count};
+}
+
+uint32_t txn_coordinator_view_group(const struct txn_coordinator *coordinator, size_t index,
+                                    uint32_t part, bool *ret_awaited)
+{
+    TORC_ASSERT(index < coordinator->txn_count);
+    const struct txn *txn = coordinator->txns[index];
+    TORC_ASSERT(part < txn->part_count);
+    *ret_awaited =
+        (txn->state == TXN_VOTING || txn->state == TXN_FINISHING) && !txn->parts[part].settled;
+    return txn->parts[part].group;
 }
 
 static void check_txn(const struct txn_coordinator *coordinator, const struct txn *txn)

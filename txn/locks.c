@@ -152,12 +152,19 @@ bool txn_locks_since(const struct txn_locks *locks, struct base_bytes key, uint6
 
 const struct txn_hold *txn_locks_holder(const struct txn_locks *locks, struct base_bytes key)
 {
-    const struct txn_lock *oldest = find_first(locks, key);
-    for (const struct txn_lock *at = oldest; at != NULL; at = find_next(at)) {
-        if (txn_age_compare(&at->hold->age, &oldest->hold->age) < 0)
-            oldest = at;
+    return txn_locks_blocker(locks, &(struct txn_lock_want){key, TXN_LOCK_EXCLUSIVE});
+}
+
+const struct txn_hold *txn_locks_blocker(const struct txn_locks *locks,
+                                         const struct txn_lock_want *want)
+{
+    const struct txn_hold *oldest = NULL;
+    for (const struct txn_lock *at = find_first(locks, want->key); at != NULL; at = find_next(at)) {
+        if (excludes(at->mode, want->mode) &&
+            (oldest == NULL || txn_age_compare(&at->hold->age, &oldest->age) < 0))
+            oldest = at->hold;
     }
-    return oldest == NULL ? NULL : oldest->hold;
+    return oldest;
 }
 
 /* ---- Taking and releasing ---- */

@@ -66,6 +66,9 @@ bool txn_locks_conflict(const struct txn_locks *locks, struct base_bytes key,
 bool txn_locks_since(const struct txn_locks *locks, struct base_bytes key, uint64_t *ret_since);
 /* The oldest transaction with a lock on the key, or NULL. */
 const struct txn_hold *txn_locks_holder(const struct txn_locks *locks, struct base_bytes key);
+/* The oldest transaction whose lock conflicts with the wanted one, or NULL. */
+const struct txn_hold *txn_locks_blocker(const struct txn_locks *locks,
+                                         const struct txn_lock_want *want);
 
 /* Takes all these locks for a hold without locks. Does not check for conflicts: the caller must
  * call txn_locks_decide first. If a key is listed twice, it gets one lock in the stronger mode. */

@@ -255,6 +255,13 @@ struct txn_attempt txn_participant_mark(const struct txn_participant *participan
 
 /* ---- Queries ---- */
 
+const struct txn_hold *txn_participant_hold(const struct txn_participant *participant,
+                                            const struct txn_attempt *attempt)
+{
+    const struct txn_prepared *prepared = prepared_find(participant, attempt);
+    return prepared == NULL ? NULL : &prepared->hold;
+}
+
 bool txn_participant_holds(const struct txn_participant *participant, const struct txn_age *age)
 {
     for (size_t i = 0; i < participant->prepared_count; i++) {

@@ -77,6 +77,9 @@ bool txn_participant_take_forgotten(struct txn_participant *participant, uint32_
 /* The mark of a group. counter 0: none yet. */
 struct txn_attempt txn_participant_mark(const struct txn_participant *participant, uint32_t group);
 
+/* The locks of an attempt, until the next change. NULL: it is not prepared. */
+const struct txn_hold *txn_participant_hold(const struct txn_participant *participant,
+                                            const struct txn_attempt *attempt);
 /* True if any attempt of that transaction has locks here. */
 bool txn_participant_holds(const struct txn_participant *participant, const struct txn_age *age);
 

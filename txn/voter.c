@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "txn/view.h"
 
 enum item_state {
     ITEM_WAITING = 1, /* Waits for locks, or until its PREPARE is proposed. */
@@ -448,6 +449,41 @@ void txn_voter_turn(struct txn_voter *voter, uint64_t now_ms, struct txn_voter_r
 const struct txn_voter_counters *txn_voter_counters(const struct txn_voter *voter)
 {
     return &voter->counters;
+}
+
+/* Finds the first reason for which lock_verdict lets the attempt wait. */
+static void find_blocker(const struct txn_voter *voter, struct txn_part_view *view)
+{
+    const struct txn_locks *locks = txn_participant_locks(voter->participant);
+    const struct txn_lock *cursor = NULL;
+    while (view->blocker == NULL && txn_hold_next(view->hold, &cursor, &view->blocked)) {
+        const struct txn_hold *claim = txn_locks_blocker(voter->claims, &view->blocked);
+        view->blocker = txn_locks_blocker(locks, &view->blocked);
+        if (view->blocker == NULL && claim != NULL &&
+            txn_age_compare(&claim->age, &view->hold->age) < 0)
+            view->blocker = claim;
+    }
+}
+
+bool txn_voter_view(const struct txn_voter *voter, size_t index, struct txn_part_view *ret_view)
+{
+    TORC_ASSERT(index < voter->item_count);
+    const struct item *item = voter->items[index];
+    const struct txn_hold *held = txn_participant_hold(voter->participant, &item->attempt);
+    if (held == NULL && item->state != ITEM_WAITING && item->state != ITEM_PROPOSED)
+        return false;
+    *ret_view = (struct txn_part_view){.attempt = item->attempt,
+                                       .hold = held != NULL ? held : &item->claim,
+                                       .holds = held != NULL};
+    if (item->end != 0) {
+        ret_view->state = item->end == TXN_COMMITTED ? "committing" : "aborting";
+    } else if (item->state == ITEM_WAITING) {
+        ret_view->state = "waiting";
+        find_blocker(voter, ret_view);
+    } else {
+        ret_view->state = held != NULL ? "prepared" : "preparing";
+    }
+    return true;
 }
 
 size_t txn_voter_count(const struct txn_voter *voter)

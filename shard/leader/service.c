@@ -496,6 +496,11 @@ const struct shard_machine *shard_service_machine(const struct shard_service *se
     return service->machine;
 }
 
+const struct shard_transactions *shard_service_transactions(const struct shard_service *service)
+{
+    return service->txns;
+}
+
 uint64_t shard_service_flushed(struct shard_service *service)
 {
     return shard_machine_flushed(service->machine);

@@ -114,6 +114,7 @@ uint64_t shard_service_stamp(struct shard_service *service, const struct shard_c
                              uint64_t now_ms);
 const struct shard_machine *shard_service_machine(const struct shard_service *service);
 const struct shard_moves *shard_service_moves(const struct shard_service *service);
+const struct shard_transactions *shard_service_transactions(const struct shard_service *service);
 /* Returns the last slot whose changes are flushed to disk in the state store. */
 uint64_t shard_service_flushed(struct shard_service *service);
 /* Returns the leader's node, as far as this replica knows. 0: it knows of none. */

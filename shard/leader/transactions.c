@@ -763,6 +763,16 @@ uint64_t shard_transactions_wake_at(const struct shard_transactions *txns)
     return txns->wake_at_ms;
 }
 
+const struct txn_coordinator *shard_transactions_coordinator(const struct shard_transactions *txns)
+{
+    return txns->coordinator;
+}
+
+const struct txn_voter *shard_transactions_voter(const struct shard_transactions *txns)
+{
+    return txns->voter;
+}
+
 void shard_transactions_check(const struct shard_transactions *txns)
 {
     TORC_ASSERT(acts(txns) == (txns->coordinator != NULL));

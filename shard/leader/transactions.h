@@ -88,6 +88,10 @@ void shard_transactions_turn(struct shard_transactions *txns, uint64_t now_ms,
 /* Latest time for the next turn. 0: at once. UINT64_MAX: no timer is running. */
 uint64_t shard_transactions_wake_at(const struct shard_transactions *txns);
 
+/* For txn/view.h. Both are NULL while the replica does not lead. */
+const struct txn_coordinator *shard_transactions_coordinator(const struct shard_transactions *txns);
+const struct txn_voter *shard_transactions_voter(const struct shard_transactions *txns);
+
 /* Aborts if an invariant is broken. Linear cost. */
 void shard_transactions_check(const struct shard_transactions *txns);
 

@@ -41,6 +41,7 @@ cc_library(
         "//shard/snapshot",
         "//store:kv",
         "//store:record",
+        "//txn",
         "//wire:body",
         "//wire:envelope",
         "//wire:op",

@@ -493,6 +493,12 @@ struct node_peers_status {
 void node_status_of_peers(const struct shard_node *node, struct node_peers_status *memory,
                           Torc__Wire__StatusReply *reply);
 
+/* status_txns.c */
+/* NULL: there is no request, or this node does not lead the group. The result borrows keys from the group, so send it at once. */
+Torc__Wire__Txns *node_status_txns_new(const struct shard_node *node,
+                                       const Torc__Wire__TxnsRequest *request);
+void node_status_txns_free(const struct shard_node *node, Torc__Wire__Txns *txns);
+
 /* status.c */
 void node_handle_status(struct shard_node *node, uint64_t route,
                         const Torc__Wire__StatusRequest *request);

@@ -346,7 +346,9 @@ void node_handle_status(struct shard_node *node, uint64_t route,
     node_status_of_peers(node, &peers, &reply);
     struct status_rows *rows = rows_new(node, request->vnode_rows);
     reply.vnode_rows = rows == NULL ? NULL : &rows->message;
+    reply.txns = node_status_txns_new(node, request->txns);
     node_send(node, 0, route, WIRE_TYPE_STATUS, &reply.base, base_bytes_of(NULL, 0));
+    node_status_txns_free(node, reply.txns);
     base_free(allocator, rows, sizeof(*rows));
     for (size_t i = 0; i < message.count; i++)
         free_moves(node, &message.moves[i]);

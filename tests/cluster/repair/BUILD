@@ -45,6 +45,15 @@ torc_cluster_test(
 )
 
 torc_cluster_test(
+    name = "txn_test",
+    alone = False,
+    deps = [
+        ":support",
+        "//tests/cluster/lib:redis",
+    ],
+)
+
+torc_cluster_test(
     name = "commands_test",
     alone = False,
     deps = [":support"],

@@ -253,3 +253,8 @@ torc_unit_test(
         "//tests/lib:trio_map",
     ],
 )
+
+torc_unit_test(
+    name = "txn/table_test",
+    deps = ["//admin/txn"],
+)

@@ -3,6 +3,7 @@
 #include <criterion/criterion.h>
 
 #include "tests/lib/counting.h"
+#include "txn/view.h"
 
 enum { ASK_MS = 500 };
 
@@ -305,4 +306,25 @@ Test(voter, contradictions_are_ignored)
     txn_voter_free(bench.voter);
     txn_participant_free(bench.participant);
     counting_fini(&bench.counting);
+}
+
+/* Attempt 2 waits for a lock of attempt 1. Attempt 3 wants a free key, but 2 is ahead in its queue. */
+Test(voter, views_name_the_blocker)
+{
+    struct bench bench;
+    struct txn_part_view views[3];
+    bench_begin(&bench);
+    prepare(&bench, 1, 5, "a", NULL);
+    turn(&bench, 1);
+    apply(&bench, 1, 5, "a");
+    prepare(&bench, 2, 2, "a", "b");
+    prepare(&bench, 3, 3, "b", NULL);
+    turn(&bench, 2);
+    for (size_t i = 0; i < 3; i++) {
+        cr_assert(txn_voter_view(bench.voter, i, &views[i]));
+        cr_assert_str_eq(views[i].state, i == 0 ? "prepared" : "waiting");
+        cr_assert_eq(views[i].blocker, i == 0 ? NULL : views[i - 1].hold);
+    }
+    cr_assert(base_bytes_equal(views[1].blocked.key, base_bytes_text("a")));
+    bench_end(&bench);
 }

@@ -1,5 +1,5 @@
 #!/bin/bash
-# bench.sh all|torc|micro DIR -- installs and builds the programs that ./dev bench measures.
+# bench.sh all|redis|torc|micro DIR -- installs and builds the programs that ./dev bench measures.
 set -euo pipefail
 
 # shellcheck source=tools/lib.sh

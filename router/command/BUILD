@@ -35,6 +35,7 @@ cc_library(
         "key/reply.h",
         "local/latency.h",
         "local/local.h",
+        "local/pubsub.h",
         "local/slowlog.h",
         "transaction/statements.h",
         "transaction/transaction_int.h",

@@ -3,6 +3,7 @@
 #include "router/command/all_keys/walk.h"
 #include "router/command/command_int.h"
 #include "router/command/handlers.h"
+#include "router/command/local/pubsub.h"
 
 /* ---- Whether a command may begin ---- */
 
@@ -49,6 +50,9 @@ static enum router_begun begin(struct router *router, struct router_connection *
         return wait_for(connection, ROUTER_WAIT_PAUSE);
     if (connection->multi.open && (command->flags & ROUTER_FLAG_NOT_QUEUED) == 0)
         return router_multi_queue(router, connection, command);
+    enum router_begun begun;
+    if (router_pubsub_intercepts(router, connection, command, &begun))
+        return begun;
     if (connection->first_call != NULL && waits_for_all(connection, command, walks))
         return wait_for(connection, ROUTER_WAIT_REPLIES);
     if (command->refusal != NULL)

@@ -361,6 +361,7 @@ static void make_router(struct host *host)
         .slowlog_entries_max = (uint32_t)config->slowlog_entries_max,
         .databases = (uint32_t)config->databases,
         .script_time_max_ms = (uint32_t)config->script_time_max_ms,
+        .script_clock_us = now_us,
         .script_memory_max = config->script_memory_max,
         .transaction_size_max = config->transaction_size_max,
         .settings = host->settings,

@@ -9,6 +9,7 @@
 #include "shard/leader/clock.h"
 #include "shard/leader/service.h"
 #include "shard/node/node.h"
+#include "shard/node/relay.h"
 #include "shard/node/replica.h"
 #include "shard/node/slowness.h"
 #include "shard/placement/placement.h"
@@ -249,6 +250,7 @@ struct shard_node {
     struct node_level level;
     struct node_requester *requesters; /* NODE_REQUESTERS_MAX. */
     uint32_t requester_count, requester_next;
+    struct shard_relay relay;
 };
 
 /* node.c */
@@ -337,6 +339,9 @@ void node_send(struct shard_node *node, uint32_t to, uint64_t route, enum wire_t
 /* The same with a body that is packed already. */
 void node_send_packed(struct shard_node *node, uint32_t to, uint64_t route, enum wire_type type,
                       struct base_bytes body, struct base_bytes payload);
+/* Called as `send` of shard_relay. */
+void node_send_relayed(void *context, uint64_t route, const Torc__Wire__Relay *body,
+                       struct base_bytes payload);
 /* Returns the outbox in which groups collect their messages to a peer. NULL: there is no such peer.
  * Called as `outbox` of shard_turn. */
 struct shard_codec_outbox *node_turn_outbox(void *context, uint32_t peer_id);
@@ -487,6 +492,12 @@ struct node_peers_status {
 };
 void node_status_of_peers(const struct shard_node *node, struct node_peers_status *memory,
                           Torc__Wire__StatusReply *reply);
+
+/* status_txns.c */
+/* NULL: there is no request, or this node does not lead the group. The result borrows keys from the group, so send it at once. */
+Torc__Wire__Txns *node_status_txns_new(const struct shard_node *node,
+                                       const Torc__Wire__TxnsRequest *request);
+void node_status_txns_free(const struct shard_node *node, Torc__Wire__Txns *txns);
 
 /* status.c */
 void node_handle_status(struct shard_node *node, uint64_t route,

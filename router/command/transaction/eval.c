@@ -3,6 +3,7 @@
  */
 #include "router/command/transaction/transaction_int.h"
 
+#include "router/command/local/pubsub.h"
 #include "router/resp/number.h"
 #include "router/resp/reply.h"
 
@@ -10,10 +11,13 @@ enum {
     /* A script that stops more often, for a slice or for keys, leaves its batch. */
     SLOW_FROM_SLICES = 32,
     FIRST_KEY = 3,
+    RUNS_MAX = 1024, /* Each has an interpreter and a stack. Further scripts wait. */
 };
 
-void router_eval_end(struct router_eval *eval)
+void router_eval_end(struct router_batch *batch)
 {
+    struct router_eval *eval = &batch->eval;
+    router_transactions_of(batch->router)->run_count -= eval->run != NULL;
     router_script_run_free(eval->run);
     router_script_release(eval->script);
     router_buffer_clear(&eval->reply);
@@ -64,10 +68,13 @@ static bool begin(const struct router_execution *execution)
     eval->database = statement->database;
     eval->began_us = router->now_us;
     eval->run = router_script_run_new(
-        eval->script, &(struct router_script_input){.words = statement->args + FIRST_KEY,
-                                                    .key_count = (size_t)key_count,
-                                                    .word_count = statement->arg_count - FIRST_KEY,
-                                                    .protocol = execution->protocol});
+        eval->script, &(struct router_script_input){
+                          .words = statement->args + FIRST_KEY,
+                          .key_count = (size_t)key_count,
+                          .word_count = statement->arg_count - FIRST_KEY,
+                          .protocol = execution->protocol,
+                          .seed = (uint32_t)base_prng_next(&router->command_state->prng)});
+    router_transactions_of(router)->run_count++;
     return true;
 }
 
@@ -116,7 +123,8 @@ static enum router_progress call(struct router_batch *batch)
         router_reply_error(&eval->reply, refusal);
     } else if ((statement.command->flags & ROUTER_FLAG_AFTER_COMMIT) != 0) {
         router_statement_append(&batch->current->deferred, &statement);
-        router_reply_integer(&eval->reply, 0 /*PUBSUB*/);
+        router_reply_integer(&eval->reply,
+                             (int64_t)router_pubsub_receivers(batch->router, statement.args[1]));
     } else if (router_command_is_local(statement.command)) {
         call_local(batch, &statement);
     } else {
@@ -139,7 +147,7 @@ static enum router_progress abandon(struct router_batch *batch, struct base_byte
     router_buffer_append(&batch->current->reply, reply);
     if (batch->eval.killed) /* It must not run again, whatever has become of its keys. */
         batch->read_count = batch->reserved_group = 0;
-    router_eval_end(&batch->eval);
+    router_eval_end(batch);
     return ROUTER_DONE;
 }
 
@@ -162,7 +170,7 @@ static enum router_progress steps_run(const struct router_execution *execution)
     if (eval->step.state != ROUTER_SCRIPT_ENDED)
         return ROUTER_YIELDS;
     router_buffer_append(execution->out, eval->step.reply);
-    router_eval_end(eval);
+    router_eval_end(batch);
     return ROUTER_DONE;
 }
 
@@ -171,9 +179,11 @@ enum router_progress router_eval_run(const struct router_execution *execution)
     struct router_batch *batch = execution->batch;
     struct router *router = batch->router;
     struct router_eval *eval = &batch->eval;
+    if (eval->script == NULL && router_transactions_of(router)->run_count == RUNS_MAX)
+        return ROUTER_YIELDS;
     if (eval->script == NULL && !begin(execution)) {
         router_reply_error_bytes(execution->out, router_buffer_bytes(&router->scratch));
-        router_eval_end(eval);
+        router_eval_end(batch);
         return ROUTER_DONE;
     }
     if (eval->killed)

@@ -117,13 +117,22 @@ static bool excludes(enum txn_lock_mode a, enum txn_lock_mode b)
 enum txn_lock_verdict txn_locks_decide(const struct txn_locks *locks, const struct txn_age *age,
                                        const struct txn_lock_want *wants, size_t count)
 {
+    return txn_locks_decide_knowing(locks, age, wants, count, NULL, NULL);
+}
+
+enum txn_lock_verdict txn_locks_decide_knowing(const struct txn_locks *locks,
+                                               const struct txn_age *age,
+                                               const struct txn_lock_want *wants, size_t count,
+                                               txn_hold_test *is_ending, const void *context)
+{
     enum txn_lock_verdict verdict = TXN_LOCK_FREE;
     for (size_t i = 0; i < count && locks->count > 0; i++) {
         for (const struct txn_lock *at = find_first(locks, wants[i].key); at != NULL;
              at = find_next(at)) {
             if (!excludes(at->mode, wants[i].mode))
                 continue;
-            if (age != NULL && txn_age_compare(&at->hold->age, age) < 0)
+            if (age != NULL && txn_age_compare(&at->hold->age, age) < 0 &&
+                (is_ending == NULL || !is_ending(context, at->hold)))
                 return TXN_LOCK_YIELD;
             verdict = TXN_LOCK_WAIT;
         }

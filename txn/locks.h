@@ -58,6 +58,13 @@ void txn_locks_free(struct txn_locks *locks);
  * group. It holds no locks while it waits, so it never has to give way. */
 enum txn_lock_verdict txn_locks_decide(const struct txn_locks *locks, const struct txn_age *age,
                                        const struct txn_lock_want *wants, size_t count);
+/* The same, but a transaction may also wait for an older one whose end is decided: that one waits for
+ * nobody. */
+typedef bool txn_hold_test(const void *context, const struct txn_hold *hold);
+enum txn_lock_verdict txn_locks_decide_knowing(const struct txn_locks *locks,
+                                               const struct txn_age *age,
+                                               const struct txn_lock_want *wants, size_t count,
+                                               txn_hold_test *is_ending, const void *context);
 /* True if a lock on the key conflicts with `mode`. Cheap while there are no locks. */
 bool txn_locks_conflict(const struct txn_locks *locks, struct base_bytes key,
                         enum txn_lock_mode mode);

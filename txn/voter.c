@@ -336,6 +336,14 @@ static struct txn_voter_action *add_action(struct txn_voter *voter, const struct
     return action;
 }
 
+static bool is_ending(const void *voter, const struct txn_hold *hold)
+{
+    const struct txn_prepared *prepared =
+        (const void *)((const char *)hold - offsetof(struct txn_prepared, hold));
+    const struct item *item = find_item(voter, &prepared->attempt);
+    return item != NULL && item->end != 0;
+}
+
 /* Decides whether a waiting attempt can get its locks. It must also wait for older attempts that
  * wait for the same keys. */
 static enum txn_lock_verdict lock_verdict(struct txn_voter *voter, const struct item *item)
@@ -347,7 +355,8 @@ static enum txn_lock_verdict lock_verdict(struct txn_voter *voter, const struct 
     while (txn_hold_next(&item->claim, &cursor, &voter->wants[count]))
         count++;
     const struct txn_locks *locks = txn_participant_locks(voter->participant);
-    enum txn_lock_verdict verdict = txn_locks_decide(locks, &item->claim.age, voter->wants, count);
+    enum txn_lock_verdict verdict =
+        txn_locks_decide_knowing(locks, &item->claim.age, voter->wants, count, is_ending, voter);
     if (verdict != TXN_LOCK_FREE)
         return verdict;
     verdict = txn_locks_decide(voter->claims, &item->claim.age, voter->wants, count);

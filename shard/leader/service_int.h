@@ -57,6 +57,9 @@ struct shard_service {
     struct shard_waiting blocked; /* Writes that wait for a lock or a moving vnode. */
     bool unlocked;             /* A lock was released or a vnode moved: look at `blocked` again. */
     uint64_t blocked_since_ms; /* Since when the first of `blocked` is the first. */
+    /* Bytes of `waiting` that only finish transactions, and until when they wait for a write. */
+    size_t finishing_size;
+    uint64_t finish_at_ms;
     struct shard_reservations *reservations;
     struct shard_transactions *txns;
     struct shard_moves *moves;
@@ -122,6 +125,8 @@ bool service_queue_write(struct shard_service *service, const struct wire_reques
 bool service_block(struct shard_service *service, struct base_bytes request, uint64_t now_ms);
 /* Lets the reads and writes go on that need not wait any more. */
 void service_unblock(struct shard_service *service, struct shard_turn *turn);
+/* Whether a request or a transaction waits for a lock. */
+bool service_locks_are_awaited(const struct shard_service *service);
 /* See `may_lock` in struct shard_leader_sink. */
 bool service_may_lock(struct shard_service *service, const struct wire_request *part,
                       uint64_t now_ms);

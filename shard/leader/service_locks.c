@@ -67,6 +67,15 @@ void service_unblock(struct shard_service *service, struct shard_turn *turn)
     service->blocked = kept;
 }
 
+bool service_locks_are_awaited(const struct shard_service *service)
+{
+    for (uint32_t i = 0; i < service->reads_count; i++) {
+        if (service->reads[i].locked)
+            return true;
+    }
+    return service->blocked.end > 0 || shard_transactions_met_lock(service->txns);
+}
+
 static bool drains_locks(const struct shard_service *service, uint64_t now_ms)
 {
     uint64_t since_ms = service->blocked.end > 0 ? service->blocked_since_ms : now_ms;

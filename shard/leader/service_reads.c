@@ -183,6 +183,10 @@ static void evaluate_reads(struct shard_service *service, uint32_t slot, struct 
     reads->first -= kept;
     memmove(bytes + reads->first, bytes, kept);
     service->upkeep.tick_wanted |= status == TORC_STALE;
+    if (kept > 0 && service->finish_at_ms != 0) { /* The next turn proposes the delayed END. */
+        service->finish_at_ms = 0;
+        service->unlocked = true;
+    }
     if (status == TORC_STALE || status == TORC_FULL)
         read_again(service, slot);
     else if (status == TORC_DAMAGED)

@@ -9,6 +9,8 @@ enum {
      * to the log and the state, and larger entries do not stay in the processor's cache meanwhile. */
     ENTRY_FULL_BYTES = 256 << 10,
     FULL_ENTRIES_MAX = 32, /* Full entries that may be under way beside the usual ones. */
+    FINISH_DELAY_MS = 10,
+    STUCK_WRITE_MS = 200,
 };
 
 /* ---- Entries ---- */
@@ -109,6 +111,15 @@ static uint32_t entries_max(const struct shard_service *service)
     return service->config.entries_max + (full ? FULL_ENTRIES_MAX : 0);
 }
 
+/* No client waits for the END and FORGET of a transaction. An entry of their own would cost a sync,
+ * and the next write would have to wait for it. So they wait a moment for that write. */
+static bool delays_finishing(const struct shard_service *service, uint64_t now_ms)
+{
+    return service->finishing_size == shard_waiting_bytes(&service->waiting).size &&
+           now_ms < service->finish_at_ms && !service_locks_are_awaited(service) &&
+           !shard_transactions_wants_room(service->txns);
+}
+
 static void propose_waiting(struct shard_service *service, const struct shard_clocks *clocks,
                             struct shard_turn *turn)
 {
@@ -117,8 +128,10 @@ static void propose_waiting(struct shard_service *service, const struct shard_cl
         shard_group_info(service->group, &info);
         /* To seal a vnode, moves wait until everything that is proposed is applied. */
         bool hold = shard_moves_wants_quiet(service->moves) && may_act(service, &info);
-        if (hold || info.inflight >= entries_max(service))
+        if (hold || info.inflight >= entries_max(service) ||
+            delays_finishing(service, turn->now_ms))
             return;
+        service->finishing_size = service->finish_at_ms = 0;
         enum torc_status status =
             propose_entry(service, service_next_stamp(service, clocks, turn->now_ms), turn);
         if (status == TORC_FULL)
@@ -143,7 +156,17 @@ struct lead_turn { /* Context of the functions of struct shard_leader_sink. */
 static bool sink_propose(void *context, struct base_bytes request)
 {
     struct lead_turn *at = context;
-    return shard_waiting_add(&at->service->waiting, request);
+    struct shard_service *service = at->service;
+    uint8_t type = request.data[WIRE_REQUEST_HEADER_SIZE];
+    bool finishes = type == WIRE_OP_TXN_END || type == WIRE_OP_TXN_FORGET;
+    if (service->waiting.end == 0) {
+        service->finishing_size = 0;
+        service->finish_at_ms = finishes ? at->turn->now_ms + FINISH_DELAY_MS : 0;
+    }
+    if (!shard_waiting_add(&service->waiting, request))
+        return false;
+    service->finishing_size += finishes ? request.size : 0;
+    return true;
 }
 
 static uint64_t sink_propose_entry(void *context, struct base_bytes request)
@@ -206,6 +229,11 @@ static void lead_moves(struct shard_service *service, const struct shard_turn *t
 {
     if (!moves_are_due(service, turn->now_ms))
         return;
+    /* If no write ends, moves would think that the clients have gone, and go at full speed. */
+    if (service->timed_slot != 0 && turn->now_ms - service->timed_from_ms >= STUCK_WRITE_MS) {
+        shard_moves_wrote(service->moves, turn->now_ms - service->timed_from_ms);
+        service->timed_from_ms = turn->now_ms;
+    }
     const struct shard_moves_turn moves_turn = {.now_ms = turn->now_ms,
                                                 .quiet = is_quiet(service),
                                                 .disk_full = service->shortage.node != 0,
@@ -278,7 +306,7 @@ bool shard_service_has_work(const struct shard_service *service)
     bool reads = service->reads_again > 0 && !shard_upkeep_is_waiting(&service->upkeep);
     bool begins = service->leadership.stage == SHARD_ADMITS;
     bool txns = shard_transactions_wake_at(service->txns) == 0;
-    bool unblocks = service->unlocked && service->blocked.end > 0;
+    bool unblocks = service->unlocked && service_locks_are_awaited(service);
     bool moves = moves_are_due(service, 0 /* ms */);
     return shard_service_leads(service) && (reads || begins || txns || unblocks || moves) &&
            may_act(service, &info);
@@ -294,6 +322,8 @@ uint64_t shard_service_wake_at(const struct shard_service *service,
     uint64_t wake_at = UINT64_MAX;
     if (shard_service_leads(service) && service->pool_full)
         wake_at = now_ms + SERVICE_POOL_RETRY_MS;
+    if (service->finish_at_ms > now_ms && service->finish_at_ms < wake_at)
+        wake_at = service->finish_at_ms;
     /* While the parts may not act, their timers would wake the leader again and again for nothing.
      * The event that lets them act causes a turn anyway. */
     if (!shard_service_leads(service) || !may_act(service, &info))

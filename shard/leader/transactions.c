@@ -44,7 +44,8 @@ struct shard_transactions {
     uint8_t *scratch;
     size_t scratch_capacity;
     uint64_t wake_at_ms;
-    bool wants_room;   /* The log had no room for a request in the last turn. */
+    bool wants_room; /* The log had no room for a request in the last turn. */
+    bool met_lock;
     bool refuses_data; /* The disk of a replica is nearly full. */
 };
 
@@ -753,6 +754,8 @@ void shard_transactions_turn(struct shard_transactions *txns, uint64_t now_ms,
     struct txn_ready ready;
     struct txn_voter_ready votes;
     size_t acted = 1;
+    const struct txn_voter_counters *counters = txn_voter_counters(txns->voter);
+    uint64_t met = counters->waited + counters->gave_way;
     txns->wants_room = false;
     for (int round = 0; round < TXNS_ROUNDS_MAX && acted > 0; round++) {
         txn_coordinator_turn(txns->coordinator, now_ms, &ready);
@@ -764,6 +767,7 @@ void shard_transactions_turn(struct shard_transactions *txns, uint64_t now_ms,
         propose_refusals(txns, sink);
         acted = ready.action_count + votes.action_count;
     }
+    txns->met_lock = counters->waited + counters->gave_way > met;
     txns->wake_at_ms = ready.wake_at_ms < votes.wake_at_ms ? ready.wake_at_ms : votes.wake_at_ms;
 }
 
@@ -780,6 +784,11 @@ const struct txn_coordinator *shard_transactions_coordinator(const struct shard_
 const struct txn_voter *shard_transactions_voter(const struct shard_transactions *txns)
 {
     return txns->voter;
+}
+
+bool shard_transactions_met_lock(const struct shard_transactions *txns)
+{
+    return txns->met_lock;
 }
 
 void shard_transactions_check(const struct shard_transactions *txns)

@@ -92,6 +92,8 @@ uint64_t shard_transactions_wake_at(const struct shard_transactions *txns);
 const struct txn_coordinator *shard_transactions_coordinator(const struct shard_transactions *txns);
 const struct txn_voter *shard_transactions_voter(const struct shard_transactions *txns);
 
+/* Whether an attempt waited for a lock, or gave way, in the last turn. */
+bool shard_transactions_met_lock(const struct shard_transactions *txns);
 /* Aborts if an invariant is broken. Linear cost. */
 void shard_transactions_check(const struct shard_transactions *txns);
 

@@ -172,6 +172,7 @@ LIBTORC_EXAMPLES = [
         "transaction",
         "poll",
         "scan",
+        "bank",
     ]
 ]
 

@@ -26,6 +26,7 @@ static const struct {
     {"transaction", "moved 30: {bank}alice has 70, {bank}bob has 35\n"},
     {"poll", "visits: 1000, failed: 0\n"},
     {"scan", "4 keys, 4 counted\n"},
+    {"bank", "70 to savings: moved\n70 to rent: not covered\n"},
 };
 
 static void example_run(const struct seeds *seeds, const char *path, const char *says)

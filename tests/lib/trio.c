@@ -80,7 +80,7 @@ struct trio {
     Torc__Wire__Welcome *welcome;
     enum wire_type lost;
     uint64_t sent[UINT8_MAX + 1], sent_to_a_life[UINT8_MAX + 1];
-    uint64_t loads;
+    uint64_t loads, syncs;
     size_t largest;
     struct shard_node_config config;
     struct wire_arena *arena;
@@ -117,6 +117,7 @@ static void disk_write(struct trio *trio, struct trio_host *host, struct shard_l
         kept->record.payload.data = kept->payload;
     }
     host->batch++;
+    trio->syncs++;
 }
 
 static void disk_store(struct trio *trio, struct trio_host *host, struct shard_log_batch *log)
@@ -830,6 +831,11 @@ size_t trio_largest(const struct trio *trio)
 size_t trio_memory(const struct trio *trio)
 {
     return trio->counting.bytes;
+}
+
+uint64_t trio_syncs(const struct trio *trio)
+{
+    return trio->syncs;
 }
 
 uint64_t trio_loads(const struct trio *trio)

@@ -98,6 +98,8 @@ void trio_resume(struct trio *trio, uint32_t id);
 void trio_reset(struct trio *trio, uint32_t id);
 /* Returns the error with which a node ended by itself, or NULL. */
 const char *trio_fatal(struct trio *trio, uint32_t id);
+/* Returns how many log batches all nodes have stored. Each costs one sync. */
+uint64_t trio_syncs(const struct trio *trio);
 /* Returns how often a node read entries back from its disk. */
 uint64_t trio_loads(const struct trio *trio);
 

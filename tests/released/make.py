@@ -141,6 +141,15 @@ def write_keys(port):
     return writer
 
 
+def swap_databases(port: int) -> dict[str, str]:
+    """Leaves database 0 empty and stored under another number. Returns what the key `which` has in the others."""
+    client = Client(port)
+    for database in (b"0", b"3"):
+        client.run([[b"SELECT", database], [b"SET", b"which", database]])
+    assert client.run([[b"SWAPDB", b"0", b"9"]]) == [b"OK"]
+    return {"3": "3", "9": "0"}
+
+
 def weights(shards):
     return [word for shard, weight in shards.items() for word in ("--weight", f"{shard}={weight}")]
 
@@ -194,6 +203,7 @@ def pack(path, directory, manifest):
 def make(commit, port, directory):
     cluster = Cluster(directory, port)
     cluster.admin("upgrade", "--yes")
+    databases = swap_databases(port)
     writers = [write_keys(port)]
     replace_replicas(cluster)
     added = add_shards(cluster)  # Before the load, because vnodes move slowly beside clients.
@@ -218,6 +228,7 @@ def make(commit, port, directory):
         "rows": [[base64.b64encode(key).decode(), *rows[key]] for key in sorted(rows)],
         "counters": {key: value for writer in writers for key, value in writer.counters.items()},
         "together": {key: value for writer in writers for key, value in writer.together.items()},
+        "databases": databases,
         "removed": [removed, closing, ready],
     }
 

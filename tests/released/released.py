@@ -84,6 +84,10 @@ def check(archive):
     for key, found in zip(keys, client.ask(b"EXISTS", keys)):
         expect("the deleted key", key, found, 0)
 
+    for database, value in wanted.get("databases", {}).items():
+        found = client.run([[b"SELECT", database.encode()], [b"GET", b"which"], [b"DBSIZE"]])
+        expect("the database", database, found, [b"OK", value.encode(), 1])
+
     for flaw in flaws[:20]:
         print(flaw)
     if flaws:

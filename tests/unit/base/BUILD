@@ -58,3 +58,8 @@ torc_unit_test(
         "//tests/lib:scratch",
     ],
 )
+
+torc_unit_test(
+    name = "key_test",
+    deps = ["//ring"],
+)

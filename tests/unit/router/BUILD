@@ -249,3 +249,13 @@ torc_purity_test(
     name = "router_purity_test",
     core = "//router",
 )
+
+torc_unit_test(
+    name = "command/transaction/statements_test",
+    deps = ["//router/command"],
+)
+
+torc_unit_test(
+    name = "command/transaction/workspace_test",
+    deps = ["//router/command"],
+)

@@ -310,3 +310,13 @@ torc_unit_test(
         "machine/walk_test",
     ]
 ]
+
+torc_unit_test(
+    name = "machine/database_table_test",
+    deps = ["//shard/machine"],
+)
+
+torc_unit_test(
+    name = "leader/reservations_test",
+    deps = ["//shard/leader"],
+)

@@ -211,3 +211,47 @@ Test(node_txn, a_request_waits_for_a_lock)
     expect(trio, 200, keys.names[1], "1");
     trio_free(trio);
 }
+
+struct cost {
+    uint64_t entries, syncs, messages; /* Messages between the leaders of groups. */
+};
+
+static struct cost spent(struct trio *trio)
+{
+    struct cost cost = {.syncs = trio_syncs(trio),
+                        .messages = trio_sent(trio, WIRE_TYPE_TRANSACTION)};
+    const Torc__Wire__StatusReply *status = trio_status(trio, 1);
+    for (size_t i = 0; i < status->n_replicas; i++)
+        cost.entries += status->replicas[i]->group != 0 ? status->replicas[i]->chosen : 0;
+    return cost;
+}
+
+/* One client sends `count` transactions on new keys of groups 1 and `second`, one after the other. */
+static void expect_cost(uint32_t second, unsigned count, struct cost most)
+{
+    struct trio *trio = serving();
+    cr_assert_neq(trio_leader(trio, 1), trio_leader(trio, 2));
+    struct cost before = spent(trio);
+    for (unsigned i = 0; i < count; i++) {
+        struct keys keys = keys_of(trio, (char[]){(char)('a' + i), '\0'});
+        struct wire_op ops[] = {add(keys.names[0], 1), add(keys.names[second - 1], 1)};
+        ask_until_done(trio, 1 + i, ops, 2, keys.names[0]);
+    }
+    trio_run(trio, 300);
+    struct cost after = spent(trio);
+    cr_assert(after.entries - before.entries == most.entries &&
+                  after.messages - before.messages == most.messages &&
+                  after.syncs - before.syncs <= most.syncs,
+              "%u entries, %u syncs, %u messages", (unsigned)(after.entries - before.entries),
+              (unsigned)(after.syncs - before.syncs), (unsigned)(after.messages - before.messages));
+    trio_free(trio);
+}
+
+/* These are the figures of docs/transactions.md. */
+Test(node_txn, costs)
+{
+    expect_cost(1, 1, (struct cost){.entries = 1, .syncs = 3, .messages = 0});
+    expect_cost(2, 1, (struct cost){.entries = 5, .syncs = 15, .messages = 4});
+    expect_cost(2, 20,
+                (struct cost){.entries = 3 * 20 + 2, .syncs = 9 * 20 + 6, .messages = 4 * 20});
+}

@@ -1,0 +1,17 @@
+load("//tests/cluster:defs.bzl", "torc_cluster_test")
+
+[
+    torc_cluster_test(
+        name = name,
+        size = size,
+        srcs = ["main.c"],
+        args = ["$(location %s)" % script] + args,
+        data = glob(["*.py"]),
+        tags = tags,
+    )
+    for name, script, args, size, tags in [
+        ("commands_test", "commands.py", [], "medium", []),
+        ("bank_test", "bank.py", ["8"], "medium", []),
+        ("bank_long_test", "bank.py", ["100"], "large", ["long"]),
+    ]
+]

@@ -1,0 +1,133 @@
+"""What transactions, scripts and databases do where torc is not like one Redis: limits, hot keys, moves, backups."""
+
+import tempfile
+import time
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+
+import redis
+from running import admin, connect, repeating, wait_until
+
+COUNT = "local n = (redis.call('GET', ARGV[1]) or 0) + 1 redis.call('SET', ARGV[1], n) return n"
+MARK = b"\xfftorc\x9e\x1c\xd3\x87\xf6\x05\xb2"
+
+
+class Commands(unittest.TestCase):
+    def setUp(self):
+        self.client = connect()
+        self.client.flushall()
+
+    def counter(self, name):
+        return self.client.info("torc")[name]
+
+    def test_a_pipeline_keeps_its_order_and_shares_commits(self):
+        pipe, expected, before = self.client.pipeline(transaction=False), [], self.counter("transaction_batches")
+        for i in range(1, 301):
+            pipe.eval(COUNT, 0, "n")
+            expected.append(i)
+        self.assertEqual(pipe.execute(), expected)
+        self.assertLess(self.counter("transaction_batches") - before, 50)
+        for i in range(30):
+            pipe.set("a", i).mget("a", "b").mset({"a": "x", "b": i}).rename("a", "c").get("c").delete("b", "c")
+        self.assertEqual(pipe.execute(), [x for i in range(30) for x in (True, [b"%d" % i, None], True, True, b"x", 2)])
+
+    def test_scripts_get_on_beside_plain_writes_of_their_key(self):
+        added, before = [], self.counter("transaction_reservations")
+        with repeating(*[lambda client: added.append(client.incr("n"))] * 8):
+            added += [self.client.eval(COUNT, 0, "n") for _ in range(40)]
+        self.assertEqual(sorted(added), list(range(1, len(added) + 1)))
+        self.assertGreater(self.counter("transaction_reservations"), before)
+
+    def test_reads_and_flushes_get_on_beside_transactions(self):
+        keys = [f"k{i}" for i in range(12)]
+        with repeating(*[lambda client: client.mset(dict.fromkeys(keys, time.monotonic_ns()))] * 6):
+            for _ in range(20):
+                self.assertEqual(len(set(self.client.mget(keys))), 1)
+                self.assertIn(self.client.get("k0") and self.client.dbsize(), (None, 12))
+            self.client.flushall()
+
+    def test_an_endless_script_harms_nobody_and_does_nothing(self):
+        def kill():
+            try:
+                return self.client.script_kill()
+            except redis.ResponseError:
+                return False
+
+        endless = "redis.call('SET', KEYS[1], 'x') while true do pcall(function() while true do end end) end"
+        with ThreadPoolExecutor() as pool:
+            running = pool.submit(connect().eval, endless, 1, "n")
+            self.assertEqual([self.client.eval(COUNT, 1, "n", "n") for _ in range(50)], list(range(1, 51)))
+            self.assertFalse(running.done())
+            wait_until(kill, "the script is killed")
+            self.assertRaisesRegex(redis.ResponseError, "killed by user", running.result)
+        self.client.config_set("busy-reply-threshold", 100)
+        self.assertRaisesRegex(redis.ResponseError, "busy-reply-threshold", self.client.eval, endless, 1, "n")
+        self.client.config_set("busy-reply-threshold", 5000)
+        self.assertEqual(self.client.get("n"), b"50")
+
+    def test_a_transaction_past_a_limit_does_nothing_and_spares_its_batch(self):
+        pipe = self.client.pipeline(transaction=False)
+        for body in ("for i = 1, 40000 do redis.call('SET', i, i) end",
+                     "for i = 1, 3 do redis.call('SETRANGE', i, 4000000, 'x') end",
+                     "redis.call('SET', 1, 1) local s = 'x' while true do s = s .. s end"):
+            pipe.eval(COUNT, 0, "n").eval(body, 0)
+        replies = pipe.execute(raise_on_error=False)
+        self.assertEqual(replies[::2], [1, 2, 3])
+        for reply, text in zip(replies[1::2], ("too large", "too large", "memory")):
+            self.assertIn(text, str(reply))
+        self.assertEqual(self.client.keys(), [b"n"])
+
+    def test_large_transactions(self):
+        pipe, keys = self.client.pipeline(), range(30000)
+        for i in keys:
+            pipe.set(i, i)
+        self.assertTrue(all(pipe.execute()))
+        self.assertEqual(list(map(int, self.client.mget(keys))), list(keys))
+        self.assertEqual(self.client.delete(*keys), len(keys))
+        large = {f"{{tag}}{i}": bytes([i]) * (4 << 20) for i in range(3)}
+        self.client.mset(large)
+        self.assertTrue(self.client.mget(large) == list(large.values()))
+
+    def test_commands_over_all_keys_see_the_writes_of_their_transaction(self):
+        self.client.mset({"a": 1, "b": 2})
+        pipe = self.client.pipeline().delete("a").set("b", 3).set("c", 4).keys().dbsize().flushdb().set("d", 5)
+        replies = pipe.scan(0).randomkey().execute()
+        self.assertEqual((sorted(replies[3]), replies[4], replies[8]), ([b"b", b"c"], 2, b"d"))
+        self.assertEqual(self.client.keys(), [b"d"])
+
+    def test_no_name_reaches_another_database(self):
+        names = [b"a", b"", MARK, MARK + b"k\x01a", MARK + b"t\0\0\0", MARK.ljust(4096, b"x")]
+        for db in (0, 1):
+            connect(db).mset({name: b"%d" % db + name for name in names})
+        self.client.swapdb(0, 1)
+        for db in (0, 1):
+            self.assertEqual(sorted(connect(db).keys()), sorted(names))
+            self.assertEqual(connect(db).mget(names), [b"%d" % (1 - db) + name for name in names])
+
+    def test_swapped_databases_survive_moves_and_backups(self):
+        keys = [f"k{i}" for i in range(100)]
+
+        def expect():
+            for db, value in ((0, b"2"), (2, b"7"), (7, b"0")):
+                self.assertEqual(connect(db).mget(keys), [value] * 100)
+            self.assertEqual({name: one["keys"] for name, one in self.client.info("keyspace").items()},
+                             {"db0": 100, "db2": 100, "db7": 100})
+
+        for db in (0, 2, 7):
+            connect(db).mset(dict.fromkeys(keys, db))
+        with repeating(lambda client: self.assertEqual(len(set(client.mget(keys))), 1)):
+            for pair in ((0, 2),) * 5 + ((2, 7),):
+                self.client.swapdb(*pair)
+        admin("shard", "add", "--yes")
+        admin("rebalance", "--yes", "--throttle", "off")
+        self.assertIn("300 keys", admin("verify").stdout)
+        with tempfile.TemporaryDirectory() as folder:
+            self.assertIn("300 keys", admin("backup", f"{folder}/backup").stdout)
+            self.assertEqual(connect(7).mget(keys), [b"0"] * 100)
+            self.client.flushall()
+            self.client.swapdb(0, 7)
+            admin("restore", f"{folder}/backup", "--yes")
+        expect()
+
+
+unittest.main(verbosity=2)

@@ -1,0 +1,30 @@
+/* Starts a cluster, and runs a Python script that finds it through the environment (running.py). */
+#include <spawn.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "tests/cluster/lib/cluster.h"
+
+int main(int argc, char **argv)
+{
+    static struct cluster cluster;
+    static char python[] = "/usr/bin/python3";
+    char port[8];
+    pid_t pid;
+    int status;
+    CLUSTER_CHECK(argc >= 2);
+    cluster_start(&cluster, &(struct cluster_options){.segment_size = "20971520"});
+    snprintf(port, sizeof(port), "%u", cluster.port);
+    setenv("CLUSTER_PORT", port, 1);
+    setenv("CLUSTER_DIR", cluster.dir, 1);
+    setenv("CLUSTER_ADMIN", cluster_admin_binary(), 1);
+    setenv("PYTHONDONTWRITEBYTECODE", "1", 1);
+    argv[0] = python;
+    CLUSTER_CHECK(posix_spawn(&pid, python, NULL, NULL, argv, environ) == 0);
+    CLUSTER_CHECK(waitpid(pid, &status, 0) == pid && status == 0);
+    cluster_wait_converged(&cluster, 30000);
+    cluster_stop(&cluster);
+    return 0;
+}

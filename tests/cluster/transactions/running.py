@@ -1,0 +1,54 @@
+"""The cluster that main.c has started."""
+
+import contextlib
+import json
+import os
+import subprocess
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+import redis
+
+PORT, DIR = int(os.environ["CLUSTER_PORT"]), os.environ["CLUSTER_DIR"]
+
+
+def connect(db=0):
+    return redis.Redis(host="127.0.0.1", port=PORT, db=db, socket_timeout=30)
+
+
+def admin(*words, check=True):
+    done = subprocess.run([os.environ["CLUSTER_ADMIN"], *words, "--dir", DIR], capture_output=True, text=True)
+    assert done.returncode == 0 or not check, done
+    return done
+
+
+def admin_json(*words):
+    return json.loads(admin(*words, "--json").stdout)
+
+
+def wait_until(condition, what, seconds=30):
+    deadline = time.monotonic() + seconds
+    while not condition():
+        assert time.monotonic() < deadline, f"not within {seconds} s: {what}"
+        time.sleep(0.01)
+
+
+@contextlib.contextmanager
+def repeating(*functions):
+    """Each function runs again and again in a thread, with a client of its own."""
+    over = threading.Event()
+
+    def repeat(function):
+        client = connect()
+        while not over.is_set():
+            function(client)
+
+    with ThreadPoolExecutor(len(functions)) as pool:
+        threads = [pool.submit(repeat, function) for function in functions]
+        try:
+            yield
+        finally:
+            over.set()
+            for thread in threads:
+                thread.result()

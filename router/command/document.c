@@ -18,15 +18,13 @@ static const char introduction[] =
     "## All commands\n"
     "\n"
     "* **One key.** Every command on one key is linearizable.\n"
-    "* **Several keys.** MGET, MSET, DEL, UNLINK and EXISTS take effect key by key. Each key is\n"
-    "  linearizable, and the command is **not atomic yet**. SCAN, KEYS, DBSIZE and FLUSHALL go on\n"
-    "  step by step. MSETNX is atomic.\n"
+    "* **Several keys.** Commands that name several keys, EXEC and scripts are atomic over all\n"
+    "  shards ([transactions.md](transactions.md)). SCAN, KEYS, DBSIZE and FLUSHALL go on step\n"
+    "  by step.\n"
     "* **Order.** A client may send many commands before it reads a reply (a pipeline). Those on\n"
     "  a common key take effect in their order, and others run side by side. The replies come in\n"
-    "  the order of the commands. Commands over all keys (SCAN, DBSIZE and so on), MSETNX,\n"
-    "  BITFIELD, BITOP and LCS wait until all earlier commands have ended, and later ones wait "
-    "for\n"
-    "  them.\n"
+    "  the order of the commands. Commands over all keys (SCAN, DBSIZE and so on), EXEC and\n"
+    "  scripts take effect after all earlier commands, and before all later ones.\n"
     "* **Errors at the deadline** (`request_timeout_ms`). `-TIMEOUT nothing was done: ...`: the\n"
     "  write was not done, and will not be. `-UNKNOWN outcome unknown: ...`: nobody knows whether\n"
     "  the write was done. It may also be done a little later. Read the key, then decide.\n"
@@ -39,8 +37,8 @@ static const char introduction[] =
     "command\n"
     "  128 MiB and an inline command 64 KiB. Past that the client gets an error, and its\n"
     "  connection is closed.\n"
-    "* **Missing commands.** RENAME, RENAMENX, COPY and MOVE, which are transactions over several\n"
-    "  keys, are not there yet. Like any unknown command they answer `ERR unknown command`.\n";
+    "* **Missing commands.** Those of other data types than strings, and FCALL, are not there\n"
+    "  yet. Like any unknown command they answer `ERR unknown command`.\n";
 
 /* "client|id" as "CLIENT ID" */
 static void document_name(const char *name, struct router_buffer *out)

@@ -457,7 +457,7 @@ static void split_read(struct router_courier *courier, struct router_request *re
         .ops = whole_ops(request).ops,
         .op_count = request->op_count,
         /* Stale replicas of different groups have no common instant. */
-        .flags = request->stale ? 0 : request->bytes.data[1],
+        .flags = request->stale ? WIRE_REQUEST_QUORUM : request->bytes.data[1],
         .deadline_us = request->deadline_us,
         .call = request->recipients[0].call,
         .part = request->recipients[0].part,

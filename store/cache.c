@@ -264,6 +264,12 @@ static struct store_iterator *cache_iterate(struct store_kv *kv,
     return store_kv_iterate(cache_of(kv)->below, snapshot, first, end);
 }
 
+/* A load writes only keys without a row, and the cache does not remember that a key has none. */
+static struct store_load *cache_load(struct store_kv *kv)
+{
+    return store_kv_load(cache_of(kv)->below);
+}
+
 static void cache_flush(struct store_kv *kv)
 {
     store_kv_flush(cache_of(kv)->below);
@@ -290,6 +296,7 @@ static const struct store_kv_table cache_table = {
     .snapshot = cache_snapshot,
     .snapshot_release = cache_snapshot_release,
     .iterate = cache_iterate,
+    .load = cache_load,
     .flush = cache_flush,
     .unflushed_size = cache_unflushed_size,
     .close = cache_close,

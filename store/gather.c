@@ -286,6 +286,13 @@ static enum torc_status gather_write(struct store_kv *kv, const struct store_bat
     return TORC_OK;
 }
 
+/* Collected writes go first: they may delete keys that the load writes again. */
+static struct store_load *gather_load(struct store_kv *kv)
+{
+    struct gather *gather = gather_of(kv);
+    return write_below(gather) == TORC_OK ? store_kv_load(gather->below) : NULL;
+}
+
 static void gather_flush(struct store_kv *kv)
 {
     gather_of(kv)->flush_wanted = true;
@@ -318,6 +325,7 @@ static const struct store_kv_table gather_table = {
     .iterate = gather_iterate,
     .iterator_next = gather_iterator_next,
     .iterator_free = gather_iterator_free,
+    .load = gather_load,
     .flush = gather_flush,
     .unflushed_size = gather_unflushed_size,
     .close = gather_close,

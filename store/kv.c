@@ -81,3 +81,40 @@ void store_kv_close(struct store_kv *kv)
     if (kv != NULL)
         kv->table->close(kv);
 }
+
+bool store_rows_next(struct base_bytes *rows, struct base_bytes *ret_key,
+                     struct base_bytes *ret_value)
+{
+    if (rows->size < STORE_ROW_HEAD_SIZE)
+        return false;
+    uint64_t key_size = base_get_le32(rows->data), value_size = base_get_le32(rows->data + 4);
+    uint64_t size = STORE_ROW_HEAD_SIZE + key_size + value_size;
+    if (size > rows->size)
+        return false;
+    *ret_key = base_bytes_of(rows->data + STORE_ROW_HEAD_SIZE, key_size);
+    *ret_value = base_bytes_of(ret_key->data + key_size, value_size);
+    *rows = base_bytes_of(rows->data + size, rows->size - size);
+    return true;
+}
+
+struct store_load *store_kv_load(struct store_kv *kv)
+{
+    return kv->table->load(kv);
+}
+
+enum torc_status store_load_add(struct store_load *load, struct base_bytes rows)
+{
+    TORC_ASSERT(rows.size > STORE_ROW_HEAD_SIZE);
+    return load->table->load_add(load, rows);
+}
+
+enum torc_status store_load_finish(struct store_load *load)
+{
+    return load->table->load_finish(load);
+}
+
+void store_load_free(struct store_load *load)
+{
+    if (load != NULL)
+        load->table->load_free(load);
+}

@@ -28,6 +28,7 @@ struct store_kv;       /* Opaque. Its first member is the table of store/kv_int.
 struct store_snapshot; /* A consistent view that later writes do not change. */
 struct store_iterator;
 struct store_batch;
+struct store_load;
 
 /* ---- Batches ---- */
 
@@ -101,5 +102,33 @@ enum torc_status store_kv_get_flushed(struct store_kv *kv, struct base_bytes key
 size_t store_kv_unflushed_size(struct store_kv *kv);
 /* May lose writes that were not flushed, as a crash would. NULL is a no-op. */
 void store_kv_close(struct store_kv *kv);
+
+/* ---- Loads ---- */
+
+/*
+ * A load fills an empty range of keys with ascending rows, at a fraction of the cost of batches.
+ * Until the load is freed, no batch may write a key between its first row and its last.
+ *
+ * The rows appear in order, at any time until store_load_finish returns TORC_OK. If a crash leaves
+ * any of them, it leaves all batches from before the load began. If it leaves a batch from after the
+ * finish, it leaves all of them. Each load costs a flush, so it pays only for megabytes.
+ */
+
+/* A packed row is: u32 size of the key, u32 size of the value, key, value. */
+enum { STORE_ROW_HEAD_SIZE = 8 };
+/* Takes the first packed row off *rows. False: *rows is empty, or its first row is cut short. */
+bool store_rows_next(struct base_bytes *rows, struct base_bytes *ret_key,
+                     struct base_bytes *ret_value);
+
+/* Begins a load. NULL: the store takes no writes now. Free the load before the store is closed. */
+struct store_load *store_kv_load(struct store_kv *kv);
+/* Copies one or more packed rows. TORC_BUSY, TORC_FULL: it took none; try again later. TORC_IO: the
+ * disk had no space for rows that were taken before, and the load can only be freed. */
+enum torc_status store_load_add(struct store_load *load, struct base_bytes rows) TORC_MUST_CHECK;
+/* Call it until it returns TORC_OK: then reads see all rows. Other statuses as above. More rows
+ * may still be added, and need another finish. */
+enum torc_status store_load_finish(struct store_load *load) TORC_MUST_CHECK;
+/* Rows that have not appeared by now never will. NULL is a no-op. */
+void store_load_free(struct store_load *load);
 
 #endif /* TORC_STORE_KV_H */

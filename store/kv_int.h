@@ -22,17 +22,25 @@ struct store_kv_table {
     enum torc_status (*iterator_next)(struct store_iterator *iterator, struct base_bytes *ret_key,
                                       struct base_bytes *ret_value);
     void (*iterator_free)(struct store_iterator *iterator);
+    struct store_load *(*load)(struct store_kv *kv);
+    enum torc_status (*load_add)(struct store_load *load, struct base_bytes rows);
+    enum torc_status (*load_finish)(struct store_load *load);
+    void (*load_free)(struct store_load *load);
     void (*flush)(struct store_kv *kv);
     size_t (*unflushed_size)(struct store_kv *kv);
     void (*close)(struct store_kv *kv);
 };
 
-/* The first member of every implementation's store and iterator. */
+/* The first member of every implementation's store, iterator and load. */
 struct store_kv {
     const struct store_kv_table *table;
 };
 
 struct store_iterator {
+    const struct store_kv_table *table;
+};
+
+struct store_load {
     const struct store_kv_table *table;
 };
 

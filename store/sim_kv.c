@@ -6,7 +6,7 @@
 #include "base/prng.h"
 #include "store/kv_int.h"
 
-enum { HEIGHT_MAX = 16, PPM = 1000000 };
+enum { HEIGHT_MAX = 16, PPM = 1000000, LOAD_FILE_SIZE = 1024 };
 
 /* A value that a batch wrote to a key. It outlives its place in the key's chain while callers hold
  * it. */
@@ -46,7 +46,7 @@ struct sim_kv {
     /* Batch numbers, flushed <= asked <= written, and the bytes written up to each of them. */
     uint64_t flushed, asked, written;
     uint64_t flushed_bytes, asked_bytes, written_bytes;
-    size_t values_out, iterators_out;
+    size_t values_out, iterators_out, loads_out;
     bool is_corrupt;
     /* corrupt_bounds has the first key and the end key of the corrupt range, one after the
      * other. */
@@ -451,6 +451,7 @@ static void assert_unused(const struct sim_kv *kv)
 {
     TORC_ASSERT(kv->values_out == 0);
     TORC_ASSERT(kv->iterators_out == 0);
+    TORC_ASSERT(kv->loads_out == 0);
     TORC_ASSERT(kv->oldest == NULL);
 }
 
@@ -477,6 +478,54 @@ void store_sim_kv_crash(struct store_kv *store, uint64_t keep_batches)
     }
 }
 
+/* ---- Loads ---- */
+
+struct sim_load {
+    struct store_load load; /* First. */
+    struct sim_kv *kv;
+    struct store_batch *file; /* Rows that were taken, and that reads do not see yet. */
+    bool failed;
+};
+
+static struct store_load *sim_load(struct store_kv *store)
+{
+    struct sim_kv *kv = sim_of(store);
+    struct sim_load *load = base_alloc(kv->allocator, sizeof(*load));
+    *load = (struct sim_load){
+        .load.table = store->table, .kv = kv, .file = store_batch_new(kv->allocator)};
+    kv->loads_out++;
+    return &load->load;
+}
+
+static enum torc_status sim_load_finish(struct store_load *handle)
+{
+    struct sim_load *load = (struct sim_load *)handle;
+    enum torc_status status = load->failed ? TORC_FULL : sim_write(&load->kv->kv, load->file);
+    if (status == TORC_OK)
+        store_batch_clear(load->file);
+    load->failed = status == TORC_FULL;
+    return load->failed ? TORC_IO : status;
+}
+
+static enum torc_status sim_load_add(struct store_load *handle, struct base_bytes rows)
+{
+    struct sim_load *load = (struct sim_load *)handle;
+    struct base_bytes key, value;
+    enum torc_status status =
+        store_batch_size(load->file) < LOAD_FILE_SIZE ? TORC_OK : sim_load_finish(handle);
+    while (status == TORC_OK && store_rows_next(&rows, &key, &value))
+        store_batch_put(load->file, key, value);
+    return status;
+}
+
+static void sim_load_free(struct store_load *handle)
+{
+    struct sim_load *load = (struct sim_load *)handle;
+    load->kv->loads_out--;
+    store_batch_free(load->file);
+    base_free(load->kv->allocator, load, sizeof(*load));
+}
+
 /* ---- Lifecycle ---- */
 
 static void sim_close(struct store_kv *store)
@@ -497,6 +546,10 @@ static const struct store_kv_table sim_table = {.get = sim_get,
                                                 .iterate = sim_iterate,
                                                 .iterator_next = sim_iterator_next,
                                                 .iterator_free = sim_iterator_free,
+                                                .load = sim_load,
+                                                .load_add = sim_load_add,
+                                                .load_finish = sim_load_finish,
+                                                .load_free = sim_load_free,
                                                 .flush = sim_flush,
                                                 .unflushed_size = sim_unflushed_size,
                                                 .close = sim_close};

@@ -19,7 +19,7 @@ struct store_sim_kv_faults {
     /* Probability that a step of an iterator ends the iteration with TORC_DAMAGED. */
     uint32_t iterator_end_ppm;
     uint32_t write_busy_ppm; /* Probability that a write returns TORC_BUSY. */
-    bool write_full;         /* Every write returns TORC_FULL. */
+    bool write_full;         /* Every write returns TORC_FULL, and loads fail. */
     bool flush_waits;        /* A flush ends only when store_sim_kv_flush_end is called. */
 };
 

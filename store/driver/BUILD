@@ -93,6 +93,19 @@ cc_library(
     ],
 )
 
+# Writes sorted rows into files that RocksDB ingests.
+cc_library(
+    name = "loader",
+    srcs = ["loader.c"],
+    hdrs = ["loader.h"],
+    deps = [
+        ":pthread",
+        "//base",
+        "//base:rocksdb",
+        "//store:kv",
+    ],
+)
+
 # The store_kv of a node, on RocksDB.
 cc_library(
     name = "rocks",
@@ -101,6 +114,7 @@ cc_library(
     visibility = [":users"],
     deps = [
         ":compactor",
+        ":loader",
         "//base",
         "//base:log",
         "//base:rocksdb",

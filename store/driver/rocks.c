@@ -11,6 +11,7 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "store/driver/compactor.h"
+#include "store/driver/loader.h"
 #include "store/kv_int.h"
 
 enum {
@@ -28,6 +29,7 @@ enum {
      * writes at 36. */
     LEVEL0_SLOWDOWN_FILES = STORE_BULK_FILES_MAX + 12,
     LEVEL0_FLUSH_FILES_MAX = LEVEL0_SLOWDOWN_FILES - 2,
+    LEVEL0_LOAD_FILES_MAX = STORE_BULK_FILES_MAX + 4,
     /* After a flush without space, RocksDB looks for space every 5 s and then resumes. If it does
      * not resume in this time although there is space, only a new start helps. */
     RESUME_SECONDS_MAX = 60,
@@ -42,6 +44,8 @@ enum {
     ROOMY_GIB = 8, /* With this much free space, every compaction fits. */
     /* Instead of the 4 MiB that RocksDB reserves for its list of files. */
     MANIFEST_STEP = 64 << 10,
+    LONG_WALK_SIZE = 4 << 20, /* See read_in_large_steps. */
+    LONG_WALK_READ_SIZE = 256 << 10,
 };
 
 #define MEMTABLE_FILTER_SHARE 0.02 /* As a fraction of the write buffer. */
@@ -54,6 +58,10 @@ struct store_snapshot {
 struct rocks_kv {
     struct store_kv kv; /* First. */
     rocksdb_t *db;
+    rocksdb_options_t *options;
+    pthread_mutex_t write_lock; /* See struct store_loader_config. The loop never waits for it. */
+    uint64_t load_count;
+    size_t load_file_size;
     rocksdb_readoptions_t *read, *read_flushed;
     rocksdb_writeoptions_t *write;
     rocksdb_flushoptions_t *flush;
@@ -70,7 +78,7 @@ struct rocks_kv {
     bool behind;          /* The compaction backlog exceeds debt_max. */
     uint64_t write_at_ns; /* While `behind` is true, no write starts before this time. */
     char *path;
-    size_t snapshots_out, iterators_out;
+    size_t snapshots_out, iterators_out, loads_out;
     void (*damaged)(void *context, const char *error); /* See struct store_rocks_config. */
     void *damaged_context;
 };
@@ -81,6 +89,8 @@ struct rocks_iterator {
     rocksdb_readoptions_t *options;
     rocksdb_iterator_t *position;
     bool started;
+    bool may_reopen; /* It has a snapshot, and still reads block by block. */
+    size_t read_size;
     size_t first_size, end_size;
     /* The first key, then the end key, which RocksDB reads during the iteration. */
     uint8_t bounds[];
@@ -99,9 +109,13 @@ static bool is_damage(const char *error)
            strstr(error, "No such file or directory") != NULL;
 }
 
-/* Ends the process after an error, since the state of the store is unknown. Takes ownership of
- * `error`. */
-static void die_on_error(const struct rocks_kv *kv, const char *operation, char *error)
+static bool is_lack_of_space(const char *error)
+{
+    return error != NULL && strstr(error, "No space left on device") != NULL;
+}
+
+/* Ends the process after an error, since the state of the store is unknown. */
+static void die_on_error(const struct rocks_kv *kv, const char *operation, const char *error)
 {
     if (error == NULL)
         return;
@@ -187,6 +201,7 @@ static struct store_iterator *rocks_iterate(struct store_kv *store,
         assert_allocated(calloc(1, sizeof(*iterator) + first.size + end.size));
     iterator->iterator.table = store->table;
     iterator->kv = kv;
+    iterator->may_reopen = snapshot != NULL;
     iterator->first_size = first.size;
     iterator->end_size = end.size;
     if (first.size > 0)
@@ -224,11 +239,27 @@ static enum torc_status iterator_end(const struct rocks_iterator *iterator)
     return TORC_DAMAGED;
 }
 
+/* RocksDB makes a system call for each block, unless it is told a size to read. A short walk would
+ * read that much of every level in vain, so only a walk that has proved long is opened again. */
+static void read_in_large_steps(struct rocks_iterator *iterator)
+{
+    size_t size;
+    rocksdb_iterator_t *old = iterator->position;
+    const char *key = rocksdb_iter_key(old, &size);
+    rocksdb_readoptions_set_readahead_size(iterator->options, LONG_WALK_READ_SIZE);
+    iterator->position = rocksdb_create_iterator(iterator->kv->db, iterator->options);
+    rocksdb_iter_seek(iterator->position, key, size);
+    rocksdb_iter_destroy(old);
+    iterator->may_reopen = false;
+}
+
 static enum torc_status rocks_iterator_next(struct store_iterator *handle,
                                             struct base_bytes *ret_key,
                                             struct base_bytes *ret_value)
 {
     struct rocks_iterator *iterator = (struct rocks_iterator *)handle;
+    if (iterator->may_reopen && iterator->read_size >= LONG_WALK_SIZE)
+        read_in_large_steps(iterator);
     if (!iterator->started)
         rocksdb_iter_seek(iterator->position, (const char *)iterator->bounds, iterator->first_size);
     else if (rocksdb_iter_valid(iterator->position))
@@ -241,6 +272,7 @@ static enum torc_status rocks_iterator_next(struct store_iterator *handle,
     *ret_key = base_bytes_of(key, size);
     const char *value = rocksdb_iter_value(iterator->position, &size);
     *ret_value = base_bytes_of(value, size);
+    iterator->read_size += ret_key->size + size;
     return TORC_OK;
 }
 
@@ -291,7 +323,7 @@ static uint64_t free_size(const char *path)
  * itself. Takes ownership of `error` if the result is true. */
 static bool waits_for_space(struct rocks_kv *kv, char *error)
 {
-    if (error == NULL || strstr(error, "No space left on device") == NULL)
+    if (!is_lack_of_space(error))
         return false;
     uint64_t unflushed = property(kv, "rocksdb.cur-size-all-mem-tables");
     if (!store_compaction_fits(unflushed, free_size(kv->path), kv->free_size_min, false))
@@ -313,11 +345,12 @@ static void flush_if_wanted(struct rocks_kv *kv)
         property(kv, "rocksdb.num-immutable-mem-table") > MEMTABLES_WAITING_MAX ||
         property(kv, "rocksdb.is-write-stopped") != 0 ||
         property(kv, "rocksdb.actual-delayed-write-rate") != 0 ||
-        level0_files(kv) > LEVEL0_FLUSH_FILES_MAX)
+        level0_files(kv) > LEVEL0_FLUSH_FILES_MAX || pthread_mutex_trylock(&kv->write_lock) != 0)
         return;
     char *error = NULL;
     kv->flush_wanted = false;
     rocksdb_flush(kv->db, kv->flush, &error);
+    pthread_mutex_unlock(&kv->write_lock);
     if (waits_for_space(kv, error))
         kv->flush_wanted = true;
     else
@@ -416,9 +449,12 @@ static enum torc_status rocks_write(struct store_kv *store, const struct store_b
     if (status != TORC_OK)
         return status;
     flush_if_wanted(kv);
+    if (pthread_mutex_trylock(&kv->write_lock) != 0)
+        return TORC_BUSY;
     size_t deleted = fill_batch(kv, batch);
     char *error = NULL;
     rocksdb_write(kv->db, kv->write, kv->batch, &error);
+    pthread_mutex_unlock(&kv->write_lock);
     if (error != NULL && store_rocks_is_stall(error)) {
         rocksdb_free(error);
         return TORC_BUSY;
@@ -448,6 +484,102 @@ void store_rocks_expect_bulk(struct store_kv *store, bool bulk)
     store_compactor_expect_bulk(rocks_of(store)->compactor, bulk);
 }
 
+/* ---- Loads ---- */
+
+struct rocks_load {
+    struct store_load load; /* First. */
+    struct rocks_kv *kv;
+    struct store_loader *loader;
+    bool is_fenced;
+};
+
+static struct store_load *rocks_load(struct store_kv *store)
+{
+    struct rocks_kv *kv = rocks_of(store);
+    struct store_loader *loader =
+        store_loader_new(&(struct store_loader_config){.db = kv->db,
+                                                       .options = kv->options,
+                                                       .path = kv->path,
+                                                       .number = ++kv->load_count,
+                                                       .file_size = kv->load_file_size,
+                                                       .write_lock = &kv->write_lock});
+    if (loader == NULL)
+        return NULL;
+    struct rocks_load *load = assert_allocated(malloc(sizeof(*load)));
+    *load = (struct rocks_load){.load.table = store->table, .kv = kv, .loader = loader};
+    kv->loads_out++;
+    return &load->load;
+}
+
+/* An ingested file is durable at once, and must not overtake earlier batches. So the first row also
+ * goes into the memtable: RocksDB refuses the first file until that row is flushed. */
+static enum torc_status write_fence(struct rocks_load *load, struct base_bytes rows)
+{
+    struct base_bytes key, value;
+    bool has_row = store_rows_next(&rows, &key, &value);
+    TORC_ASSERT(has_row);
+    struct store_batch *batch = store_batch_new(base_allocator_system());
+    store_batch_put(batch, key, value);
+    enum torc_status status = rocks_write(&load->kv->kv, batch);
+    store_batch_free(batch);
+    load->is_fenced = status == TORC_OK;
+    if (load->is_fenced)
+        rocks_flush(&load->kv->kv);
+    return status;
+}
+
+/* Starts a flush that the loader may be waiting for. TORC_IO: the loader has stopped. */
+static enum torc_status check_loader(struct rocks_load *load)
+{
+    const char *error = store_loader_error(load->loader);
+    if (is_lack_of_space(error))
+        return TORC_IO;
+    die_on_error(load->kv, "load", error);
+    if (load->kv->full)
+        check_disk(load->kv);
+    flush_if_wanted(load->kv);
+    return TORC_OK;
+}
+
+static enum torc_status may_load(struct rocks_kv *kv, size_t size)
+{
+    /* Files go to level 0 if it has deletes of their keys. Too many there would stop all writes. */
+    if (level0_files(kv) >= LEVEL0_LOAD_FILES_MAX)
+        return TORC_BUSY;
+    uint64_t unwritten = property(kv, "rocksdb.cur-size-all-mem-tables") +
+                         kv->loads_out * STORE_LOADER_QUEUE_SIZE + size;
+    if (!store_compaction_fits(unwritten, free_size(kv->path), kv->free_size_min, false))
+        return TORC_FULL;
+    return may_write(kv, size);
+}
+
+static enum torc_status rocks_load_add(struct store_load *handle, struct base_bytes rows)
+{
+    struct rocks_load *load = (struct rocks_load *)handle;
+    enum torc_status status = check_loader(load);
+    if (status == TORC_OK)
+        status = may_load(load->kv, rows.size);
+    if (status == TORC_OK && !load->is_fenced)
+        status = write_fence(load, rows);
+    return status == TORC_OK && !store_loader_add(load->loader, rows) ? TORC_BUSY : status;
+}
+
+static enum torc_status rocks_load_finish(struct store_load *handle)
+{
+    struct rocks_load *load = (struct rocks_load *)handle;
+    enum torc_status status = check_loader(load);
+    return status == TORC_OK && !store_loader_finish(load->loader) ? TORC_BUSY : status;
+}
+
+static void rocks_load_free(struct store_load *handle)
+{
+    struct rocks_load *load = (struct rocks_load *)handle;
+    store_loader_free(load->loader);
+    flush_if_wanted(load->kv); /* The loader may have held it up. */
+    load->kv->loads_out--;
+    free(load);
+}
+
 /* ---- Lifecycle ---- */
 
 static void rocks_close(struct store_kv *store)
@@ -455,9 +587,12 @@ static void rocks_close(struct store_kv *store)
     struct rocks_kv *kv = rocks_of(store);
     TORC_ASSERT(kv->snapshots_out == 0);
     TORC_ASSERT(kv->iterators_out == 0);
+    TORC_ASSERT(kv->loads_out == 0);
     store_compactor_free(kv->compactor);
     rocksdb_writebatch_destroy(kv->batch);
     rocksdb_close(kv->db);
+    rocksdb_options_destroy(kv->options);
+    pthread_mutex_destroy(&kv->write_lock);
     rocksdb_flushoptions_destroy(kv->flush);
     rocksdb_writeoptions_destroy(kv->write);
     rocksdb_readoptions_destroy(kv->read_flushed);
@@ -474,6 +609,10 @@ static const struct store_kv_table rocks_table = {.get = rocks_get,
                                                   .iterate = rocks_iterate,
                                                   .iterator_next = rocks_iterator_next,
                                                   .iterator_free = rocks_iterator_free,
+                                                  .load = rocks_load,
+                                                  .load_add = rocks_load_add,
+                                                  .load_finish = rocks_load_finish,
+                                                  .load_free = rocks_load_free,
                                                   .flush = rocks_flush,
                                                   .unflushed_size = rocks_unflushed_size,
                                                   .close = rocks_close};
@@ -624,8 +763,8 @@ enum torc_status store_rocks_open(const struct store_rocks_config *config, char 
     bool roomy = free_size(config->path) >> 30 >= ROOMY_GIB;
     rocksdb_options_set_disable_auto_compactions(options, !roomy);
     rocksdb_t *db = rocksdb_open(options, config->path, &failure);
-    rocksdb_options_destroy(options);
     if (failure != NULL) {
+        rocksdb_options_destroy(options);
         enum torc_status status = open_status_of(failure);
         snprintf(error, error_size, "%s: %s (%s)", config->path, open_advice(status), failure);
         rocksdb_free(failure);
@@ -634,6 +773,10 @@ enum torc_status store_rocks_open(const struct store_rocks_config *config, char 
     struct rocks_kv *kv = assert_allocated(calloc(1, sizeof(*kv)));
     kv->kv.table = &rocks_table;
     kv->db = db;
+    kv->options = options;
+    pthread_mutex_init(&kv->write_lock, NULL);
+    kv->load_file_size = config->write_buffer_size;
+    store_loader_remove_leftovers(config->path);
     kv->path = assert_allocated(strdup(config->path));
     kv->free_size_min = config->free_size_min > STORE_ROCKS_FREE_SIZE ? config->free_size_min
                                                                       : STORE_ROCKS_FREE_SIZE;

@@ -55,6 +55,17 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "loader_test",
+    deps = [
+        "//store/driver:rocks",
+        "//store:cache",
+        "//store:gather",
+        "//store:kv",
+        "//store:sim_kv",
+    ],
+)
+
+torc_unit_test(
     name = "rocks_test",
     size = "medium",
     deps = [

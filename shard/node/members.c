@@ -7,7 +7,8 @@
 #include "shard/node/node_int.h"
 
 enum {
-    BUSY_INTERVAL_MS = 100,
+    BUSY_INTERVAL_MS_MIN = 20,
+    BUSY_INTERVAL_MS_MAX = 100,
     IDLE_INTERVAL_MS = 1000,
     REPORTS_MAX = 256, /* Groups in one message. */
     LAG_WINDOW_SHARE =
@@ -95,6 +96,17 @@ static bool is_changing(const struct cluster_map_group *group)
     return false;
 }
 
+/* Each step of a change waits for the next look, and a look costs more with more groups. */
+static uint32_t busy_interval_ms(const struct shard_node *node)
+{
+    uint32_t interval_ms = BUSY_INTERVAL_MS_MIN + node->map.group_count;
+    if (interval_ms > BUSY_INTERVAL_MS_MAX)
+        interval_ms = BUSY_INTERVAL_MS_MAX;
+    /* The first try only wakes a resting group. The next must come before it rests again. */
+    uint32_t awake_ms = node->config.timing.election_timeout_ms / 2;
+    return interval_ms < awake_ms ? interval_ms : awake_ms;
+}
+
 uint64_t node_members_turn(struct shard_node *node)
 {
     if (node->now_ms < node->members_at_ms)
@@ -129,10 +141,10 @@ uint64_t node_members_turn(struct shard_node *node)
     if (reports != NULL)
         send_reports(node, reports);
     base_free(node->allocator, reports, sizeof(*reports));
-    /* The first try only wakes a resting group. The next must come before it rests again. */
-    uint32_t busy_ms = node->config.timing.election_timeout_ms / 2;
-    if (busy_ms > BUSY_INTERVAL_MS)
-        busy_ms = BUSY_INTERVAL_MS;
-    node->members_at_ms = node_next_tick(node, node->members_change ? busy_ms : IDLE_INTERVAL_MS);
+    node->members_at_ms =
+        node_next_tick(node, node->members_change ? busy_interval_ms(node) : IDLE_INTERVAL_MS);
+    /* The birth of a successor is a step of the change too, and is tried again as often. */
+    if (node->members_change && node->place_at_ms > node->members_at_ms)
+        node->place_at_ms = node->members_at_ms;
     return node->members_at_ms;
 }

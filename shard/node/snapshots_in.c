@@ -10,6 +10,7 @@
 enum {
     RECEIVERS_MAX = 2,
     WINDOW_CHUNKS = 8,
+    LOAD_AFTER_BYTES = 8 << 20,
     FLUSH_INTERVAL_MS = 250, /* Small groups that end at about the same time share a flush. */
 };
 
@@ -23,6 +24,13 @@ bool node_needs_snapshot(const struct shard_node *node, const struct node_replic
     return info.installing || info.behind_compaction;
 }
 
+/* A load costs a flush and a file, too much for a small group. Simulated nodes have smaller chunks
+ * so that small groups behave like large ones, and load from the second chunk on. */
+static size_t load_after_bytes(const struct shard_node *node)
+{
+    return node->config.snapshot_chunk_bytes < NODE_SNAPSHOT_CHUNK_BYTES ? 0 : LOAD_AFTER_BYTES;
+}
+
 static enum torc_status take_offer(struct shard_node *node, struct node_replica *replica,
                                    struct node_remote sender, const struct snapshot_message *offer)
 {
@@ -33,6 +41,7 @@ static enum torc_status take_offer(struct shard_node *node, struct node_replica 
         .group = replica->group,
         .applied = info.applied,
         .window_bytes = WINDOW_CHUNKS * node->config.snapshot_chunk_bytes,
+        .load_after_bytes = load_after_bytes(node),
         .resend_ms = node->config.timing.retransmit_timeout_ms};
     struct snapshot_install *install;
     enum torc_status status =
@@ -83,14 +92,29 @@ static bool ask_leader(struct shard_node *node, struct node_replica *replica)
     return true;
 }
 
+static bool all_rows_are_written(const struct shard_node *node)
+{
+    for (size_t i = 0; i < node->replica_count; i++) {
+        const struct node_rebuild *rebuild = &node->replicas[i]->rebuild;
+        if (rebuild->is_needed &&
+            (rebuild->install == NULL ||
+             snapshot_install_progress(rebuild->install)->stage < SNAPSHOT_FLUSHING))
+            return false;
+    }
+    return true;
+}
+
 /* Runs an installation, and frees it when it has ended. Returns the stage that it has reached. */
 static enum snapshot_stage advance(struct shard_node *node, struct node_replica *replica)
 {
     struct node_rebuild *rebuild = &replica->rebuild;
     const struct snapshot_progress *progress = snapshot_install_progress(rebuild->install);
     struct snapshot_message message;
-    if (snapshot_install_turn(rebuild->install, node->now_ms, &node->freed_bytes, &message))
+    if (snapshot_install_turn(rebuild->install, node->now_ms, &node->freed_bytes, &message)) {
         node_send_snapshot(node, replica, rebuild->sender, &message);
+        if (message.type == SNAPSHOT_DONE && all_rows_are_written(node))
+            node->in.flush_at_ms = node->now_ms; /* No other group could share the flush. */
+    }
     enum snapshot_stage stage = progress->stage;
     if (stage == SNAPSHOT_INSTALLED)
         node_take_installed_state(node, replica, &progress->start);

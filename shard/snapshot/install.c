@@ -10,10 +10,12 @@
 enum {
     CLEAR_INTERVAL_MS = 1,
     STORE_RETRY_MS = 5,
-    FLUSH_POLL_MS = 20,
+    FLUSH_POLL_MS = 5,
     RESEND_MS_MAX = SNAPSHOT_SILENCE_MS / 4,
     WAITING_MAX = 64,
 };
+
+_Static_assert((int)SNAPSHOT_ROW_HEAD_SIZE == (int)STORE_ROW_HEAD_SIZE, "chunks are packed rows");
 
 struct snapshot_install {
     const struct base_allocator *allocator;
@@ -23,6 +25,7 @@ struct snapshot_install {
     struct snapshot_walk old_rows;
     struct snapshot_key last_key;
     struct store_batch *batch;
+    struct store_load *load; /* NULL: rows are written in batches. */
     /* Copies of chunks that came too early, or that the store was too busy to take. */
     struct snapshot_message waiting[WAITING_MAX];
     size_t waiting_count;
@@ -79,30 +82,62 @@ void snapshot_install_free(struct snapshot_install *install)
         drop_waiting(install, 0);
     snapshot_walk_fini(&install->old_rows);
     snapshot_key_fini(&install->last_key, install->allocator);
+    store_load_free(install->load);
     store_batch_free(install->batch);
     base_free(install->allocator, install, sizeof(*install));
 }
 
 /* ---- Chunks ---- */
 
-/* Puts the rows into the batch. False: they are not ascending rows of the group after *last_key. */
-static bool put_rows(struct snapshot_install *install, struct base_bytes rest,
-                     struct base_bytes *last_key)
+/* Advances *last_key over the rows. False: they are not ascending rows of the group after it. */
+static bool check_rows(uint32_t group, struct base_bytes rows, struct base_bytes *last_key)
 {
-    while (rest.size >= SNAPSHOT_ROW_HEAD_SIZE) {
-        uint64_t key_size = base_get_le32(rest.data), value_size = base_get_le32(rest.data + 4);
-        uint64_t size = SNAPSHOT_ROW_HEAD_SIZE + key_size + value_size;
-        if (size > rest.size)
-            return false;
-        struct base_bytes key = base_bytes_of(rest.data + SNAPSHOT_ROW_HEAD_SIZE, key_size);
-        if (!snapshot_key_is_of(key, install->config.group) || snapshot_key_is_start(key) ||
+    struct base_bytes key, value;
+    while (store_rows_next(&rows, &key, &value)) {
+        if (!snapshot_key_is_of(key, group) || snapshot_key_is_start(key) ||
             base_bytes_compare(key, *last_key) <= 0)
             return false;
-        store_batch_put(install->batch, key, base_bytes_of(key.data + key_size, value_size));
         *last_key = key;
-        rest = base_bytes_of(rest.data + size, rest.size - size);
     }
-    return rest.size == 0;
+    return rows.size == 0;
+}
+
+/* A load needs a range without other rows. Other groups lie between the key spaces, and the space 'g'
+ * has the marker. */
+static bool may_load(const struct snapshot_install *install, struct base_bytes last_key)
+{
+    const struct snapshot_progress *progress = &install->progress;
+    return progress->bytes > install->config.load_after_bytes &&
+           last_key.data[0] == progress->last_key.data[0] && last_key.data[0] != 'g';
+}
+
+static enum torc_status load_rows(struct snapshot_install *install, struct base_bytes rows)
+{
+    if (install->load == NULL)
+        install->load = store_kv_load(install->kv);
+    return install->load == NULL ? TORC_BUSY : store_load_add(install->load, rows);
+}
+
+/* Writes the rows as one batch, once the store has all loaded ones. */
+static enum torc_status write_rows(struct snapshot_install *install, struct base_bytes rows,
+                                   bool is_last)
+{
+    enum torc_status status = install->load == NULL ? TORC_OK : store_load_finish(install->load);
+    if (status != TORC_OK)
+        return status;
+    store_load_free(install->load);
+    install->load = NULL;
+    struct base_bytes key, value;
+    store_batch_clear(install->batch);
+    while (store_rows_next(&rows, &key, &value))
+        store_batch_put(install->batch, key, value);
+    if (is_last || TORC_MUTANT(SNAPSHOT_HALF_IS_WHOLE)) {
+        struct snapshot_start start = install->progress.start;
+        if (TORC_MUTANT(SNAPSHOT_WITHOUT_MEMBERS))
+            start.members.count = 0;
+        snapshot_start_put(install->batch, install->config.group, &start);
+    }
+    return store_kv_write(install->kv, install->batch);
 }
 
 /* Writes the next chunk of the stream. TORC_MALFORMED. TORC_BUSY: the store did not take it. */
@@ -112,16 +147,15 @@ static enum torc_status write_chunk(struct snapshot_install *install,
     struct snapshot_progress *progress = &install->progress;
     struct base_bytes last_key = progress->last_key;
     bool is_last = chunk->type == SNAPSHOT_LAST_ROWS;
-    store_batch_clear(install->batch);
-    if (!put_rows(install, chunk->bytes, &last_key) || (chunk->bytes.size == 0 && !is_last))
+    if (!check_rows(install->config.group, chunk->bytes, &last_key) ||
+        (chunk->bytes.size == 0 && !is_last))
         return TORC_MALFORMED;
-    if (is_last || TORC_MUTANT(SNAPSHOT_HALF_IS_WHOLE)) {
-        struct snapshot_start start = progress->start;
-        if (TORC_MUTANT(SNAPSHOT_WITHOUT_MEMBERS))
-            start.members.count = 0;
-        snapshot_start_put(install->batch, install->config.group, &start);
-    }
-    install->store_is_busy = store_kv_write(install->kv, install->batch) != TORC_OK;
+    enum torc_status status = !is_last && may_load(install, last_key)
+                                  ? load_rows(install, chunk->bytes)
+                                  : write_rows(install, chunk->bytes, is_last);
+    if (status == TORC_IO)
+        progress->stage = SNAPSHOT_FAILED;
+    install->store_is_busy = status != TORC_OK;
     if (install->store_is_busy)
         return TORC_BUSY;
     if (chunk->bytes.size > 0)

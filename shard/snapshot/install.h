@@ -2,11 +2,11 @@
  * shard/snapshot/install -- writes one snapshot over a group's rows in the store.
  *
  *     MARKING ──▶ CLEARING ──▶ RECEIVING ──▶ FLUSHING ──▶ INSTALLED
- *        └───────────┴────────────┴──▶ FAILED: the sender is gone; begin again with another offer
+ *        └───────────┴────────────┴──▶ FAILED: no sender or no space; begin again with another offer
  *
  * A crash leaves the store with its first batches up to some point. The first batch replaces the
  * state row by a marker, and the last one writes the new state row. So a start finds the old state,
- * the marker, or the whole new state.
+ * the marker, or the whole new state. Loads (store/kv.h) keep their place between these two batches.
  */
 #ifndef TORC_SHARD_SNAPSHOT_INSTALL_H
 #define TORC_SHARD_SNAPSHOT_INSTALL_H
@@ -33,6 +33,7 @@ struct snapshot_install_config {
     uint64_t applied;    /* The slot of the old state. */
     size_t window_bytes; /* How far the sender may be ahead of the rows that are written. */
     uint32_t resend_ms;
+    size_t load_after_bytes; /* Rows up to here are written in batches, later ones as a load. */
 };
 
 struct snapshot_progress {

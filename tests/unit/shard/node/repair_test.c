@@ -4,7 +4,7 @@
 
 #include "tests/lib/trio_map.h"
 
-enum { GROUP = 1, REPLACE_AFTER_MS = 4000, LARGE = (1 << 30) + 1 /* Above log_size_max. */ };
+enum { GROUP = 1, REPLACE_AFTER_MS = 4000, LOG_SIZE_MAX = 32 << 10 };
 
 static struct trio *trio;
 static uint32_t leader, follower;
@@ -26,7 +26,8 @@ static void put_many(unsigned count)
 static void start(void)
 {
     trio = trio_new(1);
-    trio_config(trio)->snapshot_chunk_bytes = 1000;
+    trio_config(trio)->snapshot_chunk_bytes = 2400;
+    trio_config(trio)->log_size_max = LOG_SIZE_MAX;
     trio_config(trio)->replace_after_ms = REPLACE_AFTER_MS;
     trio_config(trio)->timing.rest_interval_ms = 3000;
     for (uint32_t node = 1; node <= TRIO_NODES; node++) {
@@ -82,7 +83,7 @@ static void overflow_logs(void)
             if (trio_node(trio, node) == NULL)
                 continue;
             store_kv_flush(trio_kv(trio, node));
-            shard_node_log_facts(trio_node(trio, node), LARGE, 0, 0);
+            shard_node_log_facts(trio_node(trio, node), LOG_SIZE_MAX + 1, 0, 0);
         }
         trio_run(trio, 500);
     }
@@ -131,6 +132,32 @@ Test(node_repair, the_log_keeps_what_follows_a_snapshot)
     trio_lose(trio, 0);
     trio_run(trio, 3000);
     finish();
+}
+
+/* Counts the messages of a snapshot that is held up for so many writes, and then runs beside a client. */
+static uint64_t snapshot_messages_after(unsigned writes)
+{
+    start();
+    leave_follower_behind_until(SNAPSHOT_CLEARING);
+    trio_lose(trio, WIRE_TYPE_SNAPSHOT);
+    put_many(writes);
+    trio_lose(trio, 0);
+    uint64_t before = trio_sent(trio, WIRE_TYPE_SNAPSHOT);
+    for (int i = 0; i < 10; i++) {
+        put_many(1);
+        trio_run(trio, 300);
+    }
+    cr_assert_eq(info_of(follower).applied, info_of(leader).applied);
+    uint64_t count = trio_sent(trio, WIRE_TYPE_SNAPSHOT) - before;
+    finish();
+    return count;
+}
+
+/* Beside clients, chunks have a quarter of their size, until half of log_size_max was written. */
+Test(node_repair, a_snapshot_stops_giving_way_when_the_log_grows)
+{
+    uint64_t giving_way = snapshot_messages_after(20), hurrying = snapshot_messages_after(200);
+    cr_assert_lt(2 * hurrying, giving_way);
 }
 
 /* A replica with a damaged entry or REPLICA record gets a successor after replace_after. */

@@ -8,7 +8,7 @@
 
 enum { FLYING_MAX = 16, CHUNK_MAX = 400 };
 
-static const struct snapshot_install_config config = {GROUP, OLD_SLOT, 4 * CHUNK_MAX, 10};
+static const struct snapshot_install_config config = {GROUP, OLD_SLOT, 4 * CHUNK_MAX, 10, 100};
 static struct snapshot_sender *sender;
 static struct snapshot_install *install;
 static struct base_prng prng;
@@ -111,6 +111,24 @@ Test(snapshot_install, no_crash_leaves_half_a_state_unmarked)
     }
 }
 
+/* A load that loses rows for lack of space fails the installation, and the marker stays. */
+Test(snapshot_install, a_failed_load_is_not_taken_for_whole)
+{
+    begin(1);
+    run_until(SNAPSHOT_RECEIVING);
+    struct snapshot_message message = {
+        .type = SNAPSHOT_PULL, .slot = NEW_SLOT, .limit = UINT64_MAX};
+    cr_assert_eq(snapshot_sender_receive(sender, &message), TORC_OK);
+    while (snapshot_sender_has_chunk(sender)) {
+        cr_assert_eq(snapshot_sender_chunk(sender, CHUNK_MAX, &message), TORC_OK);
+        cr_assert_eq(snapshot_install_receive(install, &message, now_ms), TORC_OK);
+        store_sim_kv_faults_set(target, (struct store_sim_kv_faults){.write_full = true});
+    }
+    cr_assert_eq(snapshot_install_progress(install)->stage, SNAPSHOT_FAILED);
+    cr_assert(stored_start(target).state.installing);
+    end();
+}
+
 /* No chunk writes outside its group or over the marker, and a silent sender is given up. */
 Test(snapshot_install, bad_chunks_write_nothing)
 {
@@ -139,7 +157,7 @@ Test(snapshot_install, bad_offers_are_refused)
     begin(1);
     struct snapshot_install *other;
     struct snapshot_message offer = snapshot_sender_offer(sender);
-    struct snapshot_install_config newer = {GROUP, NEW_SLOT, 1, 1};
+    struct snapshot_install_config newer = {GROUP, NEW_SLOT, 1, 1, 0};
     cr_assert_eq(snapshot_install_new(&newer, &offer, target, allocator, 0, &other), TORC_STALE);
     while (offer.bytes.size-- > 0)
         cr_assert_eq(snapshot_install_new(&config, &offer, target, allocator, 0, &other),

@@ -126,11 +126,21 @@ void check_floors(struct sim *sim, const struct sim_host *host, uint32_t group,
     }
 }
 
+/* A node may drop only slots that it knows a majority to have, even if it would guess right.
+ * check_floors compares what nodes know with the truth. */
 void check_trimmed(struct sim *sim, const struct sim_host *host, uint32_t group, uint64_t slot)
 {
     const struct ledger_group *in = &sim->ledger->groups[group];
-    if (slot <= in->floor || slot <= in->majority_floor ||
-        slot <= in->replicas[host->index].installed)
+    struct consensus_info info;
+    if (slot <= in->replicas[host->index].installed)
+        return;
+    if (shard_node_map(host->node)->feature_level >= CLUSTER_LEVEL_MEMBERS &&
+        shard_node_replica_info(host->node, group, &info) && slot > info.floor &&
+        slot > info.majority_floor)
+        sim_fail(sim, "trimming",
+                 "group %u: node %u drops slot %llu, and does not know that a majority has it",
+                 group, host->id, (unsigned long long)slot);
+    if (slot <= in->floor || slot <= in->majority_floor)
         return;
     const struct consensus_members *members = ledger_chosen_members(sim->ledger, group, UINT64_MAX);
     if (!ledger_quorum(members, ~lacking(sim, group, members, slot)))

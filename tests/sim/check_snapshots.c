@@ -111,3 +111,12 @@ void check_snapshot_recovered(struct sim *sim, const struct sim_host *host, uint
     compare_rows(sim, host, host->kv, group, false /* notes */);
     note_installed(replica, start.installed);
 }
+
+/* Below a snapshot, the log may have entries that the replica accepted and that were never chosen. */
+void check_snapshot_hides_log(struct sim *sim, const struct sim_host *host, uint32_t group,
+                              const struct consensus_info *info)
+{
+    if (info->compacted < sim->ledger->groups[group].replicas[host->index].installed)
+        sim_fail(sim, "snapshots", "group %u: node %u would teach entries from below its snapshot",
+                 group, host->id);
+}

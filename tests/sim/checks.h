@@ -237,6 +237,8 @@ void check_snapshot_received(struct sim *sim, const struct sim_host *host,
 /* An installation has reached another stage, or has ended. */
 void check_snapshot_stage(struct sim *sim, struct sim_host *host, uint32_t group,
                           enum snapshot_stage stage);
+void check_snapshot_hides_log(struct sim *sim, const struct sim_host *host, uint32_t group,
+                              const struct consensus_info *info);
 void check_snapshot_recovered(struct sim *sim, const struct sim_host *host, uint32_t group);
 
 #endif /* TORC_TESTS_SIM_CHECKS_H */

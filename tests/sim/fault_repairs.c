@@ -185,8 +185,10 @@ bool repairs_note_steps(struct sim *sim, struct sim_host *host)
                              : STEP_NONE;
         enum snapshot_stage stage =
             info.installing ? shard_node_install_stage(host->node, g) : SNAPSHOT_NO_STAGE;
-        if (info.role != 0)
+        if (info.role != 0) {
             check_rounds(sim, host, g, &info);
+            check_snapshot_hides_log(sim, host, g, &info);
+        }
         if (stage != host->stages[g])
             check_snapshot_stage(sim, host, g, stage);
         has_stepped |= stage != host->stages[g] || (step != host->steps[g] && sim_chance(sim, 300));

@@ -8,6 +8,7 @@
 
 static struct router_config with_presets(struct router_config config)
 {
+    config.atomic_keys_max = config.atomic_keys_max > 0 ? config.atomic_keys_max : WIRE_OPS_MAX - 1;
     config.databases = config.databases > 0 ? config.databases : 16;
     config.script_time_max_ms = config.script_time_max_ms > 0 ? config.script_time_max_ms : 5000;
     config.script_memory_max = config.script_memory_max > 0 ? config.script_memory_max : 256 << 20;

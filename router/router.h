@@ -55,7 +55,8 @@ struct router_config {
     uint32_t process_id;      /* For INFO. */
     int64_t slowlog_slower_than_us; /* SLOWLOG records commands that take so long. -1: none. */
     uint32_t slowlog_entries_max;
-    /* For these four, 0 stands for the preset. */
+    /* For these five, 0 stands for the preset. */
+    uint32_t atomic_keys_max; /* An MSET, MGET or DEL of more keys takes effect key by key. */
     uint32_t databases;
     uint32_t script_time_max_ms;
     size_t script_memory_max;    /* Bytes of all running scripts. */

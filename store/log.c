@@ -284,17 +284,6 @@ enum torc_status store_log_read(struct store_log *log, uint32_t group_number, ui
     return store_log_read_at(log, group, at, buffer, ret_record);
 }
 
-bool store_log_range(const struct store_log *log, uint32_t group_number, uint64_t *ret_first,
-                     uint64_t *ret_last)
-{
-    const struct store_log_group *group = store_log_index_find(&log->index, group_number);
-    if (group == NULL || group->count == 0)
-        return false;
-    *ret_first = group->entries[group->first].slot;
-    *ret_last = group->entries[group->first + group->count - 1].slot;
-    return true;
-}
-
 uint64_t store_log_unbroken_from(const struct store_log *log, uint32_t group_number, uint64_t last)
 {
     const struct store_log_group *group = store_log_index_find(&log->index, group_number);

@@ -141,10 +141,6 @@ enum torc_status store_log_append(struct store_log *log, const struct store_reco
 enum torc_status store_log_read(struct store_log *log, uint32_t group, uint64_t slot, void *buffer,
                                 size_t buffer_size, struct store_record *ret_record);
 
-/* The lowest and highest slot that store_log_read can read for a group. Slots between them may be
- * missing. Returns false if there are none. */
-bool store_log_range(const struct store_log *log, uint32_t group, uint64_t *ret_first,
-                     uint64_t *ret_last);
 /* The lowest slot from which all slots up to `last` can be read; last + 1 if that one cannot. After an open,
  * trimmed entries whose segments still exist are back, and there may be gaps between them. */
 uint64_t store_log_unbroken_from(const struct store_log *log, uint32_t group, uint64_t last);

@@ -151,6 +151,15 @@ static const struct base_settings_item items[] = {
      .preset = "256MiB",
      .offset = AT(inflight_size_max),
      .help = "The same in bytes of keys and values."},
+    {.name = "atomic_keys_max",
+     .type = BASE_SETTINGS_INTEGER,
+     .min = 1,
+     .max = WIRE_OPS_MAX - 1,
+     .preset = "32767",
+     .offset = AT(atomic_keys_max),
+     .help =
+         "MSET, MGET, DEL, UNLINK, EXISTS and TOUCH with more keys are not atomic, except in MULTI "
+         "and scripts. They take effect key by key, which is faster over several shards."},
     {.name = "transaction_size_max",
      .type = BASE_SETTINGS_SIZE,
      .min = 16 << 20,

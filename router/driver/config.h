@@ -21,7 +21,8 @@ struct router_driver_config {
     uint64_t client_input_max, clients_size_max;
     uint64_t inflight_max, inflight_size_max;
     uint64_t slowlog_slower_than_us, slowlog_entries_max;
-    uint64_t databases, script_time_max_ms, script_memory_max, transaction_size_max;
+    uint64_t atomic_keys_max, databases, script_time_max_ms, script_memory_max,
+        transaction_size_max;
 };
 
 /* The settings of torc-router, for base_settings_start. It fills in *config. */

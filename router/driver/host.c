@@ -359,6 +359,7 @@ static void make_router(struct host *host)
         .process_id = (uint32_t)getpid(),
         .slowlog_slower_than_us = (int64_t)config->slowlog_slower_than_us,
         .slowlog_entries_max = (uint32_t)config->slowlog_entries_max,
+        .atomic_keys_max = (uint32_t)config->atomic_keys_max,
         .databases = (uint32_t)config->databases,
         .script_time_max_ms = (uint32_t)config->script_time_max_ms,
         .script_clock_us = now_us,

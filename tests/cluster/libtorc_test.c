@@ -137,6 +137,36 @@ static void conditions_hold(struct torc *torc)
     torc_reply_free(torc_delete(torc, torc_text("conditional"), NULL, NULL));
 }
 
+struct rival {
+    struct torc *torc;
+    int writes_left;
+};
+
+static void decide_beside_rival(void *context, const struct torc_reply *read,
+                                struct torc_request *writes)
+{
+    struct rival *rival = context;
+    if (rival->writes_left-- > 0)
+        torc_reply_free(torc_add(rival->torc, torc_text("contested"), 1, NULL));
+    torc_request_append(writes, torc_text("copied"), torc_reply_result(read, 0)->bytes);
+}
+
+/* Another client spoils four tries. Only the fifth writes. */
+static void transact_is_bounded(struct torc *torc)
+{
+    struct rival rival = {torc, 4};
+    struct torc_request *reads = torc_request_new();
+    torc_request_get(reads, torc_text("contested"));
+    struct torc_reply *reply = torc_transact(torc, reads, decide_beside_rival, &rival, 3, NULL);
+    CLUSTER_CHECK(torc_reply_status(reply) == TORC_BUSY && rival.writes_left == 1);
+    torc_reply_free(reply);
+    reply = torc_transact(torc, reads, decide_beside_rival, &rival, 3, NULL);
+    CLUSTER_CHECK(torc_reply_status(reply) == TORC_OK && torc_reply_result(reply, 0)->number == 1);
+    CLUSTER_CHECK(rival.writes_left == -1);
+    torc_reply_free(reply);
+    torc_request_free(reads);
+}
+
 /* Keys without a common tag are in several shards. A request that writes takes effect in all of
  * them or in none. A request that only reads is refused. */
 static void spread_keys_go_together(struct torc *torc)
@@ -166,8 +196,14 @@ static void spread_keys_go_together(struct torc *torc)
     CLUSTER_CHECK(torc_reply_failed_check(reply) == SPREAD);
     torc_reply_free(reply);
     reply = torc_call(torc, reading, NULL);
-    CLUSTER_CHECK(torc_reply_status(reply) == TORC_UNSUPPORTED);
+    CLUSTER_CHECK(torc_reply_count(reply) == SPREAD);
+    for (size_t i = 0; i < SPREAD; i++) {
+        struct torc_bytes value = torc_reply_result(reply, i)->bytes;
+        CLUSTER_CHECK(value.size > 0 &&
+                      memcmp(value.data, torc_reply_result(reply, 0)->bytes.data, value.size) == 0);
+    }
     torc_reply_free(reply);
+    transact_is_bounded(torc);
     torc_request_free(adding);
     torc_request_free(failing);
     torc_request_free(reading);

@@ -168,7 +168,8 @@ static bool is_atomic(const struct router *router, const struct router_command *
     const struct router_map *map = router_courier_map(router->courier);
     if (command->computation != NULL || plan->if_all_absent)
         return true;
-    if (plan->op_count == 1 || TORC_MUTANT(SEVERAL_KEYS_ONE_BY_ONE))
+    if (plan->op_count == 1 || plan->op_count > router->config.atomic_keys_max ||
+        TORC_MUTANT(SEVERAL_KEYS_ONE_BY_ONE))
         return false;
     size_t count_max = map != NULL && map->feature_level >= CLUSTER_LEVEL_DATABASES
                            ? WIRE_OPS_MAX

@@ -120,11 +120,10 @@ static void end(struct router_batch *batch, const struct router_outcome *failure
 
 /* Nothing was done, and one transaction may be the cause. So they run again in smaller batches, as far
  * as they have time left. */
-static void break_up(struct router_batch *batch)
+static void break_up(struct router_batch *batch, struct router_outcome failure)
 {
     struct router *router = batch->router;
     struct router_transaction *next = batch->first;
-    struct router_outcome failure = batch->failure;
     size_t count_max = batch->count / 2;
     router_batch_free(batch);
     for (struct router_transaction *at; (at = next) != NULL;) {
@@ -148,11 +147,13 @@ static void fail(struct router_batch *batch)
     struct router_outcome failure = batch->failure;
     if (failure.type == ROUTER_NOTHING_DONE && failure.group == 0 && batch->first->conflicts > 0)
         failure.reason = "other clients kept changing its keys";
+    else if (failure.type == ROUTER_NOTHING_DONE && batch->began_us >= batch->deadline_us)
+        failure.reason = "earlier transactions of this connection or on its keys did not end";
     if (failure.type == ROUTER_UNKNOWN && TORC_MUTANT(RERUN_AFTER_UNKNOWN)) {
         batch->first->deadline_us = router_deadline_us(batch->router);
         router_batch_free(batch);
     } else if (failure.type != ROUTER_UNKNOWN && batch->count > 1) {
-        break_up(batch);
+        break_up(batch, failure);
     } else if (failure.type != 0) {
         end(batch, &failure);
     } else if (batch->limits.request_size_max != router_limits(batch->router)->request_size_max) {

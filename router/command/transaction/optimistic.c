@@ -244,7 +244,7 @@ void router_optimistic_remember(struct router_batch *batch)
     for (size_t i = 0; i < batch->space.count; i++) {
         const struct router_row *row = batch->space.rows[i];
         struct wire_op op = read_op(row);
-        if (row->observed || row->written)
+        if (row->observed || (row->written && batch->first->conflicts >= RESERVE_FROM_CONFLICTS))
             router_ops_append(&batch->first->last_keys, &op);
     }
 }

@@ -16,6 +16,7 @@
 
 enum {
     CLAIM_US = 100000,
+    COMPANY_BATCHES_MAX = 2,
     YIELDED_PER_TURN = 2, /* However many scripts never end, a turn runs only so many slices. */
 };
 
@@ -24,6 +25,7 @@ struct router_claimed {
     uint64_t hash;              /* 0: the place is free. */
     bool blocked;               /* By a batch that runs, or by a transaction that waits. */
     struct router_batch *batch; /* It is forming. */
+    uint32_t running; /* For a set of groups: batches of plain writes to it that are under way. */
 };
 
 struct places {
@@ -160,7 +162,7 @@ static bool batch_find(const struct places *places, struct router_batch **ret_ba
 }
 
 /* Two-phase commit costs much more than the writes in it. So plain writes to the same groups share a
- * batch if they begin in the same turn. None waits for that. NULL: it is no such transaction. */
+ * batch, and wait for each other while COMPANY_BATCHES_MAX are under way. NULL: it is no such transaction. */
 static struct router_claimed *company_of(struct router_transactions *all, size_t table_size,
                                          const struct router_transaction *transaction)
 {
@@ -195,7 +197,11 @@ static bool join(struct router *router, size_t table_size, struct router_transac
         return false;
     }
     struct router_claimed *company =
-        batch == NULL ? company_of(all, table_size, transaction) : NULL;
+        batch == NULL && !alone ? company_of(all, table_size, transaction) : NULL;
+    if (company != NULL && company->running >= COMPANY_BATCHES_MAX) {
+        places_block(&places);
+        return false;
+    }
     if (company != NULL && company->batch != NULL && company->batch->merged_into == NULL &&
         has_room(company->batch, 1, count_max, size))
         batch = company->batch;
@@ -246,6 +252,10 @@ static void form_batches(struct router *router)
         uint64_t until_us = at->batch->began_us + CLAIM_US;
         bool holds = !at->is_slow && router->now_us < until_us && !lacks_leader(router, at);
         lapse_at_us = holds && until_us < lapse_at_us ? until_us : lapse_at_us;
+        struct router_claimed *company =
+            holds && at == at->batch->first ? company_of(all, table_size, at) : NULL;
+        if (company != NULL)
+            company->running++;
         places_find(all, table_size, at, holds, &places);
         places_block(&places);
     }

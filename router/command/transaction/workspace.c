@@ -75,8 +75,9 @@ void router_workspace_want(struct router_workspace *space, struct router_row *ro
     if (depth <= row->wanted)
         return;
     if (row->wanted == row->read) {
-        row->next_wanted = space->wanted;
-        space->wanted = row;
+        row->next_wanted = NULL;
+        *(space->wanted != NULL ? &space->wanted_last->next_wanted : &space->wanted) = row;
+        space->wanted_last = row;
     }
     row->wanted = depth;
 }
@@ -158,7 +159,7 @@ const struct wire_result *router_workspace_run(struct router_workspace *space,
         row->value.size = run->size;
         space->spare = before;
         space->size = space->size - before.capacity + row->value.capacity;
-        row->written = true;
+        row->written = row->was_put = true;
         row->now = (struct value_row){.live = true,
                                       .stored = true,
                                       .expiry_ms = run->expiry_ms,
@@ -197,7 +198,7 @@ size_t router_workspace_writes(const struct router_workspace *space, struct rout
         struct wire_op op = {.type = WIRE_OP_PUT, .key = row->key, .value = row->now.value};
         if (!row->written || (TORC_MUTANT(COMMIT_SKIPS_DELETES) && !row->now.live))
             continue;
-        if (!row->now.live && row->was_live) {
+        if (!row->now.live && (!row->was_put || (row->observed && row->was_live))) {
             op.type = WIRE_OP_DELETE;
         } else if (!row->now.live) {
             /* The key may have been created and deleted here, which WATCH must notice. A DELETE of an

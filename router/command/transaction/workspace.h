@@ -25,6 +25,7 @@ struct router_row {
     bool observed; /* A command depends on what was read, so the commit checks it. */
     bool watched;  /* The commit checks its version even if the key is absent. */
     bool written;
+    bool was_put;         /* It got a value here, whether it still has one or not. */
     struct value_row now; /* If only STAT was read, the value has a size and no bytes. */
     struct router_buffer value;
     struct base_bytes key;
@@ -37,8 +38,8 @@ struct router_workspace {
     const struct base_allocator *allocator;
     struct router_row **rows, **buckets;
     size_t count, capacity, bucket_count;
-    struct router_row *wanted;  /* The rows that must be read before commands go on. */
-    size_t size;                /* Bytes of all rows. */
+    struct router_row *wanted, *wanted_last; /* The rows that must be read before commands go on. */
+    size_t size;                             /* Bytes of all rows. */
     size_t copied;              /* Bytes that operations have touched. The caller may reset it. */
     struct router_buffer spare; /* Takes the new value of a write, and then keeps the old one. */
     struct value_run run;

@@ -641,6 +641,7 @@ static void play_router(struct player *player, const char *line)
         .resp_address = "127.0.0.1:7379",
         .process_id = 42,
         .slowlog_slower_than_us = (int64_t)number_option(line, "slowlog", 10000),
+        .atomic_keys_max = (uint32_t)number_option(line, "atomic_keys", 0),
         .slowlog_entries_max = (uint32_t)number_option(line, "slowlog_entries", 3),
     };
     router_free(player->router);

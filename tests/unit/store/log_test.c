@@ -100,12 +100,9 @@ TEST_BODY(log, read_gives_the_newest_record_of_a_slot, set_up, tear_down)
                      TORC_NOT_FOUND);
         cr_assert_eq(reopen(), TORC_OK);
     }
-    uint64_t first;
-    uint64_t last;
-    cr_assert(store_log_range(disk.log, 0, &first, &last));
-    cr_assert_eq(first, 1);
-    cr_assert_eq(last, 9);
-    cr_assert_not(store_log_range(disk.log, 1, &first, &last));
+    cr_assert_eq(store_log_unbroken_from(disk.log, 0, 1), 1);
+    cr_assert_eq(store_log_unbroken_from(disk.log, 0, 10), 11);
+    cr_assert_eq(store_log_unbroken_from(disk.log, 1, 1), 2);
 }
 
 /* Reading a corrupt record returns TORC_DAMAGED. */

@@ -292,7 +292,8 @@ static unsigned flags_of(enum wire_op_type type)
     case WIRE_OP_SCAN:
     case WIRE_OP_COUNT:
     case WIRE_OP_CLEAR:
-        return WIRE_OP_COVER;
+        return WIRE_OP_COVER | WIRE_OP_ALL_DATABASES |
+               (type == WIRE_OP_COUNT ? WIRE_OP_LIST_DATABASES : 0);
     default:
         return 0;
     }
@@ -326,7 +327,8 @@ Test(op, unused_fields_are_refused)
         cr_assert_eq(read_one(op), TORC_MALFORMED, "key of %d", number);
         op = op_of(type);
         op.value = base_bytes_text("v");
-        bool value = type == WIRE_OP_ADD_DECIMAL || type == WIRE_OP_PUT || type == WIRE_OP_APPEND ||
+        bool value = (type >= WIRE_OP_SCAN && type <= WIRE_OP_CLEAR) ||
+                     type == WIRE_OP_ADD_DECIMAL || type == WIRE_OP_PUT || type == WIRE_OP_APPEND ||
                      type == WIRE_OP_SET_RANGE || type == WIRE_OP_GENESIS ||
                      type == WIRE_OP_REMOVE_EXPIRED ||
                      (type >= WIRE_OP_TXN_PREPARE && type != WIRE_OP_CLOSE);

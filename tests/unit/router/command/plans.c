@@ -26,9 +26,7 @@ const struct router_command *plans_command(const struct base_bytes *words, size_
     struct router_buffer error = router_buffer_empty(base_allocator_system());
     const struct router_command *command = router_command_find_words(words, count, &error);
     cr_assert_not_null(command, "%.*s", (int)error.size, (const char *)error.data);
-    *ret_function = command->plan != NULL          ? command->plan
-                    : command->plan_atomic != NULL ? command->plan_atomic
-                                                   : command->computation->plan;
+    *ret_function = router_plan_function_of(command);
     return command;
 }
 

@@ -42,7 +42,8 @@ Test(command_table, rows_have_one_handler)
 {
     for (size_t i = 0; i < router_command_count(); i++) {
         const struct router_command *command = router_command_at(i);
-        int handlers = (command->plan != NULL) + (command->plan_atomic != NULL) +
+        int handlers = (command->plan != NULL) + (command->atomic != NULL) +
+                       (command->begin != NULL) + (command->script != ROUTER_NO_SCRIPT) +
                        (command->computation != NULL) + (command->walk != NULL) +
                        (command->local != NULL) + (command->refusal != NULL);
         int expected = strcmp(command->name, "info") == 0 ? 2 : 1;
@@ -60,7 +61,7 @@ Test(command_table, rows_are_consistent)
         const struct router_command *command = router_command_at(i);
         uint32_t access = command->flags & (ROUTER_FLAG_WRITE | ROUTER_FLAG_READONLY);
         bool on_keys =
-            command->plan != NULL || command->plan_atomic != NULL || command->computation != NULL;
+            command->plan != NULL || command->atomic != NULL || command->computation != NULL;
         int least = command->arity < 0 ? -command->arity : command->arity;
         cr_assert_neq(command->arity, 0);
         cr_assert_lt(command->first_key, least);

@@ -45,6 +45,7 @@ Test(admission, a_command_that_needs_much_room_gets_it)
 {
     struct counting counting;
     struct router_config config = small_config();
+    config.atomic_keys_max = 1; /* So each key is a request. */
     struct router *router = router_new(counting_init(&counting), &config, 1);
     uint32_t clients[3];
     for (size_t i = 0; i < 3; i++)

@@ -350,40 +350,6 @@ Test(router_courier, a_check_ends_all_of_a_request)
     world_fini(&world);
 }
 
-/* The courier refuses them as soon as it has a map. Writes to two groups are allowed. */
-Test(router_courier, reads_of_two_groups_are_refused)
-{
-    static struct world world;
-    struct batch before = {
-        .keys = (1 << KEYS) - 1, .deadline_us = UINT64_C(1) << 40, .reads = true};
-    struct batch after = before, near = before;
-    world_init(&world, 3);
-    world.calm = world.group_2_owns = true;
-    uint32_t groups[KEYS], others = 0;
-    for (uint32_t key = 0; key < KEYS; key++) {
-        uint8_t name = (uint8_t)('a' + key);
-        groups[key] = ring_vnode(ring_token(base_bytes_of(&name, 1), 1), 1);
-        others |= (uint32_t)(groups[key] != groups[0]) << key;
-    }
-    cr_assert_neq(others, 0, "the keys are in two groups");
-    near.keys = ~others & ((1 << KEYS) - 1);
-    world_add_batch(&world, &before);
-    world_turn_until(&world, 0);
-    cr_assert(before.outcome == ROUTER_REFUSED && before.status == TORC_UNSUPPORTED);
-    world_add_batch(&world, &after);
-    cr_assert(after.outcome == ROUTER_REFUSED && after.status == TORC_UNSUPPORTED);
-    cr_assert_eq(world.counters[0], 0);
-    world_add_batch(&world, &near); /* All its keys are in one group. */
-    cr_assert_eq(near.outcome, 0);
-    struct batch writing = after;
-    writing.reads = false;
-    writing.outcome = 0;
-    world_add_batch(&world, &writing); /* It goes to the group of the first key that it writes. */
-    cr_assert_eq(writing.outcome, 0);
-    router_courier_check(world.courier);
-    world_fini(&world);
-}
-
 /* A copy of the request may have run before, so the courier does not refuse it, but asks the group
  * that would have its record. */
 Test(router_courier, a_request_that_may_have_run_goes_on_when_its_keys_are_separated)

@@ -428,9 +428,7 @@ void world_add_batch(struct world *world, struct batch *batch)
     size_t size = wire_op_write(ops, sizeof(ops), &check);
     for (uint32_t key = 0; key < KEYS; key++) {
         name = (uint8_t)('a' + key);
-        struct wire_op op = {.type = batch->reads ? WIRE_OP_GET : WIRE_OP_ADD,
-                             .a = !batch->reads,
-                             .key = base_bytes_of(&name, 1)};
+        struct wire_op op = {.type = WIRE_OP_ADD, .a = 1, .key = base_bytes_of(&name, 1)};
         if ((batch->keys >> key & 1) == 0)
             continue;
         size += wire_op_write(ops + size, sizeof(ops) - size, &op);

@@ -68,7 +68,6 @@ struct world {
 struct batch {
     unsigned keys; /* A bit for each. */
     bool fails;    /* The check does not hold. */
-    bool reads;    /* It reads the keys instead. */
     uint64_t deadline_us;
     enum router_outcome_type outcome; /* 0: none yet. */
     enum torc_status status;

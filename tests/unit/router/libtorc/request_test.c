@@ -153,7 +153,7 @@ Test(libtorc_request, operations_and_bytes_are_bounded)
 {
     struct torc_request *request = torc_request_new();
     static uint8_t large[LIBTORC_REQUEST_SIZE_MAX + 1];
-    for (int i = 0; i < WIRE_OPS_MAX; i++)
+    for (int i = 0; i < WIRE_OPS_BASIC_MAX; i++)
         cr_assert_eq(torc_request_get(request, key()), TORC_OK);
     cr_assert_eq(torc_request_get(request, key()), TORC_TOO_LARGE);
     torc_request_clear(request);

@@ -226,11 +226,26 @@ static struct cost spent(struct trio *trio)
     return cost;
 }
 
+static void separate_leaders(struct trio *trio)
+{
+    uint32_t group = 2, node = trio_leader(trio, 1) % TRIO_NODES + 1;
+    Torc__Wire__TransferLeaders transfer = TORC__WIRE__TRANSFER_LEADERS__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    transfer.n_groups = transfer.n_nodes = 1;
+    transfer.groups = &group;
+    transfer.nodes = &node;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_TRANSFER_LEADERS;
+    place.transfer_leaders = &transfer;
+    trio_send(trio, trio_leader(trio, group), WIRE_TYPE_PLACE, &place.base);
+    trio_run(trio, 500);
+    cr_assert_eq(trio_leader(trio, group), node);
+}
+
 /* One client sends `count` transactions on new keys of groups 1 and `second`, one after the other. */
 static void expect_cost(uint32_t second, unsigned count, struct cost most)
 {
     struct trio *trio = serving();
-    cr_assert_neq(trio_leader(trio, 1), trio_leader(trio, 2));
+    separate_leaders(trio);
     struct cost before = spent(trio);
     for (unsigned i = 0; i < count; i++) {
         struct keys keys = keys_of(trio, (char[]){(char)('a' + i), '\0'});

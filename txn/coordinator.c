@@ -6,6 +6,8 @@
 #include "base/mutant.h"
 #include "txn/view.h"
 
+enum { SILENT_PLACES = 32 };
+
 enum coordination_state {
     TXN_VOTING = 1,
     TXN_REFUSED, /* A vote was not YES. The next turn aborts the attempt. */
@@ -34,6 +36,7 @@ struct txn {
     uint64_t deadline_ms, resume_at_ms;
     uint64_t since_ms; /* Its first turn. Only for txn/view.h. */
     uint32_t tries;
+    uint64_t vote_ms, votes_due_ms; /* Due 0: no group has voted YES in this attempt. */
     uint32_t refused_by; /* In REFUSED: the group that voted NO. 0: a group voted AGAIN. */
     struct part *parts;
     uint32_t part_count;
@@ -62,6 +65,7 @@ struct txn_coordinator {
     size_t action_count, action_capacity;
     struct question *asks;
     size_t ask_count, ask_capacity;
+    uint32_t silent[SILENT_PLACES]; /* Groups whose vote was overdue, each at its id's remainder. */
     struct base_prng *prng;
 };
 
@@ -249,6 +253,7 @@ static bool has_window(const struct txn_coordinator *coordinator)
 static void attempt_begin(struct txn_coordinator *coordinator, struct txn *txn)
 {
     txn->state = TXN_VOTING;
+    txn->votes_due_ms = 0;
     txn->attempt = (struct txn_attempt){coordinator->config.group, coordinator->ballot,
                                         ++coordinator->counter};
     for (uint32_t i = 0; i < txn->part_count; i++) {
@@ -268,6 +273,7 @@ enum torc_status txn_coordinator_begin(struct txn_coordinator *coordinator,
     struct txn *txn = txn_new(coordinator, begin->part_count);
     txn->age = begin->age;
     txn->deadline_ms = begin->deadline_ms;
+    txn->vote_ms = coordinator->config.vote_ms;
     for (uint32_t i = 0; i < begin->part_count; i++) {
         TORC_ASSERT(i == 0 || begin->parts[i - 1].group < begin->parts[i].group);
         txn->parts[i].group = begin->parts[i].group;
@@ -296,6 +302,8 @@ void txn_coordinator_vote(struct txn_coordinator *coordinator, const struct txn_
 {
     struct txn *txn = find_txn(coordinator, attempt);
     struct part *part = txn == NULL ? NULL : find_part(txn, group);
+    if (coordinator->silent[group % SILENT_PLACES] == group)
+        coordinator->silent[group % SILENT_PLACES] = 0;
     if (part == NULL || txn->state != TXN_VOTING || !part->asked || part->settled)
         return;
     if (vote == TXN_VOTE_AGAIN) {
@@ -434,11 +442,37 @@ static void asks_answer(struct txn_coordinator *coordinator)
     coordinator->ask_count = 0;
 }
 
+static bool is_silent(const struct txn_coordinator *coordinator, const struct part *part)
+{
+    return !part->settled && coordinator->silent[part->group % SILENT_PLACES] == part->group;
+}
+
+/* A group without a majority must not keep the keys of healthy groups locked. So the attempt ends,
+ * and later ones ask that group first. */
+static void watch_votes(struct txn_coordinator *coordinator, struct txn *txn, uint64_t now_ms)
+{
+    for (uint32_t i = 0; i < txn->part_count && txn->votes_due_ms == 0; i++)
+        txn->votes_due_ms = txn->parts[i].settled ? now_ms + txn->vote_ms : 0;
+    if (txn->votes_due_ms == 0 || now_ms < txn->votes_due_ms)
+        return;
+    for (const struct part *part = txn->parts; part < txn->parts + txn->part_count; part++) {
+        if (part->asked && !part->settled)
+            coordinator->silent[part->group % SILENT_PLACES] = part->group;
+    }
+    txn->state = TXN_REFUSED;
+    txn->refused_by = 0;
+    txn->vote_ms *= 2;
+}
+
 static void send_prepare(struct txn_coordinator *coordinator, struct txn *txn, uint64_t now_ms)
 {
+    bool any_silent = false;
+    for (uint32_t i = 0; i < txn->part_count; i++)
+        any_silent |= is_silent(coordinator, &txn->parts[i]);
     for (uint32_t i = 0; i < txn->part_count; i++) {
         struct part *part = &txn->parts[i];
-        if (part->settled || now_ms < part->send_at_ms)
+        if (part->settled || now_ms < part->send_at_ms ||
+            (any_silent && !part->asked && !is_silent(coordinator, part)))
             continue;
         part->asked = true;
         part->send_at_ms = now_ms + coordinator->config.resend_ms;
@@ -503,6 +537,8 @@ static bool attempt_abort(struct txn_coordinator *coordinator, struct txn *txn, 
 /* Handles a transaction that is not committed. Returns true if it is over. */
 static bool open_turn(struct txn_coordinator *coordinator, struct txn *txn, uint64_t now_ms)
 {
+    if (txn->state == TXN_VOTING && txn->vote_ms > 0)
+        watch_votes(coordinator, txn, now_ms);
     if (txn->state == TXN_REFUSED || now_ms >= txn->deadline_ms)
         return attempt_abort(coordinator, txn, now_ms);
     if (txn->state == TXN_PAUSED && now_ms >= txn->resume_at_ms) {
@@ -537,7 +573,7 @@ static uint64_t wake_at(const struct txn *txn)
     if (txn->state != TXN_VOTING && txn->state != TXN_FINISHING)
         return at_ms;
     for (uint32_t i = 0; i < txn->part_count; i++) {
-        if (!txn->parts[i].settled)
+        if (!txn->parts[i].settled && (txn->parts[i].asked || txn->state == TXN_FINISHING))
             at_ms = earlier(at_ms, txn->parts[i].send_at_ms);
     }
     return at_ms;

@@ -44,6 +44,9 @@ struct txn_coordinator_config {
     /* Attempts between the mark and the newest one, which participants may have to remember. */
     uint32_t attempts_max;
     uint32_t resend_ms; /* Unanswered messages are sent again after this time. */
+    /* An attempt is aborted if some groups have held their locks for so long, and others have not
+     * voted. It doubles each time for the transaction. 0: never. */
+    uint32_t vote_ms;
     /* Questions that are answered in one turn. Participants repeat the others. */
     uint32_t asks_max;
     /* Longest pause before the second attempt. Doubles for each further one, up to pause_max_ms. */

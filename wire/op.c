@@ -199,7 +199,7 @@ static enum torc_status request_ops_check(const struct wire_request *request,
     return cursor == request->ops.size ? TORC_OK : TORC_MALFORMED;
 }
 
-/* A request may have only one flag, and only reads may have QUORUM or STALE. */
+/* A request may have only one flag, and only reads may have QUORUM, STALE or BOUNDED. */
 static bool request_flags_fit(const struct wire_request *request)
 {
     switch (request->flags) {
@@ -208,6 +208,7 @@ static bool request_flags_fit(const struct wire_request *request)
         return true;
     case WIRE_REQUEST_QUORUM:
     case WIRE_REQUEST_STALE:
+    case WIRE_REQUEST_BOUNDED:
         return !wire_request_writes(request);
     default:
         return false;

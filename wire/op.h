@@ -160,6 +160,9 @@ enum wire_request_flags {
     /* Any replica may answer whose state is certainly not older than the age in this request. The
      * age in milliseconds is in the place of the last time. */
     WIRE_REQUEST_STALE = 4,
+    /* As without a flag, but once the request has looked at 64 MiB of values, its further operations
+     * get WIRE_ERROR_TOO_LARGE. So it cannot hold up the node. From feature level 5 on. */
+    WIRE_REQUEST_BOUNDED = 8,
 };
 
 /* Each router and each libtorc handle has its own random id. */

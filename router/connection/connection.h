@@ -96,7 +96,8 @@ struct router_connection {
     struct router_multi multi;
     struct router_buffer queued, watches;
     bool watch_failed;
-    size_t transactions_size;          /* Bytes that its transactions hold. 0: none is under way. */
+    uint64_t progress_us;     /* When one last succeeded, or failed for a group without a leader. */
+    size_t transactions_size; /* Bytes that its transactions hold. 0: none is under way. */
     struct router_key_set key_sets[2]; /* Of single operations, and of transactions. */
 
     struct router_call *first_call, *last_call; /* In the order of their commands. */

@@ -204,8 +204,7 @@ void router_courier_map_version(struct router_courier *courier, uint32_t node, u
 bool router_courier_seeks_leader(const struct router_courier *courier, uint32_t id)
 {
     const struct router_group *group = router_courier_group(courier, id);
-    return group != NULL && group->leader == ROUTER_NO_LEADER &&
-           group->waiting.count + group->sent.count > 0;
+    return group != NULL && group->leader == ROUTER_NO_LEADER;
 }
 
 void router_courier_reroute(struct router_courier *courier, struct router_group *group)

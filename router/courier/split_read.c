@@ -204,7 +204,7 @@ static bool versions_differ(const struct part *part, const struct wire_answer *a
     struct wire_result first, second;
     for (size_t a = 0, b = 0;
          result_next(part, &a, &first) && wire_result_next(answer, &b, &second);) {
-        if (first.version != second.version)
+        if (first.version != second.version && first.kind != WIRE_RESULT_ERROR)
             return true;
     }
     return false;

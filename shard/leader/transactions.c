@@ -61,6 +61,7 @@ struct shard_transactions_config shard_transactions_preset(uint32_t group, size_
                         .attempts_max = TXNS_ATTEMPTS_MAX,
                         .asks_max = TXNS_MAX,
                         .resend_ms = 100,
+                        .vote_ms = 500,
                         .pause_ms = 2,
                         .pause_max_ms = 200},
         .voter = {.attempts_max = TXNS_MAX, .bytes_max = TXNS_BYTES_MAX, .ask_ms = 500},

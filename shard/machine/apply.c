@@ -494,6 +494,7 @@ enum torc_status shard_machine_read(struct shard_machine *machine,
         .outcomes = outcomes,
         .clock = machine->state.clock,
         .stamp = stamp,
+        .is_bounded = request->flags == WIRE_REQUEST_BOUNDED,
     };
     uint32_t moved;
     if (find_moved_vnode(machine, request, &plan, &moved)) {

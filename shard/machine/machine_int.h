@@ -139,6 +139,8 @@ struct shard_run {
     uint64_t clock;        /* The current operation's tick. If it writes, the row's version. */
     uint64_t stamp;        /* For reads: the clock that an entry would get now. Otherwise 0. */
     size_t values_left;    /* Bytes of values that the answer may still take. */
+    bool is_bounded;       /* WIRE_REQUEST_BOUNDED. */
+    size_t read_size;      /* Bytes of the values that its operations have looked at. */
     size_t answer_at;      /* Where the answer that is being written begins in `outcomes`. */
     uint16_t result_count; /* Number of results in that answer. */
 };

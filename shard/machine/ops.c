@@ -7,6 +7,8 @@
  * and only then writes, because the write may reuse the memory of the old value.
  */
 
+enum { READ_SIZE_MAX = 64 << 20 }; /* For WIRE_REQUEST_BOUNDED. */
+
 static struct value_row value_of(const struct shard_row *row)
 {
     return (struct value_row){row->live, row->stored, row->version, row->expiry_ms, row->value};
@@ -31,6 +33,11 @@ enum torc_status shard_op_run(struct shard_run *run, const struct wire_op *op, u
         shard_swap_run(run, op, token);
         return TORC_OK;
     }
+    if (run->is_bounded && run->read_size > READ_SIZE_MAX && op->type != WIRE_OP_CHECK) {
+        shard_answer_result(
+            run, &(struct wire_result){.kind = WIRE_RESULT_ERROR, .error = WIRE_ERROR_TOO_LARGE});
+        return TORC_OK;
+    }
     struct value_run value = {.clock = run->clock,
                               .value_size_max = run->machine->limits.value_size_max,
                               .values_left = run->values_left,
@@ -44,6 +51,7 @@ enum torc_status shard_op_run(struct shard_run *run, const struct wire_op *op, u
     struct value_row old = value_of(&row);
     value_op_run(&value, op, blind ? NULL : &old);
     run->values_left = value.values_left;
+    run->read_size += row.value.size;
     shard_answer_result(run, &value.result);
     if (value.change == VALUE_WRITTEN)
         shard_row_put(run, token, op->key, blind ? NULL : &row, value.expiry_ms, value.size);

@@ -168,7 +168,7 @@ static void transact_is_bounded(struct torc *torc)
 }
 
 /* Keys without a common tag are in several shards. A request that writes takes effect in all of
- * them or in none. A request that only reads is refused. */
+ * them or in none. A request that only reads sees them at one instant. */
 static void spread_keys_go_together(struct torc *torc)
 {
     enum { SPREAD = 50 };

@@ -40,7 +40,7 @@ enum router_bitop router_bitop_of(const struct base_bytes *args)
     return bitop_read(args[1]);
 }
 
-static uint8_t byte_combine(enum router_bitop bitop, uint8_t a, uint8_t b)
+static uint64_t combine(enum router_bitop bitop, uint64_t a, uint64_t b)
 {
     switch (bitop) {
     case ROUTER_BITOP_AND:
@@ -52,7 +52,7 @@ static uint8_t byte_combine(enum router_bitop bitop, uint8_t a, uint8_t b)
     case ROUTER_BITOP_NOT:
         break;
     }
-    return (uint8_t)~b;
+    return ~b;
 }
 
 void router_bitop_combine(enum router_bitop bitop, bool is_first, struct base_bytes value,
@@ -67,8 +67,12 @@ void router_bitop_combine(enum router_bitop bitop, bool is_first, struct base_by
     /* AND with ones leaves the first value as it is; OR and XOR with zeros do too. */
     if (is_first && bitop == ROUTER_BITOP_AND && result->size > 0)
         memset(result->data, 0xff, result->size);
-    for (size_t i = 0; i < value.size; i++)
-        result->data[i] = byte_combine(bitop, result->data[i], value.data[i]);
+    uint8_t *to = result->data;
+    size_t i = 0;
+    for (; i + 8 <= value.size; i += 8)
+        base_put_le64(to + i, combine(bitop, base_get_le64(to + i), base_get_le64(value.data + i)));
+    for (; i < value.size; i++)
+        to[i] = (uint8_t)combine(bitop, to[i], value.data[i]);
     if (bitop == ROUTER_BITOP_AND && result->size > value.size)
         memset(result->data + value.size, 0, result->size - value.size);
 }

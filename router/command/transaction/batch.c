@@ -58,9 +58,14 @@ bool router_batch_overflows(struct router_batch *batch)
 void router_batch_send(struct router_batch *batch, size_t op_count, uint32_t part)
 {
     struct router_buffer *ops = &router_transactions_of(batch->router)->ops;
+    const struct router_map *map = router_courier_map(batch->router->courier);
+    bool bounded = batch->phase == ROUTER_PHASE_DIRECT && map != NULL &&
+                   map->feature_level >= CLUSTER_LEVEL_DATABASES &&
+                   !wire_request_writes(&(struct wire_request){.ops = router_buffer_bytes(ops)});
     const struct router_courier_request request = {
         .ops = router_buffer_bytes(ops),
         .op_count = (uint16_t)op_count,
+        .flags = bounded ? WIRE_REQUEST_BOUNDED : 0,
         .deadline_us = batch->deadline_us,
         .call = batch->first->call,
         .part = part,
@@ -179,6 +184,16 @@ static bool is_direct(const struct router_batch *batch)
             ((batch->traits & ROUTER_IS_CONDITIONAL) == 0 && (batch->traits & both) != both));
 }
 
+/* The time for which a transaction has waited in its own pipeline does not count, while that gets on. */
+static void deadline_renew(const struct router *router, struct router_transaction *transaction)
+{
+    uint64_t deadline_us = transaction->call->connection->progress_us +
+                           (uint64_t)router->config.courier.request_timeout_ms * 1000;
+    if (deadline_us > transaction->deadline_us &&
+        !router_transaction_lacks_leader(router, transaction))
+        transaction->deadline_us = deadline_us;
+}
+
 static void begin(struct router_batch *batch)
 {
     batch->began_us = batch->router->now_us;
@@ -186,6 +201,7 @@ static void begin(struct router_batch *batch)
     batch->deadline_us = UINT64_MAX;
     batch->router->stats.batches++;
     for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
+        deadline_renew(batch->router, at);
         at->batch = batch;
         at->is_void = false;
         at->reply.size = TORC_MUTANT(RERUN_KEEPS_REPLY) ? at->reply.size : 0;
@@ -203,7 +219,8 @@ static void begin(struct router_batch *batch)
 /* The time in which a script computes does not count towards its deadline, but only in its first run. */
 static void resume(struct router_batch *batch)
 {
-    if (batch->yielded_us != 0 && batch->first->is_slow && batch->first->conflicts == 0)
+    if (batch->yielded_us != 0 && batch->count == 1 && batch->eval.run != NULL &&
+        batch->first->conflicts == 0)
         batch->deadline_us = batch->first->deadline_us += batch->router->now_us - batch->yielded_us;
     batch->yielded_us = 0;
 }

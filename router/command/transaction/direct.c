@@ -8,6 +8,10 @@
 #include "base/mutant.h"
 #include "router/resp/reply.h"
 
+/* A short operation at a high offset writes a large value. Past so many such bytes the router runs
+ * the transaction itself, where the limits count what is really written. */
+enum { OFFSETS_MAX = 32 << 20 };
+
 /* Returns the number of operations. */
 static size_t statement_append(struct router_batch *batch, const struct router_statement *statement,
                                struct router_buffer *ops)
@@ -27,6 +31,9 @@ static size_t statement_append(struct router_batch *batch, const struct router_s
                 op = (struct wire_op){
                     .type = WIRE_OP_CHECK, .condition = WIRE_IF_ABSENT, .key = op.key};
             op.key = router_key_in(batch->router, statement->database, op.key);
+            batch->offsets += op.type == WIRE_OP_SET_RANGE ? op.a
+                              : op.type == WIRE_OP_SET_BIT ? op.a / 8
+                                                           : 0;
             router_ops_append(ops, &op);
             count++;
         }
@@ -54,7 +61,8 @@ void router_direct_send(struct router_batch *batch)
         /* RESTORE unpacks its value, so the operations may be far larger than the commands. */
         for (size_t i = 0; i < at->statements.count && !batch->overflows; i++) {
             count += statement_append(batch, &at->statements.list[i], ops);
-            batch->overflows = ops->size > batch->router->config.transaction_size_max;
+            batch->overflows = batch->offsets > OFFSETS_MAX ||
+                               ops->size > batch->router->config.transaction_size_max;
         }
     }
     if (count > 0)

@@ -107,6 +107,14 @@ static void call_local(struct router_batch *batch, const struct router_statement
     connection->database = database;
 }
 
+void router_execute_later(const struct router_execution *execution)
+{
+    const struct router_statement *statement = execution->statement;
+    router_statement_append(&execution->batch->current->deferred, statement);
+    router_reply_integer(execution->out, (int64_t)router_pubsub_receivers(execution->batch->router,
+                                                                          statement->args[1]));
+}
+
 static enum router_progress call(struct router_batch *batch)
 {
     struct router_eval *eval = &batch->eval;
@@ -122,9 +130,8 @@ static enum router_progress call(struct router_batch *batch)
     if (refusal != NULL) {
         router_reply_error(&eval->reply, refusal);
     } else if ((statement.command->flags & ROUTER_FLAG_AFTER_COMMIT) != 0) {
-        router_statement_append(&batch->current->deferred, &statement);
-        router_reply_integer(&eval->reply,
-                             (int64_t)router_pubsub_receivers(batch->router, statement.args[1]));
+        router_execute_later(
+            &(struct router_execution){batch, &statement, eval->step.protocol, &eval->reply});
     } else if (router_command_is_local(statement.command)) {
         call_local(batch, &statement);
     } else {
@@ -189,11 +196,17 @@ enum router_progress router_eval_run(const struct router_execution *execution)
     if (eval->killed)
         return abandon(batch,
                        base_bytes_text("-ERR Script killed by user with SCRIPT KILL...\r\n"));
-    if (router->now_us - eval->began_us > (uint64_t)router->config.script_time_max_ms * 1000)
+    uint64_t (*clock_us)(void) = router->config.script_clock_us;
+    if ((clock_us != NULL ? eval->computed_us : router->now_us - eval->began_us) >
+        (uint64_t)router->config.script_time_max_ms * 1000)
         return abandon(
             batch, base_bytes_text("-BUSY Script ran for longer than the limit "
                                    "busy-reply-threshold and was stopped: nothing was done\r\n"));
     if (++eval->slices > SLOW_FROM_SLICES && !router_optimistic_go_alone(batch))
         return ROUTER_LEAVES;
-    return steps_run(execution);
+    uint64_t from_us = clock_us != NULL ? clock_us() : 0;
+    enum router_progress progress = steps_run(execution);
+    if (clock_us != NULL && progress != ROUTER_DONE)
+        eval->computed_us += clock_us() - from_us;
+    return progress;
 }

@@ -31,6 +31,22 @@ const struct wire_result *router_execute_op(struct router_batch *batch,
 
 /* ---- Commands with an operation for each key ---- */
 
+/* An expiry needs the clock of the key's group. One of the last rows may have it, which saves a read. */
+static void clock_borrow(struct router_batch *batch, struct base_bytes key)
+{
+    enum { ROWS_MAX = 64 };
+    const struct router_courier *courier = batch->router->courier;
+    struct router_row *row = router_workspace_row(&batch->space, key);
+    for (size_t i = 1;
+         i <= ROWS_MAX && i <= row->index && row->clock == 0 && router_courier_map(courier) != NULL;
+         i++) {
+        const struct router_row *other = batch->space.rows[row->index - i];
+        if (other->clock != 0 &&
+            router_courier_key_group(courier, other->key) == router_courier_key_group(courier, key))
+            row->clock = other->clock;
+    }
+}
+
 static void plan_want(struct router_batch *batch, const struct router_statement *statement,
                       const struct router_plan *plan)
 {
@@ -43,6 +59,8 @@ static void plan_want(struct router_batch *batch, const struct router_statement 
             continue;
         op.key = router_key_in(batch->router, statement->database, op.key);
         op.condition = plan->if_all_absent ? WIRE_IF_ABSENT : op.condition;
+        if (op.expiry_mode >= WIRE_EXPIRY_RELATIVE)
+            clock_borrow(batch, op.key);
         router_workspace_want_for(&batch->space, &op);
     }
 }
@@ -100,6 +118,9 @@ static void computation_run(const struct router_execution *execution,
     for (size_t i = computation->only_writes_first; i < plan->op_count; i++) {
         const struct wire_result *source = router_execute_op(batch, plan_row(execution, plan, i),
                                                              (struct wire_op){.type = WIRE_OP_GET});
+        batch->overflows |= batch->space.copied > batch->router->config.transaction_size_max;
+        if (batch->overflows) /* A source counts each time that it is named. */
+            break;
         computation->take(&computing, i - computation->only_writes_first, source->bytes);
         computing.any_taken = true;
     }

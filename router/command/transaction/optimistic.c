@@ -14,7 +14,8 @@
 #include "base/mutant.h"
 
 enum {
-    RESERVE_FROM_CONFLICTS = 2,
+    READS_MAX = 1024, /* Under way at once. */
+    RESERVE_MS_MAX = 1000,
     RESERVE_MS_MIN = 50,
     /* A batch yields after so many commands, or bytes of values. */
     WORK_MAX = 512,
@@ -51,8 +52,8 @@ void router_optimistic_begin(struct router_batch *batch)
         for (size_t i = 0; i < at->statements.count && !router_batch_overflows(batch); i++)
             router_execute_want(batch, &at->statements.list[i]);
         uint32_t ms = RESERVE_MS_MIN + (uint32_t)(2 * at->last_us / 1000);
-        if (at->conflicts >= RESERVE_FROM_CONFLICTS && ms > batch->reserve_ms)
-            batch->reserve_ms = ms;
+        if (at->conflicts >= ROUTER_RESERVE_FROM_CONFLICTS && ms > batch->reserve_ms)
+            batch->reserve_ms = ms < RESERVE_MS_MAX ? ms : RESERVE_MS_MAX;
     }
     batch->phase = batch->reserve_ms > 0 ? ROUTER_PHASE_RESERVING : ROUTER_PHASE_RUNNING;
 }
@@ -90,12 +91,23 @@ static bool reserve_next(struct router_batch *batch)
 
 static void read_wanted(struct router_batch *batch)
 {
-    for (; batch->space.wanted != NULL; batch->space.wanted = batch->space.wanted->next_wanted) {
+    for (int i = 0; i++ < READS_MAX && batch->space.wanted != NULL;
+         batch->space.wanted = batch->space.wanted->next_wanted) {
         struct wire_op op = read_op(batch->space.wanted);
         router_ops_append(ops_of(batch), &op);
         batch->read_count++;
         router_batch_send(batch, 1 /* operation */, batch->space.wanted->index);
     }
+}
+
+static bool wants_group_without_leader(const struct router_batch *batch)
+{
+    const struct router_courier *courier = batch->router->courier;
+    const struct router_row *row = router_courier_map(courier) == NULL ? NULL : batch->space.wanted;
+    while (row != NULL &&
+           !router_courier_seeks_leader(courier, router_courier_key_group(courier, row->key)))
+        row = row->next_wanted;
+    return row != NULL;
 }
 
 /* ---- The run ---- */
@@ -138,6 +150,8 @@ static enum router_progress statement_run(struct router_batch *batch,
                                                &transaction->reply};
     if (command->script != ROUTER_NO_SCRIPT)
         return router_eval_run(&execution);
+    if ((command->flags & ROUTER_FLAG_AFTER_COMMIT) != 0) /* In order with those of scripts. */
+        router_execute_later(&execution);
     if (!router_command_is_local(command))
         return router_execute(&execution);
     if ((command->flags & ROUTER_FLAG_REPEATABLE) != 0)
@@ -200,6 +214,9 @@ enum router_progress router_optimistic_advance(struct router_batch *batch)
         batch->current = batch->current->next_in_batch;
         batch->statement = 0;
     }
+    if (progress == ROUTER_WAITS && batch->count > 1 && wants_group_without_leader(batch) &&
+        !router_optimistic_go_alone(batch))
+        return ROUTER_LEAVES;
     if (progress == ROUTER_DONE)
         commit(batch);
     else if (progress == ROUTER_WAITS && !router_batch_overflows(batch))
@@ -237,6 +254,7 @@ void router_optimistic_remember(struct router_batch *batch)
 {
     batch->router->stats.conflicts++;
     for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
+        at->takes_turns = true;
         at->conflicts++;
         at->last_us = batch->router->now_us - batch->began_us;
         at->last_keys.size = 0;
@@ -244,7 +262,8 @@ void router_optimistic_remember(struct router_batch *batch)
     for (size_t i = 0; i < batch->space.count; i++) {
         const struct router_row *row = batch->space.rows[i];
         struct wire_op op = read_op(row);
-        if (row->observed || (row->written && batch->first->conflicts >= RESERVE_FROM_CONFLICTS))
+        if (row->observed ||
+            (row->written && batch->first->conflicts >= ROUTER_RESERVE_FROM_CONFLICTS))
             router_ops_append(&batch->first->last_keys, &op);
     }
 }

@@ -106,14 +106,12 @@ static void places_block(const struct places *places)
         places->at[i]->blocked = true;
 }
 
-/* Whether it needs a group without a leader. Transactions on healthy groups must not share its fate. */
-static bool lacks_leader(const struct router *router, const struct router_transaction *transaction)
+/* A slow transaction holds up no other, until its conflicts show that it would starve. */
+static bool claims_keys(const struct router *router, const struct router_transaction *transaction)
 {
-    for (size_t i = 0; i < transaction->claim_count; i++) {
-        if (router_courier_seeks_leader(router->courier, transaction->claims[i].group))
-            return true;
-    }
-    return false;
+    return transaction->takes_turns &&
+           (!transaction->is_slow || transaction->conflicts >= ROUTER_RESERVE_FROM_CONFLICTS) &&
+           !router_transaction_lacks_leader(router, transaction);
 }
 
 /* ---- Batches ---- */
@@ -167,7 +165,7 @@ static struct router_claimed *company_of(struct router_transactions *all, size_t
                                          const struct router_transaction *transaction)
 {
     uint64_t hash = 0;
-    if (transaction->traits != ROUTER_WRITES || transaction->claim_count == 0 ||
+    if (transaction->traits != ROUTER_WRITES || !transaction->takes_turns ||
         transaction->claim_count == ROUTER_CLAIMS_MAX)
         return NULL;
     for (size_t i = 0; i < transaction->claim_count; i++) {
@@ -184,12 +182,12 @@ static struct router_claimed *company_of(struct router_transactions *all, size_t
 static bool join(struct router *router, size_t table_size, struct router_transaction *transaction)
 {
     struct router_transactions *all = router_transactions_of(router);
-    bool alone = transaction->is_slow || lacks_leader(router, transaction);
+    bool alone = transaction->is_slow || router_transaction_lacks_leader(router, transaction);
     size_t count_max = alone ? 1 : transaction->batch_count_max,
            size = transaction->statements.bytes.size;
     struct router_batch *batch;
     struct places places;
-    places_find(all, table_size, transaction, !alone, &places);
+    places_find(all, table_size, transaction, claims_keys(router, transaction), &places);
     if (!batch_find(&places, &batch) || (batch != NULL && !has_room(batch, 1, count_max, size))) {
         /* One that waits for its own pipeline may wait for long, and holds up no other client. */
         if (!places.at[0]->blocked)
@@ -249,8 +247,8 @@ static void form_batches(struct router *router)
         struct places places;
         if (at->batch == NULL)
             continue;
-        uint64_t until_us = at->batch->began_us + CLAIM_US;
-        bool holds = !at->is_slow && router->now_us < until_us && !lacks_leader(router, at);
+        uint64_t until_us = at->batch->began_us + CLAIM_US + (uint64_t)at->batch->reserve_ms * 1000;
+        bool holds = router->now_us < until_us && claims_keys(router, at);
         lapse_at_us = holds && until_us < lapse_at_us ? until_us : lapse_at_us;
         struct router_claimed *company =
             holds && at == at->batch->first ? company_of(all, table_size, at) : NULL;

@@ -9,6 +9,8 @@
 #include "router/command/local/local.h"
 #include "router/resp/reply.h"
 
+enum { LOCAL_REPLIES_SIZE_MAX = 16 << 20 }; /* Of one EXEC. They are all made in one turn. */
+
 /* ---- Statements ---- */
 
 bool router_statement_plan(struct router *router, const struct router_statement *statement,
@@ -45,6 +47,16 @@ void router_transaction_claim(struct router *router, struct router_transaction *
         claim.group = router_courier_key_group(router->courier, key);
     transaction->claim_count += transaction->claim_count < ROUTER_CLAIMS_MAX;
     transaction->claims[transaction->claim_count - 1] = claim;
+}
+
+bool router_transaction_lacks_leader(const struct router *router,
+                                     const struct router_transaction *transaction)
+{
+    for (size_t i = 0; i < transaction->claim_count; i++) {
+        if (router_courier_seeks_leader(router->courier, transaction->claims[i].group))
+            return true;
+    }
+    return false;
 }
 
 static unsigned traits_of(struct router *router, const struct router_statement *statement,
@@ -94,8 +106,7 @@ static void analyse(struct router *router, struct router_transaction *transactio
     }
     /* Any other transaction neither takes locks nor runs again, so it need not wait for its turn. */
     bool takes_locks = (transaction->traits & ROUTER_WRITES) != 0 && spans_groups(transaction);
-    if (!takes_locks && (transaction->traits & ROUTER_COMPUTES) == 0)
-        transaction->claim_count = 0;
+    transaction->takes_turns = takes_locks || (transaction->traits & ROUTER_COMPUTES) != 0;
 }
 
 /* ---- Beginning and end ---- */
@@ -204,6 +215,9 @@ static void exec_complete(struct router *router, struct router_transaction *tran
         if (statement->reply_end > at)
             router_buffer_append(
                 &all, base_bytes_of(transaction->reply.data + at, statement->reply_end - at));
+        else if (all.size - at > LOCAL_REPLIES_SIZE_MAX)
+            router_reply_error(&all,
+                               "ERR not run: replies to commands without keys have passed 16 MiB");
         else if (!router_is_closed(connection) ||
                  (statement->command->flags & ROUTER_FLAG_AFTER_COMMIT) != 0)
             router_statement_run_local(router, connection, statement, &all);
@@ -225,6 +239,7 @@ void router_transaction_succeed(struct router *router, struct router_transaction
     if (transaction->is_exec && !transaction->is_void)
         exec_complete(router, transaction);
     connection->reply_size_mean = connection->reply_size_mean / 2 + transaction->reply.size / 2;
+    connection->progress_us = router->now_us;
     router->stats.errors += transaction->reply.data[0] == '-';
     router_buffer_append(router_call_out(transaction->call),
                          router_buffer_bytes(&transaction->reply));
@@ -237,6 +252,8 @@ void router_transaction_fail(struct router *router, struct router_transaction *t
     struct router_outcome own = *outcome;
     if (own.type == ROUTER_UNKNOWN && (transaction->traits & ROUTER_WRITES) == 0)
         own.type = ROUTER_NOTHING_DONE;
+    if (router_transaction_lacks_leader(router, transaction))
+        transaction->call->connection->progress_us = router->now_us;
     router_call_tally(transaction->call, &own);
     router_command_error(router, transaction->call, router_call_out(transaction->call));
     finish(router, transaction);

@@ -14,6 +14,7 @@
 enum {
     ROUTER_CLAIMS_MAX = 16, /* Claims only avoid conflicts, so further keys need none. */
     ROUTER_BATCH_COUNT_MAX = 256,
+    ROUTER_RESERVE_FROM_CONFLICTS = 2,
     ROUTER_BATCH_SIZE_MAX = 256 << 10, /* Bytes of commands. A larger transaction runs alone. */
     ROUTER_TRANSACTION_KEYS_MAX = WIRE_OPS_MAX - 1,
 };
@@ -43,6 +44,7 @@ struct router_transaction {
 
     struct router_claim claims[ROUTER_CLAIMS_MAX];
     size_t claim_count;
+    bool takes_turns; /* If not, the claims only tell which groups it needs. */
     size_t batch_count_max;
     bool is_slow; /* It runs alone, and others do not wait for it. */
     uint32_t conflicts;
@@ -76,7 +78,7 @@ struct router_eval {
     uint8_t database;
     bool read_only, killed;
     uint32_t slices;
-    uint64_t began_us;
+    uint64_t began_us, computed_us;
 };
 
 /* Transactions that run one after the other, and take effect by one request. */
@@ -95,6 +97,7 @@ struct router_batch {
     struct router_outcome failure; /* Type 0: none. */
     bool conflicts;                /* A check of the commit has failed. */
     bool overflows;                /* It has too many keys or bytes. */
+    uint64_t offsets; /* DIRECT: the sum of the offsets at which it writes into values. */
 
     struct router_workspace space;
     size_t counted_size; /* Its part of transactions_size of the first transaction's connection. */
@@ -143,6 +146,9 @@ void router_transaction_begin(struct router *router, struct router_connection *c
                               const struct router_command *command, bool is_exec);
 void router_transaction_claim(struct router *router, struct router_transaction *transaction,
                               struct base_bytes key);
+/* Whether it needs a group without a leader. Transactions on healthy groups must not share its fate. */
+bool router_transaction_lacks_leader(const struct router *router,
+                                     const struct router_transaction *transaction);
 /* Both end a transaction that is in no batch, and free it. */
 void router_transaction_succeed(struct router *router, struct router_transaction *transaction);
 void router_transaction_fail(struct router *router, struct router_transaction *transaction,
@@ -229,6 +235,8 @@ const struct wire_result *router_execute_op(struct router_batch *batch,
 
 enum router_progress router_listing_run(const struct router_execution *execution);
 enum router_progress router_eval_run(const struct router_execution *execution);
+/* Keeps a PUBLISH for after the commit, and replies what it would reply now. */
+void router_execute_later(const struct router_execution *execution);
 void router_eval_end(struct router_batch *batch);
 
 #endif /* TORC_ROUTER_COMMAND_TRANSACTION_TRANSACTION_INT_H */

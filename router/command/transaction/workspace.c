@@ -89,7 +89,7 @@ void router_workspace_want_for(struct router_workspace *space, const struct wire
         (op->type == WIRE_OP_STAT || op->type == WIRE_OP_PUT || op->type == WIRE_OP_DELETE) &&
         !wire_op_answers_value(op) && op->condition != WIRE_IF_VALUE;
     /* Only a read brings the clock of the key's group. */
-    if (op->expiry_mode == WIRE_EXPIRY_RELATIVE || op->expiry_mode == WIRE_EXPIRY_ABSOLUTE)
+    if (row->clock == 0 && op->expiry_mode >= WIRE_EXPIRY_RELATIVE)
         router_workspace_want(space, row, ROUTER_DEPTH_STAT);
     if (!row->written && !value_op_is_blind(&space->run, op))
         router_workspace_want(space, row, ignores_bytes ? ROUTER_DEPTH_STAT : ROUTER_DEPTH_VALUE);
@@ -103,7 +103,7 @@ void router_workspace_fill(struct router_workspace *space, struct router_row *ro
     if (row->read == ROUTER_DEPTH_NONE) {
         row->was_live = live;
         row->version = result->version;
-        row->clock = clock;
+        row->clock = row->written && row->clock != 0 ? row->clock : clock;
     }
     row->wanted = row->read = live ? row->wanted : ROUTER_DEPTH_VALUE;
     if (row->written)

@@ -38,6 +38,19 @@ class Commands(unittest.TestCase):
         self.assertEqual(sorted(added), list(range(1, len(added) + 1)))
         self.assertGreater(self.counter("transaction_reservations"), before)
 
+    def test_a_slow_script_gets_on_beside_quick_ones(self):
+        with repeating(*[lambda client: client.eval(COUNT, 1, "n", "n")] * 3):
+            self.client.eval("redis.call('INCR', KEYS[1]) for i = 1, 5e6 do end", 1, "n")
+
+    def test_short_commands_cannot_cause_unbounded_work(self):
+        pipe = self.client.pipeline()
+        for i in range(1000):
+            pipe.setrange(f"{{a}}{i}", 8000000, "x")
+        self.assertRaisesRegex(redis.ResponseError, "too large", pipe.execute)
+        self.client.setrange("large", 8000000, "x")
+        self.assertRaisesRegex(redis.ResponseError, "too large", self.client.bitop, "OR", "d", *["large"] * 500)
+        self.assertEqual(self.client.exists(*["large"] * 5000), 5000)
+
     def test_reads_and_flushes_get_on_beside_transactions(self):
         keys = [f"k{i}" for i in range(12)]
         with repeating(*[lambda client: client.mset(dict.fromkeys(keys, time.monotonic_ns()))] * 6):

@@ -11,6 +11,7 @@ static const struct txn_coordinator_config config = {.group = HOME,
                                                      .attempts_max = 6,
                                                      .asks_max = 2,
                                                      .resend_ms = RESEND_MS,
+                                                     .vote_ms = 500,
                                                      .pause_ms = PAUSE_MS,
                                                      .pause_max_ms = 40};
 static const struct base_ballot ballot = {5, 1, 1};
@@ -320,5 +321,26 @@ Test(coordinator, limits_are_enforced)
     turn(&bench, 6 + 2 * PAUSE_MS);
     /* The new attempt had to wait until the mark rose. */
     cr_assert_eq(count(&bench, TXN_SEND_PREPARE, 7), 1);
+    bench_end(&bench);
+}
+
+/* While group 7 does not vote, no attempt keeps keys of the home group locked. */
+Test(coordinator, a_silent_group_is_asked_first)
+{
+    struct bench bench;
+    bench_begin(&bench);
+    cr_assert_eq(begin(&bench), TORC_OK);
+    turn(&bench, 1);
+    vote(&bench, 1, HOME, TXN_VOTE_YES);
+    turn(&bench, 2);
+    turn(&bench, 502);
+    cr_assert_eq(count(&bench, TXN_SEND_ABORT, HOME), 1);
+    cr_assert_eq(begin(&bench), TORC_OK);
+    turn(&bench, 600);
+    cr_assert(count(&bench, TXN_SEND_PREPARE, 7) == 2 && bench.ready.action_count == 2);
+    cr_assert_eq(bench.ready.wake_at_ms, 600 + RESEND_MS);
+    vote(&bench, 2, 7, TXN_VOTE_YES);
+    turn(&bench, 601);
+    cr_assert_eq(count(&bench, TXN_SEND_PREPARE, HOME), 2);
     bench_end(&bench);
 }

@@ -240,6 +240,7 @@ static void leader_serve(struct world *world, struct group *group)
                                                  .attempts_max = 1000,
                                                  .asks_max = 100,
                                                  .resend_ms = 15,
+                                                 .vote_ms = 75,
                                                  .pause_ms = 2,
                                                  .pause_max_ms = 40};
     struct txn_voter_config voter = {.attempts_max = 20, .bytes_max = 1000, .ask_ms = 15};

@@ -1,7 +1,7 @@
 /*
  * Sends random commands to a cluster and to redis-server. Each reply must be the same, or differ in
  * a way that tests/cluster/lib/known.c allows. The commands come from every row of the router's
- * table. They use RESP2 and RESP3, pipelines, inline commands and many connections. --seed and
+ * table. They use RESP2 and RESP3, pipelines, inline commands, MULTI, EVAL, three databases and many connections. --seed and
  * --commands, or TORC_DIFFER_SEED and TORC_DIFFER_COMMANDS, set which commands are sent and how
  * many.
  *
@@ -26,20 +26,41 @@ enum {
     CONNECTIONS = 3,
     ROUNDS = 12, /* In an epoch, a lane sends one pipeline per round. */
     PIPELINE_MAX = 24,
-    LOG_MAX = CONNECTIONS + ROUNDS * PIPELINE_MAX + 2 * GRAMMAR_KEYS,
+    QUEUED_MAX = 8,
+    LOG_MAX = CONNECTIONS + ROUNDS * (PIPELINE_MAX + 3 /* WATCH, MULTI, EXEC */) + 1 /* RESET */ +
+              GRAMMAR_DATABASES * (1 + 2 * GRAMMAR_KEYS),
     ENCODED_MAX = 4 * GRAMMAR_TEXT_MAX + 64 * GRAMMAR_WORDS_MAX,
     SHOWN_MAX = 20, /* The test ends after this number of reported differences. */
     SHOWN_OF_COMMAND_MAX = 2,
     INLINE_PERCENT = 15,
+    SCRIPT_PERCENT = 15,
     WITNESS_TRIES = 50,
     DECIMALS = 20,
     DECIMAL_SIZE = 48,
+};
+
+/* Words that stand before a command, so that a script calls it. */
+enum { CALLER_WORDS = 3 };
+static const struct caller {
+    const char *words[CALLER_WORDS];
+} callers[] = {
+    {{"EVAL", "return redis.call(unpack(ARGV))", "0"}},
+    {{"EVAL", "return redis.pcall(unpack(ARGV))", "0"}},
+    {{"EVAL", "redis.setresp(3) return redis.call(unpack(ARGV))", "0"}},
+    {{"EVAL_RO", "return redis.call(unpack(ARGV))", "0"}},
 };
 
 struct entry {
     struct grammar_command command;
     unsigned connection;
     bool inlined;
+    const struct caller *caller; /* NULL: the client sends the command itself. */
+};
+
+/* The commands that Redis has queued since the last MULTI of a connection. */
+struct queue {
+    const struct entry *entries[LOG_MAX];
+    size_t count;
 };
 
 struct lane {
@@ -48,13 +69,14 @@ struct lane {
     struct redis_peer torc[CONNECTIONS], redis[CONNECTIONS];
     struct entry log[LOG_MAX]; /* Commands of this epoch, in the order in which they were sent. */
     size_t count, compared;
+    struct queue queues[CONNECTIONS];
     /* Send no more in this epoch: a reply differed, or a command closed the connection. */
     bool over;
 };
 
 static struct lane lanes[LANES];
 static uint16_t torc_port, redis_port;
-static uint64_t seed, commands_done, differences_known;
+static uint64_t seed, commands_done, commands_in_exec, commands_in_scripts, differences_known;
 static unsigned differences, differences_more;
 
 static const char usage[] = "Usage: ./dev compare [--seed N] [--commands N]\n\n"
@@ -119,11 +141,12 @@ static size_t put_quoted(char *out, struct base_bytes word)
 static size_t encode(const struct entry *entry, char out[ENCODED_MAX])
 {
     const struct grammar_command *command = &entry->command;
-    size_t size = 0;
+    size_t size = 0, before = entry->caller != NULL ? CALLER_WORDS : 0;
     if (!entry->inlined)
-        size = (size_t)snprintf(out, 16, "*%zu\r\n", command->count);
-    for (size_t i = 0; i < command->count; i++) {
-        struct base_bytes word = grammar_word(command, i);
+        size = (size_t)snprintf(out, 16, "*%zu\r\n", before + command->count);
+    for (size_t i = 0; i < before + command->count; i++) {
+        struct base_bytes word = i < before ? base_bytes_text(entry->caller->words[i])
+                                            : grammar_word(command, i - before);
         if (entry->inlined) {
             size += put_quoted(out + size, word);
             out[size++] = ' ';
@@ -200,7 +223,17 @@ static void reset_lane(struct lane *lane, bool redial, bool alone)
         size += (size_t)snprintf(line + size, sizeof(line) - size, " %s", key);
     }
     snprintf(line + size, sizeof(line) - size, "\r\n");
-    send_unchecked(lane, 0, alone ? "FLUSHALL\r\n" : line);
+    if (alone) {
+        send_unchecked(lane, 0, "FLUSHALL\r\n");
+        send_unchecked(lane, 0, "SCRIPT FLUSH\r\n");
+        return;
+    }
+    for (unsigned database = GRAMMAR_DATABASES; database-- > 0;) {
+        char select[24];
+        snprintf(select, sizeof(select), "SELECT %u\r\n", database);
+        send_unchecked(lane, 0, select);
+        send_unchecked(lane, 0, line);
+    }
 }
 
 static struct entry *add_entry(struct lane *lane, unsigned connection)
@@ -208,30 +241,54 @@ static struct entry *add_entry(struct lane *lane, unsigned connection)
     CLUSTER_CHECK(lane->count < LOG_MAX);
     struct entry *entry = &lane->log[lane->count++];
     entry->connection = connection;
+    entry->caller = NULL;
     entry->inlined = base_prng_chance(&lane->prng, INLINE_PERCENT, 100);
     return entry;
 }
 
-static void send_pipeline(struct lane *lane, bool alone)
+static void send_random(struct lane *lane, unsigned connection, uint64_t count, bool alone)
 {
-    unsigned connection = (unsigned)base_prng_range(&lane->prng, 0, CONNECTIONS - 1);
-    uint64_t count = base_prng_range(&lane->prng, 1, PIPELINE_MAX);
     for (uint64_t i = 0; i < count && !lane->over; i++) {
         struct entry *entry = add_entry(lane, connection);
         grammar_make(&entry->command, &lane->prng, lane->number, alone);
         lane->over = entry->command.grammar->reply == GRAMMAR_CLOSES;
+        if (!lane->over && base_prng_chance(&lane->prng, SCRIPT_PERCENT, 100))
+            entry->caller =
+                &callers[base_prng_range(&lane->prng, 0, sizeof(callers) / sizeof(callers[0]) - 1)];
         send_both(lane, entry);
     }
 }
 
+/* `word` may be NULL. */
 static void send_words(struct lane *lane, unsigned connection, const char *name, const char *word)
 {
+    if (lane->over)
+        return;
     struct entry *entry = add_entry(lane, connection);
     entry->command.grammar = grammar_of(name);
     entry->command.count = entry->command.used = 0;
     grammar_add(&entry->command, base_bytes_text(name));
-    grammar_add(&entry->command, base_bytes_text(word));
+    if (word != NULL)
+        grammar_add(&entry->command, base_bytes_text(word));
     send_both(lane, entry);
+}
+
+/* Half of the pipelines end with a transaction. Its keys may be watched since an earlier round, so
+ * other connections change them too. */
+static void send_pipeline(struct lane *lane, bool alone)
+{
+    struct base_prng *prng = &lane->prng;
+    unsigned connection = (unsigned)base_prng_range(prng, 0, CONNECTIONS - 1);
+    char key[24];
+    grammar_key(key, lane->number, (unsigned)base_prng_range(prng, 0, GRAMMAR_KEYS - 1));
+    if (base_prng_chance(prng, 1, 8))
+        send_words(lane, connection, "watch", key);
+    send_random(lane, connection, base_prng_range(prng, 1, PIPELINE_MAX - QUEUED_MAX), alone);
+    if (base_prng_chance(prng, 1, 2))
+        return;
+    send_words(lane, connection, "multi", NULL);
+    send_random(lane, connection, base_prng_range(prng, 0, QUEUED_MAX), alone);
+    send_words(lane, connection, base_prng_chance(prng, 1, 10) ? "discard" : "exec", NULL);
 }
 
 /* Switches about half of the connections to RESP3. */
@@ -246,11 +303,15 @@ static void send_protocols(struct lane *lane)
 /* Reads the value and the time to live of every key. */
 static void read_all_keys(struct lane *lane)
 {
-    for (unsigned i = 0; i < GRAMMAR_KEYS && !lane->over; i++) {
-        char key[24];
-        grammar_key(key, lane->number, i);
-        send_words(lane, 0, "get", key);
-        send_words(lane, 0, "pttl", key);
+    send_words(lane, 0, "reset", NULL); /* A MULTI may be open. */
+    for (unsigned database = 0; database < GRAMMAR_DATABASES; database++) {
+        send_words(lane, 0, "select", (char[]){(char)('0' + database), '\0'});
+        for (unsigned i = 0; i < GRAMMAR_KEYS; i++) {
+            char key[24];
+            grammar_key(key, lane->number, i);
+            send_words(lane, 0, "get", key);
+            send_words(lane, 0, "pttl", key);
+        }
     }
 }
 
@@ -267,6 +328,54 @@ _Noreturn static void no_reply(const struct lane *lane, const struct entry *entr
                  whose);
 }
 
+static bool is_queued(struct base_bytes reply)
+{
+    return base_bytes_equal(reply, base_bytes_text("+QUEUED\r\n"));
+}
+
+static bool is_command(const struct entry *entry, const char *name)
+{
+    return entry->caller == NULL && strcmp(entry->command.grammar->name, name) == 0;
+}
+
+static enum outcome compare_replies(const struct entry *entry, struct base_bytes torc,
+                                    struct base_bytes redis)
+{
+    if (known_same(entry->command.grammar, torc, redis))
+        return SAME;
+    const struct known *known = known_of(&entry->command, torc, redis);
+    if (known == NULL)
+        return DIFFERENT;
+    differences_known++;
+    return known->harmless && is_queued(torc) == is_queued(redis) ? SAME : EXPLAINED;
+}
+
+/* Removes the first reply from `replies`, and returns it. */
+static struct base_bytes take_reply(struct base_bytes *replies)
+{
+    const char *at = (const char *)replies->data, *end = redis_reply_end(at, at + replies->size);
+    CLUSTER_CHECK(end != NULL);
+    *replies = base_bytes_of(end, replies->size - (size_t)(end - at));
+    return base_bytes_of(at, (size_t)(end - at));
+}
+
+/* Compares each element of the replies by the rules of the command that was queued for it. */
+static enum outcome compare_exec(const struct entry *exec, const struct queue *queue,
+                                 struct base_bytes torc, struct base_bytes redis)
+{
+    char head[24];
+    size_t size = (size_t)snprintf(head, sizeof(head), "*%zu\r\n", queue->count);
+    if (torc.size < size || redis.size < size || memcmp(torc.data, head, size) != 0 ||
+        memcmp(redis.data, head, size) != 0)
+        return compare_replies(exec, torc, redis);
+    torc = base_bytes_of(torc.data + size, torc.size - size);
+    redis = base_bytes_of(redis.data + size, redis.size - size);
+    enum outcome outcome = SAME;
+    for (size_t i = 0; i < queue->count && outcome == SAME; i++, commands_in_exec++)
+        outcome = compare_replies(queue->entries[i], take_reply(&torc), take_reply(&redis));
+    return outcome;
+}
+
 static enum outcome compare(struct lane *lane, const struct entry *entry,
                             struct base_bytes *ret_torc, struct base_bytes *ret_redis)
 {
@@ -274,13 +383,13 @@ static enum outcome compare(struct lane *lane, const struct entry *entry,
     *ret_redis = redis_reply(&lane->redis[entry->connection]);
     if (ret_torc->data == NULL || ret_redis->data == NULL)
         no_reply(lane, entry, ret_torc->data == NULL ? "torc" : "redis");
-    if (known_same(entry->command.grammar, *ret_torc, *ret_redis))
-        return SAME;
-    const struct known *known = known_of(&entry->command, *ret_torc, *ret_redis);
-    if (known == NULL)
-        return DIFFERENT;
-    differences_known++;
-    return known->harmless ? SAME : EXPLAINED;
+    struct queue *queue = &lane->queues[entry->connection];
+    if (is_command(entry, "multi") && ret_redis->data[0] == '+')
+        queue->count = 0;
+    if (is_queued(*ret_redis))
+        queue->entries[queue->count++] = entry;
+    return is_command(entry, "exec") ? compare_exec(entry, queue, *ret_torc, *ret_redis)
+                                     : compare_replies(entry, *ret_torc, *ret_redis);
 }
 
 /* Sends the kept commands of the log again, one by one. Returns true if a reply still differs in an
@@ -365,6 +474,7 @@ static void compare_sent(struct lane *lane, uint64_t epoch, bool alone)
         struct base_bytes torc, redis;
         enum outcome outcome = compare(lane, entry, &torc, &redis);
         commands_done++;
+        commands_in_scripts += entry->caller != NULL;
         if (outcome == SAME || reported)
             continue;
         lane->over = reported = true;
@@ -528,8 +638,10 @@ int main(int argc, char **argv)
         run_epoch(2 * epoch + 1, 1, true);
         compare_decimals(&lanes[1], epoch);
     }
-    printf("seed %llu: %llu commands, %llu known differences, %u others\n",
+    printf("seed %llu: %llu commands (%llu run by EXEC, %llu called by scripts), %llu known "
+           "differences, %u others\n",
            (unsigned long long)seed, (unsigned long long)commands_done,
+           (unsigned long long)commands_in_exec, (unsigned long long)commands_in_scripts,
            (unsigned long long)differences_known, differences);
     redis_stop(pid);
     if (differences > 0)

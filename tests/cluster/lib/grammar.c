@@ -212,6 +212,35 @@ static void add_key(struct maker *maker)
     add_text(maker, key);
 }
 
+/* Valid numbers are below GRAMMAR_DATABASES. */
+static void add_database(struct maker *maker)
+{
+    static const char *const numbers[] = {"0", "0", "0", "1",  "1",
+                                          "1", "2", "2", "16", "2147483648"};
+    add_text(maker, PICK(maker, numbers));
+}
+
+/* The scripts take two keys and one argument. */
+static void add_script(struct maker *maker)
+{
+    static const char *const scripts[] = {
+        "return(ARGV)",
+        "return(KEYS)",
+        "return {tonumber(ARGV[1]), true, false, {ok = 'fine'}, {err = 'BAD thing'}}",
+        "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end",
+        "return redis.call('set', KEYS[2], redis.call('getset', KEYS[1], ARGV[1]))",
+        "redis.call('append', KEYS[1], 1) return redis.call('incrby', KEYS[2], ARGV[1])",
+        "redis.call('set', KEYS[1], ARGV[1]) error('after a write')",
+        "redis.call('setnx', KEYS[1], 1) return redis.call('getdel', KEYS[1])",
+        "redis.call('select', 1) return redis.call('getset', KEYS[1], ARGV[1])",
+        "return {redis.pcall('rename', KEYS[1], KEYS[2]), redis.call('mget', unpack(KEYS))}",
+        "return cjson.encode(redis.call('mget', unpack(KEYS)))",
+        "#!lua\nreturn redis.call('strlen', KEYS[1])",
+        "#!lua flags=no-writes\nreturn redis.call('del', KEYS[1])",
+    };
+    add_text(maker, PICK(maker, scripts));
+}
+
 static void add_class(struct maker *maker, char class)
 {
     if (maker->makes_errors && class != 'k' && class != 'd' && class != 'p' && chance(maker, 20)) {
@@ -246,6 +275,12 @@ static void add_class(struct maker *maker, char class)
     case 't':
     case 'x':
         add_bitfield(maker, class == 'x');
+        break;
+    case 'n':
+        add_database(maker);
+        break;
+    case 'l':
+        add_script(maker);
         break;
     case 'd':
         add_dump(maker);
@@ -372,14 +407,16 @@ const char *grammar_missing(void)
     return NULL;
 }
 
-/* Draws commands on keys ten times as often as the others. */
+/* Draws commands on keys and databases ten times as often as the others. */
 static const struct grammar *random_grammar(struct base_prng *prng, bool alone)
 {
     size_t count;
     const struct grammar *table = grammar_table(&count);
     for (;;) {
         const struct grammar *grammar = &table[base_prng_range(prng, 0, count - 1)];
-        bool keys = strncmp(grammar->words, "%k", 2) == 0 || strstr(grammar->words, "{%k") != NULL;
+        bool keys = strncmp(grammar->words, "%k", 2) == 0 ||
+                    strstr(grammar->words, "{%k") != NULL ||
+                    strncmp(grammar->words, "%l", 2) == 0 || strcmp(grammar->words, "%n") == 0;
         if (grammar->use == GRAMMAR_NEVER || (grammar->use == GRAMMAR_ALONE && !alone))
             continue;
         if (keys || grammar->use == GRAMMAR_ALONE || base_prng_chance(prng, 1, 10))

@@ -24,7 +24,7 @@ enum grammar_reply {
 
 enum grammar_use {
     GRAMMAR_ANY,   /* Uses only the keys of one lane, so other lanes can run. */
-    GRAMMAR_ALONE, /* Reads or changes all keys, so no other lane may run. */
+    GRAMMAR_ALONE, /* Reads or changes all keys or scripts, so no other lane may run. */
     GRAMMAR_EXACT, /* Never add, drop or change words: the result could harm redis-server. */
     GRAMMAR_NEVER, /* Not run. `words` has the reason. */
 };
@@ -36,7 +36,7 @@ struct grammar {
     enum grammar_use use;
 };
 
-enum { GRAMMAR_WORDS_MAX = 40, GRAMMAR_TEXT_MAX = 6144, GRAMMAR_KEYS = 6 };
+enum { GRAMMAR_WORDS_MAX = 40, GRAMMAR_TEXT_MAX = 6144, GRAMMAR_KEYS = 6, GRAMMAR_DATABASES = 3 };
 
 struct grammar_command {
     const struct grammar *grammar;

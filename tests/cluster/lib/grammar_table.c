@@ -7,12 +7,14 @@
  *   %o bit offset     %r index            %b a bit            %p pattern
  *   %s %m seconds, milliseconds from now  %S %M the same as Unix times
  *   %t %x type and offset of BITFIELD     %d payload of RESTORE
+ *   %n database       %l Lua script
  *   {A|B} one of them   ?{A|B} none or one   *{A|B} none to three   +{A|B} one to four
  */
-#define TIMES           "EX %s|PX %m|EXAT %S|PXAT %M"
-#define EXPIRES         "%k %s ?{NX|XX|GT|LT|GT XX|LT XX|NX GT|GT LT|FOO}"
-#define NO_TRANSACTIONS "refused with all commands behind it, which redis-server queues"
-#define SERVER          "a server's own state, in which router and Redis differ in every field"
+#define TIMES        "EX %s|PX %m|EXAT %S|PXAT %M"
+#define EXPIRES      "%k %s ?{NX|XX|GT|LT|GT XX|LT XX|NX GT|GT LT|FOO}"
+#define SCRIPT_WORDS "{2 %k %k %v|2 %k %k %i|2 %k %k %v %v|3 %k %k %k %f|-1|9 %k|abc}"
+#define SHA          "{3fed5f8f0f6177b7248b5f6400068d88da6bf751|7785B4015AD2B4D94177FD1F7461FC9B741C5F7C|%v}"
+#define SERVER       "a server's own state, in which router and Redis differ in every field"
 
 static const struct grammar grammars[] = {
     {"acl", "?{FOO|%v}", GRAMMAR_SAME, GRAMMAR_EXACT},
@@ -84,6 +86,7 @@ static const struct grammar grammars[] = {
     {"config|resetstat", SERVER, GRAMMAR_SAME, GRAMMAR_NEVER},
     {"config|rewrite", SERVER, GRAMMAR_SAME, GRAMMAR_NEVER},
     {"config|set", "+{nosuch %v|save ?{x}}", GRAMMAR_ERRORS, GRAMMAR_NEVER},
+    {"copy", "%k %k *{REPLACE|replace|DB %n|DB %n|db %n REPLACE}", GRAMMAR_SAME, GRAMMAR_ANY},
     {"dbsize", "", GRAMMAR_SAME, GRAMMAR_ALONE},
     {"debug", SERVER, GRAMMAR_SAME, GRAMMAR_NEVER},
     {"decr", "%k", GRAMMAR_SAME, GRAMMAR_ANY},
@@ -92,6 +95,10 @@ static const struct grammar grammars[] = {
     {"discard", "", GRAMMAR_SAME, GRAMMAR_ANY},
     {"dump", "%k", GRAMMAR_SAME, GRAMMAR_ANY},
     {"echo", "%v", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"eval", "%l " SCRIPT_WORDS, GRAMMAR_SAME, GRAMMAR_ANY},
+    {"eval_ro", "%l " SCRIPT_WORDS, GRAMMAR_SAME, GRAMMAR_ANY},
+    {"evalsha", SHA " " SCRIPT_WORDS, GRAMMAR_SAME, GRAMMAR_ALONE},
+    {"evalsha_ro", SHA " " SCRIPT_WORDS, GRAMMAR_SAME, GRAMMAR_ALONE},
     {"exec", "", GRAMMAR_SAME, GRAMMAR_ANY},
     {"exists", "+{%k}", GRAMMAR_SAME, GRAMMAR_ANY},
     {"expire", EXPIRES, GRAMMAR_SAME, GRAMMAR_ANY},
@@ -138,9 +145,10 @@ static const struct grammar grammars[] = {
     {"module|help", "", GRAMMAR_ERRORS, GRAMMAR_ANY},
     {"module|list", "", GRAMMAR_SAME, GRAMMAR_ANY},
     {"monitor", SERVER, GRAMMAR_SAME, GRAMMAR_NEVER},
+    {"move", "%k %n", GRAMMAR_SAME, GRAMMAR_ANY},
     {"mset", "+{%k %v}", GRAMMAR_SAME, GRAMMAR_ANY},
     {"msetnx", "+{%k %v}", GRAMMAR_SAME, GRAMMAR_ANY},
-    {"multi", NO_TRANSACTIONS, GRAMMAR_SAME, GRAMMAR_NEVER},
+    {"multi", "", GRAMMAR_SAME, GRAMMAR_ANY},
     {"object", "?{FOO|%v}", GRAMMAR_SAME, GRAMMAR_EXACT},
     {"object|encoding", "%k", GRAMMAR_SAME, GRAMMAR_ANY},
     {"object|freq", "%k", GRAMMAR_SAME, GRAMMAR_ANY},
@@ -158,6 +166,8 @@ static const struct grammar grammars[] = {
     {"randomkey", "", GRAMMAR_ERRORS, GRAMMAR_ALONE},
     {"readonly", "", GRAMMAR_SAME, GRAMMAR_ANY},
     {"readwrite", "", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"rename", "%k %k", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"renamenx", "%k %k", GRAMMAR_SAME, GRAMMAR_ANY},
     {"replicaof", "NO ONE", GRAMMAR_SAME, GRAMMAR_EXACT},
     {"reset", "", GRAMMAR_SAME, GRAMMAR_ANY},
     {"restore", "%k %m %d *{REPLACE|REPLACE|replace|IDLETIME %r|FREQ %r|IDLETIME|FOO}",
@@ -168,8 +178,13 @@ static const struct grammar grammars[] = {
      "{0|0|0|00|abc|1x|18446744073709551616|} COUNT 1000 *{MATCH %p|TYPE string|TYPE list|TYPE "
      "foo|COUNT 0|COUNT abc|FOO|MATCH}",
      GRAMMAR_UNORDERED, GRAMMAR_ALONE},
-    /* After an error, Redis accepts further commands. */
-    {"select", "0", GRAMMAR_SAME, GRAMMAR_EXACT},
+    {"script", "?{FOO|%v}", GRAMMAR_SAME, GRAMMAR_EXACT},
+    {"script|exists", "+" SHA, GRAMMAR_SAME, GRAMMAR_ALONE},
+    {"script|flush", "?{ASYNC|sync|FOO}", GRAMMAR_SAME, GRAMMAR_ALONE},
+    {"script|help", "", GRAMMAR_ERRORS, GRAMMAR_ANY},
+    {"script|kill", "", GRAMMAR_SAME, GRAMMAR_ALONE},
+    {"script|load", "{return(ARGV)|return(KEYS)|%l}", GRAMMAR_SAME, GRAMMAR_ALONE},
+    {"select", "%n", GRAMMAR_SAME, GRAMMAR_ANY},
     {"set", "%k %v *{NX|XX|GET|GET|KEEPTTL|" TIMES "|xx get|FOO|EX|get " TIMES "}", GRAMMAR_SAME,
      GRAMMAR_ANY},
     {"setbit", "%k %o %b", GRAMMAR_SAME, GRAMMAR_ANY},
@@ -185,16 +200,16 @@ static const struct grammar grammars[] = {
     {"slowlog|reset", "", GRAMMAR_SAME, GRAMMAR_ANY},
     {"strlen", "%k", GRAMMAR_SAME, GRAMMAR_ANY},
     {"substr", "%k %r %r", GRAMMAR_SAME, GRAMMAR_ANY},
-    {"swapdb", "{0 0|abc 0|0 abc}", GRAMMAR_SAME, GRAMMAR_EXACT},
+    {"swapdb", "%n %n", GRAMMAR_SAME, GRAMMAR_ALONE},
     {"sync", SERVER, GRAMMAR_SAME, GRAMMAR_NEVER},
     {"time", "", GRAMMAR_ERRORS, GRAMMAR_ANY},
     {"touch", "+{%k}", GRAMMAR_SAME, GRAMMAR_ANY},
     {"ttl", "%k", GRAMMAR_TIME, GRAMMAR_ANY},
     {"type", "%k", GRAMMAR_SAME, GRAMMAR_ANY},
     {"unlink", "+{%k}", GRAMMAR_SAME, GRAMMAR_ANY},
-    {"unwatch", NO_TRANSACTIONS, GRAMMAR_SAME, GRAMMAR_NEVER},
+    {"unwatch", "", GRAMMAR_SAME, GRAMMAR_ANY},
     {"wait", "{abc 0|0 -1|0 abc|-1 0}", GRAMMAR_SAME, GRAMMAR_EXACT},
-    {"watch", NO_TRANSACTIONS, GRAMMAR_SAME, GRAMMAR_NEVER},
+    {"watch", "+{%k}", GRAMMAR_SAME, GRAMMAR_ANY},
 };
 
 const struct grammar *grammar_table(size_t *ret_count)

@@ -94,7 +94,7 @@ static void statement_reply(struct router_batch *batch, struct router_transactio
     }
     struct router_plan_reply reply = {.command = statement->command,
                                       .plan = &plan,
-                                      .protocol = transaction->call->protocol,
+                                      .protocol = statement->protocol,
                                       .out = &transaction->reply};
     results_skip(results, plan.if_all_absent ? plan.op_count : 0);
     for (size_t i = 0; i < plan.op_count; i++) {

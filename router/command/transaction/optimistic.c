@@ -134,7 +134,7 @@ static enum router_progress statement_run(struct router_batch *batch,
 {
     struct router_transaction *transaction = batch->current;
     const struct router_command *command = statement->command;
-    const struct router_execution execution = {batch, statement, transaction->call->protocol,
+    const struct router_execution execution = {batch, statement, statement->protocol,
                                                &transaction->reply};
     if (command->script != ROUTER_NO_SCRIPT)
         return router_eval_run(&execution);

@@ -15,6 +15,7 @@ struct router_statement {
     const struct base_bytes *args;
     size_t arg_count;
     uint8_t database;
+    uint8_t protocol; /* For the caller: the version of RESP that its reply has. */
     size_t reply_end; /* For the caller: where its reply ends among those of the list. */
 };
 

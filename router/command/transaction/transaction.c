@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "base/mutant.h"
+#include "router/command/handlers.h"
 #include "router/command/local/local.h"
 #include "router/resp/reply.h"
 
@@ -73,8 +74,23 @@ static bool spans_groups(const struct router_transaction *transaction)
     return false;
 }
 
+/* A queued HELLO runs after the commit, but later statements make their replies before. So it is
+ * tried on a throwaway connection. */
+static unsigned protocol_after_hello(struct router *router, const struct router_statement *hello)
+{
+    struct router_connection trial = {.protocol = hello->protocol,
+                                      .name = router_buffer_empty(router->allocator)};
+    uint64_t errors = router->stats.errors;
+    router_buffer_clear(&router->discarded);
+    router_statement_run_local(router, &trial, hello, &router->discarded);
+    router->stats.errors = errors;
+    router_buffer_fini(&trial.name);
+    return trial.protocol;
+}
+
 static void analyse(struct router *router, struct router_transaction *transaction)
 {
+    unsigned protocol = transaction->call->protocol;
     struct wire_op watch;
     for (size_t cursor = 0; router_ops_next(&transaction->watches, &cursor, &watch);) {
         transaction->traits |= ROUTER_IS_CONDITIONAL;
@@ -86,6 +102,9 @@ static void analyse(struct router *router, struct router_transaction *transactio
             router_command_keys(statement->command, statement->args, statement->arg_count);
         if (TORC_MUTANT(DATABASE_IGNORED))
             statement->database = 0;
+        statement->protocol = (uint8_t)protocol;
+        if (statement->command->local == router_local_hello)
+            protocol = protocol_after_hello(router, statement);
         transaction->traits |= traits_of(router, statement, transaction->is_exec);
         for (size_t k = 0; k < keys.count && transaction->claim_count < ROUTER_CLAIMS_MAX; k++)
             router_transaction_claim(router, transaction,

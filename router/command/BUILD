@@ -41,7 +41,10 @@ cc_library(
         "transaction/workspace.h",
     ],
     copts = TORC_CORE_COPTS,
-    textual_hdrs = ["commands.def"],
+    textual_hdrs = [
+        "commands.def",
+        "suite.def",
+    ],
     visibility = [
         "//router:__pkg__",
         "//tests:__subpackages__",

@@ -76,6 +76,27 @@ static bool is_documented(const struct router_command *command)
     return !router_command_is_container(command) || command->arity == -1;
 }
 
+static void document_suite(struct router_buffer *out)
+{
+    static const char *const lines[] = {
+#define REASON(text)        ("\n" text "\n\n"),
+#define FAILS(unit, name)   ("* " unit ": `" name "`\n"),
+#define SKIPPED(unit, name) ("* " unit ": `" name "` (not run)\n"),
+#define OTHER_TYPE(unit, name)
+#include "router/command/suite.def"
+    };
+    router_buffer_text(
+        out,
+        "\n## Redis's own tests\n\n"
+        "`./dev compare --suite` runs these units of Redis 7.0.15's test suite against a cluster:\n"
+        "string, incr, expire, keyspace, scan, bitops, bitfield, dump, protocol, multi,\n"
+        "scripting, pubsub and other. Checks of encodings and digests are switched off. Every\n"
+        "test passes, unless it needs another data type than strings or is listed here under its\n"
+        "reason. `*` and `?` are wildcards. The list is `router/command/suite.def`.\n");
+    for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++)
+        router_buffer_text(out, lines[i]);
+}
+
 void router_command_document(struct router_buffer *out)
 {
     static const char *const groups[] = {"string", "bitmap",  "generic",   "connection",
@@ -89,4 +110,5 @@ void router_command_document(struct router_buffer *out)
                 document_command(command, out);
         }
     }
+    document_suite(out);
 }

@@ -21,12 +21,31 @@ cc_binary(
         srcs = ["conduct.c"],
         args = ["$(location %s)" % driver] + words,
         data = [driver] + data,
+        deps = ["//tests/cluster/lib:redis"],
     )
     for name, driver, words, data in [
         ("redis_cli_test", "redis_cli.sh", [], []),
         ("hiredis_test", ":hiredis", [], []),
         ("redis_py_test", "redis_py.py", [], []),
-        ("ioredis_test", "node.sh", ["ioredis"], NODE),
-        ("node_redis_test", "node.sh", ["node_redis"], NODE),
+        ("ioredis_test", "node.sh", ["node/ioredis"], NODE),
+        ("node_redis_test", "node.sh", ["node/node_redis"], NODE),
+    ]
+]
+
+[
+    torc_cluster_test(
+        name = name,
+        srcs = ["conduct.c"],
+        args = [
+            "--also-redis",
+            "$(location %s)" % driver,
+        ] + words,
+        data = ["node.sh"] + glob(["frameworks/*"]),
+        tags = ["long"],
+        deps = ["//tests/cluster/lib:redis"],
+    )
+    for name, driver, words in [
+        ("python_frameworks_test", "frameworks/frameworks.py", []),
+        ("node_frameworks_test", "node.sh", ["frameworks/frameworks"]),
     ]
 ]

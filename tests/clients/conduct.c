@@ -9,6 +9,8 @@
  *
  * and reads "done" from its standard input when that has happened. Its other lines are for the log.
  * It ends with 0 when all was as it must be.
+ *
+ * With --also-redis before PROGRAM, the driver then runs against redis-server, if that is installed.
  */
 #include <fcntl.h>
 #include <signal.h>
@@ -19,6 +21,7 @@
 #include <unistd.h>
 
 #include "tests/cluster/lib/cluster.h"
+#include "tests/cluster/lib/redis.h"
 
 enum { WAIT_MS = 30000, ARGUMENTS_MAX = 8, OUTPUT_SIZE = 1 << 16 };
 
@@ -102,22 +105,42 @@ static void conduct(const struct cluster *cluster, struct driver *driver)
         cluster_fail("the driver ended with wait status %#x", (unsigned)status);
 }
 
+/* Runs the driver with `port` as its last argument. */
+static void run(const struct cluster *cluster, const char **arguments, size_t count, uint16_t port)
+{
+    static char text[8];
+    snprintf(text, sizeof(text), "%u", port);
+    arguments[count] = text;
+    struct driver driver = driver_start(arguments);
+    conduct(cluster, &driver);
+}
+
+static void run_on_redis(const struct cluster *cluster, const char **arguments, size_t count)
+{
+    static struct redis_peer peer;
+    uint16_t port;
+    pid_t pid = redis_start(cluster->scratch, &port);
+    redis_dial(&peer, port); /* Waits until it listens. */
+    printf("on redis-server:\n");
+    run(cluster, arguments, count, port);
+    redis_stop(pid);
+}
+
 int main(int argc, char **argv)
 {
     static struct cluster cluster;
     const char *arguments[ARGUMENTS_MAX + 2] = {NULL};
-    char port[8];
-    size_t count = (size_t)argc - 1;
+    bool also_redis = argc > 1 && strcmp(argv[1], "--also-redis") == 0;
+    size_t first = also_redis ? 2 : 1, count = (size_t)argc - first;
     CLUSTER_CHECK(count >= 1 && count <= ARGUMENTS_MAX);
     for (size_t i = 0; i < count; i++)
-        arguments[i] = argv[i + 1];
+        arguments[i] = argv[first + i];
     if (!is_here(arguments, count))
         return 0;
     cluster_start(&cluster, &(struct cluster_options){0});
-    snprintf(port, sizeof(port), "%u", cluster.port);
-    arguments[count] = port;
-    struct driver driver = driver_start(arguments);
-    conduct(&cluster, &driver);
+    run(&cluster, arguments, count, cluster.port);
+    if (also_redis && redis_installed())
+        run_on_redis(&cluster, arguments, count);
     cluster_wait_converged(&cluster, WAIT_MS);
     cluster_stop(&cluster);
     return 0;

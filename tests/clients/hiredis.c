@@ -196,6 +196,45 @@ static void expiry(redisContext *redis)
     CHECK(ask_integer(redis, "TTL brief") == -2);
 }
 
+/* Returns the reply of EXEC. */
+static redisReply *transfer(redisContext *redis)
+{
+    ask_ok(redis, "MULTI");
+    freeReplyObject(ask(redis, "DECR from"));
+    freeReplyObject(ask(redis, "EVAL %s 1 to", "return redis.call('incr', KEYS[1])"));
+    return ask(redis, "EXEC");
+}
+
+static void transactions(redisContext *redis)
+{
+    ask_ok(redis, "SELECT 3");
+    ask_ok(redis, "WATCH from");
+    ask_ok(redis, "SET from 10");
+    redisReply *reply = transfer(redis);
+    CHECK(reply->type == REDIS_REPLY_NIL);
+    freeReplyObject(reply);
+    ask_ok(redis, "WATCH from");
+    reply = transfer(redis);
+    CHECK(reply->type == REDIS_REPLY_ARRAY && reply->elements == 2);
+    CHECK(reply->element[0]->integer == 9 && reply->element[1]->integer == 1);
+    freeReplyObject(reply);
+    ask_ok(redis, "SELECT 0");
+    CHECK(ask_integer(redis, "EXISTS from to") == 0);
+}
+
+static void messages(redisContext *redis)
+{
+    redisContext *subscriber = redisConnect("127.0.0.1", redis->tcp.port);
+    CHECK(subscriber != NULL && subscriber->err == 0);
+    CHECK(redisSetTimeout(subscriber, (struct timeval){.tv_sec = WAIT_S}) == REDIS_OK);
+    freeReplyObject(ask(subscriber, "SUBSCRIBE news"));
+    CHECK(ask_integer(redis, "PUBLISH news hello") == 1);
+    redisReply *reply = next(subscriber);
+    CHECK(reply->elements == 3 && is_text(reply->element[2], "hello"));
+    freeReplyObject(reply);
+    redisFree(subscriber);
+}
+
 /* ---- What goes on over a kill ---- */
 
 enum outcome { HAPPENED, DID_NOT, UNKNOWN };
@@ -275,6 +314,8 @@ int main(int argc, char **argv)
     scan(redis);
     big_values(redis);
     expiry(redis);
+    transactions(redis);
+    messages(redis);
     load(redis, "kill");
     load(redis, "router");
     redisFree(redis);

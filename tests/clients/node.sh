@@ -1,11 +1,11 @@
 #!/bin/bash
-# node.sh LIBRARY check|PORT -- node.js runs LIBRARY.js with the packages of package-lock.json, which
-# `check` installs into TEST_TMPDIR.
+# node.sh FOLDER/LIBRARY check|PORT -- node.js runs LIBRARY.js with the packages of that folder's
+# package-lock.json, which `check` installs into TEST_TMPDIR.
 set -euo pipefail
 
-library=$1 what=$2
+library=${1#*/} what=$2
 packages=${TEST_TMPDIR:?}/packages
-source=$(dirname "$0")/node
+source=$(dirname "$0")/${1%/*}
 
 skip() {
     echo "SKIPPED: $*"

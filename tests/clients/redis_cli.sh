@@ -87,6 +87,27 @@ expiry() {
     same OK "$(cli FLUSHALL)"
 }
 
+transactions() {
+    same "OK OK QUEUED QUEUED 1 2" "$(printf '%s\n' 'WATCH a' MULTI 'INCR a' 'INCRBY b 2' EXEC | cli | paste -sd ' ')"
+    echo "return redis.call('incrby', KEYS[1], ARGV[1])" >"$scratch/add.lua"
+    same 6 "$(cli --eval "$scratch/add.lua" a , 5)"
+    same 5 "$(cli -n 3 --eval "$scratch/add.lua" a , 5)"
+    same OK "$(cli FLUSHALL)"
+}
+
+messages() {
+    local heard pid lines
+    exec {heard}< <(exec timeout 20 redis-cli -p "$port" SUBSCRIBE news </dev/null)
+    pid=$!
+    mapfile -t -n 3 -u "$heard" lines
+    same "subscribe news 1" "${lines[*]}"
+    same 1 "$(cli PUBLISH news hello)"
+    mapfile -t -n 3 -u "$heard" lines
+    same "message news hello" "${lines[*]}"
+    kill "$pid"
+    exec {heard}<&-
+}
+
 # The requests are counted exactly: without -r all of them name one key.
 benchmark() {
     redis-benchmark -p "$port" -q -n 20000 -c 20 -P 16 -t ping,set,get,incr,mset >"$scratch/said" ||
@@ -163,7 +184,7 @@ benchmark_kill() {
 
 redis-cli --version
 redis-benchmark --version
-for test in start_up pipeline scan big_values expiry benchmark; do
+for test in start_up pipeline scan big_values expiry transactions messages benchmark; do
     started=${EPOCHREALTIME/./}
     "$test"
     echo "$test: $(((${EPOCHREALTIME/./} - started) / 1000)) ms"

@@ -80,6 +80,56 @@ def expiry(db):
     assert db.get("brief") is None and db.ttl("brief") == -2
 
 
+def transactions(db: "redis.Redis[str]") -> None:
+    assert db.pipeline().set("from", 100).set("to", 0).mget("from", "to").execute() == [True, True, ["100", "0"]]
+    replies = db.pipeline().set("text", "a").incr("text").append("text", "b").execute(raise_on_error=False)
+    assert isinstance(replies[1], redis.ResponseError) and replies[2] == 2
+
+    def transfer(pipe: "redis.client.Pipeline[str]") -> None:
+        source, target = map(int, pipe.mget("from", "to"))
+        pipe.multi()
+        pipe.set("from", source - 1).set("to", target + 1)
+
+    with concurrent.futures.ThreadPoolExecutor(WORKERS) as pool:
+        list(pool.map(lambda _: db.transaction(transfer, "from", "to"), range(40)))
+    assert db.mget("from", "to") == ["60", "40"]
+
+
+def scripts(db: "redis.Redis[str]") -> None:
+    add = db.register_script("return {redis.call('incrby', KEYS[1], ARGV[1]), redis.call('incr', 'calls')}")
+    assert add(["sum"], [5]) == [5, 1]
+    assert db.script_flush()  # The pipeline must load the script again.
+    assert add(["sum"], [2], client=db.pipeline()).get("sum").execute() == [[7, 2], "7"]
+
+
+def locks(db: "redis.Redis[str]") -> None:
+    def add(_: int) -> None:
+        with db.lock("lock", timeout=60, sleep=0.002) as lock:
+            assert lock.owned() and lock.extend(10) and lock.reacquire()
+            db.set("guarded", int(db.get("guarded") or 0) + 1)
+
+    with concurrent.futures.ThreadPoolExecutor(WORKERS) as pool:
+        list(pool.map(add, range(20)))
+    assert db.mget("guarded", "lock") == ["20", None]
+
+
+def databases(db: "redis.Redis[str]") -> None:
+    other = redis.Redis(port=int(sys.argv[1]), db=3, decode_responses=True)
+    assert db.set("where", 0) and other.set("where", 3) and other.keys() == ["where"]
+    assert other.rename("where", "moved") and other.move("moved", 0) and other.flushdb()
+    assert db.mget("where", "moved") == ["0", "3"]
+
+
+def messages(db: "redis.Redis[str]") -> None:
+    with db.pubsub() as subscriber:
+        subscriber.subscribe("news")
+        subscriber.psubscribe("n*")
+        assert [subscriber.get_message(timeout=20)["data"] for _ in range(2)] == [1, 2]
+        assert db.publish("news", "plain") == 2
+        assert db.pipeline().set("story", 1).publish("news", "queued").execute() == [True, 2]
+        assert [subscriber.get_message(timeout=20)["data"] for _ in range(4)] == 2 * ["plain"] + 2 * ["queued"]
+
+
 class Load:
     """Adds to a counter and writes keys once each, while what is ordered happens and a little longer."""
 
@@ -143,7 +193,7 @@ def main():
         return
     db = redis.Redis(port=int(sys.argv[1]), decode_responses=True)
     print("redis-py", redis.__version__)
-    for test in (start_up, pipeline, scan, big_values, expiry):
+    for test in (start_up, pipeline, scan, big_values, expiry, transactions, scripts, locks, databases, messages):
         begun = time.monotonic()
         test(db)
         print(f"{test.__name__}: {time.monotonic() - begun:.2f} s", flush=True)

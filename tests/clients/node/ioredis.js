@@ -15,6 +15,7 @@ require("./matrix.js").run({
         // autoResendUnfulfilledCommands: false such a call would never end.
         redis = new Redis({ port, protocol, maxRetriesPerRequest: 0 });
         redis.on("error", () => {}); // Each call says itself what became of it.
+        redis.defineCommand("add", { numberOfKeys: 1, lua: "return redis.call('incrby', KEYS[1], ARGV[1])" });
         await redis.ping();
     },
     close: () => redis.quit(),
@@ -36,4 +37,18 @@ require("./matrix.js").run({
     get: (key) => redis.get(key),
     incr: (key) => redis.incr(key),
     mget: (keys) => redis.mget(keys),
+    async transfer(from, to) {
+        const answers = await redis.multi().decr(from).incr(to).exec();
+        return answers && answers.map(([error, answer]) => error ?? answer);
+    },
+    add: (key, number) => redis.add(key, number),
+    getIn(db, key) {
+        const other = redis.duplicate({ db });
+        return other.get(key).finally(() => other.quit());
+    },
+    async subscribe(channel, listener) {
+        const other = redis.duplicate().on("message", (_, message) => listener(message));
+        await other.subscribe(channel);
+        return () => other.quit();
+    },
 });

@@ -2,6 +2,10 @@
 //   connect(protocol)  a connection to the router, for RESP2 or RESP3
 //   close(), call(words) for any command, pipeline(commands) for many in one go, scan() for all keys,
 //   set(key, value, options), get(key), incr(key), mget(keys)
+//   transfer(from, to)  DECR and INCR in a transaction; null if a watched key has changed
+//   add(key, number)    INCRBY through a script that the library manages
+//   getIn(database, key), subscribe(channel, listener)  both on a new connection; the second returns
+//                       a function that closes it
 //   version, connectionLost(error): whether that is what an error says
 "use strict";
 
@@ -76,6 +80,36 @@ async function expiry(db) {
     assert.equal(await db.get("brief"), null);
 }
 
+async function transactions(db) {
+    await db.call(["WATCH", "from"]);
+    await db.set("from", "10");
+    assert.strictEqual(await db.transfer("from", "to"), null);
+    await db.call(["WATCH", "from"]);
+    assert.deepEqual(await db.transfer("from", "to"), [9, 1]);
+}
+
+async function scripts(db) {
+    assert.equal(await db.add("sum", 5), 5);
+    await db.call(["SCRIPT", "FLUSH"]); // The library must send the script again.
+    assert.equal(await db.add("sum", 2), 7);
+}
+
+async function databases(db) {
+    await db.set("where", "here");
+    assert.strictEqual(await db.getIn(3, "where"), null);
+    assert.equal(await db.call(["MOVE", "where", "3"]), 1);
+    assert.equal(await db.getIn(3, "where"), "here");
+}
+
+async function messages(db) {
+    let listener;
+    const heard = new Promise((resolve) => (listener = resolve));
+    const close = await db.subscribe("news", listener);
+    assert.equal(await db.call(["PUBLISH", "news", "hello"]), 1);
+    assert.equal(await Promise.race([heard, sleep(WAIT_MS)]), "hello");
+    await close();
+}
+
 // True, false, or null when that is not known.
 async function happened(db, call) {
     try {
@@ -134,7 +168,7 @@ async function all(db) {
     console.log(db.version);
     for (const protocol of [2, 3]) {
         await db.connect(protocol);
-        for (const test of [startUp, pipeline, scan, bigValues, expiry]) {
+        for (const test of [startUp, pipeline, scan, bigValues, expiry, transactions, scripts, databases, messages]) {
             const begun = Date.now();
             await test(db, protocol);
             console.log(`RESP${protocol}, ${test.name}: ${Date.now() - begun} ms`);

@@ -1,17 +1,26 @@
 // node-redis; matrix.js has what it is put through.
 "use strict";
 
-const { createClient } = require("redis");
+const { createClient, defineScript, WatchError } = require("redis");
 
 const port = Number(process.argv[2]);
 let client;
+
+const add = defineScript({
+    SCRIPT: "return redis.call('incrby', KEYS[1], ARGV[1])",
+    NUMBER_OF_KEYS: 1,
+    parseCommand(parser, key, number) {
+        parser.pushKey(key);
+        parser.push(`${number}`);
+    },
+});
 
 require("./matrix.js").run({
     version: `node-redis ${require("redis/package.json").version}`,
     connectionLost: (error) => /Socket closed|ECONNREFUSED|ECONNRESET|EPIPE/.test(error.message),
 
     async connect(protocol) {
-        client = createClient({ RESP: protocol, socket: { port } });
+        client = createClient({ RESP: protocol, socket: { port }, scripts: { add } });
         client.on("error", () => {}); // Each call says itself what became of it.
         await client.connect();
     },
@@ -29,4 +38,22 @@ require("./matrix.js").run({
     get: (key) => client.get(key),
     incr: (key) => client.incr(key),
     mget: (keys) => client.mGet(keys),
+    async transfer(from, to) {
+        try {
+            return await client.multi().decr(from).incr(to).exec();
+        } catch (error) {
+            if (error instanceof WatchError) return null;
+            throw error;
+        }
+    },
+    add: (key, number) => client.add(key, number),
+    async getIn(database, key) {
+        const other = await client.duplicate({ database }).connect();
+        return other.get(key).finally(() => other.close());
+    },
+    async subscribe(channel, listener) {
+        const other = await client.duplicate().connect();
+        await other.subscribe(channel, listener);
+        return () => other.close();
+    },
 });

@@ -60,6 +60,8 @@ struct router_config {
     uint32_t script_time_max_ms;
     size_t script_memory_max;    /* Bytes of all running scripts. */
     size_t transaction_size_max; /* Bytes of the commands, the values or the replies of one. */
+    /* A monotonic clock that ends slices of scripts. NULL: counted work does, which is repeatable. */
+    uint64_t (*script_clock_us)(void);
     const struct router_setting *settings;
     size_t setting_count;
 };
@@ -141,7 +143,7 @@ void router_connection_closed(struct router *router, uint32_t slot);
 /* Prepares for the end of the process. No further command begins, and those under way are
  * answered. */
 void router_drain(struct router *router);
-/* Whether, after router_drain, all replies are written. */
+/* Whether, after router_drain, all replies are written and all published messages sent. */
 bool router_drained(const struct router *router);
 
 /* ---- Nodes ---- */

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "txn/view.h"
 
 enum item_state {
     ITEM_WAITING = 1, /* Waits for locks, or until its PREPARE is proposed. */
@@ -335,6 +336,14 @@ static struct txn_voter_action *add_action(struct txn_voter *voter, const struct
     return action;
 }
 
+static bool is_ending(const void *voter, const struct txn_hold *hold)
+{
+    const struct txn_prepared *prepared =
+        (const void *)((const char *)hold - offsetof(struct txn_prepared, hold));
+    const struct item *item = find_item(voter, &prepared->attempt);
+    return item != NULL && item->end != 0;
+}
+
 /* Decides whether a waiting attempt can get its locks. It must also wait for older attempts that
  * wait for the same keys. */
 static enum txn_lock_verdict lock_verdict(struct txn_voter *voter, const struct item *item)
@@ -346,7 +355,8 @@ static enum txn_lock_verdict lock_verdict(struct txn_voter *voter, const struct 
     while (txn_hold_next(&item->claim, &cursor, &voter->wants[count]))
         count++;
     const struct txn_locks *locks = txn_participant_locks(voter->participant);
-    enum txn_lock_verdict verdict = txn_locks_decide(locks, &item->claim.age, voter->wants, count);
+    enum txn_lock_verdict verdict =
+        txn_locks_decide_knowing(locks, &item->claim.age, voter->wants, count, is_ending, voter);
     if (verdict != TXN_LOCK_FREE)
         return verdict;
     verdict = txn_locks_decide(voter->claims, &item->claim.age, voter->wants, count);
@@ -448,6 +458,41 @@ void txn_voter_turn(struct txn_voter *voter, uint64_t now_ms, struct txn_voter_r
 const struct txn_voter_counters *txn_voter_counters(const struct txn_voter *voter)
 {
     return &voter->counters;
+}
+
+/* Finds the first reason for which lock_verdict lets the attempt wait. */
+static void find_blocker(const struct txn_voter *voter, struct txn_part_view *view)
+{
+    const struct txn_locks *locks = txn_participant_locks(voter->participant);
+    const struct txn_lock *cursor = NULL;
+    while (view->blocker == NULL && txn_hold_next(view->hold, &cursor, &view->blocked)) {
+        const struct txn_hold *claim = txn_locks_blocker(voter->claims, &view->blocked);
+        view->blocker = txn_locks_blocker(locks, &view->blocked);
+        if (view->blocker == NULL && claim != NULL &&
+            txn_age_compare(&claim->age, &view->hold->age) < 0)
+            view->blocker = claim;
+    }
+}
+
+bool txn_voter_view(const struct txn_voter *voter, size_t index, struct txn_part_view *ret_view)
+{
+    TORC_ASSERT(index < voter->item_count);
+    const struct item *item = voter->items[index];
+    const struct txn_hold *held = txn_participant_hold(voter->participant, &item->attempt);
+    if (held == NULL && item->state != ITEM_WAITING && item->state != ITEM_PROPOSED)
+        return false;
+    *ret_view = (struct txn_part_view){.attempt = item->attempt,
+                                       .hold = held != NULL ? held : &item->claim,
+                                       .holds = held != NULL};
+    if (item->end != 0) {
+        ret_view->state = item->end == TXN_COMMITTED ? "committing" : "aborting";
+    } else if (item->state == ITEM_WAITING) {
+        ret_view->state = "waiting";
+        find_blocker(voter, ret_view);
+    } else {
+        ret_view->state = held != NULL ? "prepared" : "preparing";
+    }
+    return true;
 }
 
 size_t txn_voter_count(const struct txn_voter *voter)

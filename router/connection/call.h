@@ -61,6 +61,9 @@ struct router_call {
     void *work;                 /* Data of its type. Freed with work_free. */
     struct router_call *next;   /* The next command of the connection; or the next spare call. */
 
+    /* For EXEC: the size of the replies to MULTI and its commands. If the output has nothing else, it
+     * waits for this reply, which saves a write. */
+    size_t delayed_size;
     uint8_t swapped[2]; /* For SWAPDB. */
 
     /* For commands on keys: router/command/key/run.c. */

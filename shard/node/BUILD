@@ -19,6 +19,7 @@ cc_library(
         "member_step.h",
         "node.h",
         "recovery.h",
+        "relay.h",
         "slowness.h",
         "untouched.h",
     ],
@@ -40,9 +41,11 @@ cc_library(
         "//shard/snapshot",
         "//store:kv",
         "//store:record",
+        "//txn",
         "//wire:body",
         "//wire:envelope",
         "//wire:op",
+        "//wire:relay",
     ],
 )
 

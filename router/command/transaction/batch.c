@@ -26,7 +26,7 @@ void router_batch_free(struct router_batch *batch)
         at->batch = NULL;
     if (batch->walk != NULL)
         router_call_free(router, batch->walk);
-    router_eval_end(&batch->eval);
+    router_eval_end(batch);
     router_buffer_fini(&batch->eval.reply);
     router_workspace_fini(&batch->space);
     base_free(router->allocator, batch, sizeof(*batch));

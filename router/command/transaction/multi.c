@@ -48,7 +48,9 @@ enum router_begun router_multi_queue(struct router *router, struct router_connec
 {
     const struct router_resp *resp = &connection->resp;
     struct router_multi *multi = &connection->multi;
-    bool allowed = (command->flags & (ROUTER_FLAG_NO_MULTI | ROUTER_FLAG_SETS_REPLIES)) == 0 &&
+    const uint32_t subscribes = ROUTER_FLAG_PUBSUB | ROUTER_FLAG_NOSCRIPT;
+    bool allowed = (command->flags & subscribes) != subscribes &&
+                   (command->flags & (ROUTER_FLAG_NO_MULTI | ROUTER_FLAG_SETS_REPLIES)) == 0 &&
                    command->begin == NULL;
     if (!allowed || connection->queued.size > router->config.transaction_size_max) {
         multi->failed = true;
@@ -86,6 +88,8 @@ enum router_begun router_exec_begin(struct router *router, struct router_connect
         router_reply_null_array(router_reply_begin(router, connection), connection->protocol);
     } else if (router_admit(router, connection, 1 /* operation */, 0 /* bytes */)) {
         router_transaction_begin(router, connection, command, true /* is_exec */);
+        connection->last_call->delayed_size =
+            strlen("+OK\r\n") + connection->multi.count * strlen("+QUEUED\r\n");
         if (connection->multi.runs_alone)
             router_call_run_alone(connection->last_call);
         begun = ROUTER_BEGUN_CALL;

@@ -10,6 +10,7 @@
  */
 #include "router/command/transaction/transaction_int.h"
 
+#include "base/hash.h"
 #include "base/mutant.h"
 #include "router/command/dispatch.h"
 
@@ -30,6 +31,11 @@ struct places {
     size_t count;
 };
 
+static bool is_command(const struct base_bytes *args, size_t arg_count)
+{
+    return arg_count > 0 && router_command_find(args[0]) != NULL;
+}
+
 struct router_transactions *router_transactions_new(const struct base_allocator *allocator,
                                                     const struct router_config *config)
 {
@@ -37,9 +43,10 @@ struct router_transactions *router_transactions_new(const struct base_allocator 
     all->lapse_at_us = UINT64_MAX;
     all->ops = router_buffer_empty(allocator);
     all->scripts = router_scripts_new(
-        allocator,
-        &(struct router_scripts_config){.memory_max = config->script_memory_max,
-                                        .cache_size_max = config->script_memory_max / 4});
+        allocator, &(struct router_scripts_config){.memory_max = config->script_memory_max,
+                                                   .cache_size_max = config->script_memory_max / 4,
+                                                   .is_command = is_command,
+                                                   .now_us = config->script_clock_us});
     return all;
 }
 
@@ -152,6 +159,25 @@ static bool batch_find(const struct places *places, struct router_batch **ret_ba
     return true;
 }
 
+/* Two-phase commit costs much more than the writes in it. So plain writes to the same groups share a
+ * batch if they begin in the same turn. None waits for that. NULL: it is no such transaction. */
+static struct router_claimed *company_of(struct router_transactions *all, size_t table_size,
+                                         const struct router_transaction *transaction)
+{
+    uint64_t hash = 0;
+    if (transaction->traits != ROUTER_WRITES || transaction->claim_count == 0 ||
+        transaction->claim_count == ROUTER_CLAIMS_MAX)
+        return NULL;
+    for (size_t i = 0; i < transaction->claim_count; i++) {
+        const uint32_t *group = &transaction->claims[i].group;
+        size_t first = 0;
+        while (transaction->claims[first].group != *group)
+            first++;
+        hash += first == i ? base_hash(base_bytes_of(group, sizeof(*group))) : 0;
+    }
+    return place_of(all->claimed, table_size, hash);
+}
+
 /* Puts a waiting transaction into a batch. False: it goes on waiting. */
 static bool join(struct router *router, size_t table_size, struct router_transaction *transaction)
 {
@@ -168,6 +194,11 @@ static bool join(struct router *router, size_t table_size, struct router_transac
             places_block(&places);
         return false;
     }
+    struct router_claimed *company =
+        batch == NULL ? company_of(all, table_size, transaction) : NULL;
+    if (company != NULL && company->batch != NULL && company->batch->merged_into == NULL &&
+        has_room(company->batch, 1, count_max, size))
+        batch = company->batch;
     if (batch == NULL) {
         batch = base_alloc(router->allocator, sizeof(*batch));
         *batch = (struct router_batch){.router = router,
@@ -176,6 +207,8 @@ static bool join(struct router *router, size_t table_size, struct router_transac
                                        .eval.reply = router_buffer_empty(router->allocator)};
         router_batch_list_append(&all->ready, batch);
     }
+    if (company != NULL)
+        company->batch = batch;
     *(batch->first != NULL ? &batch->last->next_in_batch : &batch->first) = transaction;
     batch->last = transaction;
     batch->count++;
@@ -196,7 +229,7 @@ static void form_batches(struct router *router)
     all->changed = false;
     all->lapse_at_us = UINT64_MAX;
     for (at = all->first; at != NULL; at = at->next) {
-        claims += at->claim_count + 1;
+        claims += at->claim_count + 2;
         waiting += at->batch == NULL;
     }
     if (waiting == 0)

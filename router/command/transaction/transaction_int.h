@@ -121,6 +121,7 @@ struct router_transactions {
     struct router_claimed *claimed; /* scheduler.c */
     size_t claimed_capacity;
     struct router_scripts *scripts;
+    size_t run_count;         /* Scripts that have begun and not ended. */
     struct router_buffer ops; /* For the request that is being made. */
 };
 
@@ -228,6 +229,6 @@ const struct wire_result *router_execute_op(struct router_batch *batch,
 
 enum router_progress router_listing_run(const struct router_execution *execution);
 enum router_progress router_eval_run(const struct router_execution *execution);
-void router_eval_end(struct router_eval *eval);
+void router_eval_end(struct router_batch *batch);
 
 #endif /* TORC_ROUTER_COMMAND_TRANSACTION_TRANSACTION_INT_H */

@@ -15,6 +15,7 @@
 #define SCRIPT_WORDS "{2 %k %k %v|2 %k %k %i|2 %k %k %v %v|3 %k %k %k %f|-1|9 %k|abc}"
 #define SHA          "{3fed5f8f0f6177b7248b5f6400068d88da6bf751|7785B4015AD2B4D94177FD1F7461FC9B741C5F7C|%v}"
 #define SERVER       "a server's own state, in which router and Redis differ in every field"
+#define SUBSCRIBES   "several replies to one command, which compare_test.c compares"
 
 static const struct grammar grammars[] = {
     {"acl", "?{FOO|%v}", GRAMMAR_SAME, GRAMMAR_EXACT},
@@ -161,7 +162,15 @@ static const struct grammar grammars[] = {
     {"pexpiretime", "%k", GRAMMAR_TIME, GRAMMAR_ANY},
     {"ping", "?{%v}", GRAMMAR_SAME, GRAMMAR_ANY},
     {"psetex", "%k %m %v", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"psubscribe", SUBSCRIBES, GRAMMAR_SAME, GRAMMAR_NEVER},
     {"pttl", "%k", GRAMMAR_TIME, GRAMMAR_ANY},
+    {"publish", "%k %v", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"pubsub", "?{FOO|%v}", GRAMMAR_SAME, GRAMMAR_EXACT},
+    {"pubsub|channels", "?{%p}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"pubsub|help", "", GRAMMAR_ERRORS, GRAMMAR_ANY},
+    {"pubsub|numpat", "", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"pubsub|numsub", "*{%k}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"punsubscribe", SUBSCRIBES, GRAMMAR_SAME, GRAMMAR_NEVER},
     {"quit", "?{%v}", GRAMMAR_CLOSES, GRAMMAR_ANY},
     {"randomkey", "", GRAMMAR_ERRORS, GRAMMAR_ALONE},
     {"readonly", "", GRAMMAR_SAME, GRAMMAR_ANY},
@@ -199,6 +208,7 @@ static const struct grammar grammars[] = {
     {"slowlog|len", "", GRAMMAR_ERRORS, GRAMMAR_ANY},
     {"slowlog|reset", "", GRAMMAR_SAME, GRAMMAR_ANY},
     {"strlen", "%k", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"subscribe", SUBSCRIBES, GRAMMAR_SAME, GRAMMAR_NEVER},
     {"substr", "%k %r %r", GRAMMAR_SAME, GRAMMAR_ANY},
     {"swapdb", "%n %n", GRAMMAR_SAME, GRAMMAR_ALONE},
     {"sync", SERVER, GRAMMAR_SAME, GRAMMAR_NEVER},
@@ -207,6 +217,7 @@ static const struct grammar grammars[] = {
     {"ttl", "%k", GRAMMAR_TIME, GRAMMAR_ANY},
     {"type", "%k", GRAMMAR_SAME, GRAMMAR_ANY},
     {"unlink", "+{%k}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"unsubscribe", SUBSCRIBES, GRAMMAR_SAME, GRAMMAR_NEVER},
     {"unwatch", "", GRAMMAR_SAME, GRAMMAR_ANY},
     {"wait", "{abc 0|0 -1|0 abc|-1 0}", GRAMMAR_SAME, GRAMMAR_EXACT},
     {"watch", "+{%k}", GRAMMAR_SAME, GRAMMAR_ANY},

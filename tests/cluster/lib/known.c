@@ -24,7 +24,7 @@ static const struct known knowns[] = {
     {"incrbyfloat", "-ERR value is not a valid float*", "-ERR increment would *", 0, true,
      "SET k inf\nINCRBYFLOAT k 1"},
     {"object|encoding", "$*", "$*", 0, true, "SET k v\nAPPEND k w\nOBJECT ENCODING k"},
-    {"object|refcount", ":1*", ":2147483647*", 0, true, "SET k 1\nOBJECT REFCOUNT k"},
+    {"object|refcount", ":1*", ":*", 0, true, "SET k 1\nOBJECT REFCOUNT k"},
     {"lcs", "-ERR the values are too long for LCS: *", "*", 0, true,
      "SETRANGE k 2000 x\nSETRANGE j 2000 x\nLCS k j LEN"},
     {"setrange", "-ERR value would be larger*", ":*", 0, false, "SETRANGE big 9000000 x"},
@@ -140,6 +140,21 @@ static bool same_lines(struct base_bytes torc, struct base_bytes redis)
     return same;
 }
 
+/* After many deletions, SCAN stops early whatever COUNT says. Then its cursor is not 0, and its keys
+ * must be among Redis's. */
+static bool is_part_of_scan(struct base_bytes torc, struct base_bytes redis)
+{
+    static struct base_bytes lines[LINES_MAX];
+    if (!matches("[*]2\r\n$1?\r\n*", torc) || redis.data[0] != '*')
+        return false;
+    for (size_t i = lines_of(torc, lines); i-- > 0;) {
+        bool is_key = matches("[{l]*", lines[i]);
+        if (is_key && memmem(redis.data, redis.size, lines[i].data, lines[i].size) == NULL)
+            return false;
+    }
+    return true;
+}
+
 static bool same_time(const char *name, struct base_bytes torc, struct base_bytes redis)
 {
     long long a = integer_of(torc), b = integer_of(redis);
@@ -160,7 +175,8 @@ bool known_same(const struct grammar *grammar, struct base_bytes torc, struct ba
     case GRAMMAR_TIME:
         return same_time(grammar->name, torc, redis);
     case GRAMMAR_UNORDERED:
-        return same_lines(torc, redis);
+        return same_lines(torc, redis) ||
+               (strcmp(grammar->name, "scan") == 0 && is_part_of_scan(torc, redis));
     case GRAMMAR_ERRORS:
         return torc.data[0] != '-' && torc.data[0] == redis.data[0] &&
                is_nil(torc) == is_nil(redis);

@@ -82,6 +82,7 @@ proc test {name code {okpattern undefined} {tags {}}} {
     upvar 1 is_eval is_eval
     if {[info exists is_eval] && !$is_eval} {set name "FCALL: $name"}
     set name [string trim $name]
+    if {[incr ::name_counts($name)] > 1} {append name ", number $::name_counts($name)"}
 
     set tag [skipped_tag $name [concat $::tags $tags]]
     if {$tag ne "" || [search_pattern_list $name $::skipped_names true]} {

@@ -76,7 +76,7 @@ static const struct grammar grammars[] = {
     {"command|getkeysandflags",
      "{MSET %k %v %k %v|BITOP AND %k %k|GET %k|SET %k %v GET|DEL %k %k|PING %v|LCS %k %k|"
      "BITFIELD %k GET u8 0|SET %k %v EX %s|GETEX %k|SETNX %k %v|EXPIRE %k %s|FOO %v|GETDEL %k}",
-     GRAMMAR_SAME, GRAMMAR_ANY},
+     GRAMMAR_UNORDERED, GRAMMAR_ANY}, /* A script returns the set of flags in any order. */
     {"command|help", "", GRAMMAR_ERRORS, GRAMMAR_ANY},
     {"command|info", "+{nosuch|%v}", GRAMMAR_SAME, GRAMMAR_EXACT},
     {"command|list", "?{FILTERBY MODULE foo|FILTERBY FOO bar|FILTERBY|FOO|FILTERBY ACLCAT nosuch}",

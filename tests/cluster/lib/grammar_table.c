@@ -7,13 +7,15 @@
  *   %o bit offset     %r index            %b a bit            %p pattern
  *   %s %m seconds, milliseconds from now  %S %M the same as Unix times
  *   %t %x type and offset of BITFIELD     %d payload of RESTORE
+ *   %n database       %l Lua script
  *   {A|B} one of them   ?{A|B} none or one   *{A|B} none to three   +{A|B} one to four
  */
-#define TIMES           "EX %s|PX %m|EXAT %S|PXAT %M"
-#define EXPIRES         "%k %s ?{NX|XX|GT|LT|GT XX|LT XX|NX GT|GT LT|FOO}"
-#define NO_TRANSACTIONS "refused with all commands behind it, which redis-server queues"
-#define SUBSCRIBES      "several replies to one command, which compare_test.c compares"
-#define SERVER          "a server's own state, in which router and Redis differ in every field"
+#define TIMES        "EX %s|PX %m|EXAT %S|PXAT %M"
+#define EXPIRES      "%k %s ?{NX|XX|GT|LT|GT XX|LT XX|NX GT|GT LT|FOO}"
+#define SCRIPT_WORDS "{2 %k %k %v|2 %k %k %i|2 %k %k %v %v|3 %k %k %k %f|-1|9 %k|abc}"
+#define SHA          "{3fed5f8f0f6177b7248b5f6400068d88da6bf751|7785B4015AD2B4D94177FD1F7461FC9B741C5F7C|%v}"
+#define SERVER       "a server's own state, in which router and Redis differ in every field"
+#define SUBSCRIBES   "several replies to one command, which compare_test.c compares"
 
 static const struct grammar grammars[] = {
     {"acl", "?{FOO|%v}", GRAMMAR_SAME, GRAMMAR_EXACT},
@@ -74,7 +76,7 @@ static const struct grammar grammars[] = {
     {"command|getkeysandflags",
      "{MSET %k %v %k %v|BITOP AND %k %k|GET %k|SET %k %v GET|DEL %k %k|PING %v|LCS %k %k|"
      "BITFIELD %k GET u8 0|SET %k %v EX %s|GETEX %k|SETNX %k %v|EXPIRE %k %s|FOO %v|GETDEL %k}",
-     GRAMMAR_SAME, GRAMMAR_ANY},
+     GRAMMAR_UNORDERED, GRAMMAR_ANY}, /* A script returns the set of flags in any order. */
     {"command|help", "", GRAMMAR_ERRORS, GRAMMAR_ANY},
     {"command|info", "+{nosuch|%v}", GRAMMAR_SAME, GRAMMAR_EXACT},
     {"command|list", "?{FILTERBY MODULE foo|FILTERBY FOO bar|FILTERBY|FOO|FILTERBY ACLCAT nosuch}",
@@ -85,6 +87,7 @@ static const struct grammar grammars[] = {
     {"config|resetstat", SERVER, GRAMMAR_SAME, GRAMMAR_NEVER},
     {"config|rewrite", SERVER, GRAMMAR_SAME, GRAMMAR_NEVER},
     {"config|set", "+{nosuch %v|save ?{x}}", GRAMMAR_ERRORS, GRAMMAR_NEVER},
+    {"copy", "%k %k *{REPLACE|replace|DB %n|DB %n|db %n REPLACE}", GRAMMAR_SAME, GRAMMAR_ANY},
     {"dbsize", "", GRAMMAR_SAME, GRAMMAR_ALONE},
     {"debug", SERVER, GRAMMAR_SAME, GRAMMAR_NEVER},
     {"decr", "%k", GRAMMAR_SAME, GRAMMAR_ANY},
@@ -93,6 +96,10 @@ static const struct grammar grammars[] = {
     {"discard", "", GRAMMAR_SAME, GRAMMAR_ANY},
     {"dump", "%k", GRAMMAR_SAME, GRAMMAR_ANY},
     {"echo", "%v", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"eval", "%l " SCRIPT_WORDS, GRAMMAR_SAME, GRAMMAR_ANY},
+    {"eval_ro", "%l " SCRIPT_WORDS, GRAMMAR_SAME, GRAMMAR_ANY},
+    {"evalsha", SHA " " SCRIPT_WORDS, GRAMMAR_SAME, GRAMMAR_ALONE},
+    {"evalsha_ro", SHA " " SCRIPT_WORDS, GRAMMAR_SAME, GRAMMAR_ALONE},
     {"exec", "", GRAMMAR_SAME, GRAMMAR_ANY},
     {"exists", "+{%k}", GRAMMAR_SAME, GRAMMAR_ANY},
     {"expire", EXPIRES, GRAMMAR_SAME, GRAMMAR_ANY},
@@ -139,9 +146,10 @@ static const struct grammar grammars[] = {
     {"module|help", "", GRAMMAR_ERRORS, GRAMMAR_ANY},
     {"module|list", "", GRAMMAR_SAME, GRAMMAR_ANY},
     {"monitor", SERVER, GRAMMAR_SAME, GRAMMAR_NEVER},
+    {"move", "%k %n", GRAMMAR_SAME, GRAMMAR_ANY},
     {"mset", "+{%k %v}", GRAMMAR_SAME, GRAMMAR_ANY},
     {"msetnx", "+{%k %v}", GRAMMAR_SAME, GRAMMAR_ANY},
-    {"multi", NO_TRANSACTIONS, GRAMMAR_SAME, GRAMMAR_NEVER},
+    {"multi", "", GRAMMAR_SAME, GRAMMAR_ANY},
     {"object", "?{FOO|%v}", GRAMMAR_SAME, GRAMMAR_EXACT},
     {"object|encoding", "%k", GRAMMAR_SAME, GRAMMAR_ANY},
     {"object|freq", "%k", GRAMMAR_SAME, GRAMMAR_ANY},
@@ -167,6 +175,8 @@ static const struct grammar grammars[] = {
     {"randomkey", "", GRAMMAR_ERRORS, GRAMMAR_ALONE},
     {"readonly", "", GRAMMAR_SAME, GRAMMAR_ANY},
     {"readwrite", "", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"rename", "%k %k", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"renamenx", "%k %k", GRAMMAR_SAME, GRAMMAR_ANY},
     {"replicaof", "NO ONE", GRAMMAR_SAME, GRAMMAR_EXACT},
     {"reset", "", GRAMMAR_SAME, GRAMMAR_ANY},
     {"restore", "%k %m %d *{REPLACE|REPLACE|replace|IDLETIME %r|FREQ %r|IDLETIME|FOO}",
@@ -177,8 +187,13 @@ static const struct grammar grammars[] = {
      "{0|0|0|00|abc|1x|18446744073709551616|} COUNT 1000 *{MATCH %p|TYPE string|TYPE list|TYPE "
      "foo|COUNT 0|COUNT abc|FOO|MATCH}",
      GRAMMAR_UNORDERED, GRAMMAR_ALONE},
-    /* After an error, Redis accepts further commands. */
-    {"select", "0", GRAMMAR_SAME, GRAMMAR_EXACT},
+    {"script", "?{FOO|%v}", GRAMMAR_SAME, GRAMMAR_EXACT},
+    {"script|exists", "+" SHA, GRAMMAR_SAME, GRAMMAR_ALONE},
+    {"script|flush", "?{ASYNC|sync|FOO}", GRAMMAR_SAME, GRAMMAR_ALONE},
+    {"script|help", "", GRAMMAR_ERRORS, GRAMMAR_ANY},
+    {"script|kill", "", GRAMMAR_SAME, GRAMMAR_ALONE},
+    {"script|load", "{return(ARGV)|return(KEYS)|%l}", GRAMMAR_SAME, GRAMMAR_ALONE},
+    {"select", "%n", GRAMMAR_SAME, GRAMMAR_ANY},
     {"set", "%k %v *{NX|XX|GET|GET|KEEPTTL|" TIMES "|xx get|FOO|EX|get " TIMES "}", GRAMMAR_SAME,
      GRAMMAR_ANY},
     {"setbit", "%k %o %b", GRAMMAR_SAME, GRAMMAR_ANY},
@@ -195,7 +210,7 @@ static const struct grammar grammars[] = {
     {"strlen", "%k", GRAMMAR_SAME, GRAMMAR_ANY},
     {"subscribe", SUBSCRIBES, GRAMMAR_SAME, GRAMMAR_NEVER},
     {"substr", "%k %r %r", GRAMMAR_SAME, GRAMMAR_ANY},
-    {"swapdb", "{0 0|abc 0|0 abc}", GRAMMAR_SAME, GRAMMAR_EXACT},
+    {"swapdb", "%n %n", GRAMMAR_SAME, GRAMMAR_ALONE},
     {"sync", SERVER, GRAMMAR_SAME, GRAMMAR_NEVER},
     {"time", "", GRAMMAR_ERRORS, GRAMMAR_ANY},
     {"touch", "+{%k}", GRAMMAR_SAME, GRAMMAR_ANY},
@@ -203,9 +218,9 @@ static const struct grammar grammars[] = {
     {"type", "%k", GRAMMAR_SAME, GRAMMAR_ANY},
     {"unlink", "+{%k}", GRAMMAR_SAME, GRAMMAR_ANY},
     {"unsubscribe", SUBSCRIBES, GRAMMAR_SAME, GRAMMAR_NEVER},
-    {"unwatch", NO_TRANSACTIONS, GRAMMAR_SAME, GRAMMAR_NEVER},
+    {"unwatch", "", GRAMMAR_SAME, GRAMMAR_ANY},
     {"wait", "{abc 0|0 -1|0 abc|-1 0}", GRAMMAR_SAME, GRAMMAR_EXACT},
-    {"watch", NO_TRANSACTIONS, GRAMMAR_SAME, GRAMMAR_NEVER},
+    {"watch", "+{%k}", GRAMMAR_SAME, GRAMMAR_ANY},
 };
 
 const struct grammar *grammar_table(size_t *ret_count)

@@ -31,7 +31,7 @@ struct sample {
     struct admin_caller *caller;
     const char *address; /* Address of the leader's node. */
     uint32_t group;
-    uint8_t flags; /* Of the SCAN. */
+    uint8_t flags; /* The flags of the SCAN. */
     uint64_t found, end;
     struct base_bytes keys[VALUES_WANTED]; /* The sampled keys, which point into `memory`. */
     uint16_t key_count;

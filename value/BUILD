@@ -1,7 +1,7 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
 load("//:torc.bzl", "TORC_CORE_COPTS")
 
-# What operations do to the value of one key. Pure.
+# Operations on the value of one key. Pure.
 cc_library(
     name = "value",
     srcs = glob(["*.c"]),

@@ -152,7 +152,9 @@ static bool read_rows(struct extraction *run, size_t shard_at, char letter,
 /* Reads the table of vnode 0, which a committed swap may still have to change. */
 static bool read_databases(struct extraction *run)
 {
-    uint8_t name[BASE_KEY_TABLE_SIZE], key[SHARD_KEY_DATA_SIZE + BASE_KEY_TABLE_SIZE + 1] = {0};
+    uint8_t name[BASE_KEY_TABLE_SIZE], key[SHARD_KEY_DATA_SIZE + BASE_KEY_TABLE_SIZE + 1];
+    key[sizeof(key) - 1] =
+        1; /* With 0 the range would be empty after the row, which nodes refuse. */
     size_t at = 0;
     run->shard = run->owners[0].shard;
     while (run->states->shards[at] != run->shard)

@@ -98,7 +98,7 @@ struct router_connection {
     bool watch_failed;
     uint64_t progress_us;     /* When one last succeeded, or failed for a group without a leader. */
     size_t transactions_size; /* Bytes that its transactions hold. 0: none is under way. */
-    struct router_key_set key_sets[2]; /* Of single operations, and of transactions. */
+    struct router_key_set key_sets[2]; /* 0: single operations. 1: transactions. */
 
     struct router_call *first_call, *last_call; /* In the order of their commands. */
     uint32_t call_count;

@@ -31,7 +31,7 @@ struct router_split_read {
     enum round round;
     uint32_t tries;
     bool changed;
-    uint64_t clock, swaps;         /* Of the answers so far. Clock 0: there is none. */
+    uint64_t clock, swaps;         /* From the answers so far. Clock 0: there is none. */
     uint64_t failed_check;         /* The first one. op_count: none. */
     struct router_outcome failure; /* Type 0: none. */
     struct router_split_read *next, **link;

@@ -9,7 +9,7 @@
 #include "router/resp/word.h"
 
 struct copy {
-    uint8_t database; /* Of the destination. */
+    uint8_t database; /* The destination. */
     struct base_bytes name;
     bool replaces, removes_source;
     bool renames; /* An absent source is an error, and the same key is none. */

@@ -53,7 +53,7 @@ static size_t watch_count(const struct router_transaction *transaction)
 void router_direct_send(struct router_batch *batch)
 {
     struct router_buffer *ops = &router_transactions_of(batch->router)->ops;
-    size_t count = watch_count(batch->first); /* One that watches is alone in its batch. */
+    size_t count = watch_count(batch->first); /* A watching transaction is alone. */
     batch->phase = ROUTER_PHASE_DIRECT;
     if (count > 0)
         router_buffer_append(ops, router_buffer_bytes(&batch->first->watches));

@@ -189,7 +189,7 @@ static bool join(struct router *router, size_t table_size, struct router_transac
     struct places places;
     places_find(all, table_size, transaction, claims_keys(router, transaction), &places);
     if (!batch_find(&places, &batch) || (batch != NULL && !has_room(batch, 1, count_max, size))) {
-        /* One that waits for its own pipeline may wait for long, and holds up no other client. */
+        /* A transaction may wait long for its own pipeline, so then it holds up no other client. */
         if (!places.at[0]->blocked)
             places_block(&places);
         return false;

@@ -10,7 +10,7 @@
 #include "router/command/local/local.h"
 #include "router/resp/reply.h"
 
-enum { LOCAL_REPLIES_SIZE_MAX = 16 << 20 }; /* Of one EXEC. They are all made in one turn. */
+enum { LOCAL_REPLIES_SIZE_MAX = 16 << 20 }; /* An EXEC makes them all in one turn. */
 
 /* ---- Statements ---- */
 

@@ -19,7 +19,7 @@ enum {
     ROUTER_TRANSACTION_KEYS_MAX = WIRE_OPS_MAX - 1,
 };
 
-/* What a transaction does. For a batch: what any of its transactions does. */
+/* A batch has the traits of all its transactions. */
 enum router_traits {
     ROUTER_WRITES = 1,
     ROUTER_RETURNS_VALUES = 2,
@@ -52,8 +52,8 @@ struct router_transaction {
     struct router_buffer last_keys;
     uint64_t last_us;
 
-    /* What the present run has brought. */
-    struct router_buffer reply;    /* Of all statements but those that run after the commit. */
+    /* The results of the present run. */
+    struct router_buffer reply;    /* It lacks the statements that run after the commit. */
     struct router_buffer deferred; /* Statements of scripts that run after the commit. */
     bool is_void;                  /* Nothing takes effect, and `reply` is all of the reply. */
 
@@ -118,7 +118,7 @@ struct router_batch_list {
 
 struct router_transactions {
     struct router_transaction *first, *last; /* All, in the order of their arrival. */
-    bool changed;                            /* One that waits may be able to begin. */
+    bool changed;                            /* A waiting one may be able to begin. */
     uint64_t lapse_at_us;                    /* When claims lapse for which one waits. */
     struct router_batch_list ready, yielded;
     struct router_claimed *claimed; /* scheduler.c */

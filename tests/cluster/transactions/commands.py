@@ -1,4 +1,4 @@
-"""What transactions, scripts and databases do where torc is not like one Redis: limits, hot keys, moves, backups."""
+"""Tests transactions, scripts and databases where torc is not like one Redis: limits, hot keys, moves, backups."""
 
 import tempfile
 import time

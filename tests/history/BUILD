@@ -32,6 +32,16 @@ cc_library(
     deps = ["//base"],
 )
 
+cc_library(
+    name = "cycles",
+    testonly = True,
+    srcs = ["cycles.c"],
+    hdrs = ["cycles.h"],
+    copts = TORC_CORE_COPTS,
+    visibility = ["//tests:__subpackages__"],
+    deps = ["//base"],
+)
+
 cc_binary(
     name = "check",
     testonly = True,

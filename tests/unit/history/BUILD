@@ -25,6 +25,11 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "cycles_test",
+    deps = ["//tests/history:cycles"],
+)
+
+torc_unit_test(
     name = "model_test",
     deps = [
         ":register",

@@ -178,7 +178,7 @@ static void check_value(struct sim *sim, struct sim_key *key, const struct sim_t
         sim_fail(sim, "expiry", "key %s of version %llu expires at %llu, and should at %llu",
                  key->name, (unsigned long long)result->version, (unsigned long long)result->number,
                  (unsigned long long)put->end_max_ms);
-    if (max_of(now_ms, task->expiry.clock_ms) >= put->end_max_ms)
+    if (max_of(now_ms, task->expiry.clock_ms) >= put->end_max_ms && !key->may_be_locked)
         sim_fail(sim, "expiry", "key %s is still there at %llu, and expired at %llu", key->name,
                  (unsigned long long)max_of(now_ms, task->expiry.clock_ms),
                  (unsigned long long)put->end_max_ms);

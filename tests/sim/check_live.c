@@ -74,6 +74,8 @@ void check_outcome_not_early(struct sim *sim, const struct sim_task *task,
     bool too_late = outcome->reason != NULL &&
                     strncmp(outcome->reason, CLIENT_TOO_LATE, strlen(CLIENT_TOO_LATE)) == 0;
     uint64_t waited_us = sim->now_us - task->asked_us;
+    if (task->is_batched && outcome->type == ROUTER_UNKNOWN)
+        return; /* A commit has the deadline of its oldest transaction. */
     if (given_up && waited_us < least_wait_us(sim, task, too_late))
         sim_fail(sim, "deadline",
                  "client %u hears after only %llu us that operation %d on %s was given up",

@@ -7,6 +7,7 @@
  */
 #include "base/assert.h"
 #include "tests/sim/checks.h"
+#include "tests/sim/jobs/jobs.h"
 #include "tests/sim/sim.h"
 
 static struct sim_request *request_of(struct sim *sim, struct sim_router *router, uint64_t number)
@@ -31,6 +32,8 @@ void check_request_sent(struct sim *sim, struct sim_router *router,
                      router->index + 1);
         struct sim_request *kept = request_of(sim, router, request.number);
         sim->coverage->copies_of_requests += kept->copies > 0;
+        if (request.ops.data[0] == WIRE_OP_RESERVE)
+            jobs_reservation_sent(sim, router->index);
         if (kept->copies++ == 0) {
             kept->writes = wire_request_writes(&request);
             bool stale = (request.flags & WIRE_REQUEST_STALE) != 0;

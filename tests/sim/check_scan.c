@@ -3,26 +3,19 @@
  * from group to group can easily skip or repeat a vnode. router/command/all_keys/walk.c and
  * shard/machine/walk.c keep this rule.
  *
- * Keys with an expiry, and owned keys, may be there or not.
+ * Keys with an expiry, owned keys and keys of jobs may be there or not.
  */
 #include <string.h>
 
 #include "base/assert.h"
 #include "tests/sim/checks.h"
+#include "tests/sim/jobs/jobs.h"
 #include "tests/sim/resp.h"
 #include "tests/sim/sim.h"
 
-static bool any_whole_router(const struct sim *sim)
-{
-    bool any = false;
-    for (uint32_t i = 0; i < sim->options.routers; i++)
-        any |= sim->routers[i].is_whole;
-    return any;
-}
-
 bool check_scan_is_over(const struct sim *sim)
 {
-    return sim->scan.over || !any_whole_router(sim);
+    return sim->scan.over;
 }
 
 void check_scan_ask(struct sim *sim, struct resp_out *out)
@@ -54,6 +47,10 @@ static void note_key(struct sim *sim, struct base_bytes name)
         if (key->scanned)
             sim_fail(sim, "scan", "key %s is returned twice", key->name);
         key->scanned = true;
+        return;
+    }
+    if (resp_begins(name, JOBS_KEY_PREFIX)) {
+        sim->scan.job_keys++;
         return;
     }
     /* Owned keys that were given up may still exist under their former names. */
@@ -107,7 +104,7 @@ static void hear_keys(struct sim *sim, const struct resp_reply *reply)
 
 static void hear_count(struct sim *sim, const struct resp_reply *reply)
 {
-    uint32_t lasting = 0, most = 0;
+    uint32_t lasting = 0, most = sim->scan.job_keys + JOBS_VOLATILE_KEYS_MAX;
     for (uint32_t i = 0; i < sim->key_count; i++) {
         const struct sim_key *key = &sim->keys[i];
         lasting += key->kind != SIM_KEY_EXPIRING && key->kind != SIM_KEY_OWNED;

@@ -6,11 +6,12 @@
 
 #include "base/assert.h"
 #include "tests/sim/checks.h"
+#include "tests/sim/jobs/jobs.h"
 #include "tests/sim/owned_keys.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/stream.h"
 
-enum { CLIENT_TOGETHER_PER_MILLE = 80 };
+enum { CLIENT_TOGETHER_PER_MILLE = 80, CLIENT_CHANGE_PER_MILLE = 30 };
 
 static const char *const kind_letters[SIM_KEY_KINDS] = {"r", "c", "l", "e", "o"};
 
@@ -18,6 +19,7 @@ static void init_client(struct sim *sim, uint32_t index)
 {
     struct sim_client *client = &sim->clients[index];
     client->index = index;
+    client->router = index % sim->options.routers;
     for (uint32_t i = 0; i < SIM_TASKS_MAX; i++) {
         client->tasks[i].client = index;
         client->tasks[i].index = i;
@@ -44,14 +46,18 @@ void client_init(struct sim *sim)
     for (uint32_t i = 0; i < sim->key_count; i++) {
         struct sim_key *key = &sim->keys[i];
         key->kind = (enum sim_key_kind)(i % SIM_KEY_KINDS);
+        key->may_be_locked =
+            key->kind == SIM_KEY_EXPIRING ? i / SIM_KEY_KINDS % 2 == 1 : key->kind != SIM_KEY_OWNED;
         make_name(sim, key, i / SIM_KEY_KINDS);
     }
     for (uint32_t i = 0; i < sim->options.clients; i++)
         init_client(sim, i);
+    jobs_init(sim);
 }
 
 void client_fini(struct sim *sim)
 {
+    jobs_fini(sim);
     for (uint32_t i = 0; i < sim->options.clients; i++)
         stream_fini(sim, &sim->clients[i]);
     for (uint32_t i = 0; i < sim->key_count; i++) {
@@ -85,6 +91,7 @@ void client_rest(struct sim *sim, struct sim_client *client)
 void client_begin(struct sim *sim, struct sim_client *client, struct sim_task *task)
 {
     task->busy = true;
+    task->is_batched = false;
     client->in_flight++;
     client->burst++;
     task->asked_us = sim->now_us;
@@ -142,8 +149,10 @@ static uint32_t ask_together(struct sim *sim, struct sim_client *client, uint32_
         workload_choose_writes(sim, tasks, count);
     else
         workload_choose_reads(sim, tasks, count);
-    for (uint32_t i = 0; i < count; i++)
+    for (uint32_t i = 0; i < count; i++) {
         client_begin(sim, client, &tasks[i]);
+        tasks[i].is_batched = true;
+    }
     resp_client_ask(sim, client->stream, tasks, count);
     sim->coverage->read_together += !writes;
     sim->coverage->written_together += writes;
@@ -210,9 +219,12 @@ static void end_connection(struct sim *sim, struct sim_stream *stream)
 static bool connect(struct sim *sim, struct sim_client *client)
 {
     struct sim_stream *stream = client->stream;
-    if (stream->state == SIM_STREAM_CLOSED)
+    bool changes = sim->options.routers > 1 && sim_chance(sim, CLIENT_CHANGE_PER_MILLE);
+    /* After the faults, all clients end up at whole routers. */
+    if (stream->state == SIM_STREAM_CLOSED &&
+        (changes || sim->healed || sim->routers[client->router].is_whole))
         client->router = (uint32_t)sim_draw(sim, 0, sim->options.routers - 1);
-    else if (sim->options.routers > 1 && !sim->healed && sim_chance(sim, 30))
+    else if (changes && !sim->healed)
         end_connection(sim, stream);
     if (stream->state == SIM_STREAM_LEAVING)
         return false;
@@ -236,7 +248,7 @@ void client_act(struct sim *sim, struct sim_client *client)
     client->asking = true;
     if (sim->healed)
         ask_final(sim, client);
-    else
+    else if (!jobs_ask(sim, client))
         ask_burst(sim, client);
     if (client->stream->state == SIM_STREAM_OPEN)
         resp_client_flush(sim, client->stream);

@@ -41,6 +41,7 @@ struct sim_task {
     uint64_t timeout_us; /* 0: that of all requests. */
     uint32_t stale_ms;   /* The answer may be so old. 0: it must be fresh. */
     bool is_final;       /* One of the operations after the faults. */
+    bool is_batched;     /* Its MGET or MSET may commit together with older transactions. */
     bool owns_key;
     size_t history; /* The operation's place in the history of its key. */
     size_t word;    /* The place of an appended word. For a read: how many words there were. */
@@ -49,12 +50,11 @@ struct sim_task {
     /* Only in the first task of a request (transaction.c). */
     uint32_t request_size; /* Tasks in the request. 0: this one alone. */
     bool spans_groups;
-    bool expects_refusal; /* It only reads, and spans groups: nobody executes that. */
 };
 
 struct sim_client {
     uint32_t index, router;
-    uint32_t in_flight; /* Busy tasks. */
+    uint32_t in_flight; /* Busy tasks and jobs. */
     uint32_t burst;     /* Tasks that it began since its last pause. */
     bool asking;        /* client_act is choosing requests, so answers must not start more. */
     bool resting;       /* Its next event is scheduled. */

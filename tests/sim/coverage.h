@@ -138,6 +138,25 @@ enum sim_need {
     SIM_REPAIR_DEATHS_LIST(X, clearing, SIM_BATCH)                                                 \
     SIM_REPAIR_DEATHS_LIST(X, pulling, true)                                                       \
     SIM_REPAIR_DEATHS_LIST(X, flushing, true)                                                      \
+    /* Transactions over RESP (jobs/). */                                                          \
+    X(atomic_done, true)   /* EXEC, scripts, and commands on several keys. */                      \
+    X(atomic_spread, true) /* ... whose keys belonged to several groups. */                        \
+    X(atomic_nothing_done, true)                                                                   \
+    X(atomic_unknown, true)                                                                        \
+    X(scripts, true)                                                                               \
+    X(scripts_undeclared, true) /* They use keys that they do not declare. */                      \
+    X(watches_held, true)                                                                          \
+    X(watches_broken, true)                                                                        \
+    X(watches_judged, true) /* EXECs that had to fail. */                                          \
+    X(bank_audits, true)                                                                           \
+    X(list_transactions, true)                                                                     \
+    X(skew_counts, true)                                                                           \
+    X(hot_increments, true)                                                                        \
+    X(hot_scripts_at_rest, true)                                                                   \
+    X(reservations_orphaned, SIM_BATCH) /* Their router was killed. */                             \
+    X(model_transactions, true)                                                                    \
+    X(model_walks, true) /* KEYS and DBSIZE right after a commit. */                               \
+    X(databases_swapped, true)                                                                     \
     /* Requests. */                                                                                \
     X(answered_from_records, true)                                                                 \
     X(late_copies_refused, true)                                                                   \

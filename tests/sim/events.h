@@ -34,6 +34,7 @@ enum sim_event_type {
     SIM_MEND,             /* One cut link comes back. */
     SIM_LYING_DISK_POWER, /* Power fails at a node whose disk ignored syncs. */
     SIM_CANDIDATE_DIES,
+    SIM_ROUTER_DIES,
     SIM_USURP,      /* See fault_usurpers. */
     SIM_SUCCESSION, /* By now another leader must have been elected. */
     SIM_HANDOVER,   /* A fault that was planned for a moving vnode. */

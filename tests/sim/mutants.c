@@ -53,8 +53,8 @@ static const char all_checkers[] =
     "agreement amnesiac answers assertion ballots birth bounds chosen clock codec copies counters "
     "coverage credit deadline delivery durable effects expiry handover idle lease library "
     "linearizability liveness log map members order own ownership promises reads recovery resp "
-    "room routes "
-    "scan snapshots trimming words";
+    "room routes scan snapshots trimming words "
+    "bank hot model progress serial skew swaps watch";
 
 static const struct known_bug *known_checkers_of(const char *name)
 {
@@ -121,7 +121,8 @@ static void *share(size_t size)
 }
 
 /* Returns true if a seed belongs to the first half of the search. For bugs of repairs and of moves these
- * are the runs that have them. For other bugs they are the runs with neither, which change less often. */
+ * are the runs that have them, and for bugs of transactions those with several groups.
+ * For other bugs they are the runs with neither, which change less often. */
 static bool is_tried_first(const struct mutant *mutant, uint64_t seed)
 {
     struct sim_options options;
@@ -129,6 +130,9 @@ static bool is_tried_first(const struct mutant *mutant, uint64_t seed)
     bool moves = (options.faults >> SIM_FAULT_moves & 1) != 0;
     bool repairs = (options.faults >> SIM_FAULT_repairs & 1) != 0;
     const struct known_bug *bug = known_checkers_of(mutant->name);
+    if (mutant->other >= TORC_MUTANT_SWAP_NOT_MOVED &&
+        mutant->other <= TORC_MUTANT_DATABASE_IGNORED)
+        return mutant->other == TORC_MUTANT_SWAP_NOT_MOVED ? moves : options.groups > 1;
     if (bug != NULL && bug >= known_checkers_of(FIRST_OF_REPAIRS))
         return repairs;
     return strncmp(mutant->name, "MOVE_", strlen("MOVE_")) == 0 ? moves : !moves && !repairs;

@@ -192,7 +192,7 @@ void sim_options_draw(struct sim_options *options, uint64_t seed)
     options->nodes = chance(prng, 600) ? 3 : (uint32_t)draw(prng, 4, SIM_NODES_MAX);
     options->replicas = options->nodes == 5 && chance(prng, 400) ? 5 : 3;
     options->groups = (uint32_t)draw(prng, 1, SIM_BORN_GROUPS_MAX);
-    options->routers = (uint32_t)draw(prng, 1, SIM_ROUTERS_MAX);
+    options->routers = chance(prng, 100) ? 1 : SIM_ROUTERS_MAX;
     options->clients = (uint32_t)draw(prng, 2, SIM_CLIENTS_MAX);
     options->vnode_bits = (uint32_t)draw(prng, 3, SIM_VNODE_BITS_MAX);
     options->loss = (uint32_t)draw(prng, 1, 100);
@@ -204,13 +204,13 @@ void sim_options_draw(struct sim_options *options, uint64_t seed)
     options->sync_us_max = options->sync_us_min + draw(prng, 0, 10000);
     options->turn_us_max = draw(prng, 0, 2000);
     options->chaos_us =
-        chance(prng, 800) ? draw(prng, 10000000, 60000000) : draw(prng, 60000000, 180000000);
+        chance(prng, 800) ? draw(prng, 10000000, 60000000) : draw(prng, 60000000, 120000000);
     options->wall_error_ms_max = chance(prng, 500) ? 100 : 5000;
     options->busy = (uint32_t)draw(prng, 1, 100);
     options->keys = (uint32_t)draw(prng, 1, 6);
     options->value_size_max = (uint32_t)draw(prng, 8, 200);
     /* About as many messages then carry operations as keep leaders alive. */
-    options->think_us_mean = options->clients * draw(prng, 1500, 16000);
+    options->think_us_mean = options->clients * draw(prng, 2500, 20000);
     options->request_timeout_ms = (uint32_t)draw(prng, 1000, 4000);
     options->silence_ms = (uint32_t)draw(prng, 100, 600);
     draw_node(prng, options);

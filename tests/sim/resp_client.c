@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "tests/sim/checks.h"
+#include "tests/sim/jobs/jobs.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/stream.h"
 
@@ -99,6 +100,15 @@ void resp_client_ask(struct sim *sim, struct sim_stream *stream, struct sim_task
         resp_client_flush(sim, stream);
 }
 
+void resp_client_ask_job(struct sim *sim, struct sim_stream *stream, struct job *job)
+{
+    note_asked(stream, (struct sim_asked){.job = job});
+    if (stream->state != SIM_STREAM_OPEN)
+        stream->unsent.size = 0; /* The step is given up when the router closes the connection. */
+    else if (!sim->clients[stream->client].asking || sim_chance(sim, 300))
+        resp_client_flush(sim, stream);
+}
+
 void resp_client_scan(struct sim *sim, struct sim_stream *stream)
 {
     TORC_ASSERT(stream->state == SIM_STREAM_OPEN);
@@ -141,10 +151,6 @@ static struct router_outcome outcome_of_error(struct sim *sim, const struct sim_
     result->kind = WIRE_RESULT_ERROR;
     result->error = WIRE_ERROR_TOO_LARGE;
     const char *reason = memmem(text.data, text.size, CLIENT_TOO_LATE, strlen(CLIENT_TOO_LATE));
-    /* Some of the keys belong to a shard that takes no writes, and others to one that does. */
-    if (resp_begins(text, "UNKNOWN outcome unknown: of ") &&
-        memmem(text.data, text.size, " is read-only: ", strlen(" is read-only: ")) != NULL)
-        return (struct router_outcome){.type = ROUTER_UNKNOWN, .reason = CLIENT_READ_ONLY};
     if (!get && resp_begins(text, "UNKNOWN outcome unknown: "))
         return (struct router_outcome){.type = ROUTER_UNKNOWN, .reason = reason};
     if (resp_begins(text, get ? "TIMEOUT no answer: " : "TIMEOUT nothing was done: "))
@@ -215,8 +221,14 @@ static void hear_reply(struct sim *sim, struct sim_stream *stream, const struct 
                  (const char *)reply->bytes.data);
     struct sim_asked asked = stream->asked[stream->asked_first];
     struct sim_task *task = asked.task;
+    if (asked.job != NULL && !job_hear(asked.job, reply))
+        return;
     stream->asked_first = (stream->asked_first + 1) % STREAM_ASKED_MAX;
     stream->asked_count--;
+    if (asked.job != NULL) {
+        client_rest(sim, &sim->clients[stream->client]);
+        return;
+    }
     if (task == NULL && asked.error == NULL) {
         check_scan_heard(sim, reply);
         client_rest(sim, &sim->clients[stream->client]);
@@ -265,7 +277,9 @@ static void give_up(struct sim *sim, struct sim_stream *stream)
         struct sim_asked asked = stream->asked[(stream->asked_first + i) % STREAM_ASKED_MAX];
         for (uint32_t k = 0; k < asked.count; k++)
             client_abandon(sim, &asked.task[k]);
-        if (asked.task == NULL && asked.error == NULL)
+        if (asked.job != NULL)
+            job_abandon(asked.job);
+        else if (asked.task == NULL && asked.error == NULL)
             check_scan_given_up(sim);
     }
     stream->asked_count = 0;

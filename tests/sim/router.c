@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "router/libtorc/client.h"
 #include "tests/sim/checks.h"
+#include "tests/sim/jobs/jobs.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/stream.h"
 
@@ -57,6 +58,7 @@ static struct router *whole_new(struct sim *sim, const struct sim_router *router
         .client_output_max = 1 << 20,
         .client_input_max = 1 << 20, /* More than a client ever has under way. */
         .clients_size_max = 32 << 20,
+        .databases = JOBS_DATABASES,
         .version = "0",
         .run_id = "0000000000000000000000000000000000000000",
         .resp_address = "127.0.0.1:7379",
@@ -64,15 +66,14 @@ static struct router *whole_new(struct sim *sim, const struct sim_router *router
     return router_new(sim->allocator, &config, sim->now_us);
 }
 
-/* Half of the routers are whole ones. With two routers, usually one of them is. */
+/* The first router is a whole one, so that every run has transactions. So is a third of the others. */
 static bool is_whole(const struct sim *sim, uint32_t index)
 {
     struct base_prng drawn = base_prng_seeded(sim->options.seed ^ UINT64_C(0x646F6F72));
-    bool first = base_prng_chance(&drawn, 1, 2), other = base_prng_chance(&drawn, 3, 4);
-    return index == 0 || !other ? first : !first;
+    return index == 0 || base_prng_chance(&drawn, 1, 3);
 }
 
-/* Half of the others have the C library. The rest use a courier directly, which also tells versions
+/* Half of the programs have the C library. The rest use a courier directly, which also tells versions
  * and clocks. */
 static bool is_library(const struct sim *sim, uint32_t index)
 {

@@ -12,6 +12,7 @@
  *   router.h   a router                       checks.h    the checkers
  *   client.h   clients; stream.h: over RESP   coverage.h  how often everything happened
  *   keys.h     what clients know of keys      trace.h     the events, for people
+ *   jobs/      transactions over RESP
  *
  * world.c runs the phases: the birth of the cluster, faults under load, and rest. After the last
  * fault every request must end, every key must be readable, and all replicas must reach the same
@@ -100,6 +101,7 @@ struct sim {
     } usurped;
 
     /* Clients. */
+    struct sim_jobs *jobs;
     struct sim_key *keys;
     uint32_t key_count;
     uint32_t keys_read; /* The keys before this one were read after the faults. */
@@ -109,6 +111,7 @@ struct sim {
     struct {                            /* SCAN and DBSIZE after the faults. */
         bool waits, counting, over;
         uint64_t cursor;
+        uint32_t job_keys;
     } scan;
 
     /* Facts for checkers. */

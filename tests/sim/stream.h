@@ -51,11 +51,12 @@ enum sim_stream_state {
     SIM_STREAM_QUIT,    /* The client sent RESET, and ignores everything that still arrives. */
 };
 
-/* A command that has no reply yet: tasks; an invalid command (error set); or SCAN or DBSIZE
- * (neither). */
+/* A command that has no reply yet: tasks; the commands of a job's step; an invalid command (error set); or SCAN or DBSIZE
+ * (none of these). */
 struct sim_asked {
     struct sim_task *task; /* The first of `count` neighbours. */
     uint32_t count;
+    struct job *job;
     const char *error; /* How the refusal must begin. */
 };
 
@@ -104,6 +105,8 @@ size_t stream_size(const struct sim_pipe *pipe);
 /* Sends one task's command, or an MGET or MSET for several. */
 void resp_client_ask(struct sim *sim, struct sim_stream *stream, struct sim_task *tasks,
                      uint32_t count);
+/* Sends the step that a job has written to `unsent`. */
+void resp_client_ask_job(struct sim *sim, struct sim_stream *stream, struct job *job);
 void resp_client_scan(struct sim *sim, struct sim_stream *stream);
 /* Sends an invalid command, whose reply has to begin with `error`. `ends`: the router closes the
  * connection after it. Returns false if too many commands are in flight. */

@@ -131,6 +131,9 @@ static void print_figures(const struct sim_tally *tally, FILE *out)
         fprintf(out, ", %.0f a second of one core", per(messages, cpu_s));
     fprintf(out, ", %.0f %% of them carry operations\n",
             100 * per((double)coverage->messages_with_operations, messages));
+    fprintf(out, "%llu transactions over RESP, %.0f %% of them over several shards\n",
+            (unsigned long long)coverage->atomic_done,
+            100 * per((double)coverage->atomic_spread, (double)coverage->atomic_done));
     fprintf(out, "%llu deaths of nodes, %llu partitions\n", (unsigned long long)coverage->deaths,
             (unsigned long long)(coverage->partitions + coverage->shapes + coverage->singled +
                                  coverage->ambush));

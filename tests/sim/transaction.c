@@ -110,11 +110,10 @@ static void send_request(struct sim *sim, struct sim_client *client,
     }
     first->request_size = transaction->count;
     first->spans_groups = transaction->is_spread;
-    first->expects_refusal = transaction->is_spread && only_reads(transaction, false);
     sim->coverage->transactions += transaction->count > 1;
-    sim->coverage->spread_transactions += transaction->is_spread && !first->expects_refusal;
+    sim->coverage->spread_transactions += transaction->is_spread;
     sim->coverage->stale_reads += stale_ms > 0;
-    if (first->spans_groups && !first->expects_refusal)
+    if (first->spans_groups && !only_reads(transaction, false))
         handovers_at_transaction(sim, &sim->keys[first->key],
                                  &sim->keys[first[transaction->count - 1].key]);
     sim_router_add_request(sim, &sim->routers[client->router], first, flags);
@@ -195,22 +194,12 @@ static void take_results(struct sim *sim, struct sim_task *tasks, uint32_t count
 void transaction_done(struct sim *sim, struct sim_task *tasks, const struct router_outcome *outcome)
 {
     uint32_t count = tasks->request_size;
-    bool refused = outcome->type == ROUTER_REFUSED && outcome->status == TORC_UNSUPPORTED;
     static const struct router_outcome read_only = {.type = ROUTER_NOTHING_DONE,
                                                     .reason = CLIENT_READ_ONLY};
     tasks->request_size = 0;
     if (outcome->type == ROUTER_REFUSED && outcome->status == TORC_FULL)
         outcome = &read_only; /* A part of the request would add data. */
-    if (tasks->expects_refusal && sim_has(sim, SIM_FAULT_moves))
-        tasks->expects_refusal = refused; /* The keys may belong to one group by now. */
-    if (tasks->expects_refusal != refused)
-        sim_fail(sim, "own", "a request on %s and others, which %s, has outcome %d",
-                 sim->keys[tasks->key].name,
-                 tasks->spans_groups ? "belong to several groups" : "belong together",
-                 (int)outcome->type);
-    if (refused) {
-        end_all(sim, tasks, count);
-    } else if (outcome->type != ROUTER_ANSWERED) {
+    if (outcome->type != ROUTER_ANSWERED) {
         for (uint32_t i = 0; i < count; i++)
             client_done(sim, &tasks[i], 0, outcome);
     } else if (outcome->answer->status == WIRE_CHECK_FAILED) {

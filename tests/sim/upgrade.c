@@ -16,17 +16,20 @@ bool upgrade_is_wanted(const struct sim *sim)
     return sim->options.seed % UPGRADE_SEEDS == UPGRADE_SEED;
 }
 
-/* Some clusters stay below the newest level. */
+/* Most clusters begin at the newest level. Of the others, some are upgraded and some stay below it. */
 uint32_t upgrade_first_level(const struct sim *sim)
 {
     enum { OLDER_SEEDS = 8 };
+    bool lower = sim->options.seed / UPGRADE_SEEDS % 2 == 0;
+    if (!upgrade_is_wanted(sim) && sim->options.seed % OLDER_SEEDS != 0)
+        return CLUSTER_LEVEL_DATABASES;
     if (repairs_are_wanted(sim))
-        return upgrade_is_wanted(sim) ? CLUSTER_LEVEL_CLOSES : CLUSTER_LEVEL_MEMBERS;
+        return upgrade_is_wanted(sim) && lower ? CLUSTER_LEVEL_CLOSES : CLUSTER_LEVEL_MEMBERS;
     if (!sim_has(sim, SIM_FAULT_moves))
         return 1;
     if (upgrade_is_wanted(sim))
-        return sim->options.seed / UPGRADE_SEEDS % 2 == 0 ? 1 : CLUSTER_LEVEL_MOVES;
-    return sim->options.seed % OLDER_SEEDS == 0 ? CLUSTER_LEVEL_MOVES : CLUSTER_LEVEL_CLOSES;
+        return lower ? 1 : CLUSTER_LEVEL_MOVES;
+    return lower ? CLUSTER_LEVEL_MOVES : CLUSTER_LEVEL_CLOSES;
 }
 
 void upgrade_begin(struct sim *sim)
@@ -41,7 +44,7 @@ void upgrade_begin(struct sim *sim)
 /* Returns true if the node's data is marked with the new level. */
 static bool is_marked(const struct sim_host *host)
 {
-    return host->node != NULL && host->superblock.feature_level >= CLUSTER_LEVEL_MEMBERS;
+    return host->node != NULL && host->superblock.feature_level >= CLUSTER_LEVEL_DATABASES;
 }
 
 static bool all_marked(const struct sim *sim)
@@ -58,7 +61,7 @@ static bool is_raised(const struct sim *sim)
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
         const struct sim_host *host = &sim->hosts[i];
         if (host->node != NULL &&
-            shard_node_map(host->node)->feature_level >= CLUSTER_LEVEL_MEMBERS)
+            shard_node_map(host->node)->feature_level >= CLUSTER_LEVEL_DATABASES)
             return true;
     }
     return false;
@@ -72,7 +75,7 @@ void upgrade_continue(struct sim *sim)
         sim->coverage->levels_raised++;
         return;
     }
-    change.level = CLUSTER_LEVEL_MEMBERS;
+    change.level = CLUSTER_LEVEL_DATABASES;
     change.stored_data = !all_marked(sim);
     place.change_case = TORC__WIRE__PLACE__CHANGE_RAISE_LEVEL;
     place.raise_level = &change;

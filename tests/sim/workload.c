@@ -118,7 +118,9 @@ void workload_choose_reads(struct sim *sim, struct sim_task *tasks, uint32_t cou
 {
     for (uint32_t i = 0; i < count; i++) {
         struct sim_task *task = &tasks[i];
-        task->key = choose_key(sim);
+        do
+            task->key = choose_key(sim);
+        while (!sim->keys[task->key].may_be_locked);
         task->op = (struct wire_op){.type = WIRE_OP_GET,
                                     .key = base_bytes_text(sim->keys[task->key].name)};
         task->word = sim->keys[task->key].word_count;

@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/faults.h"
+#include "tests/sim/jobs/jobs.h"
 #include "tests/sim/ledger.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/sim.h"
@@ -131,6 +132,9 @@ static void handle(struct sim *sim, const struct sim_event *event)
         }
         return;
     }
+    case SIM_ROUTER_DIES:
+        sim_router_kill(sim, &sim->routers[event->place]);
+        return;
     case SIM_CLIENT:
         client_act(sim, &sim->clients[event->place]);
         return;
@@ -369,6 +373,8 @@ uint64_t sim_run(struct sim *sim)
     run_faults(sim);
     faults_heal(sim);
     reach_rest(sim);
+    jobs_ask_final(sim);
+    reach_rest(sim);
     sim->coverage->nodes_left += moves_map(sim)->former_node_count;
     check_owners(sim);
     check_moves(sim);
@@ -376,6 +382,7 @@ uint64_t sim_run(struct sim *sim)
     check_effects(sim);
     check_keys(sim);
     check_histories(sim);
+    jobs_check(sim);
     second_init_refused(sim);
     return sim->hash;
 }

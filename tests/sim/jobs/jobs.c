@@ -1,0 +1,93 @@
+/* Decides which jobs clients begin. */
+#include "tests/sim/jobs/jobs.h"
+
+#include "tests/sim/jobs/jobs_int.h"
+#include "tests/sim/stream.h"
+
+static const struct workload {
+    const char *checker;
+    bool (*begin)(struct job *job);
+} workloads[] = {
+    /* Lists prove most, so they are drawn twice as often. */
+    {"serial", lists_begin}, {"serial", lists_begin}, {"bank", bank_begin},
+    {"skew", skew_begin},    {"hot", hot_begin},      {"watch", flash_begin},
+    {"model", model_begin},  {"swaps", swaps_begin},
+};
+enum { WORKLOAD_COUNT = sizeof(workloads) / sizeof(workloads[0]) };
+
+void jobs_init(struct sim *sim)
+{
+    sim->jobs = base_alloc_zero(sim->allocator, sizeof(*sim->jobs));
+    sim->jobs->share = (uint32_t)sim_draw(sim, 100, sim->options.groups == 1 ? 150 : 700);
+    sim->jobs->favourite = (uint32_t)sim_draw(sim, 0, WORKLOAD_COUNT - 1);
+    lists_init(sim);
+}
+
+void jobs_fini(struct sim *sim)
+{
+    struct sim_jobs *jobs = sim->jobs;
+    lists_fini(sim);
+    base_array_free(sim->allocator, jobs->hot.returned, &jobs->hot.capacity, sizeof(bool));
+    base_array_free(sim->allocator, jobs->swaps.sides, &jobs->swaps.capacity, sizeof(uint8_t));
+    base_free(sim->allocator, jobs, sizeof(*jobs));
+}
+
+uint32_t job_draw(struct job *job, uint32_t count)
+{
+    return (uint32_t)sim_draw(job->sim, 0, count - 1);
+}
+
+bool job_has_databases(const struct job *job)
+{
+    const struct router_map *map =
+        router_courier_map(sim_router_courier(&job->sim->routers[job->client->router]));
+    return job->client->stream->accepted && map != NULL &&
+           map->feature_level >= CLUSTER_LEVEL_DATABASES;
+}
+
+static struct job *job_new(struct sim *sim, struct sim_client *client, uint32_t place,
+                           const char *checker)
+{
+    struct job *job = &sim->jobs->jobs[client->index][place];
+    memset(job, 0, sizeof(*job));
+    job->sim = sim;
+    job->client = client;
+    job->checker = checker;
+    return job;
+}
+
+bool jobs_ask(struct sim *sim, struct sim_client *client)
+{
+    uint64_t most = sim->options.operations_max;
+    if (!sim->routers[client->router].is_whole || !sim_chance(sim, sim->jobs->share))
+        return false;
+    uint64_t count = sim_chance(sim, 700) ? 1 : sim_draw(sim, 2, JOBS_PIPELINE_MAX);
+    for (uint32_t i = 0; i < count && (most == 0 || sim->operations_asked < most);) {
+        const struct workload *workload =
+            &workloads[sim_chance(sim, 500) ? sim->jobs->favourite
+                                            : sim_draw(sim, 0, WORKLOAD_COUNT - 1)];
+        struct job *job = job_new(sim, client, i, workload->checker);
+        job->is_last = i + 1 == count;
+        if (!workload->begin(job))
+            continue;
+        sim->operations_asked++;
+        i++;
+    }
+    return true;
+}
+
+void jobs_ask_final(struct sim *sim)
+{
+    /* The first client has just finished its SCAN, so it has a connection. */
+    lists_final(job_new(sim, &sim->clients[0], 0, "serial"));
+    bank_final(job_new(sim, &sim->clients[0], 1, "bank"));
+    for (uint32_t i = 1; i < sim->options.clients; i++) {
+        if (sim->clients[i].stream->state == SIM_STREAM_OPEN)
+            hot_final(job_new(sim, &sim->clients[i], 0, "hot"));
+    }
+}
+
+void jobs_check(struct sim *sim)
+{
+    lists_check(sim);
+}

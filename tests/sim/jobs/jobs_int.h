@@ -1,0 +1,160 @@
+/* tests/sim/jobs/jobs_int -- what the files of this folder share. */
+#ifndef TORC_TESTS_SIM_JOBS_JOBS_INT_H
+#define TORC_TESTS_SIM_JOBS_JOBS_INT_H
+
+#include "tests/sim/jobs/jobs.h"
+#include "tests/sim/sim.h"
+
+enum {
+    JOBS_PIPELINE_MAX = 4,
+    JOB_TEXT_SIZE = 512,
+    JOB_REPLIES_MAX = 16,
+    JOB_VALUES_MAX = 24,
+    JOB_VALUE_SIZE = 48,
+    LISTS_OPEN = 5, /* Lists that are in use at one time. */
+    LISTS_ACCESSES_MAX = 4,
+    MODEL_KEYS = 4,
+    SWAPS_PAIRS = 8, /* Pairs of databases, from database 1 on. model.c has the higher ones. */
+};
+
+/* How to send a step. job_send draws what these leave open. */
+enum job_flags {
+    JOB_READS = 1, /* A script goes by EVAL_RO. */
+    JOB_PLAIN = 2, /* One command, as it is. */
+    JOB_EXEC = 4,  /* Inside MULTI. No other step of a job that watches keys is. */
+};
+
+struct lists_access {
+    uint32_t list;
+    char letter;     /* The appended letter. 0: it reads. */
+    uint32_t length; /* The list's length afterwards. */
+};
+
+struct model_key {
+    uint32_t value; /* 0: the key is absent. */
+    bool expires;
+};
+
+struct job {
+    struct sim *sim;
+    struct sim_client *client;
+    const char *checker;
+    bool is_last; /* Only the last job of a pipeline may have several steps. */
+    bool watches, watch_failed;
+
+    /* The next step. */
+    uint32_t database;
+    char watched[JOB_TEXT_SIZE];  /* A WATCH that goes before it. */
+    char commands[JOB_TEXT_SIZE]; /* Each ends with the word ";". */
+    const char *script; /* Gets the words of `commands` as ARGV. NULL: they are commands. */
+
+    /* The step that was sent. */
+    char sent[JOB_TEXT_SIZE];
+    void (*then)(struct job *job);
+    uint8_t roles[JOB_REPLIES_MAX];
+    uint32_t reply_count, replies_heard;
+    bool is_transaction, spans_groups;
+    enum history_outcome outcome; /* FAILED also if a watched key has changed. */
+    /* The results without their arrays, as texts. Nil is the empty text. */
+    char values[JOB_VALUES_MAX][JOB_VALUE_SIZE];
+    uint32_t value_count;
+
+    union {
+        struct {
+            uint32_t from, to;
+        } bank;
+        struct {
+            uint32_t transaction, count, heard, next_final;
+            struct lists_access accesses[LISTS_ACCESSES_MAX];
+        } lists;
+        struct {
+            int64_t least;
+            uint32_t rounds;
+        } hot;
+        struct {
+            uint64_t watched_tick, asked_tick;
+            bool must_fail;
+        } flash;
+        struct {
+            uint32_t pair, stamp, swaps_ended;
+        } swaps;
+    };
+};
+
+struct sim_jobs {
+    struct job jobs[SIM_CLIENTS_MAX][JOBS_PIPELINE_MAX];
+    uint32_t share;     /* Per mille of the pipelines that go to whole routers. */
+    uint32_t favourite; /* This workload gets half of the jobs, so that they meet. */
+
+    struct sim_lists {
+        struct history_graph *graph;
+        struct sim_list *all;
+        size_t count, capacity;
+        uint32_t open[LISTS_OPEN];
+    } lists;
+    struct sim_hot {
+        int64_t highest;  /* The highest value in any reply. */
+        int64_t possible; /* Increments that were sent and have not failed. */
+        bool *returned;   /* By value. */
+        size_t count, capacity;
+        uint32_t scripts_running;
+        uint32_t killed_router; /* At rest. Its index plus 1, or 0. */
+    } hot;
+    uint64_t flash_tick; /* When the newest acknowledged write of flash.c was sent. */
+    struct sim_swaps {
+        struct {
+            uint32_t begun, ended, done;
+        } pairs[SWAPS_PAIRS];
+        uint32_t pair;
+        uint8_t *sides; /* By stamp: a bit for each side on which it may be. */
+        size_t count, capacity;
+    } swaps;
+    struct sim_model {
+        bool busy, has_database;
+        uint32_t generation, last_value;
+        struct model_key keys[MODEL_KEYS], after[MODEL_KEYS];
+        char expected[JOB_VALUES_MAX][JOB_VALUE_SIZE];
+        uint32_t expected_count;
+    } model;
+};
+
+/* ---- jobs.c ---- */
+
+/* Returns a number below `count`. */
+uint32_t job_draw(struct job *job, uint32_t count);
+/* Returns true if the job's router knows that the cluster has databases and reservations. */
+bool job_has_databases(const struct job *job);
+
+/* ---- step.c ---- */
+
+/* These two add to the next step: a command, and keys to watch. Blanks separate words. */
+__attribute__((format(printf, 2, 3))) void job_add(struct job *job, const char *format, ...);
+__attribute__((format(printf, 2, 3))) void job_watch(struct job *job, const char *format, ...);
+/* Sends the step. `then`, which may be NULL, gets its outcome, and may send another. */
+void job_send(struct job *job, unsigned flags, void (*then)(struct job *job));
+/* Both fail the run if the reply lacks this value. Nil counts as 0. */
+const char *job_text(const struct job *job, uint32_t index);
+int64_t job_number(const struct job *job, uint32_t index);
+/* Fails the run with a sentence, the step and its results. */
+__attribute__((format(printf, 2, 3))) _Noreturn void job_fail(const struct job *job,
+                                                              const char *format, ...);
+
+/* ---- Workloads. Each `begin` returns false if it has nothing to send now ---- */
+
+bool bank_begin(struct job *job);
+bool flash_begin(struct job *job);
+bool hot_begin(struct job *job);
+bool lists_begin(struct job *job);
+bool model_begin(struct job *job);
+bool skew_begin(struct job *job);
+bool swaps_begin(struct job *job);
+
+void bank_final(struct job *job);
+void hot_final(struct job *job);
+void lists_final(struct job *job);
+
+void lists_init(struct sim *sim);
+void lists_fini(struct sim *sim);
+void lists_check(struct sim *sim);
+
+#endif /* TORC_TESTS_SIM_JOBS_JOBS_INT_H */

@@ -1,0 +1,127 @@
+/*
+ * Two databases have the same four keys, and SWAPDB exchanges them. MSET gives all four keys of one database
+ * a new stamp, and DEL deletes all four, so every snapshot has four equal values.
+ *
+ * A side is the content that travels between the two databases. If no swap overlaps a step, the number of
+ * swaps tells its side, and a stamp must be read on the side on which it was written. After a swap with an
+ * unknown outcome, clients take the next pair of databases.
+ */
+#include "tests/sim/jobs/jobs_int.h"
+
+#include "base/key.h"
+
+#define SWAPS_ALL "t:d0 t:d1 t:d2 t:d3"
+enum { SWAPS_KEYS = 4, BOTH_SIDES = 3 };
+
+static void database_draw(struct job *job)
+{
+    job->database = 1 + 2 * job->swaps.pair + job_draw(job, 2);
+    job->swaps.swaps_ended = job->sim->jobs->swaps.pairs[job->swaps.pair].ended;
+}
+
+/* Returns a bit for each side that the step may have used. */
+static uint8_t sides_of(const struct job *job)
+{
+    const struct sim_swaps *swaps = &job->sim->jobs->swaps;
+    if (swaps->pairs[job->swaps.pair].begun != job->swaps.swaps_ended)
+        return BOTH_SIDES;
+    return (uint8_t)(1 << (job->database + swaps->pairs[job->swaps.pair].done) % 2);
+}
+
+static void stamp_narrow(struct job *job, uint64_t stamp)
+{
+    struct sim_swaps *swaps = &job->sim->jobs->swaps;
+    if (stamp > swaps->count || (swaps->sides[stamp - 1] &= sides_of(job)) == 0)
+        job_fail(job, "stamp %llu cannot be in database %u", (unsigned long long)stamp,
+                 job->database);
+}
+
+static void written(struct job *job)
+{
+    if (job->outcome == HISTORY_OK)
+        stamp_narrow(job, job->swaps.stamp);
+    else if (job->outcome == HISTORY_FAILED)
+        job->sim->jobs->swaps.sides[job->swaps.stamp - 1] = 0;
+}
+
+static void deleted(struct job *job)
+{
+    if (job->outcome == HISTORY_OK && job_number(job, 0) % SWAPS_KEYS != 0)
+        job_fail(job, "database %u has only some of its keys", job->database);
+}
+
+static void stamps_read(struct job *job)
+{
+    if (job->outcome != HISTORY_OK)
+        return;
+    for (uint32_t i = 1; i < job->value_count; i++) {
+        if (job_number(job, i) != job_number(job, 0))
+            job_fail(job, "the keys of database %u differ", job->database);
+    }
+    if (job_number(job, 0) != 0)
+        stamp_narrow(job, (uint64_t)job_number(job, 0));
+}
+
+static void read_stamps(struct job *job, bool all)
+{
+    database_draw(job);
+    if (all)
+        job_add(job, "MGET " SWAPS_ALL);
+    else
+        job_add(job, "GET t:d%u", job_draw(job, SWAPS_KEYS));
+    job_send(job, all ? JOB_READS : JOB_PLAIN, stamps_read);
+}
+
+static void write_stamps(struct job *job, struct sim_swaps *swaps)
+{
+    swaps->sides = base_array_reserve(job->sim->allocator, swaps->sides, &swaps->capacity,
+                                      swaps->count + 1, sizeof(uint8_t));
+    swaps->sides[swaps->count++] = BOTH_SIDES;
+    uint32_t stamp = job->swaps.stamp = (uint32_t)swaps->count;
+    database_draw(job);
+    job_add(job, "MSET t:d0 %u t:d1 %u t:d2 %u t:d3 %u", stamp, stamp, stamp, stamp);
+    job_send(job, 0, written);
+}
+
+static void swapped(struct job *job)
+{
+    struct sim_swaps *swaps = &job->sim->jobs->swaps;
+    if (job->outcome == HISTORY_UNKNOWN) {
+        swaps->pair += job->swaps.pair == swaps->pair && swaps->pair + 1 < SWAPS_PAIRS;
+        return;
+    }
+    swaps->pairs[job->swaps.pair].ended++;
+    swaps->pairs[job->swaps.pair].done += job->outcome == HISTORY_OK;
+    job->sim->coverage->databases_swapped += job->outcome == HISTORY_OK;
+    if (job->is_last) /* Some groups may not have heard of the commit yet. */
+        read_stamps(job, false /* all */);
+}
+
+/* A swap is one request with an operation for each vnode. */
+static bool swap_fits(const struct sim_options *options)
+{
+    uint32_t size = (uint32_t)(WIRE_OP_HEADER_SIZE + BASE_KEY_TABLE_SIZE) << options->vnode_bits;
+    return WIRE_REQUEST_HEADER_SIZE + size <= options->limits.request_size_max;
+}
+
+bool swaps_begin(struct job *job)
+{
+    struct sim_swaps *swaps = &job->sim->jobs->swaps;
+    if (!job_has_databases(job))
+        return false;
+    job->swaps.pair = swaps->pair;
+    if (swap_fits(&job->sim->options) && sim_chance(job->sim, 200)) {
+        swaps->pairs[swaps->pair].begun++;
+        job_add(job, "SWAPDB %u %u", 1 + 2 * swaps->pair, 2 + 2 * swaps->pair);
+        job_send(job, JOB_PLAIN, swapped);
+    } else if (sim_chance(job->sim, 550)) {
+        read_stamps(job, sim_chance(job->sim, 800));
+    } else if (sim_chance(job->sim, 850)) {
+        write_stamps(job, swaps);
+    } else {
+        database_draw(job);
+        job_add(job, "DEL " SWAPS_ALL);
+        job_send(job, 0, deleted);
+    }
+    return true;
+}

@@ -96,6 +96,26 @@ void service_waiting_refuse(struct shard_service *service, struct shard_waiting 
     }
 }
 
+/* The log takes no entries during a handover. If that fails, this leadership goes on, and its
+ * transactions still wait for the steps that they have queued. So those stay in the queue. */
+static void refuse_all_but_transactions(struct shard_service *service, struct shard_turn *turn)
+{
+    struct shard_waiting kept = shard_waiting_empty(service->allocator, service->waiting.size_max);
+    for (struct base_bytes rest = shard_waiting_bytes(&service->waiting); rest.size > 0;) {
+        struct wire_request request = service_read_queued(rest);
+        uint8_t type = request.ops.data[0];
+        if (type == WIRE_OP_TXN_PREPARE || type == WIRE_OP_TXN_END || type == WIRE_OP_TXN_COMMIT ||
+            type == WIRE_OP_TXN_REFUSE || type == WIRE_OP_TXN_FORGET) {
+            bool added = shard_waiting_add(&kept, request.encoded);
+            TORC_ASSERT(added);
+        }
+        rest = base_bytes_of(rest.data + request.encoded.size, rest.size - request.encoded.size);
+    }
+    service_waiting_refuse(service, &service->waiting, turn);
+    shard_waiting_fini(&service->waiting);
+    service->waiting = kept;
+}
+
 /* Whether the parts of the leader may act. They read the state, so all applied changes must be
  * written. */
 static bool may_act(const struct shard_service *service, const struct consensus_info *info)
@@ -137,11 +157,13 @@ static void propose_waiting(struct shard_service *service, const struct shard_cl
         if (status == TORC_FULL)
             return;
         if (status != TORC_OK) {
-            service_waiting_refuse(service, &service->waiting, turn);
+            refuse_all_but_transactions(service, turn);
             shard_moves_dropped(service->moves);
         }
         if (!TORC_MUTANT(TXN_ROOM_UNHEARD))
             shard_transactions_room(service->txns);
+        if (status != TORC_OK)
+            return;
     }
 }
 

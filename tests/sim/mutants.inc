@@ -114,8 +114,8 @@
 
 /* Transactions, scripts and databases. */
 #define ATOMIC "bank hot model serial skew swaps watch"
-{"SWAP_NOT_MOVED", "swaps agreement", 1},
-{"SWAP_LOCKS_NOTHING", ATOMIC, 1},
+{"SWAP_NOT_MOVED", "swaps agreement", 7},
+{"SWAP_LOCKS_NOTHING", ATOMIC, 7},
 {"SWAP_BETWEEN_PARTS", ATOMIC, 1},
 {"RESERVED_FOR_EVER", "progress liveness", 1},
 {"WALK_PASSES_PREPARED", ATOMIC, 1},

@@ -12,7 +12,7 @@ from filled import Found, bar_table, judged, results, say, start
 from processes import Failure, Process, run, wait_until
 from servers import ADMIN, LOAD, Torc
 
-ROUNDS, SECONDS, KEYS = 3, 2, 100000
+ROUNDS, SECONDS, KEYS = 5, 2, 100000
 SCRIPTS = {
     "swap": "local old = redis.call('GET', KEYS[1]) redis.call('SET', KEYS[1], ARGV[1]) return #old",
     "limit": "local n = redis.call('INCR', KEYS[1]) if n == 1 then redis.call('PEXPIRE', KEYS[1], ARGV[1]) end "
@@ -89,16 +89,18 @@ def run_transactions(options: argparse.Namespace, folder: str, machine: Found) -
     try:
         torc.start()
         torc.fill(["--keys", str(KEYS), "--value", str(options.value)])
+        torc.settle()
         owners = "".join(map(str, json.loads(run([ADMIN, "ring", "show", "--json", "--dir", torc.folder]))["owners"]))
-        for number, found in enumerate(rounds):
-            for name, case in CASES.items():
-                more = ["--owners", owners, "--value", str(options.value), "--seed", str(100 * number + len(found))]
-                one = found[name] = measure(case, redis_port if case.on_redis else torc.port, more)
-                say(f"  {name:20} {one['ops_s']:8,.0f}/s, p50 {one['p50_us'] / 1000:5.2f},"
-                    f" p99 {one['p99_us'] / 1000:5.1f} ms")
+        # Single clients come first: later they would share the machine with the compactions of heavy cases.
+        order = sorted(((found, name) for found in rounds for name in CASES), key=lambda one: CASES[one[1]].clients > 1)
+        for seed, (found, name) in enumerate(order):
+            more = ["--owners", owners, "--value", str(options.value), "--seed", str(seed)]
+            one = found[name] = measure(CASES[name], redis_port if CASES[name].on_redis else torc.port, more)
+            say(f"  {name:20} {one['ops_s']:8,.0f}/s, p50 {one['p50_us'] / 1000:5.2f},"
+                f" p99 {one['p99_us'] / 1000:5.1f} ms")
     finally:
         torc.stop()
-        redis.stop()
+        redis.end()
     say(bar_table(bars(rounds)))
     report = {"machine": machine, "settings": {"value": options.value}, "rounds": rounds, "bars": bars(rounds)}
     return outputs.write({options.json: json.dumps(report, indent=1)})

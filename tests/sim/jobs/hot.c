@@ -98,11 +98,13 @@ static void final_script_done(struct job *job)
 }
 
 /* Writes that a reservation holds back keep their credit and their room in queues. If they can use up
- * either, the script cannot commit before its reservation ends. */
+ * either, the script cannot commit before its reservation ends. And if their records fill the memory,
+ * the group takes no write at all. */
 static bool has_room_for_all(const struct sim_options *options)
 {
     return options->node.credit > options->clients &&
-           options->inflight_max > options->clients + 2 && options->node.waiting_bytes_max == 0;
+           options->inflight_max > options->clients + 2 && options->node.waiting_bytes_max == 0 &&
+           options->node.records_bytes_max >= 1 << 20;
 }
 
 void hot_final(struct job *job)

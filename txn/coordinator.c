@@ -36,6 +36,8 @@ struct txn {
     uint64_t deadline_ms, resume_at_ms;
     uint64_t since_ms; /* Its first turn. Only for txn/view.h. */
     uint32_t tries;
+    bool own_part_last;
+    bool may_decide;                /* See txn_coordinator_may_decide. */
     uint64_t vote_ms, votes_due_ms; /* Due 0: no group has voted YES in this attempt. */
     uint32_t refused_by; /* In REFUSED: the group that voted NO. 0: a group voted AGAIN. */
     struct part *parts;
@@ -254,6 +256,7 @@ static void attempt_begin(struct txn_coordinator *coordinator, struct txn *txn)
 {
     txn->state = TXN_VOTING;
     txn->votes_due_ms = 0;
+    txn->may_decide = txn->own_part_last;
     txn->attempt = (struct txn_attempt){coordinator->config.group, coordinator->ballot,
                                         ++coordinator->counter};
     for (uint32_t i = 0; i < txn->part_count; i++) {
@@ -273,6 +276,7 @@ enum torc_status txn_coordinator_begin(struct txn_coordinator *coordinator,
     struct txn *txn = txn_new(coordinator, begin->part_count);
     txn->age = begin->age;
     txn->deadline_ms = begin->deadline_ms;
+    txn->own_part_last = begin->own_part_last;
     txn->vote_ms = coordinator->config.vote_ms;
     for (uint32_t i = 0; i < begin->part_count; i++) {
         TORC_ASSERT(i == 0 || begin->parts[i - 1].group < begin->parts[i].group);
@@ -331,8 +335,43 @@ void txn_coordinator_proposed(struct txn_coordinator *coordinator,
 {
     struct txn *txn = find_txn(coordinator, attempt);
     TORC_ASSERT(txn != NULL);
-    TORC_ASSERT(txn->state == TXN_DECIDED || txn->state == TXN_FORGETTING);
-    txn->state = txn->state == TXN_DECIDED ? TXN_PROPOSED : TXN_LEAVING;
+    TORC_ASSERT(txn->state == TXN_DECIDED || txn->state == TXN_FORGETTING ||
+                (txn->state == TXN_VOTING && txn->own_part_last));
+    txn->state = txn->state == TXN_FORGETTING ? TXN_LEAVING : TXN_PROPOSED;
+}
+
+static bool others_settled(const struct txn_coordinator *coordinator, const struct txn *txn)
+{
+    for (uint32_t i = 0; i < txn->part_count; i++) {
+        if (!txn->parts[i].settled && txn->parts[i].group != coordinator->config.group)
+            return false;
+    }
+    return true;
+}
+
+bool txn_coordinator_may_decide(struct txn_coordinator *coordinator,
+                                const struct txn_attempt *attempt, struct txn_action *ret_action)
+{
+    struct txn *txn =
+        attempt->group == coordinator->config.group ? find_txn(coordinator, attempt) : NULL;
+    if (txn == NULL || txn->state != TXN_VOTING || !txn->may_decide)
+        return false;
+    txn->may_decide = false;
+    *ret_action =
+        (struct txn_action){.attempt = *attempt, .age = txn->age, .request = txn->request};
+    return others_settled(coordinator, txn);
+}
+
+void txn_coordinator_undecided(struct txn_coordinator *coordinator,
+                               const struct txn_attempt *attempt)
+{
+    struct txn *txn = find_txn(coordinator, attempt);
+    if (txn == NULL)
+        return; /* An earlier leader began this attempt. */
+    TORC_ASSERT(txn->state == TXN_PROPOSED);
+    txn->state = TXN_VOTING;
+    /* The vote may have come meanwhile, and was ignored. */
+    find_part(txn, coordinator->config.group)->send_at_ms = 0;
 }
 
 void txn_coordinator_committed(struct txn_coordinator *coordinator,
@@ -456,7 +495,7 @@ static void watch_votes(struct txn_coordinator *coordinator, struct txn *txn, ui
     if (txn->votes_due_ms == 0 || now_ms < txn->votes_due_ms)
         return;
     for (const struct part *part = txn->parts; part < txn->parts + txn->part_count; part++) {
-        if (part->asked && !part->settled)
+        if (part->asked && !part->settled && part->group != coordinator->config.group)
             coordinator->silent[part->group % SILENT_PLACES] = part->group;
     }
     txn->state = TXN_REFUSED;
@@ -471,7 +510,9 @@ static void send_prepare(struct txn_coordinator *coordinator, struct txn *txn, u
         any_silent |= is_silent(coordinator, &txn->parts[i]);
     for (uint32_t i = 0; i < txn->part_count; i++) {
         struct part *part = &txn->parts[i];
+        bool is_last = txn->own_part_last && part->group == coordinator->config.group;
         if (part->settled || now_ms < part->send_at_ms ||
+            (is_last && !others_settled(coordinator, txn)) ||
             (any_silent && !part->asked && !is_silent(coordinator, part)))
             continue;
         part->asked = true;
@@ -682,7 +723,8 @@ uint32_t txn_coordinator_view_group(const struct txn_coordinator *coordinator, s
     const struct txn *txn = coordinator->txns[index];
     TORC_ASSERT(part < txn->part_count);
     *ret_awaited =
-        (txn->state == TXN_VOTING || txn->state == TXN_FINISHING) && !txn->parts[part].settled;
+        ((txn->state == TXN_VOTING && txn->parts[part].asked) || txn->state == TXN_FINISHING) &&
+        !txn->parts[part].settled;
     return txn->parts[part].group;
 }
 

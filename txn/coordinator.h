@@ -36,6 +36,7 @@
 #include "base/status.h"
 #include "txn/attempt.h"
 
+struct txn_action;
 struct txn_coordinator; /* Opaque. */
 
 struct txn_coordinator_config {
@@ -75,6 +76,7 @@ struct txn_begin {
     /* At least 1, in ascending order of groups. One part must belong to this group. */
     uint32_t part_count;
     struct txn_request request;
+    bool own_part_last; /* This group is asked when all others have voted YES. */
 };
 
 enum txn_vote {
@@ -114,6 +116,14 @@ void txn_coordinator_vote(struct txn_coordinator *coordinator, const struct txn_
  * Only the log decides what happens to it. */
 void txn_coordinator_proposed(struct txn_coordinator *coordinator,
                               const struct txn_attempt *attempt);
+/* Call it when this group's own PREPARE was proposed. True: only that vote is missing, so the caller
+ * may propose a commit on condition of it, and then calls txn_coordinator_proposed. At most once for
+ * an attempt. *ret_action is valid until the next turn. */
+bool txn_coordinator_may_decide(struct txn_coordinator *coordinator,
+                                const struct txn_attempt *attempt, struct txn_action *ret_action);
+/* Such an entry did nothing. The attempt goes on with this group's vote. */
+void txn_coordinator_undecided(struct txn_coordinator *coordinator,
+                               const struct txn_attempt *attempt);
 /* The COMMIT entry was applied. The transaction is now committed. */
 void txn_coordinator_committed(struct txn_coordinator *coordinator,
                                const struct txn_attempt *attempt);

@@ -103,7 +103,9 @@ enum {
     /* b: milliseconds. Changes nothing, but the leader holds back writes of other clients. */     \
     X(WIRE_OP_RESERVE, 30, true)                                                                   \
     /* a, b: databases. A request has one for each vnode, with the key of the vnode's table. */    \
-    X(WIRE_OP_SWAP, 31, true)
+    X(WIRE_OP_SWAP, 31, true)                                                                      \
+    /* As TXN_COMMIT, but right behind the group's own PREPARE, and only if that has succeeded. */ \
+    X(WIRE_OP_TXN_DECIDE, 32, true)
 
 enum wire_op_type {
 #define WIRE_OP_ENUM(name, number, writes) name = (number),

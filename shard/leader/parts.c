@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "shard/machine/machine.h"
 
 /* ---- Splitting a request ---- */
 
@@ -84,7 +85,9 @@ size_t shard_parts_merged_size_max(const struct shard_part_answer *answers, uint
 {
     size_t size = WIRE_ANSWER_HEADER_SIZE;
     for (uint32_t i = 0; i < count; i++)
-        size += answers[i].answer.results.size;
+        size += answers[i].is_open
+                    ? answers[i].answer.result_count * (size_t)WIRE_RESULT_HEADER_SIZE
+                    : answers[i].answer.results.size;
     return size;
 }
 
@@ -96,14 +99,14 @@ size_t shard_parts_merge(const struct wire_request *request, const uint32_t *gro
     for (uint32_t i = 0; i < count; i++)
         clock = answers[i].answer.clock > clock ? answers[i].answer.clock : clock;
     size_t size = wire_answer_begin(at, capacity, WIRE_DONE, request->number, clock,
-                                    answers[0].answer.detail);
+                                    answers[answers[0].is_open].answer.detail);
     for (uint16_t i = 0; i < request->op_count; i++) {
         struct shard_part_answer *part = answers;
         while (part < answers + count && part->group != groups[i])
             part++;
         TORC_ASSERT(part < answers + count); /* Every group of the request has answered. */
-        struct wire_result result;
-        if (!wire_result_next(&part->answer, &part->cursor, &result))
+        struct wire_result result = {.kind = WIRE_RESULT_NIL, .version = SHARD_TXN_OWN_RESULT};
+        if (!part->is_open && !wire_result_next(&part->answer, &part->cursor, &result))
             return 0;
         size += wire_result_write(at + size, capacity - size, &result);
     }

@@ -29,6 +29,7 @@ struct shard_part_answer {
     uint32_t group;
     struct wire_answer answer;
     size_t cursor; /* Position of the next result that is not merged. 0 at first. */
+    bool is_open;  /* The group has not answered, so SHARD_TXN_OWN_RESULT stands for its results. */
 };
 
 size_t shard_parts_merged_size_max(const struct shard_part_answer *answers, uint32_t count);

@@ -103,9 +103,7 @@ static void refuse_all_but_transactions(struct shard_service *service, struct sh
     struct shard_waiting kept = shard_waiting_empty(service->allocator, service->waiting.size_max);
     for (struct base_bytes rest = shard_waiting_bytes(&service->waiting); rest.size > 0;) {
         struct wire_request request = service_read_queued(rest);
-        uint8_t type = request.ops.data[0];
-        if (type == WIRE_OP_TXN_PREPARE || type == WIRE_OP_TXN_END || type == WIRE_OP_TXN_COMMIT ||
-            type == WIRE_OP_TXN_REFUSE || type == WIRE_OP_TXN_FORGET) {
+        if (shard_op_is_txn(request.ops.data[0])) {
             bool added = shard_waiting_add(&kept, request.encoded);
             TORC_ASSERT(added);
         }

@@ -45,6 +45,7 @@ struct shard_transactions {
     size_t scratch_capacity;
     uint64_t wake_at_ms;
     bool wants_room; /* The log had no room for a request in the last turn. */
+    bool may_decide; /* All replicas know TXN_DECIDE. */
     bool met_lock;
     bool refuses_data; /* The disk of a replica is nearly full. */
 };
@@ -223,6 +224,7 @@ static enum torc_status coordinate(struct shard_transactions *txns,
         .parts = parts,
         .part_count = shard_parts_write(request, groups, bytes, parts),
         .request = {request->encoded, groups, request->op_count},
+        .own_part_last = txns->may_decide,
     };
     return begin.part_count == 0 ? TORC_TOO_LARGE
                                  : txn_coordinator_begin(txns->coordinator, &begin);
@@ -282,44 +284,40 @@ static struct base_bytes status_answer(uint8_t at[WIRE_ANSWER_HEADER_SIZE],
 /* Reads the answers that the groups have sent with their YES votes, and lists the groups as a
  * COMMIT entry has them. Returns the number of groups. */
 static uint32_t read_part_answers(const struct shard_transactions *txns,
-                                  const struct txn_attempt *attempt,
+                                  const struct txn_action *action,
                                   struct shard_part_answer *answers, uint8_t *groups)
 {
+    const struct txn_attempt *attempt = &action->attempt;
     uint32_t group, count = 0;
     for (; (group = txn_coordinator_group(txns->coordinator, attempt, count)) != 0; count++) {
         struct shard_part_answer *part = &answers[count];
-        *part = (struct shard_part_answer){.group = group};
-        enum torc_status status = wire_answer_read(
-            txn_coordinator_answer(txns->coordinator, attempt, group), &part->answer);
+        struct base_bytes bytes = txn_coordinator_answer(txns->coordinator, attempt, group);
+        *part =
+            (struct shard_part_answer){.group = group,
+                                       .is_open = bytes.size == 0,
+                                       .answer.result_count = (uint16_t)action->request.op_count};
+        enum torc_status status = part->is_open ? TORC_OK : wire_answer_read(bytes, &part->answer);
         TORC_ASSERT(status == TORC_OK);
         base_put_le32(groups + 4 * (size_t)count, group);
     }
     return count;
 }
 
-static void abandon(struct shard_transactions *txns, const struct txn_action *action,
-                    enum wire_answer_status status, enum torc_status why)
-{
-    uint8_t at[WIRE_ANSWER_HEADER_SIZE];
-    txn_coordinator_abandon(txns->coordinator, &action->attempt,
-                            status_answer(at, status, action->age.number, 0 /* clock */, why));
-}
-
-/* Proposes the COMMIT entry, which also records the merged answer. Abandons the transaction if there
- * can be no such entry. */
-static void propose_commit(struct shard_transactions *txns, const struct txn_action *action,
-                           const struct shard_leader_sink *sink)
+/* Proposes the COMMIT or DECIDE entry, which also records the merged answer. Any other status than
+ * TORC_OK says why there can be no such entry. TORC_BUSY: one part ran before a swap of databases and
+ * one after it, so the client must try again. */
+static enum torc_status propose_commit(struct shard_transactions *txns,
+                                       const struct txn_action *action, enum wire_op_type type,
+                                       const struct shard_leader_sink *sink)
 {
     struct shard_part_answer answers[SHARD_PARTS_MAX];
     uint8_t groups[4 * SHARD_PARTS_MAX];
     struct wire_request original = read_kept(action->request.bytes);
-    uint32_t count = read_part_answers(txns, &action->attempt, answers, groups);
+    uint32_t count = read_part_answers(txns, action, answers, groups);
     for (uint32_t i = 1; i < count && !TORC_MUTANT(SWAP_BETWEEN_PARTS); i++) {
-        /* One part ran before a swap of databases and one after it. The client tries again. */
-        if (answers[i].answer.detail != answers[0].answer.detail) {
-            abandon(txns, action, WIRE_BUSY, TORC_OK);
-            return;
-        }
+        if (!answers[i].is_open &&
+            answers[i].answer.detail != answers[answers[0].is_open].answer.detail)
+            return TORC_BUSY;
     }
     size_t merged = shard_parts_merged_size_max(answers, count);
     struct txn_entry_commit entry = {
@@ -329,23 +327,40 @@ static void propose_commit(struct shard_transactions *txns, const struct txn_act
         .groups = base_bytes_of(groups, 4 * (size_t)count),
     };
     size_t head = SHARD_TXN_VALUE_AT + txn_entry_commit_size(&entry);
-    if (head + merged > txns->config.entry_bytes_max) {
-        abandon(txns, action, WIRE_REFUSED, TORC_TOO_LARGE);
-        return;
-    }
+    if (head + merged > txns->config.entry_bytes_max)
+        return TORC_TOO_LARGE;
     uint8_t *request = scratch(txns, head + merged + merged);
     /* txn_entry_commit_write copies the answer from here into the entry. */
     uint8_t *answer = request + head + merged;
     size_t size = shard_parts_merge(&original, action->request.groups, answers, count, answer);
-    if (size == 0) {
-        abandon(txns, action, WIRE_REFUSED, TORC_MALFORMED);
-        return;
-    }
+    if (size == 0)
+        return TORC_MALFORMED;
     entry.answer = base_bytes_of(answer, size);
     size = txn_entry_commit_write(&entry, request + SHARD_TXN_VALUE_AT);
-    size = shard_txn_op_write(WIRE_OP_TXN_COMMIT, size, request, txns->scratch_capacity);
+    size = shard_txn_op_write(type, size, request, txns->scratch_capacity);
     if (propose(txns, sink, base_bytes_of(request, size)))
         txn_coordinator_proposed(txns->coordinator, &action->attempt);
+    return TORC_OK;
+}
+
+static void commit_or_abandon(struct shard_transactions *txns, const struct txn_action *action,
+                              const struct shard_leader_sink *sink)
+{
+    uint8_t at[WIRE_ANSWER_HEADER_SIZE];
+    enum torc_status why = propose_commit(txns, action, WIRE_OP_TXN_COMMIT, sink);
+    if (why != TORC_OK)
+        txn_coordinator_abandon(txns->coordinator, &action->attempt,
+                                status_answer(at, why == TORC_BUSY ? WIRE_BUSY : WIRE_REFUSED,
+                                              action->age.number, 0 /* clock */, why));
+}
+
+/* If no DECIDE is proposed, the group votes, and the attempt goes on as any other. */
+static void try_to_decide(struct shard_transactions *txns, const struct txn_attempt *attempt,
+                          const struct shard_leader_sink *sink)
+{
+    struct txn_action action;
+    if (txn_coordinator_may_decide(txns->coordinator, attempt, &action))
+        (void)propose_commit(txns, &action, WIRE_OP_TXN_DECIDE, sink);
 }
 
 /* ---- Transactions that fail ---- */
@@ -445,6 +460,11 @@ static void send(struct shard_transactions *txns, const struct txn_message *mess
     }
     enum torc_status status = shard_transactions_receive(txns, message);
     TORC_ASSERT(status == TORC_OK);
+}
+
+void shard_transactions_allow_decide(struct shard_transactions *txns)
+{
+    txns->may_decide = true;
 }
 
 void shard_transactions_refuse_data(struct shard_transactions *txns, bool refuse)
@@ -590,6 +610,9 @@ void shard_transactions_applied(struct shard_transactions *txns,
         txn_coordinator_committed(txns->coordinator, &outcome->attempt);
         txn_voter_end_applied(txns->voter, &outcome->attempt);
         break;
+    case SHARD_TXN_UNDECIDED:
+        txn_coordinator_undecided(txns->coordinator, &outcome->attempt);
+        break;
     case SHARD_TXN_REFUSE:
         refusal_applied(txns, outcome);
         break;
@@ -629,7 +652,7 @@ static void coordinator_act(struct shard_transactions *txns, const struct txn_ac
         send(txns, &message, sink);
         break;
     case TXN_PROPOSE_COMMIT:
-        propose_commit(txns, action, sink);
+        commit_or_abandon(txns, action, sink);
         break;
     case TXN_PROPOSE_FORGET:
         txn_attempt_write(request + SHARD_TXN_VALUE_AT, &action->attempt);
@@ -726,8 +749,10 @@ static void voter_act(struct shard_transactions *txns, const struct txn_voter_ac
                                   .payload = {NULL, 0}};
     switch (action->type) {
     case TXN_VOTER_PROPOSE_PREPARE:
-        if (may_prepare(txns, action, sink) && propose_prepare(txns, action, sink))
+        if (may_prepare(txns, action, sink) && propose_prepare(txns, action, sink)) {
             txn_voter_proposed(txns->voter, &action->attempt);
+            try_to_decide(txns, &action->attempt, sink);
+        }
         break;
     case TXN_VOTER_PROPOSE_END:
         if (propose_end(txns, action, sink))

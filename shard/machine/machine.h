@@ -53,19 +53,20 @@ struct shard_machine_config {
 
 /* Tells the leader what an applied request or operation did. */
 enum shard_outcome_kind {
-    SHARD_ANSWERED = 1, /* `answer` goes to the client. */
-    SHARD_LOCKED,       /* A transaction has locked a key, so the request did nothing. `answer` is
+    SHARD_ANSWERED = 1,  /* `answer` goes to the client. */
+    SHARD_LOCKED,        /* A transaction has locked a key, so the request did nothing. `answer` is
                            the request: propose it again when the lock is released. */
-    SHARD_TXN_PREPARE,  /* `result` says whether the attempt is prepared. If it is REFUSED,
+    SHARD_TXN_PREPARE,   /* `result` says whether the attempt is prepared. If it is REFUSED,
                            `answer` says why. */
-    SHARD_TXN_END,      /* The attempt has ended in this group. */
-    SHARD_TXN_COMMIT,   /* This group, the coordinator's, has committed the attempt. That also
+    SHARD_TXN_END,       /* The attempt has ended in this group. */
+    SHARD_TXN_COMMIT,    /* This group, the coordinator's, has committed the attempt. That also
                            ended it here. */
-    SHARD_TXN_REFUSE,   /* A client's transaction is refused. `result` DONE: another outcome has
+    SHARD_TXN_REFUSE,    /* A client's transaction is refused. `result` DONE: another outcome has
                            the answer. BLOCKED: an attempt still has locks and may commit, so the
                            entry did nothing. */
-    SHARD_TXN_FORGET,   /* All participants have applied the commit of the attempt. */
-    SHARD_VNODE_MOVES,  /* An entry about the moving vnode `number` was applied. It did nothing if
+    SHARD_TXN_FORGET,    /* All participants have applied the commit of the attempt. */
+    SHARD_TXN_UNDECIDED, /* A DECIDE of the attempt did nothing. */
+    SHARD_VNODE_MOVES,   /* An entry about the moving vnode `number` was applied. It did nothing if
                            the vnode was not in the state that the entry needs. */
 };
 struct shard_outcome {
@@ -211,6 +212,10 @@ unsigned shard_machine_vnode_bits(const struct shard_machine *machine);
 /* Lists the locks that a part of a transaction needs: one for each operation. `wants` must have
  * room for op_count locks. Their keys are borrowed from the request. Returns their number. */
 size_t shard_txn_wants(const struct wire_request *request, struct txn_lock_want *wants);
+/* In the answer of a DECIDE, a result with this version stands for the next one of the group's own part. */
+#define SHARD_TXN_OWN_RESULT UINT64_MAX
+/* Returns true for the operations TXN_*. */
+bool shard_op_is_txn(enum wire_op_type type);
 /* Writes the internal request with one operation TXN_*. The caller has already written the
  * operation's value (txn/entry.h) at `at` + SHARD_TXN_VALUE_AT. Returns the request's size. */
 enum { SHARD_TXN_VALUE_AT = WIRE_REQUEST_HEADER_SIZE + WIRE_OP_HEADER_SIZE };

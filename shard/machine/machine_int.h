@@ -225,8 +225,6 @@ struct base_bytes shard_answer_moved(struct shard_run *run, struct wire_client_i
 
 /* ---- txn.c ---- */
 
-/* Returns true for the operations TXN_*. */
-bool shard_op_is_txn(enum wire_op_type type);
 /* Returns true if the operation's value decodes and fits this group. */
 bool shard_txn_fits(const struct shard_machine *machine, const struct wire_op *op);
 /* Applies the operation. TORC_DAMAGED: also if it contradicts the state, for example commits an
@@ -241,6 +239,13 @@ void shard_txn_close(struct shard_machine *machine);
 bool shard_txn_locks_vnode(const struct shard_machine *machine, uint32_t vnode);
 /* Returns true if the bytes are exactly one answer, as request records store it. */
 bool shard_answer_fits(struct base_bytes bytes);
+
+/* ---- decision.c ---- */
+
+/* Makes a COMMIT of a DECIDE. Its answer is then valid until the next PREPARE. TORC_CONDITION: the
+ * entry must do nothing. TORC_DAMAGED. */
+enum torc_status shard_decision_complete(struct shard_run *run,
+                                         struct txn_entry_commit *entry) TORC_MUST_CHECK;
 
 /* ---- databases.c ---- */
 

@@ -17,7 +17,8 @@ enum {
 
 bool shard_op_is_txn(enum wire_op_type type)
 {
-    return type >= WIRE_OP_TXN_PREPARE && type <= WIRE_OP_TXN_FORGET;
+    return (type >= WIRE_OP_TXN_PREPARE && type <= WIRE_OP_TXN_FORGET) ||
+           type == WIRE_OP_TXN_DECIDE;
 }
 
 /* Reads a request that must fill `bytes`. A chosen entry is applied whatever its size, so no limits
@@ -126,6 +127,7 @@ bool shard_txn_fits(const struct shard_machine *machine, const struct wire_op *o
     case WIRE_OP_TXN_END:
         return txn_entry_end_read(op->value, &end) == TORC_OK;
     case WIRE_OP_TXN_COMMIT:
+    case WIRE_OP_TXN_DECIDE:
         return txn_entry_commit_read(op->value, &commit) == TORC_OK &&
                commit.attempt.group == machine->config.group &&
                record_fits(machine, commit.vnode, commit.answer);
@@ -480,13 +482,18 @@ static void unfinished_add(struct shard_machine *machine, const struct txn_attem
 /* Commits an attempt that this group coordinates. This is the commit point of the transaction: the
  * same batch ends this group's part, records the answer for retries, and stores the participants,
  * so that the next leader tells them if this one is lost. */
-static enum torc_status commit_run(struct shard_run *run, struct base_bytes value)
+static enum torc_status commit_run(struct shard_run *run, const struct wire_op *op)
 {
     struct shard_machine *machine = run->machine;
     struct txn_entry_commit entry;
     struct attempt_key key;
-    enum torc_status status = txn_entry_commit_read(value, &entry);
+    enum torc_status status = txn_entry_commit_read(op->value, &entry);
     TORC_ASSERT(status == TORC_OK);
+    status = op->type == WIRE_OP_TXN_DECIDE ? shard_decision_complete(run, &entry) : TORC_OK;
+    if (status == TORC_CONDITION)
+        attempt_outcome(run, SHARD_TXN_UNDECIDED, &entry.attempt);
+    if (status != TORC_OK)
+        return status == TORC_CONDITION ? TORC_OK : status;
     if (txn_participant_state(machine->participant, &entry.attempt) != TXN_PREPARED)
         return TORC_DAMAGED;
     status = prepared_end(run, &entry.attempt, TXN_COMMITTED);
@@ -573,7 +580,8 @@ enum torc_status shard_txn_run(struct shard_run *run, const struct wire_op *op)
     case WIRE_OP_TXN_END:
         return end_run(run, op->value);
     case WIRE_OP_TXN_COMMIT:
-        return commit_run(run, op->value);
+    case WIRE_OP_TXN_DECIDE:
+        return commit_run(run, op);
     case WIRE_OP_TXN_REFUSE:
         refuse_run(run, op->value);
         return TORC_OK;

@@ -1,9 +1,10 @@
 /*
- * `torc-admin txn`: an MSETNX over two shards keeps its lock in shard 1, because shard 3 has lost its
- * majority. The commands show that, and show nothing once the nodes are back.
+ * `torc-admin txn`: shard 3 loses its majority. Transactions that it coordinates keep their locks in
+ * shard 1, and one that shard 1 coordinates waits without a lock. The commands show that, and show nothing once the nodes are back.
  */
 #include <signal.h>
 #include <stdio.h>
+#include <unistd.h>
 
 #include "tests/cluster/lib/redis.h"
 #include "tests/cluster/repair/shell.h"
@@ -24,24 +25,46 @@ static unsigned key_of(json_int_t shard)
 static void look(unsigned locked_key, uint64_t began_ms)
 {
     char lock[32];
-    const char *id, *state;
-    int age_ms, coordinator, awaited;
-    json_t *list = json_loads(shell_admin(3, "txn list --json"), JSON_DISABLE_EOF_CHECK, NULL);
-    CLUSTER_CHECK(json_unpack(list, "{s:[{s:s, s:s, s:i, s:i, s:[i!]}!]}", "transactions", "id",
-                              &id, "state", &state, "age_ms", &age_ms, "coordinator", &coordinator,
-                              "awaited", &awaited) == 0);
-    CLUSTER_CHECK(strcmp(state, "voting") == 0 && coordinator == 1 && awaited == 3);
-    CLUSTER_CHECK(age_ms > 0 && (uint64_t)age_ms <= cluster_now_ms() - began_ms + 100);
-    const char *shown = shell_admin(3, "txn show %s", id);
-    snprintf(lock, sizeof(lock), "write \"k%u\"", locked_key);
+    const char *id, *state, *holder = NULL;
+    int age_ms, coordinator, awaited = 0;
+    size_t i;
+    json_t *one,
+        *list = json_loads(shell_admin(3, "txn list --json"), JSON_DISABLE_EOF_CHECK, NULL);
+    for (i = 0; (one = json_array_get(json_object_get(list, "transactions"), i)) != NULL; i++) {
+        CLUSTER_CHECK(json_unpack(one, "{s:s, s:s, s:i, s:i}", "id", &id, "state", &state, "age_ms",
+                                  &age_ms, "coordinator", &coordinator) == 0);
+        CLUSTER_CHECK(age_ms > 0 && (uint64_t)age_ms <= cluster_now_ms() - began_ms + 100);
+        if (coordinator == 3)
+            holder = id;
+        else
+            CLUSTER_CHECK(strcmp(state, "voting") == 0 &&
+                          json_unpack(one, "{s:[i!]}", "awaited", &awaited) == 0);
+    }
+    CLUSTER_CHECK(awaited == 3 && holder != NULL);
+    const char *shown = shell_admin(3, "txn show %s", holder);
+    snprintf(lock, sizeof(lock), "write \"{k%u}", locked_key);
     SHELL_SAYS(shown, lock);
     SHELL_SAYS(shown, "shard 3 may be missing: it has no leader");
     json_decref(list);
 }
 
+/* Starts a pipeline that lasts for seconds. Each of its transactions is prepared in the other shard by
+ * the entry that ends the one before, so that shard always has a lock. */
+static void transactions_send(struct redis_peer *client, unsigned coordinating, unsigned other,
+                              size_t writer)
+{
+    char command[96];
+    for (size_t i = writer * 1000; i < (writer + 1) * 1000; i++) {
+        snprintf(command, sizeof(command),
+                 "MULTI\r\nPING\r\nMSET {k%u}%zu a {k%u}%zu b\r\nEXEC\r\n", coordinating, i, other,
+                 i);
+        redis_send(client, base_bytes_text(command));
+    }
+}
+
 int main(void)
 {
-    static struct redis_peer client = {.fd = -1};
+    static struct redis_peer client = {.fd = -1}, reader = {.fd = -1}, writers[4];
     struct cluster cluster;
     char command[64];
     cluster_start(&cluster,
@@ -51,14 +74,26 @@ int main(void)
     SHELL_SAYS(shell_admin(1, "txn show 0123456789abcdef"), "is not under way");
     SHELL_SAYS(shell_admin(2, "txn show 12"), "hexadecimal");
     unsigned first = key_of(1), second = key_of(3);
-    cluster_signal(&cluster, "s4", SIGKILL);
-    cluster_signal(&cluster, "s5", SIGKILL);
     uint64_t began_ms = cluster_now_ms();
+    for (size_t i = 0; i < 4; i++) {
+        writers[i].fd = -1;
+        redis_dial(&writers[i], cluster.port);
+        transactions_send(&writers[i], second, first, i);
+    }
+    pid_t pids[] = {cluster_process(&cluster, "s4").pid, cluster_process(&cluster, "s5").pid};
+    shell_await("txn list", "1,3");
+    CLUSTER_CHECK(kill(pids[0], SIGKILL) == 0 && kill(pids[1], SIGKILL) == 0);
+    for (size_t i = 0; i < 4; i++)
+        close(writers[i].fd);
     snprintf(command, sizeof(command), "MSETNX k%u a k%u b\r\n", first, second);
     redis_dial(&client, cluster.port);
     redis_send(&client, base_bytes_text(command));
     shell_await("txn list", "voting");
     look(first, began_ms);
+    snprintf(command, sizeof(command), "EXISTS k%u\r\n", first);
+    redis_dial(&reader, cluster.port);
+    redis_send(&reader, base_bytes_text(command));
+    CLUSTER_CHECK(base_bytes_equal(redis_reply(&reader), base_bytes_text(":0\r\n")));
     cluster_restart(&cluster, "s4");
     cluster_restart(&cluster, "s5");
     CLUSTER_CHECK(base_bytes_equal(redis_reply(&client), base_bytes_text(":1\r\n")));

@@ -4,6 +4,7 @@
 
 #include "shard/node/node.h"
 #include "tests/lib/trio.h"
+#include "tests/lib/trio_map.h"
 
 /* Whole nodes execute requests over several groups. */
 
@@ -245,6 +246,7 @@ static void separate_leaders(struct trio *trio)
 static void expect_cost(uint32_t second, unsigned count, struct cost most)
 {
     struct trio *trio = serving();
+    trio_raise_level(trio, CLUSTER_LEVEL_DATABASES);
     separate_leaders(trio);
     struct cost before = spent(trio);
     for (unsigned i = 0; i < count; i++) {
@@ -266,7 +268,7 @@ static void expect_cost(uint32_t second, unsigned count, struct cost most)
 Test(node_txn, costs)
 {
     expect_cost(1, 1, (struct cost){.entries = 1, .syncs = 3, .messages = 0});
-    expect_cost(2, 1, (struct cost){.entries = 5, .syncs = 15, .messages = 4});
+    expect_cost(2, 1, (struct cost){.entries = 4, .syncs = 12, .messages = 4});
     expect_cost(2, 20,
-                (struct cost){.entries = 3 * 20 + 2, .syncs = 9 * 20 + 6, .messages = 4 * 20});
+                (struct cost){.entries = 2 * 20 + 2, .syncs = 6 * 20 + 6, .messages = 4 * 20});
 }

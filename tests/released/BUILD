@@ -20,6 +20,7 @@ load("//tests/cluster:defs.bzl", "torc_cluster_test")
         "8134d34",
         "c16b9f9",
         "6d3fbb0",
+        "80db925",
     ]
 ]
 

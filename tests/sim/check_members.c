@@ -134,10 +134,9 @@ void check_trimmed(struct sim *sim, const struct sim_host *host, uint32_t group,
     struct consensus_info info;
     if (slot <= in->replicas[host->index].installed)
         return;
-    /* A replica that drops all it has applied has installed a snapshot, which the ledger learns later. */
     if (shard_node_map(host->node)->feature_level >= CLUSTER_LEVEL_MEMBERS &&
         shard_node_replica_info(host->node, group, &info) && slot > info.floor &&
-        slot > info.majority_floor && slot < info.applied)
+        slot > info.majority_floor)
         sim_fail(sim, "trimming",
                  "group %u: node %u drops slot %llu, and does not know that a majority has it",
                  group, host->id, (unsigned long long)slot);

@@ -177,8 +177,10 @@ static enum step step_of(const struct sim *sim, const struct sim_host *host, uin
 bool repairs_note_steps(struct sim *sim, struct sim_host *host)
 {
     bool has_stepped = false;
-    for (uint32_t g = 0;
-         g <= sim->group_last && repairs_are_wanted(sim) && host->identity == SIM_GENUINE; g++) {
+    /* A small log causes snapshots without any repair. */
+    bool may_install = repairs_are_wanted(sim) || sim->options.small_log_size != 0;
+    for (uint32_t g = 0; g <= sim->group_last && may_install && host->identity == SIM_GENUINE;
+         g++) {
         struct consensus_info info = {0};
         enum step step = shard_node_replica_info(host->node, g, &info)
                              ? step_of(sim, host, g, &info)
@@ -196,7 +198,7 @@ bool repairs_note_steps(struct sim *sim, struct sim_host *host)
         host->stages[g] = stage;
         host->steps[g] = step;
     }
-    return has_stepped;
+    return has_stepped && repairs_are_wanted(sim);
 }
 
 void repairs_crash_at_step(struct sim *sim, struct sim_host *host)

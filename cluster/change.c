@@ -166,18 +166,32 @@ static enum torc_status check_new_id(const struct cluster_map *map, uint32_t id,
     return TORC_OK;
 }
 
+static enum torc_status check_consensus(const struct cluster_map *map, uint32_t consensus,
+                                        const char **ret_text)
+{
+    uint32_t level = cluster_protocols_level(consensus, map->commit);
+    if (level == 0) {
+        *ret_text =
+            "torc " TORC_VERSION " knows only Multi-Paxos (1) and Raft (2) as a group's consensus";
+        return TORC_INVALID;
+    }
+    if (level > map->feature_level) {
+        *ret_text = level_text;
+        return TORC_UNSUPPORTED;
+    }
+    return TORC_OK;
+}
+
 static enum torc_status add_group(struct cluster_map *map, const Torc__Wire__AddGroup *change,
                                   const char **ret_text)
 {
     struct cluster_map_group group = {.id = change->id,
-                                      .consensus = change->consensus == 0 ? CLUSTER_CONSENSUS_PAXOS
+                                      .consensus = change->consensus == 0 ? map->groups[0].consensus
                                                                           : change->consensus,
                                       .replica_count = (uint32_t)change->n_nodes};
-    if (group.consensus != CLUSTER_CONSENSUS_PAXOS) {
-        *ret_text = "torc " TORC_VERSION " knows only Multi-Paxos (1) as a group's consensus";
-        return TORC_INVALID;
-    }
-    enum torc_status status = check_nodes(map, change, ret_text);
+    enum torc_status status = check_consensus(map, group.consensus, ret_text);
+    if (status == TORC_OK)
+        status = check_nodes(map, change, ret_text);
     if (status == TORC_OK)
         status = check_new_id(map, change->id, ret_text);
     if (status != TORC_OK)

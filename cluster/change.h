@@ -5,10 +5,11 @@
  * All replicas apply the same changes to the same map, and must get the same result although they
  * may run different versions of the program. So the result depends on the map's feature level:
  *
- *   below CLUSTER_LEVEL_MOVES   only MARK_USED and RAISE_LEVEL change anything
- *   below CLUSTER_LEVEL_CLOSES  REMOVE_GROUP removes the group at once
- *   below CLUSTER_LEVEL_MEMBERS nodes and replicas stay as they are
- *   at every level              a change that this version does not know changes nothing
+ *   below CLUSTER_LEVEL_MOVES      only MARK_USED and RAISE_LEVEL change anything
+ *   below CLUSTER_LEVEL_CLOSES     REMOVE_GROUP removes the group at once
+ *   below CLUSTER_LEVEL_MEMBERS    nodes and replicas stay as they are
+ *   below CLUSTER_LEVEL_PROTOCOLS  ADD_GROUP adds only groups of Multi-Paxos
+ *   at every level                 a change that this version does not know changes nothing
  */
 #ifndef TORC_CLUSTER_CHANGE_H
 #define TORC_CLUSTER_CHANGE_H

@@ -116,6 +116,7 @@ static void map_message_build(const struct cluster_map *map, const struct base_a
     message->map.next_replica = map->next_replica;
     message->map.read_mode = map->read_mode;
     message->map.lease_ms = map->lease_ms;
+    message->map.commit = map->commit;
     if (map->feature_level >= CLUSTER_LEVEL_MOVES)
         map_message_moves(map, message);
 }
@@ -244,6 +245,7 @@ static bool map_read_routes(const Torc__Wire__Map *message, struct cluster_map *
     ret_map->next_replica = message->next_replica;
     ret_map->read_mode = message->read_mode;
     ret_map->lease_ms = message->lease_ms;
+    ret_map->commit = message->commit;
     for (uint32_t i = 0; i < ret_map->node_count; i++) {
         if (!cluster_node_read(message->nodes[i], &ret_map->nodes[i]))
             return false;
@@ -316,6 +318,7 @@ void cluster_birth_of(const struct cluster_map *map, uint32_t group,
                                         .vnode_bits = map->vnode_bits,
                                         .limits = map->limits,
                                         .lease_ms = map->lease_ms,
+                                        .commit = map->commit,
                                         .allocator = allocator};
     size_t vnodes = (size_t)1 << map->vnode_bits;
     for (size_t vnode = 0; vnode < vnodes; vnode++)
@@ -351,6 +354,7 @@ void cluster_birth_encode(const struct cluster_birth *birth, const struct base_a
     message.limits = &limits;
     message.first_entry_hash = birth->first_entry_hash;
     message.lease_ms = birth->lease_ms;
+    message.commit = birth->commit;
     message.made_ms = birth->made_ms;
     size_t size = torc__wire__birth__get_packed_size(&message);
     uint8_t *bytes = base_alloc(allocator, size);
@@ -374,7 +378,9 @@ static bool birth_read(const Torc__Wire__Birth *message, struct cluster_birth *b
     birth->first_entry_hash = message->first_entry_hash;
     birth->made_ms = message->made_ms;
     birth->lease_ms = message->lease_ms;
-    if (birth->lease_ms > CLUSTER_LEASE_MS_MAX)
+    birth->commit = message->commit;
+    if (birth->lease_ms > CLUSTER_LEASE_MS_MAX ||
+        cluster_protocols_level(birth->group.consensus, birth->commit) == 0)
         return false;
     if (message->n_vnodes == 0)
         return true;

@@ -55,6 +55,9 @@ struct cluster_birth {
     uint64_t first_entry_hash; /* Placement group: hash of the entry from `init`. Otherwise 0. */
     uint64_t made_ms;          /* Placement group: Unix time of `init`, or 0 if unknown. */
     uint32_t lease_ms; /* How long leases of its leaders last. It never changes. 0: no leases. */
+    /* enum cluster_commit. It is here, as group.consensus is, because a node that restarts runs its
+     * replicas before it has a map. */
+    uint32_t commit;
     const struct base_allocator *allocator;
 };
 

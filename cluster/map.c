@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/version.h"
 
 void cluster_map_init(struct cluster_map *map, const struct base_allocator *allocator)
 {
@@ -71,6 +72,7 @@ void cluster_map_copy(struct cluster_map *map, const struct cluster_map *from)
     map->moves = from->moves;
     map->read_mode = from->read_mode;
     map->lease_ms = from->lease_ms;
+    map->commit = from->commit;
     map->birth = from->birth;
 }
 
@@ -344,6 +346,28 @@ static const char *members_flaw(const struct cluster_map *map)
     return NULL;
 }
 
+uint32_t cluster_protocols_level(uint32_t consensus, uint32_t commit)
+{
+    if (consensus < CLUSTER_CONSENSUS_PAXOS || consensus > CLUSTER_CONSENSUS_RAFT ||
+        commit > CLUSTER_COMMIT_THREE_PHASE)
+        return 0;
+    return consensus == CLUSTER_CONSENSUS_PAXOS && commit == CLUSTER_COMMIT_TWO_PHASE
+               ? TORC_LEVEL_MIN
+               : CLUSTER_LEVEL_PROTOCOLS;
+}
+
+static const char *protocols_flaw(const struct cluster_map *map)
+{
+    for (uint32_t i = 0; i < map->group_count; i++) {
+        uint32_t level = cluster_protocols_level(map->groups[i].consensus, map->commit);
+        if (level == 0)
+            return "a group's consensus or the cluster's commit protocol is unknown";
+        if (level > TORC_LEVEL_MIN && level > map->feature_level)
+            return "Raft and three-phase commit need feature level 6";
+    }
+    return NULL;
+}
+
 const char *cluster_map_flaw(const struct cluster_map *map)
 {
     const char *flaw = cluster_map_route_flaw(map);
@@ -355,13 +379,11 @@ const char *cluster_map_flaw(const struct cluster_map *map)
         return "a lease is given without the read mode of leases, or the mode without a lease";
     if (map->lease_ms > CLUSTER_LEASE_MS_MAX)
         return "the lease is longer than a minute";
-    for (uint32_t i = 0; i < map->group_count; i++) {
-        if (map->groups[i].consensus != CLUSTER_CONSENSUS_PAXOS)
-            return "a group's consensus is unknown";
-    }
     if (!replica_ids_distinct(map))
         return "two replicas have the same id";
-    flaw = members_flaw(map);
+    flaw = protocols_flaw(map);
+    if (flaw == NULL)
+        flaw = members_flaw(map);
     if (flaw == NULL && map->feature_level >= CLUSTER_LEVEL_MOVES)
         flaw = targets_flaw(map);
     return flaw == NULL && map->feature_level >= CLUSTER_LEVEL_CLOSES ? closing_flaw(map) : flaw;

@@ -27,7 +27,6 @@ enum {
     CLUSTER_VNODE_BITS_MAX = 16,
     CLUSTER_ADDRESS_SIZE = 64,
     CLUSTER_PLACEMENT_GROUP = 0,
-    CLUSTER_CONSENSUS_PAXOS = 1,
     CLUSTER_LEASE_MS_MAX = 60000, /* After a leader has died, its group has none for so long. */
     CLUSTER_LEVEL_MOVES = 2, /* From this feature level on, groups can be added and vnodes moved. */
     /* From this one on, a group leaves the map only after it has closed its log. */
@@ -37,8 +36,17 @@ enum {
     CLUSTER_LEVEL_MEMBERS = 4,
     /* From this one on, requests may use databases and reservations (wire_request_is_extended). */
     CLUSTER_LEVEL_DATABASES = 5,
+    /* From this one on, groups may run Raft, and clusters three-phase commit. */
+    CLUSTER_LEVEL_PROTOCOLS = 6,
     CLUSTER_FORMER_NODES_MAX = 65536,
 };
+
+/* How the replicas of a group agree. A group keeps its protocol for life. The numbers are stored. */
+enum cluster_consensus { CLUSTER_CONSENSUS_PAXOS = 1, CLUSTER_CONSENSUS_RAFT };
+
+/* How transactions over several groups commit. A cluster keeps its protocol for life. The numbers
+ * are stored. */
+enum cluster_commit { CLUSTER_COMMIT_TWO_PHASE = 0, CLUSTER_COMMIT_THREE_PHASE };
 
 enum cluster_node_state {
     CLUSTER_NODE_ACTIVE = 0,
@@ -74,7 +82,7 @@ struct cluster_map_replica {
 
 struct cluster_map_group {
     uint32_t id;
-    uint32_t consensus; /* CLUSTER_CONSENSUS_*. */
+    uint32_t consensus; /* enum cluster_consensus. */
     bool closing;       /* It is being removed. No vnode gets it as a target any more. */
     /* Rises when a replica is added or gets another fate. 0: the group has its first members. The
      * group's log keeps the newest order that it has acted on, and ignores maps with a lower one. */
@@ -139,6 +147,7 @@ struct cluster_map {
     /* How long the lease of a leader lasts, in groups that are made from this map. 0 in mode
      * QUORUM. */
     uint32_t lease_ms;
+    uint32_t commit; /* enum cluster_commit. No change of the map changes it. */
     const struct base_allocator *allocator;
 };
 
@@ -176,6 +185,9 @@ bool cluster_map_has_closed(const struct cluster_map *map, uint32_t id);
 /* Whether keys have a size that requests can name, and a request with the largest value has
  * room. */
 bool cluster_map_limits_fit(const struct wire_limits *limits);
+/* The lowest feature level at which a group may run these protocols. 0: this version does not know
+ * one of them. */
+uint32_t cluster_protocols_level(uint32_t consensus, uint32_t commit);
 /* Checks every rule of a cluster map. Returns NULL, or a text for people about the first broken
  * rule (static memory). */
 const char *cluster_map_flaw(const struct cluster_map *map);

@@ -298,7 +298,32 @@ Test(placement_change, wrong_groups_are_refused)
     cr_assert_eq(add_group(3, nodes, 8, 0), TORC_INVALID);
     cr_assert_eq(add_group(3, nodes, 5, 0), TORC_NOT_FOUND);
     cr_assert_eq(add_group(3, twice, 3, 0), TORC_INVALID);
-    cr_assert_eq(add_group(3, nodes, 3, 2), TORC_INVALID);
+    cr_assert_eq(add_group(3, nodes, 3, CLUSTER_CONSENSUS_RAFT + 1), TORC_INVALID);
+    end();
+}
+
+/* An older node could not run the group, so Raft waits for the feature level. */
+Test(placement_change, a_group_of_raft_needs_its_feature_level)
+{
+    uint32_t node = 1;
+    begin(CLUSTER_LEVEL_PROTOCOLS - 1);
+    cr_assert_eq(add_group(3, &node, 1, CLUSTER_CONSENSUS_RAFT), TORC_UNSUPPORTED);
+    map.feature_level = CLUSTER_LEVEL_PROTOCOLS;
+    cr_assert_eq(add_group(3, &node, 1, CLUSTER_CONSENSUS_RAFT), TORC_OK);
+    cr_assert_eq(cluster_map_find_group(&map, 3)->consensus, CLUSTER_CONSENSUS_RAFT);
+    end();
+}
+
+/* A new group runs the protocol of the placement group, unless the change names another one. */
+Test(placement_change, the_placement_group_gives_the_default_consensus)
+{
+    uint32_t node = 1;
+    begin(CLUSTER_LEVEL_PROTOCOLS);
+    map.groups[0].consensus = CLUSTER_CONSENSUS_RAFT;
+    cr_assert_eq(add_group(3, &node, 1, CLUSTER_CONSENSUS_PAXOS), TORC_OK);
+    cr_assert_eq(add_group(4, &node, 1, 0), TORC_OK);
+    cr_assert_eq(cluster_map_find_group(&map, 3)->consensus, CLUSTER_CONSENSUS_PAXOS);
+    cr_assert_eq(cluster_map_find_group(&map, 4)->consensus, CLUSTER_CONSENSUS_RAFT);
     end();
 }
 

@@ -308,3 +308,44 @@ Test(codec, a_bad_birth_is_refused)
     cluster_map_fini(&map);
     counting_fini(&counting);
 }
+
+/* A map and the births made from it keep the protocols. Unknown protocols are refused, but a client
+ * does not mind them. */
+Test(codec, maps_and_births_keep_their_protocols)
+{
+    struct counting counting;
+    const struct base_allocator *allocator = counting_init(&counting);
+    struct cluster_map map, read;
+    struct cluster_birth birth, decoded;
+    struct base_bytes bytes;
+    map_make(&map, allocator);
+    map.feature_level = CLUSTER_LEVEL_PROTOCOLS;
+    map.groups[2].consensus = CLUSTER_CONSENSUS_RAFT;
+    map.commit = CLUSTER_COMMIT_THREE_PHASE;
+    cluster_map_init(&read, allocator);
+    cluster_map_encode(&map, allocator, &bytes);
+    cr_assert_eq(cluster_map_decode(bytes, &read), TORC_OK);
+    give_back(allocator, bytes);
+    cluster_map_copy(&map, &read);
+
+    cluster_birth_of(&map, 2, allocator, &birth);
+    cluster_birth_encode(&birth, allocator, &bytes);
+    cr_assert_eq(cluster_birth_decode(bytes, allocator, &decoded), TORC_OK);
+    cr_assert_eq(decoded.group.consensus, CLUSTER_CONSENSUS_RAFT);
+    cr_assert_eq(decoded.commit, CLUSTER_COMMIT_THREE_PHASE);
+    give_back(allocator, bytes);
+    cluster_birth_fini(&decoded);
+
+    birth.group.consensus++;
+    cluster_birth_encode(&birth, allocator, &bytes);
+    cr_assert_eq(cluster_birth_decode(bytes, allocator, &decoded), TORC_MALFORMED);
+    give_back(allocator, bytes);
+    map.commit++;
+    cr_assert_not_null(cluster_map_flaw(&map));
+    cr_assert_null(cluster_map_route_flaw(&map));
+
+    cluster_birth_fini(&birth);
+    cluster_map_fini(&read);
+    cluster_map_fini(&map);
+    counting_fini(&counting);
+}

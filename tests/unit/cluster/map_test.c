@@ -62,7 +62,9 @@ Test(map, every_rule_is_checked)
     BREAKS(map.limits.request_size_max = map.limits.value_size_max);
     BREAKS(map.groups[0].id = 9);
     BREAKS(map.groups[2].id = 1);
-    BREAKS(map.groups[1].consensus = 2);
+    BREAKS(map.groups[1].consensus = 0);
+    BREAKS(map.groups[1].consensus = CLUSTER_CONSENSUS_RAFT); /* The feature level is too low. */
+    BREAKS(map.commit = CLUSTER_COMMIT_THREE_PHASE);
     BREAKS(map.groups[1].replica_count = 0);
     BREAKS(map.groups[1].replica_count = CONSENSUS_MEMBERS_MAX + 1);
     BREAKS(map.groups[1].replicas[0].id = 0);

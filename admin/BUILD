@@ -124,19 +124,22 @@ cc_library(
     deps = ["//base:hiredis"],
 )
 
-# The first map of a cluster.
+# The first map of a cluster, and the protocols that it names.
 cc_library(
     name = "map",
     srcs = [
         "compare.c",
         "map.c",
+        "protocols.c",
     ],
     hdrs = [
         "compare.h",
         "map.h",
+        "protocols.h",
     ],
     visibility = [":users"],
     deps = [
+        ":options",
         "//base",
         "//cluster:map",
         "//ring",
@@ -261,6 +264,7 @@ cc_library(
     deps = [
         ":cluster",
         ":json",
+        ":map",
         ":options",
         ":ring",
         "//base",

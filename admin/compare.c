@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "admin/protocols.h"
+
 struct comparison {
     char *text;
     size_t text_size;
@@ -70,5 +72,12 @@ void admin_map_compare(const Torc__Wire__Map *existing, const Torc__Wire__Map *g
     if (existing->lease_ms != given->lease_ms)
         add(&comparison, "its lease is %u ms, given was %u ms", existing->lease_ms,
             given->lease_ms);
+    if (existing->groups[0]->consensus != given->groups[0]->consensus)
+        add(&comparison, "its consensus is %s, given was %s",
+            admin_consensus_name(existing->groups[0]->consensus),
+            admin_consensus_name(given->groups[0]->consensus));
+    if (existing->commit != given->commit)
+        add(&comparison, "its commit protocol is %s, given was %s",
+            admin_commit_name(existing->commit), admin_commit_name(given->commit));
     compare_nodes(&comparison, existing, given);
 }

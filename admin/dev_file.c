@@ -115,9 +115,11 @@ int admin_dev_store(const struct admin_dev *dev)
         json_array_append_new(nodes, json_pack("{s:i, s:s}", "node", (int)admin_dev_node_id(dev, i),
                                                "storage", dev->storage[i]));
     json_t *json =
-        json_pack("{s:i, s:s, s:s, s:i, s:i, s:i, s:o}", "version", DEV_FILE_VERSION, "phase",
-                  phase_names[dev->phase], "cluster", dev->cluster, "port", (int)dev->port,
-                  "shards", (int)dev->shard_count, "lease_ms", (int)dev->lease_ms, "nodes", nodes);
+        json_pack("{s:i, s:s, s:s, s:i, s:i, s:i, s:s, s:s, s:o}", "version", DEV_FILE_VERSION,
+                  "phase", phase_names[dev->phase], "cluster", dev->cluster, "port", (int)dev->port,
+                  "shards", (int)dev->shard_count, "lease_ms", (int)dev->lease_ms, "consensus",
+                  admin_consensus_name(dev->protocols.consensus), "commit",
+                  admin_commit_name(dev->protocols.commit), "nodes", nodes);
     int code = json_store(dev, "cluster.json", json, true);
     json_decref(json);
     return code;
@@ -133,11 +135,12 @@ static bool is_id(const char *text)
 static const char *dev_read(json_t *json, struct admin_dev *dev)
 {
     int version, port, shards, lease_ms = 0; /* Files of the first version have no lease_ms. */
-    const char *phase, *cluster;
+    const char *phase, *cluster, *consensus = "paxos", *commit = "2pc"; /* Nor these two. */
     json_t *nodes;
-    if (json_unpack(json, "{s:i, s:s, s:s, s:i, s:i, s?i, s:o}", "version", &version, "phase",
-                    &phase, "cluster", &cluster, "port", &port, "shards", &shards, "lease_ms",
-                    &lease_ms, "nodes", &nodes) != 0)
+    if (json_unpack(json, "{s:i, s:s, s:s, s:i, s:i, s?i, s?s, s?s, s:o}", "version", &version,
+                    "phase", &phase, "cluster", &cluster, "port", &port, "shards", &shards,
+                    "lease_ms", &lease_ms, "consensus", &consensus, "commit", &commit, "nodes",
+                    &nodes) != 0)
         return "a field is missing or of another type";
     if (version != DEV_FILE_VERSION)
         return "it was written by another version";
@@ -146,6 +149,9 @@ static const char *dev_read(json_t *json, struct admin_dev *dev)
         shards > ADMIN_DEV_SHARDS_MAX || port < 1 || port > 65535 - ADMIN_DEV_NODES_MAX ||
         lease_ms < 0 || lease_ms > CLUSTER_LEASE_MS_MAX)
         return "a field is out of range";
+    if (!admin_consensus_find(consensus, &dev->protocols.consensus) ||
+        !admin_commit_find(commit, &dev->protocols.commit))
+        return "its consensus or its commit protocol is not known";
     if (!is_id(cluster))
         return "the cluster's id does not have 32 hexadecimal digits (0-9, a-f)";
     dev->phase = ADMIN_DEV_FORMATTING;

@@ -15,6 +15,7 @@
 #include <stdint.h>
 
 #include "admin/process.h"
+#include "admin/protocols.h"
 
 enum {
     ADMIN_DEV_NODES_MAX = 16,
@@ -36,8 +37,9 @@ struct admin_dev {
     enum admin_dev_phase phase;
     char cluster[ADMIN_ID_TEXT_SIZE];
     uint32_t node_count, shard_count;
-    uint16_t port;         /* The router's RESP port. Node i has port + i. */
-    uint32_t lease_ms;     /* Duration of leader leases. 0: no leases. */
+    uint16_t port;     /* The router's RESP port. Node i has port + i. */
+    uint32_t lease_ms; /* Duration of leader leases. 0: no leases. */
+    struct admin_protocols protocols;
     uint64_t segment_size; /* For a first start. 0: the default. Not in the file. */
     /* Index i is about process s(i + 1). */
     char storage[ADMIN_DEV_NODES_MAX][ADMIN_ID_TEXT_SIZE];

@@ -28,6 +28,7 @@ static void spec_make(const struct admin_dev *dev, struct admin_map_spec *ret_sp
     ret_spec->replica_count = admin_dev_replica_count(dev);
     ret_spec->vnode_count = VNODE_COUNT;
     ret_spec->lease_ms = dev->lease_ms;
+    ret_spec->protocols = dev->protocols;
     ret_spec->just_formatted = true;
     for (uint32_t i = 0; i < dev->node_count; i++) {
         char address[ADMIN_DEV_ADDRESS_SIZE];

@@ -32,6 +32,8 @@ struct up {
     const char *dir, *load_file;
     bool detach, no_load, respawn, keep_level;
     uint64_t port, nodes, shards, lease_ms, segment_size; /* 0: not given. */
+    struct admin_protocol_options protocol_options;
+    struct admin_protocols protocols;
     struct admin_texts sets;
     /* The content of load_file. It is read before anything is made or started. */
     struct admin_dataset data;
@@ -52,13 +54,23 @@ static void stop_handle(int number)
 
 /* ---- Before anything runs ---- */
 
+static int change_refuse(const char *option, const char *made_with)
+{
+    return admin_refuse("this cluster was made with %s %s, which cannot change; leave %s away, or "
+                        "make another cluster in another --dir",
+                        option, made_with, option);
+}
+
 static int option_keep(const char *option, uint64_t given, uint64_t made_with)
 {
-    if (given == 0 || given == made_with)
-        return 0;
-    return admin_refuse("this cluster was made with %s %lu, which cannot change; leave %s away, or "
-                        "make another cluster in another --dir",
-                        option, (unsigned long)made_with, option);
+    char number[ADMIN_NUMBER_SIZE];
+    snprintf(number, sizeof(number), "%lu", (unsigned long)made_with);
+    return given == 0 || given == made_with ? 0 : change_refuse(option, number);
+}
+
+static int name_keep(const char *option, const char *given, const char *made_with)
+{
+    return given == NULL || strcmp(given, made_with) == 0 ? 0 : change_refuse(option, made_with);
 }
 
 /* Reads the description of the cluster in the directory, or makes one from the options. */
@@ -71,6 +83,7 @@ static int dev_choose(struct up *up)
         up->dev.node_count = (uint32_t)(up->nodes == 0 ? 3 : up->nodes);
         up->dev.shard_count = (uint32_t)(up->shards == 0 ? 3 : up->shards);
         up->dev.lease_ms = (uint32_t)up->lease_ms;
+        up->dev.protocols = up->protocols;
         up->dev.segment_size = up->segment_size;
         return 0;
     case ADMIN_DEV_FOUND:
@@ -92,6 +105,12 @@ static int dev_choose(struct up *up)
         code = option_keep("--shards", up->shards, up->dev.shard_count);
     if (code == 0)
         code = option_keep("--lease", up->lease_ms, up->dev.lease_ms);
+    if (code == 0)
+        code = name_keep("--consensus", up->protocol_options.consensus,
+                         admin_consensus_name(up->dev.protocols.consensus));
+    if (code == 0)
+        code = name_keep("--commit", up->protocol_options.commit,
+                         admin_commit_name(up->dev.protocols.commit));
     return code;
 }
 
@@ -308,6 +327,10 @@ static void hints_print(const struct up *up)
     if (up->dev.lease_ms > 0)
         printf("reads are answered under leases of %u ms: they trust the clocks\n",
                up->dev.lease_ms);
+    if (up->dev.protocols.consensus == CLUSTER_CONSENSUS_RAFT)
+        printf("its groups run Raft, unless they were added with --consensus paxos\n");
+    if (up->dev.protocols.commit == CLUSTER_COMMIT_THREE_PHASE)
+        printf("warning: " ADMIN_THREE_PHASE_WARNING "\n");
     printf("\nto try:\n");
     if (up->sample_key[0] != '\0')
         printf("  redis-cli -p %u get %s\n", port, up->sample_key);
@@ -426,6 +449,7 @@ int admin_dev_up_main(int argc, char **argv)
          ADMIN_DEV_SHARDS_MAX},
         {"--lease", ADMIN_OPTION_NUMBER, "MS", ADMIN_LEASE_HELP, &up.lease_ms, 10,
          CLUSTER_LEASE_MS_MAX},
+        ADMIN_PROTOCOL_OPTIONS(up.protocol_options),
         {"--segment-size", ADMIN_OPTION_NUMBER, "BYTES", "size of the logs' files (67108864)",
          &up.segment_size, 20 << 20, 1 << 30},
         {"--load", ADMIN_OPTION_TEXT, "FILE", "load \"key<TAB>value\" lines or stanzas",
@@ -450,6 +474,7 @@ int admin_dev_up_main(int argc, char **argv)
         "  torc-admin dev up\n"
         "  torc-admin dev up --detach --no-load --dir ../cluster --port 8379\n"
         "  torc-admin dev up --load pairs.tsv --shards 6\n"
+        "  torc-admin dev up --consensus raft --dir ../raft --port 8379\n"
         "  torc-admin dev up --set log.level=debug\n",
         0, 0};
     size_t none;
@@ -457,6 +482,8 @@ int admin_dev_up_main(int argc, char **argv)
                                   &none);
     if (code >= 0)
         return code;
+    if (admin_protocol_options(&up.protocol_options, &up.protocols) != 0)
+        return 2;
     if (up.no_load && up.load_file != NULL)
         return admin_refuse("--load loads a file and --no-load nothing: give one of them");
     if (up.load_file != NULL && admin_dataset_read_file(up.load_file, &up.data) != 0)

@@ -16,7 +16,6 @@
 #include "admin/survey.h"
 #include "admin/target.h"
 #include "base/assert.h"
-#include "base/version.h"
 
 enum {
     TRY_MS = 2000,
@@ -165,8 +164,8 @@ static bool map_send(const struct admin_map_spec *spec, const struct admin_surve
                                   spec, answers, spec->made_ms != 0 ? spec->made_ms : unix_ms())};
     bool same = false, accepted = false;
     levelled = *spec;
-    for (uint32_t level = admin_survey_level(spec, answers); level >= TORC_LEVEL_MIN && !same;
-         level--) {
+    for (uint32_t level = admin_survey_level(spec, answers);
+         level >= admin_map_level_min(spec) && !same; level--) {
         levelled.feature_level = level;
         const char *flaw = admin_map_make(&levelled, &first.map);
         TORC_ASSERT(flaw == NULL); /* admin_init_send has checked the spec. */
@@ -180,6 +179,25 @@ static bool map_send(const struct admin_map_spec *spec, const struct admin_surve
     }
     admin_caller_free(caller);
     return accepted;
+}
+
+/* Returns true and writes the reason if a node that has answered cannot run the protocols. */
+static bool has_old_node(const struct admin_map_spec *spec,
+                         const struct admin_survey_answer *answers, char *ret_reason,
+                         size_t reason_size)
+{
+    for (uint32_t i = 0; i < spec->node_count; i++) {
+        if (answers[i].level_max == 0 || answers[i].level_max >= admin_map_level_min(spec))
+            continue;
+        snprintf(ret_reason, reason_size,
+                 "Raft and three-phase commit need feature level %u, and node %u at %s runs levels "
+                 "up to %u. Start a newer torc-shard there, or leave out --consensus and --commit. "
+                 "No node has changed",
+                 admin_map_level_min(spec), spec->nodes[i].id, spec->nodes[i].address,
+                 answers[i].level_max);
+        return true;
+    }
+    return false;
 }
 
 int admin_init_send(const struct admin_map_spec *spec, uint64_t deadline_ms,
@@ -205,6 +223,8 @@ int admin_init_send(const struct admin_map_spec *spec, uint64_t deadline_ms,
         verdict = admin_survey_judge(spec, answers, ret_reason, reason_size);
     } while ((verdict == ADMIN_SURVEY_SILENT && wait_to_retry(&patience)) ||
              (verdict == ADMIN_SURVEY_YOUNG && wait_to_retry(&young)));
+    if (has_old_node(spec, answers, ret_reason, reason_size))
+        return ADMIN_INIT_OLD_NODE;
     bool accepted =
         verdict == ADMIN_SURVEY_FITS && map_send(spec, answers, &patience, ret_reason, reason_size);
     return accepted ? 0 : 1;
@@ -271,6 +291,8 @@ void admin_init_warnings(const struct admin_map_spec *spec, char *ret_text, size
 {
     ret_text[0] = '\0';
     left_out_warn(spec, ret_text, text_size);
+    if (spec->protocols.commit == CLUSTER_COMMIT_THREE_PHASE)
+        warning_add(ret_text, text_size, "warning: " ADMIN_THREE_PHASE_WARNING "\n");
     if (spec->replica_count == 1)
         warning_add(ret_text, text_size,
                     "warning: each shard has one replica, so the loss of one node loses data");
@@ -285,11 +307,40 @@ void admin_init_warnings(const struct admin_map_spec *spec, char *ret_text, size
                 "until a client writes, `init` with other options makes the cluster anew\n");
 }
 
+/* Makes the cluster, or makes it anew. Returns the exit status. */
+static int init(struct admin_map_spec *spec, uint64_t timeout_ms, bool agreed)
+{
+    static char reason[REASON_SIZE];
+    Torc__Wire__Map *map;
+    const char *flaw = admin_map_make(spec, &map);
+    if (flaw != NULL)
+        return admin_refuse("init: %s", flaw);
+    admin_map_free(map);
+    int code =
+        admin_init_send(spec, admin_now_ms() + timeout_ms, NULL, NULL, reason, sizeof(reason));
+    const struct admin_renew_options renewal = {.agreed = agreed,
+                                                .deadline_ms = admin_now_ms() + timeout_ms};
+    /* An old node would refuse the new map after it has given up the present one. */
+    if (code != 0 && code != ADMIN_INIT_OLD_NODE &&
+        admin_renew(spec, &renewal, reason, sizeof(reason)) == ADMIN_RENEW_DONE)
+        code =
+            admin_init_send(spec, admin_now_ms() + timeout_ms, NULL, NULL, reason, sizeof(reason));
+    if (code != 0)
+        return admin_fail("init: %s", reason);
+    printf("%u nodes have the first map: %u shards of %u replicas, %u vnodes\n", spec->node_count,
+           spec->shard_count, spec->replica_count, spec->vnode_count);
+    admin_init_warnings(spec, reason, sizeof(reason));
+    fflush(stdout); /* Print the warnings after the line that they are about. */
+    fputs(reason, stderr);
+    return 0;
+}
+
 int admin_init_main(int argc, char **argv)
 {
     const char *cluster = NULL, *nodes = NULL;
     uint64_t shards = 3, replicas = 0, vnodes = VNODES_DEFAULT, timeout_s = TIMEOUT_S_DEFAULT;
     uint64_t lease_ms = 0;
+    struct admin_protocol_options protocols = {0};
     bool agreed = false;
     const struct admin_option options[] = {
         {"--cluster", ADMIN_OPTION_TEXT, "HEX", "the cluster's id, 32 hexadecimal digits", &cluster,
@@ -304,6 +355,7 @@ int admin_init_main(int argc, char **argv)
          1, 1 << CLUSTER_VNODE_BITS_MAX},
         {"--lease", ADMIN_OPTION_NUMBER, "MS", ADMIN_LEASE_HELP, &lease_ms, 10,
          CLUSTER_LEASE_MS_MAX},
+        ADMIN_PROTOCOL_OPTIONS(protocols),
         {"--yes", ADMIN_OPTION_FLAG, NULL,
          "do not ask before a cluster that nobody wrote to is given up", &agreed, 0, 0},
         {"--timeout", ADMIN_OPTION_NUMBER, "SECONDS", "how long to try (30)", &timeout_s, 1, 3600},
@@ -317,7 +369,9 @@ int admin_init_main(int argc, char **argv)
         "It brings no data back: do not run it for a node that lost its data directory.\n",
         "  torc-admin init --cluster 00112233445566778899aabbccddeeff --shards 3 \\\n"
         "      --nodes 1=tcp://10.0.0.1:7380=6d1f...,2=tcp://10.0.0.2:7380=90ab...,"
-        "3=tcp://10.0.0.3:7380=c07e...\n",
+        "3=tcp://10.0.0.3:7380=c07e...\n"
+        "  torc-admin init --cluster HEX --nodes NODES --consensus raft\n"
+        "  torc-admin init --cluster HEX --nodes NODES --commit 3pc --experimental\n",
         0, 0};
     size_t none;
     int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
@@ -332,33 +386,15 @@ int admin_init_main(int argc, char **argv)
     if (nodes == NULL)
         return admin_refuse("--nodes is missing; usage: %s", usage.synopsis);
     code = nodes_read(nodes, &spec);
+    if (code == 0)
+        code = admin_protocol_options(&protocols, &spec.protocols);
     if (code != 0)
         return code;
     spec.shard_count = (uint32_t)shards;
     spec.replica_count = replicas != 0 ? (uint32_t)replicas : spec.node_count >= 3 ? 3 : 1;
     spec.vnode_count = (uint32_t)vnodes;
     spec.lease_ms = (uint32_t)lease_ms;
-    static char reason[REASON_SIZE];
-    Torc__Wire__Map *map;
-    const char *flaw = admin_map_make(&spec, &map);
-    if (flaw != NULL)
-        return admin_refuse("init: %s", flaw);
-    admin_map_free(map);
-    code = admin_init_send(&spec, admin_now_ms() + timeout_s * 1000, NULL, NULL, reason,
-                           sizeof(reason));
-    const struct admin_renew_options renewal = {.agreed = agreed,
-                                                .deadline_ms = admin_now_ms() + timeout_s * 1000};
-    if (code != 0 && admin_renew(&spec, &renewal, reason, sizeof(reason)) == ADMIN_RENEW_DONE)
-        code = admin_init_send(&spec, admin_now_ms() + timeout_s * 1000, NULL, NULL, reason,
-                               sizeof(reason));
-    if (code != 0)
-        return admin_fail("init: %s", reason);
-    printf("%u nodes have the first map: %u shards of %u replicas, %u vnodes\n", spec.node_count,
-           spec.shard_count, spec.replica_count, spec.vnode_count);
-    admin_init_warnings(&spec, reason, sizeof(reason));
-    fflush(stdout); /* Print the warnings after the line that they are about. */
-    fputs(reason, stderr);
-    return 0;
+    return init(&spec, timeout_s * 1000, agreed);
 }
 
 int admin_format_main(int argc, char **argv)

@@ -4,7 +4,6 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
-#include "base/version.h"
 #include "cluster/codec.h"
 #include "ring/planner.h"
 
@@ -32,11 +31,21 @@ static const char *numbers_flaw(const struct admin_map_spec *spec)
     return NULL;
 }
 
+static uint32_t consensus_of(const struct admin_map_spec *spec)
+{
+    return spec->protocols.consensus == 0 ? CLUSTER_CONSENSUS_PAXOS : spec->protocols.consensus;
+}
+
+uint32_t admin_map_level_min(const struct admin_map_spec *spec)
+{
+    return cluster_protocols_level(consensus_of(spec), spec->protocols.commit);
+}
+
 /* Puts the replicas of a group on consecutive nodes, beginning with nodes[first_node]. */
 static void fill_group(const struct admin_map_spec *spec, uint32_t first_node,
                        struct cluster_map *map, struct cluster_map_group *group)
 {
-    group->consensus = CLUSTER_CONSENSUS_PAXOS;
+    group->consensus = consensus_of(spec);
     group->replica_count = spec->replica_count;
     for (uint32_t i = 0; i < spec->replica_count; i++)
         group->replicas[i] = (struct cluster_map_replica){
@@ -67,9 +76,10 @@ static void fill_map(const struct admin_map_spec *spec, struct cluster_map *map)
     cluster_map_reserve(map, spec->node_count, spec->shard_count + 1, vnode_bits);
     map->cluster = spec->cluster;
     map->version = 1;
-    map->feature_level = spec->feature_level == 0 ? TORC_LEVEL_MIN : spec->feature_level;
+    map->feature_level = spec->feature_level == 0 ? admin_map_level_min(spec) : spec->feature_level;
     map->read_mode = spec->lease_ms > 0 ? CONSENSUS_READ_LEASE : CONSENSUS_READ_QUORUM;
     map->lease_ms = spec->lease_ms;
+    map->commit = spec->protocols.commit;
     map->limits = limits;
     map->next_replica = 1;
     map->next_group = spec->shard_count + 1;

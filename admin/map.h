@@ -8,6 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "admin/protocols.h"
 #include "cluster/map.h"
 #include "wire/envelope.h"
 #include "wire/torc.pb-c.h"
@@ -26,12 +27,16 @@ struct admin_map_spec {
     uint32_t node_count;
     uint32_t shard_count, replica_count; /* replica_count <= node_count. */
     uint32_t vnode_count;                /* A power of two, at least shard_count. */
-    uint32_t lease_ms;      /* Duration of leader leases. 0: none, every read asks a majority. */
-    uint32_t feature_level; /* 0: the lowest level. */
+    uint32_t lease_ms; /* Duration of leader leases. 0: none, every read asks a majority. */
+    struct admin_protocols protocols;
+    uint32_t feature_level; /* 0: admin_map_level_min. */
     uint64_t made_ms;       /* Unix time to record for the cluster's `init`. 0: now. */
     /* The caller has just formatted the nodes, so they cannot have lost a cluster's data. */
     bool just_formatted;
 };
+
+/* The lowest feature level at which the protocols of the spec run. */
+uint32_t admin_map_level_min(const struct admin_map_spec *spec);
 
 /*
  * Makes the first map. The same spec gives the same map, to the byte, so a repeated `init` changes

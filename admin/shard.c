@@ -8,6 +8,7 @@
 #include "admin/call.h"
 #include "admin/json.h"
 #include "admin/look.h"
+#include "admin/protocols.h"
 #include "admin/report.h"
 #include "admin/shard_nodes.h"
 #include "cluster/map.h"
@@ -79,6 +80,7 @@ struct addition {
 struct additions {
     struct addition items[ADD_COUNT_MAX];
     uint32_t count, replica_count;
+    uint32_t consensus; /* enum cluster_consensus. 0 until it is chosen, unless it was given. */
 };
 
 int admin_shard_level_check(const Torc__Wire__Map *map)
@@ -89,6 +91,20 @@ int admin_shard_level_check(const Torc__Wire__Map *map)
     return admin_fail("the cluster has feature level %u, and shards come and go from level %d on. "
                       "`torc-admin upgrade` raises it, when all nodes run a version that knows it",
                       map->feature_level, LEVEL_MOVES);
+}
+
+/* Chooses the placement group's protocol, unless one was given. Returns 0, or 1 after it has printed
+ * that the map's level is too low. */
+static int consensus_choose(const Torc__Wire__Map *map, struct additions *additions)
+{
+    if (additions->consensus == 0)
+        additions->consensus = map->groups[0]->consensus;
+    uint32_t level = cluster_protocols_level(additions->consensus, CLUSTER_COMMIT_TWO_PHASE);
+    if (map->feature_level >= level)
+        return 0;
+    return admin_fail("the cluster has feature level %u, and --consensus %s needs level %u. "
+                      "`torc-admin upgrade` raises it, when all nodes run a version that knows it",
+                      map->feature_level, admin_consensus_name(additions->consensus), level);
 }
 
 /* Chooses nodes for all new shards. Returns 0, or 1 after it has printed what is wrong. */
@@ -131,7 +147,7 @@ static void additions_print(const struct additions *additions, FILE *out)
         fprintf(out, "  shard %u, with replicas on nodes", additions->items[i].id);
         for (uint32_t j = 0; j < additions->replica_count; j++)
             fprintf(out, " %u", additions->items[i].nodes[j]);
-        fputc('\n', out);
+        fprintf(out, " (%s)\n", admin_consensus_name(additions->consensus));
     }
     if (additions->replica_count < SAFE_REPLICAS)
         fprintf(
@@ -142,7 +158,7 @@ static void additions_print(const struct additions *additions, FILE *out)
             SAFE_REPLICAS);
 }
 
-/* Returns true if the newest map has the shard with exactly these nodes. Then an earlier try has
+/* Returns true if the newest map has the shard with exactly these nodes and this protocol. Then an earlier try has
  * added it, and only the answer was lost. */
 static bool is_made(const struct admin_target_options *where, const struct additions *additions,
                     const struct addition *addition)
@@ -152,7 +168,8 @@ static bool is_made(const struct admin_target_options *where, const struct addit
     if (admin_look(where, &target, &status) != 0)
         return false;
     const Torc__Wire__Group *group = admin_status_map_group(&status, addition->id);
-    bool same = group != NULL && group->n_replicas == additions->replica_count;
+    bool same = group != NULL && group->n_replicas == additions->replica_count &&
+                group->consensus == additions->consensus;
     for (uint32_t i = 0; same && i < additions->replica_count; i++)
         same = group->replicas[i]->node == addition->nodes[i];
     admin_status_free(&status);
@@ -171,6 +188,7 @@ static int additions_make(const struct admin_target_options *where, const Torc__
         place.change_case = TORC__WIRE__PLACE__CHANGE_ADD_GROUP;
         place.add_group = &change;
         change.id = addition->id;
+        change.consensus = additions->consensus;
         change.nodes = addition->nodes;
         change.n_nodes = additions->replica_count;
         enum torc_status status = admin_place(map, &place, ADMIN_PLACE_TIMEOUT_MS, text);
@@ -222,9 +240,10 @@ static void additions_print_json(const struct additions *additions, bool serving
         json_t *nodes = json_array();
         for (uint32_t j = 0; j < additions->replica_count; j++)
             json_array_append_new(nodes, json_integer(additions->items[i].nodes[j]));
-        json_array_append_new(
-            shards,
-            json_pack("{s:I, s:o}", "shard", (json_int_t)additions->items[i].id, "nodes", nodes));
+        json_array_append_new(shards,
+                              json_pack("{s:I, s:o, s:s}", "shard",
+                                        (json_int_t)additions->items[i].id, "nodes", nodes,
+                                        "consensus", admin_consensus_name(additions->consensus)));
     }
     admin_json_print(json_pack("{s:o, s:b}", "added", shards, "serving", (int)serving));
 }
@@ -243,6 +262,8 @@ static int add(const struct add_options *options, struct additions *additions)
     if (code != 0)
         return code;
     code = admin_shard_level_check(status.map);
+    if (code == 0)
+        code = consensus_choose(status.map, additions);
     if (code == 0)
         code = additions_plan(&status, additions);
     if (code == 0) {
@@ -272,11 +293,14 @@ int admin_shard_add_main(int argc, char **argv)
     static struct additions additions;
     struct add_options add_options = {.timeout_s = TIMEOUT_S_DEFAULT};
     uint64_t count = 1, replicas = 0;
+    const char *consensus = NULL;
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(add_options.where),
         {"--count", ADMIN_OPTION_NUMBER, "N", "how many shards (1)", &count, 1, ADD_COUNT_MAX},
         {"--replicas", ADMIN_OPTION_NUMBER, "R", "replicas of each (as the newest shard has)",
          &replicas, 1, ADMIN_SHARD_REPLICAS_MAX},
+        {"--consensus", ADMIN_OPTION_TEXT, "NAME", "paxos or raft, for ever (as `init` chose)",
+         &consensus, 0, 0},
         ADMIN_YES_OPTION(add_options.agreed),
         {"--detach", ADMIN_OPTION_FLAG, NULL, "do not wait until they serve", &add_options.detach,
          0, 0},
@@ -285,7 +309,7 @@ int admin_shard_add_main(int argc, char **argv)
         {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &add_options.json, 0, 0},
     };
     static const struct admin_usage usage = {
-        "torc-admin shard add [--count N] [--replicas R] [OPTIONS]",
+        "torc-admin shard add [--count N] [--replicas R] [--consensus NAME] [OPTIONS]",
         "Adds shards to a running cluster, on the nodes that have the fewest replicas. It shows\n"
         "what it will do and asks, then waits until the new shards serve. Clients notice nothing.\n"
         "A new shard owns no keys: `torc-admin rebalance` gives it its share. Called again, it\n"
@@ -297,10 +321,11 @@ int admin_shard_add_main(int argc, char **argv)
         "  2  the command line or a file is wrong, and nothing was done\n"
         "\n"
         "Fields of --json:\n"
-        "  added[]  shard (its id) and nodes (with its replicas)\n"
+        "  added[]  shard (its id), nodes (with its replicas) and consensus\n"
         "  serving  true: they were seen to serve; false with --detach\n",
         "  torc-admin shard add\n"
         "  torc-admin shard add --count 3 --yes --json\n"
+        "  torc-admin shard add --consensus raft\n"
         "  torc-admin shard add --nodes tcp://10.0.0.1:7380 --replicas 5 --detach\n",
         0, 0};
     size_t none;
@@ -309,5 +334,6 @@ int admin_shard_add_main(int argc, char **argv)
     if (code >= 0)
         return code;
     additions = (struct additions){.count = (uint32_t)count, .replica_count = (uint32_t)replicas};
-    return add(&add_options, &additions);
+    code = admin_consensus_option(consensus, &additions.consensus);
+    return code != 0 ? code : add(&add_options, &additions);
 }

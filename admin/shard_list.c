@@ -4,6 +4,7 @@
 
 #include "admin/json.h"
 #include "admin/look.h"
+#include "admin/protocols.h"
 #include "admin/report.h"
 #include "admin/size.h"
 
@@ -29,6 +30,7 @@ static void shard_print(const struct admin_status *status, const Torc__Wire__Gro
         printf("%6s ", "none");
     else
         printf("%6u ", leader);
+    printf(" %-9s ", admin_consensus_name(group->consensus));
     for (size_t i = 0; i < group->n_replicas; i++)
         printf(" %u", group->replicas[i]->node);
     if (admin_shard_lack(status, group->id, lack, sizeof(lack)) != NULL)
@@ -48,17 +50,20 @@ static json_t *shard_json(const struct admin_status *status, const Torc__Wire__G
                               json_pack("{s:I, s:I}", "replica", (json_int_t)group->replicas[i]->id,
                                         "node", (json_int_t)group->replicas[i]->node));
     const char *problem = admin_shard_lack(status, group->id, lack, sizeof(lack));
-    return json_pack("{s:I, s:I, s:I, s:o, s:o, s:o, s:o, s:o}", "shard", (json_int_t)group->id,
-                     "vnodes", (json_int_t)vnodes.owned, "vnodes_wanted", (json_int_t)vnodes.wanted,
-                     "keys", size.known ? json_integer((json_int_t)size.keys) : json_null(),
-                     "bytes", size.known ? json_integer((json_int_t)size.bytes) : json_null(),
-                     "leader", leader == 0 ? json_null() : json_integer(leader), "replicas",
-                     replicas, "problem", problem == NULL ? json_null() : json_string(problem));
+    return json_pack("{s:I, s:I, s:I, s:o, s:o, s:o, s:o, s:o, s:s}", "shard",
+                     (json_int_t)group->id, "vnodes", (json_int_t)vnodes.owned, "vnodes_wanted",
+                     (json_int_t)vnodes.wanted, "keys",
+                     size.known ? json_integer((json_int_t)size.keys) : json_null(), "bytes",
+                     size.known ? json_integer((json_int_t)size.bytes) : json_null(), "leader",
+                     leader == 0 ? json_null() : json_integer(leader), "replicas", replicas,
+                     "problem", problem == NULL ? json_null() : json_string(problem), "consensus",
+                     admin_consensus_name(group->consensus));
 }
 
 static void list_print(const struct admin_status *status)
 {
-    printf("shard  vnodes  wanted   about: keys        data  leader  replicas on nodes\n");
+    printf(
+        "shard  vnodes  wanted   about: keys        data  leader  consensus  replicas on nodes\n");
     for (size_t i = 0; i < status->map->n_groups; i++) {
         if (status->map->groups[i]->id != 0)
             shard_print(status, status->map->groups[i]);
@@ -101,9 +106,8 @@ int admin_shard_list_main(int argc, char **argv)
     static const struct admin_usage usage = {
         "torc-admin shard list [--nodes ADDRESSES | --dir DIR] [--json]",
         "Shows the shards: how many vnodes each owns, and how many it should own by the cluster\n"
-        "map (vnodes move until both are the same); the node that leads it, and the nodes with "
-        "its\n"
-        "replicas.\n"
+        "map (vnodes move until both are the same); the node that leads it, its consensus\n"
+        "protocol, and the nodes with its replicas.\n"
         "\n"
         "Exit status:\n"
         "  0  every shard has a leader that serves\n"
@@ -118,6 +122,7 @@ int admin_shard_list_main(int argc, char **argv)
         "    vnodes_wanted        how many it should own\n"
         "    keys, bytes          about what it has; null: not known\n"
         "    leader               the node that leads it, or null\n"
+        "    consensus            paxos or raft\n"
         "    replicas[]           replica (its id) and node\n"
         "    problem              what it lacks, or null\n",
         "  torc-admin shard list\n"

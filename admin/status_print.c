@@ -6,9 +6,11 @@
 
 #include "admin/health.h"
 #include "admin/json.h"
+#include "admin/protocols.h"
 #include "admin/rebuilds.h"
 #include "admin/report.h"
 #include "admin/status.h"
+#include "cluster/map.h"
 
 enum { ROLE_FOLLOWER = 1, ROLE_CANDIDATE, ROLE_LEADER };
 
@@ -19,6 +21,14 @@ static const char *cluster_text(const struct admin_status *status, char buffer[3
     return memcmp(&status->cluster, &none, sizeof(none)) == 0
                ? NULL
                : admin_id_text(status->cluster.bytes, WIRE_ID_SIZE, buffer);
+}
+
+/* Returns what is dangerous about the way that the cluster was made, or NULL. */
+static const char *warning_of(const struct admin_status *status)
+{
+    return status->map != NULL && status->map->commit == CLUSTER_COMMIT_THREE_PHASE
+               ? ADMIN_THREE_PHASE_WARNING
+               : NULL;
 }
 
 /* ---- Printing ---- */
@@ -96,6 +106,23 @@ static void missing_print(const struct admin_status *status, uint32_t id, FILE *
     }
 }
 
+/* Prints the protocol of the placement group, and the groups that have another one. */
+static void protocols_print(const Torc__Wire__Map *map, FILE *out)
+{
+    uint32_t usual = map->groups[0]->consensus, last = usual;
+    fprintf(out, "\nconsensus: %s", admin_consensus_name(usual));
+    for (size_t i = 1; i < map->n_groups; i++) {
+        const Torc__Wire__Group *group = map->groups[i];
+        if (group->consensus == usual)
+            continue;
+        if (group->consensus != last)
+            fprintf(out, ", but %s in group", admin_consensus_name(group->consensus));
+        fprintf(out, "%s %u", group->consensus == last ? "," : "", group->id);
+        last = group->consensus;
+    }
+    fprintf(out, "; commit: %s\n", admin_commit_name(map->commit));
+}
+
 static void health_print(const struct admin_status *status, FILE *out)
 {
     static struct admin_health health;
@@ -110,6 +137,8 @@ static void health_print(const struct admin_status *status, FILE *out)
         fprintf(out, "  and %zu more\n", health.left_out);
     if (health.note[0] != '\0')
         admin_print(out, "  note: %s\n", health.note);
+    if (warning_of(status) != NULL)
+        fprintf(out, "  warning: %s\n", warning_of(status));
 }
 
 void admin_status_print(const struct admin_status *status, FILE *out)
@@ -140,6 +169,8 @@ void admin_status_print(const struct admin_status *status, FILE *out)
         if (leader == NULL && admin_health_is_known(status))
             fprintf(out, "%5u  no leader serves it\n", group);
     }
+    if (status->map != NULL)
+        protocols_print(status->map, out);
     health_print(status, out);
 }
 
@@ -235,6 +266,11 @@ static json_t *notes_json(const struct admin_health *health)
     return list;
 }
 
+static json_t *warnings_json(const struct admin_status *status)
+{
+    return warning_of(status) == NULL ? json_array() : json_pack("[s]", warning_of(status));
+}
+
 static json_t *group_json(const struct admin_status *status, uint32_t group)
 {
     size_t leader_node = 0;
@@ -247,7 +283,9 @@ static json_t *group_json(const struct admin_status *status, uint32_t group)
                 json_array_append_new(replicas, replica_json(reply, reply->replicas[j]));
         }
     }
-    return json_pack("{s:I, s:o, s:o, s:o}", "group", (json_int_t)group, "leader",
+    const Torc__Wire__Group *mapped = admin_status_map_group(status, group);
+    return json_pack("{s:I, s:s?, s:o, s:o, s:o}", "group", (json_int_t)group, "consensus",
+                     mapped == NULL ? NULL : admin_consensus_name(mapped->consensus), "leader",
                      leader == NULL
                          ? json_null()
                          : json_integer((json_int_t)status->nodes[leader_node].reply->node),
@@ -268,9 +306,11 @@ void admin_status_print_json(const struct admin_status *status, FILE *out)
             json_array_append_new(groups, group_json(status, group));
     }
     admin_health_judge(status, &health);
-    json_t *json = json_pack("{s:o, s:o, s:o, s:s, s:o, s:o}", "cluster",
+    json_t *json = json_pack("{s:o, s:o, s:o, s:s, s:o, s:o, s:o, s:s?}", "cluster",
                              cluster == NULL ? json_null() : json_string(cluster), "nodes", nodes,
                              "groups", groups, "health", admin_health_name(health.state),
-                             "problems", problems_json(&health), "notes", notes_json(&health));
+                             "problems", problems_json(&health), "notes", notes_json(&health),
+                             "warnings", warnings_json(status), "commit",
+                             status->map == NULL ? NULL : admin_commit_name(status->map->commit));
     admin_json_write(json, JSON_INDENT(2), out);
 }

@@ -63,9 +63,11 @@ def wait_until_quiet(pids: list[int], limit: float = 300) -> None:
 
 
 class Torc:
-    """A cluster as `./dev up` starts it. `lease_ms`: the duration of its leaders' leases."""
+    """A cluster as `./dev up` starts it. `lease_ms`: the duration of its leaders' leases.
+    `consensus` and `commit`: its protocols, as the options of these names take them."""
 
-    def __init__(self, folder: str, port: int, lease_ms: int = 0) -> None:
+    def __init__(self, folder: str, port: int, lease_ms: int = 0, consensus: str = "paxos", commit: str = "2pc") -> None:
+        self.consensus, self.commit = consensus, commit
         self.folder, self.port, self.lease_ms = folder, port, lease_ms
         self.name = "torc-lease" if lease_ms else "torc"
         self.started = False
@@ -74,7 +76,8 @@ class Torc:
         command = [ADMIN, "dev", "up", "--detach", "--no-load", "--dir", self.folder, "--port", str(self.port)]
         self.started = True
         lease = ["--lease", str(self.lease_ms)] if self.lease_ms else []
-        run(command + lease, 120, counting(f"{self.folder}-syncs"))
+        protocols = ["--consensus", self.consensus, "--commit", self.commit, "--experimental"]
+        run(command + lease + protocols, 120, counting(f"{self.folder}-syncs"))
         with open(os.path.join(self.folder, "cluster.json"), encoding="utf-8") as stream:
             self.cluster = json.load(stream)["cluster"]
 

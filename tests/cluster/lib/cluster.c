@@ -359,6 +359,15 @@ int cluster_try_up(struct cluster *cluster, char *output, size_t output_size)
         arguments[count++] = "--lease";
         arguments[count++] = cluster->options.lease_ms;
     }
+    if (cluster->options.consensus != NULL) {
+        arguments[count++] = "--consensus";
+        arguments[count++] = cluster->options.consensus;
+    }
+    if (cluster->options.commit != NULL) {
+        arguments[count++] = "--experimental";
+        arguments[count++] = "--commit";
+        arguments[count++] = cluster->options.commit;
+    }
     if (cluster->options.segment_size != NULL && access(cluster->dir, F_OK) != 0) {
         arguments[count++] = "--segment-size";
         arguments[count++] = cluster->options.segment_size;

@@ -46,6 +46,8 @@ struct cluster_options {
     bool keep_level;          /* Keep the cluster's present feature level. */
     const char *segment_size; /* Size of log segments in bytes. NULL: the default. */
     const char *lease_ms;     /* Duration of leader leases. NULL: no leases. */
+    const char *consensus;    /* "paxos" or "raft". NULL: the default. */
+    const char *commit;       /* "2pc" or "3pc". NULL: the default. */
     uint16_t port;            /* RESP port. The nodes use the next ones. 0: any free ports. */
 };
 

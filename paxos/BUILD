@@ -29,6 +29,7 @@ SOURCES = [
     "paxos.c",
     "paxos_int.h",
     "peers.c",
+    "protocols.c",
     "quorum.c",
     "read.c",
     "receive.c",
@@ -41,8 +42,11 @@ HEADERS = [
     "consensus.h",
     "members.h",
     "mutant.h",
-    "paxos.h",
+    "multipaxos/paxos.h",
+    "protocols.h",
     "quorum.h",
+    "raft/raft.h",
+    "shared/messages.h",
     "window.h",
 ]
 

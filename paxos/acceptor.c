@@ -9,7 +9,7 @@ void paxos_promise_raise(struct paxos *paxos, struct base_ballot ballot)
         paxos_step_down(paxos);
     paxos->promised = ballot;
     paxos->promised_seq = paxos_seq_next(paxos);
-    paxos_record(paxos, CONSENSUS_RECORD_PROMISE, &(struct consensus_entry){.ballot = ballot});
+    paxos_record(paxos, CONSENSUS_RECORD_BALLOT, &(struct consensus_entry){.ballot = ballot});
     if (ballot.round > paxos->round_max)
         paxos->round_max = ballot.round;
     /* The old leader's chosen index says nothing about the entries of the new ballot. */
@@ -35,7 +35,7 @@ struct paxos_slot *paxos_entry_put(struct paxos *paxos, const struct consensus_e
     struct paxos_slot *slot = paxos_window_put(&paxos->window, entry);
     paxos->unchosen_bytes += paxos_value_size(entry);
     slot->seq = paxos_seq_next(paxos);
-    slot->learned = kind == CONSENSUS_RECORD_LEARNED;
+    slot->learned = kind == CONSENSUS_RECORD_CHOSEN;
     if (PAXOS_MUTANT(LEARNED_UNLOGGED) && slot->learned)
         slot->seq = 0;
     else
@@ -75,7 +75,7 @@ void paxos_count_lease_wait(struct paxos *paxos)
 void paxos_refuse(struct paxos *paxos, uint32_t member, const struct consensus_message *message,
                   uint32_t flags)
 {
-    struct consensus_message *reply = paxos_send(paxos, member, PAXOS_REFUSED);
+    struct consensus_message *reply = paxos_send(paxos, member, REPLICA_REFUSED);
     reply->ballot = message->ballot;
     reply->other = paxos->promised;
     reply->chosen = paxos->chosen;
@@ -95,7 +95,7 @@ void paxos_promise_report(struct paxos *paxos, const struct consensus_message *r
         first = paxos->chosen + 1;
     if (first < paxos->window.first) {
         /* Slots left the window after the first part of the report was sent. */
-        paxos_refuse(paxos, member, reply, PAXOS_BEHIND);
+        paxos_refuse(paxos, member, reply, REPLICA_BEHIND);
         return;
     }
     uint64_t end = paxos->window.last >= first ? paxos->window.last : first - 1;
@@ -125,12 +125,12 @@ enum torc_status paxos_on_prepare(struct paxos *paxos, uint32_t from,
     if (message->first < paxos->window.first && !PAXOS_MUTANT(PROMISE_FORGETS_CHOSEN)) {
         /* Slots below the window are chosen, but this replica can no longer report their values. If
          * it promised without them, the candidate could propose other values there. */
-        paxos_refuse(paxos, from, message, PAXOS_BEHIND);
+        paxos_refuse(paxos, from, message, REPLICA_BEHIND);
         paxos_election_now(paxos);
         return TORC_OK;
     }
     struct base_ballot handover = {.round = 0};
-    if ((message->flags & PAXOS_HANDOVER) != 0)
+    if ((message->flags & REPLICA_HANDOVER) != 0)
         handover = message->other;
     if (paxos_lease_forbids(paxos, message->from, handover)) {
         paxos_count_lease_wait(paxos);

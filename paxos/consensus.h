@@ -1,9 +1,14 @@
 /*
  * consensus -- one replica of one replicated log, as a deterministic state machine.
  *
- * A group uses consensus only through this header. Multi-Paxos (paxos/paxos.h) implements it. The
- * same configuration and the same events give the same outputs, byte for byte: the implementation
- * has no clock, I/O, threads or logging, and its only randomness comes from config.seed.
+ * A group uses consensus only through this header. protocols.h lists the implementations. The same
+ * configuration and the same events give the same outputs, byte for byte: an implementation has no
+ * clock, I/O, threads or logging, and its only randomness comes from config.seed.
+ *
+ * Words:
+ *   slot    a position in the log, from 1
+ *   ballot  names one leadership. No two leaderships share one, and a later one has a higher one.
+ *   chosen  an entry is chosen when it can never be lost or replaced
  *
  * The driver's loop, once per turn:
  *
@@ -12,7 +17,7 @@
  *       1. hand ready.records, then ready.mark, to the log as part of this turn's one batch
  *       2. send ready.messages
  *       3. when the batch that holds the records is synced, step CONSENSUS_PERSISTED with
- *          ready.persist_seq. Replies that promise durability appear only in the ready after that
+ *          ready.persist_seq. Replies that vouch for records appear only in the ready after that
  *          step, so the driver cannot send one too early.
  *       4. apply ready.apply in order, atomically with the applied slot and the barrier, then step
  *          CONSENSUS_APPLIED
@@ -97,8 +102,8 @@ static inline bool consensus_entry_has_value(enum consensus_entry_kind kind)
 
 struct consensus_entry {
     uint64_t slot;             /* From 1. 0: no entry. */
-    struct base_ballot ballot; /* The newest ballot at which the entry was accepted. */
-    /* The ballot that first proposed the entry. A later leader that proposes it again keeps it. */
+    struct base_ballot ballot; /* The leadership under which this replica stored the entry. */
+    /* The ballot that first proposed the entry. It is the same on all replicas. */
     struct base_ballot origin;
     enum consensus_entry_kind kind;
     struct base_buffer *value; /* NULL unless consensus_entry_has_value. */
@@ -106,9 +111,9 @@ struct consensus_entry {
 
 /* Records that the driver must make durable, in the given order. */
 enum consensus_record_kind {
-    CONSENSUS_RECORD_PROMISE = 1, /* The replica promised entry.ballot. No other field is set. */
-    CONSENSUS_RECORD_ENTRY,       /* The replica accepted the entry at entry.ballot. */
-    CONSENSUS_RECORD_LEARNED,     /* The replica learned that the entry is chosen. */
+    CONSENSUS_RECORD_BALLOT = 1, /* The replica is bound to entry.ballot. No other field is set. */
+    CONSENSUS_RECORD_ENTRY,      /* The replica stored the entry, and is bound to entry.ballot. */
+    CONSENSUS_RECORD_CHOSEN,     /* The replica stored an entry that it knows to be chosen. */
 };
 
 struct consensus_record {
@@ -118,10 +123,10 @@ struct consensus_record {
 
 /* The state that recovery found on disk. All zero for a new replica. */
 struct consensus_boot {
-    struct base_ballot promised;
+    struct base_ballot ballot; /* The highest ballot to which a record binds the replica. */
     /* The state machine's applied slot. Every slot up to it is chosen. */
     uint64_t applied;
-    /* Origin ballot of the newest barrier that the state machine has applied. */
+    /* Origin ballot of the newest barrier up to `applied`, also if `installing` is set. */
     struct base_ballot barrier;
     uint64_t chosen;    /* The highest chosen mark in the log. May be below `applied`. */
     uint64_t compacted; /* The log no longer has the entries up to this slot. */
@@ -149,7 +154,7 @@ struct consensus_message {
     uint32_t node;
     /* The ballot that the message is about. A reply repeats the ballot of its request. */
     struct base_ballot ballot;
-    /* A second ballot, for example the higher one that the sender has promised. */
+    /* A second ballot, for example a higher one to which the sender is bound. */
     struct base_ballot other;
     uint64_t first, last; /* Range of slots, both ends included. */
     uint64_t chosen;      /* Chosen index of the sender. */
@@ -290,7 +295,7 @@ struct consensus_info {
     bool installing;
     bool changing; /* A change of members is not applied yet. */
     bool resting;
-    /* The leader's own ballot. On other replicas, the highest promised ballot. */
+    /* The ballot of the leader. Without one, the highest ballot to which the replica is bound. */
     struct base_ballot ballot;
     uint64_t leader; /* The replica that leads, as far as this one knows. 0: unknown. */
     uint32_t leader_node;
@@ -321,12 +326,14 @@ struct consensus_progress {
 /* Counters of rare events, for coverage tables and metrics. They never influence behaviour. */
 struct consensus_counters {
     uint64_t elections_started, elections_won, stepped_down;
-    uint64_t adopted;      /* Values of earlier leaders that a new leader proposed again. */
+    uint64_t adopted;      /* Unchosen entries of earlier leaders that a new leader kept. */
     uint64_t holes_filled; /* No-ops that a new leader proposed for empty slots. */
-    /* Slots that the leader called chosen while this replica had accepted another ballot there. The
-     * replica then asks for the value. */
+    /* Slots that the leader called chosen while this replica had an entry of another leader
+     * there, which it could not take for the chosen one. */
     uint64_t ballot_mismatch;
-    uint64_t learned, loaded, retransmitted, canvass_refused, lease_waits, voided;
+    uint64_t truncated; /* Entries that a follower dropped because its leader had others. */
+    uint64_t caught_up; /* Entries that were already chosen when they came. */
+    uint64_t loaded, retransmitted, canvass_refused, lease_waits, voided;
     uint64_t restart_waits; /* Part of lease_waits: waits for leases granted before a restart. */
     uint64_t stale_dropped; /* Ignored messages of older ballots, rounds or incarnations. */
 };
@@ -334,8 +341,9 @@ struct consensus_counters {
 /* ---- For implementations ---- */
 
 struct consensus_type {
-    const char *name;                          /* "paxos" */
-    const char *(*message_name)(uint8_t type); /* "ACCEPT", for example. Never NULL. */
+    const char *name;                                    /* In lower case. */
+    const char *(*message_name)(uint8_t type);           /* "HEARTBEAT", for example. Never NULL. */
+    const char *ballot_record_name, *chosen_record_name; /* For consensus_format_ready. */
     struct consensus *(*create)(const struct base_allocator *allocator,
                                 const struct consensus_config *config,
                                 const struct consensus_boot *boot, uint64_t now_ms);
@@ -402,7 +410,7 @@ const struct consensus_members *consensus_applied_members(const struct consensus
 
 /* Borrowed until consensus_free. */
 const struct consensus_counters *consensus_counters(const struct consensus *machine);
-/* The entry that this replica has accepted or learned in a slot. Slots above `applied` are always
+/* The entry that this replica has in a slot. Slots above `applied` are always
  * in memory. NULL: there is no entry, or it is applied and was dropped from memory. Borrowed until
  * the next step. */
 const struct consensus_entry *consensus_entry_at(const struct consensus *machine, uint64_t slot);

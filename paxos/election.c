@@ -64,7 +64,7 @@ void paxos_election_now(struct paxos *paxos)
 
 static void canvass_send(struct paxos *paxos, uint32_t member)
 {
-    struct consensus_message *message = paxos_send(paxos, member, PAXOS_CANVASS);
+    struct consensus_message *message = paxos_send(paxos, member, REPLICA_CANVASS);
     message->ballot = paxos->ballot;
     message->round = paxos->canvass;
     message->first = paxos->chosen + 1;
@@ -80,7 +80,7 @@ static void prepare_send(struct paxos *paxos, uint32_t member)
     message->last = message->first;
     message->chosen = paxos->chosen;
     if (!base_ballot_is_none(paxos->handover)) {
-        message->flags = PAXOS_HANDOVER;
+        message->flags = REPLICA_HANDOVER;
         message->other = paxos->handover;
     }
 }
@@ -217,12 +217,12 @@ enum torc_status paxos_on_canvass(struct paxos *paxos, uint32_t from,
         paxos->counters.canvass_refused++;
     if (behind)
         paxos_election_now(paxos);
-    struct consensus_message *reply = paxos_send(paxos, from, PAXOS_CANVASS_REPLY);
+    struct consensus_message *reply = paxos_send(paxos, from, REPLICA_CANVASS_REPLY);
     reply->ballot = message->ballot;
     reply->other = paxos->promised;
     reply->echo = message->round;
     reply->chosen = paxos->chosen;
-    reply->flags = (yes ? PAXOS_YES : 0) | (behind ? PAXOS_BEHIND : 0);
+    reply->flags = (yes ? REPLICA_YES : 0) | (behind ? REPLICA_BEHIND : 0);
     return TORC_OK;
 }
 
@@ -234,7 +234,7 @@ enum torc_status paxos_on_canvass_reply(struct paxos *paxos, uint32_t from,
                    base_ballot_equal(message->ballot, paxos->ballot);
     if (!awaited)
         return TORC_STALE;
-    if ((message->flags & PAXOS_YES) == 0)
+    if ((message->flags & REPLICA_YES) == 0)
         return TORC_OK;
     paxos->yes_votes |= paxos_mask_of(from);
     if (canvass_is_won(paxos))
@@ -272,7 +272,7 @@ static bool follow_reported_members(struct paxos *paxos)
            next->learned) {
         struct consensus_entry entry = next->entry;
         entry.ballot = paxos->promised;
-        paxos_entry_put(paxos, &entry, CONSENSUS_RECORD_LEARNED);
+        paxos_entry_put(paxos, &entry, CONSENSUS_RECORD_CHOSEN);
         paxos_chosen_advance(paxos);
     }
     paxos_members_update(paxos);

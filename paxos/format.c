@@ -69,11 +69,11 @@ static void put_entry(struct text *text, const struct consensus_entry *entry)
     put_value(text, entry);
 }
 
-static void put_record(struct text *text, const struct consensus_record *record)
+static void put_record(struct text *text, const struct consensus_type *type,
+                       const struct consensus_record *record)
 {
-    static const char *const names[] = {"", "PROMISE", "ENTRY", "LEARNED"};
-    TORC_ASSERT(record->kind >= CONSENSUS_RECORD_PROMISE &&
-                record->kind <= CONSENSUS_RECORD_LEARNED);
+    const char *const names[] = {"", type->ballot_record_name, "ENTRY", type->chosen_record_name};
+    TORC_ASSERT(record->kind >= CONSENSUS_RECORD_BALLOT && record->kind <= CONSENSUS_RECORD_CHOSEN);
     put(text, "record %s", names[record->kind]);
     put_entry(text, &record->entry);
     put(text, "\n");
@@ -119,7 +119,7 @@ size_t consensus_format_ready(const struct consensus_type *type,
     if (buffer_size > 0)
         buffer[0] = '\0';
     for (uint32_t i = 0; i < ready->record_count; i++)
-        put_record(&text, &ready->records[i]);
+        put_record(&text, type, &ready->records[i]);
     if (ready->persist_seq != 0)
         put(&text, "persist seq=%" PRIu64 " mark=%" PRIu64 "\n", ready->persist_seq, ready->mark);
     for (uint32_t i = 0; i < ready->message_count; i++)

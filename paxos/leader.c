@@ -308,7 +308,7 @@ enum torc_status paxos_transfer(struct paxos *paxos, uint64_t replica)
 
 static void transfer_send(struct paxos *paxos, uint32_t member)
 {
-    struct consensus_message *message = paxos_send(paxos, member, PAXOS_TRANSFER);
+    struct consensus_message *message = paxos_send(paxos, member, REPLICA_TRANSFER);
     message->ballot = paxos->ballot;
     message->chosen = paxos->chosen;
     paxos->transfer_sent_ms = paxos->now_ms;

@@ -120,8 +120,8 @@ enum torc_status paxos_on_learned(struct paxos *paxos, uint32_t from,
         if (slot != NULL && slot->learned)
             continue;
         entry.ballot = paxos->promised;
-        paxos_entry_put(paxos, &entry, CONSENSUS_RECORD_LEARNED);
-        paxos->counters.learned++;
+        paxos_entry_put(paxos, &entry, CONSENSUS_RECORD_CHOSEN);
+        paxos->counters.caught_up++;
         /* Ask for more only when the first requested slot arrives. Otherwise each duplicate answer
          * would trigger another request, and the number of requests would double every time. */
         if (entry.slot == paxos->learn_first)

@@ -6,8 +6,7 @@
     ((array) =                                                                                     \
          base_array_reserve((paxos)->allocator, (array), &(capacity), (count), sizeof(*(array))))
 
-struct consensus_message *paxos_send(struct paxos *paxos, uint32_t member,
-                                     enum paxos_message_type type)
+struct consensus_message *paxos_send(struct paxos *paxos, uint32_t member, uint8_t type)
 {
     TORC_ASSERT(member < paxos->peer_count && member != paxos->self);
     struct paxos_output *out = &paxos->output;
@@ -75,7 +74,7 @@ static void send_reply(struct paxos *paxos, const struct consensus_message *repl
         return;
     }
     struct consensus_message *message =
-        paxos_send(paxos, paxos_member_of(paxos, reply->to), (enum paxos_message_type)reply->type);
+        paxos_send(paxos, paxos_member_of(paxos, reply->to), reply->type);
     message->ballot = reply->ballot;
     message->first = reply->first;
     message->last = reply->last;

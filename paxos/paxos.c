@@ -1,4 +1,4 @@
-#include "paxos/paxos.h"
+#include "paxos/multipaxos/paxos.h"
 
 #include <string.h>
 
@@ -33,7 +33,7 @@ static struct base_ballot higher(struct base_ballot a, struct base_ballot b)
  * 1. */
 static void recover(struct paxos *paxos, const struct consensus_boot *boot)
 {
-    paxos->promised = boot->promised;
+    paxos->promised = boot->ballot;
     paxos->applied = paxos->handed_out = paxos->chosen = boot->applied;
     paxos->barrier = boot->barrier;
     paxos->compacted = boot->compacted;
@@ -246,6 +246,8 @@ static const struct consensus_entry *entry(const struct consensus *machine, uint
 const struct consensus_type paxos_type = {
     .name = "paxos",
     .message_name = paxos_message_name,
+    .ballot_record_name = "PROMISE",
+    .chosen_record_name = "LEARNED",
     .create = create,
     .destroy = destroy,
     .step = step,

@@ -14,7 +14,7 @@
 #include "base/assert.h"
 #include "base/prng.h"
 #include "paxos/mutant.h"
-#include "paxos/paxos.h"
+#include "paxos/multipaxos/paxos.h"
 #include "paxos/quorum.h"
 #include "paxos/window.h"
 
@@ -284,8 +284,7 @@ uint64_t paxos_patience_ms(const struct paxos *paxos);
 
 /* ---- output.c ---- */
 /* Queues a message. The pointer is valid until the next call. */
-struct consensus_message *paxos_send(struct paxos *paxos, uint32_t member,
-                                     enum paxos_message_type type);
+struct consensus_message *paxos_send(struct paxos *paxos, uint32_t member, uint8_t type);
 /* Queues an entry for the next message and returns its index. */
 uint32_t paxos_send_entry(struct paxos *paxos, const struct consensus_entry *entry);
 /* Queues the window's entries in [first, last], as many as fit into one message and at least one if

@@ -3,18 +3,18 @@
 const char *paxos_message_name(uint8_t type)
 {
     static const char *const names[] = {
-        [PAXOS_CANVASS] = "CANVASS",
-        [PAXOS_CANVASS_REPLY] = "CANVASS_REPLY",
+        [REPLICA_CANVASS] = "CANVASS",
+        [REPLICA_CANVASS_REPLY] = "CANVASS_REPLY",
         [PAXOS_PREPARE] = "PREPARE",
         [PAXOS_PROMISE] = "PROMISE",
         [PAXOS_ACCEPT] = "ACCEPT",
         [PAXOS_ACCEPTED] = "ACCEPTED",
-        [PAXOS_REFUSED] = "REFUSED",
-        [PAXOS_HEARTBEAT] = "HEARTBEAT",
-        [PAXOS_HEARTBEAT_REPLY] = "HEARTBEAT_REPLY",
+        [REPLICA_REFUSED] = "REFUSED",
+        [REPLICA_HEARTBEAT] = "HEARTBEAT",
+        [REPLICA_HEARTBEAT_REPLY] = "HEARTBEAT_REPLY",
         [PAXOS_LEARN] = "LEARN",
         [PAXOS_LEARNED] = "LEARNED",
-        [PAXOS_TRANSFER] = "TRANSFER",
+        [REPLICA_TRANSFER] = "TRANSFER",
     };
     return type < sizeof(names) / sizeof(*names) && names[type] != NULL ? names[type] : "UNKNOWN";
 }
@@ -51,12 +51,12 @@ static bool entries_valid(const struct consensus_message *message)
 static bool sent_by_ballot_owner(uint8_t type)
 {
     switch (type) {
-    case PAXOS_CANVASS:
+    case REPLICA_CANVASS:
     case PAXOS_PREPARE:
     case PAXOS_ACCEPT:
-    case PAXOS_HEARTBEAT:
+    case REPLICA_HEARTBEAT:
     case PAXOS_LEARNED:
-    case PAXOS_TRANSFER:
+    case REPLICA_TRANSFER:
         return true;
     default:
         return false;
@@ -83,10 +83,10 @@ static bool well_formed(const struct paxos *paxos, uint32_t from_node,
 static enum torc_status dispatch(struct paxos *paxos, uint32_t from,
                                  const struct consensus_message *message)
 {
-    switch ((enum paxos_message_type)message->type) {
-    case PAXOS_CANVASS:
+    switch (message->type) {
+    case REPLICA_CANVASS:
         return paxos_on_canvass(paxos, from, message);
-    case PAXOS_CANVASS_REPLY:
+    case REPLICA_CANVASS_REPLY:
         return paxos_on_canvass_reply(paxos, from, message);
     case PAXOS_PREPARE:
         return paxos_on_prepare(paxos, from, message);
@@ -96,17 +96,17 @@ static enum torc_status dispatch(struct paxos *paxos, uint32_t from,
         return paxos_on_accept(paxos, from, message);
     case PAXOS_ACCEPTED:
         return paxos_on_accepted(paxos, from, message);
-    case PAXOS_REFUSED:
+    case REPLICA_REFUSED:
         return paxos_on_refused(paxos, from, message);
-    case PAXOS_HEARTBEAT:
+    case REPLICA_HEARTBEAT:
         return paxos_on_heartbeat(paxos, from, message);
-    case PAXOS_HEARTBEAT_REPLY:
+    case REPLICA_HEARTBEAT_REPLY:
         return paxos_on_heartbeat_reply(paxos, from, message);
     case PAXOS_LEARN:
         return paxos_on_learn(paxos, from, message);
     case PAXOS_LEARNED:
         return paxos_on_learned(paxos, from, message);
-    case PAXOS_TRANSFER:
+    case REPLICA_TRANSFER:
         return paxos_on_transfer(paxos, from, message);
     }
     return TORC_MALFORMED;

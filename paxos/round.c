@@ -95,13 +95,13 @@ static void round_begin(struct paxos *paxos)
 static void heartbeat_send(struct paxos *paxos, uint32_t member)
 {
     const struct paxos_peer *peer = &paxos->peers[member];
-    struct consensus_message *message = paxos_send(paxos, member, PAXOS_HEARTBEAT);
+    struct consensus_message *message = paxos_send(paxos, member, REPLICA_HEARTBEAT);
     message->ballot = paxos->ballot;
     message->chosen = paxos->chosen;
     message->durable = paxos->durable;
     message->floor = paxos->floor;
     message->majority_floor = paxos->majority_floor;
-    message->flags = paxos->rest_round != 0 ? PAXOS_RESTS : 0;
+    message->flags = paxos->rest_round != 0 ? REPLICA_RESTS : 0;
     message->round = paxos->round;
     message->confirmed = paxos->confirmed;
     if (barrier_is_chosen(paxos)) {
@@ -178,14 +178,14 @@ static void heartbeat_answer(struct paxos *paxos, uint32_t from,
         paxos->grant_to = message->from;
         paxos->grant_ballot = message->ballot;
     }
-    struct consensus_message *reply = paxos_send(paxos, from, PAXOS_HEARTBEAT_REPLY);
+    struct consensus_message *reply = paxos_send(paxos, from, REPLICA_HEARTBEAT_REPLY);
     reply->ballot = message->ballot;
     reply->echo = message->round;
     reply->round = paxos->now_ms;
     reply->chosen = paxos->chosen;
     reply->durable = paxos_durable(paxos);
     reply->flags =
-        (paxos->amnesiac ? PAXOS_AMNESIAC : 0) | (paxos->installing ? PAXOS_INSTALLING : 0);
+        (paxos->amnesiac ? REPLICA_AMNESIAC : 0) | (paxos->installing ? REPLICA_INSTALLING : 0);
 }
 
 enum torc_status paxos_on_heartbeat(struct paxos *paxos, uint32_t from,
@@ -202,7 +202,7 @@ enum torc_status paxos_on_heartbeat(struct paxos *paxos, uint32_t from,
         paxos->floor = message->floor;
     if (message->majority_floor > paxos->majority_floor)
         paxos->majority_floor = message->majority_floor;
-    if ((message->flags & PAXOS_RESTS) != 0)
+    if ((message->flags & REPLICA_RESTS) != 0)
         paxos_rest_follow(paxos);
     paxos_learn(paxos);
     paxos_fresh_update(paxos, message->confirmed);
@@ -229,14 +229,14 @@ enum torc_status paxos_on_heartbeat_reply(struct paxos *paxos, uint32_t from,
         peer->durable = message->durable;
     if (message->round > peer->answer_ms)
         peer->answer_ms = message->round;
-    if ((message->flags & PAXOS_AMNESIAC) != 0) {
+    if ((message->flags & REPLICA_AMNESIAC) != 0) {
         peer->amnesiac = true;
         return TORC_OK;
     }
     peer->heard_ms = paxos->now_ms;
     if (message->echo > peer->round) {
         peer->round = message->echo;
-        peer->installing = (message->flags & PAXOS_INSTALLING) != 0;
+        peer->installing = (message->flags & REPLICA_INSTALLING) != 0;
         if (paxos->round - peer->round < PAXOS_ROUNDS_KEPT)
             peer->trip_ms = paxos->now_ms - paxos->round_ms[peer->round % PAXOS_ROUNDS_KEPT];
         if (peer->trip_ms > paxos->config.election_timeout_ms)

@@ -5,7 +5,7 @@
 #include "base/assert.h"
 #include "benchmarks/micro/data.h"
 #include "benchmarks/micro/part.h"
-#include "paxos/paxos.h"
+#include "paxos/multipaxos/paxos.h"
 
 enum { WIDTH_MAX = 16, VOTERS = 3, ELECTION_MS = 100, POOL_SIZE = 64 << 20 };
 
@@ -79,7 +79,7 @@ static void elect(struct leading *leading)
     turn(leading);
     receive(leading, 2,
             (struct consensus_message){
-                .type = PAXOS_CANVASS_REPLY, .echo = leading->round, .flags = PAXOS_YES});
+                .type = REPLICA_CANVASS_REPLY, .echo = leading->round, .flags = REPLICA_YES});
     persisted(leading);
     receive(leading, 2,
             (struct consensus_message){.type = PAXOS_PROMISE, .first = 1, .flags = PAXOS_END});

@@ -4,7 +4,7 @@
 
 #include "base/assert.h"
 #include "base/mutant.h"
-#include "paxos/paxos.h"
+#include "paxos/multipaxos/paxos.h"
 #include "shard/machine/keys.h"
 
 enum { GROUP_STALL_RETRY_MS = 5 };
@@ -149,11 +149,11 @@ bool shard_group_lease_holds(const struct shard_group *group, uint64_t now_ms)
 static enum store_record_kind record_kind(enum consensus_record_kind kind)
 {
     switch (kind) {
-    case CONSENSUS_RECORD_PROMISE:
+    case CONSENSUS_RECORD_BALLOT:
         return STORE_RECORD_PROMISE;
     case CONSENSUS_RECORD_ENTRY:
         return STORE_RECORD_ENTRY;
-    case CONSENSUS_RECORD_LEARNED:
+    case CONSENSUS_RECORD_CHOSEN:
         return STORE_RECORD_LEARNED;
     }
     torc_assert_fail("record kind", __FILE__, __LINE__);

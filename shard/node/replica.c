@@ -229,7 +229,7 @@ enum torc_status node_recover_replica(struct shard_node *node,
         cluster_birth_decode(recovered->birth, node->allocator, &replica->birth);
     if (status != TORC_OK)
         return TORC_DAMAGED;
-    struct consensus_boot boot = {.promised = recovered->promised,
+    struct consensus_boot boot = {.ballot = recovered->promised,
                                   .chosen = recovered->chosen,
                                   .compacted = recovered->compacted,
                                   .entries = recovered->entries,

@@ -61,7 +61,7 @@ bool disk_write(struct disk *disk)
 
 static void add_synced(struct disk *disk, const struct consensus_record *record)
 {
-    if (record->kind == CONSENSUS_RECORD_PROMISE) {
+    if (record->kind == CONSENSUS_RECORD_BALLOT) {
         disk->promised = record->entry.ballot;
         return;
     }
@@ -187,7 +187,7 @@ void disk_damage(struct disk *disk, bool (*lose)(void *context), void *context)
 void disk_recover(const struct disk *disk, uint64_t applied, struct consensus_boot *ret_boot,
                   struct consensus_entry **ret_entries)
 {
-    *ret_boot = (struct consensus_boot){.promised = disk->promised,
+    *ret_boot = (struct consensus_boot){.ballot = disk->promised,
                                         .applied = applied,
                                         .chosen = disk->mark,
                                         .compacted = disk->trimmed};

@@ -19,7 +19,7 @@
 
 #include "base/hash.h"
 #include "base/prng.h"
-#include "paxos/paxos.h"
+#include "paxos/multipaxos/paxos.h"
 #include "tests/harness/disk.h"
 
 enum {
@@ -58,7 +58,7 @@ struct harness_options {
     X(adopted)                                                                                     \
     X(holes_filled)                                                                                \
     X(ballot_mismatch)                                                                             \
-    X(learned)                                                                                     \
+    X(caught_up)                                                                                   \
     X(loaded)                                                                                      \
     X(retransmitted)                                                                               \
     X(canvass_refused)                                                                             \

@@ -87,7 +87,7 @@ static void coverage_add(struct harness *harness, const struct harness_node *nod
     to->adopted += from->adopted;
     to->holes_filled += from->holes_filled;
     to->ballot_mismatch += from->ballot_mismatch;
-    to->learned += from->learned;
+    to->caught_up += from->caught_up;
     to->loaded += from->loaded;
     to->retransmitted += from->retransmitted;
     to->canvass_refused += from->canvass_refused;

@@ -144,7 +144,7 @@ static void check_vote(struct harness *harness, struct harness_node *node,
     if (node->amnesiac)
         harness_fail(harness, "S10: the amnesiac replica %u sends a %s", node->index + 1,
                      paxos_type.message_name(message->type));
-    if (message->type == PAXOS_CANVASS_REPLY || message->type == PAXOS_HEARTBEAT_REPLY)
+    if (message->type == REPLICA_CANVASS_REPLY || message->type == REPLICA_HEARTBEAT_REPLY)
         return;
     if (base_ballot_compare(node->disk.promised, message->ballot) < 0)
         harness_fail(harness, "S4: replica %u sends a %s above its durable promise",
@@ -199,22 +199,22 @@ void oracle_send(struct harness *harness, struct harness_node *node,
         check_accepted(harness, node, message);
         break;
     case PAXOS_PREPARE:
-        harness->coverage->handovers += (message->flags & PAXOS_HANDOVER) != 0;
+        harness->coverage->handovers += (message->flags & REPLICA_HANDOVER) != 0;
         check_vote(harness, node, message);
         break;
-    case PAXOS_CANVASS_REPLY:
+    case REPLICA_CANVASS_REPLY:
         check_vote(harness, node, message);
         break;
-    case PAXOS_HEARTBEAT_REPLY:
-        if ((message->flags & PAXOS_AMNESIAC) == 0)
+    case REPLICA_HEARTBEAT_REPLY:
+        if ((message->flags & REPLICA_AMNESIAC) == 0)
             check_vote(harness, node, message);
         break;
     case PAXOS_ACCEPT:
         for (uint32_t i = 0; i < message->entry_count; i++)
             proposal_of(harness, &message->entries[i]);
         break;
-    case PAXOS_REFUSED:
-        harness->coverage->promises_refused_behind += (message->flags & PAXOS_BEHIND) != 0;
+    case REPLICA_REFUSED:
+        harness->coverage->promises_refused_behind += (message->flags & REPLICA_BEHIND) != 0;
         break;
     case PAXOS_LEARNED:
         harness->coverage->learned_gone += (message->flags & PAXOS_GONE) != 0;
@@ -229,7 +229,7 @@ void oracle_record(struct harness *harness, struct harness_node *node,
 {
     const struct consensus_entry *entry = &record->entry;
     harness_hash_add(harness, (uint64_t)record->kind << 56 | entry->slot << 8 | node->index);
-    if (record->kind != CONSENSUS_RECORD_LEARNED || !harness->oracle.slots[entry->slot].chosen)
+    if (record->kind != CONSENSUS_RECORD_CHOSEN || !harness->oracle.slots[entry->slot].chosen)
         return;
     if (!same_identity(harness->oracle.slots[entry->slot].identity, identity_of(entry)))
         harness_fail(harness, "S1: replica %u learns another value in slot %llu", node->index + 1,

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "paxos/paxos.h"
+#include "paxos/multipaxos/paxos.h"
 
 enum { RIG_ELECTION_MS = 300 };
 

@@ -6,7 +6,7 @@
  * Without this two values can be chosen for one slot, and replicas diverge. paxos/election.c and
  * paxos/leader.c keep it.
  */
-#include "paxos/paxos.h"
+#include "paxos/multipaxos/paxos.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/ledger.h"
 #include "tests/sim/sim.h"
@@ -146,12 +146,12 @@ void check_entry_sent(struct sim *sim, const struct sim_host *host, uint32_t gro
 void check_ballot_owner(struct sim *sim, const struct sim_host *host, uint32_t group,
                         const struct consensus_message *message)
 {
-    switch ((enum paxos_message_type)message->type) {
+    switch (message->type) {
     case PAXOS_PREPARE:
     case PAXOS_ACCEPT:
-    case PAXOS_HEARTBEAT:
+    case REPLICA_HEARTBEAT:
     case PAXOS_LEARNED:
-    case PAXOS_TRANSFER:
+    case REPLICA_TRANSFER:
         if (!owns(host, message->ballot))
             sim_fail(sim, "ballots", "S5: group %u: node %u uses a ballot of node %u, life %u",
                      group, host->id, message->ballot.node, message->ballot.incarnation);

@@ -1,7 +1,7 @@
 /* Checks that everything a message promises was synced before the message left (S4), and that the
  * slots it calls durable are (S8). Otherwise a power loss makes the sender forget what others rely
  * on. shard/group/turn.c holds such messages back until the log is synced. */
-#include "paxos/paxos.h"
+#include "paxos/multipaxos/paxos.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/ledger.h"
 #include "tests/sim/sim.h"
@@ -92,8 +92,8 @@ static void check_synced(struct sim *sim, const struct sim_host *host, uint32_t 
 static bool vouches(uint8_t type)
 {
     return type == PAXOS_PREPARE || type == PAXOS_PROMISE || type == PAXOS_ACCEPT ||
-           type == PAXOS_ACCEPTED || type == PAXOS_HEARTBEAT || type == PAXOS_LEARNED ||
-           type == PAXOS_TRANSFER;
+           type == PAXOS_ACCEPTED || type == REPLICA_HEARTBEAT || type == PAXOS_LEARNED ||
+           type == REPLICA_TRANSFER;
 }
 
 void check_durable_message(struct sim *sim, const struct sim_host *host, uint32_t group,

@@ -4,7 +4,7 @@
  * majorities may have no voter in common, or an entry is lost. paxos/change.c and
  * shard/node/member_step.c keep these rules.
  */
-#include "paxos/paxos.h"
+#include "paxos/multipaxos/paxos.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/ledger.h"
 #include "tests/sim/sim.h"
@@ -96,7 +96,7 @@ void check_floors(struct sim *sim, const struct sim_host *host, uint32_t group,
                   const struct consensus_message *message)
 {
     struct ledger_group *in = &sim->ledger->groups[group];
-    if (message->type == PAXOS_HEARTBEAT_REPLY && (message->flags & PAXOS_INSTALLING) != 0 &&
+    if (message->type == REPLICA_HEARTBEAT_REPLY && (message->flags & REPLICA_INSTALLING) != 0 &&
         message->durable > 0)
         sim_fail(sim, "durable", "S8: group %u: node %u has no state, and calls slots durable",
                  group, host->id);

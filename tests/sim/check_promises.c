@@ -1,7 +1,7 @@
 /* Checks that a replica's promise never falls, over all its lives (S5), and that a replica whose
  * log lost records never votes again (S10). Otherwise it helps to choose a second value for a slot.
  * paxos/acceptor.c and shard/node/recovery.c keep this rule. */
-#include "paxos/paxos.h"
+#include "paxos/multipaxos/paxos.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/ledger.h"
 #include "tests/sim/sim.h"
@@ -40,11 +40,11 @@ void check_ballot_vote(struct sim *sim, const struct sim_host *host, uint32_t gr
 {
     struct ledger_replica *replica = ledger_replica(sim->ledger, group, host->index);
     bool amnesiac =
-        message->type == PAXOS_HEARTBEAT_REPLY && (message->flags & PAXOS_AMNESIAC) != 0;
+        message->type == REPLICA_HEARTBEAT_REPLY && (message->flags & REPLICA_AMNESIAC) != 0;
     if (replica->damaged && !amnesiac)
         sim_fail(sim, "promises", "S10: group %u: node %u, which lost part of its log, votes",
                  group, host->id);
-    if (message->type == PAXOS_CANVASS_REPLY || amnesiac)
+    if (message->type == REPLICA_CANVASS_REPLY || amnesiac)
         return;
     if (replica->vote_us != sim->now_us)
         replica->vote_before = replica->vote;
@@ -58,7 +58,7 @@ void check_ballot_vote(struct sim *sim, const struct sim_host *host, uint32_t gr
                  (unsigned long long)least.round, least.node);
     /* An answer to a heartbeat does not wait for a sync, so the next life need not remember its
      * ballot. */
-    if (message->type != PAXOS_HEARTBEAT_REPLY &&
+    if (message->type != REPLICA_HEARTBEAT_REPLY &&
         base_ballot_compare(message->ballot, replica->vote) > 0) {
         replica->vote = message->ballot;
         replica->vote_us = sim->now_us;

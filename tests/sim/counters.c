@@ -25,7 +25,7 @@ void counters_host(struct sim *sim, struct sim_host *host)
         coverage->canvasses_refused += counters->canvass_refused;
         coverage->holes_filled += counters->holes_filled;
         coverage->ballot_mismatches += counters->ballot_mismatch;
-        coverage->slots_learned += counters->learned;
+        coverage->slots_learned += counters->caught_up;
         coverage->slots_from_the_log += counters->loaded;
         coverage->slots_sent_again += counters->retransmitted;
         coverage->entries_voided += counters->voided;

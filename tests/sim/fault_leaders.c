@@ -1,6 +1,6 @@
 /* Faults of leaders and candidates: a leader does not learn that it was deposed, and a candidate
  * dies before it is elected. */
-#include "paxos/paxos.h"
+#include "paxos/multipaxos/paxos.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/sim.h"
 
@@ -203,9 +203,9 @@ void faults_note_message(struct sim *sim, uint32_t node, uint32_t group, uint8_t
     struct sim_host *host = &sim->hosts[node - 1];
     if (!sim->born || sim->healed || sim->now_us < sim->quiet_until_us)
         return;
-    if (type == PAXOS_TRANSFER && host->cut_off_at_transfer)
+    if (type == REPLICA_TRANSFER && host->cut_off_at_transfer)
         cut_off_deposed(sim, host, group);
-    else if (type == PAXOS_TRANSFER && sim->now_us < host->late_transfers_until_us)
+    else if (type == REPLICA_TRANSFER && sim->now_us < host->late_transfers_until_us)
         delay_transfer(sim, host);
     else if (type == PAXOS_PREPARE && sim_has(sim, SIM_FAULT_candidates) &&
              sim_chance(sim, LEADERS_DIE_PER_MILLE))

@@ -1,7 +1,7 @@
 /* With --trace, prints what each message says: below the line about its sending, one line for each
  * consensus message, entry, request and answer in it. */
 #include "base/hlc.h"
-#include "paxos/paxos.h"
+#include "paxos/multipaxos/paxos.h"
 #include "tests/sim/sim.h"
 
 static const struct wire_limits no_limits = {UINT32_MAX, UINT32_MAX, UINT32_MAX};
@@ -91,7 +91,7 @@ static void print_group_message(const struct sim *sim, const struct sim_head *he
     printf(" %s", paxos_type.message_name((uint8_t)message->type));
     print_ballot("ballot", message->ballot);
     print_ballot("other", message->other);
-    if (message->type == PAXOS_HEARTBEAT) /* In a heartbeat, `first` is an incarnation. */
+    if (message->type == REPLICA_HEARTBEAT) /* In a heartbeat, `first` is an incarnation. */
         printf(" round %llu", (unsigned long long)message->round);
     else if (message->first != 0 || message->last != 0)
         printf(" slots %llu..%llu", (unsigned long long)message->first,

@@ -1,6 +1,6 @@
 #include "tests/sim/witness.h"
 
-#include "paxos/paxos.h"
+#include "paxos/multipaxos/paxos.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/ledger.h"
@@ -238,7 +238,7 @@ static void check_message(struct sim *sim, const struct sim_host *host, uint32_t
     check_durable_message(sim, host, group, message, entries);
     check_chosen_claim(sim, host, group, message->chosen, "tells of chosen slots");
     check_ballot_owner(sim, host, group, message);
-    switch ((enum paxos_message_type)message->type) {
+    switch (message->type) {
     case PAXOS_ACCEPT:
         for (uint32_t i = 0; i < message->entry_count; i++)
             check_entry_sent(sim, host, group, &entries[i]);
@@ -250,8 +250,8 @@ static void check_message(struct sim *sim, const struct sim_host *host, uint32_t
     case PAXOS_PREPARE:
     case PAXOS_PROMISE:
     case PAXOS_ACCEPTED:
-    case PAXOS_CANVASS_REPLY:
-    case PAXOS_HEARTBEAT_REPLY:
+    case REPLICA_CANVASS_REPLY:
+    case REPLICA_HEARTBEAT_REPLY:
         check_ballot_vote(sim, host, group, message);
         return;
     default:

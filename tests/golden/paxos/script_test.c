@@ -23,7 +23,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "paxos/paxos.h"
+#include "paxos/multipaxos/paxos.h"
 #include "tests/harness/disk.h"
 
 enum { REPLICAS_MAX = 5, PACKETS_MAX = 256, LINE_MAX_SIZE = 1024, TEXT_MAX = 1 << 20 };

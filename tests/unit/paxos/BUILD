@@ -38,6 +38,7 @@ cc_library(
         "leader_test",
         "learner_test",
         "members_test",
+        "protocols_test",
         "receive_test",
     ]
 ]

@@ -1,6 +1,6 @@
 #include <criterion/criterion.h>
 
-#include "paxos/paxos.h"
+#include "paxos/multipaxos/paxos.h"
 #include "tests/lib/test_body.h"
 #include "tests/unit/paxos/rig.h"
 
@@ -76,7 +76,7 @@ TEST_BODY(paxos_acceptor, a_promise_that_cannot_report_is_refused, setup, teardo
     rig_turn(&rig);
     rig_sync(&rig);
     cr_assert_null(rig_sent(&rig, PAXOS_PROMISE, 3));
-    cr_assert_eq(rig_sent(&rig, PAXOS_REFUSED, 3)->flags, PAXOS_BEHIND);
+    cr_assert_eq(rig_sent(&rig, REPLICA_REFUSED, 3)->flags, REPLICA_BEHIND);
 }
 
 static const struct base_ballot theirs = {.round = 1, .node = 12, .incarnation = 1};
@@ -97,7 +97,7 @@ static void receive_chosen_value(void)
     cr_assert_eq(
         rig_receive(&rig, 2,
                     (struct consensus_message){
-                        .type = PAXOS_HEARTBEAT, .ballot = theirs, .round = 1, .chosen = 1}),
+                        .type = REPLICA_HEARTBEAT, .ballot = theirs, .round = 1, .chosen = 1}),
         TORC_OK);
     rig_sync(&rig);
 }
@@ -107,10 +107,10 @@ static void receive_chosen_value(void)
 static void expect_no_votes(void)
 {
     cr_assert_null(rig_sent(&rig, PAXOS_ACCEPTED, 0));
-    struct consensus_message message = {.type = PAXOS_TRANSFER, .ballot = theirs, .chosen = 1};
+    struct consensus_message message = {.type = REPLICA_TRANSFER, .ballot = theirs, .chosen = 1};
     cr_assert_eq(rig_receive(&rig, 2, message), TORC_STALE);
     message = (struct consensus_message){
-        .type = PAXOS_CANVASS, .ballot = rig_ballot(2, 3), .first = 2, .last = 2, .round = 1};
+        .type = REPLICA_CANVASS, .ballot = rig_ballot(2, 3), .first = 2, .last = 2, .round = 1};
     cr_assert_eq(rig_receive(&rig, 3, message), TORC_STALE);
     message.type = PAXOS_PREPARE;
     message.round = 0;
@@ -119,7 +119,7 @@ static void expect_no_votes(void)
     for (int i = 0; i < 10; i++)
         rig_tick(&rig, RIG_ELECTION_MS);
     cr_assert_null(rig_sent(&rig, PAXOS_PROMISE, 0));
-    cr_assert_null(rig_sent(&rig, PAXOS_CANVASS, 0));
+    cr_assert_null(rig_sent(&rig, REPLICA_CANVASS, 0));
     cr_assert_null(rig_sent(&rig, PAXOS_PREPARE, 0));
     cr_assert_eq(rig_info(&rig).role, CONSENSUS_FOLLOWER);
 }
@@ -133,7 +133,7 @@ TEST_BODY(paxos_acceptor, an_amnesiac_learns_and_never_votes, setup, teardown)
     receive_chosen_value();
     cr_assert_eq(rig_info(&rig).last, 0);
     cr_assert_eq(rig_sent(&rig, PAXOS_LEARN, 2)->last, 1);
-    cr_assert_eq(rig_sent(&rig, PAXOS_HEARTBEAT_REPLY, 2)->flags, PAXOS_AMNESIAC);
+    cr_assert_eq(rig_sent(&rig, REPLICA_HEARTBEAT_REPLY, 2)->flags, REPLICA_AMNESIAC);
     expect_no_votes();
 }
 
@@ -147,7 +147,7 @@ TEST_BODY(paxos_acceptor, a_learner_answers_and_starts_no_election, setup, teard
     cr_assert_not_null(rig_sent(&rig, PAXOS_ACCEPTED, 2));
     for (int i = 0; i < 10; i++)
         rig_tick(&rig, RIG_ELECTION_MS);
-    cr_assert_null(rig_sent(&rig, PAXOS_CANVASS, 0));
+    cr_assert_null(rig_sent(&rig, REPLICA_CANVASS, 0));
     cr_assert_null(rig_sent(&rig, PAXOS_PREPARE, 0));
 }
 
@@ -158,11 +158,12 @@ TEST_BODY(paxos_acceptor, takes_over_only_from_its_own_leader, setup, teardown)
     rig_start(&rig, NULL);
     receive_chosen_value();
     struct consensus_message transfer = {
-        .type = PAXOS_TRANSFER, .ballot = rig_ballot(2, 2), .chosen = 1};
+        .type = REPLICA_TRANSFER, .ballot = rig_ballot(2, 2), .chosen = 1};
     cr_assert_eq(rig_receive(&rig, 2, transfer), TORC_STALE);
     cr_assert_eq(rig_receive(&rig, 3,
-                             (struct consensus_message){
-                                 .type = PAXOS_HEARTBEAT, .ballot = rig_ballot(3, 3), .round = 1}),
+                             (struct consensus_message){.type = REPLICA_HEARTBEAT,
+                                                        .ballot = rig_ballot(3, 3),
+                                                        .round = 1}),
                  TORC_OK);
     transfer.ballot = theirs;
     cr_assert_eq(rig_receive(&rig, 2, transfer), TORC_STALE);

@@ -26,7 +26,7 @@ static enum torc_status remove_2(void)
     return status;
 }
 
-static void deliver(uint64_t from, enum paxos_message_type type, struct base_ballot ballot,
+static void deliver(uint64_t from, uint8_t type, struct base_ballot ballot,
                     struct consensus_entry entry)
 {
     struct consensus_message message = {.type = (uint8_t)type,
@@ -122,11 +122,11 @@ Test(paxos_change, an_installing_replica_still_votes)
     rig_receive(
         &rig, 3,
         (struct consensus_message){.type = PAXOS_PREPARE, .ballot = ballot, .first = 5, .last = 5});
-    cr_assert_eq(rig_sent(&rig, PAXOS_REFUSED, 3)->flags, PAXOS_BEHIND);
+    cr_assert_eq(rig_sent(&rig, REPLICA_REFUSED, 3)->flags, REPLICA_BEHIND);
     deliver(3, PAXOS_ACCEPT, ballot, rig_entry(&rig, 8, ballot, "above"));
     cr_assert_eq(rig_sent(&rig, PAXOS_ACCEPTED, 3)->durable, 0);
     rig_tick(&rig, 10 * RIG_ELECTION_MS);
-    cr_assert_null(rig_sent(&rig, PAXOS_CANVASS, 0));
+    cr_assert_null(rig_sent(&rig, REPLICA_CANVASS, 0));
     rig_step(&rig, (struct consensus_event){.type = CONSENSUS_INSTALLED,
                                             .u.installed = {7, ballot, &without_2}});
     cr_assert_eq(rig_info(&rig).durable, 7);

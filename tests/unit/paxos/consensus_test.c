@@ -130,7 +130,7 @@ TEST_BODY(consensus, malformed_messages_are_refused, setup, teardown)
 {
     rig_start(&rig, NULL);
     struct consensus_message good = {
-        .type = PAXOS_HEARTBEAT, .ballot = rig_ballot(1, 2), .round = 1};
+        .type = REPLICA_HEARTBEAT, .ballot = rig_ballot(1, 2), .round = 1};
     struct consensus_message bad = good;
     bad.type = 77;
     cr_assert_eq(rig_receive(&rig, 2, bad), TORC_MALFORMED);
@@ -161,7 +161,7 @@ TEST_BODY(consensus, malformed_messages_are_refused, setup, teardown)
 TEST_BODY(consensus, earlier_incarnations_are_stale, setup, teardown)
 {
     rig_start(&rig, NULL);
-    struct consensus_message heartbeat = {.type = PAXOS_HEARTBEAT, .round = 1, .incarnation = 5};
+    struct consensus_message heartbeat = {.type = REPLICA_HEARTBEAT, .round = 1, .incarnation = 5};
     heartbeat.ballot = (struct base_ballot){.round = 1, .node = 12, .incarnation = 5};
     cr_assert_eq(rig_receive(&rig, 2, heartbeat), TORC_OK);
     heartbeat.incarnation = heartbeat.ballot.incarnation = 4;
@@ -201,7 +201,7 @@ TEST_BODY(consensus, behind_compaction_is_reported, setup, teardown)
     struct base_ballot ballot = rig_ballot(1, 2);
     rig_receive(&rig, 2,
                 (struct consensus_message){
-                    .type = PAXOS_HEARTBEAT, .ballot = ballot, .round = 1, .chosen = 9});
+                    .type = REPLICA_HEARTBEAT, .ballot = ballot, .round = 1, .chosen = 9});
     rig_receive(
         &rig, 2,
         (struct consensus_message){
@@ -220,13 +220,13 @@ TEST_BODY(consensus, floor_is_the_least_durable, setup, teardown)
     rig_propose(&rig, "b"); /* The batch of this proposal stores the mark for slot 2. */
     rig_sync(&rig);
     cr_assert_eq(rig_info(&rig).durable, 2);
-    struct consensus_message reply = {.type = PAXOS_HEARTBEAT_REPLY, .ballot = ballot};
+    struct consensus_message reply = {.type = REPLICA_HEARTBEAT_REPLY, .ballot = ballot};
     reply.durable = 1;
     rig_receive(&rig, 2, reply);
     reply.durable = 2;
     rig_receive(&rig, 3, reply);
     rig_tick(&rig, RIG_HEARTBEAT_MS);
-    cr_assert_eq(rig_sent(&rig, PAXOS_HEARTBEAT, 2)->floor, 1);
+    cr_assert_eq(rig_sent(&rig, REPLICA_HEARTBEAT, 2)->floor, 1);
     struct consensus_progress progress[CONSENSUS_MEMBERS_MAX];
     cr_assert_eq(consensus_progress(rig.machine, progress), 3);
     cr_assert_eq(progress[2].durable, 2);
@@ -308,7 +308,7 @@ TEST_BODY(consensus, a_mark_above_a_hole_counts_up_to_it, setup, teardown)
     struct consensus_entry entries[] = {
         rig_entry(&rig, 3, rig_ballot(1, 2), "a"), rig_entry(&rig, 4, rig_ballot(1, 2), "b"),
         rig_entry(&rig, 6, rig_ballot(4, 2), "c"), rig_entry(&rig, 7, rig_ballot(3, 2), "d")};
-    struct consensus_boot boot = {.promised = rig_ballot(2, 2),
+    struct consensus_boot boot = {.ballot = rig_ballot(2, 2),
                                   .applied = 2,
                                   .chosen = 7,
                                   .entries = entries,
@@ -320,7 +320,7 @@ TEST_BODY(consensus, a_mark_above_a_hole_counts_up_to_it, setup, teardown)
     struct consensus_message prepare = {
         .type = PAXOS_PREPARE, .ballot = rig_ballot(3, 3), .first = 5, .last = 5};
     cr_assert_eq(rig_receive(&rig, 3, prepare), TORC_OK);
-    cr_assert_eq(rig_sent(&rig, PAXOS_REFUSED, 3)->other.round, 4);
+    cr_assert_eq(rig_sent(&rig, REPLICA_REFUSED, 3)->other.round, 4);
     prepare.ballot = rig_ballot(5, 3);
     cr_assert_eq(rig_receive(&rig, 3, prepare), TORC_OK);
     rig_sync(&rig);

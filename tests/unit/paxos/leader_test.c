@@ -1,6 +1,6 @@
 #include <criterion/criterion.h>
 
-#include "paxos/paxos.h"
+#include "paxos/multipaxos/paxos.h"
 #include "tests/lib/test_body.h"
 #include "tests/unit/paxos/rig.h"
 
@@ -25,7 +25,7 @@ TEST_BODY(paxos_leader, one_voter_proposes_more_than_a_window_again, setup, tear
     for (uint64_t i = 0; i < 12; i++)
         entries[i] = rig_entry(&rig, i + 1, rig_ballot(1, 1), NULL);
     struct consensus_boot boot = {
-        .promised = rig_ballot(1, 1), .entries = entries, .entry_count = 12};
+        .ballot = rig_ballot(1, 1), .entries = entries, .entry_count = 12};
     rig.config.incarnation = 2;
     rig_start(&rig, &boot);
     rig_tick(&rig, 2 * RIG_ELECTION_MS);
@@ -45,16 +45,16 @@ TEST_BODY(paxos_leader, ignores_an_amnesiac, setup, teardown)
 {
     rig_start(&rig, NULL);
     struct base_ballot ballot = rig_serve(&rig);
-    uint64_t round = rig_sent(&rig, PAXOS_HEARTBEAT, 3)->round;
+    uint64_t round = rig_sent(&rig, REPLICA_HEARTBEAT, 3)->round;
     rig_confirm(&rig, 2, ballot, round);
     cr_assert_eq(rig_read(&rig, 1, CONSENSUS_READ_QUORUM), TORC_OK);
     cr_assert_eq(rig_receive(&rig, 3,
-                             (struct consensus_message){.type = PAXOS_HEARTBEAT_REPLY,
+                             (struct consensus_message){.type = REPLICA_HEARTBEAT_REPLY,
                                                         .ballot = ballot,
                                                         .echo = round + 1,
                                                         .round = rig.now_ms,
                                                         .chosen = 1,
-                                                        .flags = PAXOS_AMNESIAC}),
+                                                        .flags = REPLICA_AMNESIAC}),
                  TORC_OK);
     cr_assert_eq(rig.read_count, 0, "an amnesiac confirmed a round");
     rig_forget(&rig);
@@ -66,7 +66,7 @@ TEST_BODY(paxos_leader, ignores_an_amnesiac, setup, teardown)
     cr_assert_eq(rig_step(&rig, event), TORC_NOT_FOUND);
     /* The next incarnation of the replica may have a whole log. */
     rig_receive(&rig, 3,
-                (struct consensus_message){.type = PAXOS_HEARTBEAT_REPLY,
+                (struct consensus_message){.type = REPLICA_HEARTBEAT_REPLY,
                                            .incarnation = 2,
                                            .ballot = ballot,
                                            .echo = round,
@@ -112,13 +112,13 @@ TEST_BODY(paxos_leader, proposes_what_it_learned_as_chosen, setup, teardown)
                                         .entry_count = 1};
     cr_assert_eq(rig_receive(&rig, 2,
                              (struct consensus_message){
-                                 .type = PAXOS_HEARTBEAT, .ballot = theirs, .round = 1}),
+                                 .type = REPLICA_HEARTBEAT, .ballot = theirs, .round = 1}),
                  TORC_OK);
     cr_assert_eq(rig_receive(&rig, 2, learned), TORC_OK);
     /* Replica 3 canvasses with a high round, so that this replica's next ballot is above every
      * ballot in the report. */
     cr_assert_eq(rig_receive(&rig, 3,
-                             (struct consensus_message){.type = PAXOS_CANVASS,
+                             (struct consensus_message){.type = REPLICA_CANVASS,
                                                         .ballot = rig_ballot(8, 3),
                                                         .first = 1,
                                                         .last = 1,
@@ -183,8 +183,8 @@ TEST_BODY(paxos_leader, does_not_wait_for_a_learner, setup, teardown)
     rig_tick(&rig, RIG_HEARTBEAT_MS);
     rig_sync(&rig);
     rig_tick(&rig, RIG_HEARTBEAT_MS);
-    cr_assert_eq(rig_sent(&rig, PAXOS_HEARTBEAT, 2)->floor, 0);
-    cr_assert_geq(rig_sent(&rig, PAXOS_HEARTBEAT, 2)->majority_floor, chosen);
+    cr_assert_eq(rig_sent(&rig, REPLICA_HEARTBEAT, 2)->floor, 0);
+    cr_assert_geq(rig_sent(&rig, REPLICA_HEARTBEAT, 2)->majority_floor, chosen);
 }
 
 /* The leader keeps the send times of the newest 64 rounds only. The confirmation of an older round
@@ -194,13 +194,13 @@ TEST_BODY(paxos_leader, a_round_from_long_ago_renews_no_lease, setup, teardown)
     rig.config.lease_ms = 90;
     rig_start(&rig, NULL);
     struct base_ballot ballot = rig_serve(&rig);
-    uint64_t first = rig_sent(&rig, PAXOS_HEARTBEAT, 2)->round;
-    while (rig_sent(&rig, PAXOS_HEARTBEAT, 2)->round < first + 100) {
+    uint64_t first = rig_sent(&rig, REPLICA_HEARTBEAT, 2)->round;
+    while (rig_sent(&rig, REPLICA_HEARTBEAT, 2)->round < first + 100) {
         rig_forget(&rig);
         rig_tick(&rig, RIG_HEARTBEAT_MS);
         rig_accepted(&rig, 2, ballot, 1, 1); /* So that the leader does not step down. */
     }
-    uint64_t newest = rig_sent(&rig, PAXOS_HEARTBEAT, 2)->round;
+    uint64_t newest = rig_sent(&rig, REPLICA_HEARTBEAT, 2)->round;
     cr_assert_eq(rig_info(&rig).role, CONSENSUS_LEADER);
     cr_assert_not(consensus_lease_holds(rig.machine, rig.now_ms));
     rig_confirm(&rig, 2, ballot, newest - 64);

@@ -1,6 +1,6 @@
 #include <criterion/criterion.h>
 
-#include "paxos/paxos.h"
+#include "paxos/multipaxos/paxos.h"
 #include "tests/lib/test_body.h"
 #include "tests/unit/paxos/rig.h"
 
@@ -22,7 +22,7 @@ static const struct base_ballot theirs = {.round = 1, .node = 12, .incarnation =
 static void heartbeat(uint64_t round, uint64_t chosen)
 {
     cr_assert_eq(rig_receive(&rig, 2,
-                             (struct consensus_message){.type = PAXOS_HEARTBEAT,
+                             (struct consensus_message){.type = REPLICA_HEARTBEAT,
                                                         .ballot = theirs,
                                                         .round = round,
                                                         .chosen = chosen}),

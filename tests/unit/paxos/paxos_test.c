@@ -44,7 +44,7 @@ static struct consensus_message heartbeat_at(struct base_ballot ballot, uint64_t
                                              uint64_t chosen)
 {
     return (struct consensus_message){
-        .type = PAXOS_HEARTBEAT, .ballot = ballot, .round = round, .chosen = chosen};
+        .type = REPLICA_HEARTBEAT, .ballot = ballot, .round = round, .chosen = chosen};
 }
 
 /* ---- Rule 1: durable before visible ---- */
@@ -108,12 +108,12 @@ RULE(rule_2_own_promise_before_first_prepare, PREPARE_BEFORE_DURABLE)
 {
     rig_start(rig, NULL);
     rig_tick(rig, 2 * RIG_ELECTION_MS);
-    const struct consensus_message *canvass = rig_sent(rig, PAXOS_CANVASS, 2);
+    const struct consensus_message *canvass = rig_sent(rig, REPLICA_CANVASS, 2);
     rig_receive(rig, 2,
-                (struct consensus_message){.type = PAXOS_CANVASS_REPLY,
+                (struct consensus_message){.type = REPLICA_CANVASS_REPLY,
                                            .ballot = canvass->ballot,
                                            .echo = canvass->round,
-                                           .flags = PAXOS_YES});
+                                           .flags = REPLICA_YES});
     bool early = rig_sent(rig, PAXOS_PREPARE, 0) != NULL;
     rig_sync(rig);
     return !early && rig_sent(rig, PAXOS_PREPARE, 0) != NULL;
@@ -126,12 +126,12 @@ static struct base_ballot prepare_ballot_of_short_run(struct rig *rig)
     rig_start(rig, NULL);
     rig_forget(rig);
     rig_tick(rig, 2 * RIG_ELECTION_MS);
-    const struct consensus_message *canvass = rig_sent(rig, PAXOS_CANVASS, 2);
+    const struct consensus_message *canvass = rig_sent(rig, REPLICA_CANVASS, 2);
     rig_receive(rig, 2,
-                (struct consensus_message){.type = PAXOS_CANVASS_REPLY,
+                (struct consensus_message){.type = REPLICA_CANVASS_REPLY,
                                            .ballot = canvass->ballot,
                                            .echo = canvass->round,
-                                           .flags = PAXOS_YES});
+                                           .flags = REPLICA_YES});
     const struct consensus_message *prepare = rig_sent(rig, PAXOS_PREPARE, 2);
     struct base_ballot ballot = prepare == NULL ? (struct base_ballot){0} : prepare->ballot;
     rig_stop(rig);
@@ -172,7 +172,7 @@ RULE(rule_2_accept_below_the_promise_is_refused, OLD_ACCEPT_TAKEN)
     rig_sync(rig);
     struct consensus_entry entry = rig_entry(rig, 1, rig_ballot(4, 2), "a");
     rig_receive(rig, 2, accept_of(&entry, 0));
-    const struct consensus_message *refused = rig_sent(rig, PAXOS_REFUSED, 2);
+    const struct consensus_message *refused = rig_sent(rig, REPLICA_REFUSED, 2);
     return refused != NULL && base_ballot_equal(refused->other, rig_ballot(5, 3)) &&
            rig_info(rig).last == 0;
 }
@@ -197,7 +197,7 @@ static void lead_with_reports(struct rig *rig, const struct consensus_entry *own
                               const struct consensus_entry *other, uint64_t chosen)
 {
     struct consensus_boot boot = {
-        .promised = high, .entries = own, .entry_count = own == NULL ? 0 : 1};
+        .ballot = high, .entries = own, .entry_count = own == NULL ? 0 : 1};
     rig_start(rig, &boot);
     struct base_ballot ballot = rig_stand(rig);
     rig_receive(rig, 2,
@@ -245,12 +245,12 @@ Test(paxos, rule_3_chosen_is_above_every_ballot)
 /* A voter that can no longer report chosen slots refuses the candidate that lacks them. */
 RULE(rule_3_refuses_a_candidate_that_is_behind, PROMISE_FORGETS_CHOSEN)
 {
-    struct consensus_boot boot = {.promised = low, .applied = 5, .chosen = 5};
+    struct consensus_boot boot = {.ballot = low, .applied = 5, .chosen = 5};
     rig_start(rig, &boot);
     rig_receive(rig, 2, prepare_at(rig_ballot(3, 2), 1));
     rig_sync(rig);
-    const struct consensus_message *refused = rig_sent(rig, PAXOS_REFUSED, 2);
-    return refused != NULL && (refused->flags & PAXOS_BEHIND) != 0 &&
+    const struct consensus_message *refused = rig_sent(rig, REPLICA_REFUSED, 2);
+    return refused != NULL && (refused->flags & REPLICA_BEHIND) != 0 &&
            rig_sent(rig, PAXOS_PROMISE, 2) == NULL;
 }
 
@@ -284,7 +284,7 @@ RULE(rule_3_barrier_voids_entries_of_earlier_ballots, NO_BARRIER_RULE)
     };
     entries[1].origin = low;
     struct consensus_boot boot = {
-        .promised = high, .chosen = 2, .entries = entries, .entry_count = 2};
+        .ballot = high, .chosen = 2, .entries = entries, .entry_count = 2};
     rig_start(rig, &boot);
     return rig->apply_count == 2 && !rig->applies[1].effective &&
            base_ballot_equal(rig->applies[1].barrier, high);
@@ -297,7 +297,7 @@ RULE(rule_3_barrier_voids_entries_of_earlier_ballots, NO_BARRIER_RULE)
 RULE(rule_4_marks_only_entries_of_the_leaders_ballot, CHOSEN_BLIND)
 {
     struct consensus_entry own = rig_entry(rig, 1, low, "old");
-    struct consensus_boot boot = {.promised = low, .entries = &own, .entry_count = 1};
+    struct consensus_boot boot = {.ballot = low, .entries = &own, .entry_count = 1};
     rig_start(rig, &boot);
     rig_receive(rig, 3, heartbeat_at(high, 1, 1));
     rig_sync(rig);
@@ -319,7 +319,7 @@ RULE(rule_4_learned_goes_to_the_log, LEARNED_UNLOGGED)
                                            .entries = &entry,
                                            .entry_count = 1});
     const struct consensus_record *newest = &rig->records[rig->record_count - 1];
-    return rig->mark == 1 && newest->kind == CONSENSUS_RECORD_LEARNED &&
+    return rig->mark == 1 && newest->kind == CONSENSUS_RECORD_CHOSEN &&
            base_ballot_equal(newest->entry.ballot, high);
 }
 
@@ -409,17 +409,17 @@ Test(paxos, rule_6_canvass_is_refused_while_a_leader_is_heard)
     rig_init(&rig);
     rig_start(&rig, NULL);
     rig_receive(&rig, 2, heartbeat_at(rig_ballot(1, 2), 1, 0));
-    struct consensus_message canvass = {.type = PAXOS_CANVASS, .first = 1, .last = 1, .round = 7};
+    struct consensus_message canvass = {.type = REPLICA_CANVASS, .first = 1, .last = 1, .round = 7};
     canvass.ballot = rig_ballot(2, 3);
     rig_receive(&rig, 3, canvass);
-    cr_assert_eq(rig_sent(&rig, PAXOS_CANVASS_REPLY, 3)->flags, 0);
+    cr_assert_eq(rig_sent(&rig, REPLICA_CANVASS_REPLY, 3)->flags, 0);
     canvass.ballot = rig_ballot(2, 2);
     rig_receive(&rig, 2, canvass);
-    cr_assert_eq(rig_sent(&rig, PAXOS_CANVASS_REPLY, 2)->flags, PAXOS_YES);
+    cr_assert_eq(rig_sent(&rig, REPLICA_CANVASS_REPLY, 2)->flags, REPLICA_YES);
     canvass.ballot = rig_ballot(2, 3);
     rig.now_ms += RIG_ELECTION_MS;
     rig_receive(&rig, 3, canvass);
-    cr_assert_eq(rig_sent(&rig, PAXOS_CANVASS_REPLY, 3)->flags, PAXOS_YES);
+    cr_assert_eq(rig_sent(&rig, REPLICA_CANVASS_REPLY, 3)->flags, REPLICA_YES);
     rig_fini(&rig);
 }
 
@@ -429,16 +429,18 @@ Test(paxos, rule_6_voter_ahead_of_a_candidate_starts_an_election)
 {
     static struct rig rig;
     rig_init(&rig);
-    struct consensus_boot boot = {.promised = low, .applied = 5, .chosen = 5};
+    struct consensus_boot boot = {.ballot = low, .applied = 5, .chosen = 5};
     rig_start(&rig, &boot);
-    rig_receive(
-        &rig, 2,
-        (struct consensus_message){
-            .type = PAXOS_CANVASS, .ballot = rig_ballot(3, 2), .first = 1, .last = 1, .round = 1});
-    cr_assert_eq(rig_sent(&rig, PAXOS_CANVASS_REPLY, 2)->flags, PAXOS_BEHIND);
+    rig_receive(&rig, 2,
+                (struct consensus_message){.type = REPLICA_CANVASS,
+                                           .ballot = rig_ballot(3, 2),
+                                           .first = 1,
+                                           .last = 1,
+                                           .round = 1});
+    cr_assert_eq(rig_sent(&rig, REPLICA_CANVASS_REPLY, 2)->flags, REPLICA_BEHIND);
     cr_assert_eq(rig.wake_at_ms, rig.now_ms);
     rig_tick(&rig, 0);
-    cr_assert_not_null(rig_sent(&rig, PAXOS_CANVASS, 2));
+    cr_assert_not_null(rig_sent(&rig, REPLICA_CANVASS, 2));
     rig_fini(&rig);
 }
 
@@ -466,10 +468,10 @@ RULE(rule_7_read_waits_for_its_round, READ_WITHOUT_ROUND)
 {
     rig_start(rig, NULL);
     struct base_ballot ballot = rig_serve(rig);
-    rig_confirm(rig, 2, ballot, rig_sent(rig, PAXOS_HEARTBEAT, 2)->round);
+    rig_confirm(rig, 2, ballot, rig_sent(rig, REPLICA_HEARTBEAT, 2)->round);
     cr_assert_eq(rig_read(rig, 9, CONSENSUS_READ_QUORUM), TORC_OK);
     bool early = rig->read_count > 0;
-    rig_confirm(rig, 2, ballot, rig_sent(rig, PAXOS_HEARTBEAT, 2)->round);
+    rig_confirm(rig, 2, ballot, rig_sent(rig, REPLICA_HEARTBEAT, 2)->round);
     return !early && rig->read_count == 1 && rig->reads[0].status == TORC_OK;
 }
 
@@ -478,12 +480,12 @@ RULE(rule_7_round_is_sent_after_the_read_came, READ_ROUND_REUSED)
 {
     rig_start(rig, NULL);
     struct base_ballot ballot = rig_serve(rig);
-    uint64_t earlier = rig_sent(rig, PAXOS_HEARTBEAT, 2)->round;
+    uint64_t earlier = rig_sent(rig, REPLICA_HEARTBEAT, 2)->round;
     rig_confirm(rig, 2, ballot, earlier);
     rig_read(rig, 9, CONSENSUS_READ_QUORUM);
     rig_confirm(rig, 3, ballot, earlier);
     bool early = rig->read_count > 0;
-    uint64_t later = rig_sent(rig, PAXOS_HEARTBEAT, 2)->round;
+    uint64_t later = rig_sent(rig, REPLICA_HEARTBEAT, 2)->round;
     rig_confirm(rig, 2, ballot, later);
     return !early && later > earlier && rig->read_count == 1;
 }
@@ -496,17 +498,17 @@ Test(paxos, rule_7_reads_share_the_next_round)
     rig_init(&rig);
     rig_start(&rig, NULL);
     struct base_ballot ballot = rig_serve(&rig);
-    uint64_t round = rig_sent(&rig, PAXOS_HEARTBEAT, 2)->round;
+    uint64_t round = rig_sent(&rig, REPLICA_HEARTBEAT, 2)->round;
     rig_read(&rig, 1, CONSENSUS_READ_QUORUM);
     rig_read(&rig, 2, CONSENSUS_READ_QUORUM);
-    cr_assert_eq(rig_sent(&rig, PAXOS_HEARTBEAT, 2)->round, round);
+    cr_assert_eq(rig_sent(&rig, REPLICA_HEARTBEAT, 2)->round, round);
     rig_confirm(&rig, 2, ballot, round);
     cr_assert_eq(rig.read_count, 0);
-    cr_assert_eq(rig_sent(&rig, PAXOS_HEARTBEAT, 2)->round, round + 1);
+    cr_assert_eq(rig_sent(&rig, REPLICA_HEARTBEAT, 2)->round, round + 1);
     rig_read(&rig, 3, CONSENSUS_READ_QUORUM);
     rig_confirm(&rig, 2, ballot, round + 1);
     cr_assert_eq(rig.read_count, 2);
-    cr_assert_eq(rig_sent(&rig, PAXOS_HEARTBEAT, 2)->round, round + 2);
+    cr_assert_eq(rig_sent(&rig, REPLICA_HEARTBEAT, 2)->round, round + 2);
     rig_confirm(&rig, 2, ballot, round + 2);
     cr_assert_eq(rig.read_count, 3);
     rig_fini(&rig);
@@ -520,24 +522,24 @@ Test(paxos, rule_7_reads_ask_as_few_as_needed)
     rig_init(&rig);
     rig_start(&rig, NULL);
     struct base_ballot ballot = rig_serve(&rig);
-    uint64_t round = rig_sent(&rig, PAXOS_HEARTBEAT, 2)->round;
+    uint64_t round = rig_sent(&rig, REPLICA_HEARTBEAT, 2)->round;
     rig_confirm(&rig, 3, ballot, round);
     rig_forget(&rig);
     rig_read(&rig, 1, CONSENSUS_READ_QUORUM);
-    cr_assert_eq(rig_sent(&rig, PAXOS_HEARTBEAT, 3)->round, round + 1);
-    cr_assert_null(rig_sent(&rig, PAXOS_HEARTBEAT, 2));
+    cr_assert_eq(rig_sent(&rig, REPLICA_HEARTBEAT, 3)->round, round + 1);
+    cr_assert_null(rig_sent(&rig, REPLICA_HEARTBEAT, 2));
     rig_tick(&rig, RIG_HEARTBEAT_MS / 10);
-    cr_assert_null(rig_sent(&rig, PAXOS_HEARTBEAT, 2));
+    cr_assert_null(rig_sent(&rig, REPLICA_HEARTBEAT, 2));
     rig_forget(&rig);
     rig_tick(&rig, 1);
-    cr_assert_eq(rig_sent(&rig, PAXOS_HEARTBEAT, 2)->round, round + 1);
-    cr_assert_null(rig_sent(&rig, PAXOS_HEARTBEAT, 3), "it was asked before");
+    cr_assert_eq(rig_sent(&rig, REPLICA_HEARTBEAT, 2)->round, round + 1);
+    cr_assert_null(rig_sent(&rig, REPLICA_HEARTBEAT, 3), "it was asked before");
     rig_confirm(&rig, 2, ballot, round + 1);
     cr_assert_eq(rig.read_count, 1);
     rig_forget(&rig);
     rig_read(&rig, 2, CONSENSUS_READ_QUORUM);
-    cr_assert_eq(rig_sent(&rig, PAXOS_HEARTBEAT, 2)->round, round + 2);
-    cr_assert_null(rig_sent(&rig, PAXOS_HEARTBEAT, 3));
+    cr_assert_eq(rig_sent(&rig, REPLICA_HEARTBEAT, 2)->round, round + 2);
+    cr_assert_null(rig_sent(&rig, REPLICA_HEARTBEAT, 3));
     rig_fini(&rig);
 }
 
@@ -548,10 +550,10 @@ Test(paxos, rule_7_reads_join_the_heartbeat)
     rig_init(&rig);
     rig_start(&rig, NULL);
     struct base_ballot ballot = rig_serve(&rig);
-    uint64_t lost = rig_sent(&rig, PAXOS_HEARTBEAT, 2)->round;
+    uint64_t lost = rig_sent(&rig, REPLICA_HEARTBEAT, 2)->round;
     rig_read(&rig, 1, CONSENSUS_READ_QUORUM);
     rig_tick(&rig, RIG_HEARTBEAT_MS);
-    cr_assert_eq(rig_sent(&rig, PAXOS_HEARTBEAT, 2)->round, lost + 1);
+    cr_assert_eq(rig_sent(&rig, REPLICA_HEARTBEAT, 2)->round, lost + 1);
     rig_confirm(&rig, 2, ballot, lost + 1);
     cr_assert_eq(rig.read_count, 1);
     rig_fini(&rig);
@@ -562,9 +564,9 @@ RULE(rule_7_read_waits_for_the_barrier, READ_BEFORE_BARRIER)
 {
     rig_start(rig, NULL);
     struct base_ballot ballot = rig_lead(rig);
-    rig_confirm(rig, 2, ballot, rig_sent(rig, PAXOS_HEARTBEAT, 2)->round);
+    rig_confirm(rig, 2, ballot, rig_sent(rig, REPLICA_HEARTBEAT, 2)->round);
     rig_read(rig, 9, CONSENSUS_READ_QUORUM);
-    rig_confirm(rig, 2, ballot, rig_sent(rig, PAXOS_HEARTBEAT, 2)->round);
+    rig_confirm(rig, 2, ballot, rig_sent(rig, REPLICA_HEARTBEAT, 2)->round);
     bool early = rig->read_count > 0;
     rig_accepted(rig, 2, ballot, 1, 1);
     return !early && rig->read_count == 1;
@@ -575,9 +577,9 @@ RULE(rule_7_read_waits_until_applied, READ_BEFORE_APPLIED)
 {
     rig_start(rig, NULL);
     struct base_ballot ballot = rig_lead(rig);
-    rig_confirm(rig, 2, ballot, rig_sent(rig, PAXOS_HEARTBEAT, 2)->round);
+    rig_confirm(rig, 2, ballot, rig_sent(rig, REPLICA_HEARTBEAT, 2)->round);
     rig_read(rig, 9, CONSENSUS_READ_QUORUM);
-    rig_confirm(rig, 2, ballot, rig_sent(rig, PAXOS_HEARTBEAT, 2)->round);
+    rig_confirm(rig, 2, ballot, rig_sent(rig, REPLICA_HEARTBEAT, 2)->round);
     bool early = rig->read_count > 0;
     rig_accepted(rig, 3, ballot, 1, 1);
     return !early && rig->read_count == 1;
@@ -604,7 +606,7 @@ RULE(rule_7_lease_counts_from_the_question, LEASE_FROM_ANSWER)
     rig_start(rig, NULL);
     struct base_ballot ballot = rig_serve(rig);
     rig_tick(rig, RIG_HEARTBEAT_MS);
-    uint64_t sent_ms = rig->now_ms, round = rig_sent(rig, PAXOS_HEARTBEAT, 2)->round;
+    uint64_t sent_ms = rig->now_ms, round = rig_sent(rig, REPLICA_HEARTBEAT, 2)->round;
     rig->now_ms += 10;
     rig_confirm(rig, 2, ballot, round);
     return consensus_lease_holds(rig->machine, sent_ms + 49) &&
@@ -653,7 +655,7 @@ RULE(rule_7_lease_ends_with_the_transfer, LEASE_SURVIVES_TRANSFER)
     cr_assert_eq(rig_step(rig, event), TORC_OK);
     rig_turn(rig);
     bool held = consensus_lease_holds(rig->machine, rig->now_ms);
-    rig_confirm(rig, 2, ballot, rig_sent(rig, PAXOS_HEARTBEAT, 2)->round);
+    rig_confirm(rig, 2, ballot, rig_sent(rig, REPLICA_HEARTBEAT, 2)->round);
     return !held && !consensus_lease_holds(rig->machine, rig->now_ms);
 }
 
@@ -665,14 +667,14 @@ RULE(rule_7_lease_ends_when_the_clock_stood, LEASE_KEPT_OVER_STOP)
     struct base_ballot ballot = rig_serve(rig);
     rig_confirm(rig, 2, ballot, 1);
     rig_tick(rig, RIG_HEARTBEAT_MS);
-    uint64_t before = rig_sent(rig, PAXOS_HEARTBEAT, 2)->round;
+    uint64_t before = rig_sent(rig, REPLICA_HEARTBEAT, 2)->round;
     cr_assert(consensus_lease_holds(rig->machine, rig->now_ms));
     cr_assert_eq(rig_step(rig, (struct consensus_event){.type = CONSENSUS_CLOCK_STOOD}), TORC_OK);
     bool held = consensus_lease_holds(rig->machine, rig->now_ms);
     rig_confirm(rig, 2, ballot, before);
     held = held || consensus_lease_holds(rig->machine, rig->now_ms);
     rig_tick(rig, RIG_HEARTBEAT_MS);
-    rig_confirm(rig, 2, ballot, rig_sent(rig, PAXOS_HEARTBEAT, 2)->round);
+    rig_confirm(rig, 2, ballot, rig_sent(rig, REPLICA_HEARTBEAT, 2)->round);
     return !held && consensus_lease_holds(rig->machine, rig->now_ms);
 }
 
@@ -682,7 +684,7 @@ RULE(rule_7_stale_read_knows_its_age, FRESH_WITHOUT_ROUND)
     rig_start(rig, NULL);
     struct consensus_message heartbeat = heartbeat_at(rig_ballot(1, 2), 1, 0);
     rig_receive(rig, 2, heartbeat);
-    uint64_t asked_ms = rig_sent(rig, PAXOS_HEARTBEAT_REPLY, 2)->round;
+    uint64_t asked_ms = rig_sent(rig, REPLICA_HEARTBEAT_REPLY, 2)->round;
     heartbeat.round = 2;
     heartbeat.echo = asked_ms;
     heartbeat.first = heartbeat.last = 1;
@@ -710,14 +712,14 @@ Test(paxos, transfer_asks_a_target_that_is_caught_up)
     cr_assert_eq(rig_step(&rig, event), TORC_OK);
     rig_turn(&rig);
     cr_assert_eq(rig_propose(&rig, "a"), TORC_NOT_LEADER);
-    cr_assert_null(rig_sent(&rig, PAXOS_TRANSFER, 2));
+    cr_assert_null(rig_sent(&rig, REPLICA_TRANSFER, 2));
     rig_receive(&rig, 2,
-                (struct consensus_message){.type = PAXOS_HEARTBEAT_REPLY,
+                (struct consensus_message){.type = REPLICA_HEARTBEAT_REPLY,
                                            .ballot = ballot,
                                            .echo = 2,
                                            .round = rig.now_ms,
                                            .chosen = 1});
-    cr_assert_not_null(rig_sent(&rig, PAXOS_TRANSFER, 2));
+    cr_assert_not_null(rig_sent(&rig, REPLICA_TRANSFER, 2));
     /* No other replica takes over, so the leader goes on. */
     rig.now_ms += RIG_ELECTION_MS - 1;
     rig_confirm(&rig, 2, ballot, 2);
@@ -737,11 +739,11 @@ Test(paxos, transfer_target_prepares_without_a_canvass)
     rig_receive(&rig, 2, heartbeat_at(rig_ballot(1, 2), 1, 0));
     rig_sync(&rig);
     rig_receive(&rig, 2,
-                (struct consensus_message){.type = PAXOS_TRANSFER, .ballot = rig_ballot(1, 2)});
+                (struct consensus_message){.type = REPLICA_TRANSFER, .ballot = rig_ballot(1, 2)});
     rig_sync(&rig);
     const struct consensus_message *prepare = rig_sent(&rig, PAXOS_PREPARE, 3);
     cr_assert_not_null(prepare);
-    cr_assert_eq(prepare->flags, PAXOS_HANDOVER);
+    cr_assert_eq(prepare->flags, REPLICA_HANDOVER);
     cr_assert(base_ballot_equal(prepare->other, rig_ballot(1, 2)));
     rig_fini(&rig);
 }
@@ -759,11 +761,11 @@ RULE(rule_10_amnesiac_never_votes, AMNESIAC_VOTES)
     rig_receive(rig, 2, accept_of(&entry, 1));
     rig_sync(rig);
     rig_receive(rig, 2, heartbeat_at(low, 1, 1));
-    bool counted = rig_sent(rig, PAXOS_HEARTBEAT_REPLY, 2)->flags != PAXOS_AMNESIAC;
+    bool counted = rig_sent(rig, REPLICA_HEARTBEAT_REPLY, 2)->flags != REPLICA_AMNESIAC;
     bool learns = rig_sent(rig, PAXOS_LEARN, 2) != NULL;
     rig_tick(rig, 10 * RIG_ELECTION_MS);
     return rig_sent(rig, PAXOS_PROMISE, 0) == NULL && rig_sent(rig, PAXOS_ACCEPTED, 0) == NULL &&
-           rig_sent(rig, PAXOS_CANVASS, 0) == NULL && !counted && learns;
+           rig_sent(rig, REPLICA_CANVASS, 0) == NULL && !counted && learns;
 }
 
 /* ---- Rule 12: heartbeats ---- */
@@ -781,8 +783,8 @@ Test(paxos, rule_12_heartbeats_are_due_on_one_grid)
         cr_assert_eq(rig.wake_at_ms % RIG_HEARTBEAT_MS, 0);
         rig_forget(&rig);
         rig_tick(&rig, rig.wake_at_ms - rig.now_ms);
-        cr_assert_not_null(rig_sent(&rig, PAXOS_HEARTBEAT, 2));
-        rig_confirm(&rig, 2, rig_info(&rig).ballot, rig_sent(&rig, PAXOS_HEARTBEAT, 2)->round);
+        cr_assert_not_null(rig_sent(&rig, REPLICA_HEARTBEAT, 2));
+        rig_confirm(&rig, 2, rig_info(&rig).ballot, rig_sent(&rig, REPLICA_HEARTBEAT, 2)->round);
     }
     rig_fini(&rig);
 }

@@ -4,7 +4,7 @@
  */
 #include <criterion/criterion.h>
 
-#include "paxos/paxos.h"
+#include "paxos/multipaxos/paxos.h"
 #include "tests/lib/test_body.h"
 #include "tests/unit/paxos/rig.h"
 
@@ -72,7 +72,7 @@ TEST_BODY(paxos_receive, invalid_headers_are_malformed, setup, teardown)
     rig.members[2].voter = false;
     rig_start(&rig, NULL);
     const struct consensus_message heartbeat = {
-        .type = PAXOS_HEARTBEAT, .ballot = theirs, .round = 1};
+        .type = REPLICA_HEARTBEAT, .ballot = theirs, .round = 1};
     MALFORMED_WITH(heartbeat, ballot = (struct base_ballot){.round = 0});
     MALFORMED_WITH(heartbeat, other.round = UINT64_MAX);
     MALFORMED_WITH(heartbeat, incarnation = 2);
@@ -99,7 +99,7 @@ TEST_BODY(paxos_receive, requests_start_at_slot_1, setup, teardown)
 {
     rig_start(&rig, NULL);
     const struct consensus_message canvass = {
-        .type = PAXOS_CANVASS, .ballot = theirs, .first = 1, .last = 1, .round = 1};
+        .type = REPLICA_CANVASS, .ballot = theirs, .first = 1, .last = 1, .round = 1};
     MALFORMED_WITH(canvass, first = 0);
     cr_assert_eq(rig_receive(&rig, 2, canvass), TORC_OK);
     const struct consensus_message prepare = {
@@ -120,9 +120,9 @@ TEST_BODY(paxos_receive, an_amnesiac_does_not_answer_a_canvass, setup, teardown)
     struct consensus_boot boot = {.amnesiac = true};
     rig_start(&rig, &boot);
     const struct consensus_message canvass = {
-        .type = PAXOS_CANVASS, .ballot = theirs, .first = 1, .last = 1, .round = 1};
+        .type = REPLICA_CANVASS, .ballot = theirs, .first = 1, .last = 1, .round = 1};
     cr_assert_eq(rig_receive(&rig, 2, canvass), TORC_STALE);
-    cr_assert_null(rig_sent(&rig, PAXOS_CANVASS_REPLY, 0));
+    cr_assert_null(rig_sent(&rig, REPLICA_CANVASS_REPLY, 0));
 }
 
 /* The range of a promise is bounded, and a partial promise must cover at least one slot. */
@@ -150,9 +150,9 @@ TEST_BODY(paxos_receive, answers_must_match_a_request, setup, teardown)
     MALFORMED_WITH(accepted, first = 0);
     MALFORMED_WITH(accepted, last = last + 1);
     cr_assert_eq(rig_receive(&rig, 2, accepted), TORC_OK);
-    const uint64_t round = rig_sent(&rig, PAXOS_HEARTBEAT, 2)->round;
+    const uint64_t round = rig_sent(&rig, REPLICA_HEARTBEAT, 2)->round;
     const struct consensus_message reply = {
-        .type = PAXOS_HEARTBEAT_REPLY, .ballot = ballot, .echo = round, .round = rig.now_ms};
+        .type = REPLICA_HEARTBEAT_REPLY, .ballot = ballot, .echo = round, .round = rig.now_ms};
     MALFORMED_WITH(reply, echo = round + 1);
     cr_assert_eq(rig_receive(&rig, 2, reply), TORC_OK);
 }
@@ -160,9 +160,9 @@ TEST_BODY(paxos_receive, answers_must_match_a_request, setup, teardown)
 /* Unknown message types have the name "UNKNOWN". */
 TEST_BODY(paxos_receive, every_type_has_a_name, setup, teardown)
 {
-    cr_assert_str_eq(paxos_type.message_name(PAXOS_TRANSFER), "TRANSFER");
+    cr_assert_str_eq(paxos_type.message_name(REPLICA_TRANSFER), "TRANSFER");
     cr_assert_str_eq(paxos_type.message_name(0), "UNKNOWN");
-    cr_assert_str_eq(paxos_type.message_name(PAXOS_TRANSFER + 1), "UNKNOWN");
+    cr_assert_str_eq(paxos_type.message_name(REPLICA_TRANSFER + 1), "UNKNOWN");
     rig_start(&rig, NULL);
 }
 
@@ -171,7 +171,7 @@ TEST_BODY(paxos_receive, malformed_messages_set_no_incarnation, setup, teardown)
 {
     rig_start(&rig, NULL);
     const struct consensus_message heartbeat = {
-        .type = PAXOS_HEARTBEAT, .ballot = theirs, .round = 1};
+        .type = REPLICA_HEARTBEAT, .ballot = theirs, .round = 1};
     MALFORMED_WITH(heartbeat, type = 77; flawed.incarnation = 9; flawed.ballot.incarnation = 9);
     cr_assert_eq(rig_receive(&rig, 2, heartbeat), TORC_OK);
 }

@@ -158,7 +158,7 @@ struct consensus_info rig_info(const struct rig *rig)
     return info;
 }
 
-static uint32_t find(const struct rig *rig, enum paxos_message_type type, uint64_t to)
+static uint32_t find(const struct rig *rig, uint8_t type, uint64_t to)
 {
     for (uint32_t i = rig->message_count; i-- > 0;) {
         if (rig->messages[i].type == type && (to == 0 || rig->messages[i].to == to))
@@ -167,15 +167,13 @@ static uint32_t find(const struct rig *rig, enum paxos_message_type type, uint64
     return RIG_ITEMS_MAX;
 }
 
-const struct consensus_message *rig_sent(const struct rig *rig, enum paxos_message_type type,
-                                         uint64_t to)
+const struct consensus_message *rig_sent(const struct rig *rig, uint8_t type, uint64_t to)
 {
     uint32_t i = find(rig, type, to);
     return i == RIG_ITEMS_MAX ? NULL : &rig->messages[i];
 }
 
-const struct consensus_entry *rig_sent_entry(const struct rig *rig, enum paxos_message_type type,
-                                             uint64_t to)
+const struct consensus_entry *rig_sent_entry(const struct rig *rig, uint8_t type, uint64_t to)
 {
     uint32_t i = find(rig, type, to);
     return i == RIG_ITEMS_MAX ? NULL : &rig->first_entries[i];
@@ -208,13 +206,13 @@ struct consensus_entry rig_entry(struct rig *rig, uint64_t slot, struct base_bal
 struct base_ballot rig_stand(struct rig *rig)
 {
     rig_tick(rig, 2 * RIG_ELECTION_MS);
-    const struct consensus_message *canvass = rig_sent(rig, PAXOS_CANVASS, 2);
+    const struct consensus_message *canvass = rig_sent(rig, REPLICA_CANVASS, 2);
     TORC_ASSERT(canvass != NULL);
     rig_receive(rig, 2,
-                (struct consensus_message){.type = PAXOS_CANVASS_REPLY,
+                (struct consensus_message){.type = REPLICA_CANVASS_REPLY,
                                            .ballot = canvass->ballot,
                                            .echo = canvass->round,
-                                           .flags = PAXOS_YES});
+                                           .flags = REPLICA_YES});
     rig_sync(rig);
     const struct consensus_message *prepare = rig_sent(rig, PAXOS_PREPARE, 2);
     TORC_ASSERT(prepare != NULL);
@@ -256,8 +254,9 @@ enum torc_status rig_accepted(struct rig *rig, uint64_t from, struct base_ballot
 enum torc_status rig_confirm(struct rig *rig, uint64_t from, struct base_ballot ballot,
                              uint64_t round)
 {
-    return rig_receive(
-        rig, from,
-        (struct consensus_message){
-            .type = PAXOS_HEARTBEAT_REPLY, .ballot = ballot, .echo = round, .round = rig->now_ms});
+    return rig_receive(rig, from,
+                       (struct consensus_message){.type = REPLICA_HEARTBEAT_REPLY,
+                                                  .ballot = ballot,
+                                                  .echo = round,
+                                                  .round = rig->now_ms});
 }

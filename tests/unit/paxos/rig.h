@@ -8,7 +8,7 @@
 #ifndef TORC_TESTS_UNIT_PAXOS_RIG_H
 #define TORC_TESTS_UNIT_PAXOS_RIG_H
 
-#include "paxos/paxos.h"
+#include "paxos/multipaxos/paxos.h"
 #include "tests/lib/counting.h"
 
 enum {
@@ -67,11 +67,9 @@ struct consensus_info rig_info(const struct rig *rig);
 
 /* The newest message of a type to replica `to`, or to any replica if `to` is 0. NULL: none was
  * sent. */
-const struct consensus_message *rig_sent(const struct rig *rig, enum paxos_message_type type,
-                                         uint64_t to);
+const struct consensus_message *rig_sent(const struct rig *rig, uint8_t type, uint64_t to);
 /* The first entry of that message. */
-const struct consensus_entry *rig_sent_entry(const struct rig *rig, enum paxos_message_type type,
-                                             uint64_t to);
+const struct consensus_entry *rig_sent_entry(const struct rig *rig, uint8_t type, uint64_t to);
 /* Clears the recorded outputs. */
 void rig_forget(struct rig *rig);
 

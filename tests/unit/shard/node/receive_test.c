@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "paxos/paxos.h"
+#include "paxos/multipaxos/paxos.h"
 #include "shard/group/codec.h"
 #include "shard/node/node.h"
 #include "tests/lib/trio.h"
@@ -70,7 +70,7 @@ Test(node_receive, consensus_of_another_replica_is_refused)
     struct trio *trio = serving(1);
     const struct shard_node_counters *counters = shard_node_counters(trio_node(trio, 1));
     const struct cluster_map_replica *replicas = trio_map(trio)->groups[1].replicas;
-    const struct consensus_message right = {.type = PAXOS_HEARTBEAT,
+    const struct consensus_message right = {.type = REPLICA_HEARTBEAT,
                                             .ballot = {.round = 99, .node = 2, .incarnation = 1},
                                             .to = replicas[0].id,
                                             .from = replicas[1].id,
@@ -102,7 +102,7 @@ Test(node_receive, only_the_known_storage_tells_its_new_incarnation)
     struct trio *trio = serving(1);
     const struct cluster_map *map = trio_map(trio);
     const struct consensus_message heartbeat = {
-        .type = PAXOS_HEARTBEAT,
+        .type = REPLICA_HEARTBEAT,
         .ballot = {.round = 99, .node = 2, .incarnation = 1},
         .round = 1,
     };

@@ -4,7 +4,7 @@
 
 #include "base/assert.h"
 #include "base/mutant.h"
-#include "paxos/multipaxos/paxos.h"
+#include "cluster/map.h"
 #include "shard/machine/keys.h"
 
 enum { GROUP_STALL_RETRY_MS = 5 };
@@ -40,6 +40,12 @@ struct shard_group {
     uint64_t wake_at;
     enum torc_status trouble; /* Why the group has stopped. TORC_OK: it has not. */
 };
+
+enum consensus_protocol shard_group_protocol(uint32_t consensus)
+{
+    TORC_ASSERT(consensus == CLUSTER_CONSENSUS_PAXOS || consensus == CLUSTER_CONSENSUS_RAFT);
+    return consensus == CLUSTER_CONSENSUS_RAFT ? CONSENSUS_RAFT : CONSENSUS_PAXOS;
+}
 
 void shard_group_consensus_config(const struct shard_group_config *config,
                                   struct consensus_config *ret_consensus)
@@ -81,7 +87,8 @@ enum torc_status shard_group_new(const struct shard_group_config *config,
     group->kv = kv;
     group->config = *config;
     group->config.members = NULL; /* Consensus has the only copy. */
-    group->consensus = consensus_new(&paxos_type, allocator, &consensus, boot, now_ms);
+    group->consensus = consensus_new(consensus_protocol_type(config->protocol), allocator,
+                                     &consensus, boot, now_ms);
     group->batch = store_batch_new(allocator);
     group->wake_at = now_ms;
     *ret_group = group;

@@ -13,6 +13,7 @@
 #include <stdint.h>
 
 #include "paxos/consensus.h"
+#include "paxos/protocols.h"
 #include "shard/machine/machine.h"
 #include "shard/group/turn.h"
 #include "store/kv.h"
@@ -30,6 +31,7 @@ struct shard_timing { /* As in struct consensus_config. */
 
 struct shard_group_config {
     uint32_t id;
+    enum consensus_protocol protocol;
     uint64_t replica;
     uint32_t node, incarnation;
     const struct consensus_member *members; /* The applied members. Borrowed for the call. */
@@ -40,6 +42,8 @@ struct shard_group_config {
     uint64_t seed;
 };
 
+/* Returns the protocol that a valid enum cluster_consensus of a map or a birth stands for. */
+enum consensus_protocol shard_group_protocol(uint32_t consensus);
 /* Makes the configuration for consensus. It borrows `members`. */
 void shard_group_consensus_config(const struct shard_group_config *config,
                                   struct consensus_config *ret_consensus);

@@ -123,17 +123,18 @@ static struct shard_group_config group_config(const struct shard_node *node,
     /* Peers refuse votes while a lease may be valid, so an earlier election would be in vain. */
     if (timing.election_timeout_ms <= timing.lease_ms)
         timing.election_timeout_ms = timing.lease_ms + 1;
-    return (struct shard_group_config){.id = replica->group,
-                                       .replica = replica->replica,
-                                       .node = node->config.id,
-                                       .incarnation = node->config.incarnation,
-                                       .members = members->list,
-                                       .member_count = members->count,
-                                       .members_order = members->order,
-                                       .timing = timing,
-                                       .apply_bytes_max = node->config.apply_bytes_max,
-                                       .seed = node->config.seed ^
-                                               replica->replica * UINT64_C(0x9E3779B97F4A7C15)};
+    return (struct shard_group_config){
+        .id = replica->group,
+        .protocol = shard_group_protocol(replica->birth.group.consensus),
+        .replica = replica->replica,
+        .node = node->config.id,
+        .incarnation = node->config.incarnation,
+        .members = members->list,
+        .member_count = members->count,
+        .members_order = members->order,
+        .timing = timing,
+        .apply_bytes_max = node->config.apply_bytes_max,
+        .seed = node->config.seed ^ replica->replica * UINT64_C(0x9E3779B97F4A7C15)};
 }
 
 static enum torc_status open_state(struct shard_node *node, struct node_replica *replica)

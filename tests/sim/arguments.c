@@ -24,6 +24,9 @@ static const char help[] =
     "  --jobs J              J runs at once (1)\n"
     "  --twice               each seed twice; both runs must do the same, to the byte\n"
     "  --keep-going          goes on after a failure, and counts the failures at the end\n"
+    "protocols\n"
+    "  --consensus NAME      paxos (the default), raft, or mixed: each group has one of the two\n"
+    "  --commit NAME         2pc (the default), or 3pc, which some faults break\n"
     "smaller runs\n"
     "  --faults LIST         only these kinds, with commas between them; or none, or all\n"
     "  --nodes N  --replicas R  --groups G  --routers R  --clients C\n"
@@ -104,6 +107,11 @@ static const struct option numbers[] = {
 static const struct option texts[] = {
     {"--replay", AT(replay), 0, 0}, {"--report", AT(report), 0, 0}, {"--sum", AT(sum), 0, 0}};
 
+/* read_option has a branch for each of these. */
+static const struct option others[] = {{.name = "--seed"},      {.name = "--seeds"},
+                                       {.name = "--faults"},    {.name = "--operations"},
+                                       {.name = "--consensus"}, {.name = "--commit"}};
+
 static const struct option *find(const struct option *options, size_t count, const char *name)
 {
     for (size_t i = 0; i < count; i++) {
@@ -122,11 +130,16 @@ static void read_faults(struct sim_arguments *arguments, const char *value)
     arguments->narrowing.faults_given = true;
 }
 
+static void read_commit(struct sim_arguments *arguments, const char *value)
+{
+    if (strcmp(value, "2pc") != 0 && strcmp(value, "3pc") != 0)
+        refuse("--commit takes 2pc or 3pc, not '%s'", value);
+    arguments->narrowing.three_phase = strcmp(value, "3pc") == 0;
+}
+
 static bool is_option(const char *name)
 {
-    return strcmp(name, "--seed") == 0 || strcmp(name, "--seeds") == 0 ||
-           strcmp(name, "--faults") == 0 || strcmp(name, "--operations") == 0 ||
-           FIND(numbers, name) != NULL || FIND(texts, name) != NULL;
+    return FIND(others, name) != NULL || FIND(numbers, name) != NULL || FIND(texts, name) != NULL;
 }
 
 static void offer(struct base_nearest *nearest, const struct option *options, size_t count)
@@ -137,10 +150,6 @@ static void offer(struct base_nearest *nearest, const struct option *options, si
 
 static _Noreturn void refuse_unknown(const char *word)
 {
-    static const struct option others[] = {{"--seed", 0, 0, 0},
-                                           {"--seeds", 0, 0, 0},
-                                           {"--faults", 0, 0, 0},
-                                           {"--operations", 0, 0, 0}};
     struct base_nearest nearest = {.word = word};
     offer(&nearest, flags, sizeof(flags) / sizeof(flags[0]));
     offer(&nearest, numbers, sizeof(numbers) / sizeof(numbers[0]));
@@ -163,6 +172,11 @@ static void read_option(struct sim_arguments *arguments, const char *name, const
         read_faults(arguments, value);
     } else if (strcmp(name, "--operations") == 0) {
         arguments->narrowing.operations = number_of(name, value, 1, UINT64_MAX - 1);
+    } else if (strcmp(name, "--consensus") == 0) {
+        if (!sim_consensus_parse(value, &arguments->narrowing.consensus))
+            refuse("--consensus takes paxos, raft or mixed, not '%s'", value);
+    } else if (strcmp(name, "--commit") == 0) {
+        read_commit(arguments, value);
     } else if (number != NULL) {
         *(uint32_t *)((char *)arguments + number->offset) =
             (uint32_t)number_of(name, value, number->min, number->max);

@@ -76,7 +76,7 @@ uint64_t sim_batch_run(const struct sim_arguments *arguments, uint64_t seed,
     static struct sim sim;
     uint64_t answered = tally->coverage.answered;
     running = &sim;
-    sim_init(&sim, &options, &tally->coverage);
+    sim_init(&sim, &options, &tally->coverage, tally->figures);
     sim.trace = arguments->trace;
     sim.commit = arguments->commit;
     uint64_t hash = sim_run(&sim);
@@ -163,13 +163,16 @@ static void show(FILE *errors)
 static void show_failure(const struct sim_arguments *arguments, const struct worker *failed)
 {
     show(failed->errors);
-    if (WIFSIGNALED(failed->status))
-        fprintf(stderr,
-                "FAILED: seed %llu: its process ended by signal %d (%s)\ncommit %s; replay: "
-                "./dev sim --seed %llu --trace\n",
-                (unsigned long long)failed->seed, WTERMSIG(failed->status),
-                strsignal(WTERMSIG(failed->status)), arguments->commit,
-                (unsigned long long)failed->seed);
+    if (!WIFSIGNALED(failed->status))
+        return;
+    fprintf(stderr,
+            "FAILED: seed %llu: its process ended by signal %d (%s)\ncommit %s; replay: "
+            "./dev sim --seed %llu",
+            (unsigned long long)failed->seed, WTERMSIG(failed->status),
+            strsignal(WTERMSIG(failed->status)), arguments->commit,
+            (unsigned long long)failed->seed);
+    sim_narrowing_print(&arguments->narrowing, stderr);
+    fprintf(stderr, " --trace\n");
 }
 
 static struct shared *share(void)
@@ -346,6 +349,7 @@ int sim_batch_main(const struct sim_arguments *arguments)
         run_checked(arguments, arguments->first, &tally);
         return 0;
     }
+    tally.consensus = arguments->narrowing.consensus;
     if (!may_report(arguments))
         return 2;
     if (!run_all(arguments, &tally, &failures))
@@ -382,8 +386,10 @@ struct range {
 
 /* Returns why a line does not fit to those before it, or NULL. */
 static const char *line_flaw(const struct sim_tally_line *line, const char *commit,
-                             const struct range *ranges, size_t count)
+                             uint64_t consensus, const struct range *ranges, size_t count)
 {
+    if (line->tally.consensus != consensus)
+        return "its --consensus is not that of the first line";
     if (strcmp(line->commit, commit) != 0)
         return "its commit is not that of the first line";
     for (size_t i = 0; i < count; i++) {
@@ -444,10 +450,12 @@ int sim_batch_sum(const char *name)
     }
     while (getline(&text, &size, file) > 0) {
         bool read = sim_tally_read(text, &line);
-        if (count == 0)
+        if (count == 0) {
             memcpy(commit, line.commit, sizeof(commit));
-        const char *flaw =
-            read ? line_flaw(&line, commit, ranges, count) : "it is not a line of a report";
+            sum.consensus = line.tally.consensus;
+        }
+        const char *flaw = read ? line_flaw(&line, commit, sum.consensus, ranges, count)
+                                : "it is not a line of a report";
         if (flaw != NULL) {
             fprintf(stderr, "sim: --sum %s:%zu: %s\n", name, count + 1, flaw);
             return 2;

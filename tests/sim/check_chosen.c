@@ -2,8 +2,8 @@
  * Checks that only chosen values are called chosen (S1, S3, S8), in messages, in the log's marks
  * and by applying them. The ledger decides what is chosen.
  *
- * A replica that applies an unchosen value may differ from the others for ever. paxos/learner.c
- * keeps this rule.
+ * A replica that applies an unchosen value may differ from the others for ever. Consensus keeps
+ * this rule.
  */
 #include "shard/machine/keys.h"
 #include "tests/sim/checks.h"

@@ -1,18 +1,27 @@
 /*
  * Checks changes of members: each follows only chosen slots, every replica has the members that the
  * chosen entries give, no node deletes a member, and logs keep what members need. Otherwise two
- * majorities may have no voter in common, or an entry is lost. paxos/change.c and
+ * majorities may have no voter in common, or an entry is lost. Consensus and
  * shard/node/member_step.c keep these rules.
  */
-#include "paxos/multipaxos/paxos.h"
+#include "paxos/shared/messages.h"
 #include "tests/sim/checks.h"
-#include "tests/sim/ledger.h"
-#include "tests/sim/sim.h"
+#include "tests/sim/protocol.h"
+
+uint32_t check_change_read(struct sim *sim, const struct store_record *record, uint64_t value)
+{
+    struct ledger_members change = {.slot = record->slot, .value = value};
+    if (consensus_members_read(record->payload, &change.members) != TORC_OK)
+        sim_fail(sim, "members", "group %u: a change does not decode", record->group);
+    ledger_add_members(sim->ledger, record->group, &change);
+    return (uint32_t)sim->ledger->groups[record->group].members_count - 1;
+}
 
 void check_change_proposed(struct sim *sim, const struct sim_host *host,
-                           const struct store_record *record, const struct consensus_members *after)
+                           const struct store_record *record, uint32_t members)
 {
     const struct ledger_group *in = &sim->ledger->groups[record->group];
+    const struct consensus_members *after = &in->members[members].members;
     const char *flaw = NULL;
     if (in->chosen + 1 < record->slot)
         flaw = "behind slots that are not chosen";
@@ -106,8 +115,7 @@ void check_floors(struct sim *sim, const struct sim_host *host, uint32_t group,
     const struct consensus_members *before =
         ledger_chosen_members(sim->ledger, group, message->chosen);
     const struct consensus_members *after =
-        &in->members[ledger_members_at(sim->ledger, group, message->chosen + 1, message->ballot)]
-             .members;
+        &in->members[sim_protocol_of(sim, group)->members(sim->ledger, group, message)].members;
     if (message->floor > in->floor) {
         in->floor = message->floor;
         if (lacking(sim, group, before, in->floor) != 0 &&

@@ -1,10 +1,10 @@
 /* Checks that a replica's promise never falls, over all its lives (S5), and that a replica whose
  * log lost records never votes again (S10). Otherwise it helps to choose a second value for a slot.
- * paxos/acceptor.c and shard/node/recovery.c keep this rule. */
-#include "paxos/multipaxos/paxos.h"
+ * In Raft the promise is the term with its vote. Consensus and shard/node/recovery.c keep this
+ * rule. */
+#include "paxos/shared/messages.h"
 #include "tests/sim/checks.h"
-#include "tests/sim/ledger.h"
-#include "tests/sim/sim.h"
+#include "tests/sim/protocol.h"
 
 void check_promise_given(struct sim *sim, const struct sim_host *host, uint32_t group,
                          struct base_ballot ballot)
@@ -14,6 +14,7 @@ void check_promise_given(struct sim *sim, const struct sim_host *host, uint32_t 
         sim_fail(sim, "promises", "S5: group %u: node %u promises a lower ballot than before",
                  group, host->id);
     replica->promise_logged = ballot;
+    replica->tail_at_promise = replica->tail_logged;
     if (ballot.node != host->id)
         return;
     struct ledger_ballot *own = ledger_ballot(sim->ledger, group, ballot);
@@ -27,20 +28,22 @@ void check_promise_given(struct sim *sim, const struct sim_host *host, uint32_t 
 void check_promise_kept(struct sim *sim, const struct sim_host *host, uint32_t group,
                         struct base_ballot ballot)
 {
-    const struct ledger_replica *replica = ledger_replica(sim->ledger, group, host->index);
-    if (!base_ballot_equal(ballot, replica->promise_logged))
+    struct ledger_replica *replica = ledger_replica(sim->ledger, group, host->index);
+    if (sim_protocol_of(sim, group)->compare(ballot, replica->promise_logged) != 0)
         sim_fail(sim, "promises", "S5: group %u: node %u accepts what it has not promised", group,
                  host->id);
+    if (base_ballot_compare(ballot, replica->promise_logged) > 0)
+        replica->promise_logged = ballot; /* As a recovery will find it. */
 }
 
 /* Messages that leave in one turn for several peers have no order, so a vote is compared with the
  * votes of earlier moments. */
 void check_ballot_vote(struct sim *sim, const struct sim_host *host, uint32_t group,
-                       const struct consensus_message *message)
+                       const struct consensus_message *message, uint32_t traits)
 {
+    const struct sim_protocol *protocol = sim_protocol_of(sim, group);
     struct ledger_replica *replica = ledger_replica(sim->ledger, group, host->index);
-    bool amnesiac =
-        message->type == REPLICA_HEARTBEAT_REPLY && (message->flags & REPLICA_AMNESIAC) != 0;
+    bool amnesiac = (traits & SIM_REPORTS) != 0 && (message->flags & REPLICA_AMNESIAC) != 0;
     if (replica->damaged && !amnesiac)
         sim_fail(sim, "promises", "S10: group %u: node %u, which lost part of its log, votes",
                  group, host->id);
@@ -49,17 +52,16 @@ void check_ballot_vote(struct sim *sim, const struct sim_host *host, uint32_t gr
     if (replica->vote_us != sim->now_us)
         replica->vote_before = replica->vote;
     struct base_ballot least = replica->vote_before;
-    if (base_ballot_compare(message->ballot, least) < 0)
+    if (protocol->compare(message->ballot, least) < 0)
         sim_fail(sim, "promises",
                  "S5: group %u: node %u sends %s for round %llu of node %u after a vote for round "
                  "%llu of node %u",
-                 group, host->id, paxos_type.message_name(message->type),
+                 group, host->id, sim_protocol_message_name(sim, group, message->type),
                  (unsigned long long)message->ballot.round, message->ballot.node,
                  (unsigned long long)least.round, least.node);
     /* An answer to a heartbeat does not wait for a sync, so the next life need not remember its
      * ballot. */
-    if (message->type != REPLICA_HEARTBEAT_REPLY &&
-        base_ballot_compare(message->ballot, replica->vote) > 0) {
+    if ((traits & SIM_VOUCHES) != 0 && protocol->compare(message->ballot, replica->vote) > 0) {
         replica->vote = message->ballot;
         replica->vote_us = sim->now_us;
     }

@@ -142,6 +142,8 @@ static void check_replica(struct sim *sim, const struct sim_host *host,
         check_unseen_slots(sim, host, recovered);
     }
     replica->damaged = recovered->damaged;
+    if (recovered->damaged || replica->tail_logged != replica->tail_synced)
+        ledger_forget_tail(replica);
     check_snapshot_recovered(sim, host, group);
     replica->birth_synced = replica->birth_logged = true;
     replica->has_begun = recovered->chosen > 0 || recovered->flushed > 0 ||
@@ -173,6 +175,7 @@ static void check_missing(struct sim *sim, const struct sim_host *host, uint32_t
     replica->promise_logged = (struct base_ballot){0};
     replica->mark_logged = replica->last = 0;
     replica->applied = 0;
+    ledger_forget_tail(replica);
 }
 
 void check_recovered(struct sim *sim, const struct sim_host *host)

@@ -5,8 +5,7 @@
  */
 #include "shard/machine/flushed.h"
 #include "tests/sim/checks.h"
-#include "tests/sim/ledger.h"
-#include "tests/sim/sim.h"
+#include "tests/sim/protocol.h"
 
 bool check_row_is_local(struct base_bytes key)
 {
@@ -70,6 +69,8 @@ void check_snapshot_received(struct sim *sim, const struct sim_host *host,
 
 static void note_installed(struct ledger_replica *replica, uint64_t slot)
 {
+    if (slot > replica->installed)
+        ledger_forget_tail(replica);
     replica->installed = slot;
     if (replica->applied < slot)
         replica->applied = slot;
@@ -90,8 +91,7 @@ void check_snapshot_stage(struct sim *sim, struct sim_host *host, uint32_t group
         sim_fail(sim, "snapshots", "group %u: node %u relies on a snapshot that is not flushed",
                  group, host->id);
     struct ledger_replica *replica = ledger_replica(sim->ledger, group, host->index);
-    if (replica->last > info.last &&
-        ledger_slot(sim->ledger, group, replica->last)->logged[host->index] != 0 &&
+    if (sim_protocol_of(sim, group)->kept(sim->ledger, group, host->index, slot) > info.last &&
         !replica->damaged)
         sim_fail(sim, "snapshots", "group %u: node %u forgets entries above its snapshot", group,
                  host->id);

@@ -11,7 +11,6 @@
 
 #include "tests/sim/sim.h"
 
-struct ledger_entry;
 struct ledger_proposal;
 struct resp_out;
 struct resp_reply;
@@ -23,11 +22,18 @@ struct shard_state;
 /* A node logs an accepted or learned entry. Returns the entry's proposal. */
 uint32_t check_entry_given(struct sim *sim, const struct sim_host *host,
                            const struct store_record *record);
-/* A node sends an entry in an ACCEPT. */
-void check_entry_sent(struct sim *sim, const struct sim_host *host, uint32_t group,
-                      const struct ledger_entry *entry);
+/* A node proposes as a leader. A majority of these members (an index of ledger_group.members) must
+ * have voted for its ballot. */
+void check_proposer(struct sim *sim, const struct sim_host *host, const struct store_record *record,
+                    uint32_t members);
+/* A node logs or sends this value with the slot and the ballot of a known proposal. */
+void check_same_value(struct sim *sim, const struct sim_host *host, uint32_t group,
+                      uint32_t proposal, uint64_t value);
+/* A message leaves. Here and below, `traits` are bits of enum sim_trait. */
 void check_ballot_owner(struct sim *sim, const struct sim_host *host, uint32_t group,
-                        const struct consensus_message *message);
+                        const struct consensus_message *message, uint32_t traits);
+
+/* check_paxos.c and check_raft.c are called through protocol.h. */
 
 /* check_chosen.c: `what` is the verb for the report. */
 /* A node says that every slot up to this one is chosen. */
@@ -50,14 +56,13 @@ void check_promise_kept(struct sim *sim, const struct sim_host *host, uint32_t g
                         struct base_ballot ballot);
 /* A message leaves that votes for a ballot, or reports such a vote. */
 void check_ballot_vote(struct sim *sim, const struct sim_host *host, uint32_t group,
-                       const struct consensus_message *message);
+                       const struct consensus_message *message, uint32_t traits);
 
 /* check_durable.c */
 void check_durable_envelope(struct sim *sim, const struct sim_host *host,
                             const struct wire_envelope *envelope);
 void check_durable_message(struct sim *sim, const struct sim_host *host, uint32_t group,
-                           const struct consensus_message *message,
-                           const struct ledger_entry *entries);
+                           const struct consensus_message *message, uint32_t traits);
 
 /* check_recovery.c: a recovery finds a record, and ends. */
 void check_found(struct sim *sim, const struct sim_host *host, const struct store_record *record);
@@ -215,9 +220,10 @@ void check_move_message(struct sim *sim, const struct sim_host *host,
                         const struct wire_envelope *envelope);
 
 /* check_members.c */
+/* Adds the members of a change to the ledger, and returns their index there. */
+uint32_t check_change_read(struct sim *sim, const struct store_record *record, uint64_t value);
 void check_change_proposed(struct sim *sim, const struct sim_host *host,
-                           const struct store_record *record,
-                           const struct consensus_members *after);
+                           const struct store_record *record, uint32_t members);
 void check_change_logged(struct sim *sim, const struct sim_host *host,
                          const struct store_record *record);
 void check_members(struct sim *sim, const struct sim_host *host, uint32_t group,

@@ -360,6 +360,9 @@ void client_done(void *context, void *call, uint32_t part, const struct router_o
     check_outcome_in_time(sim, task);
     check_outcome_not_early(sim, task, outcome);
     bool answered = outcome->type == ROUTER_ANSWERED;
+    if (answered)
+        sim_histogram_add(&sim->figures[wire_op_writes(task->op.type) ? SIM_WRITE_US : SIM_READ_US],
+                          sim->now_us - task->asked_us);
     bool error = answered && outcome->result->kind == WIRE_RESULT_ERROR;
     sim_trace(sim, "outcome", task->client, task->key, (uint64_t)outcome->type,
               answered ? outcome->result->version : 0);

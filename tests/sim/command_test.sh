@@ -28,6 +28,8 @@ refuses "--jobs takes a number from 1 to 64, not '0'" --jobs 0
 refuses "--seed takes a number" --seed -1
 refuses "--seeds takes two numbers" --seeds 3
 refuses "--faults takes none, all, or names" --faults fire
+refuses "--consensus takes paxos, raft or mixed, not 'zab'" --consensus zab
+refuses "--commit takes 2pc or 3pc" --commit 4pc
 refuses "--nodes needs a value" --nodes
 refuses "--shrink needs one failing run" --shrink
 refuses "--trace shows one run" --trace
@@ -106,6 +108,9 @@ grep -v '^seeds\|a second of one core\|hours an hour' "$work/one" | grep -v 'mes
 grep -v 'messages delivered\|simulated hours' "$work/sum" | diff - "$work/expected" || fail "two pieces do not add up to the whole"
 "$sim" --seeds 20..21 --report "$work/report" >"$work/said"
 refuses "its seeds were in an earlier line" --sum "$work/report"
+"$sim" --seeds 1..2 --report "$work/both" >"$work/said"
+"$sim" --seeds 3..4 --consensus raft --report "$work/both" >"$work/said"
+refuses "its --consensus is not that of the first line" --sum "$work/both"
 
 # A planted bug fails some seed. The smaller command that --shrink prints fails by the same checker.
 export TORC_MUTANT=RECORD_NOT_ASKED

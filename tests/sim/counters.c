@@ -25,6 +25,7 @@ void counters_host(struct sim *sim, struct sim_host *host)
         coverage->canvasses_refused += counters->canvass_refused;
         coverage->holes_filled += counters->holes_filled;
         coverage->ballot_mismatches += counters->ballot_mismatch;
+        coverage->entries_truncated += counters->truncated;
         coverage->slots_learned += counters->caught_up;
         coverage->slots_from_the_log += counters->loaded;
         coverage->slots_sent_again += counters->retransmitted;

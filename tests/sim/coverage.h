@@ -15,6 +15,9 @@ enum sim_need {
     SIM_FREE = 0,  /* false: any number. */
     SIM_SMOKE = 1, /* true: 200. */
     SIM_BATCH = 2, /* 1,000. */
+    /* Added to one of these: only batches with that --consensus have to take the path. */
+    SIM_OF_PAXOS = 4,
+    SIM_OF_RAFT = 8,
 };
 
 /* Three rows for each step of a vnode's way to another group. They count nodes that died during
@@ -70,20 +73,25 @@ enum sim_need {
     X(stalls, true)                /* Chosen entries had to wait for a busy state. */              \
     X(old_copies_refused, true)                                                                    \
     X(second_inits_refused, true) /* A wiped node refused to become a second cluster. */           \
-    X(levels_raised, true)        /* The cluster got a higher feature level. */                    \
+    X(levels_raised, SIM_SMOKE | SIM_OF_PAXOS)                                                     \
     /* Consensus. */                                                                               \
+    X(group_messages, true) /* One message between nodes may carry many. */                        \
     X(elections, true)                                                                             \
     X(elections_won, true)                                                                         \
     X(stepped_down, true)                                                                          \
-    X(canvasses_refused, true) /* Peers refused a vote before the election. */                     \
-    X(adopted_foreign, true)   /* A leader proposed an unknown value of another. */                \
-    X(holes_filled, true)                                                                          \
-    X(ballot_mismatches, true)                                                                     \
+    X(canvasses_refused, true)                   /* Peers refused a vote before the election. */   \
+    X(adopted_foreign, SIM_SMOKE | SIM_OF_PAXOS) /* A value that the leader lacked. */             \
+    X(holes_filled, SIM_SMOKE | SIM_OF_PAXOS)                                                      \
+    X(ballot_mismatches, SIM_SMOKE | SIM_OF_PAXOS)                                                 \
     X(learned_over_another, true) /* A chosen value replaced another one in a replica's log. */    \
     X(slots_learned, true)                                                                         \
     X(slots_from_the_log, true) /* Entries that were sent after they had left memory. */           \
     X(slots_sent_again, true)                                                                      \
-    X(entries_voided, SIM_BATCH)                                                                   \
+    X(entries_voided, SIM_BATCH | SIM_OF_PAXOS)                                                    \
+    X(votes_judged, SIM_SMOKE | SIM_OF_RAFT)           /* Compared with the voter's log. */        \
+    X(terms_with_old_entries, SIM_SMOKE | SIM_OF_RAFT) /* Unchosen ones of earlier terms. */       \
+    X(appends_refused, SIM_SMOKE | SIM_OF_RAFT)        /* The logs did not match. */               \
+    X(entries_truncated, SIM_SMOKE | SIM_OF_RAFT)                                                  \
     X(stale_messages, true)                                                                        \
     X(leases_held, true)                                                                           \
     X(lease_waits, true)                                                                           \

@@ -1,11 +1,11 @@
 /* Faults of leaders and candidates: a leader does not learn that it was deposed, and a candidate
  * dies before it is elected. */
-#include "paxos/multipaxos/paxos.h"
+#include "paxos/shared/messages.h"
 #include "tests/sim/faults.h"
-#include "tests/sim/sim.h"
+#include "tests/sim/protocol.h"
 
 enum {
-    LEADERS_DIE_PER_MILLE = 30,  /* Per mille of PREPAREs after which their sender dies. */
+    LEADERS_DIE_PER_MILLE = 30,  /* Of requests for votes: their sender dies. */
     LEADERS_SUCCESSIONS_MAX = 2, /* In a run, since no other faults happen meanwhile. */
     LEADERS_SUCCESSION_TIMEOUTS = 20,
 };
@@ -207,7 +207,7 @@ void faults_note_message(struct sim *sim, uint32_t node, uint32_t group, uint8_t
         cut_off_deposed(sim, host, group);
     else if (type == REPLICA_TRANSFER && sim->now_us < host->late_transfers_until_us)
         delay_transfer(sim, host);
-    else if (type == PAXOS_PREPARE && sim_has(sim, SIM_FAULT_candidates) &&
-             sim_chance(sim, LEADERS_DIE_PER_MILLE))
+    else if ((sim_protocol_traits(sim, group, type) & SIM_STANDS) != 0 &&
+             sim_has(sim, SIM_FAULT_candidates) && sim_chance(sim, LEADERS_DIE_PER_MILLE))
         plan_candidate_death(sim, host, group);
 }

@@ -187,6 +187,9 @@ static void add_group(struct sim *sim, const struct cluster_map *map)
     for (uint32_t i = 0; i < sim->options.replicas; i++)
         nodes[i] = map->nodes[(map->next_group + i) % map->node_count].id;
     change.id = map->next_group;
+    /* The change names a protocol only if that is not the default. */
+    uint32_t consensus = map_consensus(sim, change.id, map->feature_level);
+    change.consensus = consensus == map->groups[0].consensus ? 0 : consensus;
     change.nodes = nodes;
     change.n_nodes = sim->options.replicas;
     Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;

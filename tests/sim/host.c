@@ -64,6 +64,8 @@ void host_resume(struct sim *sim, struct sim_host *host)
 static void close_process(struct sim *sim, struct sim_host *host, bool power)
 {
     counters_host(sim, host);
+    for (uint32_t g = 0; g <= sim->group_last; g++)
+        figures_note_serving(sim, host, g, false);
     shard_node_check(host->node);
     disk_crash(sim, host, power);
     shard_node_free(host->node);
@@ -348,7 +350,9 @@ static void note_info(struct sim *sim, struct sim_host *host)
 {
     for (uint32_t g = 0; g <= sim->group_last; g++) {
         struct consensus_info info;
-        if (!shard_node_replica_info(host->node, g, &info))
+        bool runs = shard_node_replica_info(host->node, g, &info);
+        figures_note_serving(sim, host, g, runs && info.serving);
+        if (!runs)
             continue;
         if (info.serving && sim->leaders[g] != host->id) {
             sim->coverage->leader_changes += sim->leaders[g] != 0;

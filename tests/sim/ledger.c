@@ -21,8 +21,11 @@ static void choose_first_map(struct sim *sim)
     base_free(sim->allocator, (void *)(uintptr_t)first.data, first.size);
     struct ledger_slot *slot = ledger_slot(sim->ledger, CLUSTER_PLACEMENT_GROUP, 1);
     ledger_add(sim->ledger, slot,
-               &(struct ledger_proposal){
-                   .ballot = origin, .origin = origin, .kind = CONSENSUS_VALUE, .value = value});
+               &(struct ledger_proposal){.slot = 1,
+                                         .ballot = origin,
+                                         .origin = origin,
+                                         .kind = CONSENSUS_VALUE,
+                                         .value = value});
     slot->chosen = value;
     sim->ledger->groups[CLUSTER_PLACEMENT_GROUP].chosen = 1;
 }
@@ -116,6 +119,15 @@ uint32_t ledger_find(const struct ledger *ledger, const struct ledger_slot *slot
     return number;
 }
 
+uint32_t ledger_find_value(const struct ledger *ledger, const struct ledger_slot *slot,
+                           uint64_t value)
+{
+    uint32_t number = slot->proposals;
+    while (number != 0 && ledger->proposals[number].value != value)
+        number = ledger->proposals[number].next;
+    return number;
+}
+
 uint32_t ledger_add(struct ledger *ledger, struct ledger_slot *slot,
                     const struct ledger_proposal *proposal)
 {
@@ -144,6 +156,11 @@ void ledger_new_replica(struct ledger *ledger, uint32_t group, uint32_t node, ui
     *replica = (struct ledger_replica){
         .id = id,
         .dropped = replica->last > 0 || replica->has_begun ? replica->id : replica->dropped};
+}
+
+void ledger_forget_tail(struct ledger_replica *replica)
+{
+    replica->tail_logged = replica->tail_synced = replica->tail_at_promise = 0;
 }
 
 void ledger_add_members(struct ledger *ledger, uint32_t group, const struct ledger_members *members)
@@ -211,8 +228,21 @@ static void note_rule(struct ledger *ledger, struct ledger_group *group, struct 
     if (count > 0 && base_ballot_compare(ballot, group->reigns[count - 1].ballot) <= 0)
         return;
     GROW(ledger, group->reigns, group->reigns_capacity, count + 1);
-    group->reigns[group->reign_count++] =
-        (struct ledger_reign){.at_us = *ledger->now_us, .ballot = ballot};
+    group->reigns[group->reign_count++] = (struct ledger_reign){
+        .at_us = *ledger->now_us, .chosen_before = group->chosen, .ballot = ballot};
+}
+
+/* Chooses a proposal and those that it links to. False: one of their slots has another value. */
+static bool choose(struct ledger *ledger, struct ledger_group *group, uint32_t proposal)
+{
+    for (; proposal != 0; proposal = ledger->proposals[proposal].previous) {
+        const struct ledger_proposal *chosen = &ledger->proposals[proposal];
+        struct ledger_slot *slot = &group->slots[chosen->slot];
+        if (slot->chosen != 0)
+            return slot->chosen == chosen->value;
+        slot->chosen = chosen->value;
+    }
+    return true;
 }
 
 bool ledger_accepted(struct ledger *ledger, uint32_t group, uint64_t slot, uint32_t proposal,
@@ -223,12 +253,11 @@ bool ledger_accepted(struct ledger *ledger, uint32_t group, uint64_t slot, uint3
     const struct consensus_members *members = &in->members[accepted->members].members;
     if (consensus_members_find(members, in->replicas[node].id) != NULL)
         accepted->acceptors |= 1u << node;
-    struct ledger_slot *at = &in->slots[slot];
-    if (!ledger_quorum(members, accepted->acceptors) || at->chosen == accepted->value)
+    if (accepted->inherited || !ledger_quorum(members, accepted->acceptors) ||
+        in->slots[slot].chosen == accepted->value)
         return true;
-    if (at->chosen != 0)
+    if (!choose(ledger, in, proposal))
         return false;
-    at->chosen = accepted->value;
     note_rule(ledger, in, accepted->ballot);
     while (in->chosen + 1 < in->slots_capacity && in->slots[in->chosen + 1].chosen != 0)
         in->chosen++;

@@ -5,7 +5,8 @@
  *
  * witness.c writes the ledger from what nodes hand to their logs and what recoveries find. It never
  * takes a node's word for something being chosen: a value is chosen once a majority of the group's
- * voters has accepted it at one ballot in synced storage.
+ * voters has accepted it at one ballot in synced storage. In Raft that holds only for the ballot
+ * that made the entry, and chooses the entries before it too.
  *
  * A value is stored as a hash of its kind, its first ballot and its bytes. "Logged" means handed to
  * the log of a node in its present life; "synced" means that it survives a power loss.
@@ -18,11 +19,14 @@
 
 /* A value that was proposed for a slot at a ballot. */
 struct ledger_proposal {
+    uint64_t slot;
     struct base_ballot ballot;
     uint64_t value;
     uint32_t next;      /* The next proposal for the same slot. 0: none. */
     uint32_t acceptors; /* Bits of nodes that have accepted and synced it at some time. */
     uint32_t members;   /* Their majority chooses it: an index of ledger_group.members. */
+    uint32_t previous;  /* Raft: the entry before it in its leader's log. 0: none. */
+    bool inherited;     /* Raft: an earlier leader made it, so no count of copies chooses it. */
     enum consensus_entry_kind kind;
     struct base_ballot origin; /* The first ballot at which the value was proposed. */
     uint64_t counters;         /* Bits of keys: the counters that its requests add to. */
@@ -59,6 +63,9 @@ struct ledger_replica {
      * did. `vote_before`: the highest ballot that it had voted for before that time. */
     struct base_ballot vote, vote_before;
     uint64_t vote_us;
+    /* The proposals of its newest records of entries, and of the one before its newest promise. In
+     * Raft its log ends there. 0: unknown. */
+    uint32_t tail_logged, tail_synced, tail_at_promise;
 };
 
 struct ledger_ballot {
@@ -66,6 +73,10 @@ struct ledger_ballot {
     uint32_t promises; /* Bits of nodes that promised it and reported all that they had accepted. */
     uint64_t owner;    /* The replica that stands with it. */
     bool leads;        /* A majority had promised it when it first proposed. */
+    /* Raft: */
+    uint64_t voters[SIM_NODES_MAX]; /* The replica on each node that has voted for it. 0: none. */
+    uint64_t last, last_term;       /* The candidate's last entry, by its requests for votes. */
+    uint32_t newest;                /* The newest entry that its leader has made. 0: none. */
 };
 
 /* A change that was proposed, or the first members (slot 0). */
@@ -82,6 +93,7 @@ struct ledger_answered {
 /* The time at which a first value was chosen at a ballot. */
 struct ledger_reign {
     uint64_t at_us;
+    uint64_t chosen_before; /* ledger_group.chosen until then. */
     struct base_ballot ballot;
 };
 
@@ -181,12 +193,17 @@ const struct ledger_proposal *ledger_proposal(const struct ledger *ledger, uint3
 /* Returns the number of a slot's proposal at a ballot, or 0. */
 uint32_t ledger_find(const struct ledger *ledger, const struct ledger_slot *slot,
                      struct base_ballot ballot);
+/* Returns the number of one of a slot's proposals with this value, or 0. */
+uint32_t ledger_find_value(const struct ledger *ledger, const struct ledger_slot *slot,
+                           uint64_t value);
 uint32_t ledger_add(struct ledger *ledger, struct ledger_slot *slot,
                     const struct ledger_proposal *proposal);
 /* Returns the replica of a group on a node, or NULL. */
 struct ledger_replica *ledger_replica(struct ledger *ledger, uint32_t group, uint32_t node);
 /* Forgets the node's last replica of the group, since it builds this one. */
 void ledger_new_replica(struct ledger *ledger, uint32_t group, uint32_t node, uint64_t id);
+/* Notes that the records of a replica no longer tell where its log ends. */
+void ledger_forget_tail(struct ledger_replica *replica);
 void ledger_add_members(struct ledger *ledger, uint32_t group,
                         const struct ledger_members *members);
 /* Returns the index of the members after the newest change up to the slot that the ballot has

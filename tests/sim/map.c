@@ -8,6 +8,17 @@
 
 enum { MAP_RETRY_US = 400000 };
 
+uint32_t map_consensus(const struct sim *sim, uint32_t group, uint32_t level)
+{
+    enum sim_consensus wanted = sim->options.narrowing.consensus;
+    /* Groups take turns, so that every run has both, whichever the placement group gets. Nothing is
+     * drawn: a seed has the same options with each protocol. */
+    bool raft =
+        wanted == SIM_RAFT || (wanted == SIM_MIXED && (sim->options.seed / 2 + group) % 2 == 0);
+    return raft && level >= CLUSTER_LEVEL_PROTOCOLS ? CLUSTER_CONSENSUS_RAFT
+                                                    : CLUSTER_CONSENSUS_PAXOS;
+}
+
 static void make_groups(struct sim *sim)
 {
     const struct sim_options *options = &sim->options;
@@ -16,7 +27,7 @@ static void make_groups(struct sim *sim)
     map->next_replica = 1;
     for (uint32_t g = 0; g <= options->groups; g++) {
         map->groups[g].id = g;
-        map->groups[g].consensus = CLUSTER_CONSENSUS_PAXOS;
+        map->groups[g].consensus = map_consensus(sim, g, map->feature_level);
         map->groups[g].replica_count = options->replicas;
         for (uint32_t i = 0; i < options->replicas; i++)
             map->groups[g].replicas[i] =
@@ -38,6 +49,8 @@ void map_make(struct sim *sim)
     map->feature_level = upgrade_first_level(sim);
     map->read_mode = options->lease_ms > 0 ? CONSENSUS_READ_LEASE : CONSENSUS_READ_QUORUM;
     map->lease_ms = options->lease_ms;
+    map->commit =
+        options->narrowing.three_phase ? CLUSTER_COMMIT_THREE_PHASE : CLUSTER_COMMIT_TWO_PHASE;
     map->limits = options->limits;
     for (uint32_t i = 0; i < map->node_count; i++) {
         map->nodes[i].id = i + 1;

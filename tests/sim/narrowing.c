@@ -1,11 +1,30 @@
 #include "tests/sim/narrowing.h"
 
+#include <string.h>
+
 #include "tests/sim/sim.h"
+
+const char *sim_consensus_name(enum sim_consensus consensus)
+{
+    return consensus == SIM_PAXOS ? "paxos" : consensus == SIM_RAFT ? "raft" : "mixed";
+}
+
+bool sim_consensus_parse(const char *name, enum sim_consensus *ret_consensus)
+{
+    for (enum sim_consensus consensus = 0; consensus < SIM_CONSENSUS_COUNT; consensus++) {
+        if (strcmp(name, sim_consensus_name(consensus)) == 0) {
+            *ret_consensus = consensus;
+            return true;
+        }
+    }
+    return false;
+}
 
 bool sim_narrowing_any(const struct sim_narrowing *n)
 {
     return n->nodes != 0 || n->replicas != 0 || n->groups != 0 || n->routers != 0 ||
-           n->clients != 0 || n->seconds != 0 || n->operations != 0 || n->faults_given;
+           n->clients != 0 || n->seconds != 0 || n->operations != 0 || n->faults_given ||
+           n->three_phase;
 }
 
 static void set(uint32_t *value, uint32_t given)
@@ -42,6 +61,10 @@ static void print_count(const char *name, uint64_t value, FILE *out)
 
 void sim_narrowing_print(const struct sim_narrowing *narrowing, FILE *out)
 {
+    if (narrowing->consensus != SIM_PAXOS)
+        fprintf(out, " --consensus %s", sim_consensus_name(narrowing->consensus));
+    if (narrowing->three_phase)
+        fprintf(out, " --commit 3pc");
     print_count("nodes", narrowing->nodes, out);
     print_count("replicas", narrowing->replicas, out);
     print_count("groups", narrowing->groups, out);

@@ -1,5 +1,5 @@
-/* tests/sim/narrowing -- options of the command line that make runs smaller. Each replaces one
- * part; the rest of a seed stays as it was drawn. */
+/* tests/sim/narrowing -- options of the command line that make runs smaller, or choose their
+ * protocols. Each replaces one part; the rest of a seed stays as it was drawn. */
 #ifndef TORC_TESTS_SIM_NARROWING_H
 #define TORC_TESTS_SIM_NARROWING_H
 
@@ -9,7 +9,11 @@
 
 struct sim_options;
 
+enum sim_consensus { SIM_PAXOS = 0, SIM_RAFT, SIM_MIXED, SIM_CONSENSUS_COUNT };
+
 struct sim_narrowing { /* 0: as drawn. */
+    enum sim_consensus consensus;
+    bool three_phase;
     uint32_t nodes, replicas, groups, routers, clients;
     uint32_t seconds;    /* How long faults happen. */
     uint64_t operations; /* Sent by all clients together before the faults end. */
@@ -17,6 +21,11 @@ struct sim_narrowing { /* 0: as drawn. */
     bool faults_given;
 };
 
+const char *sim_consensus_name(enum sim_consensus consensus);
+/* Returns false if the name is none of those. */
+bool sim_consensus_parse(const char *name, enum sim_consensus *ret_consensus);
+
+/* Returns true if the runs may miss paths that batches have to take. No choice of consensus does. */
 bool sim_narrowing_any(const struct sim_narrowing *narrowing);
 void sim_narrowing_apply(const struct sim_narrowing *narrowing, struct sim_options *options);
 /* Prints the options, each with a blank before it. */

@@ -18,6 +18,8 @@ struct sim_host;
 
 /* map.c: `init`. */
 void map_make(struct sim *sim);
+/* Returns the enum cluster_consensus of a group that is made at this feature level. */
+uint32_t map_consensus(const struct sim *sim, uint32_t group, uint32_t level);
 /* Sends the first map to the nodes without one, and again until all have it. */
 void map_send(struct sim *sim);
 /* Sends a map to one node, as `init` does. */

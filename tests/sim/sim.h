@@ -12,7 +12,7 @@
  *   router.h   a router                       checks.h    the checkers
  *   client.h   clients; stream.h: over RESP   coverage.h  how often everything happened
  *   keys.h     what clients know of keys      trace.h     the events, for people
- *   jobs/      transactions over RESP
+ *   jobs/      transactions over RESP         protocol.h  how Multi-Paxos and Raft differ
  *
  * world.c runs the phases: the birth of the cluster, faults under load, and rest. After the last
  * fault every request must end, every key must be readable, and all replicas must reach the same
@@ -27,6 +27,7 @@
 #include "tests/history/text.h"
 #include "tests/sim/client.h"
 #include "tests/sim/coverage.h"
+#include "tests/sim/figures.h"
 #include "tests/sim/host.h"
 #include "tests/sim/moves.h"
 #include "tests/sim/router.h"
@@ -127,6 +128,9 @@ struct sim {
 
     /* Reports. */
     struct sim_coverage *coverage;
+    struct sim_histogram *figures;    /* By enum sim_figure. */
+    uint32_t serving[SIM_GROUPS_MAX]; /* Bits of nodes that serve as leaders. */
+    uint64_t leaderless_since_us[SIM_GROUPS_MAX];
     bool trace; /* Print each event. */
     struct sim_trace last[SIM_TRACE_MAX];
     uint64_t trace_count;
@@ -134,7 +138,8 @@ struct sim {
 };
 
 /* Creates the cluster's nodes, routers and clients, and schedules their first events. */
-void sim_init(struct sim *sim, const struct sim_options *options, struct sim_coverage *coverage);
+void sim_init(struct sim *sim, const struct sim_options *options, struct sim_coverage *coverage,
+              struct sim_histogram figures[SIM_FIGURE_COUNT]);
 /* Runs all phases. Returns the hash of the run. */
 uint64_t sim_run(struct sim *sim);
 void sim_run_until(struct sim *sim, uint64_t until_us);

@@ -3,11 +3,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { TALLY_SMOKE_SEEDS = 200, TALLY_BATCH_SEEDS = 1000, TALLY_EXACT = 16, TALLY_PARTS = 8 };
+enum { TALLY_SMOKE_SEEDS = 200, TALLY_BATCH_SEEDS = 1000 };
+
+/* In the lines of a report. */
+static const char *const figure_names[SIM_FIGURE_COUNT] = {"operations", "reads", "writes",
+                                                           "leaderless"};
 
 struct row {
     const char *name;
-    enum sim_need need;
+    uint32_t need; /* Of enum sim_need. */
 };
 
 static const struct row rows[] = {
@@ -24,38 +28,6 @@ static const uint64_t *counters(const struct sim_tally *tally)
     return (const uint64_t *)&tally->coverage;
 }
 
-/* ---- Operations per seed ---- */
-
-static uint32_t bucket_of(uint64_t value)
-{
-    if (value < TALLY_EXACT)
-        return (uint32_t)value;
-    uint32_t power = 63 - (uint32_t)__builtin_clzll(value);
-    uint32_t bucket = TALLY_EXACT + (power - 4) * TALLY_PARTS +
-                      (uint32_t)(value >> (power - 3) & (TALLY_PARTS - 1));
-    return bucket < SIM_TALLY_BUCKETS ? bucket : SIM_TALLY_BUCKETS - 1;
-}
-
-/* Returns the lowest value of a bucket. */
-static uint64_t value_of(uint32_t bucket)
-{
-    if (bucket < TALLY_EXACT)
-        return bucket;
-    uint32_t power = 4 + (bucket - TALLY_EXACT) / TALLY_PARTS;
-    return (UINT64_C(8) + (bucket - TALLY_EXACT) % TALLY_PARTS) << (power - 3);
-}
-
-static uint64_t percentile(const struct sim_tally *tally, uint64_t percent)
-{
-    uint64_t below = 0, wanted = (tally->seeds * percent + 99) / 100;
-    for (uint32_t i = 0; i < SIM_TALLY_BUCKETS; i++) {
-        below += tally->operations[i];
-        if (below >= wanted && below > 0)
-            return value_of(i);
-    }
-    return 0;
-}
-
 /* ---- Sums ---- */
 
 void sim_tally_run(struct sim_tally *tally, uint64_t simulated_us, uint64_t operations)
@@ -66,7 +38,7 @@ void sim_tally_run(struct sim_tally *tally, uint64_t simulated_us, uint64_t oper
         tally->operations_most = operations;
     tally->seeds++;
     tally->simulated_us += simulated_us;
-    tally->operations[bucket_of(operations)]++;
+    sim_histogram_add(&tally->figures[SIM_OPERATIONS], operations);
 }
 
 void sim_tally_add(struct sim_tally *tally, const struct sim_tally *other)
@@ -82,8 +54,8 @@ void sim_tally_add(struct sim_tally *tally, const struct sim_tally *other)
     tally->simulated_us += other->simulated_us;
     tally->cpu_us += other->cpu_us;
     tally->wall_us += other->wall_us;
-    for (uint32_t i = 0; i < SIM_TALLY_BUCKETS; i++)
-        tally->operations[i] += other->operations[i];
+    for (uint32_t i = 0; i < SIM_FIGURE_COUNT; i++)
+        sim_histogram_merge(&tally->figures[i], &other->figures[i]);
     for (uint32_t i = 0; i < ROW_COUNT; i++)
         ((uint64_t *)&tally->coverage)[i] += counters(other)[i];
 }
@@ -92,9 +64,13 @@ void sim_tally_add(struct sim_tally *tally, const struct sim_tally *other)
 
 static bool is_missing(const struct sim_tally *tally, uint32_t row)
 {
-    uint64_t seeds = rows[row].need == SIM_SMOKE   ? TALLY_SMOKE_SEEDS
-                     : rows[row].need == SIM_BATCH ? TALLY_BATCH_SEEDS
-                                                   : UINT64_MAX;
+    uint32_t need = rows[row].need;
+    if (((need & SIM_OF_PAXOS) != 0 && tally->consensus != SIM_PAXOS) ||
+        ((need & SIM_OF_RAFT) != 0 && tally->consensus != SIM_RAFT))
+        return false;
+    uint64_t seeds = (need & SIM_SMOKE) != 0   ? TALLY_SMOKE_SEEDS
+                     : (need & SIM_BATCH) != 0 ? TALLY_BATCH_SEEDS
+                                               : UINT64_MAX;
     return counters(tally)[row] == 0 && tally->seeds >= seeds;
 }
 
@@ -122,6 +98,7 @@ static void print_figures(const struct sim_tally *tally, FILE *out)
 {
     const struct sim_coverage *coverage = &tally->coverage;
     double hours = (double)tally->simulated_us / 3.6e9, cpu_s = (double)tally->cpu_us / 1e6;
+    const struct sim_histogram *operations = &tally->figures[SIM_OPERATIONS];
     double messages = (double)coverage->messages_delivered;
     fprintf(out, "\n%llu seeds, %.2f simulated hours", (unsigned long long)tally->seeds, hours);
     if (cpu_s > 0)
@@ -141,8 +118,31 @@ static void print_figures(const struct sim_tally *tally, FILE *out)
             "%llu operations completed; of one seed: least %llu, 1 %% below %llu, median %llu, "
             "99 %% below %llu, most %llu\n",
             (unsigned long long)coverage->answered, (unsigned long long)tally->operations_least,
-            (unsigned long long)percentile(tally, 1), (unsigned long long)percentile(tally, 50),
-            (unsigned long long)percentile(tally, 99), (unsigned long long)tally->operations_most);
+            (unsigned long long)sim_histogram_percentile(operations, 1),
+            (unsigned long long)sim_histogram_percentile(operations, 50),
+            (unsigned long long)sim_histogram_percentile(operations, 99),
+            (unsigned long long)tally->operations_most);
+}
+
+static void print_times(const char *what, const struct sim_histogram *times, FILE *out)
+{
+    uint64_t count = sim_histogram_count(times);
+    fprintf(out, "%llu %s, in ms: median %.1f, 90 %% below %.1f, 99 %% below %.1f, mean %.1f\n",
+            (unsigned long long)count, what, (double)sim_histogram_percentile(times, 50) / 1e3,
+            (double)sim_histogram_percentile(times, 90) / 1e3,
+            (double)sim_histogram_percentile(times, 99) / 1e3,
+            per((double)times->sum / 1e3, (double)count));
+}
+
+/* Prints the figures by which protocols can be compared. */
+static void print_costs(const struct sim_tally *tally, FILE *out)
+{
+    fprintf(out, "%s: %.2f messages of consensus for each completed operation\n",
+            sim_consensus_name((enum sim_consensus)tally->consensus),
+            per((double)tally->coverage.group_messages, (double)tally->coverage.answered));
+    print_times("reads", &tally->figures[SIM_READ_US], out);
+    print_times("writes", &tally->figures[SIM_WRITE_US], out);
+    print_times("times that a group had no leader", &tally->figures[SIM_LEADERLESS_US], out);
 }
 
 void sim_tally_print(const struct sim_tally *tally, FILE *out)
@@ -153,27 +153,47 @@ void sim_tally_print(const struct sim_tally *tally, FILE *out)
                 : is_missing(tally, i) ? "  NEVER"
                                        : "  never");
     print_figures(tally, out);
+    print_costs(tally, out);
 }
 
 /* ---- Lines of a report: name=value, with blanks between them ---- */
+
+static void write_histogram(const char *name, const struct sim_histogram *histogram, FILE *out)
+{
+    fprintf(out, " %s_sum=%llu", name, (unsigned long long)histogram->sum);
+    for (uint32_t i = 0; i < SIM_BUCKETS; i++) {
+        if (histogram->counts[i] != 0)
+            fprintf(out, " %s_%u=%llu", name, i, (unsigned long long)histogram->counts[i]);
+    }
+}
 
 void sim_tally_write(const struct sim_tally *tally, const char *commit, uint64_t first, FILE *out)
 {
     fprintf(out,
             "commit=%s first=%llu seeds=%llu failed=%llu simulated_us=%llu cpu_us=%llu wall_us=%llu"
-            " operations_least=%llu operations_most=%llu",
+            " operations_least=%llu operations_most=%llu consensus=%llu",
             commit, (unsigned long long)first, (unsigned long long)tally->seeds,
             (unsigned long long)tally->failed, (unsigned long long)tally->simulated_us,
             (unsigned long long)tally->cpu_us, (unsigned long long)tally->wall_us,
-            (unsigned long long)tally->operations_least,
-            (unsigned long long)tally->operations_most);
+            (unsigned long long)tally->operations_least, (unsigned long long)tally->operations_most,
+            (unsigned long long)tally->consensus);
     for (uint32_t i = 0; i < ROW_COUNT; i++)
         fprintf(out, " %s=%llu", rows[i].name, (unsigned long long)counters(tally)[i]);
-    for (uint32_t i = 0; i < SIM_TALLY_BUCKETS; i++) {
-        if (tally->operations[i] != 0)
-            fprintf(out, " operations_%u=%llu", i, (unsigned long long)tally->operations[i]);
-    }
+    for (uint32_t i = 0; i < SIM_FIGURE_COUNT; i++)
+        write_histogram(figure_names[i], &tally->figures[i], out);
     fprintf(out, "\n");
+}
+
+/* Returns the number that NAME_sum or NAME_BUCKET stands for, given the text after NAME, or NULL. */
+static uint64_t *part_of(struct sim_histogram *histogram, const char *suffix)
+{
+    unsigned bucket;
+    int end = 0;
+    if (strcmp(suffix, "_sum") == 0)
+        return &histogram->sum;
+    if (sscanf(suffix, "_%u%n", &bucket, &end) == 1 && suffix[end] == '\0' && bucket < SIM_BUCKETS)
+        return &histogram->counts[bucket];
+    return NULL;
 }
 
 static uint64_t *figure_of(struct sim_tally_line *line, const char *name)
@@ -183,6 +203,7 @@ static uint64_t *figure_of(struct sim_tally_line *line, const char *name)
         uint64_t *value;
     } figures[] = {
         {"first", &line->first},
+        {"consensus", &line->tally.consensus},
         {"seeds", &line->tally.seeds},
         {"failed", &line->tally.failed},
         {"simulated_us", &line->tally.simulated_us},
@@ -199,11 +220,10 @@ static uint64_t *figure_of(struct sim_tally_line *line, const char *name)
         if (strcmp(name, rows[i].name) == 0)
             return &((uint64_t *)&line->tally.coverage)[i];
     }
-    unsigned bucket;
-    int end = 0;
-    if (sscanf(name, "operations_%u%n", &bucket, &end) == 1 && name[end] == '\0' &&
-        bucket < SIM_TALLY_BUCKETS)
-        return &line->tally.operations[bucket];
+    for (uint32_t i = 0; i < SIM_FIGURE_COUNT; i++) {
+        if (strncmp(name, figure_names[i], strlen(figure_names[i])) == 0)
+            return part_of(&line->tally.figures[i], name + strlen(figure_names[i]));
+    }
     return NULL;
 }
 
@@ -228,5 +248,6 @@ bool sim_tally_read(char *line, struct sim_tally_line *ret_line)
         if (end == value || *end != '\0')
             return false;
     }
-    return ret_line->tally.seeds > 0 && ret_line->commit[0] != '\0';
+    return ret_line->tally.seeds > 0 && ret_line->commit[0] != '\0' &&
+           ret_line->tally.consensus < SIM_CONSENSUS_COUNT;
 }

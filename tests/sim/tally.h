@@ -1,5 +1,5 @@
-/* tests/sim/tally -- results summed over seeds: the coverage table, time, speed, and the
- * distribution of operations per seed. A report has one line per batch. Lines of the same commit
+/* tests/sim/tally -- results summed over seeds: the coverage table, time, speed, and
+ * distributions. A report has one line per batch. Lines of the same commit
  * can be added up. */
 #ifndef TORC_TESTS_SIM_TALLY_H
 #define TORC_TESTS_SIM_TALLY_H
@@ -10,17 +10,13 @@
 
 #include "tests/sim/sim.h"
 
-/* Values below 16 have a bucket each. Above, each doubling has eight, so a value is exact to an
- * eighth. */
-enum { SIM_TALLY_BUCKETS = 256 };
-
 struct sim_tally {
     struct sim_coverage coverage;
     uint64_t seeds, failed;                 /* `seeds` passed, `failed` come in addition. */
     uint64_t simulated_us, cpu_us, wall_us; /* wall_us: the duration of the batch. */
     uint64_t operations_least, operations_most;
-    /* The number of seeds, by bucket of completed operations. */
-    uint64_t operations[SIM_TALLY_BUCKETS];
+    struct sim_histogram figures[SIM_FIGURE_COUNT];
+    uint64_t consensus; /* enum sim_consensus. */
 };
 
 void sim_tally_run(struct sim_tally *tally, uint64_t simulated_us, uint64_t operations);

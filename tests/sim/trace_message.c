@@ -1,7 +1,8 @@
 /* With --trace, prints what each message says: below the line about its sending, one line for each
  * consensus message, entry, request and answer in it. */
 #include "base/hlc.h"
-#include "paxos/multipaxos/paxos.h"
+#include "paxos/shared/messages.h"
+#include "tests/sim/protocol.h"
 #include "tests/sim/sim.h"
 
 static const struct wire_limits no_limits = {UINT32_MAX, UINT32_MAX, UINT32_MAX};
@@ -49,7 +50,8 @@ static void print_requests(struct base_bytes rest, uint32_t count, bool full)
 
 static void print_flags(uint32_t flags)
 {
-    static const char *const names[] = {"YES", "BEHIND", "END", "HANDOVER", "AMNESIAC", "GONE"};
+    static const char *const names[] = {"YES",  "BEHIND",     "END",   "HANDOVER", "AMNESIAC",
+                                        "GONE", "INSTALLING", "RESTS", "FULL"};
     for (unsigned i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
         if ((flags >> i & 1) != 0)
             printf(" %s", names[i]);
@@ -88,7 +90,7 @@ static void print_group_message(const struct sim *sim, const struct sim_head *he
                                 const Torc__Wire__GroupMessage *message)
 {
     begin(sim, head, message->group);
-    printf(" %s", paxos_type.message_name((uint8_t)message->type));
+    printf(" %s", sim_protocol_message_name(sim, message->group, (uint8_t)message->type));
     print_ballot("ballot", message->ballot);
     print_ballot("other", message->other);
     if (message->type == REPLICA_HEARTBEAT) /* In a heartbeat, `first` is an incarnation. */

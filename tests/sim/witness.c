@@ -1,10 +1,8 @@
 #include "tests/sim/witness.h"
 
-#include "paxos/multipaxos/paxos.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/faults.h"
-#include "tests/sim/ledger.h"
-#include "tests/sim/sim.h"
+#include "tests/sim/protocol.h"
 
 /* ---- The log ---- */
 
@@ -93,7 +91,7 @@ static void note_logged(struct sim *sim, const struct sim_host *host,
         struct ledger_slot *slot = ledger_slot(ledger, record->group, record->slot);
         sim->coverage->learned_over_another +=
             learned && slot->logged[node] != 0 && slot->logged[node] != proposal;
-        slot->logged[node] = proposal;
+        slot->logged[node] = replica->tail_logged = proposal;
         if (record->slot > replica->last)
             replica->last = record->slot;
         return;
@@ -140,7 +138,7 @@ static void note_synced(struct sim *sim, const struct sim_host *host,
         return;
     struct ledger_slot *slot = ledger_slot(ledger, record->group, record->slot);
     uint32_t proposal = ledger_find(ledger, slot, record->ballot);
-    slot->synced[node] = proposal;
+    slot->synced[node] = replica->tail_synced = proposal;
     if (record->kind == STORE_RECORD_ENTRY &&
         !ledger_accepted(ledger, record->group, record->slot, proposal, node))
         sim_fail(sim, "chosen", "S1: group %u: two values are chosen in slot %llu", record->group,
@@ -234,29 +232,15 @@ static void check_message(struct sim *sim, const struct sim_host *host, uint32_t
                           const struct consensus_message *message,
                           const struct ledger_entry *entries)
 {
+    uint32_t traits = sim_protocol_traits(sim, group, message->type);
+    sim->coverage->group_messages++;
     faults_note_message(sim, host->id, group, message->type);
-    check_durable_message(sim, host, group, message, entries);
+    check_durable_message(sim, host, group, message, traits);
+    sim_protocol_of(sim, group)->sent(sim, host, group, message, entries);
     check_chosen_claim(sim, host, group, message->chosen, "tells of chosen slots");
-    check_ballot_owner(sim, host, group, message);
-    switch (message->type) {
-    case PAXOS_ACCEPT:
-        for (uint32_t i = 0; i < message->entry_count; i++)
-            check_entry_sent(sim, host, group, &entries[i]);
-        return;
-    case PAXOS_LEARNED:
-        for (uint32_t i = 0; i < message->entry_count; i++)
-            check_chosen_value(sim, host, group, entries[i].slot, entries[i].value, "teaches");
-        return;
-    case PAXOS_PREPARE:
-    case PAXOS_PROMISE:
-    case PAXOS_ACCEPTED:
-    case REPLICA_CANVASS_REPLY:
-    case REPLICA_HEARTBEAT_REPLY:
-        check_ballot_vote(sim, host, group, message);
-        return;
-    default:
-        return;
-    }
+    check_ballot_owner(sim, host, group, message, traits);
+    if ((traits & (SIM_VOTES | SIM_REPORTS)) != 0)
+        check_ballot_vote(sim, host, group, message, traits);
 }
 
 static void consensus_sent(struct sim *sim, const struct sim_host *host,
@@ -277,6 +261,7 @@ static void consensus_sent(struct sim *sim, const struct sim_host *host,
                                             .from = from->from,
                                             .to = from->to,
                                             .ballot = ballot_of(from->ballot),
+                                            .other = ballot_of(from->other),
                                             .first = from->first,
                                             .last = from->last,
                                             .chosen = from->chosen,

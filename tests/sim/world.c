@@ -192,9 +192,10 @@ void sim_run_until(struct sim *sim, uint64_t until_us)
 
 /* ---- The phases ---- */
 
-void sim_init(struct sim *sim, const struct sim_options *options, struct sim_coverage *coverage)
+void sim_init(struct sim *sim, const struct sim_options *options, struct sim_coverage *coverage,
+              struct sim_histogram figures[SIM_FIGURE_COUNT])
 {
-    *sim = (struct sim){.options = *options, .coverage = coverage};
+    *sim = (struct sim){.options = *options, .coverage = coverage, .figures = figures};
     sim->prng = base_prng_seeded(options->seed ^ UINT64_C(0x73696D));
     sim->allocator = base_allocator_system();
     sim->now_us = 1000000;

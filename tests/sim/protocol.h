@@ -1,0 +1,50 @@
+/*
+ * tests/sim/protocol -- what the checkers have to know of a consensus protocol.
+ *
+ * Most rules hold for every protocol, and their checkers look only at the traits of a message. The
+ * rules of one protocol alone are in check_paxos.c and check_raft.c.
+ */
+#ifndef TORC_TESTS_SIM_PROTOCOL_H
+#define TORC_TESTS_SIM_PROTOCOL_H
+
+#include "tests/sim/ledger.h"
+
+/* What a type of message says about its sender and its ballot. */
+enum sim_trait {
+    SIM_STANDS = 1,   /* The ballot is the sender's own, and it asks for votes. */
+    SIM_LEADS = 2,    /* The ballot is the sender's own, and a majority has voted for it. */
+    SIM_VOUCHES = 4,  /* The sender's synced log binds it to the ballot. */
+    SIM_VOTES = 8,    /* The receiver counts the message towards a majority. */
+    SIM_REPORTS = 16, /* The same, unless it has the flag REPLICA_AMNESIAC. */
+};
+
+struct sim_protocol {
+    /* Bits of enum sim_trait, for the protocol's own types of message. */
+    uint32_t (*traits)(uint8_t type);
+    /* Compares ballots as far as they bind a replica. */
+    int (*compare)(struct base_ballot a, struct base_ballot b);
+    /* A record is the first with its slot and ballot. Checks it, and completes the proposal. */
+    void (*proposed)(struct sim *sim, const struct sim_host *host,
+                     const struct store_record *record, struct ledger_proposal *proposal);
+    /* A node logs a record of this proposal. May be NULL. */
+    void (*logged)(struct sim *sim, const struct sim_host *host, const struct store_record *record,
+                   uint32_t proposal);
+    void (*sent)(struct sim *sim, const struct sim_host *host, uint32_t group,
+                 const struct consensus_message *message, const struct ledger_entry *entries);
+    /* Returns the members among which the leader counts that sends this message: an index of
+     * ledger_group.members. */
+    uint32_t (*members)(struct ledger *ledger, uint32_t group,
+                        const struct consensus_message *message);
+    /* Returns the highest slot that a replica must still have after a snapshot of `slot`, or 0. */
+    uint64_t (*kept)(struct ledger *ledger, uint32_t group, uint32_t node, uint64_t slot);
+};
+
+extern const struct sim_protocol sim_paxos, sim_raft;
+
+const struct sim_protocol *sim_protocol_of(const struct sim *sim, uint32_t group);
+/* Returns the traits of any message of the group. */
+uint32_t sim_protocol_traits(const struct sim *sim, uint32_t group, uint8_t type);
+/* Returns the name of any message of the group. */
+const char *sim_protocol_message_name(const struct sim *sim, uint32_t group, uint8_t type);
+
+#endif /* TORC_TESTS_SIM_PROTOCOL_H */

@@ -181,25 +181,6 @@ static bool map_send(const struct admin_map_spec *spec, const struct admin_surve
     return accepted;
 }
 
-/* Returns true and writes the reason if a node that has answered cannot run the protocols. */
-static bool has_old_node(const struct admin_map_spec *spec,
-                         const struct admin_survey_answer *answers, char *ret_reason,
-                         size_t reason_size)
-{
-    for (uint32_t i = 0; i < spec->node_count; i++) {
-        if (answers[i].level_max == 0 || answers[i].level_max >= admin_map_level_min(spec))
-            continue;
-        snprintf(ret_reason, reason_size,
-                 "Raft and three-phase commit need feature level %u, and node %u at %s runs levels "
-                 "up to %u. Start a newer torc-shard there, or leave out --consensus and --commit. "
-                 "No node has changed",
-                 admin_map_level_min(spec), spec->nodes[i].id, spec->nodes[i].address,
-                 answers[i].level_max);
-        return true;
-    }
-    return false;
-}
-
 int admin_init_send(const struct admin_map_spec *spec, uint64_t deadline_ms,
                     bool (*stop)(void *context), void *context, char *ret_reason,
                     size_t reason_size)
@@ -223,7 +204,7 @@ int admin_init_send(const struct admin_map_spec *spec, uint64_t deadline_ms,
         verdict = admin_survey_judge(spec, answers, ret_reason, reason_size);
     } while ((verdict == ADMIN_SURVEY_SILENT && wait_to_retry(&patience)) ||
              (verdict == ADMIN_SURVEY_YOUNG && wait_to_retry(&young)));
-    if (has_old_node(spec, answers, ret_reason, reason_size))
+    if (admin_survey_has_old_node(spec, answers, ret_reason, reason_size))
         return ADMIN_INIT_OLD_NODE;
     bool accepted =
         verdict == ADMIN_SURVEY_FITS && map_send(spec, answers, &patience, ret_reason, reason_size);

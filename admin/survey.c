@@ -98,6 +98,24 @@ uint32_t admin_survey_level(const struct admin_map_spec *spec,
     return level;
 }
 
+bool admin_survey_has_old_node(const struct admin_map_spec *spec,
+                               const struct admin_survey_answer *answers, char *ret_text,
+                               size_t text_size)
+{
+    for (uint32_t i = 0; i < spec->node_count; i++) {
+        if (answers[i].level_max == 0 || answers[i].level_max >= admin_map_level_min(spec))
+            continue;
+        snprintf(ret_text, text_size,
+                 "Raft and three-phase commit need feature level %u, and node %u at %s runs levels "
+                 "up to %u. Start a newer torc-shard there, or leave out --consensus and --commit. "
+                 "No node has changed",
+                 admin_map_level_min(spec), spec->nodes[i].id, spec->nodes[i].address,
+                 answers[i].level_max);
+        return true;
+    }
+    return false;
+}
+
 uint64_t admin_survey_made_ms(const struct admin_map_spec *spec,
                               const struct admin_survey_answer *answers, uint64_t now_ms)
 {

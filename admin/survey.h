@@ -51,6 +51,12 @@ enum admin_survey_verdict admin_survey_judge(const struct admin_map_spec *spec,
 uint32_t admin_survey_level(const struct admin_map_spec *spec,
                             const struct admin_survey_answer *answers);
 
+/* Returns true, and says so in *ret_text, if a node that has answered cannot run the protocols of
+ * the spec. */
+bool admin_survey_has_old_node(const struct admin_map_spec *spec,
+                               const struct admin_survey_answer *answers, char *ret_text,
+                               size_t text_size);
+
 /* Returns when the cluster was made, as a node with its map says, or `now_ms` if no node has a
  * map. */
 uint64_t admin_survey_made_ms(const struct admin_map_spec *spec,

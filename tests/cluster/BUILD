@@ -10,10 +10,18 @@ torc_cluster_test(
     ],
 )
 
-torc_cluster_test(
-    name = "kill_test",
-    deps = ["//tests/cluster/lib:workload"],
-)
+[
+    torc_cluster_test(
+        name = name,
+        srcs = ["kill_test.c"],
+        args = args,
+        deps = ["//tests/cluster/lib:workload"],
+    )
+    for name, args in [
+        ("kill_test", []),
+        ("kill_raft_test", ["raft"]),
+    ]
+]
 
 torc_cluster_test(
     name = "compare_test",

@@ -1,5 +1,6 @@
 /* Uses kill -9 under load: first on the leader of each group, then on all processes at once. No
- * acknowledged write is lost, counters are exact, and the history of every key is linearizable. */
+ * acknowledged write is lost, counters are exact, and the history of every key is linearizable.
+ * An argument names the consensus protocol. */
 #include <signal.h>
 #include <stdio.h>
 
@@ -26,11 +27,12 @@ static void wait_progress(struct workload *workload, uint64_t more)
     cluster_wait(has_progressed, &progress, WAIT_MS, "more operations are acknowledged");
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
     static struct cluster cluster;
     char id[CLUSTER_ID_SIZE];
-    struct cluster_options options = {.nodes = 3, .shards = 3};
+    struct cluster_options options = {
+        .nodes = 3, .shards = 3, .consensus = argc > 1 ? argv[1] : NULL};
     cluster_start(&cluster, &options);
     struct workload_options load = {.port = cluster.port,
                                     .threads = 8,

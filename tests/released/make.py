@@ -161,12 +161,15 @@ def replace_replicas(cluster: Cluster) -> None:
 
 
 def add_shards(cluster):
-    """Adds a shard that has vnodes, and three that have given theirs away again. The last has a single replica."""
-    added = cluster.admin("shard", "add", "--count", "3", "--yes")["added"]
+    """Adds a shard that has vnodes, and three that have given theirs away again. The last has a single replica.
+    The first two run Raft."""
+    added = cluster.admin("shard", "add", "--count", "2", "--consensus", "raft", "--yes")["added"]
+    added += cluster.admin("shard", "add", "--yes")["added"]
     added += cluster.admin("shard", "add", "--replicas", "1", "--yes")["added"]
     old = {1: 20, 2: 20, 3: 20}  # The new shards get few vnodes, which is quick.
     cluster.admin("rebalance", "--yes", *weights(old))
     cluster.admin("rebalance", "--yes", *weights({**old, **{item["shard"]: 0 for item in added[1:]}}))
+    cluster.admin("replica", "replace", str(added[0]["shard"]), "2", "--yes")  # Changes of members in a log of Raft.
     return added
 
 

@@ -14,7 +14,13 @@
 #include "store/driver/directory.h"
 #include "tests/cluster/lib/cluster.h"
 
-enum { OUTPUT_SIZE = 65536, WAIT_MS = 60000, LEVEL_MOVES = 2, LEVEL_CLOSES = 3 };
+enum {
+    OUTPUT_SIZE = 65536,
+    WAIT_MS = 60000,
+    LEVEL_MOVES = 2,
+    LEVEL_CLOSES = 3,
+    LEVEL_PROTOCOLS = 6
+};
 
 struct released {
     const char *script, *archive;
@@ -130,6 +136,14 @@ static void end_removals(struct released *released, uint32_t level)
     }
 }
 
+/* Runs `shard add` for a shard of Raft. Returns its exit status. */
+static int add_raft_shard(const struct released *released)
+{
+    const char *words[] = {"shard", "add", NULL},
+               *arguments[] = {"--consensus=raft", "--yes", "--detach", NULL};
+    return cluster_ask(&released->cluster, output, sizeof(output), words, arguments);
+}
+
 /* The new version runs at the old level first. Then `torc-admin upgrade` raises it. */
 static void raise_by_command(struct released *released, uint32_t level)
 {
@@ -138,6 +152,9 @@ static void raise_by_command(struct released *released, uint32_t level)
     check(released);
     CLUSTER_CHECK(upgrade(released, NULL) == 1); /* Without --yes, the command changes nothing. */
     CLUSTER_CHECK(strstr(output, shown) != NULL);
+    if (level < LEVEL_PROTOCOLS)
+        CLUSTER_CHECK(add_raft_shard(released) == 1 &&
+                      strstr(output, "upgrade` raises it") != NULL);
     CLUSTER_CHECK(opens_at(released, level));
 
     if (upgrade(released, "--yes") != 0)
@@ -145,6 +162,7 @@ static void raise_by_command(struct released *released, uint32_t level)
     check(released);
     CLUSTER_CHECK(level_of(released) == TORC_LEVEL_MAX);
     CLUSTER_CHECK(upgrade(released, "--yes") == 0); /* A repeated command has nothing to do. */
+    CLUSTER_CHECK(add_raft_shard(released) == 0);
 
     /* Data that was written at the new level survives a restart. */
     restart(released);

@@ -27,6 +27,12 @@ torc_cluster_test(
 )
 
 torc_cluster_test(
+    name = "protocols_test",
+    alone = False,
+    deps = [":operator"],
+)
+
+torc_cluster_test(
     name = "renew_test",
     alone = False,
     deps = [

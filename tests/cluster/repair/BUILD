@@ -60,6 +60,23 @@ torc_cluster_test(
 )
 
 torc_cluster_test(
+    name = "commands_raft_test",
+    srcs = ["commands_test.c"],
+    alone = False,
+    args = ["raft"],
+    tags = ["long"],
+    deps = [":support"],
+)
+
+torc_cluster_test(
+    name = "mixed_test",
+    deps = [
+        ":support",
+        "//tests/cluster/lib:workload",
+    ],
+)
+
+torc_cluster_test(
     name = "backup_test",
     deps = [
         ":support",

@@ -1,6 +1,6 @@
 /*
  * Tests what an operator of a dev cluster sees: refusals, a drain that is blocked, `dev replace`, and a dead node
- * whose replicas get successors without any command.
+ * whose replicas get successors without any command. An argument names the consensus protocol.
  */
 #include <signal.h>
 #include <string.h>
@@ -64,9 +64,10 @@ static void wiped_nodes_are_replaced(void)
     cluster_signal(&cluster, "s2", SIGKILL); /* Only the two new nodes are left. */
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
     cluster_start(&cluster, &(struct cluster_options){.nodes = 4,
+                                                      .consensus = argc > 1 ? argv[1] : NULL,
                                                       .segment_size = "20971520",
                                                       .sets = {"replace_after=3s"}});
     shell_aim("--dir", cluster.dir);

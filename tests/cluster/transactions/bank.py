@@ -1,8 +1,9 @@
-"""bank.py KILLS -- moves money by MULTI, WATCH and scripts while nodes and the router are killed.
+"""bank.py KILLS [mixed] -- moves money by MULTI, WATCH and scripts while nodes and the router are killed.
 
 Every snapshot must have the same total, and every acknowledged transfer must count once. Each node that is killed
 leads a shard, and so coordinates some transactions and takes part in others. Every fourth time two nodes die, and
 no shard has a majority. Three seconds after the processes are back, no transaction from before may be left.
+With `mixed`, half of the accounts first move to new shards of Raft.
 """
 
 import collections
@@ -108,6 +109,9 @@ def main():
     payers = {f"{function.__name__}{i}": function for function in (by_multi, by_watch, by_script) for i in range(3)}
     workers = {**payers, "audit": audit}
     connect().mset(dict.fromkeys(ACCOUNTS, 100))
+    if sys.argv[2:] == ["mixed"]:
+        admin("shard", "add", "--count", "3", "--consensus", "raft", "--yes")
+        admin("rebalance", "--yes")
     with repeating(*(worker(*item) for item in workers.items())):
         for number in range(kills):
             before = done.copy()

@@ -72,6 +72,11 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "protocols_test",
+    deps = ["//admin:map"],
+)
+
+torc_unit_test(
     name = "dataset_test",
     deps = [
         "//admin:dataset",

@@ -9,6 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cluster/map.h"
 #include "tests/lib/scratch.h"
 #include "tests/lib/test_body.h"
 
@@ -22,6 +23,7 @@ static void set_up(void)
     dev.node_count = 2;
     dev.shard_count = 3;
     dev.port = 7000;
+    dev.protocols = (struct admin_protocols){CLUSTER_CONSENSUS_RAFT, CLUSTER_COMMIT_THREE_PHASE};
     memcpy(dev.storage[0], "11111111111111111111111111111111", ADMIN_ID_TEXT_SIZE);
     memcpy(dev.storage[1], "2222222222222222222222222222222f", ADMIN_ID_TEXT_SIZE);
 }

@@ -57,6 +57,22 @@ Test(survey, the_oldest_node_sets_the_level)
     cr_assert_eq(admin_survey_level(&spec, answers), TORC_LEVEL_MAX);
 }
 
+/* A node below feature level 6 is in the way only of Raft and of three-phase commit. */
+Test(survey, an_old_node_runs_only_the_default_protocols)
+{
+    fill();
+    answers[0].level_max = CLUSTER_LEVEL_PROTOCOLS; /* Node 2 is silent. */
+    answers[2].level_max = CLUSTER_LEVEL_PROTOCOLS - 1;
+    cr_assert_not(admin_survey_has_old_node(&spec, answers, text, sizeof(text)));
+    spec.protocols = (struct admin_protocols){.commit = CLUSTER_COMMIT_THREE_PHASE};
+    cr_assert(admin_survey_has_old_node(&spec, answers, text, sizeof(text)));
+    spec.protocols = (struct admin_protocols){.consensus = CLUSTER_CONSENSUS_RAFT};
+    cr_assert(admin_survey_has_old_node(&spec, answers, text, sizeof(text)));
+    cr_assert_not_null(strstr(text, "need feature level 6, and node 3 at"), "%s", text);
+    answers[2].level_max = CLUSTER_LEVEL_PROTOCOLS;
+    cr_assert_not(admin_survey_has_old_node(&spec, answers, text, sizeof(text)));
+}
+
 /* Each of two swapped addresses is reported, with the node that answers there. */
 Test(survey, swapped_addresses_are_both_named)
 {

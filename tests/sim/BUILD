@@ -222,6 +222,29 @@ torc_program_test(
     ],
 )
 
+# The same with Raft, and with groups of both protocols.
+[
+    torc_program_test(
+        name = "%s_test" % consensus,
+        srcs = ["main.c"],
+        args = [
+            "--consensus",
+            consensus,
+            "--seeds",
+            seeds,
+        ],
+        tags = ["harness"],
+        deps = [
+            ":command",
+            "//paxos",
+        ],
+    )
+    for consensus, seeds in [
+        ("raft", "1..200"),
+        ("mixed", "201..260"),
+    ]
+]
+
 # Groups with one replica: a leader needs no other vote.
 torc_program_test(
     name = "one_replica_test",
@@ -280,6 +303,7 @@ cc_binary(
         "mutants.h",
         "mutants.inc",
         "mutants_program.c",
+        "mutants_raft.inc",
     ],
     tags = ["manual"],
     deps = [
@@ -302,6 +326,19 @@ sh_test(
     size = "medium",
     srcs = ["mutants_test.sh"],
     args = ["$(location :mutants)"],
+    data = [":mutants"],
+    tags = ["harness"],
+)
+
+sh_test(
+    name = "mutants_raft_test",
+    size = "medium",
+    srcs = ["mutants_test.sh"],
+    args = [
+        "$(location :mutants)",
+        "--consensus",
+        "raft",
+    ],
     data = [":mutants"],
     tags = ["harness"],
 )

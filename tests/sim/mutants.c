@@ -25,18 +25,30 @@ enum {
 
 struct mutant {
     const char *name;
-    int other, consensus; /* enum torc_mutant, or enum paxos_mutant. The other one is 0. */
+    int other, consensus;  /* enum torc_mutant, or enum paxos_mutant. The other one is 0. */
+    enum sim_consensus in; /* The protocol that has the bug. SIM_MIXED: both. */
+    bool of_changes;       /* It shows only when members change or snapshots are installed. */
 };
 
-static const struct mutant mutants[] = {{"NONE", 0, 0},
-#define ABOVE(name, text) {#name, TORC_MUTANT_##name, 0},
-                                        TORC_MUTANT_LIST(ABOVE)
-#undef ABOVE
-#define CONSENSUS(name, text) {#name, 0, PAXOS_MUTANT_##name},
-                                            PAXOS_MUTANT_LIST(CONSENSUS)
-#undef CONSENSUS
+#define ABOVE(name, text)         {#name, TORC_MUTANT_##name, 0, SIM_MIXED, false},
+#define BOTH(name, text)          {#name, 0, PAXOS_MUTANT_##name, SIM_MIXED, false},
+#define BOTH_CHANGES(name, text)  {#name, 0, PAXOS_MUTANT_##name, SIM_MIXED, true},
+#define PAXOS(name, text)         {#name, 0, PAXOS_MUTANT_##name, SIM_PAXOS, false},
+#define PAXOS_CHANGES(name, text) {#name, 0, PAXOS_MUTANT_##name, SIM_PAXOS, true},
+#define RAFT(name, text)          {#name, 0, PAXOS_MUTANT_##name, SIM_RAFT, false},
+#define RAFT_CHANGES(name, text)  {#name, 0, PAXOS_MUTANT_##name, SIM_RAFT, true},
+/* clang-format off */
+static const struct mutant mutants[] = {
+    {"NONE", 0, 0, SIM_MIXED, false},
+    TORC_MUTANT_LIST(ABOVE)
+    MUTANTS_OF_BOTH(BOTH) MUTANTS_OF_CHANGES(BOTH_CHANGES)
+    MUTANTS_OF_MULTIPAXOS(PAXOS) MUTANTS_OF_MULTIPAXOS_CHANGES(PAXOS_CHANGES)
+    MUTANTS_OF_RAFT(RAFT) MUTANTS_OF_RAFT_CHANGES(RAFT_CHANGES)
 };
+/* clang-format on */
 enum { MUTANT_COUNT = sizeof(mutants) / sizeof(mutants[0]) };
+
+_Static_assert(MUTANT_COUNT == TORC_MUTANT_COUNT + PAXOS_MUTANT_COUNT - 1, "all lists are here");
 
 /* Which checkers may notice a bug, and the lowest known seed at which one of them did. */
 struct known_bug {
@@ -48,6 +60,10 @@ static const struct known_bug known[] = {
 #include "tests/sim/mutants.inc"
 };
 
+static const struct known_bug known_in_raft[] = {
+#include "tests/sim/mutants_raft.inc"
+};
+
 /* All checkers but `setup`, which reports mistakes of the simulator itself. */
 static const char all_checkers[] =
     "agreement amnesiac answers assertion ballots birth bounds chosen clock codec copies counters "
@@ -56,13 +72,28 @@ static const char all_checkers[] =
     "room routes scan snapshots trimming words "
     "bank hot model progress serial skew swaps watch";
 
-static const struct known_bug *known_checkers_of(const char *name)
+static const struct known_bug *find(const struct known_bug *bugs, size_t count, const char *name)
 {
-    for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++) {
-        if (strcmp(known[i].name, name) == 0)
-            return &known[i];
+    for (size_t i = 0; i < count; i++) {
+        if (strcmp(bugs[i].name, name) == 0)
+            return &bugs[i];
     }
     return NULL;
+}
+
+#define FIND(bugs, name) find(bugs, sizeof(bugs) / sizeof((bugs)[0]), name)
+
+/* Returns what is known of a bug under the chosen protocol. A bug in no list has no checkers. */
+static struct known_bug known_of(const struct sim_mutants *options, const char *name)
+{
+    const struct known_bug *row = FIND(known, name), *in_raft = FIND(known_in_raft, name);
+    struct known_bug bug = row != NULL ? *row : (struct known_bug){name, "", 0};
+    if (options->consensus == SIM_PAXOS)
+        return bug;
+    bug.seed = in_raft == NULL ? 0 : in_raft->seed;
+    if (in_raft != NULL && (in_raft->checkers == NULL || in_raft->checkers[0] != '\0'))
+        bug.checkers = in_raft->checkers;
+    return bug;
 }
 
 /* Returns true if the list of words has this checker. */
@@ -94,8 +125,8 @@ static const char *checkers_of(const struct sim_mutants *options, const char *na
         if (given != NULL && names_bug(options->names[i], name))
             return given + 1;
     }
-    const struct known_bug *known_bug = known_checkers_of(name);
-    return known_bug == NULL || known_bug->checkers == NULL ? "" : known_bug->checkers;
+    const char *checkers = known_of(options, name).checkers;
+    return checkers == NULL ? "" : checkers;
 }
 
 /* ---- One bug, tried by a process of its own. The result is in shared memory ---- */
@@ -129,11 +160,11 @@ static bool is_tried_first(const struct mutant *mutant, uint64_t seed)
     sim_options_draw(&options, seed);
     bool moves = (options.faults >> SIM_FAULT_moves & 1) != 0;
     bool repairs = (options.faults >> SIM_FAULT_repairs & 1) != 0;
-    const struct known_bug *bug = known_checkers_of(mutant->name);
+    const struct known_bug *bug = FIND(known, mutant->name);
     if (mutant->other >= TORC_MUTANT_SWAP_NOT_MOVED &&
         mutant->other <= TORC_MUTANT_DATABASE_IGNORED)
         return mutant->other == TORC_MUTANT_SWAP_NOT_MOVED ? moves : options.groups > 1;
-    if (bug != NULL && bug >= known_checkers_of(FIRST_OF_REPAIRS))
+    if (mutant->of_changes || (bug != NULL && bug >= FIND(known, FIRST_OF_REPAIRS)))
         return repairs;
     return strncmp(mutant->name, "MOVE_", strlen("MOVE_")) == 0 ? moves : !moves && !repairs;
 }
@@ -157,15 +188,16 @@ static uint64_t search_start(const struct mutant *mutant, uint64_t seed, uint64_
 
 /* Runs seeds until one fails. A failure ends the process. */
 static _Noreturn void run_seeds(const struct mutant *mutant, struct verdict *verdict,
-                                uint64_t seeds, FILE *errors)
+                                const struct sim_mutants *options, FILE *errors)
 {
     static struct sim_tally tally;
-    const struct sim_arguments arguments = {.commit = "a mutant"};
+    const struct sim_arguments arguments = {.commit = "a mutant",
+                                            .narrowing.consensus = options->consensus};
     dup2(fileno(errors), STDERR_FILENO);
     torc_mutant = (enum torc_mutant)mutant->other;
     paxos_mutant = (enum paxos_mutant)mutant->consensus;
     while (verdict->at < verdict->end) {
-        uint64_t seed = seed_at(mutant, verdict->at++, seeds);
+        uint64_t seed = seed_at(mutant, verdict->at++, options->seeds);
         if (seed == 0)
             continue;
         verdict->seed = seed;
@@ -194,17 +226,17 @@ static bool read_failure(FILE *errors, struct verdict *verdict)
 
 /* Runs each seed once, beginning with `first`. 0: any. */
 static void run_until_caught(const struct mutant *mutant, const char *checkers, uint64_t first,
-                             uint64_t seeds, struct verdict *verdict)
+                             const struct sim_mutants *options, struct verdict *verdict)
 {
-    verdict->at = search_start(mutant, first, seeds);
-    verdict->end = verdict->at + 2 * seeds;
+    verdict->at = search_start(mutant, first, options->seeds);
+    verdict->end = verdict->at + 2 * options->seeds;
     while (verdict->at < verdict->end && !verdict->caught) {
         FILE *errors = tmpfile();
         TORC_ASSERT(errors != NULL);
         pid_t child = fork();
         TORC_ASSERT(child >= 0);
         if (child == 0)
-            run_seeds(mutant, verdict, seeds, errors);
+            run_seeds(mutant, verdict, options, errors);
         int status;
         TORC_ASSERT(waitpid(child, &status, 0) == child);
         bool failed = !WIFEXITED(status) || WEXITSTATUS(status) != 0;
@@ -225,10 +257,9 @@ static double seconds(void)
 static _Noreturn void run_bug(const struct mutant *mutant, const struct sim_mutants *options,
                               struct verdict *verdict)
 {
-    const struct known_bug *known_bug = known_checkers_of(mutant->name);
     double began = seconds();
-    uint64_t first = options->quick && known_bug != NULL ? known_bug->seed : 0;
-    run_until_caught(mutant, checkers_of(options, mutant->name), first, options->seeds, verdict);
+    uint64_t first = options->quick ? known_of(options, mutant->name).seed : 0;
+    run_until_caught(mutant, checkers_of(options, mutant->name), first, options, verdict);
     verdict->seconds = seconds() - began;
     verdict->done = true;
     _exit(0);
@@ -261,19 +292,24 @@ static void print(const struct mutant *mutant, const struct verdict *verdict, co
     fflush(stdout);
 }
 
-static bool is_wanted(const struct sim_mutants *options, const char *name)
+static bool applies(const struct sim_mutants *options, const struct mutant *mutant)
 {
-    const struct known_bug *known_bug = known_checkers_of(name);
-    if (options->quick && (known_bug == NULL || known_bug->seed == 0))
-        return false;
-    for (uint32_t i = 0; i < options->name_count; i++) {
-        if (names_bug(options->names[i], name))
-            return true;
-    }
-    return options->name_count == 0 && (known_bug == NULL || known_bug->checkers != NULL);
+    return mutant->in == SIM_MIXED || mutant->in == options->consensus;
 }
 
-/* Returns false if the command line names an unknown bug. */
+static bool is_wanted(const struct sim_mutants *options, const struct mutant *mutant)
+{
+    struct known_bug bug = known_of(options, mutant->name);
+    if (!applies(options, mutant) || (options->quick && bug.seed == 0))
+        return false;
+    for (uint32_t i = 0; i < options->name_count; i++) {
+        if (names_bug(options->names[i], mutant->name))
+            return true;
+    }
+    return options->name_count == 0 && bug.checkers != NULL;
+}
+
+/* Returns false if the command line names an unknown bug, or one of the other protocol. */
 static bool check_names(const struct sim_mutants *options)
 {
     for (uint32_t n = 0; n < options->name_count; n++) {
@@ -285,6 +321,11 @@ static bool check_names(const struct sim_mutants *options)
                     "sim: there is no mutant '%s'; base/mutant.h and paxos/mutant.h list "
                     "them\n",
                     options->names[n]);
+            return false;
+        }
+        if (!applies(options, &mutants[i])) {
+            fprintf(stderr, "sim: the mutant %s needs --consensus %s\n", mutants[i].name,
+                    sim_consensus_name(mutants[i].in));
             return false;
         }
     }
@@ -316,8 +357,10 @@ static bool find_unknown_checker(const char *words, char ret_word[MUTANTS_CHECKE
 static bool check_checkers(const struct sim_mutants *options)
 {
     char word[MUTANTS_CHECKER_SIZE] = "";
-    for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++)
-        TORC_ASSERT(known[i].checkers == NULL || !find_unknown_checker(known[i].checkers, word));
+    for (uint32_t i = 1; i < MUTANT_COUNT; i++) {
+        const char *checkers = known_of(options, mutants[i].name).checkers;
+        TORC_ASSERT(checkers == NULL || !find_unknown_checker(checkers, word));
+    }
     for (uint32_t n = 0; n < options->name_count; n++) {
         const char *given = strchr(options->names[n], '=');
         if (given == NULL)
@@ -336,11 +379,11 @@ static void run_all(const struct sim_mutants *options, struct verdict *verdicts)
 {
     uint32_t running = 0, shown = 1;
     for (uint32_t i = 1; i < MUTANT_COUNT; i++) {
-        if (!is_wanted(options, mutants[i].name))
+        if (!is_wanted(options, &mutants[i]))
             continue;
         if (running == options->jobs && wait(NULL) > 0)
             running--;
-        for (; shown < i && (verdicts[shown].done || !is_wanted(options, mutants[shown].name));
+        for (; shown < i && (verdicts[shown].done || !is_wanted(options, &mutants[shown]));
              shown++) {
             if (verdicts[shown].caught)
                 print(&mutants[shown], &verdicts[shown], "caught");
@@ -368,14 +411,14 @@ int sim_mutants_main(const struct sim_mutants *options)
     run_all(options, verdicts);
     uint32_t caught = 0, wanted = 0;
     for (uint32_t i = 1; i < MUTANT_COUNT; i++) {
-        if (!is_wanted(options, mutants[i].name))
+        if (!is_wanted(options, &mutants[i]))
             continue;
         wanted++;
         caught += verdicts[i].caught;
         if (verdicts[i].caught)
             continue;
         if (verdicts[0].runs == 0)
-            run_until_caught(&mutants[0], "", 0, options->seeds, &verdicts[0]);
+            run_until_caught(&mutants[0], "", 0, options, &verdicts[0]);
         print(&mutants[i], &verdicts[i],
               is_equal(&verdicts[i], &verdicts[0], options->seeds) ? "EQUAL" : "SURVIVES");
     }

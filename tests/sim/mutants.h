@@ -6,9 +6,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "tests/sim/narrowing.h"
+
 struct sim_mutants {
     const char *const *names; /* NULL: all. "NAME=CHECKERS": only these checkers count. */
     uint32_t name_count;
+    enum sim_consensus consensus; /* Not SIM_MIXED. */
     uint32_t jobs;
     uint64_t seeds; /* Seeds 1 to this one. */
     /* Only bugs with a known seed, beginning with that seed. */

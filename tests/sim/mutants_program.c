@@ -1,5 +1,4 @@
-/* mutants_program [--jobs J] [--seeds N] [--quick] [NAME...] -- the program behind ./dev sim
- * --mutants. */
+/* mutants_program [OPTIONS] [NAME...] -- the program behind ./dev sim --mutants. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,8 +7,9 @@
 #include "tests/sim/mutants.h"
 
 static const char usage[] =
-    "usage: ./dev sim --mutants [--jobs J] [--seeds N] [--quick] [NAME[=CHECKERS]...]\n"
+    "usage: ./dev sim --mutants [OPTIONS] [NAME[=CHECKERS]...]\n"
     "Plants bugs in the cores, all or those named, and says which checker notices each.\n"
+    "  --consensus paxos|raft   the protocol of all groups (paxos)\n"
     "  --jobs J     J bugs at once (1)\n"
     "  --seeds N    tries the first N seeds, at most 4000 (4000)\n"
     "  --quick      begins with the seed that is known to show each bug\n"
@@ -48,6 +48,10 @@ int main(int argc, char **argv)
             return 0;
         } else if (strcmp(argv[at], "--quick") == 0) {
             mutants.quick = true;
+        } else if (strcmp(argv[at], "--consensus") == 0) {
+            const char *name = ++at < argc ? argv[at] : "";
+            if (!sim_consensus_parse(name, &mutants.consensus) || mutants.consensus == SIM_MIXED)
+                refuse("--consensus takes paxos or raft", name);
         } else if (strcmp(argv[at], "--jobs") == 0) {
             at++;
             mutants.jobs = number_of("--jobs", argv[at], 64);
@@ -55,7 +59,8 @@ int main(int argc, char **argv)
             at++;
             mutants.seeds = number_of("--seeds", argv[at], 4000);
         } else if (strcmp(argv[at], "--mutants") != 0) {
-            refuse("takes --jobs J, --seeds N, --quick, and names of mutants", argv[at]);
+            refuse("takes --consensus NAME, --jobs J, --seeds N, --quick, and names of mutants",
+                   argv[at]);
         }
     }
     int status = sim_mutants_main(&mutants);

@@ -93,8 +93,6 @@ static void ask(struct router *router, struct router_call *call)
     }
 }
 
-/* When a group comes to the end of its keys, it does one more step from the beginning. So a group
- * with few keys is always counted completely. */
 static void take(struct router *router, struct router_call *call, uint32_t part,
                  const struct wire_result *result)
 {

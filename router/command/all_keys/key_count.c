@@ -3,15 +3,27 @@
 #include "base/assert.h"
 #include "router/courier/covered.h"
 
+/* A group that has deleted many keys lately ends a step early, at the start of a vnode. Then further
+ * steps follow at once, up to this number. */
+enum { PASS_STEPS_MAX = 64 };
+
+/* Steps that follow each other at once, and together count as many keys as one step may. */
+struct pass {
+    bool from_start;
+    uint32_t steps; /* 0: the next step begins a pass. */
+    uint64_t keys_left;
+};
+
 /* How far a group has counted. */
 struct progress {
     uint32_t group;
     uint64_t token;              /* The first token of the next step. 0: the count begins again. */
     uint32_t vnode;              /* The vnode of that token. */
     struct router_key_sum begun; /* The keys that earlier steps have counted in that vnode. */
-    bool small;                  /* The last step counted all keys of the group. */
+    bool small;                  /* The last pass counted all keys of the group. */
     uint64_t asked;              /* The first token of the step that is under way. */
     bool named;                  /* The answer to that step names its vnodes. */
+    struct pass pass;
 };
 
 struct vnode {
@@ -117,20 +129,33 @@ bool router_key_count_ask(struct router_key_count *count, const struct router_ma
     if (vnode == ring->vnode_count)
         return false;
     progress->asked = vnode == begin ? progress->token : router_vnode_token(ring, vnode);
+    if (progress->pass.steps == 0)
+        progress->pass = (struct pass){.from_start = progress->token == 0, .keys_left = step};
     progress->named = map->feature_level >= CLUSTER_LEVEL_MOVES;
     *ret_op = (struct wire_op){.type = WIRE_OP_COUNT,
                                .flags = progress->named ? WIRE_OP_COVER : 0,
                                .a = progress->asked,
-                               .b = step};
+                               .b = progress->pass.keys_left};
     return true;
 }
 
-/* Forgets the numbers of a group that now has more keys than a step counts. They may be far too
- * low. */
-static void forget(struct router_key_count *count, const struct ring *ring, uint32_t group)
+/* Notes a step that has counted `keys`. True: another step follows at once. */
+static bool pass_advance(struct router_key_count *count, const struct ring *ring,
+                         struct progress *progress, uint64_t keys)
 {
-    for (uint32_t i = 0; i < ring->vnode_count; i++)
-        count->vnodes[i].known &= ring->groups[i] != group;
+    struct pass *pass = &progress->pass;
+    bool at_end = progress->token == 0;
+    if (!at_end && progress->token == router_vnode_token(ring, progress->vnode) &&
+        keys < pass->keys_left && ++pass->steps < PASS_STEPS_MAX) {
+        pass->keys_left -= keys;
+        return true;
+    }
+    /* The group has outgrown one pass, so the numbers of its other vnodes may be far too low. */
+    for (uint32_t i = progress->vnode; progress->small && !at_end && i < ring->vnode_count; i++)
+        count->vnodes[i].known &= ring->groups[i] != progress->group;
+    pass->steps = 0;
+    progress->small = pass->from_start && at_end;
+    return !pass->from_start && at_end;
 }
 
 static uint64_t keys_total(struct router_covered covered)
@@ -156,10 +181,8 @@ bool router_key_count_take(struct router_key_count *count, const struct router_m
                                      .first = progress->asked};
     if (router_covered_begin(&covered, result, &rows) != TORC_OK)
         return false;
-    uint64_t next = result->number, keys = keys_total(covered);
-    uint64_t expires = wire_expiring_count(result->version);
-    if (progress->small && next != 0)
-        forget(count, ring, group);
+    const uint64_t next = result->number, counted = keys_total(covered);
+    uint64_t keys = counted, expires = wire_expiring_count(result->version);
     const struct progress before = *progress;
     progress->begun = (struct router_key_sum){0};
     while (router_covered_next(&covered)) {
@@ -178,8 +201,7 @@ bool router_key_count_take(struct router_key_count *count, const struct router_m
     }
     progress->token = next;
     progress->vnode = ring_vnode(next, ring->vnode_bits);
-    progress->small = before.token == 0 && next == 0;
-    return before.token != 0 && next == 0;
+    return pass_advance(count, ring, progress, counted);
 }
 
 /* Estimates for all vnodes what was counted in `known` ones. */

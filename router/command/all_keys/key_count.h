@@ -31,8 +31,9 @@ void router_key_count_free(struct router_key_count *count); /* NULL is a no-op. 
 /* Makes the operation that counts the next `step` keys of a group. False: it owns no vnodes. */
 bool router_key_count_ask(struct router_key_count *count, const struct router_map *map,
                           uint32_t group, uint64_t step, struct wire_op *ret_op);
-/* Takes the answer. Ignores an answer that does not fit. True: the group has come to the end of its
- * keys after several steps. */
+/* Takes the answer. Ignores an answer that does not fit. True: ask the group again at once. It
+ * has stopped early, or it has come to the end of its keys from a later start. So a group with few
+ * keys is always counted completely. */
 bool router_key_count_take(struct router_key_count *count, const struct router_map *map,
                            uint32_t group, const struct wire_result *result);
 struct router_key_sum router_key_count_total(const struct router_key_count *count);

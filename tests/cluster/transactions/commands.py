@@ -108,6 +108,14 @@ class Commands(unittest.TestCase):
         self.assertEqual((sorted(replies[3]), replies[4], replies[8]), ([b"b", b"c"], 2, b"d"))
         self.assertEqual(self.client.keys(), [b"d"])
 
+    def test_info_counts_few_keys_exactly_after_many_deletions(self):
+        for first in range(0, 30000, 1000):
+            self.client.mset({f"gone{i}": 1 for i in range(first, first + 1000)})
+        self.client.flushall()
+        for count in (100, 200):
+            self.client.mset({f"k{i}": 1 for i in range(count)})
+            self.assertEqual(self.client.info("keyspace")["db0"]["keys"], count)
+
     def test_no_name_reaches_another_database(self):
         names = [b"a", b"", MARK, MARK + b"k\x01a", MARK + b"t\0\0\0", MARK.ljust(4096, b"x")]
         for db in (0, 1):

@@ -16,6 +16,7 @@ struct world {
     struct router_key_count *key_count;
     uint64_t tokens[KEYS_MAX]; /* The tokens of all keys, sorted. */
     size_t count;
+    uint32_t step_vnodes_max; /* As after many deletions. 0: no limit. */
 };
 
 static int token_compare(const void *a, const void *b)
@@ -61,7 +62,7 @@ static void world_fini(struct world *world)
 }
 
 /* Passes the answer of a group to the count. */
-static void answer(struct world *world, uint32_t group, uint64_t end, uint64_t keys,
+static bool answer(struct world *world, uint32_t group, uint64_t end, uint64_t keys,
                    uint64_t expires)
 {
     uint8_t bytes[8];
@@ -70,16 +71,19 @@ static void answer(struct world *world, uint32_t group, uint64_t end, uint64_t k
                                  .number = end,
                                  .version = wire_expiring(expires, 1000),
                                  .bytes = base_bytes_of(bytes, sizeof(bytes))};
-    router_key_count_take(world->key_count, &world->map, group, &result);
+    return router_key_count_take(world->key_count, &world->map, group, &result);
 }
 
-/* Asks a group to count its next STEP keys. */
-static void step(struct world *world, uint32_t group)
+/* Asks a group to count its next STEP keys. True: the count wants another step at once. */
+static bool step(struct world *world, uint32_t group)
 {
     struct wire_op op;
     uint64_t end = 0, keys = 0, expires = 0;
     cr_assert(router_key_count_ask(world->key_count, &world->map, group, STEP, &op));
-    for (size_t i = 0; i < world->count && end == 0; i++) {
+    uint64_t stop = (op.a >> (64 - VNODE_BITS)) + world->step_vnodes_max;
+    if (world->step_vnodes_max > 0 && stop < VNODES)
+        end = stop << (64 - VNODE_BITS);
+    for (size_t i = 0; i < world->count && (end == 0 || world->tokens[i] < end); i++) {
         if (world->tokens[i] < op.a || ring_lookup(world->map.ring, world->tokens[i]) != group)
             continue;
         if (keys == op.b) {
@@ -89,7 +93,7 @@ static void step(struct world *world, uint32_t group)
         keys++;
         expires += i % 3 == 0;
     }
-    answer(world, group, end, keys, expires);
+    return answer(world, group, end, keys, expires);
 }
 
 static uint64_t keys_after(struct world *world, unsigned steps)
@@ -114,6 +118,29 @@ Test(key_count, few_keys_are_counted_exactly)
         cr_assert_eq(total.expires, (count + 2) / 3);
         cr_assert_eq(total.ttl_ms, total.expires * 1000);
     }
+    world_fini(&world);
+}
+
+/* Groups that have deleted many keys end their steps early. One INFO still counts all of few keys,
+ * and takes a bounded number of steps. */
+Test(key_count, steps_that_end_early_are_continued)
+{
+    static struct world world;
+    world_init(&world);
+    world.step_vnodes_max = 10;
+    for (size_t count = 0; count <= STEP; count += 10) {
+        world_fill(&world, count, 0, count);
+        for (uint32_t group = 1; group <= GROUPS; group++) {
+            while (step(&world, group))
+                continue;
+        }
+        cr_assert_eq(router_key_count_total(world.key_count).keys, count);
+    }
+    world.step_vnodes_max = 1;
+    unsigned steps = 1;
+    while (step(&world, 1))
+        steps++;
+    cr_assert_eq(steps, 64);
     world_fini(&world);
 }
 

@@ -1,6 +1,7 @@
 /*
  * `torc-admin txn`: shard 3 loses its majority. Transactions that it coordinates keep their locks in
- * shard 1, and one that shard 1 coordinates waits without a lock. The commands show that, and show nothing once the nodes are back.
+ * shard 1, and one that shard 1 coordinates waits without a lock. The commands show that, and show
+ * nothing once the nodes are back.
  */
 #include <signal.h>
 #include <stdio.h>
@@ -48,8 +49,7 @@ static void look(unsigned locked_key, uint64_t began_ms)
     json_decref(list);
 }
 
-/* Starts a pipeline that lasts for seconds. Each of its transactions is prepared in the other shard by
- * the entry that ends the one before, so that shard always has a lock. */
+/* Starts a pipeline that lasts for seconds. With several of them the other shard always has a lock. */
 static void transactions_send(struct redis_peer *client, unsigned coordinating, unsigned other,
                               size_t writer)
 {

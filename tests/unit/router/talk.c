@@ -58,9 +58,10 @@ static void take_turn(struct talk *talk)
             talk->clients[client].open = false;
         if (action.type != ROUTER_WRITE)
             continue;
-        cr_assert_lt(action.bytes.size, TALK_REPLY_MAX);
-        memcpy(talk->clients[client].reply, action.bytes.data, action.bytes.size);
-        talk->clients[client].reply[action.bytes.size] = '\0';
+        size_t size = strlen(talk->clients[client].reply); /* A turn may have several writes. */
+        cr_assert_lt(size + action.bytes.size, TALK_REPLY_MAX);
+        memcpy(talk->clients[client].reply + size, action.bytes.data, action.bytes.size);
+        talk->clients[client].reply[size + action.bytes.size] = '\0';
         if (router_connection_written(talk->router, action.connection)) {
             router_ready(talk->router,
                          &ready); /* There is more to do, such as closing the connection. */

@@ -1,12 +1,13 @@
 #include <criterion/criterion.h>
 
+#include "base/key.h"
 #include "base/prng.h"
 #include "wire/cover.h"
 #include "wire/op.h"
 
 static const struct wire_limits limits = {256, 4096, 65536};
 
-enum { LAST_OP = WIRE_OP_CLOSE };
+enum { LAST_OP = WIRE_OP_TXN_DECIDE };
 
 /* One request being put together. */
 struct built {
@@ -38,14 +39,15 @@ static enum torc_status build_read(struct built *built, struct wire_request *ret
     return wire_request_read(base_bytes_of(built->bytes, built->size), &limits, ret_request);
 }
 
-static bool is_leaders(enum wire_op_type type)
-{
-    return (type >= WIRE_OP_GENESIS && type <= WIRE_OP_LIMITS) || type >= WIRE_OP_TXN_PREPARE;
-}
-
 static bool has_key(enum wire_op_type type)
 {
-    return type <= WIRE_OP_CHECK || (type > WIRE_OP_LIMITS && type < WIRE_OP_TXN_PREPARE);
+    return type <= WIRE_OP_CHECK || (type > WIRE_OP_LIMITS && type < WIRE_OP_TXN_PREPARE) ||
+           type == WIRE_OP_RESERVE || type == WIRE_OP_SWAP;
+}
+
+static bool is_leaders(enum wire_op_type type)
+{
+    return type >= WIRE_OP_GENESIS && !has_key(type);
 }
 
 /* Reads a request of this one operation. */
@@ -61,9 +63,10 @@ static enum torc_status read_one(struct wire_op op)
 static struct wire_op op_of(enum wire_op_type type)
 {
     static const uint8_t value[WIRE_LIMITS_SIZE];
+    static uint8_t table[BASE_KEY_TABLE_SIZE];
     struct wire_op op = {.type = type};
     if (has_key(type))
-        op.key = base_bytes_text("key");
+        op.key = type == WIRE_OP_SWAP ? base_key_table_write(table, 0) : base_bytes_text("key");
     if (type == WIRE_OP_EXPIRE)
         op.expiry_mode = WIRE_EXPIRY_RELATIVE;
     if (type == WIRE_OP_CHECK)
@@ -129,7 +132,7 @@ static struct wire_op random_op(struct base_prng *prng, const uint8_t *noise)
     enum wire_op_type type;
     do
         type = (enum wire_op_type)base_prng_range(prng, 1, LAST_OP);
-    while (!has_key(type));
+    while (!has_key(type) || type == WIRE_OP_SWAP);
     struct wire_op op = op_of(type);
     op.key = base_bytes_of(noise, base_prng_range(prng, 1, limits.key_size_max));
     struct base_bytes value = base_bytes_of(noise, base_prng_range(prng, 0, 500));
@@ -259,7 +262,8 @@ Test(op, conditions_and_times_fit_their_type)
         [WIRE_OP_TXN_PREPARE] = {"0", "0"}, [WIRE_OP_TXN_END] = {"0", "0"},
         [WIRE_OP_TXN_COMMIT] = {"0", "0"},  [WIRE_OP_TXN_REFUSE] = {"0", "0"},
         [WIRE_OP_TXN_FORGET] = {"0", "0"},  [WIRE_OP_MOVE] = {"0", "0"},
-        [WIRE_OP_CLOSE] = {"0", "0"},
+        [WIRE_OP_CLOSE] = {"0", "0"},       [WIRE_OP_RESERVE] = {"0", "0"},
+        [WIRE_OP_SWAP] = {"0", "0"},        [WIRE_OP_TXN_DECIDE] = {"0", "0"},
     };
     for (int type = 0; type < 40; type++) {
         for (int condition = 0; condition < 12; condition++) {
@@ -307,14 +311,15 @@ Test(op, unused_fields_are_refused)
         cr_assert_eq(read_one(op_of(type)), TORC_OK);
         struct wire_op op = op_of(type);
         op.a = 1;
-        bool a = type == WIRE_OP_ADD || type == WIRE_OP_SET_RANGE || type == WIRE_OP_SCAN ||
-                 type == WIRE_OP_COUNT || type == WIRE_OP_CLEAR || type == WIRE_OP_LIMITS ||
-                 (type >= WIRE_OP_GET_RANGE && type <= WIRE_OP_SET_BIT);
+        bool a = type == WIRE_OP_ADD || type == WIRE_OP_SWAP || type == WIRE_OP_SET_RANGE ||
+                 type == WIRE_OP_SCAN || type == WIRE_OP_COUNT || type == WIRE_OP_CLEAR ||
+                 type == WIRE_OP_LIMITS || (type >= WIRE_OP_GET_RANGE && type <= WIRE_OP_SET_BIT);
         cr_assert_eq(read_one(op), a ? TORC_OK : TORC_MALFORMED, "a of %d", number);
         op = op_of(type);
         op.b = 2;
-        bool b = type == WIRE_OP_EXPIRE || type == WIRE_OP_SCAN || type == WIRE_OP_COUNT ||
-                 type == WIRE_OP_CLEAR || (type >= WIRE_OP_GET_RANGE && type < WIRE_OP_SET_BIT);
+        bool b = type == WIRE_OP_EXPIRE || type == WIRE_OP_RESERVE || type == WIRE_OP_SWAP ||
+                 type == WIRE_OP_SCAN || type == WIRE_OP_COUNT || type == WIRE_OP_CLEAR ||
+                 (type >= WIRE_OP_GET_RANGE && type < WIRE_OP_SET_BIT);
         cr_assert_eq(read_one(op), b ? TORC_OK : TORC_MALFORMED, "b of %d", number);
         for (unsigned flag = 1; flag <= 128; flag *= 2) {
             op = op_of(type);
@@ -331,7 +336,7 @@ Test(op, unused_fields_are_refused)
                      type == WIRE_OP_ADD_DECIMAL || type == WIRE_OP_PUT || type == WIRE_OP_APPEND ||
                      type == WIRE_OP_SET_RANGE || type == WIRE_OP_GENESIS ||
                      type == WIRE_OP_REMOVE_EXPIRED ||
-                     (type >= WIRE_OP_TXN_PREPARE && type != WIRE_OP_CLOSE);
+                     (type >= WIRE_OP_TXN_PREPARE && type != WIRE_OP_CLOSE && !has_key(type));
         cr_assert_eq(read_one(op), value ? TORC_OK : TORC_MALFORMED, "value of %d", number);
     }
     struct wire_op bit = op_of(WIRE_OP_SET_BIT);
@@ -638,7 +643,8 @@ Test(op, reads_say_how_they_are_done)
     const struct wire_op read = op_of(WIRE_OP_GET), write = op_of(WIRE_OP_DELETE);
     for (uint8_t flags = 0; flags < 16; flags++) {
         for (int writes = 0; writes < 2; writes++) {
-            bool how = flags == WIRE_REQUEST_QUORUM || flags == WIRE_REQUEST_STALE;
+            bool how = flags == WIRE_REQUEST_QUORUM || flags == WIRE_REQUEST_BOUNDED ||
+                       flags == WIRE_REQUEST_STALE;
             if (flags == WIRE_REQUEST_INTERNAL)
                 continue; /* Internal requests have other operations. */
             build_begin(&built, flags);

@@ -130,8 +130,8 @@ run_tier() {
         cat "$work/said"
     fi
     local built=$((SECONDS - started))
-    in_base "$base" test "${bazel_flags[@]}" "${long_flags[@]}" --keep_going --local_test_jobs="$jobs" \
-        --target_pattern_file="$work/labels" >"$work/said" 2>&1 </dev/null || status=$?
+    in_base "$base" test "${bazel_flags[@]}" "${long_flags[@]}" --keep_going \
+        --jobs="$jobs" --local_test_jobs="$jobs" --target_pattern_file="$work/labels" >"$work/said" 2>&1 </dev/null || status=$?
     # Print the output of failed tests, without Bazel's own messages.
     sed -n '/^=* Test output for/,/^=\{80\}$/p' "$work/said"
 

@@ -18,7 +18,7 @@ from filled import CLIENTS, TURN_SECONDS, Filled, Found, bar_table, judged, say
 from processes import Failure, cpu_seconds, disk_bytes, resident_bytes, run, wait_until
 from servers import ADMIN, Torc
 
-KILLS, GROUPS, ADDED_AT_ONCE, IDLE_SECONDS, REST_TURNS = 100, 1000, 64, 20, 8
+KILLS, GROUPS, ADDED_AT_ONCE, IDLE_SECONDS, REST_TURNS, COPIES = 100, 1000, 64, 20, 8, 3
 
 
 def admin(torc: Torc, *words: str) -> str:
@@ -39,7 +39,7 @@ def evict(folder: str) -> None:
 
 
 class Rebuild(Filled):
-    """Wipes a node twice: first without clients, then with them."""
+    """Copies and wipes a node in turns without clients, since the disk's speed varies. Then wipes it beside clients."""
 
     def replace(self) -> float:
         """Returns the seconds from the order until all new replicas vote and the old ones are out."""
@@ -84,7 +84,9 @@ class Rebuild(Filled):
         try:
             self.torc.start()
             self.fill()
-            return {**self.copy(), **self.alone(), **self.beside()}
+            turns = [{**self.copy(), **self.alone()} for _ in range(COPIES)]
+            medians = {name: statistics.median(turn[name] for turn in turns) for name in turns[0]}
+            return {**medians, "alone": turns, **self.beside()}
         finally:
             self.torc.stop()
 

@@ -13,41 +13,22 @@ package_group(
     ],
 )
 
-SOURCES = [
-    "acceptor.c",
-    "change.c",
-    "check.c",
-    "consensus.c",
-    "election.c",
-    "format.c",
-    "install.c",
-    "leader.c",
-    "learner.c",
-    "members.c",
-    "mutants.c",
-    "output.c",
-    "paxos.c",
-    "paxos_int.h",
-    "peers.c",
-    "protocols.c",
-    "quorum.c",
-    "read.c",
-    "receive.c",
-    "rest.c",
-    "round.c",
-    "window.c",
-]
+SOURCES = glob([
+    "*.c",
+    "*/*.c",
+    "*/*_int.h",
+]) + ["shared/protocol.h"]
 
 HEADERS = [
     "consensus.h",
     "members.h",
-    "mutant.h",
     "multipaxos/paxos.h",
+    "mutant.h",
     "protocols.h",
-    "quorum.h",
     "raft/raft.h",
     "shared/messages.h",
-    "window.h",
+    "shared/quorum.h",
+    "shared/window.h",
 ]
 
 # tests/models checks that the functions named in docs/models/README.md are in these files.

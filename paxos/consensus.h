@@ -300,8 +300,9 @@ struct consensus_info {
     uint64_t leader; /* The replica that leads, as far as this one knows. 0: unknown. */
     uint32_t leader_node;
     uint64_t chosen, applied;
-    uint64_t last;    /* Highest slot with an entry. */
-    uint64_t durable; /* See consensus_message. */
+    struct base_ballot barrier; /* The newest one that ready.apply or a snapshot has brought. */
+    uint64_t last;              /* Highest slot with an entry. */
+    uint64_t durable;           /* See consensus_message. */
     /* Every member holds the slots up to here durably. The log may drop them once the flushed state
      * has them. */
     uint64_t floor;

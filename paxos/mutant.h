@@ -1,5 +1,5 @@
 /*
- * paxos/mutant -- a switch for each rule of the protocol that breaks the rule.
+ * paxos/mutant -- a switch for each rule of the protocols that breaks the rule.
  *
  * In the product, PAXOS_MUTANT(name) is the constant false. Only the test library
  * //paxos:paxos_mutants is built with TORC_MUTANTS. There, the rule that paxos_mutant names is
@@ -10,25 +10,18 @@
 
 #include <stdbool.h>
 
-#define PAXOS_MUTANT_LIST(X)                                                                       \
-    X(PROMISE_BEFORE_DURABLE, "a promise is sent before its record is durable")                    \
-    X(ACCEPT_BEFORE_DURABLE, "an accept is acknowledged before its record is durable")             \
-    X(OWN_ACCEPT_EARLY, "the leader counts its own accept before it is durable")                   \
-    X(PREPARE_BEFORE_DURABLE, "a candidate sends PREPARE before its own promise is durable")       \
+#define MUTANTS_OF_BOTH(X)                                                                         \
+    X(PROMISE_BEFORE_DURABLE, "a promise or vote is sent before its record is durable")            \
+    X(ACCEPT_BEFORE_DURABLE, "an entry is acknowledged before its record is durable")              \
+    X(OWN_ACCEPT_EARLY, "the leader counts its own copy before it is durable")                     \
+    X(PREPARE_BEFORE_DURABLE, "a candidate asks for votes before its own is durable")              \
     X(BALLOT_REUSED, "a restarted process uses the same ballot again")                             \
-    X(ACCEPT_KEEPS_PROMISE, "accepting at a ballot does not raise the promise to it")              \
-    X(OLD_ACCEPT_TAKEN, "an entry below the promised ballot is accepted")                          \
-    X(LOWEST_BALLOT, "a new leader adopts the value of the lowest ballot")                         \
-    X(ADOPTS_NOTHING, "a new leader puts no-ops where values may be chosen")                       \
-    X(PROMISE_FORGETS_CHOSEN, "a promise does not report the slots known to be chosen")            \
-    X(ACK_CONTIGUOUS, "an acknowledgement also covers the empty slots below it")                   \
+    X(ACCEPT_KEEPS_PROMISE, "following a leader does not raise the promise or term")               \
+    X(OLD_ACCEPT_TAKEN, "an entry from an outdated leader is stored")                              \
     X(CHOSEN_BLIND, "a slot is marked as chosen without comparing its ballot")                     \
-    X(LEARNED_UNLOGGED, "a learned value is marked as chosen but never logged")                    \
     X(APPLIED_UNLOGGED, "a chosen entry is applied before its own record is durable")              \
     X(OLD_REPLIES_COUNTED, "replies to an earlier ballot are counted")                             \
     X(QUORUM_OFF_BY_ONE, "half of the voters are enough")                                          \
-    X(APPLY_OUT_OF_ORDER, "a chosen entry is handed out before the missing one below it")          \
-    X(NO_BARRIER_RULE, "entries of deposed leaders take effect after a barrier")                   \
     X(READ_WITHOUT_ROUND, "a quorum read does not wait for its round")                             \
     X(READ_ROUND_REUSED, "a round sent before a read came confirms the read")                      \
     X(READ_BEFORE_BARRIER, "a new leader answers reads before its barrier is applied")             \
@@ -40,18 +33,35 @@
     X(READ_BEFORE_APPLIED, "a read is answered before its slot is applied")                        \
     X(FRESH_WITHOUT_ROUND, "the age of a stale read ignores whether the leader was confirmed")     \
     X(LEADER_HEARD_FOREVER, "a voter that once heard a leader never agrees to another")            \
-    X(PROMISE_ONE_TOO_FAR, "one reported slot too many is taken for chosen")                       \
-    X(PROMISE_PART_COUNTS, "a promise in several parts counts after its first part")               \
     X(LEASE_BACK_AFTER_TRANSFER, "a leader takes its lease back when a transfer fails")            \
     X(FLOOR_WITHOUT_SILENT, "the log drops entries that a silent voter may still need")            \
-    X(LEASE_KEPT_OVER_STOP, "a leader keeps its lease although its clock stood still")             \
-    PAXOS_MUTANTS_OF_CHANGES(X)
+    X(LEASE_KEPT_OVER_STOP, "a leader keeps its lease although its clock stood still")
 
-/* These need changes of members or snapshots, which the simulator has and the harness has not. */
-#define PAXOS_MUTANTS_OF_CHANGES(X)                                                                \
+#define MUTANTS_OF_MULTIPAXOS(X)                                                                   \
+    X(LOWEST_BALLOT, "a new leader adopts the value of the lowest ballot")                         \
+    X(ADOPTS_NOTHING, "a new leader puts no-ops where values may be chosen")                       \
+    X(PROMISE_FORGETS_CHOSEN, "a promise does not report the slots known to be chosen")            \
+    X(ACK_CONTIGUOUS, "an acknowledgement also covers the empty slots below it")                   \
+    X(LEARNED_UNLOGGED, "a learned value is marked as chosen but never logged")                    \
+    X(APPLY_OUT_OF_ORDER, "a chosen entry is handed out before the missing one below it")          \
+    X(NO_BARRIER_RULE, "entries of deposed leaders take effect after a barrier")                   \
+    X(PROMISE_ONE_TOO_FAR, "one reported slot too many is taken for chosen")                       \
+    X(PROMISE_PART_COUNTS, "a promise in several parts counts after its first part")
+
+#define MUTANTS_OF_RAFT(X)                                                                         \
+    X(VOTES_TWICE, "a voter votes for two candidates in one term")                                 \
+    X(VOTES_FOR_ANY_LOG, "a voter ignores that a candidate's log is behind its own")               \
+    X(LONGER_LOG_WINS, "a voter compares the lengths of logs, not their last terms")               \
+    X(PREVIOUS_TERM_IGNORED, "a follower appends without comparing the previous entry's term")     \
+    X(CONFLICT_KEPT, "a follower keeps an entry that conflicts with the leader's")                 \
+    X(TRUNCATES_WITHOUT_CONFLICT, "a late APPEND cuts off the entries that follow it")             \
+    X(OLD_TERM_COMMITTED, "a leader commits an entry of an earlier term by counting its copies")   \
+    X(TRUNCATION_FORGOTTEN, "truncated entries come back at a restart")
+
+/* The rest need changes of members or snapshots, which the simulator has and the harness has not. */
+#define MUTANTS_OF_CHANGES(X)                                                                      \
     X(LEARNER_COUNTED, "a learner counts for a majority")                                          \
     X(CHANGE_AMID_UNCHOSEN, "a change is proposed with unchosen slots before it")                  \
-    X(CHANGE_OVER_HOLE, "a replica accepts a change although it lacks earlier entries")            \
     X(CHANGE_BY_OLD_MEMBERS, "a change is counted among the members before it")                    \
     X(LEASE_SURVIVES_CHANGE, "a leader keeps its lease when it proposes a change")                 \
     X(SUCCESSOR_REUSES_ROUNDS, "a successor uses the ballots of its predecessor again")            \
@@ -60,13 +70,28 @@
     X(INSTALLING_IS_DURABLE, "a replica without a state reports entries as durable")               \
     X(FLOOR_WITHOUT_LEARNERS, "the log drops entries that a learner still needs")
 
+#define MUTANTS_OF_MULTIPAXOS_CHANGES(X)                                                           \
+    X(CHANGE_OVER_HOLE, "a replica accepts a change although it lacks earlier entries")
+
+#define MUTANTS_OF_RAFT_CHANGES(X)                                                                 \
+    X(SNAPSHOT_KEEPS_CONFLICT, "a follower keeps a log that contradicts its snapshot")             \
+    X(REMOVED_LEADER_STAYS, "a leader goes on when its own removal is chosen")
+
+/* All switches. */
+#define PAXOS_MUTANT_LIST(X)                                                                       \
+    MUTANTS_OF_BOTH(X)                                                                             \
+    MUTANTS_OF_MULTIPAXOS(X)                                                                       \
+    MUTANTS_OF_RAFT(X)                                                                             \
+    MUTANTS_OF_CHANGES(X)                                                                          \
+    MUTANTS_OF_MULTIPAXOS_CHANGES(X)                                                               \
+    MUTANTS_OF_RAFT_CHANGES(X)
+
 enum paxos_mutant {
     PAXOS_MUTANT_NONE = 0,
 #define PAXOS_MUTANT_ENUM(name, text) PAXOS_MUTANT_##name,
     PAXOS_MUTANT_LIST(PAXOS_MUTANT_ENUM)
 #undef PAXOS_MUTANT_ENUM
         PAXOS_MUTANT_COUNT,
-    PAXOS_MUTANT_FIRST_OF_CHANGES = PAXOS_MUTANT_LEARNER_COUNTED,
 };
 
 #ifdef TORC_MUTANTS

@@ -8,6 +8,7 @@
 
 static const struct consensus_type *const types[CONSENSUS_PROTOCOL_COUNT] = {
     [CONSENSUS_PAXOS] = &paxos_type,
+    [CONSENSUS_RAFT] = &raft_type,
 };
 
 const struct consensus_type *consensus_protocol_type(enum consensus_protocol protocol)
@@ -19,7 +20,7 @@ const struct consensus_type *consensus_protocol_type(enum consensus_protocol pro
 enum torc_status consensus_protocol_parse(const char *name, enum consensus_protocol *ret_protocol)
 {
     for (int i = 0; i < CONSENSUS_PROTOCOL_COUNT; i++) {
-        if (types[i] != NULL && strcmp(name, types[i]->name) == 0) {
+        if (strcmp(name, types[i]->name) == 0) {
             *ret_protocol = (enum consensus_protocol)i;
             return TORC_OK;
         }

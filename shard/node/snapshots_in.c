@@ -40,6 +40,7 @@ static enum torc_status take_offer(struct shard_node *node, struct node_replica 
     const struct snapshot_install_config config = {
         .group = replica->group,
         .applied = info.applied,
+        .barrier = info.barrier,
         .window_bytes = WINDOW_CHUNKS * node->config.snapshot_chunk_bytes,
         .load_after_bytes = load_after_bytes(node),
         .resend_ms = node->config.timing.retransmit_timeout_ms};

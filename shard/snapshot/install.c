@@ -224,8 +224,9 @@ enum torc_status snapshot_install_receive(struct snapshot_install *install,
 
 static void write_marker(struct snapshot_install *install)
 {
-    const struct snapshot_start marker = {
-        .state = {.slot = install->config.applied, .installing = true}};
+    const struct snapshot_start marker = {.state = {.slot = install->config.applied,
+                                                    .barrier = install->config.barrier,
+                                                    .installing = true}};
     store_batch_clear(install->batch);
     snapshot_start_put(install->batch, install->config.group, &marker);
     install->store_is_busy =

@@ -31,6 +31,8 @@ SOURCES = [
     "node.c",
     "options.c",
     "oracle.c",
+    "oracle_paxos.c",
+    "oracle_raft.c",
     "world.c",
 ]
 
@@ -59,7 +61,7 @@ cc_library(
     ],
 )
 
-# Usage: bazel run //tests/harness -- --seed N --trace
+# Usage: bazel run //tests/harness -- --consensus raft --seed N --trace
 cc_binary(
     name = "harness",
     testonly = True,
@@ -70,36 +72,30 @@ cc_binary(
     ],
 )
 
-# Ten thousand seeds in two halves, which run in parallel.
+PROTOCOLS = [
+    "paxos",
+    "raft",
+]
+
+# For each protocol: ten thousand seeds in two halves, which run in parallel, and fifty thousand more
+# for --long.
 [torc_program_test(
-    name = "seeds_%s_test" % half,
+    name = "%s_seeds_%s_test" % (protocol, part),
+    size = "large" if part == "long" else "medium",
     srcs = ["main.c"],
     args = [
+        "--consensus",
+        protocol,
         "--seeds",
         seeds,
     ],
-    tags = ["harness"],
+    tags = ["harness"] + (["long"] if part == "long" else []),
     deps = [":world"],
-) for half, seeds in [
+) for protocol in PROTOCOLS for part, seeds in [
     ("low", "1..5000"),
     ("high", "5001..10000"),
+    ("long", "10001..60000"),
 ]]
-
-# Fifty thousand more seeds, for --long.
-torc_program_test(
-    name = "seeds_long_test",
-    size = "large",
-    srcs = ["main.c"],
-    args = [
-        "--seeds",
-        "10001..60000",
-    ],
-    tags = [
-        "harness",
-        "long",
-    ],
-    deps = [":world"],
-)
 
 # Seeds that once found a bug.
 torc_program_test(
@@ -115,17 +111,19 @@ torc_program_test(
 )
 
 # The same seed must give the same run.
-torc_program_test(
-    name = "twice_test",
+[torc_program_test(
+    name = "%s_twice_test" % protocol,
     srcs = ["main.c"],
     args = [
+        "--consensus",
+        protocol,
         "--seeds",
         "1..300",
         "--twice",
     ],
     tags = ["harness"],
     deps = [":world"],
-)
+) for protocol in PROTOCOLS]
 
 torc_program_test(
     name = "shapes_test",
@@ -133,8 +131,10 @@ torc_program_test(
     deps = [":world"],
 )
 
-torc_program_test(
-    name = "mutants_test",
+[torc_program_test(
+    name = "%s_mutants_test" % protocol,
+    srcs = ["mutants_test.c"],
+    args = [protocol],
     tags = ["harness"],
     deps = [":world_mutants"],
-)
+) for protocol in PROTOCOLS]

@@ -6,6 +6,7 @@
  *   world.c     the event queue and both phases       disk.c     a log that keeps whole batches
  *   node.c      a node's driver loop and restarts     oracle.c   checks the invariants
  *   faults.c    injects faults, sends client calls    main.c     seeds, coverage, replay
+ *   oracle_paxos.c, oracle_raft.c  check what only one protocol guarantees
  *
  * Times in microseconds are true time. Each node has its own clock, which starts at any value and
  * runs fast or slow. A run has two phases. In the first, faults happen, and the oracle checks
@@ -19,7 +20,7 @@
 
 #include "base/hash.h"
 #include "base/prng.h"
-#include "paxos/multipaxos/paxos.h"
+#include "paxos/protocols.h"
 #include "tests/harness/disk.h"
 
 enum {
@@ -30,6 +31,7 @@ enum {
 
 struct harness_options {
     uint64_t seed;
+    enum consensus_protocol protocol;
     uint32_t voters, learners;
     uint32_t loss, duplicates; /* Per mille of all messages. */
     uint64_t delay_us_min, delay_us_max;
@@ -56,14 +58,12 @@ struct harness_options {
     X(elections_won)                                                                               \
     X(stepped_down)                                                                                \
     X(adopted)                                                                                     \
-    X(holes_filled)                                                                                \
     X(ballot_mismatch)                                                                             \
     X(caught_up)                                                                                   \
     X(loaded)                                                                                      \
     X(retransmitted)                                                                               \
     X(canvass_refused)                                                                             \
     X(lease_waits)                                                                                 \
-    X(voided)                                                                                      \
     X(stale_dropped)                                                                               \
     X(process_crashes)                                                                             \
     X(power_losses)                                                                                \
@@ -82,9 +82,8 @@ struct harness_options {
     X(messages)                                                                                    \
     X(messages_lost)                                                                               \
     X(messages_duplicated)                                                                         \
-    X(promise_chunks)                                                                              \
-    X(promises_refused_behind)                                                                     \
-    X(learned_gone)                                                                                \
+    X(refused_behind)                                                                              \
+    X(compacted_needed)                                                                            \
     X(proposals)                                                                                   \
     X(proposals_full)                                                                              \
     X(acknowledged)                                                                                \
@@ -96,9 +95,15 @@ struct harness_options {
     X(single_voter_runs)                                                                           \
     X(learner_runs)
 
+#define HARNESS_COVERAGE_OF_PAXOS(X) X(holes_filled) X(voided) X(promise_chunks)
+#define HARNESS_COVERAGE_OF_RAFT(X)                                                                \
+    X(truncated) X(mismatches) X(followers_full) X(stale_records_cut)
+
 struct harness_coverage {
 #define HARNESS_COVERAGE_FIELD(name) uint64_t name;
     HARNESS_COVERAGE_LIST(HARNESS_COVERAGE_FIELD)
+    HARNESS_COVERAGE_OF_PAXOS(HARNESS_COVERAGE_FIELD)
+    HARNESS_COVERAGE_OF_RAFT(HARNESS_COVERAGE_FIELD)
 #undef HARNESS_COVERAGE_FIELD
 };
 
@@ -177,6 +182,8 @@ struct harness_node {
     uint32_t read_count;
     /* Highest ballot of any promise or acknowledgement that the node sent. */
     struct base_ballot highest_vote;
+    /* Raft: the newest term in which the node acknowledged entries, and the last of them. */
+    uint64_t acknowledged_term, acknowledged_slot;
     uint64_t checked_fresh_ms;
 };
 
@@ -192,6 +199,7 @@ struct oracle_identity {
 struct oracle_proposal {
     struct base_ballot ballot;
     struct oracle_identity identity;
+    struct base_ballot origin_before; /* Raft: origin of the entry before it. None: not known. */
     uint32_t holders; /* Bit set of the nodes that have durably accepted it at this ballot. */
 };
 
@@ -227,10 +235,33 @@ struct oracle {
     struct oracle_seen *seen;
     size_t seen_capacity;
     size_t seen_count;
+    struct base_ballot *leaders; /* Raft: the leader of each term. */
+    size_t leader_capacity;
+    uint64_t last_term; /* Raft: slot `last` was committed in this term or before. */
 };
+
+struct harness;
+
+/* The checks that differ between the protocols. */
+struct oracle_protocol {
+    /* Checks before a message leaves that everything it implies holds. */
+    void (*send)(struct harness *harness, struct harness_node *node,
+                 const struct consensus_message *message);
+    /* Whether the durable records make this the chosen entry of slot `s`. */
+    bool (*is_chosen)(struct harness *harness, uint64_t s, struct oracle_identity identity);
+    /* Optional. The node has recovered. */
+    void (*started)(struct harness *harness, const struct harness_node *node);
+    /* Optional. The node has taken a step. */
+    void (*stepped)(struct harness *harness, const struct harness_node *node,
+                    const struct consensus_info *info);
+};
+
+extern const struct oracle_protocol oracle_paxos, oracle_raft;
 
 struct harness {
     struct harness_options options;
+    const struct consensus_type *type;
+    const struct oracle_protocol *checks;
     struct base_prng prng;
     const struct base_allocator *allocator;
     struct base_pool pool;
@@ -311,6 +342,17 @@ void harness_cut(struct harness *harness, enum harness_shape shape, uint32_t cen
 
 /* oracle.c */
 void oracle_fini(struct oracle *oracle, const struct base_allocator *allocator);
+struct oracle_slot *oracle_slot_at(struct harness *harness, uint64_t slot);
+struct oracle_identity oracle_identity_of(const struct consensus_entry *entry);
+bool oracle_same(struct oracle_identity a, struct oracle_identity b);
+/* S6: a ballot has one value per slot. Returns the proposal of this entry. */
+struct oracle_proposal *oracle_proposal_of(struct harness *harness,
+                                           const struct consensus_entry *entry);
+/* Whether a bit set of nodes has a majority of the voters. */
+bool oracle_is_majority(const struct harness *harness, uint32_t nodes);
+/* S10: fails if the sender of a message that counts as a vote has lost its log. */
+void oracle_check_voter(struct harness *harness, const struct harness_node *node,
+                        const struct consensus_message *message);
 uint64_t oracle_propose(struct harness *harness, const struct harness_node *node);
 void oracle_proposed(struct harness *harness, uint64_t value, uint64_t slot);
 /* Checks before a message leaves that everything it implies holds. */

@@ -1,9 +1,10 @@
 /*
- * harness [--seed N | --seeds A..B] [--trace] [--replay FILE] [--twice]
+ * harness [--consensus paxos|raft] [--seed N | --seeds A..B] [--trace] [--replay FILE] [--twice]
  *
  * --seed prints the options of one seed and runs it. --seeds runs a range and prints how often each
  * rare path was taken; if a thousand seeds or more never take one, the run fails. --replay runs the
- * seeds in a file, one a line. --twice runs each seed again and compares the results.
+ * seeds in a file, one a line. --twice runs each seed again and compares the results. The last line
+ * has a hash of all runs, which shows whether a change has altered any behaviour.
  */
 #include <signal.h>
 #include <stdlib.h>
@@ -16,20 +17,23 @@
 enum { COVERAGE_SEEDS_MIN = 1000 }; /* So many seeds must take every path. */
 
 struct arguments {
+    enum consensus_protocol protocol;
     uint64_t first, last;
     const char *replay;
     bool one, trace, twice;
 };
 
 static uint64_t running_seed;
+static enum consensus_protocol running_protocol;
 
 /* An assertion of the core failed. Name the seed before the process ends. */
 static void on_abort(int signal_number)
 {
     (void)signal_number;
     char text[96];
-    int length = snprintf(text, sizeof(text), "FAILED: replay with --seed %llu --trace\n",
-                          (unsigned long long)running_seed);
+    int length =
+        snprintf(text, sizeof(text), "FAILED: replay with --consensus %s --seed %llu --trace\n",
+                 consensus_protocol_type(running_protocol)->name, (unsigned long long)running_seed);
     ssize_t written = write(STDERR_FILENO, text, (size_t)length);
     _exit(written == length ? 1 : 2);
 }
@@ -38,6 +42,7 @@ static uint64_t run_seed(uint64_t seed, bool trace, struct harness_coverage *cov
 {
     struct harness_options options;
     harness_options_draw(&options, seed);
+    options.protocol = running_protocol;
     running_seed = seed;
     struct harness harness;
     harness_init(&harness, &options, coverage);
@@ -55,12 +60,17 @@ static bool coverage_print(const struct harness_coverage *coverage)
            coverage->name == 0 ? "  NEVER" : "");                                                  \
     whole = whole && coverage->name > 0;
     HARNESS_COVERAGE_LIST(COVERAGE_PRINT)
+    if (running_protocol == CONSENSUS_RAFT) {
+        HARNESS_COVERAGE_OF_RAFT(COVERAGE_PRINT)
+    } else {
+        HARNESS_COVERAGE_OF_PAXOS(COVERAGE_PRINT)
+    }
 #undef COVERAGE_PRINT
     return whole;
 }
 
-static void run_checked(uint64_t seed, const struct arguments *arguments,
-                        struct harness_coverage *coverage)
+static uint64_t run_checked(uint64_t seed, const struct arguments *arguments,
+                            struct harness_coverage *coverage)
 {
     uint64_t hash = run_seed(seed, arguments->trace, coverage);
     if (arguments->twice && run_seed(seed, false, coverage) != hash) {
@@ -68,6 +78,7 @@ static void run_checked(uint64_t seed, const struct arguments *arguments,
                 (unsigned long long)seed);
         exit(1);
     }
+    return hash;
 }
 
 static void run_file(const struct arguments *arguments, struct harness_coverage *coverage)
@@ -97,6 +108,9 @@ static struct arguments parse(int argc, char **argv)
             arguments.trace = true;
         } else if (strcmp(argv[i], "--twice") == 0) {
             arguments.twice = true;
+        } else if (strcmp(argv[i], "--consensus") == 0 &&
+                   consensus_protocol_parse(value, &arguments.protocol) == TORC_OK) {
+            i++;
         } else if (strcmp(argv[i], "--replay") == 0) {
             arguments.replay = argv[++i];
         } else if (strcmp(argv[i], "--seed") == 0) {
@@ -109,8 +123,8 @@ static struct arguments parse(int argc, char **argv)
             i++;
         } else {
             fprintf(stderr,
-                    "usage: %s [--seed N | --seeds A..B | --replay FILE] [--trace] "
-                    "[--twice]\n",
+                    "usage: %s [--consensus paxos|raft] [--seed N | --seeds A..B | --replay FILE] "
+                    "[--trace] [--twice]\n",
                     argv[0]);
             exit(2);
         }
@@ -122,6 +136,7 @@ int main(int argc, char **argv)
 {
     struct arguments arguments = parse(argc, argv);
     struct harness_coverage coverage = {0};
+    running_protocol = arguments.protocol;
     signal(SIGABRT, on_abort);
     if (arguments.replay != NULL) {
         run_file(&arguments, &coverage);
@@ -137,9 +152,11 @@ int main(int argc, char **argv)
         printf("seeds %llu..%llu\n", (unsigned long long)arguments.first,
                (unsigned long long)arguments.last);
     }
+    uint64_t hash = 0;
     for (uint64_t seed = arguments.first; seed <= arguments.last; seed++)
-        run_checked(seed, &arguments, &coverage);
+        hash = hash * 31 + run_checked(seed, &arguments, &coverage);
     bool whole = coverage_print(&coverage);
+    printf("hash %016llx\n", (unsigned long long)hash);
     if (arguments.last - arguments.first >= COVERAGE_SEEDS_MIN && !whole) {
         fprintf(stderr, "at least one path was never taken (marked NEVER above)\n");
         return 1;

@@ -1,7 +1,7 @@
 /*
- * mutants_test [NAME...] -- proves that the harness notices every broken rule of the first list in
- * paxos/mutant.h. Each mutant runs in its own process, seed after seed, until a check fails. A
- * mutant that survives the last seed fails this test.
+ * mutants_test paxos|raft [NAME...] -- proves that the harness notices every broken rule of
+ * paxos/mutant.h that needs no change of members. Each mutant runs in its own process, seed after
+ * seed, until a check fails. A mutant that survives the last seed fails this test.
  */
 #include <signal.h>
 #include <stdlib.h>
@@ -22,6 +22,15 @@ static const char *const names[] = {"NONE",
 #undef MUTANT_NAME
 };
 
+#define MUTANT_NUMBER(name, text) PAXOS_MUTANT_##name,
+static const enum paxos_mutant mutants[CONSENSUS_PROTOCOL_COUNT][PAXOS_MUTANT_COUNT] = {
+    [CONSENSUS_PAXOS] = {MUTANTS_OF_BOTH(MUTANT_NUMBER) MUTANTS_OF_MULTIPAXOS(MUTANT_NUMBER)},
+    [CONSENSUS_RAFT] = {MUTANTS_OF_BOTH(MUTANT_NUMBER) MUTANTS_OF_RAFT(MUTANT_NUMBER)},
+};
+#undef MUTANT_NUMBER
+
+static enum consensus_protocol protocol;
+
 /* Runs the seeds. Exits with status 0 only if no seed failed. Writes the index of the current seed
  * to `seeds_fd`. */
 static _Noreturn void run(enum paxos_mutant mutant, int seeds_fd)
@@ -31,6 +40,7 @@ static _Noreturn void run(enum paxos_mutant mutant, int seeds_fd)
     for (uint32_t i = 0; i < SEEDS_MAX; i++) {
         struct harness_options options;
         harness_options_draw(&options, i + 1);
+        options.protocol = protocol;
         options.same_incarnation = mutant == PAXOS_MUTANT_BALLOT_REUSED;
         if (pwrite(seeds_fd, &i, sizeof(i), 0) != (ssize_t)sizeof(i))
             _exit(0);
@@ -71,7 +81,7 @@ static bool caught(enum paxos_mutant mutant)
     char line[160];
     first_line(errors, line, sizeof(line));
     bool failed = !WIFEXITED(status) || WEXITSTATUS(status) != 0;
-    printf("%-24s %s %5u: %s\n", names[mutant], failed ? "seed" : "SURVIVES", seed + 1, line);
+    printf("%-26s %s %5u: %s\n", names[mutant], failed ? "seed" : "SURVIVES", seed + 1, line);
     fclose(errors);
     fclose(seeds);
     return failed;
@@ -79,13 +89,18 @@ static bool caught(enum paxos_mutant mutant)
 
 int main(int argc, char **argv)
 {
+    if (argc < 2 || consensus_protocol_parse(argv[1], &protocol) != TORC_OK) {
+        fprintf(stderr, "usage: %s paxos|raft [NAME...]\n", argv[0]);
+        return 2;
+    }
     bool all = true;
-    for (int mutant = PAXOS_MUTANT_NONE + 1; mutant < PAXOS_MUTANT_FIRST_OF_CHANGES; mutant++) {
-        bool wanted = argc < 2;
-        for (int i = 1; i < argc; i++)
-            wanted |= strcmp(argv[i], names[mutant]) == 0;
+    for (const enum paxos_mutant *mutant = mutants[protocol]; *mutant != PAXOS_MUTANT_NONE;
+         mutant++) {
+        bool wanted = argc < 3;
+        for (int i = 2; i < argc; i++)
+            wanted |= strcmp(argv[i], names[*mutant]) == 0;
         if (wanted)
-            all = caught((enum paxos_mutant)mutant) && all;
+            all = caught(*mutant) && all;
     }
     return all ? 0 : 1;
 }

@@ -69,11 +69,13 @@ void node_start(struct harness *harness, struct harness_node *node)
                                       : harness->oracle.slots[node->applied].barrier;
     boot.amnesiac = node->amnesiac;
     boot.lease_wait_ms = node->life > 1 ? config.lease_ms : 0;
-    node->machine = consensus_new(&paxos_type, harness->allocator, &config, &boot,
+    node->machine = consensus_new(harness->type, harness->allocator, &config, &boot,
                                   node_clock_ms(harness, node));
     if (entries != NULL)
         base_free(harness->allocator, entries,
                   (node->disk.last - node->applied) * sizeof(*entries));
+    if (harness->checks->started != NULL)
+        harness->checks->started(harness, node);
     schedule_turn(harness, node);
 }
 
@@ -92,6 +94,7 @@ static void coverage_add(struct harness *harness, const struct harness_node *nod
     to->retransmitted += from->retransmitted;
     to->canvass_refused += from->canvass_refused;
     to->lease_waits += from->lease_waits;
+    to->truncated += from->truncated;
     to->voided += from->voided;
     to->stale_dropped += from->stale_dropped;
 }
@@ -201,7 +204,7 @@ static void take_ready(struct harness *harness, struct harness_node *node)
     consensus_ready(node->machine, &ready);
     if (harness->trace) {
         char text[1 << 16];
-        consensus_format_ready(&paxos_type, &ready, text, sizeof(text));
+        consensus_format_ready(harness->type, &ready, text, sizeof(text));
         if (text[0] != '\0')
             printf("[%llu us] replica %u life %u (%llu ms)\n%s",
                    (unsigned long long)harness->now_us, node->index + 1, node->life,
@@ -270,7 +273,7 @@ void node_handle(struct harness *harness, struct harness_node *node,
         step.u.receive = &event->packet->message;
         if (node_step(harness, node, step) == TORC_MALFORMED)
             harness_fail(harness, "replica %u calls a %s malformed", node->index + 1,
-                         paxos_type.message_name(event->packet->message.type));
+                         harness->type->message_name(event->packet->message.type));
         break;
     case HARNESS_WAKE:
         if (event->at_us == node->wake_us || node->wake_us < harness->now_us)

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "paxos/shared/messages.h"
 
 #define GROW(harness, array, capacity, count)                                                      \
     ((array) = base_array_reserve((harness)->allocator, (array), &(capacity), (count),             \
@@ -19,10 +20,11 @@ void oracle_fini(struct oracle *oracle, const struct base_allocator *allocator)
                         sizeof(*oracle->slots[s].proposals));
     base_array_free(allocator, oracle->slots, &oracle->slot_capacity, sizeof(*oracle->slots));
     base_array_free(allocator, oracle->values, &oracle->value_capacity, sizeof(*oracle->values));
+    base_array_free(allocator, oracle->leaders, &oracle->leader_capacity, sizeof(*oracle->leaders));
     base_array_free(allocator, oracle->seen, &oracle->seen_capacity, sizeof(*oracle->seen));
 }
 
-static struct oracle_slot *slot_of(struct harness *harness, uint64_t slot)
+struct oracle_slot *oracle_slot_at(struct harness *harness, uint64_t slot)
 {
     struct oracle *oracle = &harness->oracle;
     size_t old = oracle->slot_capacity;
@@ -31,7 +33,7 @@ static struct oracle_slot *slot_of(struct harness *harness, uint64_t slot)
     return &oracle->slots[slot];
 }
 
-static struct oracle_identity identity_of(const struct consensus_entry *entry)
+struct oracle_identity oracle_identity_of(const struct consensus_entry *entry)
 {
     return (struct oracle_identity){
         .kind = entry->kind,
@@ -40,7 +42,7 @@ static struct oracle_identity identity_of(const struct consensus_entry *entry)
     };
 }
 
-static bool same_identity(struct oracle_identity a, struct oracle_identity b)
+bool oracle_same(struct oracle_identity a, struct oracle_identity b)
 {
     return a.kind == b.kind && base_ballot_equal(a.origin, b.origin) && a.value == b.value;
 }
@@ -106,65 +108,23 @@ void oracle_read(struct harness *harness, const struct harness_node *node, uint6
 
 /* ---- Messages ---- */
 
-/* S4: for each slot that the message acknowledges, the node has a synced record with at least this
- * ballot, or the slot is chosen. */
-static void check_accepted(struct harness *harness, struct harness_node *node,
-                           const struct consensus_message *message)
+void oracle_check_voter(struct harness *harness, const struct harness_node *node,
+                        const struct consensus_message *message)
 {
-    struct consensus_info info;
-    node_info(node, &info);
-    for (uint64_t s = message->first; s <= message->last; s++) {
-        const struct consensus_entry *entry = disk_entry(&node->disk, s);
-        bool synced = entry != NULL && base_ballot_compare(entry->ballot, message->ballot) >= 0;
-        bool known = s < harness->oracle.slot_capacity && harness->oracle.slots[s].chosen;
-        if (!synced && s > info.chosen && !known)
-            harness_fail(harness, "S4: replica %u acknowledges slot %llu, which is not durable",
-                         node->index + 1, (unsigned long long)s);
-    }
-}
-
-static void check_promise(struct harness *harness, struct harness_node *node,
-                          const struct consensus_message *message)
-{
-    harness->coverage->promise_chunks += (message->flags & PAXOS_END) == 0;
-    for (uint32_t i = 0; i < message->entry_count; i++) {
-        const struct consensus_entry *entry = &message->entries[i];
-        const struct consensus_entry *synced = disk_entry(&node->disk, entry->slot);
-        bool durable = synced != NULL && same_identity(identity_of(synced), identity_of(entry));
-        bool own = base_ballot_equal(entry->ballot, message->ballot);
-        if (!durable && !own && entry->slot > message->chosen)
-            harness_fail(harness, "S4: replica %u reports slot %llu, which is not durable",
-                         node->index + 1, (unsigned long long)entry->slot);
-    }
-}
-
-static void check_vote(struct harness *harness, struct harness_node *node,
-                       const struct consensus_message *message)
-{
-    if (node->amnesiac)
+    if (node->amnesiac && (message->flags & REPLICA_AMNESIAC) == 0)
         harness_fail(harness, "S10: the amnesiac replica %u sends a %s", node->index + 1,
-                     paxos_type.message_name(message->type));
-    if (message->type == REPLICA_CANVASS_REPLY || message->type == REPLICA_HEARTBEAT_REPLY)
-        return;
-    if (base_ballot_compare(node->disk.promised, message->ballot) < 0)
-        harness_fail(harness, "S4: replica %u sends a %s above its durable promise",
-                     node->index + 1, paxos_type.message_name(message->type));
-    if (base_ballot_compare(message->ballot, node->highest_vote) < 0)
-        harness_fail(harness, "S5: replica %u sends a %s below what it promised", node->index + 1,
-                     paxos_type.message_name(message->type));
-    node->highest_vote = message->ballot;
+                     harness->type->message_name(message->type));
 }
 
-/* S6: a ballot proposes one value per slot. Returns the proposal of this entry. */
-static struct oracle_proposal *proposal_of(struct harness *harness,
+struct oracle_proposal *oracle_proposal_of(struct harness *harness,
                                            const struct consensus_entry *entry)
 {
-    struct oracle_slot *slot = slot_of(harness, entry->slot);
-    struct oracle_identity identity = identity_of(entry);
+    struct oracle_slot *slot = oracle_slot_at(harness, entry->slot);
+    struct oracle_identity identity = oracle_identity_of(entry);
     uint32_t p = slot->proposal_count;
     while (p > 0 && !base_ballot_equal(slot->proposals[p - 1].ballot, entry->ballot))
         p--;
-    if (p > 0 && !same_identity(slot->proposals[p - 1].identity, identity))
+    if (p > 0 && !oracle_same(slot->proposals[p - 1].identity, identity))
         harness_fail(harness, "S6: two values in slot %llu at one ballot of node %u",
                      (unsigned long long)entry->slot, entry->ballot.node);
     if (p > 0)
@@ -179,7 +139,7 @@ void oracle_durable(struct harness *harness, const struct harness_node *node,
                     const struct consensus_entry *entry)
 {
     if (entry->slot != 0)
-        proposal_of(harness, entry)->holders |= 1u << node->index;
+        oracle_proposal_of(harness, entry)->holders |= 1u << node->index;
 }
 
 void oracle_send(struct harness *harness, struct harness_node *node,
@@ -189,39 +149,12 @@ void oracle_send(struct harness *harness, struct harness_node *node,
     harness_hash_add(harness, message->ballot.round << 16 | message->first);
     harness_hash_add(harness, message->last << 32 ^ message->chosen << 16 ^ message->round);
     harness_hash_add(harness, (uint64_t)message->flags << 32 | message->entry_count);
-    switch (message->type) {
-    case PAXOS_PROMISE:
-        check_vote(harness, node, message);
-        check_promise(harness, node, message);
-        break;
-    case PAXOS_ACCEPTED:
-        check_vote(harness, node, message);
-        check_accepted(harness, node, message);
-        break;
-    case PAXOS_PREPARE:
-        harness->coverage->handovers += (message->flags & REPLICA_HANDOVER) != 0;
-        check_vote(harness, node, message);
-        break;
-    case REPLICA_CANVASS_REPLY:
-        check_vote(harness, node, message);
-        break;
-    case REPLICA_HEARTBEAT_REPLY:
-        if ((message->flags & REPLICA_AMNESIAC) == 0)
-            check_vote(harness, node, message);
-        break;
-    case PAXOS_ACCEPT:
-        for (uint32_t i = 0; i < message->entry_count; i++)
-            proposal_of(harness, &message->entries[i]);
-        break;
-    case REPLICA_REFUSED:
-        harness->coverage->promises_refused_behind += (message->flags & REPLICA_BEHIND) != 0;
-        break;
-    case PAXOS_LEARNED:
-        harness->coverage->learned_gone += (message->flags & PAXOS_GONE) != 0;
-        break;
-    default:
-        break;
-    }
+    if (message->type == REPLICA_CANVASS_REPLY || message->type == REPLICA_HEARTBEAT_REPLY)
+        oracle_check_voter(harness, node, message);
+    else if (message->type == REPLICA_REFUSED)
+        harness->coverage->refused_behind += (message->flags & REPLICA_BEHIND) != 0;
+    else
+        harness->checks->send(harness, node, message);
 }
 
 void oracle_record(struct harness *harness, struct harness_node *node,
@@ -229,41 +162,34 @@ void oracle_record(struct harness *harness, struct harness_node *node,
 {
     const struct consensus_entry *entry = &record->entry;
     harness_hash_add(harness, (uint64_t)record->kind << 56 | entry->slot << 8 | node->index);
-    if (record->kind != CONSENSUS_RECORD_CHOSEN || !harness->oracle.slots[entry->slot].chosen)
+    if (record->kind != CONSENSUS_RECORD_CHOSEN || !oracle_slot_at(harness, entry->slot)->chosen)
         return;
-    if (!same_identity(harness->oracle.slots[entry->slot].identity, identity_of(entry)))
+    if (!oracle_same(harness->oracle.slots[entry->slot].identity, oracle_identity_of(entry)))
         harness_fail(harness, "S1: replica %u learns another value in slot %llu", node->index + 1,
                      (unsigned long long)entry->slot);
 }
 
 /* ---- Chosen values ---- */
 
-/* S3: a quorum of voters has durably accepted the value at one ballot. A replica that lost the
- * entry later still counts: it had acknowledged it. */
-static void check_durable(struct harness *harness, uint64_t s, struct oracle_identity identity)
+bool oracle_is_majority(const struct harness *harness, uint32_t nodes)
 {
-    const struct oracle_slot *slot = &harness->oracle.slots[s];
-    for (uint32_t p = 0; p < slot->proposal_count; p++) {
-        const struct oracle_proposal *proposal = &slot->proposals[p];
-        uint32_t holders = 0;
-        for (uint32_t i = 0; i < harness->options.voters; i++)
-            holders += proposal->holders >> i & 1;
-        if (2 * holders > harness->options.voters && same_identity(proposal->identity, identity))
-            return;
-    }
-    harness_fail(harness, "S3: slot %llu is chosen, and no quorum has accepted it durably",
-                 (unsigned long long)s);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < harness->options.voters; i++)
+        count += nodes >> i & 1;
+    return 2 * count > harness->options.voters;
 }
 
 static void check_chosen(struct harness *harness, const struct consensus_apply *apply)
 {
     struct oracle *oracle = &harness->oracle;
     uint64_t s = apply->entry.slot;
-    struct oracle_identity identity = identity_of(&apply->entry);
+    struct oracle_identity identity = oracle_identity_of(&apply->entry);
     if (s != oracle->last + 1)
         harness_fail(harness, "S8: slot %llu is applied before slot %llu", (unsigned long long)s,
                      (unsigned long long)oracle->last + 1);
-    check_durable(harness, s, identity);
+    if (!harness->checks->is_chosen(harness, s, identity))
+        harness_fail(harness, "S3: slot %llu is chosen, and no quorum has accepted it durably",
+                     (unsigned long long)s);
     if (identity.kind == CONSENSUS_VALUE) {
         bool known = identity.value > 0 && identity.value < oracle->value_count;
         if (!known || oracle->values[identity.value].slot != s)
@@ -290,17 +216,17 @@ void oracle_apply(struct harness *harness, struct harness_node *node,
     if (s != node->applied + 1)
         harness_fail(harness, "S8: replica %u applies slot %llu after slot %llu", node->index + 1,
                      (unsigned long long)s, (unsigned long long)node->applied);
-    if (!slot_of(harness, s)->chosen)
+    if (!oracle_slot_at(harness, s)->chosen)
         check_chosen(harness, apply);
     const struct oracle_slot *slot = &oracle->slots[s];
-    if (!same_identity(slot->identity, identity_of(&apply->entry)))
+    if (!oracle_same(slot->identity, oracle_identity_of(&apply->entry)))
         harness_fail(harness, "S1: replica %u applies another value in slot %llu", node->index + 1,
                      (unsigned long long)s);
     if (slot->effective != apply->effective || !base_ballot_equal(slot->barrier, apply->barrier))
         harness_fail(harness, "S7: replica %u applies slot %llu with another effect",
                      node->index + 1, (unsigned long long)s);
     const struct consensus_entry *own = disk_entry(&node->disk, s);
-    if (own == NULL || !same_identity(identity_of(own), slot->identity))
+    if (own == NULL || !oracle_same(oracle_identity_of(own), slot->identity))
         harness_fail(harness, "replica %u applies slot %llu, which its log does not hold",
                      node->index + 1, (unsigned long long)s);
     node->applied = s;
@@ -371,6 +297,8 @@ void oracle_check(struct harness *harness, struct harness_node *node)
     if (info.applied != node->applied || info.chosen < info.applied)
         harness_fail(harness, "S8: replica %u has applied more than is chosen", node->index + 1);
     check_fresh(harness, node, &info);
+    if (harness->checks->stepped != NULL)
+        harness->checks->stepped(harness, node, &info);
     if (harness->options.config.lease_ms > 0)
         check_leases(harness);
 }

@@ -84,9 +84,10 @@ static void wait_write(struct harness *harness, const char *name)
     }
 }
 
-static void run(const struct shape *shape, uint64_t seed)
+static void run(enum consensus_protocol protocol, const struct shape *shape, uint64_t seed)
 {
     struct harness_options options = options_for(seed, shape->voters);
+    options.protocol = protocol;
     struct harness_coverage coverage = {0};
     struct harness harness;
     harness_init(&harness, &options, &coverage);
@@ -112,8 +113,8 @@ static void run(const struct shape *shape, uint64_t seed)
     }
     wait_write(&harness, shape->name);
     if (seed == 1)
-        printf("%u voters, %s: written again after %llu ms\n", shape->voters, shape->name,
-               (unsigned long long)took_us / 1000);
+        printf("%s, %u voters, %s: written again after %llu ms\n", harness.type->name,
+               shape->voters, shape->name, (unsigned long long)took_us / 1000);
     harness_heal(&harness);
     harness_run_until(&harness, harness.now_us + BOUND_US);
     if (serving(&harness) == HARNESS_NODES_MAX)
@@ -124,8 +125,10 @@ static void run(const struct shape *shape, uint64_t seed)
 int main(void)
 {
     for (size_t i = 0; i < sizeof(shapes) / sizeof(*shapes); i++) {
-        for (uint64_t seed = 1; seed <= 50; seed++)
-            run(&shapes[i], seed);
+        for (uint64_t seed = 1; seed <= 50; seed++) {
+            run(CONSENSUS_PAXOS, &shapes[i], seed);
+            run(CONSENSUS_RAFT, &shapes[i], seed);
+        }
     }
     return 0;
 }

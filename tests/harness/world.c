@@ -14,8 +14,9 @@ _Noreturn void harness_fail(const struct harness *harness, const char *format, .
     va_end(arguments);
     fprintf(stderr, "\nwith ");
     harness_options_print(&harness->options, stderr);
-    fprintf(stderr, "replay: bazel run //tests/harness:harness -- --seed %llu --trace\n",
-            (unsigned long long)harness->options.seed);
+    fprintf(stderr,
+            "replay: bazel run //tests/harness:harness -- --consensus %s --seed %llu --trace\n",
+            harness->type->name, (unsigned long long)harness->options.seed);
     fflush(stdout);
     exit(1);
 }
@@ -85,7 +86,11 @@ static struct harness_event pop(struct harness *harness)
 void harness_init(struct harness *harness, const struct harness_options *options,
                   struct harness_coverage *coverage)
 {
-    *harness = (struct harness){.options = *options, .coverage = coverage};
+    *harness = (struct harness){.options = *options,
+                                .type = consensus_protocol_type(options->protocol),
+                                .checks = options->protocol == CONSENSUS_RAFT ? &oracle_raft
+                                                                              : &oracle_paxos,
+                                .coverage = coverage};
     harness->prng = base_prng_seeded(options->seed ^ UINT64_C(0x746F7263));
     harness->allocator = base_allocator_system();
     base_pool_init(&harness->pool, harness->allocator, SIZE_MAX);

@@ -1,4 +1,4 @@
-#include "paxos/quorum.h"
+#include "paxos/shared/quorum.h"
 
 #include <criterion/criterion.h>
 
@@ -7,38 +7,38 @@
 enum { MASKS = 1 << CONSENSUS_MEMBERS_MAX };
 
 /* The size of a majority for every allowed number of voters. */
-Test(paxos_quorum, size_is_more_than_half)
+Test(replica_quorum, size_is_more_than_half)
 {
     static const uint32_t sizes[] = {0, 1, 2, 2, 3, 3, 4, 4, 5, 5};
     for (uint32_t voters = 1; voters <= CONSENSUS_MEMBERS_MAX; voters++)
-        cr_assert_eq(paxos_quorum_size(voters), sizes[voters], "%u voters", voters);
+        cr_assert_eq(replica_quorum_size(voters), sizes[voters], "%u voters", voters);
 }
 
 /* Any two majorities of the same voters share a voter. Members that do not vote never count. */
-Test(paxos_quorum, any_two_quorums_meet)
+Test(replica_quorum, any_two_quorums_meet)
 {
     static const uint32_t voter_masks[] = {0x1, 0x3, 0x7, 0xF, 0x1F, 0x15, 0x1AA};
     for (size_t v = 0; v < sizeof(voter_masks) / sizeof(*voter_masks); v++) {
         uint32_t voters = voter_masks[v];
         for (uint32_t a = 0; a < MASKS; a++) {
-            cr_assert_eq(paxos_quorum_reached(a, voters), paxos_quorum_reached(a & voters, voters));
+            cr_assert_eq(replica_quorum_reached(a, voters), replica_quorum_reached(a & voters, voters));
             /* The members outside a majority are not a majority. */
-            if (paxos_quorum_reached(a, voters))
-                cr_assert_not(paxos_quorum_reached(~a, voters));
+            if (replica_quorum_reached(a, voters))
+                cr_assert_not(replica_quorum_reached(~a, voters));
         }
     }
 }
 
 /* Every mask of three voters. */
-Test(paxos_quorum, truth_table_of_three)
+Test(replica_quorum, truth_table_of_three)
 {
     static const bool reached[] = {false, false, false, true, false, true, true, true};
     for (uint32_t mask = 0; mask < 8; mask++)
-        cr_assert_eq(paxos_quorum_reached(mask, 7), reached[mask], "mask %u", mask);
+        cr_assert_eq(replica_quorum_reached(mask, 7), reached[mask], "mask %u", mask);
 }
 
-/* Compares paxos_quorum_value with a simple search, for all values of five members. */
-Test(paxos_quorum, value_matches_a_simple_search)
+/* Compares replica_quorum_value with a simple search, for all values of five members. */
+Test(replica_quorum, value_matches_a_simple_search)
 {
     for (uint32_t code = 0; code < 4 * 4 * 4 * 4 * 4; code++) {
         uint64_t values[CONSENSUS_MEMBERS_MAX] = {0};
@@ -51,17 +51,17 @@ Test(paxos_quorum, value_matches_a_simple_search)
                 uint32_t at = 0;
                 for (uint32_t i = 0; i < 5; i++)
                     at += (voters >> i & 1) != 0 && values[i] >= value;
-                if (2 * at > paxos_quorum_count(voters))
+                if (2 * at > replica_quorum_count(voters))
                     expected = value;
             }
-            cr_assert_eq(paxos_quorum_value(values, voters), expected);
+            cr_assert_eq(replica_quorum_value(values, voters), expected);
         }
     }
 }
 
-Test(paxos_quorum, count_is_the_number_of_bits)
+Test(replica_quorum, count_is_the_number_of_bits)
 {
-    cr_assert_eq(paxos_quorum_count(0), 0);
-    cr_assert_eq(paxos_quorum_count(0x15), 3);
-    cr_assert_eq(paxos_quorum_count(UINT32_MAX), 32);
+    cr_assert_eq(replica_quorum_count(0), 0);
+    cr_assert_eq(replica_quorum_count(0x15), 3);
+    cr_assert_eq(replica_quorum_count(UINT32_MAX), 32);
 }

@@ -1,9 +1,9 @@
-#include "paxos/quorum.h"
+#include "paxos/shared/quorum.h"
 
 #include "base/assert.h"
 #include "paxos/mutant.h"
 
-uint32_t paxos_quorum_count(uint32_t mask)
+uint32_t replica_quorum_count(uint32_t mask)
 {
     uint32_t count = 0;
     for (; mask != 0; mask &= mask - 1)
@@ -11,7 +11,7 @@ uint32_t paxos_quorum_count(uint32_t mask)
     return count;
 }
 
-uint32_t paxos_quorum_size(uint32_t voter_count)
+uint32_t replica_quorum_size(uint32_t voter_count)
 {
     TORC_ASSERT(voter_count > 0);
     if (PAXOS_MUTANT(QUORUM_OFF_BY_ONE))
@@ -19,12 +19,12 @@ uint32_t paxos_quorum_size(uint32_t voter_count)
     return voter_count / 2 + 1;
 }
 
-bool paxos_quorum_reached(uint32_t mask, uint32_t voters)
+bool replica_quorum_reached(uint32_t mask, uint32_t voters)
 {
-    return paxos_quorum_count(mask & voters) >= paxos_quorum_size(paxos_quorum_count(voters));
+    return replica_quorum_count(mask & voters) >= replica_quorum_size(replica_quorum_count(voters));
 }
 
-uint64_t paxos_quorum_value(const uint64_t *values, uint32_t voters)
+uint64_t replica_quorum_value(const uint64_t *values, uint32_t voters)
 {
     TORC_ASSERT(voters != 0);
     /* A majority has reached a value if enough voters are at it or above it. There are few
@@ -37,7 +37,7 @@ uint64_t paxos_quorum_value(const uint64_t *values, uint32_t voters)
                 reached |= UINT32_C(1) << j;
         }
         bool candidate = (voters >> i & 1) != 0 && values[i] > best;
-        if (candidate && paxos_quorum_reached(reached, voters))
+        if (candidate && replica_quorum_reached(reached, voters))
             best = values[i];
     }
     return best;

@@ -1,22 +1,22 @@
 /*
- * paxos/quorum -- the arithmetic of majorities. Stateless, so tests can cover it as a truth table.
+ * paxos/shared/quorum -- the arithmetic of majorities. Stateless, so tests can cover it as a truth table.
  *
  * Bit i of a mask stands for the replica with index i, which is below 31.
  */
-#ifndef TORC_PAXOS_QUORUM_H
-#define TORC_PAXOS_QUORUM_H
+#ifndef TORC_PAXOS_SHARED_QUORUM_H
+#define TORC_PAXOS_SHARED_QUORUM_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
 /* Number of bits that are set. */
-uint32_t paxos_quorum_count(uint32_t mask);
+uint32_t replica_quorum_count(uint32_t mask);
 /* Size of a majority of `voter_count` > 0 voters. Any two majorities share a voter. */
-uint32_t paxos_quorum_size(uint32_t voter_count);
+uint32_t replica_quorum_size(uint32_t voter_count);
 /* True if the voters in `mask` are a majority of `voters`. Other members in `mask` do not count. */
-bool paxos_quorum_reached(uint32_t mask, uint32_t voters);
+bool replica_quorum_reached(uint32_t mask, uint32_t voters);
 /* The highest number that a majority of `voters` has reached. values[i] is the number of member
  * i. */
-uint64_t paxos_quorum_value(const uint64_t *values, uint32_t voters);
+uint64_t replica_quorum_value(const uint64_t *values, uint32_t voters);
 
-#endif /* TORC_PAXOS_QUORUM_H */
+#endif /* TORC_PAXOS_SHARED_QUORUM_H */

@@ -1,0 +1,147 @@
+/* Terms and votes. shared/election.c has the timers and the pre-vote. */
+#include "paxos/raft/raft_int.h"
+
+/* Only terms are ordered. A term has at most one leader, whichever node that is. */
+int raft_compare(struct base_ballot a, struct base_ballot b)
+{
+    return (a.round > b.round) - (a.round < b.round);
+}
+
+/* Enters a later term without a vote. The election timer keeps running: a candidate that cannot win
+ * must not hold up one that can. */
+static void enter_term(struct replica *replica, uint64_t term)
+{
+    if (term <= replica->highest.round)
+        return;
+    uint64_t election_at_ms = replica->election_at_ms;
+    bool led = replica->role == CONSENSUS_LEADER;
+    replica_ballot_raise(replica, (struct base_ballot){.round = term});
+    if (!led && election_at_ms < replica->election_at_ms)
+        replica->election_at_ms = election_at_ms;
+}
+
+void raft_describe_log(const struct replica *replica, struct consensus_message *request)
+{
+    request->last = replica->window.last;
+    request->other = raft_origin_at(replica, replica->window.last);
+}
+
+/* The log with the later last term is more up to date. With equal terms, the longer one is. */
+bool raft_is_behind(const struct replica *replica, const struct consensus_message *request)
+{
+    if (PAXOS_MUTANT(VOTES_FOR_ANY_LOG))
+        return false;
+    int order = raft_compare(request->other, raft_origin_at(replica, replica->window.last));
+    if (order != 0 && !PAXOS_MUTANT(LONGER_LOG_WINS))
+        return order < 0;
+    return request->last < replica->window.last;
+}
+
+/* ---- The candidate ---- */
+
+void raft_request_vote(struct replica *replica, uint32_t member)
+{
+    struct consensus_message *request = replica_send(replica, member, RAFT_REQUEST_VOTE);
+    request->ballot = replica->ballot;
+    request->chosen = replica->chosen;
+    raft_describe_log(replica, request);
+    if (!base_ballot_is_none(replica->handover)) {
+        request->flags = REPLICA_HANDOVER;
+        request->echo = replica->handover.round;
+    }
+}
+
+/* The newest members in the own log count, even if they do not include this replica. */
+bool raft_has_won(const struct replica *replica)
+{
+    return replica_quorum_reached(replica->yes_votes, replica->voters);
+}
+
+enum torc_status raft_on_vote(struct replica *replica, uint32_t from,
+                              const struct consensus_message *message)
+{
+    bool same = base_ballot_equal(message->ballot, replica->ballot);
+    if (replica->role != CONSENSUS_CANDIDATE || replica->stage != REPLICA_REQUESTING ||
+        (!same && !PAXOS_MUTANT(OLD_REPLIES_COUNTED)))
+        return TORC_STALE;
+    replica_count_vote(replica, from);
+    return TORC_OK;
+}
+
+/* Two canvasses that cross would both succeed, and then split the votes of the term. So the one
+ * with the lower ballot gives way. It does so only once: the rival may be unable to win. */
+static void yield_to_rival(struct replica *replica, const struct consensus_message *canvass)
+{
+    struct raft *raft = raft_of(replica);
+    if (replica->role != CONSENSUS_CANDIDATE || replica->stage != REPLICA_CANVASSING ||
+        raft->yielded_round == replica->ballot.round ||
+        base_ballot_compare(canvass->ballot, replica->ballot) < 0 ||
+        raft_is_behind(replica, canvass))
+        return;
+    raft->yielded_round = replica->ballot.round;
+    replica_step_down(replica);
+}
+
+/* A refusal names the sender's term. A canvass names a term that nobody has entered yet. */
+void raft_received(struct replica *replica, const struct consensus_message *message)
+{
+    if (message->type == REPLICA_REFUSED || message->type == REPLICA_CANVASS_REPLY)
+        enter_term(replica, message->other.round);
+    else if (message->type == REPLICA_CANVASS)
+        yield_to_rival(replica, message);
+}
+
+/* ---- The voter ---- */
+
+/* A restarted replica does not repeat its vote: its record may also stand for a leader that it has
+ * followed after a vote for another candidate. */
+static bool may_vote_for(const struct replica *replica, struct base_ballot ballot)
+{
+    if (ballot.round != replica->highest.round)
+        return ballot.round > replica->highest.round;
+    return replica->highest.node == 0 || base_ballot_equal(ballot, raft_of_const(replica)->vote) ||
+           PAXOS_MUTANT(VOTES_TWICE);
+}
+
+static bool lease_forbids(const struct replica *replica, const struct consensus_message *request)
+{
+    bool given_up =
+        (request->flags & REPLICA_HANDOVER) != 0 && request->echo == replica->grant_ballot.round;
+    struct base_ballot none = {.round = 0};
+    return replica_lease_forbids(replica, request->from, given_up ? replica->grant_ballot : none);
+}
+
+static void vote(struct replica *replica, const struct consensus_message *request)
+{
+    if (base_ballot_compare(request->ballot, replica->highest) > 0)
+        replica_ballot_raise(replica, request->ballot);
+    raft_of(replica)->vote = request->ballot;
+    replica_await_candidate(replica, request->from);
+    struct consensus_message reply = {
+        .type = RAFT_VOTE, .to = request->from, .ballot = request->ballot};
+    replica_send_after(replica, PAXOS_MUTANT(PROMISE_BEFORE_DURABLE) ? 0 : replica->highest_seq,
+                       &reply);
+}
+
+enum torc_status raft_on_request_vote(struct replica *replica, uint32_t from,
+                                      const struct consensus_message *message)
+{
+    if (message->other.round >= message->ballot.round)
+        return TORC_MALFORMED;
+    if (replica->amnesiac)
+        return TORC_STALE;
+    if (!may_vote_for(replica, message->ballot)) {
+        replica_refuse(replica, from, message, 0);
+    } else if (lease_forbids(replica, message)) {
+        /* The term stays too, so this replica goes on following the holder of the lease. */
+        replica_count_lease_wait(replica);
+        replica_refuse(replica, from, message, 0);
+    } else if (raft_is_behind(replica, message)) {
+        enter_term(replica, message->ballot.round);
+        replica_refuse(replica, from, message, REPLICA_BEHIND);
+        replica_election_now(replica);
+    } else {
+        vote(replica, message);
+    }
+    return TORC_OK;
+}

@@ -1,0 +1,298 @@
+/*
+ * The way from follower to leader: a canvass (would you vote for me?), then the real votes. The
+ * protocol says what a request for a vote has, and whether a voter grants it.
+ *
+ *   follower --silence--> CANVASSING --majority says yes--> VOTING (own vote to disk)
+ *        ^                    |                                  |
+ *        |<--a leader speaks--+                                  v
+ *        |<------- refused by a higher ballot, or time ---- REQUESTING --majority--> leader
+ *
+ * A canvass changes no state on the voters. So a replica that cannot win, because it is cut off or
+ * lags behind, can ask again and again without disturbing the leader.
+ */
+#include "paxos/shared/replica_int.h"
+
+void replica_ballot_raise(struct replica *replica, struct base_ballot ballot)
+{
+    TORC_ASSERT(base_ballot_compare(ballot, replica->highest) > 0);
+    bool own = replica->role == CONSENSUS_CANDIDATE && base_ballot_equal(ballot, replica->ballot);
+    if (replica->role != CONSENSUS_FOLLOWER && !own)
+        replica_step_down(replica);
+    replica->highest = replica->followed = ballot;
+    replica->highest_seq = replica_seq_next(replica);
+    replica_record(replica, CONSENSUS_RECORD_BALLOT, &(struct consensus_entry){.ballot = ballot});
+    if (ballot.round > replica->round_max)
+        replica->round_max = ballot.round;
+    /* The old leader's chosen index says nothing about the entries of the new ballot. */
+    replica->leader_chosen = 0;
+    replica_catch_up_cancel(replica);
+    replica->leader = 0;
+    replica->candidate = 0;
+    replica->resting = false;
+    replica->fresh.round = 0;
+    uint64_t timeout_ms = replica->config.election_timeout_ms;
+    replica->election_at_ms = replica_random_deadline(replica, replica->config.election_timeout_ms);
+    /* Clients wait while a dead leader is missed, so the first try has only a third of the usual spread. */
+    replica->silence_max_ms =
+        timeout_ms + (replica->election_at_ms - replica->now_ms - timeout_ms) / 3;
+}
+
+void replica_refuse(struct replica *replica, uint32_t member,
+                    const struct consensus_message *message, uint32_t flags)
+{
+    struct consensus_message *reply = replica_send(replica, member, REPLICA_REFUSED);
+    reply->ballot = message->ballot;
+    reply->other = replica->highest;
+    reply->chosen = replica->chosen;
+    reply->flags = flags;
+}
+
+bool replica_is_outdated(const struct replica *replica, struct base_ballot ballot)
+{
+    return replica->protocol->compare(ballot, replica->highest) < 0;
+}
+
+void replica_catch_up_cancel(struct replica *replica)
+{
+    if (replica->protocol->catch_up_cancel != NULL)
+        replica->protocol->catch_up_cancel(replica);
+}
+
+void replica_step_down(struct replica *replica)
+{
+    if (replica->role == CONSENSUS_LEADER) {
+        replica->counters.stepped_down++;
+        replica_reads_fail(replica);
+        replica->load.peer = 0;
+        replica->transfer_to = 0;
+        replica_change_drop(replica);
+        replica->fresh.round = 0;
+    }
+    replica->role = CONSENSUS_FOLLOWER;
+    replica->leader = 0;
+    replica->resend_at_ms = 0;
+    replica->resting = false;
+    if (replica->protocol->stepped_down != NULL)
+        replica->protocol->stepped_down(replica);
+    replica_members_update(replica);
+    replica->election_at_ms = replica_random_deadline(replica, replica->config.election_timeout_ms);
+}
+
+void replica_follow(struct replica *replica, uint32_t from, struct base_ballot ballot)
+{
+    if (base_ballot_compare(ballot, replica->highest) > 0 && !PAXOS_MUTANT(ACCEPT_KEEPS_PROMISE))
+        replica_ballot_raise(replica, ballot);
+    if (replica->role != CONSENSUS_FOLLOWER)
+        replica_step_down(replica);
+    if (replica->protocol->compare(ballot, replica->highest) == 0)
+        replica->followed = ballot;
+    replica->leader = replica->peers[from].replica;
+    replica->candidate = 0;
+    replica->resting = false;
+    replica->heard_ms = replica->now_ms;
+    replica->election_at_ms = replica->now_ms + replica->silence_max_ms;
+}
+
+void replica_await_candidate(struct replica *replica, uint64_t id)
+{
+    if (replica->role != CONSENSUS_FOLLOWER || replica->leader != 0)
+        return;
+    replica->candidate = id;
+    replica->heard_ms = replica->now_ms;
+    replica->election_at_ms = replica->now_ms + replica->silence_max_ms;
+}
+
+/* True if there is a leader, or a candidate past its canvass, other than `id`. `id` itself does
+ * not count: it no longer leads if it asks for votes. */
+static bool hears_other_leader(const struct replica *replica, uint64_t id)
+{
+    bool leads = replica->role == CONSENSUS_LEADER;
+    if (leads || (replica->role == CONSENSUS_CANDIDATE && replica->stage != REPLICA_CANVASSING))
+        return true;
+    bool other = (replica->leader != 0 && replica->leader != id) ||
+                 (replica->candidate != 0 && replica->candidate != id);
+    return other && (PAXOS_MUTANT(LEADER_HEARD_FOREVER) ||
+                     replica->now_ms - replica->heard_ms < replica_patience_ms(replica));
+}
+
+void replica_election_now(struct replica *replica)
+{
+    if (replica->role == CONSENSUS_FOLLOWER && replica_stands(replica) &&
+        !hears_other_leader(replica, 0))
+        replica->election_at_ms = replica->now_ms;
+}
+
+static void canvass_send(struct replica *replica, uint32_t member)
+{
+    struct consensus_message *message = replica_send(replica, member, REPLICA_CANVASS);
+    message->ballot = replica->ballot;
+    message->round = replica->canvass;
+    message->first = replica->chosen + 1;
+    message->chosen = replica->chosen;
+    replica->protocol->describe_log(replica, message);
+}
+
+/* Sends the current stage's request to the voters, before and after a change that is not chosen, that
+ * have not fully answered it. */
+static void ask_voters(struct replica *replica)
+{
+    replica->resend_at_ms = replica->now_ms + replica->config.retransmit_timeout_ms;
+    for (uint32_t i = 0; i < replica->peer_count; i++) {
+        if (i == replica->self || ((replica->voters | replica->chosen_voters) &
+                                   ~replica->yes_votes & replica_mask_of(i)) == 0)
+            continue;
+        if (replica->stage == REPLICA_CANVASSING)
+            canvass_send(replica, i);
+        else if (replica->stage == REPLICA_REQUESTING)
+            replica->protocol->request_vote(replica, i);
+    }
+}
+
+static struct base_ballot ballot_above_all(const struct replica *replica)
+{
+    return (struct base_ballot){
+        .round = replica->round_max + 1,
+        .node = replica->config.node,
+        .incarnation = replica->config.incarnation,
+    };
+}
+
+void replica_count_vote(struct replica *replica, uint32_t from)
+{
+    replica->yes_votes |= replica_mask_of(from);
+    if (replica->protocol->has_won(replica))
+        replica->protocol->become_leader(replica);
+}
+
+static void own_vote_durable(struct replica *replica)
+{
+    replica->stage = REPLICA_REQUESTING;
+    replica_count_vote(replica, replica->self);
+    if (replica->role == CONSENSUS_CANDIDATE)
+        ask_voters(replica);
+}
+
+/* The candidate's own vote must be durable before any other replica sees the ballot. Otherwise this
+ * replica could restart, forget the vote, and help another leader with a ballot that is no higher. */
+void replica_vote_begin(struct replica *replica, struct base_ballot handover)
+{
+    TORC_ASSERT(replica_stands(replica));
+    replica->ballot = ballot_above_all(replica);
+    replica->role = CONSENSUS_CANDIDATE;
+    replica->stage = REPLICA_VOTING;
+    replica->handover = handover;
+    replica->yes_votes = 0;
+    replica->resend_at_ms = replica->now_ms + replica->config.retransmit_timeout_ms;
+    replica_ballot_raise(replica, replica->ballot);
+    if (replica->protocol->election_begins != NULL)
+        replica->protocol->election_begins(replica);
+    if (PAXOS_MUTANT(PREPARE_BEFORE_DURABLE) || PAXOS_MUTANT(BALLOT_REUSED))
+        own_vote_durable(replica);
+}
+
+void replica_election_persisted(struct replica *replica)
+{
+    if (replica->role == CONSENSUS_CANDIDATE && replica->stage == REPLICA_VOTING &&
+        replica->highest_seq <= replica->seq_persisted)
+        own_vote_durable(replica);
+}
+
+static void canvass_begin(struct replica *replica)
+{
+    struct base_ballot none = {.round = 0};
+    if (replica_lease_forbids(replica, replica->config.replica, none)) {
+        replica_count_lease_wait(replica);
+        replica->election_at_ms = replica->grant_until_ms;
+        return;
+    }
+    replica->counters.elections_started++;
+    replica->role = CONSENSUS_CANDIDATE;
+    replica->stage = REPLICA_CANVASSING;
+    replica->leader = 0;
+    replica->ballot = ballot_above_all(replica);
+    replica->resting = false;
+    replica->canvass++;
+    replica->yes_votes = replica_mask_of(replica->self);
+    replica->election_at_ms = replica_random_deadline(replica, replica->config.election_timeout_ms);
+    if (replica->protocol->has_won(replica))
+        replica_vote_begin(replica, none);
+    else
+        ask_voters(replica);
+}
+
+void replica_election_tick(struct replica *replica)
+{
+    if (!replica_stands(replica))
+        return;
+    if (replica->now_ms >= replica->election_at_ms) {
+        if (replica->role == CONSENSUS_CANDIDATE)
+            replica_step_down(replica);
+        if (replica_stands(replica)) /* A reported change may have been its only reason. */
+            canvass_begin(replica);
+    } else if (replica->role == CONSENSUS_CANDIDATE && replica->now_ms >= replica->resend_at_ms) {
+        ask_voters(replica);
+    }
+}
+
+enum torc_status replica_on_canvass(struct replica *replica, uint32_t from,
+                                    const struct consensus_message *message)
+{
+    if (message->first == 0)
+        return TORC_MALFORMED;
+    if (replica->amnesiac)
+        return TORC_STALE;
+    if (replica->role == CONSENSUS_LEADER || replica->leader == message->from)
+        replica_rest_wake(replica, replica->now_ms);
+    bool heard = hears_other_leader(replica, message->from);
+    bool behind = replica->protocol->is_behind(replica, message);
+    bool granted = replica_lease_forbids(replica, message->from, (struct base_ballot){.round = 0});
+    bool lower = replica->protocol->compare(message->ballot, replica->highest) <= 0;
+    bool yes = !heard && !behind && !granted && !lower;
+    if (!yes)
+        replica->counters.canvass_refused++;
+    if (behind)
+        replica_election_now(replica);
+    struct consensus_message *reply = replica_send(replica, from, REPLICA_CANVASS_REPLY);
+    reply->ballot = message->ballot;
+    reply->other = replica->highest;
+    reply->echo = message->round;
+    reply->chosen = replica->chosen;
+    reply->flags = (yes ? REPLICA_YES : 0) | (behind ? REPLICA_BEHIND : 0);
+    return TORC_OK;
+}
+
+enum torc_status replica_on_canvass_reply(struct replica *replica, uint32_t from,
+                                          const struct consensus_message *message)
+{
+    bool awaited = replica->role == CONSENSUS_CANDIDATE && replica->stage == REPLICA_CANVASSING &&
+                   message->echo == replica->canvass &&
+                   base_ballot_equal(message->ballot, replica->ballot);
+    if (!awaited)
+        return TORC_STALE;
+    if ((message->flags & REPLICA_YES) == 0)
+        return TORC_OK;
+    replica->yes_votes |= replica_mask_of(from);
+    if (replica->protocol->has_won(replica))
+        replica_vote_begin(replica, (struct base_ballot){.round = 0});
+    return TORC_OK;
+}
+
+enum torc_status replica_on_refused(struct replica *replica, uint32_t from,
+                                    const struct consensus_message *message)
+{
+    (void)from;
+    bool mine = replica->role != CONSENSUS_FOLLOWER &&
+                base_ballot_equal(message->ballot, replica->ballot) &&
+                replica->protocol->compare(message->other, replica->ballot) > 0;
+    if (!mine)
+        return TORC_STALE;
+    bool led = replica->role == CONSENSUS_LEADER;
+    replica_step_down(replica);
+    /* One replica has a higher ballot and so deposed the leader. The leader starts an election
+     * at once: the other voters heard it a moment ago and would wait for an election timeout. */
+    if (led)
+        replica->election_at_ms =
+            replica->now_ms +
+            base_prng_range(&replica->prng, 0, replica->config.heartbeat_interval_ms);
+    return TORC_OK;
+}

@@ -1,0 +1,100 @@
+/* A leader's life: it begins, takes proposals, and ends when no majority answers. */
+#include "paxos/shared/replica_int.h"
+
+bool replica_leads(const struct replica *replica)
+{
+    return replica->role == CONSENSUS_LEADER && (replica->member_mask >> replica->self & 1) != 0;
+}
+
+bool replica_serving(const struct replica *replica)
+{
+    return replica->role == CONSENSUS_LEADER && replica->applied >= replica->barrier_slot;
+}
+
+void replica_lead(struct replica *replica)
+{
+    TORC_ASSERT(base_ballot_equal(replica->ballot, replica->highest));
+    replica->role = CONSENSUS_LEADER;
+    replica->leader = replica->config.replica;
+    replica->counters.elections_won++;
+    replica->round = replica->confirmed = 0;
+    replica->widen_at_ms = 0;
+    replica->lease_until_ms = 0;
+    replica->lease_dropped = false;
+    replica->lease_round_void = 0;
+    replica->transfer_to = 0;
+    replica->load.peer = 0;
+    replica->fresh.round = 0;
+    for (uint32_t i = 0; i < replica->peer_count; i++) {
+        struct replica_peer *peer = &replica->peers[i];
+        *peer = (struct replica_peer){
+            .replica = peer->replica,
+            .node = peer->node,
+            .incarnation = peer->incarnation,
+            .amnesiac = peer->amnesiac,
+            .heard_ms = replica->now_ms,
+        };
+    }
+}
+
+void replica_propose_entry(struct replica *replica, struct consensus_entry entry)
+{
+    replica_rest_end(replica);
+    entry.ballot = replica->ballot;
+    if (base_ballot_is_none(entry.origin))
+        entry.origin = replica->ballot;
+    replica_entry_put(replica, &entry, CONSENSUS_RECORD_ENTRY);
+    if (PAXOS_MUTANT(OWN_ACCEPT_EARLY))
+        replica->protocol->count_own(replica);
+}
+
+enum torc_status replica_propose(struct replica *replica, struct base_buffer *value)
+{
+    TORC_ASSERT(value != NULL);
+    if (!replica_leads(replica) || replica->transfer_to != 0)
+        return TORC_NOT_LEADER;
+    uint64_t slot = replica->window.last + 1;
+    bool too_many = slot > replica_slot_max(replica);
+    bool too_large = replica->unchosen_bytes > 0 &&
+                     replica->unchosen_bytes + value->size > replica->config.window_bytes_max;
+    if (too_many || too_large || replica->kept_change != NULL)
+        return TORC_FULL;
+    replica_propose_entry(
+        replica, (struct consensus_entry){.slot = slot, .kind = CONSENSUS_VALUE, .value = value});
+    return TORC_OK;
+}
+
+void replica_leader_persisted(struct replica *replica)
+{
+    if (replica->role == CONSENSUS_LEADER) {
+        replica->protocol->count_own(replica);
+        replica_transfer_try(replica);
+    }
+}
+
+void replica_leader_tick(struct replica *replica)
+{
+    uint64_t heard[REPLICA_PEERS_MAX] = {0};
+    for (uint32_t i = 0; i < replica->peer_count; i++)
+        heard[i] = i == replica->self ? replica->now_ms : replica->peers[i].heard_ms;
+    uint64_t quorum_ms = replica_quorum_value(heard, replica->voters);
+    if (quorum_ms < replica->woken_ms)
+        quorum_ms = replica->woken_ms;
+    if (replica->now_ms - quorum_ms >= replica_patience_ms(replica)) {
+        replica_step_down(replica);
+        return;
+    }
+    if (replica->transfer_to != 0 && replica->now_ms >= replica->transfer_until_ms) {
+        replica->transfer_to = 0; /* The transfer failed. The leader goes on, without a lease. */
+        if (PAXOS_MUTANT(LEASE_BACK_AFTER_TRANSFER))
+            replica->lease_dropped = false;
+    }
+    if (replica->now_ms >= replica->heartbeat_at_ms) {
+        replica_round_send(replica);
+        if (replica->transfer_to != 0) {
+            replica->transfer_sent_ms = 0;
+            replica_transfer_try(replica);
+        }
+    }
+    replica_round_widen(replica);
+}

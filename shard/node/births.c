@@ -61,8 +61,8 @@ static void write_first_entry(struct shard_node *node, struct node_replica *repl
                                  .group = replica->group,
                                  .replica = replica->replica,
                                  .slot = 1,
-                                 .ballot = {.round = 1},
-                                 .origin = {.round = 1},
+                                 .ballot = {.round = NODE_FIRST_ROUND},
+                                 .origin = {.round = NODE_FIRST_ROUND},
                                  .payload = base_buffer_bytes(first_entry)};
     struct store_record mark = {
         .kind = STORE_RECORD_MARK, .group = replica->group, .replica = replica->replica, .slot = 1};
@@ -122,8 +122,8 @@ static void start_empty(struct shard_node *node, struct node_replica *replica,
 static void start_placement(struct shard_node *node, struct node_replica *replica)
 {
     struct consensus_entry first = {.slot = 1,
-                                    .ballot = {.round = 1},
-                                    .origin = {.round = 1},
+                                    .ballot = {.round = NODE_FIRST_ROUND},
+                                    .origin = {.round = NODE_FIRST_ROUND},
                                     .kind = CONSENSUS_VALUE,
                                     .value = replica->first_entry};
     struct consensus_boot boot = {.chosen = 1, .entries = &first, .entry_count = 1};

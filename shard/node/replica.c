@@ -169,6 +169,19 @@ static enum torc_status open_state(struct shard_node *node, struct node_replica 
     return status;
 }
 
+/* Raft takes the term of the applied slot from the newest barrier. The placement group's first entry
+ * has no barrier before it, so a replica that had only applied that entry would forget its term, and
+ * refuse the entries of every leader. */
+static void add_first_term(const struct node_replica *replica, struct consensus_boot *boot)
+{
+    if (replica->group != CLUSTER_PLACEMENT_GROUP || !base_ballot_is_none(boot->barrier) ||
+        replica->birth.group.consensus != CLUSTER_CONSENSUS_RAFT)
+        return;
+    boot->barrier = (struct base_ballot){.round = NODE_FIRST_ROUND};
+    if (boot->round_min < NODE_FIRST_ROUND)
+        boot->round_min = NODE_FIRST_ROUND;
+}
+
 /* Adds what the state store knows to what the log has. */
 static enum torc_status read_start(const struct shard_node *node,
                                    const struct node_replica *replica, struct consensus_boot *boot,
@@ -188,6 +201,7 @@ static enum torc_status read_start(const struct shard_node *node,
     boot->applied = start.state.slot;
     boot->barrier = start.state.barrier;
     boot->round_min = node->round_min;
+    add_first_term(replica, boot);
     if (boot->compacted < start.installed && !TORC_MUTANT(SNAPSHOT_OLD_LOG_SERVED))
         boot->compacted = start.installed;
     *ret_members = start.members;

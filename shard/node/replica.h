@@ -43,6 +43,8 @@
 
 struct shard_node;
 
+enum { NODE_FIRST_ROUND = 1 }; /* Of the ballot of the placement group's first entry. */
+
 enum node_replica_state {
     NODE_REPLICA_NEW = 0,  /* Only within the call that adds the replica. */
     NODE_REPLICA_BORN,     /* Its REPLICA record is being written to the log. */

@@ -131,10 +131,10 @@ static uint32_t entries_max(const struct shard_service *service)
 
 /* No client waits for the END and FORGET of a transaction. An entry of their own would cost a sync,
  * and the next write would have to wait for it. So they wait a moment for that write. */
-static bool delays_finishing(const struct shard_service *service, uint64_t now_ms)
+static bool delays_finishing(const struct shard_service *service)
 {
     return service->finishing_size == shard_waiting_bytes(&service->waiting).size &&
-           now_ms < service->finish_at_ms && !service_locks_are_awaited(service) &&
+           service->finish_at_ms != 0 && !service_locks_are_awaited(service) &&
            !shard_transactions_wants_room(service->txns);
 }
 
@@ -146,8 +146,7 @@ static void propose_waiting(struct shard_service *service, const struct shard_cl
         shard_group_info(service->group, &info);
         /* To seal a vnode, moves wait until everything that is proposed is applied. */
         bool hold = shard_moves_wants_quiet(service->moves) && may_act(service, &info);
-        if (hold || info.inflight >= entries_max(service) ||
-            delays_finishing(service, turn->now_ms))
+        if (hold || info.inflight >= entries_max(service) || delays_finishing(service))
             return;
         service->finishing_size = service->finish_at_ms = 0;
         enum torc_status status =
@@ -303,6 +302,8 @@ void shard_service_lead(struct shard_service *service, const struct shard_clocks
 {
     struct consensus_info info;
     shard_group_info(service->group, &info);
+    if (service->finish_at_ms <= turn->now_ms)
+        service->finish_at_ms = 0;
     if (!service_follow_leadership(service, &info, turn))
         return;
     service->pool_full = service->window_full = false;
@@ -342,7 +343,8 @@ uint64_t shard_service_wake_at(const struct shard_service *service,
     uint64_t wake_at = UINT64_MAX;
     if (shard_service_leads(service) && service->pool_full)
         wake_at = now_ms + SERVICE_POOL_RETRY_MS;
-    if (service->finish_at_ms > now_ms && service->finish_at_ms < wake_at)
+    if (shard_service_leads(service) && service->finish_at_ms != 0 &&
+        service->finish_at_ms < wake_at)
         wake_at = service->finish_at_ms;
     /* While the parts may not act, their timers would wake the leader again and again for nothing.
      * The event that lets them act causes a turn anyway. */

@@ -11,15 +11,18 @@ package_group(
     ],
 )
 
-# Two-phase commit between groups: locks, what a group knows about attempts, and what the leaders of the
-# coordinating and of the participating groups do. Pure.
+# Two-phase and three-phase commit between groups: locks, what a group knows about attempts, and what the
+# leaders of the coordinating and of the participating groups do. Pure.
 cc_library(
     name = "txn",
     srcs = [
         "coordinator.c",
+        "coordinator_int.h",
+        "coordinator_query.c",
         "entry.c",
         "locks.c",
         "participant.c",
+        "three_phase.c",
         "voter.c",
     ],
     hdrs = [
@@ -29,6 +32,7 @@ cc_library(
         "locks.h",
         "message.h",
         "participant.h",
+        "three_phase.h",
         "view.h",
         "voter.h",
     ],

@@ -4,72 +4,7 @@
 
 #include "base/assert.h"
 #include "base/mutant.h"
-#include "txn/view.h"
-
-enum { SILENT_PLACES = 32 };
-
-enum coordination_state {
-    TXN_VOTING = 1,
-    TXN_REFUSED, /* A vote was not YES. The next turn aborts the attempt. */
-    TXN_PAUSED,  /* Waits for the next attempt. */
-    TXN_DECIDED,
-    TXN_PROPOSED,
-    TXN_FINISHING,
-    TXN_FORGETTING,
-    TXN_LEAVING, /* FORGET was proposed. */
-};
-
-struct part {
-    uint32_t group;
-    bool asked; /* PREPARE was sent in this attempt. */
-    /* In VOTING: the group voted YES. In FINISHING: it has acknowledged the commit. */
-    bool settled;
-    uint64_t send_at_ms;
-    uint8_t *request, *answer;
-    size_t request_size, answer_size;
-};
-
-struct txn {
-    enum coordination_state state;
-    struct txn_attempt attempt; /* In PAUSED: the last attempt, which is over. */
-    struct txn_age age;
-    uint64_t deadline_ms, resume_at_ms;
-    uint64_t since_ms; /* Its first turn. Only for txn/view.h. */
-    uint32_t tries;
-    bool own_part_last;
-    bool may_decide;                /* See txn_coordinator_may_decide. */
-    uint64_t vote_ms, votes_due_ms; /* Due 0: no group has voted YES in this attempt. */
-    uint32_t refused_by; /* In REFUSED: the group that voted NO. 0: a group voted AGAIN. */
-    struct part *parts;
-    uint32_t part_count;
-    struct txn_request request; /* Owns its memory. Empty after the commit. */
-    struct txn *removed_next;
-};
-
-struct question {
-    struct txn_attempt attempt;
-    uint32_t group;
-};
-
-/* Invariant: the running attempts of `ballot` have different counters, which are at most
- * `counter`. */
-struct txn_coordinator {
-    const struct base_allocator *allocator;
-    struct txn_coordinator_config config;
-    struct base_ballot ballot;
-    uint64_t counter;  /* Counter of the newest attempt at this ballot. */
-    struct txn **txns; /* In order of arrival. */
-    size_t txn_count, txn_capacity;
-    size_t open_count;    /* Transactions that are not committed. */
-    size_t requests_size; /* The size of their requests. */
-    struct txn *removed;  /* Freed in the next turn, because actions still point to them. */
-    struct txn_action *actions;
-    size_t action_count, action_capacity;
-    struct question *asks;
-    size_t ask_count, ask_capacity;
-    uint32_t silent[SILENT_PLACES]; /* Groups whose vote was overdue, each at its id's remainder. */
-    struct base_prng *prng;
-};
+#include "txn/coordinator_int.h"
 
 /* ---- Memory ---- */
 
@@ -197,40 +132,18 @@ void txn_coordinator_recover(struct txn_coordinator *coordinator, const struct t
     }
 }
 
+void txn_coordinator_recover_undecided(struct txn_coordinator *coordinator,
+                                       const struct txn_attempt *attempt, const struct txn_age *age,
+                                       const uint32_t *groups, uint32_t group_count)
+{
+    txn_coordinator_recover(coordinator, attempt, groups, group_count);
+    struct txn *txn = coordinator->txns[coordinator->txn_count - 1];
+    txn->state = TXN_PROPOSED;
+    txn->age = *age;
+    coordinator->open_count++;
+}
+
 /* ---- Attempts ---- */
-
-static bool is_live(const struct txn *txn)
-{
-    return txn->state != TXN_PAUSED;
-}
-
-/* Index of the transaction in the list, or txn_count. */
-static size_t find_txn_place(const struct txn_coordinator *coordinator,
-                             const struct txn_attempt *attempt)
-{
-    size_t i = 0;
-    while (i < coordinator->txn_count &&
-           (!is_live(coordinator->txns[i]) ||
-            txn_attempt_compare(&coordinator->txns[i]->attempt, attempt) != 0))
-        i++;
-    return i;
-}
-
-static struct txn *find_txn(const struct txn_coordinator *coordinator,
-                            const struct txn_attempt *attempt)
-{
-    size_t i = find_txn_place(coordinator, attempt);
-    return i < coordinator->txn_count ? coordinator->txns[i] : NULL;
-}
-
-static struct part *find_part(const struct txn *txn, uint32_t group)
-{
-    for (uint32_t i = 0; i < txn->part_count; i++) {
-        if (txn->parts[i].group == group)
-            return &txn->parts[i];
-    }
-    return NULL;
-}
 
 struct txn_attempt txn_coordinator_mark(const struct txn_coordinator *coordinator)
 {
@@ -290,15 +203,6 @@ enum torc_status txn_coordinator_begin(struct txn_coordinator *coordinator,
     coordinator->requests_size += txn->request.bytes.size;
     attempt_begin(coordinator, txn);
     return TORC_OK;
-}
-
-static bool all_parts_settled(const struct txn *txn)
-{
-    for (uint32_t i = 0; i < txn->part_count; i++) {
-        if (!txn->parts[i].settled)
-            return false;
-    }
-    return true;
 }
 
 void txn_coordinator_vote(struct txn_coordinator *coordinator, const struct txn_attempt *attempt,
@@ -392,6 +296,21 @@ void txn_coordinator_committed(struct txn_coordinator *coordinator,
     }
     if (all_parts_settled(txn))
         txn->state = TXN_FORGETTING;
+}
+
+void txn_coordinator_aborted(struct txn_coordinator *coordinator, const struct txn_attempt *attempt)
+{
+    size_t i = find_txn_place(coordinator, attempt);
+    if (i == coordinator->txn_count || coordinator->txns[i]->state != TXN_PROPOSED)
+        return;
+    if (base_ballot_equal(attempt->ballot, coordinator->ballot)) {
+        coordinator->txns[i]->state = TXN_REFUSED;
+        coordinator->txns[i]->refused_by = 0;
+        return;
+    }
+    /* Only an earlier leader had the request, so the client must try again. */
+    coordinator->open_count--;
+    txn_remove(coordinator, i);
 }
 
 void txn_coordinator_acknowledged(struct txn_coordinator *coordinator,
@@ -595,11 +514,6 @@ static bool open_turn(struct txn_coordinator *coordinator, struct txn *txn, uint
     return false;
 }
 
-static bool is_open(const struct txn *txn)
-{
-    return txn->state <= TXN_DECIDED;
-}
-
 static uint64_t earlier(uint64_t a, uint64_t b)
 {
     return a < b ? a : b;
@@ -645,113 +559,4 @@ void txn_coordinator_turn(struct txn_coordinator *coordinator, uint64_t now_ms,
         i++;
     }
     *ret_ready = (struct txn_ready){coordinator->actions, coordinator->action_count, wake_at_ms};
-}
-
-/* ---- Queries ---- */
-
-struct base_bytes txn_coordinator_answer(const struct txn_coordinator *coordinator,
-                                         const struct txn_attempt *attempt, uint32_t group)
-{
-    const struct txn *txn = find_txn(coordinator, attempt);
-    const struct part *part = txn == NULL ? NULL : find_part(txn, group);
-    return part == NULL ? base_bytes_of(NULL, 0) : base_bytes_of(part->answer, part->answer_size);
-}
-
-uint32_t txn_coordinator_group(const struct txn_coordinator *coordinator,
-                               const struct txn_attempt *attempt, uint32_t i)
-{
-    const struct txn *txn = find_txn(coordinator, attempt);
-    return txn != NULL && i < txn->part_count ? txn->parts[i].group : 0;
-}
-
-enum txn_decision txn_coordinator_decision(const struct txn_coordinator *coordinator,
-                                           const struct txn_attempt *attempt)
-{
-    if (attempt->group != coordinator->config.group)
-        return TXN_DECISION_NONE;
-    int order = base_ballot_compare(attempt->ballot, coordinator->ballot);
-    if (order > 0 || (order == 0 && attempt->counter > coordinator->counter))
-        return TXN_DECISION_NONE; /* A later leader began this attempt, or no one did. */
-    const struct txn *txn = find_txn(coordinator, attempt);
-    if (txn == NULL)
-        return TXN_DECISION_ABORT;
-    switch (txn->state) {
-    case TXN_FINISHING:
-        return TXN_DECISION_COMMIT;
-    case TXN_REFUSED:
-        return TXN_DECISION_ABORT;
-    case TXN_PROPOSED:
-        return TORC_MUTANT(TXN_ABORT_SAID_EARLY) ? TXN_DECISION_ABORT : TXN_DECISION_NONE;
-    default:
-        return TXN_DECISION_NONE;
-    }
-}
-
-size_t txn_coordinator_count(const struct txn_coordinator *coordinator)
-{
-    return coordinator->txn_count;
-}
-
-size_t txn_coordinator_requests_size(const struct txn_coordinator *coordinator)
-{
-    return coordinator->requests_size;
-}
-
-struct txn_coordinated_view txn_coordinator_view(const struct txn_coordinator *coordinator,
-                                                 size_t index)
-{
-    static const char *const names[] = {
-        [TXN_VOTING] = "voting",        [TXN_REFUSED] = "aborting",
-        [TXN_PAUSED] = "retrying",      [TXN_DECIDED] = "committing",
-        [TXN_PROPOSED] = "committing",  [TXN_FINISHING] = "committed",
-        [TXN_FORGETTING] = "committed", [TXN_LEAVING] = "committed",
-    };
-    TORC_ASSERT(index < coordinator->txn_count);
-    const struct txn *txn = coordinator->txns[index];
-    return (struct txn_coordinated_view){.attempt = txn->attempt,
-                                         .age = txn->age,
-                                         .state = names[txn->state],
-                                         .since_ms = txn->since_ms,
-                                         .retries = txn->tries,
-                                         .group_count = txn->part_count};
-}
-
-uint32_t txn_coordinator_view_group(const struct txn_coordinator *coordinator, size_t index,
-                                    uint32_t part, bool *ret_awaited)
-{
-    TORC_ASSERT(index < coordinator->txn_count);
-    const struct txn *txn = coordinator->txns[index];
-    TORC_ASSERT(part < txn->part_count);
-    *ret_awaited =
-        ((txn->state == TXN_VOTING && txn->parts[part].asked) || txn->state == TXN_FINISHING) &&
-        !txn->parts[part].settled;
-    return txn->parts[part].group;
-}
-
-static void check_txn(const struct txn_coordinator *coordinator, const struct txn *txn)
-{
-    bool own = base_ballot_equal(txn->attempt.ballot, coordinator->ballot);
-    TORC_ASSERT(txn->attempt.group == coordinator->config.group);
-    TORC_ASSERT(!own || txn->attempt.counter <= coordinator->counter);
-    TORC_ASSERT(own || txn->state >= TXN_FINISHING);
-    TORC_ASSERT(find_part(txn, coordinator->config.group) != NULL);
-    TORC_ASSERT(txn->state != TXN_VOTING || !all_parts_settled(txn));
-    TORC_ASSERT(txn->state != TXN_DECIDED || all_parts_settled(txn));
-    for (uint32_t i = 0; i < txn->part_count; i++)
-        TORC_ASSERT(i == 0 || txn->parts[i - 1].group < txn->parts[i].group);
-}
-
-void txn_coordinator_check(const struct txn_coordinator *coordinator)
-{
-    size_t open = 0, requests_size = 0;
-    for (size_t i = 0; i < coordinator->txn_count; i++) {
-        const struct txn *txn = coordinator->txns[i];
-        check_txn(coordinator, txn);
-        requests_size += txn->request.bytes.size;
-        open += is_open(txn) || txn->state == TXN_PROPOSED;
-        TORC_ASSERT(!is_live(txn) || find_txn(coordinator, &txn->attempt) == txn);
-    }
-    TORC_ASSERT(requests_size == coordinator->requests_size);
-    TORC_ASSERT(open == coordinator->open_count);
-    TORC_ASSERT(open <= coordinator->config.transactions_max);
 }

@@ -19,6 +19,9 @@
  * The coordinating group also participates like any other group: it gets PREPARE and ABORT
  * messages. It needs no COMMIT message, because the COMMIT entry itself finishes its part.
  *
+ * With three-phase commit the leader proposes PRECOMMIT in place of COMMIT. The transaction stays
+ * PROPOSED until txn/three_phase.h has committed or aborted the attempt.
+ *
  * Ownership: the coordinator copies the arguments of events. Actions point into the coordinator and
  * are valid until the next turn. Single-threaded and deterministic: time and random numbers come
  * from the caller.
@@ -103,6 +106,10 @@ void txn_coordinator_free(struct txn_coordinator *coordinator);
  * txn_coordinator_new, for each such attempt in the state. */
 void txn_coordinator_recover(struct txn_coordinator *coordinator, const struct txn_attempt *attempt,
                              const uint32_t *groups, uint32_t group_count);
+/* The same for a pre-committed attempt. This leader must not say that it is aborted, or over. */
+void txn_coordinator_recover_undecided(struct txn_coordinator *coordinator,
+                                       const struct txn_attempt *attempt, const struct txn_age *age,
+                                       const uint32_t *groups, uint32_t group_count);
 
 /* ---- Events, each of which may trigger actions ---- */
 
@@ -127,6 +134,9 @@ void txn_coordinator_undecided(struct txn_coordinator *coordinator,
 /* The COMMIT entry was applied. The transaction is now committed. */
 void txn_coordinator_committed(struct txn_coordinator *coordinator,
                                const struct txn_attempt *attempt);
+/* This group has applied an abort. If it had pre-committed the attempt, another one begins. */
+void txn_coordinator_aborted(struct txn_coordinator *coordinator,
+                             const struct txn_attempt *attempt);
 /* A group has applied the commit. Ignores unexpected acknowledgements. */
 void txn_coordinator_acknowledged(struct txn_coordinator *coordinator,
                                   const struct txn_attempt *attempt, uint32_t group);

@@ -120,7 +120,7 @@ enum torc_status txn_entry_end_read(struct base_bytes bytes, struct txn_entry_en
     return TORC_OK;
 }
 
-/* ---- COMMIT ---- */
+/* ---- COMMIT and PRECOMMIT ---- */
 
 enum { COMMIT_HEAD_SIZE = TXN_ATTEMPT_SIZE + TXN_AGE_SIZE + 8 /* vnode, groups */ };
 
@@ -141,35 +141,55 @@ size_t txn_entry_commit_write(const struct txn_entry_commit *entry, uint8_t *at)
     return size + bytes_put(at + size, entry->answer);
 }
 
-/* The groups ascend, and include the coordinator's. */
-static bool groups_are_valid(struct base_bytes groups, uint32_t coordinator)
+bool txn_groups_have(struct base_bytes groups, uint32_t group)
 {
+    if (groups.size % 4 != 0 || groups.size / 4 > TXN_ENTRY_GROUPS_MAX)
+        return false;
     bool found = false;
     uint64_t least = 1;
     for (size_t at = 0; at < groups.size; at += 4) {
-        uint32_t group = base_get_le32(groups.data + at);
-        if (group < least)
+        uint32_t next = base_get_le32(groups.data + at);
+        if (next < least)
             return false;
-        least = (uint64_t)group + 1;
-        found |= group == coordinator;
+        least = (uint64_t)next + 1;
+        found |= next == group;
     }
     return found;
 }
 
-enum torc_status txn_entry_commit_read(struct base_bytes bytes, struct txn_entry_commit *ret_entry)
+/* Reads a COMMIT or a PRECOMMIT entry, which has an answer if and only if `has_answer`. */
+static enum torc_status commit_read(struct base_bytes bytes, bool has_answer,
+                                    struct txn_entry_commit *ret_entry)
 {
     struct txn_entry_commit entry;
     if (bytes.size < COMMIT_HEAD_SIZE || txn_attempt_read(bytes.data, &entry.attempt) != TORC_OK)
         return TORC_MALFORMED;
     uint32_t group_count = base_get_le32(bytes.data + COMMIT_HEAD_SIZE - 4);
     size_t groups_size = 4 * (size_t)group_count;
-    if (group_count > TXN_ENTRY_GROUPS_MAX || bytes.size - COMMIT_HEAD_SIZE <= groups_size)
+    if (group_count > TXN_ENTRY_GROUPS_MAX || bytes.size - COMMIT_HEAD_SIZE < groups_size)
         return TORC_MALFORMED;
     entry.age = txn_age_read(bytes.data + TXN_ATTEMPT_SIZE);
     entry.vnode = base_get_le32(bytes.data + COMMIT_HEAD_SIZE - 8);
     entry.groups = base_bytes_of(bytes.data + COMMIT_HEAD_SIZE, groups_size);
     entry.answer = skip_bytes(bytes, COMMIT_HEAD_SIZE + groups_size);
-    if (!groups_are_valid(entry.groups, entry.attempt.group))
+    if (!txn_groups_have(entry.groups, entry.attempt.group) ||
+        (entry.answer.size > 0) != has_answer)
+        return TORC_MALFORMED;
+    *ret_entry = entry;
+    return TORC_OK;
+}
+
+enum torc_status txn_entry_commit_read(struct base_bytes bytes, struct txn_entry_commit *ret_entry)
+{
+    return commit_read(bytes, true /* has_answer */, ret_entry);
+}
+
+enum torc_status txn_entry_precommit_read(struct base_bytes bytes, uint32_t group,
+                                          struct txn_entry_commit *ret_entry)
+{
+    struct txn_entry_commit entry;
+    bool coordinates = bytes.size >= TXN_ATTEMPT_SIZE && base_get_le32(bytes.data) == group;
+    if (commit_read(bytes, coordinates, &entry) != TORC_OK || !txn_groups_have(entry.groups, group))
         return TORC_MALFORMED;
     *ret_entry = entry;
     return TORC_OK;

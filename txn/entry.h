@@ -1,6 +1,6 @@
 /*
  * txn/entry -- encodes and decodes the log entries about transactions: the values of the operations
- * TXN_PREPARE, TXN_END, TXN_COMMIT, TXN_REFUSE and TXN_FORGET (wire/op.h). Packed, little-endian.
+ * TXN_* (wire/op.h). Packed, little-endian.
  *
  * Decoding checks everything, because an entry may come from any leader. Decoded structs borrow
  * from the bytes. Each *_size function returns the exact size of the encoded entry.
@@ -63,6 +63,12 @@ size_t txn_entry_commit_size(const struct txn_entry_commit *entry);
 size_t txn_entry_commit_write(const struct txn_entry_commit *entry, uint8_t *at);
 enum torc_status txn_entry_commit_read(struct base_bytes bytes,
                                        struct txn_entry_commit *ret_entry) TORC_MUST_CHECK;
+/* A PRECOMMIT in the log of `group` is written as a COMMIT. Only the coordinating group records an
+ * answer, so in the other groups `answer` is empty, and `age` and `vnode` are not used. */
+enum torc_status txn_entry_precommit_read(struct base_bytes bytes, uint32_t group,
+                                          struct txn_entry_commit *ret_entry) TORC_MUST_CHECK;
+/* True if the bytes are a valid list of groups, and `group` is one of them. */
+bool txn_groups_have(struct base_bytes groups, uint32_t group);
 
 struct txn_entry_refuse {
     struct txn_age age;
@@ -74,7 +80,7 @@ size_t txn_entry_refuse_write(const struct txn_entry_refuse *entry, uint8_t *at)
 enum torc_status txn_entry_refuse_read(struct base_bytes bytes,
                                        struct txn_entry_refuse *ret_entry) TORC_MUST_CHECK;
 
-/* A FORGET entry is just an attempt. */
+/* A FORGET entry is just an attempt. So is a DO_COMMIT. */
 enum torc_status txn_entry_forget_read(struct base_bytes bytes,
                                        struct txn_attempt *ret_attempt) TORC_MUST_CHECK;
 

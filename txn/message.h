@@ -19,6 +19,10 @@ enum txn_message_type {
     TXN_SAYS_VOTE,        /* payload: the part's answer. Empty if the vote is AGAIN. */
     TXN_SAYS_ACKNOWLEDGE, /* The group has applied the commit. */
     TXN_SAYS_ASK,         /* Asks the coordinator how the attempt has ended. */
+    /* Only with three-phase commit (txn/three_phase.h): */
+    TXN_SAYS_PRECOMMIT,    /* payload: the groups of the attempt, as in txn/entry.h. */
+    TXN_SAYS_PRECOMMITTED, /* The group has applied its PRECOMMIT entry. */
+    TXN_SAYS_ABORTED,      /* The group cannot pre-commit, because it has applied an abort. */
 };
 
 /* The new owner of a vnode that has moved. */
@@ -37,5 +41,14 @@ struct txn_message {
     struct txn_moved moved;  /* For VOTE, if it is NO because a key has moved. */
     struct base_bytes payload;
 };
+
+/* True for the messages that two-phase commit never sends: those above, and COMMIT and ACKNOWLEDGE
+ * if a participant has taken the coordinator's place. */
+static inline bool txn_message_is_three_phase(const struct txn_message *message)
+{
+    return message->type >= TXN_SAYS_PRECOMMIT ||
+           (message->type == TXN_SAYS_COMMIT && message->from != message->attempt.group) ||
+           (message->type == TXN_SAYS_ACKNOWLEDGE && message->to != message->attempt.group);
+}
 
 #endif /* TORC_TXN_MESSAGE_H */

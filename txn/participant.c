@@ -34,6 +34,12 @@ struct txn_participant *txn_participant_new(const struct base_allocator *allocat
     return participant;
 }
 
+static void prepared_free(const struct base_allocator *allocator, struct txn_prepared *prepared)
+{
+    base_free(allocator, (void *)prepared->groups.data, prepared->groups.size);
+    base_free(allocator, prepared, sizeof(*prepared));
+}
+
 void txn_participant_free(struct txn_participant *participant)
 {
     if (participant == NULL)
@@ -41,7 +47,7 @@ void txn_participant_free(struct txn_participant *participant)
     const struct base_allocator *allocator = participant->allocator;
     txn_locks_free(participant->locks);
     for (size_t i = 0; i < participant->prepared_count; i++)
-        base_free(allocator, participant->prepared[i], sizeof(struct txn_prepared));
+        prepared_free(allocator, participant->prepared[i]);
     base_array_free(allocator, participant->prepared, &participant->prepared_capacity,
                     sizeof(*participant->prepared));
     for (size_t i = 0; i < participant->source_count; i++)
@@ -168,6 +174,16 @@ void txn_participant_prepare(struct txn_participant *participant, const struct t
     participant->prepared_count++;
 }
 
+void txn_participant_precommit(struct txn_participant *participant,
+                               const struct txn_attempt *attempt, struct base_bytes groups)
+{
+    struct txn_prepared *prepared = prepared_find(participant, attempt);
+    TORC_ASSERT(prepared != NULL && prepared->groups.size == 0 && groups.size > 0);
+    uint8_t *copy = base_alloc(participant->allocator, groups.size);
+    memcpy(copy, groups.data, groups.size);
+    prepared->groups = base_bytes_of(copy, groups.size);
+}
+
 static void prepared_remove(struct txn_participant *participant, struct txn_prepared *prepared)
 {
     size_t at = prepared_place(participant, &prepared->attempt);
@@ -175,7 +191,7 @@ static void prepared_remove(struct txn_participant *participant, struct txn_prep
     participant->prepared_count--;
     memmove(&participant->prepared[at], &participant->prepared[at + 1],
             (participant->prepared_count - at) * sizeof(*participant->prepared));
-    base_free(participant->allocator, prepared, sizeof(*prepared));
+    prepared_free(participant->allocator, prepared);
 }
 
 static void end_add(struct txn_participant *participant, const struct end *end)
@@ -260,6 +276,13 @@ const struct txn_hold *txn_participant_hold(const struct txn_participant *partic
 {
     const struct txn_prepared *prepared = prepared_find(participant, attempt);
     return prepared == NULL ? NULL : &prepared->hold;
+}
+
+bool txn_participant_precommitted(const struct txn_participant *participant,
+                                  const struct txn_attempt *attempt)
+{
+    const struct txn_prepared *prepared = prepared_find(participant, attempt);
+    return prepared != NULL && prepared->groups.size > 0;
 }
 
 bool txn_participant_holds(const struct txn_participant *participant, const struct txn_age *age)

@@ -8,6 +8,8 @@
  *       │                                            │
  *       └──── finish (abort) ──▶ ABORTED ────────────┴── mark ──▶ FORGOTTEN
  *
+ * With three-phase commit an attempt may also be pre-committed. Its state is still PREPARED then.
+ *
  * The group remembers how an attempt ended, so a late or repeated PREPARE takes no locks again.
  * Each message of the coordinator carries a mark: all its attempts before the mark are over. The
  * group then forgets how they ended.
@@ -39,6 +41,8 @@ enum txn_state {
 struct txn_prepared {
     struct txn_attempt attempt;
     struct txn_hold hold; /* The age and the locks of the attempt. */
+    /* Not empty: the attempt is pre-committed, and these are its groups (txn/entry.h). */
+    struct base_bytes groups;
 };
 
 struct txn_participant *txn_participant_new(const struct base_allocator *allocator);
@@ -56,6 +60,11 @@ enum txn_state txn_participant_state(const struct txn_participant *participant,
 void txn_participant_prepare(struct txn_participant *participant, const struct txn_attempt *attempt,
                              const struct txn_age *age, uint64_t since,
                              const struct txn_lock_want *wants, size_t count);
+/* Notes that a prepared attempt is pre-committed. At most once for an attempt. */
+void txn_participant_precommit(struct txn_participant *participant,
+                               const struct txn_attempt *attempt, struct base_bytes groups);
+bool txn_participant_precommitted(const struct txn_participant *participant,
+                                  const struct txn_attempt *attempt);
 /* Ends an attempt as COMMITTED or ABORTED and releases its locks. The attempt must be PREPARED. It
  * may be UNSEEN if it is aborted before its PREPARE has come. */
 void txn_participant_finish(struct txn_participant *participant, const struct txn_attempt *attempt,

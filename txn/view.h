@@ -26,7 +26,8 @@ uint32_t txn_coordinator_view_group(const struct txn_coordinator *coordinator, s
 
 struct txn_part_view {
     struct txn_attempt attempt;
-    const char *state; /* "waiting", "preparing", "prepared", "committing" or "aborting". */
+    /* "waiting", "preparing", "prepared", "precommitted", "committing" or "aborting". */
+    const char *state;
     const struct txn_hold *hold;
     bool holds; /* False: the part only wants the locks of `hold`. */
     /* A transaction that has the lock `blocked`, or is ahead in its queue. NULL: there is none. */

@@ -340,8 +340,7 @@ static bool is_ending(const void *voter, const struct txn_hold *hold)
 {
     const struct txn_prepared *prepared =
         (const void *)((const char *)hold - offsetof(struct txn_prepared, hold));
-    const struct item *item = find_item(voter, &prepared->attempt);
-    return item != NULL && item->end != 0;
+    return txn_voter_is_ending(voter, &prepared->attempt);
 }
 
 /* Decides whether a waiting attempt can get its locks. It must also wait for older attempts that
@@ -455,6 +454,12 @@ void txn_voter_turn(struct txn_voter *voter, uint64_t now_ms, struct txn_voter_r
 
 /* ---- Queries ---- */
 
+bool txn_voter_is_ending(const struct txn_voter *voter, const struct txn_attempt *attempt)
+{
+    const struct item *item = find_item(voter, attempt);
+    return item != NULL && item->end != 0;
+}
+
 const struct txn_voter_counters *txn_voter_counters(const struct txn_voter *voter)
 {
     return &voter->counters;
@@ -489,6 +494,8 @@ bool txn_voter_view(const struct txn_voter *voter, size_t index, struct txn_part
     } else if (item->state == ITEM_WAITING) {
         ret_view->state = "waiting";
         find_blocker(voter, ret_view);
+    } else if (txn_participant_precommitted(voter->participant, &item->attempt)) {
+        ret_view->state = "precommitted";
     } else {
         ret_view->state = held != NULL ? "prepared" : "preparing";
     }

@@ -11,7 +11,7 @@
  *
  * This state is not durable. The leader votes YES only for attempts that are prepared in the
  * replicated state. It never decides alone: a prepared attempt stays prepared until the
- * coordinator's group has said how it ended.
+ * coordinator's group has said how it ended, or txn/three_phase.h has.
  *
  * Attempts wait in order of age. An attempt also waits behind older ones that want the same key, so
  * every old transaction eventually finishes.
@@ -118,11 +118,14 @@ struct txn_voter_ready {
 /* Returns all actions that are due. Call it after messages, and after entries were applied. */
 void txn_voter_turn(struct txn_voter *voter, uint64_t now_ms, struct txn_voter_ready *ret_ready);
 
+/* True if the voter knows how the attempt ends, and that entry is not applied yet. */
+bool txn_voter_is_ending(const struct txn_voter *voter, const struct txn_attempt *attempt);
+
 /* They never influence behaviour. */
 struct txn_voter_counters {
     uint64_t waited, gave_way, blocked, asked;
-    /* Messages that contradict an earlier end. No correct coordinator sends them, so they are
-     * ignored. */
+    /* Messages that contradict an earlier end. With two-phase commit no correct coordinator
+     * sends them. They are ignored. */
     uint64_t contradicted;
     uint64_t full; /* Attempts over a limit, which got the vote AGAIN. */
 };

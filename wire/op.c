@@ -67,6 +67,8 @@ static const struct op_shape shapes[] = {
     [WIRE_OP_TXN_REFUSE] = {BIT_ALWAYS, MODE_NONE, .value = true, .leader = true},
     [WIRE_OP_TXN_FORGET] = {BIT_ALWAYS, MODE_NONE, .value = true, .leader = true},
     [WIRE_OP_TXN_DECIDE] = {BIT_ALWAYS, MODE_NONE, .value = true, .leader = true},
+    [WIRE_OP_TXN_PRECOMMIT] = {BIT_ALWAYS, MODE_NONE, .value = true, .leader = true},
+    [WIRE_OP_TXN_DO_COMMIT] = {BIT_ALWAYS, MODE_NONE, .value = true, .leader = true},
     [WIRE_OP_MOVE] = {BIT_ALWAYS, MODE_NONE, .value = true, .leader = true},
     [WIRE_OP_CLOSE] = {BIT_ALWAYS, MODE_NONE, .leader = true},
     [WIRE_OP_RESERVE] = {BIT_ALWAYS, MODE_NONE, .key = true, .b = true},

@@ -105,7 +105,10 @@ enum {
     /* a, b: databases. A request has one for each vnode, with the key of the vnode's table. */    \
     X(WIRE_OP_SWAP, 31, true)                                                                      \
     /* As TXN_COMMIT, but right behind the group's own PREPARE, and only if that has succeeded. */ \
-    X(WIRE_OP_TXN_DECIDE, 32, true)
+    X(WIRE_OP_TXN_DECIDE, 32, true)                                                                \
+    /* Only in clusters with three-phase commit (txn/three_phase.h). */                            \
+    X(WIRE_OP_TXN_PRECOMMIT, 33, true)                                                             \
+    X(WIRE_OP_TXN_DO_COMMIT, 34, true)
 
 enum wire_op_type {
 #define WIRE_OP_ENUM(name, number, writes) name = (number),

@@ -21,7 +21,7 @@ struct extraction {
     const char *flaw;
     uint32_t shard;       /* Its rows are being read. */
     struct owner *owners; /* One for each vnode. */
-    /* Attempts that their coordinators have committed. Ascending, as shards and their rows are. */
+    /* Attempts that a shard has decided to commit. Sorted when all are read. */
     struct txn_attempt *committed;
     size_t committed_count, committed_capacity;
     struct store_batch
@@ -174,6 +174,9 @@ static bool extract(struct extraction *run, size_t vnode_count)
             !read_rows(run, i, SHARD_ATTEMPT_COMMITTED, take_committed))
             return false;
     }
+    /* With three-phase commit a shard may have decided in the place of another. */
+    if (run->committed_count > 0)
+        qsort(run->committed, run->committed_count, sizeof(*run->committed), compare_attempts);
     for (size_t vnode = 0; vnode < vnode_count; vnode++) {
         if (run->owners[vnode].shard == 0)
             return fail(run, "no shard owns one of the vnodes");

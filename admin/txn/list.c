@@ -55,6 +55,7 @@ static const char *leader_ask(struct admin_caller *caller, const struct admin_st
 struct findings {
     json_t *txns;
     json_t *missing; /* Shards whose transactions are not all known, with the reasons. */
+    json_int_t splits;
 };
 
 /* Returns 0, or the exit status after it has printed what is wrong. */
@@ -71,6 +72,7 @@ static int gather(const struct admin_target_options *where, uint64_t locks_of,
     TORC_ASSERT(answers != NULL);
     json_t *missing = json_array();
     size_t count = 0;
+    uint64_t splits = 0;
     for (size_t i = 0; i < status.map->n_groups; i++) {
         struct admin_txn_answer answer = {.shard = status.map->groups[i]->id};
         if (answer.shard == 0)
@@ -79,10 +81,12 @@ static int gather(const struct admin_target_options *where, uint64_t locks_of,
         if (why != NULL)
             json_array_append_new(
                 missing, json_pack("{s:I, s:s}", "shard", (json_int_t)answer.shard, "why", why));
-        if (answer.txns != NULL)
-            answers[count++] = answer;
+        if (answer.txns == NULL)
+            continue;
+        answers[count++] = answer;
+        splits += answer.txns->splits;
     }
-    *ret_findings = (struct findings){admin_txn_join(answers, count), missing};
+    *ret_findings = (struct findings){admin_txn_join(answers, count), missing, (json_int_t)splits};
     for (size_t i = 0; i < count; i++)
         torc__wire__txns__free_unpacked(answers[i].txns, NULL);
     free(answers);
@@ -116,8 +120,8 @@ static int conclude(const struct findings *findings)
 #define FIELDS_HELP                                                                                \
     "    id            the same for all attempts\n"                                                \
     "    age_ms        the longest that a present leader has coordinated it, or a lock is held\n"  \
-    "    state         voting, retrying, aborting, committing, committed; unknown: the\n"          \
-    "                  coordinator does not answer, or does not have it any more\n"                \
+    "    state         voting, retrying, aborting, precommit, committing, committed; unknown:\n"   \
+    "                  the coordinator does not answer, or does not have it any more\n"            \
     "    coordinator   the shard that decides\n"                                                   \
     "    retries       attempts that gave way to older transactions, or met a busy shard\n"        \
     "    participants  its shards\n"                                                               \
@@ -125,8 +129,9 @@ static int conclude(const struct findings *findings)
     "    locks_held    how many keys it has locked\n"                                              \
     "    waits_for     ids of transactions that it waits for, one for each waiting part\n"         \
     "    blocks        ids of transactions that wait for it\n"                                     \
-    "    parts[]       shard, state (waiting, preparing, prepared, committing, aborting),\n"       \
-    "                  holds (false: it only wants its locks), held_ms, lock_count, and:\n"        \
+    "    parts[]       shard, state (waiting, preparing, prepared, precommitted, committing,\n"    \
+    "                  aborting), holds (false: it only wants its locks), held_ms, lock_count,\n"  \
+    "                  and:\n"                                                                     \
     "      locks[]     only with `show`: key (with \\xNN), cut, mode (read, write)\n"              \
     "      blocked     null, or the lock that it waits for, with `by`: an id\n"                    \
     "  missing[]       shard, why: its transactions may be missing\n"
@@ -141,6 +146,8 @@ static const struct admin_usage list_usage = {
     "\n"
     "Fields of --json:\n"
     "  count           all transactions, also those past --limit\n"
+    "  splits          with three-phase commit: how often the present leaders have noticed that\n"
+    "                  their shard aborted a transaction which another shard committed\n"
     "  transactions[]\n" FIELDS_HELP,
     "  torc-admin txn list\n"
     "  torc-admin txn list --limit 1 --json | jq '.transactions[0].age_ms'\n",
@@ -169,14 +176,19 @@ int admin_txn_list_main(int argc, char **argv)
     for (size_t i = count; i > limit; i--)
         json_array_remove(findings.txns, i - 1);
     if (json)
-        admin_json_print(json_pack("{s:I, s:O, s:O}", "count", (json_int_t)count, "transactions",
-                                   findings.txns, "missing", findings.missing));
+        admin_json_print(json_pack("{s:I, s:I, s:O, s:O}", "count", (json_int_t)count, "splits",
+                                   findings.splits, "transactions", findings.txns, "missing",
+                                   findings.missing));
     else if (count == 0)
         printf("no transaction over several shards was found\n");
     else
         admin_txn_print_list(findings.txns, stdout);
     if (!json && count > limit)
         printf("and %zu more; --limit lists them\n", count - (size_t)limit);
+    if (!json && findings.splits > 0)
+        printf("transactions that three-phase commit has split: %lld; see transaction_split in the "
+               "logs\n",
+               findings.splits);
     return conclude(&findings);
 }
 

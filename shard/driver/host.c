@@ -61,6 +61,7 @@ struct host {
     bool disk_full;       /* Less is free than needed, and that was logged. */
     bool full;            /* The state has no room, and that was logged. */
     size_t kept_copies;   /* As many differing copies of moved vnodes were logged. */
+    uint64_t splits;      /* As many split transactions were logged. */
     /* The groups that this node led when leaders were logged last, ascending. */
     uint32_t led[CLUSTER_GROUPS_MAX];
     size_t led_count;
@@ -387,6 +388,19 @@ static void log_kept_copies(struct host *host)
     host->kept_copies = count;
 }
 
+static void log_splits(struct host *host)
+{
+    const struct shard_node_counters *counters = shard_node_counters(host->node);
+    if (counters->splits > host->splits)
+        base_log(BASE_LOG_ERROR, "transaction_split",
+                 "node=%llu count=%llu aborted_in=%u committed_in=%u why=\"three-phase commit has "
+                 "let a transaction take effect in only some of its shards\" remedy=\"check the "
+                 "data; a cluster with two-phase commit never does this\"",
+                 (unsigned long long)host->config->node, (unsigned long long)counters->splits,
+                 counters->split_aborted_in, counters->split_committed_in);
+    host->splits = counters->splits;
+}
+
 /* Logs which groups this node has begun or ceased to lead since the last call. */
 static void log_leaders(struct host *host)
 {
@@ -419,6 +433,7 @@ static void on_facts(uv_timer_t *timer)
     shard_processors_measure(&host->processors);
     shard_node_processors(host->node, host->processors.measured);
     log_kept_copies(host);
+    log_splits(host);
     log_leaders(host);
     flush_last_deletes(host);
     report_freed(host);

@@ -304,7 +304,7 @@ enum torc_status shard_codec_transaction_read(const Torc__Wire__Transaction *bod
     if (body->moved != NULL)
         message.moved =
             (struct txn_moved){body->moved->vnode, body->moved->group, body->moved->epoch};
-    if (body->type < TXN_SAYS_PREPARE || body->type > TXN_SAYS_ASK ||
+    if (body->type < TXN_SAYS_PREPARE || body->type > TXN_SAYS_ABORTED ||
         base_ballot_is_none(message.attempt.ballot) || message.attempt.counter == 0 ||
         message.attempt.group == 0 || message.from == 0)
         return TORC_MALFORMED;

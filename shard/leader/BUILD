@@ -10,7 +10,10 @@ exports_files(
 # The leader of a data group: clients' requests, reads, expiry, transactions, moves. Pure.
 cc_library(
     name = "leader",
-    srcs = glob(["*.c"]) + ["service_int.h"],
+    srcs = glob(["*.c"]) + [
+        "service_int.h",
+        "transactions_int.h",
+    ],
     hdrs = [
         "clock.h",
         "leader.h",

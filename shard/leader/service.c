@@ -31,6 +31,7 @@ enum torc_status shard_service_new(const struct shard_service_config *config,
         allocator, config->waiting_bytes_max > 0 ? config->waiting_bytes_max : SHARD_WAITING_MAX);
     struct shard_transactions_config txns = shard_transactions_preset(
         config->machine.group, config->entry_bytes_max - WIRE_ENTRY_HEADER_SIZE, config->seed);
+    txns.has_three_phases = birth->commit == CLUSTER_COMMIT_THREE_PHASE;
     service->owners = shard_owners_new(config->machine.group, machine, config->map, allocator);
     service->moves =
         shard_moves_new(config->machine.group, config->entry_bytes_max - WIRE_ENTRY_HEADER_SIZE,

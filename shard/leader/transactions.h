@@ -23,6 +23,7 @@
 #include "shard/machine/machine.h"
 #include "txn/coordinator.h"
 #include "txn/message.h"
+#include "txn/three_phase.h"
 #include "txn/voter.h"
 
 struct shard_transactions; /* Opaque. */
@@ -31,6 +32,8 @@ struct shard_transactions_config {
     uint32_t group;
     struct txn_coordinator_config coordinator;
     struct txn_voter_config voter;
+    bool has_three_phases; /* The same in all groups of a cluster. False: two-phase commit. */
+    struct txn_three_phase_config three_phase;
     size_t entry_bytes_max; /* Size of one request in an entry. */
     /* Size of all requests that the group coordinates at once. A single one may exceed it. */
     size_t bytes_max;
@@ -58,7 +61,7 @@ void shard_transactions_retire(struct shard_transactions *txns);
 /* Starts a transaction for a client's request. The request must write, and its first written key
  * must belong to this group. `groups` has the group of each operation's key (shard_owners_find).
  * The client gets one answer: from an outcome of the log, or from the sink. TORC_FULL: a limit is
- * reached. TORC_TOO_LARGE: the request does not fit into an entry, or has too many groups. */
+ * reached, or an earlier attempt of the request is pre-committed. TORC_TOO_LARGE: the request does not fit into an entry, or has too many groups. */
 enum torc_status shard_transactions_begin(struct shard_transactions *txns,
                                           const struct wire_request *request,
                                           const uint32_t *groups,
@@ -93,6 +96,11 @@ uint64_t shard_transactions_wake_at(const struct shard_transactions *txns);
 /* For txn/view.h. Both are NULL while the replica does not lead. */
 const struct txn_coordinator *shard_transactions_coordinator(const struct shard_transactions *txns);
 const struct txn_voter *shard_transactions_voter(const struct shard_transactions *txns);
+/* Also NULL with two-phase commit. */
+const struct txn_three_phase *shard_transactions_three_phase(const struct shard_transactions *txns);
+/* Counts the attempts of which this replica has learned that its group aborted them, and another
+ * group committed them. Only three-phase commit lets that happen. */
+uint64_t shard_transactions_splits(const struct shard_transactions *txns);
 
 /* Whether an attempt waited for a lock, or gave way, in the last turn. */
 bool shard_transactions_met_lock(const struct shard_transactions *txns);

@@ -4,7 +4,10 @@ load("//:torc.bzl", "TORC_CORE_COPTS")
 # The state machine of a group: applies the entries of its log to its keys. Pure.
 cc_library(
     name = "machine",
-    srcs = glob(["*.c"]) + ["machine_int.h"],
+    srcs = glob(["*.c"]) + [
+        "machine_int.h",
+        "txn_int.h",
+    ],
     hdrs = [
         "arrivals.h",
         "chunks.h",

@@ -56,6 +56,7 @@ void shard_key_open_write(uint8_t at[SHARD_KEY_VNODE_SIZE], uint32_t group, uint
  * attempts. */
 enum shard_attempt_letter {
     SHARD_ATTEMPT_PREPARED = 'p',
+    SHARD_ATTEMPT_PRECOMMITTED = 'q',
     SHARD_ATTEMPT_ENDED = 'f',
     SHARD_ATTEMPT_COMMITTED = 'c', /* This group committed it. Some participants may not have. */
 };

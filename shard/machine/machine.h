@@ -16,6 +16,7 @@
  *     'g' group32 'o' vnode32            sealed vnode: keys whose newest value the new owner lacks
  *     'g' group32 'l'                    limits and their version
  *     'g' group32 'p' attempt            prepared attempt: age, locks, changes, answer
+ *     'g' group32 'q' attempt            pre-committed attempt: the participants, the answer
  *     'g' group32 'f' attempt            finished attempt: committed or aborted
  *     'g' group32 'm' group32            mark: all earlier attempts of that coordinator are over
  *     'g' group32 'c' attempt            attempt that this group committed: the participants
@@ -53,19 +54,19 @@ struct shard_machine_config {
 
 /* Tells the leader what an applied request or operation did. */
 enum shard_outcome_kind {
-    SHARD_ANSWERED = 1,  /* `answer` goes to the client. */
-    SHARD_LOCKED,        /* A transaction has locked a key, so the request did nothing. `answer` is
+    SHARD_ANSWERED = 1, /* `answer` goes to the client. */
+    SHARD_LOCKED,       /* A transaction has locked a key, so the request did nothing. `answer` is
                            the request: propose it again when the lock is released. */
-    SHARD_TXN_PREPARE,   /* `result` says whether the attempt is prepared. If it is REFUSED,
+    SHARD_TXN_PREPARE,  /* `result` says whether the attempt is prepared. If it is REFUSED,
                            `answer` says why. */
-    SHARD_TXN_END,       /* The attempt has ended in this group. */
-    SHARD_TXN_COMMIT,    /* This group, the coordinator's, has committed the attempt. That also
-                           ended it here. */
-    SHARD_TXN_REFUSE,    /* A client's transaction is refused. `result` DONE: another outcome has
+    SHARD_TXN_END,      /* The attempt has ended in this group. */
+    SHARD_TXN_COMMIT,   /* This group has decided to commit the attempt. That also ended it here. */
+    SHARD_TXN_REFUSE,   /* A client's transaction is refused. `result` DONE: another outcome has
                            the answer. BLOCKED: an attempt still has locks and may commit, so the
                            entry did nothing. */
-    SHARD_TXN_FORGET,    /* All participants have applied the commit of the attempt. */
+    SHARD_TXN_FORGET,   /* All participants have applied the commit of the attempt. */
     SHARD_TXN_UNDECIDED, /* A DECIDE of the attempt did nothing. */
+    SHARD_TXN_PRECOMMIT, /* The attempt is pre-committed, unless it had ended. */
     SHARD_VNODE_MOVES,   /* An entry about the moving vnode `number` was applied. It did nothing if
                            the vnode was not in the state that the entry needs. */
 };
@@ -184,7 +185,7 @@ enum torc_status shard_removal_write(struct shard_machine *machine, uint32_t key
 /* The applied state of all attempts: prepared ones with their locks, and how others ended. Borrowed
  * for the machine's life. */
 const struct txn_participant *shard_machine_participant(const struct shard_machine *machine);
-/* Gets attempt number `i`, from 0, that this group has committed as the coordinator's, and that
+/* Gets attempt number `i`, from 0, that this group has committed by its own decision, and that
  * some participants may not have applied yet. Returns false if there are no more. *ret_groups are
  * the participants, u32 each, borrowed until the next apply. */
 bool shard_machine_unfinished(const struct shard_machine *machine, size_t i,

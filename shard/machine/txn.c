@@ -1,6 +1,6 @@
 #include "base/mutant.h"
-#include "shard/machine/machine_int.h"
 #include "shard/machine/prepared.h"
+#include "shard/machine/txn_int.h"
 
 /*
  * Applies the entries of two-phase commit (txn/README.md) to this group's state.
@@ -9,16 +9,11 @@
  * stores the changes and the answer in one row, the prepared row. COMMIT or END then makes these
  * changes or drops them, and releases the locks.
  */
-enum {
-    ENDED_SIZE = 2,                   /* u8 version, u8 committed */
-    MARK_SIZE = 1 + TXN_ATTEMPT_SIZE, /* u8 version, the mark */
-    UNFINISHED_HEAD_SIZE = 4,         /* u8 version, 3 zero; then the groups */
-};
 
 bool shard_op_is_txn(enum wire_op_type type)
 {
     return (type >= WIRE_OP_TXN_PREPARE && type <= WIRE_OP_TXN_FORGET) ||
-           type == WIRE_OP_TXN_DECIDE;
+           (type >= WIRE_OP_TXN_DECIDE && type <= WIRE_OP_TXN_DO_COMMIT);
 }
 
 /* Reads a request that must fill `bytes`. A chosen entry is applied whatever its size, so no limits
@@ -37,7 +32,7 @@ static enum txn_lock_mode lock_mode(const struct wire_op *op)
     return wire_op_writes(op->type) ? TXN_LOCK_EXCLUSIVE : TXN_LOCK_SHARED;
 }
 
-static bool is_of_swap(const struct txn_lock_want *first_lock)
+bool shard_txn_is_of_swap(const struct txn_lock_want *first_lock)
 {
     return base_key_read(first_lock->key).kind == BASE_KEY_TABLE;
 }
@@ -107,8 +102,8 @@ bool shard_answer_fits(struct base_bytes bytes)
     return wire_answer_read(bytes, &answer) == TORC_OK && answer.encoded.size == bytes.size;
 }
 
-static bool record_fits(const struct shard_machine *machine, uint32_t vnode,
-                        struct base_bytes bytes)
+bool shard_txn_record_fits(const struct shard_machine *machine, uint32_t vnode,
+                           struct base_bytes bytes)
 {
     return vnode >> machine->config.vnode_bits == 0 && shard_answer_fits(bytes);
 }
@@ -130,28 +125,18 @@ bool shard_txn_fits(const struct shard_machine *machine, const struct wire_op *o
     case WIRE_OP_TXN_DECIDE:
         return txn_entry_commit_read(op->value, &commit) == TORC_OK &&
                commit.attempt.group == machine->config.group &&
-               record_fits(machine, commit.vnode, commit.answer);
+               shard_txn_record_fits(machine, commit.vnode, commit.answer);
+    case WIRE_OP_TXN_PRECOMMIT:
+        return shard_precommit_read(machine, op->value, &commit);
     case WIRE_OP_TXN_REFUSE:
         return txn_entry_refuse_read(op->value, &refuse) == TORC_OK &&
-               record_fits(machine, refuse.vnode, refuse.answer);
+               shard_txn_record_fits(machine, refuse.vnode, refuse.answer);
     default:
         return txn_entry_forget_read(op->value, &attempt) == TORC_OK;
     }
 }
 
 /* ---- Rows ---- */
-
-struct attempt_key {
-    uint8_t bytes[SHARD_KEY_ATTEMPT_SIZE];
-};
-
-static struct base_bytes attempt_key(const struct shard_machine *machine,
-                                     enum shard_attempt_letter letter,
-                                     const struct txn_attempt *attempt, struct attempt_key *key)
-{
-    shard_key_attempt_write(key->bytes, machine->config.group, letter, attempt);
-    return base_bytes_of(key->bytes, sizeof(key->bytes));
-}
 
 static void attempt_row_delete(struct shard_run *run, enum shard_attempt_letter letter,
                                const struct txn_attempt *attempt)
@@ -304,7 +289,7 @@ static enum torc_status prepare_evaluate(struct shard_run *run,
         size_t count = shard_txn_wants(&request, wants);
         txn_participant_prepare(machine->participant, &entry->attempt, &entry->age, since, wants,
                                 count);
-        machine->swaps_prepared += is_of_swap(&wants[0]);
+        machine->swaps_prepared += shard_txn_is_of_swap(&wants[0]);
         prepared_put(run, entry, since, wants, count, answer);
         prepare_outcome(run, &entry->attempt, TXN_PREPARE_DONE, base_bytes_of(NULL, 0));
     }
@@ -400,11 +385,14 @@ static enum torc_status prepared_end(struct shard_run *run, const struct txn_att
             return status;
     }
     struct txn_lock_want lock;
-    if (shard_prepared_lock_next(prepared.locks, &(size_t){0}, &lock) && is_of_swap(&lock)) {
+    if (shard_prepared_lock_next(prepared.locks, &(size_t){0}, &lock) &&
+        shard_txn_is_of_swap(&lock)) {
         machine->swaps_prepared--;
         machine->databases_version = 0;
     }
     attempt_row_delete(run, SHARD_ATTEMPT_PREPARED, attempt);
+    if (txn_participant_precommitted(machine->participant, attempt))
+        attempt_row_delete(run, SHARD_ATTEMPT_PRECOMMITTED, attempt);
     attempt_finish(run, attempt, end);
     return TORC_OK;
 }
@@ -464,8 +452,8 @@ static size_t unfinished_place(const struct shard_machine *machine,
     return at;
 }
 
-static void unfinished_add(struct shard_machine *machine, const struct txn_attempt *attempt,
-                           struct base_bytes groups)
+void shard_txn_unfinished_add(struct shard_machine *machine, const struct txn_attempt *attempt,
+                              struct base_bytes groups)
 {
     size_t at = unfinished_place(machine, attempt);
     machine->unfinished =
@@ -479,14 +467,36 @@ static void unfinished_add(struct shard_machine *machine, const struct txn_attem
     machine->unfinished_count++;
 }
 
-/* Commits an attempt that this group coordinates. This is the commit point of the transaction: the
- * same batch ends this group's part, records the answer for retries, and stores the participants,
- * so that the next leader tells them if this one is lost. */
-static enum torc_status commit_run(struct shard_run *run, const struct wire_op *op)
+/* This is the commit point of the transaction: the same batch ends this group's part, records the
+ * answer for retries, and stores the participants, so that the next leader tells them if this one is
+ * lost. A participant that has taken the coordinator's place has no answer to record. */
+enum torc_status shard_txn_commit(struct shard_run *run, const struct txn_entry_commit *entry)
 {
     struct shard_machine *machine = run->machine;
-    struct txn_entry_commit entry;
     struct attempt_key key;
+    if (txn_participant_state(machine->participant, &entry->attempt) != TXN_PREPARED)
+        return TORC_DAMAGED;
+    enum torc_status status = prepared_end(run, &entry->attempt, TXN_COMMITTED);
+    if (status != TORC_OK)
+        return status;
+    size_t size = UNFINISHED_HEAD_SIZE + entry->groups.size;
+    uint8_t *row = shard_memory_reserve(machine->allocator, &machine->prepared, size);
+    memset(row, 0, UNFINISHED_HEAD_SIZE);
+    row[0] = SHARD_STATE_VERSION;
+    memcpy(row + UNFINISHED_HEAD_SIZE, entry->groups.data, entry->groups.size);
+    shard_run_put(run, attempt_key(machine, SHARD_ATTEMPT_COMMITTED, &entry->attempt, &key),
+                  base_bytes_of(row, size));
+    shard_txn_unfinished_add(machine, &entry->attempt, entry->groups);
+    if (entry->answer.size > 0)
+        record_add(run, &entry->age, entry->vnode, entry->answer);
+    attempt_outcome(run, SHARD_TXN_COMMIT, &entry->attempt);
+    return TORC_OK;
+}
+
+/* Commits an attempt that this group coordinates. */
+static enum torc_status commit_run(struct shard_run *run, const struct wire_op *op)
+{
+    struct txn_entry_commit entry;
     enum torc_status status = txn_entry_commit_read(op->value, &entry);
     TORC_ASSERT(status == TORC_OK);
     status = op->type == WIRE_OP_TXN_DECIDE ? shard_decision_complete(run, &entry) : TORC_OK;
@@ -494,22 +504,7 @@ static enum torc_status commit_run(struct shard_run *run, const struct wire_op *
         attempt_outcome(run, SHARD_TXN_UNDECIDED, &entry.attempt);
     if (status != TORC_OK)
         return status == TORC_CONDITION ? TORC_OK : status;
-    if (txn_participant_state(machine->participant, &entry.attempt) != TXN_PREPARED)
-        return TORC_DAMAGED;
-    status = prepared_end(run, &entry.attempt, TXN_COMMITTED);
-    if (status != TORC_OK)
-        return status;
-    size_t size = UNFINISHED_HEAD_SIZE + entry.groups.size;
-    uint8_t *row = shard_memory_reserve(machine->allocator, &machine->prepared, size);
-    memset(row, 0, UNFINISHED_HEAD_SIZE);
-    row[0] = SHARD_STATE_VERSION;
-    memcpy(row + UNFINISHED_HEAD_SIZE, entry.groups.data, entry.groups.size);
-    shard_run_put(run, attempt_key(machine, SHARD_ATTEMPT_COMMITTED, &entry.attempt, &key),
-                  base_bytes_of(row, size));
-    unfinished_add(machine, &entry.attempt, entry.groups);
-    record_add(run, &entry.age, entry.vnode, entry.answer);
-    attempt_outcome(run, SHARD_TXN_COMMIT, &entry.attempt);
-    return TORC_OK;
+    return shard_txn_commit(run, &entry);
 }
 
 /* ---- REFUSE and FORGET ---- */
@@ -582,6 +577,11 @@ enum torc_status shard_txn_run(struct shard_run *run, const struct wire_op *op)
     case WIRE_OP_TXN_COMMIT:
     case WIRE_OP_TXN_DECIDE:
         return commit_run(run, op);
+    case WIRE_OP_TXN_PRECOMMIT:
+        shard_precommit_run(run, op->value);
+        return TORC_OK;
+    case WIRE_OP_TXN_DO_COMMIT:
+        return shard_do_commit_run(run, op->value);
     case WIRE_OP_TXN_REFUSE:
         refuse_run(run, op->value);
         return TORC_OK;
@@ -590,138 +590,6 @@ enum torc_status shard_txn_run(struct shard_run *run, const struct wire_op *op)
         forget_run(run, op->value);
         return TORC_OK;
     }
-}
-
-/* ---- Loading after a restart ---- */
-
-static enum torc_status version_check(struct base_bytes value, size_t size_min)
-{
-    if (value.size < size_min)
-        return TORC_DAMAGED;
-    if (value.data[0] == SHARD_STATE_VERSION)
-        return TORC_OK;
-    return value.data[0] > SHARD_STATE_VERSION ? TORC_NEWER : TORC_DAMAGED;
-}
-
-static enum torc_status mark_load(struct shard_machine *machine, struct base_bytes key,
-                                  struct base_bytes value)
-{
-    struct txn_attempt mark;
-    enum torc_status status = version_check(value, MARK_SIZE);
-    if (status != TORC_OK)
-        return status;
-    if (key.size != SHARD_KEY_MARK_SIZE || value.size != MARK_SIZE ||
-        txn_attempt_read(value.data + 1, &mark) != TORC_OK ||
-        mark.group != base_get_be32(key.data + 6) ||
-        !txn_participant_raise_mark(machine->participant, &mark))
-        return TORC_DAMAGED;
-    return TORC_OK;
-}
-
-static enum torc_status ended_load(struct shard_machine *machine, struct base_bytes key,
-                                   struct base_bytes value)
-{
-    struct txn_attempt attempt;
-    enum torc_status status = version_check(value, ENDED_SIZE);
-    if (status == TORC_OK)
-        status = shard_key_attempt_read(key, &attempt);
-    if (status != TORC_OK)
-        return status;
-    if (value.size != ENDED_SIZE || value.data[1] > 1 ||
-        txn_participant_state(machine->participant, &attempt) != TXN_UNSEEN)
-        return TORC_DAMAGED;
-    txn_participant_restore(machine->participant, &attempt,
-                            value.data[1] == 1 ? TXN_COMMITTED : TXN_ABORTED);
-    return TORC_OK;
-}
-
-static enum torc_status prepared_load(struct shard_machine *machine, struct base_bytes key,
-                                      struct base_bytes value)
-{
-    struct txn_attempt attempt;
-    struct shard_prepared prepared;
-    enum torc_status status = shard_key_attempt_read(key, &attempt);
-    if (status == TORC_OK)
-        status = shard_prepared_read(value, &prepared);
-    if (status != TORC_OK)
-        return status;
-    size_t size = ((size_t)prepared.lock_count + 1) * sizeof(struct txn_lock_want), count = 0;
-    struct txn_lock_want *wants = (struct txn_lock_want *)(void *)shard_memory_reserve(
-        machine->allocator, &machine->locks, size);
-    for (size_t at = 0; shard_prepared_lock_next(prepared.locks, &at, &wants[count]);)
-        count++;
-    enum txn_state state = txn_participant_state(machine->participant, &attempt);
-    if ((state != TXN_UNSEEN && state != TXN_FORGOTTEN) || prepared.since > machine->state.clock ||
-        txn_locks_decide(txn_participant_locks(machine->participant), NULL, wants, count) !=
-            TXN_LOCK_FREE)
-        return TORC_DAMAGED;
-    machine->swaps_prepared += count > 0 && is_of_swap(&wants[0]);
-    txn_participant_prepare(machine->participant, &attempt, &prepared.age, prepared.since, wants,
-                            count);
-    return TORC_OK;
-}
-
-static enum torc_status unfinished_load(struct shard_machine *machine, struct base_bytes key,
-                                        struct base_bytes value)
-{
-    struct txn_attempt attempt;
-    enum torc_status status = version_check(value, UNFINISHED_HEAD_SIZE + 4);
-    if (status == TORC_OK)
-        status = shard_key_attempt_read(key, &attempt);
-    if (status != TORC_OK)
-        return status;
-    size_t size = value.size - UNFINISHED_HEAD_SIZE;
-    if (size % 4 != 0 || attempt.group != machine->config.group)
-        return TORC_DAMAGED;
-    unfinished_add(machine, &attempt, base_bytes_of(value.data + UNFINISHED_HEAD_SIZE, size));
-    return TORC_OK;
-}
-
-static enum torc_status rows_load(struct shard_machine *machine, char letter,
-                                  enum torc_status (*load)(struct shard_machine *machine,
-                                                           struct base_bytes key,
-                                                           struct base_bytes value))
-{
-    uint8_t first[SHARD_KEY_STATE_SIZE], end[SHARD_KEY_STATE_SIZE];
-    shard_key_letter_write(first, end, machine->config.group, letter);
-    struct store_iterator *iterator = store_kv_iterate(
-        machine->kv, NULL, base_bytes_of(first, sizeof(first)), base_bytes_of(end, sizeof(end)));
-    struct base_bytes key, value;
-    enum torc_status status;
-    while ((status = store_iterator_next(iterator, &key, &value)) == TORC_OK) {
-        status = load(machine, key, value);
-        if (status != TORC_OK)
-            break;
-    }
-    store_iterator_free(iterator);
-    return status == TORC_NOT_FOUND ? TORC_OK : status;
-}
-
-/* Marks come first: they decide which ends the participant accepts. */
-enum torc_status shard_txn_open(struct shard_machine *machine)
-{
-    enum torc_status status = rows_load(machine, 'm', mark_load);
-    if (status == TORC_OK)
-        status = rows_load(machine, SHARD_ATTEMPT_ENDED, ended_load);
-    if (status == TORC_OK)
-        status = rows_load(machine, SHARD_ATTEMPT_PREPARED, prepared_load);
-    if (status == TORC_OK)
-        status = rows_load(machine, SHARD_ATTEMPT_COMMITTED, unfinished_load);
-    return status;
-}
-
-void shard_txn_close(struct shard_machine *machine)
-{
-    const struct base_allocator *allocator = machine->allocator;
-    for (size_t i = 0; i < machine->unfinished_count; i++)
-        base_free(allocator, machine->unfinished[i].groups, machine->unfinished[i].groups_size);
-    base_array_free(allocator, machine->unfinished, &machine->unfinished_capacity,
-                    sizeof(*machine->unfinished));
-    txn_participant_free(machine->participant);
-    store_batch_free(machine->tentative);
-    shard_outcomes_free(machine->tentative_outcomes);
-    shard_memory_free(allocator, &machine->locks);
-    shard_memory_free(allocator, &machine->prepared);
 }
 
 /* ---- Queries of the leader ---- */

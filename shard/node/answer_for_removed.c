@@ -11,6 +11,8 @@
  *     prepared: aborted. Had it been committed, the asker would have acknowledged that.
  *   - A commit of a transaction in which the group took part: acknowledged. The group had applied
  *     it, or it would still have had it prepared.
+ *   - A request to pre-commit: none. The group may have ended the attempt either way, and
+ *     three-phase commit goes on without a silent group.
  *   - A request to prepare: refused, because the keys have moved.
  *   - A copy of a vnode that the group was to get: activated if the map has an epoch of the vnode
  *     that is as high as the copy's, since the map knew all epochs at which the group owned a vnode

@@ -48,13 +48,29 @@ static struct node_replica *find_running(const struct shard_node *node, uint32_t
                                                                                      : replica;
 }
 
+/* Gives a message to the replica, and counts the split that it may show. */
+static enum torc_status take_transaction(struct shard_node *node, struct node_replica *replica,
+                                         const struct txn_message *message)
+{
+    const struct shard_transactions *txns = shard_service_transactions(replica->service);
+    uint64_t splits = shard_transactions_splits(txns);
+    enum torc_status status = shard_service_transaction(replica->service, message);
+    if (shard_transactions_splits(txns) > splits) {
+        node->counters.splits++;
+        node->counters.split_aborted_in = message->to;
+        node->counters.split_committed_in = message->from;
+    }
+    return status;
+}
+
 /* ---- Sending ---- */
 
-static void deliver_here(struct node_replica *replica, const struct shard_leader_message *message)
+static void deliver_here(struct shard_node *node, struct node_replica *replica,
+                         const struct shard_leader_message *message)
 {
-    enum torc_status status =
-        message->move != NULL ? shard_service_move(replica->service, message->move)
-                              : shard_service_transaction(replica->service, message->transaction);
+    enum torc_status status = message->move != NULL
+                                  ? shard_service_move(replica->service, message->move)
+                                  : take_transaction(node, replica, message->transaction);
     TORC_ASSERT(status == TORC_OK);
     replica->dirty = true;
 }
@@ -63,7 +79,7 @@ void node_leader_hears(struct shard_node *node, const struct shard_leader_messag
 {
     struct node_replica *replica = find_running(node, message->to);
     if (replica != NULL)
-        deliver_here(replica, message);
+        deliver_here(node, replica, message);
 }
 
 /* Sends a message to the node that leads the group. If that is unknown (0), all nodes with a
@@ -88,7 +104,7 @@ void node_leader_says(void *context, const struct shard_leader_message *message)
     if (cluster_map_has_closed(&node->map, message->to)) {
         node_answer_for_removed(node, message);
     } else if (replica != NULL && leader == node->config.id) {
-        deliver_here(replica, message);
+        deliver_here(node, replica, message);
     } else if (message->move != NULL) {
         struct shard_codec_move encoded;
         shard_codec_move_init(&encoded, message->move);
@@ -125,7 +141,7 @@ void node_receive_transaction(struct shard_node *node, const Torc__Wire__Transac
     }
     enum torc_status status = shard_codec_transaction_read(body, payload, &message);
     if (status == TORC_OK)
-        status = shard_service_transaction(replica->service, &message);
+        status = take_transaction(node, replica, &message);
     note_received(node, replica, status);
 }
 

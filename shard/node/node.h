@@ -182,6 +182,10 @@ struct shard_node_counters {
     uint64_t refused_malformed;
     uint64_t refused_replica; /* For a replica that is not here. */
     uint64_t dropped_full;    /* No room in the pool. */
+    /* Transactions that a group here has aborted and another one has committed, which only
+     * three-phase commit lets happen. Then the two groups of the newest one. */
+    uint64_t splits;
+    uint32_t split_aborted_in, split_committed_in;
 };
 const struct shard_node_counters *shard_node_counters(const struct shard_node *node);
 /* Aborts on the first broken invariant. */

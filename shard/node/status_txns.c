@@ -45,9 +45,11 @@ static Torc__Wire__TxnStatus status_of(const struct txn_attempt *attempt, const 
     return status;
 }
 
-static void add_coordinated(struct txns_message *all, const struct txn_coordinator *coordinator,
+static void add_coordinated(struct txns_message *all, const struct shard_transactions *txns,
                             size_t index, uint64_t now_ms)
 {
+    const struct txn_coordinator *coordinator = shard_transactions_coordinator(txns);
+    const struct txn_three_phase *phases = shard_transactions_three_phase(txns);
     struct txn_coordinated_view view = txn_coordinator_view(coordinator, index);
     if (all->message.n_coordinated == LISTED_MAX ||
         view.group_count > GROUPS_MAX - all->group_count) {
@@ -66,6 +68,10 @@ static void add_coordinated(struct txns_message *all, const struct txn_coordinat
         bool awaited;
         uint32_t group = txn_coordinator_view_group(coordinator, index, i, &awaited);
         status->groups[status->n_groups++] = group;
+        if (phases != NULL && txn_three_phase_awaits(phases, &view.attempt, group)) {
+            status->state = (char *)(uintptr_t) "precommit";
+            awaited = true;
+        }
         if (awaited)
             status->awaited[status->n_awaited++] = group;
     }
@@ -124,9 +130,10 @@ Torc__Wire__Txns *node_status_txns_new(const struct shard_node *node,
     torc__wire__txns__init(&all->message);
     all->message.coordinated = all->coordinated_pointers;
     all->message.parts = all->part_pointers;
+    all->message.splits = shard_transactions_splits(txns);
     all->lock_count = all->group_count = 0;
     for (size_t i = 0; i < txn_coordinator_count(coordinator); i++)
-        add_coordinated(all, coordinator, i, node->now_ms);
+        add_coordinated(all, txns, i, node->now_ms);
     uint64_t stamp = shard_service_stamp(replica->service, &node->clocks, node->now_ms);
     for (size_t i = 0; i < txn_voter_count(voter); i++) {
         struct txn_part_view view;

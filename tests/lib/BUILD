@@ -87,6 +87,19 @@ cc_library(
 )
 
 cc_library(
+    name = "trio_txn",
+    testonly = True,
+    srcs = ["trio_txn.c"],
+    hdrs = ["trio_txn.h"],
+    deps = [
+        ":trio",
+        "//base",
+        "//cluster",
+        "//shard/machine",
+    ],
+)
+
+cc_library(
     name = "trio_map",
     testonly = True,
     srcs = ["trio_map.c"],

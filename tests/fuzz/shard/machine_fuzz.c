@@ -138,7 +138,9 @@ static size_t take_transaction(struct input *input, struct fixture *fixture, uin
     struct txn_attempt attempt = take_attempt(input), mark = take_attempt(input);
     struct txn_age age = take_age(input, fixture);
     size_t size = 0;
-    enum wire_op_type type = (enum wire_op_type)(WIRE_OP_TXN_PREPARE + take(input) % 5);
+    uint8_t which = take(input);
+    enum wire_op_type type = (enum wire_op_type)(which < 180 ? WIRE_OP_TXN_PREPARE + which % 5
+                                                             : WIRE_OP_TXN_PRECOMMIT + which % 2);
     mark.group = attempt.group;
     if (type == WIRE_OP_TXN_PREPARE) {
         struct txn_entry_prepare entry = {.attempt = attempt, .mark = mark, .age = age};
@@ -150,7 +152,7 @@ static size_t take_transaction(struct input *input, struct fixture *fixture, uin
                                       take(input) % 2 == 0 ? TXN_COMMITTED : TXN_ABORTED};
         txn_entry_end_write(&entry, value);
         size = TXN_ENTRY_END_SIZE;
-    } else if (type == WIRE_OP_TXN_COMMIT) {
+    } else if (type == WIRE_OP_TXN_COMMIT || type == WIRE_OP_TXN_PRECOMMIT) {
         base_put_le32(groups, FIXTURE_GROUP);
         base_put_le32(groups + 4, OTHER_GROUP);
         struct txn_entry_commit entry = {.attempt = attempt,
@@ -158,6 +160,8 @@ static size_t take_transaction(struct input *input, struct fixture *fixture, uin
                                          .vnode = take(input) % 17,
                                          .groups = base_bytes_of(groups, sizeof(groups)),
                                          .answer = take_answer(input, inner, age.number)};
+        if (type == WIRE_OP_TXN_PRECOMMIT && attempt.group != FIXTURE_GROUP && which % 16 != 0)
+            entry.answer.size = 0;
         size = txn_entry_commit_write(&entry, value);
     } else if (type == WIRE_OP_TXN_REFUSE) {
         struct txn_entry_refuse entry = {age, take(input) % 17,

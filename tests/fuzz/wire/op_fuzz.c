@@ -23,13 +23,13 @@ static bool lies_in(struct base_bytes part, struct base_bytes whole)
 static void op_verify(const struct wire_request *request, const struct wire_op *op)
 {
     TORC_ASSERT(lies_in(op->key, request->encoded) && lies_in(op->value, request->encoded));
-    TORC_ASSERT(op->type >= WIRE_OP_GET && op->type <= WIRE_OP_TXN_DECIDE);
+    TORC_ASSERT(op->type >= WIRE_OP_GET && op->type <= WIRE_OP_TXN_DO_COMMIT);
     TORC_ASSERT(op->type == WIRE_OP_SWAP ||
                 base_key_read(op->key).name.size <= limits.key_size_max);
     bool internal = (request->flags & WIRE_REQUEST_INTERNAL) != 0;
     bool leaders = (op->type >= WIRE_OP_GENESIS && op->type <= WIRE_OP_LIMITS) ||
                    (op->type >= WIRE_OP_TXN_PREPARE && op->type <= WIRE_OP_CLOSE) ||
-                   op->type == WIRE_OP_TXN_DECIDE;
+                   op->type >= WIRE_OP_TXN_DECIDE;
     TORC_ASSERT(leaders == internal);
     bool walk = op->type >= WIRE_OP_SCAN && op->type <= WIRE_OP_CLEAR;
     TORC_ASSERT((!leaders && !walk) == (op->key.size > 0));

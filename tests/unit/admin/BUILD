@@ -251,6 +251,7 @@ torc_unit_test(
     deps = [
         "//admin/backup",
         "//tests/lib:trio_map",
+        "//tests/lib:trio_txn",
     ],
 )
 

@@ -43,6 +43,7 @@ torc_unit_test(
             "//tests/lib:counting",
             "//tests/lib:trio",
             "//tests/lib:trio_map",
+            "//tests/lib:trio_txn",
         ],
     )
     for name in [
@@ -62,6 +63,7 @@ torc_unit_test(
         "node/slowness_test",
         "node/start_test",
         "node/status_test",
+        "node/three_phase_test",
         "node/transaction_test",
     ]
 ]

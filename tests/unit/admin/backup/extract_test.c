@@ -5,6 +5,7 @@
 
 #include "ring/token.h"
 #include "tests/lib/trio_map.h"
+#include "tests/lib/trio_txn.h"
 
 enum { KEYS = 8 };
 
@@ -14,9 +15,9 @@ static struct trio *trio;
 static bool read_rows(void *context, const struct admin_row_range *range)
 {
     struct base_bytes key, value;
-    struct store_iterator *rows =
-        store_kv_iterate(trio_kv(context, trio_leader(context, (uint32_t)range->shard_at + 1)),
-                         NULL, range->first, range->end);
+    uint32_t shard = (uint32_t)range->shard_at + 1, leader = trio_leader(context, shard);
+    struct store_iterator *rows = store_kv_iterate(trio_kv(context, leader != 0 ? leader : shard),
+                                                   NULL, range->first, range->end);
     while (store_iterator_next(rows, &key, &value) == TORC_OK)
         cr_assert(range->take(range->context, key, value));
     store_iterator_free(rows);
@@ -74,6 +75,36 @@ Test(admin_extract, a_transaction_is_whole_or_absent, .init = start)
 {
     write_all(5);
     write_all(0);
+    trio_free(trio);
+}
+
+Test(admin_extract, also_with_three_phase_commit)
+{
+    trio = trio_txn_new(CLUSTER_COMMIT_THREE_PHASE, TRIO_TXN_REPLICATED);
+    write_all(5);
+    write_all(0);
+    trio_free(trio);
+}
+
+/* The coordinator is cut off after the others have pre-committed, and they commit without it. */
+Test(admin_extract, a_commit_without_the_coordinator_counts)
+{
+    struct trio_answer answer;
+    struct wire_op ops[TRIO_TXN_GROUPS];
+    trio = trio_txn_new(CLUSTER_COMMIT_THREE_PHASE, TRIO_TXN_APART);
+    struct trio_txn_keys keys = trio_txn_keys(trio, "k");
+    for (size_t i = 0; i < TRIO_TXN_GROUPS; i++)
+        ops[i] = trio_txn_add(keys.names[i], 1);
+    (void)trio_request_ops(trio, 1, 1, ops, TRIO_TXN_GROUPS, 0, &answer);
+    for (int ms = 0; ms < 50 && trio_txn_rows(trio, 2, 2, 'q') == 0; ms++)
+        trio_run(trio, 1);
+    trio_isolate(trio, 1, true);
+    trio_disk_hold(trio, 1, true); /* So it does not commit by its own timeout. */
+    cr_assert_eq(size_of_values(), 0);
+    trio_run(trio, 2500);
+    cr_assert_eq(trio_txn_rows(trio, 1, 1, 'q'), 1);
+    cr_assert_eq(size_of_values(), TRIO_TXN_GROUPS);
+    trio_disk_hold(trio, 1, false);
     trio_free(trio);
 }
 

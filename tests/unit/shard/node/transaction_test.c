@@ -1,31 +1,13 @@
 #include <criterion/criterion.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "shard/node/node.h"
-#include "tests/lib/trio.h"
 #include "tests/lib/trio_map.h"
+#include "tests/lib/trio_txn.h"
 
 /* Whole nodes execute requests over several groups. */
 
-enum { GROUPS = 3, KEY_SIZE = 8 };
-
-struct keys { /* One of each group. */
-    char names[GROUPS][KEY_SIZE];
-};
-
-static struct keys keys_of(struct trio *trio, const char *prefix)
-{
-    struct keys keys;
-    for (uint32_t group = 1; group <= GROUPS; group++) {
-        char *name = keys.names[group - 1];
-        unsigned i = 0;
-        do
-            snprintf(name, KEY_SIZE, "%s%u", prefix, i++);
-        while (trio_group_of(trio, name) != group);
-    }
-    return keys;
-}
+enum { GROUPS = TRIO_TXN_GROUPS };
 
 static struct trio *serving(void)
 {
@@ -41,27 +23,6 @@ static struct wire_op put(const char *key, const char *value)
 {
     return (struct wire_op){
         .type = WIRE_OP_PUT, .key = base_bytes_text(key), .value = base_bytes_text(value)};
-}
-
-static struct wire_op add(const char *key, int64_t delta)
-{
-    return (struct wire_op){.type = WIRE_OP_ADD, .key = base_bytes_text(key), .a = (uint64_t)delta};
-}
-
-/* Repeats a request to the leader of the first key's group until it is done, as a router does. */
-static void ask_until_done(struct trio *trio, uint64_t number, const struct wire_op *ops,
-                           uint16_t count, const char *first)
-{
-    struct trio_answer answer = {0};
-    for (unsigned i = 0; i < 60; i++) {
-        uint32_t leader = trio_leader(trio, trio_group_of(trio, first));
-        if (leader == 0)
-            trio_run(trio, 100);
-        else if (trio_request_ops(trio, leader, number, ops, count, 500, &answer) &&
-                 answer.status == WIRE_DONE && answer.number == number)
-            return;
-    }
-    cr_assert_fail("request %u is never done", (unsigned)number);
 }
 
 static void expect(struct trio *trio, uint64_t number, const char *key, const char *value)
@@ -82,12 +43,12 @@ static void expect(struct trio *trio, uint64_t number, const char *key, const ch
 Test(node_txn, three_groups_at_once)
 {
     struct trio *trio = serving();
-    struct keys keys = keys_of(trio, "k");
+    struct trio_txn_keys keys = trio_txn_keys(trio, "k");
     struct wire_op ops[GROUPS];
     for (unsigned i = 0; i < GROUPS; i++)
         ops[i] = put(keys.names[i], "new");
-    ask_until_done(trio, 1, ops, GROUPS, keys.names[0]);
-    ask_until_done(trio, 1, ops, GROUPS, keys.names[0]);
+    trio_txn_ask(trio, 1, ops, GROUPS, keys.names[0]);
+    trio_txn_ask(trio, 1, ops, GROUPS, keys.names[0]);
     for (unsigned i = 0; i < GROUPS; i++)
         expect(trio, 100 + 100 * i, keys.names[i], "new");
     trio_run(trio, 1000);
@@ -101,24 +62,24 @@ Test(node_txn, three_groups_at_once)
 static void survives(uint32_t victim_group, unsigned after_ms)
 {
     struct trio *trio = serving();
-    struct keys keys = keys_of(trio, "k");
+    struct trio_txn_keys keys = trio_txn_keys(trio, "k");
     struct wire_op ops[GROUPS];
     struct trio_answer answer;
     for (unsigned i = 0; i < GROUPS; i++)
-        ops[i] = add(keys.names[i], 5);
+        ops[i] = trio_txn_add(keys.names[i], 5);
     uint32_t victim = trio_leader(trio, victim_group);
     uint32_t leader = trio_leader(trio, trio_group_of(trio, keys.names[0]));
     (void)trio_request_ops(trio, leader, 1, ops, GROUPS, 0, &answer);
     trio_run(trio, after_ms);
     trio_kill(trio, victim);
-    ask_until_done(trio, 1, ops, GROUPS, keys.names[0]);
+    trio_txn_ask(trio, 1, ops, GROUPS, keys.names[0]);
     trio_start(trio, victim);
     trio_run(trio, 1500);
     for (unsigned i = 0; i < GROUPS; i++)
         expect(trio, 100 + 100 * i, keys.names[i], "5");
     for (unsigned i = 0; i < GROUPS; i++) {
-        struct wire_op op = add(keys.names[i], 1);
-        ask_until_done(trio, 1000 + i, &op, 1, keys.names[i]);
+        struct wire_op op = trio_txn_add(keys.names[i], 1);
+        trio_txn_ask(trio, 1000 + i, &op, 1, keys.names[i]);
     }
     trio_free(trio);
 }
@@ -132,19 +93,18 @@ Test(node_txn, a_leader_dies_in_the_middle)
 }
 
 /* Request i takes one from a key, and adds it to a key of another group. */
-static void transfer(const struct keys *keys, unsigned i, struct wire_op ops[2])
+static void transfer(const struct trio_txn_keys *keys, unsigned i, struct wire_op ops[2])
 {
-    ops[0] = add(keys->names[i % GROUPS], -1);
-    ops[1] = add(keys->names[(i + 1 + i / 7 % 2) % GROUPS], 1);
+    ops[0] = trio_txn_add(keys->names[i % GROUPS], -1);
+    ops[1] = trio_txn_add(keys->names[(i + 1 + i / 7 % 2) % GROUPS], 1);
 }
 
 /* Many transactions run at once on a few keys of several groups. The sum of the keys stays the
  * same, in whatever order the transactions run and whichever nodes die. */
-static void transfers(bool deadly)
+static void transfers(struct trio *trio, bool deadly)
 {
     enum { COUNT = 60 };
-    struct trio *trio = serving();
-    struct keys keys = keys_of(trio, "k");
+    struct trio_txn_keys keys = trio_txn_keys(trio, "k");
     struct trio_answer answer;
     struct wire_op ops[2];
     for (unsigned i = 0; i < COUNT; i++) {
@@ -162,13 +122,13 @@ static void transfers(bool deadly)
     }
     for (unsigned i = 0; i < COUNT; i++) {
         transfer(&keys, i, ops);
-        ask_until_done(trio, 1 + i, ops, 2, keys.names[i % GROUPS]);
+        trio_txn_ask(trio, 1 + i, ops, 2, keys.names[i % GROUPS]);
     }
     trio_run(trio, 2000);
     int64_t sum = 0;
     for (unsigned i = 0; i < GROUPS; i++) {
         struct shard_machine_info info;
-        struct wire_op zero = add(keys.names[i], 0);
+        struct wire_op zero = trio_txn_add(keys.names[i], 0);
         uint32_t leader = trio_leader(trio, i + 1);
         cr_assert(trio_request(trio, leader, 1000 + i, &zero, 2000, &answer));
         cr_assert_eq(answer.status, WIRE_DONE);
@@ -182,19 +142,21 @@ static void transfers(bool deadly)
 
 Test(node_txn, nothing_is_lost_between_groups)
 {
-    transfers(false);
+    transfers(serving(), false);
+    transfers(trio_txn_new(CLUSTER_COMMIT_THREE_PHASE, TRIO_TXN_REPLICATED), false);
 }
 
 Test(node_txn, nothing_is_lost_when_leaders_die)
 {
-    transfers(true);
+    transfers(serving(), true);
+    transfers(trio_txn_new(CLUSTER_COMMIT_THREE_PHASE, TRIO_TXN_REPLICATED), true);
 }
 
 /* A request on one group waits for the lock of a transaction, and is done afterwards. */
 Test(node_txn, a_request_waits_for_a_lock)
 {
     struct trio *trio = serving();
-    struct keys keys = keys_of(trio, "k");
+    struct trio_txn_keys keys = trio_txn_keys(trio, "k");
     struct trio_answer answer;
     struct wire_op ops[] = {put(keys.names[0], "1"), put(keys.names[1], "1")};
     uint32_t leader = trio_leader(trio, 1);
@@ -206,56 +168,28 @@ Test(node_txn, a_request_waits_for_a_lock)
     bool answered = trio_request(trio, leader, 2, &op, 200, &answer);
     cr_assert(leader == other || !answered || answer.number != 2);
     trio_lose(trio, 0);
-    ask_until_done(trio, 2, &op, 1, keys.names[0]);
-    ask_until_done(trio, 1, ops, 2, keys.names[0]);
+    trio_txn_ask(trio, 2, &op, 1, keys.names[0]);
+    trio_txn_ask(trio, 1, ops, 2, keys.names[0]);
     expect(trio, 100, keys.names[0], "2");
     expect(trio, 200, keys.names[1], "1");
     trio_free(trio);
 }
 
-struct cost {
-    uint64_t entries, syncs, messages; /* Messages between the leaders of groups. */
-};
-
-static struct cost spent(struct trio *trio)
-{
-    struct cost cost = {.syncs = trio_syncs(trio),
-                        .messages = trio_sent(trio, WIRE_TYPE_TRANSACTION)};
-    const Torc__Wire__StatusReply *status = trio_status(trio, 1);
-    for (size_t i = 0; i < status->n_replicas; i++)
-        cost.entries += status->replicas[i]->group != 0 ? status->replicas[i]->chosen : 0;
-    return cost;
-}
-
-static void separate_leaders(struct trio *trio)
-{
-    uint32_t group = 2, node = trio_leader(trio, 1) % TRIO_NODES + 1;
-    Torc__Wire__TransferLeaders transfer = TORC__WIRE__TRANSFER_LEADERS__INIT;
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
-    transfer.n_groups = transfer.n_nodes = 1;
-    transfer.groups = &group;
-    transfer.nodes = &node;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_TRANSFER_LEADERS;
-    place.transfer_leaders = &transfer;
-    trio_send(trio, trio_leader(trio, group), WIRE_TYPE_PLACE, &place.base);
-    trio_run(trio, 500);
-    cr_assert_eq(trio_leader(trio, group), node);
-}
-
 /* One client sends `count` transactions on new keys of groups 1 and `second`, one after the other. */
-static void expect_cost(uint32_t second, unsigned count, struct cost most)
+static void expect_cost(uint32_t second, unsigned count, struct trio_txn_cost most)
 {
     struct trio *trio = serving();
     trio_raise_level(trio, CLUSTER_LEVEL_DATABASES);
-    separate_leaders(trio);
-    struct cost before = spent(trio);
+    trio_txn_lead(trio, 2, trio_leader(trio, 1) % TRIO_NODES + 1);
+    struct trio_txn_cost before = trio_txn_spent(trio);
     for (unsigned i = 0; i < count; i++) {
-        struct keys keys = keys_of(trio, (char[]){(char)('a' + i), '\0'});
-        struct wire_op ops[] = {add(keys.names[0], 1), add(keys.names[second - 1], 1)};
-        ask_until_done(trio, 1 + i, ops, 2, keys.names[0]);
+        struct trio_txn_keys keys = trio_txn_keys(trio, (char[]){(char)('a' + i), '\0'});
+        struct wire_op ops[] = {trio_txn_add(keys.names[0], 1),
+                                trio_txn_add(keys.names[second - 1], 1)};
+        trio_txn_ask(trio, 1 + i, ops, 2, keys.names[0]);
     }
     trio_run(trio, 300);
-    struct cost after = spent(trio);
+    struct trio_txn_cost after = trio_txn_spent(trio);
     cr_assert(after.entries - before.entries == most.entries &&
                   after.messages - before.messages == most.messages &&
                   after.syncs - before.syncs <= most.syncs,
@@ -267,8 +201,9 @@ static void expect_cost(uint32_t second, unsigned count, struct cost most)
 /* These are the figures of docs/transactions.md. */
 Test(node_txn, costs)
 {
-    expect_cost(1, 1, (struct cost){.entries = 1, .syncs = 3, .messages = 0});
-    expect_cost(2, 1, (struct cost){.entries = 4, .syncs = 12, .messages = 4});
-    expect_cost(2, 20,
-                (struct cost){.entries = 2 * 20 + 2, .syncs = 6 * 20 + 6, .messages = 4 * 20});
+    expect_cost(1, 1, (struct trio_txn_cost){.entries = 1, .syncs = 3, .messages = 0});
+    expect_cost(2, 1, (struct trio_txn_cost){.entries = 4, .syncs = 12, .messages = 4});
+    expect_cost(
+        2, 20,
+        (struct trio_txn_cost){.entries = 2 * 20 + 2, .syncs = 6 * 20 + 6, .messages = 4 * 20});
 }

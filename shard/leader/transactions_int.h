@@ -1,0 +1,74 @@
+/*
+ * shard/leader/transactions_int -- declarations that the files behind transactions.h share.
+ */
+#ifndef TORC_SHARD_LEADER_TRANSACTIONS_INT_H
+#define TORC_SHARD_LEADER_TRANSACTIONS_INT_H
+
+#include "shard/leader/transactions.h"
+
+struct refusal;
+
+struct shard_transactions {
+    const struct base_allocator *allocator;
+    struct shard_transactions_config config;
+    struct shard_machine *machine;
+    struct shard_owners *owners;
+    /* Coordinator and voter exist only while the leadership is in the stage SHARD_ACTS. */
+    struct txn_coordinator *coordinator;
+    struct txn_voter *voter;
+    struct txn_three_phase *three_phase; /* Likewise. Always NULL with two-phase commit. */
+    uint64_t splits;
+    struct base_prng prng; /* Each coordinator borrows it. */
+    const struct shard_moves *moves;
+    const struct shard_leadership *leadership;
+    struct refusal *refusals;  /* At most one for each request that waits for its answer. */
+    struct txn_attempt *marks; /* The highest mark of each coordinating group. */
+    size_t mark_count, mark_capacity;
+    uint8_t *scratch;
+    size_t scratch_capacity;
+    uint64_t wake_at_ms;
+    bool wants_room; /* The log had no room for a request in the last turn. */
+    bool may_decide; /* All replicas know TXN_DECIDE. */
+    bool met_lock;
+    bool refuses_data; /* The disk of a replica is nearly full. */
+};
+
+/* ---- transactions.c ---- */
+
+/* Returns memory that is valid until the next call. */
+uint8_t *txns_scratch(struct shard_transactions *txns, size_t size);
+bool txns_propose(struct shard_transactions *txns, const struct shard_leader_sink *sink,
+                  struct base_bytes request);
+/* Proposes an entry whose value is just an attempt. */
+bool txns_propose_attempt(struct shard_transactions *txns, const struct shard_leader_sink *sink,
+                          enum wire_op_type type, const struct txn_attempt *attempt);
+void txns_send(struct shard_transactions *txns, const struct txn_message *message,
+               const struct shard_leader_sink *sink);
+
+/* ---- transactions_request.c ---- */
+
+struct wire_request txns_read_kept(struct base_bytes bytes);
+struct base_bytes txns_status_answer(uint8_t at[WIRE_ANSWER_HEADER_SIZE],
+                                     enum wire_answer_status status, uint64_t number,
+                                     uint64_t clock, uint64_t detail);
+void txns_commit_or_abandon(struct shard_transactions *txns, const struct txn_action *action,
+                            const struct shard_leader_sink *sink);
+void txns_try_to_decide(struct shard_transactions *txns, const struct txn_attempt *attempt,
+                        const struct shard_leader_sink *sink);
+void txns_give_up(struct shard_transactions *txns, const struct txn_action *action,
+                  const struct shard_leader_sink *sink);
+void txns_propose_refusals(struct shard_transactions *txns, const struct shard_leader_sink *sink);
+void txns_refusal_applied(struct shard_transactions *txns, const struct shard_outcome *outcome);
+void txns_refusals_free(struct shard_transactions *txns);
+
+/* ---- transactions_three_phase.c ---- */
+
+/* Whether an earlier attempt of the request is pre-committed here. */
+bool txns_is_precommitted(const struct shard_transactions *txns,
+                          const struct wire_request *request);
+void txns_three_phase_applied(struct shard_transactions *txns, const struct shard_outcome *outcome);
+/* Does all that is due. Returns the number of actions, and the time of the next turn. */
+size_t txns_three_phase_turn(struct shard_transactions *txns, uint64_t now_ms,
+                             const struct shard_leader_sink *sink, uint64_t *ret_wake_at_ms);
+
+#endif /* TORC_SHARD_LEADER_TRANSACTIONS_INT_H */

@@ -1,0 +1,75 @@
+/*
+ * The part of shard/leader/transactions.h that connects txn/three_phase.h with the group's log and
+ * with other leaders. A cluster with two-phase commit runs none of it.
+ */
+#include "shard/leader/transactions_int.h"
+
+/* A new leader may get the retry of a request whose attempt the last one has pre-committed. Another
+ * attempt could be refused meanwhile, and the client would take that for "nothing was done". */
+bool txns_is_precommitted(const struct shard_transactions *txns, const struct wire_request *request)
+{
+    const struct txn_participant *participant = shard_machine_participant(txns->machine);
+    const struct txn_prepared *prepared;
+    for (size_t i = 0; (prepared = txn_participant_prepared(participant, i)) != NULL; i++) {
+        const struct txn_age *age = &prepared->hold.age;
+        if (prepared->groups.size > 0 && age->number == request->number &&
+            age->client_low == request->client.low && age->client_high == request->client.high)
+            return true;
+    }
+    return false;
+}
+
+void txns_three_phase_applied(struct shard_transactions *txns, const struct shard_outcome *outcome)
+{
+    if (outcome->kind == SHARD_TXN_COMMIT)
+        txn_three_phase_committed(txns->three_phase, &outcome->attempt);
+    else if (outcome->kind == SHARD_TXN_END)
+        txn_coordinator_aborted(txns->coordinator, &outcome->attempt);
+}
+
+static bool propose_precommit(struct shard_transactions *txns, const struct txn_message *about,
+                              const struct shard_leader_sink *sink)
+{
+    const struct txn_entry_commit entry = {.attempt = about->attempt, .groups = about->payload};
+    size_t capacity = SHARD_TXN_VALUE_AT + txn_entry_commit_size(&entry);
+    uint8_t *request = txns_scratch(txns, capacity);
+    size_t size = txn_entry_commit_write(&entry, request + SHARD_TXN_VALUE_AT);
+    size = shard_txn_op_write(WIRE_OP_TXN_PRECOMMIT, size, request, capacity);
+    return txns_propose(txns, sink, base_bytes_of(request, size));
+}
+
+static void act(struct shard_transactions *txns, const struct txn_three_phase_action *action,
+                const struct shard_leader_sink *sink)
+{
+    struct txn_message message = action->message;
+    bool proposed = false;
+    switch (action->type) {
+    case TXN_THREE_PHASE_SEND:
+        if (message.type == TXN_SAYS_COMMIT && message.attempt.group == txns->config.group)
+            message.mark = txn_coordinator_mark(txns->coordinator);
+        txns_send(txns, &message, sink);
+        break;
+    case TXN_THREE_PHASE_PROPOSE_PRECOMMIT:
+        proposed = propose_precommit(txns, &message, sink);
+        break;
+    case TXN_THREE_PHASE_PROPOSE_COMMIT:
+        proposed = txns_propose_attempt(txns, sink, WIRE_OP_TXN_DO_COMMIT, &message.attempt);
+        break;
+    case TXN_THREE_PHASE_PROPOSE_FORGET:
+        proposed = txns_propose_attempt(txns, sink, WIRE_OP_TXN_FORGET, &message.attempt);
+        break;
+    }
+    if (proposed)
+        txn_three_phase_proposed(txns->three_phase, &message.attempt);
+}
+
+size_t txns_three_phase_turn(struct shard_transactions *txns, uint64_t now_ms,
+                             const struct shard_leader_sink *sink, uint64_t *ret_wake_at_ms)
+{
+    struct txn_three_phase_ready ready;
+    txn_three_phase_turn(txns->three_phase, now_ms, &ready);
+    for (size_t i = 0; i < ready.action_count; i++)
+        act(txns, &ready.actions[i], sink);
+    *ret_wake_at_ms = ready.wake_at_ms;
+    return ready.action_count;
+}

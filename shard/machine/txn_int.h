@@ -1,0 +1,56 @@
+/*
+ * shard/machine/txn_int -- declarations that the files about transactions share: txn.c applies
+ * their entries, precommit.c those of three-phase commit, and txn_load.c reads their rows at a start.
+ */
+#ifndef TORC_SHARD_MACHINE_TXN_INT_H
+#define TORC_SHARD_MACHINE_TXN_INT_H
+
+#include "shard/machine/machine_int.h"
+
+enum {
+    ENDED_SIZE = 2,                   /* u8 version, u8 committed */
+    MARK_SIZE = 1 + TXN_ATTEMPT_SIZE, /* u8 version, the mark */
+    UNFINISHED_HEAD_SIZE = 4,         /* u8 version, 3 zero; then the groups */
+};
+
+struct attempt_key {
+    uint8_t bytes[SHARD_KEY_ATTEMPT_SIZE];
+};
+
+static inline struct base_bytes attempt_key(const struct shard_machine *machine,
+                                            enum shard_attempt_letter letter,
+                                            const struct txn_attempt *attempt,
+                                            struct attempt_key *key)
+{
+    shard_key_attempt_write(key->bytes, machine->config.group, letter, attempt);
+    return base_bytes_of(key->bytes, sizeof(key->bytes));
+}
+
+/* ---- txn.c ---- */
+
+bool shard_txn_is_of_swap(const struct txn_lock_want *first_lock);
+void shard_txn_unfinished_add(struct shard_machine *machine, const struct txn_attempt *attempt,
+                              struct base_bytes groups);
+/* Returns true if the group could record this answer with the vnode. */
+bool shard_txn_record_fits(const struct shard_machine *machine, uint32_t vnode,
+                           struct base_bytes answer);
+/* Commits an attempt by this group's own decision. The bytes of the entry must not be in the batch.
+ * TORC_DAMAGED: also if the attempt is not prepared. */
+enum torc_status shard_txn_commit(struct shard_run *run,
+                                  const struct txn_entry_commit *entry) TORC_MUST_CHECK;
+
+/* ---- precommit.c ---- */
+
+/* Reads and checks the value of a PRECOMMIT. False: it is not valid in this group. */
+bool shard_precommit_read(const struct shard_machine *machine, struct base_bytes value,
+                          struct txn_entry_commit *ret_entry);
+/* Does the same with the row of an attempt. */
+bool shard_precommit_row_read(const struct shard_machine *machine,
+                              const struct txn_attempt *attempt, struct base_bytes row,
+                              struct txn_entry_commit *ret_entry);
+/* Apply PRECOMMIT and DO_COMMIT. TORC_DAMAGED: a row of the attempt does not decode. */
+void shard_precommit_run(struct shard_run *run, struct base_bytes value);
+enum torc_status shard_do_commit_run(struct shard_run *run,
+                                     struct base_bytes value) TORC_MUST_CHECK;
+
+#endif /* TORC_SHARD_MACHINE_TXN_INT_H */

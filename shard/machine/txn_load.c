@@ -1,0 +1,156 @@
+#include "shard/machine/prepared.h"
+#include "shard/machine/txn_int.h"
+
+/*
+ * Reads the rows about transactions when the machine opens: after a restart, or after a snapshot.
+ */
+
+static enum torc_status version_check(struct base_bytes value, size_t size_min)
+{
+    if (value.size < size_min)
+        return TORC_DAMAGED;
+    if (value.data[0] == SHARD_STATE_VERSION)
+        return TORC_OK;
+    return value.data[0] > SHARD_STATE_VERSION ? TORC_NEWER : TORC_DAMAGED;
+}
+
+static enum torc_status mark_load(struct shard_machine *machine, struct base_bytes key,
+                                  struct base_bytes value)
+{
+    struct txn_attempt mark;
+    enum torc_status status = version_check(value, MARK_SIZE);
+    if (status != TORC_OK)
+        return status;
+    if (key.size != SHARD_KEY_MARK_SIZE || value.size != MARK_SIZE ||
+        txn_attempt_read(value.data + 1, &mark) != TORC_OK ||
+        mark.group != base_get_be32(key.data + 6) ||
+        !txn_participant_raise_mark(machine->participant, &mark))
+        return TORC_DAMAGED;
+    return TORC_OK;
+}
+
+static enum torc_status ended_load(struct shard_machine *machine, struct base_bytes key,
+                                   struct base_bytes value)
+{
+    struct txn_attempt attempt;
+    enum torc_status status = version_check(value, ENDED_SIZE);
+    if (status == TORC_OK)
+        status = shard_key_attempt_read(key, &attempt);
+    if (status != TORC_OK)
+        return status;
+    if (value.size != ENDED_SIZE || value.data[1] > 1 ||
+        txn_participant_state(machine->participant, &attempt) != TXN_UNSEEN)
+        return TORC_DAMAGED;
+    txn_participant_restore(machine->participant, &attempt,
+                            value.data[1] == 1 ? TXN_COMMITTED : TXN_ABORTED);
+    return TORC_OK;
+}
+
+static enum torc_status prepared_load(struct shard_machine *machine, struct base_bytes key,
+                                      struct base_bytes value)
+{
+    struct txn_attempt attempt;
+    struct shard_prepared prepared;
+    enum torc_status status = shard_key_attempt_read(key, &attempt);
+    if (status == TORC_OK)
+        status = shard_prepared_read(value, &prepared);
+    if (status != TORC_OK)
+        return status;
+    size_t size = ((size_t)prepared.lock_count + 1) * sizeof(struct txn_lock_want), count = 0;
+    struct txn_lock_want *wants = (struct txn_lock_want *)(void *)shard_memory_reserve(
+        machine->allocator, &machine->locks, size);
+    for (size_t at = 0; shard_prepared_lock_next(prepared.locks, &at, &wants[count]);)
+        count++;
+    enum txn_state state = txn_participant_state(machine->participant, &attempt);
+    if ((state != TXN_UNSEEN && state != TXN_FORGOTTEN) || prepared.since > machine->state.clock ||
+        txn_locks_decide(txn_participant_locks(machine->participant), NULL, wants, count) !=
+            TXN_LOCK_FREE)
+        return TORC_DAMAGED;
+    machine->swaps_prepared += count > 0 && shard_txn_is_of_swap(&wants[0]);
+    txn_participant_prepare(machine->participant, &attempt, &prepared.age, prepared.since, wants,
+                            count);
+    return TORC_OK;
+}
+
+static enum torc_status precommitted_load(struct shard_machine *machine, struct base_bytes key,
+                                          struct base_bytes value)
+{
+    struct txn_attempt attempt;
+    struct txn_entry_commit entry;
+    enum torc_status status = version_check(value, 1);
+    if (status == TORC_OK)
+        status = shard_key_attempt_read(key, &attempt);
+    if (status != TORC_OK)
+        return status;
+    if (!shard_precommit_row_read(machine, &attempt, value, &entry) ||
+        txn_participant_state(machine->participant, &attempt) != TXN_PREPARED)
+        return TORC_DAMAGED;
+    txn_participant_precommit(machine->participant, &attempt, entry.groups);
+    return TORC_OK;
+}
+
+static enum torc_status unfinished_load(struct shard_machine *machine, struct base_bytes key,
+                                        struct base_bytes value)
+{
+    struct txn_attempt attempt;
+    enum torc_status status = version_check(value, UNFINISHED_HEAD_SIZE + 4);
+    if (status == TORC_OK)
+        status = shard_key_attempt_read(key, &attempt);
+    if (status != TORC_OK)
+        return status;
+    size_t size = value.size - UNFINISHED_HEAD_SIZE;
+    struct base_bytes groups = base_bytes_of(value.data + UNFINISHED_HEAD_SIZE, size);
+    if (!txn_groups_have(groups, attempt.group) || !txn_groups_have(groups, machine->config.group))
+        return TORC_DAMAGED;
+    shard_txn_unfinished_add(machine, &attempt, groups);
+    return TORC_OK;
+}
+
+static enum torc_status rows_load(struct shard_machine *machine, char letter,
+                                  enum torc_status (*load)(struct shard_machine *machine,
+                                                           struct base_bytes key,
+                                                           struct base_bytes value))
+{
+    uint8_t first[SHARD_KEY_STATE_SIZE], end[SHARD_KEY_STATE_SIZE];
+    shard_key_letter_write(first, end, machine->config.group, letter);
+    struct store_iterator *iterator = store_kv_iterate(
+        machine->kv, NULL, base_bytes_of(first, sizeof(first)), base_bytes_of(end, sizeof(end)));
+    struct base_bytes key, value;
+    enum torc_status status;
+    while ((status = store_iterator_next(iterator, &key, &value)) == TORC_OK) {
+        status = load(machine, key, value);
+        if (status != TORC_OK)
+            break;
+    }
+    store_iterator_free(iterator);
+    return status == TORC_NOT_FOUND ? TORC_OK : status;
+}
+
+/* Marks come first: they decide which ends the participant accepts. */
+enum torc_status shard_txn_open(struct shard_machine *machine)
+{
+    enum torc_status status = rows_load(machine, 'm', mark_load);
+    if (status == TORC_OK)
+        status = rows_load(machine, SHARD_ATTEMPT_ENDED, ended_load);
+    if (status == TORC_OK)
+        status = rows_load(machine, SHARD_ATTEMPT_PREPARED, prepared_load);
+    if (status == TORC_OK)
+        status = rows_load(machine, SHARD_ATTEMPT_PRECOMMITTED, precommitted_load);
+    if (status == TORC_OK)
+        status = rows_load(machine, SHARD_ATTEMPT_COMMITTED, unfinished_load);
+    return status;
+}
+
+void shard_txn_close(struct shard_machine *machine)
+{
+    const struct base_allocator *allocator = machine->allocator;
+    for (size_t i = 0; i < machine->unfinished_count; i++)
+        base_free(allocator, machine->unfinished[i].groups, machine->unfinished[i].groups_size);
+    base_array_free(allocator, machine->unfinished, &machine->unfinished_capacity,
+                    sizeof(*machine->unfinished));
+    txn_participant_free(machine->participant);
+    store_batch_free(machine->tentative);
+    shard_outcomes_free(machine->tentative_outcomes);
+    shard_memory_free(allocator, &machine->locks);
+    shard_memory_free(allocator, &machine->prepared);
+}

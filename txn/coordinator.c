@@ -180,11 +180,27 @@ static void attempt_begin(struct txn_coordinator *coordinator, struct txn *txn)
     }
 }
 
+/* True if an earlier leader has left the transaction pre-committed. Another attempt could be refused
+ * meanwhile, and the client would take that for "nothing was done". Recovered ones come first. */
+static bool is_undecided(const struct txn_coordinator *coordinator, const struct txn_age *age)
+{
+    for (size_t i = 0; i < coordinator->txn_count; i++) {
+        const struct txn *txn = coordinator->txns[i];
+        if (base_ballot_equal(txn->attempt.ballot, coordinator->ballot))
+            break;
+        if (txn->state == TXN_PROPOSED && txn->age.number == age->number &&
+            txn->age.client_low == age->client_low && txn->age.client_high == age->client_high)
+            return true;
+    }
+    return false;
+}
+
 enum torc_status txn_coordinator_begin(struct txn_coordinator *coordinator,
                                        const struct txn_begin *begin)
 {
     TORC_ASSERT(begin->part_count > 0);
-    if (coordinator->open_count >= coordinator->config.transactions_max || !has_window(coordinator))
+    if (coordinator->open_count >= coordinator->config.transactions_max ||
+        !has_window(coordinator) || is_undecided(coordinator, &begin->age))
         return TORC_FULL;
     struct txn *txn = txn_new(coordinator, begin->part_count);
     txn->age = begin->age;

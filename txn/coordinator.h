@@ -113,7 +113,7 @@ void txn_coordinator_recover_undecided(struct txn_coordinator *coordinator,
 
 /* ---- Events, each of which may trigger actions ---- */
 
-/* Starts a transaction that is not running here. TORC_FULL: a limit is reached. */
+/* Starts a transaction that is not running here. TORC_FULL: a limit is reached, or an earlier leader has left it pre-committed. */
 enum torc_status txn_coordinator_begin(struct txn_coordinator *coordinator,
                                        const struct txn_begin *begin) TORC_MUST_CHECK;
 /* Takes the vote of a group and copies its answer. Ignores unexpected votes. */

@@ -363,14 +363,20 @@ static uint64_t send_to_unsettled(struct txn_three_phase *phases, struct item *i
 /* Returns the time of the item's next message, or UINT64_MAX. */
 static uint64_t item_turn(struct txn_three_phase *phases, struct item *item)
 {
-    if (item->stage == PRECOMMITTED && phases->clock_ms >= item->due_ms)
-        stage_begin(phases, item, LEADING);
+    bool own = item->attempt.group == phases->config.group;
     bool is_due = phases->clock_ms >= item->due_ms;
+    /* Attempts of a dead coordinator would take the locks in turn, each for a whole timeout. */
+    if (is_due && !own && item->stage <= PRECOMMITTED)
+        txn_voter_drop_waiting(phases->voter, item->attempt.group);
+    if (is_due && item->stage == PRECOMMITTED) {
+        stage_begin(phases, item, LEADING);
+        is_due = false;
+    }
     switch (item->stage) {
     case UNCERTAIN:
         if (item->groups.size > 0)
             propose(phases, item, TXN_THREE_PHASE_PROPOSE_PRECOMMIT);
-        else if (is_due && item->attempt.group != phases->config.group)
+        else if (is_due && !own)
             txn_voter_end(phases->voter, &item->attempt, TXN_ABORTED);
         break;
     case PRECOMMITTED:

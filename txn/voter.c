@@ -258,6 +258,21 @@ void txn_voter_end(struct txn_voter *voter, const struct txn_attempt *attempt, e
     }
 }
 
+static void give_way(struct txn_voter *voter, struct item *item)
+{
+    txn_locks_release(voter->claims, &item->claim);
+    item->state = ITEM_OVER;
+    item->vote = TXN_VOTE_AGAIN;
+}
+
+void txn_voter_drop_waiting(struct txn_voter *voter, uint32_t group)
+{
+    for (size_t i = 0; i < voter->item_count; i++) {
+        if (voter->items[i]->state == ITEM_WAITING && voter->items[i]->attempt.group == group)
+            give_way(voter, voter->items[i]);
+    }
+}
+
 /* ---- The log ---- */
 
 void txn_voter_proposed(struct txn_voter *voter, const struct txn_attempt *attempt)
@@ -374,9 +389,7 @@ static void waiting_turn(struct txn_voter *voter, struct item *item)
         break;
     case TXN_LOCK_YIELD:
         voter->counters.gave_way++;
-        txn_locks_release(voter->claims, &item->claim);
-        item->state = ITEM_OVER;
-        item->vote = TXN_VOTE_AGAIN;
+        give_way(voter, item);
         break;
     }
 }

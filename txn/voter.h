@@ -66,6 +66,8 @@ void txn_voter_refuse(struct txn_voter *voter, const struct txn_attempt *attempt
                       struct base_bytes answer);
 /* The coordinator says how an attempt ended: TXN_COMMITTED or TXN_ABORTED. */
 void txn_voter_end(struct txn_voter *voter, const struct txn_attempt *attempt, enum txn_state end);
+/* Votes AGAIN for all attempts of that coordinating group that wait for locks. */
+void txn_voter_drop_waiting(struct txn_voter *voter, uint32_t group);
 
 /* ---- The log ---- */
 

@@ -63,9 +63,6 @@ void txns_refusals_free(struct shard_transactions *txns);
 
 /* ---- transactions_three_phase.c ---- */
 
-/* Whether an earlier attempt of the request is pre-committed here. */
-bool txns_is_precommitted(const struct shard_transactions *txns,
-                          const struct wire_request *request);
 void txns_three_phase_applied(struct shard_transactions *txns, const struct shard_outcome *outcome);
 /* Does all that is due. Returns the number of actions, and the time of the next turn. */
 size_t txns_three_phase_turn(struct shard_transactions *txns, uint64_t now_ms,

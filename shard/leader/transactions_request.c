@@ -50,8 +50,6 @@ enum torc_status shard_transactions_begin(struct shard_transactions *txns,
                                           const uint32_t *groups, uint64_t deadline_ms)
 {
     TORC_ASSERT(txns->coordinator != NULL);
-    if (txns->three_phase != NULL && txns_is_precommitted(txns, request))
-        return TORC_FULL;
     size_t kept = txn_coordinator_requests_size(txns->coordinator);
     if (kept > 0 && kept + request->encoded.size > txns->config.bytes_max)
         return TORC_FULL;

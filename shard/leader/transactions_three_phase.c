@@ -4,21 +4,6 @@
  */
 #include "shard/leader/transactions_int.h"
 
-/* A new leader may get the retry of a request whose attempt the last one has pre-committed. Another
- * attempt could be refused meanwhile, and the client would take that for "nothing was done". */
-bool txns_is_precommitted(const struct shard_transactions *txns, const struct wire_request *request)
-{
-    const struct txn_participant *participant = shard_machine_participant(txns->machine);
-    const struct txn_prepared *prepared;
-    for (size_t i = 0; (prepared = txn_participant_prepared(participant, i)) != NULL; i++) {
-        const struct txn_age *age = &prepared->hold.age;
-        if (prepared->groups.size > 0 && age->number == request->number &&
-            age->client_low == request->client.low && age->client_high == request->client.high)
-            return true;
-    }
-    return false;
-}
-
 void txns_three_phase_applied(struct shard_transactions *txns, const struct shard_outcome *outcome)
 {
     if (outcome->kind == SHARD_TXN_COMMIT)

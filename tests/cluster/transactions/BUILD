@@ -12,6 +12,7 @@ load("//tests/cluster:defs.bzl", "torc_cluster_test")
     for name, script, args, size, tags in [
         ("commands_test", "commands.py", [], "medium", []),
         ("bank_test", "bank.py", ["8"], "medium", []),
+        ("bank_three_phase_test", "bank.py", ["2", "3pc"], "medium", []),
         ("bank_long_test", "bank.py", ["100"], "large", ["long"]),
     ]
 ]

@@ -1,8 +1,9 @@
-"""bank.py KILLS -- moves money by MULTI, WATCH and scripts while nodes and the router are killed.
+"""bank.py KILLS [COMMIT] -- moves money by MULTI, WATCH and scripts while nodes and the router are killed.
 
 Every snapshot must have the same total, and every acknowledged transfer must count once. Each node that is killed
 leads a shard, and so coordinates some transactions and takes part in others. Every fourth time two nodes die, and
 no shard has a majority. Three seconds after the processes are back, no transaction from before may be left.
+COMMIT is the protocol with which main.c has made the cluster.
 """
 
 import collections
@@ -114,6 +115,7 @@ def main():
             wait_until(lambda: all(done[name] > before[name] for name in workers), "all clients get on")
             longest = max(longest, kill_and_restart(victims(number, draw)))
     audit(connect())
+    assert json.loads(admin("txn", "list", "--json", check=False).stdout)["splits"] == 0
     for name in payers:
         assert done[name] <= int(connect().get(name)) <= done[name] + unknown[name], name
     print(f"{kills} kills, {sum(done[name] for name in payers)} transfers, {2 * done['audit']} snapshots, "

@@ -15,7 +15,8 @@ int main(int argc, char **argv)
     pid_t pid;
     int status;
     CLUSTER_CHECK(argc >= 2);
-    cluster_start(&cluster, &(struct cluster_options){.segment_size = "20971520"});
+    cluster_start(&cluster, &(struct cluster_options){.segment_size = "20971520",
+                                                      .commit = argc > 3 ? argv[3] : NULL});
     snprintf(port, sizeof(port), "%u", cluster.port);
     setenv("CLUSTER_PORT", port, 1);
     setenv("CLUSTER_DIR", cluster.dir, 1);

@@ -35,7 +35,7 @@ torc_fuzz_test(
         "//cluster",
         "//shard/group",
         "//shard/leader",
-        "//tests/lib:trio",
+        "//tests/lib:trio_txn",
         "//wire:proto",
     ],
 )

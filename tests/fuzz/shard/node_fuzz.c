@@ -12,7 +12,7 @@
 #include "shard/group/codec.h"
 #include "shard/leader/transactions.h"
 #include "tests/fuzz/input.h"
-#include "tests/lib/trio.h"
+#include "tests/lib/trio_txn.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -164,7 +164,7 @@ static void send_transaction(struct fuzz *fuzz)
     uint8_t payload[VALUE_SIZE_MAX], body[512];
     struct input *input = fuzz->input;
     struct txn_message message = {
-        .type = (enum txn_message_type)(1 + take(input) % 6),
+        .type = (enum txn_message_type)(1 + take(input) % (TXN_SAYS_ABORTED + 1)),
         .from = 1 + take(input) % GROUPS,
         .to = fuzz->group,
         .attempt = {1 + take(input) % GROUPS, take_ballot(fuzz), take_near(input, 1)},
@@ -178,6 +178,11 @@ static void send_transaction(struct fuzz *fuzz)
     size_t size = take_value(fuzz, payload);
     size_t head =
         size > WIRE_ENTRY_HEADER_SIZE && take(input) % 4 != 0 ? WIRE_ENTRY_HEADER_SIZE : 0;
+    if (message.type >= TXN_SAYS_COMMIT && message.type != TXN_SAYS_VOTE && size % 4 != 0) {
+        base_put_le32(payload + head, 1); /* The payload that is right for the type. */
+        base_put_le32(payload + head + 4, 2);
+        size = head + (message.type == TXN_SAYS_PRECOMMIT ? 8 : 0);
+    }
     struct shard_codec_transaction packed;
     shard_codec_transaction_init(&packed, &message);
     size_t body_size = torc__wire__transaction__pack(&packed.body, body);
@@ -277,11 +282,29 @@ static void send_any(struct fuzz *fuzz, uint8_t what)
     trio_run(fuzz->trio, what % 16 == 15 ? take(fuzz->input) * 4 : what / 64);
 }
 
+/* Gives the messages of the third phase an attempt to meet: group 1 has pre-committed it, and group 2
+ * has only prepared it. */
+static void leave_precommitted(struct trio *trio)
+{
+    struct trio_answer answer;
+    struct trio_txn_keys keys = trio_txn_keys(trio, "k");
+    struct wire_op ops[] = {trio_txn_add(keys.names[0], 1), trio_txn_add(keys.names[1], 1)};
+    (void)trio_request_ops(trio, 1, 1, ops, 2, 0, &answer);
+    while (trio_txn_rows(trio, 1, 1, 'q') == 0)
+        trio_run(trio, 1);
+    trio_lose(trio, WIRE_TYPE_TRANSACTION);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct input input = {data, size};
-    struct trio *trio = trio_new(GROUPS);
-    trio_init(trio);
+    bool three_phases = size % 4 == 3;
+    struct trio *trio = three_phases ? trio_txn_new(CLUSTER_COMMIT_THREE_PHASE, TRIO_TXN_REPLICATED)
+                                     : trio_new(GROUPS);
+    if (three_phases)
+        leave_precommitted(trio);
+    else
+        trio_init(trio);
     bool served = trio_run_until_serving(trio, 10000);
     TORC_ASSERT(served);
     struct fuzz fuzz = {.trio = trio, .input = &input, .number = 1000000};

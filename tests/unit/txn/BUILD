@@ -40,6 +40,14 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "three_phase_test",
+    deps = [
+        "//tests/lib:counting",
+        "//txn",
+    ],
+)
+
+torc_unit_test(
     name = "protocol_test",
     deps = [
         "//tests/lib:counting",

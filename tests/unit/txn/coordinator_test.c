@@ -344,3 +344,47 @@ Test(coordinator, a_silent_group_is_asked_first)
     cr_assert_eq(count(&bench, TXN_SEND_PREPARE, HOME), 2);
     bench_end(&bench);
 }
+
+/* With three-phase commit an attempt may be aborted after its entry was proposed. The others are
+ * told, and the transaction is tried again. */
+Test(coordinator, an_aborted_precommit_is_tried_again)
+{
+    struct bench bench;
+    struct txn_attempt attempt = attempt_of(1);
+    bench_begin(&bench);
+    cr_assert_eq(begin(&bench), TORC_OK);
+    turn(&bench, 1);
+    vote(&bench, 1, 7, TXN_VOTE_YES);
+    vote(&bench, 1, HOME, TXN_VOTE_YES);
+    txn_coordinator_proposed(bench.coordinator, &attempt);
+    txn_coordinator_aborted(bench.coordinator, &attempt);
+    turn(&bench, 2);
+    cr_assert_eq(count(&bench, TXN_SEND_ABORT, 7), 1);
+    turn(&bench, 2 + PAUSE_MS);
+    cr_assert_eq(count(&bench, TXN_SEND_PREPARE, 7), 1);
+    cr_assert_eq(bench.ready.actions[0].attempt.counter, 2);
+    bench_end(&bench);
+}
+
+/* A new leader says nothing of a pre-committed attempt, and holds its mark back, until the log has
+ * the end. */
+Test(coordinator, a_recovered_precommit_stays_open)
+{
+    static const uint32_t groups[] = {HOME, 7};
+    struct bench bench;
+    struct txn_attempt first = {HOME, {4, 1, 1}, 1}, second = {HOME, {4, 1, 1}, 2};
+    bench_begin(&bench);
+    txn_coordinator_recover_undecided(bench.coordinator, &first, &age, groups, 2);
+    txn_coordinator_recover_undecided(bench.coordinator, &second, &age, groups, 2);
+    turn(&bench, DEADLINE_MS);
+    cr_assert_eq(bench.ready.action_count, 0);
+    cr_assert_eq(decision_of(&bench, first), TXN_DECISION_NONE);
+    cr_assert_eq(txn_coordinator_mark(bench.coordinator).ballot.round, 4);
+    cr_assert_eq(begin(&bench), TORC_FULL); /* A retry of the same request. */
+    txn_coordinator_aborted(bench.coordinator, &first);
+    txn_coordinator_committed(bench.coordinator, &second);
+    turn(&bench, DEADLINE_MS + 1);
+    cr_assert_eq(decision_of(&bench, first), TXN_DECISION_ABORT);
+    cr_assert(bench.ready.action_count == 1 && count(&bench, TXN_SEND_COMMIT, 7) == 1);
+    bench_end(&bench);
+}

@@ -3,7 +3,7 @@
  * Leaders are deposed and continue for a while, entries may be lost at an election, and messages
  * come late, twice or never. Some transactions move money between keys, others read all keys.
  *
- * The test checks:
+ * The test checks, for two-phase and for three-phase commit:
  * - An attempt commits only if all its groups have prepared it, and never ends in two ways.
  * - A transaction runs at most once, and in all of its groups or in none.
  * - A transaction that reads all keys always sees the same sum.
@@ -16,6 +16,7 @@
 #include "tests/lib/counting.h"
 #include "txn/coordinator.h"
 #include "txn/participant.h"
+#include "txn/three_phase.h"
 #include "txn/voter.h"
 
 enum {
@@ -30,6 +31,8 @@ enum {
     STEPS = 2500,
     REST_STEPS = 60000,
     SEEDS = 300,
+    TIMEOUT_MS = 300, /* Of three-phase commit. No delay of a living group comes near it. */
+    OUTAGE_MS = 4 * TIMEOUT_MS,
 };
 
 enum record { RECORD_NONE, RECORD_DONE, RECORD_REFUSED };
@@ -48,6 +51,8 @@ enum entry_kind {
     ENTRY_PREPARE,
     ENTRY_END,
     ENTRY_COMMIT,
+    ENTRY_PRECOMMIT,
+    ENTRY_DO_COMMIT,
     ENTRY_REFUSE,
     ENTRY_FORGET
 };
@@ -66,6 +71,7 @@ struct effect {
     struct txn_attempt attempt;
     size_t txn;
     int64_t seen;
+    int64_t seen_by_all; /* From its PRECOMMIT. */
 };
 
 struct leader {
@@ -73,6 +79,7 @@ struct leader {
     struct base_ballot ballot;
     struct txn_coordinator *coordinator; /* NULL until the leader serves. */
     struct txn_voter *voter;             /* NULL also when it is deposed. */
+    struct txn_three_phase *phases;      /* NULL also with two-phase commit. */
     bool under_way[TXNS];
 };
 
@@ -92,15 +99,15 @@ struct group {
     uint64_t round;
 };
 
-enum message_type { PREPARE, VOTE, COMMIT, ABORT, ACKNOWLEDGE, ASK };
-
 struct message {
-    enum message_type type;
+    enum txn_message_type type;
     uint32_t to, from;
     struct txn_attempt attempt, mark;
     size_t txn;
     enum txn_vote vote;
     int64_t seen;
+    uint8_t groups[4 * GROUPS]; /* For PRECOMMIT. */
+    size_t groups_size;
 };
 
 struct world {
@@ -108,12 +115,14 @@ struct world {
     const struct base_allocator *allocator;
     struct base_prng prng;
     uint64_t now_ms;
+    bool three_phases;
     bool rest; /* No more faults happen. */
     struct move moves[TXNS];
     struct group groups[GROUPS];
     struct message messages[MESSAGES_MAX];
     size_t message_count;
     uint64_t attempts_committed, attempts_aborted;
+    uint64_t taken_over; /* Commits that a participant has decided. */
 };
 
 static struct group *group_of(struct world *world, uint32_t id)
@@ -141,6 +150,20 @@ static struct txn_age age_of(size_t txn)
 static bool takes_part(const struct move *move, uint32_t group)
 {
     return move->reads_all || move->from == group || move->to == group;
+}
+
+/* Lists the groups of a transaction in both forms. `list` may be NULL. */
+static struct base_bytes groups_of(const struct move *move, uint8_t bytes[4 * GROUPS],
+                                   uint32_t *list)
+{
+    size_t count = 0;
+    for (uint32_t g = 1; g <= GROUPS; g++) {
+        if (list != NULL && takes_part(move, g))
+            list[count] = g;
+        if (takes_part(move, g))
+            base_put_le32(bytes + 4 * count++, g);
+    }
+    return base_bytes_of(bytes, 4 * count);
 }
 
 /* The locks that a transaction needs in a group. */
@@ -213,7 +236,9 @@ static void voter_end(struct leader *leader)
     if (leader->voter == NULL)
         return;
     cr_assert_eq(txn_voter_counters(leader->voter)->contradicted, 0);
+    txn_three_phase_free(leader->phases);
     txn_voter_free(leader->voter);
+    leader->phases = NULL;
     leader->voter = NULL;
 }
 
@@ -228,6 +253,30 @@ static void leader_begin(struct group *group)
 {
     group->now = (struct leader){.alive = true, .ballot = {++group->round, 1, 1}};
     propose(group, &group->now, (struct entry){.kind = ENTRY_BARRIER});
+}
+
+static void recover(struct world *world, struct group *group)
+{
+    uint8_t bytes[4 * GROUPS];
+    uint32_t list[GROUPS];
+    for (size_t i = 0; i < group->unfinished_count; i++) {
+        const struct txn_attempt *attempt = &group->unfinished[i];
+        struct base_bytes groups = groups_of(&world->moves[group->unfinished_txn[i]], bytes, list);
+        if (attempt->group == group->id)
+            txn_coordinator_recover(group->now.coordinator, attempt, list,
+                                    (uint32_t)groups.size / 4);
+        else
+            txn_three_phase_recover(group->now.phases, attempt, groups);
+    }
+    for (const struct effect *at = group->prepared; at < group->prepared + group->prepared_count;
+         at++) {
+        struct txn_age age = age_of(at->txn);
+        uint32_t count = (uint32_t)groups_of(&world->moves[at->txn], bytes, list).size / 4;
+        if (at->attempt.group != group->id ||
+            !txn_participant_precommitted(group->participant, &at->attempt))
+            continue;
+        txn_coordinator_recover_undecided(group->now.coordinator, &at->attempt, &age, list, count);
+    }
 }
 
 /* The leader's own barrier was applied. */
@@ -247,14 +296,12 @@ static void leader_serve(struct world *world, struct group *group)
     leader->coordinator =
         txn_coordinator_new(world->allocator, &coordinator, leader->ballot, &world->prng);
     leader->voter = txn_voter_new(world->allocator, group->participant, &voter, world->now_ms);
-    for (size_t i = 0; i < group->unfinished_count; i++) {
-        uint32_t groups[GROUPS], count = 0;
-        for (uint32_t g = 1; g <= GROUPS; g++) {
-            if (takes_part(&world->moves[group->unfinished_txn[i]], g))
-                groups[count++] = g;
-        }
-        txn_coordinator_recover(leader->coordinator, &group->unfinished[i], groups, count);
-    }
+    struct txn_three_phase_config phases = {
+        .group = group->id, .resend_ms = 15, .timeout_ms = TIMEOUT_MS, .attempts_max = 20};
+    if (world->three_phases)
+        leader->phases = txn_three_phase_new(world->allocator, group->participant, leader->voter,
+                                             &phases, world->now_ms);
+    recover(world, group);
 }
 
 /* Elects a new leader. It finds some of the entries that were not chosen, and the others are
@@ -286,7 +333,7 @@ static struct effect effect_take(struct group *group, const struct txn_attempt *
     return effect;
 }
 
-static const struct effect *effect_of(const struct group *group, const struct txn_attempt *attempt)
+static struct effect *effect_of(struct group *group, const struct txn_attempt *attempt)
 {
     for (size_t i = 0; i < group->prepared_count; i++) {
         if (txn_attempt_compare(&group->prepared[i].attempt, attempt) == 0)
@@ -353,18 +400,47 @@ static void end_run(struct world *world, struct group *group, const struct txn_a
 static void commit_run(struct world *world, struct group *group, const struct entry *entry)
 {
     const struct move *move = &world->moves[entry->txn];
+    struct leader *leader = &group->now;
     for (uint32_t g = 1; g <= GROUPS; g++) {
-        cr_assert(!takes_part(move, g) || effect_of(group_of(world, g), &entry->attempt) != NULL,
+        cr_assert(!takes_part(move, g) || effect_of(group_of(world, g), &entry->attempt) != NULL ||
+                      (world->three_phases && group_of(world, g)->ran[entry->txn]),
                   "an attempt commits only where all have prepared it");
     }
-    cr_assert_eq(group->records[entry->txn], RECORD_NONE);
-    cr_assert(!move->reads_all || entry->seen == MONEY_OF_ALL,
-              "a read of all keys sees half a transaction");
-    group->records[entry->txn] = RECORD_DONE;
+    if (entry->attempt.group == group->id) {
+        cr_assert_eq(group->records[entry->txn], RECORD_NONE);
+        cr_assert(!move->reads_all || entry->seen == MONEY_OF_ALL,
+                  "a read of all keys sees half a transaction");
+        group->records[entry->txn] = RECORD_DONE;
+        world->attempts_committed++;
+    }
+    world->taken_over += entry->attempt.group != group->id;
     group->unfinished[group->unfinished_count] = entry->attempt;
     group->unfinished_txn[group->unfinished_count++] = entry->txn;
     end_run(world, group, &entry->attempt, TXN_COMMITTED);
-    world->attempts_committed++;
+    if (leader->phases != NULL)
+        txn_three_phase_committed(leader->phases, &entry->attempt);
+    if (leader->serving) {
+        txn_coordinator_committed(leader->coordinator, &entry->attempt);
+        txn_voter_end_applied(leader->voter, &entry->attempt);
+    }
+    leader->under_way[entry->txn] = false;
+}
+
+/* Applies PRECOMMIT or DO_COMMIT. */
+static void three_phase_run(struct world *world, struct group *group, struct entry entry)
+{
+    uint8_t groups[4 * GROUPS];
+    struct effect *effect = effect_of(group, &entry.attempt);
+    bool precommitted = txn_participant_precommitted(group->participant, &entry.attempt);
+    if (entry.kind == ENTRY_PRECOMMIT && effect != NULL && !precommitted) {
+        effect->seen_by_all = entry.seen;
+        txn_participant_precommit(group->participant, &entry.attempt,
+                                  groups_of(&world->moves[effect->txn], groups, NULL));
+    } else if (entry.kind == ENTRY_DO_COMMIT && precommitted) {
+        entry.txn = effect->txn;
+        entry.seen = effect->seen_by_all;
+        commit_run(world, group, &entry);
+    }
 }
 
 static void forget_run(struct group *group, const struct txn_attempt *attempt)
@@ -402,15 +478,16 @@ static void apply(struct world *world, struct group *group, const struct entry *
         end_run(world, group, &entry->attempt, entry->end);
         if (leader->serving)
             txn_voter_end_applied(leader->voter, &entry->attempt);
+        if (leader->phases != NULL)
+            txn_coordinator_aborted(leader->coordinator, &entry->attempt);
         world->attempts_aborted += entry->end == TXN_ABORTED;
         break;
     case ENTRY_COMMIT:
         commit_run(world, group, entry);
-        if (leader->serving) {
-            txn_coordinator_committed(leader->coordinator, &entry->attempt);
-            txn_voter_end_applied(leader->voter, &entry->attempt);
-        }
-        leader->under_way[entry->txn] = false;
+        break;
+    case ENTRY_PRECOMMIT:
+    case ENTRY_DO_COMMIT:
+        three_phase_run(world, group, *entry);
         break;
     case ENTRY_REFUSE:
         if (group->records[entry->txn] == RECORD_NONE &&
@@ -459,15 +536,15 @@ static void coordinator_act(struct world *world, struct group *group, struct lea
     struct entry entry = {.attempt = action->attempt, .txn = message.txn};
     switch (action->type) {
     case TXN_SEND_PREPARE:
-        message.type = PREPARE;
+        message.type = TXN_SAYS_PREPARE;
         send(world, &message);
         break;
     case TXN_SEND_COMMIT:
-        message.type = COMMIT;
+        message.type = TXN_SAYS_COMMIT;
         send(world, &message);
         break;
     case TXN_SEND_ABORT:
-        message.type = ABORT;
+        message.type = TXN_SAYS_ABORT;
         send(world, &message);
         break;
     case TXN_PROPOSE_COMMIT:
@@ -477,6 +554,8 @@ static void coordinator_act(struct world *world, struct group *group, struct lea
         entry.kind = action->type == TXN_PROPOSE_COMMIT ? ENTRY_COMMIT : ENTRY_FORGET;
         if (entry.kind == ENTRY_COMMIT)
             entry.seen = seen_by_all(leader, &action->attempt);
+        if (entry.kind == ENTRY_COMMIT && world->three_phases)
+            entry.kind = ENTRY_PRECOMMIT;
         propose(group, leader, entry);
         txn_coordinator_proposed(leader->coordinator, &action->attempt);
         break;
@@ -507,19 +586,44 @@ static void voter_act(struct world *world, struct group *group, struct leader *l
         txn_voter_proposed(leader->voter, &action->attempt);
         break;
     case TXN_VOTER_SEND_VOTE:
-        message.type = VOTE;
+        message.type = TXN_SAYS_VOTE;
         message.vote = action->vote;
         message.seen = action->vote == TXN_VOTE_YES ? effect->seen : 0;
         send(world, &message);
         break;
     case TXN_VOTER_SEND_ACKNOWLEDGE:
-        message.type = ACKNOWLEDGE;
+        message.type = TXN_SAYS_ACKNOWLEDGE;
         send(world, &message);
         break;
     case TXN_VOTER_SEND_ASK:
-        message.type = ASK;
+        message.type = TXN_SAYS_ASK;
         send(world, &message);
         break;
+    }
+}
+
+static void three_phase_turn(struct world *world, struct group *group, struct leader *leader)
+{
+    static const enum entry_kind kinds[] = {[TXN_THREE_PHASE_PROPOSE_PRECOMMIT] = ENTRY_PRECOMMIT,
+                                            [TXN_THREE_PHASE_PROPOSE_COMMIT] = ENTRY_DO_COMMIT,
+                                            [TXN_THREE_PHASE_PROPOSE_FORGET] = ENTRY_FORGET};
+    struct txn_three_phase_ready ready;
+    txn_three_phase_turn(leader->phases, world->now_ms, &ready);
+    txn_three_phase_check(leader->phases);
+    for (size_t i = 0; i < ready.action_count; i++) {
+        const struct txn_message *about = &ready.actions[i].message;
+        struct message message = {about->type, about->to, about->from, about->attempt,
+                                  .groups_size = about->payload.size};
+        if (ready.actions[i].type == TXN_THREE_PHASE_SEND) {
+            if (about->payload.size > 0)
+                memcpy(message.groups, about->payload.data, about->payload.size);
+            send(world, &message);
+        } else if (!chance(world, 300)) {
+            propose(
+                group, leader,
+                (struct entry){.kind = kinds[ready.actions[i].type], .attempt = about->attempt});
+            txn_three_phase_proposed(leader->phases, &about->attempt);
+        }
     }
 }
 
@@ -535,6 +639,8 @@ static void leader_turn(struct world *world, struct group *group, struct leader 
         coordinator_act(world, group, leader, &ready.actions[i]);
     if (leader->voter == NULL)
         return;
+    if (leader->phases != NULL)
+        three_phase_turn(world, group, leader);
     txn_voter_turn(leader->voter, world->now_ms, &votes);
     txn_voter_check(leader->voter);
     for (size_t i = 0; i < votes.action_count; i++)
@@ -554,6 +660,19 @@ static void receive_prepare(struct world *world, struct leader *leader,
     txn_voter_prepare(leader->voter, &prepare);
 }
 
+/* Returns false if the message is for the coordinator or the voter. */
+static bool receive_three_phase(struct leader *leader, const struct message *message)
+{
+    struct txn_message taken = {message->type, message->from, message->to, message->attempt,
+                                .payload = base_bytes_of(message->groups, message->groups_size)};
+    if (!txn_message_is_three_phase(&taken) && message->type != TXN_SAYS_COMMIT)
+        return false;
+    cr_assert(txn_three_phase_message_is_valid(&taken));
+    cr_assert(leader->phases == NULL || !txn_three_phase_receive(leader->phases, &taken),
+              "an attempt is split");
+    return true;
+}
+
 /* Delivers a message to the leader, or to the deposed one. */
 static void deliver(struct world *world, const struct message *message)
 {
@@ -563,30 +682,35 @@ static void deliver(struct world *world, const struct message *message)
     uint8_t seen[8];
     if (!leader->alive || !leader->serving)
         return;
+    /* An answer to a question of the own group does not concern the third phase. */
+    if (world->three_phases && message->from != message->to && receive_three_phase(leader, message))
+        return;
     base_put_le64(seen, (uint64_t)message->seen);
     switch (message->type) {
-    case PREPARE:
+    case TXN_SAYS_PREPARE:
         if (!former)
             receive_prepare(world, leader, message);
         break;
-    case VOTE:
+    case TXN_SAYS_VOTE:
         txn_coordinator_vote(leader->coordinator, &message->attempt, message->from, message->vote,
                              base_bytes_of(seen, sizeof(seen)));
         break;
-    case COMMIT:
-    case ABORT:
+    case TXN_SAYS_COMMIT:
+    case TXN_SAYS_ABORT:
         if (!former)
             txn_voter_end(leader->voter, &message->attempt,
-                          message->type == COMMIT ? TXN_COMMITTED : TXN_ABORTED);
+                          message->type == TXN_SAYS_COMMIT ? TXN_COMMITTED : TXN_ABORTED);
         if (!former && chance(world, 200)) /* The mark is raised by an entry. */
             propose(group, leader, (struct entry){.kind = ENTRY_MARK, .mark = message->mark});
         break;
-    case ACKNOWLEDGE:
+    case TXN_SAYS_ACKNOWLEDGE:
         txn_coordinator_acknowledged(leader->coordinator, &message->attempt, message->from);
         break;
-    case ASK:
+    case TXN_SAYS_ASK:
         txn_coordinator_asked(leader->coordinator, &message->attempt, message->from);
         break;
+    default:
+        cr_assert_fail("a message of three-phase commit");
     }
 }
 
@@ -676,10 +800,11 @@ static void check_end(struct world *world)
     }
 }
 
-static void world_begin(struct world *world, uint64_t seed)
+static void world_begin(struct world *world, uint64_t seed, bool three_phases)
 {
     memset(world, 0, sizeof(*world));
     world->allocator = counting_init(&world->counting);
+    world->three_phases = three_phases;
     world->prng = base_prng_seeded(seed);
     for (size_t i = 0; i < TXNS; i++)
         world->moves[i] = move_draw(world);
@@ -703,16 +828,42 @@ static void world_end(struct world *world)
     counting_fini(&world->counting);
 }
 
-/* Runs the steps of txn/README.md with everything that can go wrong between groups. */
-Test(protocol, transactions_are_whole)
+/* Lets a whole group be dead for some timeouts. Returns how many of its attempts are still prepared
+ * in the other groups then. */
+static uint64_t outage(struct world *world, struct group *dead)
+{
+    uint64_t blocked = 0;
+    leader_end(&dead->before);
+    leader_end(&dead->now);
+    dead->queue_count = draw(world, dead->queue_count);
+    world->rest = true;
+    for (uint64_t end_ms = world->now_ms + OUTAGE_MS; world->now_ms < end_ms;)
+        step(world);
+    world->rest = false;
+    for (struct group *group = world->groups; group < world->groups + GROUPS; group++) {
+        for (size_t i = 0; i < group->prepared_count && group != dead; i++)
+            blocked += group->prepared[i].attempt.group == dead->id;
+    }
+    leader_begin(dead);
+    return blocked;
+}
+
+struct totals {
+    uint64_t committed, aborted, blocked, taken_over;
+};
+
+static struct totals run_seeds(bool three_phases, bool with_outage)
 {
     static struct world world;
-    uint64_t committed = 0, aborted = 0;
+    struct totals totals = {0};
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         size_t steps = 0;
-        world_begin(&world, seed);
-        for (unsigned i = 0; i < STEPS; i++)
+        world_begin(&world, seed, three_phases);
+        for (unsigned i = 0; i < STEPS; i++) {
+            if (with_outage && i == seed * 7 % STEPS)
+                totals.blocked += outage(&world, &world.groups[seed % GROUPS]);
             step(&world);
+        }
         world.rest = true;
         for (size_t g = 0; g < GROUPS; g++)
             leader_end(&world.groups[g].before);
@@ -720,10 +871,28 @@ Test(protocol, transactions_are_whole)
             step(&world);
         cr_assert_lt(steps, (size_t)REST_STEPS, "seed %u comes to no rest", (unsigned)seed);
         check_end(&world);
-        committed += world.attempts_committed;
-        aborted += world.attempts_aborted;
+        totals.committed += world.attempts_committed;
+        totals.aborted += world.attempts_aborted;
+        totals.taken_over += world.taken_over;
         world_end(&world);
     }
-    cr_assert_gt(committed, SEEDS * TXNS / 4);
-    cr_assert_gt(aborted, (uint64_t)SEEDS);
+    cr_assert_gt(totals.committed, SEEDS * TXNS / 4);
+    cr_assert_gt(totals.aborted, (uint64_t)SEEDS);
+    return totals;
+}
+
+/* Runs the steps of txn/README.md with everything that can go wrong between groups. */
+Test(protocol, transactions_are_whole)
+{
+    run_seeds(false /* three_phases */, false /* with_outage */);
+    run_seeds(true /* three_phases */, false /* with_outage */);
+}
+
+/* They are whole too if one group is dead for long. Only two-phase commit waits for it. */
+Test(protocol, a_dead_group_blocks_only_two_phase_commit)
+{
+    struct totals two = run_seeds(false /* three_phases */, true /* with_outage */);
+    struct totals three = run_seeds(true /* three_phases */, true /* with_outage */);
+    cr_assert(two.blocked > 0 && two.taken_over == 0);
+    cr_assert(three.blocked == 0 && three.taken_over > 0);
 }

@@ -116,7 +116,9 @@ static struct base_bytes done_answer(uint8_t *at, size_t capacity, uint64_t numb
     return base_bytes_of(at, size);
 }
 
-static void commit(struct fixture *fixture, const struct txn_attempt *attempt, uint64_t number)
+/* Adds a COMMIT or a PRECOMMIT. `number` 0: it has no answer. */
+static void add_commit(struct fixture *fixture, enum wire_op_type type,
+                       const struct txn_attempt *attempt, uint64_t number)
 {
     uint8_t request[512], answer[128], groups[8];
     base_put_le32(groups, OWN);
@@ -128,9 +130,15 @@ static void commit(struct fixture *fixture, const struct txn_attempt *attempt, u
         .groups = base_bytes_of(groups, sizeof(groups)),
         .answer = done_answer(answer, sizeof(answer), number),
     };
+    entry.answer.size *= number != 0;
     size_t size = txn_entry_commit_write(&entry, request + SHARD_TXN_VALUE_AT);
     cr_assert_eq(size, txn_entry_commit_size(&entry));
-    add(fixture, WIRE_OP_TXN_COMMIT, request, sizeof(request), size);
+    add(fixture, type, request, sizeof(request), size);
+}
+
+static void commit(struct fixture *fixture, const struct txn_attempt *attempt, uint64_t number)
+{
+    add_commit(fixture, WIRE_OP_TXN_COMMIT, attempt, number);
     apply(fixture);
 }
 
@@ -451,5 +459,83 @@ Test(machine_txn, a_locked_key_that_expires_waits_for_the_lock)
     end(&fixture, &attempt, TXN_ABORTED);
     cr_assert_eq(fixture_info(&fixture).next_expiry_ms, FIXTURE_START_MS + 100);
     cr_assert_gt(removal_size(&fixture), 0);
+    fixture_fini(&fixture);
+}
+
+/* ---- Three-phase commit ---- */
+
+static void do_commit(struct fixture *fixture, const struct txn_attempt *attempt)
+{
+    uint8_t request[SHARD_TXN_VALUE_AT + TXN_ATTEMPT_SIZE];
+    txn_attempt_write(request + SHARD_TXN_VALUE_AT, attempt);
+    add(fixture, WIRE_OP_TXN_DO_COMMIT, request, sizeof(request), TXN_ATTEMPT_SIZE);
+    apply(fixture);
+}
+
+static bool is_precommitted(const struct fixture *fixture, const struct txn_attempt *attempt)
+{
+    return txn_participant_precommitted(shard_machine_participant(fixture->machine), attempt);
+}
+
+/* DO_COMMIT needs a PRECOMMIT, which a restart keeps. The group then remembers whom it must tell.
+ * Only the coordinator has an answer. */
+Test(machine_txn, a_precommitted_attempt_commits_after_a_restart)
+{
+    for (int own = 0; own <= 1; own++) {
+        struct fixture fixture;
+        struct txn_attempt attempt = attempt_of(own ? OWN : OTHER, 1), unfinished;
+        struct wire_op put = op_put("a", "1");
+        struct base_bytes groups;
+        fixture_init(&fixture);
+        cr_assert_eq(prepare(&fixture, &attempt, 1, &put, 1), TXN_PREPARE_DONE);
+        do_commit(&fixture, &attempt);
+        cr_assert_eq(state_of(&fixture, &attempt), TXN_PREPARED);
+        add_commit(&fixture, WIRE_OP_TXN_PRECOMMIT, &attempt, (uint64_t)own);
+        add_commit(&fixture, WIRE_OP_TXN_PRECOMMIT, &attempt, (uint64_t)own);
+        apply(&fixture);
+        fixture_reopen(&fixture);
+        cr_assert(is_precommitted(&fixture, &attempt));
+        do_commit(&fixture, &attempt);
+        cr_assert_eq(outcome_of(&fixture, SHARD_ANSWERED).number, (uint64_t)own);
+        fixture_reopen(&fixture);
+        expect_value(&fixture, "a", "1");
+        cr_assert(shard_machine_unfinished(fixture.machine, 0, &unfinished, &groups));
+        cr_assert(txn_attempt_compare(&unfinished, &attempt) == 0 && groups.size == 8);
+        fixture_fini(&fixture);
+    }
+}
+
+/* An abort ends a pre-committed attempt, and later entries of the third phase do nothing. */
+Test(machine_txn, a_precommitted_attempt_may_abort)
+{
+    struct fixture fixture;
+    struct txn_attempt attempt = attempt_of(OTHER, 1);
+    struct wire_op put = op_put("a", "1");
+    fixture_init(&fixture);
+    cr_assert_eq(prepare(&fixture, &attempt, 1, &put, 1), TXN_PREPARE_DONE);
+    add_commit(&fixture, WIRE_OP_TXN_PRECOMMIT, &attempt, 0);
+    end(&fixture, &attempt, TXN_ABORTED);
+    add_commit(&fixture, WIRE_OP_TXN_PRECOMMIT, &attempt, 0);
+    do_commit(&fixture, &attempt);
+    fixture_reopen(&fixture);
+    cr_assert_eq(state_of(&fixture, &attempt), TXN_ABORTED);
+    expect_value(&fixture, "a", NULL);
+    fixture_fini(&fixture);
+}
+
+/* A PRECOMMIT has an answer in the coordinating group and in no other, and names both groups. */
+Test(machine_txn, a_wrong_precommit_is_malformed)
+{
+    static const struct {
+        uint32_t coordinator;
+        uint64_t number;
+    } wrong[] = {{OWN, 0}, {OTHER, 1}, {OTHER + 1, 0}};
+    struct fixture fixture;
+    fixture_init(&fixture);
+    for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
+        struct txn_attempt attempt = attempt_of(wrong[i].coordinator, 1);
+        add_commit(&fixture, WIRE_OP_TXN_PRECOMMIT, &attempt, wrong[i].number);
+        cr_assert_eq(fixture_apply_bytes(&fixture, fixture_entry(&fixture)), TORC_MALFORMED);
+    }
     fixture_fini(&fixture);
 }

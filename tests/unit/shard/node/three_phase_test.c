@@ -90,7 +90,7 @@ static void expect_end(int first, int second, int third)
 
 /* ---- On replicated groups it costs a round, and buys nothing ---- */
 
-/* Runs a transaction over two groups. A message takes one millisecond. */
+/* Runs a transaction over two groups. */
 static struct trio_txn_cost cost_of(enum cluster_commit commit, unsigned *ret_ms)
 {
     struct trio_answer answer;
@@ -110,11 +110,13 @@ static struct trio_txn_cost cost_of(enum cluster_commit commit, unsigned *ret_ms
  * entry comes from the coordinator's PREPARE, which can no longer share one with the commit. */
 Test(node_three_phase, it_costs_a_round)
 {
+    enum { MESSAGE_MS = 1, ENTRY_MS = 3 /* To a follower and back, and the leader's next turn. */ };
     unsigned two_ms, three_ms;
     struct trio_txn_cost two = cost_of(TWO_PHASE, &two_ms), three = cost_of(THREE_PHASE, &three_ms);
     cr_assert(two.messages == 4 && three.messages == 6);
     cr_assert(two.entries == 4 && three.entries == 7);
-    cr_assert_eq(three_ms - two_ms, 3 * 2, "%u and %u ms", two_ms, three_ms); /* Round trips. */
+    cr_assert_eq(three_ms - two_ms, 2 * MESSAGE_MS + 2 * ENTRY_MS, "%u and %u ms", two_ms,
+                 three_ms);
 }
 
 /* Returns the longest time for which a key stayed locked. */
@@ -194,7 +196,7 @@ Test(node_three_phase, the_same_partition_only_blocks_two_phase_commit)
     trio_free(trio);
 }
 
-/* The same happens without the coordinator. Group 2 then tells group 3, even after a restart. */
+/* A split also happens without the coordinator. Group 2 then tells group 3, even after a restart. */
 Test(node_three_phase, a_partition_splits_the_survivors)
 {
     cut_off_after_the_votes(THREE_PHASE);
@@ -262,7 +264,7 @@ Test(node_three_phase, a_precommitted_group_brings_the_others_along)
 
 /* ---- The pre-committed state ---- */
 
-/* Groups 1 and 2 pre-commit, and stay so for a timeout. */
+/* Group 1 pre-commits, and then hears nothing from the others. */
 static void hold_precommitted(void)
 {
     begin(THREE_PHASE, TRIO_TXN_REPLICATED);

@@ -258,6 +258,21 @@ void txn_voter_end(struct txn_voter *voter, const struct txn_attempt *attempt, e
     }
 }
 
+static void give_way(struct txn_voter *voter, struct item *item)
+{
+    txn_locks_release(voter->claims, &item->claim);
+    item->state = ITEM_OVER;
+    item->vote = TXN_VOTE_AGAIN;
+}
+
+void txn_voter_drop_waiting(struct txn_voter *voter, uint32_t group)
+{
+    for (size_t i = 0; i < voter->item_count; i++) {
+        if (voter->items[i]->state == ITEM_WAITING && voter->items[i]->attempt.group == group)
+            give_way(voter, voter->items[i]);
+    }
+}
+
 /* ---- The log ---- */
 
 void txn_voter_proposed(struct txn_voter *voter, const struct txn_attempt *attempt)
@@ -340,8 +355,7 @@ static bool is_ending(const void *voter, const struct txn_hold *hold)
 {
     const struct txn_prepared *prepared =
         (const void *)((const char *)hold - offsetof(struct txn_prepared, hold));
-    const struct item *item = find_item(voter, &prepared->attempt);
-    return item != NULL && item->end != 0;
+    return txn_voter_is_ending(voter, &prepared->attempt);
 }
 
 /* Decides whether a waiting attempt can get its locks. It must also wait for older attempts that
@@ -375,9 +389,7 @@ static void waiting_turn(struct txn_voter *voter, struct item *item)
         break;
     case TXN_LOCK_YIELD:
         voter->counters.gave_way++;
-        txn_locks_release(voter->claims, &item->claim);
-        item->state = ITEM_OVER;
-        item->vote = TXN_VOTE_AGAIN;
+        give_way(voter, item);
         break;
     }
 }
@@ -455,6 +467,12 @@ void txn_voter_turn(struct txn_voter *voter, uint64_t now_ms, struct txn_voter_r
 
 /* ---- Queries ---- */
 
+bool txn_voter_is_ending(const struct txn_voter *voter, const struct txn_attempt *attempt)
+{
+    const struct item *item = find_item(voter, attempt);
+    return item != NULL && item->end != 0;
+}
+
 const struct txn_voter_counters *txn_voter_counters(const struct txn_voter *voter)
 {
     return &voter->counters;
@@ -489,6 +507,8 @@ bool txn_voter_view(const struct txn_voter *voter, size_t index, struct txn_part
     } else if (item->state == ITEM_WAITING) {
         ret_view->state = "waiting";
         find_blocker(voter, ret_view);
+    } else if (txn_participant_precommitted(voter->participant, &item->attempt)) {
+        ret_view->state = "precommitted";
     } else {
         ret_view->state = held != NULL ? "prepared" : "preparing";
     }

@@ -154,6 +154,9 @@ static void fail(struct router_batch *batch)
         failure.reason = "other clients kept changing its keys";
     else if (failure.type == ROUTER_NOTHING_DONE && batch->began_us >= batch->deadline_us)
         failure.reason = "earlier transactions of this connection or on its keys did not end";
+    else if (failure.type == ROUTER_NOTHING_DONE && router_eval_keeps_going(batch))
+        failure = (struct router_outcome){.type = ROUTER_NOTHING_DONE,
+                                          .reason = "the script had too many reads to end"};
     if (failure.type == ROUTER_UNKNOWN && TORC_MUTANT(RERUN_AFTER_UNKNOWN)) {
         batch->first->deadline_us = router_deadline_us(batch->router);
         router_batch_free(batch);

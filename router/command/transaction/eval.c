@@ -181,6 +181,14 @@ static enum router_progress steps_run(const struct router_execution *execution)
     return ROUTER_DONE;
 }
 
+bool router_eval_keeps_going(const struct router_batch *batch)
+{
+    const struct router *router = batch->router;
+    return batch->eval.slices > SLOW_FROM_SLICES &&
+           router->now_us - batch->eval.resumed_us <
+               (uint64_t)router->config.courier.request_timeout_ms * 1000 / 2;
+}
+
 enum router_progress router_eval_run(const struct router_execution *execution)
 {
     struct router_batch *batch = execution->batch;
@@ -204,6 +212,7 @@ enum router_progress router_eval_run(const struct router_execution *execution)
                                    "busy-reply-threshold and was stopped: nothing was done\r\n"));
     if (++eval->slices > SLOW_FROM_SLICES && !router_optimistic_go_alone(batch))
         return ROUTER_LEAVES;
+    eval->resumed_us = router->now_us;
     uint64_t from_us = clock_us != NULL ? clock_us() : 0;
     enum router_progress progress = steps_run(execution);
     if (clock_us != NULL && progress != ROUTER_DONE)

@@ -105,6 +105,12 @@ enum router_progress router_listing_run(const struct router_execution *execution
     }
     if (!router_optimistic_go_alone(batch))
         return ROUTER_LEAVES;
+    /* Each walk has a deadline of its own, so nothing else would end a loop of them. */
+    if (router->now_us >= batch->deadline_us) {
+        batch->failure = (struct router_outcome){
+            .type = ROUTER_NOTHING_DONE, .reason = "its commands over all keys did not end"};
+        return ROUTER_WAITS;
+    }
     struct router_walk *walk = router_walk_new(router, statement->command, statement->args,
                                                statement->arg_count, statement->database);
     if (walk == NULL) {

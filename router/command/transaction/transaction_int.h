@@ -78,7 +78,7 @@ struct router_eval {
     uint8_t database;
     bool read_only, killed;
     uint32_t slices;
-    uint64_t began_us, computed_us;
+    uint64_t began_us, resumed_us, computed_us;
 };
 
 /* Transactions that run one after the other, and take effect by one request. */
@@ -237,6 +237,8 @@ enum router_progress router_listing_run(const struct router_execution *execution
 enum router_progress router_eval_run(const struct router_execution *execution);
 /* Keeps a PUBLISH for after the commit, and replies what it would reply now. */
 void router_execute_later(const struct router_execution *execution);
+/* Whether a script has stopped many times, and went on lately. Then no node has held it up. */
+bool router_eval_keeps_going(const struct router_batch *batch);
 void router_eval_end(struct router_batch *batch);
 
 #endif /* TORC_ROUTER_COMMAND_TRANSACTION_TRANSACTION_INT_H */

@@ -78,6 +78,14 @@ class Commands(unittest.TestCase):
         self.client.config_set("busy-reply-threshold", 5000)
         self.assertEqual(self.client.get("n"), b"50")
 
+    def test_scripts_that_wait_without_end_time_out(self):
+        loops = ("while true do redis.call('DBSIZE') end",
+                 "for i = 1, 1e9 do redis.call('KEYS', i) redis.call('GET', i) end")
+        with ThreadPoolExecutor() as pool:
+            for running in [pool.submit(connect().eval, "redis.call('SET', 'n', 1) " + loop, 0) for loop in loops]:
+                self.assertRaisesRegex(redis.ResponseError, "TIMEOUT nothing was done: the script", running.result)
+        self.assertEqual(self.client.keys(), [])
+
     def test_a_transaction_past_a_limit_does_nothing_and_spares_its_batch(self):
         pipe = self.client.pipeline(transaction=False)
         for body in ("for i = 1, 40000 do redis.call('SET', i, i) end",

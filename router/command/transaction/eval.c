@@ -181,6 +181,16 @@ static enum router_progress steps_run(const struct router_execution *execution)
     return ROUTER_DONE;
 }
 
+/* Scripts share the processor, so RUNS_MAX endless ones would keep all others out for RUNS_MAX times the
+ * limit. While no place is free, the time since a script's beginning counts instead. */
+static bool is_out_of_time(const struct router *router, const struct router_eval *eval)
+{
+    bool by_age = router->config.script_clock_us == NULL ||
+                  router_transactions_of(router)->run_count == RUNS_MAX;
+    return (by_age ? router->now_us - eval->began_us : eval->computed_us) >
+           (uint64_t)router->config.script_time_max_ms * 1000;
+}
+
 bool router_eval_keeps_going(const struct router_batch *batch)
 {
     const struct router *router = batch->router;
@@ -204,15 +214,14 @@ enum router_progress router_eval_run(const struct router_execution *execution)
     if (eval->killed)
         return abandon(batch,
                        base_bytes_text("-ERR Script killed by user with SCRIPT KILL...\r\n"));
-    uint64_t (*clock_us)(void) = router->config.script_clock_us;
-    if ((clock_us != NULL ? eval->computed_us : router->now_us - eval->began_us) >
-        (uint64_t)router->config.script_time_max_ms * 1000)
+    if (is_out_of_time(router, eval))
         return abandon(
             batch, base_bytes_text("-BUSY Script ran for longer than the limit "
                                    "busy-reply-threshold and was stopped: nothing was done\r\n"));
     if (++eval->slices > SLOW_FROM_SLICES && !router_optimistic_go_alone(batch))
         return ROUTER_LEAVES;
     eval->resumed_us = router->now_us;
+    uint64_t (*clock_us)(void) = router->config.script_clock_us;
     uint64_t from_us = clock_us != NULL ? clock_us() : 0;
     enum router_progress progress = steps_run(execution);
     if (clock_us != NULL && progress != ROUTER_DONE)

@@ -1,12 +1,15 @@
 """Tests transactions, scripts and databases where torc is not like one Redis: limits, hot keys, moves, backups."""
 
+import contextlib
+import resource
+import socket
 import tempfile
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 import redis
-from running import admin, connect, repeating, wait_until
+from running import PORT, admin, connect, repeating, wait_until
 
 COUNT = "local n = (redis.call('GET', ARGV[1]) or 0) + 1 redis.call('SET', ARGV[1], n) return n"
 MARK = b"\xfftorc\x9e\x1c\xd3\x87\xf6\x05\xb2"
@@ -19,6 +22,12 @@ class Commands(unittest.TestCase):
 
     def counter(self, name):
         return self.client.info("torc")[name]
+
+    def kill(self):
+        try:
+            return self.client.script_kill()
+        except redis.ResponseError:
+            return False
 
     def test_a_pipeline_keeps_its_order_and_shares_commits(self):
         pipe, expected, before = self.client.pipeline(transaction=False), [], self.counter("transaction_batches")
@@ -60,18 +69,12 @@ class Commands(unittest.TestCase):
             self.client.flushall()
 
     def test_an_endless_script_harms_nobody_and_does_nothing(self):
-        def kill():
-            try:
-                return self.client.script_kill()
-            except redis.ResponseError:
-                return False
-
         endless = "redis.call('SET', KEYS[1], 'x') while true do pcall(function() while true do end end) end"
         with ThreadPoolExecutor() as pool:
             running = pool.submit(connect().eval, endless, 1, "n")
             self.assertEqual([self.client.eval(COUNT, 1, "n", "n") for _ in range(50)], list(range(1, 51)))
             self.assertFalse(running.done())
-            wait_until(kill, "the script is killed")
+            wait_until(self.kill, "the script is killed")
             self.assertRaisesRegex(redis.ResponseError, "killed by user", running.result)
         self.client.config_set("busy-reply-threshold", 100)
         self.assertRaisesRegex(redis.ResponseError, "busy-reply-threshold", self.client.eval, endless, 1, "n")
@@ -85,6 +88,18 @@ class Commands(unittest.TestCase):
             for running in [pool.submit(connect().eval, "redis.call('SET', 'n', 1) " + loop, 0) for loop in loops]:
                 self.assertRaisesRegex(redis.ResponseError, "TIMEOUT nothing was done: the script", running.result)
         self.assertEqual(self.client.keys(), [])
+
+    def test_endless_scripts_do_not_keep_all_places(self):
+        resource.setrlimit(resource.RLIMIT_NOFILE, (2048, resource.getrlimit(resource.RLIMIT_NOFILE)[1]))
+        before = self.counter("transaction_batches")
+        self.client.config_set("busy-reply-threshold", 1000)
+        with contextlib.ExitStack() as stack:
+            stack.callback(self.client.config_set, "busy-reply-threshold", 5000)
+            stack.callback(wait_until, self.kill, "the other scripts are killed")
+            for _ in range(1024):
+                stack.enter_context(socket.create_connection(("127.0.0.1", PORT))).sendall(b"EVAL 'while 1 do end' 0\n")
+            wait_until(lambda: self.counter("transaction_batches") >= before + 1024, "all scripts run")
+            self.assertEqual(self.client.eval("return 1", 0), 1)
 
     def test_a_transaction_past_a_limit_does_nothing_and_spares_its_batch(self):
         pipe = self.client.pipeline(transaction=False)

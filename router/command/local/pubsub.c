@@ -158,10 +158,15 @@ static size_t deliver(struct router *router, const struct wire_published *messag
     return count;
 }
 
+bool router_pubsub_fits(struct base_bytes channel, struct base_bytes text)
+{
+    return channel.size + text.size <= WIRE_PUBLISHED_SIZE_MAX;
+}
+
 void router_local_publish(struct router_local *local)
 {
     const struct wire_published message = {.channel = local->args[1], .text = local->args[2]};
-    if (message.channel.size + message.text.size > WIRE_PUBLISHED_SIZE_MAX) {
+    if (!router_pubsub_fits(message.channel, message.text)) {
         router_local_fail(local, "ERR channel and message are longer than 9 MiB together");
         return;
     }

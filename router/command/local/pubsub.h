@@ -18,6 +18,8 @@ bool router_pubsub_is_restricted(const struct router_connection *connection);
 bool router_pubsub_intercepts(struct router *router, struct router_connection *connection,
                               const struct router_command *command, enum router_begun *ret_begun);
 
+/* Whether PUBLISH takes a message of this size. */
+bool router_pubsub_fits(struct base_bytes channel, struct base_bytes text);
 /* The reply that PUBLISH would have now: the subscriptions of this router that match. */
 size_t router_pubsub_receivers(const struct router *router, struct base_bytes channel);
 

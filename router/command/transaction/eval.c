@@ -110,9 +110,15 @@ static void call_local(struct router_batch *batch, const struct router_statement
 void router_execute_later(const struct router_execution *execution)
 {
     const struct router_statement *statement = execution->statement;
-    router_statement_append(&execution->batch->current->deferred, statement);
-    router_reply_integer(execution->out, (int64_t)router_pubsub_receivers(execution->batch->router,
-                                                                          statement->args[1]));
+    struct router_batch *batch = execution->batch;
+    if (!router_pubsub_fits(statement->args[1], statement->args[2])) { /* It only fails. */
+        router_statement_run_local(batch->router, batch->current->call->connection, statement,
+                                   execution->out);
+        return;
+    }
+    router_statement_append(&batch->current->deferred, statement);
+    router_reply_integer(execution->out,
+                         (int64_t)router_pubsub_receivers(batch->router, statement->args[1]));
 }
 
 static enum router_progress call(struct router_batch *batch)

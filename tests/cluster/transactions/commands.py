@@ -113,6 +113,11 @@ class Commands(unittest.TestCase):
             self.assertIn(text, str(reply))
         self.assertEqual(self.client.keys(), [b"n"])
 
+    def test_a_script_learns_that_its_message_is_too_long(self):
+        publish = "redis.call('PUBLISH', 'c', string.rep('x', 9 * 2^20)) redis.call('SET', 'sent', 1)"
+        self.assertRaisesRegex(redis.ResponseError, "longer than 9 MiB", self.client.eval, publish, 0)
+        self.assertEqual(self.client.keys(), [])
+
     def test_large_transactions(self):
         pipe, keys = self.client.pipeline(), range(30000)
         for i in keys:

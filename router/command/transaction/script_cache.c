@@ -49,13 +49,15 @@ void router_local_script_flush(struct router_local *local)
     router_local_ok(local);
 }
 
-/* Many scripts are under way at any time. Only the slow ones are meant. */
+/* Many scripts are under way at any time. Only those that have been slow for a while are meant. */
 void router_local_script_kill(struct router_local *local)
 {
+    enum { AGE_MIN_US = 1000000 };
     bool any = false;
     for (struct router_transaction *at = router_transactions_of(local->router)->first; at != NULL;
          at = at->next) {
-        if (at->is_slow && at->batch != NULL && at->batch->eval.script != NULL)
+        if (at->is_slow && at->batch != NULL && at->batch->eval.script != NULL &&
+            local->router->now_us - at->batch->eval.began_us >= AGE_MIN_US)
             any = at->batch->eval.killed = true;
     }
     if (any)

@@ -100,6 +100,7 @@ class Commands(unittest.TestCase):
                 stack.enter_context(socket.create_connection(("127.0.0.1", PORT))).sendall(b"EVAL 'while 1 do end' 0\n")
             wait_until(lambda: self.counter("transaction_batches") >= before + 1024, "all scripts run")
             self.assertEqual(self.client.eval("return 1", 0), 1)
+            time.sleep(1)  # SCRIPT KILL spares younger ones.
 
     def test_a_transaction_past_a_limit_does_nothing_and_spares_its_batch(self):
         pipe = self.client.pipeline(transaction=False)

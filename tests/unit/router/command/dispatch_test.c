@@ -52,6 +52,23 @@ Test(dispatch, select_lasts_as_in_redis)
     talk_end(&talk);
 }
 
+/* Ordinary scripts must survive when an endless one beside them is killed. */
+Test(dispatch, script_kill_spares_young_scripts)
+{
+    talk_begin(&talk);
+    size_t other = talk_open(&talk);
+    talk_expect(&talk, 0, "EVAL \"while true do end\" 0", "");
+    for (int i = 0; i < 99; i++)
+        talk_wait(&talk, 10000);
+    talk_expect(&talk, other, "SCRIPT KILL", "-NOTBUSY No scripts in execution right now.\r\n");
+    talk_wait(&talk, 10000);
+    talk_expect(&talk, other, "SCRIPT KILL", "+OK\r\n");
+    if (talk.clients[0].reply[0] == '\0')
+        talk_wait(&talk, 1);
+    cr_assert_str_eq(talk.clients[0].reply, "-ERR Script killed by user with SCRIPT KILL...\r\n");
+    talk_end(&talk);
+}
+
 /* CLIENT UNPAUSE has to end the pause. DISCARD changes nothing. */
 Test(dispatch, some_commands_run_while_paused)
 {

@@ -188,12 +188,15 @@ static uint32_t members(struct ledger *ledger, uint32_t group,
 }
 
 /* An acceptor keeps everything that it has accepted. */
-static void installed(struct sim *sim, const struct sim_host *host, uint32_t group, const struct consensus_info *info)
+static void installed(struct sim *sim, const struct sim_host *host, uint32_t group,
+                      const struct consensus_info *info)
 {
     const struct ledger_replica *replica = ledger_replica(sim->ledger, group, host->index);
     if (replica->last > info->last &&
-        ledger_slot(sim->ledger, group, replica->last)->logged[host->index] != 0 && !replica->damaged)
-        sim_fail(sim, "snapshots", "group %u: node %u forgets entries above its snapshot", group, host->id);
+        ledger_slot(sim->ledger, group, replica->last)->logged[host->index] != 0 &&
+        !replica->damaged)
+        sim_fail(sim, "snapshots", "group %u: node %u forgets entries above its snapshot", group,
+                 host->id);
 }
 
 const struct sim_protocol sim_paxos = {.traits = traits,

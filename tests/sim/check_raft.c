@@ -135,7 +135,8 @@ static void check_restriction(struct sim *sim, const struct sim_host *host, uint
                               struct base_ballot candidate)
 {
     const struct ledger_replica *replica = ledger_replica(sim->ledger, group, host->index);
-    if (replica->tail_at_promise == 0 || replica->tail_in_doubt || !base_ballot_equal(replica->promise_logged, candidate))
+    if (replica->tail_at_promise == 0 || replica->tail_in_doubt ||
+        !base_ballot_equal(replica->promise_logged, candidate))
         return;
     const struct ledger_ballot *ballot = ledger_ballot(sim->ledger, group, candidate);
     const struct ledger_proposal *own = ledger_proposal(sim->ledger, replica->tail_at_promise);
@@ -353,12 +354,14 @@ static void check_installed(struct sim *sim, const struct sim_host *host, uint32
     uint32_t base = earlier(ledger, replica->tail_logged, slot);
     bool continues = value_of(ledger, base) == ledger_slot(ledger, group, slot)->chosen;
     if (continues && info->last < ledger_proposal(ledger, replica->tail_logged)->slot)
-        sim_fail(sim, "snapshots", "group %u: node %u drops entries that continue its snapshot", group, host->id);
+        sim_fail(sim, "snapshots", "group %u: node %u drops entries that continue its snapshot",
+                 group, host->id);
     if (continues)
         return;
     sim->coverage->snapshots_in_conflict += base != 0;
     if (info->last > slot)
-        sim_fail(sim, "snapshots", "group %u: node %u keeps entries that contradict its snapshot", group, host->id);
+        sim_fail(sim, "snapshots", "group %u: node %u keeps entries that contradict its snapshot",
+                 group, host->id);
     ledger_forget_tail(replica);
 }
 
@@ -379,7 +382,8 @@ static void turned(struct sim *sim, const struct sim_host *host, uint32_t group,
     if (info->last < end)
         sim_fail(sim, "durable", "group %u: node %u drops slot %llu, and no leader has replaced it",
                  group, host->id, (unsigned long long)end);
-    if (info->last > end && !is_barrier_after_chosen(ledger, group, held(ledger, group, host->index, end + 1)))
+    if (info->last > end &&
+        !is_barrier_after_chosen(ledger, group, held(ledger, group, host->index, end + 1)))
         sim_fail(sim, "recovery", "group %u: node %u has slot %llu again, which it had truncated",
                  group, host->id, (unsigned long long)end + 1);
 }

@@ -143,7 +143,8 @@ static void check_replica(struct sim *sim, const struct sim_host *host,
     }
     replica->damaged = recovered->damaged;
     check_snapshot_recovered(sim, host, group);
-    if (recovered->damaged || replica->tail_in_doubt || replica->tail_logged != replica->tail_synced)
+    if (recovered->damaged || replica->tail_in_doubt ||
+        replica->tail_logged != replica->tail_synced)
         ledger_forget_tail(replica);
     replica->birth_synced = replica->birth_logged = true;
     replica->has_begun = recovered->chosen > 0 || recovered->flushed > 0 ||

@@ -36,9 +36,11 @@ struct sim_protocol {
     uint32_t (*members)(struct ledger *ledger, uint32_t group,
                         const struct consensus_message *message);
     /* A replica has installed a snapshot. May be NULL. */
-    void (*installed)(struct sim *sim, const struct sim_host *host, uint32_t group, const struct consensus_info *info);
+    void (*installed)(struct sim *sim, const struct sim_host *host, uint32_t group,
+                      const struct consensus_info *info);
     /* A turn has ended, and its records are logged. May be NULL. */
-    void (*turned)(struct sim *sim, const struct sim_host *host, uint32_t group, const struct consensus_info *info);
+    void (*turned)(struct sim *sim, const struct sim_host *host, uint32_t group,
+                   const struct consensus_info *info);
 };
 
 extern const struct sim_protocol sim_paxos, sim_raft;

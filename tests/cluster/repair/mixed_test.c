@@ -1,5 +1,5 @@
 /*
- * A cluster of Multi-Paxos gets a shard of Raft while clients work. Vnodes move there and back, a
+ * A cluster of Multi-Paxos gets a shard of Raft. While clients work, vnodes move there and back, a
  * node is replaced, and all processes are killed. Every key keeps a linearizable history, and every
  * group its protocol.
  */
@@ -47,6 +47,8 @@ int main(void)
     write_keys(1000);
     SHELL_SAYS(shell_admin(2, "shard add --consensus zab --yes"), "must be paxos or raft");
     SHELL_SAYS(shell_admin(2, "dev up --consensus raft"), "made with --consensus paxos");
+    SHELL_SAYS(shell_admin(0, "shard add --consensus raft --yes"), "(raft)");
+    shell_admin(0, "rebalance --yes"); /* Before the load, since moves give way to clients. */
     struct workload *workload = workload_start(&(struct workload_options){.port = cluster.port,
                                                                           .threads = 4,
                                                                           .registers = 24,
@@ -55,8 +57,7 @@ int main(void)
                                                                           .pause_us = 5000,
                                                                           .ops_per_key_max = 5000,
                                                                           .seed = 1});
-    SHELL_SAYS(shell_admin(0, "shard add --consensus raft --yes"), "(raft)");
-    shell_admin(0, "rebalance --yes --weight 1=3");
+    shell_admin(0, "rebalance --yes --weight 1=10 --weight 2=11");
     read_keys(1000);
     write_keys(2000);
 
@@ -71,7 +72,7 @@ int main(void)
     cluster_up(&cluster);
     read_keys(3000);
     protocols_are_shown();
-    shell_admin(0, "rebalance --yes --weight 1=7");
+    shell_admin(0, "rebalance --yes");
     workload_wait(workload, STEP_OPS, WAIT_MS);
     workload_end(workload);
     workload_check(workload);

@@ -27,8 +27,9 @@ struct service_reads {
     uint32_t generation; /* In the id of the consensus read. Differs for each use of the slot. */
     uint32_t next_free;
     enum consensus_read_mode mode;
-    bool again;  /* Needs a new consensus read. */
-    bool locked; /* Goes on when a lock is released, or when an awaited vnode has come. */
+    bool again;    /* Needs a new consensus read. */
+    bool locked;   /* Goes on when a lock is released, or when an awaited vnode has come. */
+    bool deferred; /* Has a walk that goes on in a later turn. */
     uint64_t came_ms;
     uint64_t
         confirmed_clock; /* The group's clock after the first consensus read. 0: none has ended. */
@@ -73,9 +74,14 @@ struct shard_service {
 
     struct service_reads *reads;
     size_t reads_capacity;
-    uint32_t reads_count; /* Slots, used or free. Grows up to read_batches_max. */
-    uint32_t reads_free;  /* First free slot, or SERVICE_READ_NONE. */
-    uint32_t reads_again; /* Number of slots with `again` set. */
+    uint32_t reads_count;    /* Slots, used or free. Grows up to read_batches_max. */
+    uint32_t reads_free;     /* First free slot, or SERVICE_READ_NONE. */
+    uint32_t reads_again;    /* Number of slots with `again` set. */
+    uint32_t reads_deferred; /* Number of slots with `deferred` set. */
+    struct {
+        uint64_t at_ms, rows; /* The newest turn with a walk, and the rows that its walks read. */
+        uint32_t next;        /* Deferred slots take turns, from this one on. */
+    } walks;
 
     struct service_route routes[SHARD_SERVICE_ROUTES_MAX];
     uint32_t route_count, route_next;
@@ -159,6 +165,8 @@ void service_reads_done(struct shard_service *service, const struct consensus_re
 void service_reads_refuse_all(struct shard_service *service, struct shard_turn *turn);
 /* Answers the reads that waited for a lock or a vnode, as far as they need not wait any more. */
 void service_reads_unlock(struct shard_service *service, struct shard_turn *turn);
+/* Runs as many deferred walks as this turn has time for. */
+void service_reads_walk_on(struct shard_service *service, struct shard_turn *turn);
 /* Begins new consensus reads for all reads that need one, once the group's clock needs no TICK. */
 void service_reads_begin_again(struct shard_service *service, struct shard_turn *turn);
 

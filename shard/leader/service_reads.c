@@ -4,6 +4,10 @@
 #include "base/mutant.h"
 #include "shard/leader/service_int.h"
 
+/* A group begins no walk in a turn in which it has walked over so many rows. Otherwise many DBSIZEs
+ * at once would hold up all other requests, and the heartbeats too. */
+enum { TURN_WALK_ROWS = 4096 };
+
 void service_list_append(const struct shard_service *service, struct service_list *list,
                          struct base_bytes item)
 {
@@ -17,12 +21,19 @@ static uint64_t read_id(const struct shard_service *service, uint32_t slot)
     return (uint64_t)service->reads[slot].generation << 32 | slot;
 }
 
+static void set_deferred(struct shard_service *service, struct service_reads *reads, bool deferred)
+{
+    service->reads_deferred = service->reads_deferred - reads->deferred + deferred;
+    reads->deferred = deferred;
+}
+
 static void free_reads(struct shard_service *service, uint32_t slot)
 {
     struct service_reads *reads = &service->reads[slot];
     if (reads->again)
         service->reads_again--;
     reads->again = reads->locked = false;
+    set_deferred(service, reads, false);
     base_buffer_unref(reads->requests);
     reads->requests = NULL;
     reads->confirmed_clock = 0;
@@ -123,6 +134,22 @@ static void read_again(struct shard_service *service, uint32_t slot)
     service->reads_again++;
 }
 
+static bool is_walk(const struct wire_request *request)
+{
+    return request->ops.data[0] == WIRE_OP_SCAN || request->ops.data[0] == WIRE_OP_COUNT;
+}
+
+static bool has_time_to_walk(const struct shard_service *service, uint64_t now_ms)
+{
+    return service->walks.at_ms != now_ms || service->walks.rows < TURN_WALK_ROWS;
+}
+
+static void note_walk(struct shard_service *service, uint64_t rows, uint64_t now_ms)
+{
+    service->walks.rows = rows + (service->walks.at_ms == now_ms ? service->walks.rows : 0);
+    service->walks.at_ms = now_ms;
+}
+
 /* A walk takes no notice of locks. But a transaction that was prepared before the walk came may have
  * been answered already, and then the walk must see its keys. */
 static bool walk_must_wait(const struct shard_service *service, const struct service_reads *reads,
@@ -130,8 +157,7 @@ static bool walk_must_wait(const struct shard_service *service, const struct ser
 {
     const struct txn_participant *participant = shard_machine_participant(service->machine);
     const struct txn_prepared *prepared;
-    uint8_t type = request->ops.data[0];
-    if ((type != WIRE_OP_SCAN && type != WIRE_OP_COUNT) || TORC_MUTANT(WALK_PASSES_PREPARED))
+    if (!is_walk(request) || TORC_MUTANT(WALK_PASSES_PREPARED))
         return false;
     for (size_t i = 0; (prepared = txn_participant_prepared(participant, i)) != NULL; i++) {
         if (prepared->hold.since <= reads->confirmed_clock)
@@ -149,8 +175,11 @@ static enum torc_status evaluate_read(struct shard_service *service,
         return TORC_FULL;
     if (shard_moves_await(service->moves, request) || walk_must_wait(service, reads, request))
         return TORC_BUSY;
+    uint64_t rows_before = shard_machine_rows_walked(service->machine);
     enum torc_status status =
         shard_machine_read(service->machine, request, service->stamp.last, service->answers);
+    if (is_walk(request))
+        note_walk(service, shard_machine_rows_walked(service->machine) - rows_before, turn->now_ms);
     if (status == TORC_OK)
         service_show_answers(service, turn, reads->route);
     else
@@ -158,43 +187,52 @@ static enum torc_status evaluate_read(struct shard_service *service,
     return status;
 }
 
-/* Answers the reads of a message from the current state. Keeps those that meet a lock, and goes on
- * with the others. Stops if the turn's answers are full, or if a key has expired but the group's
- * clock is behind: then the rest needs a new consensus read. */
+/* Answers the reads of a message from the current state. Keeps those that meet a lock and walks
+ * that the turn has no time for, and goes on with the others. Stops if the turn's answers are full,
+ * or if a key has expired but the group's clock is behind:
+ * then the rest needs a new consensus read. */
 static void evaluate_reads(struct shard_service *service, uint32_t slot, struct shard_turn *turn)
 {
     struct service_reads *reads = &service->reads[slot];
     uint8_t *bytes = reads->requests->data;
     enum torc_status status = TORC_OK;
     size_t kept = 0;
+    bool locked = false, deferred = false;
+    reads->locked = false;
+    set_deferred(service, reads, false);
     if (reads->confirmed_clock == 0)
         reads->confirmed_clock = service_machine_clock(service);
     while (reads->first < reads->end) {
         struct wire_request request = service_read_queued(unanswered(reads));
-        status = evaluate_read(service, reads, &request, turn);
+        bool defers = is_walk(&request) && !has_time_to_walk(service, turn->now_ms);
+        status = defers ? TORC_BUSY : evaluate_read(service, reads, &request, turn);
         if (status != TORC_OK && status != TORC_BUSY)
             break;
         if (status == TORC_BUSY) {
             memmove(bytes + kept, request.encoded.data, request.encoded.size);
             kept += request.encoded.size;
+            deferred |= defers;
+            locked |= !defers;
         }
         reads->first += request.encoded.size;
     }
     reads->first -= kept;
     memmove(bytes + reads->first, bytes, kept);
     service->upkeep.tick_wanted |= status == TORC_STALE;
-    if (kept > 0 && service->finish_at_ms != 0) { /* The next turn proposes the delayed END. */
+    if (locked && service->finish_at_ms != 0) { /* The next turn proposes the delayed END. */
         service->finish_at_ms = 0;
         service->unlocked = true;
     }
-    if (status == TORC_STALE || status == TORC_FULL)
+    if (status == TORC_STALE || status == TORC_FULL) {
         read_again(service, slot);
-    else if (status == TORC_DAMAGED)
+    } else if (status == TORC_DAMAGED) {
         refuse_reads(service, slot, WIRE_REFUSED, (uint64_t)status, turn);
-    else if (kept > 0)
-        reads->locked = true;
-    else
+    } else if (kept > 0) {
+        reads->locked = locked;
+        set_deferred(service, reads, deferred);
+    } else {
         free_reads(service, slot);
+    }
 }
 
 /* The replica need not lead for this. So it cannot move the group's clock, and may show keys that
@@ -251,10 +289,18 @@ void service_reads_refuse_all(struct shard_service *service, struct shard_turn *
 void service_reads_unlock(struct shard_service *service, struct shard_turn *turn)
 {
     for (uint32_t i = 0; i < service->reads_count; i++) {
-        if (service->reads[i].requests == NULL || !service->reads[i].locked)
-            continue;
-        service->reads[i].locked = false;
-        evaluate_reads(service, i, turn);
+        if (service->reads[i].locked)
+            evaluate_reads(service, i, turn);
+    }
+}
+
+void service_reads_walk_on(struct shard_service *service, struct shard_turn *turn)
+{
+    while (service->reads_deferred > 0 && has_time_to_walk(service, turn->now_ms)) {
+        uint32_t slot = service->walks.next % service->reads_count;
+        service->walks.next = slot + 1;
+        if (service->reads[slot].deferred)
+            evaluate_reads(service, slot, turn);
     }
 }
 

@@ -314,6 +314,7 @@ void shard_service_lead(struct shard_service *service, const struct shard_clocks
         begin_to_act(service, turn->now_ms);
     /* First, or the next transaction would take each released lock before those that wait. */
     service_unblock(service, turn);
+    service_reads_walk_on(service, turn);
     lead_parts(service, clocks, turn);
     propose_waiting(service, clocks, turn);
     if (service->reads_again > 0)
@@ -350,6 +351,8 @@ uint64_t shard_service_wake_at(const struct shard_service *service,
      * The event that lets them act causes a turn anyway. */
     if (!shard_service_leads(service) || !may_act(service, &info))
         return wake_at;
+    if (service->reads_deferred > 0 && service->walks.at_ms < wake_at)
+        wake_at = service->walks.at_ms + 1;
     if (shard_transactions_wake_at(service->txns) < wake_at)
         wake_at = shard_transactions_wake_at(service->txns);
     if (shard_reservations_wake_at(service->reservations) < wake_at)

@@ -141,6 +141,9 @@ enum torc_status shard_machine_read(struct shard_machine *machine,
                                     const struct wire_request *request, uint64_t stamp,
                                     struct shard_outcomes *outcomes) TORC_MUST_CHECK;
 
+/* The rows that SCAN, COUNT and CLEAR have read since the start. */
+uint64_t shard_machine_rows_walked(const struct shard_machine *machine);
+
 /*
  * Decides whether the leader may propose a client's request that writes. `stamp` is the clock that
  * the leader would give to an entry now. It is needed because the clock of an idle group stands

@@ -106,6 +106,7 @@ struct shard_machine {
     struct shard_database_table databases;
     uint64_t
         databases_version; /* The vnodes_version at which it was read. 0: a swap has run since. */
+    uint64_t rows_walked;
     uint32_t swaps_prepared;
     struct shard_memory stored_ops; /* For shard_request_stored. */
 

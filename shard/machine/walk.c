@@ -20,6 +20,7 @@ enum {
     WALK_DELETED_MAX = 2048,
     /* A walk passes so many keys of other databases, or as many as it is asked for. */
     WALK_OTHERS_MIN = 2048,
+    WALK_ROW_SIZE = 1024,
 };
 
 /* A walk over the rows of data. */
@@ -132,7 +133,7 @@ static bool found_add(struct walk *walk, const struct wire_op *op, struct walk_f
 static enum torc_status walk_collect(struct walk *walk, const struct wire_op *op,
                                      struct walk_found *found)
 {
-    const struct shard_machine *machine = walk->run->machine;
+    struct shard_machine *machine = walk->run->machine;
     uint64_t last_token = 0;
     size_t values_size = 0;
     walk_seek(walk, op->a);
@@ -165,6 +166,8 @@ static enum torc_status walk_collect(struct walk *walk, const struct wire_op *op
             return TORC_OK;
         }
         rows++;
+        /* A large value takes as long to read as several rows. */
+        machine->rows_walked += 1 + state_value.size / WALK_ROW_SIZE;
         values_size += state_value.size;
         last_token = token;
 
@@ -280,4 +283,9 @@ enum torc_status shard_walk_run(struct shard_run *run, const struct wire_op *op)
     };
     shard_answer_result(run, &result);
     return TORC_OK;
+}
+
+uint64_t shard_machine_rows_walked(const struct shard_machine *machine)
+{
+    return machine->rows_walked;
 }

@@ -63,6 +63,7 @@ torc_unit_test(
         "node/start_test",
         "node/status_test",
         "node/transaction_test",
+        "node/walks_test",
     ]
 ]
 

@@ -255,6 +255,7 @@ def rule_named_tests(tree: Tree) -> Iterator[str]:
         if path.startswith("tests/") and path.endswith(".c"):
             names |= set(re.findall(r"^(?:Test|TEST_BODY)\((\w+, \w+)", text, flags=re.M))
             names |= {f"paxos, {name}" for name in re.findall(r"^RULE\((\w+)", text, flags=re.M)}
+            names |= {f"raft, {name}" for name in re.findall(r"^RAFT_RULE\((\w+)", text, flags=re.M)}
     named = re.compile(r"`(?:([a-z]\w*): ([a-z0-9]\w*_\w+)|(rule_\d+_\w+))`")
     for path, text in tree.items():
         if not path.endswith(".md"):

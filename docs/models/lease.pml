@@ -72,7 +72,7 @@ inline over(b) {
   stage[b] = OVER; ayes[b] = 0; hand[b] = 0; left[b] = 0; asked[b] = 0; age[b] = 0; answered[b] = 0
 }
 
-/* paxos_promise_raise: who stands or leads at a lower ballot no longer does. */
+/* replica_ballot_raise: who stands or leads at a lower ballot no longer does. */
 inline raise(i, b) {
   promised[i] = b;
   if :: i == 0 && stage[1] != OVER -> over(1) :: else fi;
@@ -81,7 +81,7 @@ inline raise(i, b) {
 
 #define BUSY(i) ((NODE(1) == i && ALIVE(1)) || (NODE(2) == i && ALIVE(2)) || (NODE(3) == i && ALIVE(3)))
 
-/* paxos_lease_forbids, the other way round. */
+/* replica_lease_forbids, the other way round. */
 #ifdef BUG_FORGET
 #define FREE(i, b) true
 #elif defined(BUG_ANYHAND)
@@ -129,11 +129,11 @@ end: do
 /* What the leader of ballot b and its rounds do. */
 proctype Leader(byte b) {
 end: do
-  /* paxos_round_send. */
+  /* replica_round_send. */
   :: atomic { stage[b] == LEADS && !asked[b] -> asked[b] = 1; answered[b] = 1 << NODE(b) }
   /* The round is given up for the next. */
   :: atomic { asked[b] -> asked[b] = 0; answered[b] = 0; age[b] = 0 }
-  /* paxos_on_heartbeat_reply, paxos_lease_renew: a majority has answered. */
+  /* replica_on_heartbeat_reply, replica_lease_renew: a majority has answered. */
   :: atomic { asked[b] && MAJ(answered[b]) ->
        if :: MAYHAVE(b) ->
 #ifdef BUG_ANSWER
@@ -144,18 +144,18 @@ end: do
           :: else fi;
        asked[b] = 0; answered[b] = 0; age[b] = 0;
        assert(!(VALID(b) && (led[3] || (b == 1 && led[2])))) }
-  /* paxos_transfer: dropped for good. The target stands in Candidate. */
+  /* replica_transfer: dropped for good. The target stands in Candidate. */
   :: atomic { stage[b] == LEADS && !dropped[b] -> dropped[b] = 1;
 #ifndef BUG_KEEP
        left[b] = 0
 #endif
      }
-  /* paxos_leader_tick: no majority answers. */
+  /* replica_leader_tick: no majority answers. */
   :: atomic { stage[b] == LEADS -> over(b) }
   od
 }
 
-/* paxos_on_heartbeat: a voter that promised nothing higher grants and answers. */
+/* replica_on_heartbeat: a voter that promised nothing higher grants and answers. */
 proctype Voter(byte i; byte b) {
 end: do
   :: atomic { led[b] && promised[i] <= b && !(asked[b] && (answered[b] & (1 << i))) ->
@@ -175,7 +175,7 @@ end: do
   /* canvass_begin, prepare_begin. */
   :: atomic { stage[b] == NONE && promised[i] < b && !LEADING(i) && FREE(i, b) ->
        promised[i] = b; stage[b] = STANDS; ayes[b] = 1 << i }
-  /* paxos_on_transfer. */
+  /* replica_on_transfer. */
   :: atomic { stage[b] == NONE && promised[i] < b && !LEADING(i) && dropped[promised[i]] &&
        NODE(promised[i]) != i ->
        hand[b] = promised[i];

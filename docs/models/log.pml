@@ -81,12 +81,12 @@ byte x, c, best;
 #define MAY(a, b) ((doomed[a] -> syncP[a] : prom[a]) <= (b))
 #define SAFE (crashes == 0 && !doomed[0] && !doomed[1] && !doomed[2])
 
-/* paxos_step_down. */
+/* replica_step_down. */
 inline over(b) {
   stage[b] = OVER; ayes[b] = 0; FB(b, 0) = 0; FV(b, 0) = 0; FB(b, S - 1) = 0; FV(b, S - 1) = 0
 }
 
-/* paxos_promise_raise: who stands or leads at a lower ballot no longer does. */
+/* replica_ballot_raise: who stands or leads at a lower ballot no longer does. */
 inline raise(a, b) {
   prom[a] = b;
   c = 1;
@@ -111,7 +111,7 @@ inline raise(a, b) {
 #define SAYS(b, s) ((s) == 0 -> SAYS0(b) : (base[b] > 1 || (SAYS0(b) && MAJ(AK(b, 1)))))
 #endif
 
-/* paxos_apply_ready: an operation has no effect behind the barrier of a ballot above its own. */
+/* replica_apply_ready: an operation has no effect behind the barrier of a ballot above its own. */
 #ifdef BUG_NOBARRIER
 #define VOID(a, v) false
 #else
@@ -202,10 +202,10 @@ end: do
 proctype Leader(byte b) {
 end: do
 #if S > 1
-  /* paxos_propose, behind the barrier. */
+  /* replica_propose, behind the barrier. */
   :: atomic { stage[b] == LEADS && base[b] < 2 && PR(b, 1) == 0 -> PR(b, 1) = b }
 #endif
-  /* paxos_read: it waits for what is chosen, and for the barrier. The round after it is answered by a
+  /* replica_read: it waits for what is chosen, and for the barrier. The round after it is answered by a
    * majority, which then had promised nothing higher when the read came. */
   :: atomic { stage[b] == LEADS && MAJ((prom[0] <= b) + 2 * (prom[1] <= b) + 4 * (prom[2] <= b)) ->
        assert((!said[0] || SAYS(b, 0) || WAITS(b, 0)) &&
@@ -216,7 +216,7 @@ end: do
 proctype Promiser(byte a; byte b) {
   byte s;
 end: do
-  /* paxos_on_prepare, paxos_promise_report. */
+  /* paxos_on_prepare, promise_report. */
   :: atomic { stage[b] == ASKS && prom[a] < b && HAS(a, b, 0) && HAS(a, b, S - 1) ->
        raise(a, b);
        if :: PROMISES(a) ->

@@ -30,6 +30,11 @@ void raft_follower_commit(struct replica *replica)
 
 /* ---- Replies ---- */
 
+void raft_describe_match(const struct replica *replica, struct consensus_message *reply)
+{
+    reply->last = matched(replica);
+}
+
 /* Acknowledges all matching entries once they are durable. Records become durable in order, so the
  * last one decides. */
 static void acknowledge(struct replica *replica)

@@ -62,6 +62,7 @@ static void match_raise(const struct replica *replica, struct raft_progress *pro
     if (slot < progress->base)
         return;
     progress->base = slot + 1;
+    progress->sent_round = replica->round;
     progress->retry_at_ms = replica->now_ms + replica->config.retransmit_timeout_ms;
     if (progress->next <= progress->base) {
         progress->next = progress->base;
@@ -74,11 +75,14 @@ static struct raft_progress *note_answer(struct replica *replica, uint32_t from,
                                          const struct consensus_message *answer)
 {
     struct raft_progress *progress = &raft_of(replica)->progress[from];
-    if (progress->incarnation != answer->incarnation) {
-        /* A restart may have cost the member entries, or the knowledge that they are this leader's. */
-        progress->incarnation = answer->incarnation;
+    if (progress->incarnation != answer->incarnation && progress->match > 0) {
+        /* A restart may have cost the member entries, or the knowledge that they are this leader's. The
+         * leader sends the last acknowledged one again, and the answer tells. */
+        uint64_t match = progress->match;
         progress->match = 0;
+        raft_rewind(progress, match, RAFT_PROBING);
     }
+    progress->incarnation = answer->incarnation;
     progress->timeouts = 0;
     if ((answer->flags & REPLICA_AMNESIAC) != 0)
         replica->peers[from].amnesiac = true;
@@ -90,10 +94,17 @@ static struct raft_progress *note_answer(struct replica *replica, uint32_t from,
     return progress;
 }
 
+/* If a heartbeat has overtaken entries, they are probably lost. The leader need not wait for its
+ * timeout then. */
 void raft_heartbeat_answered(struct replica *replica, uint32_t from,
                              const struct consensus_message *message)
 {
-    note_answer(replica, from, message);
+    struct raft_progress *progress = note_answer(replica, from, message);
+    if (progress->flow == RAFT_STREAMING && progress->next > progress->base &&
+        message->echo > progress->sent_round && message->last < progress->base) {
+        replica->counters.retransmitted += progress->next - progress->base;
+        raft_rewind(progress, progress->base, RAFT_PROBING);
+    }
 }
 
 /* TORC_OK: the answer is for this leadership, from a member that has been sent something. */

@@ -69,6 +69,7 @@ static const struct replica_protocol protocol = {
     .count_own = raft_count_own,
     .heartbeat_answered = raft_heartbeat_answered,
     .loaded = raft_loaded,
+    .describe_match = raft_describe_match,
     .catch_up = raft_follower_commit,
     .snapshot_arrives = raft_snapshot_arrives,
     .send_reply = raft_send_reply,

@@ -22,7 +22,8 @@
 extern const struct consensus_type raft_type;
 
 /* Values of consensus_message.type, beside those of enum replica_message_type. A REPLICA_CANVASS
- * has `last`, `other` and `chosen` as RAFT_REQUEST_VOTE has them. */
+ * has `last`, `other` and `chosen` as RAFT_REQUEST_VOTE has them. In a REPLICA_HEARTBEAT_REPLY, `last`
+ * is the slot up to which the sender has the leader's entries, durably or not. */
 enum raft_message_type {
     /* Candidate to voters, once its own vote is durable. `last` and `other` are the slot and the
      * origin of its last entry. With flag REPLICA_HANDOVER, `echo` is the term whose leader gave up

@@ -22,6 +22,7 @@ struct raft_progress {
     uint64_t base;        /* The slots [base, next) are sent and not acknowledged. */
     uint64_t next;        /* The paper's nextIndex. */
     uint64_t retry_at_ms; /* When to go back to `base`. 0: no answer is expected. */
+    uint64_t sent_round;  /* Heartbeats of later rounds were sent after slot `base`. */
     uint32_t timeouts;    /* Timeouts since the member's last answer of any kind. */
     /* A stream is cut into bursts, and at most two are under way. */
     uint64_t burst_first; /* The first slot of the newest burst. */
@@ -89,6 +90,7 @@ enum torc_status raft_on_vote(struct replica *replica, uint32_t from,
 /* ---- follower.c ---- */
 /* Raises the chosen index as far as the leader's, over entries that are known to be the leader's. */
 void raft_follower_commit(struct replica *replica);
+void raft_describe_match(const struct replica *replica, struct consensus_message *reply);
 /* Tells the leader if there is room again. */
 void raft_follower_flush(struct replica *replica);
 void raft_snapshot_arrives(struct replica *replica, uint64_t slot, struct base_ballot barrier);

@@ -19,8 +19,10 @@ void raft_rewind(struct raft_progress *progress, uint64_t slot, enum raft_flow f
 
 static void await_answer(const struct replica *replica, struct raft_progress *progress)
 {
-    if (progress->retry_at_ms == 0)
-        progress->retry_at_ms = replica->now_ms + replica->config.retransmit_timeout_ms;
+    if (progress->retry_at_ms != 0)
+        return;
+    progress->retry_at_ms = replica->now_ms + replica->config.retransmit_timeout_ms;
+    progress->sent_round = replica->round;
 }
 
 /* Flow control. A burst ends when it is as large as the window. The next one begins only when all

@@ -69,6 +69,8 @@ struct replica_protocol {
 
     /* ---- Following ---- */
 
+    /* Optional. Adds to the answer to a heartbeat what heartbeat_answered needs. */
+    void (*describe_match)(const struct replica *replica, struct consensus_message *reply);
     /* Raises the chosen index towards `leader_chosen`. */
     void (*catch_up)(struct replica *replica);
     /* Optional. The leader changes or a snapshot begins: requests for entries are void. */

@@ -190,6 +190,8 @@ static void heartbeat_answer(struct replica *replica, uint32_t from,
     reply->durable = replica_durable(replica);
     reply->flags =
         (replica->amnesiac ? REPLICA_AMNESIAC : 0) | (replica->installing ? REPLICA_INSTALLING : 0);
+    if (replica->protocol->describe_match != NULL)
+        replica->protocol->describe_match(replica, reply);
 }
 
 enum torc_status replica_on_heartbeat(struct replica *replica, uint32_t from,

@@ -135,6 +135,7 @@ torc_program_test(
     name = "%s_mutants_test" % protocol,
     srcs = ["mutants_test.c"],
     args = [protocol],
-    tags = ["harness"],
+    # Raft's take over a minute. The unit tests switch its rules off, too.
+    tags = ["harness"] + (["long"] if protocol == "raft" else []),
     deps = [":world_mutants"],
 ) for protocol in PROTOCOLS]

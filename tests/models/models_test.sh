@@ -70,19 +70,19 @@ while IFS='|' read -r _ left right _; do
     done
     before=$named
     while read -r group; do
-        file=$(sed -E 's/.*\(([a-z]+\.c)\)/\1/' <<<"$group")
+        file=$(sed -E 's/.*\(([a-z\/]+\.c)\)/\1/' <<<"$group")
         for name in $(grep -oE '`[a-z_]+`' <<<"$group" | tr -d '`'); do
             defined "$name" "$file" || fail "docs/models/README.md: $name is not in paxos/$file"
             named=$((named + 1))
         done
-    done < <(grep -oE '[^()]*\([a-z]+\.c\)' <<<"$right")
+    done < <(grep -oE '[^()]*\([a-z/]+\.c\)' <<<"$right")
     ((named > before)) || fail "docs/models/README.md: no function for $left"
 done < <(sed -n '/^## What stands for what/,/^## What is left out/p' "$folder/README.md")
 ((named >= 40)) || fail "docs/models/README.md names only $named functions"
 
 # The comments in the models name functions, too.
 while read -r name; do
-    grep -qE "^[a-z].*\b$name\(" paxos/*.c || fail "a model names $name, which is not in paxos/"
-done < <(grep -ohE '\b(paxos|canvass|prepare)_[a-z_]+' "$folder"/*.pml | sort -u)
+    grep -qE "^[a-z].*\b$name\(" paxos/*/*.c || fail "a model names $name, which is not in paxos/"
+done < <(grep -ohE '\b(paxos|replica|canvass)_[a-z_]+' "$folder"/*.pml | sort -u)
 
 ((failures == 0))

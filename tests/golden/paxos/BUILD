@@ -4,7 +4,7 @@ package(default_visibility = ["//visibility:private"])
 
 SCRIPTS = glob(["*.txt"])
 
-# bazel run //tests/golden/paxos:script_test -- --rewrite $PWD/tests/golden/paxos/*.txt
+# After a build: bazel-bin/tests/golden/paxos/script_test --rewrite tests/golden/paxos/*.txt
 torc_program_test(
     name = "script_test",
     size = "small",

@@ -7,6 +7,7 @@
  * replicas that it touched. --rewrite replaces the expected output by the actual one. Commit a
  * rewrite only if you can explain every change in it.
  *
+ *   > protocol NAME       the protocol of the next world; at first paxos
  *   > world N [lease]     N voters, replicas 1..N; clocks at 1000 ms
  *   > tick R MS           advances replica R's clock and steps a tick
  *   > sync R              reports everything that R asked to persist as synced
@@ -23,7 +24,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "paxos/multipaxos/paxos.h"
+#include "paxos/protocols.h"
 #include "tests/harness/disk.h"
 
 enum { REPLICAS_MAX = 5, PACKETS_MAX = 256, LINE_MAX_SIZE = 1024, TEXT_MAX = 1 << 20 };
@@ -46,6 +47,7 @@ struct replica {
 struct world {
     const struct base_allocator *allocator;
     struct base_pool pool;
+    enum consensus_protocol protocol;
     uint32_t count;
     uint32_t lease_ms;
     struct consensus_member members[REPLICAS_MAX];
@@ -135,7 +137,7 @@ static void turn(struct world *world, uint64_t r)
     struct consensus_ready ready;
     consensus_ready(replica->machine, &ready);
     static char text[TEXT_MAX];
-    consensus_format_ready(&paxos_type, &ready, text, sizeof(text));
+    consensus_format_ready(consensus_protocol_type(world->protocol), &ready, text, sizeof(text));
     print_of(world, r, text);
     if (ready.record_count > 0)
         disk_append(&replica->disk, &ready);
@@ -184,8 +186,8 @@ static void start(struct world *world, uint64_t r)
     disk_recover(&replica->disk, replica->applied, &boot, &entries);
     boot.barrier = replica->barrier;
     boot.lease_wait_ms = replica->life > 1 ? world->lease_ms : 0;
-    replica->machine =
-        consensus_new(&paxos_type, world->allocator, &config, &boot, replica->now_ms);
+    replica->machine = consensus_new(consensus_protocol_type(world->protocol), world->allocator,
+                                     &config, &boot, replica->now_ms);
     if (entries != NULL)
         base_free(world->allocator, entries,
                   (replica->disk.last - replica->applied) * sizeof(*entries));
@@ -328,6 +330,8 @@ static bool command(struct world *world, const char *line)
     unsigned long long a = 0, b = 0;
     sscanf(line, "%31s %llu %63s %31s", verb, &a, word, mode);
     b = strtoull(word, NULL, 10);
+    if (strcmp(verb, "protocol") == 0 && sscanf(line, "%*s %63s", word) == 1)
+        return consensus_protocol_parse(word, &world->protocol) == TORC_OK;
     if (strcmp(verb, "world") == 0)
         world_make(world, a, strcmp(word, "lease") == 0);
     else if (strcmp(verb, "run") == 0)

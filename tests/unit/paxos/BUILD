@@ -19,42 +19,61 @@ cc_library(
     name = "rig_mutants",
     testonly = True,
     srcs = ["rig.c"],
-    hdrs = ["rig.h"],
+    hdrs = [
+        "rig.h",
+        "rule.h",
+    ],
     deps = [
+        "//base:criterion",
         "//paxos:paxos_mutants",
         "//tests/lib:counting",
     ],
 )
 
+cc_library(
+    name = "raft_rig",
+    testonly = True,
+    srcs = ["raft/raft_rig.c"],
+    hdrs = ["raft/raft_rig.h"],
+    deps = [":rig_mutants"],
+)
+
 [
     torc_unit_test(
         name = name,
-        deps = [":rig"],
+        deps = [rig],
     )
-    for name in [
-        "acceptor_test",
-        "change_test",
-        "consensus_test",
-        "leader_test",
-        "learner_test",
-        "members_test",
-        "protocols_test",
-        "receive_test",
-    ]
+    for rig, names in {
+        ":rig": [
+            "consensus_test",
+            "members_test",
+            "multipaxos/acceptor_test",
+            "multipaxos/change_test",
+            "multipaxos/leader_test",
+            "multipaxos/learner_test",
+            "multipaxos/receive_test",
+            "protocols_test",
+        ],
+        ":rig_mutants": [
+            "multipaxos/paxos_test",
+            "shared/rules_test",
+        ],
+        ":raft_rig": [
+            "raft/extensions_test",
+            "raft/raft_test",
+            "raft/replication_test",
+        ],
+    }.items()
+    for name in names
 ]
 
 torc_unit_test(
-    name = "quorum_test",
+    name = "shared/quorum_test",
     deps = ["//paxos"],
 )
 
 torc_unit_test(
-    name = "paxos_test",
-    deps = [":rig_mutants"],
-)
-
-torc_unit_test(
-    name = "window_test",
+    name = "shared/window_test",
     deps = [
         "//paxos",
         "//tests/lib:counting",

@@ -9,6 +9,9 @@ Test(protocols, names_lead_back_to_their_protocols)
     cr_assert_eq(consensus_protocol_parse("paxos", &protocol), TORC_OK);
     cr_assert_eq(protocol, CONSENSUS_PAXOS);
     cr_assert_str_eq(consensus_protocol_type(protocol)->name, "paxos");
+    cr_assert_eq(consensus_protocol_parse("raft", &protocol), TORC_OK);
+    cr_assert_eq(protocol, CONSENSUS_RAFT);
+    cr_assert_str_eq(consensus_protocol_type(protocol)->name, "raft");
 }
 
 /* A name must match exactly. */

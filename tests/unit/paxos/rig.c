@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "paxos/mutant.h"
 
 void rig_init(struct rig *rig)
 {
@@ -35,8 +36,8 @@ void rig_start(struct rig *rig, const struct consensus_boot *boot)
 {
     struct consensus_boot empty = {.applied = 0};
     TORC_ASSERT(consensus_config_check(&rig->config) == TORC_OK);
-    rig->machine = consensus_new(&paxos_type, &rig->counting.allocator, &rig->config,
-                                 boot == NULL ? &empty : boot, rig->now_ms);
+    rig->machine = consensus_new(consensus_protocol_type(rig->protocol), &rig->counting.allocator,
+                                 &rig->config, boot == NULL ? &empty : boot, rig->now_ms);
     rig->seq = 0;
     rig_turn(rig);
 }
@@ -45,6 +46,7 @@ void rig_stop(struct rig *rig)
 {
     consensus_free(rig->machine);
     rig->machine = NULL;
+    rig_forget_messages(rig);
 }
 
 void rig_fini(struct rig *rig)
@@ -60,6 +62,10 @@ enum torc_status rig_step(struct rig *rig, struct consensus_event event)
 {
     event.now_ms = rig->now_ms;
     enum torc_status status = consensus_step(rig->machine, &event);
+#ifdef TORC_MUTANTS
+    if (paxos_mutant != PAXOS_MUTANT_NONE)
+        return status; /* The test must notice the broken rule itself. */
+#endif
     consensus_check(rig->machine);
     return status;
 }
@@ -71,9 +77,14 @@ static void keep(struct rig *rig, const struct consensus_ready *ready)
     TORC_ASSERT(rig->apply_count + ready->apply_count < RIG_ITEMS_MAX);
     for (uint32_t i = 0; i < ready->message_count; i++) {
         const struct consensus_message *message = &ready->messages[i];
-        rig->first_entries[rig->message_count] =
-            message->entry_count > 0 ? message->entries[0] : (struct consensus_entry){.slot = 0};
-        rig->messages[rig->message_count++] = *message;
+        TORC_ASSERT(rig->sent_entry_count + message->entry_count <= 4 * RIG_ITEMS_MAX);
+        rig->messages[rig->message_count] = *message;
+        rig->messages[rig->message_count++].entries = &rig->sent_entries[rig->sent_entry_count];
+        for (uint32_t j = 0; j < message->entry_count; j++) {
+            rig->sent_entries[rig->sent_entry_count++] = message->entries[j];
+            if (message->entries[j].value != NULL)
+                base_buffer_ref(message->entries[j].value);
+        }
     }
     for (uint32_t i = 0; i < ready->record_count; i++)
         rig->records[rig->record_count++] = ready->records[i];
@@ -176,12 +187,21 @@ const struct consensus_message *rig_sent(const struct rig *rig, uint8_t type, ui
 const struct consensus_entry *rig_sent_entry(const struct rig *rig, uint8_t type, uint64_t to)
 {
     uint32_t i = find(rig, type, to);
-    return i == RIG_ITEMS_MAX ? NULL : &rig->first_entries[i];
+    return i == RIG_ITEMS_MAX || rig->messages[i].entry_count == 0 ? NULL
+                                                                   : rig->messages[i].entries;
+}
+
+void rig_forget_messages(struct rig *rig)
+{
+    while (rig->sent_entry_count > 0)
+        base_buffer_unref(rig->sent_entries[--rig->sent_entry_count].value);
+    rig->message_count = 0;
 }
 
 void rig_forget(struct rig *rig)
 {
-    rig->message_count = rig->record_count = rig->apply_count = rig->read_count = 0;
+    rig_forget_messages(rig);
+    rig->record_count = rig->apply_count = rig->read_count = 0;
 }
 
 struct base_ballot rig_ballot(uint64_t round, uint64_t replica)
@@ -203,7 +223,55 @@ struct consensus_entry rig_entry(struct rig *rig, uint64_t slot, struct base_bal
     return entry;
 }
 
-struct base_ballot rig_stand(struct rig *rig)
+struct consensus_entry rig_change_entry(struct rig *rig, uint64_t slot, struct base_ballot ballot,
+                                        const struct consensus_members *members)
+{
+    uint8_t bytes[CONSENSUS_MEMBERS_SIZE_MAX];
+    size_t size = consensus_members_write(members, bytes);
+    struct base_buffer *value = rig->kept[rig->kept_count++] =
+        base_buffer_copy(&rig->pool, base_bytes_of(bytes, size));
+    return (struct consensus_entry){slot, ballot, ballot, CONSENSUS_MEMBERS, value};
+}
+
+enum torc_status rig_change(struct rig *rig, const struct consensus_members *members)
+{
+    struct base_buffer *value = rig_change_entry(rig, 0, rig_ballot(0, 0), members).value;
+    enum torc_status status =
+        rig_step(rig, (struct consensus_event){.type = CONSENSUS_CHANGE, .u.propose = value});
+    rig_turn(rig);
+    return status;
+}
+
+struct consensus_message rig_heartbeat(struct base_ballot ballot, uint64_t round, uint64_t chosen)
+{
+    return (struct consensus_message){
+        .type = REPLICA_HEARTBEAT, .ballot = ballot, .round = round, .chosen = chosen};
+}
+
+static bool is_raft(const struct rig *rig)
+{
+    return rig->protocol == CONSENSUS_RAFT;
+}
+
+struct consensus_message rig_vote_request(const struct rig *rig, struct base_ballot ballot)
+{
+    if (is_raft(rig))
+        return (struct consensus_message){.type = RAFT_REQUEST_VOTE, .ballot = ballot};
+    return (struct consensus_message){
+        .type = PAXOS_PREPARE, .ballot = ballot, .first = 1, .last = 1};
+}
+
+const struct consensus_message *rig_sent_vote_request(const struct rig *rig, uint64_t to)
+{
+    return rig_sent(rig, is_raft(rig) ? RAFT_REQUEST_VOTE : PAXOS_PREPARE, to);
+}
+
+const struct consensus_message *rig_sent_vote(const struct rig *rig, uint64_t to)
+{
+    return rig_sent(rig, is_raft(rig) ? RAFT_VOTE : PAXOS_PROMISE, to);
+}
+
+void rig_canvass(struct rig *rig)
 {
     rig_tick(rig, 2 * RIG_ELECTION_MS);
     const struct consensus_message *canvass = rig_sent(rig, REPLICA_CANVASS, 2);
@@ -213,22 +281,28 @@ struct base_ballot rig_stand(struct rig *rig)
                                            .ballot = canvass->ballot,
                                            .echo = canvass->round,
                                            .flags = REPLICA_YES});
+}
+
+struct base_ballot rig_stand(struct rig *rig)
+{
+    rig_canvass(rig);
     rig_sync(rig);
-    const struct consensus_message *prepare = rig_sent(rig, PAXOS_PREPARE, 2);
-    TORC_ASSERT(prepare != NULL);
-    return prepare->ballot;
+    const struct consensus_message *request = rig_sent_vote_request(rig, 2);
+    TORC_ASSERT(request != NULL);
+    return request->ballot;
 }
 
 struct base_ballot rig_lead(struct rig *rig)
 {
     struct base_ballot ballot = rig_stand(rig);
-    uint64_t first = rig_sent(rig, PAXOS_PREPARE, 2)->first;
-    rig_receive(rig, 2,
-                (struct consensus_message){.type = PAXOS_PROMISE,
-                                           .ballot = ballot,
-                                           .first = first,
-                                           .last = first - 1,
-                                           .flags = PAXOS_END});
+    struct consensus_message vote = {.type = RAFT_VOTE, .ballot = ballot};
+    if (!is_raft(rig)) {
+        vote.type = PAXOS_PROMISE;
+        vote.first = rig_sent(rig, PAXOS_PREPARE, 2)->first;
+        vote.last = vote.first - 1;
+        vote.flags = PAXOS_END;
+    }
+    rig_receive(rig, 2, vote);
     rig_sync(rig);
     TORC_ASSERT(rig_info(rig).role == CONSENSUS_LEADER);
     return ballot;
@@ -246,9 +320,12 @@ struct base_ballot rig_serve(struct rig *rig)
 enum torc_status rig_accepted(struct rig *rig, uint64_t from, struct base_ballot ballot,
                               uint64_t first, uint64_t last)
 {
-    return rig_receive(rig, from,
-                       (struct consensus_message){
-                           .type = PAXOS_ACCEPTED, .ballot = ballot, .first = first, .last = last});
+    return rig_receive(
+        rig, from,
+        (struct consensus_message){.type = is_raft(rig) ? RAFT_APPENDED : PAXOS_ACCEPTED,
+                                   .ballot = ballot,
+                                   .first = is_raft(rig) ? 0 : first,
+                                   .last = last});
 }
 
 enum torc_status rig_confirm(struct rig *rig, uint64_t from, struct base_ballot ballot,

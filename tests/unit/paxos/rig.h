@@ -9,6 +9,8 @@
 #define TORC_TESTS_UNIT_PAXOS_RIG_H
 
 #include "paxos/multipaxos/paxos.h"
+#include "paxos/protocols.h"
+#include "paxos/raft/raft.h"
 #include "tests/lib/counting.h"
 
 enum {
@@ -18,6 +20,7 @@ enum {
 };
 
 struct rig {
+    enum consensus_protocol protocol;
     struct counting counting;
     struct base_pool pool;
     struct consensus_config config;
@@ -26,11 +29,11 @@ struct rig {
     uint64_t now_ms;
     uint64_t seq; /* The newest batch that the replica asked to persist. */
     uint64_t mark;
-    /* All outputs so far. The entries hold no references to their values: tests only compare
-     * them. */
+    /* All outputs so far. Only the entries of messages hold references to their values: tests just
+     * compare the others. */
     struct consensus_message messages[RIG_ITEMS_MAX];
-    /* First entry of each message. Slot 0: the message has no entries. */
-    struct consensus_entry first_entries[RIG_ITEMS_MAX];
+    struct consensus_entry sent_entries[4 * RIG_ITEMS_MAX];
+    uint32_t sent_entry_count;
     uint32_t message_count;
     struct consensus_record records[RIG_ITEMS_MAX];
     uint32_t record_count;
@@ -44,7 +47,7 @@ struct rig {
     uint32_t kept_count;
 };
 
-/* rig_start starts the replica; `boot` NULL makes it a new one. A test may change the configuration
+/* rig_start starts the replica; `boot` NULL makes it a new one. A test may change the protocol and the configuration
  * between rig_init and rig_start. */
 void rig_init(struct rig *rig);
 void rig_start(struct rig *rig, const struct consensus_boot *boot);
@@ -68,10 +71,11 @@ struct consensus_info rig_info(const struct rig *rig);
 /* The newest message of a type to replica `to`, or to any replica if `to` is 0. NULL: none was
  * sent. */
 const struct consensus_message *rig_sent(const struct rig *rig, uint8_t type, uint64_t to);
-/* The first entry of that message. */
+/* The first entry of that message. NULL: there is none. */
 const struct consensus_entry *rig_sent_entry(const struct rig *rig, uint8_t type, uint64_t to);
 /* Clears the recorded outputs. */
 void rig_forget(struct rig *rig);
+void rig_forget_messages(struct rig *rig);
 
 /* A ballot that belongs to `replica` in its incarnation 1. */
 struct base_ballot rig_ballot(uint64_t round, uint64_t replica);
@@ -79,15 +83,27 @@ struct base_ballot rig_ballot(uint64_t round, uint64_t replica);
  * until rig_fini. */
 struct consensus_entry rig_entry(struct rig *rig, uint64_t slot, struct base_ballot ballot,
                                  const char *text);
-/* Runs an election up to the first PREPARE: election timeout, canvass with a yes from replica 2,
- * own promise synced. Returns the ballot. */
+/* A change of members, proposed and accepted at `ballot`. */
+struct consensus_entry rig_change_entry(struct rig *rig, uint64_t slot, struct base_ballot ballot,
+                                        const struct consensus_members *members);
+/* Asks the replica to change the members, then runs a turn. */
+enum torc_status rig_change(struct rig *rig, const struct consensus_members *members);
+struct consensus_message rig_heartbeat(struct base_ballot ballot, uint64_t round, uint64_t chosen);
+/* A PREPARE or REQUEST_VOTE of a candidate with an empty log. */
+struct consensus_message rig_vote_request(const struct rig *rig, struct base_ballot ballot);
+/* The newest PREPARE or REQUEST_VOTE, and the newest PROMISE or VOTE, as rig_sent returns them. */
+const struct consensus_message *rig_sent_vote_request(const struct rig *rig, uint64_t to);
+const struct consensus_message *rig_sent_vote(const struct rig *rig, uint64_t to);
+/* Lets the election timeout pass, and has replica 2 say yes to the canvass. */
+void rig_canvass(struct rig *rig);
+/* Goes on until the own vote is synced and the others are asked for theirs. Returns the ballot. */
 struct base_ballot rig_stand(struct rig *rig);
 /* Makes the replica a leader. Its barrier is in slot chosen + 1, sent and synced, but not
  * chosen. */
 struct base_ballot rig_lead(struct rig *rig);
 /* Makes the replica a leader and has its barrier chosen and applied. */
 struct base_ballot rig_serve(struct rig *rig);
-/* Replica `from` acknowledges the slots [first, last] at `ballot`. */
+/* Replica `from` acknowledges the slots [first, last] at `ballot`; under Raft, all up to `last`. */
 enum torc_status rig_accepted(struct rig *rig, uint64_t from, struct base_ballot ballot,
                               uint64_t first, uint64_t last);
 /* Replica `from` answers heartbeat round `round`. */

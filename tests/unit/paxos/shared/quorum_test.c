@@ -21,7 +21,8 @@ Test(replica_quorum, any_two_quorums_meet)
     for (size_t v = 0; v < sizeof(voter_masks) / sizeof(*voter_masks); v++) {
         uint32_t voters = voter_masks[v];
         for (uint32_t a = 0; a < MASKS; a++) {
-            cr_assert_eq(replica_quorum_reached(a, voters), replica_quorum_reached(a & voters, voters));
+            cr_assert_eq(replica_quorum_reached(a, voters),
+                         replica_quorum_reached(a & voters, voters));
             /* The members outside a majority are not a majority. */
             if (replica_quorum_reached(a, voters))
                 cr_assert_not(replica_quorum_reached(~a, voters));

@@ -7,25 +7,6 @@ static struct rig rig;
 static const struct consensus_members without_2 = {.count = 2,
                                                    .list = {{1, 11, true}, {3, 13, true}}};
 
-static struct consensus_entry change_entry(uint64_t slot, struct base_ballot ballot,
-                                           const struct consensus_members *members)
-{
-    uint8_t bytes[CONSENSUS_MEMBERS_SIZE_MAX];
-    size_t size = consensus_members_write(members, bytes);
-    struct base_buffer *value = rig.kept[rig.kept_count++] =
-        base_buffer_copy(&rig.pool, base_bytes_of(bytes, size));
-    return (struct consensus_entry){slot, ballot, ballot, CONSENSUS_MEMBERS, value};
-}
-
-static enum torc_status remove_2(void)
-{
-    struct base_buffer *value = change_entry(0, rig_ballot(0, 0), &without_2).value;
-    enum torc_status status =
-        rig_step(&rig, (struct consensus_event){.type = CONSENSUS_CHANGE, .u.propose = value});
-    rig_turn(&rig);
-    return status;
-}
-
 static void deliver(uint64_t from, uint8_t type, struct base_ballot ballot,
                     struct consensus_entry entry)
 {
@@ -53,16 +34,16 @@ Test(paxos_change, a_change_follows_chosen_slots_and_counts_at_once)
     start((struct consensus_boot){0});
     struct base_ballot ballot = rig_serve(&rig);
     rig_confirm(&rig, 2, ballot, 1);
-    cr_assert_eq(remove_2(), TORC_CONDITION);
+    cr_assert_eq(rig_change(&rig, &without_2), TORC_CONDITION);
     rig_confirm(&rig, 3, ballot, 1);
     cr_assert_eq(rig_propose(&rig, "before"), TORC_OK);
-    cr_assert_eq(remove_2(), TORC_OK);
+    cr_assert_eq(rig_change(&rig, &without_2), TORC_OK);
     cr_assert_eq(rig_propose(&rig, "meanwhile"), TORC_FULL);
     cr_assert_eq(rig_info(&rig).last, 2);
     rig_sync(&rig);
     rig_accepted(&rig, 2, ballot, 2, 2);
     rig_sync(&rig);
-    cr_assert_eq(remove_2(), TORC_BUSY);
+    cr_assert_eq(rig_change(&rig, &without_2), TORC_BUSY);
     rig_accepted(&rig, 2, ballot, 3, 3);
     cr_assert_eq(rig_info(&rig).chosen, 2);
     rig_accepted(&rig, 3, ballot, 3, 3);
@@ -75,10 +56,10 @@ Test(paxos_change, a_change_is_not_accepted_over_a_hole)
 {
     start((struct consensus_boot){0});
     struct base_ballot first = rig_ballot(1, 3), second = rig_ballot(2, 2);
-    deliver(3, PAXOS_ACCEPT, first, change_entry(2, first, &without_2));
+    deliver(3, PAXOS_ACCEPT, first, rig_change_entry(&rig, 2, first, &without_2));
     cr_assert_null(rig_sent(&rig, PAXOS_ACCEPTED, 0));
     deliver(3, PAXOS_ACCEPT, first, rig_entry(&rig, 1, first, "one"));
-    deliver(3, PAXOS_ACCEPT, first, change_entry(2, first, &without_2));
+    deliver(3, PAXOS_ACCEPT, first, rig_change_entry(&rig, 2, first, &without_2));
     cr_assert_eq(consensus_members(rig.machine)->count, 2);
     deliver(2, PAXOS_ACCEPT, second, rig_entry(&rig, 2, second, "two"));
     cr_assert_eq(consensus_members(rig.machine)->count, 3);
@@ -91,9 +72,9 @@ Test(paxos_change, a_candidate_counts_among_reported_members)
     start((struct consensus_boot){.round_min = 7});
     struct base_ballot ballot = rig_stand(&rig);
     cr_assert_eq(ballot.round, 8);
-    deliver(2, PAXOS_PROMISE, ballot, change_entry(1, rig_ballot(1, 3), &without_2));
+    deliver(2, PAXOS_PROMISE, ballot, rig_change_entry(&rig, 1, rig_ballot(1, 3), &without_2));
     cr_assert_eq(rig_info(&rig).role, CONSENSUS_CANDIDATE);
-    deliver(3, PAXOS_PROMISE, ballot, change_entry(1, rig_ballot(1, 3), &without_2));
+    deliver(3, PAXOS_PROMISE, ballot, rig_change_entry(&rig, 1, rig_ballot(1, 3), &without_2));
     cr_assert_eq(rig_info(&rig).role, CONSENSUS_LEADER);
     rig_fini(&rig);
 }

@@ -188,11 +188,12 @@ static uint32_t members(struct ledger *ledger, uint32_t group,
 }
 
 /* An acceptor keeps everything that it has accepted. */
-static uint64_t kept(struct ledger *ledger, uint32_t group, uint32_t node, uint64_t slot)
+static void installed(struct sim *sim, const struct sim_host *host, uint32_t group, const struct consensus_info *info)
 {
-    (void)slot;
-    uint64_t last = ledger_replica(ledger, group, node)->last;
-    return ledger_slot(ledger, group, last)->logged[node] != 0 ? last : 0;
+    const struct ledger_replica *replica = ledger_replica(sim->ledger, group, host->index);
+    if (replica->last > info->last &&
+        ledger_slot(sim->ledger, group, replica->last)->logged[host->index] != 0 && !replica->damaged)
+        sim_fail(sim, "snapshots", "group %u: node %u forgets entries above its snapshot", group, host->id);
 }
 
 const struct sim_protocol sim_paxos = {.traits = traits,
@@ -200,4 +201,4 @@ const struct sim_protocol sim_paxos = {.traits = traits,
                                        .proposed = proposed,
                                        .sent = sent,
                                        .members = members,
-                                       .kept = kept};
+                                       .installed = installed};

@@ -54,6 +54,14 @@ static bool leader_has(struct ledger *ledger, uint32_t group, struct base_ballot
                value;
 }
 
+/* A restart may bring back a truncated barrier directly after the chosen entries. A later term has
+ * chosen those, so the barrier wins no election (docs/raft.md, "Truncating"). */
+static bool is_barrier_after_chosen(const struct ledger *ledger, uint32_t group, uint32_t proposal)
+{
+    return proposal != 0 && ledger_proposal(ledger, proposal)->kind == CONSENSUS_BARRIER &&
+           ledger_proposal(ledger, proposal)->slot <= ledger->groups[group].chosen + 1;
+}
+
 /* The node must have the entries that came before this one in its leader's log, in `depth` slots or
  * down to its state. */
 static void check_matching(struct sim *sim, const struct sim_host *host, uint32_t group,
@@ -117,14 +125,17 @@ static void check_candidate(struct sim *sim, const struct sim_host *host, uint32
             "election restriction: group %u: node %u asks for votes with an entry in slot %llu "
             "that it does not have",
             group, host->id, (unsigned long long)message->last);
-    check_matching(sim, host, group, last, UINT64_MAX);
+    uint64_t depth = 0;
+    for (uint32_t at = last; at != 0 && !is_barrier_after_chosen(ledger, group, at); depth++)
+        at = ledger_proposal(ledger, at)->previous;
+    check_matching(sim, host, group, last, depth);
 }
 
 static void check_restriction(struct sim *sim, const struct sim_host *host, uint32_t group,
                               struct base_ballot candidate)
 {
     const struct ledger_replica *replica = ledger_replica(sim->ledger, group, host->index);
-    if (replica->tail_at_promise == 0 || !base_ballot_equal(replica->promise_logged, candidate))
+    if (replica->tail_at_promise == 0 || replica->tail_in_doubt || !base_ballot_equal(replica->promise_logged, candidate))
         return;
     const struct ledger_ballot *ballot = ledger_ballot(sim->ledger, group, candidate);
     const struct ledger_proposal *own = ledger_proposal(sim->ledger, replica->tail_at_promise);
@@ -326,14 +337,51 @@ static uint32_t members(struct ledger *ledger, uint32_t group,
     return newest == 0 ? 0 : ledger_proposal(ledger, newest)->members;
 }
 
-/* A replica keeps its log only if the snapshot continues into it. */
-static uint64_t kept(struct ledger *ledger, uint32_t group, uint32_t node, uint64_t slot)
+/* ---- The end of the log ---- */
+
+/* A replica keeps the entries above a snapshot if, and only if, they continue it. */
+static void check_installed(struct sim *sim, const struct sim_host *host, uint32_t group,
+                            const struct consensus_info *info)
 {
-    uint32_t tail = ledger_replica(ledger, group, node)->tail_logged;
-    uint32_t base = earlier(ledger, tail, slot);
-    return base != 0 && value_of(ledger, base) == ledger_slot(ledger, group, slot)->chosen
-               ? ledger_proposal(ledger, tail)->slot
-               : 0;
+    struct ledger *ledger = sim->ledger;
+    struct ledger_replica *replica = ledger_replica(ledger, group, host->index);
+    uint64_t slot = replica->installed;
+    replica->tail_in_doubt = false;
+    replica->tail_at_promise = 0;
+    if (replica->tail_logged == 0)
+        return;
+    uint32_t base = earlier(ledger, replica->tail_logged, slot);
+    bool continues = value_of(ledger, base) == ledger_slot(ledger, group, slot)->chosen;
+    if (continues && info->last < ledger_proposal(ledger, replica->tail_logged)->slot)
+        sim_fail(sim, "snapshots", "group %u: node %u drops entries that continue its snapshot", group, host->id);
+    if (continues)
+        return;
+    sim->coverage->snapshots_in_conflict += base != 0;
+    if (info->last > slot)
+        sim_fail(sim, "snapshots", "group %u: node %u keeps entries that contradict its snapshot", group, host->id);
+    ledger_forget_tail(replica);
+}
+
+/* A follower's log ends with the entry that it stored last, also after a restart: it truncates only
+ * to store another entry. A leader may have entries that its next turn will log. */
+static void turned(struct sim *sim, const struct sim_host *host, uint32_t group,
+                   const struct consensus_info *info)
+{
+    struct ledger *ledger = sim->ledger;
+    const struct ledger_replica *replica = ledger_replica(ledger, group, host->index);
+    if (host->identity != SIM_GENUINE || replica->damaged || info->role == CONSENSUS_LEADER)
+        return;
+    if (replica->tail_in_doubt)
+        check_installed(sim, host, group, info);
+    if (replica->tail_logged == 0)
+        return;
+    uint64_t end = ledger_proposal(ledger, replica->tail_logged)->slot;
+    if (info->last < end)
+        sim_fail(sim, "durable", "group %u: node %u drops slot %llu, and no leader has replaced it",
+                 group, host->id, (unsigned long long)end);
+    if (info->last > end && !is_barrier_after_chosen(ledger, group, held(ledger, group, host->index, end + 1)))
+        sim_fail(sim, "recovery", "group %u: node %u has slot %llu again, which it had truncated",
+                 group, host->id, (unsigned long long)end + 1);
 }
 
 const struct sim_protocol sim_raft = {.traits = traits,
@@ -342,4 +390,4 @@ const struct sim_protocol sim_raft = {.traits = traits,
                                       .logged = logged,
                                       .sent = sent,
                                       .members = members,
-                                      .kept = kept};
+                                      .turned = turned};

@@ -142,9 +142,9 @@ static void check_replica(struct sim *sim, const struct sim_host *host,
         check_unseen_slots(sim, host, recovered);
     }
     replica->damaged = recovered->damaged;
-    if (recovered->damaged || replica->tail_logged != replica->tail_synced)
-        ledger_forget_tail(replica);
     check_snapshot_recovered(sim, host, group);
+    if (recovered->damaged || replica->tail_in_doubt || replica->tail_logged != replica->tail_synced)
+        ledger_forget_tail(replica);
     replica->birth_synced = replica->birth_logged = true;
     replica->has_begun = recovered->chosen > 0 || recovered->flushed > 0 ||
                          recovered->entry_count > 0 || !base_ballot_is_none(recovered->promised);

@@ -69,8 +69,7 @@ void check_snapshot_received(struct sim *sim, const struct sim_host *host,
 
 static void note_installed(struct ledger_replica *replica, uint64_t slot)
 {
-    if (slot > replica->installed)
-        ledger_forget_tail(replica);
+    replica->tail_in_doubt |= slot > replica->installed;
     replica->installed = slot;
     if (replica->applied < slot)
         replica->applied = slot;
@@ -91,10 +90,8 @@ void check_snapshot_stage(struct sim *sim, struct sim_host *host, uint32_t group
         sim_fail(sim, "snapshots", "group %u: node %u relies on a snapshot that is not flushed",
                  group, host->id);
     struct ledger_replica *replica = ledger_replica(sim->ledger, group, host->index);
-    if (sim_protocol_of(sim, group)->kept(sim->ledger, group, host->index, slot) > info.last &&
-        !replica->damaged)
-        sim_fail(sim, "snapshots", "group %u: node %u forgets entries above its snapshot", group,
-                 host->id);
+    if (sim_protocol_of(sim, group)->installed != NULL)
+        sim_protocol_of(sim, group)->installed(sim, host, group, &info);
     sim->coverage->snapshots_installed++;
     sim->coverage->states_overwritten += replica->applied > 0;
     sim_trace(sim, "installs", host->index, group, slot, 0);

@@ -92,6 +92,7 @@ enum sim_need {
     X(terms_with_old_entries, SIM_SMOKE | SIM_OF_RAFT) /* Unchosen ones of earlier terms. */       \
     X(appends_refused, SIM_SMOKE | SIM_OF_RAFT)        /* The logs did not match. */               \
     X(entries_truncated, SIM_SMOKE | SIM_OF_RAFT)                                                  \
+    X(snapshots_in_conflict, SIM_FREE) /* Raft: the log had another entry there. */ \
     X(stale_messages, true)                                                                        \
     X(leases_held, true)                                                                           \
     X(lease_waits, true)                                                                           \

@@ -8,6 +8,7 @@
 #include "tests/sim/checks.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/operator.h"
+#include "tests/sim/protocol.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/witness.h"
 
@@ -362,6 +363,8 @@ static void note_info(struct sim *sim, struct sim_host *host)
             sim_trace(sim, "leads", host->index, g, info.ballot.round, info.applied);
         }
         check_lease(sim, host, g, &info);
+        if (sim_protocol_of(sim, g)->turned != NULL)
+            sim_protocol_of(sim, g)->turned(sim, host, g, &info);
         /* Below log_size_max, logs keep every entry that a first member lacks. Only a replica that had
          * the entry and lost it may ask for a dropped one. */
         bool damaged = (host->damaged_groups >> g & 1) != 0;

@@ -161,6 +161,7 @@ void ledger_new_replica(struct ledger *ledger, uint32_t group, uint32_t node, ui
 void ledger_forget_tail(struct ledger_replica *replica)
 {
     replica->tail_logged = replica->tail_synced = replica->tail_at_promise = 0;
+    replica->tail_in_doubt = false;
 }
 
 void ledger_add_members(struct ledger *ledger, uint32_t group, const struct ledger_members *members)

@@ -66,6 +66,7 @@ struct ledger_replica {
     /* The proposals of its newest records of entries, and of the one before its newest promise. In
      * Raft its log ends there. 0: unknown. */
     uint32_t tail_logged, tail_synced, tail_at_promise;
+    bool tail_in_doubt; /* A snapshot has come since, which may have replaced the log. */
 };
 
 struct ledger_ballot {

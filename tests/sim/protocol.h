@@ -35,8 +35,10 @@ struct sim_protocol {
      * ledger_group.members. */
     uint32_t (*members)(struct ledger *ledger, uint32_t group,
                         const struct consensus_message *message);
-    /* Returns the highest slot that a replica must still have after a snapshot of `slot`, or 0. */
-    uint64_t (*kept)(struct ledger *ledger, uint32_t group, uint32_t node, uint64_t slot);
+    /* A replica has installed a snapshot. May be NULL. */
+    void (*installed)(struct sim *sim, const struct sim_host *host, uint32_t group, const struct consensus_info *info);
+    /* A turn has ended, and its records are logged. May be NULL. */
+    void (*turned)(struct sim *sim, const struct sim_host *host, uint32_t group, const struct consensus_info *info);
 };
 
 extern const struct sim_protocol sim_paxos, sim_raft;

@@ -29,7 +29,9 @@ cc_library(
         "check_moves.c",
         "check_own.c",
         "check_owner.c",
+        "check_paxos.c",
         "check_promises.c",
+        "check_raft.c",
         "check_reads.c",
         "check_recovery.c",
         "check_requests.c",
@@ -55,6 +57,7 @@ cc_library(
         "fault_nodes.c",
         "fault_repairs.c",
         "faults.c",
+        "figures.c",
         "host.c",
         "jobs/bank.c",
         "jobs/flash.c",
@@ -73,6 +76,7 @@ cc_library(
         "options.c",
         "owned_choose.c",
         "owned_model.c",
+        "protocol.c",
         "recorder.c",
         "resp.c",
         "resp_client.c",
@@ -95,6 +99,7 @@ cc_library(
         "events.h",
         "fault_kinds.h",
         "faults.h",
+        "figures.h",
         "host.h",
         "jobs/jobs.h",
         "jobs/jobs_int.h",
@@ -107,6 +112,7 @@ cc_library(
         "options.h",
         "owned_keys.h",
         "owned_model.h",
+        "protocol.h",
         "resp.h",
         "router.h",
         "sim.h",
@@ -216,6 +222,29 @@ torc_program_test(
     ],
 )
 
+# The same with Raft, and with groups of both protocols.
+[
+    torc_program_test(
+        name = "%s_test" % consensus,
+        srcs = ["main.c"],
+        args = [
+            "--consensus",
+            consensus,
+            "--seeds",
+            seeds,
+        ],
+        tags = ["harness"],
+        deps = [
+            ":command",
+            "//paxos",
+        ],
+    )
+    for consensus, seeds in [
+        ("raft", "1..200"),
+        ("mixed", "201..260"),
+    ]
+]
+
 # Groups with one replica: a leader needs no other vote.
 torc_program_test(
     name = "one_replica_test",
@@ -274,6 +303,7 @@ cc_binary(
         "mutants.h",
         "mutants.inc",
         "mutants_program.c",
+        "mutants_raft.inc",
     ],
     tags = ["manual"],
     deps = [
@@ -296,6 +326,19 @@ sh_test(
     size = "medium",
     srcs = ["mutants_test.sh"],
     args = ["$(location :mutants)"],
+    data = [":mutants"],
+    tags = ["harness"],
+)
+
+sh_test(
+    name = "mutants_raft_test",
+    size = "medium",
+    srcs = ["mutants_test.sh"],
+    args = [
+        "$(location :mutants)",
+        "--consensus",
+        "raft",
+    ],
     data = [":mutants"],
     tags = ["harness"],
 )

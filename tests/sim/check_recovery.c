@@ -143,6 +143,8 @@ static void check_replica(struct sim *sim, const struct sim_host *host,
     }
     replica->damaged = recovered->damaged;
     check_snapshot_recovered(sim, host, group);
+    if (recovered->damaged || replica->tail_in_doubt || replica->tail_logged != replica->tail_synced)
+        ledger_forget_tail(replica);
     replica->birth_synced = replica->birth_logged = true;
     replica->has_begun = recovered->chosen > 0 || recovered->flushed > 0 ||
                          recovered->entry_count > 0 || !base_ballot_is_none(recovered->promised);
@@ -173,6 +175,7 @@ static void check_missing(struct sim *sim, const struct sim_host *host, uint32_t
     replica->promise_logged = (struct base_ballot){0};
     replica->mark_logged = replica->last = 0;
     replica->applied = 0;
+    ledger_forget_tail(replica);
 }
 
 void check_recovered(struct sim *sim, const struct sim_host *host)

@@ -8,6 +8,7 @@
 #include "tests/sim/checks.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/operator.h"
+#include "tests/sim/protocol.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/witness.h"
 
@@ -64,6 +65,8 @@ void host_resume(struct sim *sim, struct sim_host *host)
 static void close_process(struct sim *sim, struct sim_host *host, bool power)
 {
     counters_host(sim, host);
+    for (uint32_t g = 0; g <= sim->group_last; g++)
+        figures_note_serving(sim, host, g, false);
     shard_node_check(host->node);
     disk_crash(sim, host, power);
     shard_node_free(host->node);
@@ -348,7 +351,9 @@ static void note_info(struct sim *sim, struct sim_host *host)
 {
     for (uint32_t g = 0; g <= sim->group_last; g++) {
         struct consensus_info info;
-        if (!shard_node_replica_info(host->node, g, &info))
+        bool runs = shard_node_replica_info(host->node, g, &info);
+        figures_note_serving(sim, host, g, runs && info.serving);
+        if (!runs)
             continue;
         if (info.serving && sim->leaders[g] != host->id) {
             sim->coverage->leader_changes += sim->leaders[g] != 0;
@@ -358,6 +363,8 @@ static void note_info(struct sim *sim, struct sim_host *host)
             sim_trace(sim, "leads", host->index, g, info.ballot.round, info.applied);
         }
         check_lease(sim, host, g, &info);
+        if (sim_protocol_of(sim, g)->turned != NULL)
+            sim_protocol_of(sim, g)->turned(sim, host, g, &info);
         /* Below log_size_max, logs keep every entry that a first member lacks. Only a replica that had
          * the entry and lost it may ask for a dropped one. */
         bool damaged = (host->damaged_groups >> g & 1) != 0;

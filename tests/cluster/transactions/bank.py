@@ -1,8 +1,10 @@
-"""bank.py KILLS -- moves money by MULTI, WATCH and scripts while nodes and the router are killed.
+"""bank.py KILLS [mixed|3pc] -- moves money by MULTI, WATCH and scripts while nodes and the router are killed.
 
 Every snapshot must have the same total, and every acknowledged transfer must count once. Each node that is killed
 leads a shard, and so coordinates some transactions and takes part in others. Every fourth time two nodes die, and
 no shard has a majority. Three seconds after the processes are back, no transaction from before may be left.
+With `mixed`, half of the accounts first move to new shards of Raft. With `3pc`, main.c makes the cluster with
+three-phase commit.
 """
 
 import collections
@@ -108,12 +110,16 @@ def main():
     payers = {f"{function.__name__}{i}": function for function in (by_multi, by_watch, by_script) for i in range(3)}
     workers = {**payers, "audit": audit}
     connect().mset(dict.fromkeys(ACCOUNTS, 100))
+    if sys.argv[2:] == ["mixed"]:
+        admin("shard", "add", "--count", "3", "--consensus", "raft", "--yes")
+        admin("rebalance", "--yes")
     with repeating(*(worker(*item) for item in workers.items())):
         for number in range(kills):
             before = done.copy()
             wait_until(lambda: all(done[name] > before[name] for name in workers), "all clients get on")
             longest = max(longest, kill_and_restart(victims(number, draw)))
     audit(connect())
+    assert json.loads(admin("txn", "list", "--json", check=False).stdout)["splits"] == 0
     for name in payers:
         assert done[name] <= int(connect().get(name)) <= done[name] + unknown[name], name
     print(f"{kills} kills, {sum(done[name] for name in payers)} transfers, {2 * done['audit']} snapshots, "

@@ -72,6 +72,11 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "protocols_test",
+    deps = ["//admin:map"],
+)
+
+torc_unit_test(
     name = "dataset_test",
     deps = [
         "//admin:dataset",
@@ -251,6 +256,7 @@ torc_unit_test(
     deps = [
         "//admin/backup",
         "//tests/lib:trio_map",
+        "//tests/lib:trio_txn",
     ],
 )
 

@@ -65,6 +65,7 @@ torc_unit_test(
         "node/status_test",
         "node/three_phase_test",
         "node/transaction_test",
+        "node/walks_test",
     ]
 ]
 

@@ -1,4 +1,4 @@
-/* What the paper leaves to the implementation: recovery, flow control, and messages that are wrong. */
+/* Tests what the paper leaves open: recovery, flow control, and messages that are wrong. */
 #include "base/prng.h"
 #include "tests/unit/paxos/raft/raft_rig.h"
 

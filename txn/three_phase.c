@@ -360,15 +360,24 @@ static uint64_t send_to_unsettled(struct txn_three_phase *phases, struct item *i
     return item->send_at_ms;
 }
 
+/* The coordinator ends its own group's part, and all parts of an attempt without a third phase. */
+static bool may_time_out(const struct txn_three_phase *phases, const struct item *item)
+{
+    txn_hold_test *has_two_phases = phases->config.has_two_phases;
+    return item->attempt.group != phases->config.group &&
+           (has_two_phases == NULL ||
+            !has_two_phases(NULL, txn_participant_hold(phases->participant, &item->attempt)));
+}
+
 /* Returns the time of the item's next message, or UINT64_MAX. */
 static uint64_t item_turn(struct txn_three_phase *phases, struct item *item)
 {
-    bool own = item->attempt.group == phases->config.group;
     bool is_due = phases->clock_ms >= item->due_ms;
+    bool times_out = is_due && item->stage <= PRECOMMITTED && may_time_out(phases, item);
     /* Attempts of a dead coordinator would take the locks in turn, each for a whole timeout. */
-    if (is_due && !own && item->stage <= PRECOMMITTED)
+    if (times_out)
         txn_voter_drop_waiting(phases->voter, item->attempt.group);
-    if (is_due && item->stage == PRECOMMITTED) {
+    if (times_out && item->stage == PRECOMMITTED) {
         stage_begin(phases, item, LEADING);
         is_due = false;
     }
@@ -376,7 +385,7 @@ static uint64_t item_turn(struct txn_three_phase *phases, struct item *item)
     case UNCERTAIN:
         if (item->groups.size > 0)
             propose(phases, item, TXN_THREE_PHASE_PROPOSE_PRECOMMIT);
-        else if (is_due && !own)
+        else if (times_out)
             txn_voter_end(phases->voter, &item->attempt, TXN_ABORTED);
         break;
     case PRECOMMITTED:

@@ -40,6 +40,9 @@ struct txn_three_phase_config {
     uint32_t timeout_ms;
     /* Answers in one turn, and splits that are remembered so that each counts once. */
     uint32_t attempts_max;
+    /* True for attempts that their coordinator commits in two phases, so that a participant must
+     * never abort them by itself. Its context is NULL. NULL: there are none. */
+    txn_hold_test *has_two_phases;
 };
 
 /* Call it with txn_voter_new. It finds prepared and pre-committed attempts in the participant. */

@@ -63,6 +63,10 @@ void txns_refusals_free(struct shard_transactions *txns);
 
 /* ---- transactions_three_phase.c ---- */
 
+txn_hold_test txns_is_swap; /* `hold` may be NULL. */
+/* Returns the entry that the coordinator proposes when all groups have voted YES. */
+enum wire_op_type txns_entry_after_votes(const struct shard_transactions *txns,
+                                         const struct txn_attempt *attempt);
 void txns_three_phase_applied(struct shard_transactions *txns, const struct shard_outcome *outcome);
 /* Does all that is due. Returns the number of actions, and the time of the next turn. */
 size_t txns_three_phase_turn(struct shard_transactions *txns, uint64_t now_ms,

@@ -162,7 +162,7 @@ void txns_commit_or_abandon(struct shard_transactions *txns, const struct txn_ac
                             const struct shard_leader_sink *sink)
 {
     uint8_t at[WIRE_ANSWER_HEADER_SIZE];
-    enum wire_op_type type = txns->three_phase != NULL ? WIRE_OP_TXN_PRECOMMIT : WIRE_OP_TXN_COMMIT;
+    enum wire_op_type type = txns_entry_after_votes(txns, &action->attempt);
     enum torc_status why = propose_commit(txns, action, type, sink);
     if (why != TORC_OK)
         txn_coordinator_abandon(txns->coordinator, &action->attempt,

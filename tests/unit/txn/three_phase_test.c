@@ -24,7 +24,7 @@ static uint64_t now_ms, wake_at_ms;
 static void lead(void)
 {
     const struct txn_voter_config voting = {.attempts_max = 4, .ask_ms = 500};
-    const struct txn_three_phase_config config = {here, RESEND_MS, TIMEOUT_MS, ANSWERS_MAX};
+    const struct txn_three_phase_config config = {here, RESEND_MS, TIMEOUT_MS, ANSWERS_MAX, NULL};
     txn_three_phase_free(phases);
     txn_voter_free(voter);
     voter = txn_voter_new(allocator, participant, &voting, now_ms);

@@ -4,6 +4,7 @@
  */
 #include <criterion/criterion.h>
 
+#include "base/key.h"
 #include "ring/token.h"
 #include "shard/machine/keys.h"
 #include "shard/node/node_int.h"
@@ -209,6 +210,28 @@ Test(node_three_phase, a_partition_splits_the_survivors)
     trio_isolate(trio, 3, false);
     trio_run(trio, 2000);
     cr_assert_eq(splits_on(3), 1);
+    trio_free(trio);
+}
+
+/* After a split swap of databases, the groups could never commit a transaction together again. */
+Test(node_three_phase, a_swap_of_databases_is_never_split)
+{
+    enum { VNODES = 64 };
+    uint8_t tables[VNODES][BASE_KEY_TABLE_SIZE];
+    struct wire_op swaps[VNODES];
+    struct trio_answer answer;
+    start(THREE_PHASE, TRIO_TXN_APART);
+    for (uint32_t vnode = 0; vnode < VNODES; vnode++)
+        swaps[vnode] = (struct wire_op){
+            .type = WIRE_OP_SWAP, .key = base_key_table_write(tables[vnode], vnode), .b = 1};
+    (void)trio_request_ops(trio, 1, 1, swaps, VNODES, 0, &answer);
+    run_until(3, SHARD_ATTEMPT_PREPARED);
+    trio_isolate(trio, 3, true);
+    trio_run(trio, 3 * TIMEOUT_MS);
+    cr_assert(trio_done(trio) == 1 && has(3, SHARD_ATTEMPT_PREPARED));
+    trio_isolate(trio, 3, false);
+    trio_txn_ask(trio, 2, ops, GROUPS, keys.names[0]);
+    expect_end(1, 1, 1);
     trio_free(trio);
 }
 

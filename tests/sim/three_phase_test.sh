@@ -1,0 +1,17 @@
+#!/bin/bash
+# three_phase_test.sh SIM -- three-phase commit passes the checkers while its assumptions hold. With
+# partitions they find a split transaction, and two-phase commit passes the same seed.
+set -euo pipefail
+
+sim=$1
+"$sim" --commit 3pc --seeds 1..40 --faults loss,duplicates,reorder,crashes,traps,drains,moves,handovers
+
+# Groups with one replica lie on different sides of most partitions. About one seed in seventy splits.
+cut=(--nodes 5 --replicas 1 --groups 4 --clients 8 --faults "partitions,shapes")
+said=$("$sim" --commit 3pc "${cut[@]}" --seeds 1..1000 2>&1) || true
+if [[ ! $said =~ FAILED:\ seed\ ([0-9]+):\ (serial|swaps|model|linearizability): ]]; then
+    echo "no checker of what clients see has found a split: $said"
+    exit 1
+fi
+echo "${BASH_REMATCH[0]} as expected"
+"$sim" --commit 2pc "${cut[@]}" --seed "${BASH_REMATCH[1]}"

@@ -1,7 +1,7 @@
 /*
  * Checks that at most one lease is valid in a group at any true time, and none while another node
  * leads at a higher ballot (S11). Otherwise two leaders answer reads, one of them from old data.
- * paxos/read.c and paxos/acceptor.c keep this rule.
+ * paxos/shared/read.c keeps this rule.
  *
  * It is only promised while clocks run as evenly as clock_drift_per_mille says, so other pairs of
  * nodes are not compared.

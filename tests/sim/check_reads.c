@@ -1,7 +1,8 @@
 /*
  * Checks that a read sees every write that was answered before the read was asked for, whatever
  * their keys: the node that answers has applied the slots of all those writes, and no later leader
- * has chosen anything before the read was asked for. paxos/read.c keeps this rule.
+ * has chosen anything before the read was asked for. paxos/shared/read.c keeps this
+ * rule.
  *
  * The checker of histories would notice only if the key itself had changed. This one notices a
  * deposed leader that answers reads of any key.

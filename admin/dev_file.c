@@ -134,8 +134,8 @@ static bool is_id(const char *text)
 /* Reads the fields of cluster.json into *dev. Returns NULL, or what is wrong. */
 static const char *dev_read(json_t *json, struct admin_dev *dev)
 {
-    int version, port, shards, lease_ms = 0; /* Files of the first version have no lease_ms. */
-    const char *phase, *cluster, *consensus = "paxos", *commit = "2pc"; /* Nor these two. */
+    int version, port, shards, lease_ms = 0; /* Older files lack lease_ms and the protocols. */
+    const char *phase, *cluster, *consensus = "paxos", *commit = "2pc";
     json_t *nodes;
     if (json_unpack(json, "{s:i, s:s, s:s, s:i, s:i, s?i, s?s, s?s, s:o}", "version", &version,
                     "phase", &phase, "cluster", &cluster, "port", &port, "shards", &shards,

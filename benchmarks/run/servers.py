@@ -66,7 +66,9 @@ class Torc:
     """A cluster as `./dev up` starts it. `lease_ms`: the duration of its leaders' leases.
     `consensus` and `commit`: its protocols, as the options of these names take them."""
 
-    def __init__(self, folder: str, port: int, lease_ms: int = 0, consensus: str = "paxos", commit: str = "2pc") -> None:
+    def __init__(
+        self, folder: str, port: int, lease_ms: int = 0, consensus: str = "paxos", commit: str = "2pc"
+    ) -> None:
         self.consensus, self.commit = consensus, commit
         self.folder, self.port, self.lease_ms = folder, port, lease_ms
         self.name = "torc-lease" if lease_ms else "torc"

@@ -43,7 +43,7 @@
 
 struct shard_node;
 
-enum { NODE_FIRST_ROUND = 1 }; /* Of the ballot of the placement group's first entry. */
+enum { NODE_FIRST_ROUND = 1 }; /* The placement group's first entry has this round. */
 
 enum node_replica_state {
     NODE_REPLICA_NEW = 0,  /* Only within the call that adds the replica. */

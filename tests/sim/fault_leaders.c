@@ -5,7 +5,7 @@
 #include "tests/sim/protocol.h"
 
 enum {
-    LEADERS_DIE_PER_MILLE = 30,  /* Of requests for votes: their sender dies. */
+    LEADERS_DIE_PER_MILLE = 30,  /* Per mille of requests for votes: the sender dies. */
     LEADERS_SUCCESSIONS_MAX = 2, /* In a run, since no other faults happen meanwhile. */
     LEADERS_SUCCESSION_TIMEOUTS = 20,
 };

@@ -9,7 +9,7 @@
 
 #include "tests/sim/ledger.h"
 
-/* What a type of message says about its sender and its ballot. */
+/* A trait is a claim that a type of message makes about its sender and its ballot. */
 enum sim_trait {
     SIM_STANDS = 1,   /* The ballot is the sender's own, and it asks for votes. */
     SIM_LEADS = 2,    /* The ballot is the sender's own, and a majority has voted for it. */

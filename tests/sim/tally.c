@@ -11,7 +11,7 @@ static const char *const figure_names[SIM_FIGURE_COUNT] = {"operations", "reads"
 
 struct row {
     const char *name;
-    uint32_t need; /* Of enum sim_need. */
+    uint32_t need; /* Bits of enum sim_need. */
 };
 
 static const struct row rows[] = {

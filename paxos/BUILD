@@ -31,6 +31,11 @@ HEADERS = [
     "shared/window.h",
 ]
 
+exports_files(
+    ["consensus.h"],
+    visibility = ["//tests/unit/paxos:__pkg__"],
+)
+
 # tests/models checks that the functions named in docs/models/README.md are in these files.
 filegroup(
     name = "sources",

@@ -122,23 +122,4 @@ static const struct replica_protocol protocol = {
     .merge_replies = paxos_merge_replies,
 };
 
-static const char *message_name(uint8_t type)
-{
-    return replica_message_name(&protocol, type);
-}
-
-static struct consensus *create(const struct base_allocator *allocator,
-                                const struct consensus_config *config,
-                                const struct consensus_boot *boot, uint64_t now_ms)
-{
-    return replica_create(&protocol, allocator, config, boot, now_ms);
-}
-
-const struct consensus_type paxos_type = {
-    .name = "paxos",
-    .message_name = message_name,
-    .ballot_record_name = "PROMISE",
-    .chosen_record_name = "LEARNED",
-    .create = create,
-    REPLICA_OPERATIONS,
-};
+REPLICA_TYPE_DEFINE(paxos, protocol, "PROMISE", "LEARNED");

@@ -1,11 +1,6 @@
 /* A leader's life: it begins, takes proposals, and ends when no majority answers. */
 #include "paxos/shared/replica_int.h"
 
-bool replica_leads(const struct replica *replica)
-{
-    return replica->role == CONSENSUS_LEADER && (replica->member_mask >> replica->self & 1) != 0;
-}
-
 bool replica_serving(const struct replica *replica)
 {
     return replica->role == CONSENSUS_LEADER && replica->applied >= replica->barrier_slot;

@@ -4,12 +4,6 @@
  */
 #include "paxos/shared/replica_int.h"
 
-uint32_t replica_mask_of(uint32_t member)
-{
-    TORC_ASSERT(member < REPLICA_PEERS_MAX);
-    return UINT32_C(1) << member;
-}
-
 uint32_t replica_member_of(const struct replica *replica, uint64_t id)
 {
     for (uint32_t i = 0; i < replica->peer_count; i++) {

@@ -238,19 +238,47 @@ const struct consensus_members *replica_members(const struct consensus *machine,
 const struct consensus_counters *replica_counters(const struct consensus *machine);
 const struct consensus_entry *replica_entry_at(const struct consensus *machine, uint64_t slot);
 
-/* The members of a struct consensus_type that are the same for both protocols. */
-#define REPLICA_OPERATIONS                                                                         \
-    .destroy = replica_destroy, .step = replica_step, .ready = replica_ready,                      \
-    .lease_holds = replica_lease_holds, .info = replica_info, .progress = replica_progress,        \
-    .counters = replica_counters, .entry = replica_entry_at, .members = replica_members,           \
-    .check = replica_check
+/* Defines the struct consensus_type `id`_type for a struct replica_protocol. */
+#define REPLICA_TYPE_DEFINE(id, protocol, ballot_record, chosen_record)                            \
+    static const char *message_name(uint8_t type)                                                  \
+    {                                                                                              \
+        return replica_message_name(&(protocol), type);                                            \
+    }                                                                                              \
+    static struct consensus *create(const struct base_allocator *allocator,                        \
+                                    const struct consensus_config *config,                         \
+                                    const struct consensus_boot *boot, uint64_t now_ms)            \
+    {                                                                                              \
+        return replica_create(&(protocol), allocator, config, boot, now_ms);                       \
+    }                                                                                              \
+    const struct consensus_type id##_type = {                                                      \
+        .name = #id,                                                                               \
+        .message_name = message_name,                                                              \
+        .ballot_record_name = (ballot_record),                                                     \
+        .chosen_record_name = (chosen_record),                                                     \
+        .create = create,                                                                          \
+        .destroy = replica_destroy,                                                                \
+        .step = replica_step,                                                                      \
+        .ready = replica_ready,                                                                    \
+        .lease_holds = replica_lease_holds,                                                        \
+        .info = replica_info,                                                                      \
+        .progress = replica_progress,                                                              \
+        .counters = replica_counters,                                                              \
+        .entry = replica_entry_at,                                                                 \
+        .members = replica_members,                                                                \
+        .check = replica_check,                                                                    \
+    }
 
 /* A random time between one and two times `wait_ms` from now. */
 uint64_t replica_random_deadline(struct replica *replica, uint64_t wait_ms);
 
 /* ---- peers.c ---- */
 
-uint32_t replica_mask_of(uint32_t member);
+static inline uint32_t replica_mask_of(uint32_t member)
+{
+    TORC_ASSERT(member < REPLICA_PEERS_MAX);
+    return UINT32_C(1) << member;
+}
+
 /* Index of a replica in `peers`, or REPLICA_PEERS_MAX if it is not there. */
 uint32_t replica_member_of(const struct replica *replica, uint64_t id);
 /* The same, but adds the replica if necessary. */
@@ -360,7 +388,11 @@ enum torc_status replica_on_refused(struct replica *replica, uint32_t from,
 void replica_lead(struct replica *replica);
 /* Whether this replica leads and is a member. Raft can elect a voter whose removal is not chosen
  * yet. Such a leader takes no requests. */
-bool replica_leads(const struct replica *replica);
+static inline bool replica_leads(const struct replica *replica)
+{
+    return replica->role == CONSENSUS_LEADER && (replica->member_mask >> replica->self & 1) != 0;
+}
+
 bool replica_serving(const struct replica *replica);
 /* Stores the entry under the leader's ballot. The protocol's flush sends it. */
 void replica_propose_entry(struct replica *replica, struct consensus_entry entry);

@@ -102,13 +102,3 @@ size_t replica_window_bytes_above(const struct replica_window *window, uint64_t 
     }
     return bytes;
 }
-
-size_t replica_value_size(const struct consensus_entry *entry)
-{
-    return entry->value == NULL ? 0 : entry->value->size;
-}
-
-size_t replica_entry_cost(const struct consensus_entry *entry)
-{
-    return sizeof(struct replica_slot) + replica_value_size(entry);
-}

@@ -54,8 +54,15 @@ void replica_window_truncate(struct replica_window *window, uint64_t slot);
 size_t replica_window_bytes_above(const struct replica_window *window, uint64_t slot);
 
 /* Size of the entry's value in bytes. */
-size_t replica_value_size(const struct consensus_entry *entry);
+static inline size_t replica_value_size(const struct consensus_entry *entry)
+{
+    return entry->value == NULL ? 0 : entry->value->size;
+}
+
 /* Size of the value plus the memory that the window needs for the slot. */
-size_t replica_entry_cost(const struct consensus_entry *entry);
+static inline size_t replica_entry_cost(const struct consensus_entry *entry)
+{
+    return sizeof(struct replica_slot) + replica_value_size(entry);
+}
 
 #endif /* TORC_PAXOS_SHARED_WINDOW_H */

@@ -84,3 +84,12 @@ torc_purity_test(
     name = "paxos_purity_test",
     core = "//paxos",
 )
+
+sh_test(
+    name = "neutral_test",
+    size = "small",
+    srcs = ["neutral_test.sh"],
+    args = ["$(location //paxos:consensus.h)"],
+    data = ["//paxos:consensus.h"],
+    tags = ["unit"],
+)

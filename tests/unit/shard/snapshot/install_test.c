@@ -8,7 +8,12 @@
 
 enum { FLYING_MAX = 16, CHUNK_MAX = 400 };
 
-static const struct snapshot_install_config config = {GROUP, OLD_SLOT, 4 * CHUNK_MAX, 10, 100};
+static const struct snapshot_install_config config = {.group = GROUP,
+                                                      .applied = OLD_SLOT,
+                                                      .barrier = {7, 2, 1},
+                                                      .window_bytes = 4 * CHUNK_MAX,
+                                                      .resend_ms = 10,
+                                                      .load_after_bytes = 100};
 static struct snapshot_sender *sender;
 static struct snapshot_install *install;
 static struct base_prng prng;
@@ -105,7 +110,9 @@ Test(snapshot_install, no_crash_leaves_half_a_state_unmarked)
         struct shard_state state = stored_start(target).state;
         cr_assert_eq(state.installing, kept > 0 && kept < all);
         cr_assert_eq(state.slot, kept == all ? NEW_SLOT : OLD_SLOT);
-        if (!state.installing)
+        if (state.installing)
+            cr_assert(base_ballot_equal(state.barrier, config.barrier));
+        else
             cr_assert_eq(digest(target, GROUP), kept == 0 ? old : digest(source, GROUP));
         end();
     }
@@ -157,7 +164,8 @@ Test(snapshot_install, bad_offers_are_refused)
     begin(1);
     struct snapshot_install *other;
     struct snapshot_message offer = snapshot_sender_offer(sender);
-    struct snapshot_install_config newer = {GROUP, NEW_SLOT, 1, 1, 0};
+    struct snapshot_install_config newer = config;
+    newer.applied = NEW_SLOT;
     cr_assert_eq(snapshot_install_new(&newer, &offer, target, allocator, 0, &other), TORC_STALE);
     while (offer.bytes.size-- > 0)
         cr_assert_eq(snapshot_install_new(&config, &offer, target, allocator, 0, &other),

@@ -55,6 +55,7 @@ package_group(
     packages = [
         "//admin/...",
         "//benchmarks/...",
+        "//demo",
         "//net/...",
         "//router/driver/...",
         "//router/libtorc/driver/...",

@@ -4,6 +4,7 @@ package(default_visibility = ["//visibility:private"])
 exports_files(
     [
         "commands.md",
+        "protocols.md",
         "running.md",
     ],
     visibility = ["//tests:__subpackages__"],

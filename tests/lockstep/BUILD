@@ -1,0 +1,53 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+load("//tests:defs.bzl", "torc_unit_test")
+
+# One operation on real nodes, recorded step by step.
+cc_library(
+    name = "lockstep",
+    testonly = True,
+    srcs = [
+        "client.c",
+        "describe.c",
+        "lockstep.c",
+        "lockstep_int.h",
+        "nodes.c",
+        "record.c",
+    ],
+    hdrs = ["lockstep.h"],
+    visibility = ["//demo:__pkg__"],
+    deps = [
+        "//base",
+        "//cluster",
+        "//paxos",
+        "//ring",
+        "//router/courier",
+        "//shard/group",
+        "//shard/machine",
+        "//shard/node",
+        "//store:sim_kv",
+        "//tests/lib:counting",
+        "//tests/lib:simple_map",
+        "//txn",
+        "//wire:body",
+    ],
+)
+
+torc_unit_test(
+    name = "costs_test",
+    data = ["//docs:protocols.md"],
+    deps = [":lockstep"],
+)
+
+torc_unit_test(
+    name = "faults_test",
+    deps = [":lockstep"],
+)
+
+sh_test(
+    name = "demo_test",
+    size = "small",
+    srcs = ["demo_test.py"],
+    args = ["$(location //demo)"],
+    data = ["//demo"],
+    tags = ["harness"],
+)

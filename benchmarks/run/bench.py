@@ -120,6 +120,8 @@ def make_parser() -> Parser:
     parser.add_argument("--repair", nargs="?", const="all", choices=["all", "rebuild", "failover", "groups"],
                         help=repair)
     parser.add_argument("--transactions", action="store_true", help="only measure writes over two shards, and scripts")
+    protocols = "only compare Multi-Paxos with Raft, and two-phase with three-phase commit"
+    parser.add_argument("--protocols", action="store_true", help=protocols)
     parser.add_argument("--size", type=positive, metavar="MIB", help="--move, --repair: size of the data (2048)")
     return parser
 
@@ -147,6 +149,9 @@ def read_options(arguments: list[str]) -> argparse.Namespace:
     if options.transactions and (options.change or any(others)):
         parser.error("--transactions runs alone: beside it there are --value, --json, --keep, --dir and --port")
     options.change = "transactions" if options.transactions else options.change
+    if options.protocols and (options.change or options.seconds or any(others)):
+        parser.error("--protocols runs alone: beside it there are --value, --json, --keep, --dir and --port")
+    options.change = "protocols" if options.protocols else options.change
     if not 24 <= options.value <= 8192:
         parser.error(f"--value is {options.value}; it must be a number of bytes from 24 to 8192")
     if options.cpu not in os.sched_getaffinity(0):
@@ -422,7 +427,7 @@ def prepare(options: argparse.Namespace) -> None:
     if not options.micro:
         check_ports(options.port)
     what = "micro" if options.micro else "torc" if options.soak or options.change else "all"
-    what = "redis" if options.transactions else what
+    what = "redis" if options.transactions or options.protocols else what
     if subprocess.run(["tools/bench.sh", what, options.dir], check=False).returncode != 0:
         raise Failure("the programs could not be built; the reason is above")
     options.go_client = os.path.join(options.dir, "etcd-load")
@@ -472,6 +477,10 @@ def work(options: argparse.Namespace) -> bool:
             from transactions import run_transactions
 
             return run_transactions(options, folder, machine(options))
+        if options.protocols:
+            from protocols import run_protocols
+
+            return run_protocols(options, folder, machine(options))
         return compare(options, folder)
     finally:
         if options.keep:

@@ -10,6 +10,7 @@ import signal
 import socket
 import statistics
 import time
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
 import outputs
@@ -91,16 +92,16 @@ class Rebuild(Filled):
             self.torc.stop()
 
 
-def failovers(torc: Torc) -> Found:
-    """Measures from kill -9 of a key's leader to the acknowledgement of a write that is sent right after."""
+def failovers(torc: Torc, kills: int = KILLS, command: str = "SET key value") -> Found:
+    """Measures from kill -9 of the leader of "key" to the acknowledgement of a write that is sent right after."""
     times = []
     with socket.create_connection(("127.0.0.1", torc.port), timeout=10) as router:
         def write() -> None:
-            router.sendall(b"SET key value\r\n")
+            router.sendall(f"{command}\r\n".encode())
             if (answer := router.recv(1024)) != b"+OK\r\n":
-                raise Failure(f"SET was answered with {answer!r}")
+                raise Failure(f"{command} was answered with {answer!r}")
 
-        for _ in range(KILLS):
+        for _ in range(kills):
             node = json.loads(admin(torc, "key", "key", "--json"))["leader"]
             pid = node_pids(torc)[node - 1]
             until = time.monotonic() + random.uniform(0.4, 0.5)
@@ -111,7 +112,7 @@ def failovers(torc: Torc) -> Found:
             write()
             times.append(time.monotonic() - began)
             admin(torc, "dev", "restart", f"s{node}")
-    say(f"{KILLS} leaders killed: {min(times):.3f} to {max(times):.3f} s until the next write")
+    say(f"{kills} leaders killed: {min(times):.3f} to {max(times):.3f} s until the next write")
     return {"failover_seconds": times}
 
 
@@ -168,7 +169,8 @@ def bars(found: Found) -> list[Found]:
 def run_repair(options: argparse.Namespace, folder: str, machine: Found) -> bool:
     """Returns True if the report was written."""
     found = Rebuild(options, folder).run() if options.repair in ("all", "rebuild") else {}
-    for name, measure in (("failover", failovers), ("groups", idle_groups)):
+    parts: dict[str, Callable[[Torc], Found]] = {"failover": failovers, "groups": idle_groups}
+    for name, measure in parts.items():
         torc = Torc(f"{folder}/{name}", options.port)
         try:
             if options.repair in ("all", name):

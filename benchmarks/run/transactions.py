@@ -54,6 +54,11 @@ def start_redis(folder: str, port: int) -> Process:
     return redis
 
 
+def owners_of(torc: Torc) -> str:
+    """Returns the value of torc-load's --owners."""
+    return "".join(map(str, json.loads(run([ADMIN, "ring", "show", "--json", "--dir", torc.folder]))["owners"]))
+
+
 def measure(case: Case, port: int, more: list[str]) -> Found:
     shas = {name: run(["redis-cli", "-p", str(port), "SCRIPT", "LOAD", text]).strip() for name, text in SCRIPTS.items()}
     command = [LOAD, "--ports", str(port), "--clients", str(case.clients), "--seconds", str(SECONDS), *more]
@@ -90,7 +95,7 @@ def run_transactions(options: argparse.Namespace, folder: str, machine: Found) -
         torc.start()
         torc.fill(["--keys", str(KEYS), "--value", str(options.value)])
         torc.settle()
-        owners = "".join(map(str, json.loads(run([ADMIN, "ring", "show", "--json", "--dir", torc.folder]))["owners"]))
+        owners = owners_of(torc)
         # Single clients come first: later they would share the machine with the compactions of heavy cases.
         order = sorted(((found, name) for found in rounds for name in CASES), key=lambda one: CASES[one[1]].clients > 1)
         for seed, (found, name) in enumerate(order):

@@ -15,6 +15,7 @@ sys.path.insert(0, os.path.join(ROOT, "benchmarks/run"))
 
 import move  # noqa: E402
 import outputs  # noqa: E402
+import protocols  # noqa: E402
 import soak  # noqa: E402
 import spent  # noqa: E402
 from processes import Refusal  # noqa: E402
@@ -57,6 +58,7 @@ class BenchTest(unittest.TestCase):
         for options, words in (
             (["--move", "--only", "set"], "--move runs alone"),
             (["--move", "--soak", "1"], "--move runs alone"),
+            (["--protocols", "--transactions"], "--protocols runs alone"),
             (["--size", "100"], "--size goes with --move"),
         ):
             done = self.bench("--dir", self.folder, *options)
@@ -68,6 +70,13 @@ class BenchTest(unittest.TestCase):
             done = self.bench(typed)
             self.assertEqual((done.returncode, done.stdout), (2, ""), done.stderr)
             self.assertIn(words, done.stderr)
+
+    def test_the_table_of_protocols_has_medians_and_ranges(self):
+        loads = [{"p50_us": 1000 * x, "ops_s": 1000 / x} for x in (4, 1, 2)]
+        table = protocols.table({"Raft": {"loads": {"1": loads, "64": loads[:1]}, "failover_seconds": [0.5, 0.3, 9]}})
+        self.assertIn("| p50, 1 client, ms | 2.00 (1.00 to 4.00) |", table)
+        self.assertIn("| operations a second, 64 clients | 250 (250 to 250) |", table)
+        self.assertIn("| 0.50 (0.30 to 9.00) |", table)
 
     def test_a_checked_path_stays_as_it_was(self):
         with open(self.at("x.json"), "w", encoding="utf-8") as stream:

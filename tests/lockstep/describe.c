@@ -101,6 +101,9 @@ void world_describe_transaction(const Torc__Wire__Transaction *body, struct base
         [TXN_SAYS_VOTE] = "VOTE",
         [TXN_SAYS_ACKNOWLEDGE] = "ACKNOWLEDGE",
         [TXN_SAYS_ASK] = "ASK",
+        [TXN_SAYS_PRECOMMIT] = "PRECOMMIT",
+        [TXN_SAYS_PRECOMMITTED] = "PRECOMMITTED",
+        [TXN_SAYS_ABORTED] = "ABORTED",
     };
     static const char *const votes[] = {
         [TXN_VOTE_YES] = "yes", [TXN_VOTE_AGAIN] = "not now", [TXN_VOTE_NO] = "no"};

@@ -72,7 +72,8 @@ struct world {
 
     bool records, counts; /* Whether events are recorded, and whether costs are counted. */
     uint64_t first_event_ms;
-    struct base_ballot first_ballot; /* The leader's, when the client sent its request. */
+    uint64_t shown_slots[LOCKSTEP_SHARDS_MAX]; /* The highest slot that a leader has applied. */
+    struct base_ballot first_ballot;           /* The leader's, when the client sent its request. */
     struct txn_attempt first_attempt;
 };
 

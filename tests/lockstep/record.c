@@ -20,10 +20,11 @@ static bool says_the_same(const struct lockstep_event *a, const struct lockstep_
     return a->kind == b->kind && a->is_lost == b->is_lost && strcmp(a->text, b->text) == 0;
 }
 
-/* Whether the sender has sent the same in an earlier step, with only messages since. */
+/* Whether the sender has sent the same in an earlier step, with only messages since. A lost
+ * message is news only the first time. */
 static bool is_repetition(const struct lockstep_run *run, const struct lockstep_event *event)
 {
-    for (size_t i = run->event_count; i-- > 0 && is_message(&run->events[i]);) {
+    for (size_t i = run->event_count; i-- > 0 && (event->is_lost || is_message(&run->events[i]));) {
         const struct lockstep_event *earlier = &run->events[i];
         if (earlier->step < event->step && says_the_same(earlier, event) &&
             (earlier->from & event->from) != 0 &&
@@ -262,12 +263,16 @@ static void note_applied(struct world *world, uint32_t node, const struct consen
     if (entry->committed.counter != 0 &&
         txn_attempt_compare(&entry->committed, &world->first_attempt) == 0)
         world->run->first_try_counts = true;
+    uint64_t *shown = &world->shown_slots[world_shard_of(node)];
+    bool is_new =
+        host->leads && slot > *shown; /* A new leader applies some slots of the old one. */
+    *shown = is_new ? slot : *shown;
     if (is_barrier(entry) && (!host->leads || world->plan.hides_consensus))
         return;
     if (!world->plan.hides_consensus)
         lockstep_append(event.text, "applies %s %llu = %s", world_slot_word(world),
                         (unsigned long long)slot, entry->text);
-    else if (host->leads)
+    else if (is_new)
         lockstep_append(event.text, "on disk in shard %c: %s", 'A' + world_shard_of(node),
                         entry->text);
     else

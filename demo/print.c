@@ -38,6 +38,11 @@ static void print_remark(const struct demo *demo, const char *colour, const char
 void demo_print_head(const struct demo *demo)
 {
     print_wrapped(demo, PLAIN, demo_introduction(&demo->plan), 0);
+    if (demo->plan.fault == LOCKSTEP_NO_FAULT)
+        print_wrapped(demo, YELLOW,
+                      "A line \"If ... dies now\" comes from a run with that death, and holds "
+                      "until the next such line.",
+                      0);
     printf("\nstep    ms  %-*swhat\n", WHO_WIDTH, "who");
 }
 

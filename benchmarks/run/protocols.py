@@ -100,7 +100,7 @@ def run_protocols(options: argparse.Namespace, folder: str, machine: Found) -> b
             stack.callback(torc.stop)
             torc.start()
             # A transaction is cheaper if one node leads both shards, so all clusters get the same spread.
-            admin(torc, "leader", "balance", "--yes")
+            admin(torc, "leader", "balance")
             torc.fill(["--keys", str(KEYS), "--value", str(options.value)])
             torc.settle()
         found = measure_all({name: running[one.consensus, one.commit] for name, one in PROTOCOLS.items()},

@@ -40,6 +40,7 @@ torc_unit_test(
 
 torc_unit_test(
     name = "faults_test",
+    size = "medium",
     deps = [":lockstep"],
 )
 

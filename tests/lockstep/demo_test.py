@@ -25,7 +25,7 @@ def steps_of(text: str) -> list[str]:
 
 
 def without_forecasts(text: str) -> str:
-    return re.sub(r"(?m)^ +If \w+ dies now.*\n", "", text)
+    return re.sub(r"(?m)^.*If \S+ dies now.*\n", "", text)
 
 
 class DemoTest(unittest.TestCase):

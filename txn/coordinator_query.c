@@ -1,5 +1,5 @@
 /*
- * What the coordinator tells its leader and operators, and its invariants. Nothing here changes it.
+ * Answers questions about the coordinator, and checks its invariants. Nothing here changes it.
  */
 #include "base/assert.h"
 #include "base/mutant.h"

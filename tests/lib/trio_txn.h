@@ -36,7 +36,7 @@ size_t trio_txn_rows(struct trio *trio, uint32_t node, uint32_t group, char lett
 struct trio_txn_cost {
     uint64_t entries, syncs, messages; /* Messages between the leaders of groups. */
 };
-/* What all data groups have spent so far. Node 1 must have a replica of each. */
+/* Returns what all data groups have spent so far. Node 1 must have a replica of each. */
 struct trio_txn_cost trio_txn_spent(struct trio *trio);
 
 #endif /* TORC_TESTS_LIB_TRIO_TXN_H */

@@ -207,6 +207,15 @@ sh_test(
     tags = ["harness"],
 )
 
+sh_test(
+    name = "three_phase_test",
+    size = "medium",
+    srcs = ["three_phase_test.sh"],
+    args = ["$(location :sim)"],
+    data = [":sim"],
+    tags = ["harness"],
+)
+
 # 200 seeds. Also fails if a path that must be taken was never taken.
 torc_program_test(
     name = "smoke_test",

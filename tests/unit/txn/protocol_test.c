@@ -31,9 +31,14 @@ enum {
     STEPS = 2500,
     REST_STEPS = 60000,
     SEEDS = 300,
-    TIMEOUT_MS = 300, /* Of three-phase commit. No delay of a living group comes near it. */
+    TIMEOUT_MS =
+        300, /* No delay of a living group comes near this timeout of three-phase commit. */
     OUTAGE_MS = 4 * TIMEOUT_MS,
 };
+
+/* The timeout is far too short, so attempts are split. Only the end of all of them is checked. */
+static bool may_split;
+static uint64_t splits;
 
 enum record { RECORD_NONE, RECORD_DONE, RECORD_REFUSED };
 
@@ -89,8 +94,8 @@ struct group {
     struct txn_participant *participant;
     struct effect prepared[PREPARED_MAX];
     size_t prepared_count;
-    struct txn_attempt unfinished[TXNS];
-    size_t unfinished_txn[TXNS], unfinished_count;
+    struct txn_attempt unfinished[PREPARED_MAX];
+    size_t unfinished_txn[PREPARED_MAX], unfinished_count;
     enum record records[TXNS];
     bool ran[TXNS];
     struct entry queue[QUEUE_MAX]; /* Entries that are proposed but not chosen yet. */
@@ -202,7 +207,7 @@ static bool can_run(const struct group *group, const struct move *move)
 
 static void run(struct group *group, const struct move *move, size_t txn)
 {
-    cr_assert_not(group->ran[txn], "a transaction runs at most once");
+    cr_assert(may_split || !group->ran[txn], "a transaction runs at most once");
     group->ran[txn] = true;
     if (move->reads_all)
         return;
@@ -235,7 +240,7 @@ static void voter_end(struct leader *leader)
 {
     if (leader->voter == NULL)
         return;
-    cr_assert_eq(txn_voter_counters(leader->voter)->contradicted, 0);
+    cr_assert(may_split || txn_voter_counters(leader->voter)->contradicted == 0);
     txn_three_phase_free(leader->phases);
     txn_voter_free(leader->voter);
     leader->phases = NULL;
@@ -296,8 +301,10 @@ static void leader_serve(struct world *world, struct group *group)
     leader->coordinator =
         txn_coordinator_new(world->allocator, &coordinator, leader->ballot, &world->prng);
     leader->voter = txn_voter_new(world->allocator, group->participant, &voter, world->now_ms);
-    struct txn_three_phase_config phases = {
-        .group = group->id, .resend_ms = 15, .timeout_ms = TIMEOUT_MS, .attempts_max = 20};
+    struct txn_three_phase_config phases = {.group = group->id,
+                                            .resend_ms = 15,
+                                            .timeout_ms = may_split ? 16 : TIMEOUT_MS,
+                                            .attempts_max = 20};
     if (world->three_phases)
         leader->phases = txn_three_phase_new(world->allocator, group->participant, leader->voter,
                                              &phases, world->now_ms);
@@ -393,7 +400,7 @@ static void end_run(struct world *world, struct group *group, const struct txn_a
         cr_assert_eq(end, TXN_ABORTED, "only what is prepared commits");
         txn_participant_finish(group->participant, attempt, end);
     } else {
-        cr_assert(state == TXN_FORGOTTEN || state == end, "an attempt ends one way");
+        cr_assert(may_split || state == TXN_FORGOTTEN || state == end, "an attempt ends one way");
     }
 }
 
@@ -402,13 +409,14 @@ static void commit_run(struct world *world, struct group *group, const struct en
     const struct move *move = &world->moves[entry->txn];
     struct leader *leader = &group->now;
     for (uint32_t g = 1; g <= GROUPS; g++) {
-        cr_assert(!takes_part(move, g) || effect_of(group_of(world, g), &entry->attempt) != NULL ||
+        cr_assert(may_split || !takes_part(move, g) ||
+                      effect_of(group_of(world, g), &entry->attempt) != NULL ||
                       (world->three_phases && group_of(world, g)->ran[entry->txn]),
                   "an attempt commits only where all have prepared it");
     }
     if (entry->attempt.group == group->id) {
         cr_assert_eq(group->records[entry->txn], RECORD_NONE);
-        cr_assert(!move->reads_all || entry->seen == MONEY_OF_ALL,
+        cr_assert(may_split || !move->reads_all || entry->seen == MONEY_OF_ALL,
                   "a read of all keys sees half a transaction");
         group->records[entry->txn] = RECORD_DONE;
         world->attempts_committed++;
@@ -668,8 +676,8 @@ static bool receive_three_phase(struct leader *leader, const struct message *mes
     if (!txn_message_is_three_phase(&taken) && message->type != TXN_SAYS_COMMIT)
         return false;
     cr_assert(txn_three_phase_message_is_valid(&taken));
-    cr_assert(leader->phases == NULL || !txn_three_phase_receive(leader->phases, &taken),
-              "an attempt is split");
+    splits += leader->phases != NULL && txn_three_phase_receive(leader->phases, &taken);
+    cr_assert(may_split || splits == 0, "an attempt is split");
     return true;
 }
 
@@ -791,6 +799,8 @@ static void check_end(struct world *world)
             money += world->groups[g].money[k];
         cr_assert_eq(txn_locks_count(txn_participant_locks(world->groups[g].participant)), 0);
     }
+    if (may_split)
+        return;
     cr_assert_eq(money, MONEY_OF_ALL);
     for (size_t i = 0; i < TXNS; i++) {
         const struct move *move = &world->moves[i];
@@ -895,4 +905,13 @@ Test(protocol, a_dead_group_blocks_only_two_phase_commit)
     struct totals three = run_seeds(true /* three_phases */, true /* with_outage */);
     cr_assert(two.blocked > 0 && two.taken_over == 0);
     cr_assert(three.blocked == 0 && three.taken_over > 0);
+}
+
+/* If delays pass the timeout, atomicity is lost. But all invariants of the modules hold, and all locks
+ * go. */
+Test(protocol, split_attempts_end_too)
+{
+    may_split = true;
+    run_seeds(true /* three_phases */, false /* with_outage */);
+    cr_assert_gt(splits, 0);
 }

@@ -7,7 +7,7 @@
 
 static const struct wire_limits limits = {256, 4096, 65536};
 
-enum { LAST_OP = WIRE_OP_TXN_DECIDE };
+enum { LAST_OP = WIRE_OP_TXN_DO_COMMIT };
 
 /* One request being put together. */
 struct built {
@@ -248,22 +248,23 @@ Test(op, conditions_and_times_fit_their_type)
     static const struct {
         const char *conditions, *modes; /* A digit for each that is allowed. */
     } table[] = {
-        [WIRE_OP_GET] = {"0", "0"},         [WIRE_OP_STAT] = {"0", "0"},
-        [WIRE_OP_PUT] = {"01234", "0123"},  [WIRE_OP_DELETE] = {"034", "0"},
-        [WIRE_OP_ADD] = {"0", "0"},         [WIRE_OP_APPEND] = {"0", "0"},
-        [WIRE_OP_SET_RANGE] = {"0", "0"},   [WIRE_OP_EXPIRE] = {"056789", "23"},
-        [WIRE_OP_PERSIST] = {"0", "0"},     [WIRE_OP_CHECK] = {"1234", "0"},
-        [WIRE_OP_SCAN] = {"0", "0"},        [WIRE_OP_COUNT] = {"0", "0"},
-        [WIRE_OP_CLEAR] = {"0", "0"},       [WIRE_OP_GENESIS] = {"0", "0"},
-        [WIRE_OP_TICK] = {"0", "0"},        [WIRE_OP_REMOVE_EXPIRED] = {"0", "0"},
-        [WIRE_OP_LIMITS] = {"0", "0"},      [WIRE_OP_GET_RANGE] = {"0", "0"},
-        [WIRE_OP_BIT_COUNT] = {"0", "0"},   [WIRE_OP_BIT_POSITION] = {"0", "0"},
-        [WIRE_OP_SET_BIT] = {"0", "0"},     [WIRE_OP_ADD_DECIMAL] = {"0", "0"},
-        [WIRE_OP_TXN_PREPARE] = {"0", "0"}, [WIRE_OP_TXN_END] = {"0", "0"},
-        [WIRE_OP_TXN_COMMIT] = {"0", "0"},  [WIRE_OP_TXN_REFUSE] = {"0", "0"},
-        [WIRE_OP_TXN_FORGET] = {"0", "0"},  [WIRE_OP_MOVE] = {"0", "0"},
-        [WIRE_OP_CLOSE] = {"0", "0"},       [WIRE_OP_RESERVE] = {"0", "0"},
-        [WIRE_OP_SWAP] = {"0", "0"},        [WIRE_OP_TXN_DECIDE] = {"0", "0"},
+        [WIRE_OP_GET] = {"0", "0"},           [WIRE_OP_STAT] = {"0", "0"},
+        [WIRE_OP_PUT] = {"01234", "0123"},    [WIRE_OP_DELETE] = {"034", "0"},
+        [WIRE_OP_ADD] = {"0", "0"},           [WIRE_OP_APPEND] = {"0", "0"},
+        [WIRE_OP_SET_RANGE] = {"0", "0"},     [WIRE_OP_EXPIRE] = {"056789", "23"},
+        [WIRE_OP_PERSIST] = {"0", "0"},       [WIRE_OP_CHECK] = {"1234", "0"},
+        [WIRE_OP_SCAN] = {"0", "0"},          [WIRE_OP_COUNT] = {"0", "0"},
+        [WIRE_OP_CLEAR] = {"0", "0"},         [WIRE_OP_GENESIS] = {"0", "0"},
+        [WIRE_OP_TICK] = {"0", "0"},          [WIRE_OP_REMOVE_EXPIRED] = {"0", "0"},
+        [WIRE_OP_LIMITS] = {"0", "0"},        [WIRE_OP_GET_RANGE] = {"0", "0"},
+        [WIRE_OP_BIT_COUNT] = {"0", "0"},     [WIRE_OP_BIT_POSITION] = {"0", "0"},
+        [WIRE_OP_SET_BIT] = {"0", "0"},       [WIRE_OP_ADD_DECIMAL] = {"0", "0"},
+        [WIRE_OP_TXN_PREPARE] = {"0", "0"},   [WIRE_OP_TXN_END] = {"0", "0"},
+        [WIRE_OP_TXN_COMMIT] = {"0", "0"},    [WIRE_OP_TXN_REFUSE] = {"0", "0"},
+        [WIRE_OP_TXN_FORGET] = {"0", "0"},    [WIRE_OP_MOVE] = {"0", "0"},
+        [WIRE_OP_CLOSE] = {"0", "0"},         [WIRE_OP_RESERVE] = {"0", "0"},
+        [WIRE_OP_SWAP] = {"0", "0"},          [WIRE_OP_TXN_DECIDE] = {"0", "0"},
+        [WIRE_OP_TXN_PRECOMMIT] = {"0", "0"}, [WIRE_OP_TXN_DO_COMMIT] = {"0", "0"},
     };
     for (int type = 0; type < 40; type++) {
         for (int condition = 0; condition < 12; condition++) {

@@ -222,9 +222,18 @@ Test(node_three_phase, a_swap_of_databases_is_never_split)
     struct trio_answer answer;
     start(THREE_PHASE, TRIO_TXN_APART);
     for (uint32_t vnode = 0; vnode < VNODES; vnode++)
-        swaps[vnode] = (struct wire_op){
-            .type = WIRE_OP_SWAP, .key = base_key_table_write(tables[vnode], vnode), .b = 1};
+        swaps[vnode] =
+            (struct wire_op){.type = WIRE_OP_SWAP,
+                             .key = base_key_table_write(tables[vnode], (uint64_t)vnode << 58),
+                             .b = 1};
+    /* The trio's client finds owners only for keys that are text. */
+    uint32_t owners[VNODES];
+    for (size_t vnode = 0; vnode < VNODES; vnode++)
+        owners[vnode] = 1;
+    trio_learn_owners(trio,
+                      &(struct cluster_map){.owners = owners, .epochs = trio_map(trio)->epochs});
     (void)trio_request_ops(trio, 1, 1, swaps, VNODES, 0, &answer);
+    trio_learn_owners(trio, trio_map(trio));
     run_until(3, SHARD_ATTEMPT_PREPARED);
     trio_isolate(trio, 3, true);
     trio_run(trio, 3 * TIMEOUT_MS);

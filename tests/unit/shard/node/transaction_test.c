@@ -220,13 +220,13 @@ Test(node_txn, an_idle_group_ends_a_transaction_by_its_own_timer)
 {
     struct trio *trio = serving();
     trio_raise_level(trio, CLUSTER_LEVEL_DATABASES);
-    separate_leaders(trio);
-    struct keys keys = keys_of(trio, "k");
-    struct wire_op ops[] = {add(keys.names[0], 1), add(keys.names[1], 1)};
+    trio_txn_lead(trio, 2, trio_leader(trio, 1) % TRIO_NODES + 1);
+    struct trio_txn_keys keys = trio_txn_keys(trio, "k");
+    struct wire_op ops[] = {trio_txn_add(keys.names[0], 1), trio_txn_add(keys.names[1], 1)};
     for (unsigned i = 1; i <= 10; i++) {
         trio_run(trio, 100 + 7 * i);
         uint64_t before = chosen_at_leader(trio, 2);
-        ask_until_done(trio, i, ops, 2, keys.names[0]);
+        trio_txn_ask(trio, i, ops, 2, keys.names[0]);
         trio_run(trio, 18);
         cr_assert_eq(chosen_at_leader(trio, 2) - before, 2, "transaction %u has no END", i);
     }

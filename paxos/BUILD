@@ -13,38 +13,28 @@ package_group(
     ],
 )
 
-SOURCES = [
-    "acceptor.c",
-    "change.c",
-    "check.c",
-    "consensus.c",
-    "election.c",
-    "format.c",
-    "install.c",
-    "leader.c",
-    "learner.c",
-    "members.c",
-    "mutants.c",
-    "output.c",
-    "paxos.c",
-    "paxos_int.h",
-    "peers.c",
-    "quorum.c",
-    "read.c",
-    "receive.c",
-    "rest.c",
-    "round.c",
-    "window.c",
-]
+SOURCES = glob([
+    "*.c",
+    "*/*.c",
+    "*/*_int.h",
+]) + ["shared/protocol.h"]
 
 HEADERS = [
     "consensus.h",
     "members.h",
+    "multipaxos/paxos.h",
     "mutant.h",
-    "paxos.h",
-    "quorum.h",
-    "window.h",
+    "protocols.h",
+    "raft/raft.h",
+    "shared/messages.h",
+    "shared/quorum.h",
+    "shared/window.h",
 ]
+
+exports_files(
+    ["consensus.h"],
+    visibility = ["//tests/unit/paxos:__pkg__"],
+)
 
 # tests/models checks that the functions named in docs/models/README.md are in these files.
 filegroup(

@@ -123,17 +123,18 @@ static struct shard_group_config group_config(const struct shard_node *node,
     /* Peers refuse votes while a lease may be valid, so an earlier election would be in vain. */
     if (timing.election_timeout_ms <= timing.lease_ms)
         timing.election_timeout_ms = timing.lease_ms + 1;
-    return (struct shard_group_config){.id = replica->group,
-                                       .replica = replica->replica,
-                                       .node = node->config.id,
-                                       .incarnation = node->config.incarnation,
-                                       .members = members->list,
-                                       .member_count = members->count,
-                                       .members_order = members->order,
-                                       .timing = timing,
-                                       .apply_bytes_max = node->config.apply_bytes_max,
-                                       .seed = node->config.seed ^
-                                               replica->replica * UINT64_C(0x9E3779B97F4A7C15)};
+    return (struct shard_group_config){
+        .id = replica->group,
+        .protocol = shard_group_protocol(replica->birth.group.consensus),
+        .replica = replica->replica,
+        .node = node->config.id,
+        .incarnation = node->config.incarnation,
+        .members = members->list,
+        .member_count = members->count,
+        .members_order = members->order,
+        .timing = timing,
+        .apply_bytes_max = node->config.apply_bytes_max,
+        .seed = node->config.seed ^ replica->replica * UINT64_C(0x9E3779B97F4A7C15)};
 }
 
 static enum torc_status open_state(struct shard_node *node, struct node_replica *replica)
@@ -168,6 +169,19 @@ static enum torc_status open_state(struct shard_node *node, struct node_replica 
     return status;
 }
 
+/* Raft takes the term of the applied slot from the newest barrier. The placement group's first entry
+ * has no barrier before it, so a replica that had only applied that entry would forget its term, and
+ * refuse the entries of every leader. */
+static void add_first_term(const struct node_replica *replica, struct consensus_boot *boot)
+{
+    if (replica->group != CLUSTER_PLACEMENT_GROUP || !base_ballot_is_none(boot->barrier) ||
+        replica->birth.group.consensus != CLUSTER_CONSENSUS_RAFT)
+        return;
+    boot->barrier = (struct base_ballot){.round = NODE_FIRST_ROUND};
+    if (boot->round_min < NODE_FIRST_ROUND)
+        boot->round_min = NODE_FIRST_ROUND;
+}
+
 /* Adds what the state store knows to what the log has. */
 static enum torc_status read_start(const struct shard_node *node,
                                    const struct node_replica *replica, struct consensus_boot *boot,
@@ -187,6 +201,7 @@ static enum torc_status read_start(const struct shard_node *node,
     boot->applied = start.state.slot;
     boot->barrier = start.state.barrier;
     boot->round_min = node->round_min;
+    add_first_term(replica, boot);
     if (boot->compacted < start.installed && !TORC_MUTANT(SNAPSHOT_OLD_LOG_SERVED))
         boot->compacted = start.installed;
     *ret_members = start.members;
@@ -229,7 +244,7 @@ enum torc_status node_recover_replica(struct shard_node *node,
         cluster_birth_decode(recovered->birth, node->allocator, &replica->birth);
     if (status != TORC_OK)
         return TORC_DAMAGED;
-    struct consensus_boot boot = {.promised = recovered->promised,
+    struct consensus_boot boot = {.ballot = recovered->promised,
                                   .chosen = recovered->chosen,
                                   .compacted = recovered->compacted,
                                   .entries = recovered->entries,

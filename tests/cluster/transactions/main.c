@@ -2,6 +2,7 @@
 #include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -15,7 +16,9 @@ int main(int argc, char **argv)
     pid_t pid;
     int status;
     CLUSTER_CHECK(argc >= 2);
-    cluster_start(&cluster, &(struct cluster_options){.segment_size = "20971520"});
+    cluster_start(&cluster, &(struct cluster_options){
+                                .segment_size = "20971520",
+                                .commit = strcmp(argv[argc - 1], "3pc") == 0 ? "3pc" : NULL});
     snprintf(port, sizeof(port), "%u", cluster.port);
     setenv("CLUSTER_PORT", port, 1);
     setenv("CLUSTER_DIR", cluster.dir, 1);

@@ -59,6 +59,8 @@ static struct router *whole_new(struct sim *sim, const struct sim_router *router
         .client_input_max = 1 << 20, /* More than a client ever has under way. */
         .clients_size_max = 32 << 20,
         .databases = JOBS_DATABASES,
+        /* Without a clock for scripts, the time that one waits for shards counts as its own. */
+        .script_time_max_ms = UINT32_MAX,
         .version = "0",
         .run_id = "0000000000000000000000000000000000000000",
         .resp_address = "127.0.0.1:7379",

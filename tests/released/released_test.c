@@ -153,8 +153,7 @@ static void raise_by_command(struct released *released, uint32_t level)
     CLUSTER_CHECK(upgrade(released, NULL) == 1); /* Without --yes, the command changes nothing. */
     CLUSTER_CHECK(strstr(output, shown) != NULL);
     if (level < LEVEL_PROTOCOLS)
-        CLUSTER_CHECK(add_raft_shard(released) == 1 &&
-                      strstr(output, "upgrade` raises it") != NULL);
+        CLUSTER_CHECK(add_raft_shard(released) == 1 && strstr(output, "needs level 6") != NULL);
     CLUSTER_CHECK(opens_at(released, level));
 
     if (upgrade(released, "--yes") != 0)

@@ -83,7 +83,7 @@ enum sim_need {
     X(adopted_foreign, SIM_SMOKE | SIM_OF_PAXOS) /* A value that the leader lacked. */             \
     X(holes_filled, SIM_SMOKE | SIM_OF_PAXOS)                                                      \
     X(ballot_mismatches, SIM_SMOKE | SIM_OF_PAXOS)                                                 \
-    X(learned_over_another, true) /* A chosen value replaced another one in a replica's log. */    \
+    X(learned_over_another, SIM_SMOKE | SIM_OF_PAXOS) /* A chosen value replaced one. */           \
     X(slots_learned, true)                                                                         \
     X(slots_from_the_log, true) /* Entries that were sent after they had left memory. */           \
     X(slots_sent_again, true)                                                                      \

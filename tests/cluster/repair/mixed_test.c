@@ -48,7 +48,8 @@ int main(void)
     SHELL_SAYS(shell_admin(2, "shard add --consensus zab --yes"), "must be paxos or raft");
     SHELL_SAYS(shell_admin(2, "dev up --consensus raft"), "made with --consensus paxos");
     SHELL_SAYS(shell_admin(0, "shard add --consensus raft --yes"), "(raft)");
-    shell_admin(0, "rebalance --yes"); /* Before the load, since moves give way to clients. */
+    shell_admin(
+        0, "rebalance --yes --weight 1=3"); /* Before the load, since moves give way to clients. */
     struct workload *workload = workload_start(&(struct workload_options){.port = cluster.port,
                                                                           .threads = 4,
                                                                           .registers = 24,
@@ -57,7 +58,7 @@ int main(void)
                                                                           .pause_us = 5000,
                                                                           .ops_per_key_max = 5000,
                                                                           .seed = 1});
-    shell_admin(0, "rebalance --yes --weight 1=10 --weight 2=11");
+    shell_admin(0, "rebalance --yes --weight 1=29 --weight 2=10");
     read_keys(1000);
     write_keys(2000);
 
@@ -72,7 +73,7 @@ int main(void)
     cluster_up(&cluster);
     read_keys(3000);
     protocols_are_shown();
-    shell_admin(0, "rebalance --yes");
+    shell_admin(0, "rebalance --yes --weight 1=3");
     workload_wait(workload, STEP_OPS, WAIT_MS);
     workload_end(workload);
     workload_check(workload);

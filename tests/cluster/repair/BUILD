@@ -70,6 +70,7 @@ torc_cluster_test(
 
 torc_cluster_test(
     name = "mixed_test",
+    tags = ["long"],
     deps = [
         ":support",
         "//tests/cluster/lib:workload",

@@ -21,7 +21,7 @@ load("//tests/cluster:defs.bzl", "torc_cluster_test")
         "c16b9f9",
         "6d3fbb0",
         "80db925",
-        "b8125fc",
+        "5e8edb1",
     ]
 ]
 

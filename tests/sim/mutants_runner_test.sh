@@ -10,7 +10,7 @@ failed=0
 expect() {
     local status=$1 pattern=$2 said
     shift 2
-    said=$("$mutants" --seeds 3 "$@" 2>&1)
+    said=$("$mutants" --seeds 6 "$@" 2>&1)
     local got=$?
     if ((got != status)) || ! grep -q "$pattern" <<<"$said"; then
         printf 'FAILED: --mutants %s: status %d, wanted %d and "%s":\n%s\n' "$*" "$got" "$status" \

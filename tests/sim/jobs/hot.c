@@ -7,7 +7,7 @@
  */
 #include "tests/sim/jobs/jobs_int.h"
 
-enum { HOT_FINAL_ROUNDS = 2 };
+enum { HOT_FINAL_ROUNDS = 2, HOT_CONSENSUS_ROUNDS_MIN = 64 };
 
 static const char increment[] = "local value = (redis.call('GET', ARGV[1]) or 0) + 1 "
                                 "for i = 1, #ARGV - 1 do redis.call('SET', ARGV[i], value) end "
@@ -82,13 +82,24 @@ static void final_incr_done(struct job *job)
         send_increment(job, false /* by script */, final_incr_done);
 }
 
+/* A reservation may run out while its commit waits for locks. The script then reserves for twice as
+ * long, but on slow disks and links a short deadline can come first. That may happen once. */
+static bool may_time_out(const struct job *job)
+{
+    const struct sim_options *options = &job->sim->options;
+    uint64_t round_us = options->sync_us_max + 2 * (options->delay_us_max + options->turn_us_max);
+    return !job->sim->jobs->hot.timed_out &&
+           options->request_timeout_ms * UINT64_C(1000) < HOT_CONSENSUS_ROUNDS_MIN * round_us;
+}
+
 static void final_script_done(struct job *job)
 {
     struct sim_hot *hot = &job->sim->jobs->hot;
     incremented(job);
-    if (job->outcome != HISTORY_OK && hot->killed_router == 0)
+    if (job->outcome != HISTORY_OK && hot->killed_router == 0 && !may_time_out(job))
         sim_fail(job->sim, "progress", "a script of client %u on a hot key fails without any fault",
                  job->client->index + 1);
+    hot->timed_out |= job->outcome != HISTORY_OK;
     job->sim->coverage->hot_scripts_at_rest += job->outcome == HISTORY_OK;
     job->hot.rounds += job->outcome == HISTORY_OK;
     if (!has_lost_router(job) && job->hot.rounds < HOT_FINAL_ROUNDS)

@@ -152,7 +152,7 @@ static void raise_by_command(struct released *released, uint32_t level)
     check(released);
     CLUSTER_CHECK(upgrade(released, NULL) == 1); /* Without --yes, the command changes nothing. */
     CLUSTER_CHECK(strstr(output, shown) != NULL);
-    if (level > 1 && level < LEVEL_PROTOCOLS) /* Level 1 adds no shards at all. */
+    if (level >= LEVEL_MOVES && level < LEVEL_PROTOCOLS) /* Level 1 adds no shards at all. */
         CLUSTER_CHECK(add_raft_shard(released) == 1 && strstr(output, "needs level 6") != NULL);
     CLUSTER_CHECK(opens_at(released, level));
 

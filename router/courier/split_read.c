@@ -106,11 +106,23 @@ static void parts_send(struct router_courier *courier, struct router_split_read 
     }
 }
 
+/* A read takes locks by an empty write to its last key. That write must fit into the request too. */
+static bool has_room_to_lock(const struct router_courier *courier,
+                             const struct router_split_read *read)
+{
+    const struct router_map *map = courier->map;
+    struct wire_op op = {0};
+    for (size_t cursor = 0; op_next(&read->ops, &cursor, &op);)
+        continue;
+    size_t size = WIRE_REQUEST_HEADER_SIZE + read->ops.size + WIRE_OP_HEADER_SIZE + op.key.size;
+    return map != NULL && size <= map->limits.request_size_max &&
+           read->request.op_count <
+               (map->feature_level >= CLUSTER_LEVEL_DATABASES ? WIRE_OPS_MAX : WIRE_OPS_BASIC_MAX);
+}
+
 static void try_begin(struct router_courier *courier, struct router_split_read *read)
 {
-    bool extended = courier->map != NULL && courier->map->feature_level >= CLUSTER_LEVEL_DATABASES;
-    bool locks = read->tries++ >= TRIES_MAX &&
-                 read->request.op_count < (extended ? WIRE_OPS_MAX : WIRE_OPS_BASIC_MAX);
+    bool locks = read->tries++ >= TRIES_MAX && has_room_to_lock(courier, read);
     struct wire_op op = {0};
     parts_clear(read);
     for (size_t i = 0, cursor = 0; op_next(&read->ops, &cursor, &op); i++) {

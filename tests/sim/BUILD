@@ -254,6 +254,19 @@ torc_program_test(
     ]
 ]
 
+# Seeds that once failed with Raft. In 1950 a read that took locks outgrew request_size_max. In 7957 a
+# candidate's request left in the turn in which the winner of its term truncated its log.
+[
+    sh_test(
+        name = "raft_seed_%d_test" % seed,
+        size = "small",
+        srcs = [":sim"],
+        args = ["--consensus raft --seed %d" % seed],
+        tags = ["harness"],
+    )
+    for seed in (1950, 3572, 7957)
+]
+
 # Groups with one replica: a leader needs no other vote.
 torc_program_test(
     name = "one_replica_test",

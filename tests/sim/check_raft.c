@@ -105,6 +105,15 @@ static void check_one_vote(struct sim *sim, const struct sim_host *host, uint32_
     voted->promises |= 1u << host->index;
 }
 
+static bool term_has_leader(const struct ledger_group *in, uint64_t term)
+{
+    for (size_t i = 0; i < in->ballot_count; i++) {
+        if (in->ballots[i].leads && in->ballots[i].ballot.round == term)
+            return true;
+    }
+    return false;
+}
+
 /* Voters trust what a candidate says of its last entry. */
 static void check_candidate(struct sim *sim, const struct sim_host *host, uint32_t group,
                             const struct consensus_message *message)
@@ -113,8 +122,10 @@ static void check_candidate(struct sim *sim, const struct sim_host *host, uint32
     struct ledger_ballot *ballot = ledger_ballot(ledger, group, message->ballot);
     ballot->last = message->last;
     ballot->last_term = message->other.round;
-    /* Since it asked, the node may have followed a leader in the same turn. */
-    if (!base_ballot_equal(ledger_replica(ledger, group, host->index)->promise_logged,
+    /* Since it asked, the node may have followed a leader in the same turn: one of a later term, or
+     * the winner of this one. */
+    if (term_has_leader(&ledger->groups[group], message->ballot.round) ||
+        !base_ballot_equal(ledger_replica(ledger, group, host->index)->promise_logged,
                            message->ballot))
         return;
     uint32_t last = held(ledger, group, host->index, message->last);

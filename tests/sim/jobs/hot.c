@@ -83,12 +83,12 @@ static void final_incr_done(struct job *job)
 }
 
 /* A reservation may run out while its commit waits for locks. The script then reserves for twice as
- * long, but on slow disks and links a short deadline can come first. That may happen once. */
+ * long, but on slow disks and links a short deadline can come first. That may happen once to a client. */
 static bool may_time_out(const struct job *job)
 {
     const struct sim_options *options = &job->sim->options;
     uint64_t round_us = options->sync_us_max + 2 * (options->delay_us_max + options->turn_us_max);
-    return !job->sim->jobs->hot.timed_out &&
+    return !job->hot.timed_out &&
            options->request_timeout_ms * UINT64_C(1000) < HOT_CONSENSUS_ROUNDS_MIN * round_us;
 }
 
@@ -99,7 +99,7 @@ static void final_script_done(struct job *job)
     if (job->outcome != HISTORY_OK && hot->killed_router == 0 && !may_time_out(job))
         sim_fail(job->sim, "progress", "a script of client %u on a hot key fails without any fault",
                  job->client->index + 1);
-    hot->timed_out |= job->outcome != HISTORY_OK;
+    job->hot.timed_out |= job->outcome != HISTORY_OK;
     job->sim->coverage->hot_scripts_at_rest += job->outcome == HISTORY_OK;
     job->hot.rounds += job->outcome == HISTORY_OK;
     if (!has_lost_router(job) && job->hot.rounds < HOT_FINAL_ROUNDS)

@@ -70,6 +70,7 @@ struct job {
         struct {
             int64_t least;
             uint32_t rounds;
+            bool timed_out; /* A script of this client has failed at rest. */
         } hot;
         struct {
             uint64_t watched_tick, asked_tick;
@@ -99,7 +100,6 @@ struct sim_jobs {
         size_t count, capacity;
         uint32_t scripts_running;
         uint32_t killed_router; /* At rest. Its index plus 1, or 0. */
-        bool timed_out;         /* A script has failed at rest. */
     } hot;
     uint64_t flash_tick; /* When the newest acknowledged write of flash.c was sent. */
     struct sim_swaps {

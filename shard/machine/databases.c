@@ -15,13 +15,22 @@ enum torc_status shard_databases_update(struct shard_run *run)
     struct shard_machine *machine = run->machine;
     uint8_t key[BASE_KEY_TABLE_SIZE];
     struct shard_row row;
-    uint32_t vnode;
+    uint32_t vnode = 0;
     if (machine->databases_version == machine->vnodes_version ||
         (TORC_MUTANT(SWAP_NOT_MOVED) && machine->databases_version != 0))
         return TORC_OK;
+    bool has_swapped = machine->databases_version == 0;
     machine->databases_version = machine->vnodes_version;
+    uint64_t epoch = shard_vnode_next_owned(machine, 0, &vnode)
+                         ? shard_vnode_state(machine, vnode)->move.epoch
+                         : 0;
+    /* While a vnode stays here, only a swap changes its table. So moves of others need no read. */
+    if (!has_swapped && epoch == machine->databases_epoch && vnode == machine->databases_vnode)
+        return TORC_OK;
     machine->databases = (struct shard_database_table){0};
-    if (!shard_vnode_next_owned(machine, 0, &vnode))
+    machine->databases_vnode = vnode;
+    machine->databases_epoch = epoch;
+    if (epoch == 0)
         return TORC_OK;
     uint64_t token = shard_vnode_first_token(machine, vnode);
     enum torc_status status = shard_row_read(run, token, base_key_table_write(key, token), &row);

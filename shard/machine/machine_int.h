@@ -104,8 +104,10 @@ struct shard_machine {
     struct shard_memory tokens;     /* uint64_t for each operation of the current request. */
 
     struct shard_database_table databases;
-    uint64_t
-        databases_version; /* The vnodes_version at which it was read. 0: a swap has run since. */
+    /* The vnodes_version at which the table was last known to be right. 0: a swap has run since. */
+    uint64_t databases_version;
+    uint32_t databases_vnode; /* The vnode from which it was read, */
+    uint64_t databases_epoch; /* and the epoch of that vnode then. 0: none. */
     uint64_t rows_walked;
     uint32_t swaps_prepared;
     struct shard_memory stored_ops; /* For shard_request_stored. */

@@ -4,6 +4,8 @@
 #include <string.h>
 #include <strings.h>
 
+enum { LOOK_MS_MAX = 500, LOOK_MS_MIN = 50, LOOKS_LEFT = 4 };
+
 void admin_pace_start(struct admin_pace *pace, const struct admin_moves *moves, uint64_t now_ms)
 {
     *pace = (struct admin_pace){.start_ms = now_ms,
@@ -26,6 +28,15 @@ void admin_pace_take(struct admin_pace *pace, const struct admin_moves *moves, u
 bool admin_pace_is_still(const struct admin_pace *pace, uint64_t now_ms)
 {
     return pace->left > 0 && now_ms - pace->changed_ms >= ADMIN_PACE_STILL_MS;
+}
+
+unsigned admin_pace_look_ms(const struct admin_pace *pace)
+{
+    uint32_t moved = pace->total - pace->left;
+    if (moved == 0)
+        return LOOK_MS_MAX;
+    uint64_t ms = (pace->changed_ms - pace->start_ms) * pace->left / moved / LOOKS_LEFT;
+    return ms < LOOK_MS_MIN ? LOOK_MS_MIN : ms > LOOK_MS_MAX ? LOOK_MS_MAX : (unsigned)ms;
 }
 
 /* Returns the bytes of a unit such as "MiB" or "mb/s". 0: the text is none. */

@@ -26,6 +26,10 @@ void admin_pace_take(struct admin_pace *pace, const struct admin_moves *moves, u
 /* Returns true if vnodes are left and nothing has moved for ADMIN_PACE_STILL_MS. */
 bool admin_pace_is_still(const struct admin_pace *pace, uint64_t now_ms);
 
+/* Returns the time until the next look. It gets shorter near the end, so that the command ends soon
+ * after the moves. */
+unsigned admin_pace_look_ms(const struct admin_pace *pace);
+
 /* No limit: shards copy as fast as they can, even if clients wait longer. MOVE_PACE_UNLIMITED of
  * move/pace.h. */
 #define ADMIN_RATE_OFF ((uint64_t)INT64_MAX)

@@ -5,9 +5,6 @@
 #include "admin/progress.h"
 #include "admin/report.h"
 
-/* The last tenth of the moves is watched more closely, so that the command ends soon after them. */
-enum { LOOK_MS = 500, LOOK_END_MS = 100, END_SHARE = 10 };
-
 #define PAUSED_TEXT "moves are paused; `torc-admin rebalance --resume` lets them go on"
 /* Does not suggest resuming the moves: that would delete old copies that may still be needed. */
 #define DIFFERS_TEXT                                                                               \
@@ -144,7 +141,7 @@ int admin_watch(const struct admin_target *target, uint64_t map_version, FILE *o
     signals_take();
     bool done = step(&watch);
     while (!done && ended == 0) {
-        admin_sleep_ms(watch.pace.left < watch.pace.total / END_SHARE ? LOOK_END_MS : LOOK_MS);
+        admin_sleep_ms(admin_pace_look_ms(&watch.pace));
         done = step(&watch);
     }
     signals_leave();

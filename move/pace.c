@@ -11,7 +11,7 @@ enum {
     PACE_WORSE_SHARE = 8,   /* Copies may make writes wait longer by an eighth, */
     PACE_WORSE_US = 2000,   /* and by this much in addition if clients are nearly idle. */
     /* A guess at the rate of a leader without a limit: three reach it on two cores and one disk. */
-    PACE_UNLIMITED_RATE = 21 << 20,
+    PACE_UNLIMITED_RATE = 32 << 20,
 };
 
 static uint64_t least(uint64_t a, uint64_t b)

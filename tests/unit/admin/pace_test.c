@@ -29,6 +29,20 @@ Test(pace, standing_still_is_noticed)
     cr_assert_eq(pace.changed_ms, 30000);
 }
 
+Test(pace, looks_come_sooner_near_the_end)
+{
+    struct admin_pace pace;
+    struct admin_moves first = moves_of(1000, 0);
+    admin_pace_start(&pace, &first, 0);
+    cr_assert_eq(admin_pace_look_ms(&pace), 500);
+    take(&pace, 500, 0, 5000);
+    cr_assert_eq(admin_pace_look_ms(&pace), 500);
+    take(&pace, 100, 0, 9000);
+    cr_assert_eq(admin_pace_look_ms(&pace), 250);
+    take(&pace, 1, 0, 9990);
+    cr_assert_eq(admin_pace_look_ms(&pace), 50);
+}
+
 /* Vnodes that are ordered to move while the command watches raise the total. */
 Test(pace, further_orders_raise_the_total)
 {

@@ -103,8 +103,11 @@ int admin_node_drain_main(int argc, char **argv)
 
 static int remove_node(struct admin_order *order)
 {
-    static const char result[] =
-        "The node has left. Stop it if it runs, and take it out of the routers' seeds.";
+    const char *result =
+        order->view.target.dev
+            ? "The node has left. If `./dev up` started it, it runs on without work. Otherwise "
+              "stop it."
+            : "The node has left. Stop it if it runs, and take it out of the routers' seeds.";
     if (admin_view_names_former_node(&order->view, order->arguments[0]))
         return admin_order_finish(order, &(struct admin_goal){0}, result);
     const struct cluster_map_node *node = admin_view_named_node(&order->view, order->arguments[0]);

@@ -33,7 +33,7 @@ static void a_blocked_drain_says_what_helps(void)
 {
     SHELL_SAYS(shell_admin(3, "node drain 1 --yes --patience 1"), "`torc-admin node add ADDRESS");
     cluster_restart(&cluster, "s4");
-    shell_admin(0, "node remove 1 --yes");
+    SHELL_SAYS(shell_admin(0, "node remove 1 --yes"), "it runs on without work");
     SHELL_SAYS(shell_admin(0, "node remove 1 --json"), "\"done\":true");
     SHELL_SAYS(shell_admin(1, "node drain 2 --yes"), "only 2 would be left");
 }

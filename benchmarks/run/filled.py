@@ -6,6 +6,7 @@ import subprocess
 from typing import Any, Optional, Sequence
 
 import figures
+import spent
 from processes import Failure, die_with_parent, run
 from servers import LOAD, Torc
 
@@ -57,11 +58,14 @@ class Filled:
         self.runs += 1
         command = [LOAD, "--backend", "resp", "--ports", str(self.torc.port), "--clients", str(CLIENTS // 2)]
         command += ["--seconds", str(seconds)] + self.data
+        disk = spent.disk_of(self.folder)
         writes, reads = results(
             [start(command + ["--op", op, "--seed", str(2 * self.runs + i)]) for i, op in enumerate(("set", "get"))]
         )
         if writes["errors"] + reads["errors"] > 0:
-            raise Failure(f"{writes['errors']} writes and {reads['errors']} reads failed")
+            raise Failure(
+                f"{writes['errors']} writes and {reads['errors']} reads failed; {spent.writes_text(self.folder, disk)}"
+            )
         return {"set": writes, "get": reads}
 
     def turn(self, name: str) -> Found:

@@ -44,8 +44,21 @@ def disk_of(folder: str) -> Optional[dict[str, int]]:
         for line in stream:
             fields = line.split()
             if fields[:2] == wanted:
-                return {"read": int(fields[5]) * 512, "written": int(fields[9]) * 512, "busy_ms": int(fields[12])}
+                return {
+                    "read": int(fields[5]) * 512, "written": int(fields[9]) * 512, "busy_ms": int(fields[12]),
+                    "writes": int(fields[7]), "writes_ms": int(fields[10]),
+                }
     return None
+
+
+def writes_text(folder: str, before: Optional[dict[str, int]]) -> str:
+    """Tells how the disk has served writes since `before`. A virtual disk may all but stop for seconds."""
+    now = disk_of(folder)
+    if now is None or before is None:
+        return "the disk has no counters"
+    writes = now["writes"] - before["writes"]
+    mean_ms = (now["writes_ms"] - before["writes_ms"]) / max(writes, 1)
+    return f"meanwhile the disk finished {writes:,} writes, which took {mean_ms:.1f} ms on average"
 
 
 def machine_cpu() -> tuple[float, float]:

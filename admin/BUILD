@@ -236,6 +236,7 @@ cc_library(
     deps = [
         ":cluster",
         ":json",
+        ":map",
         ":options",
         "//base",
         "//base:jansson",

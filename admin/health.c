@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "admin/map.h"
 #include "admin/rebuilds.h"
 #include "admin/report.h"
 #include "admin/target.h"
@@ -295,12 +296,9 @@ static void pause_note(const struct admin_status *status, struct admin_health *h
 {
     const Torc__Wire__Map *map = status->map;
     char waiting[ADMIN_NUMBER_SIZE];
-    uint32_t count = 0;
     if (map == NULL || map->moves == NULL || !map->moves->paused)
         return;
-    for (size_t v = 0; map->ring != NULL && v < map->ring->n_targets && v < map->ring->n_owners;
-         v++)
-        count += map->ring->targets[v] != map->ring->owners[v];
+    uint32_t count = admin_ring_moves_left(map->ring);
     snprintf(health->note, sizeof(health->note),
              "moves between shards are paused, and %s %s; `torc-admin rebalance --resume` lets "
              "them go on",

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "admin/json.h"
+#include "admin/map.h"
 #include "admin/read.h"
 #include "admin/report.h"
 #include "admin/status.h"
@@ -191,15 +192,6 @@ int admin_key_main(int argc, char **argv)
 
 /* ---- The ring ---- */
 
-/* Counts the vnodes that should move. A map of feature level 1 has no targets. */
-static uint32_t ring_moves(const Torc__Wire__Ring *ring)
-{
-    uint32_t moves = 0;
-    for (size_t i = 0; i < ring->n_targets && i < ring->n_owners; i++)
-        moves += ring->targets[i] != ring->owners[i];
-    return moves;
-}
-
 static void ring_print(const Torc__Wire__Map *map, const uint32_t *counts, FILE *out)
 {
     fprintf(out, "map version %" PRIu64 ", %zu vnodes\n\ngroup  vnodes   share  nodes\n",
@@ -214,7 +206,7 @@ static void ring_print(const Torc__Wire__Map *map, const uint32_t *counts, FILE 
             fprintf(out, "%s%u", j == 0 ? "" : " ", group->replicas[j]->node);
         fprintf(out, "\n");
     }
-    uint32_t moves = ring_moves(map->ring);
+    uint32_t moves = admin_ring_moves_left(map->ring);
     if (moves > 0)
         admin_print(out, "\n%u %s to move; `torc-admin move list` shows them\n", moves,
                     moves == 1 ? "vnode is" : "vnodes are");
@@ -236,9 +228,10 @@ static void ring_print_json(const Torc__Wire__Map *map, const uint32_t *counts, 
     }
     for (size_t i = 0; i < map->ring->n_owners; i++)
         json_array_append_new(owners, json_integer(map->ring->owners[i]));
-    json_t *json = json_pack("{s:I, s:I, s:I, s:o, s:o}", "map_version", (json_int_t)map->version,
-                             "vnodes", (json_int_t)map->ring->n_owners, "moves",
-                             (json_int_t)ring_moves(map->ring), "groups", groups, "owners", owners);
+    json_t *json =
+        json_pack("{s:I, s:I, s:I, s:o, s:o}", "map_version", (json_int_t)map->version, "vnodes",
+                  (json_int_t)map->ring->n_owners, "moves",
+                  (json_int_t)admin_ring_moves_left(map->ring), "groups", groups, "owners", owners);
     admin_json_write(json, JSON_COMPACT, out);
 }
 

@@ -120,6 +120,14 @@ bool admin_map_is_valid(const Torc__Wire__Map *message)
     return status == TORC_OK;
 }
 
+uint32_t admin_ring_moves_left(const Torc__Wire__Ring *ring)
+{
+    uint32_t count = 0;
+    for (size_t v = 0; ring != NULL && v < ring->n_targets && v < ring->n_owners; v++)
+        count += ring->targets[v] != ring->owners[v];
+    return count;
+}
+
 void admin_map_free(Torc__Wire__Map *map)
 {
     if (map != NULL)

@@ -7,6 +7,7 @@
 #include "admin/agree.h"
 #include "admin/json.h"
 #include "admin/look.h"
+#include "admin/map.h"
 #include "admin/past_moves.h"
 #include "admin/read.h"
 #include "admin/report.h"
@@ -318,14 +319,6 @@ static int watch(struct rebalance *run)
     return code;
 }
 
-static uint32_t moving_count(const Torc__Wire__Ring *ring)
-{
-    uint32_t moving = 0;
-    for (size_t v = 0; v < ring->n_targets && v < ring->n_owners; v++)
-        moving += ring->targets[v] != ring->owners[v];
-    return moving;
-}
-
 /* Resuming moves deletes old copies that differ from the new ones, so asks first if there are
  * any. */
 static bool may_resume(const struct rebalance *run)
@@ -348,7 +341,7 @@ static bool may_resume(const struct rebalance *run)
 /* Changes only whether moves are paused, and their rate. The moves stay ordered. */
 static int settings_change(struct rebalance *run)
 {
-    run->left = moving_count(run->status.map->ring);
+    run->left = admin_ring_moves_left(run->status.map->ring);
     const struct options *options = &run->options;
     const Torc__Wire__MoveSettings *now = run->status.map->moves;
     char rate[ADMIN_NUMBER_SIZE];

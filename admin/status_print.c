@@ -6,6 +6,7 @@
 
 #include "admin/health.h"
 #include "admin/json.h"
+#include "admin/map.h"
 #include "admin/protocols.h"
 #include "admin/rebuilds.h"
 #include "admin/report.h"
@@ -123,6 +124,15 @@ static void protocols_print(const Torc__Wire__Map *map, FILE *out)
     fprintf(out, "; commit: %s\n", admin_commit_name(map->commit));
 }
 
+static void moves_print(const Torc__Wire__Map *map, FILE *out)
+{
+    char text[ADMIN_NUMBER_SIZE];
+    uint32_t count = admin_ring_moves_left(map->ring);
+    if (count > 0)
+        admin_print(out, "%s %s to move; `torc-admin move list` shows how far that is\n",
+                    admin_count(count, text), count == 1 ? "vnode is" : "vnodes are");
+}
+
 static void health_print(const struct admin_status *status, FILE *out)
 {
     static struct admin_health health;
@@ -169,8 +179,10 @@ void admin_status_print(const struct admin_status *status, FILE *out)
         if (leader == NULL && admin_health_is_known(status))
             fprintf(out, "%5u  no leader serves it\n", group);
     }
-    if (status->map != NULL)
+    if (status->map != NULL) {
         protocols_print(status->map, out);
+        moves_print(status->map, out);
+    }
     health_print(status, out);
 }
 

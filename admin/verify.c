@@ -7,6 +7,7 @@
 
 #include "admin/json.h"
 #include "admin/look.h"
+#include "admin/map.h"
 #include "admin/options.h"
 #include "admin/read.h"
 #include "admin/report.h"
@@ -209,8 +210,7 @@ static void verify_begin(struct verify *run)
     run->seen = array_new(run->vnode_count, sizeof(*run->seen));
     run->suspicious = array_new(run->vnode_count, sizeof(*run->suspicious));
     run->flaws = json_array();
-    for (size_t v = 0; v < map->ring->n_targets; v++)
-        run->moving |= map->ring->targets[v] != map->ring->owners[v];
+    run->moving = admin_ring_moves_left(map->ring) > 0;
 }
 
 static void verify_end(struct verify *run)

@@ -47,7 +47,7 @@ static const struct variant long_variant = {
     .rounds = 2,
     .key_count = 200000,
     .value_count = 100,
-    .options = {NULL},
+    .options = {"--throttle=1MiB", NULL},
     .victims = {{"s1", "r1", "s2", "s3", "r1", "s1", NULL}, {"r1", "s3", "s2", "r1", "s1", NULL}},
 };
 
@@ -176,6 +176,14 @@ static bool is_freed(void *context)
 
 /* ---- Growing and shrinking ---- */
 
+static bool status_tells_of_moves(void *context)
+{
+    static const char *const words[] = {"status", NULL}, *const nothing[] = {NULL};
+    (void)context;
+    cluster_ask(&cluster, output, sizeof(output), words, nothing);
+    return strstr(output, " vnodes are to move; ") != NULL;
+}
+
 static void grow(const struct variant *variant)
 {
     static const char *const three[] = {"--count=3", NULL};
@@ -184,6 +192,7 @@ static void grow(const struct variant *variant)
         options[i + 1] = variant->options[i];
     run_command("shard", "add", three);
     run_command("rebalance", NULL, options);
+    cluster_wait(status_tells_of_moves, NULL, WAIT_MS, "the status tells of the moves");
     kill_while_moving(variant->victims[0]);
 }
 

@@ -59,7 +59,7 @@ static struct move_load load_of(const struct admin_status *before, const struct 
     struct move_load load = {.processors = {node->processors, node->processors_busy_percent}};
     /* Nodes of an earlier version report no load, but their logs show whether clients write. */
     if (node->processors == 0 && last->writing_ms == 0 &&
-        last->chosen > first->chosen + BUSY_ENTRIES)
+        last->decided > first->decided + BUSY_ENTRIES)
         load.writing_percent = 100;
     uint64_t from_ms = before->nodes[first_at].reply->uptime_ms;
     if (first->replica == last->replica && first->writing_ms < last->writing_ms &&

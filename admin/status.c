@@ -245,9 +245,9 @@ const Torc__Wire__ReplicaStatus *admin_status_leader(const struct admin_status *
             const Torc__Wire__ReplicaStatus *replica = reply->replicas[j];
             if (replica->group != group || replica->role != ROLE_LEADER || !replica->serving)
                 continue;
-            /* A replaced leader may not have noticed yet. The one with the higher ballot leads. */
-            if (leader == NULL || (replica->ballot != NULL && leader->ballot != NULL &&
-                                   replica->ballot->round > leader->ballot->round)) {
+            /* A replaced leader may not have noticed yet. The higher generation leads. */
+            if (leader == NULL || (replica->generation != NULL && leader->generation != NULL &&
+                                   replica->generation->round > leader->generation->round)) {
                 leader = replica;
                 *ret_node = i;
             }

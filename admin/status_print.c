@@ -80,14 +80,14 @@ static void replica_print(const Torc__Wire__StatusReply *reply,
                           const Torc__Wire__ReplicaStatus *replica,
                           const Torc__Wire__ReplicaStatus *leader, FILE *out)
 {
-    char ballot[48] = "-", since[48];
-    if (replica->ballot != NULL)
-        snprintf(ballot, sizeof(ballot), "%" PRIu64 ".%u.%u", replica->ballot->round,
-                 replica->ballot->node, replica->ballot->incarnation);
-    uint64_t top = leader == NULL ? replica->chosen : leader->chosen;
+    char generation[48] = "-", since[48];
+    if (replica->generation != NULL)
+        snprintf(generation, sizeof(generation), "%" PRIu64 ".%u.%u", replica->generation->round,
+                 replica->generation->node, replica->generation->incarnation);
+    uint64_t top = leader == NULL ? replica->decided : leader->decided;
     uint64_t lag = top > replica->applied ? top - replica->applied : 0;
     fprintf(out, "%5u  %4u  %-9s  %-10s  %10" PRIu64 "  %10" PRIu64 "  %8" PRIu64 "%s%s%s\n",
-            replica->group, reply->node, role_name(replica->role), ballot, replica->chosen,
+            replica->group, reply->node, role_name(replica->role), generation, replica->decided,
             replica->applied, lag, replica->trouble[0] == '\0' ? "" : "  ", replica->trouble,
             replica->trouble[0] == '\0'
                 ? ""
@@ -191,17 +191,18 @@ void admin_status_print(const struct admin_status *status, FILE *out)
 static json_t *replica_json(const Torc__Wire__StatusReply *reply,
                             const Torc__Wire__ReplicaStatus *replica)
 {
-    json_t *ballot = replica->ballot == NULL
-                         ? json_null()
-                         : json_pack("{s:I, s:I, s:I}", "round", (json_int_t)replica->ballot->round,
-                                     "node", (json_int_t)replica->ballot->node, "incarnation",
-                                     (json_int_t)replica->ballot->incarnation);
+    json_t *generation =
+        replica->generation == NULL
+            ? json_null()
+            : json_pack("{s:I, s:I, s:I}", "round", (json_int_t)replica->generation->round, "node",
+                        (json_int_t)replica->generation->node, "incarnation",
+                        (json_int_t)replica->generation->incarnation);
     return json_pack(
         "{s:I, s:I, s:I, s:s, s:b, s:I, s:o, s:I, s:I, s:I, s:I, s:I, s:o, s:s, s:I, s:I, s:I}",
         "group", (json_int_t)replica->group, "node", (json_int_t)reply->node, "replica",
         (json_int_t)replica->replica, "role", role_name(replica->role), "serving",
-        (int)replica->serving, "leader", (json_int_t)replica->leader, "ballot", ballot, "chosen",
-        (json_int_t)replica->chosen, "applied", (json_int_t)replica->applied, "durable",
+        (int)replica->serving, "leader", (json_int_t)replica->leader, "ballot", generation,
+        "chosen", (json_int_t)replica->decided, "applied", (json_int_t)replica->applied, "durable",
         (json_int_t)replica->durable, "floor", (json_int_t)replica->floor, "clock",
         (json_int_t)replica->clock, "state_hash", json_sprintf("%016" PRIx64, replica->state_hash),
         "trouble", replica->trouble, "trouble_since_ms", (json_int_t)replica->trouble_since_ms,

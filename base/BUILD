@@ -10,7 +10,10 @@ exports_files(
 )
 
 exports_files(
-    ["version.h"],
+    [
+        "generation.h",
+        "version.h",
+    ],
     visibility = ["//tests:__subpackages__"],
 )
 
@@ -32,10 +35,10 @@ cc_library(
         "advice.h",
         "alloc.h",
         "assert.h",
-        "ballot.h",
         "buffer.h",
         "bytes.h",
         "decimal.h",
+        "generation.h",
         "hash.h",
         "hlc.h",
         "key.h",

@@ -10,15 +10,15 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/ballot.h"
+#include "base/generation.h"
 #include "base/mutant.h"
 
 /* The fields are compared in this order. */
 struct move_copy {
-    uint64_t order;            /* Number of the map's order to move the vnode. 0: no copy. */
-    uint64_t epoch;            /* Epoch at which the source owns the vnode. */
-    struct base_ballot ballot; /* Ballot of the source's leader that makes the copy. */
-    uint64_t number;           /* Counts the copies of that leader, from 1. */
+    uint64_t order; /* Number of the map's order to move the vnode. 0: no copy. */
+    uint64_t epoch; /* Epoch at which the source owns the vnode. */
+    struct base_generation generation; /* Generation of the source's leader that makes the copy. */
+    uint64_t number;                   /* Counts the copies of that leader, from 1. */
 };
 
 /* Returns a negative number if a is lower than b, 0 if both are the same, else a positive one. */
@@ -30,9 +30,9 @@ static inline int move_copy_compare(const struct move_copy *a, const struct move
         return 0;
     if (a->epoch != b->epoch)
         return a->epoch < b->epoch ? -1 : 1;
-    int ballots = base_ballot_compare(a->ballot, b->ballot);
-    if (ballots != 0)
-        return ballots;
+    int generations = base_generation_compare(a->generation, b->generation);
+    if (generations != 0)
+        return generations;
     return a->number < b->number ? -1 : a->number > b->number;
 }
 

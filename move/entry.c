@@ -51,23 +51,24 @@ static size_t numbers_end(unsigned parts)
 
 /* ---- The name of a copy ---- */
 
-static void ballot_write(struct base_ballot ballot, uint8_t at[SENDER_SIZE])
+static void generation_write(struct base_generation generation, uint8_t at[SENDER_SIZE])
 {
-    base_put_le64(at, ballot.round);
-    base_put_le32(at + 8, ballot.node);
-    base_put_le32(at + 12, ballot.incarnation);
+    base_put_le64(at, generation.round);
+    base_put_le32(at + 8, generation.node);
+    base_put_le32(at + 12, generation.incarnation);
 }
 
-static struct base_ballot ballot_read(const uint8_t at[SENDER_SIZE])
+static struct base_generation generation_read(const uint8_t at[SENDER_SIZE])
 {
-    return (struct base_ballot){base_get_le64(at), base_get_le32(at + 8), base_get_le32(at + 12)};
+    return (struct base_generation){base_get_le64(at), base_get_le32(at + 8),
+                                    base_get_le32(at + 12)};
 }
 
 void move_copy_write(const struct move_copy *copy, uint8_t at[MOVE_COPY_SIZE])
 {
     base_put_le64(at, copy->order);
     base_put_le64(at + 8, copy->epoch);
-    ballot_write(copy->ballot, at + 16);
+    generation_write(copy->generation, at + 16);
     base_put_le64(at + 32, copy->number);
 }
 
@@ -76,13 +77,13 @@ enum torc_status move_copy_read(const uint8_t at[MOVE_COPY_SIZE], struct move_co
     struct move_copy copy = {
         .order = base_get_le64(at),
         .epoch = base_get_le64(at + 8),
-        .ballot = ballot_read(at + 16),
+        .generation = generation_read(at + 16),
         .number = base_get_le64(at + 32),
     };
     /* Orders are even. If a copy is refused, its source owns the vnode again, at the odd epoch
      * after the order. */
     if (copy.order == 0 || copy.order % 2 != 0 || copy.epoch == 0 || copy.number == 0 ||
-        base_ballot_is_none(copy.ballot))
+        base_generation_is_none(copy.generation))
         return TORC_MALFORMED;
     *ret_copy = copy;
     return TORC_OK;
@@ -115,7 +116,7 @@ void move_entry_write(const struct move_entry *entry, uint8_t *at)
     move_copy_write(&entry->copy, at + 8);
     at += MOVE_ENTRY_HEAD_SIZE;
     if ((parts & PART_SENDER) != 0) {
-        ballot_write(entry->sender, at);
+        generation_write(entry->sender, at);
         at += SENDER_SIZE;
     }
     if ((parts & PART_NUMBER) != 0) {
@@ -148,7 +149,7 @@ void move_entry_write(const struct move_entry *entry, uint8_t *at)
 static void numbers_read(unsigned parts, const uint8_t *at, struct move_entry *entry)
 {
     if ((parts & PART_SENDER) != 0) {
-        entry->sender = ballot_read(at);
+        entry->sender = generation_read(at);
         at += SENDER_SIZE;
     }
     if ((parts & PART_NUMBER) != 0) {
@@ -174,7 +175,7 @@ static void numbers_read(unsigned parts, const uint8_t *at, struct move_entry *e
 
 static bool numbers_fit(unsigned parts, const struct move_entry *entry)
 {
-    if ((parts & PART_SENDER) != 0 && base_ballot_is_none(entry->sender))
+    if ((parts & PART_SENDER) != 0 && base_generation_is_none(entry->sender))
         return false;
     if ((parts & PART_NUMBER) != 0 && entry->number == UINT64_MAX)
         return false; /* No number can follow it. */

@@ -47,8 +47,9 @@ enum {
 struct move_entry {
     enum move_entry_kind kind;
     uint32_t vnode;
-    struct move_copy copy;     /* Not for DELETE. */
-    struct base_ballot sender; /* FINAL, ACTIVATE: the leader of the source that made the entry. */
+    struct move_copy copy; /* Not for DELETE. */
+    /* FINAL, ACTIVATE: the leader of the source that made the entry. */
+    struct base_generation sender;
     uint64_t number;
     uint32_t to;               /* SEAL: the destination. */
     uint64_t clock;            /* ACTIVATE: the source's clock, read at the seal or later. */

@@ -37,8 +37,8 @@ struct move_message {
     struct base_bytes entry;
     bool is_answer;
     enum move_answer answer;
-    uint64_t chunks, finals;   /* Number of chunks and final chunks taken. */
-    struct base_ballot sender; /* The source's leader that sent the final chunks. */
+    uint64_t chunks, finals;       /* Number of chunks and final chunks taken. */
+    struct base_generation sender; /* The source's leader that sent the final chunks. */
     enum move_obstacle obstacle;
     enum move_counting counting; /* Set once the copy is activated. */
     struct move_tally tally; /* Tally of the rows that came with the copy, if counting is done. */

@@ -34,8 +34,9 @@ struct move_mover_config move_mover_preset(uint32_t group, uint32_t vnode_count,
 
 struct move_mover *move_mover_new(const struct move_mover_config *config,
                                   const struct move_group *group,
-                                  struct move_mover_history *history, struct base_ballot ballot,
-                                  uint64_t now_ms, const struct base_allocator *allocator)
+                                  struct move_mover_history *history,
+                                  struct base_generation generation, uint64_t now_ms,
+                                  const struct base_allocator *allocator)
 {
     struct move_mover *mover = base_alloc_zero(allocator, sizeof(*mover));
     TORC_ASSERT(config->chunk_bytes <= config->entry_bytes_max);
@@ -43,7 +44,7 @@ struct move_mover *move_mover_new(const struct move_mover_config *config,
     mover->config = *config;
     mover->group = *group;
     mover->history = history;
-    mover->ballot = ballot;
+    mover->generation = generation;
     mover->pace = move_pace_begin(now_ms);
     /* The last leader may have postponed many comparisons. They must not keep this one from copying,
      * because the destination does not count before its unfinished copies have ended. */

@@ -144,14 +144,15 @@ struct move_mover_history {
     uint32_t look_from;
 };
 
-/* Creates the mover of one leadership. Call it when the replica leads at `ballot` and has applied
- * everything that was chosen before. The names of copies contain the ballot, so no two movers of a
- * group may get the same one. Copies `config` and `group`. Borrows the group's context, `history`
- * and the allocator until move_mover_free. */
+/* Creates the mover of one leadership. Call it when the replica leads at `generation` and has
+ * applied everything that was decided before. The names of copies contain the generation, so no two
+ * movers of a group may get the same one. Copies `config` and `group`. Borrows the group's context,
+ * `history` and the allocator until move_mover_free. */
 struct move_mover *move_mover_new(const struct move_mover_config *config,
                                   const struct move_group *group,
-                                  struct move_mover_history *history, struct base_ballot ballot,
-                                  uint64_t now_ms, const struct base_allocator *allocator);
+                                  struct move_mover_history *history,
+                                  struct base_generation generation, uint64_t now_ms,
+                                  const struct base_allocator *allocator);
 /* Call this when the leadership ends. NULL is a no-op. */
 void move_mover_free(struct move_mover *mover);
 

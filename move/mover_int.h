@@ -101,7 +101,7 @@ struct mover_take {
     uint32_t vnode, from;
     struct move_copy name;
     uint64_t chunks, finals; /* Chunks that were proposed or applied. */
-    struct base_ballot sender;
+    struct base_generation sender;
     bool activates;
     uint64_t deleted; /* From ACTIVATE: the version of the vnode's absent keys. */
     bool owned;       /* ACTIVATE was applied. */
@@ -125,8 +125,8 @@ struct move_mover {
     struct move_mover_config config;
     struct move_group group;
     struct move_mover_history *history;
-    struct base_ballot ballot; /* Part of the name of each copy. */
-    uint64_t copy_number;      /* Number of the last copy under this ballot. */
+    struct base_generation generation; /* Part of the name of each copy. */
+    uint64_t copy_number;              /* Number of the last copy under this generation. */
     uint64_t wake_at_ms;
 
     /* Vnodes to look at in the next turn: those in `touched`, or all if `look_at_all`. */

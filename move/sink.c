@@ -156,7 +156,7 @@ static bool may_begin(const struct move_mover *mover, const struct mover_take *t
 static bool is_next(const struct move_mover *mover, struct mover_take *take,
                     const struct move_entry *entry, const struct move_turn *turn)
 {
-    int newer = take->finals == 0 ? 1 : base_ballot_compare(entry->sender, take->sender);
+    int newer = take->finals == 0 ? 1 : base_generation_compare(entry->sender, take->sender);
     switch (entry->kind) {
     case MOVE_ENTRY_CHUNK:
         if (entry->number == 0 && take->chunks == 0)
@@ -176,7 +176,7 @@ static void note_proposed(struct mover_take *take, const struct move_entry *entr
     if (entry->kind == MOVE_ENTRY_CHUNK)
         take->chunks = entry->number + 1;
     if (entry->kind == MOVE_ENTRY_FINAL) {
-        take->activates &= base_ballot_equal(take->sender, entry->sender);
+        take->activates &= base_generation_equal(take->sender, entry->sender);
         take->sender = entry->sender;
         take->finals = entry->number + 1;
     }

@@ -190,7 +190,7 @@ static void copy_begin(struct move_mover *mover, uint32_t vnode, const struct mo
     const struct move_copy name = {
         .order = wish->order,
         .epoch = log->epoch,
-        .ballot = mover->ballot,
+        .generation = mover->generation,
         .number = ++mover->copy_number,
     };
     struct mover_copy *copy = copy_add(mover, vnode, wish->target, &name, now_ms);
@@ -239,7 +239,7 @@ static void chunk_add(struct move_mover *mover, struct mover_copy *copy, struct 
     size_t head = move_entry_size(&entry);
     entry.vnode = copy->vnode;
     entry.copy = copy->name;
-    entry.sender = mover->ballot;
+    entry.sender = mover->generation;
     entry.number = copy->next_number;
     (void)chunk_reserve(mover, chunk, 0);
     entry.rows = base_bytes_of(chunk->bytes + head, rows_size);
@@ -714,7 +714,8 @@ static void taking_heard(struct move_mover *mover, struct mover_copy *copy,
     } else if (copy->stage == MOVER_COPY) {
         copy->heard |= chunks_taken(mover, copy, message->chunks);
         move_changes_taken(copy->changes, message->chunks);
-    } else if (copy->stage == MOVER_FINISH && base_ballot_equal(message->sender, mover->ballot)) {
+    } else if (copy->stage == MOVER_FINISH &&
+               base_generation_equal(message->sender, mover->generation)) {
         copy->heard |= chunks_taken(mover, copy, message->finals);
     }
 }

@@ -49,11 +49,11 @@ bool move_vnode_chunk(struct move_vnode *vnode, const struct move_copy *copy, ui
 }
 
 bool move_vnode_final(struct move_vnode *vnode, const struct move_copy *copy,
-                      struct base_ballot sender, uint64_t number)
+                      struct base_generation sender, uint64_t number)
 {
     if (!is_receiving(vnode, copy))
         return false;
-    int order = vnode->finals == 0 ? 1 : base_ballot_compare(sender, vnode->sender);
+    int order = vnode->finals == 0 ? 1 : base_generation_compare(sender, vnode->sender);
     if (order < 0 || number != (order > 0 ? 0 : vnode->finals))
         return false;
     vnode->sender = sender;
@@ -62,10 +62,10 @@ bool move_vnode_final(struct move_vnode *vnode, const struct move_copy *copy,
 }
 
 bool move_vnode_activate(struct move_vnode *vnode, const struct move_copy *copy,
-                         struct base_ballot sender, uint64_t count)
+                         struct base_generation sender, uint64_t count)
 {
     if (!is_receiving(vnode, copy) || count == 0 || vnode->finals != count ||
-        !base_ballot_equal(vnode->sender, sender))
+        !base_generation_equal(vnode->sender, sender))
         return false;
     TORC_ASSERT(copy->order > vnode->epoch);
     enter(vnode, MOVE_OWNED);
@@ -146,7 +146,7 @@ bool move_vnode_holds(const struct move_vnode *vnode)
     return vnode->state <= MOVE_LEAVING && (vnode->state != MOVE_OWNED || vnode->epoch > 0) &&
            receiving == (vnode->chunks > 0) && (!receiving || vnode->copy.order > vnode->epoch) &&
            (receiving || vnode->finals == 0) &&
-           (vnode->finals > 0) == !base_ballot_is_none(vnode->sender) &&
+           (vnode->finals > 0) == !base_generation_is_none(vnode->sender) &&
            sealed == (vnode->sealed.order > 0) && (!sealed || vnode->sealed.order > vnode->epoch);
 }
 

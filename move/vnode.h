@@ -36,9 +36,9 @@ struct move_vnode {
     uint64_t epoch;        /* Epoch of this group's last ownership. 0: none. Never falls. */
     struct move_copy copy; /* The highest copy that this group has begun to take. Never falls. */
     /* Only in RECEIVING: */
-    uint64_t chunks;           /* Number of chunks taken, without the final ones. */
-    uint64_t finals;           /* Number of final chunks taken. */
-    struct base_ballot sender; /* The source's leader that sent the final chunks. */
+    uint64_t chunks;               /* Number of chunks taken, without the final ones. */
+    uint64_t finals;               /* Number of final chunks taken. */
+    struct base_generation sender; /* The source's leader that sent the final chunks. */
     /* From SEALED on: */
     struct move_copy sealed; /* The copy that takes the vnode away. Only in SEALED. */
     /* The destination. Kept until this group owns the vnode again: clients that still ask here are
@@ -61,10 +61,10 @@ bool move_vnode_chunk(struct move_vnode *vnode, const struct move_copy *copy, ui
  * the copy.
  */
 bool move_vnode_final(struct move_vnode *vnode, const struct move_copy *copy,
-                      struct base_ballot sender, uint64_t number);
+                      struct base_generation sender, uint64_t number);
 /* Makes the group the owner, if it has all `count` final chunks (at least one) of that leader. */
 bool move_vnode_activate(struct move_vnode *vnode, const struct move_copy *copy,
-                         struct base_ballot sender, uint64_t count);
+                         struct base_generation sender, uint64_t count);
 /* Gives up a copy: the map wants something else by now, or the group cannot finish the copy. */
 bool move_vnode_give_up(struct move_vnode *vnode, const struct move_copy *copy);
 

@@ -32,7 +32,10 @@ HEADERS = [
 ]
 
 exports_files(
-    ["consensus.h"],
+    [
+        "consensus.h",
+        "members.h",
+    ],
     visibility = ["//tests/unit/paxos:__pkg__"],
 )
 

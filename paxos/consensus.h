@@ -6,9 +6,10 @@
  * clock, I/O, threads or logging, and its only randomness comes from config.seed.
  *
  * Words:
- *   slot    a position in the log, from 1
- *   ballot  names one leadership. No two leaderships share one, and a later one has a higher one.
- *   chosen  an entry is chosen when it can never be lost or replaced
+ *   slot          a position in the log, from 1
+ *   generation    names one leadership. No two share one, and a later one has a higher one.
+ *   decided       an entry is decided when it can never be lost or replaced
+ *   decided slot  a replica knows that all entries up to this slot are decided
  *
  * The driver's loop, once per turn:
  *
@@ -43,8 +44,8 @@
 #include <stdint.h>
 
 #include "base/alloc.h"
-#include "base/ballot.h"
 #include "base/buffer.h"
+#include "base/generation.h"
 #include "base/status.h"
 #include "paxos/members.h"
 
@@ -76,8 +77,8 @@ struct consensus_config {
     /* How far the rates of two clocks may differ. Only leases depend on it. */
     uint32_t clock_drift_per_mille;
 
-    /* Entries that may be proposed and not yet chosen. Also how many a replica keeps above its
-     * chosen index. */
+    /* Entries that may be proposed and not yet decided. Also how many a replica keeps above its
+     * decided slot. */
     uint32_t window_entries_max;
     size_t window_bytes_max; /* The same bound, in bytes of values. */
     /* Bytes of applied entries that stay in memory, for replicas that lag behind. */
@@ -101,19 +102,21 @@ static inline bool consensus_entry_has_value(enum consensus_entry_kind kind)
 }
 
 struct consensus_entry {
-    uint64_t slot;             /* From 1. 0: no entry. */
-    struct base_ballot ballot; /* The leadership under which this replica stored the entry. */
-    /* The ballot that first proposed the entry. It is the same on all replicas. */
-    struct base_ballot origin;
+    uint64_t slot; /* From 1. 0: no entry. */
+    /* The leadership under which this replica stored the entry. */
+    struct base_generation generation;
+    /* The generation that first proposed the entry. It is the same on all replicas. */
+    struct base_generation origin;
     enum consensus_entry_kind kind;
     struct base_buffer *value; /* NULL unless consensus_entry_has_value. */
 };
 
 /* Records that the driver must make durable, in the given order. */
 enum consensus_record_kind {
-    CONSENSUS_RECORD_BALLOT = 1, /* The replica is bound to entry.ballot. No other field is set. */
-    CONSENSUS_RECORD_ENTRY,      /* The replica stored the entry, and is bound to entry.ballot. */
-    CONSENSUS_RECORD_CHOSEN,     /* The replica stored an entry that it knows to be chosen. */
+    /* The replica is bound to entry.generation. No other field is set. */
+    CONSENSUS_RECORD_GENERATION = 1,
+    CONSENSUS_RECORD_ENTRY,   /* The replica stored the entry, and is bound to entry.generation. */
+    CONSENSUS_RECORD_DECIDED, /* The replica stored an entry that it knows to be decided. */
 };
 
 struct consensus_record {
@@ -123,12 +126,13 @@ struct consensus_record {
 
 /* The state that recovery found on disk. All zero for a new replica. */
 struct consensus_boot {
-    struct base_ballot ballot; /* The highest ballot to which a record binds the replica. */
-    /* The state machine's applied slot. Every slot up to it is chosen. */
+    /* The highest generation to which a record binds the replica. */
+    struct base_generation generation;
+    /* The state machine's applied slot. Every slot up to it is decided. */
     uint64_t applied;
-    /* Origin ballot of the newest barrier up to `applied`, also if `installing` is set. */
-    struct base_ballot barrier;
-    uint64_t chosen;    /* The highest chosen mark in the log. May be below `applied`. */
+    /* Origin generation of the newest barrier up to `applied`, also if `installing` is set. */
+    struct base_generation barrier;
+    uint64_t decided;   /* The highest decided mark in the log. May be below `applied`. */
     uint64_t compacted; /* The log no longer has the entries up to this slot. */
     /* The newest record of each slot above `applied`, ascending. Slots may be missing. */
     const struct consensus_entry *entries;
@@ -138,7 +142,7 @@ struct consensus_boot {
     /* The longest lease that this replica may have granted before the restart. */
     uint32_t lease_wait_ms;
     bool installing;    /* The replica begins as after CONSENSUS_INSTALL. */
-    uint64_t round_min; /* A predecessor on this node may have used ballots up to this round. */
+    uint64_t round_min; /* A predecessor on this node may have used generations up to this round. */
 };
 
 /* ---- Messages ---- */
@@ -152,13 +156,13 @@ struct consensus_message {
     /* The other replica's node: where to send it, or where it came from. In a received message it may
      * be 0 if the sender is a member. */
     uint32_t node;
-    /* The ballot that the message is about. A reply repeats the ballot of its request. */
-    struct base_ballot ballot;
-    /* A second ballot, for example a higher one to which the sender is bound. */
-    struct base_ballot other;
+    /* The generation that the message is about. A reply repeats the generation of its request. */
+    struct base_generation generation;
+    /* A second generation, for example a higher one to which the sender is bound. */
+    struct base_generation other;
     uint64_t first, last; /* Range of slots, both ends included. */
-    uint64_t chosen;      /* Chosen index of the sender. */
-    uint64_t durable; /* The sender's synced log or state has the chosen values up to this slot. */
+    uint64_t decided;     /* Decided slot of the sender. */
+    uint64_t durable; /* The sender's synced log or state has the decided values up to this slot. */
     uint64_t floor;   /* The same, for every member. */
     uint64_t majority_floor; /* The same, for a majority of the voters. */
     /* Numbers of heartbeat rounds, and of rounds that were answered. */
@@ -185,7 +189,7 @@ enum consensus_event_type {
     /* The driver's clock stood still for a while. Times measured before now no longer count for any
      * lease. */
     CONSENSUS_CLOCK_STOOD,
-    /* u.propose has other members. The leader proposes them when all earlier slots are chosen, and
+    /* u.propose has other members. The leader proposes them when all earlier slots are decided, and
      * takes no proposals until then. It drops them if too few voters answer by that time. */
     CONSENSUS_CHANGE,
     /* A snapshot is about to overwrite the state. The replica goes on voting, but applies nothing
@@ -210,7 +214,7 @@ struct consensus_event {
         const struct consensus_message *receive;
         struct base_buffer *propose;
         struct {
-            uint64_t id; /* Chosen by the driver. ready.reads returns it. */
+            uint64_t id; /* The driver's own number. ready.reads returns it. */
             enum consensus_read_mode mode;
         } read;
         uint64_t persisted_seq;
@@ -224,7 +228,7 @@ struct consensus_event {
         uint64_t transfer_to; /* Id of the replica that shall lead. 0: the most up-to-date voter. */
         struct {
             uint64_t slot;
-            struct base_ballot barrier;
+            struct base_generation barrier;
             const struct consensus_members *members;
         } installed;
         bool may_rest;
@@ -235,7 +239,7 @@ struct consensus_event {
 /* ---- Results ---- */
 
 struct consensus_apply {
-    struct consensus_entry entry; /* A chosen entry. */
+    struct consensus_entry entry; /* A decided entry. */
     /* False: the entry must change nothing. That holds for no-ops, for barriers, and for values
      * whose origin is below the newest barrier applied before them (docs/consensus.md, rule 3). */
     bool effective;
@@ -243,7 +247,7 @@ struct consensus_apply {
         changes_members; /* The driver stores the value with the applied slot. Never `effective`. */
     /* The newest barrier up to and including this entry. The driver stores it with the applied
      * slot. */
-    struct base_ballot barrier;
+    struct base_generation barrier;
 };
 
 struct consensus_read {
@@ -259,7 +263,7 @@ struct consensus_ready {
     uint64_t persist_seq; /* 0: nothing to persist. Rises by one with each batch of records. */
     const struct consensus_record *records;
     uint32_t record_count;
-    /* The chosen index. The driver stores it in the log batch that holds these records, or in a
+    /* The decided slot. The driver stores it in the log batch that holds these records, or in a
      * later one. */
     uint64_t mark;
 
@@ -284,7 +288,7 @@ enum consensus_role { CONSENSUS_FOLLOWER = 1, CONSENSUS_CANDIDATE, CONSENSUS_LEA
 
 /* A copy of the state that drivers and operators need. */
 struct consensus_info {
-    uint64_t round_max; /* The next own ballot has a higher round. */
+    uint64_t round_max; /* The next own generation has a higher round. */
     enum consensus_role role;
     bool serving; /* The replica leads and has applied its own barrier. */
     /* The replica leads and is handing leadership over, so it takes no proposals. */
@@ -295,14 +299,14 @@ struct consensus_info {
     bool installing;
     bool changing; /* A change of members is not applied yet. */
     bool resting;
-    /* The ballot of the leader. Without one, the highest ballot to which the replica is bound. */
-    struct base_ballot ballot;
+    /* The leader's generation. Without a leader, the highest to which the replica is bound. */
+    struct base_generation generation;
     uint64_t leader; /* The replica that leads, as far as this one knows. 0: unknown. */
     uint32_t leader_node;
-    uint64_t chosen, applied;
-    struct base_ballot barrier; /* The newest one that ready.apply or a snapshot has brought. */
-    uint64_t last;              /* Highest slot with an entry. */
-    uint64_t durable;           /* See consensus_message. */
+    uint64_t decided, applied;
+    struct base_generation barrier; /* The newest one that ready.apply or a snapshot has brought. */
+    uint64_t last;                  /* Highest slot with an entry. */
+    uint64_t durable;               /* See consensus_message. */
     /* Every member holds the slots up to here durably. The log may drop them once the flushed state
      * has them. */
     uint64_t floor;
@@ -311,7 +315,7 @@ struct consensus_info {
     /* The applied state has every write that was acknowledged before this time of the driver's
      * clock. 0: unknown. Serves stale reads. */
     uint64_t fresh_at_ms;
-    uint32_t inflight; /* Entries that are proposed and not yet chosen. */
+    uint32_t inflight; /* Entries that are proposed and not yet decided. */
 };
 
 /* The leader's knowledge of one member. */
@@ -319,7 +323,7 @@ struct consensus_progress {
     uint64_t replica;
     uint64_t durable;
     uint64_t heard_ms; /* Time of the member's last answer. 0: none yet. */
-    uint64_t chosen;
+    uint64_t decided;
     bool answers; /* It has answered this leader recently. */
     bool amnesiac, installing;
 };
@@ -327,24 +331,24 @@ struct consensus_progress {
 /* Counters of rare events, for coverage tables and metrics. They never influence behaviour. */
 struct consensus_counters {
     uint64_t elections_started, elections_won, stepped_down;
-    uint64_t adopted;      /* Unchosen entries of earlier leaders that a new leader kept. */
+    uint64_t adopted;      /* Undecided entries of earlier leaders that a new leader kept. */
     uint64_t holes_filled; /* No-ops that a new leader proposed for empty slots. */
-    /* Slots that the leader called chosen while this replica had an entry of another leader
-     * there, which it could not take for the chosen one. */
-    uint64_t ballot_mismatch;
+    /* Slots that the leader called decided while this replica had an entry of another leader
+     * there, which it could not take for the decided one. */
+    uint64_t generation_mismatch;
     uint64_t truncated; /* Entries that a follower dropped because its leader had others. */
-    uint64_t caught_up; /* Entries that were already chosen when they came. */
+    uint64_t caught_up; /* Entries that were already decided when they came. */
     uint64_t loaded, retransmitted, canvass_refused, lease_waits, voided;
     uint64_t restart_waits; /* Part of lease_waits: waits for leases granted before a restart. */
-    uint64_t stale_dropped; /* Ignored messages of older ballots, rounds or incarnations. */
+    uint64_t stale_dropped; /* Ignored messages of older generations, rounds or incarnations. */
 };
 
 /* ---- For implementations ---- */
 
 struct consensus_type {
-    const char *name;                                    /* In lower case. */
-    const char *(*message_name)(uint8_t type);           /* "HEARTBEAT", for example. Never NULL. */
-    const char *ballot_record_name, *chosen_record_name; /* For consensus_format_ready. */
+    const char *name;                          /* In lower case. */
+    const char *(*message_name)(uint8_t type); /* "HEARTBEAT", for example. Never NULL. */
+    const char *generation_record_name, *decided_record_name; /* For consensus_format_ready. */
     struct consensus *(*create)(const struct base_allocator *allocator,
                                 const struct consensus_config *config,
                                 const struct consensus_boot *boot, uint64_t now_ms);
@@ -384,7 +388,7 @@ void consensus_free(struct consensus *machine);
  *
  *   TORC_NOT_LEADER  propose, read, transfer, change: this replica does not lead
  *   TORC_FULL        propose, read: a window is full; try again after the next ready
- *   TORC_STALE       receive: the message has an older ballot, round or incarnation; ignored
+ *   TORC_STALE       receive: the message has an older generation, round or incarnation; ignored
  *   TORC_MALFORMED   receive: no correct peer sends such a message; ignored
  *   TORC_NOT_FOUND   transfer: there is no such voter, or none that has answered recently
  *   TORC_BUSY        change, install: not now; try again later

@@ -30,11 +30,11 @@ static void put_number(struct text *text, const char *name, uint64_t number)
         put(text, " %s=%" PRIu64, name, number);
 }
 
-static void put_ballot(struct text *text, const char *name, struct base_ballot ballot)
+static void put_generation(struct text *text, const char *name, struct base_generation generation)
 {
-    if (!base_ballot_is_none(ballot))
-        put(text, " %s=%" PRIu64 ".%" PRIu32 ".%" PRIu32, name, ballot.round, ballot.node,
-            ballot.incarnation);
+    if (!base_generation_is_none(generation))
+        put(text, " %s=%" PRIu64 ".%" PRIu32 ".%" PRIu32, name, generation.round, generation.node,
+            generation.incarnation);
 }
 
 /* Shows the first bytes of a value. Tests use printable values. */
@@ -63,17 +63,19 @@ static void put_value(struct text *text, const struct consensus_entry *entry)
 static void put_entry(struct text *text, const struct consensus_entry *entry)
 {
     put_number(text, "slot", entry->slot);
-    put_ballot(text, "ballot", entry->ballot);
-    if (!base_ballot_equal(entry->origin, entry->ballot))
-        put_ballot(text, "origin", entry->origin);
+    put_generation(text, "generation", entry->generation);
+    if (!base_generation_equal(entry->origin, entry->generation))
+        put_generation(text, "origin", entry->origin);
     put_value(text, entry);
 }
 
 static void put_record(struct text *text, const struct consensus_type *type,
                        const struct consensus_record *record)
 {
-    const char *const names[] = {"", type->ballot_record_name, "ENTRY", type->chosen_record_name};
-    TORC_ASSERT(record->kind >= CONSENSUS_RECORD_BALLOT && record->kind <= CONSENSUS_RECORD_CHOSEN);
+    const char *const names[] = {"", type->generation_record_name, "ENTRY",
+                                 type->decided_record_name};
+    TORC_ASSERT(record->kind >= CONSENSUS_RECORD_GENERATION &&
+                record->kind <= CONSENSUS_RECORD_DECIDED);
     put(text, "record %s", names[record->kind]);
     put_entry(text, &record->entry);
     put(text, "\n");
@@ -83,11 +85,11 @@ static void put_message(struct text *text, const struct consensus_type *type,
                         const struct consensus_message *message)
 {
     put(text, "send %s to=%" PRIu64, type->message_name(message->type), message->to);
-    put_ballot(text, "ballot", message->ballot);
-    put_ballot(text, "other", message->other);
+    put_generation(text, "generation", message->generation);
+    put_generation(text, "other", message->other);
     put_number(text, "first", message->first);
     put_number(text, "last", message->last);
-    put_number(text, "chosen", message->chosen);
+    put_number(text, "decided", message->decided);
     put_number(text, "durable", message->durable);
     put_number(text, "floor", message->floor);
     put_number(text, "round", message->round);
@@ -106,7 +108,7 @@ static void put_apply(struct text *text, const struct consensus_apply *apply)
 {
     put(text, "apply");
     put_entry(text, &apply->entry);
-    put_ballot(text, "barrier", apply->barrier);
+    put_generation(text, "barrier", apply->barrier);
     if (apply->entry.kind == CONSENSUS_VALUE && !apply->effective)
         put(text, " void");
     put(text, "\n");

@@ -15,12 +15,12 @@
     X(ACCEPT_BEFORE_DURABLE, "an entry is acknowledged before its record is durable")              \
     X(OWN_ACCEPT_EARLY, "the leader counts its own copy before it is durable")                     \
     X(PREPARE_BEFORE_DURABLE, "a candidate asks for votes before its own is durable")              \
-    X(BALLOT_REUSED, "a restarted process uses the same ballot again")                             \
+    X(BALLOT_REUSED, "a restarted process uses the same generation again")                         \
     X(ACCEPT_KEEPS_PROMISE, "following a leader does not raise the promise or term")               \
     X(OLD_ACCEPT_TAKEN, "an entry from an outdated leader is stored")                              \
-    X(CHOSEN_BLIND, "a slot is marked as chosen without comparing its ballot")                     \
-    X(APPLIED_UNLOGGED, "a chosen entry is applied before its own record is durable")              \
-    X(OLD_REPLIES_COUNTED, "replies to an earlier ballot are counted")                             \
+    X(CHOSEN_BLIND, "a slot is marked as decided without comparing its generation")                \
+    X(APPLIED_UNLOGGED, "a decided entry is applied before its own record is durable")             \
+    X(OLD_REPLIES_COUNTED, "replies to an earlier generation are counted")                         \
     X(QUORUM_OFF_BY_ONE, "half of the voters are enough")                                          \
     X(READ_WITHOUT_ROUND, "a quorum read does not wait for its round")                             \
     X(READ_ROUND_REUSED, "a round sent before a read came confirms the read")                      \
@@ -43,7 +43,7 @@
     X(PROMISE_FORGETS_CHOSEN, "a promise does not report the slots known to be chosen")            \
     X(ACK_CONTIGUOUS, "an acknowledgement also covers the empty slots below it")                   \
     X(LEARNED_UNLOGGED, "a learned value is marked as chosen but never logged")                    \
-    X(APPLY_OUT_OF_ORDER, "a chosen entry is handed out before the missing one below it")          \
+    X(APPLY_OUT_OF_ORDER, "a decided entry is handed out before the missing one below it")         \
     X(NO_BARRIER_RULE, "entries of deposed leaders take effect after a barrier")                   \
     X(PROMISE_ONE_TOO_FAR, "one reported slot too many is taken for chosen")                       \
     X(PROMISE_PART_COUNTS, "a promise in several parts counts after its first part")
@@ -61,10 +61,10 @@
 /* The rest need changes of members or snapshots, which the simulator has and the harness has not. */
 #define MUTANTS_OF_CHANGES(X)                                                                      \
     X(LEARNER_COUNTED, "a learner counts for a majority")                                          \
-    X(CHANGE_AMID_UNCHOSEN, "a change is proposed with unchosen slots before it")                  \
+    X(CHANGE_AMID_UNCHOSEN, "a change is proposed with undecided slots before it")                 \
     X(CHANGE_BY_OLD_MEMBERS, "a change is counted among the members before it")                    \
     X(LEASE_SURVIVES_CHANGE, "a leader keeps its lease when it proposes a change")                 \
-    X(SUCCESSOR_REUSES_ROUNDS, "a successor uses the ballots of its predecessor again")            \
+    X(SUCCESSOR_REUSES_ROUNDS, "a successor uses the generations of its predecessor again")        \
     X(INSTALL_FORGETS_ABOVE, "a replica forgets the entries above its snapshot")                   \
     X(INSTALL_KEEPS_MEMBERS, "a replica keeps the members from before its snapshot")               \
     X(INSTALLING_IS_DURABLE, "a replica without a state reports entries as durable")               \
@@ -75,7 +75,7 @@
 
 #define MUTANTS_OF_RAFT_CHANGES(X)                                                                 \
     X(SNAPSHOT_KEEPS_CONFLICT, "a follower keeps a log that contradicts its snapshot")             \
-    X(REMOVED_LEADER_STAYS, "a leader goes on when its own removal is chosen")
+    X(REMOVED_LEADER_STAYS, "a leader goes on when its own removal is decided")
 
 /* All switches. */
 #define PAXOS_MUTANT_LIST(X)                                                                       \

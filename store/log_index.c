@@ -176,11 +176,13 @@ static void replica_set(struct store_log_index *index, struct store_log_group *g
     location_set(index, &group->replica_at, at);
 }
 
-/* Accepting an entry also promises its ballot, so both kinds of records prove the promise. */
-static void promise_note(struct store_log_group *group, struct base_ballot ballot, uint64_t segment)
+/* Accepting an entry also promises its generation, so both kinds of records prove the promise. */
+static void promise_note(struct store_log_group *group, struct base_generation generation,
+                         uint64_t segment)
 {
-    if (!base_ballot_is_none(ballot) && base_ballot_compare(ballot, group->promise) >= 0) {
-        group->promise = ballot;
+    if (!base_generation_is_none(generation) &&
+        base_generation_compare(generation, group->promise) >= 0) {
+        group->promise = generation;
         group->promise_segment = segment;
     }
 }
@@ -202,7 +204,7 @@ enum torc_status store_log_index_apply(struct store_log_index *index,
         group = group_add(index, record->group, record->replica);
     switch (record->kind) {
     case STORE_RECORD_PROMISE:
-        promise_note(group, record->ballot, at->segment);
+        promise_note(group, record->generation, at->segment);
         break;
     case STORE_RECORD_MARK:
         if (record->slot >= group->mark) {
@@ -211,7 +213,7 @@ enum torc_status store_log_index_apply(struct store_log_index *index,
         }
         break;
     case STORE_RECORD_ENTRY:
-        promise_note(group, record->ballot, at->segment);
+        promise_note(group, record->generation, at->segment);
         entry_set(index, group, at);
         break;
     case STORE_RECORD_LEARNED:
@@ -221,7 +223,7 @@ enum torc_status store_log_index_apply(struct store_log_index *index,
         replica_set(index, group, at);
         break;
     case STORE_RECORD_DAMAGE:
-        promise_note(group, record->ballot, at->segment);
+        promise_note(group, record->generation, at->segment);
         if (record->slot > 0)
             entry_set(index, group, at);
         else

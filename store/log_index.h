@@ -30,9 +30,9 @@ struct store_log_location {
 struct store_log_group {
     uint32_t group;
     uint64_t replica;
-    struct base_ballot promise; /* The highest ballot of all PROMISE and ENTRY records. */
-    uint64_t promise_segment;   /* Segment of the newest record with that ballot. */
-    uint64_t mark;              /* The highest MARK record. 0: none. */
+    struct base_generation promise; /* The highest generation of all PROMISE and ENTRY records. */
+    uint64_t promise_segment;       /* Segment of the newest record with that generation. */
+    uint64_t mark;                  /* The highest MARK record. 0: none. */
     uint64_t mark_segment;
     struct store_log_location replica_at;
     uint64_t trimmed; /* `entries` has no slots up to this one. */

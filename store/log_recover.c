@@ -141,7 +141,7 @@ static struct store_record damage_of(const struct store_record *record)
                                   .replica = record->replica,
                                   .slot = record->slot};
     if (record->kind == STORE_RECORD_ENTRY || record->kind == STORE_RECORD_DAMAGE)
-        damage.ballot = record->ballot;
+        damage.generation = record->generation;
     return damage;
 }
 
@@ -156,11 +156,11 @@ static void report_record(struct recovery *r, const struct store_record *record)
         visitor->damaged(visitor->context, record->group, record->replica, record->slot);
         return;
     }
-    if (!base_ballot_is_none(record->ballot)) {
+    if (!base_generation_is_none(record->generation)) {
         const struct store_record promise = {.kind = STORE_RECORD_PROMISE,
                                              .group = record->group,
                                              .replica = record->replica,
-                                             .ballot = record->ballot};
+                                             .generation = record->generation};
         visitor->record(visitor->context, &promise);
     }
 }

@@ -96,7 +96,7 @@ static enum torc_status copy_group(struct copier *copier, const struct store_log
     if (status == TORC_OK && group->promise_segment == copier->segment &&
         !TORC_MUTANT(RECYCLED_UNCOPIED)) {
         record.kind = STORE_RECORD_PROMISE;
-        record.ballot = group->promise;
+        record.generation = group->promise;
         status = copy_plain(copier, &record);
     }
     for (size_t i = 0; status == TORC_OK && i < group->count; i++) {
@@ -107,7 +107,7 @@ static enum torc_status copy_group(struct copier *copier, const struct store_log
     /* The mark must come after the entries that it covers. */
     if (status == TORC_OK && group->mark_segment == copier->segment) {
         record.kind = STORE_RECORD_MARK;
-        record.ballot = (struct base_ballot){0};
+        record.generation = (struct base_generation){0};
         record.slot = group->mark;
         status = copy_plain(copier, &record);
     }

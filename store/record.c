@@ -12,11 +12,11 @@ enum {
     AT_TAG = 21,
     AT_ZERO = 22,
     AT_GROUP = 24,
-    AT_BALLOT_NODE = 28,
+    AT_GENERATION_NODE = 28,
     AT_REPLICA = 32,
     AT_SLOT = 40,
-    AT_BALLOT_ROUND = 48,
-    AT_BALLOT_INCARNATION = 56,
+    AT_GENERATION_ROUND = 48,
+    AT_GENERATION_INCARNATION = 56,
     AT_ORIGIN_NODE = 60,
     AT_ORIGIN_ROUND = 64,
     AT_ORIGIN_INCARNATION = 72,
@@ -41,9 +41,9 @@ static bool combination_valid(const struct store_record *record, uint32_t payloa
     case STORE_RECORD_REPLICA:
         return record->slot == 0;
     case STORE_RECORD_PROMISE:
-        return record->slot == 0 && !payload && !base_ballot_is_none(record->ballot);
+        return record->slot == 0 && !payload && !base_generation_is_none(record->generation);
     case STORE_RECORD_ENTRY:
-        return record->slot > 0 && !base_ballot_is_none(record->ballot);
+        return record->slot > 0 && !base_generation_is_none(record->generation);
     case STORE_RECORD_LEARNED:
         return record->slot > 0;
     case STORE_RECORD_MARK:
@@ -66,11 +66,11 @@ void store_record_encode(const struct store_record *record, uint8_t *header)
     header[AT_TAG] = record->tag;
     base_put_le16(header + AT_ZERO, 0);
     base_put_le32(header + AT_GROUP, record->group);
-    base_put_le32(header + AT_BALLOT_NODE, record->ballot.node);
+    base_put_le32(header + AT_GENERATION_NODE, record->generation.node);
     base_put_le64(header + AT_REPLICA, record->replica);
     base_put_le64(header + AT_SLOT, record->slot);
-    base_put_le64(header + AT_BALLOT_ROUND, record->ballot.round);
-    base_put_le32(header + AT_BALLOT_INCARNATION, record->ballot.incarnation);
+    base_put_le64(header + AT_GENERATION_ROUND, record->generation.round);
+    base_put_le32(header + AT_GENERATION_INCARNATION, record->generation.incarnation);
     base_put_le32(header + AT_ORIGIN_NODE, record->origin.node);
     base_put_le64(header + AT_ORIGIN_ROUND, record->origin.round);
     base_put_le32(header + AT_ORIGIN_INCARNATION, record->origin.incarnation);
@@ -92,9 +92,9 @@ enum torc_status store_record_decode(const uint8_t *header, struct store_record 
         .group = base_get_le32(header + AT_GROUP),
         .replica = base_get_le64(header + AT_REPLICA),
         .slot = base_get_le64(header + AT_SLOT),
-        .ballot = {.round = base_get_le64(header + AT_BALLOT_ROUND),
-                   .node = base_get_le32(header + AT_BALLOT_NODE),
-                   .incarnation = base_get_le32(header + AT_BALLOT_INCARNATION)},
+        .generation = {.round = base_get_le64(header + AT_GENERATION_ROUND),
+                       .node = base_get_le32(header + AT_GENERATION_NODE),
+                       .incarnation = base_get_le32(header + AT_GENERATION_INCARNATION)},
         .origin = {.round = base_get_le64(header + AT_ORIGIN_ROUND),
                    .node = base_get_le32(header + AT_ORIGIN_NODE),
                    .incarnation = base_get_le32(header + AT_ORIGIN_INCARNATION)},

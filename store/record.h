@@ -1,16 +1,16 @@
 /*
  * store/record -- a record of the log, and its header of fixed size.
  *
- * The log only stores records in order and returns them. The group that wrote them decides what
- * they mean together, such as which promise is valid and which slots are chosen.
+ * The log only stores records in order and returns them. The group that wrote them knows what they
+ * mean together, such as which promise is valid and which slots are decided.
  */
 #ifndef TORC_STORE_RECORD_H
 #define TORC_STORE_RECORD_H
 
 #include <stdint.h>
 
-#include "base/ballot.h"
 #include "base/bytes.h"
+#include "base/generation.h"
 #include "base/status.h"
 
 enum { STORE_RECORD_HEADER_SIZE = 80 };
@@ -18,10 +18,10 @@ enum { STORE_RECORD_HEADER_SIZE = 80 };
 enum store_record_kind {
     /* The node has this replica of the group. The payload is up to the caller. */
     STORE_RECORD_REPLICA = 1,
-    STORE_RECORD_PROMISE = 2, /* The replica promised `ballot`. No payload. */
-    STORE_RECORD_ENTRY = 3,   /* The replica accepted `payload` in `slot` at `ballot`. */
-    STORE_RECORD_LEARNED = 4, /* The replica learned that `payload` is chosen in `slot`. */
-    STORE_RECORD_MARK = 5,    /* All slots up to `slot` are known to be chosen. No payload. */
+    STORE_RECORD_PROMISE = 2, /* The replica promised `generation`. No payload. */
+    STORE_RECORD_ENTRY = 3,   /* The replica accepted `payload` in `slot` at `generation`. */
+    STORE_RECORD_LEARNED = 4, /* The replica learned that `payload` is decided in `slot`. */
+    STORE_RECORD_MARK = 5,    /* All slots up to `slot` are known to be decided. No payload. */
     /* The replica was removed, so its earlier records no longer count. No payload. */
     STORE_RECORD_DROP = 6,
     /* Written only by the log itself: the record of `slot` was here, and its payload is corrupt.
@@ -35,8 +35,9 @@ struct store_record {
     uint32_t group;
     uint64_t replica; /* Never 0. A node has at most one live replica of a group. */
     uint64_t slot;    /* From 1. 0 for kinds without a slot. */
-    struct base_ballot ballot;
-    struct base_ballot origin; /* The ballot that first proposed the entry. */
+    /* The leadership in consensus. The generation of a block (store/block.h) is another thing. */
+    struct base_generation generation;
+    struct base_generation origin; /* The generation that first proposed the entry. */
     struct base_bytes payload;
 };
 

@@ -10,14 +10,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/ballot.h"
+#include "base/generation.h"
 
-/* Identifies an attempt. Never reused: a ballot belongs to one run of one leader, which counts its
- * attempts. */
+/* Identifies an attempt. Never reused: a generation belongs to one run of one leader, which counts
+ * its attempts. */
 struct txn_attempt {
-    uint32_t group;            /* The coordinator's group. */
-    struct base_ballot ballot; /* The ballot of the leader that began the attempt. */
-    uint64_t counter;          /* From 1, for each ballot. */
+    uint32_t group;                    /* The coordinator's group. */
+    struct base_generation generation; /* The generation of the leader that began the attempt. */
+    uint64_t counter;                  /* From 1, for each generation. */
 };
 
 /* Orders transactions: the older one goes first. Unique, because transactions with the same time
@@ -32,7 +32,7 @@ static inline int txn_attempt_compare(const struct txn_attempt *a, const struct 
 {
     if (a->group != b->group)
         return a->group < b->group ? -1 : 1;
-    int order = base_ballot_compare(a->ballot, b->ballot);
+    int order = base_generation_compare(a->generation, b->generation);
     if (order != 0)
         return order;
     return a->counter < b->counter ? -1 : a->counter > b->counter;

@@ -90,14 +90,15 @@ static void txn_remove(struct txn_coordinator *coordinator, size_t index)
 
 struct txn_coordinator *txn_coordinator_new(const struct base_allocator *allocator,
                                             const struct txn_coordinator_config *config,
-                                            struct base_ballot ballot, struct base_prng *prng)
+                                            struct base_generation generation,
+                                            struct base_prng *prng)
 {
     struct txn_coordinator *coordinator = base_alloc_zero(allocator, sizeof(*coordinator));
     TORC_ASSERT(config->transactions_max > 0 && config->attempts_max > 0);
     TORC_ASSERT(config->pause_ms > 0 && config->pause_ms <= config->pause_max_ms);
     coordinator->allocator = allocator;
     coordinator->config = *config;
-    coordinator->ballot = ballot;
+    coordinator->generation = generation;
     coordinator->prng = prng;
     return coordinator;
 }
@@ -122,7 +123,7 @@ void txn_coordinator_recover(struct txn_coordinator *coordinator, const struct t
                              const uint32_t *groups, uint32_t group_count)
 {
     TORC_ASSERT(group_count > 0);
-    TORC_ASSERT(base_ballot_compare(attempt->ballot, coordinator->ballot) < 0);
+    TORC_ASSERT(base_generation_compare(attempt->generation, coordinator->generation) < 0);
     struct txn *txn = txn_new(coordinator, group_count);
     txn->state = TXN_FINISHING;
     txn->attempt = *attempt;
@@ -147,7 +148,7 @@ void txn_coordinator_recover_undecided(struct txn_coordinator *coordinator,
 
 struct txn_attempt txn_coordinator_mark(const struct txn_coordinator *coordinator)
 {
-    struct txn_attempt mark = {coordinator->config.group, coordinator->ballot,
+    struct txn_attempt mark = {coordinator->config.group, coordinator->generation,
                                coordinator->counter + 1};
     for (size_t i = 0; i < coordinator->txn_count; i++) {
         const struct txn *txn = coordinator->txns[i];
@@ -161,7 +162,7 @@ struct txn_attempt txn_coordinator_mark(const struct txn_coordinator *coordinato
 static bool has_window(const struct txn_coordinator *coordinator)
 {
     struct txn_attempt mark = txn_coordinator_mark(coordinator);
-    bool own = base_ballot_equal(mark.ballot, coordinator->ballot);
+    bool own = base_generation_equal(mark.generation, coordinator->generation);
     return coordinator->counter - (own ? mark.counter - 1 : 0) < coordinator->config.attempts_max;
 }
 
@@ -170,7 +171,7 @@ static void attempt_begin(struct txn_coordinator *coordinator, struct txn *txn)
     txn->state = TXN_VOTING;
     txn->votes_due_ms = 0;
     txn->may_decide = txn->own_part_last;
-    txn->attempt = (struct txn_attempt){coordinator->config.group, coordinator->ballot,
+    txn->attempt = (struct txn_attempt){coordinator->config.group, coordinator->generation,
                                         ++coordinator->counter};
     for (uint32_t i = 0; i < txn->part_count; i++) {
         struct part *part = &txn->parts[i];
@@ -186,7 +187,7 @@ static bool is_undecided(const struct txn_coordinator *coordinator, const struct
 {
     for (size_t i = 0; i < coordinator->txn_count; i++) {
         const struct txn *txn = coordinator->txns[i];
-        if (base_ballot_equal(txn->attempt.ballot, coordinator->ballot))
+        if (base_generation_equal(txn->attempt.generation, coordinator->generation))
             break;
         if (txn->state == TXN_PROPOSED && txn->age.number == age->number &&
             txn->age.client_low == age->client_low && txn->age.client_high == age->client_high)
@@ -319,7 +320,7 @@ void txn_coordinator_aborted(struct txn_coordinator *coordinator, const struct t
     size_t i = find_txn_place(coordinator, attempt);
     if (i == coordinator->txn_count || coordinator->txns[i]->state != TXN_PROPOSED)
         return;
-    if (base_ballot_equal(attempt->ballot, coordinator->ballot)) {
+    if (base_generation_equal(attempt->generation, coordinator->generation)) {
         coordinator->txns[i]->state = TXN_REFUSED;
         coordinator->txns[i]->refused_by = 0;
         return;

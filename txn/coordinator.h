@@ -92,12 +92,13 @@ enum txn_vote {
 
 /* ---- Lifecycle ---- */
 
-/* Creates the coordinator of one leadership. Call it when the replica leads at `ballot` and has
- * applied its own barrier. The names of attempts contain the ballot, so no two coordinators of a
- * group may get the same one. Borrows the allocator, and `prng`, which randomizes the pauses. */
+/* Creates the coordinator of one leadership. Call it when the replica leads at `generation` and has
+ * applied its own barrier. The names of attempts contain the generation, so no two coordinators of
+ * a group may get the same one. Borrows the allocator, and `prng`, which randomizes the pauses. */
 struct txn_coordinator *txn_coordinator_new(const struct base_allocator *allocator,
                                             const struct txn_coordinator_config *config,
-                                            struct base_ballot ballot, struct base_prng *prng);
+                                            struct base_generation generation,
+                                            struct base_prng *prng);
 /* Call it when the leadership ends. The next leader continues the committed attempts from the state
  * and aborts all others. NULL is a no-op. */
 void txn_coordinator_free(struct txn_coordinator *coordinator);

@@ -52,13 +52,13 @@ struct question {
     uint32_t group;
 };
 
-/* Invariant: the running attempts of `ballot` have different counters, which are at most
+/* Invariant: the running attempts of `generation` have different counters, which are at most
  * `counter`. */
 struct txn_coordinator {
     const struct base_allocator *allocator;
     struct txn_coordinator_config config;
-    struct base_ballot ballot;
-    uint64_t counter;  /* Counter of the newest attempt at this ballot. */
+    struct base_generation generation;
+    uint64_t counter;  /* Counter of the newest attempt at this generation. */
     struct txn **txns; /* In order of arrival. */
     size_t txn_count, txn_capacity;
     size_t open_count;    /* Transactions that are not committed. */

@@ -26,7 +26,7 @@ enum txn_decision txn_coordinator_decision(const struct txn_coordinator *coordin
 {
     if (attempt->group != coordinator->config.group)
         return TXN_DECISION_NONE;
-    int order = base_ballot_compare(attempt->ballot, coordinator->ballot);
+    int order = base_generation_compare(attempt->generation, coordinator->generation);
     if (order > 0 || (order == 0 && attempt->counter > coordinator->counter))
         return TXN_DECISION_NONE; /* A later leader began this attempt, or no one did. */
     const struct txn *txn = find_txn(coordinator, attempt);
@@ -87,7 +87,7 @@ uint32_t txn_coordinator_view_group(const struct txn_coordinator *coordinator, s
 
 static void check_txn(const struct txn_coordinator *coordinator, const struct txn *txn)
 {
-    bool own = base_ballot_equal(txn->attempt.ballot, coordinator->ballot);
+    bool own = base_generation_equal(txn->attempt.generation, coordinator->generation);
     TORC_ASSERT(txn->attempt.group == coordinator->config.group);
     TORC_ASSERT(!own || txn->attempt.counter <= coordinator->counter);
     TORC_ASSERT(own || txn->state >= TXN_PROPOSED);

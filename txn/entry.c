@@ -9,9 +9,9 @@
 void txn_attempt_write(uint8_t at[TXN_ATTEMPT_SIZE], const struct txn_attempt *attempt)
 {
     base_put_le32(at, attempt->group);
-    base_put_le64(at + 4, attempt->ballot.round);
-    base_put_le32(at + 12, attempt->ballot.node);
-    base_put_le32(at + 16, attempt->ballot.incarnation);
+    base_put_le64(at + 4, attempt->generation.round);
+    base_put_le32(at + 12, attempt->generation.node);
+    base_put_le32(at + 16, attempt->generation.incarnation);
     base_put_le64(at + 20, attempt->counter);
 }
 
@@ -20,10 +20,10 @@ enum torc_status txn_attempt_read(const uint8_t at[TXN_ATTEMPT_SIZE],
 {
     struct txn_attempt attempt = {
         .group = base_get_le32(at),
-        .ballot = {base_get_le64(at + 4), base_get_le32(at + 12), base_get_le32(at + 16)},
+        .generation = {base_get_le64(at + 4), base_get_le32(at + 12), base_get_le32(at + 16)},
         .counter = base_get_le64(at + 20),
     };
-    if (attempt.group == 0 || base_ballot_is_none(attempt.ballot) || attempt.counter == 0)
+    if (attempt.group == 0 || base_generation_is_none(attempt.generation) || attempt.counter == 0)
         return TORC_MALFORMED;
     *ret_attempt = attempt;
     return TORC_OK;

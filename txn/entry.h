@@ -22,8 +22,8 @@ enum {
     TXN_ENTRY_GROUPS_MAX = 4096,
 };
 
-/* Write and read attempts and ages at fixed sizes. txn_attempt_read checks only the ballot and the
- * counter. */
+/* Write and read attempts and ages at fixed sizes. txn_attempt_read checks only the generation and
+ * the counter. */
 void txn_attempt_write(uint8_t at[TXN_ATTEMPT_SIZE], const struct txn_attempt *attempt);
 enum torc_status txn_attempt_read(const uint8_t at[TXN_ATTEMPT_SIZE],
                                   struct txn_attempt *ret_attempt) TORC_MUST_CHECK;

@@ -70,13 +70,13 @@ static bool ask_all(struct admin_cut *cut, Torc__Wire__Backup__Step step)
 
 /* ---- Taking it ---- */
 
-static struct base_ballot ballot_of(const Torc__Wire__ReplicaStatus *replica)
+static struct base_generation generation_of(const Torc__Wire__ReplicaStatus *replica)
 {
-    if (replica == NULL || replica->ballot == NULL || replica->lost)
-        return (struct base_ballot){0};
-    return (struct base_ballot){.round = replica->ballot->round,
-                                .node = replica->ballot->node,
-                                .incarnation = replica->ballot->incarnation};
+    if (replica == NULL || replica->generation == NULL || replica->lost)
+        return (struct base_generation){0};
+    return (struct base_generation){.round = replica->generation->round,
+                                    .node = replica->generation->node,
+                                    .incarnation = replica->generation->incarnation};
 }
 
 static bool note_leaders(struct admin_cut *cut, const struct admin_view *view)
@@ -94,18 +94,19 @@ static bool note_leaders(struct admin_cut *cut, const struct admin_view *view)
                                         admin_caller_new(&view->map.cluster)};
         cut->shards[cut->shard_count] = view->map.groups[g].id;
         cut->leaders[cut->shard_count] = &cut->nodes[at];
-        cut->ballots[cut->shard_count++] = ballot_of(admin_view_replica(view, leader));
+        cut->generations[cut->shard_count++] = generation_of(admin_view_replica(view, leader));
     }
     return true;
 }
 
-/* Whether most voters still have the leader's ballot. Then no other leader has answered a client so far. */
+/* Whether most voters still have the leader's generation. Then no other leader has answered a
+ * client so far. */
 static bool has_led_throughout(const struct admin_view *view, uint32_t shard,
-                               struct base_ballot ballot)
+                               struct base_generation generation)
 {
     size_t at, voters = 0, loyal = 0;
     const Torc__Wire__ReplicaStatus *leader = admin_status_leader(&view->status, shard, &at);
-    if (leader == NULL || base_ballot_compare(ballot_of(leader), ballot) != 0)
+    if (leader == NULL || base_generation_compare(generation_of(leader), generation) != 0)
         return false;
     for (size_t i = 0; i < leader->n_members; i++) {
         const struct cluster_map_replica member = {.id = leader->members[i]->id,
@@ -113,7 +114,8 @@ static bool has_led_throughout(const struct admin_view *view, uint32_t shard,
         if (!leader->members[i]->voter)
             continue;
         voters++;
-        loyal += base_ballot_compare(ballot_of(admin_view_replica(view, &member)), ballot) == 0;
+        loyal += base_generation_compare(generation_of(admin_view_replica(view, &member)),
+                                         generation) == 0;
     }
     return loyal > voters / 2;
 }
@@ -135,7 +137,7 @@ bool admin_cut_take(struct admin_cut *cut, struct admin_view *view)
     if (view->map.next_group != next_group)
         return fail(cut, "a shard was added");
     for (size_t i = 0; i < cut->shard_count; i++) {
-        if (!has_led_throughout(view, cut->shards[i], cut->ballots[i]))
+        if (!has_led_throughout(view, cut->shards[i], cut->generations[i]))
             return fail(cut, "shard %u has changed its leader", cut->shards[i]);
     }
     return true;

@@ -20,7 +20,7 @@ struct admin_cut {
     /* These three have the same order. */
     uint32_t shards[CLUSTER_GROUPS_MAX];
     struct admin_cut_node *leaders[CLUSTER_GROUPS_MAX];
-    struct base_ballot ballots[CLUSTER_GROUPS_MAX];
+    struct base_generation generations[CLUSTER_GROUPS_MAX];
     size_t shard_count;
     char failure
         [256]; /* Why a function has returned false. "": the taker of the rows has ended it. */

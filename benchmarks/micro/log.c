@@ -99,7 +99,7 @@ static void recycle(struct logging *logging)
 static void run(void *context)
 {
     struct logging *logging = context;
-    static const struct base_ballot ballot = {1, 1, 1};
+    static const struct base_generation generation = {1, 1, 1};
     struct store_record records[WIDTH_MAX];
     for (unsigned i = 0; i < logging->width; i++)
         records[i] = (struct store_record){
@@ -108,8 +108,8 @@ static void run(void *context)
             .group = GROUP,
             .replica = REPLICA,
             .slot = ++logging->slot,
-            .ballot = ballot,
-            .origin = ballot,
+            .generation = generation,
+            .origin = generation,
             .payload = base_bytes_of(logging->entry, logging->entry_size),
         };
     append(logging, records, logging->width);

@@ -13,7 +13,7 @@ struct leading {
     const struct base_allocator *allocator;
     struct base_pool pool;
     struct consensus *machine;
-    struct base_ballot ballot;
+    struct base_generation generation;
     unsigned width;
     uint64_t now_ms, number, persist_seq, last;
     uint64_t round; /* Highest round number in the messages so far. */
@@ -35,7 +35,7 @@ static void turn(struct leading *leading)
         if (ready.persist_seq != 0)
             leading->persist_seq = ready.persist_seq;
         for (uint32_t i = 0; i < ready.message_count; i++) {
-            leading->ballot = ready.messages[i].ballot;
+            leading->generation = ready.messages[i].generation;
             leading->round = ready.messages[i].round;
         }
         if (ready.apply_count > 0) {
@@ -58,7 +58,7 @@ static void receive(struct leading *leading, uint64_t from, struct consensus_mes
     message.from = from;
     message.to = 1;
     message.incarnation = 1;
-    message.ballot = leading->ballot;
+    message.generation = leading->generation;
     step(leading, (struct consensus_event){.type = CONSENSUS_RECEIVE, .u = {.receive = &message}});
     turn(leading);
 }

@@ -72,7 +72,7 @@ inline over(b) {
   stage[b] = OVER; ayes[b] = 0; hand[b] = 0; left[b] = 0; asked[b] = 0; age[b] = 0; answered[b] = 0
 }
 
-/* replica_ballot_raise: who stands or leads at a lower ballot no longer does. */
+/* replica_generation_raise: who stands or leads at a lower ballot no longer does. */
 inline raise(i, b) {
   promised[i] = b;
   if :: i == 0 && stage[1] != OVER -> over(1) :: else fi;

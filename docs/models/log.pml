@@ -86,7 +86,7 @@ inline over(b) {
   stage[b] = OVER; ayes[b] = 0; FB(b, 0) = 0; FV(b, 0) = 0; FB(b, S - 1) = 0; FV(b, S - 1) = 0
 }
 
-/* replica_ballot_raise: who stands or leads at a lower ballot no longer does. */
+/* replica_generation_raise: who stands or leads at a lower ballot no longer does. */
 inline raise(a, b) {
   prom[a] = b;
   c = 1;

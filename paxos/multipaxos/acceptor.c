@@ -6,13 +6,13 @@ static void promise_report(struct replica *replica, uint32_t member,
                            const struct consensus_message *reply)
 {
     uint64_t first = reply->first;
-    if (!base_ballot_equal(reply->ballot, replica->highest)) {
+    if (!base_generation_equal(reply->generation, replica->highest)) {
         replica_refuse(replica, member, reply, 0);
         return;
     }
     bool forgets = PAXOS_MUTANT(PROMISE_FORGETS_CHOSEN);
-    if (forgets && first <= replica->chosen)
-        first = replica->chosen + 1;
+    if (forgets && first <= replica->decided)
+        first = replica->decided + 1;
     if (first < replica->window.first) {
         /* Slots left the window after the first part of the report was sent. */
         replica_refuse(replica, member, reply, REPLICA_BEHIND);
@@ -23,10 +23,10 @@ static void promise_report(struct replica *replica, uint32_t member,
     uint32_t place = replica_send_range(replica, first, end, &last);
     struct consensus_message *message = replica_send(replica, member, PAXOS_PROMISE);
     replica_send_carries(replica, place);
-    message->ballot = reply->ballot;
+    message->generation = reply->generation;
     message->first = reply->first;
     message->last = last;
-    message->chosen = forgets ? 0 : replica->chosen;
+    message->decided = forgets ? 0 : replica->decided;
     message->flags = last == end ? PAXOS_END : 0;
 }
 
@@ -37,7 +37,7 @@ enum torc_status paxos_on_prepare(struct replica *replica, uint32_t from,
         return TORC_MALFORMED;
     if (replica->amnesiac)
         return TORC_STALE;
-    int order = base_ballot_compare(message->ballot, replica->highest);
+    int order = base_generation_compare(message->generation, replica->highest);
     if (order < 0) {
         replica_refuse(replica, from, message, 0);
         return TORC_OK;
@@ -49,7 +49,7 @@ enum torc_status paxos_on_prepare(struct replica *replica, uint32_t from,
         replica_election_now(replica);
         return TORC_OK;
     }
-    struct base_ballot handover = {.round = 0};
+    struct base_generation handover = {.round = 0};
     if ((message->flags & REPLICA_HANDOVER) != 0)
         handover = message->other;
     if (replica_lease_forbids(replica, message->from, handover)) {
@@ -58,12 +58,12 @@ enum torc_status paxos_on_prepare(struct replica *replica, uint32_t from,
         return TORC_OK;
     }
     if (order > 0)
-        replica_ballot_raise(replica, message->ballot);
+        replica_generation_raise(replica, message->generation);
     replica_await_candidate(replica, message->from);
     struct consensus_message reply = {
         .type = PAXOS_PROMISE,
         .to = message->from,
-        .ballot = message->ballot,
+        .generation = message->generation,
         .first = message->first,
     };
     replica_send_after(replica, PAXOS_MUTANT(PROMISE_BEFORE_DURABLE) ? 0 : replica->highest_seq,
@@ -77,9 +77,10 @@ static bool accept(struct replica *replica, const struct consensus_entry *entry,
 {
     struct replica_slot *slot = replica_window_get(&replica->window, entry->slot);
     *ret_seq = replica->highest_seq;
-    if (entry->slot <= replica->chosen)
+    if (entry->slot <= replica->decided)
         return true; /* A ballot at or above the promise can only propose the chosen value here. */
-    if (slot != NULL && (slot->learned || base_ballot_equal(slot->entry.ballot, entry->ballot))) {
+    if (slot != NULL &&
+        (slot->learned || base_generation_equal(slot->entry.generation, entry->generation))) {
         /* A repeated message: acknowledge it when the first record is durable. */
         if (slot->seq > *ret_seq)
             *ret_seq = slot->seq;
@@ -87,7 +88,7 @@ static bool accept(struct replica *replica, const struct consensus_entry *entry,
     }
     if (!replica_has_room(replica, entry))
         return false;
-    if (entry->kind == CONSENSUS_MEMBERS && entry->slot != replica->chosen + 1 &&
+    if (entry->kind == CONSENSUS_MEMBERS && entry->slot != replica->decided + 1 &&
         !PAXOS_MUTANT(CHANGE_OVER_HOLE))
         return false;
     *ret_seq = replica_entry_put(replica, entry, CONSENSUS_RECORD_ENTRY)->seq;
@@ -104,8 +105,8 @@ static void accept_all(struct replica *replica, const struct consensus_message *
         struct consensus_message reply = {
             .type = PAXOS_ACCEPTED,
             .to = message->from,
-            .ballot = message->ballot,
-            .first = PAXOS_MUTANT(ACK_CONTIGUOUS) ? replica->chosen + 1 : slot,
+            .generation = message->generation,
+            .first = PAXOS_MUTANT(ACK_CONTIGUOUS) ? replica->decided + 1 : slot,
             .last = slot,
         };
         replica_send_after(replica, PAXOS_MUTANT(ACCEPT_BEFORE_DURABLE) ? 0 : seq, &reply);
@@ -118,20 +119,20 @@ enum torc_status paxos_on_accept(struct replica *replica, uint32_t from,
     if (message->entry_count == 0)
         return TORC_MALFORMED;
     for (uint32_t i = 0; i < message->entry_count; i++) {
-        if (!base_ballot_equal(message->entries[i].ballot, message->ballot))
+        if (!base_generation_equal(message->entries[i].generation, message->generation))
             return TORC_MALFORMED;
     }
-    if (base_ballot_compare(message->ballot, replica->highest) < 0) {
+    if (base_generation_compare(message->generation, replica->highest) < 0) {
         if (PAXOS_MUTANT(OLD_ACCEPT_TAKEN))
             accept_all(replica, message);
         else
             replica_refuse(replica, from, message, 0);
         return TORC_OK;
     }
-    replica_follow(replica, from, message->ballot);
+    replica_follow(replica, from, message->generation);
     /* Raise the chosen index first: that makes room in the window for the new entries. */
-    if (message->chosen > replica->leader_chosen)
-        replica->leader_chosen = message->chosen;
+    if (message->decided > replica->leader_decided)
+        replica->leader_decided = message->decided;
     paxos_mark_chosen(replica);
     if (!replica->amnesiac)
         accept_all(replica, message);
@@ -147,10 +148,10 @@ void paxos_send_reply(struct replica *replica, uint32_t member,
         return;
     }
     struct consensus_message *message = replica_send(replica, member, PAXOS_ACCEPTED);
-    message->ballot = reply->ballot;
+    message->generation = reply->generation;
     message->first = reply->first;
     message->last = reply->last;
-    message->chosen = replica->chosen;
+    message->decided = replica->decided;
     message->durable = replica_durable(replica);
 }
 
@@ -160,7 +161,8 @@ bool paxos_merge_replies(struct consensus_message *old, const struct consensus_m
 {
     if (old->type != PAXOS_ACCEPTED || message->type != PAXOS_ACCEPTED || old->to != message->to)
         return false;
-    if (!base_ballot_equal(old->ballot, message->ballot) || old->last + 1 != message->first)
+    if (!base_generation_equal(old->generation, message->generation) ||
+        old->last + 1 != message->first)
         return false;
     old->last = message->last;
     return true;

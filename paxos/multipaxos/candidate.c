@@ -6,19 +6,19 @@ void paxos_phase_1_begin(struct replica *replica)
     struct paxos *paxos = paxos_of(replica);
     paxos->change_reported = false;
     replica_window_fini(&paxos->reported);
-    replica_window_init(&paxos->reported, replica->allocator, replica->chosen + 1);
+    replica_window_init(&paxos->reported, replica->allocator, replica->decided + 1);
     for (uint32_t i = 0; i < replica->peer_count; i++)
-        paxos->promise_next[i] = replica->chosen + 1;
+        paxos->promise_next[i] = replica->decided + 1;
 }
 
 void paxos_prepare_send(struct replica *replica, uint32_t member)
 {
     struct consensus_message *message = replica_send(replica, member, PAXOS_PREPARE);
-    message->ballot = replica->ballot;
+    message->generation = replica->generation;
     message->first = paxos_of(replica)->promise_next[member];
     message->last = message->first;
-    message->chosen = replica->chosen;
-    if (!base_ballot_is_none(replica->handover)) {
+    message->decided = replica->decided;
+    if (!base_generation_is_none(replica->handover)) {
         message->flags = REPLICA_HANDOVER;
         message->other = replica->handover;
     }
@@ -30,7 +30,7 @@ bool paxos_has_won(const struct replica *replica)
     /* Only the promises tell whether a change that is not chosen will stay, so either majority will
      * do for a canvass. */
     if (replica->stage == REPLICA_CANVASSING)
-        return majority || replica_quorum_reached(replica->yes_votes, replica->chosen_voters);
+        return majority || replica_quorum_reached(replica->yes_votes, replica->decided_voters);
     return majority && (replica->voters & replica_mask_of(replica->self)) != 0;
 }
 
@@ -44,7 +44,7 @@ static void keep_better(struct replica *replica, const struct consensus_entry *e
     if (best != NULL) {
         if (best->learned)
             return; /* A chosen value beats every ballot. */
-        int order = base_ballot_compare(entry->ballot, best->entry.ballot);
+        int order = base_generation_compare(entry->generation, best->entry.generation);
         if (!chosen && (PAXOS_MUTANT(LOWEST_BALLOT) ? order >= 0 : order <= 0))
             return;
     }
@@ -58,17 +58,18 @@ static bool follow_reported_members(struct replica *replica)
 {
     if (!paxos_of(replica)->change_reported && !replica->change_pending)
         return true;
-    uint32_t asked = replica->voters | replica->chosen_voters;
+    uint32_t asked = replica->voters | replica->decided_voters;
     const struct replica_slot *next;
-    while ((next = replica_window_get(&paxos_of(replica)->reported, replica->chosen + 1)) != NULL &&
+    while ((next = replica_window_get(&paxos_of(replica)->reported, replica->decided + 1)) !=
+               NULL &&
            next->learned) {
         struct consensus_entry entry = next->entry;
-        entry.ballot = replica->highest;
-        replica_entry_put(replica, &entry, CONSENSUS_RECORD_CHOSEN);
-        replica_chosen_advance(replica);
+        entry.generation = replica->highest;
+        replica_entry_put(replica, &entry, CONSENSUS_RECORD_DECIDED);
+        replica_decided_advance(replica);
     }
     replica_members_update(replica);
-    if (((replica->voters | replica->chosen_voters) & ~asked) != 0)
+    if (((replica->voters | replica->decided_voters) & ~asked) != 0)
         replica->resend_at_ms = replica->now_ms;
     return replica_stands(replica);
 }
@@ -76,7 +77,7 @@ static bool follow_reported_members(struct replica *replica)
 enum torc_status paxos_on_promise(struct replica *replica, uint32_t from,
                                   const struct consensus_message *message)
 {
-    bool same = base_ballot_equal(message->ballot, replica->ballot);
+    bool same = base_generation_equal(message->generation, replica->generation);
     uint64_t *next = &paxos_of(replica)->promise_next[from];
     if (replica->role != CONSENSUS_CANDIDATE || replica->stage != REPLICA_REQUESTING ||
         (!same && !PAXOS_MUTANT(OLD_REPLIES_COUNTED)) || message->first != *next)
@@ -86,7 +87,7 @@ enum torc_status paxos_on_promise(struct replica *replica, uint32_t from,
     bool end = (message->flags & PAXOS_END) != 0;
     if (!end && message->last < message->first)
         return TORC_MALFORMED; /* The candidate would ask for the same empty part again, forever. */
-    uint64_t chosen = message->chosen + (PAXOS_MUTANT(PROMISE_ONE_TOO_FAR) ? 1 : 0);
+    uint64_t chosen = message->decided + (PAXOS_MUTANT(PROMISE_ONE_TOO_FAR) ? 1 : 0);
     for (uint32_t i = 0; i < message->entry_count; i++)
         keep_better(replica, &message->entries[i], message->entries[i].slot <= chosen);
     *next = message->last + 1;

@@ -5,19 +5,20 @@
 static void count_accepts(struct replica *replica)
 {
     if (PAXOS_MUTANT(APPLY_OUT_OF_ORDER)) {
-        for (uint64_t s = replica->window.last; s > replica->chosen; s--) {
+        for (uint64_t s = replica->window.last; s > replica->decided; s--) {
             if (replica_quorum_reached(replica_window_get(&replica->window, s)->acks,
                                        replica->voters)) {
-                while (replica->chosen < s)
-                    replica_chosen_advance(replica);
+                while (replica->decided < s)
+                    replica_decided_advance(replica);
             }
         }
     }
     for (;;) {
-        const struct replica_slot *slot = replica_window_get(&replica->window, replica->chosen + 1);
+        const struct replica_slot *slot =
+            replica_window_get(&replica->window, replica->decided + 1);
         if (slot == NULL || !replica_quorum_reached(slot->acks, replica->voters))
             break;
-        replica_chosen_advance(replica);
+        replica_decided_advance(replica);
     }
     replica_change_try(replica);
 }
@@ -25,8 +26,8 @@ static void count_accepts(struct replica *replica)
 /* The leader counts its own accept only once it is durable, like every other voter's. */
 void paxos_count_own_accepts(struct replica *replica)
 {
-    if (paxos_of(replica)->own_acked < replica->chosen)
-        paxos_of(replica)->own_acked = replica->chosen;
+    if (paxos_of(replica)->own_acked < replica->decided)
+        paxos_of(replica)->own_acked = replica->decided;
     while (paxos_of(replica)->own_acked < replica->window.last) {
         struct replica_slot *slot =
             replica_window_get(&replica->window, paxos_of(replica)->own_acked + 1);
@@ -44,7 +45,7 @@ const struct replica_slot *paxos_best_slot(const struct replica *replica, uint64
     const struct replica_slot *found = replica_window_get(&paxos_of_const(replica)->reported, s);
     const struct replica_slot *best = own != NULL ? own : found;
     if (own != NULL && found != NULL && !own->learned) {
-        int order = base_ballot_compare(found->entry.ballot, own->entry.ballot);
+        int order = base_generation_compare(found->entry.generation, own->entry.generation);
         if (found->learned || (PAXOS_MUTANT(LOWEST_BALLOT) ? order < 0 : order > 0))
             best = found;
     }
@@ -68,7 +69,7 @@ static struct consensus_entry adopt(struct replica *replica, uint64_t s)
 void paxos_become_leader(struct replica *replica)
 {
     replica_lead(replica);
-    paxos_of(replica)->sent = paxos_of(replica)->own_acked = replica->chosen;
+    paxos_of(replica)->sent = paxos_of(replica)->own_acked = replica->decided;
     paxos_of(replica)->resend_at_ms = 0;
     uint64_t last = replica->window.last;
     if (paxos_of(replica)->reported.last > last)
@@ -77,7 +78,7 @@ void paxos_become_leader(struct replica *replica)
      * once: clients get answers only when entries are applied, and that happens after the
      * barrier. */
     replica->barrier_slot = last + 1;
-    for (uint64_t s = replica->chosen + 1; s <= last; s++)
+    for (uint64_t s = replica->decided + 1; s <= last; s++)
         replica_propose_entry(replica, adopt(replica, s));
     replica_propose_entry(replica,
                           (struct consensus_entry){.slot = last + 1, .kind = CONSENSUS_BARRIER});
@@ -89,7 +90,7 @@ static bool gets_entries(const struct replica *replica, uint32_t member)
 {
     const struct replica_peer *peer = &replica->peers[member];
     bool has_no_room =
-        peer->installing && peer->chosen + replica->config.window_entries_max <= replica->chosen;
+        peer->installing && peer->decided + replica->config.window_entries_max <= replica->decided;
     return member != replica->self && (replica->member_mask & replica_mask_of(member)) != 0 &&
            !peer->amnesiac && !has_no_room;
 }
@@ -99,10 +100,10 @@ static void accept_send(struct replica *replica, uint32_t member, uint32_t place
 {
     struct consensus_message *message = replica_send(replica, member, PAXOS_ACCEPT);
     replica_send_carries(replica, place);
-    message->ballot = replica->ballot;
+    message->generation = replica->generation;
     message->first = first;
     message->last = last;
-    message->chosen = replica->chosen;
+    message->decided = replica->decided;
     message->floor = replica->floor;
 }
 
@@ -112,11 +113,11 @@ void paxos_leader_flush(struct replica *replica)
         return;
     /* After an election, the leader may have more entries to propose again than a follower's window
      * can take. */
-    uint64_t end = replica->chosen + replica->config.window_entries_max;
+    uint64_t end = replica->decided + replica->config.window_entries_max;
     if (end > replica->window.last)
         end = replica->window.last;
-    if (paxos_of(replica)->sent < replica->chosen)
-        paxos_of(replica)->sent = replica->chosen;
+    if (paxos_of(replica)->sent < replica->decided)
+        paxos_of(replica)->sent = replica->decided;
     while (paxos_of(replica)->sent < end) {
         uint64_t first = paxos_of(replica)->sent + 1;
         uint32_t place = replica_send_range(replica, first, end, &paxos_of(replica)->sent);
@@ -139,7 +140,7 @@ static void resend_to(struct replica *replica, uint32_t member)
     uint32_t place = replica->output.entry_count;
     uint64_t first = 0, last = 0;
     size_t bytes = 0;
-    for (uint64_t s = replica->chosen + 1; s <= paxos_of(replica)->sent; s++) {
+    for (uint64_t s = replica->decided + 1; s <= paxos_of(replica)->sent; s++) {
         const struct replica_slot *slot = replica_window_get(&replica->window, s);
         uint64_t age_ms = replica->now_ms - slot->sent_ms;
         if ((slot->acks & replica_mask_of(member)) != 0 ||
@@ -160,7 +161,7 @@ static void resend_to(struct replica *replica, uint32_t member)
 void paxos_resend(struct replica *replica)
 {
     paxos_of(replica)->resend_at_ms = 0;
-    if (paxos_of(replica)->sent <= replica->chosen)
+    if (paxos_of(replica)->sent <= replica->decided)
         return;
     for (uint32_t i = 0; i < replica->peer_count; i++) {
         if (gets_entries(replica, i) && (replica->voters & replica_mask_of(i)) != 0)
@@ -172,7 +173,7 @@ void paxos_resend(struct replica *replica)
 enum torc_status paxos_on_accepted(struct replica *replica, uint32_t from,
                                    const struct consensus_message *message)
 {
-    bool same = base_ballot_equal(message->ballot, replica->ballot);
+    bool same = base_generation_equal(message->generation, replica->generation);
     if (replica->role != CONSENSUS_LEADER || (!same && !PAXOS_MUTANT(OLD_REPLIES_COUNTED)))
         return TORC_STALE;
     if (message->first == 0 || message->last > replica->window.last)
@@ -180,7 +181,7 @@ enum torc_status paxos_on_accepted(struct replica *replica, uint32_t from,
     struct replica_peer *peer = &replica->peers[from];
     peer->heard_ms = replica->now_ms;
     replica_peer_progress(peer, message);
-    uint64_t s = message->first > replica->chosen ? message->first : replica->chosen + 1;
+    uint64_t s = message->first > replica->decided ? message->first : replica->decided + 1;
     for (; s <= message->last; s++)
         replica_window_get(&replica->window, s)->acks |= replica_mask_of(from);
     count_accepts(replica);

@@ -1,7 +1,7 @@
 /*
  * Learns which entries are chosen, catches up with the leader, and hands chosen entries out.
  *
- * The leader of ballot b sends its chosen index c (`leader_chosen`). A follower marks slot s <= c
+ * The leader of ballot b sends its chosen index c (`leader_decided`). A follower marks slot s <= c
  * as chosen only if it accepted its own entry there at ballot b: the leader proposed just one value
  * in s at b, so that value is the chosen one. An entry of another ballot may be any value, so the
  * follower asks the leader for the right one (LEARN).
@@ -15,20 +15,21 @@
 /* True if the leader proposed this entry, which makes it the value that the leader calls chosen. */
 static bool accepted_from_leader(const struct replica *replica, const struct replica_slot *slot)
 {
-    return base_ballot_equal(slot->entry.ballot, replica->highest) || PAXOS_MUTANT(CHOSEN_BLIND);
+    return base_generation_equal(slot->entry.generation, replica->highest) ||
+           PAXOS_MUTANT(CHOSEN_BLIND);
 }
 
 void paxos_mark_chosen(struct replica *replica)
 {
     for (;;) {
-        uint64_t next = replica->chosen + 1;
+        uint64_t next = replica->decided + 1;
         const struct replica_slot *slot = replica_window_get(&replica->window, next);
         if (slot == NULL)
             return;
         if (!slot->learned &&
-            (next > replica->leader_chosen || !accepted_from_leader(replica, slot)))
+            (next > replica->leader_decided || !accepted_from_leader(replica, slot)))
             return;
-        replica_chosen_advance(replica);
+        replica_decided_advance(replica);
         replica->behind_compaction = false;
     }
 }
@@ -42,7 +43,7 @@ static bool is_missing(struct replica *replica, uint64_t s)
         return false;
     if (s > paxos_of(replica)->mismatch_counted) {
         paxos_of(replica)->mismatch_counted = s;
-        replica->counters.ballot_mismatch++;
+        replica->counters.generation_mismatch++;
     }
     return true;
 }
@@ -51,7 +52,7 @@ static bool is_missing(struct replica *replica, uint64_t s)
 static void request_missing(struct replica *replica)
 {
     if (replica->role != CONSENSUS_FOLLOWER || replica->leader == 0 || replica->installing ||
-        replica->leader_chosen <= replica->chosen) {
+        replica->leader_decided <= replica->decided) {
         paxos_of(replica)->learn_at_ms = 0;
         return;
     }
@@ -59,9 +60,9 @@ static void request_missing(struct replica *replica)
         return;
     paxos_of(replica)->learn_at_ms = 0;
     uint64_t end = replica_slot_max(replica);
-    if (end > replica->leader_chosen)
-        end = replica->leader_chosen;
-    uint64_t first = replica->chosen + 1;
+    if (end > replica->leader_decided)
+        end = replica->leader_decided;
+    uint64_t first = replica->decided + 1;
     while (first <= end && !is_missing(replica, first))
         first++;
     if (first > end)
@@ -71,7 +72,7 @@ static void request_missing(struct replica *replica)
         last++;
     struct consensus_message *message =
         replica_send(replica, replica_member_of(replica, replica->leader), PAXOS_LEARN);
-    message->ballot = replica->highest;
+    message->generation = replica->highest;
     message->first = first;
     message->last = last;
     paxos_of(replica)->learn_first = first;
@@ -89,26 +90,26 @@ enum torc_status paxos_on_learned(struct replica *replica, uint32_t from,
 {
     (void)from;
     if (replica->role != CONSENSUS_FOLLOWER || message->first == 0 ||
-        !base_ballot_equal(message->ballot, replica->highest))
+        !base_generation_equal(message->generation, replica->highest))
         return TORC_STALE;
     if ((message->flags & PAXOS_GONE) != 0) {
-        replica->behind_compaction |= message->first > replica->chosen;
+        replica->behind_compaction |= message->first > replica->decided;
         return TORC_OK;
     }
     for (uint32_t i = 0; i < message->entry_count; i++) {
         struct consensus_entry entry = message->entries[i];
         if (entry.kind == CONSENSUS_MEMBERS)
             paxos_mark_chosen(replica);
-        if (entry.slot <= replica->chosen)
+        if (entry.slot <= replica->decided)
             continue;
         if (entry.slot >
-            (entry.kind == CONSENSUS_MEMBERS ? replica->chosen + 1 : replica_slot_max(replica)))
+            (entry.kind == CONSENSUS_MEMBERS ? replica->decided + 1 : replica_slot_max(replica)))
             break;
         const struct replica_slot *slot = replica_window_get(&replica->window, entry.slot);
         if (slot != NULL && slot->learned)
             continue;
-        entry.ballot = replica->highest;
-        replica_entry_put(replica, &entry, CONSENSUS_RECORD_CHOSEN);
+        entry.generation = replica->highest;
+        replica_entry_put(replica, &entry, CONSENSUS_RECORD_DECIDED);
         replica->counters.caught_up++;
         /* Ask for more only when the first requested slot arrives. Otherwise each duplicate answer
          * would trigger another request, and the number of requests would double every time. */
@@ -126,10 +127,10 @@ static void learned_send(struct replica *replica, uint32_t member, uint32_t plac
 {
     struct consensus_message *message = replica_send(replica, member, PAXOS_LEARNED);
     replica_send_carries(replica, place);
-    message->ballot = replica->ballot;
+    message->generation = replica->generation;
     message->first = first;
     message->last = last;
-    message->chosen = replica->chosen;
+    message->decided = replica->decided;
     message->flags = flags;
 }
 
@@ -139,11 +140,12 @@ enum torc_status paxos_on_learn(struct replica *replica, uint32_t from,
     uint64_t first = message->first;
     if (first == 0)
         return TORC_MALFORMED;
-    if (replica->role != CONSENSUS_LEADER || !base_ballot_equal(message->ballot, replica->ballot) ||
-        first > replica->chosen)
+    if (replica->role != CONSENSUS_LEADER ||
+        !base_generation_equal(message->generation, replica->generation) ||
+        first > replica->decided)
         return TORC_STALE;
     replica_rest_end(replica);
-    uint64_t last = message->last < replica->chosen ? message->last : replica->chosen;
+    uint64_t last = message->last < replica->decided ? message->last : replica->decided;
     if (first >= replica->window.first) {
         uint32_t place = replica_send_range(replica, first, last, &last);
         learned_send(replica, from, place, first, last, 0);

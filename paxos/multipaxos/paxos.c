@@ -15,8 +15,8 @@ static void stop(struct replica *replica)
 /* The accepts of the replica that had this index before must not count for the new one. */
 static void peer_added(struct replica *replica, uint32_t member)
 {
-    paxos_of(replica)->promise_next[member] = replica->chosen + 1;
-    for (uint64_t s = replica->chosen + 1; s <= replica->window.last; s++) {
+    paxos_of(replica)->promise_next[member] = replica->decided + 1;
+    for (uint64_t s = replica->decided + 1; s <= replica->window.last; s++) {
         struct replica_slot *slot = replica_window_get(&replica->window, s);
         if (slot != NULL)
             slot->acks &= ~replica_mask_of(member);
@@ -26,8 +26,8 @@ static void peer_added(struct replica *replica, uint32_t member)
 /* The next own ballot must be above all that this replica has seen. */
 static void received(struct replica *replica, const struct consensus_message *message)
 {
-    if (message->ballot.round > replica->round_max)
-        replica->round_max = message->ballot.round;
+    if (message->generation.round > replica->round_max)
+        replica->round_max = message->generation.round;
     if (message->other.round > replica->round_max)
         replica->round_max = message->other.round;
 }
@@ -45,27 +45,27 @@ static uint64_t wake_at(const struct replica *replica)
     const struct paxos *paxos = paxos_of_const(replica);
     uint64_t at = paxos->learn_at_ms != 0 ? paxos->learn_at_ms : UINT64_MAX;
     bool resends = replica->role == CONSENSUS_LEADER && paxos->resend_at_ms != 0 &&
-                   paxos->sent > replica->chosen;
+                   paxos->sent > replica->decided;
     return resends && paxos->resend_at_ms < at ? paxos->resend_at_ms : at;
 }
 
 /* A leader's log has no holes, and it proposed every unchosen entry at its own ballot. */
 static void check(const struct replica *replica)
 {
-    TORC_ASSERT(base_ballot_equal(replica->followed, replica->highest));
+    TORC_ASSERT(base_generation_equal(replica->followed, replica->highest));
     if (replica->role != CONSENSUS_LEADER)
         return;
     TORC_ASSERT(paxos_of_const(replica)->sent <= replica->window.last);
-    for (uint64_t s = replica->chosen + 1; s <= replica->window.last; s++) {
+    for (uint64_t s = replica->decided + 1; s <= replica->window.last; s++) {
         const struct replica_slot *slot = replica_window_get(&replica->window, s);
         TORC_ASSERT(slot != NULL);
-        TORC_ASSERT(base_ballot_equal(slot->entry.ballot, replica->ballot));
+        TORC_ASSERT(base_generation_equal(slot->entry.generation, replica->generation));
     }
 }
 
 static void describe_log(const struct replica *replica, struct consensus_message *canvass)
 {
-    canvass->last = replica->chosen + 1;
+    canvass->last = replica->decided + 1;
 }
 
 /* A promise could not report the slots that have left the window. */
@@ -105,7 +105,7 @@ static const struct replica_protocol protocol = {
     .wake_at = wake_at,
     .flush = paxos_leader_flush,
     .check = check,
-    .compare = base_ballot_compare,
+    .compare = base_generation_compare,
     .describe_log = describe_log,
     .is_behind = is_behind,
     .election_begins = paxos_phase_1_begin,

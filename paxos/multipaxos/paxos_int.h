@@ -23,7 +23,7 @@ struct paxos {
     /* Learner. */
     uint64_t learn_at_ms; /* When to send LEARN again. 0: no answer is expected. */
     uint64_t learn_first; /* The first slot of the last LEARN. */
-    /* Highest slot counted in counters.ballot_mismatch, so that each slot counts once. */
+    /* Highest slot counted in counters.generation_mismatch, so that each slot counts once. */
     uint64_t mismatch_counted;
 };
 

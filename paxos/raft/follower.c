@@ -6,24 +6,24 @@
 static uint64_t matched(const struct replica *replica)
 {
     const struct raft *raft = raft_of_const(replica);
-    if (base_ballot_equal(raft_origin_at(replica, replica->window.last), replica->followed))
+    if (base_generation_equal(raft_origin_at(replica, replica->window.last), replica->followed))
         return replica->window.last;
-    return base_ballot_equal(raft->matched_ballot, replica->followed) ? raft->matched : 0;
+    return base_generation_equal(raft->matched_generation, replica->followed) ? raft->matched : 0;
 }
 
 static void matched_raise(struct replica *replica, uint64_t slot)
 {
     struct raft *raft = raft_of(replica);
-    if (!base_ballot_equal(raft->matched_ballot, replica->followed) || slot > raft->matched)
+    if (!base_generation_equal(raft->matched_generation, replica->followed) || slot > raft->matched)
         raft->matched = slot;
-    raft->matched_ballot = replica->followed;
+    raft->matched_generation = replica->followed;
 }
 
 void raft_follower_commit(struct replica *replica)
 {
     uint64_t end = PAXOS_MUTANT(CHOSEN_BLIND) ? replica->window.last : matched(replica);
-    while (replica->chosen < end && replica->chosen < replica->leader_chosen) {
-        replica_chosen_advance(replica);
+    while (replica->decided < end && replica->decided < replica->leader_decided) {
+        replica_decided_advance(replica);
         replica->behind_compaction = false;
     }
 }
@@ -41,7 +41,7 @@ static void acknowledge(struct replica *replica)
 {
     struct consensus_message reply = {.type = RAFT_APPENDED,
                                       .to = replica->leader,
-                                      .ballot = replica->followed,
+                                      .generation = replica->followed,
                                       .last = matched(replica)};
     const struct replica_slot *slot = replica_window_get(&replica->window, reply.last);
     uint64_t seq =
@@ -51,7 +51,8 @@ static void acknowledge(struct replica *replica)
 
 bool raft_merge_replies(struct consensus_message *waiting, const struct consensus_message *reply)
 {
-    if (waiting->type != reply->type || !base_ballot_equal(waiting->ballot, reply->ballot))
+    if (waiting->type != reply->type ||
+        !base_generation_equal(waiting->generation, reply->generation))
         return false;
     waiting->last = reply->last;
     return true;
@@ -61,14 +62,14 @@ void raft_send_reply(struct replica *replica, uint32_t member,
                      const struct consensus_message *reply)
 {
     /* A later leader may have truncated the entries while the reply waited. */
-    if (replica_is_outdated(replica, reply->ballot))
+    if (replica_is_outdated(replica, reply->generation))
         return;
     struct consensus_message *message = replica_send(replica, member, reply->type);
-    message->ballot = reply->ballot;
+    message->generation = reply->generation;
     if (reply->type == RAFT_VOTE)
         return;
     message->last = reply->last;
-    message->chosen = replica->chosen;
+    message->decided = replica->decided;
     message->durable = replica_durable(replica);
     message->flags =
         (raft_of(replica)->full ? RAFT_FULL : 0) | (replica->amnesiac ? REPLICA_AMNESIAC : 0);
@@ -82,13 +83,13 @@ static void report_mismatch(struct replica *replica, uint32_t from,
     uint64_t last = append->first - 1;
     if (last > replica->window.last)
         last = replica->window.last;
-    last = raft_last_up_to_term(replica, replica->chosen, last, append->other.round);
+    last = raft_last_up_to_term(replica, replica->decided, last, append->other.round);
     struct consensus_message *reply = replica_send(replica, from, RAFT_MISMATCH);
-    reply->ballot = append->ballot;
+    reply->generation = append->generation;
     reply->echo = append->first;
     reply->last = last;
     reply->other = raft_origin_at(replica, last);
-    reply->chosen = replica->chosen;
+    reply->decided = replica->decided;
     reply->flags = replica->amnesiac ? REPLICA_AMNESIAC : 0;
 }
 
@@ -96,7 +97,7 @@ void raft_follower_flush(struct replica *replica)
 {
     struct raft *raft = raft_of(replica);
     if (!raft->full || replica->applied <= raft->full_applied ||
-        replica->chosen - replica->applied > replica->config.window_entries_max / 2)
+        replica->decided - replica->applied > replica->config.window_entries_max / 2)
         return;
     raft->full = false;
     if (replica->leader != 0)
@@ -105,26 +106,26 @@ void raft_follower_flush(struct replica *replica)
 
 /* ---- Appending ---- */
 
-/* Whether the log has the leader's entry in a slot. Chosen entries are in the log of every leader
+/* Whether the log has the leader's entry in a slot. Decided entries are in the log of every leader
  * that can still commit, so they count even where one side no longer knows the origin. */
-static bool has_entry(const struct replica *replica, uint64_t slot, struct base_ballot origin)
+static bool has_entry(const struct replica *replica, uint64_t slot, struct base_generation origin)
 {
     if (slot > replica->window.last)
         return false;
-    if (slot + 1 < replica->window.first || base_ballot_is_none(origin))
-        return slot <= replica->chosen || slot <= matched(replica);
-    return base_ballot_equal(raft_origin_at(replica, slot), origin);
+    if (slot + 1 < replica->window.first || base_generation_is_none(origin))
+        return slot <= replica->decided || slot <= matched(replica);
+    return base_generation_equal(raft_origin_at(replica, slot), origin);
 }
 
 /* A new leader commits nothing before its barrier is on a majority. So the barrier and the entries
  * before it may exceed the window, or the group could never commit again. */
 static bool has_room(const struct replica *replica, const struct consensus_entry *entry)
 {
-    bool up_to_barrier =
-        entry->kind == CONSENSUS_BARRIER || !base_ballot_equal(entry->origin, replica->followed);
+    bool up_to_barrier = entry->kind == CONSENSUS_BARRIER ||
+                         !base_generation_equal(entry->origin, replica->followed);
     return replica_has_room(replica, entry) ||
-           (up_to_barrier && entry->slot - replica->chosen < REPLICA_SPAN_MAX / 4 &&
-            replica->chosen - replica->applied < replica->config.window_entries_max);
+           (up_to_barrier && entry->slot - replica->decided < REPLICA_SPAN_MAX / 4 &&
+            replica->decided - replica->applied < replica->config.window_entries_max);
 }
 
 /* False: the entry is not stored. Then no entry is truncated either, which recovery relies on. */
@@ -132,13 +133,13 @@ static bool store(struct replica *replica, const struct consensus_message *appen
                   struct consensus_entry entry)
 {
     struct raft *raft = raft_of(replica);
-    bool chosen = entry.slot <= replica->leader_chosen;
+    bool decided = entry.slot <= replica->leader_decided;
     /* Only a leader that is deposed, or broken, contradicts these slots. */
-    if (entry.slot <= replica->chosen || entry.slot <= matched(replica) ||
+    if (entry.slot <= replica->decided || entry.slot <= matched(replica) ||
         !raft_entry_follows(raft_origin_at(replica, entry.slot - 1), &entry))
         return false;
     /* An amnesiac's mark may cover slots that it has lost. They must get no other values. */
-    if (replica->amnesiac && !chosen)
+    if (replica->amnesiac && !decided)
         return false;
     if (!has_room(replica, &entry)) {
         raft->full = true;
@@ -147,18 +148,18 @@ static bool store(struct replica *replica, const struct consensus_message *appen
     }
     if (entry.slot <= replica->window.last) {
         replica->counters.truncated += replica->window.last - entry.slot + 1;
-        replica->counters.ballot_mismatch += chosen;
+        replica->counters.generation_mismatch += decided;
         raft_truncate(replica, entry.slot - 1);
     }
-    entry.ballot = append->ballot;
+    entry.generation = append->generation;
     replica_entry_put(replica, &entry,
-                      replica->amnesiac ? CONSENSUS_RECORD_CHOSEN : CONSENSUS_RECORD_ENTRY);
-    replica->counters.caught_up += chosen;
+                      replica->amnesiac ? CONSENSUS_RECORD_DECIDED : CONSENSUS_RECORD_ENTRY);
+    replica->counters.caught_up += decided;
     return true;
 }
 
 /* Commits after each entry. That makes room for the next one, and puts a change of members directly
- * behind the chosen entries. */
+ * behind the decided entries. */
 static void append_entries(struct replica *replica, const struct consensus_message *append)
 {
     if (append->entry_count > 0)
@@ -172,7 +173,7 @@ static void append_entries(struct replica *replica, const struct consensus_messa
         matched_raise(replica, entry->slot);
         raft_follower_commit(replica);
     }
-    if (PAXOS_MUTANT(TRUNCATES_WITHOUT_CONFLICT) && append->last >= replica->chosen) {
+    if (PAXOS_MUTANT(TRUNCATES_WITHOUT_CONFLICT) && append->last >= replica->decided) {
         raft_truncate(replica, append->last);
         raft_of(replica)->matched = append->last;
     }
@@ -181,32 +182,33 @@ static void append_entries(struct replica *replica, const struct consensus_messa
 static bool append_valid(const struct consensus_message *append)
 {
     if (append->first == 0 || append->last + 1 - append->first != append->entry_count ||
-        base_ballot_compare(append->other, append->ballot) > 0)
+        base_generation_compare(append->other, append->generation) > 0)
         return false;
-    struct base_ballot before = append->other;
+    struct base_generation before = append->other;
     for (uint32_t i = 0; i < append->entry_count; i++) {
         const struct consensus_entry *entry = &append->entries[i];
         if (entry->kind == CONSENSUS_NOOP ||
-            (!base_ballot_is_none(before) && !raft_entry_follows(before, entry)))
+            (!base_generation_is_none(before) && !raft_entry_follows(before, entry)))
             return false;
         before = entry->origin;
     }
-    return before.round < append->ballot.round || base_ballot_equal(before, append->ballot);
+    return before.round < append->generation.round ||
+           base_generation_equal(before, append->generation);
 }
 
 /* False: the sender's term is over, and it is told so. */
 static bool follow(struct replica *replica, uint32_t from, const struct consensus_message *message)
 {
-    if (replica_is_outdated(replica, message->ballot)) {
+    if (replica_is_outdated(replica, message->generation)) {
         if (!PAXOS_MUTANT(OLD_ACCEPT_TAKEN)) {
             replica_refuse(replica, from, message, 0);
             return false;
         }
-        replica->highest = replica->followed = message->ballot;
+        replica->highest = replica->followed = message->generation;
     }
-    replica_follow(replica, from, message->ballot);
-    if (message->chosen > replica->leader_chosen)
-        replica->leader_chosen = message->chosen;
+    replica_follow(replica, from, message->generation);
+    if (message->decided > replica->leader_decided)
+        replica->leader_decided = message->decided;
     return true;
 }
 
@@ -236,14 +238,14 @@ enum torc_status raft_on_append(struct replica *replica, uint32_t from,
 enum torc_status raft_on_snapshot(struct replica *replica, uint32_t from,
                                   const struct consensus_message *message)
 {
-    if (message->first == 0 || message->first > message->last || message->last > message->chosen)
+    if (message->first == 0 || message->first > message->last || message->last > message->decided)
         return TORC_MALFORMED;
     if (!follow(replica, from, message))
         return TORC_OK;
     if (has_entry(replica, message->last, message->other))
         matched_raise(replica, message->last);
     raft_follower_commit(replica);
-    if (message->first > replica->chosen)
+    if (message->first > replica->decided)
         replica->behind_compaction = true;
     else
         acknowledge(replica);
@@ -251,17 +253,17 @@ enum torc_status raft_on_snapshot(struct replica *replica, uint32_t from,
 }
 
 /* The entries above a snapshot stay only if the log has the snapshot's last entry. */
-void raft_snapshot_arrives(struct replica *replica, uint64_t slot, struct base_ballot barrier)
+void raft_snapshot_arrives(struct replica *replica, uint64_t slot, struct base_generation barrier)
 {
     struct raft *raft = raft_of(replica);
-    if (slot > replica->chosen && slot < replica->window.last &&
+    if (slot > replica->decided && slot < replica->window.last &&
         !has_entry(replica, slot, barrier) && !PAXOS_MUTANT(SNAPSHOT_KEEPS_CONFLICT)) {
         replica->counters.truncated += replica->window.last - slot;
         raft_truncate(replica, slot);
         raft->matched = 0;
     }
     if (barrier.round > replica->highest.round)
-        replica_ballot_raise(replica, barrier);
+        replica_generation_raise(replica, barrier);
     /* The next flush tells the leader where to go on. */
     raft->full = true;
     raft->full_applied = replica->applied;

@@ -7,9 +7,9 @@ void raft_become_leader(struct replica *replica)
 {
     struct raft *raft = raft_of(replica);
     replica_lead(replica);
-    replica->counters.adopted += replica->window.last - replica->chosen;
+    replica->counters.adopted += replica->window.last - replica->decided;
     replica->barrier_slot = replica->window.last + 1;
-    raft->own_match = replica->chosen;
+    raft->own_match = replica->decided;
     raft->full = false;
     for (uint32_t i = 0; i < replica->peer_count; i++) {
         raft->progress[i] = (struct raft_progress){.match = 0};
@@ -32,8 +32,8 @@ static void commit(struct replica *replica)
     uint64_t slot = replica_quorum_value(match, replica->voters);
     if (slot < replica->barrier_slot && !PAXOS_MUTANT(OLD_TERM_COMMITTED))
         return;
-    while (replica->chosen < slot)
-        replica_chosen_advance(replica);
+    while (replica->decided < slot)
+        replica_decided_advance(replica);
     if (replica_stands(replica) || PAXOS_MUTANT(REMOVED_LEADER_STAYS))
         replica_change_try(replica);
     else
@@ -44,8 +44,8 @@ static void commit(struct replica *replica)
 void raft_count_own(struct replica *replica)
 {
     struct raft *raft = raft_of(replica);
-    if (raft->own_match < replica->chosen)
-        raft->own_match = replica->chosen;
+    if (raft->own_match < replica->decided)
+        raft->own_match = replica->decided;
     for (; raft->own_match < replica->window.last; raft->own_match++) {
         const struct replica_slot *slot = replica_window_get(&replica->window, raft->own_match + 1);
         if (slot->seq > replica->seq_persisted && !PAXOS_MUTANT(OWN_ACCEPT_EARLY))
@@ -70,7 +70,7 @@ static void match_raise(const struct replica *replica, struct raft_progress *pro
     }
 }
 
-/* Notes what every answer says: the member is alive, and needs none of its chosen slots. */
+/* Notes what every answer says: the member is alive, and needs none of its decided slots. */
 static struct raft_progress *note_answer(struct replica *replica, uint32_t from,
                                          const struct consensus_message *answer)
 {
@@ -90,7 +90,7 @@ static struct raft_progress *note_answer(struct replica *replica, uint32_t from,
         replica->peers[from].heard_ms = replica->now_ms;
     if (progress->next != 0)
         match_raise(replica, progress,
-                    answer->chosen < replica->chosen ? answer->chosen : replica->chosen);
+                    answer->decided < replica->decided ? answer->decided : replica->decided);
     return progress;
 }
 
@@ -111,7 +111,7 @@ void raft_heartbeat_answered(struct replica *replica, uint32_t from,
 static enum torc_status check_answer(const struct replica *replica, uint32_t from,
                                      const struct consensus_message *answer, uint64_t slot)
 {
-    bool same = base_ballot_equal(answer->ballot, replica->ballot);
+    bool same = base_generation_equal(answer->generation, replica->generation);
     if (replica->role != CONSENSUS_LEADER || (!same && !PAXOS_MUTANT(OLD_REPLIES_COUNTED)))
         return TORC_STALE;
     if (slot > replica->window.last)
@@ -127,9 +127,9 @@ enum torc_status raft_on_appended(struct replica *replica, uint32_t from,
         return status;
     struct raft_progress *progress = note_answer(replica, from, message);
     replica_peer_progress(&replica->peers[from], message);
-    /* An amnesiac's copy must not help to choose an entry. */
-    bool counts = !replica->peers[from].amnesiac || message->last <= replica->chosen;
-    match_raise(replica, progress, counts ? message->last : replica->chosen);
+    /* An amnesiac's copy must not help to decide an entry. */
+    bool counts = !replica->peers[from].amnesiac || message->last <= replica->decided;
+    match_raise(replica, progress, counts ? message->last : replica->decided);
     if ((message->flags & RAFT_FULL) != 0) {
         raft_rewind(progress, progress->base, RAFT_BLOCKED);
         progress->retry_at_ms = replica->now_ms + replica->config.retransmit_timeout_ms;
@@ -144,7 +144,7 @@ enum torc_status raft_on_appended(struct replica *replica, uint32_t from,
 }
 
 /* The highest slot in which both logs may agree. If the leader's memory does not reach back that
- * far, it goes back to the member's chosen index. */
+ * far, it goes back to the member's decided slot. */
 static uint64_t last_common(const struct replica *replica, const struct consensus_message *mismatch)
 {
     uint64_t floor = replica->window.first - 1;
@@ -153,13 +153,13 @@ static uint64_t last_common(const struct replica *replica, const struct consensu
         if (raft_origin_at(replica, slot).round <= mismatch->other.round)
             return slot;
     }
-    return mismatch->chosen;
+    return mismatch->decided;
 }
 
 enum torc_status raft_on_mismatch(struct replica *replica, uint32_t from,
                                   const struct consensus_message *message)
 {
-    if (message->echo == 0 || message->chosen > message->last)
+    if (message->echo == 0 || message->decided > message->last)
         return TORC_MALFORMED;
     enum torc_status status = check_answer(replica, from, message, message->echo - 1);
     if (status != TORC_OK)
@@ -168,7 +168,7 @@ enum torc_status raft_on_mismatch(struct replica *replica, uint32_t from,
     /* All messages behind a lost one are refused. Only the first refusal rewinds. */
     bool awaited = progress->flow == RAFT_STREAMING ? message->echo >= progress->base
                                                     : message->echo == progress->base;
-    /* A member that contradicts its own acknowledgement or chosen entries is not helped by a rewind. */
+    /* No rewind helps a member that contradicts its own acknowledgement or decided entries. */
     if (!awaited || message->echo <= progress->match + 1 || message->last >= message->echo)
         return TORC_STALE;
     uint64_t common = last_common(replica, message);

@@ -1,7 +1,7 @@
 /* Raft's view of the log: no holes, terms that never fall, and a tail that may be cut off. */
 #include "paxos/raft/raft_int.h"
 
-struct base_ballot raft_origin_at(const struct replica *replica, uint64_t slot)
+struct base_generation raft_origin_at(const struct replica *replica, uint64_t slot)
 {
     if (slot + 1 == replica->window.first)
         return replica->window.origin_before;
@@ -10,11 +10,11 @@ struct base_ballot raft_origin_at(const struct replica *replica, uint64_t slot)
     return found->entry.origin;
 }
 
-bool raft_entry_follows(struct base_ballot before, const struct consensus_entry *entry)
+bool raft_entry_follows(struct base_generation before, const struct consensus_entry *entry)
 {
     if (entry->kind == CONSENSUS_BARRIER)
         return entry->origin.round > before.round;
-    return consensus_entry_has_value(entry->kind) && base_ballot_equal(entry->origin, before);
+    return consensus_entry_has_value(entry->kind) && base_generation_equal(entry->origin, before);
 }
 
 uint64_t raft_last_up_to_term(const struct replica *replica, uint64_t floor, uint64_t slot,
@@ -27,47 +27,47 @@ uint64_t raft_last_up_to_term(const struct replica *replica, uint64_t floor, uin
 
 void raft_truncate(struct replica *replica, uint64_t slot)
 {
-    TORC_ASSERT(slot >= replica->chosen);
-    replica->unchosen_bytes -= replica_window_bytes_above(&replica->window, slot);
+    TORC_ASSERT(slot >= replica->decided);
+    replica->undecided_bytes -= replica_window_bytes_above(&replica->window, slot);
     replica_window_truncate(&replica->window, slot);
     replica_members_update(replica);
 }
 
 /*
  * The disk keeps the newest record of each slot, also of the slots above a truncation. But a
- * follower truncates only to store another entry, and that record has the ballot of a later leader
- * than all records above it. So the log ends where the ballots of its records fall. The terms of the
- * entries would not do: a leader may replace an entry by one of an earlier term.
+ * follower truncates only to store another entry, and that record has the generation of a later
+ * leader than all records above it. So the log ends where the generations of its records fall. The
+ * terms of the entries would not do: a leader may replace an entry by one of an earlier term.
  *
- * The first unchosen record is not compared, since the record before it may be gone: a snapshot or
- * the state has replaced it. Its term shows whether it continues the chosen entries, unless it is a
- * barrier. A stale barrier does no harm (docs/raft.md, "Truncating").
+ * The first undecided record is not compared, since the record before it may be gone: a snapshot or
+ * the state has replaced it. Its term shows whether it continues the decided entries, unless it is
+ * a barrier. A stale barrier does no harm (docs/raft.md, "Truncating").
  */
 void raft_log_recover(struct replica *replica)
 {
-    uint64_t last = replica->chosen, stored_round = 0;
+    uint64_t last = replica->decided, stored_round = 0;
     const struct replica_slot *next;
     while ((next = replica_window_get(&replica->window, last + 1)) != NULL) {
-        bool stale = next->entry.ballot.round < stored_round ||
+        bool stale = next->entry.generation.round < stored_round ||
                      !raft_entry_follows(raft_origin_at(replica, last), &next->entry);
         if (stale && !PAXOS_MUTANT(TRUNCATION_FORGOTTEN))
             break;
-        stored_round = next->entry.ballot.round;
+        stored_round = next->entry.generation.round;
         last++;
     }
     raft_truncate(replica, last);
 }
 
-/* Recovery would keep all unchosen entries, and only the first one may be a change. */
+/* Recovery would keep all undecided entries, and only the first one may be a change. */
 void raft_log_check(const struct replica *replica)
 {
     uint64_t stored_round = 0;
-    for (uint64_t s = replica->chosen + 1; s <= replica->window.last; s++) {
+    for (uint64_t s = replica->decided + 1; s <= replica->window.last; s++) {
         const struct replica_slot *slot = replica_window_get(&replica->window, s);
         TORC_ASSERT(slot != NULL);
         TORC_ASSERT(raft_entry_follows(raft_origin_at(replica, s - 1), &slot->entry));
-        TORC_ASSERT(slot->entry.ballot.round >= stored_round);
-        TORC_ASSERT(slot->entry.kind != CONSENSUS_MEMBERS || s == replica->chosen + 1);
-        stored_round = slot->entry.ballot.round;
+        TORC_ASSERT(slot->entry.generation.round >= stored_round);
+        TORC_ASSERT(slot->entry.kind != CONSENSUS_MEMBERS || s == replica->decided + 1);
+        stored_round = slot->entry.generation.round;
     }
 }

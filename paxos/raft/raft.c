@@ -7,7 +7,7 @@ static void start(struct replica *replica)
     raft_log_recover(replica);
     /* A crash may have come between a snapshot and the record of its term. */
     if (replica->barrier.round > replica->highest.round)
-        replica_ballot_raise(replica, replica->barrier);
+        replica_generation_raise(replica, replica->barrier);
 }
 
 static void peer_added(struct replica *replica, uint32_t member)
@@ -31,7 +31,8 @@ static void check(const struct replica *replica)
     TORC_ASSERT(raft_origin_at(replica, replica->window.last).round <= replica->highest.round);
     if (replica->role != CONSENSUS_LEADER)
         return;
-    TORC_ASSERT(base_ballot_equal(raft_origin_at(replica, replica->window.last), replica->ballot));
+    TORC_ASSERT(
+        base_generation_equal(raft_origin_at(replica, replica->window.last), replica->generation));
     TORC_ASSERT(raft->own_match <= replica->window.last);
     for (uint32_t i = 0; i < replica->peer_count; i++) {
         const struct raft_progress *progress = &raft->progress[i];
@@ -76,4 +77,4 @@ static const struct replica_protocol protocol = {
     .merge_replies = raft_merge_replies,
 };
 
-REPLICA_TYPE_DEFINE(raft, protocol, "TERM", "CHOSEN");
+REPLICA_TYPE_DEFINE(raft, protocol, "TERM", "COMMITTED");

@@ -33,12 +33,12 @@ struct raft {
     struct replica replica;
 
     /* Voter and candidate. */
-    struct base_ballot vote; /* The last vote that this life has given. */
-    uint64_t yielded_round;  /* The round of the last canvass that gave way to a rival's. */
+    struct base_generation vote; /* The last vote that this life has given. */
+    uint64_t yielded_round;      /* The round of the last canvass that gave way to a rival's. */
 
-    /* Follower. Up to slot `matched`, its log is that of the leader of `matched_ballot`. */
+    /* Follower. Up to slot `matched`, its log is that of the leader of `matched_generation`. */
     uint64_t matched;
-    struct base_ballot matched_ballot;
+    struct base_generation matched_generation;
     /* It had no room for an entry, and tells its leader when it has applied more than
      * `full_applied`. */
     bool full;
@@ -62,21 +62,21 @@ static inline const struct raft *raft_of_const(const struct replica *replica)
 /* ---- log.c ---- */
 /* The origin of the entry in a slot from window.first - 1 to window.last. Its round is the entry's
  * term. */
-struct base_ballot raft_origin_at(const struct replica *replica, uint64_t slot);
+struct base_generation raft_origin_at(const struct replica *replica, uint64_t slot);
 /* Whether a log can have the entry directly behind one with the origin `before`. */
-bool raft_entry_follows(struct base_ballot before, const struct consensus_entry *entry);
+bool raft_entry_follows(struct base_generation before, const struct consensus_entry *entry);
 /* The highest slot in (floor, slot] whose term is at most `term`, else `floor`. Requires
  * floor >= window.first - 1. */
 uint64_t raft_last_up_to_term(const struct replica *replica, uint64_t floor, uint64_t slot,
                               uint64_t term);
-/* Drops the entries above a slot. None of them may be chosen. */
+/* Drops the entries above a slot. None of them may be decided. */
 void raft_truncate(struct replica *replica, uint64_t slot);
 /* Drops the recovered entries that an earlier life had truncated. */
 void raft_log_recover(struct replica *replica);
 void raft_log_check(const struct replica *replica);
 
 /* ---- vote.c ---- */
-int raft_compare(struct base_ballot a, struct base_ballot b);
+int raft_compare(struct base_generation a, struct base_generation b);
 void raft_describe_log(const struct replica *replica, struct consensus_message *request);
 bool raft_is_behind(const struct replica *replica, const struct consensus_message *request);
 void raft_request_vote(struct replica *replica, uint32_t member);
@@ -88,12 +88,12 @@ enum torc_status raft_on_vote(struct replica *replica, uint32_t from,
                               const struct consensus_message *message);
 
 /* ---- follower.c ---- */
-/* Raises the chosen index as far as the leader's, over entries that are known to be the leader's. */
+/* Raises the decided slot as far as the leader's, over entries known to be the leader's. */
 void raft_follower_commit(struct replica *replica);
 void raft_describe_match(const struct replica *replica, struct consensus_message *reply);
 /* Tells the leader if there is room again. */
 void raft_follower_flush(struct replica *replica);
-void raft_snapshot_arrives(struct replica *replica, uint64_t slot, struct base_ballot barrier);
+void raft_snapshot_arrives(struct replica *replica, uint64_t slot, struct base_generation barrier);
 void raft_send_reply(struct replica *replica, uint32_t member,
                      const struct consensus_message *reply);
 bool raft_merge_replies(struct consensus_message *waiting, const struct consensus_message *reply);

@@ -31,7 +31,7 @@ static bool may_send(const struct replica *replica, struct raft_progress *progre
 {
     if (progress->flow != RAFT_STREAMING)
         return progress->retry_at_ms == 0 && progress->timeouts < TIMEOUTS_MAX;
-    size_t bytes_max = progress->next <= replica->chosen
+    size_t bytes_max = progress->next <= replica->decided
                            ? LAGGING_BURST_MESSAGES * replica->config.message_bytes_max
                            : replica->config.window_bytes_max;
     if (progress->burst_bytes < bytes_max &&
@@ -44,10 +44,10 @@ static bool may_send(const struct replica *replica, struct raft_progress *progre
     return true;
 }
 
-/* The last slot that the next message to a member may have. An amnesiac stores only chosen entries. */
+/* The last slot that a member's next message may have. An amnesiac stores only decided entries. */
 static uint64_t send_limit(const struct replica *replica, uint32_t member)
 {
-    uint64_t last = replica->peers[member].amnesiac ? replica->chosen : replica->window.last;
+    uint64_t last = replica->peers[member].amnesiac ? replica->decided : replica->window.last;
     uint64_t by_count =
         raft_of_const(replica)->progress[member].next + replica->config.window_entries_max - 1;
     return last < by_count ? last : by_count;
@@ -59,8 +59,8 @@ static void append_send(struct replica *replica, uint32_t member, uint32_t place
     struct raft_progress *progress = &raft_of(replica)->progress[member];
     struct consensus_message *message = replica_send(replica, member, RAFT_APPEND);
     replica_send_carries(replica, place);
-    message->ballot = replica->ballot;
-    message->chosen = replica->chosen;
+    message->generation = replica->generation;
+    message->decided = replica->decided;
     message->first = progress->next;
     if (progress->next >= replica->window.first)
         message->other = raft_origin_at(replica, progress->next - 1);
@@ -75,8 +75,8 @@ static void snapshot_send(struct replica *replica, uint32_t member)
 {
     struct raft_progress *progress = &raft_of(replica)->progress[member];
     struct consensus_message *message = replica_send(replica, member, RAFT_SNAPSHOT);
-    message->ballot = replica->ballot;
-    message->chosen = replica->chosen;
+    message->generation = replica->generation;
+    message->decided = replica->decided;
     message->first = progress->next;
     message->last = replica->window.first - 1;
     message->other = replica->window.origin_before;

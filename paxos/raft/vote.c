@@ -2,7 +2,7 @@
 #include "paxos/raft/raft_int.h"
 
 /* Only terms are ordered. A term has at most one leader, whichever node that is. */
-int raft_compare(struct base_ballot a, struct base_ballot b)
+int raft_compare(struct base_generation a, struct base_generation b)
 {
     return (a.round > b.round) - (a.round < b.round);
 }
@@ -15,7 +15,7 @@ static void enter_term(struct replica *replica, uint64_t term)
         return;
     uint64_t election_at_ms = replica->election_at_ms;
     bool led = replica->role == CONSENSUS_LEADER;
-    replica_ballot_raise(replica, (struct base_ballot){.round = term});
+    replica_generation_raise(replica, (struct base_generation){.round = term});
     if (!led && election_at_ms < replica->election_at_ms)
         replica->election_at_ms = election_at_ms;
 }
@@ -42,10 +42,10 @@ bool raft_is_behind(const struct replica *replica, const struct consensus_messag
 void raft_request_vote(struct replica *replica, uint32_t member)
 {
     struct consensus_message *request = replica_send(replica, member, RAFT_REQUEST_VOTE);
-    request->ballot = replica->ballot;
-    request->chosen = replica->chosen;
+    request->generation = replica->generation;
+    request->decided = replica->decided;
     raft_describe_log(replica, request);
-    if (!base_ballot_is_none(replica->handover)) {
+    if (!base_generation_is_none(replica->handover)) {
         request->flags = REPLICA_HANDOVER;
         request->echo = replica->handover.round;
     }
@@ -60,7 +60,7 @@ bool raft_has_won(const struct replica *replica)
 enum torc_status raft_on_vote(struct replica *replica, uint32_t from,
                               const struct consensus_message *message)
 {
-    bool same = base_ballot_equal(message->ballot, replica->ballot);
+    bool same = base_generation_equal(message->generation, replica->generation);
     if (replica->role != CONSENSUS_CANDIDATE || replica->stage != REPLICA_REQUESTING ||
         (!same && !PAXOS_MUTANT(OLD_REPLIES_COUNTED)))
         return TORC_STALE;
@@ -69,16 +69,16 @@ enum torc_status raft_on_vote(struct replica *replica, uint32_t from,
 }
 
 /* Two canvasses that cross would both succeed, and then split the votes of the term. So the one
- * with the lower ballot gives way. It does so only once: the rival may be unable to win. */
+ * with the lower generation gives way. It does so only once: the rival may be unable to win. */
 static void yield_to_rival(struct replica *replica, const struct consensus_message *canvass)
 {
     struct raft *raft = raft_of(replica);
     if (replica->role != CONSENSUS_CANDIDATE || replica->stage != REPLICA_CANVASSING ||
-        raft->yielded_round == replica->ballot.round ||
-        base_ballot_compare(canvass->ballot, replica->ballot) < 0 ||
+        raft->yielded_round == replica->generation.round ||
+        base_generation_compare(canvass->generation, replica->generation) < 0 ||
         raft_is_behind(replica, canvass))
         return;
-    raft->yielded_round = replica->ballot.round;
+    raft->yielded_round = replica->generation.round;
     replica_step_down(replica);
 }
 
@@ -95,30 +95,32 @@ void raft_received(struct replica *replica, const struct consensus_message *mess
 
 /* A restarted replica does not repeat its vote: its record may also stand for a leader that it has
  * followed after a vote for another candidate. */
-static bool may_vote_for(const struct replica *replica, struct base_ballot ballot)
+static bool may_vote_for(const struct replica *replica, struct base_generation generation)
 {
-    if (ballot.round != replica->highest.round)
-        return ballot.round > replica->highest.round;
-    return replica->highest.node == 0 || base_ballot_equal(ballot, raft_of_const(replica)->vote) ||
+    if (generation.round != replica->highest.round)
+        return generation.round > replica->highest.round;
+    return replica->highest.node == 0 ||
+           base_generation_equal(generation, raft_of_const(replica)->vote) ||
            PAXOS_MUTANT(VOTES_TWICE);
 }
 
 static bool lease_forbids(const struct replica *replica, const struct consensus_message *request)
 {
-    bool given_up =
-        (request->flags & REPLICA_HANDOVER) != 0 && request->echo == replica->grant_ballot.round;
-    struct base_ballot none = {.round = 0};
-    return replica_lease_forbids(replica, request->from, given_up ? replica->grant_ballot : none);
+    bool given_up = (request->flags & REPLICA_HANDOVER) != 0 &&
+                    request->echo == replica->grant_generation.round;
+    struct base_generation none = {.round = 0};
+    return replica_lease_forbids(replica, request->from,
+                                 given_up ? replica->grant_generation : none);
 }
 
 static void vote(struct replica *replica, const struct consensus_message *request)
 {
-    if (base_ballot_compare(request->ballot, replica->highest) > 0)
-        replica_ballot_raise(replica, request->ballot);
-    raft_of(replica)->vote = request->ballot;
+    if (base_generation_compare(request->generation, replica->highest) > 0)
+        replica_generation_raise(replica, request->generation);
+    raft_of(replica)->vote = request->generation;
     replica_await_candidate(replica, request->from);
     struct consensus_message reply = {
-        .type = RAFT_VOTE, .to = request->from, .ballot = request->ballot};
+        .type = RAFT_VOTE, .to = request->from, .generation = request->generation};
     replica_send_after(replica, PAXOS_MUTANT(PROMISE_BEFORE_DURABLE) ? 0 : replica->highest_seq,
                        &reply);
 }
@@ -126,18 +128,18 @@ static void vote(struct replica *replica, const struct consensus_message *reques
 enum torc_status raft_on_request_vote(struct replica *replica, uint32_t from,
                                       const struct consensus_message *message)
 {
-    if (message->other.round >= message->ballot.round)
+    if (message->other.round >= message->generation.round)
         return TORC_MALFORMED;
     if (replica->amnesiac)
         return TORC_STALE;
-    if (!may_vote_for(replica, message->ballot)) {
+    if (!may_vote_for(replica, message->generation)) {
         replica_refuse(replica, from, message, 0);
     } else if (lease_forbids(replica, message)) {
         /* The term stays too, so this replica goes on following the holder of the lease. */
         replica_count_lease_wait(replica);
         replica_refuse(replica, from, message, 0);
     } else if (raft_is_behind(replica, message)) {
-        enter_term(replica, message->ballot.round);
+        enter_term(replica, message->generation.round);
         replica_refuse(replica, from, message, REPLICA_BEHIND);
         replica_election_now(replica);
     } else {

@@ -1,9 +1,9 @@
 /*
  * Changes of members (docs/consensus.md, "Changing members").
  *
- * A change is proposed and stored only directly behind the chosen entries. So a log has at most one
- * that is not chosen, and a replica that has it has everything before it. The members after that
- * change count from the moment it is in the log.
+ * A change is proposed and stored only directly behind the decided entries. So a log has at most
+ * one that is not decided, and a replica that has it has everything before it. The members after
+ * that change count from the moment it is in the log.
  */
 #include "paxos/shared/replica_int.h"
 
@@ -27,30 +27,30 @@ static uint32_t mask_of_members(struct replica *replica, const struct consensus_
 
 void replica_members_update(struct replica *replica)
 {
-    uint64_t s = replica->chosen + 1;
+    uint64_t s = replica->decided + 1;
     const struct replica_slot *next =
         replica->role == CONSENSUS_CANDIDATE && replica->protocol->candidate_slot != NULL
             ? replica->protocol->candidate_slot(replica, s)
             : replica_window_get(&replica->window, s);
-    replica->members = replica->chosen_members;
+    replica->members = replica->decided_members;
     replica->change_pending =
         next != NULL && replica_entry_members(&next->entry, &replica->members);
-    replica->chosen_voters =
-        mask_of_members(replica, &replica->chosen_members, true /* voters_only */);
+    replica->decided_voters =
+        mask_of_members(replica, &replica->decided_members, true /* voters_only */);
     replica->member_mask = mask_of_members(replica, &replica->members, false /* voters_only */);
     replica->voters = mask_of_members(replica, &replica->members, !PAXOS_MUTANT(LEARNER_COUNTED));
     if (PAXOS_MUTANT(CHANGE_BY_OLD_MEMBERS)) {
-        replica->voters = replica->chosen_voters;
+        replica->voters = replica->decided_voters;
         replica->member_mask |= replica->voters;
     }
 }
 
-/* A voter whose removal is not chosen still stands: the change may be dropped, and the group may then
- * have no other replica that can lead. */
+/* A voter whose removal is not decided still stands: the change may be dropped, and the group may
+ * then have no other replica that can lead. */
 bool replica_stands(const struct replica *replica)
 {
     return !replica->amnesiac && !replica->installing &&
-           ((replica->voters | replica->chosen_voters) & replica_mask_of(replica->self)) != 0;
+           ((replica->voters | replica->decided_voters) & replica_mask_of(replica->self)) != 0;
 }
 
 /* ---- The leader ---- */
@@ -68,7 +68,7 @@ static bool majority_answers(const struct replica *replica, const struct consens
     return answering >= replica_quorum_size(voters);
 }
 
-/* Until a change is chosen, the group needs a majority before it and one after it. */
+/* Until a change is decided, the group needs a majority before it and one after it. */
 static enum torc_status check_change(const struct replica *replica, const struct base_buffer *value)
 {
     struct consensus_members after;
@@ -102,7 +102,7 @@ void replica_change_try(struct replica *replica)
 {
     struct base_buffer *value = replica->kept_change;
     if (value == NULL ||
-        (replica->chosen < replica->window.last && !PAXOS_MUTANT(CHANGE_AMID_UNCHOSEN)))
+        (replica->decided < replica->window.last && !PAXOS_MUTANT(CHANGE_AMID_UNCHOSEN)))
         return;
     replica->kept_change = NULL;
     if (check_change(replica, value) == TORC_OK) {

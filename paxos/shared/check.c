@@ -1,17 +1,17 @@
 /* The invariants of a replica, as code. */
 #include "paxos/shared/replica_int.h"
 
-/* first - 1 <= applied <= handed_out <= chosen, and no slot between them is empty. */
+/* first - 1 <= applied <= handed_out <= decided, and no slot between them is empty. */
 static void check_order(const struct replica *replica)
 {
     TORC_ASSERT(replica->window.first > 0);
     TORC_ASSERT(replica->window.first - 1 <= replica->applied);
     TORC_ASSERT(replica->compacted <= replica->applied);
     TORC_ASSERT(replica->applied <= replica->handed_out);
-    TORC_ASSERT(replica->handed_out <= replica->chosen);
-    TORC_ASSERT(replica->durable <= replica->chosen);
+    TORC_ASSERT(replica->handed_out <= replica->decided);
+    TORC_ASSERT(replica->durable <= replica->decided);
     TORC_ASSERT(replica->seq_persisted <= replica->seq_last);
-    for (uint64_t s = replica->window.first; s <= replica->chosen; s++)
+    for (uint64_t s = replica->window.first; s <= replica->decided; s++)
         TORC_ASSERT(replica_window_get(&replica->window, s) != NULL);
 }
 
@@ -23,17 +23,17 @@ static void check_slots(const struct replica *replica)
         if (slot == NULL)
             continue;
         const struct consensus_entry *entry = &slot->entry;
-        TORC_ASSERT(base_ballot_compare(entry->ballot, replica->highest) <= 0);
-        TORC_ASSERT(base_ballot_compare(entry->origin, entry->ballot) <= 0);
-        TORC_ASSERT(!base_ballot_is_none(entry->origin));
+        TORC_ASSERT(base_generation_compare(entry->generation, replica->highest) <= 0);
+        TORC_ASSERT(base_generation_compare(entry->origin, entry->generation) <= 0);
+        TORC_ASSERT(!base_generation_is_none(entry->origin));
         TORC_ASSERT(consensus_entry_has_value(entry->kind) == (entry->value != NULL));
         TORC_ASSERT(slot->seq <= replica_seq_next(replica));
-        if (s > replica->chosen)
+        if (s > replica->decided)
             held += replica_value_size(entry);
         if (s <= replica->applied)
             cached += replica_entry_cost(entry);
     }
-    TORC_ASSERT(held == replica->unchosen_bytes);
+    TORC_ASSERT(held == replica->undecided_bytes);
     TORC_ASSERT(cached == replica->cached_bytes);
 }
 
@@ -47,7 +47,7 @@ static void check_role(const struct replica *replica)
         TORC_ASSERT(replica->kept_change == NULL);
         return;
     }
-    TORC_ASSERT(base_ballot_equal(replica->ballot, replica->highest));
+    TORC_ASSERT(base_generation_equal(replica->generation, replica->highest));
     TORC_ASSERT(replica->leader == replica->config.replica);
     TORC_ASSERT(replica->confirmed <= replica->round);
 }

@@ -5,26 +5,28 @@
  *   follower --silence--> CANVASSING --majority says yes--> VOTING (own vote to disk)
  *        ^                    |                                  |
  *        |<--a leader speaks--+                                  v
- *        |<------- refused by a higher ballot, or time ---- REQUESTING --majority--> leader
+ *        |<--- refused by a higher generation, or time ---- REQUESTING --majority--> leader
  *
  * A canvass changes no state on the voters. So a replica that cannot win, because it is cut off or
  * lags behind, can ask again and again without disturbing the leader.
  */
 #include "paxos/shared/replica_int.h"
 
-void replica_ballot_raise(struct replica *replica, struct base_ballot ballot)
+void replica_generation_raise(struct replica *replica, struct base_generation generation)
 {
-    TORC_ASSERT(base_ballot_compare(ballot, replica->highest) > 0);
-    bool own = replica->role == CONSENSUS_CANDIDATE && base_ballot_equal(ballot, replica->ballot);
+    TORC_ASSERT(base_generation_compare(generation, replica->highest) > 0);
+    bool own = replica->role == CONSENSUS_CANDIDATE &&
+               base_generation_equal(generation, replica->generation);
     if (replica->role != CONSENSUS_FOLLOWER && !own)
         replica_step_down(replica);
-    replica->highest = replica->followed = ballot;
+    replica->highest = replica->followed = generation;
     replica->highest_seq = replica_seq_next(replica);
-    replica_record(replica, CONSENSUS_RECORD_BALLOT, &(struct consensus_entry){.ballot = ballot});
-    if (ballot.round > replica->round_max)
-        replica->round_max = ballot.round;
-    /* The old leader's chosen index says nothing about the entries of the new ballot. */
-    replica->leader_chosen = 0;
+    replica_record(replica, CONSENSUS_RECORD_GENERATION,
+                   &(struct consensus_entry){.generation = generation});
+    if (generation.round > replica->round_max)
+        replica->round_max = generation.round;
+    /* The old leader's decided slot says nothing about the entries of the new generation. */
+    replica->leader_decided = 0;
     replica_catch_up_cancel(replica);
     replica->leader = 0;
     replica->candidate = 0;
@@ -41,15 +43,15 @@ void replica_refuse(struct replica *replica, uint32_t member,
                     const struct consensus_message *message, uint32_t flags)
 {
     struct consensus_message *reply = replica_send(replica, member, REPLICA_REFUSED);
-    reply->ballot = message->ballot;
+    reply->generation = message->generation;
     reply->other = replica->highest;
-    reply->chosen = replica->chosen;
+    reply->decided = replica->decided;
     reply->flags = flags;
 }
 
-bool replica_is_outdated(const struct replica *replica, struct base_ballot ballot)
+bool replica_is_outdated(const struct replica *replica, struct base_generation generation)
 {
-    return replica->protocol->compare(ballot, replica->highest) < 0;
+    return replica->protocol->compare(generation, replica->highest) < 0;
 }
 
 void replica_catch_up_cancel(struct replica *replica)
@@ -78,14 +80,15 @@ void replica_step_down(struct replica *replica)
     replica->election_at_ms = replica_random_deadline(replica, replica->config.election_timeout_ms);
 }
 
-void replica_follow(struct replica *replica, uint32_t from, struct base_ballot ballot)
+void replica_follow(struct replica *replica, uint32_t from, struct base_generation generation)
 {
-    if (base_ballot_compare(ballot, replica->highest) > 0 && !PAXOS_MUTANT(ACCEPT_KEEPS_PROMISE))
-        replica_ballot_raise(replica, ballot);
+    if (base_generation_compare(generation, replica->highest) > 0 &&
+        !PAXOS_MUTANT(ACCEPT_KEEPS_PROMISE))
+        replica_generation_raise(replica, generation);
     if (replica->role != CONSENSUS_FOLLOWER)
         replica_step_down(replica);
-    if (replica->protocol->compare(ballot, replica->highest) == 0)
-        replica->followed = ballot;
+    if (replica->protocol->compare(generation, replica->highest) == 0)
+        replica->followed = generation;
     replica->leader = replica->peers[from].replica;
     replica->candidate = 0;
     replica->resting = false;
@@ -125,20 +128,20 @@ void replica_election_now(struct replica *replica)
 static void canvass_send(struct replica *replica, uint32_t member)
 {
     struct consensus_message *message = replica_send(replica, member, REPLICA_CANVASS);
-    message->ballot = replica->ballot;
+    message->generation = replica->generation;
     message->round = replica->canvass;
-    message->first = replica->chosen + 1;
-    message->chosen = replica->chosen;
+    message->first = replica->decided + 1;
+    message->decided = replica->decided;
     replica->protocol->describe_log(replica, message);
 }
 
-/* Sends the current stage's request to the voters, before and after a change that is not chosen, that
- * have not fully answered it. */
+/* Sends the current stage's request to the voters, before and after a change that is not decided,
+ * that have not fully answered it. */
 static void ask_voters(struct replica *replica)
 {
     replica->resend_at_ms = replica->now_ms + replica->config.retransmit_timeout_ms;
     for (uint32_t i = 0; i < replica->peer_count; i++) {
-        if (i == replica->self || ((replica->voters | replica->chosen_voters) &
+        if (i == replica->self || ((replica->voters | replica->decided_voters) &
                                    ~replica->yes_votes & replica_mask_of(i)) == 0)
             continue;
         if (replica->stage == REPLICA_CANVASSING)
@@ -148,9 +151,9 @@ static void ask_voters(struct replica *replica)
     }
 }
 
-static struct base_ballot ballot_above_all(const struct replica *replica)
+static struct base_generation generation_above_all(const struct replica *replica)
 {
-    return (struct base_ballot){
+    return (struct base_generation){
         .round = replica->round_max + 1,
         .node = replica->config.node,
         .incarnation = replica->config.incarnation,
@@ -172,18 +175,19 @@ static void own_vote_durable(struct replica *replica)
         ask_voters(replica);
 }
 
-/* The candidate's own vote must be durable before any other replica sees the ballot. Otherwise this
- * replica could restart, forget the vote, and help another leader with a ballot that is no higher. */
-void replica_vote_begin(struct replica *replica, struct base_ballot handover)
+/* The candidate's own vote must be durable before any other replica sees the generation. Otherwise
+ * this replica could restart, forget the vote, and help another leader with a generation that is no
+ * higher. */
+void replica_vote_begin(struct replica *replica, struct base_generation handover)
 {
     TORC_ASSERT(replica_stands(replica));
-    replica->ballot = ballot_above_all(replica);
+    replica->generation = generation_above_all(replica);
     replica->role = CONSENSUS_CANDIDATE;
     replica->stage = REPLICA_VOTING;
     replica->handover = handover;
     replica->yes_votes = 0;
     replica->resend_at_ms = replica->now_ms + replica->config.retransmit_timeout_ms;
-    replica_ballot_raise(replica, replica->ballot);
+    replica_generation_raise(replica, replica->generation);
     if (replica->protocol->election_begins != NULL)
         replica->protocol->election_begins(replica);
     if (PAXOS_MUTANT(PREPARE_BEFORE_DURABLE) || PAXOS_MUTANT(BALLOT_REUSED))
@@ -199,7 +203,7 @@ void replica_election_persisted(struct replica *replica)
 
 static void canvass_begin(struct replica *replica)
 {
-    struct base_ballot none = {.round = 0};
+    struct base_generation none = {.round = 0};
     if (replica_lease_forbids(replica, replica->config.replica, none)) {
         replica_count_lease_wait(replica);
         replica->election_at_ms = replica->grant_until_ms;
@@ -209,7 +213,7 @@ static void canvass_begin(struct replica *replica)
     replica->role = CONSENSUS_CANDIDATE;
     replica->stage = REPLICA_CANVASSING;
     replica->leader = 0;
-    replica->ballot = ballot_above_all(replica);
+    replica->generation = generation_above_all(replica);
     replica->resting = false;
     replica->canvass++;
     replica->yes_votes = replica_mask_of(replica->self);
@@ -245,18 +249,19 @@ enum torc_status replica_on_canvass(struct replica *replica, uint32_t from,
         replica_rest_wake(replica, replica->now_ms);
     bool heard = hears_other_leader(replica, message->from);
     bool behind = replica->protocol->is_behind(replica, message);
-    bool granted = replica_lease_forbids(replica, message->from, (struct base_ballot){.round = 0});
-    bool lower = replica->protocol->compare(message->ballot, replica->highest) <= 0;
+    bool granted =
+        replica_lease_forbids(replica, message->from, (struct base_generation){.round = 0});
+    bool lower = replica->protocol->compare(message->generation, replica->highest) <= 0;
     bool yes = !heard && !behind && !granted && !lower;
     if (!yes)
         replica->counters.canvass_refused++;
     if (behind)
         replica_election_now(replica);
     struct consensus_message *reply = replica_send(replica, from, REPLICA_CANVASS_REPLY);
-    reply->ballot = message->ballot;
+    reply->generation = message->generation;
     reply->other = replica->highest;
     reply->echo = message->round;
-    reply->chosen = replica->chosen;
+    reply->decided = replica->decided;
     reply->flags = (yes ? REPLICA_YES : 0) | (behind ? REPLICA_BEHIND : 0);
     return TORC_OK;
 }
@@ -266,14 +271,14 @@ enum torc_status replica_on_canvass_reply(struct replica *replica, uint32_t from
 {
     bool awaited = replica->role == CONSENSUS_CANDIDATE && replica->stage == REPLICA_CANVASSING &&
                    message->echo == replica->canvass &&
-                   base_ballot_equal(message->ballot, replica->ballot);
+                   base_generation_equal(message->generation, replica->generation);
     if (!awaited)
         return TORC_STALE;
     if ((message->flags & REPLICA_YES) == 0)
         return TORC_OK;
     replica->yes_votes |= replica_mask_of(from);
     if (replica->protocol->has_won(replica))
-        replica_vote_begin(replica, (struct base_ballot){.round = 0});
+        replica_vote_begin(replica, (struct base_generation){.round = 0});
     return TORC_OK;
 }
 
@@ -282,13 +287,13 @@ enum torc_status replica_on_refused(struct replica *replica, uint32_t from,
 {
     (void)from;
     bool mine = replica->role != CONSENSUS_FOLLOWER &&
-                base_ballot_equal(message->ballot, replica->ballot) &&
-                replica->protocol->compare(message->other, replica->ballot) > 0;
+                base_generation_equal(message->generation, replica->generation) &&
+                replica->protocol->compare(message->other, replica->generation) > 0;
     if (!mine)
         return TORC_STALE;
     bool led = replica->role == CONSENSUS_LEADER;
     replica_step_down(replica);
-    /* One replica has a higher ballot and so deposed the leader. The leader starts an election
+    /* One replica has a higher generation and so deposed the leader. The leader starts an election
      * at once: the other voters heard it a moment ago and would wait for an election timeout. */
     if (led)
         replica->election_at_ms =

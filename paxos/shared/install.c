@@ -31,8 +31,8 @@ void replica_installed(struct replica *replica, const struct consensus_event *ev
     TORC_ASSERT(slot > replica->applied);
     if (replica->protocol->snapshot_arrives != NULL)
         replica->protocol->snapshot_arrives(replica, slot, event->u.installed.barrier);
-    /* Entries above the snapshot stay: this replica's copy may be what chose them. */
-    if (slot < window->last && !(PAXOS_MUTANT(INSTALL_FORGETS_ABOVE) && replica->chosen <= slot)) {
+    /* Entries above the snapshot stay: this replica's copy may be what decided them. */
+    if (slot < window->last && !(PAXOS_MUTANT(INSTALL_FORGETS_ABOVE) && replica->decided <= slot)) {
         replica_window_drop(window, slot);
     } else {
         replica_window_fini(window);
@@ -42,13 +42,13 @@ void replica_installed(struct replica *replica, const struct consensus_event *ev
     if (!PAXOS_MUTANT(INSTALL_KEEPS_MEMBERS) || replica->applied_members.count == 0)
         replica->applied_members = *event->u.installed.members;
     if (replica->change_slot <= slot)
-        replica->chosen_members = replica->applied_members;
-    if (replica->chosen < slot)
-        replica->chosen = slot;
+        replica->decided_members = replica->applied_members;
+    if (replica->decided < slot)
+        replica->decided = slot;
     replica->applied = replica->handed_out = replica->compacted = slot;
     replica->barrier = event->u.installed.barrier;
     replica->installing = replica->behind_compaction = false;
-    replica->unchosen_bytes = replica_window_bytes_above(window, replica->chosen);
+    replica->undecided_bytes = replica_window_bytes_above(window, replica->decided);
     replica_durable_raise(replica, slot);
     replica_members_update(replica);
     replica->protocol->catch_up(replica);

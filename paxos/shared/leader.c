@@ -8,7 +8,7 @@ bool replica_serving(const struct replica *replica)
 
 void replica_lead(struct replica *replica)
 {
-    TORC_ASSERT(base_ballot_equal(replica->ballot, replica->highest));
+    TORC_ASSERT(base_generation_equal(replica->generation, replica->highest));
     replica->role = CONSENSUS_LEADER;
     replica->leader = replica->config.replica;
     replica->counters.elections_won++;
@@ -35,9 +35,9 @@ void replica_lead(struct replica *replica)
 void replica_propose_entry(struct replica *replica, struct consensus_entry entry)
 {
     replica_rest_end(replica);
-    entry.ballot = replica->ballot;
-    if (base_ballot_is_none(entry.origin))
-        entry.origin = replica->ballot;
+    entry.generation = replica->generation;
+    if (base_generation_is_none(entry.origin))
+        entry.origin = replica->generation;
     replica_entry_put(replica, &entry, CONSENSUS_RECORD_ENTRY);
     if (PAXOS_MUTANT(OWN_ACCEPT_EARLY))
         replica->protocol->count_own(replica);
@@ -50,8 +50,8 @@ enum torc_status replica_propose(struct replica *replica, struct base_buffer *va
         return TORC_NOT_LEADER;
     uint64_t slot = replica->window.last + 1;
     bool too_many = slot > replica_slot_max(replica);
-    bool too_large = replica->unchosen_bytes > 0 &&
-                     replica->unchosen_bytes + value->size > replica->config.window_bytes_max;
+    bool too_large = replica->undecided_bytes > 0 &&
+                     replica->undecided_bytes + value->size > replica->config.window_bytes_max;
     if (too_many || too_large || replica->kept_change != NULL)
         return TORC_FULL;
     replica_propose_entry(

@@ -1,22 +1,22 @@
-/* The log in memory: stores entries, hands chosen ones out, and drops or loads old ones. */
+/* The log in memory: stores entries, hands decided ones out, and drops or loads old ones. */
 #include "paxos/shared/replica_int.h"
 
 struct replica_slot *replica_entry_put(struct replica *replica, const struct consensus_entry *entry,
                                        enum consensus_record_kind kind)
 {
-    TORC_ASSERT(entry->slot > replica->chosen);
+    TORC_ASSERT(entry->slot > replica->decided);
     const struct replica_slot *old = replica_window_get(&replica->window, entry->slot);
     if (old != NULL)
-        replica->unchosen_bytes -= replica_value_size(&old->entry);
+        replica->undecided_bytes -= replica_value_size(&old->entry);
     struct replica_slot *slot = replica_window_put(&replica->window, entry);
-    replica->unchosen_bytes += replica_value_size(entry);
+    replica->undecided_bytes += replica_value_size(entry);
     slot->seq = replica_seq_next(replica);
-    slot->learned = kind == CONSENSUS_RECORD_CHOSEN;
+    slot->learned = kind == CONSENSUS_RECORD_DECIDED;
     if (PAXOS_MUTANT(LEARNED_UNLOGGED) && slot->learned)
         slot->seq = 0;
     else
         replica_record(replica, kind, &slot->entry);
-    if (entry->slot == replica->chosen + 1 &&
+    if (entry->slot == replica->decided + 1 &&
         (replica->change_pending || entry->kind == CONSENSUS_MEMBERS))
         replica_members_update(replica);
     return slot;
@@ -25,50 +25,50 @@ struct replica_slot *replica_entry_put(struct replica *replica, const struct con
 uint64_t replica_slot_max(const struct replica *replica)
 {
     uint64_t window = replica->config.window_entries_max;
-    uint64_t by_chosen = replica->chosen + window;
+    uint64_t by_decided = replica->decided + window;
     uint64_t by_applied = replica->applied + 2 * window;
-    return by_chosen < by_applied ? by_chosen : by_applied;
+    return by_decided < by_applied ? by_decided : by_applied;
 }
 
 bool replica_has_room(const struct replica *replica, const struct consensus_entry *entry)
 {
     if (entry->slot > replica_slot_max(replica))
         return false;
-    /* The next slot to be chosen always has room, so a full window cannot block it. */
-    return entry->slot == replica->chosen + 1 ||
-           replica->unchosen_bytes + replica_value_size(entry) <= replica->config.window_bytes_max;
+    /* The next slot to be decided always has room, so a full window cannot block it. */
+    return entry->slot == replica->decided + 1 ||
+           replica->undecided_bytes + replica_value_size(entry) <= replica->config.window_bytes_max;
 }
 
-void replica_chosen_advance(struct replica *replica)
+void replica_decided_advance(struct replica *replica)
 {
-    struct replica_slot *slot = replica_window_get(&replica->window, ++replica->chosen);
+    struct replica_slot *slot = replica_window_get(&replica->window, ++replica->decided);
     TORC_ASSERT(slot != NULL);
-    replica->unchosen_bytes -= replica_value_size(&slot->entry);
-    bool changes = replica_entry_members(&slot->entry, &replica->chosen_members);
+    replica->undecided_bytes -= replica_value_size(&slot->entry);
+    bool changes = replica_entry_members(&slot->entry, &replica->decided_members);
     if (changes)
-        replica->change_slot = replica->chosen;
-    const struct replica_slot *next = replica_window_get(&replica->window, replica->chosen + 1);
+        replica->change_slot = replica->decided;
+    const struct replica_slot *next = replica_window_get(&replica->window, replica->decided + 1);
     if (changes || (next != NULL && next->entry.kind == CONSENSUS_MEMBERS))
         replica_members_update(replica);
 }
 
 /* ---- Applying ---- */
 
-/* Hands out chosen entries, each only when this replica's own record of it is durable, even if
- * other replicas' records already made it chosen. So the state is never ahead of the log, and the
- * record of an applied slot always has the chosen value. Otherwise a power loss could leave an
+/* Hands out decided entries, each only when this replica's own record of it is durable, even if
+ * other replicas' records already made it decided. So the state is never ahead of the log, and the
+ * record of an applied slot always has the decided value. Otherwise a power loss could leave an
  * older proposal in the log below the applied slot, and this replica would send it to replicas that
  * catch up. */
 void replica_apply_ready(struct replica *replica)
 {
-    while (replica->handed_out < replica->chosen && !replica->installing) {
+    while (replica->handed_out < replica->decided && !replica->installing) {
         const struct replica_slot *slot =
             replica_window_get(&replica->window, replica->handed_out + 1);
         TORC_ASSERT(slot != NULL);
         if (slot->seq > replica->seq_persisted && !PAXOS_MUTANT(APPLIED_UNLOGGED))
             return;
         const struct consensus_entry *entry = &slot->entry;
-        int order = base_ballot_compare(entry->origin, replica->barrier);
+        int order = base_generation_compare(entry->origin, replica->barrier);
         bool value = entry->kind == CONSENSUS_VALUE;
         struct consensus_apply apply = {.entry = *entry,
                                         .changes_members = entry->kind == CONSENSUS_MEMBERS};

@@ -10,9 +10,9 @@
 enum replica_message_type {
     REPLICA_CANVASS = 1,       /* Candidate to voters: would you vote for me? (A pre-vote.) */
     REPLICA_CANVASS_REPLY = 2, /* The answer; flag REPLICA_YES: yes. */
-    /* To a candidate or leader: the sender refuses. `other` is the highest ballot that it has. */
+    /* To a candidate or leader: the sender refuses. `other` is its highest generation. */
     REPLICA_REFUSED = 7,
-    /* Leader to all members: I lead, and this much is chosen. Starts a round. */
+    /* Leader to all members: I lead, and this much is decided. Starts a round. */
     REPLICA_HEARTBEAT = 8,
     REPLICA_HEARTBEAT_REPLY = 9, /* The sender follows this leader. */
     REPLICA_TRANSFER = 12,       /* Leader to a voter: take over now. (Raft's TimeoutNow.) */

@@ -208,7 +208,7 @@ static uint64_t wake_at(const struct replica *replica)
 static void seal_batch(struct replica *replica, struct consensus_ready *ready)
 {
     struct replica_output *out = &replica->output;
-    ready->mark = replica->chosen;
+    ready->mark = replica->decided;
     ready->records = out->records;
     ready->record_count = out->record_count;
     if (out->record_count == 0)
@@ -216,7 +216,7 @@ static void seal_batch(struct replica *replica, struct consensus_ready *ready)
     ready->persist_seq = ++replica->seq_last;
     RESERVE(replica, replica->marks, replica->mark_capacity, replica->mark_count + 1);
     replica->marks[replica->mark_count++] =
-        (struct replica_mark){.seq = replica->seq_last, .chosen = replica->chosen};
+        (struct replica_mark){.seq = replica->seq_last, .decided = replica->decided};
 }
 
 void replica_ready(struct consensus *machine, struct consensus_ready *ret_ready)

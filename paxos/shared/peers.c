@@ -17,7 +17,7 @@ static bool is_needed(const struct replica *replica, uint64_t id)
 {
     return id == replica->config.replica || id == replica->leader || id == replica->load.peer ||
            consensus_members_find(&replica->members, id) != NULL ||
-           consensus_members_find(&replica->chosen_members, id) != NULL;
+           consensus_members_find(&replica->decided_members, id) != NULL;
 }
 
 /* Frees the index of a replica that is no member. Its votes must not count for the next one there. */
@@ -56,8 +56,8 @@ bool replica_peer_answers(const struct replica *replica, uint32_t member)
 
 void replica_peer_progress(struct replica_peer *peer, const struct consensus_message *answer)
 {
-    if (answer->chosen > peer->chosen)
-        peer->chosen = answer->chosen;
+    if (answer->decided > peer->decided)
+        peer->decided = answer->decided;
     if (answer->durable > peer->durable)
         peer->durable = answer->durable;
 }

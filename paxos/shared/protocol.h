@@ -17,7 +17,7 @@ struct replica_message_kind {
     const char *name;
     enum torc_status (*handle)(struct replica *replica, uint32_t from,
                                const struct consensus_message *message);
-    bool from_owner; /* Only the owner of the message's ballot may send it. */
+    bool from_owner; /* Only the owner of the message's generation may send it. */
 };
 
 struct replica_protocol {
@@ -27,7 +27,7 @@ struct replica_protocol {
 
     /* ---- Life ---- */
 
-    /* The window has all recovered entries, and the chosen index follows the mark. */
+    /* The window has all recovered entries, and the decided slot follows the mark. */
     void (*start)(struct replica *replica);
     void (*stop)(struct replica *replica); /* Optional. */
     /* A replica has got this index, which another one may have had before. */
@@ -42,8 +42,8 @@ struct replica_protocol {
 
     /* ---- Electing ---- */
 
-    /* Orders ballots. A replica refuses those below its highest one. */
-    int (*compare)(struct base_ballot a, struct base_ballot b);
+    /* Orders generations. A replica refuses those below its highest one. */
+    int (*compare)(struct base_generation a, struct base_generation b);
     /* Adds to a canvass what is_behind needs. */
     void (*describe_log)(const struct replica *replica, struct consensus_message *canvass);
     /* True if the candidate's log rules out this replica's vote. */
@@ -58,7 +58,7 @@ struct replica_protocol {
 
     /* ---- Leading ---- */
 
-    /* More of the leader's own records are durable: counts them towards choosing. */
+    /* More of the leader's own records are durable: counts them towards a majority. */
     void (*count_own)(struct replica *replica);
     /* Optional. A member has answered a heartbeat of this leadership. */
     void (*heartbeat_answered)(struct replica *replica, uint32_t from,
@@ -71,12 +71,13 @@ struct replica_protocol {
 
     /* Optional. Adds to the answer to a heartbeat what heartbeat_answered needs. */
     void (*describe_match)(const struct replica *replica, struct consensus_message *reply);
-    /* Raises the chosen index towards `leader_chosen`. */
+    /* Raises the decided slot towards `leader_decided`. */
     void (*catch_up)(struct replica *replica);
     /* Optional. The leader changes or a snapshot begins: requests for entries are void. */
     void (*catch_up_cancel)(struct replica *replica);
     /* Optional. A snapshot is about to replace the entries up to `slot`. */
-    void (*snapshot_arrives)(struct replica *replica, uint64_t slot, struct base_ballot barrier);
+    void (*snapshot_arrives)(struct replica *replica, uint64_t slot,
+                             struct base_generation barrier);
     /* The records for which a reply of replica_send_after has waited are durable. */
     void (*send_reply)(struct replica *replica, uint32_t member,
                        const struct consensus_message *reply);

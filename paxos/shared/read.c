@@ -2,7 +2,7 @@
  * Linearizable reads.
  *
  * A quorum read waits until a majority has answered a round that was sent after the read came, and
- * until this replica has applied everything that was chosen when the read came. All waiting reads
+ * until this replica has applied everything that was decided when the read came. All waiting reads
  * share the next round. Only one such round runs at a time: later reads wait until it is confirmed,
  * and then share the next one. If the round is lost, the next heartbeat takes its place.
  */
@@ -42,9 +42,9 @@ enum torc_status replica_read(struct replica *replica, uint64_t id, enum consens
     if (replica->read_count >= replica->config.reads_max)
         return TORC_FULL;
     replica_rest_end(replica);
-    struct replica_read read = {.id = id, .slot = replica->chosen};
+    struct replica_read read = {.id = id, .slot = replica->decided};
     /* Writes that earlier leaders acknowledged lie below the barrier. This leader may not know yet
-     * that they are chosen, so the read waits for the barrier. */
+     * that they are decided, so the read waits for the barrier. */
     if (read.slot < replica->barrier_slot && !PAXOS_MUTANT(READ_BEFORE_BARRIER))
         read.slot = replica->barrier_slot;
     read.by_lease =
@@ -119,7 +119,7 @@ void replica_reads_fail(struct replica *replica)
 /* ---- Leases that this replica has granted ---- */
 
 bool replica_lease_forbids(const struct replica *replica, uint64_t candidate,
-                           struct base_ballot handover)
+                           struct base_generation handover)
 {
     if (replica->now_ms >= replica->grant_until_ms || PAXOS_MUTANT(LEASE_GRANT_FORGOTTEN))
         return false;
@@ -127,8 +127,9 @@ bool replica_lease_forbids(const struct replica *replica, uint64_t candidate,
         return true; /* Granted before a restart, so the holder is not known. */
     /* The lease holder itself may get a vote: it no longer leads when it asks for one. So may
      * the candidate to which the holder handed over: the holder takes no lease again under that
-     * ballot. */
-    return replica->grant_to != candidate && !base_ballot_equal(replica->grant_ballot, handover);
+     * generation. */
+    return replica->grant_to != candidate &&
+           !base_generation_equal(replica->grant_generation, handover);
 }
 
 void replica_count_lease_wait(struct replica *replica)

@@ -27,9 +27,9 @@ const char *replica_message_name(const struct replica_protocol *protocol, uint8_
     return kind != NULL ? kind->name : "UNKNOWN";
 }
 
-static bool ballot_valid(struct base_ballot ballot)
+static bool generation_valid(struct base_generation generation)
 {
-    return ballot.round >> REPLICA_ROUND_BITS == 0;
+    return generation.round >> REPLICA_ROUND_BITS == 0;
 }
 
 static bool entries_valid(const struct consensus_message *message)
@@ -45,11 +45,11 @@ static bool entries_valid(const struct consensus_message *message)
             consensus_entry_has_value(entry->kind) != (entry->value != NULL))
             return false;
         if (entry->kind == CONSENSUS_MEMBERS &&
-            (!replica_entry_members(entry, &members) || entry->slot - 1 > message->chosen))
+            (!replica_entry_members(entry, &members) || entry->slot - 1 > message->decided))
             return false;
-        if (base_ballot_is_none(entry->origin) ||
-            base_ballot_compare(entry->origin, entry->ballot) > 0 ||
-            base_ballot_compare(entry->ballot, message->ballot) > 0)
+        if (base_generation_is_none(entry->origin) ||
+            base_generation_compare(entry->origin, entry->generation) > 0 ||
+            base_generation_compare(entry->generation, message->generation) > 0)
             return false;
     }
     return true;
@@ -61,16 +61,16 @@ static bool well_formed(const struct replica *replica, uint32_t from_node,
     if (message->to != replica->config.replica || message->from == 0 || from_node == 0 ||
         from_node == replica->config.node || message->incarnation == 0)
         return false;
-    if (base_ballot_is_none(message->ballot) || !ballot_valid(message->ballot) ||
-        !ballot_valid(message->other))
+    if (base_generation_is_none(message->generation) || !generation_valid(message->generation) ||
+        !generation_valid(message->other))
         return false;
     if (message->last == UINT64_MAX || message->first > message->last + 1)
         return false;
     const struct replica_message_kind *kind = kind_of(replica->protocol, message->type);
     if (kind == NULL)
         return false;
-    if (kind->from_owner &&
-        (message->ballot.node != from_node || message->ballot.incarnation != message->incarnation))
+    if (kind->from_owner && (message->generation.node != from_node ||
+                             message->generation.incarnation != message->incarnation))
         return false;
     return entries_valid(message);
 }

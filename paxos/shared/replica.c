@@ -18,45 +18,45 @@ static void configure(struct replica *replica, const struct consensus_config *co
         replica->applied_members.list[i] = config->members[i];
         replica_peer_add(replica, config->members[i].replica, config->members[i].node);
     }
-    replica->chosen_members = replica->applied_members;
+    replica->decided_members = replica->applied_members;
     replica->self = replica_peer_add(replica, config->replica, config->node);
     replica->prng = base_prng_seeded(config->seed);
 }
 
-static struct base_ballot higher(struct base_ballot a, struct base_ballot b)
+static struct base_generation higher(struct base_generation a, struct base_generation b)
 {
-    return base_ballot_compare(a, b) >= 0 ? a : b;
+    return base_generation_compare(a, b) >= 0 ? a : b;
 }
 
 /* Everything that recovery found is durable. Its slots keep seq 0, since the first new batch is
  * 1. */
 static void recover(struct replica *replica, const struct consensus_boot *boot)
 {
-    replica->highest = boot->ballot;
-    replica->applied = replica->handed_out = replica->chosen = boot->applied;
+    replica->highest = boot->generation;
+    replica->applied = replica->handed_out = replica->decided = boot->applied;
     replica->barrier = boot->barrier;
     replica->compacted = boot->compacted;
     TORC_ASSERT(boot->compacted <= boot->applied);
     replica_window_init(&replica->window, replica->allocator, boot->applied + 1);
     replica->window.origin_before = boot->barrier;
-    uint64_t mark = boot->chosen;
+    uint64_t mark = boot->decided;
     for (uint32_t i = 0; i < boot->entry_count; i++) {
         const struct consensus_entry *entry = &boot->entries[i];
         TORC_ASSERT(entry->slot > replica->window.last);
         replica_window_put(&replica->window, entry);
-        replica->highest = higher(replica->highest, entry->ballot);
-        /* A change proves that the slots before it are chosen, even if a crash cut off its mark. */
+        replica->highest = higher(replica->highest, entry->generation);
+        /* A change proves all earlier slots decided, even if a crash cut off its mark. */
         if (entry->kind == CONSENSUS_MEMBERS && entry->slot - 1 > mark && !boot->amnesiac)
             mark = entry->slot - 1;
     }
-    replica->unchosen_bytes = replica_window_bytes_above(&replica->window, replica->chosen);
+    replica->undecided_bytes = replica_window_bytes_above(&replica->window, replica->decided);
     replica_members_update(replica);
     /* A mark covers only slots whose records precede it in the log. If one of them is missing, the
      * log lost it, and the mark counts only up to that slot. */
-    while (replica->chosen < mark &&
-           replica_window_get(&replica->window, replica->chosen + 1) != NULL)
-        replica_chosen_advance(replica);
-    replica->durable = replica->chosen;
+    while (replica->decided < mark &&
+           replica_window_get(&replica->window, replica->decided + 1) != NULL)
+        replica_decided_advance(replica);
+    replica->durable = replica->decided;
     replica->followed = replica->highest;
     replica->round_max = replica->highest.round;
     if (replica->round_max < boot->round_min && !PAXOS_MUTANT(SUCCESSOR_REUSES_ROUNDS))
@@ -112,7 +112,7 @@ static void persisted(struct replica *replica, uint64_t seq)
     replica->seq_persisted = seq;
     uint32_t done = 0;
     for (; done < replica->mark_count && replica->marks[done].seq <= seq; done++)
-        replica_durable_raise(replica, replica->marks[done].chosen);
+        replica_durable_raise(replica, replica->marks[done].decided);
     replica->mark_count -= done;
     if (replica->mark_count > 0)
         memmove(replica->marks, replica->marks + done,
@@ -197,10 +197,10 @@ void replica_info(const struct consensus *machine, struct consensus_info *ret_in
                     replica->change_slot > replica->applied,
         .round_max = replica->round_max,
         .resting = replica->resting,
-        .ballot = replica->followed,
+        .generation = replica->followed,
         .leader = replica->leader,
         .leader_node = replica->leader == 0 ? 0 : replica->followed.node,
-        .chosen = replica->chosen,
+        .decided = replica->decided,
         .applied = replica->applied,
         .barrier = replica->barrier,
         .last = replica->window.last,
@@ -211,7 +211,7 @@ void replica_info(const struct consensus *machine, struct consensus_info *ret_in
         .fresh_at_ms = replica->fresh_at_ms,
     };
     if (replica_leads(replica)) {
-        ret_info->inflight = (uint32_t)(replica->window.last - replica->chosen);
+        ret_info->inflight = (uint32_t)(replica->window.last - replica->decided);
     } else if (replica->role == CONSENSUS_LEADER) {
         /* It only completes its own removal, and the driver cannot use it as a leader. */
         ret_info->role = CONSENSUS_CANDIDATE;
@@ -230,7 +230,7 @@ uint32_t replica_progress(const struct consensus *machine, struct consensus_prog
             .replica = peer->replica,
             .durable = self ? replica->durable : peer->durable,
             .heard_ms = self ? replica->now_ms : peer->heard_ms,
-            .chosen = self ? replica->chosen : peer->chosen,
+            .decided = self ? replica->decided : peer->decided,
             .answers = replica_peer_answers(replica, at),
             .amnesiac = peer->amnesiac,
             .installing = peer->installing,

@@ -15,7 +15,7 @@
 
 enum {
     REPLICA_ROUNDS_KEPT = 64, /* Rounds whose send times are kept. */
-    /* Messages with a ballot round of more bits are malformed: no cluster elects leaders that
+    /* Messages with a generation round of more bits are malformed: no cluster elects leaders that
      * often. */
     REPLICA_ROUND_BITS = 48,
     /* Room for the members before and after a change, and for replicas that are neither. */
@@ -42,7 +42,7 @@ struct replica_peer {
     uint64_t round; /* The highest round that the member answered. */
     /* The member's own clock when it sent its newest answer. The next heartbeat returns it. */
     uint64_t answer_ms;
-    uint64_t chosen;  /* As the member last reported. */
+    uint64_t decided; /* As the member last reported. */
     uint64_t durable; /* As the member last reported. */
     bool installing;  /* As the member last reported. */
     uint64_t trip_ms; /* How long its answer to `round` took. */
@@ -54,9 +54,9 @@ struct replica_pending {
     struct consensus_message message;
 };
 
-/* The chosen index that the log batch `seq` stores. */
+/* The decided slot that the log batch `seq` stores. */
 struct replica_mark {
-    uint64_t seq, chosen;
+    uint64_t seq, decided;
 };
 
 struct replica_read {
@@ -69,12 +69,12 @@ struct replica_read {
 };
 
 /* A measurement of how old the applied state is, for stale reads (docs/consensus.md, "Reading").
- * Once `round` is confirmed and slot `chosen` is applied, the state has every write that was
+ * Once `round` is confirmed and slot `decided` is applied, the state has every write that was
  * acknowledged before at_ms. */
 struct replica_fresh {
     uint64_t round; /* 0: no measurement is running. */
     uint64_t at_ms;
-    uint64_t chosen;
+    uint64_t decided;
     bool confirmed;
 };
 
@@ -116,13 +116,14 @@ struct replica {
     bool amnesiac;
     bool installing;
 
-    /* Members, as of the slots `applied`, `chosen` and `chosen` + 1. The log has no change above that. */
-    struct consensus_members applied_members, chosen_members, members;
-    bool change_pending;          /* Slot `chosen` + 1 has a change. */
-    uint64_t change_slot;         /* The newest change that is chosen. */
+    /* Members, as of the slots `applied`, `decided` and `decided` + 1. The log has no change above
+     * that. */
+    struct consensus_members applied_members, decided_members, members;
+    bool change_pending;          /* Slot `decided` + 1 has a change. */
+    uint64_t change_slot;         /* The newest change that is decided. */
     uint32_t member_mask, voters; /* The peers in `members`, and the voters among them. */
-    uint32_t chosen_voters;
-    struct base_buffer *kept_change; /* The leader proposes it when all its entries are chosen. */
+    uint32_t decided_voters;
+    struct base_buffer *kept_change; /* The leader proposes it when all its entries are decided. */
 
     /* Resting. */
     bool may_rest, resting;
@@ -130,35 +131,35 @@ struct replica {
     uint64_t busy_ms;    /* When the leader last had something to do. */
     uint64_t woken_ms;   /* When its last rest ended. Silence before then means nothing. */
 
-    /* The highest ballot that this replica has voted for or followed: the promise of Paxos, the term
-     * and vote of Raft. Invariant: it is at least the ballot of every entry in the window. */
-    struct base_ballot highest;
+    /* The highest generation that this replica has voted for or followed: the promise of Paxos, the
+     * term and vote of Raft. Invariant: no entry in the window has a higher generation. */
+    struct base_generation highest;
     uint64_t highest_seq; /* The log batch that has the record of it. */
     /* The same, except that Raft may follow another leader of the term than it voted for. */
-    struct base_ballot followed;
-    uint64_t round_max; /* The next own ballot has a higher round. */
+    struct base_generation followed;
+    uint64_t round_max; /* The next own generation has a higher round. */
     struct replica_window window;
     /* The newest batch that was given to the driver. The next ready has the number after it. */
     uint64_t seq_last;
     uint64_t seq_persisted; /* The newest batch that is durable. */
-    size_t unchosen_bytes;  /* Bytes of values above the chosen index. */
+    size_t undecided_bytes; /* Bytes of values above the decided slot. */
     size_t cached_bytes;    /* Bytes of slots up to `applied`, with overhead. */
     /* Until then this replica votes only for grant_to, which may hold a lease. */
     uint64_t grant_until_ms;
     /* 0: the lease was granted before a restart, so its holder is not known. */
     uint64_t grant_to;
-    struct base_ballot grant_ballot;
+    struct base_generation grant_generation;
 
-    /* Invariant: compacted, window.first - 1 <= applied <= handed_out <= chosen. */
-    uint64_t chosen;
+    /* Invariant: compacted, window.first - 1 <= applied <= handed_out <= decided. */
+    uint64_t decided;
     uint64_t handed_out; /* The highest slot that ready.apply has returned. */
     uint64_t applied;
     uint64_t durable;
     uint64_t floor, majority_floor;
     uint64_t compacted;
-    struct base_ballot barrier; /* The newest barrier up to `handed_out`. */
-    /* The chosen index that the leader of ballot `followed` reported. */
-    uint64_t leader_chosen;
+    struct base_generation barrier; /* The newest barrier up to `handed_out`. */
+    /* The decided slot that the leader of generation `followed` reported. */
+    uint64_t leader_decided;
     bool behind_compaction;
     struct replica_mark *marks; /* Marks of batches that are not durable yet, oldest first. */
     size_t mark_capacity;
@@ -167,21 +168,22 @@ struct replica {
     /* Election. */
     enum consensus_role role;
     enum replica_stage stage;
-    uint64_t leader; /* The leader of ballot `followed`. 0: none heard yet. */
-    /* The replica whose election for ballot `followed` is under way. 0: none known. */
+    uint64_t leader; /* The leader of generation `followed`. 0: none heard yet. */
+    /* The replica whose election for generation `followed` is under way. 0: none known. */
     uint64_t candidate;
     uint64_t heard_ms; /* When the leader or the candidate was last heard. */
     /* How long this replica waits for a silent leader before it starts an election. Random, drawn
-     * for each ballot. */
+     * for each generation. */
     uint64_t silence_max_ms;
-    uint64_t election_at_ms;   /* A follower starts a canvass then. A candidate gives up then. */
-    struct base_ballot ballot; /* This replica's own ballot, as a candidate or leader. */
-    uint64_t canvass;          /* Number of the current canvass. Answers repeat it. */
+    uint64_t election_at_ms; /* A follower starts a canvass then. A candidate gives up then. */
+    /* This replica's own generation, as a candidate or leader. */
+    struct base_generation generation;
+    uint64_t canvass; /* Number of the current canvass. Answers repeat it. */
     /* Bit mask of the members that agreed to the canvass, or gave their vote. */
     uint32_t yes_votes;
     uint64_t resend_at_ms; /* When a candidate repeats unanswered messages. */
-    /* The ballot of the leader that asked this replica to take over. */
-    struct base_ballot handover;
+    /* The generation of the leader that asked this replica to take over. */
+    struct base_generation handover;
 
     /* Leader. */
     uint64_t barrier_slot;
@@ -194,7 +196,7 @@ struct replica {
     /* round_ms[r % REPLICA_ROUNDS_KEPT] is the send time of round r. */
     uint64_t round_ms[REPLICA_ROUNDS_KEPT];
     uint64_t lease_until_ms;
-    bool lease_dropped; /* The leader gave up its lease for the rest of its ballot. */
+    bool lease_dropped; /* The leader gave up its lease for the rest of its generation. */
     /* Answers to rounds up to this one extend no lease, because the clock stood still after they
      * were sent. */
     uint64_t lease_round_void;
@@ -239,7 +241,7 @@ const struct consensus_counters *replica_counters(const struct consensus *machin
 const struct consensus_entry *replica_entry_at(const struct consensus *machine, uint64_t slot);
 
 /* Defines the struct consensus_type `id`_type for a struct replica_protocol. */
-#define REPLICA_TYPE_DEFINE(id, protocol, ballot_record, chosen_record)                            \
+#define REPLICA_TYPE_DEFINE(id, protocol, generation_record, decided_record)                       \
     static const char *message_name(uint8_t type)                                                  \
     {                                                                                              \
         return replica_message_name(&(protocol), type);                                            \
@@ -253,8 +255,8 @@ const struct consensus_entry *replica_entry_at(const struct consensus *machine, 
     const struct consensus_type id##_type = {                                                      \
         .name = #id,                                                                               \
         .message_name = message_name,                                                              \
-        .ballot_record_name = (ballot_record),                                                     \
-        .chosen_record_name = (chosen_record),                                                     \
+        .generation_record_name = (generation_record),                                             \
+        .decided_record_name = (decided_record),                                                   \
         .create = create,                                                                          \
         .destroy = replica_destroy,                                                                \
         .step = replica_step,                                                                      \
@@ -285,19 +287,19 @@ uint32_t replica_member_of(const struct replica *replica, uint64_t id);
 uint32_t replica_peer_add(struct replica *replica, uint64_t id, uint32_t node);
 /* Whether the peer has answered this leader recently. */
 bool replica_peer_answers(const struct replica *replica, uint32_t member);
-/* Notes the chosen index and the durable slot of a member's answer. */
+/* Notes the decided slot and the durable slot of a member's answer. */
 void replica_peer_progress(struct replica_peer *peer, const struct consensus_message *answer);
 
 /* ---- change.c ---- */
 
 /* If the entry is a change, sets *members to its members and returns true. */
 bool replica_entry_members(const struct consensus_entry *entry, struct consensus_members *members);
-/* Sets `members` and the masks from `chosen_members` and the entry after the chosen ones. */
+/* Sets `members` and the masks from `decided_members` and the entry after the decided ones. */
 void replica_members_update(struct replica *replica);
 /* Whether this replica stands for election. */
 bool replica_stands(const struct replica *replica);
 enum torc_status replica_change(struct replica *replica, struct base_buffer *value);
-/* Proposes the kept change if all earlier slots are chosen. */
+/* Proposes the kept change if all earlier slots are decided. */
 void replica_change_try(struct replica *replica);
 void replica_change_drop(struct replica *replica);
 
@@ -356,22 +358,22 @@ const char *replica_message_name(const struct replica_protocol *protocol, uint8_
 
 /* ---- election.c ---- */
 /* Raises `highest` and queues the record of it. */
-void replica_ballot_raise(struct replica *replica, struct base_ballot ballot);
-/* True if this replica must refuse the leader or candidate of the ballot. */
-bool replica_is_outdated(const struct replica *replica, struct base_ballot ballot);
+void replica_generation_raise(struct replica *replica, struct base_generation generation);
+/* True if this replica must refuse the leader or candidate of the generation. */
+bool replica_is_outdated(const struct replica *replica, struct base_generation generation);
 void replica_refuse(struct replica *replica, uint32_t member,
                     const struct consensus_message *message, uint32_t flags);
 void replica_catch_up_cancel(struct replica *replica);
 /* Makes this replica a follower. A leader's reads fail and its transfer ends. */
 void replica_step_down(struct replica *replica);
-/* Follows the leader that sent a valid message whose ballot is not outdated. */
-void replica_follow(struct replica *replica, uint32_t from, struct base_ballot ballot);
+/* Follows the leader that sent a valid message whose generation is not outdated. */
+void replica_follow(struct replica *replica, uint32_t from, struct base_generation generation);
 /* This replica has voted for replica `id`, and gives it time to win. */
 void replica_await_candidate(struct replica *replica, uint64_t id);
 /* Starts an election at the next tick, unless this replica hears another leader or candidate. */
 void replica_election_now(struct replica *replica);
-/* Takes a new ballot and votes for it. `handover`: see replica_lease_forbids. */
-void replica_vote_begin(struct replica *replica, struct base_ballot handover);
+/* Takes a new generation and votes for it. `handover`: see replica_lease_forbids. */
+void replica_vote_begin(struct replica *replica, struct base_generation handover);
 /* Counts a vote for this candidate, which leads if the votes are enough. */
 void replica_count_vote(struct replica *replica, uint32_t from);
 void replica_election_tick(struct replica *replica);
@@ -386,7 +388,7 @@ enum torc_status replica_on_refused(struct replica *replica, uint32_t from,
 /* ---- leader.c ---- */
 /* Makes this candidate the leader. The protocol then proposes the barrier. */
 void replica_lead(struct replica *replica);
-/* Whether this replica leads and is a member. Raft can elect a voter whose removal is not chosen
+/* Whether this replica leads and is a member. Raft can elect a voter whose removal is not decided
  * yet. Such a leader takes no requests. */
 static inline bool replica_leads(const struct replica *replica)
 {
@@ -394,7 +396,7 @@ static inline bool replica_leads(const struct replica *replica)
 }
 
 bool replica_serving(const struct replica *replica);
-/* Stores the entry under the leader's ballot. The protocol's flush sends it. */
+/* Stores the entry under the leader's generation. The protocol's flush sends it. */
 void replica_propose_entry(struct replica *replica, struct consensus_entry entry);
 enum torc_status replica_propose(struct replica *replica, struct base_buffer *value);
 void replica_leader_tick(struct replica *replica);
@@ -431,9 +433,9 @@ struct replica_slot *replica_entry_put(struct replica *replica, const struct con
 uint64_t replica_slot_max(const struct replica *replica);
 /* Whether the window has room for an entry from a leader. */
 bool replica_has_room(const struct replica *replica, const struct consensus_entry *entry);
-/* Raises the chosen index by one slot. */
-void replica_chosen_advance(struct replica *replica);
-/* The log or the state now durably has the chosen entries up to `slot`. */
+/* Raises the decided slot by one slot. */
+void replica_decided_advance(struct replica *replica);
+/* The log or the state now durably has the decided entries up to `slot`. */
 void replica_durable_raise(struct replica *replica, uint64_t slot);
 void replica_apply_ready(struct replica *replica);
 void replica_applied(struct replica *replica, uint64_t slot);
@@ -455,9 +457,9 @@ void replica_lease_renew(struct replica *replica, uint64_t sent_ms);
 void replica_clock_stopped(struct replica *replica);
 bool replica_lease_holds(const struct consensus *machine, uint64_t now_ms);
 /* True if this replica must not vote for `candidate`, because another replica may hold a lease.
- * `handover` is the ballot whose leader gave up its lease for the candidate. */
+ * `handover` is the generation whose leader gave up its lease for the candidate. */
 bool replica_lease_forbids(const struct replica *replica, uint64_t candidate,
-                           struct base_ballot handover);
+                           struct base_generation handover);
 void replica_count_lease_wait(struct replica *replica);
 
 /* ---- check.c ---- */

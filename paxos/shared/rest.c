@@ -40,7 +40,7 @@ static bool members_are_ready(const struct replica *replica, uint64_t round)
         if (i == replica->self || (replica->member_mask & replica_mask_of(i)) == 0 ||
             !replica_peer_answers(replica, i))
             continue;
-        if (peer->installing || peer->chosen < replica->window.last || peer->round < round)
+        if (peer->installing || peer->decided < replica->window.last || peer->round < round)
             return false;
         answering |= replica_mask_of(i);
     }

@@ -18,10 +18,10 @@ uint64_t replica_next_heartbeat(const struct replica *replica)
 }
 
 static void freshness_begin(struct replica *replica, uint64_t round, uint64_t at_ms,
-                            uint64_t chosen)
+                            uint64_t decided)
 {
     if (replica->fresh.round == 0 && at_ms > replica->clock_stopped_ms)
-        replica->fresh = (struct replica_fresh){.round = round, .at_ms = at_ms, .chosen = chosen};
+        replica->fresh = (struct replica_fresh){.round = round, .at_ms = at_ms, .decided = decided};
 }
 
 void replica_fresh_update(struct replica *replica, uint64_t confirmed)
@@ -31,14 +31,14 @@ void replica_fresh_update(struct replica *replica, uint64_t confirmed)
         return;
     if (confirmed >= fresh->round || PAXOS_MUTANT(FRESH_WITHOUT_ROUND))
         fresh->confirmed = true;
-    if (!fresh->confirmed || replica->applied < fresh->chosen)
+    if (!fresh->confirmed || replica->applied < fresh->decided)
         return;
     if (fresh->at_ms > replica->fresh_at_ms)
         replica->fresh_at_ms = fresh->at_ms;
     fresh->round = 0;
 }
 
-/* Raises the floors: the slots that every member durably holds as chosen, which none will ask for
+/* Raises the floors: the slots that every member durably holds as decided, which none will ask for
  * again, and those that a majority of the voters holds. */
 static void floor_update(struct replica *replica)
 {
@@ -77,11 +77,11 @@ static void update_confirmed(struct replica *replica)
     replica_fresh_update(replica, confirmed);
 }
 
-/* Until the barrier is chosen, this leader's chosen index may miss writes that earlier leaders
+/* Until the barrier is decided, this leader's decided slot may miss writes that earlier leaders
  * acknowledged. */
-static bool barrier_is_chosen(const struct replica *replica)
+static bool barrier_is_decided(const struct replica *replica)
 {
-    return replica->chosen >= replica->barrier_slot;
+    return replica->decided >= replica->barrier_slot;
 }
 
 static void round_begin(struct replica *replica)
@@ -91,23 +91,23 @@ static void round_begin(struct replica *replica)
     replica->round_ms[replica->round % REPLICA_ROUNDS_KEPT] = replica->now_ms;
     replica->round_asked = replica_mask_of(replica->self);
     replica_reads_join_round(replica);
-    if (barrier_is_chosen(replica))
-        freshness_begin(replica, replica->round, replica->now_ms, replica->chosen);
+    if (barrier_is_decided(replica))
+        freshness_begin(replica, replica->round, replica->now_ms, replica->decided);
 }
 
 static void heartbeat_send(struct replica *replica, uint32_t member)
 {
     const struct replica_peer *peer = &replica->peers[member];
     struct consensus_message *message = replica_send(replica, member, REPLICA_HEARTBEAT);
-    message->ballot = replica->ballot;
-    message->chosen = replica->chosen;
+    message->generation = replica->generation;
+    message->decided = replica->decided;
     message->durable = replica->durable;
     message->floor = replica->floor;
     message->majority_floor = replica->majority_floor;
     message->flags = replica->rest_round != 0 ? REPLICA_RESTS : 0;
     message->round = replica->round;
     message->confirmed = replica->confirmed;
-    if (barrier_is_chosen(replica)) {
+    if (barrier_is_decided(replica)) {
         message->echo = peer->answer_ms;
         message->first = message->last = peer->incarnation;
     }
@@ -180,13 +180,13 @@ static void heartbeat_answer(struct replica *replica, uint32_t from,
          * rounded down. So it outlasts the lease. */
         replica->grant_until_ms = replica->now_ms + replica->config.lease_ms + 1;
         replica->grant_to = message->from;
-        replica->grant_ballot = message->ballot;
+        replica->grant_generation = message->generation;
     }
     struct consensus_message *reply = replica_send(replica, from, REPLICA_HEARTBEAT_REPLY);
-    reply->ballot = message->ballot;
+    reply->generation = message->generation;
     reply->echo = message->round;
     reply->round = replica->now_ms;
-    reply->chosen = replica->chosen;
+    reply->decided = replica->decided;
     reply->durable = replica_durable(replica);
     reply->flags =
         (replica->amnesiac ? REPLICA_AMNESIAC : 0) | (replica->installing ? REPLICA_INSTALLING : 0);
@@ -197,13 +197,13 @@ static void heartbeat_answer(struct replica *replica, uint32_t from,
 enum torc_status replica_on_heartbeat(struct replica *replica, uint32_t from,
                                       const struct consensus_message *message)
 {
-    if (replica_is_outdated(replica, message->ballot)) {
+    if (replica_is_outdated(replica, message->generation)) {
         replica_refuse(replica, from, message, 0);
         return TORC_OK;
     }
-    replica_follow(replica, from, message->ballot);
-    if (message->chosen > replica->leader_chosen)
-        replica->leader_chosen = message->chosen;
+    replica_follow(replica, from, message->generation);
+    if (message->decided > replica->leader_decided)
+        replica->leader_decided = message->decided;
     if (message->floor > replica->floor)
         replica->floor = message->floor;
     if (message->majority_floor > replica->majority_floor)
@@ -215,7 +215,7 @@ enum torc_status replica_on_heartbeat(struct replica *replica, uint32_t from,
     /* The heartbeat returns this replica's own clock reading. A reading of an earlier incarnation
      * is not comparable with the present clock. */
     if (message->echo != 0 && message->first == replica->config.incarnation)
-        freshness_begin(replica, message->round, message->echo, message->chosen);
+        freshness_begin(replica, message->round, message->echo, message->decided);
     heartbeat_answer(replica, from, message);
     return TORC_OK;
 }
@@ -223,7 +223,7 @@ enum torc_status replica_on_heartbeat(struct replica *replica, uint32_t from,
 enum torc_status replica_on_heartbeat_reply(struct replica *replica, uint32_t from,
                                             const struct consensus_message *message)
 {
-    bool same = base_ballot_equal(message->ballot, replica->ballot);
+    bool same = base_generation_equal(message->generation, replica->generation);
     if (replica->role != CONSENSUS_LEADER || (!same && !PAXOS_MUTANT(OLD_REPLIES_COUNTED)))
         return TORC_STALE;
     if (message->echo > replica->round)

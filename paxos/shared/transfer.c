@@ -14,7 +14,7 @@ static uint32_t most_advanced(const struct replica *replica)
     for (uint32_t i = 0; i < replica->peer_count; i++) {
         if (!can_take_over(replica, i))
             continue;
-        if (best == REPLICA_PEERS_MAX || replica->peers[i].chosen > replica->peers[best].chosen)
+        if (best == REPLICA_PEERS_MAX || replica->peers[i].decided > replica->peers[best].decided)
             best = i;
     }
     return best;
@@ -26,13 +26,13 @@ static void transfer_begin(struct replica *replica, uint32_t member)
     replica->transfer_to = replica->peers[member].replica;
     replica_change_drop(replica);
     replica_rest_end(replica);
-    /* Round trips: the last entries are chosen, the target hears of that, and it takes over. */
+    /* Round trips: the last entries are decided, the target hears of that, and it takes over. */
     replica->transfer_until_ms =
         replica->now_ms + replica->config.election_timeout_ms + 3 * replica->peers[member].trip_ms;
     replica->transfer_sent_ms = 0;
     /* The target may become leader while other voters still honour this leader's lease. So the
-     * leader gives up its lease for the rest of this ballot: messages may arrive late, so it must
-     * not take it back. */
+     * leader gives up its lease for the rest of this generation: messages may arrive late, so it
+     * must not take it back. */
     if (!PAXOS_MUTANT(LEASE_SURVIVES_TRANSFER))
         replica->lease_dropped = true;
 }
@@ -47,7 +47,7 @@ enum torc_status replica_transfer(struct replica *replica, uint64_t id)
     if (replica->transfer_to == replica->peers[member].replica)
         return TORC_OK;
     transfer_begin(replica, member);
-    /* The heartbeat tells the target the chosen index. Its answer says which entries it has. */
+    /* The heartbeat tells the target the decided slot. Its answer says which entries it has. */
     replica_round_send(replica);
     replica_transfer_try(replica);
     return TORC_OK;
@@ -56,8 +56,8 @@ enum torc_status replica_transfer(struct replica *replica, uint64_t id)
 static void transfer_send(struct replica *replica, uint32_t member)
 {
     struct consensus_message *message = replica_send(replica, member, REPLICA_TRANSFER);
-    message->ballot = replica->ballot;
-    message->chosen = replica->chosen;
+    message->generation = replica->generation;
+    message->decided = replica->decided;
     replica->transfer_sent_ms = replica->now_ms;
 }
 
@@ -66,7 +66,8 @@ void replica_transfer_try(struct replica *replica)
     if (replica->transfer_to == 0 || replica->transfer_sent_ms != 0)
         return;
     uint32_t member = replica_member_of(replica, replica->transfer_to);
-    if (replica->chosen == replica->window.last && replica->peers[member].chosen >= replica->chosen)
+    if (replica->decided == replica->window.last &&
+        replica->peers[member].decided >= replica->decided)
         transfer_send(replica, member);
 }
 
@@ -85,9 +86,9 @@ enum torc_status replica_on_transfer(struct replica *replica, uint32_t from,
 {
     (void)from;
     if (!replica_stands(replica) || replica->role != CONSENSUS_FOLLOWER ||
-        !base_ballot_equal(message->ballot, replica->followed) ||
-        replica_lease_forbids(replica, replica->config.replica, message->ballot))
+        !base_generation_equal(message->generation, replica->followed) ||
+        replica_lease_forbids(replica, replica->config.replica, message->generation))
         return TORC_STALE;
-    replica_vote_begin(replica, message->ballot);
+    replica_vote_begin(replica, message->generation);
     return TORC_OK;
 }

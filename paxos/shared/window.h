@@ -1,8 +1,8 @@
 /*
  * paxos/shared/window -- the log entries that a replica has in memory, by slot.
  *
- *      first            applied          chosen                last
- *        |--- cached ------|--- to apply ---|--- unchosen -------|
+ *      first            applied          decided               last
+ *        |--- cached ------|--- to apply ---|--- undecided ------|
  *        no slot is missing                 Paxos may have holes
  *
  * The window is a ring buffer: slot s is at index s modulo the capacity, a power of two that only
@@ -20,9 +20,9 @@ struct replica_slot {
     uint64_t seq;
     /* Only Multi-Paxos uses the rest: it decides each slot by itself. */
     uint64_t sent_ms; /* Leader only: when the entry was last sent. */
-    /* Leader only: members that have durably accepted the entry at the leader's ballot. */
+    /* Leader only: members that have durably accepted the entry at the leader's generation. */
     uint32_t acks;
-    /* The entry is known to be chosen, even if the slot is above the chosen index. */
+    /* The entry is known to be decided, even if it lies above the decided slot. */
     bool learned;
 };
 
@@ -32,7 +32,7 @@ struct replica_window {
     size_t capacity;
     uint64_t first; /* The lowest slot that the window can hold. */
     uint64_t last;  /* The highest slot with an entry; first - 1 if there is none. */
-    struct base_ballot origin_before; /* Origin of the entry in slot first - 1. */
+    struct base_generation origin_before; /* Origin of the entry in slot first - 1. */
 };
 
 /* Makes an empty window for slots from `first` > 0 on. Borrows `allocator`. */

@@ -137,7 +137,7 @@ static uint32_t take_entries(struct shard_disk *disk)
         const struct store_record *record = &load->records[i];
         struct consensus_entry *entry = &load->entries[i];
         *entry = (struct consensus_entry){.slot = record->slot,
-                                          .ballot = record->ballot,
+                                          .generation = record->generation,
                                           .origin = record->origin,
                                           .kind = (enum consensus_entry_kind)record->tag};
         if (!consensus_entry_has_value(entry->kind))

@@ -240,8 +240,8 @@ static bool open_log(struct host_storage *storage, const struct shard_driver_con
     return true;
 }
 
-/* Stores the next incarnation before anything is sent. Ballots and message numbers contain it, so
- * no two processes of this node ever use the same ones. */
+/* Stores the next incarnation before anything is sent. Generations and message numbers contain it,
+ * so no two processes of this node ever use the same ones. */
 static bool raise_incarnation(struct host_storage *storage,
                               const struct shard_driver_config *config)
 {

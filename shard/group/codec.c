@@ -20,8 +20,8 @@ struct shard_codec_outbox {
     /* Memory for the entries of one message. Kept, so that a steady load allocates nothing. */
     Torc__Wire__Entry *entries;
     Torc__Wire__Entry **list;
-    Torc__Wire__Ballot *ballots; /* Two per entry. */
-    size_t entries_capacity, list_capacity, ballots_capacity;
+    Torc__Wire__Generation *generations; /* Two per entry. */
+    size_t entries_capacity, list_capacity, generations_capacity;
 };
 
 struct shard_codec_outbox *shard_codec_outbox_new(const struct base_allocator *allocator)
@@ -41,8 +41,8 @@ void shard_codec_outbox_free(struct shard_codec_outbox *outbox)
     base_array_free(allocator, outbox->entries, &outbox->entries_capacity,
                     sizeof(*outbox->entries));
     base_array_free(allocator, outbox->list, &outbox->list_capacity, sizeof(*outbox->list));
-    base_array_free(allocator, outbox->ballots, &outbox->ballots_capacity,
-                    sizeof(*outbox->ballots));
+    base_array_free(allocator, outbox->generations, &outbox->generations_capacity,
+                    sizeof(*outbox->generations));
     base_free(allocator, outbox, sizeof(*outbox));
 }
 
@@ -56,12 +56,12 @@ static uint8_t *grow(const struct base_allocator *allocator, struct growing_byte
     return at;
 }
 
-static Torc__Wire__Ballot ballot_message(struct base_ballot ballot)
+static Torc__Wire__Generation generation_message(struct base_generation generation)
 {
-    Torc__Wire__Ballot message = TORC__WIRE__BALLOT__INIT;
-    message.round = ballot.round;
-    message.node = ballot.node;
-    message.incarnation = ballot.incarnation;
+    Torc__Wire__Generation message = TORC__WIRE__GENERATION__INIT;
+    message.round = generation.round;
+    message.node = generation.node;
+    message.incarnation = generation.incarnation;
     return message;
 }
 
@@ -74,17 +74,18 @@ static void outbox_add_entries(struct shard_codec_outbox *outbox,
                                          count, sizeof(*outbox->entries));
     outbox->list = base_array_reserve(allocator, outbox->list, &outbox->list_capacity, count,
                                       sizeof(*outbox->list));
-    outbox->ballots = base_array_reserve(allocator, outbox->ballots, &outbox->ballots_capacity,
-                                         2 * (size_t)count, sizeof(*outbox->ballots));
+    outbox->generations =
+        base_array_reserve(allocator, outbox->generations, &outbox->generations_capacity,
+                           2 * (size_t)count, sizeof(*outbox->generations));
     for (uint32_t i = 0; i < count; i++) {
         const struct consensus_entry *from = &message->entries[i];
         Torc__Wire__Entry *entry = outbox->list[i] = &outbox->entries[i];
         torc__wire__entry__init(entry);
-        outbox->ballots[2 * i] = ballot_message(from->ballot);
-        outbox->ballots[2 * i + 1] = ballot_message(from->origin);
+        outbox->generations[2 * i] = generation_message(from->generation);
+        outbox->generations[2 * i + 1] = generation_message(from->origin);
         entry->slot = from->slot;
-        entry->ballot = &outbox->ballots[2 * i];
-        entry->origin = &outbox->ballots[2 * i + 1];
+        entry->generation = &outbox->generations[2 * i];
+        entry->origin = &outbox->generations[2 * i + 1];
         entry->kind = (uint32_t)from->kind;
         if (from->value == NULL || from->value->size == 0)
             continue;
@@ -122,18 +123,18 @@ void shard_codec_outbox_add(struct shard_codec_outbox *outbox, uint32_t group,
                             const struct consensus_message *message)
 {
     TORC_ASSERT(message->entry_count <= SHARD_CODEC_ENTRIES_MAX);
-    Torc__Wire__Ballot ballot = ballot_message(message->ballot);
-    Torc__Wire__Ballot other = ballot_message(message->other);
+    Torc__Wire__Generation generation = generation_message(message->generation);
+    Torc__Wire__Generation other = generation_message(message->other);
     Torc__Wire__GroupMessage body = TORC__WIRE__GROUP_MESSAGE__INIT;
     body.group = group;
     body.type = message->type;
     body.from = message->from;
     body.to = message->to;
-    body.ballot = base_ballot_is_none(message->ballot) ? NULL : &ballot;
-    body.other = base_ballot_is_none(message->other) ? NULL : &other;
+    body.generation = base_generation_is_none(message->generation) ? NULL : &generation;
+    body.other = base_generation_is_none(message->other) ? NULL : &other;
     body.first = message->first;
     body.last = message->last;
-    body.chosen = message->chosen;
+    body.decided = message->decided;
     body.durable = message->durable;
     body.floor = message->floor;
     body.majority_floor = message->majority_floor;
@@ -169,11 +170,11 @@ void shard_codec_outbox_clear(struct shard_codec_outbox *outbox)
     outbox->payload.size = 0;
 }
 
-static struct base_ballot ballot_read(const Torc__Wire__Ballot *message)
+static struct base_generation generation_read(const Torc__Wire__Generation *message)
 {
     if (message == NULL)
-        return (struct base_ballot){0};
-    return (struct base_ballot){
+        return (struct base_generation){0};
+    return (struct base_generation){
         .round = message->round, .node = message->node, .incarnation = message->incarnation};
 }
 
@@ -186,8 +187,8 @@ static bool entry_head_read(const Torc__Wire__Entry *message, uint64_t slot_befo
         (!value && message->value_size > 0))
         return false;
     *ret_entry = (struct consensus_entry){.slot = message->slot,
-                                          .ballot = ballot_read(message->ballot),
-                                          .origin = ballot_read(message->origin),
+                                          .generation = generation_read(message->generation),
+                                          .origin = generation_read(message->origin),
                                           .kind = (enum consensus_entry_kind)message->kind};
     return true;
 }
@@ -227,11 +228,11 @@ enum torc_status shard_codec_message_read(const Torc__Wire__GroupMessage *body,
                                         .from = body->from,
                                         .to = body->to,
                                         .incarnation = body->incarnation,
-                                        .ballot = ballot_read(body->ballot),
-                                        .other = ballot_read(body->other),
+                                        .generation = generation_read(body->generation),
+                                        .other = generation_read(body->other),
                                         .first = body->first,
                                         .last = body->last,
-                                        .chosen = body->chosen,
+                                        .decided = body->decided,
                                         .durable = body->durable,
                                         .floor = body->floor,
                                         .majority_floor = body->majority_floor,
@@ -262,16 +263,16 @@ void shard_codec_transaction_init(struct shard_codec_transaction *transaction,
 {
     Torc__Wire__Transaction *body = &transaction->body;
     torc__wire__transaction__init(body);
-    transaction->ballot = ballot_message(message->attempt.ballot);
-    transaction->mark = ballot_message(message->mark.ballot);
+    transaction->generation = generation_message(message->attempt.generation);
+    transaction->mark = generation_message(message->mark.generation);
     body->type = message->type;
     body->from = message->from;
     body->to = message->to;
     body->group = message->attempt.group;
-    body->ballot = &transaction->ballot;
+    body->generation = &transaction->generation;
     body->counter = message->attempt.counter;
     if (message->mark.counter > 0)
-        body->mark_ballot = &transaction->mark;
+        body->mark_generation = &transaction->mark;
     body->mark_counter = message->mark.counter;
     body->time = message->age.time;
     body->client_high = message->age.client_high;
@@ -295,8 +296,8 @@ enum torc_status shard_codec_transaction_read(const Torc__Wire__Transaction *bod
         .type = (enum txn_message_type)body->type,
         .from = body->from,
         .to = body->to,
-        .attempt = {body->group, ballot_read(body->ballot), body->counter},
-        .mark = {body->group, ballot_read(body->mark_ballot), body->mark_counter},
+        .attempt = {body->group, generation_read(body->generation), body->counter},
+        .mark = {body->group, generation_read(body->mark_generation), body->mark_counter},
         .age = {body->time, body->client_high, body->client_low, body->number},
         .vote = (enum txn_vote)body->vote,
         .payload = payload,
@@ -305,7 +306,7 @@ enum torc_status shard_codec_transaction_read(const Torc__Wire__Transaction *bod
         message.moved =
             (struct txn_moved){body->moved->vnode, body->moved->group, body->moved->epoch};
     if (body->type < TXN_SAYS_PREPARE || body->type > TXN_SAYS_ABORTED ||
-        base_ballot_is_none(message.attempt.ballot) || message.attempt.counter == 0 ||
+        base_generation_is_none(message.attempt.generation) || message.attempt.counter == 0 ||
         message.attempt.group == 0 || message.from == 0)
         return TORC_MALFORMED;
     *ret_message = message;
@@ -318,20 +319,20 @@ void shard_codec_move_init(struct shard_codec_move *move, const struct move_mess
 {
     Torc__Wire__Move *body = &move->body;
     torc__wire__move__init(body);
-    move->ballot = ballot_message(message->copy.ballot);
-    move->sender = ballot_message(message->sender);
+    move->generation = generation_message(message->copy.generation);
+    move->sender = generation_message(message->sender);
     body->from = message->from;
     body->to = message->to;
     body->vnode = message->vnode;
     body->order = message->copy.order;
     body->epoch = message->copy.epoch;
-    body->ballot = &move->ballot;
+    body->generation = &move->generation;
     body->number = message->copy.number;
     body->is_answer = message->is_answer;
     body->answer = message->answer;
     body->chunks = message->chunks;
     body->finals = message->finals;
-    if (!base_ballot_is_none(message->sender))
+    if (!base_generation_is_none(message->sender))
         body->sender = &move->sender;
     body->obstacle = message->obstacle;
     body->counting = message->counting;
@@ -346,13 +347,13 @@ enum torc_status shard_codec_move_read(const Torc__Wire__Move *body, struct base
         .from = body->from,
         .to = body->to,
         .vnode = body->vnode,
-        .copy = {body->order, body->epoch, ballot_read(body->ballot), body->number},
+        .copy = {body->order, body->epoch, generation_read(body->generation), body->number},
         .entry = payload,
         .is_answer = body->is_answer,
         .answer = (enum move_answer)body->answer,
         .chunks = body->chunks,
         .finals = body->finals,
-        .sender = ballot_read(body->sender),
+        .sender = generation_read(body->sender),
         .obstacle = (enum move_obstacle)body->obstacle,
         .counting = (enum move_counting)body->counting,
         .tally = {body->rows, body->sum},
@@ -360,7 +361,7 @@ enum torc_status shard_codec_move_read(const Torc__Wire__Move *body, struct base
     if (message.from == 0 || message.to == 0 || message.from == message.to ||
         message.vnode >= 1 << CLUSTER_VNODE_BITS_MAX || message.copy.order == 0 ||
         message.copy.epoch == 0 || message.copy.number == 0 ||
-        base_ballot_is_none(message.copy.ballot) || body->answer > MOVE_ANSWER_REFUSED ||
+        base_generation_is_none(message.copy.generation) || body->answer > MOVE_ANSWER_REFUSED ||
         body->obstacle > MOVE_OBSTACLE_BUSY || body->counting > MOVE_COUNTING_DONE ||
         (message.is_answer && payload.size > 0))
         return TORC_MALFORMED;

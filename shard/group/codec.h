@@ -24,7 +24,7 @@
 /* Do not copy it: the body points to the other members. Send message->payload with it. */
 struct shard_codec_transaction {
     Torc__Wire__Transaction body;
-    Torc__Wire__Ballot ballot, mark;
+    Torc__Wire__Generation generation, mark;
     Torc__Wire__VnodeOwner moved;
 };
 void shard_codec_transaction_init(struct shard_codec_transaction *transaction,
@@ -40,7 +40,7 @@ enum torc_status shard_codec_transaction_read(const Torc__Wire__Transaction *bod
 /* Do not copy it: the body points to the other members. Send message->entry with it. */
 struct shard_codec_move {
     Torc__Wire__Move body;
-    Torc__Wire__Ballot ballot, sender;
+    Torc__Wire__Generation generation, sender;
 };
 void shard_codec_move_init(struct shard_codec_move *move, const struct move_message *message);
 /* TORC_MALFORMED: no correct leader sends such a message. *ret_message borrows the payload, which

@@ -12,7 +12,7 @@ enum { GROUP_STALL_RETRY_MS = 5 };
 /* The next thing that shard_group_turn does. */
 enum stage {
     STAGE_CONSENSUS = 0, /* Take the outputs of consensus. */
-    STAGE_APPLY,         /* Return chosen entries one by one, and write each full batch. */
+    STAGE_APPLY,         /* Return decided entries one by one, and write each full batch. */
     STAGE_END,           /* End the turn. */
 };
 
@@ -22,7 +22,7 @@ struct shard_group {
     struct shard_group_config config;
     struct consensus *consensus;
 
-    /* Chosen entries that are not applied. Each has a reference to its value. */
+    /* Decided entries that are not applied. Each has a reference to its value. */
     struct consensus_apply *queue;
     size_t queue_first, queue_count, queue_capacity;
 
@@ -36,7 +36,7 @@ struct shard_group {
     /* The caller has reads in the memory of consensus. A step would invalidate them. */
     bool reads_lent;
     bool entry_lent; /* The caller is applying the first entry of the queue. */
-    uint64_t marked; /* Last chosen mark that was given to the log. */
+    uint64_t marked; /* Last decided mark that was given to the log. */
     uint64_t wake_at;
     enum torc_status trouble; /* Why the group has stopped. TORC_OK: it has not. */
 };
@@ -156,17 +156,17 @@ bool shard_group_lease_holds(const struct shard_group *group, uint64_t now_ms)
 static enum store_record_kind record_kind(enum consensus_record_kind kind)
 {
     switch (kind) {
-    case CONSENSUS_RECORD_BALLOT:
+    case CONSENSUS_RECORD_GENERATION:
         return STORE_RECORD_PROMISE;
     case CONSENSUS_RECORD_ENTRY:
         return STORE_RECORD_ENTRY;
-    case CONSENSUS_RECORD_CHOSEN:
+    case CONSENSUS_RECORD_DECIDED:
         return STORE_RECORD_LEARNED;
     }
     torc_assert_fail("record kind", __FILE__, __LINE__);
 }
 
-/* Adds the group's records to the node's log batch, and then the chosen mark. Recovery applies a
+/* Adds the group's records to the node's log batch, and then the decided mark. Recovery applies a
  * slot only if a mark covers it. The log keeps a batch completely or not at all, so a mark is never
  * there without the records before it. */
 static void collect_records(struct shard_group *group, const struct consensus_ready *ready,
@@ -180,7 +180,7 @@ static void collect_records(struct shard_group *group, const struct consensus_re
                                       .group = group->config.id,
                                       .replica = group->config.replica,
                                       .slot = entry->slot,
-                                      .ballot = entry->ballot,
+                                      .generation = entry->generation,
                                       .origin = entry->origin,
                                       .tag = (uint8_t)entry->kind};
         if (entry->value != NULL)
@@ -346,7 +346,7 @@ enum shard_group_event shard_group_turn(struct shard_group *group, struct shard_
         } else if (batch_takes_entry(group)) {
             ret_output->apply = lend_entry(group);
             ret_output->batch = group->batch;
-            return SHARD_GROUP_CHOSEN;
+            return SHARD_GROUP_DECIDED;
         } else if (write_batch(group, turn->now_ms)) {
             return SHARD_GROUP_APPLIED;
         } else {

@@ -1,6 +1,6 @@
 /*
  * shard/group/group -- one replica of a group. It runs consensus, hands records to the log and
- * messages to the peers, and writes the changes of chosen entries to the state store.
+ * messages to the peers, and writes the changes of decided entries to the state store.
  *
  * A data group (shard/leader/service.h) and the placement group (shard/placement/placement.h)
  * differ in their state. The owner of the state drives the group: it calls shard_group_turn, which
@@ -76,14 +76,14 @@ bool shard_group_lease_holds(const struct shard_group *group, uint64_t now_ms);
 enum shard_group_event {
     SHARD_GROUP_IDLE = 0, /* Nothing more is due: the turn is over. */
     SHARD_GROUP_READS,    /* Reads that shard_group_read began have ended. */
-    SHARD_GROUP_CHOSEN,   /* The caller must apply the next chosen entry to its state. */
+    SHARD_GROUP_DECIDED,  /* The caller must apply the next decided entry to its state. */
     SHARD_GROUP_APPLIED,  /* Everything applied so far is written, so outcomes may be shown. */
 };
 struct shard_group_output { /* An event sets only its own fields. */
     /* SHARD_GROUP_READS */
     const struct consensus_read *reads;
     uint32_t read_count;
-    /* SHARD_GROUP_CHOSEN: the entry, and the batch that takes its changes. */
+    /* SHARD_GROUP_DECIDED: the entry, and the batch that takes its changes. */
     struct shard_apply apply;
     struct store_batch *batch;
 };
@@ -91,10 +91,10 @@ struct shard_group_output { /* An event sets only its own fields. */
  * consensus to `turn`. Call it until it returns SHARD_GROUP_IDLE.
  *
  * *ret_output points into the group: use it before the next call. After SHARD_GROUP_READS, do not
- * propose or read until then. After SHARD_GROUP_CHOSEN, call shard_group_applied next. */
+ * propose or read until then. After SHARD_GROUP_DECIDED, call shard_group_applied next. */
 enum shard_group_event shard_group_turn(struct shard_group *group, struct shard_turn *turn,
                                         struct shard_group_output *ret_output) TORC_MUST_CHECK;
-/* Reports that the caller has applied the chosen entry. Any status but TORC_OK stops the group for
+/* Reports that the caller has applied the decided entry. Any status but TORC_OK stops the group for
  * good, and the batch is never written. */
 void shard_group_applied(struct shard_group *group, enum torc_status status);
 

@@ -95,7 +95,7 @@ struct shard_load { /* A group wants these entries read from the log. */
 struct shard_leader_message;
 
 struct shard_turn {
-    bool is_held; /* A backup takes its cut, so chosen entries wait. */
+    bool is_held; /* A backup takes its cut, so decided entries wait. */
     const struct base_allocator *allocator;
     struct base_pool *pool;
     uint64_t now_ms;

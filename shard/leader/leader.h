@@ -13,14 +13,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/ballot.h"
 #include "base/bytes.h"
+#include "base/generation.h"
 #include "wire/op.h"
 
 enum shard_leader_stage {
     SHARD_FOLLOWS = 0, /* Another replica leads, or none does. */
-    /* This replica is elected and takes requests. It may not have applied all entries that earlier
-     * leaders had chosen, so its parts must not act on the state. */
+    /* This replica is elected and takes requests. It may not have applied all decided entries of
+     * earlier leaders, so its parts must not act on the state. */
     SHARD_ADMITS,
     SHARD_ACTS, /* All those entries are applied and written, and the parts act. */
 };
@@ -29,7 +29,8 @@ enum shard_leader_stage {
  * The parts may borrow it to read. */
 struct shard_leadership {
     enum shard_leader_stage stage;
-    struct base_ballot ballot; /* This replica leads at this ballot, or led at it last. */
+    /* This replica leads at this generation, or led at it last. */
+    struct base_generation generation;
 };
 
 struct txn_message;

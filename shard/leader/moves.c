@@ -147,7 +147,7 @@ void shard_moves_free(struct shard_moves *moves)
     base_free(moves->allocator, moves, sizeof(*moves));
 }
 
-void shard_moves_lead(struct shard_moves *moves, struct base_ballot ballot, uint64_t now_ms)
+void shard_moves_lead(struct shard_moves *moves, struct base_generation generation, uint64_t now_ms)
 {
     TORC_ASSERT(moves->mover == NULL);
     const struct move_group calls = {
@@ -166,8 +166,8 @@ void shard_moves_lead(struct shard_moves *moves, struct base_ballot ballot, uint
         .context = moves,
     };
     moves->map_version = moves->map->version;
-    moves->mover =
-        move_mover_new(&moves->config, &calls, &moves->history, ballot, now_ms, moves->allocator);
+    moves->mover = move_mover_new(&moves->config, &calls, &moves->history, generation, now_ms,
+                                  moves->allocator);
     const struct shard_vnode_watcher watcher = {.written = group_written, .context = moves};
     shard_vnodes_set_watcher(moves->machine, &watcher);
 }

@@ -25,9 +25,10 @@ struct shard_moves *shard_moves_new(uint32_t group, size_t entry_bytes_max, size
                                     const struct base_allocator *allocator);
 void shard_moves_free(struct shard_moves *moves); /* NULL is a no-op. */
 
-/* This replica now leads, and has applied and written everything that earlier leaders had chosen.
+/* This replica now leads, and has applied and written all decided entries of earlier leaders.
  * Creates the mover. */
-void shard_moves_lead(struct shard_moves *moves, struct base_ballot ballot, uint64_t now_ms);
+void shard_moves_lead(struct shard_moves *moves, struct base_generation generation,
+                      uint64_t now_ms);
 /* The replica no longer leads: frees the mover. A no-op if it did not lead. */
 void shard_moves_retire(struct shard_moves *moves);
 /* Queued requests of this leader were dropped before they were proposed. Moves propose theirs

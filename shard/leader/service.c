@@ -284,11 +284,11 @@ static void admit_write(struct shard_service *service, const struct wire_request
 
 /* ---- Leadership ---- */
 
-/* The ballot may have changed without a turn in which this replica did not lead. So the old
+/* The generation may have changed without a turn in which this replica did not lead. So the old
  * leadership is ended completely before a new one begins.
  *
  * Queued requests did nothing, so their answer is NOT_LEADER. For proposed ones it is NO_ANSWER:
- * the next leader may still find them chosen. */
+ * the next leader may still find them decided. */
 static void stop_leading(struct shard_service *service, struct shard_turn *turn)
 {
     uint64_t number, route;
@@ -312,12 +312,12 @@ bool service_follow_leadership(struct shard_service *service, const struct conse
 {
     bool leads = info->role == CONSENSUS_LEADER;
     if (shard_service_leads(service) &&
-        (!leads || !base_ballot_equal(info->ballot, service->leadership.ballot)))
+        (!leads || !base_generation_equal(info->generation, service->leadership.generation)))
         stop_leading(service, turn);
     if (leads && !shard_service_leads(service)) {
-        /* Attempts and copies are numbered anew in each leadership, under its ballot. */
-        TORC_ASSERT(base_ballot_compare(info->ballot, service->leadership.ballot) > 0);
-        service->leadership = (struct shard_leadership){SHARD_ADMITS, info->ballot};
+        /* Attempts and copies are numbered anew in each leadership, under its generation. */
+        TORC_ASSERT(base_generation_compare(info->generation, service->leadership.generation) > 0);
+        service->leadership = (struct shard_leadership){SHARD_ADMITS, info->generation};
         shard_upkeep_reset(&service->upkeep);
         service->stamp = (struct shard_stamp){0};
     }
@@ -470,7 +470,7 @@ void shard_service_run_group(struct shard_service *service, struct shard_turn *t
     enum shard_group_event event;
     struct shard_group_output output;
     while ((event = shard_group_turn(service->group, turn, &output)) != SHARD_GROUP_IDLE) {
-        if (event == SHARD_GROUP_CHOSEN) {
+        if (event == SHARD_GROUP_DECIDED) {
             enum torc_status status = shard_machine_apply(service->machine, &output.apply,
                                                           output.batch, service->outcomes);
             shard_group_applied(service->group, status);

@@ -3,7 +3,7 @@
  * and linearizable reads only while it leads.
  *
  * A write takes these steps: shard_service_request() validates and admits it. shard_service_lead()
- * puts all waiting writes into one entry. Consensus chooses the entry, and the service applies it
+ * puts all waiting writes into one entry. Consensus decides the entry, and the service applies it
  * to the machine. It then finds the route for the answer in the table of pending requests.
  *
  * The reads of one message share one consensus read. When it ends, the service evaluates them
@@ -34,7 +34,7 @@ struct shard_service_config {
     uint32_t pending_max;      /* Writes that are taken and not answered. */
     uint32_t read_batches_max; /* Messages whose reads are not answered. */
     enum consensus_read_mode read_mode;
-    uint32_t entries_max;     /* Entries that are proposed and not chosen. Further writes wait. */
+    uint32_t entries_max;     /* Entries that are proposed and not decided. Further writes wait. */
     size_t entry_bytes_max;   /* Size of an entry: must fit into a log record and a message. */
     size_t waiting_bytes_max; /* Size of the writes that wait. 0: SHARD_WAITING_MAX. */
     size_t move_chunk_bytes;  /* See shard_moves_new. */
@@ -83,7 +83,7 @@ const struct shard_shortage *shard_service_shortage(const struct shard_service *
  * requests. */
 void shard_service_lead(struct shard_service *service, const struct shard_clocks *clocks,
                         struct shard_turn *turn);
-/* Runs the group's turn: applies chosen entries, and answers the requests that are done. */
+/* Runs the group's turn: applies decided entries, and answers the requests that are done. */
 void shard_service_run_group(struct shard_service *service, struct shard_turn *turn);
 /* Whether another call of shard_service_lead has something to do at once. */
 bool shard_service_has_work(const struct shard_service *service);

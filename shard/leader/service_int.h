@@ -24,7 +24,7 @@ struct service_reads {
     struct base_buffer *requests; /* NULL: the slot is free. */
     size_t first, end;            /* The part of the requests that is not answered. */
     uint64_t route;
-    uint32_t generation; /* In the id of the consensus read. Differs for each use of the slot. */
+    uint32_t use_count; /* In the id of the consensus read. Differs for each use of the slot. */
     uint32_t next_free;
     enum consensus_read_mode mode;
     bool again;    /* Needs a new consensus read. */

@@ -18,7 +18,7 @@ void service_list_append(const struct shard_service *service, struct service_lis
 
 static uint64_t read_id(const struct shard_service *service, uint32_t slot)
 {
-    return (uint64_t)service->reads[slot].generation << 32 | slot;
+    return (uint64_t)service->reads[slot].use_count << 32 | slot;
 }
 
 static void set_deferred(struct shard_service *service, struct service_reads *reads, bool deferred)
@@ -37,7 +37,7 @@ static void free_reads(struct shard_service *service, uint32_t slot)
     base_buffer_unref(reads->requests);
     reads->requests = NULL;
     reads->confirmed_clock = 0;
-    reads->generation++;
+    reads->use_count++;
     reads->next_free = service->reads_free;
     service->reads_free = slot;
 }

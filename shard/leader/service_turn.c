@@ -268,11 +268,11 @@ static bool is_closing(const struct shard_service *service)
     return group != NULL && group->closing;
 }
 
-/* All entries that earlier leaders had chosen are applied and written, so the parts may act. */
+/* All decided entries of earlier leaders are applied and written, so the parts may act. */
 static void begin_to_act(struct shard_service *service, uint64_t now_ms)
 {
     service->leadership.stage = SHARD_ACTS;
-    shard_moves_lead(service->moves, service->leadership.ballot, now_ms);
+    shard_moves_lead(service->moves, service->leadership.generation, now_ms);
     shard_transactions_lead(service->txns, now_ms);
 }
 

@@ -114,7 +114,7 @@ void shard_transactions_lead(struct shard_transactions *txns, uint64_t now_ms)
     TORC_ASSERT(acts(txns));
     TORC_ASSERT(txns->coordinator == NULL);
     txns->coordinator = txn_coordinator_new(txns->allocator, &txns->config.coordinator,
-                                            txns->leadership->ballot, &txns->prng);
+                                            txns->leadership->generation, &txns->prng);
     txns->voter = txn_voter_new(txns->allocator, participant, &txns->config.voter, now_ms);
     if (txns->config.has_three_phases)
         txns->three_phase = txn_three_phase_new(txns->allocator, participant, txns->voter,
@@ -311,7 +311,7 @@ enum torc_status shard_transactions_receive(struct shard_transactions *txns,
     txns->wake_at_ms = 0;
     if (by_coordinator) {
         if (message->mark.group != coordinator || message->mark.counter == 0 ||
-            base_ballot_is_none(message->mark.ballot))
+            base_generation_is_none(message->mark.generation))
             return TORC_MALFORMED;
         note_mark(txns, &message->mark);
     }

@@ -52,7 +52,7 @@ struct shard_transactions *shard_transactions_new(const struct shard_transaction
                                                   const struct base_allocator *allocator);
 void shard_transactions_free(struct shard_transactions *txns); /* NULL is a no-op. */
 
-/* This replica now leads, and has applied and written everything that earlier leaders had chosen.
+/* This replica now leads, and has applied and written all decided entries of earlier leaders.
  * Creates the coordinator and the voter, and continues the committed transactions. */
 void shard_transactions_lead(struct shard_transactions *txns, uint64_t now_ms);
 /* The replica no longer leads: frees both. A no-op if it did not lead. */

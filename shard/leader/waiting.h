@@ -2,7 +2,7 @@
  * shard/leader/waiting -- queue of admitted writes that are not in an entry yet. The encoded
  * requests follow each other without gaps.
  *
- * Writes wait while an earlier entry is being chosen, and then share the next one. So a busy group
+ * Writes wait while an earlier entry is being decided, and then share the next one. So a busy group
  * needs one log record, one sync and one message to each follower for many writes, and an idle
  * group does not delay any. A second queue holds writes that wait for a lock or a moving vnode.
  */

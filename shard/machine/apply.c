@@ -19,8 +19,8 @@
  * block, so a backlog shrinks, and no entry takes long. */
 enum { EXPIRED_BLOCKS_MAX = 16 };
 
-/* Every chosen entry must be applied, even if the limits were lowered after its proposal. So limits
- * are checked before a request is proposed, and not here. */
+/* Every decided entry must be applied, even if the limits were lowered after its proposal. So
+ * limits are checked before a request is proposed, and not here. */
 static const struct wire_limits no_limits = {UINT32_MAX, UINT32_MAX, UINT32_MAX};
 
 /* ---- Checking the whole entry before anything changes ---- */
@@ -444,7 +444,7 @@ enum torc_status shard_machine_apply(struct shard_machine *machine, const struct
 {
     TORC_ASSERT(apply->slot == machine->state.slot + 1);
     TORC_ASSERT(apply->effective || apply->entry.size == 0);
-    TORC_ASSERT(base_ballot_compare(apply->barrier, machine->state.barrier) >= 0);
+    TORC_ASSERT(base_generation_compare(apply->barrier, machine->state.barrier) >= 0);
     struct wire_entry entry;
     uint32_t records_max;
     if (apply->effective) {

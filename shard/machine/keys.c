@@ -104,9 +104,9 @@ void shard_key_attempt_write(uint8_t at[SHARD_KEY_ATTEMPT_SIZE], uint32_t group,
     key_head(at, 'g', group);
     at[5] = (uint8_t)letter;
     base_put_be32(at + 6, attempt->group);
-    base_put_be64(at + 10, attempt->ballot.round);
-    base_put_be32(at + 18, attempt->ballot.node);
-    base_put_be32(at + 22, attempt->ballot.incarnation);
+    base_put_be64(at + 10, attempt->generation.round);
+    base_put_be32(at + 18, attempt->generation.node);
+    base_put_be32(at + 22, attempt->generation.incarnation);
     base_put_be64(at + 26, attempt->counter);
 }
 
@@ -177,11 +177,11 @@ enum torc_status shard_key_attempt_read(struct base_bytes state_key,
         return TORC_DAMAGED;
     struct txn_attempt attempt = {
         .group = base_get_be32(state_key.data + 6),
-        .ballot = {base_get_be64(state_key.data + 10), base_get_be32(state_key.data + 18),
-                   base_get_be32(state_key.data + 22)},
+        .generation = {base_get_be64(state_key.data + 10), base_get_be32(state_key.data + 18),
+                       base_get_be32(state_key.data + 22)},
         .counter = base_get_be64(state_key.data + 26),
     };
-    if (base_ballot_is_none(attempt.ballot) || attempt.counter == 0)
+    if (base_generation_is_none(attempt.generation) || attempt.counter == 0)
         return TORC_DAMAGED;
     *ret_attempt = attempt;
     return TORC_OK;

@@ -9,8 +9,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/ballot.h"
 #include "base/bytes.h"
+#include "base/generation.h"
 #include "base/status.h"
 #include "move/vnode.h"
 #include "txn/attempt.h"
@@ -106,7 +106,7 @@ enum torc_status shard_index_read(struct base_bytes bytes, uint64_t *ret_version
 
 struct shard_state { /* The group as a whole. */
     uint64_t slot;
-    struct base_ballot barrier;
+    struct base_generation barrier;
     uint64_t clock;
     uint64_t hash;
     bool genesis;

@@ -32,8 +32,8 @@
 #include <stdint.h>
 
 #include "base/alloc.h"
-#include "base/ballot.h"
 #include "base/bytes.h"
+#include "base/generation.h"
 #include "base/status.h"
 #include "store/kv.h"
 #include "txn/entry.h"
@@ -100,10 +100,10 @@ void shard_machine_close(struct shard_machine *machine); /* NULL is a no-op. */
 /* ---- Applying ---- */
 
 struct shard_apply {
-    uint64_t slot;              /* Must follow the last applied slot. */
-    struct base_ballot barrier; /* Newest barrier after this entry. */
-    bool effective;             /* False: the entry changes only applied slot and barrier. */
-    struct base_bytes entry;    /* A wire_entry. Empty if the entry is not effective. */
+    uint64_t slot;                  /* Must follow the last applied slot. */
+    struct base_generation barrier; /* Newest barrier after this entry. */
+    bool effective;                 /* False: the entry changes only applied slot and barrier. */
+    struct base_bytes entry;        /* A wire_entry. Empty if the entry is not effective. */
 };
 
 /*
@@ -134,7 +134,7 @@ void shard_machine_applied(struct shard_machine *machine);
  * that the leader would give to an entry now.
  * TORC_OK: the answer was added to `outcomes`.
  * TORC_STALE: a key has expired by `stamp`, but not yet by the group's clock. Get a TICK entry
- * chosen and applied, then repeat the call.
+ * into the log and applied, then repeat the call.
  * TORC_BUSY: a transaction has locked a key. Repeat the call after further entries were applied.
  * TORC_DAMAGED: the stored state does not decode.
  */
@@ -239,7 +239,7 @@ struct shard_machine_counters {
 
 struct shard_machine_info {
     uint64_t applied;
-    struct base_ballot barrier;
+    struct base_generation barrier;
     uint64_t clock;
     uint64_t hash; /* Hash of all writes so far. Replicas at the same applied slot have the same. */
     bool genesis;  /* The group has applied GENESIS. */

@@ -16,8 +16,8 @@ bool shard_op_is_txn(enum wire_op_type type)
            (type >= WIRE_OP_TXN_DECIDE && type <= WIRE_OP_TXN_DO_COMMIT);
 }
 
-/* Reads a request that must fill `bytes`. A chosen entry is applied whatever its size, so no limits
- * are checked. */
+/* Reads a request that must fill `bytes`. An entry of the log is applied whatever its size, so no
+ * limits are checked. */
 static bool request_read(struct base_bytes bytes, struct wire_request *ret_request)
 {
     static const struct wire_limits no_limits = {UINT32_MAX, UINT32_MAX, UINT32_MAX};

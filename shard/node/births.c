@@ -50,8 +50,8 @@ static void set_incarnation(const struct shard_node *node, struct cluster_map_gr
     }
 }
 
-/* Writes the placement group's entry 1, and that it is chosen. Both must be in the log batch of the
- * REPLICA record: without them the group would begin with an empty map. */
+/* Writes the placement group's entry 1, and that it is decided. Both must be in the log batch of
+ * the REPLICA record: without them the group would begin with an empty map. */
 static void write_first_entry(struct shard_node *node, struct node_replica *replica,
                               struct base_buffer *first_entry)
 {
@@ -61,7 +61,7 @@ static void write_first_entry(struct shard_node *node, struct node_replica *repl
                                  .group = replica->group,
                                  .replica = replica->replica,
                                  .slot = 1,
-                                 .ballot = {.round = NODE_FIRST_ROUND},
+                                 .generation = {.round = NODE_FIRST_ROUND},
                                  .origin = {.round = NODE_FIRST_ROUND},
                                  .payload = base_buffer_bytes(first_entry)};
     struct store_record mark = {
@@ -122,11 +122,11 @@ static void start_empty(struct shard_node *node, struct node_replica *replica,
 static void start_placement(struct shard_node *node, struct node_replica *replica)
 {
     struct consensus_entry first = {.slot = 1,
-                                    .ballot = {.round = NODE_FIRST_ROUND},
+                                    .generation = {.round = NODE_FIRST_ROUND},
                                     .origin = {.round = NODE_FIRST_ROUND},
                                     .kind = CONSENSUS_VALUE,
                                     .value = replica->first_entry};
-    struct consensus_boot boot = {.chosen = 1, .entries = &first, .entry_count = 1};
+    struct consensus_boot boot = {.decided = 1, .entries = &first, .entry_count = 1};
     start_empty(node, replica, &boot);
     base_buffer_unref(replica->first_entry);
     replica->first_entry = NULL;
@@ -150,8 +150,8 @@ bool node_birth_was_marked(const struct shard_node *node, const struct node_repl
     /* Earlier versions had the id marked first, and wrote that into the record. Otherwise anything
      * but the record shows that consensus had started. */
     return node_is_made_by_init(&replica->birth.group) || record == NULL || record->used ||
-           recovered->damaged || !base_ballot_is_none(recovered->promised) ||
-           recovered->chosen > 0 || recovered->flushed > 0 || recovered->entry_count > 0;
+           recovered->damaged || !base_generation_is_none(recovered->promised) ||
+           recovered->decided > 0 || recovered->flushed > 0 || recovered->entry_count > 0;
 }
 
 /* ---- The mark ---- */

@@ -3,7 +3,7 @@
  * tell, because it lags behind the groups' logs: the group may own a vnode that the map shows
  * elsewhere, or may be receiving one.
  *
- *     the map marks the group as closing ──▶ CLOSE is chosen, which acts only if the group is empty
+ *     the map marks the group as closing ──▶ CLOSE is decided, and acts only if the group is empty
  *                                        ──▶ the map knows all epochs at which it owned vnodes
  *                                        ──▶ the placement group removes it from the map
  *

@@ -38,7 +38,7 @@ static const char *learner_obstacle(const struct shard_member_facts *facts,
         return "a new replica does not answer";
     if (learner->installing)
         return "a new replica gets its snapshot";
-    return learner->chosen < facts->caught_up_slot ? "a new replica catches up" : NULL;
+    return learner->decided < facts->caught_up_slot ? "a new replica catches up" : NULL;
 }
 
 /* Takes a replica of the map one step towards its vote, or notes what it waits for. */

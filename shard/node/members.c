@@ -73,7 +73,7 @@ static const char *advance(struct shard_node *node, struct node_replica *replica
         .wanted = wanted,
         .members = shard_group_members(replica->consensus),
         .progress = progress,
-        .caught_up_slot = info->chosen > lag_max ? info->chosen - lag_max : 1});
+        .caught_up_slot = info->decided > lag_max ? info->decided - lag_max : 1});
     if (step.action == SHARD_MEMBERS_STAY)
         return step.obstacle;
     if (step.action == SHARD_MEMBERS_HAND_OVER)

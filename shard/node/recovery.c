@@ -135,7 +135,7 @@ static void add_entry(struct shard_recovery *recovery, struct shard_recovered *g
     if (record->slot <= group->flushed)
         return;
     struct consensus_entry entry = {.slot = record->slot,
-                                    .ballot = record->ballot,
+                                    .generation = record->generation,
                                     .origin = record->origin,
                                     .kind = (enum consensus_entry_kind)record->tag};
     if (consensus_entry_has_value(entry.kind)) {
@@ -164,11 +164,11 @@ static void add_entry(struct shard_recovery *recovery, struct shard_recovered *g
     group->entry_count++;
 }
 
-/* Accepting at a ballot is also a promise of it. */
-static void raise_promise(struct shard_recovered *group, struct base_ballot ballot)
+/* Accepting at a generation is also a promise of it. */
+static void raise_promise(struct shard_recovered *group, struct base_generation generation)
 {
-    if (base_ballot_compare(ballot, group->promised) > 0)
-        group->promised = ballot;
+    if (base_generation_compare(generation, group->promised) > 0)
+        group->promised = generation;
 }
 
 void shard_recovery_record(struct shard_recovery *recovery, const struct store_record *record)
@@ -183,19 +183,19 @@ void shard_recovery_record(struct shard_recovery *recovery, const struct store_r
         set_birth(recovery, group, record->payload);
         break;
     case STORE_RECORD_PROMISE:
-        raise_promise(group, record->ballot);
+        raise_promise(group, record->generation);
         break;
     case STORE_RECORD_ENTRY:
         if (!TORC_MUTANT(PROMISE_LOST_AT_RECOVERY))
-            raise_promise(group, record->ballot);
+            raise_promise(group, record->generation);
         add_entry(recovery, group, record);
         break;
     case STORE_RECORD_LEARNED:
         add_entry(recovery, group, record);
         break;
     case STORE_RECORD_MARK:
-        if (record->slot > group->chosen)
-            group->chosen = record->slot;
+        if (record->slot > group->decided)
+            group->decided = record->slot;
         break;
     case STORE_RECORD_DAMAGE:
         shard_recovery_damaged(recovery, record->group, record->replica, record->slot);

@@ -21,8 +21,8 @@ struct shard_recovered { /* One replica. Arrays belong to the recovery. */
     uint32_t group;
     uint64_t replica;
     struct base_bytes birth; /* The payload of its REPLICA record; empty if that is damaged. */
-    struct base_ballot promised;
-    uint64_t chosen;    /* The highest slot that the log says is chosen. */
+    struct base_generation promised;
+    uint64_t decided;   /* The highest slot that the log says is decided. */
     uint64_t flushed;   /* The slot up to which the state had applied when it was opened. */
     uint64_t compacted; /* Entries at or below cannot be loaded from the log. */
     struct consensus_entry *entries; /* Above flushed, ascending; each holds a reference. */

@@ -23,7 +23,7 @@ struct obstacle { /* Why the map is not given up; TORC_OK: nothing stands agains
 
 static const struct obstacle none = {.status = TORC_OK, .text = ""};
 
-/* Whether entries with writes of clients are accepted and not applied yet. They may be chosen and
+/* Whether entries with writes of clients are accepted and not applied yet. They may be decided and
  * acknowledged already. */
 static bool has_client_entries(const struct shard_group *consensus)
 {

@@ -174,10 +174,10 @@ static enum torc_status open_state(struct shard_node *node, struct node_replica 
  * refuse the entries of every leader. */
 static void add_first_term(const struct node_replica *replica, struct consensus_boot *boot)
 {
-    if (replica->group != CLUSTER_PLACEMENT_GROUP || !base_ballot_is_none(boot->barrier) ||
+    if (replica->group != CLUSTER_PLACEMENT_GROUP || !base_generation_is_none(boot->barrier) ||
         replica->birth.group.consensus != CLUSTER_CONSENSUS_RAFT)
         return;
-    boot->barrier = (struct base_ballot){.round = NODE_FIRST_ROUND};
+    boot->barrier = (struct base_generation){.round = NODE_FIRST_ROUND};
     if (boot->round_min < NODE_FIRST_ROUND)
         boot->round_min = NODE_FIRST_ROUND;
 }
@@ -244,8 +244,8 @@ enum torc_status node_recover_replica(struct shard_node *node,
         cluster_birth_decode(recovered->birth, node->allocator, &replica->birth);
     if (status != TORC_OK)
         return TORC_DAMAGED;
-    struct consensus_boot boot = {.ballot = recovered->promised,
-                                  .chosen = recovered->chosen,
+    struct consensus_boot boot = {.generation = recovered->promised,
+                                  .decided = recovered->decided,
                                   .compacted = recovered->compacted,
                                   .entries = recovered->entries,
                                   .entry_count = (uint32_t)recovered->entry_count,
@@ -433,10 +433,10 @@ void node_end_replica(struct shard_node *node, struct node_replica *replica)
     node_replica_enter(replica, NODE_REPLICA_ENDED);
     if (replica->consensus == NULL)
         return;
-    /* A successor has the same node and incarnation, so only its rounds tell the ballots apart. */
+    /* A successor has the same node and incarnation, so only rounds tell generations apart. */
     shard_group_info(replica->consensus, &info);
-    if (info.ballot.round > node->round_min)
-        node->round_min = info.ballot.round;
+    if (info.generation.round > node->round_min)
+        node->round_min = info.generation.round;
     shard_group_end(replica->consensus);
     lead(node, replica); /* Finds that consensus has ended, and answers what is pending. */
 }

@@ -127,7 +127,7 @@ void node_tell_replica(struct shard_node *node, struct node_replica *replica,
                        struct consensus_event event);
 /* When the replica's next turn is due. */
 uint64_t node_replica_wake_at(const struct shard_node *node, const struct node_replica *replica);
-/* Runs one turn of a replica with consensus: its timers, its requests and the entries that were chosen. */
+/* Runs one turn of a replica with consensus: its timers, its requests and its decided entries. */
 void node_run_replica(struct shard_node *node, struct node_replica *replica);
 /* Slot up to which the flushed state has the replica's entries. */
 uint64_t node_replica_flushed(const struct node_replica *replica);

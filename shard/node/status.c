@@ -17,19 +17,19 @@ enum {
 };
 
 static void fill_consensus(const struct node_replica *replica, Torc__Wire__ReplicaStatus *status,
-                           Torc__Wire__Ballot *ballot)
+                           Torc__Wire__Generation *generation)
 {
     struct consensus_info info;
     shard_group_info(replica->consensus, &info);
-    torc__wire__ballot__init(ballot);
-    ballot->round = info.ballot.round;
-    ballot->node = info.ballot.node;
-    ballot->incarnation = info.ballot.incarnation;
+    torc__wire__generation__init(generation);
+    generation->round = info.generation.round;
+    generation->node = info.generation.node;
+    generation->incarnation = info.generation.incarnation;
     status->role = (uint32_t)info.role;
     status->serving = info.serving;
     status->leader = info.leader;
-    status->ballot = ballot;
-    status->chosen = info.chosen;
+    status->generation = generation;
+    status->decided = info.decided;
     status->applied = info.applied;
     status->durable = info.durable;
     status->floor = info.floor;
@@ -183,7 +183,7 @@ static const char *lost_replica(const struct shard_node *node, uint32_t at,
 struct status_message {
     Torc__Wire__ReplicaStatus *list;
     Torc__Wire__ReplicaStatus **pointers;
-    Torc__Wire__Ballot *ballots;
+    Torc__Wire__Generation *generations;
     struct status_moves *moves;
     struct node_repair_status *repairs;
     size_t count, capacity;
@@ -199,7 +199,7 @@ static void fill_replicas(const struct shard_node *node, struct status_message *
         status->replica = replica->replica;
         status->lost = replica->trouble_stays;
         if (replica->consensus != NULL) {
-            fill_consensus(replica, status, &message->ballots[message->count]);
+            fill_consensus(replica, status, &message->generations[message->count]);
             node_status_of_repair(node, replica, &message->repairs[message->count], status);
         }
         if (replica->state == NODE_REPLICA_RUNNING) {
@@ -312,7 +312,7 @@ void node_handle_status(struct shard_node *node, uint64_t route,
     if (capacity > 0) {
         message.list = base_alloc(allocator, capacity * sizeof(*message.list));
         message.pointers = base_alloc(allocator, capacity * sizeof(Torc__Wire__ReplicaStatus *));
-        message.ballots = base_alloc(allocator, capacity * sizeof(*message.ballots));
+        message.generations = base_alloc(allocator, capacity * sizeof(*message.generations));
         message.repairs = base_alloc(allocator, capacity * sizeof(*message.repairs));
         message.moves = base_alloc_zero(allocator, capacity * sizeof(*message.moves));
     }
@@ -356,5 +356,5 @@ void node_handle_status(struct shard_node *node, uint64_t route,
     base_free(allocator, message.moves, capacity * sizeof(*message.moves));
     base_free(allocator, message.list, capacity * sizeof(*message.list));
     base_free(allocator, message.pointers, capacity * sizeof(Torc__Wire__ReplicaStatus *));
-    base_free(allocator, message.ballots, capacity * sizeof(*message.ballots));
+    base_free(allocator, message.generations, capacity * sizeof(*message.generations));
 }

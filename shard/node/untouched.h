@@ -14,7 +14,7 @@
 #include "paxos/consensus.h"
 #include "store/kv.h"
 
-/* Whether an entry, chosen or not, has nothing from clients. False if it does not decode. */
+/* Whether an entry, decided or not, has nothing from clients. False if it does not decode. */
 bool shard_untouched_by_entry(const struct consensus_entry *entry);
 
 /* Whether the applied state of the group has nothing from clients. False if it does not decode or

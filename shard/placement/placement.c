@@ -23,8 +23,8 @@ static const uint8_t map_key[] = {'g', 0, 0, 0, 0, 'm'};
 /* A proposed change that is not applied yet. */
 struct placement_pending {
     uint64_t route, id;
-    uint64_t slot;             /* The slot in which its entry was proposed. */
-    struct base_ballot ballot; /* The replica led at this ballot then. */
+    uint64_t slot;                     /* The slot in which its entry was proposed. */
+    struct base_generation generation; /* The replica led at this generation then. */
 };
 
 struct shard_placement {
@@ -115,7 +115,7 @@ uint64_t shard_placement_applied(const struct shard_placement *placement)
     return placement->state.slot;
 }
 
-struct base_ballot shard_placement_barrier(const struct shard_placement *placement)
+struct base_generation shard_placement_barrier(const struct shard_placement *placement)
 {
     return placement->state.barrier;
 }
@@ -238,7 +238,7 @@ void shard_placement_run_group(struct shard_placement *placement, struct shard_t
     struct shard_group_output output;
     while ((event = shard_group_turn(placement->group, turn, &output)) != SHARD_GROUP_IDLE) {
         TORC_ASSERT(event != SHARD_GROUP_READS); /* This group never begins a read. */
-        if (event == SHARD_GROUP_CHOSEN)
+        if (event == SHARD_GROUP_DECIDED)
             shard_group_applied(placement->group,
                                 apply_entry(placement, &output.apply, output.batch));
         else
@@ -255,9 +255,9 @@ uint32_t shard_placement_leader_node(const struct shard_placement *placement)
     return info.leader_node;
 }
 
-static bool leads_at(const struct consensus_info *info, struct base_ballot ballot)
+static bool leads_at(const struct consensus_info *info, struct base_generation generation)
 {
-    return info->role == CONSENSUS_LEADER && base_ballot_equal(info->ballot, ballot);
+    return info->role == CONSENSUS_LEADER && base_generation_equal(info->generation, generation);
 }
 
 /* Results of applied entries are not changed here, even if they are not written yet: they are shown
@@ -266,8 +266,8 @@ void shard_placement_lead(struct shard_placement *placement)
 {
     struct consensus_info info;
     shard_group_info(placement->group, &info);
-    /* All pending changes have the same ballot, because this runs before each proposal. */
-    if (placement->pending_count > 0 && !leads_at(&info, placement->pending[0].ballot)) {
+    /* All pending changes have the same generation, because this runs before each proposal. */
+    if (placement->pending_count > 0 && !leads_at(&info, placement->pending[0].generation)) {
         for (uint32_t i = 0; i < placement->pending_count; i++)
             add_result(placement, placement->pending[i], TORC_UNKNOWN,
                        "leadership was lost; ask again");
@@ -331,7 +331,7 @@ enum torc_status shard_placement_change(struct shard_placement *placement, uint6
         return status;
     shard_group_info(placement->group, &info);
     pending.slot = info.last;
-    pending.ballot = info.ballot;
+    pending.generation = info.generation;
     placement->pending[placement->pending_count++] = pending;
     return TORC_OK;
 }

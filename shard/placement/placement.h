@@ -40,7 +40,7 @@ void shard_placement_attach(struct shard_placement *placement, struct shard_grou
  * next turn. */
 const struct cluster_map *shard_placement_map(const struct shard_placement *placement);
 uint64_t shard_placement_applied(const struct shard_placement *placement);
-struct base_ballot shard_placement_barrier(const struct shard_placement *placement);
+struct base_generation shard_placement_barrier(const struct shard_placement *placement);
 uint64_t shard_placement_hash(const struct shard_placement *placement);
 uint64_t shard_placement_flushed(struct shard_placement *placement);
 
@@ -66,7 +66,7 @@ uint32_t shard_placement_leader_node(const struct shard_placement *placement);
 /* Notices whether this replica leads. If it has lost the leadership, all pending changes get the
  * result TORC_UNKNOWN. Call it in every turn, before shard_placement_run_group. */
 void shard_placement_lead(struct shard_placement *placement);
-/* Runs the group's turn: applies chosen changes, and makes their results available. */
+/* Runs the group's turn: applies decided changes, and makes their results available. */
 void shard_placement_run_group(struct shard_placement *placement, struct shard_turn *turn);
 /* Gets the next result whose changes are written. Returns false if there is none. */
 bool shard_placement_next_result(struct shard_placement *placement,

@@ -32,7 +32,7 @@ struct snapshot_install_config {
     uint32_t group;
     uint64_t applied; /* The slot of the old state. */
     /* The newest barrier up to that slot. The marker keeps it: Raft votes by the term of its log. */
-    struct base_ballot barrier;
+    struct base_generation barrier;
     size_t window_bytes; /* How far the sender may be ahead of the rows that are written. */
     uint32_t resend_ms;
     size_t load_after_bytes; /* Rows up to here are written in batches, later ones as a load. */

@@ -2,7 +2,7 @@
  * shard/snapshot/sender -- holds one view of a group's state, and cuts it into chunks for one
  * receiver. It has no timer and keeps no chunk: the receiver says where to go on after a loss.
  *
- * The view has only chosen entries, so it stays good if its replica stops leading.
+ * The view has only decided entries, so it stays good if its replica stops leading.
  */
 #ifndef TORC_SHARD_SNAPSHOT_SENDER_H
 #define TORC_SHARD_SNAPSHOT_SENDER_H

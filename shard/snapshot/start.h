@@ -15,7 +15,7 @@
 struct snapshot_start { /* A field is zero if its row is absent. */
     struct shard_state state;
     struct consensus_members members;
-    /* Up to this slot the log may have entries that were never chosen. Nobody must learn them. */
+    /* Up to this slot the log may have entries that were never decided. Nobody must learn them. */
     uint64_t installed;
 };
 

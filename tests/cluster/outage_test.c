@@ -69,7 +69,7 @@ static void page_cache_lose(const struct test *test, unsigned seed)
 /* ---- Outages ---- */
 
 /* Returns true if every node has a higher incarnation than before, and remembers the incarnations.
- * A node that repeated an incarnation could use a ballot twice. */
+ * A node that repeated an incarnation could use a generation twice. */
 static bool incarnations_rise(struct test *test)
 {
     json_t *status = cluster_status(&test->cluster), *node;

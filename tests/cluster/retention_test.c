@@ -165,7 +165,7 @@ static void lagging_node_catches_up_and_votes(struct cluster *cluster)
            (unsigned long)(cluster_now_ms() - began_ms));
     trouble_of(cluster, 3, text);
     CLUSTER_CHECK(text[0] == '\0');
-    cluster_signal(cluster, "s2", SIGKILL); /* From now on, no entry is chosen without s3. */
+    cluster_signal(cluster, "s2", SIGKILL); /* From now on, no entry is decided without s3. */
     write_mib(cluster, 1);
     cluster_restart(cluster, "s2");
     cluster_wait_converged(cluster, WAIT_MS);

@@ -61,8 +61,8 @@ bool disk_write(struct disk *disk)
 
 static void add_synced(struct disk *disk, const struct consensus_record *record)
 {
-    if (record->kind == CONSENSUS_RECORD_BALLOT) {
-        disk->promised = record->entry.ballot;
+    if (record->kind == CONSENSUS_RECORD_GENERATION) {
+        disk->promised = record->entry.generation;
         return;
     }
     struct consensus_entry *entry = slot_entry(disk, record->entry.slot);
@@ -107,17 +107,17 @@ static void on_recovered(void *context, const struct store_record *record)
     if (record->kind == STORE_RECORD_MARK)
         disk->mark = record->slot;
     bool has_entry = record->kind == STORE_RECORD_ENTRY || record->kind == STORE_RECORD_LEARNED;
-    /* An accepted entry implies a promise of its ballot. Once the log recycles segments, the entry
-     * may be the only record of that promise. */
+    /* An accepted entry implies a promise of its generation. Once the log recycles segments, the
+     * entry may be the only record of that promise. */
     if (has_entry || record->kind == STORE_RECORD_PROMISE) {
-        if (base_ballot_compare(record->ballot, disk->promised) > 0)
-            disk->promised = record->ballot;
+        if (base_generation_compare(record->generation, disk->promised) > 0)
+            disk->promised = record->generation;
     }
     if (!has_entry || record->slot <= disk->trimmed)
         return;
     struct consensus_record copy = {.kind = CONSENSUS_RECORD_ENTRY,
                                     .entry = {.slot = record->slot,
-                                              .ballot = record->ballot,
+                                              .generation = record->generation,
                                               .origin = record->origin,
                                               .kind = (enum consensus_entry_kind)record->tag}};
     if (copy.entry.kind == CONSENSUS_VALUE)
@@ -130,7 +130,7 @@ static void clear_all(struct disk *disk)
 {
     for (uint64_t s = 0; s < disk->slot_capacity; s++)
         clear_entry(&disk->slots[s]);
-    disk->promised = (struct base_ballot){.round = 0};
+    disk->promised = (struct base_generation){.round = 0};
     disk->mark = 0;
     disk->last = 0;
 }
@@ -176,7 +176,7 @@ void disk_damage(struct disk *disk, bool (*lose)(void *context), void *context)
 {
     disk_log_free(disk->log);
     disk->log = NULL;
-    disk->promised = (struct base_ballot){.round = 0};
+    disk->promised = (struct base_generation){.round = 0};
     disk->mark = 0;
     for (uint64_t s = 1; s < disk->slot_capacity; s++) {
         if (lose(context))
@@ -187,9 +187,9 @@ void disk_damage(struct disk *disk, bool (*lose)(void *context), void *context)
 void disk_recover(const struct disk *disk, uint64_t applied, struct consensus_boot *ret_boot,
                   struct consensus_entry **ret_entries)
 {
-    *ret_boot = (struct consensus_boot){.ballot = disk->promised,
+    *ret_boot = (struct consensus_boot){.generation = disk->promised,
                                         .applied = applied,
-                                        .chosen = disk->mark,
+                                        .decided = disk->mark,
                                         .compacted = disk->trimmed};
     *ret_entries = NULL;
     if (disk->last <= applied)

@@ -24,7 +24,7 @@ struct disk {
     struct base_pool *pool; /* Allocates the values that a log gives back. */
     struct disk_log *log;   /* Owned. NULL: keep only the list. */
     /* Synced state. */
-    struct base_ballot promised;
+    struct base_generation promised;
     uint64_t mark;
     uint64_t trimmed;
     uint64_t last;                 /* Highest slot with a record. */

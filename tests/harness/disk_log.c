@@ -101,9 +101,9 @@ void disk_log_free(struct disk_log *log)
 static struct store_record record_of(const struct consensus_record *from)
 {
     static const enum store_record_kind kinds[] = {
-        [CONSENSUS_RECORD_BALLOT] = STORE_RECORD_PROMISE,
+        [CONSENSUS_RECORD_GENERATION] = STORE_RECORD_PROMISE,
         [CONSENSUS_RECORD_ENTRY] = STORE_RECORD_ENTRY,
-        [CONSENSUS_RECORD_CHOSEN] = STORE_RECORD_LEARNED,
+        [CONSENSUS_RECORD_DECIDED] = STORE_RECORD_LEARNED,
     };
     const struct consensus_entry *entry = &from->entry;
     struct store_record record = {.kind = kinds[from->kind],
@@ -111,7 +111,7 @@ static struct store_record record_of(const struct consensus_record *from)
                                   .group = LOG_GROUP,
                                   .replica = LOG_REPLICA,
                                   .slot = entry->slot,
-                                  .ballot = entry->ballot,
+                                  .generation = entry->generation,
                                   .origin = entry->origin};
     if (entry->value != NULL)
         record.payload = base_buffer_bytes(entry->value);

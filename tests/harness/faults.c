@@ -148,7 +148,7 @@ static bool lose_half(void *context)
 }
 
 /* Damages a disk: the replica loses some of what it acknowledged. Never damages half of the voters
- * or more, because then chosen values could be lost. */
+ * or more, because then decided values could be lost. */
 static void damage(struct harness *harness)
 {
     struct harness_node *node = any_node(harness);

@@ -58,7 +58,7 @@ struct harness_options {
     X(elections_won)                                                                               \
     X(stepped_down)                                                                                \
     X(adopted)                                                                                     \
-    X(ballot_mismatch)                                                                             \
+    X(generation_mismatch)                                                                         \
     X(caught_up)                                                                                   \
     X(loaded)                                                                                      \
     X(retransmitted)                                                                               \
@@ -180,8 +180,8 @@ struct harness_node {
     bool amnesiac;
     struct harness_read reads[HARNESS_READS_MAX];
     uint32_t read_count;
-    /* Highest ballot of any promise or acknowledgement that the node sent. */
-    struct base_ballot highest_vote;
+    /* Highest generation of any promise or acknowledgement that the node sent. */
+    struct base_generation highest_vote;
     /* Raft: the newest term in which the node acknowledged entries, and the last of them. */
     uint64_t acknowledged_term, acknowledged_slot;
     uint64_t checked_fresh_ms;
@@ -189,25 +189,26 @@ struct harness_node {
 
 /* ---- The oracle ---- */
 
-/* Identifies an entry, whichever replica holds it under whichever ballot. */
+/* Identifies an entry, whichever replica holds it under whichever generation. */
 struct oracle_identity {
     enum consensus_entry_kind kind;
-    struct base_ballot origin;
+    struct base_generation origin;
     uint64_t value; /* Number of the proposal; 0 for entries without a value. */
 };
 
 struct oracle_proposal {
-    struct base_ballot ballot;
+    struct base_generation generation;
     struct oracle_identity identity;
-    struct base_ballot origin_before; /* Raft: origin of the entry before it. None: not known. */
-    uint32_t holders; /* Bit set of the nodes that have durably accepted it at this ballot. */
+    /* Raft: origin of the entry before it. None: not known. */
+    struct base_generation origin_before;
+    uint32_t holders; /* Bit set of the nodes that have durably accepted it at this generation. */
 };
 
 struct oracle_slot {
-    bool chosen;
+    bool decided;
     bool effective;
     struct oracle_identity identity;
-    struct base_ballot barrier; /* The barrier that holds after this slot. */
+    struct base_generation barrier; /* The barrier that holds after this slot. */
     struct oracle_proposal *proposals;
     uint32_t proposal_count;
     size_t proposal_capacity;
@@ -230,12 +231,12 @@ struct oracle {
     struct oracle_value *values;
     size_t value_capacity;
     uint64_t value_count;
-    /* Highest chosen slot that any node has applied. All slots below are chosen too. */
+    /* Highest decided slot that any node has applied. All slots below are decided too. */
     uint64_t last;
     struct oracle_seen *seen;
     size_t seen_capacity;
     size_t seen_count;
-    struct base_ballot *leaders; /* Raft: the leader of each term. */
+    struct base_generation *leaders; /* Raft: the leader of each term. */
     size_t leader_capacity;
     uint64_t last_term; /* Raft: slot `last` was committed in this term or before. */
 };
@@ -247,8 +248,8 @@ struct oracle_protocol {
     /* Checks before a message leaves that everything it implies holds. */
     void (*send)(struct harness *harness, struct harness_node *node,
                  const struct consensus_message *message);
-    /* Whether the durable records make this the chosen entry of slot `s`. */
-    bool (*is_chosen)(struct harness *harness, uint64_t s, struct oracle_identity identity);
+    /* Whether the durable records make this the decided entry of slot `s`. */
+    bool (*is_decided)(struct harness *harness, uint64_t s, struct oracle_identity identity);
     /* Optional. The node has recovered. */
     void (*started)(struct harness *harness, const struct harness_node *node);
     /* Optional. The node has taken a step. */
@@ -345,7 +346,7 @@ void oracle_fini(struct oracle *oracle, const struct base_allocator *allocator);
 struct oracle_slot *oracle_slot_at(struct harness *harness, uint64_t slot);
 struct oracle_identity oracle_identity_of(const struct consensus_entry *entry);
 bool oracle_same(struct oracle_identity a, struct oracle_identity b);
-/* S6: a ballot has one value per slot. Returns the proposal of this entry. */
+/* S6: a generation has one value per slot. Returns the proposal of this entry. */
 struct oracle_proposal *oracle_proposal_of(struct harness *harness,
                                            const struct consensus_entry *entry);
 /* Whether a bit set of nodes has a majority of the voters. */

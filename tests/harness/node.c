@@ -65,7 +65,7 @@ void node_start(struct harness *harness, struct harness_node *node)
     struct consensus_boot boot;
     struct consensus_entry *entries;
     disk_recover(&node->disk, node->applied, &boot, &entries);
-    boot.barrier = node->applied == 0 ? (struct base_ballot){.round = 0}
+    boot.barrier = node->applied == 0 ? (struct base_generation){.round = 0}
                                       : harness->oracle.slots[node->applied].barrier;
     boot.amnesiac = node->amnesiac;
     boot.lease_wait_ms = node->life > 1 ? config.lease_ms : 0;
@@ -88,7 +88,7 @@ static void coverage_add(struct harness *harness, const struct harness_node *nod
     to->stepped_down += from->stepped_down;
     to->adopted += from->adopted;
     to->holes_filled += from->holes_filled;
-    to->ballot_mismatch += from->ballot_mismatch;
+    to->generation_mismatch += from->generation_mismatch;
     to->caught_up += from->caught_up;
     to->loaded += from->loaded;
     to->retransmitted += from->retransmitted;

@@ -44,7 +44,7 @@ struct oracle_identity oracle_identity_of(const struct consensus_entry *entry)
 
 bool oracle_same(struct oracle_identity a, struct oracle_identity b)
 {
-    return a.kind == b.kind && base_ballot_equal(a.origin, b.origin) && a.value == b.value;
+    return a.kind == b.kind && base_generation_equal(a.origin, b.origin) && a.value == b.value;
 }
 
 /* ---- Values, and what clients have seen ---- */
@@ -122,16 +122,16 @@ struct oracle_proposal *oracle_proposal_of(struct harness *harness,
     struct oracle_slot *slot = oracle_slot_at(harness, entry->slot);
     struct oracle_identity identity = oracle_identity_of(entry);
     uint32_t p = slot->proposal_count;
-    while (p > 0 && !base_ballot_equal(slot->proposals[p - 1].ballot, entry->ballot))
+    while (p > 0 && !base_generation_equal(slot->proposals[p - 1].generation, entry->generation))
         p--;
     if (p > 0 && !oracle_same(slot->proposals[p - 1].identity, identity))
-        harness_fail(harness, "S6: two values in slot %llu at one ballot of node %u",
-                     (unsigned long long)entry->slot, entry->ballot.node);
+        harness_fail(harness, "S6: two values in slot %llu at one generation of node %u",
+                     (unsigned long long)entry->slot, entry->generation.node);
     if (p > 0)
         return &slot->proposals[p - 1];
     GROW(harness, slot->proposals, slot->proposal_capacity, slot->proposal_count + 1);
     slot->proposals[slot->proposal_count] =
-        (struct oracle_proposal){.ballot = entry->ballot, .identity = identity};
+        (struct oracle_proposal){.generation = entry->generation, .identity = identity};
     return &slot->proposals[slot->proposal_count++];
 }
 
@@ -146,8 +146,8 @@ void oracle_send(struct harness *harness, struct harness_node *node,
                  const struct consensus_message *message)
 {
     harness_hash_add(harness, message->type | message->from << 8 | message->to << 16);
-    harness_hash_add(harness, message->ballot.round << 16 | message->first);
-    harness_hash_add(harness, message->last << 32 ^ message->chosen << 16 ^ message->round);
+    harness_hash_add(harness, message->generation.round << 16 | message->first);
+    harness_hash_add(harness, message->last << 32 ^ message->decided << 16 ^ message->round);
     harness_hash_add(harness, (uint64_t)message->flags << 32 | message->entry_count);
     if (message->type == REPLICA_CANVASS_REPLY || message->type == REPLICA_HEARTBEAT_REPLY)
         oracle_check_voter(harness, node, message);
@@ -162,14 +162,14 @@ void oracle_record(struct harness *harness, struct harness_node *node,
 {
     const struct consensus_entry *entry = &record->entry;
     harness_hash_add(harness, (uint64_t)record->kind << 56 | entry->slot << 8 | node->index);
-    if (record->kind != CONSENSUS_RECORD_CHOSEN || !oracle_slot_at(harness, entry->slot)->chosen)
+    if (record->kind != CONSENSUS_RECORD_DECIDED || !oracle_slot_at(harness, entry->slot)->decided)
         return;
     if (!oracle_same(harness->oracle.slots[entry->slot].identity, oracle_identity_of(entry)))
         harness_fail(harness, "S1: replica %u learns another value in slot %llu", node->index + 1,
                      (unsigned long long)entry->slot);
 }
 
-/* ---- Chosen values ---- */
+/* ---- Decided values ---- */
 
 bool oracle_is_majority(const struct harness *harness, uint32_t nodes)
 {
@@ -179,7 +179,7 @@ bool oracle_is_majority(const struct harness *harness, uint32_t nodes)
     return 2 * count > harness->options.voters;
 }
 
-static void check_chosen(struct harness *harness, const struct consensus_apply *apply)
+static void check_decided(struct harness *harness, const struct consensus_apply *apply)
 {
     struct oracle *oracle = &harness->oracle;
     uint64_t s = apply->entry.slot;
@@ -187,8 +187,8 @@ static void check_chosen(struct harness *harness, const struct consensus_apply *
     if (s != oracle->last + 1)
         harness_fail(harness, "S8: slot %llu is applied before slot %llu", (unsigned long long)s,
                      (unsigned long long)oracle->last + 1);
-    if (!harness->checks->is_chosen(harness, s, identity))
-        harness_fail(harness, "S3: slot %llu is chosen, and no quorum has accepted it durably",
+    if (!harness->checks->is_decided(harness, s, identity))
+        harness_fail(harness, "S3: slot %llu is decided, and no quorum has accepted it durably",
                      (unsigned long long)s);
     if (identity.kind == CONSENSUS_VALUE) {
         bool known = identity.value > 0 && identity.value < oracle->value_count;
@@ -197,13 +197,13 @@ static void check_chosen(struct harness *harness, const struct consensus_apply *
                          (unsigned long long)s);
     }
     struct oracle_slot *slot = &oracle->slots[s];
-    struct base_ballot barrier = oracle->slots[s - 1].barrier;
-    slot->chosen = true;
+    struct base_generation barrier = oracle->slots[s - 1].barrier;
+    slot->decided = true;
     slot->identity = identity;
     slot->effective =
-        identity.kind == CONSENSUS_VALUE && base_ballot_compare(identity.origin, barrier) >= 0;
+        identity.kind == CONSENSUS_VALUE && base_generation_compare(identity.origin, barrier) >= 0;
     bool raises =
-        identity.kind == CONSENSUS_BARRIER && base_ballot_compare(identity.origin, barrier) > 0;
+        identity.kind == CONSENSUS_BARRIER && base_generation_compare(identity.origin, barrier) > 0;
     slot->barrier = raises ? identity.origin : barrier;
     oracle->last = s;
 }
@@ -216,13 +216,14 @@ void oracle_apply(struct harness *harness, struct harness_node *node,
     if (s != node->applied + 1)
         harness_fail(harness, "S8: replica %u applies slot %llu after slot %llu", node->index + 1,
                      (unsigned long long)s, (unsigned long long)node->applied);
-    if (!oracle_slot_at(harness, s)->chosen)
-        check_chosen(harness, apply);
+    if (!oracle_slot_at(harness, s)->decided)
+        check_decided(harness, apply);
     const struct oracle_slot *slot = &oracle->slots[s];
     if (!oracle_same(slot->identity, oracle_identity_of(&apply->entry)))
         harness_fail(harness, "S1: replica %u applies another value in slot %llu", node->index + 1,
                      (unsigned long long)s);
-    if (slot->effective != apply->effective || !base_ballot_equal(slot->barrier, apply->barrier))
+    if (slot->effective != apply->effective ||
+        !base_generation_equal(slot->barrier, apply->barrier))
         harness_fail(harness, "S7: replica %u applies slot %llu with another effect",
                      node->index + 1, (unsigned long long)s);
     const struct consensus_entry *own = disk_entry(&node->disk, s);
@@ -244,11 +245,11 @@ void oracle_apply(struct harness *harness, struct harness_node *node,
 /* ---- After each step ---- */
 
 /* S11: at any true time at most one replica holds a lease, and no replica leads under a higher
- * ballot. The reason: a quorum granted the lease, and none of these voters promises another ballot
- * until the lease has expired. */
+ * generation. The reason: a quorum granted the lease, and none of these voters promises another
+ * generation until the lease has expired. */
 static void check_leases(struct harness *harness)
 {
-    struct base_ballot leader = {.round = 0}, holder = {.round = UINT64_MAX};
+    struct base_generation leader = {.round = 0}, holder = {.round = UINT64_MAX};
     uint32_t holders = 0;
     for (uint32_t i = 0; i < harness->node_count; i++) {
         const struct harness_node *node = &harness->nodes[i];
@@ -256,16 +257,16 @@ static void check_leases(struct harness *harness)
             continue;
         struct consensus_info info;
         node_info(node, &info);
-        if (info.role == CONSENSUS_LEADER && base_ballot_compare(info.ballot, leader) > 0)
-            leader = info.ballot;
+        if (info.role == CONSENSUS_LEADER && base_generation_compare(info.generation, leader) > 0)
+            leader = info.generation;
         if (consensus_lease_holds(node->machine, node_clock_ms(harness, node))) {
-            holder = info.ballot;
+            holder = info.generation;
             holders++;
         }
     }
     if (holders > 1)
         harness_fail(harness, "S11: %u replicas hold a lease", holders);
-    if (base_ballot_compare(holder, leader) < 0)
+    if (base_generation_compare(holder, leader) < 0)
         harness_fail(harness, "S11: a lease of node %u outlives the election of node %u",
                      holder.node, leader.node);
 }
@@ -294,8 +295,8 @@ void oracle_check(struct harness *harness, struct harness_node *node)
     consensus_check(node->machine);
     struct consensus_info info;
     node_info(node, &info);
-    if (info.applied != node->applied || info.chosen < info.applied)
-        harness_fail(harness, "S8: replica %u has applied more than is chosen", node->index + 1);
+    if (info.applied != node->applied || info.decided < info.applied)
+        harness_fail(harness, "S8: replica %u has applied more than is decided", node->index + 1);
     check_fresh(harness, node, &info);
     if (harness->checks->stepped != NULL)
         harness->checks->stepped(harness, node, &info);

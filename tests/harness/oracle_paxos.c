@@ -11,9 +11,10 @@ static void check_accepted(struct harness *harness, struct harness_node *node,
     node_info(node, &info);
     for (uint64_t s = message->first; s <= message->last; s++) {
         const struct consensus_entry *entry = disk_entry(&node->disk, s);
-        bool synced = entry != NULL && base_ballot_compare(entry->ballot, message->ballot) >= 0;
-        bool known = s < harness->oracle.slot_capacity && harness->oracle.slots[s].chosen;
-        if (!synced && s > info.chosen && !known)
+        bool synced =
+            entry != NULL && base_generation_compare(entry->generation, message->generation) >= 0;
+        bool known = s < harness->oracle.slot_capacity && harness->oracle.slots[s].decided;
+        if (!synced && s > info.decided && !known)
             harness_fail(harness, "S4: replica %u acknowledges slot %llu, which is not durable",
                          node->index + 1, (unsigned long long)s);
     }
@@ -28,8 +29,8 @@ static void check_promise(struct harness *harness, struct harness_node *node,
         const struct consensus_entry *synced = disk_entry(&node->disk, entry->slot);
         bool durable =
             synced != NULL && oracle_same(oracle_identity_of(synced), oracle_identity_of(entry));
-        bool own = base_ballot_equal(entry->ballot, message->ballot);
-        if (!durable && !own && entry->slot > message->chosen)
+        bool own = base_generation_equal(entry->generation, message->generation);
+        if (!durable && !own && entry->slot > message->decided)
             harness_fail(harness, "S4: replica %u reports slot %llu, which is not durable",
                          node->index + 1, (unsigned long long)entry->slot);
     }
@@ -39,13 +40,13 @@ static void check_vote(struct harness *harness, struct harness_node *node,
                        const struct consensus_message *message)
 {
     oracle_check_voter(harness, node, message);
-    if (base_ballot_compare(node->disk.promised, message->ballot) < 0)
+    if (base_generation_compare(node->disk.promised, message->generation) < 0)
         harness_fail(harness, "S4: replica %u sends a %s above its durable promise",
                      node->index + 1, paxos_type.message_name(message->type));
-    if (base_ballot_compare(message->ballot, node->highest_vote) < 0)
+    if (base_generation_compare(message->generation, node->highest_vote) < 0)
         harness_fail(harness, "S5: replica %u sends a %s below what it promised", node->index + 1,
                      paxos_type.message_name(message->type));
-    node->highest_vote = message->ballot;
+    node->highest_vote = message->generation;
 }
 
 static void check_send(struct harness *harness, struct harness_node *node,
@@ -78,7 +79,7 @@ static void check_send(struct harness *harness, struct harness_node *node,
 
 /* S3: a quorum of voters has durably accepted the value at one ballot. A replica that lost the
  * entry later still counts: it had acknowledged it. */
-static bool is_chosen(struct harness *harness, uint64_t s, struct oracle_identity identity)
+static bool is_decided(struct harness *harness, uint64_t s, struct oracle_identity identity)
 {
     const struct oracle_slot *slot = &harness->oracle.slots[s];
     for (uint32_t p = 0; p < slot->proposal_count; p++) {
@@ -89,4 +90,4 @@ static bool is_chosen(struct harness *harness, uint64_t s, struct oracle_identit
     return false;
 }
 
-const struct oracle_protocol oracle_paxos = {.send = check_send, .is_chosen = is_chosen};
+const struct oracle_protocol oracle_paxos = {.send = check_send, .is_decided = is_decided};

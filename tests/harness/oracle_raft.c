@@ -10,15 +10,15 @@ static void check_vote(struct harness *harness, struct harness_node *node,
                        const struct consensus_message *message)
 {
     oracle_check_voter(harness, node, message);
-    if (base_ballot_compare(node->disk.promised, message->ballot) < 0)
+    if (base_generation_compare(node->disk.promised, message->generation) < 0)
         harness_fail(harness, "S4: replica %u sends a %s above its durable vote", node->index + 1,
                      raft_type.message_name(message->type));
-    bool repeated = base_ballot_equal(message->ballot, node->highest_vote);
-    if ((!repeated && message->ballot.round <= node->highest_vote.round) ||
-        message->ballot.round < node->acknowledged_term)
+    bool repeated = base_generation_equal(message->generation, node->highest_vote);
+    if ((!repeated && message->generation.round <= node->highest_vote.round) ||
+        message->generation.round < node->acknowledged_term)
         harness_fail(harness, "S5: replica %u votes twice in a term, or in an earlier one",
                      node->index + 1);
-    node->highest_vote = message->ballot;
+    node->highest_vote = message->generation;
 }
 
 static void check_appended(struct harness *harness, struct harness_node *node,
@@ -28,7 +28,7 @@ static void check_appended(struct harness *harness, struct harness_node *node,
     harness->coverage->followers_full += (message->flags & RAFT_FULL) != 0;
     if (node->amnesiac)
         return;
-    uint64_t term = message->ballot.round;
+    uint64_t term = message->generation.round;
     if (term < node->highest_vote.round || term < node->acknowledged_term)
         harness_fail(harness, "S5: replica %u acknowledges entries of an earlier term",
                      node->index + 1);
@@ -36,11 +36,11 @@ static void check_appended(struct harness *harness, struct harness_node *node,
     const struct consensus_entry *synced = disk_entry(&node->disk, message->last);
     bool durable =
         message->last <= node->applied ||
-        (held != NULL && synced != NULL && base_ballot_equal(held->origin, synced->origin));
+        (held != NULL && synced != NULL && base_generation_equal(held->origin, synced->origin));
     /* A ready may also have the entries of a later leader, which have replaced the acknowledged ones. */
     struct consensus_info info;
     node_info(node, &info);
-    if (node->disk.promised.round < term || (!durable && info.ballot.round == term))
+    if (node->disk.promised.round < term || (!durable && info.generation.round == term))
         harness_fail(harness, "S4: replica %u acknowledges slot %llu, which is not durable",
                      node->index + 1, (unsigned long long)message->last);
     if (term > node->acknowledged_term || message->last > node->acknowledged_slot)
@@ -50,7 +50,7 @@ static void check_appended(struct harness *harness, struct harness_node *node,
 
 /* Log matching: entries with the same slot and term are the same, and so are those before them. */
 static void check_matching(struct harness *harness, const struct harness_node *node,
-                           const struct consensus_entry *entry, struct base_ballot before)
+                           const struct consensus_entry *entry, struct base_generation before)
 {
     struct oracle_proposal *own = oracle_proposal_of(harness, entry);
     const struct oracle_slot *slot = &harness->oracle.slots[entry->slot];
@@ -59,13 +59,13 @@ static void check_matching(struct harness *harness, const struct harness_node *n
         if (other->identity.origin.round != entry->origin.round)
             continue;
         bool both_known =
-            !base_ballot_is_none(before) && !base_ballot_is_none(other->origin_before);
+            !base_generation_is_none(before) && !base_generation_is_none(other->origin_before);
         if (!oracle_same(other->identity, own->identity) ||
-            (both_known && !base_ballot_equal(before, other->origin_before)))
+            (both_known && !base_generation_equal(before, other->origin_before)))
             harness_fail(harness, "log matching: replica %u has another log up to slot %llu",
                          node->index + 1, (unsigned long long)entry->slot);
     }
-    if (!base_ballot_is_none(before))
+    if (!base_generation_is_none(before))
         own->origin_before = before;
 }
 
@@ -102,9 +102,10 @@ static uint64_t committing_term(const struct harness *harness, uint64_t s, uint6
     for (; s < oracle->slot_capacity && oracle->slots[s].proposal_count > 0; s++) {
         for (uint32_t p = 0; p < oracle->slots[s].proposal_count; p++) {
             const struct oracle_proposal *proposal = &oracle->slots[s].proposals[p];
-            if (base_ballot_equal(proposal->ballot, proposal->identity.origin) &&
-                proposal->ballot.round >= term && oracle_is_majority(harness, proposal->holders))
-                return proposal->ballot.round;
+            if (base_generation_equal(proposal->generation, proposal->identity.origin) &&
+                proposal->generation.round >= term &&
+                oracle_is_majority(harness, proposal->holders))
+                return proposal->generation.round;
         }
     }
     return 0;
@@ -112,7 +113,7 @@ static uint64_t committing_term(const struct harness *harness, uint64_t s, uint6
 
 /* S3: a majority has the entry durably, and also an entry at or above it that they got from the
  * leader that created it. */
-static bool is_chosen(struct harness *harness, uint64_t s, struct oracle_identity identity)
+static bool is_decided(struct harness *harness, uint64_t s, struct oracle_identity identity)
 {
     struct oracle *oracle = &harness->oracle;
     uint32_t holders = 0;
@@ -134,7 +135,7 @@ static void check_recovered(struct harness *harness, const struct harness_node *
     if (node->amnesiac)
         return;
     harness->coverage->stale_records_cut += info.last < node->disk.last;
-    if (info.ballot.round == node->acknowledged_term && info.last < node->acknowledged_slot)
+    if (info.generation.round == node->acknowledged_term && info.last < node->acknowledged_slot)
         harness_fail(harness, "S4: replica %u has lost slot %llu, which it acknowledged",
                      node->index + 1, (unsigned long long)node->acknowledged_slot);
 }
@@ -150,14 +151,14 @@ static void check_leader(struct harness *harness, const struct harness_node *nod
     size_t old = oracle->leader_capacity;
     oracle->leaders =
         base_array_reserve(harness->allocator, oracle->leaders, &oracle->leader_capacity,
-                           info->ballot.round + 1, sizeof(*oracle->leaders));
+                           info->generation.round + 1, sizeof(*oracle->leaders));
     memset(oracle->leaders + old, 0, (oracle->leader_capacity - old) * sizeof(*oracle->leaders));
-    struct base_ballot *leader = &oracle->leaders[info->ballot.round];
-    if (!base_ballot_is_none(*leader) && !base_ballot_equal(*leader, info->ballot))
+    struct base_generation *leader = &oracle->leaders[info->generation.round];
+    if (!base_generation_is_none(*leader) && !base_generation_equal(*leader, info->generation))
         harness_fail(harness, "election safety: term %llu has two leaders",
                      (unsigned long long)leader->round);
-    *leader = info->ballot;
-    if (info->ballot.round <= oracle->last_term || oracle->last <= info->applied)
+    *leader = info->generation;
+    if (info->generation.round <= oracle->last_term || oracle->last <= info->applied)
         return;
     const struct consensus_entry *entry = consensus_entry_at(node->machine, oracle->last);
     if (entry == NULL ||
@@ -167,6 +168,6 @@ static void check_leader(struct harness *harness, const struct harness_node *nod
 }
 
 const struct oracle_protocol oracle_raft = {.send = check_send,
-                                            .is_chosen = is_chosen,
+                                            .is_decided = is_decided,
                                             .started = check_recovered,
                                             .stepped = check_leader};

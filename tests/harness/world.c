@@ -233,9 +233,9 @@ uint64_t harness_run(struct harness *harness)
             for (uint32_t i = 0; i < harness->node_count; i++) {
                 struct consensus_info info;
                 node_info(&harness->nodes[i], &info);
-                fprintf(stderr, "replica %u: role %d leader %llu chosen %llu applied %llu%s\n",
+                fprintf(stderr, "replica %u: role %d leader %llu decided %llu applied %llu%s\n",
                         i + 1, (int)info.role, (unsigned long long)info.leader,
-                        (unsigned long long)info.chosen, (unsigned long long)info.applied,
+                        (unsigned long long)info.decided, (unsigned long long)info.applied,
                         info.behind_compaction ? " behind compaction" : "");
             }
             harness_fail(harness, "not live %llu us after the last fault (write %llu, read %d)",

@@ -20,7 +20,7 @@ enum {
     RIG_PEERS = 2, /* Replicas 2 and 3 on nodes 2 and 3. The replica under test is replica 1. */
     RIG_GROUP = 7,
     RIG_ANSWERS_MAX = 4096,
-    RIG_WINDOW = 8, /* Limit of entries that are proposed and not chosen yet. */
+    RIG_WINDOW = 8, /* Limit of entries that are proposed and not decided yet. */
     RIG_WALL_MS = 1000000,
 };
 

@@ -17,8 +17,8 @@ void log_model_apply(struct log_model *model, const struct store_record *record)
     }
     group->replica = record->replica;
     bool promises = record->kind == STORE_RECORD_PROMISE || record->kind == STORE_RECORD_ENTRY;
-    if (promises && base_ballot_compare(record->ballot, group->promise) > 0)
-        group->promise = record->ballot;
+    if (promises && base_generation_compare(record->generation, group->promise) > 0)
+        group->promise = record->generation;
     if (record->kind == STORE_RECORD_MARK && record->slot > group->mark)
         group->mark = record->slot;
     if (record->kind == STORE_RECORD_PROMISE || record->kind == STORE_RECORD_MARK)
@@ -26,7 +26,7 @@ void log_model_apply(struct log_model *model, const struct store_record *record)
     group->slots[record->slot] =
         (struct log_model_slot){.kind = (uint64_t)record->kind,
                                 .tag = record->tag,
-                                .ballot = record->ballot,
+                                .generation = record->generation,
                                 .origin = record->origin,
                                 .payload_size = record->payload.size,
                                 .payload_hash = base_hash(record->payload)};
@@ -153,9 +153,9 @@ static struct store_record record_of(enum store_record_kind kind, uint32_t group
     return (struct store_record){.kind = kind, .group = group, .replica = 100 + (uint64_t)group};
 }
 
-static struct base_ballot ballot_of(uint64_t round)
+static struct base_generation generation_of(uint64_t round)
 {
-    return (struct base_ballot){.round = round, .node = 1, .incarnation = 1};
+    return (struct base_generation){.round = round, .node = 1, .incarnation = 1};
 }
 
 struct store_record log_record_replica(uint32_t group)
@@ -166,7 +166,7 @@ struct store_record log_record_replica(uint32_t group)
 struct store_record log_record_promise(uint32_t group, uint64_t round)
 {
     struct store_record record = record_of(STORE_RECORD_PROMISE, group);
-    record.ballot = ballot_of(round);
+    record.generation = generation_of(round);
     return record;
 }
 
@@ -176,8 +176,8 @@ struct store_record log_record_entry(uint32_t group, uint64_t slot, uint64_t rou
     struct store_record record = record_of(STORE_RECORD_ENTRY, group);
     record.tag = (uint8_t)(slot % 3);
     record.slot = slot;
-    record.ballot = ballot_of(round);
-    record.origin = ballot_of(1);
+    record.generation = generation_of(round);
+    record.origin = generation_of(1);
     record.payload = payload;
     return record;
 }

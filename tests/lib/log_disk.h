@@ -22,8 +22,8 @@ enum {
 struct log_model_slot {
     uint64_t kind; /* enum store_record_kind; 0: no record. */
     uint64_t tag;
-    struct base_ballot ballot;
-    struct base_ballot origin;
+    struct base_generation generation;
+    struct base_generation origin;
     uint64_t payload_size;
     uint64_t payload_hash;
 };
@@ -32,7 +32,7 @@ struct log_model_slot {
 struct log_model_group {
     uint64_t replica; /* 0: no replica. */
     uint64_t mark;
-    struct base_ballot promise;
+    struct base_generation promise;
     struct log_model_slot slots[LOG_MODEL_SLOTS];
 };
 
@@ -77,7 +77,7 @@ void log_disk_close(struct log_disk *disk);
 /* Appends records and asserts success. Returns the number of the batch. */
 uint64_t log_disk_append(struct log_disk *disk, const struct store_record *records, size_t count);
 
-/* Build records of a group. The replica id is 100 + group, and ballots are (round, 1, 1). */
+/* Build records of a group. The replica id is 100 + group, and generations are (round, 1, 1). */
 struct store_record log_record_replica(uint32_t group);
 struct store_record log_record_promise(uint32_t group, uint64_t round);
 struct store_record log_record_entry(uint32_t group, uint64_t slot, uint64_t round,

@@ -261,7 +261,7 @@ static void disk_load(struct trio *trio, struct trio_host *host, const struct sh
         if (found == NULL)
             break;
         entries[count] = (struct consensus_entry){.slot = slot,
-                                                  .ballot = found->ballot,
+                                                  .generation = found->generation,
                                                   .origin = found->origin,
                                                   .kind = (enum consensus_entry_kind)found->tag};
         if (consensus_entry_has_value(entries[count].kind))

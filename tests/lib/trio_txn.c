@@ -73,7 +73,7 @@ struct trio_txn_cost trio_txn_spent(struct trio *trio)
                                  .messages = trio_sent(trio, WIRE_TYPE_TRANSACTION)};
     const Torc__Wire__StatusReply *status = trio_status(trio, 1);
     for (size_t i = 0; i < status->n_replicas; i++)
-        cost.entries += status->replicas[i]->group != 0 ? status->replicas[i]->chosen : 0;
+        cost.entries += status->replicas[i]->group != 0 ? status->replicas[i]->decided : 0;
     return cost;
 }
 

@@ -135,7 +135,8 @@ const char *world_slot_word(const struct world *world)
     return is_raft(world) ? "index" : "slot";
 }
 
-static void describe_ballot(const struct world *world, uint64_t round, uint32_t node, char *text)
+static void describe_generation(const struct world *world, uint64_t round, uint32_t node,
+                                char *text)
 {
     char name[LOCKSTEP_TEXT_SIZE];
     if (is_raft(world))
@@ -145,13 +146,14 @@ static void describe_ballot(const struct world *world, uint64_t round, uint32_t 
                         lockstep_names(1u << node, name));
 }
 
-void world_describe_promise(const struct world *world, struct base_ballot ballot, char *text)
+void world_describe_promise(const struct world *world, struct base_generation generation,
+                            char *text)
 {
     char name[LOCKSTEP_TEXT_SIZE];
     lockstep_append(text, "%s", is_raft(world) ? "" : "promise of ");
-    describe_ballot(world, ballot.round, ballot.node, text);
-    if (is_raft(world) && ballot.node != 0)
-        lockstep_append(text, ", vote for %s", lockstep_names(1u << ballot.node, name));
+    describe_generation(world, generation.round, generation.node, text);
+    if (is_raft(world) && generation.node != 0)
+        lockstep_append(text, ", vote for %s", lockstep_names(1u << generation.node, name));
 }
 
 /* Describes the entries of a message, and takes their values off the payload. Returns true if one of
@@ -169,7 +171,7 @@ static bool describe_entries(const struct world *world, const Torc__Wire__GroupM
             base_bytes_of(payload->data + sent->value_size, payload->size - sent->value_size);
         lockstep_append(text, "%s %s %llu = %s", i == 0 ? ":" : ";", world_slot_word(world),
                         (unsigned long long)sent->slot, entry.text);
-        has_earlier = has_earlier || sent->origin->round < message->ballot->round;
+        has_earlier = has_earlier || sent->origin->round < message->generation->round;
     }
     return has_earlier;
 }
@@ -179,7 +181,7 @@ static bool describe_entries(const struct world *world, const Torc__Wire__GroupM
 static void describe_fields(const struct world *world, const Torc__Wire__GroupMessage *message,
                             char *text)
 {
-    unsigned long long first = message->first, last = message->last, chosen = message->chosen;
+    unsigned long long first = message->first, last = message->last, decided = message->decided;
     unsigned long long term = message->other != NULL ? message->other->round : 0;
     switch (message->type) {
     case PAXOS_PREPARE:
@@ -210,7 +212,7 @@ static void describe_fields(const struct world *world, const Torc__Wire__GroupMe
         break;
     case REPLICA_HEARTBEAT:
         lockstep_append(text, ": %s up to %s %llu", is_raft(world) ? "committed" : "chosen",
-                        world_slot_word(world), chosen);
+                        world_slot_word(world), decided);
         break;
     default:
         break;
@@ -227,9 +229,10 @@ bool world_describe_consensus(const struct world *world, const Torc__Wire__Group
     if (message->type == REPLICA_CANVASS_REPLY) {
         ret_event->variant = (message->flags & REPLICA_YES) != 0 ? "yes" : "no";
         lockstep_append(ret_event->text, " %s", ret_event->variant);
-    } else if (message->type != REPLICA_CANVASS && message->ballot != NULL) {
+    } else if (message->type != REPLICA_CANVASS && message->generation != NULL) {
         lockstep_append(ret_event->text, " ");
-        describe_ballot(world, message->ballot->round, message->ballot->node, ret_event->text);
+        describe_generation(world, message->generation->round, message->generation->node,
+                            ret_event->text);
     }
     describe_fields(world, message, ret_event->text);
     if (describe_entries(world, message, payload, ret_event->text))

@@ -138,7 +138,7 @@ static void end_step(struct world *world)
 
 /* ---- The operation ---- */
 
-static uint64_t entries_chosen(const struct world *world)
+static uint64_t entries_decided(const struct world *world)
 {
     uint64_t sum = 0;
     for (uint32_t shard = 0; shard < world->shard_count; shard++)
@@ -153,7 +153,7 @@ static void play(struct world *world)
     while (world->now_ms < limit_ms && quiet_ms < QUIET_MS) {
         if (!world->counts && leader_of(world, 0, true) != 0) {
             world->counts = true;
-            entries_before = entries_chosen(world);
+            entries_before = entries_decided(world);
             world_client_add(world, deltas);
         }
         world_sync(world);
@@ -163,7 +163,7 @@ static void play(struct world *world)
         quiet_ms = world->counts && is_idle(world) ? quiet_ms + 1 : 0;
     }
     world->run->has_ended = quiet_ms == QUIET_MS;
-    world->run->costs.entries = (uint32_t)(entries_chosen(world) - entries_before);
+    world->run->costs.entries = (uint32_t)(entries_decided(world) - entries_before);
 }
 
 static struct lockstep_key read_key(const struct world *world, uint32_t shard)

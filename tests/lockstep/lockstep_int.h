@@ -21,7 +21,7 @@ enum {
 struct world_entry { /* The description of a log entry. */
     const char *name, *variant;
     char text[LOCKSTEP_TEXT_SIZE];
-    struct base_ballot origin;
+    struct base_generation origin;
     bool writes;                  /* It has the client's request. */
     struct txn_attempt committed; /* The attempt that it commits in a participant, or zero. */
 };
@@ -73,7 +73,7 @@ struct world {
     bool records, counts; /* Whether events are recorded, and whether costs are counted. */
     uint64_t first_event_ms;
     uint64_t shown_slots[LOCKSTEP_SHARDS_MAX]; /* The highest slot that a leader has applied. */
-    struct base_ballot first_ballot;           /* The leader's, when the client sent its request. */
+    struct base_generation first_generation;   /* The leader's, when the client sent its request. */
     struct txn_attempt first_attempt;
 };
 
@@ -126,7 +126,8 @@ void world_describe_transaction(const Torc__Wire__Transaction *body, struct base
 /* Returns false for a heartbeat or its answer. */
 bool world_describe_consensus(const struct world *world, const Torc__Wire__GroupMessage *message,
                               struct base_bytes *payload, struct lockstep_event *ret_event);
-void world_describe_promise(const struct world *world, struct base_ballot ballot, char *text);
+void world_describe_promise(const struct world *world, struct base_generation generation,
+                            char *text);
 const char *world_slot_word(const struct world *world);
 
 /* ---- record.c ---- */

@@ -105,15 +105,16 @@ static bool is_barrier(const struct world_entry *entry)
     return entry->name != NULL && strcmp(entry->name, "barrier") == 0;
 }
 
-/* Whether a heartbeat tells a follower of a chosen entry other than the barrier. */
-static bool is_news(const struct world *world, const struct world_message *message, uint64_t chosen)
+/* Whether a heartbeat tells a follower of a decided entry other than the barrier. */
+static bool is_news(const struct world *world, const struct world_message *message,
+                    uint64_t decided)
 {
     const struct world_host *sender = &world->hosts[message->from];
     struct consensus_info receiver;
     if (!sender->leads || !world_replica(world, message->to, &receiver) ||
-        chosen <= receiver.chosen)
+        decided <= receiver.decided)
         return false;
-    return chosen > receiver.chosen + 1 || !is_barrier(&sender->log[chosen]);
+    return decided > receiver.decided + 1 || !is_barrier(&sender->log[decided]);
 }
 
 /* Returns the name of a message that counts, or NULL. */
@@ -125,7 +126,7 @@ static const char *note_consensus(struct world *world, const struct world_messag
         struct lockstep_event event = {.kind = LOCKSTEP_SENDS};
         bool counts = world_describe_consensus(world, body->messages[i], &payload, &event);
         if (!world->plan.hides_consensus &&
-            (counts || is_news(world, message, body->messages[i]->chosen)))
+            (counts || is_news(world, message, body->messages[i]->decided)))
             record_message(world, message, event);
         name = counts ? event.name : name;
     }
@@ -140,7 +141,8 @@ static const char *note_transaction(struct world *world, const struct world_mess
     struct lockstep_event event = {.kind = LOCKSTEP_TELLS};
     struct txn_attempt attempt;
     world_describe_transaction(body, payload, &event, &attempt);
-    if (world->first_attempt.counter == 0 && base_ballot_equal(attempt.ballot, world->first_ballot))
+    if (world->first_attempt.counter == 0 &&
+        base_generation_equal(attempt.generation, world->first_generation))
         world->first_attempt = attempt;
     if (body->type == TXN_SAYS_PREPARE && txn_attempt_compare(&attempt, &world->first_attempt) != 0)
         event.variant = "again";
@@ -158,7 +160,7 @@ static const char *note_request(struct world *world, const struct world_message 
     struct consensus_info leader;
     bool is_first = lockstep_find(world->run, LOCKSTEP_SENDS, event.name) == NULL;
     if (is_first && world_replica(world, message->to, &leader)) {
-        world->first_ballot = leader.ballot;
+        world->first_generation = leader.generation;
         world->run->request_ms = world_elapsed_ms(world);
     }
     event.variant = is_first ? "" : "again";
@@ -208,7 +210,7 @@ bool world_note_message(struct world *world, const struct world_message *message
         name = note_request(world, message, envelope.payload);
     else if (envelope.type == WIRE_TYPE_REPLY)
         name = note_reply(world, message, envelope.payload);
-    else if (world->client_waits && !base_ballot_is_none(world->first_ballot) &&
+    else if (world->client_waits && !base_generation_is_none(world->first_generation) &&
              (envelope.type == WIRE_TYPE_HELLO || envelope.type == WIRE_TYPE_WELCOME))
         name = wire_type_name(envelope.type); /* The client looks for the leader. */
     return name == NULL || count_message(world, name);
@@ -221,9 +223,9 @@ static void note_record(struct world *world, uint32_t node, const struct store_r
     struct lockstep_event event = {.kind = LOCKSTEP_SYNCS, .from = 1u << node};
     if (record->kind == STORE_RECORD_PROMISE) {
         event.name = "promise";
-        event.variant = record->ballot.node == node ? "own" : "";
+        event.variant = record->generation.node == node ? "own" : "";
         lockstep_append(event.text, "on disk: ");
-        world_describe_promise(world, record->ballot, event.text);
+        world_describe_promise(world, record->generation, event.text);
     } else if (record->kind == STORE_RECORD_ENTRY || record->kind == STORE_RECORD_LEARNED) {
         TORC_ASSERT(record->slot < WORLD_SLOTS_MAX);
         struct world_entry *entry = &world->hosts[node].log[record->slot];
@@ -256,9 +258,9 @@ static void note_applied(struct world *world, uint32_t node, const struct consen
                                    .from = 1u << node,
                                    .name = entry->name,
                                    .variant = entry->variant};
-    if (entry->writes && entry->origin.round < info->ballot.round)
+    if (entry->writes && entry->origin.round < info->generation.round)
         event.variant = "earlier";
-    if (entry->writes && base_ballot_equal(entry->origin, world->first_ballot))
+    if (entry->writes && base_generation_equal(entry->origin, world->first_generation))
         world->run->first_try_counts = true;
     if (entry->committed.counter != 0 &&
         txn_attempt_compare(&entry->committed, &world->first_attempt) == 0)

@@ -38,8 +38,9 @@ void check_durable_message(struct sim *sim, const struct sim_host *host, uint32_
                  "S4: group %u: node %u speaks for replica %llu, which it does not have", group,
                  host->id, (unsigned long long)message->from);
     if ((traits & SIM_VOUCHES) != 0 &&
-        sim_protocol_of(sim, group)->compare(replica->promise_synced, message->ballot) < 0)
-        sim_fail(sim, "durable", "S4: group %u: node %u sends a ballot above its synced promise",
-                 group, host->id);
+        sim_protocol_of(sim, group)->compare(replica->promise_synced, message->generation) < 0)
+        sim_fail(sim, "durable",
+                 "S4: group %u: node %u sends a generation above its synced promise", group,
+                 host->id);
     check_synced(sim, host, group, message);
 }

@@ -195,11 +195,11 @@ static void read_block(struct sim *sim, uint32_t group, uint64_t slot, struct ba
                  (unsigned long long)slot);
 }
 
-/* An entry whose first ballot is lower than the newest barrier before it has no effect: its leader
- * had been deposed. */
+/* An entry whose first generation is lower than the newest barrier before it has no effect: its
+ * leader had been deposed. */
 static bool has_effect(struct ledger_group *group, const struct ledger_proposal *proposal)
 {
-    int order = base_ballot_compare(proposal->origin, group->barrier);
+    int order = base_generation_compare(proposal->origin, group->barrier);
     if (proposal->kind == CONSENSUS_BARRIER && order > 0)
         group->barrier = proposal->origin;
     return proposal->kind == CONSENSUS_VALUE && order >= 0;

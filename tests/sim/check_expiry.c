@@ -42,7 +42,7 @@ static uint64_t clock_ms(const struct sim *sim, const struct sim_key *key)
 {
     uint32_t group = check_moves_owner(sim, base_bytes_text(key->name));
     uint64_t clock = sim->clocks[group];
-    /* A leader answers a retry from a chosen entry even if its store has not taken that yet. */
+    /* A leader answers a retry from a decided entry even if its store has not taken that yet. */
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
         struct shard_machine_info info;
         if (sim->hosts[i].node != NULL && shard_node_machine_info(sim->hosts[i].node, group, &info))

@@ -1,7 +1,7 @@
 /*
  * Checks that at most one lease is valid in a group at any true time, and none while another node
- * leads at a higher ballot (S11). Otherwise two leaders answer reads, one of them from old data.
- * paxos/shared/read.c keeps this rule.
+ * leads at a higher generation (S11). Otherwise two leaders answer reads, one of them from old
+ * data. paxos/shared/read.c keeps this rule.
  *
  * It is only promised while clocks run as evenly as clock_drift_per_mille says, so other pairs of
  * nodes are not compared.
@@ -31,12 +31,13 @@ void check_lease(struct sim *sim, const struct sim_host *host, uint32_t group,
             !shard_node_replica_info(other->node, group, &its) || its.role != CONSENSUS_LEADER)
             continue;
         bool other_holds = shard_node_lease_holds(other->node, group, host_now_ms(sim, other));
-        int order = base_ballot_compare(info->ballot, its.ballot);
+        int order = base_generation_compare(info->generation, its.generation);
         if ((holds && other_holds) || (holds && order < 0) || (other_holds && order > 0))
             sim_fail(sim, "lease",
                      "S11: group %u: node %u %s for round %llu while node %u %s for round %llu",
                      group, host->id, holds ? "has a lease" : "leads",
-                     (unsigned long long)info->ballot.round, other->id,
-                     other_holds ? "has a lease" : "leads", (unsigned long long)its.ballot.round);
+                     (unsigned long long)info->generation.round, other->id,
+                     other_holds ? "has a lease" : "leads",
+                     (unsigned long long)its.generation.round);
     }
 }

@@ -165,7 +165,8 @@ static bool is_repaired(struct sim *sim, const struct cluster_map *map, uint32_t
 {
     const struct cluster_map_group *wanted =
         map == NULL ? NULL : cluster_map_find_group(map, group);
-    const struct consensus_members *members = ledger_chosen_members(sim->ledger, group, UINT64_MAX);
+    const struct consensus_members *members =
+        ledger_decided_members(sim->ledger, group, UINT64_MAX);
     if (wanted == NULL || wanted->replica_count != sim->options.replicas ||
         members->count != wanted->replica_count)
         return false;
@@ -200,7 +201,7 @@ static bool group_at_rest(struct sim *sim, uint32_t group)
     struct consensus_info leader;
     /* Followers may still hold entries of deposed leaders behind it. */
     if (leads == NULL || !shard_node_replica_info(leads->node, group, &leader) ||
-        leader.last != leader.chosen)
+        leader.last != leader.decided)
         return false;
     /* A lock belongs to a transaction that is under way, and none is any more. */
     struct shard_machine_info state;
@@ -242,7 +243,7 @@ static void report_members(struct sim *sim)
     for (uint32_t g = 0; g <= sim->group_last; g++) {
         const struct cluster_map_group *group = &sim->groups[g];
         fprintf(stderr, "group %u: voters %#x; in the map:", g,
-                ledger_voters(ledger_chosen_members(sim->ledger, g, UINT64_MAX)));
+                ledger_voters(ledger_decided_members(sim->ledger, g, UINT64_MAX)));
         for (const struct cluster_map_replica *at = group->replicas;
              at < group->replicas + group->replica_count; at++)
             fprintf(stderr, " %llu on %u%s%s%s;", (unsigned long long)at->id, at->node,
@@ -269,10 +270,10 @@ void check_live_report(struct sim *sim)
             if (host->node == NULL || !shard_node_replica_info(host->node, g, &info))
                 continue;
             fprintf(stderr,
-                    "node %u group %u: role %d leader %llu%s chosen %llu applied %llu/%llu last "
+                    "node %u group %u: role %d leader %llu%s decided %llu applied %llu/%llu last "
                     "%llu%s\n",
                     host->id, g, (int)info.role, (unsigned long long)info.leader,
-                    info.serving ? " serving" : "", (unsigned long long)info.chosen,
+                    info.serving ? " serving" : "", (unsigned long long)info.decided,
                     (unsigned long long)info.applied, (unsigned long long)host->applied[g],
                     (unsigned long long)info.last,
                     info.installing          ? " installing"

@@ -1,7 +1,7 @@
 /*
- * Checks changes of members: each follows only chosen slots, every replica has the members that the
- * chosen entries give, no node deletes a member, and logs keep what members need. Otherwise two
- * majorities may have no voter in common, or an entry is lost. Consensus and
+ * Checks changes of members: each follows only decided slots, every replica has the members that
+ * the decided entries give, no node deletes a member, and logs keep what members need. Otherwise
+ * two majorities may have no voter in common, or an entry is lost. Consensus and
  * shard/node/member_step.c keep these rules.
  */
 #include "paxos/shared/messages.h"
@@ -23,10 +23,10 @@ void check_change_proposed(struct sim *sim, const struct sim_host *host,
     const struct ledger_group *in = &sim->ledger->groups[record->group];
     const struct consensus_members *after = &in->members[members].members;
     const char *flaw = NULL;
-    if (in->chosen + 1 < record->slot)
-        flaw = "behind slots that are not chosen";
+    if (in->decided + 1 < record->slot)
+        flaw = "behind slots that are not decided";
     else if (after->order <
-             ledger_chosen_members(sim->ledger, record->group, record->slot - 1)->order)
+             ledger_decided_members(sim->ledger, record->group, record->slot - 1)->order)
         flaw = "by an older map than the last one";
     else if (shard_node_lease_holds(host->node, record->group, host_now_ms(sim, host)))
         flaw = "and keeps its lease";
@@ -34,7 +34,7 @@ void check_change_proposed(struct sim *sim, const struct sim_host *host,
         sim_fail(sim, "members", "group %u: node %u proposes a change %s", record->group, host->id,
                  flaw);
     sim->coverage->changes_proposed++;
-    sim->coverage->changes_adopted += !base_ballot_equal(record->origin, record->ballot);
+    sim->coverage->changes_adopted += !base_generation_equal(record->origin, record->generation);
     sim_trace(sim, "changes members", host->index, record->group, record->slot,
               ledger_voters(after));
 }
@@ -47,7 +47,7 @@ void check_change_logged(struct sim *sim, const struct sim_host *host,
     for (uint64_t s = record->slot - 1; s > replica->applied; s--) {
         const struct ledger_slot *slot = ledger_slot(ledger, record->group, s);
         uint32_t held = slot->logged[host->index];
-        if (held == 0 || ledger_proposal(ledger, held)->value != slot->chosen)
+        if (held == 0 || ledger_proposal(ledger, held)->value != slot->decided)
             sim_fail(sim, "members", "group %u: node %u accepts a change, and lacks slot %llu",
                      record->group, host->id, (unsigned long long)s);
     }
@@ -59,14 +59,14 @@ void check_members(struct sim *sim, const struct sim_host *host, uint32_t group,
     if (info->changing || host->identity != SIM_GENUINE)
         return;
     const struct consensus_members *has = shard_node_members(host->node, group);
-    const struct consensus_members *chosen =
-        ledger_chosen_members(sim->ledger, group, info->chosen);
-    bool same = has->count == chosen->count && ledger_voters(has) == ledger_voters(chosen);
+    const struct consensus_members *decided =
+        ledger_decided_members(sim->ledger, group, info->decided);
+    bool same = has->count == decided->count && ledger_voters(has) == ledger_voters(decided);
     for (uint32_t i = 0; same && i < has->count; i++)
-        same = has->list[i].replica == chosen->list[i].replica;
+        same = has->list[i].replica == decided->list[i].replica;
     if (!same)
         sim_fail(sim, "members", "group %u: node %u has other members than slot %llu gives", group,
-                 host->id, (unsigned long long)info->chosen);
+                 host->id, (unsigned long long)info->decided);
 }
 
 void check_rounds(struct sim *sim, struct sim_host *host, uint32_t group,
@@ -74,16 +74,16 @@ void check_rounds(struct sim *sim, struct sim_host *host, uint32_t group,
 {
     if (info->round_max < host->own_rounds[group])
         sim_fail(sim, "ballots",
-                 "group %u: the new replica on node %u may use a ballot of the old one again",
+                 "group %u: the new replica on node %u may use a generation of the old one again",
                  group, host->id);
     if (info->role == CONSENSUS_LEADER)
-        host->own_rounds[group] = info->ballot.round;
+        host->own_rounds[group] = info->generation.round;
 }
 
 bool check_is_member(struct sim *sim, uint32_t group, uint64_t replica)
 {
-    return consensus_members_find(ledger_chosen_members(sim->ledger, group, UINT64_MAX), replica) !=
-           NULL;
+    return consensus_members_find(ledger_decided_members(sim->ledger, group, UINT64_MAX),
+                                  replica) != NULL;
 }
 
 /* Returns the members (bits of nodes) that never had the slots. A leader may still count one that has
@@ -113,7 +113,7 @@ void check_floors(struct sim *sim, const struct sim_host *host, uint32_t group,
         return;
     /* The leader has counted either before a change that it has proposed, or after it. */
     const struct consensus_members *before =
-        ledger_chosen_members(sim->ledger, group, message->chosen);
+        ledger_decided_members(sim->ledger, group, message->decided);
     const struct consensus_members *after =
         &in->members[sim_protocol_of(sim, group)->members(sim->ledger, group, message)].members;
     if (message->floor > in->floor) {
@@ -150,7 +150,8 @@ void check_trimmed(struct sim *sim, const struct sim_host *host, uint32_t group,
                  group, host->id, (unsigned long long)slot);
     if (slot <= in->floor || slot <= in->majority_floor)
         return;
-    const struct consensus_members *members = ledger_chosen_members(sim->ledger, group, UINT64_MAX);
+    const struct consensus_members *members =
+        ledger_decided_members(sim->ledger, group, UINT64_MAX);
     if (!ledger_quorum(members, ~lacking(sim, group, members, slot)))
         sim_fail(sim, "trimming",
                  "group %u: node %u drops slot %llu, and no majority has all slots up to it", group,

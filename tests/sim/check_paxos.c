@@ -15,7 +15,7 @@ static bool is_adopted(const struct ledger *ledger, const struct ledger_slot *sl
 {
     for (uint32_t p = slot->proposals; p != 0; p = ledger->proposals[p].next) {
         if (ledger->proposals[p].value == value &&
-            base_ballot_compare(ledger->proposals[p].ballot, record->ballot) < 0)
+            base_generation_compare(ledger->proposals[p].generation, record->generation) < 0)
             return true;
     }
     return false;
@@ -28,12 +28,12 @@ static bool was_chosen_below(const struct sim *sim, const struct ledger_slot *sl
                              const struct store_record *record)
 {
     const struct ledger *ledger = sim->ledger;
-    for (uint32_t p = slot->chosen == 0 ? 0 : slot->proposals; p != 0;
+    for (uint32_t p = slot->decided == 0 ? 0 : slot->proposals; p != 0;
          p = ledger->proposals[p].next) {
         if (ledger_quorum(
                 &ledger->groups[record->group].members[ledger->proposals[p].members].members,
                 ledger->proposals[p].acceptors) &&
-            base_ballot_compare(ledger->proposals[p].ballot, record->ballot) < 0)
+            base_generation_compare(ledger->proposals[p].generation, record->generation) < 0)
             return true;
     }
     return false;
@@ -45,7 +45,7 @@ static void proposed(struct sim *sim, const struct sim_host *host,
     proposal->members =
         record->tag == CONSENSUS_MEMBERS
             ? check_change_read(sim, record, proposal->value)
-            : ledger_members_at(sim->ledger, record->group, record->slot - 1, record->ballot);
+            : ledger_members_at(sim->ledger, record->group, record->slot - 1, record->generation);
     if (record->kind == STORE_RECORD_LEARNED)
         return;
     const struct ledger_slot *slot = ledger_slot(sim->ledger, record->group, record->slot);
@@ -56,12 +56,12 @@ static void proposed(struct sim *sim, const struct sim_host *host,
     check_proposer(sim, host, record, proposal->members);
     if (record->tag == CONSENSUS_MEMBERS)
         check_change_proposed(sim, host, record, proposal->members);
-    if (!base_ballot_equal(record->origin, record->ballot) &&
+    if (!base_generation_equal(record->origin, record->generation) &&
         !is_adopted(sim->ledger, slot, record, proposal->value))
         sim_fail(sim, "ballots",
                  "S2: group %u, slot %llu: node %u adopts a value that nobody proposed",
                  record->group, at, host->id);
-    if (slot->chosen != proposal->value && was_chosen_below(sim, slot, record))
+    if (slot->decided != proposal->value && was_chosen_below(sim, slot, record))
         sim_fail(sim, "chosen",
                  "S1: group %u, slot %llu: node %u proposes another value than the chosen one",
                  record->group, at, host->id);
@@ -73,7 +73,7 @@ static void check_entry_sent(struct sim *sim, const struct sim_host *host, uint3
                              const struct ledger_entry *entry)
 {
     const struct ledger_slot *slot = ledger_slot(sim->ledger, group, entry->slot);
-    uint32_t proposal = ledger_find(sim->ledger, slot, entry->ballot);
+    uint32_t proposal = ledger_find(sim->ledger, slot, entry->generation);
     if (proposal == 0)
         sim_fail(sim, "ballots",
                  "S2: group %u, slot %llu: node %u sends a value that nobody proposed", group,
@@ -90,9 +90,10 @@ static void check_accepted(struct sim *sim, const struct sim_host *host, uint32_
     for (uint64_t s = message->first; s <= message->last; s++) {
         const struct ledger_slot *slot = ledger_slot(ledger, group, s);
         uint32_t held = slot->synced[host->index];
-        bool synced = held != 0 && base_ballot_compare(ledger_proposal(ledger, held)->ballot,
-                                                       message->ballot) >= 0;
-        if (!synced && slot->chosen == 0)
+        bool synced =
+            held != 0 && base_generation_compare(ledger_proposal(ledger, held)->generation,
+                                                 message->generation) >= 0;
+        if (!synced && slot->decided == 0)
             sim_fail(sim, "durable",
                      "S4: group %u: node %u acknowledges slot %llu, which is not synced", group,
                      host->id, (unsigned long long)s);
@@ -121,10 +122,10 @@ static void check_report(struct sim *sim, const struct sim_host *host, uint32_t 
             continue;
         }
         const struct ledger_entry *entry = &entries[next++];
-        uint32_t proposal = ledger_find(ledger, slot, entry->ballot);
-        bool own = base_ballot_equal(entry->ballot, message->ballot);
-        if (s <= message->chosen)
-            check_chosen_value(sim, host, group, s, entry->value, "reports as chosen");
+        uint32_t proposal = ledger_find(ledger, slot, entry->generation);
+        bool own = base_generation_equal(entry->generation, message->generation);
+        if (s <= message->decided)
+            check_decided_value(sim, host, group, s, entry->value, "reports as chosen");
         else if (proposal == 0 || ledger_proposal(ledger, proposal)->value != entry->value)
             sim_fail(sim, "durable",
                      "S6: group %u: node %u promises, and reports a value that nobody proposed in "
@@ -135,7 +136,7 @@ static void check_report(struct sim *sim, const struct sim_host *host, uint32_t 
                      group, host->id, (unsigned long long)s);
     }
     if (end)
-        ledger_ballot(ledger, group, message->ballot)->promises |= 1u << host->index;
+        ledger_generation(ledger, group, message->generation)->promises |= 1u << host->index;
 }
 
 static void sent(struct sim *sim, const struct sim_host *host, uint32_t group,
@@ -143,7 +144,7 @@ static void sent(struct sim *sim, const struct sim_host *host, uint32_t group,
 {
     switch (message->type) {
     case PAXOS_PREPARE:
-        ledger_ballot(sim->ledger, group, message->ballot)->promises |= 1u << host->index;
+        ledger_generation(sim->ledger, group, message->generation)->promises |= 1u << host->index;
         return;
     case PAXOS_PROMISE:
         check_report(sim, host, group, message, entries);
@@ -157,7 +158,7 @@ static void sent(struct sim *sim, const struct sim_host *host, uint32_t group,
         return;
     case PAXOS_LEARNED:
         for (uint32_t i = 0; i < message->entry_count; i++)
-            check_chosen_value(sim, host, group, entries[i].slot, entries[i].value, "teaches");
+            check_decided_value(sim, host, group, entries[i].slot, entries[i].value, "teaches");
         return;
     default:
         return;
@@ -184,7 +185,7 @@ static uint32_t traits(uint8_t type)
 static uint32_t members(struct ledger *ledger, uint32_t group,
                         const struct consensus_message *message)
 {
-    return ledger_members_at(ledger, group, message->chosen + 1, message->ballot);
+    return ledger_members_at(ledger, group, message->decided + 1, message->generation);
 }
 
 /* An acceptor keeps everything that it has accepted. */
@@ -200,7 +201,7 @@ static void installed(struct sim *sim, const struct sim_host *host, uint32_t gro
 }
 
 const struct sim_protocol sim_paxos = {.traits = traits,
-                                       .compare = base_ballot_compare,
+                                       .compare = base_generation_compare,
                                        .proposed = proposed,
                                        .sent = sent,
                                        .members = members,

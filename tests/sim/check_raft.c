@@ -5,17 +5,17 @@
  *   election restriction  no replica votes for a candidate whose log is behind its own
  *   leader append-only    a leader only adds to the end of its log
  *   log matching          logs that share an entry share all entries before it
- *   leader completeness   a leader has every entry that was chosen in an earlier term
+ *   leader completeness   a leader has every entry that was decided in an earlier term
  *
- * In the ledger each entry links to the one before it in its leader's log. The ledger chooses an
+ * In the ledger each entry links to the one before it in its leader's log. The ledger decides an
  * entry only when a majority has it from the leader that made it, and with it all before it. So
- * check_chosen.c notices a leader that commits an entry of an earlier term by counting its copies.
+ * check_decided.c notices a leader that commits an entry of an earlier term by counting its copies.
  */
 #include "paxos/raft/raft.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/protocol.h"
 
-static int compare_terms(struct base_ballot a, struct base_ballot b)
+static int compare_terms(struct base_generation a, struct base_generation b)
 {
     return (a.round > b.round) - (a.round < b.round);
 }
@@ -32,7 +32,7 @@ static uint32_t held(struct ledger *ledger, uint32_t group, uint32_t node, uint6
 {
     const struct ledger_slot *slot = ledger_slot(ledger, group, s);
     return s <= ledger_replica(ledger, group, node)->applied
-               ? ledger_find_value(ledger, slot, slot->chosen)
+               ? ledger_find_value(ledger, slot, slot->decided)
                : slot->logged[node];
 }
 
@@ -44,22 +44,22 @@ static uint32_t earlier(const struct ledger *ledger, uint32_t last, uint64_t slo
     return last != 0 && ledger_proposal(ledger, last)->slot == slot ? last : 0;
 }
 
-/* Returns true if the leader of the ballot has this value in the slot. A chosen value will do: the
- * search for it may be long, and it does no harm anywhere. */
-static bool leader_has(struct ledger *ledger, uint32_t group, struct base_ballot ballot,
+/* Returns true if the leader of the generation has this value in the slot. A decided value will do:
+ * the search for it may be long, and it does no harm anywhere. */
+static bool leader_has(struct ledger *ledger, uint32_t group, struct base_generation generation,
                        uint64_t slot, uint64_t value)
 {
-    return ledger_slot(ledger, group, slot)->chosen == value ||
-           value_of(ledger, earlier(ledger, ledger_ballot(ledger, group, ballot)->newest, slot)) ==
-               value;
+    return ledger_slot(ledger, group, slot)->decided == value ||
+           value_of(ledger, earlier(ledger, ledger_generation(ledger, group, generation)->newest,
+                                    slot)) == value;
 }
 
-/* A restart may bring back a truncated barrier directly after the chosen entries. A later term has
- * chosen those, so the barrier wins no election (docs/raft.md, "Truncating"). */
-static bool is_barrier_after_chosen(const struct ledger *ledger, uint32_t group, uint32_t proposal)
+/* A restart may bring back a truncated barrier directly after the decided entries. A later term has
+ * decided those, so the barrier wins no election (docs/raft.md, "Truncating"). */
+static bool is_barrier_after_decided(const struct ledger *ledger, uint32_t group, uint32_t proposal)
 {
     return proposal != 0 && ledger_proposal(ledger, proposal)->kind == CONSENSUS_BARRIER &&
-           ledger_proposal(ledger, proposal)->slot <= ledger->groups[group].chosen + 1;
+           ledger_proposal(ledger, proposal)->slot <= ledger->groups[group].decided + 1;
 }
 
 /* The node must have the entries that came before this one in its leader's log, in `depth` slots or
@@ -87,19 +87,19 @@ static void check_matching(struct sim *sim, const struct sim_host *host, uint32_
 /* ---- Elections ---- */
 
 static void check_one_vote(struct sim *sim, const struct sim_host *host, uint32_t group,
-                           struct base_ballot ballot)
+                           struct base_generation generation)
 {
     const struct ledger_group *in = &sim->ledger->groups[group];
     uint64_t voter = in->replicas[host->index].id;
-    struct ledger_ballot *voted = ledger_ballot(sim->ledger, group, ballot);
-    for (const struct ledger_ballot *other = in->ballots; other < in->ballots + in->ballot_count;
-         other++) {
-        if (other != voted && other->ballot.round == ballot.round &&
+    struct ledger_generation *voted = ledger_generation(sim->ledger, group, generation);
+    for (const struct ledger_generation *other = in->generations;
+         other < in->generations + in->generation_count; other++) {
+        if (other != voted && other->generation.round == generation.round &&
             other->voters[host->index] == voter)
             sim_fail(sim, "promises",
                      "one vote per term: group %u: node %u votes for nodes %u and %u in term %llu",
-                     group, host->id, other->ballot.node, ballot.node,
-                     (unsigned long long)ballot.round);
+                     group, host->id, other->generation.node, generation.node,
+                     (unsigned long long)generation.round);
     }
     voted->voters[host->index] = voter;
     voted->promises |= 1u << host->index;
@@ -107,8 +107,8 @@ static void check_one_vote(struct sim *sim, const struct sim_host *host, uint32_
 
 static bool term_has_leader(const struct ledger_group *in, uint64_t term)
 {
-    for (size_t i = 0; i < in->ballot_count; i++) {
-        if (in->ballots[i].leads && in->ballots[i].ballot.round == term)
+    for (size_t i = 0; i < in->generation_count; i++) {
+        if (in->generations[i].leads && in->generations[i].generation.round == term)
             return true;
     }
     return false;
@@ -119,14 +119,14 @@ static void check_candidate(struct sim *sim, const struct sim_host *host, uint32
                             const struct consensus_message *message)
 {
     struct ledger *ledger = sim->ledger;
-    struct ledger_ballot *ballot = ledger_ballot(ledger, group, message->ballot);
-    ballot->last = message->last;
-    ballot->last_term = message->other.round;
+    struct ledger_generation *generation = ledger_generation(ledger, group, message->generation);
+    generation->last = message->last;
+    generation->last_term = message->other.round;
     /* Since it asked, the node may have followed a leader in the same turn: one of a later term, or
      * the winner of this one. */
-    if (term_has_leader(&ledger->groups[group], message->ballot.round) ||
-        !base_ballot_equal(ledger_replica(ledger, group, host->index)->promise_logged,
-                           message->ballot))
+    if (term_has_leader(&ledger->groups[group], message->generation.round) ||
+        !base_generation_equal(ledger_replica(ledger, group, host->index)->promise_logged,
+                               message->generation))
         return;
     uint32_t last = held(ledger, group, host->index, message->last);
     if (message->last > 0 &&
@@ -137,23 +137,23 @@ static void check_candidate(struct sim *sim, const struct sim_host *host, uint32
             "that it does not have",
             group, host->id, (unsigned long long)message->last);
     uint64_t depth = 0;
-    for (uint32_t at = last; at != 0 && !is_barrier_after_chosen(ledger, group, at); depth++)
+    for (uint32_t at = last; at != 0 && !is_barrier_after_decided(ledger, group, at); depth++)
         at = ledger_proposal(ledger, at)->previous;
     check_matching(sim, host, group, last, depth);
 }
 
 static void check_restriction(struct sim *sim, const struct sim_host *host, uint32_t group,
-                              struct base_ballot candidate)
+                              struct base_generation candidate)
 {
     const struct ledger_replica *replica = ledger_replica(sim->ledger, group, host->index);
     if (replica->tail_at_promise == 0 || replica->tail_in_doubt ||
-        !base_ballot_equal(replica->promise_logged, candidate))
+        !base_generation_equal(replica->promise_logged, candidate))
         return;
-    const struct ledger_ballot *ballot = ledger_ballot(sim->ledger, group, candidate);
+    const struct ledger_generation *generation = ledger_generation(sim->ledger, group, candidate);
     const struct ledger_proposal *own = ledger_proposal(sim->ledger, replica->tail_at_promise);
     sim->coverage->votes_judged++;
-    if (own->origin.round > ballot->last_term ||
-        (own->origin.round == ballot->last_term && own->slot > ballot->last))
+    if (own->origin.round > generation->last_term ||
+        (own->origin.round == generation->last_term && own->slot > generation->last))
         sim_fail(
             sim, "promises",
             "election restriction: group %u: node %u has slot %llu of term %llu, and votes for "
@@ -163,35 +163,35 @@ static void check_restriction(struct sim *sim, const struct sim_host *host, uint
 }
 
 static void check_alone_in_term(struct sim *sim, const struct sim_host *host, uint32_t group,
-                                struct base_ballot ballot)
+                                struct base_generation generation)
 {
     const struct ledger_group *in = &sim->ledger->groups[group];
-    for (size_t i = 0; i < in->ballot_count; i++) {
-        struct base_ballot other = in->ballots[i].ballot;
-        if (in->ballots[i].leads && other.round == ballot.round &&
-            !base_ballot_equal(other, ballot))
+    for (size_t i = 0; i < in->generation_count; i++) {
+        struct base_generation other = in->generations[i].generation;
+        if (in->generations[i].leads && other.round == generation.round &&
+            !base_generation_equal(other, generation))
             sim_fail(sim, "ballots",
                      "election safety: group %u: nodes %u and %u both lead in term %llu", group,
-                     other.node, host->id, (unsigned long long)ballot.round);
+                     other.node, host->id, (unsigned long long)generation.round);
     }
 }
 
-/* A leader that was elected late may lack what later terms have chosen. */
+/* A leader that was elected late may lack what later terms have decided. */
 static void check_complete(struct sim *sim, const struct sim_host *host, uint32_t group,
                            const struct ledger_proposal *barrier)
 {
     struct ledger *ledger = sim->ledger;
     const struct ledger_group *in = &ledger->groups[group];
-    uint64_t needed = in->chosen;
+    uint64_t needed = in->decided;
     for (size_t i = in->reign_count;
-         i > 0 && in->reigns[i - 1].ballot.round > barrier->ballot.round; i--)
-        needed = in->reigns[i - 1].chosen_before;
+         i > 0 && in->reigns[i - 1].generation.round > barrier->generation.round; i--)
+        needed = in->reigns[i - 1].decided_before;
     if (needed > 0 && value_of(ledger, earlier(ledger, barrier->previous, needed)) !=
-                          ledger_slot(ledger, group, needed)->chosen)
+                          ledger_slot(ledger, group, needed)->decided)
         sim_fail(sim, "chosen",
                  "leader completeness: group %u: node %u leads in term %llu without the entry that "
-                 "is chosen in slot %llu",
-                 group, host->id, (unsigned long long)barrier->ballot.round,
+                 "is decided in slot %llu",
+                 group, host->id, (unsigned long long)barrier->generation.round,
                  (unsigned long long)needed);
 }
 
@@ -202,13 +202,13 @@ static void check_elected(struct sim *sim, const struct sim_host *host, uint32_t
     const struct ledger_group *in = &sim->ledger->groups[group];
     if (barrier->kind != CONSENSUS_BARRIER)
         sim_fail(sim, "ballots", "group %u: node %u begins term %llu without a barrier", group,
-                 host->id, (unsigned long long)barrier->ballot.round);
-    check_one_vote(sim, host, group, barrier->ballot);
-    check_alone_in_term(sim, host, group, barrier->ballot);
+                 host->id, (unsigned long long)barrier->generation.round);
+    check_one_vote(sim, host, group, barrier->generation);
+    check_alone_in_term(sim, host, group, barrier->generation);
     check_matching(sim, host, group, barrier->previous, UINT64_MAX);
     check_complete(sim, host, group, barrier);
-    sim->coverage->terms_with_old_entries += barrier->slot > in->chosen + 1;
-    sim->coverage->changes_adopted += in->members[barrier->members].slot > in->chosen;
+    sim->coverage->terms_with_old_entries += barrier->slot > in->decided + 1;
+    sim->coverage->changes_adopted += in->members[barrier->members].slot > in->decided;
 }
 
 /* ---- Records ---- */
@@ -218,7 +218,8 @@ static void check_appended(struct sim *sim, const struct sim_host *host,
                            const struct store_record *record, struct ledger_proposal *entry)
 {
     struct ledger *ledger = sim->ledger;
-    uint32_t group = record->group, newest = ledger_ballot(ledger, group, entry->ballot)->newest;
+    uint32_t group = record->group,
+             newest = ledger_generation(ledger, group, entry->generation)->newest;
     entry->previous = held(ledger, group, host->index, entry->slot - 1);
     entry->members = entry->previous == 0 ? 0 : ledger_proposal(ledger, entry->previous)->members;
     check_proposer(sim, host, record, entry->members);
@@ -241,14 +242,14 @@ static void proposed(struct sim *sim, const struct sim_host *host,
 {
     struct ledger *ledger = sim->ledger;
     bool learned = record->kind == STORE_RECORD_LEARNED;
-    if (!learned && base_ballot_equal(record->origin, record->ballot)) {
+    if (!learned && base_generation_equal(record->origin, record->generation)) {
         check_appended(sim, host, record, entry);
         return;
     }
     uint32_t original =
         ledger_find_value(ledger, ledger_slot(ledger, record->group, record->slot), entry->value);
     if (original == 0 ||
-        !leader_has(ledger, record->group, record->ballot, record->slot, entry->value))
+        !leader_has(ledger, record->group, record->generation, record->slot, entry->value))
         sim_fail(sim, "ballots",
                  "log matching: group %u, slot %llu: node %u stores an entry that its leader does "
                  "not have",
@@ -264,25 +265,26 @@ static void logged(struct sim *sim, const struct sim_host *host, const struct st
     if (record->kind == STORE_RECORD_LEARNED)
         return;
     check_matching(sim, host, record->group, proposal, 1 /* depth */);
-    if (record->ballot.node == host->id && base_ballot_equal(record->origin, record->ballot))
-        ledger_ballot(sim->ledger, record->group, record->ballot)->newest = proposal;
+    if (record->generation.node == host->id &&
+        base_generation_equal(record->origin, record->generation))
+        ledger_generation(sim->ledger, record->group, record->generation)->newest = proposal;
 }
 
 /* ---- Messages ---- */
 
 /* The sender's synced record of slot `last` must be the leader's entry, unless a later leader has
- * replaced it since, or the slot is chosen. Log matching covers the slots before it. */
+ * replaced it since, or the slot is decided. Log matching covers the slots before it. */
 static void check_acknowledged(struct sim *sim, const struct sim_host *host, uint32_t group,
                                const struct consensus_message *message)
 {
     struct ledger *ledger = sim->ledger;
     const struct ledger_slot *slot = ledger_slot(ledger, group, message->last);
     uint32_t synced = slot->synced[host->index];
-    if (message->last == 0 || slot->chosen != 0)
+    if (message->last == 0 || slot->decided != 0)
         return;
     if (synced != 0 &&
-        (compare_terms(ledger_proposal(ledger, synced)->ballot, message->ballot) >= 0 ||
-         leader_has(ledger, group, message->ballot, message->last, value_of(ledger, synced))))
+        (compare_terms(ledger_proposal(ledger, synced)->generation, message->generation) >= 0 ||
+         leader_has(ledger, group, message->generation, message->last, value_of(ledger, synced))))
         return;
     sim_fail(sim, "durable", "S4: group %u: node %u acknowledges slot %llu, which is not synced",
              group, host->id, (unsigned long long)message->last);
@@ -293,21 +295,22 @@ static void sent(struct sim *sim, const struct sim_host *host, uint32_t group,
 {
     switch (message->type) {
     case RAFT_REQUEST_VOTE:
-        check_one_vote(sim, host, group, message->ballot);
+        check_one_vote(sim, host, group, message->generation);
         check_candidate(sim, host, group, message);
         return;
     case RAFT_VOTE:
         /* A synced term is not enough: the record must name the candidate. */
-        if (base_ballot_compare(ledger_replica(sim->ledger, group, host->index)->promise_synced,
-                                message->ballot) < 0)
+        if (base_generation_compare(ledger_replica(sim->ledger, group, host->index)->promise_synced,
+                                    message->generation) < 0)
             sim_fail(sim, "durable", "S4: group %u: node %u sends a vote that is not synced", group,
                      host->id);
-        check_one_vote(sim, host, group, message->ballot);
-        check_restriction(sim, host, group, message->ballot);
+        check_one_vote(sim, host, group, message->generation);
+        check_restriction(sim, host, group, message->generation);
         return;
     case RAFT_APPEND:
         for (uint32_t i = 0; i < message->entry_count; i++) {
-            if (!leader_has(sim->ledger, group, message->ballot, entries[i].slot, entries[i].value))
+            if (!leader_has(sim->ledger, group, message->generation, entries[i].slot,
+                            entries[i].value))
                 sim_fail(sim, "ballots",
                          "leader append-only: group %u, slot %llu: node %u sends another entry "
                          "than its log has",
@@ -345,7 +348,7 @@ static uint32_t traits(uint8_t type)
 static uint32_t members(struct ledger *ledger, uint32_t group,
                         const struct consensus_message *message)
 {
-    uint32_t newest = ledger_ballot(ledger, group, message->ballot)->newest;
+    uint32_t newest = ledger_generation(ledger, group, message->generation)->newest;
     return newest == 0 ? 0 : ledger_proposal(ledger, newest)->members;
 }
 
@@ -363,7 +366,7 @@ static void check_installed(struct sim *sim, const struct sim_host *host, uint32
     if (replica->tail_logged == 0)
         return;
     uint32_t base = earlier(ledger, replica->tail_logged, slot);
-    bool continues = value_of(ledger, base) == ledger_slot(ledger, group, slot)->chosen;
+    bool continues = value_of(ledger, base) == ledger_slot(ledger, group, slot)->decided;
     if (continues && info->last < ledger_proposal(ledger, replica->tail_logged)->slot)
         sim_fail(sim, "snapshots", "group %u: node %u drops entries that continue its snapshot",
                  group, host->id);
@@ -394,7 +397,7 @@ static void turned(struct sim *sim, const struct sim_host *host, uint32_t group,
         sim_fail(sim, "durable", "group %u: node %u drops slot %llu, and no leader has replaced it",
                  group, host->id, (unsigned long long)end);
     if (info->last > end &&
-        !is_barrier_after_chosen(ledger, group, held(ledger, group, host->index, end + 1)))
+        !is_barrier_after_decided(ledger, group, held(ledger, group, host->index, end + 1)))
         sim_fail(sim, "recovery", "group %u: node %u has slot %llu again, which it had truncated",
                  group, host->id, (unsigned long long)end + 1);
 }

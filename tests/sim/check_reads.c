@@ -1,8 +1,7 @@
 /*
  * Checks that a read sees every write that was answered before the read was asked for, whatever
  * their keys: the node that answers has applied the slots of all those writes, and no later leader
- * has chosen anything before the read was asked for. paxos/shared/read.c keeps this
- * rule.
+ * has decided anything before the read was asked for. paxos/shared/read.c keeps this rule.
  *
  * The checker of histories would notice only if the key itself had changed. This one notices a
  * deposed leader that answers reads of any key.
@@ -52,8 +51,8 @@ static uint64_t answered_before(const struct ledger_group *group, uint64_t at_us
     return low == 0 ? 0 : group->answered[low - 1].slot;
 }
 
-/* Something was chosen at a higher ballot before the read was asked for: then a majority has
- * promised that ballot, and this leader can have neither a confirmed round nor a lease. */
+/* Something was decided at a higher generation before the read was asked for: then a majority has
+ * promised that generation, and this leader can have neither a confirmed round nor a lease. */
 static void check_leader(struct sim *sim, const struct sim_host *host, uint32_t group,
                          uint64_t asked_us)
 {
@@ -63,14 +62,14 @@ static void check_leader(struct sim *sim, const struct sim_host *host, uint32_t 
         return; /* It stepped down in this turn. */
     for (size_t i = in->reign_count; i > 0; i--) {
         const struct ledger_reign *ruled = &in->reigns[i - 1];
-        if (base_ballot_compare(ruled->ballot, info.ballot) <= 0)
+        if (base_generation_compare(ruled->generation, info.generation) <= 0)
             return;
         if (ruled->at_us < asked_us)
             sim_fail(sim, "reads",
                      "group %u: node %u reads as leader of round %llu; round %llu of node %u had "
-                     "chosen %llu us before it was asked",
-                     group, host->id, (unsigned long long)info.ballot.round,
-                     (unsigned long long)ruled->ballot.round, ruled->ballot.node,
+                     "decided %llu us before it was asked",
+                     group, host->id, (unsigned long long)info.generation.round,
+                     (unsigned long long)ruled->generation.round, ruled->generation.node,
                      (unsigned long long)(asked_us - ruled->at_us));
     }
 }

@@ -1,8 +1,8 @@
 /*
  * Checks what a node finds in its log after a crash: everything that was synced, nothing that it
  * never wrote, and any part of what was being written (S4, S5). A node that forgets a promise or an
- * accepted entry can break what was chosen. store/log_recover.c and shard/node/recovery.c keep this
- * rule.
+ * accepted entry can break what was decided. store/log_recover.c and shard/node/recovery.c keep
+ * this rule.
  *
  * The cost grows with the length of the log.
  */
@@ -24,7 +24,7 @@ void check_found(struct sim *sim, const struct sim_host *host, const struct stor
     uint64_t value =
         ledger_value((enum consensus_entry_kind)record->tag, record->origin, record->payload);
     const struct ledger_slot *slot = ledger_slot(ledger, record->group, record->slot);
-    uint32_t proposal = ledger_find(ledger, slot, record->ballot);
+    uint32_t proposal = ledger_find(ledger, slot, record->generation);
     if (proposal == 0 || ledger_proposal(ledger, proposal)->value != value ||
         slot->logged[host->index] == 0)
         sim_fail(sim, "recovery",
@@ -61,9 +61,9 @@ static void check_slot(struct sim *sim, const struct sim_host *host, uint32_t gr
     uint32_t held = slot->synced[host->index], found = slot->found;
     slot->found = 0;
     if (found != 0) {
-        struct base_ballot ballot = ledger_proposal(ledger, found)->ballot;
-        bool older =
-            held != 0 && base_ballot_compare(ballot, ledger_proposal(ledger, held)->ballot) < 0;
+        struct base_generation generation = ledger_proposal(ledger, found)->generation;
+        bool older = held != 0 && base_generation_compare(
+                                      generation, ledger_proposal(ledger, held)->generation) < 0;
         if (older && needed)
             sim_fail(sim, "recovery", "S4: group %u: node %u finds an older record of slot %llu",
                      group, host->id, (unsigned long long)s);
@@ -84,9 +84,9 @@ static void check_entries(struct sim *sim, const struct sim_host *host,
     for (size_t i = 0; i < recovered->entry_count; i++) {
         const struct consensus_entry *entry = &recovered->entries[i];
         uint32_t held = ledger_slot(ledger, recovered->group, entry->slot)->synced[host->index];
-        int order = held == 0
-                        ? 1
-                        : base_ballot_compare(entry->ballot, ledger_proposal(ledger, held)->ballot);
+        int order = held == 0 ? 1
+                              : base_generation_compare(entry->generation,
+                                                        ledger_proposal(ledger, held)->generation);
         if (order != 0 && !(order < 0 && recovered->damaged))
             sim_fail(sim, "recovery", "group %u: node %u takes an old record of slot %llu",
                      recovered->group, host->id, (unsigned long long)entry->slot);
@@ -99,13 +99,13 @@ static void check_whole(struct sim *sim, const struct sim_host *host,
 {
     uint32_t group = recovered->group;
     const struct ledger_replica *replica = ledger_replica(sim->ledger, group, host->index);
-    if (base_ballot_compare(recovered->promised, replica->promise_synced) < 0 ||
-        base_ballot_compare(recovered->promised, replica->promise_logged) > 0)
+    if (base_generation_compare(recovered->promised, replica->promise_synced) < 0 ||
+        base_generation_compare(recovered->promised, replica->promise_logged) > 0)
         sim_fail(sim, "recovery", "S5: group %u: node %u finds another promise than it gave", group,
                  host->id);
-    if (recovered->chosen < replica->mark_synced || recovered->chosen > replica->mark_logged)
+    if (recovered->decided < replica->mark_synced || recovered->decided > replica->mark_logged)
         sim_fail(sim, "recovery", "group %u: node %u finds mark %llu, and %llu was synced", group,
-                 host->id, (unsigned long long)recovered->chosen,
+                 host->id, (unsigned long long)recovered->decided,
                  (unsigned long long)replica->mark_synced);
 }
 
@@ -147,10 +147,11 @@ static void check_replica(struct sim *sim, const struct sim_host *host,
         replica->tail_logged != replica->tail_synced)
         ledger_forget_tail(replica);
     replica->birth_synced = replica->birth_logged = true;
-    replica->has_begun = recovered->chosen > 0 || recovered->flushed > 0 ||
-                         recovered->entry_count > 0 || !base_ballot_is_none(recovered->promised);
+    replica->has_begun = recovered->decided > 0 || recovered->flushed > 0 ||
+                         recovered->entry_count > 0 ||
+                         !base_generation_is_none(recovered->promised);
     replica->promise_synced = replica->promise_logged = recovered->promised;
-    replica->mark_synced = replica->mark_logged = recovered->chosen;
+    replica->mark_synced = replica->mark_logged = recovered->decided;
     replica->applied = recovered->flushed;
     uint64_t settled = recovered->damaged                      ? UINT64_MAX
                        : replica->trimmed > recovered->flushed ? replica->trimmed
@@ -173,7 +174,7 @@ static void check_missing(struct sim *sim, const struct sim_host *host, uint32_t
     for (uint64_t s = 1; s <= replica->last; s++)
         ledger_slot(sim->ledger, group, s)->logged[host->index] = 0;
     replica->birth_logged = replica->has_begun = false;
-    replica->promise_logged = (struct base_ballot){0};
+    replica->promise_logged = (struct base_generation){0};
     replica->mark_logged = replica->last = 0;
     replica->applied = 0;
     ledger_forget_tail(replica);

@@ -73,8 +73,8 @@ static void note_installed(struct ledger_replica *replica, uint64_t slot)
     replica->installed = slot;
     if (replica->applied < slot)
         replica->applied = slot;
-    if (replica->chosen_synced < slot)
-        replica->chosen_synced = slot;
+    if (replica->decided_synced < slot)
+        replica->decided_synced = slot;
 }
 
 void check_snapshot_stage(struct sim *sim, struct sim_host *host, uint32_t group,
@@ -109,7 +109,7 @@ void check_snapshot_recovered(struct sim *sim, const struct sim_host *host, uint
     note_installed(replica, start.installed);
 }
 
-/* Below a snapshot, the log may have entries that the replica accepted and that were never chosen. */
+/* Below a snapshot, the log may have accepted entries that were never decided. */
 void check_snapshot_hides_log(struct sim *sim, const struct sim_host *host, uint32_t group,
                               const struct consensus_info *info)
 {

@@ -48,7 +48,7 @@ void check_state(struct sim *sim, struct sim_host *host)
         struct shard_state state;
         if (!shard_node_replica_info(host->node, g, &info) || info.installing)
             continue;
-        sim->coverage->stalls += host->state_busy && host->applied[g] < info.chosen;
+        sim->coverage->stalls += host->state_busy && host->applied[g] < info.decided;
         /* Usually nothing was written then, so look only now and then. */
         if (info.applied == host->applied[g] && host->turns % CHECK_UNMOVED_TURNS != 0)
             continue;
@@ -56,10 +56,10 @@ void check_state(struct sim *sim, struct sim_host *host)
             continue;
         if (state.slot == host->applied[g])
             continue;
-        if (state.slot < host->applied[g] || state.slot > info.chosen)
-            sim_fail(sim, "agreement", "group %u on node %u: applied %llu after %llu, chosen %llu",
+        if (state.slot < host->applied[g] || state.slot > info.decided)
+            sim_fail(sim, "agreement", "group %u on node %u: applied %llu after %llu, decided %llu",
                      g, host->id, (unsigned long long)state.slot,
-                     (unsigned long long)host->applied[g], (unsigned long long)info.chosen);
+                     (unsigned long long)host->applied[g], (unsigned long long)info.decided);
         if (host->identity == SIM_GENUINE)
             check_applied(sim, host, g, &state);
         bool alone = state.slot == host->applied[g] + 1;

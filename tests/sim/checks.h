@@ -18,31 +18,31 @@ struct shard_state;
 
 /* ---- Consensus, compared with the ledger. witness.c calls these ---- */
 
-/* check_ballots.c */
+/* check_generations.c */
 /* A node logs an accepted or learned entry. Returns the entry's proposal. */
 uint32_t check_entry_given(struct sim *sim, const struct sim_host *host,
                            const struct store_record *record);
 /* A node proposes as a leader. A majority of these members (an index of ledger_group.members) must
- * have voted for its ballot. */
+ * have voted for its generation. */
 void check_proposer(struct sim *sim, const struct sim_host *host, const struct store_record *record,
                     uint32_t members);
-/* A node logs or sends this value with the slot and the ballot of a known proposal. */
+/* A node logs or sends this value with the slot and the generation of a known proposal. */
 void check_same_value(struct sim *sim, const struct sim_host *host, uint32_t group,
                       uint32_t proposal, uint64_t value);
 /* A message leaves. Here and below, `traits` are bits of enum sim_trait. */
-void check_ballot_owner(struct sim *sim, const struct sim_host *host, uint32_t group,
-                        const struct consensus_message *message, uint32_t traits);
+void check_generation_owner(struct sim *sim, const struct sim_host *host, uint32_t group,
+                            const struct consensus_message *message, uint32_t traits);
 
 /* check_paxos.c and check_raft.c are called through protocol.h. */
 
-/* check_chosen.c: `what` is the verb for the report. */
-/* A node says that every slot up to this one is chosen. */
-void check_chosen_claim(struct sim *sim, const struct sim_host *host, uint32_t group, uint64_t slot,
-                        const char *what);
-/* A node says that this value is chosen in a slot. */
-void check_chosen_value(struct sim *sim, const struct sim_host *host, uint32_t group, uint64_t slot,
-                        uint64_t value, const char *what);
-/* A node logs that the slots up to this one are chosen. */
+/* check_decided.c: `what` is the verb for the report. */
+/* A node says that every slot up to this one is decided. */
+void check_decided_claim(struct sim *sim, const struct sim_host *host, uint32_t group,
+                         uint64_t slot, const char *what);
+/* A node says that this value is decided in a slot. */
+void check_decided_value(struct sim *sim, const struct sim_host *host, uint32_t group,
+                         uint64_t slot, uint64_t value, const char *what);
+/* A node logs that the slots up to this one are decided. */
 void check_marked(struct sim *sim, const struct sim_host *host, uint32_t group, uint64_t slot);
 /* A node has applied the slots up to state->slot. check_state.c calls this. */
 void check_applied(struct sim *sim, const struct sim_host *host, uint32_t group,
@@ -50,13 +50,13 @@ void check_applied(struct sim *sim, const struct sim_host *host, uint32_t group,
 
 /* check_promises.c */
 void check_promise_given(struct sim *sim, const struct sim_host *host, uint32_t group,
-                         struct base_ballot ballot);
-/* A node logs an entry that it accepted at a ballot. */
+                         struct base_generation generation);
+/* A node logs an entry that it accepted at a generation. */
 void check_promise_kept(struct sim *sim, const struct sim_host *host, uint32_t group,
-                        struct base_ballot ballot);
-/* A message leaves that votes for a ballot, or reports such a vote. */
-void check_ballot_vote(struct sim *sim, const struct sim_host *host, uint32_t group,
-                       const struct consensus_message *message, uint32_t traits);
+                        struct base_generation generation);
+/* A message leaves that votes for a generation, or reports such a vote. */
+void check_generation_vote(struct sim *sim, const struct sim_host *host, uint32_t group,
+                           const struct consensus_message *message, uint32_t traits);
 
 /* check_durable.c */
 void check_durable_envelope(struct sim *sim, const struct sim_host *host,
@@ -229,7 +229,8 @@ void check_change_logged(struct sim *sim, const struct sim_host *host,
 void check_members(struct sim *sim, const struct sim_host *host, uint32_t group,
                    const struct consensus_info *info);
 bool check_is_member(struct sim *sim, uint32_t group, uint64_t replica);
-/* A ballot names a node and its life, so a successor in the same life must go on with higher rounds. */
+/* A generation names a node and its life, so a successor in the same life must go on with higher
+ * rounds. */
 void check_rounds(struct sim *sim, struct sim_host *host, uint32_t group,
                   const struct consensus_info *info);
 void check_floors(struct sim *sim, const struct sim_host *host, uint32_t group,

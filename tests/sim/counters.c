@@ -24,7 +24,7 @@ void counters_host(struct sim *sim, struct sim_host *host)
         coverage->stepped_down += counters->stepped_down;
         coverage->canvasses_refused += counters->canvass_refused;
         coverage->holes_filled += counters->holes_filled;
-        coverage->ballot_mismatches += counters->ballot_mismatch;
+        coverage->generation_mismatches += counters->generation_mismatch;
         coverage->entries_truncated += counters->truncated;
         coverage->slots_learned += counters->caught_up;
         coverage->slots_from_the_log += counters->loaded;

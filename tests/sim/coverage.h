@@ -70,7 +70,7 @@ enum sim_need {
     X(lost_tails_noticed, false)   /* The log lost its newest batches; peers noticed. */           \
     X(lost_tails_unknown, false)   /* ... no peer could know: the node stays away. */              \
     X(state_batches_lost, true)    /* Unflushed batches of the state that a crash dropped. */      \
-    X(stalls, true)                /* Chosen entries had to wait for a busy state. */              \
+    X(stalls, true)                /* Decided entries had to wait for a busy state. */             \
     X(old_copies_refused, true)                                                                    \
     X(second_inits_refused, true) /* A wiped node refused to become a second cluster. */           \
     X(levels_raised, SIM_SMOKE | SIM_OF_PAXOS)                                                     \
@@ -82,14 +82,14 @@ enum sim_need {
     X(canvasses_refused, true)                   /* Peers refused a vote before the election. */   \
     X(adopted_foreign, SIM_SMOKE | SIM_OF_PAXOS) /* A value that the leader lacked. */             \
     X(holes_filled, SIM_SMOKE | SIM_OF_PAXOS)                                                      \
-    X(ballot_mismatches, SIM_SMOKE | SIM_OF_PAXOS)                                                 \
+    X(generation_mismatches, SIM_SMOKE | SIM_OF_PAXOS)                                             \
     X(learned_over_another, SIM_SMOKE | SIM_OF_PAXOS) /* A chosen value replaced one. */           \
     X(slots_learned, true)                                                                         \
     X(slots_from_the_log, true) /* Entries that were sent after they had left memory. */           \
     X(slots_sent_again, true)                                                                      \
     X(entries_voided, SIM_BATCH | SIM_OF_PAXOS)                                                    \
     X(votes_judged, SIM_SMOKE | SIM_OF_RAFT)           /* Compared with the voter's log. */        \
-    X(terms_with_old_entries, SIM_SMOKE | SIM_OF_RAFT) /* Unchosen ones of earlier terms. */       \
+    X(terms_with_old_entries, SIM_SMOKE | SIM_OF_RAFT) /* Undecided ones of earlier terms. */      \
     X(appends_refused, SIM_SMOKE | SIM_OF_RAFT)        /* The logs did not match. */               \
     X(entries_truncated, SIM_SMOKE | SIM_OF_RAFT)                                                  \
     X(snapshots_in_conflict, SIM_FREE) /* Raft: the log had another entry there. */                \

@@ -124,11 +124,16 @@ static void note_records(struct sim *sim, const struct shard_log_batch *batch)
     for (size_t i = 0; i < batch->record_count; i++) {
         sim->coverage->learned_values += batch->records[i].kind == STORE_RECORD_LEARNED;
         const struct store_record *record = &batch->records[i];
-        const uint64_t numbers[] = {record->kind,         record->tag,
-                                    record->group,        record->replica,
-                                    record->slot,         record->ballot.round,
-                                    record->ballot.node,  record->ballot.incarnation,
-                                    record->origin.round, record->origin.node};
+        const uint64_t numbers[] = {record->kind,
+                                    record->tag,
+                                    record->group,
+                                    record->replica,
+                                    record->slot,
+                                    record->generation.round,
+                                    record->generation.node,
+                                    record->generation.incarnation,
+                                    record->origin.round,
+                                    record->origin.node};
         sim_note(sim, base_hash_seeded(record->payload,
                                        base_hash(base_bytes_of(numbers, sizeof(numbers)))));
     }
@@ -244,7 +249,7 @@ static bool load(struct sim *sim, struct sim_host *host, const struct shard_load
         if (status != TORC_OK)
             break;
         entries[count] = (struct consensus_entry){.slot = slot,
-                                                  .ballot = record.ballot,
+                                                  .generation = record.generation,
                                                   .origin = record.origin,
                                                   .kind = (enum consensus_entry_kind)record.tag};
         if (consensus_entry_has_value(entries[count].kind))

@@ -178,10 +178,10 @@ static void refuse(struct sim *sim, struct sim_host *host, enum torc_status stat
     disk_start_later(sim, host, DISK_RETRY_US);
 }
 
-/* Returns true if a damaged replica is whole again. That needs the damaged slot as a chosen value,
- * either in the flushed state or as a learned record in the log. The value is chosen, so no promise
- * of the replica was lost with it. A REPLICA record holds no promise either, and the node writes it
- * again if its map shows the id as unused. Any other damage must stay known
+/* Returns true if a damaged replica is whole again. That needs the damaged slot as a decided value,
+ * either in the flushed state or as a learned record in the log. The value is decided, so no
+ * promise of the replica was lost with it. A REPLICA record holds no promise either, and the node
+ * writes it again if its map shows the id as unused. Any other damage must stay known
  * (docs/adr/0001-log-format.md). */
 static bool is_whole_again(const struct sim_host *host, const struct shard_recovered *replica)
 {

@@ -52,7 +52,7 @@ void fault_outages(struct sim *sim)
 }
 
 /* One node restarts and may forget what it may forget, while the leader, which knows what is
- * chosen, is cut off. */
+ * decided, is cut off. */
 void fault_ambush(struct sim *sim)
 {
     struct sim_host *leader = host_leader(sim, (uint32_t)sim_draw(sim, 0, sim->group_last));

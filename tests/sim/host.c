@@ -360,7 +360,7 @@ static void note_info(struct sim *sim, struct sim_host *host)
             sim->leader_changed |= sim->leaders[g] != 0;
             check_moves_leader(sim, g);
             sim->leaders[g] = host->id;
-            sim_trace(sim, "leads", host->index, g, info.ballot.round, info.applied);
+            sim_trace(sim, "leads", host->index, g, info.generation.round, info.applied);
         }
         check_lease(sim, host, g, &info);
         if (sim_protocol_of(sim, g)->turned != NULL)

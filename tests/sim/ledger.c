@@ -11,23 +11,23 @@
     ((array) =                                                                                     \
          base_array_reserve((ledger)->allocator, (array), &(capacity), (count), sizeof(*(array))))
 
-/* The placement group begins with an entry that `init` brings. It is chosen from the start. */
+/* The placement group begins with an entry that `init` brings. It is decided from the start. */
 static void choose_first_map(struct sim *sim)
 {
     struct base_bytes first;
     shard_placement_first_entry(&sim->map, sim->allocator, &first);
-    struct base_ballot origin = {.round = 1};
+    struct base_generation origin = {.round = 1};
     uint64_t value = ledger_value(CONSENSUS_VALUE, origin, first);
     base_free(sim->allocator, (void *)(uintptr_t)first.data, first.size);
     struct ledger_slot *slot = ledger_slot(sim->ledger, CLUSTER_PLACEMENT_GROUP, 1);
     ledger_add(sim->ledger, slot,
                &(struct ledger_proposal){.slot = 1,
-                                         .ballot = origin,
+                                         .generation = origin,
                                          .origin = origin,
                                          .kind = CONSENSUS_VALUE,
                                          .value = value});
-    slot->chosen = value;
-    sim->ledger->groups[CLUSTER_PLACEMENT_GROUP].chosen = 1;
+    slot->decided = value;
+    sim->ledger->groups[CLUSTER_PLACEMENT_GROUP].decided = 1;
 }
 
 void ledger_add_group(struct sim *sim, uint32_t group)
@@ -65,8 +65,8 @@ void ledger_fini(struct sim *sim)
                         sizeof(*group->members));
         base_array_free(sim->allocator, group->reigns, &group->reigns_capacity,
                         sizeof(*group->reigns));
-        base_array_free(sim->allocator, group->ballots, &group->ballots_capacity,
-                        sizeof(*group->ballots));
+        base_array_free(sim->allocator, group->generations, &group->generations_capacity,
+                        sizeof(*group->generations));
     }
     base_array_free(sim->allocator, ledger->proposals, &ledger->proposals_capacity,
                     sizeof(*ledger->proposals));
@@ -82,7 +82,7 @@ void ledger_fini(struct sim *sim)
     sim->ledger = NULL;
 }
 
-uint64_t ledger_value(enum consensus_entry_kind kind, struct base_ballot origin,
+uint64_t ledger_value(enum consensus_entry_kind kind, struct base_generation origin,
                       struct base_bytes bytes)
 {
     uint64_t seed = (origin.round << 32 ^ (uint64_t)origin.node << 24 ^ origin.incarnation) *
@@ -111,10 +111,10 @@ const struct ledger_proposal *ledger_proposal(const struct ledger *ledger, uint3
 }
 
 uint32_t ledger_find(const struct ledger *ledger, const struct ledger_slot *slot,
-                     struct base_ballot ballot)
+                     struct base_generation generation)
 {
     uint32_t number = slot->proposals;
-    while (number != 0 && !base_ballot_equal(ledger->proposals[number].ballot, ballot))
+    while (number != 0 && !base_generation_equal(ledger->proposals[number].generation, generation))
         number = ledger->proposals[number].next;
     return number;
 }
@@ -172,7 +172,7 @@ void ledger_add_members(struct ledger *ledger, uint32_t group, const struct ledg
 }
 
 uint32_t ledger_members_at(const struct ledger *ledger, uint32_t group, uint64_t slot,
-                           struct base_ballot ballot)
+                           struct base_generation generation)
 {
     const struct ledger_group *in = &ledger->groups[group];
     uint32_t newest = 0;
@@ -180,19 +180,19 @@ uint32_t ledger_members_at(const struct ledger *ledger, uint32_t group, uint64_t
         const struct ledger_members *change = &in->members[i];
         if (change->slot > slot || change->slot <= in->members[newest].slot)
             continue;
-        uint32_t own = ledger_find(ledger, &in->slots[change->slot], ballot);
+        uint32_t own = ledger_find(ledger, &in->slots[change->slot], generation);
         if (change->value ==
-            (own != 0 ? ledger->proposals[own].value : in->slots[change->slot].chosen))
+            (own != 0 ? ledger->proposals[own].value : in->slots[change->slot].decided))
             newest = i;
     }
     return newest;
 }
 
-const struct consensus_members *ledger_chosen_members(const struct ledger *ledger, uint32_t group,
-                                                      uint64_t slot)
+const struct consensus_members *ledger_decided_members(const struct ledger *ledger, uint32_t group,
+                                                       uint64_t slot)
 {
     return &ledger->groups[group]
-                .members[ledger_members_at(ledger, group, slot, (struct base_ballot){0})]
+                .members[ledger_members_at(ledger, group, slot, (struct base_generation){0})]
                 .members;
 }
 
@@ -210,38 +210,39 @@ bool ledger_quorum(const struct consensus_members *members, uint32_t nodes)
     return 2 * __builtin_popcount(nodes & voters) > __builtin_popcount(voters);
 }
 
-struct ledger_ballot *ledger_ballot(struct ledger *ledger, uint32_t group,
-                                    struct base_ballot ballot)
+struct ledger_generation *ledger_generation(struct ledger *ledger, uint32_t group,
+                                            struct base_generation generation)
 {
     struct ledger_group *in = &ledger->groups[group];
-    for (size_t i = in->ballot_count; i > 0; i--) {
-        if (base_ballot_equal(in->ballots[i - 1].ballot, ballot))
-            return &in->ballots[i - 1];
+    for (size_t i = in->generation_count; i > 0; i--) {
+        if (base_generation_equal(in->generations[i - 1].generation, generation))
+            return &in->generations[i - 1];
     }
-    GROW(ledger, in->ballots, in->ballots_capacity, in->ballot_count + 1);
-    in->ballots[in->ballot_count] = (struct ledger_ballot){.ballot = ballot};
-    return &in->ballots[in->ballot_count++];
+    GROW(ledger, in->generations, in->generations_capacity, in->generation_count + 1);
+    in->generations[in->generation_count] = (struct ledger_generation){.generation = generation};
+    return &in->generations[in->generation_count++];
 }
 
-static void note_rule(struct ledger *ledger, struct ledger_group *group, struct base_ballot ballot)
+static void note_rule(struct ledger *ledger, struct ledger_group *group,
+                      struct base_generation generation)
 {
     size_t count = group->reign_count;
-    if (count > 0 && base_ballot_compare(ballot, group->reigns[count - 1].ballot) <= 0)
+    if (count > 0 && base_generation_compare(generation, group->reigns[count - 1].generation) <= 0)
         return;
     GROW(ledger, group->reigns, group->reigns_capacity, count + 1);
     group->reigns[group->reign_count++] = (struct ledger_reign){
-        .at_us = *ledger->now_us, .chosen_before = group->chosen, .ballot = ballot};
+        .at_us = *ledger->now_us, .decided_before = group->decided, .generation = generation};
 }
 
-/* Chooses a proposal and those that it links to. False: one of their slots has another value. */
-static bool choose(struct ledger *ledger, struct ledger_group *group, uint32_t proposal)
+/* Decides a proposal and those that it links to. False: one of their slots has another value. */
+static bool decide(struct ledger *ledger, struct ledger_group *group, uint32_t proposal)
 {
     for (; proposal != 0; proposal = ledger->proposals[proposal].previous) {
-        const struct ledger_proposal *chosen = &ledger->proposals[proposal];
-        struct ledger_slot *slot = &group->slots[chosen->slot];
-        if (slot->chosen != 0)
-            return slot->chosen == chosen->value;
-        slot->chosen = chosen->value;
+        const struct ledger_proposal *decided = &ledger->proposals[proposal];
+        struct ledger_slot *slot = &group->slots[decided->slot];
+        if (slot->decided != 0)
+            return slot->decided == decided->value;
+        slot->decided = decided->value;
     }
     return true;
 }
@@ -255,13 +256,13 @@ bool ledger_accepted(struct ledger *ledger, uint32_t group, uint64_t slot, uint3
     if (consensus_members_find(members, in->replicas[node].id) != NULL)
         accepted->acceptors |= 1u << node;
     if (accepted->inherited || !ledger_quorum(members, accepted->acceptors) ||
-        in->slots[slot].chosen == accepted->value)
+        in->slots[slot].decided == accepted->value)
         return true;
-    if (!choose(ledger, in, proposal))
+    if (!decide(ledger, in, proposal))
         return false;
-    note_rule(ledger, in, accepted->ballot);
-    while (in->chosen + 1 < in->slots_capacity && in->slots[in->chosen + 1].chosen != 0)
-        in->chosen++;
+    note_rule(ledger, in, accepted->generation);
+    while (in->decided + 1 < in->slots_capacity && in->slots[in->decided + 1].decided != 0)
+        in->decided++;
     return true;
 }
 
@@ -269,14 +270,14 @@ bool ledger_has_synced(struct ledger *ledger, uint32_t group, uint32_t node, uin
 {
     struct ledger_group *in = &ledger->groups[group];
     struct ledger_replica *replica = &in->replicas[node];
-    if (slot > in->chosen)
+    if (slot > in->decided)
         return false;
-    while (replica->chosen_synced < slot) {
-        const struct ledger_slot *next = &in->slots[replica->chosen_synced + 1];
+    while (replica->decided_synced < slot) {
+        const struct ledger_slot *next = &in->slots[replica->decided_synced + 1];
         uint32_t held = next->synced[node];
-        if (held == 0 || ledger->proposals[held].value != next->chosen)
+        if (held == 0 || ledger->proposals[held].value != next->decided)
             return false;
-        replica->chosen_synced++;
+        replica->decided_synced++;
     }
     return true;
 }

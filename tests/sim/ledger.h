@@ -1,15 +1,15 @@
 /*
  * tests/sim/ledger -- the facts about every group's log, as somebody sees them who sees all nodes:
- * what was proposed, what each node has synced, and what is therefore chosen. Checkers compare what
- * nodes say with these facts.
+ * what was proposed, what each node has synced, and what is therefore decided. Checkers compare
+ * what nodes say with these facts.
  *
  * witness.c writes the ledger from what nodes hand to their logs and what recoveries find. It never
- * takes a node's word for something being chosen: a value is chosen once a majority of the group's
- * voters has accepted it at one ballot in synced storage. In Raft that holds only for the ballot
- * that made the entry, and chooses the entries before it too.
+ * takes a node's word for something being decided: a value is decided once a majority of the
+ * group's voters has accepted it at one generation in synced storage. In Raft that holds only for
+ * the generation that made the entry, and decides the entries before it too.
  *
- * A value is stored as a hash of its kind, its first ballot and its bytes. "Logged" means handed to
- * the log of a node in its present life; "synced" means that it survives a power loss.
+ * A value is stored as a hash of its kind, its first generation and its bytes. "Logged" means
+ * handed to the log of a node in its present life; "synced" means that it survives a power loss.
  */
 #ifndef TORC_TESTS_SIM_LEDGER_H
 #define TORC_TESTS_SIM_LEDGER_H
@@ -17,26 +17,26 @@
 #include "shard/group/codec.h"
 #include "tests/sim/sim.h"
 
-/* A value that was proposed for a slot at a ballot. */
+/* A value that was proposed for a slot at a generation. */
 struct ledger_proposal {
     uint64_t slot;
-    struct base_ballot ballot;
+    struct base_generation generation;
     uint64_t value;
     uint32_t next;      /* The next proposal for the same slot. 0: none. */
     uint32_t acceptors; /* Bits of nodes that have accepted and synced it at some time. */
-    uint32_t members;   /* Their majority chooses it: an index of ledger_group.members. */
+    uint32_t members;   /* Their majority decides it: an index of ledger_group.members. */
     uint32_t previous;  /* Raft: the entry before it in its leader's log. 0: none. */
-    bool inherited;     /* Raft: an earlier leader made it, so no count of copies chooses it. */
+    bool inherited;     /* Raft: an earlier leader made it, so no count of copies decides it. */
     enum consensus_entry_kind kind;
-    struct base_ballot origin; /* The first ballot at which the value was proposed. */
-    uint64_t counters;         /* Bits of keys: the counters that its requests add to. */
-    uint64_t last_time;        /* The lowest last time of these requests. */
-    bool moves;                /* The entry changes the state of a vnode. */
-    bool takes_records;        /* The entry also brings request records from another group. */
+    struct base_generation origin; /* The first generation at which the value was proposed. */
+    uint64_t counters;             /* Bits of keys: the counters that its requests add to. */
+    uint64_t last_time;            /* The lowest last time of these requests. */
+    bool moves;                    /* The entry changes the state of a vnode. */
+    bool takes_records;            /* The entry also brings request records from another group. */
 };
 
 struct ledger_slot {
-    uint64_t chosen;                /* The value. 0: none yet. */
+    uint64_t decided;               /* The value. 0: none yet. */
     uint32_t proposals;             /* The newest one. 0: none. */
     uint32_t logged[SIM_NODES_MAX]; /* The proposal in each node's newest logged record. 0: none. */
     uint32_t synced[SIM_NODES_MAX]; /* The proposal in each node's newest synced record. 0: none. */
@@ -53,15 +53,15 @@ struct ledger_replica {
     bool has_begun;                  /* It has written something after that record. */
     bool drop_logged, drop_synced;   /* The record that deletes it. */
     bool damaged;                    /* Its log lost records: it must never vote again. */
-    struct base_ballot promise_logged, promise_synced;
-    uint64_t mark_logged, mark_synced; /* Slots up to here are marked as chosen. */
+    struct base_generation promise_logged, promise_synced;
+    uint64_t mark_logged, mark_synced; /* Slots up to here are marked as decided. */
     uint64_t last;                     /* The highest slot that was ever logged. */
     uint64_t applied;                  /* In this life, as far as check_applied has looked. */
     uint64_t trimmed;                  /* Its log may have dropped the slots up to here. */
-    uint64_t chosen_synced;            /* It had the chosen values up to here in synced storage. */
-    /* `vote`: the highest ballot that it has voted for, in all its lives. `vote_us`: when it first
-     * did. `vote_before`: the highest ballot that it had voted for before that time. */
-    struct base_ballot vote, vote_before;
+    uint64_t decided_synced;           /* It had the decided values up to here in synced storage. */
+    /* `vote`: the highest generation that it has voted for, in all its lives. `vote_us`: when it
+     * first did. `vote_before`: the highest generation that it had voted for before that time. */
+    struct base_generation vote, vote_before;
     uint64_t vote_us;
     /* The proposals of its newest records of entries, and of the one before its newest promise. In
      * Raft its log ends there. 0: unknown. */
@@ -69,8 +69,8 @@ struct ledger_replica {
     bool tail_in_doubt; /* A snapshot has come since, which may have replaced the log. */
 };
 
-struct ledger_ballot {
-    struct base_ballot ballot;
+struct ledger_generation {
+    struct base_generation generation;
     uint32_t promises; /* Bits of nodes that promised it and reported all that they had accepted. */
     uint64_t owner;    /* The replica that stands with it. */
     bool leads;        /* A majority had promised it when it first proposed. */
@@ -91,31 +91,31 @@ struct ledger_answered {
     uint64_t at_us, slot;
 };
 
-/* The time at which a first value was chosen at a ballot. */
+/* The time at which a first value was decided at a generation. */
 struct ledger_reign {
     uint64_t at_us;
-    uint64_t chosen_before; /* ledger_group.chosen until then. */
-    struct base_ballot ballot;
+    uint64_t decided_before; /* ledger_group.decided until then. */
+    struct base_generation generation;
 };
 
 struct ledger_group {
     struct ledger_slot *slots;
     size_t slots_capacity;
-    uint64_t chosen; /* Every slot up to here is chosen. */
+    uint64_t decided; /* Every slot up to here is decided. */
     struct ledger_replica replicas[SIM_NODES_MAX];
     struct ledger_members *members;
     size_t members_count, members_capacity;
     uint64_t floor, majority_floor; /* The highest that a leader has told. */
     uint64_t effects;               /* check_effects.c has looked at the slots up to here. */
-    struct base_ballot barrier;     /* The newest barrier in these slots. */
+    struct base_generation barrier; /* The newest barrier in these slots. */
     uint64_t moved;                 /* The last of these slots that changed the state of a vnode. */
     /* In both arrays times and values rise. */
     struct ledger_answered *answered;
     size_t answered_count, answered_capacity;
     struct ledger_reign *reigns;
     size_t reign_count, reigns_capacity;
-    struct ledger_ballot *ballots;
-    size_t ballot_count, ballots_capacity;
+    struct ledger_generation *generations;
+    size_t generation_count, generations_capacity;
 };
 
 /* A request that writes, and where it was executed. */
@@ -150,7 +150,7 @@ struct ledger_codec {
 /* An entry in a message. */
 struct ledger_entry {
     uint64_t slot;
-    struct base_ballot ballot;
+    struct base_generation generation;
     uint64_t value;
 };
 
@@ -185,15 +185,15 @@ void ledger_fini(struct sim *sim);
 void ledger_add_group(struct sim *sim, uint32_t group);
 
 /* Returns the hash that stands for a value. Never 0. */
-uint64_t ledger_value(enum consensus_entry_kind kind, struct base_ballot origin,
+uint64_t ledger_value(enum consensus_entry_kind kind, struct base_generation origin,
                       struct base_bytes bytes);
 /* The pointer is valid until the next call with a higher slot. */
 struct ledger_slot *ledger_slot(struct ledger *ledger, uint32_t group, uint64_t slot);
 /* The pointer is valid until the next ledger_add. */
 const struct ledger_proposal *ledger_proposal(const struct ledger *ledger, uint32_t number);
-/* Returns the number of a slot's proposal at a ballot, or 0. */
+/* Returns the number of a slot's proposal at a generation, or 0. */
 uint32_t ledger_find(const struct ledger *ledger, const struct ledger_slot *slot,
-                     struct base_ballot ballot);
+                     struct base_generation generation);
 /* Returns the number of one of a slot's proposals with this value, or 0. */
 uint32_t ledger_find_value(const struct ledger *ledger, const struct ledger_slot *slot,
                            uint64_t value);
@@ -207,22 +207,22 @@ void ledger_new_replica(struct ledger *ledger, uint32_t group, uint32_t node, ui
 void ledger_forget_tail(struct ledger_replica *replica);
 void ledger_add_members(struct ledger *ledger, uint32_t group,
                         const struct ledger_members *members);
-/* Returns the index of the members after the newest change up to the slot that the ballot has
- * proposed, or that is chosen in a slot where it has proposed nothing. */
+/* Returns the index of the members after the newest change up to the slot that the generation has
+ * proposed, or that is decided in a slot where it has proposed nothing. */
 uint32_t ledger_members_at(const struct ledger *ledger, uint32_t group, uint64_t slot,
-                           struct base_ballot ballot);
-const struct consensus_members *ledger_chosen_members(const struct ledger *ledger, uint32_t group,
-                                                      uint64_t slot);
+                           struct base_generation generation);
+const struct consensus_members *ledger_decided_members(const struct ledger *ledger, uint32_t group,
+                                                       uint64_t slot);
 uint32_t ledger_voters(const struct consensus_members *members); /* Bits of nodes. */
 /* Returns true if these nodes (bits) have a majority of the voters. */
 bool ledger_quorum(const struct consensus_members *members, uint32_t nodes);
-struct ledger_ballot *ledger_ballot(struct ledger *ledger, uint32_t group,
-                                    struct base_ballot ballot);
-/* Records that a node has accepted a proposal in synced storage. Returns false if that would choose
+struct ledger_generation *ledger_generation(struct ledger *ledger, uint32_t group,
+                                            struct base_generation generation);
+/* Records that a node has accepted a proposal in synced storage. Returns false if that would decide
  * a second value for the slot. */
 bool ledger_accepted(struct ledger *ledger, uint32_t group, uint64_t slot, uint32_t proposal,
                      uint32_t node);
-/* Returns true if the synced log of a node had the chosen value of every slot up to this one. */
+/* Returns true if the synced log of a node had the decided value of every slot up to this one. */
 bool ledger_has_synced(struct ledger *ledger, uint32_t group, uint32_t node, uint64_t slot);
 
 #endif /* TORC_TESTS_SIM_LEDGER_H */

@@ -9,11 +9,11 @@
 
 #include "tests/sim/ledger.h"
 
-/* A trait is a claim that a type of message makes about its sender and its ballot. */
+/* A trait is a claim that a type of message makes about its sender and its generation. */
 enum sim_trait {
-    SIM_STANDS = 1,   /* The ballot is the sender's own, and it asks for votes. */
-    SIM_LEADS = 2,    /* The ballot is the sender's own, and a majority has voted for it. */
-    SIM_VOUCHES = 4,  /* The sender's synced log binds it to the ballot. */
+    SIM_STANDS = 1,   /* The generation is the sender's own, and it asks for votes. */
+    SIM_LEADS = 2,    /* The generation is the sender's own, and a majority has voted for it. */
+    SIM_VOUCHES = 4,  /* The sender's synced log binds it to the generation. */
     SIM_VOTES = 8,    /* The receiver counts the message towards a majority. */
     SIM_REPORTS = 16, /* The same, unless it has the flag REPLICA_AMNESIAC. */
 };
@@ -21,9 +21,9 @@ enum sim_trait {
 struct sim_protocol {
     /* Bits of enum sim_trait, for the protocol's own types of message. */
     uint32_t (*traits)(uint8_t type);
-    /* Compares ballots as far as they bind a replica. */
-    int (*compare)(struct base_ballot a, struct base_ballot b);
-    /* A record is the first with its slot and ballot. Checks it, and completes the proposal. */
+    /* Compares generations as far as they bind a replica. */
+    int (*compare)(struct base_generation a, struct base_generation b);
+    /* A record is the first with its slot and generation. Checks it, and completes the proposal. */
     void (*proposed)(struct sim *sim, const struct sim_host *host,
                      const struct store_record *record, struct ledger_proposal *proposal);
     /* A node logs a record of this proposal. May be NULL. */

@@ -7,7 +7,7 @@
  *
  *   options.h  what a seed draws              faults.h    what goes wrong
  *   events.h   what happens when              operator.h  what torc-admin does meanwhile
- *   network.h  messages and links             ledger.h    what is chosen, promised and synced
+ *   network.h  messages and links             ledger.h    what is decided, promised and synced
  *   host.h     a node; disk.h: its disk       witness.h   fills the ledger
  *   router.h   a router                       checks.h    the checkers
  *   client.h   clients; stream.h: over RESP   coverage.h  how often everything happened

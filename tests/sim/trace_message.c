@@ -21,10 +21,10 @@ static void print_clock(const char *label, uint64_t clock)
            (unsigned long long)(clock & (base_hlc_from_ms(1) - 1)));
 }
 
-static void print_ballot(const char *label, const Torc__Wire__Ballot *ballot)
+static void print_generation(const char *label, const Torc__Wire__Generation *generation)
 {
-    if (ballot != NULL)
-        printf(" %s %llu.%u", label, (unsigned long long)ballot->round, ballot->node);
+    if (generation != NULL)
+        printf(" %s %llu.%u", label, (unsigned long long)generation->round, generation->node);
 }
 
 /* Prints a sequence of requests: their ids, or everything. */
@@ -63,8 +63,8 @@ static void print_entry(uint32_t group, const Torc__Wire__Entry *entry, struct b
     static const char *const kinds[] = {"?", "value", "no-op", "barrier"};
     printf(", slot %llu: %s", (unsigned long long)entry->slot,
            kinds[entry->kind < sizeof(kinds) / sizeof(kinds[0]) ? entry->kind : 0]);
-    print_ballot("accepted at", entry->ballot);
-    print_ballot("of", entry->origin);
+    print_generation("accepted at", entry->generation);
+    print_generation("of", entry->origin);
     struct wire_entry read;
     if (group == CLUSTER_PLACEMENT_GROUP || entry->kind != CONSENSUS_VALUE ||
         wire_entry_read(value, &read) != TORC_OK)
@@ -91,14 +91,14 @@ static void print_group_message(const struct sim *sim, const struct sim_head *he
 {
     begin(sim, head, message->group);
     printf(" %s", sim_protocol_message_name(sim, message->group, (uint8_t)message->type));
-    print_ballot("ballot", message->ballot);
-    print_ballot("other", message->other);
+    print_generation("generation", message->generation);
+    print_generation("other", message->other);
     if (message->type == REPLICA_HEARTBEAT) /* In a heartbeat, `first` is an incarnation. */
         printf(" round %llu", (unsigned long long)message->round);
     else if (message->first != 0 || message->last != 0)
         printf(" slots %llu..%llu", (unsigned long long)message->first,
                (unsigned long long)message->last);
-    printf(" chosen %llu", (unsigned long long)message->chosen);
+    printf(" decided %llu", (unsigned long long)message->decided);
     if (message->n_entries > 0)
         printf(" entries %zu", message->n_entries);
     print_flags(message->flags);

@@ -78,13 +78,13 @@ static void note_logged(struct sim *sim, const struct sim_host *host,
         replica->birth_incarnation = host->superblock.incarnation;
         return;
     case STORE_RECORD_PROMISE:
-        check_promise_given(sim, host, record->group, record->ballot);
+        check_promise_given(sim, host, record->group, record->generation);
         return;
     case STORE_RECORD_ENTRY:
     case STORE_RECORD_LEARNED: {
         bool learned = record->kind == STORE_RECORD_LEARNED;
         if (!learned)
-            check_promise_kept(sim, host, record->group, record->ballot);
+            check_promise_kept(sim, host, record->group, record->generation);
         uint32_t proposal = check_entry_given(sim, host, record);
         if (record->tag == CONSENSUS_MEMBERS)
             check_change_logged(sim, host, record);
@@ -129,19 +129,19 @@ static void note_synced(struct sim *sim, const struct sim_host *host,
     if (record->kind == STORE_RECORD_MARK && record->slot > replica->mark_synced)
         replica->mark_synced = record->slot;
     if ((record->kind == STORE_RECORD_PROMISE || record->kind == STORE_RECORD_ENTRY) &&
-        base_ballot_compare(record->ballot, replica->promise_synced) > 0)
-        replica->promise_synced = record->ballot;
+        base_generation_compare(record->generation, replica->promise_synced) > 0)
+        replica->promise_synced = record->generation;
     /* A candidate's own promise counts once it is synced. It may be the only one that is needed. */
-    if (record->kind == STORE_RECORD_PROMISE && record->ballot.node == host->id)
-        ledger_ballot(ledger, record->group, record->ballot)->promises |= 1u << node;
+    if (record->kind == STORE_RECORD_PROMISE && record->generation.node == host->id)
+        ledger_generation(ledger, record->group, record->generation)->promises |= 1u << node;
     if (record->kind != STORE_RECORD_ENTRY && record->kind != STORE_RECORD_LEARNED)
         return;
     struct ledger_slot *slot = ledger_slot(ledger, record->group, record->slot);
-    uint32_t proposal = ledger_find(ledger, slot, record->ballot);
+    uint32_t proposal = ledger_find(ledger, slot, record->generation);
     slot->synced[node] = replica->tail_synced = proposal;
     if (record->kind == STORE_RECORD_ENTRY &&
         !ledger_accepted(ledger, record->group, record->slot, proposal, node))
-        sim_fail(sim, "chosen", "S1: group %u: two values are chosen in slot %llu", record->group,
+        sim_fail(sim, "chosen", "S1: group %u: two values are decided in slot %llu", record->group,
                  (unsigned long long)record->slot);
 }
 
@@ -196,12 +196,13 @@ void witness_recovered(struct sim *sim, const struct sim_host *host, uint64_t ba
 
 /* ---- Messages ---- */
 
-static struct base_ballot ballot_of(const Torc__Wire__Ballot *ballot)
+static struct base_generation generation_of(const Torc__Wire__Generation *generation)
 {
-    if (ballot == NULL)
-        return (struct base_ballot){0};
-    return (struct base_ballot){
-        .round = ballot->round, .node = ballot->node, .incarnation = ballot->incarnation};
+    if (generation == NULL)
+        return (struct base_generation){0};
+    return (struct base_generation){.round = generation->round,
+                                    .node = generation->node,
+                                    .incarnation = generation->incarnation};
 }
 
 /* Returns the entries of a message as the ledger knows them. */
@@ -220,9 +221,9 @@ static const struct ledger_entry *entries_of(struct sim *sim,
         struct base_bytes value = base_bytes_of(payload.data + *payload_at, entry->value_size);
         ledger->entries[i] =
             (struct ledger_entry){.slot = entry->slot,
-                                  .ballot = ballot_of(entry->ballot),
+                                  .generation = generation_of(entry->generation),
                                   .value = ledger_value((enum consensus_entry_kind)entry->kind,
-                                                        ballot_of(entry->origin), value)};
+                                                        generation_of(entry->origin), value)};
         *payload_at += entry->value_size;
     }
     return ledger->entries;
@@ -237,10 +238,10 @@ static void check_message(struct sim *sim, const struct sim_host *host, uint32_t
     faults_note_message(sim, host->id, group, message->type);
     check_durable_message(sim, host, group, message, traits);
     sim_protocol_of(sim, group)->sent(sim, host, group, message, entries);
-    check_chosen_claim(sim, host, group, message->chosen, "tells of chosen slots");
-    check_ballot_owner(sim, host, group, message, traits);
+    check_decided_claim(sim, host, group, message->decided, "tells of decided slots");
+    check_generation_owner(sim, host, group, message, traits);
     if ((traits & (SIM_VOTES | SIM_REPORTS)) != 0)
-        check_ballot_vote(sim, host, group, message, traits);
+        check_generation_vote(sim, host, group, message, traits);
 }
 
 static void consensus_sent(struct sim *sim, const struct sim_host *host,
@@ -260,11 +261,11 @@ static void consensus_sent(struct sim *sim, const struct sim_host *host,
         struct consensus_message message = {.type = (uint8_t)from->type,
                                             .from = from->from,
                                             .to = from->to,
-                                            .ballot = ballot_of(from->ballot),
-                                            .other = ballot_of(from->other),
+                                            .generation = generation_of(from->generation),
+                                            .other = generation_of(from->other),
                                             .first = from->first,
                                             .last = from->last,
-                                            .chosen = from->chosen,
+                                            .decided = from->decided,
                                             .durable = from->durable,
                                             .floor = from->floor,
                                             .majority_floor = from->majority_floor,

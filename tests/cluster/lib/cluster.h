@@ -134,8 +134,8 @@ void cluster_wait(bool (*condition)(void *context), void *context, uint64_t time
                   const char *what);
 /* Waits until every group has a leader that serves. */
 void cluster_wait_served(const struct cluster *cluster, uint64_t timeout_ms);
-/* Waits until all running replicas of each group have applied all chosen entries, and have the same
- * state hash. */
+/* Waits until all running replicas of each group have applied all decided entries, and have the
+ * same state hash. */
 void cluster_wait_converged(const struct cluster *cluster, uint64_t timeout_ms);
 /* Waits until all nodes answer, and neither the cluster map nor a node has the removed shard. */
 void cluster_wait_removed(const struct cluster *cluster, uint32_t shard, uint64_t timeout_ms);

@@ -150,7 +150,7 @@ static int child(const char *path)
         record = (struct store_record){.kind = STORE_RECORD_ENTRY,
                                        .replica = 1,
                                        .slot = slot + 1,
-                                       .ballot = {.round = 1},
+                                       .generation = {.round = 1},
                                        .payload = base_bytes_of(payload, sizeof payload)};
     }
 }

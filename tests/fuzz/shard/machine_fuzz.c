@@ -111,7 +111,7 @@ static struct txn_attempt take_attempt(struct input *input)
 {
     uint8_t which = take(input);
     return (struct txn_attempt){.group = which % 2 == 0 ? OTHER_GROUP : FIXTURE_GROUP,
-                                .ballot = {1 + which / 2 % 2, 1, 1},
+                                .generation = {1 + which / 2 % 2, 1, 1},
                                 .counter = 1 + which / 4 % 4};
 }
 
@@ -181,7 +181,7 @@ static struct move_copy take_copy(struct input *input)
     uint8_t which = take(input);
     return (struct move_copy){.order = 2 * (1 + (uint64_t)which % 4),
                               .epoch = 1 + (uint64_t)which / 4 % 4,
-                              .ballot = {1 + (uint64_t)which / 16 % 2, 1, 1},
+                              .generation = {1 + (uint64_t)which / 16 % 2, 1, 1},
                               .number = 1 + (uint64_t)which / 32 % 2};
 }
 

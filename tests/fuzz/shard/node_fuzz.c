@@ -29,22 +29,22 @@ struct fuzz {
     uint64_t number;
 };
 
-/* Returns the receiver's present ballot or the next one, usually as if the sender had proposed
+/* Returns the receiver's present generation or the next one, usually as if the sender had proposed
  * it. */
-static struct base_ballot take_ballot(struct fuzz *fuzz)
+static struct base_generation take_generation(struct fuzz *fuzz)
 {
     uint8_t whose = take(fuzz->input);
-    struct base_ballot ballot = fuzz->info.ballot;
+    struct base_generation generation = fuzz->info.generation;
     if (whose % 4 != 0) {
-        ballot.node = whose % 4 == 1 ? fuzz->to : fuzz->from;
-        ballot.incarnation = 1;
+        generation.node = whose % 4 == 1 ? fuzz->to : fuzz->from;
+        generation.incarnation = 1;
     }
-    ballot.round += whose / 4 % 4 == 0;
+    generation.round += whose / 4 % 4 == 0;
     if (whose / 16 == 0)
-        ballot.round = take_near(fuzz->input, ballot.round);
+        generation.round = take_near(fuzz->input, generation.round);
     if (whose / 16 == 1)
-        ballot.incarnation = (uint32_t)take_near(fuzz->input, ballot.incarnation);
-    return ballot;
+        generation.incarnation = (uint32_t)take_near(fuzz->input, generation.incarnation);
+    return generation;
 }
 
 /* Makes a log entry with one request, or random bytes. */
@@ -90,8 +90,8 @@ static void take_entries(struct fuzz *fuzz, struct base_pool *pool,
         struct consensus_entry *entry = &entries[message->entry_count++];
         *entry = (struct consensus_entry){
             .slot = take_near(fuzz->input, message->first + i),
-            .ballot = other ? take_ballot(fuzz) : message->ballot,
-            .origin = other ? take_ballot(fuzz) : message->ballot,
+            .generation = other ? take_generation(fuzz) : message->generation,
+            .origin = other ? take_generation(fuzz) : message->generation,
             .kind = kind % 8 == 0   ? CONSENSUS_NOOP
                     : kind % 8 == 1 ? CONSENSUS_BARRIER
                                     : CONSENSUS_VALUE,
@@ -138,11 +138,11 @@ static void send_consensus(struct fuzz *fuzz)
                                         .from = group->replicas[fuzz->from - 1].id,
                                         .to = group->replicas[fuzz->to - 1].id,
                                         .incarnation = 1,
-                                        .ballot = take_ballot(fuzz),
-                                        .other = take_ballot(fuzz),
-                                        .first = take_near(input, info->chosen + 1),
+                                        .generation = take_generation(fuzz),
+                                        .other = take_generation(fuzz),
+                                        .first = take_near(input, info->decided + 1),
                                         .last = take_near(input, info->last),
-                                        .chosen = take_near(input, info->chosen),
+                                        .decided = take_near(input, info->decided),
                                         .durable = take_near(input, info->durable),
                                         .floor = take_near(input, info->floor),
                                         .round = take_near(input, 10),
@@ -167,13 +167,13 @@ static void send_transaction(struct fuzz *fuzz)
         .type = (enum txn_message_type)(1 + take(input) % (TXN_SAYS_ABORTED + 1)),
         .from = 1 + take(input) % GROUPS,
         .to = fuzz->group,
-        .attempt = {1 + take(input) % GROUPS, take_ballot(fuzz), take_near(input, 1)},
+        .attempt = {1 + take(input) % GROUPS, take_generation(fuzz), take_near(input, 1)},
         .age = {take_near(input, 1 << 20), 1, 1, take_near(input, 1)},
         .vote = (enum txn_vote)(take(input) % 6),
     };
     if (message.vote == 0)
         message.moved = (struct txn_moved){take(input), take(input) % (GROUPS + 2), take(input)};
-    message.mark = (struct txn_attempt){message.attempt.group, take_ballot(fuzz),
+    message.mark = (struct txn_attempt){message.attempt.group, take_generation(fuzz),
                                         take_near(input, message.attempt.counter)};
     size_t size = take_value(fuzz, payload);
     size_t head =

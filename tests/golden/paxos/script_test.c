@@ -41,7 +41,7 @@ struct replica {
     uint64_t now_ms;
     uint32_t life;
     uint64_t applied;
-    struct base_ballot barrier;
+    struct base_generation barrier;
 };
 
 struct world {
@@ -261,9 +261,9 @@ static void info(struct world *world, uint64_t r)
     struct consensus_info info;
     consensus_info(world->replicas[r - 1].machine, &info);
     char text[LINE_MAX_SIZE];
-    snprintf(text, sizeof(text), "%s%s leader=%llu chosen=%llu applied=%llu last=%llu\n",
+    snprintf(text, sizeof(text), "%s%s leader=%llu decided=%llu applied=%llu last=%llu\n",
              roles[info.role], info.serving ? " serving" : "", (unsigned long long)info.leader,
-             (unsigned long long)info.chosen, (unsigned long long)info.applied,
+             (unsigned long long)info.decided, (unsigned long long)info.applied,
              (unsigned long long)info.last);
     print_of(world, r, text);
 }

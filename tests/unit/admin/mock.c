@@ -104,7 +104,7 @@ static void status_answer(struct mock *mock, uint64_t route, const struct wire_e
     Torc__Wire__ReplicaStatus replicas[16], *pointers[16];
     Torc__Wire__MoveStatus move = TORC__WIRE__MOVE_STATUS__INIT, *moves[] = {&move};
     Torc__Wire__Outage outage = TORC__WIRE__OUTAGE__INIT, *outages[] = {&outage};
-    Torc__Wire__Ballot ballot = TORC__WIRE__BALLOT__INIT;
+    Torc__Wire__Generation generation = TORC__WIRE__GENERATION__INIT;
     vnodes_arrive(mock);
     reply.uptime_ms = mock->uptime_ms += 1000;
     reply.processors = mock->options.load.processors.count;
@@ -115,7 +115,7 @@ static void status_answer(struct mock *mock, uint64_t route, const struct wire_e
         replicas[i].role = 3;
         replicas[i].serving = 1;
         replicas[i].writing_ms = reply.uptime_ms * mock->options.load.writing_percent / 100;
-        replicas[i].ballot = &ballot;
+        replicas[i].generation = &generation;
         pointers[i] = &replicas[i];
     }
     if (mock->options.obstacle != NULL) {

@@ -24,7 +24,7 @@ static Torc__Wire__Limits limits;
 static Torc__Wire__Map map;
 static Torc__Wire__StatusReply replies[NODES];
 static Torc__Wire__ReplicaStatus reported[NODES][GROUPS + 1], *reported_list[NODES][GROUPS + 1];
-static Torc__Wire__Ballot ballot;
+static Torc__Wire__Generation generation;
 static struct admin_status status;
 static char text[ADMIN_SHARD_TEXT_SIZE];
 
@@ -47,7 +47,7 @@ static void shard_fill(uint32_t id)
         replicas[id][i].id = replica->replica = id * NODES + i + 1;
         replica->group = id;
         replica->trouble = no_text;
-        replica->ballot = &ballot;
+        replica->generation = &generation;
         replica->role = i == 0 ? LEADER : FOLLOWER;
         replica->serving = i == 0;
     }
@@ -58,8 +58,8 @@ static void set_up(void)
     torc__wire__map__init(&map);
     torc__wire__ring__init(&ring);
     torc__wire__limits__init(&limits);
-    torc__wire__ballot__init(&ballot);
-    ballot.round = 1;
+    torc__wire__generation__init(&generation);
+    generation.round = 1;
     limits.key_size_max = limits.value_size_max = 100;
     limits.request_size_max = 1000;
     for (uint32_t id = 0; id <= GROUPS; id++)

@@ -8,7 +8,7 @@
 static struct admin_status status;
 static Torc__Wire__StatusReply replies[3];
 static Torc__Wire__ReplicaStatus replicas[3][2], *pointers[3][2];
-static Torc__Wire__Ballot ballots[3][2];
+static Torc__Wire__Generation generations[3][2];
 
 /* Three nodes with groups 0 and 1. No replica leads. */
 static void set_up(void)
@@ -25,13 +25,13 @@ static void set_up(void)
         for (uint32_t group = 0; group < 2; group++) {
             Torc__Wire__ReplicaStatus *replica = &replicas[node][group];
             torc__wire__replica_status__init(replica);
-            torc__wire__ballot__init(&ballots[node][group]);
+            torc__wire__generation__init(&generations[node][group]);
             replica->group = group;
             replica->replica = 3 * group + node + 1;
             replica->role = 1;
             replica->trouble = no_text;
-            replica->ballot = &ballots[node][group];
-            ballots[node][group].round = 1;
+            replica->generation = &generations[node][group];
+            generations[node][group].round = 1;
             pointers[node][group] = replica;
         }
         status.nodes[node].address = "tcp://127.0.0.1:7380";
@@ -43,7 +43,7 @@ static void lead(uint32_t node, uint32_t group, uint64_t round)
 {
     replicas[node][group].role = 3;
     replicas[node][group].serving = 1;
-    ballots[node][group].round = round;
+    generations[node][group].round = round;
 }
 
 /* If every group has a leader that serves, there is no flaw. */
@@ -73,7 +73,7 @@ Test(status, a_leader_that_does_not_serve_is_none, .init = set_up)
                      "group 2 has no leader that serves");
 }
 
-/* If two replicas claim to lead, the one with the higher ballot does. */
+/* If two replicas claim to lead, the one with the higher generation does. */
 Test(status, a_deposed_leader_does_not_count, .init = set_up)
 {
     size_t node;
@@ -175,8 +175,8 @@ Test(status, text_shows_lag_and_trouble, .init = set_up)
     char *text;
     size_t size;
     lead(0, 1, 2);
-    replicas[0][1].chosen = replicas[0][1].applied = 107;
-    replicas[1][1].chosen = replicas[1][1].applied = 65;
+    replicas[0][1].decided = replicas[0][1].applied = 107;
+    replicas[1][1].decided = replicas[1][1].applied = 65;
     replicas[1][1].trouble = trouble;
     FILE *out = open_memstream(&text, &size);
     admin_status_print(&status, out);

@@ -7,8 +7,6 @@ torc_unit_test(
 
 torc_unit_test(name = "assert_test")
 
-torc_unit_test(name = "ballot_test")
-
 torc_unit_test(
     name = "buffer_test",
     deps = ["//tests/lib:counting"],
@@ -17,6 +15,8 @@ torc_unit_test(
 torc_unit_test(name = "bytes_test")
 
 torc_unit_test(name = "decimal_test")
+
+torc_unit_test(name = "generation_test")
 
 torc_unit_test(name = "hash_test")
 

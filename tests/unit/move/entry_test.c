@@ -49,7 +49,7 @@ static struct move_entry sample(enum move_entry_kind kind, uint8_t *rows, uint8_
     if (kind == MOVE_ENTRY_DELETE)
         entry.copy = (struct move_copy){0};
     if (kind == MOVE_ENTRY_FINAL || kind == MOVE_ENTRY_ACTIVATE)
-        entry.sender = (struct base_ballot){8, 1, 2};
+        entry.sender = (struct base_generation){8, 1, 2};
     if (kind == MOVE_ENTRY_CHUNK || kind == MOVE_ENTRY_FINAL || kind == MOVE_ENTRY_ACTIVATE)
         entry.number = 33;
     if (kind == MOVE_ENTRY_ACTIVATE) {
@@ -76,7 +76,7 @@ Test(entry, each_kind_reads_back)
         cr_assert_eq(move_entry_read(base_bytes_of(bytes, size), &read), TORC_OK, "%d", kind);
         cr_assert(read.kind == entry.kind && read.vnode == 12 && read.number == entry.number);
         cr_assert(move_copy_equal(&read.copy, &entry.copy));
-        cr_assert(base_ballot_equal(read.sender, entry.sender));
+        cr_assert(base_generation_equal(read.sender, entry.sender));
         cr_assert(read.to == entry.to && read.clock == entry.clock &&
                   read.deleted == entry.deleted);
         cr_assert(base_bytes_equal(read.rows, entry.rows));
@@ -140,7 +140,7 @@ Test(entry, impossible_entries_are_malformed)
         {MOVE_ENTRY_CHUNK, 8, 0},                     /* The copy has no order. */
         {MOVE_ENTRY_CHUNK, 8, 5},                     /* The copy has an odd order. */
         {MOVE_ENTRY_CHUNK, 16, 0},                    /* The copy has no epoch. */
-        {MOVE_ENTRY_CHUNK, 24, 0},                    /* The copy has no ballot. */
+        {MOVE_ENTRY_CHUNK, 24, 0},                    /* The copy has no generation. */
         {MOVE_ENTRY_CHUNK, 40, 0},                    /* The copy has no number. */
         {MOVE_ENTRY_DELETE, 8, 1},                    /* DELETE names a copy. */
         {MOVE_ENTRY_FINAL, 48, 0},                    /* No sender. */

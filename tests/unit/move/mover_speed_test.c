@@ -248,8 +248,9 @@ static void group_begin(struct group *group, uint32_t id, uint32_t log_ms)
     };
     group->log_ms = log_ms;
     group->versions = calloc((size_t)world.setup.vnodes * world.setup.keys, sizeof(uint32_t));
-    group->mover = move_mover_new(&config, &calls, &group->history, (struct base_ballot){1, id, 1},
-                                  world.now_ms, base_allocator_system());
+    group->mover =
+        move_mover_new(&config, &calls, &group->history, (struct base_generation){1, id, 1},
+                       world.now_ms, base_allocator_system());
 }
 
 static void group_end(struct group *group)

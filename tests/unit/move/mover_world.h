@@ -520,9 +520,9 @@ static void lead(struct world *world, struct group *group)
         .watch = group_watch,
         .context = group,
     };
-    struct base_ballot ballot = {++group->round, group->id, 1};
-    group->mover =
-        move_mover_new(&config, &calls, &group->history, ballot, world->now_ms, world->allocator);
+    struct base_generation generation = {++group->round, group->id, 1};
+    group->mover = move_mover_new(&config, &calls, &group->history, generation, world->now_ms,
+                                  world->allocator);
 }
 
 static void group_begin(struct world *world, uint32_t id)

@@ -48,7 +48,7 @@ struct group {
     struct move_vnode vnode;
     uint64_t values[VALUES];
     bool open[KEYS]; /* SEALED: keys that the destination still lacks. */
-    uint64_t round;  /* Round of its leader's ballot. */
+    uint64_t round;  /* Round of its leader's generation. */
     uint64_t copies; /* Number of copies that this leader has begun. */
     struct source source;
 };
@@ -59,7 +59,7 @@ struct message {
     enum message_type type;
     unsigned from, to;
     struct move_copy copy;
-    struct base_ballot sender;
+    struct base_generation sender;
     uint64_t number;
     struct chunk chunk;
     enum move_answer answer;
@@ -89,9 +89,10 @@ static size_t draw(struct world *world, size_t count)
     return (size_t)base_prng_range(&world->prng, 0, count - 1);
 }
 
-static struct base_ballot ballot_of(const struct world *world, unsigned group)
+static struct base_generation generation_of(const struct world *world, unsigned group)
 {
-    return (struct base_ballot){.round = world->groups[group].round, .node = 1, .incarnation = 1};
+    return (struct base_generation){
+        .round = world->groups[group].round, .node = 1, .incarnation = 1};
 }
 
 /* A message may be lost, or arrive twice. */
@@ -151,7 +152,7 @@ static void copy_begin(struct world *world, unsigned self)
     group->source = (struct source){.active = true, .to = world->target[order]};
     group->source.copy = (struct move_copy){.order = 2 * order,
                                             .epoch = group->vnode.epoch,
-                                            .ballot = ballot_of(world, self),
+                                            .generation = generation_of(world, self),
                                             .number = ++group->copies};
     memcpy(group->source.snapshot, group->values, sizeof(group->source.snapshot));
 }
@@ -204,7 +205,7 @@ static void finish(struct world *world, unsigned self)
     struct group *group = &world->groups[self];
     struct message message = {.type = FINAL, .from = self, .to = group->vnode.to};
     message.copy = group->vnode.sealed;
-    message.sender = ballot_of(world, self);
+    message.sender = generation_of(world, self);
     uint64_t count = 1 + group->round % 2;
     memcpy(message.chunk.has, group->open, sizeof(group->open));
     memcpy(message.chunk.values, group->values, sizeof(group->values));
@@ -378,7 +379,7 @@ static void run(struct world *world, uint64_t seed)
     world->groups[0].vnode = (struct move_vnode){.state = MOVE_OWNED, .epoch = 1};
     world->map_epoch = 1;
     for (unsigned g = 0; g < GROUPS; g++)
-        world->groups[g].round = 1; /* Leaders of two groups may have the same ballot. */
+        world->groups[g].round = 1; /* Leaders of two groups may have the same generation. */
     world->target[++world->orders] = 1;
     for (int i = 0; i < STEPS; i++)
         step(world);

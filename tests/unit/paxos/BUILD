@@ -89,7 +89,11 @@ sh_test(
     name = "neutral_test",
     size = "small",
     srcs = ["neutral_test.sh"],
-    args = ["$(location //paxos:consensus.h)"],
-    data = ["//paxos:consensus.h"],
+    args = ["paxos/consensus.h"],
+    data = [
+        "//base:generation.h",
+        "//paxos:consensus.h",
+        "//paxos:members.h",
+    ],
     tags = ["unit"],
 )

@@ -71,7 +71,7 @@ TEST_BODY(consensus, config_check_checks_members, setup, teardown)
     cr_assert(valid());
 }
 
-/* In a group of one, an entry is chosen once the replica's own disk has it. */
+/* In a group of one, an entry is decided once the replica's own disk has it. */
 TEST_BODY(consensus, a_single_voter_is_a_quorum, setup, teardown)
 {
     rig.config.member_count = 1;
@@ -82,7 +82,7 @@ TEST_BODY(consensus, a_single_voter_is_a_quorum, setup, teardown)
     rig_sync(&rig);
     cr_assert(rig_info(&rig).serving);
     cr_assert_eq(rig_propose(&rig, "a"), TORC_OK);
-    cr_assert_eq(rig_info(&rig).chosen, 1);
+    cr_assert_eq(rig_info(&rig).decided, 1);
     rig_sync(&rig);
     cr_assert_eq(rig_info(&rig).applied, 2);
     cr_assert_eq(rig_read(&rig, 5, CONSENSUS_READ_QUORUM), TORC_OK);
@@ -102,16 +102,16 @@ TEST_BODY(consensus, windows_are_bounded, setup, teardown)
     cr_assert_eq(rig_read(&rig, 99, CONSENSUS_READ_QUORUM), TORC_FULL);
 }
 
-/* The bytes of unchosen values are bounded, but a single value may exceed the bound. */
+/* The bytes of undecided values are bounded, but a single value may exceed the bound. */
 TEST_BODY(consensus, window_is_bounded_in_bytes, setup, teardown)
 {
     rig.config.window_bytes_max = 4;
     rig_start(&rig, NULL);
-    struct base_ballot ballot = rig_serve(&rig);
+    struct base_generation generation = rig_serve(&rig);
     cr_assert_eq(rig_propose(&rig, "larger"), TORC_OK);
     cr_assert_eq(rig_propose(&rig, "a"), TORC_FULL);
-    rig_accepted(&rig, 2, ballot, 2, 2);
-    rig_accepted(&rig, 3, ballot, 2, 2);
+    rig_accepted(&rig, 2, generation, 2, 2);
+    rig_accepted(&rig, 3, generation, 2, 2);
     cr_assert_eq(rig_propose(&rig, "a"), TORC_OK);
 }
 
@@ -130,21 +130,21 @@ TEST_BODY(consensus, malformed_messages_are_refused, setup, teardown)
 {
     rig_start(&rig, NULL);
     struct consensus_message good = {
-        .type = REPLICA_HEARTBEAT, .ballot = rig_ballot(1, 2), .round = 1};
+        .type = REPLICA_HEARTBEAT, .generation = rig_generation(1, 2), .round = 1};
     struct consensus_message bad = good;
     bad.type = 77;
     cr_assert_eq(rig_receive(&rig, 2, bad), TORC_MALFORMED);
     cr_assert_eq(rig_receive(&rig, 9, good), TORC_MALFORMED, "from no member");
     cr_assert_eq(rig_receive(&rig, 1, good), TORC_MALFORMED, "from itself");
-    cr_assert_eq(rig_receive(&rig, 3, good), TORC_MALFORMED, "with the ballot of another node");
+    cr_assert_eq(rig_receive(&rig, 3, good), TORC_MALFORMED, "with the generation of another node");
     bad = good;
-    bad.ballot.round = UINT64_MAX;
+    bad.generation.round = UINT64_MAX;
     cr_assert_eq(rig_receive(&rig, 2, bad), TORC_MALFORMED, "round out of range");
     bad = good;
     bad.type = PAXOS_ACCEPT;
     cr_assert_eq(rig_receive(&rig, 2, bad), TORC_MALFORMED, "an ACCEPT without entries");
-    struct consensus_entry entries[2] = {rig_entry(&rig, 2, rig_ballot(1, 2), "b"),
-                                         rig_entry(&rig, 1, rig_ballot(1, 2), "a")};
+    struct consensus_entry entries[2] = {rig_entry(&rig, 2, rig_generation(1, 2), "b"),
+                                         rig_entry(&rig, 1, rig_generation(1, 2), "a")};
     bad.entries = entries;
     bad.entry_count = 2;
     bad.first = 1;
@@ -162,10 +162,10 @@ TEST_BODY(consensus, earlier_incarnations_are_stale, setup, teardown)
 {
     rig_start(&rig, NULL);
     struct consensus_message heartbeat = {.type = REPLICA_HEARTBEAT, .round = 1, .incarnation = 5};
-    heartbeat.ballot = (struct base_ballot){.round = 1, .node = 12, .incarnation = 5};
+    heartbeat.generation = (struct base_generation){.round = 1, .node = 12, .incarnation = 5};
     cr_assert_eq(rig_receive(&rig, 2, heartbeat), TORC_OK);
-    heartbeat.incarnation = heartbeat.ballot.incarnation = 4;
-    heartbeat.ballot.round = 9;
+    heartbeat.incarnation = heartbeat.generation.incarnation = 4;
+    heartbeat.generation.round = 9;
     cr_assert_eq(rig_receive(&rig, 2, heartbeat), TORC_STALE);
     cr_assert_eq(consensus_counters(rig.machine)->stale_dropped, 1);
 }
@@ -175,12 +175,13 @@ TEST_BODY(consensus, a_lagging_follower_gets_missing_entries, setup, teardown)
 {
     rig.config.cache_bytes_max = 0;
     rig_start(&rig, NULL);
-    struct base_ballot ballot = rig_serve(&rig);
-    struct consensus_message learn = {.type = PAXOS_LEARN, .ballot = ballot, .first = 1, .last = 1};
+    struct base_generation generation = rig_serve(&rig);
+    struct consensus_message learn = {
+        .type = PAXOS_LEARN, .generation = generation, .first = 1, .last = 1};
     cr_assert_eq(rig_receive(&rig, 3, learn), TORC_OK);
     cr_assert_eq(rig.load_first, 1);
     cr_assert_eq(rig.load_last, 1);
-    struct consensus_entry entry = rig_entry(&rig, 1, ballot, NULL);
+    struct consensus_entry entry = rig_entry(&rig, 1, generation, NULL);
     struct consensus_event loaded = {.type = CONSENSUS_LOADED};
     loaded.u.loaded.entries = &entry;
     loaded.u.loaded.entry_count = 1;
@@ -198,29 +199,31 @@ TEST_BODY(consensus, a_lagging_follower_gets_missing_entries, setup, teardown)
 TEST_BODY(consensus, behind_compaction_is_reported, setup, teardown)
 {
     rig_start(&rig, NULL);
-    struct base_ballot ballot = rig_ballot(1, 2);
+    struct base_generation generation = rig_generation(1, 2);
     rig_receive(&rig, 2,
                 (struct consensus_message){
-                    .type = REPLICA_HEARTBEAT, .ballot = ballot, .round = 1, .chosen = 9});
-    rig_receive(
-        &rig, 2,
-        (struct consensus_message){
-            .type = PAXOS_LEARNED, .ballot = ballot, .first = 1, .last = 1, .flags = PAXOS_GONE});
+                    .type = REPLICA_HEARTBEAT, .generation = generation, .round = 1, .decided = 9});
+    rig_receive(&rig, 2,
+                (struct consensus_message){.type = PAXOS_LEARNED,
+                                           .generation = generation,
+                                           .first = 1,
+                                           .last = 1,
+                                           .flags = PAXOS_GONE});
     cr_assert(rig_info(&rig).behind_compaction);
 }
 
-/* The floor is the lowest slot that any voter durably holds as chosen. Heartbeats carry it. */
+/* The floor is the lowest slot that any voter durably holds as decided. Heartbeats carry it. */
 TEST_BODY(consensus, floor_is_the_least_durable, setup, teardown)
 {
     rig_start(&rig, NULL);
-    struct base_ballot ballot = rig_serve(&rig);
+    struct base_generation generation = rig_serve(&rig);
     rig_propose(&rig, "a");
     rig_sync(&rig);
-    rig_accepted(&rig, 2, ballot, 2, 2);
+    rig_accepted(&rig, 2, generation, 2, 2);
     rig_propose(&rig, "b"); /* The batch of this proposal stores the mark for slot 2. */
     rig_sync(&rig);
     cr_assert_eq(rig_info(&rig).durable, 2);
-    struct consensus_message reply = {.type = REPLICA_HEARTBEAT_REPLY, .ballot = ballot};
+    struct consensus_message reply = {.type = REPLICA_HEARTBEAT_REPLY, .generation = generation};
     reply.durable = 1;
     rig_receive(&rig, 2, reply);
     reply.durable = 2;
@@ -242,8 +245,8 @@ TEST_BODY(consensus, format_returns_the_full_length, setup, teardown)
     consensus_ready(rig.machine, &ready);
     char whole[512], part[20];
     size_t needed = consensus_format_ready(&paxos_type, &ready, whole, sizeof(whole));
-    cr_assert_str_eq(whole, "send CANVASS to=2 ballot=1.11.1 first=1 last=1 round=1\n"
-                            "send CANVASS to=3 ballot=1.11.1 first=1 last=1 round=1\n");
+    cr_assert_str_eq(whole, "send CANVASS to=2 generation=1.11.1 first=1 last=1 round=1\n"
+                            "send CANVASS to=3 generation=1.11.1 first=1 last=1 round=1\n");
     cr_assert_eq(needed, strlen(whole));
     cr_assert_eq(consensus_format_ready(&paxos_type, &ready, part, sizeof(part)), needed);
     cr_assert_eq(strncmp(part, whole, sizeof(part) - 1), 0);
@@ -254,9 +257,9 @@ TEST_BODY(consensus, format_returns_the_full_length, setup, teardown)
 TEST_BODY(consensus, format_shows_each_action, setup, teardown)
 {
     struct consensus_apply applies[] = {
-        {.entry = rig_entry(&rig, 1, rig_ballot(1, 2), NULL)},
-        {.entry = rig_entry(&rig, 2, rig_ballot(1, 2), "a\n\x7f"), .effective = true},
-        {.entry = rig_entry(&rig, 3, rig_ballot(1, 2), "more than sixteen bytes")},
+        {.entry = rig_entry(&rig, 1, rig_generation(1, 2), NULL)},
+        {.entry = rig_entry(&rig, 2, rig_generation(1, 2), "a\n\x7f"), .effective = true},
+        {.entry = rig_entry(&rig, 3, rig_generation(1, 2), "more than sixteen bytes")},
     };
     struct consensus_read reads[] = {{.id = 7, .status = TORC_OK, .by_lease = true},
                                      {.id = 8, .status = TORC_NOT_LEADER}};
@@ -268,9 +271,9 @@ TEST_BODY(consensus, format_shows_each_action, setup, teardown)
                                     .load_last = 5};
     char text[1024];
     consensus_format_ready(&paxos_type, &ready, text, sizeof(text));
-    cr_assert_str_eq(text, "apply slot=1 ballot=1.12.1 noop\n"
-                           "apply slot=2 ballot=1.12.1 \"a\\x0a\\x7f\"\n"
-                           "apply slot=3 ballot=1.12.1 \"more than sixtee...\" void\n"
+    cr_assert_str_eq(text, "apply slot=1 generation=1.12.1 noop\n"
+                           "apply slot=2 generation=1.12.1 \"a\\x0a\\x7f\"\n"
+                           "apply slot=3 generation=1.12.1 \"more than sixtee...\" void\n"
                            "read id=7 TORC_OK lease\n"
                            "read id=8 TORC_NOT_LEADER\n"
                            "load first=4 last=5\n");
@@ -282,7 +285,7 @@ TEST_BODY(consensus, steady_state_allocates_nothing, setup, teardown)
 {
     rig.config.cache_bytes_max = 1000;
     rig_start(&rig, NULL);
-    struct base_ballot ballot = rig_serve(&rig);
+    struct base_generation generation = rig_serve(&rig);
     uint64_t calls = 0;
     for (uint32_t i = 0; i < 200; i++) {
         rig_forget(&rig);
@@ -294,7 +297,7 @@ TEST_BODY(consensus, steady_state_allocates_nothing, setup, teardown)
         cr_assert_eq(rig_step(&rig, event), TORC_OK);
         rig_turn(&rig);
         rig_sync(&rig);
-        rig_accepted(&rig, 2, ballot, rig_info(&rig).last, rig_info(&rig).last);
+        rig_accepted(&rig, 2, generation, rig_info(&rig).last, rig_info(&rig).last);
         base_buffer_unref(value);
         cr_assert_eq(rig_info(&rig).applied, i + 2);
     }
@@ -302,30 +305,31 @@ TEST_BODY(consensus, steady_state_allocates_nothing, setup, teardown)
     cr_assert_leq(rig.counting.call_count - calls, 2 * 100);
 }
 
-/* The chosen index stops below the first slot that is missing in the log. */
+/* The decided slot stops below the first slot that is missing in the log. */
 TEST_BODY(consensus, a_mark_above_a_hole_counts_up_to_it, setup, teardown)
 {
-    struct consensus_entry entries[] = {
-        rig_entry(&rig, 3, rig_ballot(1, 2), "a"), rig_entry(&rig, 4, rig_ballot(1, 2), "b"),
-        rig_entry(&rig, 6, rig_ballot(4, 2), "c"), rig_entry(&rig, 7, rig_ballot(3, 2), "d")};
-    struct consensus_boot boot = {.ballot = rig_ballot(2, 2),
+    struct consensus_entry entries[] = {rig_entry(&rig, 3, rig_generation(1, 2), "a"),
+                                        rig_entry(&rig, 4, rig_generation(1, 2), "b"),
+                                        rig_entry(&rig, 6, rig_generation(4, 2), "c"),
+                                        rig_entry(&rig, 7, rig_generation(3, 2), "d")};
+    struct consensus_boot boot = {.generation = rig_generation(2, 2),
                                   .applied = 2,
-                                  .chosen = 7,
+                                  .decided = 7,
                                   .entries = entries,
                                   .entry_count = 4};
     rig_start(&rig, &boot);
-    cr_assert_eq(rig_info(&rig).chosen, 4);
+    cr_assert_eq(rig_info(&rig).decided, 4);
     cr_assert_eq(rig_info(&rig).last, 7);
-    /* The entries above the missing slot still count as accepted: their ballots are promised. */
+    /* Entries above the missing slot still count as accepted: their generations are promised. */
     struct consensus_message prepare = {
-        .type = PAXOS_PREPARE, .ballot = rig_ballot(3, 3), .first = 5, .last = 5};
+        .type = PAXOS_PREPARE, .generation = rig_generation(3, 3), .first = 5, .last = 5};
     cr_assert_eq(rig_receive(&rig, 3, prepare), TORC_OK);
     cr_assert_eq(rig_sent(&rig, REPLICA_REFUSED, 3)->other.round, 4);
-    prepare.ballot = rig_ballot(5, 3);
+    prepare.generation = rig_generation(5, 3);
     cr_assert_eq(rig_receive(&rig, 3, prepare), TORC_OK);
     rig_sync(&rig);
     const struct consensus_message *promise = rig_sent(&rig, PAXOS_PROMISE, 3);
     cr_assert_eq(promise->entry_count, 2);
-    cr_assert_eq(promise->chosen, 4);
+    cr_assert_eq(promise->decided, 4);
     cr_assert_eq(rig_sent_entry(&rig, PAXOS_PROMISE, 3)->slot, 6);
 }

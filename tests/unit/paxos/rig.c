@@ -204,16 +204,17 @@ void rig_forget(struct rig *rig)
     rig->record_count = rig->apply_count = rig->read_count = 0;
 }
 
-struct base_ballot rig_ballot(uint64_t round, uint64_t replica)
+struct base_generation rig_generation(uint64_t round, uint64_t replica)
 {
-    return (struct base_ballot){.round = round, .node = (uint32_t)(10 + replica), .incarnation = 1};
+    return (struct base_generation){
+        .round = round, .node = (uint32_t)(10 + replica), .incarnation = 1};
 }
 
-struct consensus_entry rig_entry(struct rig *rig, uint64_t slot, struct base_ballot ballot,
+struct consensus_entry rig_entry(struct rig *rig, uint64_t slot, struct base_generation generation,
                                  const char *text)
 {
     struct consensus_entry entry = {
-        .slot = slot, .ballot = ballot, .origin = ballot, .kind = CONSENSUS_NOOP};
+        .slot = slot, .generation = generation, .origin = generation, .kind = CONSENSUS_NOOP};
     if (text != NULL) {
         TORC_ASSERT(rig->kept_count < RIG_ITEMS_MAX);
         entry.kind = CONSENSUS_VALUE;
@@ -223,29 +224,31 @@ struct consensus_entry rig_entry(struct rig *rig, uint64_t slot, struct base_bal
     return entry;
 }
 
-struct consensus_entry rig_change_entry(struct rig *rig, uint64_t slot, struct base_ballot ballot,
+struct consensus_entry rig_change_entry(struct rig *rig, uint64_t slot,
+                                        struct base_generation generation,
                                         const struct consensus_members *members)
 {
     uint8_t bytes[CONSENSUS_MEMBERS_SIZE_MAX];
     size_t size = consensus_members_write(members, bytes);
     struct base_buffer *value = rig->kept[rig->kept_count++] =
         base_buffer_copy(&rig->pool, base_bytes_of(bytes, size));
-    return (struct consensus_entry){slot, ballot, ballot, CONSENSUS_MEMBERS, value};
+    return (struct consensus_entry){slot, generation, generation, CONSENSUS_MEMBERS, value};
 }
 
 enum torc_status rig_change(struct rig *rig, const struct consensus_members *members)
 {
-    struct base_buffer *value = rig_change_entry(rig, 0, rig_ballot(0, 0), members).value;
+    struct base_buffer *value = rig_change_entry(rig, 0, rig_generation(0, 0), members).value;
     enum torc_status status =
         rig_step(rig, (struct consensus_event){.type = CONSENSUS_CHANGE, .u.propose = value});
     rig_turn(rig);
     return status;
 }
 
-struct consensus_message rig_heartbeat(struct base_ballot ballot, uint64_t round, uint64_t chosen)
+struct consensus_message rig_heartbeat(struct base_generation generation, uint64_t round,
+                                       uint64_t decided)
 {
     return (struct consensus_message){
-        .type = REPLICA_HEARTBEAT, .ballot = ballot, .round = round, .chosen = chosen};
+        .type = REPLICA_HEARTBEAT, .generation = generation, .round = round, .decided = decided};
 }
 
 static bool is_raft(const struct rig *rig)
@@ -253,12 +256,12 @@ static bool is_raft(const struct rig *rig)
     return rig->protocol == CONSENSUS_RAFT;
 }
 
-struct consensus_message rig_vote_request(const struct rig *rig, struct base_ballot ballot)
+struct consensus_message rig_vote_request(const struct rig *rig, struct base_generation generation)
 {
     if (is_raft(rig))
-        return (struct consensus_message){.type = RAFT_REQUEST_VOTE, .ballot = ballot};
+        return (struct consensus_message){.type = RAFT_REQUEST_VOTE, .generation = generation};
     return (struct consensus_message){
-        .type = PAXOS_PREPARE, .ballot = ballot, .first = 1, .last = 1};
+        .type = PAXOS_PREPARE, .generation = generation, .first = 1, .last = 1};
 }
 
 const struct consensus_message *rig_sent_vote_request(const struct rig *rig, uint64_t to)
@@ -278,24 +281,24 @@ void rig_canvass(struct rig *rig)
     TORC_ASSERT(canvass != NULL);
     rig_receive(rig, 2,
                 (struct consensus_message){.type = REPLICA_CANVASS_REPLY,
-                                           .ballot = canvass->ballot,
+                                           .generation = canvass->generation,
                                            .echo = canvass->round,
                                            .flags = REPLICA_YES});
 }
 
-struct base_ballot rig_stand(struct rig *rig)
+struct base_generation rig_stand(struct rig *rig)
 {
     rig_canvass(rig);
     rig_sync(rig);
     const struct consensus_message *request = rig_sent_vote_request(rig, 2);
     TORC_ASSERT(request != NULL);
-    return request->ballot;
+    return request->generation;
 }
 
-struct base_ballot rig_lead(struct rig *rig)
+struct base_generation rig_lead(struct rig *rig)
 {
-    struct base_ballot ballot = rig_stand(rig);
-    struct consensus_message vote = {.type = RAFT_VOTE, .ballot = ballot};
+    struct base_generation generation = rig_stand(rig);
+    struct consensus_message vote = {.type = RAFT_VOTE, .generation = generation};
     if (!is_raft(rig)) {
         vote.type = PAXOS_PROMISE;
         vote.first = rig_sent(rig, PAXOS_PREPARE, 2)->first;
@@ -305,35 +308,35 @@ struct base_ballot rig_lead(struct rig *rig)
     rig_receive(rig, 2, vote);
     rig_sync(rig);
     TORC_ASSERT(rig_info(rig).role == CONSENSUS_LEADER);
-    return ballot;
+    return generation;
 }
 
-struct base_ballot rig_serve(struct rig *rig)
+struct base_generation rig_serve(struct rig *rig)
 {
-    struct base_ballot ballot = rig_lead(rig);
+    struct base_generation generation = rig_lead(rig);
     uint64_t last = rig_info(rig).last;
-    rig_accepted(rig, 2, ballot, 1, last);
+    rig_accepted(rig, 2, generation, 1, last);
     TORC_ASSERT(rig_info(rig).serving);
-    return ballot;
+    return generation;
 }
 
-enum torc_status rig_accepted(struct rig *rig, uint64_t from, struct base_ballot ballot,
+enum torc_status rig_accepted(struct rig *rig, uint64_t from, struct base_generation generation,
                               uint64_t first, uint64_t last)
 {
     return rig_receive(
         rig, from,
         (struct consensus_message){.type = is_raft(rig) ? RAFT_APPENDED : PAXOS_ACCEPTED,
-                                   .ballot = ballot,
+                                   .generation = generation,
                                    .first = is_raft(rig) ? 0 : first,
                                    .last = last});
 }
 
-enum torc_status rig_confirm(struct rig *rig, uint64_t from, struct base_ballot ballot,
+enum torc_status rig_confirm(struct rig *rig, uint64_t from, struct base_generation generation,
                              uint64_t round)
 {
     return rig_receive(rig, from,
                        (struct consensus_message){.type = REPLICA_HEARTBEAT_REPLY,
-                                                  .ballot = ballot,
+                                                  .generation = generation,
                                                   .echo = round,
                                                   .round = rig->now_ms});
 }

@@ -77,37 +77,40 @@ const struct consensus_entry *rig_sent_entry(const struct rig *rig, uint8_t type
 void rig_forget(struct rig *rig);
 void rig_forget_messages(struct rig *rig);
 
-/* A ballot that belongs to `replica` in its incarnation 1. */
-struct base_ballot rig_ballot(uint64_t round, uint64_t replica);
-/* An entry with the value `text`, proposed and accepted at `ballot`. NULL: a no-op. The value lives
- * until rig_fini. */
-struct consensus_entry rig_entry(struct rig *rig, uint64_t slot, struct base_ballot ballot,
+/* A generation that belongs to `replica` in its incarnation 1. */
+struct base_generation rig_generation(uint64_t round, uint64_t replica);
+/* An entry with the value `text`, proposed and accepted at `generation`. NULL: a no-op. The value
+ * lives until rig_fini. */
+struct consensus_entry rig_entry(struct rig *rig, uint64_t slot, struct base_generation generation,
                                  const char *text);
-/* A change of members, proposed and accepted at `ballot`. */
-struct consensus_entry rig_change_entry(struct rig *rig, uint64_t slot, struct base_ballot ballot,
+/* A change of members, proposed and accepted at `generation`. */
+struct consensus_entry rig_change_entry(struct rig *rig, uint64_t slot,
+                                        struct base_generation generation,
                                         const struct consensus_members *members);
 /* Asks the replica to change the members, then runs a turn. */
 enum torc_status rig_change(struct rig *rig, const struct consensus_members *members);
-struct consensus_message rig_heartbeat(struct base_ballot ballot, uint64_t round, uint64_t chosen);
+struct consensus_message rig_heartbeat(struct base_generation generation, uint64_t round,
+                                       uint64_t decided);
 /* A PREPARE or REQUEST_VOTE of a candidate with an empty log. */
-struct consensus_message rig_vote_request(const struct rig *rig, struct base_ballot ballot);
+struct consensus_message rig_vote_request(const struct rig *rig, struct base_generation generation);
 /* The newest PREPARE or REQUEST_VOTE, and the newest PROMISE or VOTE, as rig_sent returns them. */
 const struct consensus_message *rig_sent_vote_request(const struct rig *rig, uint64_t to);
 const struct consensus_message *rig_sent_vote(const struct rig *rig, uint64_t to);
 /* Lets the election timeout pass, and has replica 2 say yes to the canvass. */
 void rig_canvass(struct rig *rig);
-/* Goes on until the own vote is synced and the others are asked for theirs. Returns the ballot. */
-struct base_ballot rig_stand(struct rig *rig);
-/* Makes the replica a leader. Its barrier is in slot chosen + 1, sent and synced, but not
- * chosen. */
-struct base_ballot rig_lead(struct rig *rig);
-/* Makes the replica a leader and has its barrier chosen and applied. */
-struct base_ballot rig_serve(struct rig *rig);
-/* Replica `from` acknowledges the slots [first, last] at `ballot`; under Raft, all up to `last`. */
-enum torc_status rig_accepted(struct rig *rig, uint64_t from, struct base_ballot ballot,
+/* Goes on until the own vote is synced and the others are asked. Returns the generation. */
+struct base_generation rig_stand(struct rig *rig);
+/* Makes the replica a leader. Its barrier follows the decided slot. It is sent and synced, but
+ * not decided. */
+struct base_generation rig_lead(struct rig *rig);
+/* Makes the replica a leader and has its barrier decided and applied. */
+struct base_generation rig_serve(struct rig *rig);
+/* Replica `from` acknowledges the slots [first, last] at `generation`; under Raft, all up to
+ * `last`. */
+enum torc_status rig_accepted(struct rig *rig, uint64_t from, struct base_generation generation,
                               uint64_t first, uint64_t last);
 /* Replica `from` answers heartbeat round `round`. */
-enum torc_status rig_confirm(struct rig *rig, uint64_t from, struct base_ballot ballot,
+enum torc_status rig_confirm(struct rig *rig, uint64_t from, struct base_generation generation,
                              uint64_t round);
 
 #endif /* TORC_TESTS_UNIT_PAXOS_RIG_H */

@@ -137,7 +137,7 @@ static void make_workload(struct workload *work)
 }
 
 /* Draws records that a real replica could write: mostly new slots, sometimes an old slot again at a
- * higher ballot, and sometimes a new replica. */
+ * higher generation, and sometimes a new replica. */
 struct random_group {
     uint64_t replica;
     uint64_t round;
@@ -485,7 +485,7 @@ static void check_flip(const struct log_disk *whole, const struct history *histo
                    sizeof group->slots[0]);
         }
         uint64_t damaged = disk.damaged_count;
-        /* The ballot of a damaged entry is lost, but this replica never votes again. */
+        /* The promise in a damaged entry is lost, but this replica never votes again. */
         for (size_t g = 0; damaged > 0 && g < LOG_MODEL_GROUPS; g++)
             if (g == disk.damaged_group)
                 disk.model.groups[g].promise = expected.groups[g].promise;

@@ -268,7 +268,7 @@ TEST_BODY(log_forged, damaged_damage_record_keeps_its_promise, set_up, tear_down
     struct store_record record = entry(1, 0);
     uint64_t segment = three_batches(true);
     record.kind = STORE_RECORD_DAMAGE;
-    record.ballot.round = 9;
+    record.generation.round = 9;
     store_record_encode(&record, bytes);
     bytes[8] ^= 1; /* A byte of the payload's hash. */
     base_put_le64(bytes, base_hash(base_bytes_of(bytes + 8, sizeof bytes - 8)));

@@ -27,7 +27,7 @@ static enum torc_status apply(enum store_record_kind kind, uint64_t replica, uin
                               uint64_t round, uint64_t segment, uint32_t size)
 {
     const struct store_record record = {
-        .kind = kind, .group = 5, .replica = replica, .slot = slot, .ballot = {.round = round}};
+        .kind = kind, .group = 5, .replica = replica, .slot = slot, .generation = {.round = round}};
     const struct store_log_location at = {.slot = slot, .segment = segment, .size = size};
     return store_log_index_apply(&index_, &record, &at);
 }

@@ -91,7 +91,7 @@ TEST_BODY(log, read_gives_the_newest_record_of_a_slot, set_up, tear_down)
         cr_assert_eq(record.kind, STORE_RECORD_LEARNED);
         cr_assert(base_bytes_equal(record.payload, base_bytes_of(payload + 5, 17)));
         cr_assert_eq(store_log_read(disk.log, 0, 4, buffer, sizeof buffer, &record), TORC_OK);
-        cr_assert_eq(record.ballot.round, 3);
+        cr_assert_eq(record.generation.round, 3);
         cr_assert(base_bytes_equal(record.payload, base_bytes_of(payload + 4, 3000)));
         cr_assert_eq(store_log_read(disk.log, 0, 4, buffer, 2999, &record), TORC_TOO_LARGE);
         cr_assert_eq(store_log_read(disk.log, 0, 10, buffer, sizeof buffer, &record),

@@ -13,7 +13,7 @@ static struct store_record full_record(void)
                                  .group = 0x01020304,
                                  .replica = 0x1112131415161718,
                                  .slot = 0x2122232425262728,
-                                 .ballot = {0x3132333435363738, 0x41424344, 0x51525354},
+                                 .generation = {0x3132333435363738, 0x41424344, 0x51525354},
                                  .origin = {0x6162636465666768, 0x71727374, 0x81828384},
                                  .payload = base_bytes_text("payload")};
 }
@@ -34,8 +34,8 @@ Test(record, decode_returns_the_encoded_fields)
     cr_assert_eq(out.group, in.group);
     cr_assert_eq(out.replica, in.replica);
     cr_assert_eq(out.slot, in.slot);
-    cr_assert(base_ballot_equal(out.ballot, in.ballot));
-    cr_assert(base_ballot_equal(out.origin, in.origin));
+    cr_assert(base_generation_equal(out.generation, in.generation));
+    cr_assert(base_generation_equal(out.origin, in.origin));
 }
 
 /* Every flipped bit of the header is noticed. */
@@ -70,7 +70,7 @@ static void encode(enum store_record_kind kind, uint64_t slot, uint64_t round,
                                         .group = 5,
                                         .replica = 6,
                                         .slot = slot,
-                                        .ballot = {.round = round},
+                                        .generation = {.round = round},
                                         .payload = payload};
     store_record_encode(&record, header);
 }

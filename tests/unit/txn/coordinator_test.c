@@ -14,7 +14,7 @@ static const struct txn_coordinator_config config = {.group = HOME,
                                                      .vote_ms = 500,
                                                      .pause_ms = PAUSE_MS,
                                                      .pause_max_ms = 40};
-static const struct base_ballot ballot = {5, 1, 1};
+static const struct base_generation generation = {5, 1, 1};
 static const struct txn_age age = {.time = 77, .number = 1};
 
 struct bench {
@@ -29,7 +29,7 @@ static void bench_begin(struct bench *bench)
 {
     bench->allocator = counting_init(&bench->counting);
     bench->prng = base_prng_seeded(1);
-    bench->coordinator = txn_coordinator_new(bench->allocator, &config, ballot, &bench->prng);
+    bench->coordinator = txn_coordinator_new(bench->allocator, &config, generation, &bench->prng);
 }
 
 static void bench_end(struct bench *bench)
@@ -40,7 +40,7 @@ static void bench_end(struct bench *bench)
 
 static struct txn_attempt attempt_of(uint64_t counter)
 {
-    return (struct txn_attempt){HOME, ballot, counter};
+    return (struct txn_attempt){HOME, generation, counter};
 }
 
 static enum torc_status begin(struct bench *bench)
@@ -219,7 +219,7 @@ Test(coordinator, the_next_leader_decides_old_attempts)
 {
     struct bench bench;
     uint32_t groups[] = {HOME, 7, 8};
-    struct base_ballot next = {6, 2, 1}, later = {7, 1, 1};
+    struct base_generation next = {6, 2, 1}, later = {7, 1, 1};
     struct txn_attempt committed = attempt_of(3), unknown = attempt_of(4);
     bench_begin(&bench);
     cr_assert_eq(begin(&bench), TORC_OK);
@@ -231,7 +231,7 @@ Test(coordinator, the_next_leader_decides_old_attempts)
     cr_assert_eq(decision_of(&bench, unknown), TXN_DECISION_ABORT);
     cr_assert_eq(decision_of(&bench, (struct txn_attempt){HOME, later, 1}), TXN_DECISION_NONE);
     cr_assert_eq(decision_of(&bench, (struct txn_attempt){HOME, next, 1}), TXN_DECISION_NONE);
-    cr_assert_eq(decision_of(&bench, (struct txn_attempt){7, ballot, 1}), TXN_DECISION_NONE);
+    cr_assert_eq(decision_of(&bench, (struct txn_attempt){7, generation, 1}), TXN_DECISION_NONE);
     turn(&bench, 2);
     cr_assert_eq(bench.ready.action_count, 2);
     cr_assert_eq(count(&bench, TXN_SEND_COMMIT, 7), 1);
@@ -379,7 +379,7 @@ Test(coordinator, a_recovered_precommit_stays_open)
     turn(&bench, DEADLINE_MS);
     cr_assert_eq(bench.ready.action_count, 0);
     cr_assert_eq(decision_of(&bench, first), TXN_DECISION_NONE);
-    cr_assert_eq(txn_coordinator_mark(bench.coordinator).ballot.round, 4);
+    cr_assert_eq(txn_coordinator_mark(bench.coordinator).generation.round, 4);
     cr_assert_eq(begin(&bench), TORC_FULL); /* A retry of the same request. */
     txn_coordinator_aborted(bench.coordinator, &first);
     txn_coordinator_committed(bench.coordinator, &second);

@@ -44,7 +44,7 @@ static enum torc_status read_refuse(struct base_bytes bytes)
     return txn_entry_refuse_read(bytes, &entry);
 }
 
-/* An attempt reads back as written. Attempts without a ballot or a counter are refused. */
+/* An attempt reads back as written. Attempts without a generation or a counter are refused. */
 Test(entry, an_attempt_comes_back)
 {
     uint8_t bytes[TXN_ATTEMPT_SIZE];

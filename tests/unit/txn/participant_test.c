@@ -118,7 +118,7 @@ struct simple {
 
 static enum txn_state *simple_end(struct simple *simple, const struct txn_attempt *attempt)
 {
-    return &simple->ends[attempt->group][attempt->ballot.round - 1][attempt->counter - 1];
+    return &simple->ends[attempt->group][attempt->generation.round - 1][attempt->counter - 1];
 }
 
 static enum txn_state simple_state(struct simple *simple, const struct txn_attempt *attempt)
@@ -151,8 +151,8 @@ static void step(struct txn_participant *participant, struct simple *simple, str
                    base_prng_range(prng, 1, COUNTERS));
     enum txn_state known = simple_state(simple, &attempt);
     cr_assert_eq(state_of(participant, attempt), known);
-    char key[] = {(char)('a' + attempt.group), (char)attempt.ballot.round, (char)attempt.counter,
-                  '\0'};
+    char key[] = {(char)('a' + attempt.group), (char)attempt.generation.round,
+                  (char)attempt.counter, '\0'};
     if (base_prng_chance(prng, 1, 20)) {
         raise_mark(participant, simple, &attempt);
     } else if (known == TXN_UNSEEN && base_prng_chance(prng, 3, 4)) {

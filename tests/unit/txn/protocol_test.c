@@ -64,7 +64,7 @@ enum entry_kind {
 
 struct entry {
     enum entry_kind kind;
-    struct base_ballot origin;
+    struct base_generation origin;
     struct txn_attempt attempt, mark;
     size_t txn;
     enum txn_state end;
@@ -81,7 +81,7 @@ struct effect {
 
 struct leader {
     bool alive, serving;
-    struct base_ballot ballot;
+    struct base_generation generation;
     struct txn_coordinator *coordinator; /* NULL until the leader serves. */
     struct txn_voter *voter;             /* NULL also when it is deposed. */
     struct txn_three_phase *phases;      /* NULL also with two-phase commit. */
@@ -98,7 +98,7 @@ struct group {
     size_t unfinished_txn[PREPARED_MAX], unfinished_count;
     enum record records[TXNS];
     bool ran[TXNS];
-    struct entry queue[QUEUE_MAX]; /* Entries that are proposed but not chosen yet. */
+    struct entry queue[QUEUE_MAX]; /* Proposed entries that await consensus. */
     size_t queue_count;
     struct leader now, before; /* `before` was deposed and does not know it. */
     uint64_t round;
@@ -227,8 +227,8 @@ static void send(struct world *world, const struct message *message)
 
 static void propose(struct group *group, const struct leader *leader, struct entry entry)
 {
-    entry.origin = leader->ballot;
-    /* It is never chosen, or it would have no effect after the next leader's barrier. */
+    entry.origin = leader->generation;
+    /* Consensus never decides it, or it would have no effect after the next leader's barrier. */
     if (leader == &group->before || group->queue_count == QUEUE_MAX)
         return;
     group->queue[group->queue_count++] = entry;
@@ -256,7 +256,7 @@ static void leader_end(struct leader *leader)
 
 static void leader_begin(struct group *group)
 {
-    group->now = (struct leader){.alive = true, .ballot = {++group->round, 1, 1}};
+    group->now = (struct leader){.alive = true, .generation = {++group->round, 1, 1}};
     propose(group, &group->now, (struct entry){.kind = ENTRY_BARRIER});
 }
 
@@ -299,7 +299,7 @@ static void leader_serve(struct world *world, struct group *group)
                                                  .pause_max_ms = 40};
     struct txn_voter_config voter = {.attempts_max = 20, .bytes_max = 1000, .ask_ms = 15};
     leader->coordinator =
-        txn_coordinator_new(world->allocator, &coordinator, leader->ballot, &world->prng);
+        txn_coordinator_new(world->allocator, &coordinator, leader->generation, &world->prng);
     leader->voter = txn_voter_new(world->allocator, group->participant, &voter, world->now_ms);
     struct txn_three_phase_config phases = {.group = group->id,
                                             .resend_ms = 15,
@@ -311,7 +311,7 @@ static void leader_serve(struct world *world, struct group *group)
     recover(world, group);
 }
 
-/* Elects a new leader. It finds some of the entries that were not chosen, and the others are
+/* Elects a new leader. It finds some of the entries that awaited consensus, and the others are
  * lost. */
 static void elect(struct world *world, struct group *group)
 {
@@ -471,7 +471,7 @@ static void apply(struct world *world, struct group *group, const struct entry *
         raise_mark(group, &entry->mark);
     switch (entry->kind) {
     case ENTRY_BARRIER:
-        if (base_ballot_equal(entry->origin, leader->ballot))
+        if (base_generation_equal(entry->origin, leader->generation))
             leader_serve(world, group);
         break;
     case ENTRY_MARK:

@@ -21,21 +21,21 @@ TEST_BODY(paxos_acceptor, bytes_are_bounded_but_for_the_next_slot, setup, teardo
 {
     rig.config.window_bytes_max = 8;
     rig_start(&rig, NULL);
-    struct consensus_message accept = {.type = PAXOS_ACCEPT, .ballot = rig_ballot(1, 2)};
+    struct consensus_message accept = {.type = PAXOS_ACCEPT, .generation = rig_generation(1, 2)};
     accept.entry_count = 1;
-    struct consensus_entry entry = rig_entry(&rig, 1, accept.ballot, "more than 8 bytes");
+    struct consensus_entry entry = rig_entry(&rig, 1, accept.generation, "more than 8 bytes");
     accept.entries = &entry;
     accept.first = accept.last = 1;
     cr_assert_eq(rig_receive(&rig, 2, accept), TORC_OK);
     rig_sync(&rig);
     cr_assert_eq(rig_sent(&rig, PAXOS_ACCEPTED, 2)->last, 1, "the next one, of any size");
-    entry = rig_entry(&rig, 2, accept.ballot, "b");
+    entry = rig_entry(&rig, 2, accept.generation, "b");
     accept.first = accept.last = 2;
     cr_assert_eq(rig_receive(&rig, 2, accept), TORC_OK);
     rig_sync(&rig);
     cr_assert_eq(rig_sent(&rig, PAXOS_ACCEPTED, 2)->last, 1, "no room");
     cr_assert_eq(rig_info(&rig).last, 1);
-    accept.chosen = 1;
+    accept.decided = 1;
     cr_assert_eq(rig_receive(&rig, 2, accept), TORC_OK);
     rig_sync(&rig);
     cr_assert_eq(rig_sent(&rig, PAXOS_ACCEPTED, 2)->last, 2, "chosen entries make room");
@@ -47,12 +47,12 @@ TEST_BODY(paxos_acceptor, a_promise_that_cannot_report_is_refused, setup, teardo
 {
     rig.config.cache_bytes_max = 0;
     rig_start(&rig, NULL);
-    struct consensus_entry entry = rig_entry(&rig, 1, rig_ballot(1, 2), "a");
+    struct consensus_entry entry = rig_entry(&rig, 1, rig_generation(1, 2), "a");
     struct consensus_message accept = {.type = PAXOS_ACCEPT,
-                                       .ballot = entry.ballot,
+                                       .generation = entry.generation,
                                        .first = 1,
                                        .last = 1,
-                                       .chosen = 1,
+                                       .decided = 1,
                                        .entries = &entry,
                                        .entry_count = 1};
     cr_assert_eq(rig_receive(&rig, 2, accept), TORC_OK);
@@ -66,7 +66,7 @@ TEST_BODY(paxos_acceptor, a_promise_that_cannot_report_is_refused, setup, teardo
                                         .from = 3,
                                         .to = 1,
                                         .incarnation = 1,
-                                        .ballot = rig_ballot(2, 3),
+                                        .generation = rig_generation(2, 3),
                                         .first = 1,
                                         .last = 1};
     event = (struct consensus_event){.type = CONSENSUS_RECEIVE, .u.receive = &prepare};
@@ -79,7 +79,7 @@ TEST_BODY(paxos_acceptor, a_promise_that_cannot_report_is_refused, setup, teardo
     cr_assert_eq(rig_sent(&rig, REPLICA_REFUSED, 3)->flags, REPLICA_BEHIND);
 }
 
-static const struct base_ballot theirs = {.round = 1, .node = 12, .incarnation = 1};
+static const struct base_generation theirs = {.round = 1, .node = 12, .incarnation = 1};
 
 /* Replica 2 proposes a value in slot 1 and then reports it as chosen. */
 static void receive_chosen_value(void)
@@ -87,7 +87,7 @@ static void receive_chosen_value(void)
     struct consensus_entry entry = rig_entry(&rig, 1, theirs, "a");
     cr_assert_eq(rig_receive(&rig, 2,
                              (struct consensus_message){.type = PAXOS_ACCEPT,
-                                                        .ballot = theirs,
+                                                        .generation = theirs,
                                                         .first = 1,
                                                         .last = 1,
                                                         .entries = &entry,
@@ -97,7 +97,7 @@ static void receive_chosen_value(void)
     cr_assert_eq(
         rig_receive(&rig, 2,
                     (struct consensus_message){
-                        .type = REPLICA_HEARTBEAT, .ballot = theirs, .round = 1, .chosen = 1}),
+                        .type = REPLICA_HEARTBEAT, .generation = theirs, .round = 1, .decided = 1}),
         TORC_OK);
     rig_sync(&rig);
 }
@@ -107,10 +107,14 @@ static void receive_chosen_value(void)
 static void expect_no_votes(void)
 {
     cr_assert_null(rig_sent(&rig, PAXOS_ACCEPTED, 0));
-    struct consensus_message message = {.type = REPLICA_TRANSFER, .ballot = theirs, .chosen = 1};
+    struct consensus_message message = {
+        .type = REPLICA_TRANSFER, .generation = theirs, .decided = 1};
     cr_assert_eq(rig_receive(&rig, 2, message), TORC_STALE);
-    message = (struct consensus_message){
-        .type = REPLICA_CANVASS, .ballot = rig_ballot(2, 3), .first = 2, .last = 2, .round = 1};
+    message = (struct consensus_message){.type = REPLICA_CANVASS,
+                                         .generation = rig_generation(2, 3),
+                                         .first = 2,
+                                         .last = 2,
+                                         .round = 1};
     cr_assert_eq(rig_receive(&rig, 3, message), TORC_STALE);
     message.type = PAXOS_PREPARE;
     message.round = 0;
@@ -158,17 +162,17 @@ TEST_BODY(paxos_acceptor, takes_over_only_from_its_own_leader, setup, teardown)
     rig_start(&rig, NULL);
     receive_chosen_value();
     struct consensus_message transfer = {
-        .type = REPLICA_TRANSFER, .ballot = rig_ballot(2, 2), .chosen = 1};
+        .type = REPLICA_TRANSFER, .generation = rig_generation(2, 2), .decided = 1};
     cr_assert_eq(rig_receive(&rig, 2, transfer), TORC_STALE);
     cr_assert_eq(rig_receive(&rig, 3,
                              (struct consensus_message){.type = REPLICA_HEARTBEAT,
-                                                        .ballot = rig_ballot(3, 3),
+                                                        .generation = rig_generation(3, 3),
                                                         .round = 1}),
                  TORC_OK);
-    transfer.ballot = theirs;
+    transfer.generation = theirs;
     cr_assert_eq(rig_receive(&rig, 2, transfer), TORC_STALE);
     cr_assert_null(rig_sent(&rig, PAXOS_PREPARE, 0));
-    transfer.ballot = rig_ballot(3, 3);
+    transfer.generation = rig_generation(3, 3);
     cr_assert_eq(rig_receive(&rig, 3, transfer), TORC_OK);
     rig_sync(&rig);
     cr_assert_not_null(rig_sent(&rig, PAXOS_PREPARE, 2));

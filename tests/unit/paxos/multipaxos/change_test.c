@@ -7,14 +7,14 @@ static struct rig rig;
 static const struct consensus_members without_2 = {.count = 2,
                                                    .list = {{1, 11, true}, {3, 13, true}}};
 
-static void deliver(uint64_t from, uint8_t type, struct base_ballot ballot,
+static void deliver(uint64_t from, uint8_t type, struct base_generation ballot,
                     struct consensus_entry entry)
 {
     struct consensus_message message = {.type = (uint8_t)type,
-                                        .ballot = ballot,
+                                        .generation = ballot,
                                         .first = entry.slot,
                                         .last = entry.slot,
-                                        .chosen = entry.slot - 1,
+                                        .decided = entry.slot - 1,
                                         .flags = type == PAXOS_PROMISE ? PAXOS_END : 0,
                                         .entries = &entry,
                                         .entry_count = 1};
@@ -32,7 +32,7 @@ static void start(struct consensus_boot boot)
 Test(paxos_change, a_change_follows_chosen_slots_and_counts_at_once)
 {
     start((struct consensus_boot){0});
-    struct base_ballot ballot = rig_serve(&rig);
+    struct base_generation ballot = rig_serve(&rig);
     rig_confirm(&rig, 2, ballot, 1);
     cr_assert_eq(rig_change(&rig, &without_2), TORC_CONDITION);
     rig_confirm(&rig, 3, ballot, 1);
@@ -45,7 +45,7 @@ Test(paxos_change, a_change_follows_chosen_slots_and_counts_at_once)
     rig_sync(&rig);
     cr_assert_eq(rig_change(&rig, &without_2), TORC_BUSY);
     rig_accepted(&rig, 2, ballot, 3, 3);
-    cr_assert_eq(rig_info(&rig).chosen, 2);
+    cr_assert_eq(rig_info(&rig).decided, 2);
     rig_accepted(&rig, 3, ballot, 3, 3);
     cr_assert_eq(consensus_applied_members(rig.machine)->count, 2);
     rig_fini(&rig);
@@ -55,7 +55,7 @@ Test(paxos_change, a_change_follows_chosen_slots_and_counts_at_once)
 Test(paxos_change, a_change_is_not_accepted_over_a_hole)
 {
     start((struct consensus_boot){0});
-    struct base_ballot first = rig_ballot(1, 3), second = rig_ballot(2, 2);
+    struct base_generation first = rig_generation(1, 3), second = rig_generation(2, 2);
     deliver(3, PAXOS_ACCEPT, first, rig_change_entry(&rig, 2, first, &without_2));
     cr_assert_null(rig_sent(&rig, PAXOS_ACCEPTED, 0));
     deliver(3, PAXOS_ACCEPT, first, rig_entry(&rig, 1, first, "one"));
@@ -70,11 +70,11 @@ Test(paxos_change, a_change_is_not_accepted_over_a_hole)
 Test(paxos_change, a_candidate_counts_among_reported_members)
 {
     start((struct consensus_boot){.round_min = 7});
-    struct base_ballot ballot = rig_stand(&rig);
+    struct base_generation ballot = rig_stand(&rig);
     cr_assert_eq(ballot.round, 8);
-    deliver(2, PAXOS_PROMISE, ballot, rig_change_entry(&rig, 1, rig_ballot(1, 3), &without_2));
+    deliver(2, PAXOS_PROMISE, ballot, rig_change_entry(&rig, 1, rig_generation(1, 3), &without_2));
     cr_assert_eq(rig_info(&rig).role, CONSENSUS_CANDIDATE);
-    deliver(3, PAXOS_PROMISE, ballot, rig_change_entry(&rig, 1, rig_ballot(1, 3), &without_2));
+    deliver(3, PAXOS_PROMISE, ballot, rig_change_entry(&rig, 1, rig_generation(1, 3), &without_2));
     cr_assert_eq(rig_info(&rig).role, CONSENSUS_LEADER);
     rig_fini(&rig);
 }
@@ -85,8 +85,8 @@ Test(paxos_change, a_replica_answers_strangers)
     start((struct consensus_boot){0});
     for (uint64_t from = 4; from < 60; from++) {
         struct consensus_message prepare = {
-            .type = PAXOS_PREPARE, .ballot = rig_ballot(from, from), .first = 1, .last = 1};
-        prepare.node = prepare.ballot.node;
+            .type = PAXOS_PREPARE, .generation = rig_generation(from, from), .first = 1, .last = 1};
+        prepare.node = prepare.generation.node;
         cr_assert_eq(rig_receive(&rig, from, prepare), TORC_OK);
         rig_sync(&rig);
         cr_assert_eq(rig_sent(&rig, PAXOS_PROMISE, from)->node, prepare.node);
@@ -99,10 +99,10 @@ Test(paxos_change, a_replica_answers_strangers)
 Test(paxos_change, an_installing_replica_still_votes)
 {
     start((struct consensus_boot){.installing = true, .applied = 5});
-    struct base_ballot ballot = rig_ballot(1, 3);
-    rig_receive(
-        &rig, 3,
-        (struct consensus_message){.type = PAXOS_PREPARE, .ballot = ballot, .first = 5, .last = 5});
+    struct base_generation ballot = rig_generation(1, 3);
+    rig_receive(&rig, 3,
+                (struct consensus_message){
+                    .type = PAXOS_PREPARE, .generation = ballot, .first = 5, .last = 5});
     cr_assert_eq(rig_sent(&rig, REPLICA_REFUSED, 3)->flags, REPLICA_BEHIND);
     deliver(3, PAXOS_ACCEPT, ballot, rig_entry(&rig, 8, ballot, "above"));
     cr_assert_eq(rig_sent(&rig, PAXOS_ACCEPTED, 3)->durable, 0);

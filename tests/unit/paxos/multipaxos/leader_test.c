@@ -23,9 +23,9 @@ TEST_BODY(paxos_leader, one_voter_proposes_more_than_a_window_again, setup, tear
     rig.config.member_count = 1;
     struct consensus_entry entries[12];
     for (uint64_t i = 0; i < 12; i++)
-        entries[i] = rig_entry(&rig, i + 1, rig_ballot(1, 1), NULL);
+        entries[i] = rig_entry(&rig, i + 1, rig_generation(1, 1), NULL);
     struct consensus_boot boot = {
-        .ballot = rig_ballot(1, 1), .entries = entries, .entry_count = 12};
+        .generation = rig_generation(1, 1), .entries = entries, .entry_count = 12};
     rig.config.incarnation = 2;
     rig_start(&rig, &boot);
     rig_tick(&rig, 2 * RIG_ELECTION_MS);
@@ -44,16 +44,16 @@ TEST_BODY(paxos_leader, one_voter_proposes_more_than_a_window_again, setup, tear
 TEST_BODY(paxos_leader, ignores_an_amnesiac, setup, teardown)
 {
     rig_start(&rig, NULL);
-    struct base_ballot ballot = rig_serve(&rig);
+    struct base_generation ballot = rig_serve(&rig);
     uint64_t round = rig_sent(&rig, REPLICA_HEARTBEAT, 3)->round;
     rig_confirm(&rig, 2, ballot, round);
     cr_assert_eq(rig_read(&rig, 1, CONSENSUS_READ_QUORUM), TORC_OK);
     cr_assert_eq(rig_receive(&rig, 3,
                              (struct consensus_message){.type = REPLICA_HEARTBEAT_REPLY,
-                                                        .ballot = ballot,
+                                                        .generation = ballot,
                                                         .echo = round + 1,
                                                         .round = rig.now_ms,
-                                                        .chosen = 1,
+                                                        .decided = 1,
                                                         .flags = REPLICA_AMNESIAC}),
                  TORC_OK);
     cr_assert_eq(rig.read_count, 0, "an amnesiac confirmed a round");
@@ -68,10 +68,10 @@ TEST_BODY(paxos_leader, ignores_an_amnesiac, setup, teardown)
     rig_receive(&rig, 3,
                 (struct consensus_message){.type = REPLICA_HEARTBEAT_REPLY,
                                            .incarnation = 2,
-                                           .ballot = ballot,
+                                           .generation = ballot,
                                            .echo = round,
                                            .round = 1,
-                                           .chosen = 1});
+                                           .decided = 1});
     rig_propose(&rig, "b");
     cr_assert_not_null(rig_sent(&rig, PAXOS_ACCEPT, 3));
 }
@@ -80,7 +80,7 @@ TEST_BODY(paxos_leader, ignores_an_amnesiac, setup, teardown)
 TEST_BODY(paxos_leader, a_transfer_is_begun_once, setup, teardown)
 {
     rig_start(&rig, NULL);
-    struct base_ballot ballot = rig_serve(&rig);
+    struct base_generation ballot = rig_serve(&rig);
     rig_confirm(&rig, 2, ballot, 1);
     struct consensus_event event = {.type = CONSENSUS_TRANSFER};
     event.u.transfer_to = 1;
@@ -101,35 +101,35 @@ TEST_BODY(paxos_leader, a_transfer_is_begun_once, setup, teardown)
 TEST_BODY(paxos_leader, proposes_what_it_learned_as_chosen, setup, teardown)
 {
     rig_start(&rig, NULL);
-    const struct base_ballot theirs = rig_ballot(1, 2);
+    const struct base_generation theirs = rig_generation(1, 2);
     struct consensus_entry chosen = rig_entry(&rig, 2, theirs, "chosen");
     struct consensus_message learned = {.type = PAXOS_LEARNED,
-                                        .ballot = theirs,
+                                        .generation = theirs,
                                         .first = 2,
                                         .last = 2,
-                                        .chosen = 2,
+                                        .decided = 2,
                                         .entries = &chosen,
                                         .entry_count = 1};
     cr_assert_eq(rig_receive(&rig, 2,
                              (struct consensus_message){
-                                 .type = REPLICA_HEARTBEAT, .ballot = theirs, .round = 1}),
+                                 .type = REPLICA_HEARTBEAT, .generation = theirs, .round = 1}),
                  TORC_OK);
     cr_assert_eq(rig_receive(&rig, 2, learned), TORC_OK);
     /* Replica 3 canvasses with a high round, so that this replica's next ballot is above every
      * ballot in the report. */
     cr_assert_eq(rig_receive(&rig, 3,
                              (struct consensus_message){.type = REPLICA_CANVASS,
-                                                        .ballot = rig_ballot(8, 3),
+                                                        .generation = rig_generation(8, 3),
                                                         .first = 1,
                                                         .last = 1,
                                                         .round = 1}),
                  TORC_OK);
-    struct base_ballot ballot = rig_stand(&rig);
+    struct base_generation ballot = rig_stand(&rig);
     cr_assert_gt(ballot.round, 8);
-    struct consensus_entry other = rig_entry(&rig, 2, rig_ballot(7, 3), "other");
+    struct consensus_entry other = rig_entry(&rig, 2, rig_generation(7, 3), "other");
     cr_assert_eq(rig_receive(&rig, 2,
                              (struct consensus_message){.type = PAXOS_PROMISE,
-                                                        .ballot = ballot,
+                                                        .generation = ballot,
                                                         .first = 1,
                                                         .last = 2,
                                                         .flags = PAXOS_END,
@@ -143,7 +143,7 @@ TEST_BODY(paxos_leader, proposes_what_it_learned_as_chosen, setup, teardown)
             proposed = &rig.records[i].entry;
     }
     cr_assert_not_null(proposed);
-    cr_assert(base_ballot_equal(proposed->ballot, ballot));
+    cr_assert(base_generation_equal(proposed->generation, ballot));
     cr_assert_eq(proposed->value, chosen.value);
 }
 
@@ -153,7 +153,7 @@ TEST_BODY(paxos_leader, does_not_wait_for_a_learner, setup, teardown)
 {
     rig.members[2].voter = false;
     rig_start(&rig, NULL);
-    struct base_ballot ballot = rig_serve(&rig);
+    struct base_generation ballot = rig_serve(&rig);
     rig_confirm(&rig, 3, ballot, 1);
     struct consensus_event event = {.type = CONSENSUS_TRANSFER};
     event.u.transfer_to = 3;
@@ -163,9 +163,9 @@ TEST_BODY(paxos_leader, does_not_wait_for_a_learner, setup, teardown)
     rig_sync(&rig);
     cr_assert_not_null(rig_sent(&rig, PAXOS_ACCEPT, 2));
     cr_assert_not_null(rig_sent(&rig, PAXOS_ACCEPT, 3));
-    uint64_t chosen = rig_info(&rig).chosen;
+    uint64_t chosen = rig_info(&rig).decided;
     rig_accepted(&rig, 3, ballot, chosen + 1, chosen + 1);
-    cr_assert_eq(rig_info(&rig).chosen, chosen, "a learner does not count");
+    cr_assert_eq(rig_info(&rig).decided, chosen, "a learner does not count");
     rig_forget(&rig);
     rig_tick(&rig, rig.config.retransmit_timeout_ms);
     cr_assert_not_null(rig_sent(&rig, PAXOS_ACCEPT, 2));
@@ -173,10 +173,10 @@ TEST_BODY(paxos_leader, does_not_wait_for_a_learner, setup, teardown)
     /* The log keeps what the learner lacks, unless it grows too large. */
     rig_receive(&rig, 2,
                 (struct consensus_message){.type = PAXOS_ACCEPTED,
-                                           .ballot = ballot,
+                                           .generation = ballot,
                                            .first = chosen + 1,
                                            .last = chosen + 1,
-                                           .chosen = chosen + 1,
+                                           .decided = chosen + 1,
                                            .durable = chosen + 1});
     rig_sync(&rig);
     rig_forget(&rig);
@@ -193,7 +193,7 @@ TEST_BODY(paxos_leader, a_round_from_long_ago_renews_no_lease, setup, teardown)
 {
     rig.config.lease_ms = 90;
     rig_start(&rig, NULL);
-    struct base_ballot ballot = rig_serve(&rig);
+    struct base_generation ballot = rig_serve(&rig);
     uint64_t first = rig_sent(&rig, REPLICA_HEARTBEAT, 2)->round;
     while (rig_sent(&rig, REPLICA_HEARTBEAT, 2)->round < first + 100) {
         rig_forget(&rig);

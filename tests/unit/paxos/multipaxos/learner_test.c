@@ -16,16 +16,16 @@ static void teardown(void)
     rig_fini(&rig);
 }
 
-static const struct base_ballot theirs = {.round = 1, .node = 12, .incarnation = 1};
+static const struct base_generation theirs = {.round = 1, .node = 12, .incarnation = 1};
 
 /* Replica 2 leads and reports that all slots up to `chosen` are chosen. */
 static void heartbeat(uint64_t round, uint64_t chosen)
 {
     cr_assert_eq(rig_receive(&rig, 2,
                              (struct consensus_message){.type = REPLICA_HEARTBEAT,
-                                                        .ballot = theirs,
+                                                        .generation = theirs,
                                                         .round = round,
-                                                        .chosen = chosen}),
+                                                        .decided = chosen}),
                  TORC_OK);
 }
 
@@ -38,10 +38,10 @@ static void send_entries(uint8_t type, uint64_t first, uint64_t last, uint64_t c
     cr_assert_eq(
         rig_receive(&rig, 2,
                     (struct consensus_message){.type = type,
-                                               .ballot = theirs,
+                                               .generation = theirs,
                                                .first = first,
                                                .last = last,
-                                               .chosen = chosen,
+                                               .decided = chosen,
                                                .entries = entries,
                                                .entry_count = (uint32_t)(last - first + 1)}),
         TORC_OK);
@@ -57,7 +57,7 @@ TEST_BODY(paxos_learner, asks_only_for_what_it_has_room_for, setup, teardown)
     heartbeat(1, window);
     send_entries(PAXOS_ACCEPT, window + 1, 2 * window, window);
     heartbeat(2, 2 * window + 1); /* Nothing is synced, so nothing is applied. */
-    cr_assert_eq(rig_info(&rig).chosen, 2 * window);
+    cr_assert_eq(rig_info(&rig).decided, 2 * window);
     cr_assert_eq(rig_info(&rig).applied, 0);
     cr_assert_null(rig_sent(&rig, PAXOS_LEARN, 0), "no room for slot %u", 2 * window + 1);
     rig_sync(&rig);
@@ -76,10 +76,10 @@ TEST_BODY(paxos_learner, takes_learned_entries_once_and_within_its_window, setup
     uint32_t records = rig.record_count;
     send_entries(PAXOS_LEARNED, 2, 2, window + 2);
     cr_assert_eq(rig.record_count, records, "learned twice");
-    cr_assert_eq(rig_info(&rig).chosen, 0);
+    cr_assert_eq(rig_info(&rig).decided, 0);
     send_entries(PAXOS_LEARNED, 1, window + 2, window + 2);
     cr_assert_eq(rig.record_count, records + window - 1);
-    cr_assert_eq(rig_info(&rig).chosen, window);
+    cr_assert_eq(rig_info(&rig).decided, window);
     cr_assert_eq(rig_info(&rig).last, window);
 }
 
@@ -88,12 +88,12 @@ TEST_BODY(paxos_learner, ignores_entries_of_another_ballot, setup, teardown)
 {
     rig_start(&rig, NULL);
     heartbeat(1, 1);
-    struct consensus_message learned = {.type = PAXOS_LEARNED, .ballot = theirs, .chosen = 1};
+    struct consensus_message learned = {.type = PAXOS_LEARNED, .generation = theirs, .decided = 1};
     cr_assert_eq(rig_receive(&rig, 2, learned), TORC_STALE, "slot 0");
     learned.first = learned.last = 1;
-    learned.ballot.round = 2;
+    learned.generation.round = 2;
     cr_assert_eq(rig_receive(&rig, 2, learned), TORC_STALE);
-    cr_assert_eq(rig_info(&rig).chosen, 0);
+    cr_assert_eq(rig_info(&rig).decided, 0);
 }
 
 /* Makes a leader that has only its newest entry in memory, and lets replica 3 ask for slots 1 to
@@ -102,7 +102,7 @@ static void receive_learn_for_old_slots(void)
 {
     rig.config.cache_bytes_max = 0;
     rig_start(&rig, NULL);
-    struct base_ballot ballot = rig_serve(&rig);
+    struct base_generation ballot = rig_serve(&rig);
     for (uint64_t s = 2; s <= 3; s++) {
         rig_propose(&rig, "a");
         rig_sync(&rig);
@@ -112,7 +112,7 @@ static void receive_learn_for_old_slots(void)
     rig_forget(&rig);
     cr_assert_eq(rig_receive(&rig, 3,
                              (struct consensus_message){
-                                 .type = PAXOS_LEARN, .ballot = ballot, .first = 1, .last = 3}),
+                                 .type = PAXOS_LEARN, .generation = ballot, .first = 1, .last = 3}),
                  TORC_OK);
     cr_assert_eq(rig.load_first, 1);
     cr_assert_eq(rig.load_last, 3);
@@ -131,7 +131,7 @@ static void load(const struct consensus_entry *entries, uint32_t count)
 TEST_BODY(paxos_learner, sends_loaded_entries_up_to_a_gap, setup, teardown)
 {
     receive_learn_for_old_slots();
-    struct base_ballot ballot = rig_info(&rig).ballot;
+    struct base_generation ballot = rig_info(&rig).generation;
     struct consensus_entry entries[] = {rig_entry(&rig, 1, ballot, NULL),
                                         rig_entry(&rig, 3, ballot, NULL)};
     load(entries, 2);
@@ -149,12 +149,12 @@ TEST_BODY(paxos_learner, sends_loaded_entries_up_to_a_gap, setup, teardown)
 TEST_BODY(paxos_learner, reports_entries_gone_when_the_log_was_trimmed, setup, teardown)
 {
     receive_learn_for_old_slots();
-    struct base_ballot ballot = rig_info(&rig).ballot;
+    struct base_generation ballot = rig_info(&rig).generation;
     load(NULL, 0);
     cr_assert_null(rig_sent(&rig, PAXOS_LEARNED, 0));
-    rig_receive(
-        &rig, 3,
-        (struct consensus_message){.type = PAXOS_LEARN, .ballot = ballot, .first = 1, .last = 3});
+    rig_receive(&rig, 3,
+                (struct consensus_message){
+                    .type = PAXOS_LEARN, .generation = ballot, .first = 1, .last = 3});
     struct consensus_event trimmed = {.type = CONSENSUS_TRIMMED};
     trimmed.u.trimmed_slot = 2;
     cr_assert_eq(rig_step(&rig, trimmed), TORC_OK);
@@ -176,13 +176,13 @@ TEST_BODY(paxos_learner, keeps_what_it_learned_above_a_hole, setup, teardown)
     cr_assert_eq(rig_sent(&rig, PAXOS_LEARN, 2)->first, 1);
     cr_assert_eq(rig_sent(&rig, PAXOS_LEARN, 2)->last, 1);
 
-    struct base_ballot later = rig_ballot(2, 3);
+    struct base_generation later = rig_generation(2, 3);
     struct consensus_entry entry = rig_entry(&rig, 2, theirs, NULL);
-    entry.ballot = later;
+    entry.generation = later;
     uint32_t records = rig.record_count;
     cr_assert_eq(rig_receive(&rig, 3,
                              (struct consensus_message){.type = PAXOS_ACCEPT,
-                                                        .ballot = later,
+                                                        .generation = later,
                                                         .first = 2,
                                                         .last = 2,
                                                         .entries = &entry,
@@ -198,13 +198,13 @@ TEST_BODY(paxos_learner, keeps_what_it_learned_above_a_hole, setup, teardown)
 TEST_BODY(paxos_learner, answers_only_for_chosen_slots, setup, teardown)
 {
     rig_start(&rig, NULL);
-    struct base_ballot ballot = rig_serve(&rig);
+    struct base_generation ballot = rig_serve(&rig);
     rig_propose(&rig, "a");
     rig_sync(&rig);
-    uint64_t chosen = rig_info(&rig).chosen;
+    uint64_t chosen = rig_info(&rig).decided;
     cr_assert_eq(rig_info(&rig).last, chosen + 1);
     struct consensus_message learn = {
-        .type = PAXOS_LEARN, .ballot = ballot, .first = chosen + 1, .last = chosen + 1};
+        .type = PAXOS_LEARN, .generation = ballot, .first = chosen + 1, .last = chosen + 1};
     cr_assert_eq(rig_receive(&rig, 3, learn), TORC_STALE);
     cr_assert_null(rig_sent(&rig, PAXOS_LEARNED, 0));
     learn.first = chosen;
@@ -216,7 +216,7 @@ TEST_BODY(paxos_learner, answers_only_for_chosen_slots, setup, teardown)
 TEST_BODY(paxos_learner, ignores_entries_loaded_for_an_earlier_request, setup, teardown)
 {
     receive_learn_for_old_slots();
-    struct base_ballot ballot = rig_info(&rig).ballot;
+    struct base_generation ballot = rig_info(&rig).generation;
     struct consensus_entry entries[] = {rig_entry(&rig, 1, ballot, NULL),
                                         rig_entry(&rig, 2, ballot, NULL)};
     load(entries, 2);
@@ -225,7 +225,7 @@ TEST_BODY(paxos_learner, ignores_entries_loaded_for_an_earlier_request, setup, t
                                       .from = 2,
                                       .to = 1,
                                       .incarnation = 1,
-                                      .ballot = ballot,
+                                      .generation = ballot,
                                       .first = 1,
                                       .last = 3};
     struct consensus_event event = {.type = CONSENSUS_RECEIVE, .u.receive = &learn};
@@ -241,7 +241,7 @@ TEST_BODY(paxos_learner, ignores_entries_loaded_for_an_earlier_request, setup, t
 TEST_BODY(paxos_learner, a_late_trim_report_changes_nothing, setup, teardown)
 {
     receive_learn_for_old_slots();
-    struct base_ballot ballot = rig_info(&rig).ballot;
+    struct base_generation ballot = rig_info(&rig).generation;
     struct consensus_event trimmed = {.type = CONSENSUS_TRIMMED};
     for (uint64_t slot = 2; slot > 0; slot--) {
         trimmed.u.trimmed_slot = slot;
@@ -250,7 +250,7 @@ TEST_BODY(paxos_learner, a_late_trim_report_changes_nothing, setup, teardown)
     load(NULL, 0);
     cr_assert_eq(rig_receive(&rig, 3,
                              (struct consensus_message){
-                                 .type = PAXOS_LEARN, .ballot = ballot, .first = 2, .last = 3}),
+                                 .type = PAXOS_LEARN, .generation = ballot, .first = 2, .last = 3}),
                  TORC_OK);
     cr_assert_eq(rig_sent(&rig, PAXOS_LEARNED, 3)->first, 2);
     cr_assert_eq(rig_sent(&rig, PAXOS_LEARNED, 3)->flags, PAXOS_GONE);
@@ -261,26 +261,26 @@ TEST_BODY(paxos_learner, a_late_trim_report_changes_nothing, setup, teardown)
 TEST_BODY(paxos_learner, an_old_barrier_after_a_newer_one_has_no_effect, setup, teardown)
 {
     rig_start(&rig, NULL);
-    struct base_ballot ballot = rig_ballot(5, 2);
+    struct base_generation ballot = rig_generation(5, 2);
     struct consensus_entry entries[] = {
         rig_entry(&rig, 1, ballot, NULL), rig_entry(&rig, 2, ballot, NULL),
         rig_entry(&rig, 3, ballot, "late"), rig_entry(&rig, 4, ballot, "right")};
     entries[0].kind = entries[1].kind = CONSENSUS_BARRIER;
-    entries[0].origin = entries[3].origin = rig_ballot(3, 2);
-    entries[1].origin = entries[2].origin = rig_ballot(2, 2);
+    entries[0].origin = entries[3].origin = rig_generation(3, 2);
+    entries[1].origin = entries[2].origin = rig_generation(2, 2);
     cr_assert_eq(rig_receive(&rig, 2,
                              (struct consensus_message){.type = PAXOS_ACCEPT,
-                                                        .ballot = ballot,
+                                                        .generation = ballot,
                                                         .first = 1,
                                                         .last = 4,
-                                                        .chosen = 4,
+                                                        .decided = 4,
                                                         .entries = entries,
                                                         .entry_count = 4}),
                  TORC_OK);
     rig_sync(&rig);
     cr_assert_eq(rig.apply_count, 4);
     for (uint32_t i = 0; i < 4; i++)
-        cr_assert(base_ballot_equal(rig.applies[i].barrier, rig_ballot(3, 2)));
+        cr_assert(base_generation_equal(rig.applies[i].barrier, rig_generation(3, 2)));
     cr_assert_not(rig.applies[2].effective);
     cr_assert(rig.applies[3].effective);
 }

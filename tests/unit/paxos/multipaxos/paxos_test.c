@@ -3,19 +3,19 @@
 
 #define RULE(name, mutant) RULE_OF(paxos, name, mutant, CONSENSUS_PAXOS, CONSENSUS_PAXOS)
 
-static struct consensus_message prepare_at(struct base_ballot ballot, uint64_t first)
+static struct consensus_message prepare_at(struct base_generation ballot, uint64_t first)
 {
     return (struct consensus_message){
-        .type = PAXOS_PREPARE, .ballot = ballot, .first = first, .last = first};
+        .type = PAXOS_PREPARE, .generation = ballot, .first = first, .last = first};
 }
 
 static struct consensus_message accept_of(const struct consensus_entry *entry, uint64_t chosen)
 {
     return (struct consensus_message){.type = PAXOS_ACCEPT,
-                                      .ballot = entry->ballot,
+                                      .generation = entry->generation,
                                       .first = entry->slot,
                                       .last = entry->slot,
-                                      .chosen = chosen,
+                                      .decided = chosen,
                                       .entries = entry,
                                       .entry_count = 1};
 }
@@ -26,7 +26,7 @@ static struct consensus_message accept_of(const struct consensus_entry *entry, u
 RULE(rule_1_acknowledgement_waits_for_its_record, ACCEPT_BEFORE_DURABLE)
 {
     rig_start(rig, NULL);
-    struct consensus_entry entry = rig_entry(rig, 1, rig_ballot(1, 2), "a");
+    struct consensus_entry entry = rig_entry(rig, 1, rig_generation(1, 2), "a");
     rig_receive(rig, 2, accept_of(&entry, 0));
     rig_receive(rig, 2, accept_of(&entry, 0));
     bool early = rig_sent(rig, PAXOS_ACCEPTED, 2) != NULL;
@@ -38,7 +38,7 @@ RULE(rule_1_acknowledgement_waits_for_its_record, ACCEPT_BEFORE_DURABLE)
 
 /* Starts the replica, lets it stand for election, and stops it before anything is synced. Returns
  * the ballot of its PREPARE, or none if it sent none. */
-static struct base_ballot prepare_ballot_of_short_run(struct rig *rig)
+static struct base_generation prepare_ballot_of_short_run(struct rig *rig)
 {
     rig_start(rig, NULL);
     rig_forget(rig);
@@ -46,11 +46,12 @@ static struct base_ballot prepare_ballot_of_short_run(struct rig *rig)
     const struct consensus_message *canvass = rig_sent(rig, REPLICA_CANVASS, 2);
     rig_receive(rig, 2,
                 (struct consensus_message){.type = REPLICA_CANVASS_REPLY,
-                                           .ballot = canvass->ballot,
+                                           .generation = canvass->generation,
                                            .echo = canvass->round,
                                            .flags = REPLICA_YES});
     const struct consensus_message *prepare = rig_sent(rig, PAXOS_PREPARE, 2);
-    struct base_ballot ballot = prepare == NULL ? (struct base_ballot){0} : prepare->ballot;
+    struct base_generation ballot =
+        prepare == NULL ? (struct base_generation){0} : prepare->generation;
     rig_stop(rig);
     return ballot;
 }
@@ -59,16 +60,16 @@ static struct base_ballot prepare_ballot_of_short_run(struct rig *rig)
  * with the same incarnation: a ballot that others have seen is in its log. */
 RULE(rule_2_no_ballot_is_used_by_two_lives, BALLOT_REUSED)
 {
-    struct base_ballot first = prepare_ballot_of_short_run(rig);
-    struct base_ballot second = prepare_ballot_of_short_run(rig);
-    return base_ballot_is_none(first) || !base_ballot_equal(first, second);
+    struct base_generation first = prepare_ballot_of_short_run(rig);
+    struct base_generation second = prepare_ballot_of_short_run(rig);
+    return base_generation_is_none(first) || !base_generation_equal(first, second);
 }
 
 /* Accepting an entry at a ballot also promises that ballot. */
 RULE(rule_2_accepting_raises_the_promise, ACCEPT_KEEPS_PROMISE)
 {
     rig_start(rig, NULL);
-    struct consensus_entry entry = rig_entry(rig, 1, rig_ballot(5, 2), "a");
+    struct consensus_entry entry = rig_entry(rig, 1, rig_generation(5, 2), "a");
     struct consensus_event event = {.type = CONSENSUS_RECEIVE};
     struct consensus_message message = accept_of(&entry, 0);
     message.from = 2;
@@ -78,19 +79,19 @@ RULE(rule_2_accepting_raises_the_promise, ACCEPT_KEEPS_PROMISE)
     /* Not rig_step, whose invariant check would abort. */
     cr_assert_eq(consensus_step(rig->machine, &event), TORC_OK);
     rig_turn(rig);
-    return base_ballot_equal(rig_info(rig).ballot, entry.ballot);
+    return base_generation_equal(rig_info(rig).generation, entry.generation);
 }
 
 /* Entries below the promised ballot are refused. */
 RULE(rule_2_accept_below_the_promise_is_refused, OLD_ACCEPT_TAKEN)
 {
     rig_start(rig, NULL);
-    rig_receive(rig, 3, prepare_at(rig_ballot(5, 3), 1));
+    rig_receive(rig, 3, prepare_at(rig_generation(5, 3), 1));
     rig_sync(rig);
-    struct consensus_entry entry = rig_entry(rig, 1, rig_ballot(4, 2), "a");
+    struct consensus_entry entry = rig_entry(rig, 1, rig_generation(4, 2), "a");
     rig_receive(rig, 2, accept_of(&entry, 0));
     const struct consensus_message *refused = rig_sent(rig, REPLICA_REFUSED, 2);
-    return refused != NULL && base_ballot_equal(refused->other, rig_ballot(5, 3)) &&
+    return refused != NULL && base_generation_equal(refused->other, rig_generation(5, 3)) &&
            rig_info(rig).last == 0;
 }
 
@@ -99,30 +100,30 @@ RULE(rule_2_replies_must_match_the_ballot, OLD_REPLIES_COUNTED)
 {
     rig_start(rig, NULL);
     rig_lead(rig);
-    rig_accepted(rig, 2, rig_ballot(0xFFFF, 1), 1, 1);
-    rig_accepted(rig, 3, (struct base_ballot){.round = 1, .node = 11, .incarnation = 0}, 1, 1);
-    return rig_info(rig).chosen == 0;
+    rig_accepted(rig, 2, rig_generation(0xFFFF, 1), 1, 1);
+    rig_accepted(rig, 3, (struct base_generation){.round = 1, .node = 11, .incarnation = 0}, 1, 1);
+    return rig_info(rig).decided == 0;
 }
 
 /* ---- Rule 3: phase 1 ---- */
 
-static const struct base_ballot low = {.round = 1, .node = 12, .incarnation = 1};
-static const struct base_ballot high = {.round = 2, .node = 13, .incarnation = 1};
+static const struct base_generation low = {.round = 1, .node = 12, .incarnation = 1};
+static const struct base_generation high = {.round = 2, .node = 13, .incarnation = 1};
 
 /* Makes the replica a leader that has `own` in its log, while replica 2 reports `other`. */
 static void lead_with_reports(struct rig *rig, const struct consensus_entry *own,
                               const struct consensus_entry *other, uint64_t chosen)
 {
     struct consensus_boot boot = {
-        .ballot = high, .entries = own, .entry_count = own == NULL ? 0 : 1};
+        .generation = high, .entries = own, .entry_count = own == NULL ? 0 : 1};
     rig_start(rig, &boot);
-    struct base_ballot ballot = rig_stand(rig);
+    struct base_generation ballot = rig_stand(rig);
     rig_receive(rig, 2,
                 (struct consensus_message){.type = PAXOS_PROMISE,
-                                           .ballot = ballot,
+                                           .generation = ballot,
                                            .first = 1,
                                            .last = other->slot,
-                                           .chosen = chosen,
+                                           .decided = chosen,
                                            .entries = other,
                                            .entry_count = 1,
                                            .flags = PAXOS_END});
@@ -136,7 +137,8 @@ RULE(rule_3_adopts_the_highest_ballot, LOWEST_BALLOT)
     struct consensus_entry other = rig_entry(rig, 1, high, "high");
     lead_with_reports(rig, &own, &other, 0);
     const struct consensus_entry *sent = rig_sent_entry(rig, PAXOS_ACCEPT, 2);
-    return sent->slot == 1 && sent->value == other.value && base_ballot_equal(sent->origin, high);
+    return sent->slot == 1 && sent->value == other.value &&
+           base_generation_equal(sent->origin, high);
 }
 
 /* A value that only one voter reports may be chosen, so the new leader proposes it again. */
@@ -162,9 +164,9 @@ Test(paxos, rule_3_chosen_is_above_every_ballot)
 /* A voter that can no longer report chosen slots refuses the candidate that lacks them. */
 RULE(rule_3_refuses_a_candidate_that_is_behind, PROMISE_FORGETS_CHOSEN)
 {
-    struct consensus_boot boot = {.ballot = low, .applied = 5, .chosen = 5};
+    struct consensus_boot boot = {.generation = low, .applied = 5, .decided = 5};
     rig_start(rig, &boot);
-    rig_receive(rig, 2, prepare_at(rig_ballot(3, 2), 1));
+    rig_receive(rig, 2, prepare_at(rig_generation(3, 2), 1));
     rig_sync(rig);
     const struct consensus_message *refused = rig_sent(rig, REPLICA_REFUSED, 2);
     return refused != NULL && (refused->flags & REPLICA_BEHIND) != 0 &&
@@ -196,15 +198,15 @@ Test(paxos, rule_3_fills_holes_and_ends_with_the_barrier)
 RULE(rule_3_barrier_voids_entries_of_earlier_ballots, NO_BARRIER_RULE)
 {
     struct consensus_entry entries[2] = {
-        {.slot = 1, .ballot = high, .origin = high, .kind = CONSENSUS_BARRIER},
+        {.slot = 1, .generation = high, .origin = high, .kind = CONSENSUS_BARRIER},
         rig_entry(rig, 2, high, "late"),
     };
     entries[1].origin = low;
     struct consensus_boot boot = {
-        .ballot = high, .chosen = 2, .entries = entries, .entry_count = 2};
+        .generation = high, .decided = 2, .entries = entries, .entry_count = 2};
     rig_start(rig, &boot);
     return rig->apply_count == 2 && !rig->applies[1].effective &&
-           base_ballot_equal(rig->applies[1].barrier, high);
+           base_generation_equal(rig->applies[1].barrier, high);
 }
 
 /* ---- Rule 4: "chosen" holds for one ballot ---- */
@@ -214,12 +216,12 @@ RULE(rule_3_barrier_voids_entries_of_earlier_ballots, NO_BARRIER_RULE)
 RULE(rule_4_marks_only_entries_of_the_leaders_ballot, CHOSEN_BLIND)
 {
     struct consensus_entry own = rig_entry(rig, 1, low, "old");
-    struct consensus_boot boot = {.ballot = low, .entries = &own, .entry_count = 1};
+    struct consensus_boot boot = {.generation = low, .entries = &own, .entry_count = 1};
     rig_start(rig, &boot);
     rig_receive(rig, 3, rig_heartbeat(high, 1, 1));
     rig_sync(rig);
     const struct consensus_message *learn = rig_sent(rig, PAXOS_LEARN, 3);
-    return rig_info(rig).chosen == 0 && learn != NULL && learn->first == 1;
+    return rig_info(rig).decided == 0 && learn != NULL && learn->first == 1;
 }
 
 /* A learned value is logged as chosen, no later than the mark that covers it. */
@@ -230,14 +232,14 @@ RULE(rule_4_learned_goes_to_the_log, LEARNED_UNLOGGED)
     struct consensus_entry entry = rig_entry(rig, 1, low, "chosen");
     rig_receive(rig, 3,
                 (struct consensus_message){.type = PAXOS_LEARNED,
-                                           .ballot = high,
+                                           .generation = high,
                                            .first = 1,
                                            .last = 1,
                                            .entries = &entry,
                                            .entry_count = 1});
     const struct consensus_record *newest = &rig->records[rig->record_count - 1];
-    return rig->mark == 1 && newest->kind == CONSENSUS_RECORD_CHOSEN &&
-           base_ballot_equal(newest->entry.ballot, high);
+    return rig->mark == 1 && newest->kind == CONSENSUS_RECORD_DECIDED &&
+           base_generation_equal(newest->entry.generation, high);
 }
 
 /* ---- Rule 5: accepted in any order, applied in one ---- */
@@ -257,15 +259,15 @@ RULE(rule_5_acknowledgement_names_its_slots, ACK_CONTIGUOUS)
 RULE(rule_5_applies_in_order, APPLY_OUT_OF_ORDER)
 {
     rig_start(rig, NULL);
-    struct base_ballot ballot = rig_serve(rig);
+    struct base_generation ballot = rig_serve(rig);
     rig_propose(rig, "a");
     rig_propose(rig, "b");
     rig_accepted(rig, 2, ballot, 3, 3);
     rig_accepted(rig, 3, ballot, 3, 3);
-    bool held = rig_info(rig).chosen == 1;
+    bool held = rig_info(rig).decided == 1;
     rig_accepted(rig, 2, ballot, 2, 2);
     rig_accepted(rig, 3, ballot, 2, 2);
-    return held && rig_info(rig).chosen == 3;
+    return held && rig_info(rig).decided == 3;
 }
 
 /* The chosen index of an ACCEPT makes room in a full window for the entries of the same message.
@@ -284,7 +286,7 @@ Test(paxos, rule_5_chosen_index_makes_room_in_the_window)
     struct consensus_entry next = rig_entry(&rig, window + 1, low, "y");
     rig_receive(&rig, 2, accept_of(&next, window));
     rig_sync(&rig);
-    cr_assert_eq(rig_info(&rig).chosen, window);
+    cr_assert_eq(rig_info(&rig).decided, window);
     cr_assert_eq(rig_sent(&rig, PAXOS_ACCEPTED, 2)->last, window + 1);
     rig_fini(&rig);
 }
@@ -296,7 +298,7 @@ Test(paxos, rule_5_unacknowledged_is_sent_again)
     static struct rig rig;
     rig_init(&rig);
     rig_start(&rig, NULL);
-    struct base_ballot ballot = rig_serve(&rig);
+    struct base_generation ballot = rig_serve(&rig);
     rig_propose(&rig, "a");
     rig_accepted(&rig, 3, ballot, 2, 2);
     rig_forget(&rig);
@@ -314,11 +316,11 @@ Test(paxos, rule_6_voter_ahead_of_a_candidate_starts_an_election)
 {
     static struct rig rig;
     rig_init(&rig);
-    struct consensus_boot boot = {.ballot = low, .applied = 5, .chosen = 5};
+    struct consensus_boot boot = {.generation = low, .applied = 5, .decided = 5};
     rig_start(&rig, &boot);
     rig_receive(&rig, 2,
                 (struct consensus_message){.type = REPLICA_CANVASS,
-                                           .ballot = rig_ballot(3, 2),
+                                           .generation = rig_generation(3, 2),
                                            .first = 1,
                                            .last = 1,
                                            .round = 1});
@@ -339,15 +341,16 @@ Test(paxos, transfer_target_prepares_without_a_canvass)
     rig_init(&rig);
     rig.config.lease_ms = 50;
     rig_start(&rig, NULL);
-    rig_receive(&rig, 2, rig_heartbeat(rig_ballot(1, 2), 1, 0));
+    rig_receive(&rig, 2, rig_heartbeat(rig_generation(1, 2), 1, 0));
     rig_sync(&rig);
-    rig_receive(&rig, 2,
-                (struct consensus_message){.type = REPLICA_TRANSFER, .ballot = rig_ballot(1, 2)});
+    rig_receive(
+        &rig, 2,
+        (struct consensus_message){.type = REPLICA_TRANSFER, .generation = rig_generation(1, 2)});
     rig_sync(&rig);
     const struct consensus_message *prepare = rig_sent(&rig, PAXOS_PREPARE, 3);
     cr_assert_not_null(prepare);
     cr_assert_eq(prepare->flags, REPLICA_HANDOVER);
-    cr_assert(base_ballot_equal(prepare->other, rig_ballot(1, 2)));
+    cr_assert(base_generation_equal(prepare->other, rig_generation(1, 2)));
     rig_fini(&rig);
 }
 

@@ -20,7 +20,7 @@ static void teardown(void)
     rig_fini(&rig);
 }
 
-static const struct base_ballot theirs = {.round = 1, .node = 12, .incarnation = 1};
+static const struct base_generation theirs = {.round = 1, .node = 12, .incarnation = 1};
 
 /* Asserts that `message` from replica 2 is malformed after the given change. */
 #define MALFORMED_WITH(message, change)                                                            \
@@ -37,7 +37,7 @@ TEST_BODY(paxos_receive, invalid_entries_are_malformed, setup, teardown)
     struct consensus_entry entry = rig_entry(&rig, 2, theirs, "a");
     const struct consensus_entry good = entry;
     const struct consensus_message accept = {.type = PAXOS_ACCEPT,
-                                             .ballot = theirs,
+                                             .generation = theirs,
                                              .first = 2,
                                              .last = 2,
                                              .entries = &entry,
@@ -53,16 +53,16 @@ TEST_BODY(paxos_receive, invalid_entries_are_malformed, setup, teardown)
     BREAKS(kind = CONSENSUS_BARRIER + 1);
     BREAKS(kind = CONSENSUS_BARRIER);
     BREAKS(value = NULL);
-    BREAKS(origin = (struct base_ballot){.round = 0});
+    BREAKS(origin = (struct base_generation){.round = 0});
     BREAKS(origin.round = 2);
-    BREAKS(ballot.round = 2);
+    BREAKS(generation.round = 2);
 #undef BREAKS
     cr_assert_eq(rig_receive(&rig, 2, accept), TORC_OK);
     /* Only a promise may report an entry that was accepted at an earlier ballot. */
     struct consensus_message later = accept;
-    later.ballot.round = 2;
+    later.generation.round = 2;
     cr_assert_eq(rig_receive(&rig, 2, later), TORC_MALFORMED, "accepted at another ballot");
-    entry.ballot.round = 2;
+    entry.generation.round = 2;
     cr_assert_eq(rig_receive(&rig, 2, later), TORC_OK);
 }
 
@@ -72,8 +72,8 @@ TEST_BODY(paxos_receive, invalid_headers_are_malformed, setup, teardown)
     rig.members[2].voter = false;
     rig_start(&rig, NULL);
     const struct consensus_message heartbeat = {
-        .type = REPLICA_HEARTBEAT, .ballot = theirs, .round = 1};
-    MALFORMED_WITH(heartbeat, ballot = (struct base_ballot){.round = 0});
+        .type = REPLICA_HEARTBEAT, .generation = theirs, .round = 1};
+    MALFORMED_WITH(heartbeat, generation = (struct base_generation){.round = 0});
     MALFORMED_WITH(heartbeat, other.round = UINT64_MAX);
     MALFORMED_WITH(heartbeat, incarnation = 2);
     MALFORMED_WITH(heartbeat, last = UINT64_MAX);
@@ -99,17 +99,17 @@ TEST_BODY(paxos_receive, requests_start_at_slot_1, setup, teardown)
 {
     rig_start(&rig, NULL);
     const struct consensus_message canvass = {
-        .type = REPLICA_CANVASS, .ballot = theirs, .first = 1, .last = 1, .round = 1};
+        .type = REPLICA_CANVASS, .generation = theirs, .first = 1, .last = 1, .round = 1};
     MALFORMED_WITH(canvass, first = 0);
     cr_assert_eq(rig_receive(&rig, 2, canvass), TORC_OK);
     const struct consensus_message prepare = {
-        .type = PAXOS_PREPARE, .ballot = theirs, .first = 1, .last = 1};
+        .type = PAXOS_PREPARE, .generation = theirs, .first = 1, .last = 1};
     MALFORMED_WITH(prepare, first = 0);
     cr_assert_eq(rig_receive(&rig, 2, prepare), TORC_OK);
 
-    const struct base_ballot ballot = rig_serve(&rig);
+    const struct base_generation ballot = rig_serve(&rig);
     const struct consensus_message learn = {
-        .type = PAXOS_LEARN, .ballot = ballot, .first = 1, .last = 1};
+        .type = PAXOS_LEARN, .generation = ballot, .first = 1, .last = 1};
     MALFORMED_WITH(learn, first = 0);
     cr_assert_eq(rig_receive(&rig, 2, learn), TORC_OK);
 }
@@ -120,7 +120,7 @@ TEST_BODY(paxos_receive, an_amnesiac_does_not_answer_a_canvass, setup, teardown)
     struct consensus_boot boot = {.amnesiac = true};
     rig_start(&rig, &boot);
     const struct consensus_message canvass = {
-        .type = REPLICA_CANVASS, .ballot = theirs, .first = 1, .last = 1, .round = 1};
+        .type = REPLICA_CANVASS, .generation = theirs, .first = 1, .last = 1, .round = 1};
     cr_assert_eq(rig_receive(&rig, 2, canvass), TORC_STALE);
     cr_assert_null(rig_sent(&rig, REPLICA_CANVASS_REPLY, 0));
 }
@@ -129,9 +129,9 @@ TEST_BODY(paxos_receive, an_amnesiac_does_not_answer_a_canvass, setup, teardown)
 TEST_BODY(paxos_receive, invalid_promises_are_malformed, setup, teardown)
 {
     rig_start(&rig, NULL);
-    const struct base_ballot ballot = rig_stand(&rig);
+    const struct base_generation ballot = rig_stand(&rig);
     const struct consensus_message promise = {
-        .type = PAXOS_PROMISE, .ballot = ballot, .first = 1, .last = 0, .flags = PAXOS_END};
+        .type = PAXOS_PROMISE, .generation = ballot, .first = 1, .last = 0, .flags = PAXOS_END};
     MALFORMED_WITH(promise, last = UINT64_MAX - 1);
     MALFORMED_WITH(promise, flags = 0);
     cr_assert_eq(rig_info(&rig).role, CONSENSUS_CANDIDATE);
@@ -143,16 +143,16 @@ TEST_BODY(paxos_receive, invalid_promises_are_malformed, setup, teardown)
 TEST_BODY(paxos_receive, answers_must_match_a_request, setup, teardown)
 {
     rig_start(&rig, NULL);
-    const struct base_ballot ballot = rig_serve(&rig);
+    const struct base_generation ballot = rig_serve(&rig);
     const uint64_t last = rig_info(&rig).last;
     const struct consensus_message accepted = {
-        .type = PAXOS_ACCEPTED, .ballot = ballot, .first = 1, .last = last};
+        .type = PAXOS_ACCEPTED, .generation = ballot, .first = 1, .last = last};
     MALFORMED_WITH(accepted, first = 0);
     MALFORMED_WITH(accepted, last = last + 1);
     cr_assert_eq(rig_receive(&rig, 2, accepted), TORC_OK);
     const uint64_t round = rig_sent(&rig, REPLICA_HEARTBEAT, 2)->round;
     const struct consensus_message reply = {
-        .type = REPLICA_HEARTBEAT_REPLY, .ballot = ballot, .echo = round, .round = rig.now_ms};
+        .type = REPLICA_HEARTBEAT_REPLY, .generation = ballot, .echo = round, .round = rig.now_ms};
     MALFORMED_WITH(reply, echo = round + 1);
     cr_assert_eq(rig_receive(&rig, 2, reply), TORC_OK);
 }
@@ -171,7 +171,7 @@ TEST_BODY(paxos_receive, malformed_messages_set_no_incarnation, setup, teardown)
 {
     rig_start(&rig, NULL);
     const struct consensus_message heartbeat = {
-        .type = REPLICA_HEARTBEAT, .ballot = theirs, .round = 1};
-    MALFORMED_WITH(heartbeat, type = 77; flawed.incarnation = 9; flawed.ballot.incarnation = 9);
+        .type = REPLICA_HEARTBEAT, .generation = theirs, .round = 1};
+    MALFORMED_WITH(heartbeat, type = 77; flawed.incarnation = 9; flawed.generation.incarnation = 9);
     cr_assert_eq(rig_receive(&rig, 2, heartbeat), TORC_OK);
 }

@@ -9,24 +9,24 @@ static const struct consensus_members without_2 = {.count = 2,
 
 /* ---- Section 6, thesis 4: members ---- */
 
-static struct base_ballot serve_with_all(struct rig *rig)
+static struct base_generation serve_with_all(struct rig *rig)
 {
     rig_start(rig, NULL);
-    struct base_ballot ballot = rig_serve(rig);
-    rig_confirm(rig, 2, ballot, 1);
-    rig_confirm(rig, 3, ballot, 1);
-    return ballot;
+    struct base_generation generation = rig_serve(rig);
+    rig_confirm(rig, 2, generation, 1);
+    rig_confirm(rig, 3, generation, 1);
+    return generation;
 }
 
 /* The new members count as soon as the change is in the log, also for the change itself. */
 RAFT_RULE(section_6_the_newest_members_count, CHANGE_BY_OLD_MEMBERS)
 {
-    struct base_ballot ballot = serve_with_all(rig);
+    struct base_generation generation = serve_with_all(rig);
     cr_assert_eq(rig_change(rig, &without_2), TORC_OK);
     rig_sync(rig);
-    rig_accepted(rig, 2, ballot, 2, 2);
-    bool early = rig_info(rig).chosen == 2;
-    rig_accepted(rig, 3, ballot, 2, 2);
+    rig_accepted(rig, 2, generation, 2, 2);
+    bool early = rig_info(rig).decided == 2;
+    rig_accepted(rig, 3, generation, 2, 2);
     return !early && consensus_applied_members(rig->machine)->count == 2;
 }
 
@@ -35,17 +35,17 @@ RAFT_RULE(section_6_the_newest_members_count, CHANGE_BY_OLD_MEMBERS)
 RAFT_RULE(thesis_4_1_one_change_at_a_time, CHANGE_AMID_UNCHOSEN)
 {
     rig_start(rig, NULL);
-    struct base_ballot ballot = rig_lead(rig);
-    rig_confirm(rig, 3, ballot, 1);
+    struct base_generation generation = rig_lead(rig);
+    rig_confirm(rig, 3, generation, 1);
     cr_assert_eq(rig_change(rig, &without_2), TORC_BUSY);
-    rig_accepted(rig, 3, ballot, 1, 1);
+    rig_accepted(rig, 3, generation, 1, 1);
     cr_assert_eq(rig_change(rig, &(struct consensus_members){.count = 1, .list = {{1, 11, true}}}),
                  TORC_INVALID);
     rig_propose(rig, "before");
     cr_assert_eq(rig_change(rig, &without_2), TORC_OK);
     bool early = rig_info(rig).last == 3;
     rig_sync(rig);
-    rig_accepted(rig, 3, ballot, 2, 2);
+    rig_accepted(rig, 3, generation, 2, 2);
     return !early && rig_info(rig).last == 3 && rig_change(rig, &without_2) == TORC_BUSY;
 }
 
@@ -53,15 +53,15 @@ RAFT_RULE(thesis_4_1_one_change_at_a_time, CHANGE_AMID_UNCHOSEN)
 RAFT_RULE(thesis_4_1_a_truncated_change_is_undone, NONE)
 {
     log_start(rig, 1, "1");
-    struct base_ballot old = rig_ballot(1, 2);
+    struct base_generation old = rig_generation(1, 2);
     struct consensus_entry change = rig_change_entry(rig, 2, old, &without_2);
     rig_receive(rig, 2,
                 (struct consensus_message){.type = RAFT_APPEND,
-                                           .ballot = old,
+                                           .generation = old,
                                            .other = old,
                                            .first = 2,
                                            .last = 2,
-                                           .chosen = 1,
+                                           .decided = 1,
                                            .entries = &change,
                                            .entry_count = 1});
     cr_assert_eq(consensus_members(rig->machine)->count, 2);
@@ -73,7 +73,7 @@ RAFT_RULE(thesis_4_1_a_truncated_change_is_undone, NONE)
 RAFT_RULE(thesis_4_1_a_replica_votes_for_strangers, NONE)
 {
     rig_start(rig, NULL);
-    struct consensus_message request = log_request(RAFT_REQUEST_VOTE, rig_ballot(2, 9), "1");
+    struct consensus_message request = log_request(RAFT_REQUEST_VOTE, rig_generation(2, 9), "1");
     request.node = 19;
     rig_receive(rig, 9, request);
     rig_sync(rig);
@@ -85,16 +85,16 @@ RAFT_RULE(thesis_4_2_1_learners_catch_up_without_a_vote, LEARNER_COUNTED)
 {
     struct consensus_members members = {
         .count = 4, .list = {{1, 11, true}, {2, 12, true}, {3, 13, true}, {4, 14, false}}};
-    struct base_ballot ballot = serve_with_all(rig);
+    struct base_generation generation = serve_with_all(rig);
     cr_assert_eq(rig_change(rig, &members), TORC_OK);
     cr_assert_eq(rig_sent_entry(rig, RAFT_APPEND, 4)->kind, CONSENSUS_MEMBERS);
     rig_sync(rig);
-    rig_accepted(rig, 2, ballot, 2, 2);
-    bool without_learner = rig_info(rig).chosen == 2;
+    rig_accepted(rig, 2, generation, 2, 2);
+    bool without_learner = rig_info(rig).decided == 2;
     rig_propose(rig, "a");
     rig_sync(rig);
-    rig_accepted(rig, 4, ballot, 3, 3);
-    return without_learner && rig_info(rig).chosen == 2;
+    rig_accepted(rig, 4, generation, 3, 3);
+    return without_learner && rig_info(rig).decided == 2;
 }
 
 /* Only the removed voter 4 has the change when the leader dies, and 2 and 3 need its vote. So it
@@ -108,15 +108,15 @@ RAFT_RULE(thesis_4_2_2_a_removed_voter_leads_until_the_change_commits, REMOVED_L
     struct rig *leader = &group->rigs[1], *removed = &group->rigs[4];
     cr_assert(group_elect(group, 1, "1234"));
     group_heartbeat(group, 1, "1234");
-    struct base_ballot ballot = rig_info(leader).ballot;
-    struct consensus_entry change = rig_change_entry(leader, 2, ballot, &after);
+    struct base_generation generation = rig_info(leader).generation;
+    struct consensus_entry change = rig_change_entry(leader, 2, generation, &after);
     rig_receive(removed, 1,
                 (struct consensus_message){.type = RAFT_APPEND,
-                                           .ballot = ballot,
-                                           .other = ballot,
+                                           .generation = generation,
+                                           .other = generation,
                                            .first = 2,
                                            .last = 2,
-                                           .chosen = 1,
+                                           .decided = 1,
                                            .entries = &change,
                                            .entry_count = 1});
     cr_assert_not(group_elect(group, 2, "234"));
@@ -135,8 +135,8 @@ RAFT_RULE(thesis_4_2_3_a_candidate_does_not_disrupt_a_lease, LEASE_GRANT_FORGOTT
 {
     rig->config.lease_ms = 50;
     rig_start(rig, NULL);
-    rig_receive(rig, 2, rig_heartbeat(rig_ballot(1, 2), 1, 0));
-    return !log_gets_vote(rig, rig_ballot(2, 3), "1") && rig_info(rig).ballot.round == 1 &&
+    rig_receive(rig, 2, rig_heartbeat(rig_generation(1, 2), 1, 0));
+    return !log_gets_vote(rig, rig_generation(2, 3), "1") && rig_info(rig).generation.round == 1 &&
            rig_info(rig).leader == 2;
 }
 
@@ -151,7 +151,7 @@ static void install_end(struct rig *rig, uint64_t slot, uint64_t term)
 {
     const struct consensus_members members = *consensus_members(rig->machine);
     struct consensus_event event = {.type = CONSENSUS_INSTALLED,
-                                    .u.installed = {slot, rig_ballot(term, 2), &members}};
+                                    .u.installed = {slot, rig_generation(term, 2), &members}};
     cr_assert_eq(rig_step(rig, event), TORC_OK);
     rig_turn(rig);
 }
@@ -162,7 +162,7 @@ RAFT_RULE(section_7_a_follower_behind_the_log_gets_a_snapshot, NONE)
     (void)rig;
     struct group *group = group_start(1, LOGS("", "", "1"));
     const struct consensus_boot compacted = {
-        .applied = 5, .compacted = 5, .barrier = rig_ballot(1, 2)};
+        .applied = 5, .compacted = 5, .barrier = rig_generation(1, 2)};
     for (uint32_t id = 1; id <= 2; id++) {
         rig_stop(&group->rigs[id]);
         rig_start(&group->rigs[id], &compacted);
@@ -193,18 +193,19 @@ RAFT_RULE(section_7_a_log_that_contradicts_the_snapshot_goes, SNAPSHOT_KEEPS_CON
     log_start(rig, 2, "11222");
     install_begin(rig);
     install_end(rig, 3, 3);
-    return log_is(rig, "...") && rig_info(rig).ballot.round == 3;
+    return log_is(rig, "...") && rig_info(rig).generation.round == 3;
 }
 
 /* Without entries, the snapshot's last slot and term decide votes, also during the next snapshot. */
 RAFT_RULE(section_7_the_snapshot_stands_for_its_last_entry, VOTES_FOR_ANY_LOG)
 {
-    rig_start(rig,
-              &(struct consensus_boot){
-                  .applied = 3, .compacted = 3, .barrier = rig_ballot(2, 2), .installing = true});
-    return !log_gets_vote(rig, rig_ballot(3, 3), "1111") &&
-           !log_gets_vote(rig, rig_ballot(4, 3), "12") &&
-           log_gets_vote(rig, rig_ballot(5, 3), "122");
+    rig_start(rig, &(struct consensus_boot){.applied = 3,
+                                            .compacted = 3,
+                                            .barrier = rig_generation(2, 2),
+                                            .installing = true});
+    return !log_gets_vote(rig, rig_generation(3, 3), "1111") &&
+           !log_gets_vote(rig, rig_generation(4, 3), "12") &&
+           log_gets_vote(rig, rig_generation(5, 3), "122");
 }
 
 /* A follower that has the last entry before the leader's memory needs no snapshot. */
@@ -213,13 +214,13 @@ RAFT_RULE(section_7_no_snapshot_for_a_follower_that_has_the_entries, NONE)
     log_start(rig, 1, "1111");
     rig_receive(rig, 2,
                 (struct consensus_message){.type = RAFT_SNAPSHOT,
-                                           .ballot = rig_ballot(2, 2),
+                                           .generation = rig_generation(2, 2),
                                            .first = 2,
                                            .last = 3,
-                                           .other = rig_ballot(1, 2),
-                                           .chosen = 5});
+                                           .other = rig_generation(1, 2),
+                                           .decided = 5});
     rig_sync(rig);
-    return !rig_info(rig).behind_compaction && rig_sent(rig, RAFT_APPENDED, 2)->chosen == 3;
+    return !rig_info(rig).behind_compaction && rig_sent(rig, RAFT_APPENDED, 2)->decided == 3;
 }
 
 /* ---- Section 8: clients ---- */
@@ -228,24 +229,25 @@ RAFT_RULE(section_7_no_snapshot_for_a_follower_that_has_the_entries, NONE)
 RAFT_RULE(section_8_a_leader_begins_with_a_no_op, READ_BEFORE_BARRIER)
 {
     log_start(rig, 1, "11");
-    struct base_ballot ballot = rig_lead(rig);
+    struct base_generation generation = rig_lead(rig);
     cr_assert_eq(rig_sent_entry(rig, RAFT_APPEND, 2)->kind, CONSENSUS_BARRIER);
-    rig_confirm(rig, 2, ballot, 1);
+    rig_confirm(rig, 2, generation, 1);
     rig_read(rig, 9, CONSENSUS_READ_QUORUM);
-    rig_confirm(rig, 2, ballot, 2);
+    rig_confirm(rig, 2, generation, 2);
     bool early = rig->read_count > 0;
-    rig_accepted(rig, 2, ballot, 3, 3);
+    rig_accepted(rig, 2, generation, 3, 3);
     return !early && rig->read_count == 1 && rig->applies[1].effective;
 }
 
 /* A leader that does not know of its successor answers no read from its old state. */
 RAFT_RULE(section_8_a_deposed_leader_answers_no_read, READ_WITHOUT_ROUND)
 {
-    struct base_ballot ballot = serve_with_all(rig);
+    struct base_generation generation = serve_with_all(rig);
     rig_read(rig, 9, CONSENSUS_READ_QUORUM);
     rig_receive(rig, 2,
-                (struct consensus_message){
-                    .type = REPLICA_REFUSED, .ballot = ballot, .other = rig_ballot(2, 3)});
+                (struct consensus_message){.type = REPLICA_REFUSED,
+                                           .generation = generation,
+                                           .other = rig_generation(2, 3)});
     return rig->read_count == 1 && rig->reads[0].status == TORC_NOT_LEADER;
 }
 
@@ -265,7 +267,7 @@ RAFT_RULE(thesis_9_6_a_failed_pre_vote_raises_no_term, NONE)
     cr_assert_eq(consensus_counters(alone->machine)->elections_started, 5);
     group_heartbeat(group, 1, "123");
     bool holds = rig_info(&group->rigs[1]).serving && rig_info(alone).leader == 1 &&
-                 rig_info(alone).ballot.round == 1;
+                 rig_info(alone).generation.round == 1;
     group_fini(group);
     return holds;
 }
@@ -274,8 +276,8 @@ RAFT_RULE(thesis_9_6_a_failed_pre_vote_raises_no_term, NONE)
 RAFT_RULE(thesis_9_6_a_pre_vote_compares_logs, VOTES_FOR_ANY_LOG)
 {
     log_start(rig, 2, "12");
-    rig_receive(rig, 2, log_request(REPLICA_CANVASS, rig_ballot(3, 2), "12"));
-    rig_receive(rig, 3, log_request(REPLICA_CANVASS, rig_ballot(3, 3), "111"));
+    rig_receive(rig, 2, log_request(REPLICA_CANVASS, rig_generation(3, 2), "12"));
+    rig_receive(rig, 3, log_request(REPLICA_CANVASS, rig_generation(3, 3), "111"));
     return rig_sent(rig, REPLICA_CANVASS_REPLY, 2)->flags == REPLICA_YES &&
            rig_sent(rig, REPLICA_CANVASS_REPLY, 3)->flags == REPLICA_BEHIND &&
            rig->record_count == 0;
@@ -289,7 +291,8 @@ RAFT_RULE(pre_votes_that_cross_elect_one_leader, NONE)
     rig_tick(&group->rigs[1], 2 * RIG_ELECTION_MS);
     rig_tick(&group->rigs[2], 2 * RIG_ELECTION_MS);
     group_settle(group, "12");
-    bool holds = rig_info(&group->rigs[2]).serving && rig_info(&group->rigs[2]).ballot.round == 1;
+    bool holds =
+        rig_info(&group->rigs[2]).serving && rig_info(&group->rigs[2]).generation.round == 1;
     group_fini(group);
     return holds;
 }

@@ -4,11 +4,11 @@
 
 #include "base/assert.h"
 
-static struct base_ballot origin_of(const char *terms, uint64_t slot)
+static struct base_generation origin_of(const char *terms, uint64_t slot)
 {
     if (slot == 0)
-        return (struct base_ballot){.round = 0};
-    return rig_ballot((uint64_t)(terms[slot - 1] - '0'), 2);
+        return (struct base_generation){.round = 0};
+    return rig_generation((uint64_t)(terms[slot - 1] - '0'), 2);
 }
 
 uint32_t log_make(struct rig *rig, const char *terms, struct consensus_entry ret_entries[LOG_MAX])
@@ -27,7 +27,7 @@ uint32_t log_make(struct rig *rig, const char *terms, struct consensus_entry ret
 void log_start(struct rig *rig, uint64_t term, const char *terms)
 {
     struct consensus_entry entries[LOG_MAX];
-    struct consensus_boot boot = {.ballot = {.round = term},
+    struct consensus_boot boot = {.generation = {.round = term},
                                   .entries = entries,
                                   .entry_count = log_make(rig, terms, entries)};
     rig_start(rig, &boot);
@@ -46,34 +46,35 @@ bool log_is(const struct rig *rig, const char *terms)
 }
 
 enum torc_status log_append(struct rig *rig, uint64_t term, const char *terms, uint64_t first,
-                            uint64_t chosen)
+                            uint64_t decided)
 {
     struct consensus_entry entries[LOG_MAX];
     uint32_t count = log_make(rig, terms, entries);
     return rig_receive(rig, 2,
                        (struct consensus_message){.type = RAFT_APPEND,
-                                                  .ballot = rig_ballot(term, 2),
+                                                  .generation = rig_generation(term, 2),
                                                   .other = origin_of(terms, first - 1),
                                                   .first = first,
                                                   .last = count,
-                                                  .chosen = chosen,
+                                                  .decided = decided,
                                                   .entries = &entries[first - 1],
                                                   .entry_count = count + 1 - (uint32_t)first});
 }
 
-struct consensus_message log_request(uint8_t type, struct base_ballot ballot, const char *terms)
+struct consensus_message log_request(uint8_t type, struct base_generation generation,
+                                     const char *terms)
 {
     return (struct consensus_message){.type = type,
-                                      .ballot = ballot,
+                                      .generation = generation,
                                       .first = type == REPLICA_CANVASS,
                                       .last = strlen(terms),
                                       .other = origin_of(terms, strlen(terms))};
 }
 
-bool log_gets_vote(struct rig *rig, struct base_ballot ballot, const char *terms)
+bool log_gets_vote(struct rig *rig, struct base_generation generation, const char *terms)
 {
     rig_forget_messages(rig);
-    rig_receive(rig, ballot.node - 10, log_request(RAFT_REQUEST_VOTE, ballot, terms));
+    rig_receive(rig, generation.node - 10, log_request(RAFT_REQUEST_VOTE, generation, terms));
     rig_sync(rig);
     return rig_sent(rig, RAFT_VOTE, 0) != NULL;
 }

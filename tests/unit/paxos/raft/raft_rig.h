@@ -13,17 +13,18 @@ enum { LOG_MAX = 64, GROUP_MAX = 5 };
 
 /* Returns the number of entries. The first entry of each term is a barrier. */
 uint32_t log_make(struct rig *rig, const char *terms, struct consensus_entry ret_entries[LOG_MAX]);
-/* Starts the replica in `term`, without a vote, with this log and nothing chosen. */
+/* Starts the replica in `term`, without a vote, with this log and nothing decided. */
 void log_start(struct rig *rig, uint64_t term, const char *terms);
 /* Whether the replica's log has these terms. An entry that is not in memory is written as '.'. */
 bool log_is(const struct rig *rig, const char *terms);
 /* Replica 2, the leader of `term` with the log `terms`, sends its entries from slot `first` on. */
 enum torc_status log_append(struct rig *rig, uint64_t term, const char *terms, uint64_t first,
-                            uint64_t chosen);
+                            uint64_t decided);
 /* A request for a vote, or a canvass, from a candidate whose log has these terms. */
-struct consensus_message log_request(uint8_t type, struct base_ballot ballot, const char *terms);
-/* Asks for a vote for the ballot's owner, syncs, and returns whether the vote was given. */
-bool log_gets_vote(struct rig *rig, struct base_ballot ballot, const char *terms);
+struct consensus_message log_request(uint8_t type, struct base_generation generation,
+                                     const char *terms);
+/* Asks for a vote for the generation's owner, syncs, and returns whether the vote was given. */
+bool log_gets_vote(struct rig *rig, struct base_generation generation, const char *terms);
 
 /* Replicas 1 to `count`, all voters, which talk to each other. */
 struct group {

@@ -6,7 +6,7 @@
 
 static uint64_t term_of(const struct rig *rig)
 {
-    return rig_info(rig).ballot.round;
+    return rig_info(rig).generation.round;
 }
 
 /* ---- Figure 2: state, RequestVote and AppendEntries ---- */
@@ -16,9 +16,9 @@ RAFT_RULE(figure_2_vote_is_durable_before_the_reply, PROMISE_BEFORE_DURABLE)
 {
     rig_start(rig, NULL);
     for (int i = 0; i < 2; i++)
-        rig_receive(rig, 3, log_request(RAFT_REQUEST_VOTE, rig_ballot(4, 3), ""));
+        rig_receive(rig, 3, log_request(RAFT_REQUEST_VOTE, rig_generation(4, 3), ""));
     cr_assert_eq(rig->record_count, 1);
-    cr_assert(base_ballot_equal(rig->records[0].entry.ballot, rig_ballot(4, 3)));
+    cr_assert(base_generation_equal(rig->records[0].entry.generation, rig_generation(4, 3)));
     bool early = rig_sent(rig, RAFT_VOTE, 3) != NULL;
     rig_sync(rig);
     return !early && rig_sent(rig, RAFT_VOTE, 3) != NULL;
@@ -39,18 +39,18 @@ RAFT_RULE(figure_2_entries_are_durable_before_the_reply, ACCEPT_BEFORE_DURABLE)
 /* A recovered vote rules out every other one in its term. A recovered term without a vote does not. */
 RAFT_RULE(figure_2_term_and_vote_survive_a_restart, VOTES_TWICE)
 {
-    rig_start(rig, &(struct consensus_boot){.ballot = {.round = 4}});
-    cr_assert(log_gets_vote(rig, rig_ballot(4, 2), ""));
+    rig_start(rig, &(struct consensus_boot){.generation = {.round = 4}});
+    cr_assert(log_gets_vote(rig, rig_generation(4, 2), ""));
     rig_stop(rig);
-    rig_start(rig, &(struct consensus_boot){.ballot = rig->records[0].entry.ballot});
-    return term_of(rig) == 4 && !log_gets_vote(rig, rig_ballot(4, 3), "");
+    rig_start(rig, &(struct consensus_boot){.generation = rig->records[0].entry.generation});
+    return term_of(rig) == 4 && !log_gets_vote(rig, rig_generation(4, 3), "");
 }
 
 /* The refusal names the current term. */
 RAFT_RULE(figure_2_request_vote_refuses_an_earlier_term, NONE)
 {
     log_start(rig, 5, "");
-    return !log_gets_vote(rig, rig_ballot(4, 3), "") &&
+    return !log_gets_vote(rig, rig_generation(4, 3), "") &&
            rig_sent(rig, REPLICA_REFUSED, 3)->other.round == 5;
 }
 
@@ -95,8 +95,8 @@ RAFT_RULE(figure_2_commit_index_stops_at_the_last_matching_entry, CHOSEN_BLIND)
 {
     log_start(rig, 2, "1122");
     log_append(rig, 3, "11", 2, 4);
-    rig_receive(rig, 2, rig_heartbeat(rig_ballot(3, 2), 1, 4));
-    return rig_info(rig).chosen == 2 && rig_info(rig).applied == 2;
+    rig_receive(rig, 2, rig_heartbeat(rig_generation(3, 2), 1, 4));
+    return rig_info(rig).decided == 2 && rig_info(rig).applied == 2;
 }
 
 /* ---- Section 5.1: terms ---- */
@@ -105,11 +105,15 @@ RAFT_RULE(figure_2_commit_index_stops_at_the_last_matching_entry, CHOSEN_BLIND)
 RAFT_RULE(section_5_1_a_later_term_makes_a_follower, ACCEPT_KEEPS_PROMISE)
 {
     const struct consensus_message messages[] = {
-        rig_heartbeat(rig_ballot(7, 3), 1, 0),
-        {.type = RAFT_APPEND, .ballot = rig_ballot(7, 3), .first = 1},
-        log_request(RAFT_REQUEST_VOTE, rig_ballot(7, 3), ""),
-        {.type = REPLICA_REFUSED, .ballot = rig_ballot(1, 1), .other = rig_ballot(7, 3)},
-        {.type = REPLICA_CANVASS_REPLY, .ballot = rig_ballot(1, 1), .other = rig_ballot(7, 3)},
+        rig_heartbeat(rig_generation(7, 3), 1, 0),
+        {.type = RAFT_APPEND, .generation = rig_generation(7, 3), .first = 1},
+        log_request(RAFT_REQUEST_VOTE, rig_generation(7, 3), ""),
+        {.type = REPLICA_REFUSED,
+         .generation = rig_generation(1, 1),
+         .other = rig_generation(7, 3)},
+        {.type = REPLICA_CANVASS_REPLY,
+         .generation = rig_generation(1, 1),
+         .other = rig_generation(7, 3)},
     };
     bool all = true;
     for (size_t i = 0; i < sizeof(messages) / sizeof(*messages); i++) {
@@ -122,7 +126,7 @@ RAFT_RULE(section_5_1_a_later_term_makes_a_follower, ACCEPT_KEEPS_PROMISE)
             rig_forget(rig);
             rig_receive(rig, 3, messages[i]);
             all &= rig_info(rig).role == CONSENSUS_FOLLOWER && term_of(rig) == 7 &&
-                   rig->record_count == 1 && rig->records[0].entry.ballot.round == 7;
+                   rig->record_count == 1 && rig->records[0].entry.generation.round == 7;
             rig_stop(rig);
         }
     }
@@ -133,13 +137,13 @@ RAFT_RULE(section_5_1_a_later_term_makes_a_follower, ACCEPT_KEEPS_PROMISE)
 RAFT_RULE(section_5_1_replies_of_earlier_terms_are_ignored, OLD_REPLIES_COUNTED)
 {
     rig_start(rig, NULL);
-    struct base_ballot old = rig_stand(rig), ballot = rig_stand(rig);
-    rig_receive(rig, 2, (struct consensus_message){.type = RAFT_VOTE, .ballot = old});
+    struct base_generation old = rig_stand(rig), generation = rig_stand(rig);
+    rig_receive(rig, 2, (struct consensus_message){.type = RAFT_VOTE, .generation = old});
     bool early = rig_info(rig).role == CONSENSUS_LEADER;
-    rig_receive(rig, 2, (struct consensus_message){.type = RAFT_VOTE, .ballot = ballot});
+    rig_receive(rig, 2, (struct consensus_message){.type = RAFT_VOTE, .generation = generation});
     rig_sync(rig);
     rig_accepted(rig, 2, old, 1, 1);
-    return !early && rig_info(rig).chosen == 0;
+    return !early && rig_info(rig).decided == 0;
 }
 
 /* ---- Section 5.2: leader election ---- */
@@ -148,19 +152,21 @@ RAFT_RULE(section_5_1_replies_of_earlier_terms_are_ignored, OLD_REPLIES_COUNTED)
 RAFT_RULE(section_5_2_one_vote_per_term, VOTES_TWICE)
 {
     rig_start(rig, NULL);
-    return log_gets_vote(rig, rig_ballot(1, 2), "") && !log_gets_vote(rig, rig_ballot(1, 3), "") &&
-           log_gets_vote(rig, rig_ballot(1, 2), "") && log_gets_vote(rig, rig_ballot(2, 3), "") &&
-           !log_gets_vote(rig, rig_ballot(2, 2), "");
+    return log_gets_vote(rig, rig_generation(1, 2), "") &&
+           !log_gets_vote(rig, rig_generation(1, 3), "") &&
+           log_gets_vote(rig, rig_generation(1, 2), "") &&
+           log_gets_vote(rig, rig_generation(2, 3), "") &&
+           !log_gets_vote(rig, rig_generation(2, 2), "");
 }
 
 /* The candidate takes the next term, votes for itself, and describes its log to all voters. */
 RAFT_RULE(section_5_2_a_candidate_takes_the_next_term, NONE)
 {
     log_start(rig, 4, "113");
-    cr_assert(base_ballot_equal(rig_stand(rig), rig_ballot(5, 1)));
+    cr_assert(base_generation_equal(rig_stand(rig), rig_generation(5, 1)));
     const struct consensus_message *request = rig_sent(rig, RAFT_REQUEST_VOTE, 3);
     return request->last == 3 && request->other.round == 3 &&
-           !log_gets_vote(rig, rig_ballot(5, 3), "1134");
+           !log_gets_vote(rig, rig_generation(5, 3), "1134");
 }
 
 /* Two of five votes are too few. The winner announces itself at once. */
@@ -181,7 +187,7 @@ RAFT_RULE(section_5_2_the_loser_follows_the_leader_of_its_term, NONE)
     rig_stand(rig);
     log_append(rig, 1, "1", 1, 0);
     cr_assert_eq(rig_info(rig).role, CONSENSUS_FOLLOWER);
-    cr_assert(log_gets_vote(rig, rig_ballot(2, 3), "1"));
+    cr_assert(log_gets_vote(rig, rig_generation(2, 3), "1"));
     log_append(rig, 2, "12", 2, 2);
     rig_sync(rig);
     struct consensus_info info = rig_info(rig);
@@ -210,7 +216,7 @@ RAFT_RULE(section_5_2_heartbeats_prevent_elections, NONE)
 {
     rig_start(rig, NULL);
     for (uint64_t round = 1; round <= 10; round++) {
-        rig_receive(rig, 2, rig_heartbeat(rig_ballot(1, 2), round, 0));
+        rig_receive(rig, 2, rig_heartbeat(rig_generation(1, 2), round, 0));
         rig_tick(rig, RIG_ELECTION_MS - 1);
     }
     bool early = rig_sent(rig, REPLICA_CANVASS, 0) != NULL;
@@ -224,13 +230,13 @@ RAFT_RULE(section_5_2_heartbeats_prevent_elections, NONE)
 RAFT_RULE(section_5_3_a_majority_commits, OWN_ACCEPT_EARLY)
 {
     rig_start(rig, NULL);
-    struct base_ballot ballot = rig_serve(rig);
+    struct base_generation generation = rig_serve(rig);
     rig_propose(rig, "a");
     rig_propose(rig, "b");
     const struct consensus_message *append = rig_sent(rig, RAFT_APPEND, 3);
-    cr_assert(append->first == 3 && base_ballot_equal(append->other, ballot));
-    rig_accepted(rig, 2, ballot, 3, 3);
-    bool early = rig_info(rig).chosen > 1;
+    cr_assert(append->first == 3 && base_generation_equal(append->other, generation));
+    rig_accepted(rig, 2, generation, 3, 3);
+    bool early = rig_info(rig).decided > 1;
     rig_sync(rig);
     return !early && rig_info(rig).applied == 3;
 }
@@ -277,17 +283,17 @@ RAFT_RULE(figure_7_all_logs_become_the_leaders, NONE)
 RAFT_RULE(section_5_4_1_election_restriction, VOTES_FOR_ANY_LOG)
 {
     log_start(rig, 2, "1122");
-    return !log_gets_vote(rig, rig_ballot(3, 3), "112") && term_of(rig) == 3 &&
-           !log_gets_vote(rig, rig_ballot(4, 3), "") &&
-           log_gets_vote(rig, rig_ballot(5, 3), "1122") &&
-           log_gets_vote(rig, rig_ballot(6, 3), "11222");
+    return !log_gets_vote(rig, rig_generation(3, 3), "112") && term_of(rig) == 3 &&
+           !log_gets_vote(rig, rig_generation(4, 3), "") &&
+           log_gets_vote(rig, rig_generation(5, 3), "1122") &&
+           log_gets_vote(rig, rig_generation(6, 3), "11222");
 }
 
 RAFT_RULE(section_5_4_1_terms_count_before_lengths, LONGER_LOG_WINS)
 {
     log_start(rig, 2, "1122");
-    return !log_gets_vote(rig, rig_ballot(4, 3), "111111") &&
-           log_gets_vote(rig, rig_ballot(5, 3), "13");
+    return !log_gets_vote(rig, rig_generation(4, 3), "111111") &&
+           log_gets_vote(rig, rig_generation(5, 3), "13");
 }
 
 /* Stage (c): S1 leads term 4, and its entry of term 2 is on a majority. That commits nothing. Stage
@@ -295,12 +301,12 @@ RAFT_RULE(section_5_4_1_terms_count_before_lengths, LONGER_LOG_WINS)
 RAFT_RULE(figure_8_earlier_terms_are_not_committed_by_counting, OLD_TERM_COMMITTED)
 {
     log_start(rig, 3, "12");
-    struct base_ballot ballot = rig_lead(rig);
-    rig_accepted(rig, 2, ballot, 1, 2);
-    rig_accepted(rig, 3, ballot, 1, 2);
-    bool early = rig_info(rig).chosen > 0;
-    rig_accepted(rig, 3, ballot, 1, 3);
-    return !early && rig_info(rig).chosen == 3;
+    struct base_generation generation = rig_lead(rig);
+    rig_accepted(rig, 2, generation, 1, 2);
+    rig_accepted(rig, 3, generation, 1, 2);
+    bool early = rig_info(rig).decided > 0;
+    rig_accepted(rig, 3, generation, 1, 3);
+    return !early && rig_info(rig).decided == 3;
 }
 
 /* Stage (d): S5 wins, and replaces the entry of term 2 that a majority had. It cannot after (e). */
@@ -400,7 +406,7 @@ RAFT_RULE(figure_3_leader_completeness, VOTES_FOR_ANY_LOG)
     cr_assert(group_elect(group, 1, "123"));
     rig_propose(&group->rigs[1], "a");
     group_settle(group, "12");
-    cr_assert_eq(rig_info(&group->rigs[1]).chosen, 2);
+    cr_assert_eq(rig_info(&group->rigs[1]).decided, 2);
     bool holds = !group_elect(group, 3, "23") && group_elect(group, 2, "23") &&
                  log_is(&group->rigs[3], "112");
     group_fini(group);

@@ -9,9 +9,9 @@ static void restart_over(struct rig *rig, const char *before, uint64_t applied, 
 {
     struct consensus_entry entries[LOG_MAX];
     uint32_t count = log_make(rig, before, entries);
-    struct consensus_boot boot = {.ballot = rig_info(rig).ballot, .applied = applied};
+    struct consensus_boot boot = {.generation = rig_info(rig).generation, .applied = applied};
     if (barrier != 0)
-        boot.barrier = rig_ballot(barrier, 2);
+        boot.barrier = rig_generation(barrier, 2);
     for (uint32_t i = 0; i < rig->record_count; i++) {
         const struct consensus_entry *entry = &rig->records[i].entry;
         if (entry->slot != 0)
@@ -59,29 +59,29 @@ RAFT_RULE(a_later_term_cancels_waiting_acknowledgements, NONE)
     log_append(rig, 1, "11", 2, 0);
     log_append(rig, 2, "12", 2, 0);
     rig_sync(rig);
-    return rig->message_count == 1 && rig_sent(rig, RAFT_APPENDED, 2)->ballot.round == 2;
+    return rig->message_count == 1 && rig_sent(rig, RAFT_APPENDED, 2)->generation.round == 2;
 }
 
 /* The leader needs the acknowledgement of the new life, and may have no further entry to send. */
 RAFT_RULE(a_restarted_follower_acknowledges_again, NONE)
 {
     rig_start(rig, NULL);
-    struct base_ballot ballot = rig_serve(rig);
+    struct base_generation generation = rig_serve(rig);
     rig_propose(rig, "a");
-    rig_accepted(rig, 2, ballot, 2, 2);
+    rig_accepted(rig, 2, generation, 2, 2);
     rig_forget(rig);
     rig_receive(rig, 2,
                 (struct consensus_message){.type = REPLICA_HEARTBEAT_REPLY,
                                            .incarnation = 2,
-                                           .ballot = ballot,
+                                           .generation = generation,
                                            .echo = 1,
                                            .last = 2,
-                                           .chosen = 1});
+                                           .decided = 1});
     const struct consensus_entry *entry = rig_sent_entry(rig, RAFT_APPEND, 2);
     return entry != NULL && entry->slot == 2;
 }
 
-/* It stores only chosen entries, says that it must not be counted, and does not vote or stand. */
+/* It stores only decided entries, says that it must not be counted, and does not vote or stand. */
 RAFT_RULE(an_amnesiac_only_learns, AMNESIAC_VOTES)
 {
     rig_start(rig, &(struct consensus_boot){.amnesiac = true});
@@ -91,17 +91,18 @@ RAFT_RULE(an_amnesiac_only_learns, AMNESIAC_VOTES)
                   rig_sent(rig, RAFT_APPENDED, 2)->flags == REPLICA_AMNESIAC;
     rig_tick(rig, 10 * RIG_ELECTION_MS);
     return learns && rig_sent(rig, REPLICA_CANVASS, 0) == NULL &&
-           !log_gets_vote(rig, rig_ballot(2, 3), "111");
+           !log_gets_vote(rig, rig_generation(2, 3), "111");
 }
 
 RAFT_RULE(the_leader_does_not_count_an_amnesiac, NONE)
 {
     rig_start(rig, NULL);
-    struct base_ballot ballot = rig_lead(rig);
-    rig_receive(rig, 2,
-                (struct consensus_message){
-                    .type = RAFT_APPENDED, .ballot = ballot, .last = 1, .flags = REPLICA_AMNESIAC});
-    return rig_info(rig).chosen == 0;
+    struct base_generation generation = rig_lead(rig);
+    rig_receive(
+        rig, 2,
+        (struct consensus_message){
+            .type = RAFT_APPENDED, .generation = generation, .last = 1, .flags = REPLICA_AMNESIAC});
+    return rig_info(rig).decided == 0;
 }
 
 /* ---- Flow control ---- */
@@ -114,27 +115,29 @@ static uint32_t appends_to(const struct rig *rig, uint64_t to)
     return count;
 }
 
-static enum torc_status mismatch(struct rig *rig, struct base_ballot ballot, uint64_t first,
+static enum torc_status mismatch(struct rig *rig, struct base_generation generation, uint64_t first,
                                  uint64_t last)
 {
-    return rig_receive(
-        rig, 3,
-        (struct consensus_message){
-            .type = RAFT_MISMATCH, .ballot = ballot, .echo = first, .last = last, .other = ballot});
+    return rig_receive(rig, 3,
+                       (struct consensus_message){.type = RAFT_MISMATCH,
+                                                  .generation = generation,
+                                                  .echo = first,
+                                                  .last = last,
+                                                  .other = generation});
 }
 
 /* Entries go out without a wait for answers, but a silent member gets two windows at most. */
 RAFT_RULE(a_stream_is_pipelined_and_bounded, NONE)
 {
     rig_start(rig, NULL);
-    struct base_ballot ballot = rig_serve(rig);
+    struct base_generation generation = rig_serve(rig);
     for (uint64_t slot = 2; slot <= 40; slot++) {
         cr_assert_eq(rig_propose(rig, "a"), TORC_OK);
         rig_sync(rig);
-        rig_accepted(rig, 2, ballot, slot, slot);
+        rig_accepted(rig, 2, generation, slot, slot);
     }
     cr_assert_eq(appends_to(rig, 3), 2 * rig->config.window_entries_max);
-    rig_accepted(rig, 3, ballot, 1, 16);
+    rig_accepted(rig, 3, generation, 1, 16);
     return rig_sent(rig, RAFT_APPEND, 3)->last == 32;
 }
 
@@ -142,12 +145,12 @@ RAFT_RULE(a_stream_is_pipelined_and_bounded, NONE)
 RAFT_RULE(a_lost_message_is_repeated_once, NONE)
 {
     rig_start(rig, NULL);
-    struct base_ballot ballot = rig_serve(rig);
+    struct base_generation generation = rig_serve(rig);
     for (int i = 0; i < 3; i++)
         rig_propose(rig, "a");
     rig_forget(rig);
-    cr_assert_eq(mismatch(rig, ballot, 3, 1), TORC_OK);
-    cr_assert_eq(mismatch(rig, ballot, 4, 1), TORC_STALE);
+    cr_assert_eq(mismatch(rig, generation, 3, 1), TORC_OK);
+    cr_assert_eq(mismatch(rig, generation, 4, 1), TORC_STALE);
     const struct consensus_message *append = rig_sent(rig, RAFT_APPEND, 3);
     return appends_to(rig, 3) == 1 && append->first == 2 && append->last == 4;
 }
@@ -157,15 +160,16 @@ RAFT_RULE(a_heartbeat_reveals_a_lost_message, NONE)
 {
     rig->config.retransmit_timeout_ms = 10 * RIG_HEARTBEAT_MS;
     rig_start(rig, NULL);
-    struct base_ballot ballot = rig_lead(rig);
+    struct base_generation generation = rig_lead(rig);
     rig_forget(rig);
-    rig_confirm(rig, 3, ballot, 1);
+    rig_confirm(rig, 3, generation, 1);
     cr_assert_eq(appends_to(rig, 3), 0, "that heartbeat was sent before the entry");
     rig_tick(rig, RIG_HEARTBEAT_MS);
-    rig_confirm(rig, 3, ballot, 2);
-    rig_receive(rig, 2,
-                (struct consensus_message){
-                    .type = REPLICA_HEARTBEAT_REPLY, .ballot = ballot, .echo = 2, .last = 1});
+    rig_confirm(rig, 3, generation, 2);
+    rig_receive(
+        rig, 2,
+        (struct consensus_message){
+            .type = REPLICA_HEARTBEAT_REPLY, .generation = generation, .echo = 2, .last = 1});
     return appends_to(rig, 3) == 1 && appends_to(rig, 2) == 0;
 }
 
@@ -173,13 +177,13 @@ RAFT_RULE(a_heartbeat_reveals_a_lost_message, NONE)
 RAFT_RULE(a_dead_member_costs_only_heartbeats, NONE)
 {
     rig_start(rig, NULL);
-    struct base_ballot ballot = rig_serve(rig);
+    struct base_generation generation = rig_serve(rig);
     for (int i = 0; i < 10; i++) {
         rig_tick(rig, rig->config.retransmit_timeout_ms);
-        rig_confirm(rig, 2, ballot, rig_sent(rig, REPLICA_HEARTBEAT, 2)->round);
+        rig_confirm(rig, 2, generation, rig_sent(rig, REPLICA_HEARTBEAT, 2)->round);
     }
     cr_assert_eq(appends_to(rig, 3), 3);
-    rig_confirm(rig, 3, ballot, 1);
+    rig_confirm(rig, 3, generation, 1);
     return appends_to(rig, 3) == 4;
 }
 
@@ -198,15 +202,16 @@ RAFT_RULE(a_full_follower_asks_for_more_when_it_has_room, NONE)
 RAFT_RULE(the_leader_sends_a_full_follower_no_entries, NONE)
 {
     rig_start(rig, NULL);
-    struct base_ballot ballot = rig_serve(rig);
-    rig_receive(rig, 3,
-                (struct consensus_message){
-                    .type = RAFT_APPENDED, .ballot = ballot, .last = 1, .flags = RAFT_FULL});
+    struct base_generation generation = rig_serve(rig);
+    rig_receive(
+        rig, 3,
+        (struct consensus_message){
+            .type = RAFT_APPENDED, .generation = generation, .last = 1, .flags = RAFT_FULL});
     rig_forget(rig);
     rig_propose(rig, "a");
     rig_tick(rig, rig->config.retransmit_timeout_ms);
     cr_assert(appends_to(rig, 3) == 1 && rig_sent_entry(rig, RAFT_APPEND, 3) == NULL);
-    rig_accepted(rig, 3, ballot, 1, 1);
+    rig_accepted(rig, 3, generation, 1, 1);
     return rig_sent_entry(rig, RAFT_APPEND, 3)->slot == 2;
 }
 
@@ -225,10 +230,11 @@ RAFT_RULE(entries_that_left_the_memory_come_from_the_log, NONE)
 {
     struct consensus_entry entries[LOG_MAX];
     log_make(rig, "111", entries);
-    rig_start(rig, &(struct consensus_boot){.applied = 3, .barrier = rig_ballot(1, 2)});
-    struct base_ballot ballot = rig_serve(rig);
-    rig_receive(rig, 3,
-                (struct consensus_message){.type = RAFT_MISMATCH, .ballot = ballot, .echo = 4});
+    rig_start(rig, &(struct consensus_boot){.applied = 3, .barrier = rig_generation(1, 2)});
+    struct base_generation generation = rig_serve(rig);
+    rig_receive(
+        rig, 3,
+        (struct consensus_message){.type = RAFT_MISMATCH, .generation = generation, .echo = 4});
     cr_assert(rig->load_first == 1 && rig->load_last == 3);
     struct consensus_event loaded = {.type = CONSENSUS_LOADED};
     cr_assert_eq(rig_step(rig, loaded), TORC_OK);
@@ -250,44 +256,48 @@ RAFT_RULE(malformed_requests_change_nothing, NONE)
 {
     struct consensus_entry log[LOG_MAX];
     log_make(rig, "1122", log);
-    struct base_ballot one = rig_ballot(1, 2), two = rig_ballot(2, 2);
+    struct base_generation one = rig_generation(1, 2), two = rig_generation(2, 2);
     struct consensus_entry noop = rig_entry(rig, 2, one, NULL);
-    struct consensus_entry foreign = rig_entry(rig, 2, rig_ballot(2, 1), "a");
+    struct consensus_entry foreign = rig_entry(rig, 2, rig_generation(2, 1), "a");
     const struct consensus_message messages[] = {
-        {.type = RAFT_APPEND, .ballot = two},
+        {.type = RAFT_APPEND, .generation = two},
         {.type = RAFT_APPEND,
-         .ballot = two,
+         .generation = two,
          .first = 2,
          .last = 3,
          .entries = &log[1],
          .entry_count = 1},
-        {.type = RAFT_APPEND, .ballot = two, .first = 2, .last = 1, .other = rig_ballot(3, 2)},
         {.type = RAFT_APPEND,
-         .ballot = two,
+         .generation = two,
+         .first = 2,
+         .last = 1,
+         .other = rig_generation(3, 2)},
+        {.type = RAFT_APPEND,
+         .generation = two,
          .first = 4,
          .last = 4,
          .other = one,
          .entries = &log[3],
          .entry_count = 1},
         {.type = RAFT_APPEND,
-         .ballot = two,
+         .generation = two,
          .first = 2,
          .last = 2,
          .entries = &noop,
          .entry_count = 1},
         {.type = RAFT_APPEND,
-         .ballot = two,
+         .generation = two,
          .first = 2,
          .last = 2,
          .entries = &foreign,
          .entry_count = 1},
-        {.type = RAFT_APPEND, .ballot = rig_ballot(2, 3), .first = 1},
-        {.type = RAFT_REQUEST_VOTE, .ballot = two, .other = two, .last = 9},
-        {.type = RAFT_SNAPSHOT, .ballot = two, .first = 0, .last = 1, .chosen = 1},
-        {.type = RAFT_SNAPSHOT, .ballot = two, .first = 1, .last = 2, .chosen = 1},
-        {.type = RAFT_MISMATCH, .ballot = two},
-        {.type = PAXOS_PREPARE, .ballot = two, .first = 1, .last = 1},
-        {.type = 200, .ballot = two},
+        {.type = RAFT_APPEND, .generation = rig_generation(2, 3), .first = 1},
+        {.type = RAFT_REQUEST_VOTE, .generation = two, .other = two, .last = 9},
+        {.type = RAFT_SNAPSHOT, .generation = two, .first = 0, .last = 1, .decided = 1},
+        {.type = RAFT_SNAPSHOT, .generation = two, .first = 1, .last = 2, .decided = 1},
+        {.type = RAFT_MISMATCH, .generation = two},
+        {.type = PAXOS_PREPARE, .generation = two, .first = 1, .last = 1},
+        {.type = 200, .generation = two},
     };
     log_start(rig, 1, "1");
     for (size_t i = 0; i < sizeof(messages) / sizeof(*messages); i++)
@@ -299,14 +309,14 @@ RAFT_RULE(malformed_requests_change_nothing, NONE)
 RAFT_RULE(malformed_answers_change_nothing, NONE)
 {
     rig_start(rig, NULL);
-    struct base_ballot ballot = rig_lead(rig);
-    cr_assert_eq(rig_accepted(rig, 2, ballot, 1, 2), TORC_MALFORMED);
-    cr_assert_eq(mismatch(rig, ballot, 3, 1), TORC_MALFORMED);
-    cr_assert_eq(mismatch(rig, ballot, 2, 1000), TORC_STALE);
-    return rig_info(rig).chosen == 0;
+    struct base_generation generation = rig_lead(rig);
+    cr_assert_eq(rig_accepted(rig, 2, generation, 1, 2), TORC_MALFORMED);
+    cr_assert_eq(mismatch(rig, generation, 3, 1), TORC_MALFORMED);
+    cr_assert_eq(mismatch(rig, generation, 2, 1000), TORC_STALE);
+    return rig_info(rig).decided == 0;
 }
 
-RAFT_RULE(no_message_truncates_chosen_entries, NONE)
+RAFT_RULE(no_message_truncates_decided_entries, NONE)
 {
     log_start(rig, 1, "111");
     log_append(rig, 1, "111", 4, 3);
@@ -320,16 +330,17 @@ static uint64_t draw(struct base_prng *prng, uint64_t count)
     return base_prng_range(prng, 0, count - 1);
 }
 
-static struct consensus_message random_message(struct base_prng *prng, struct base_ballot ballot,
+static struct consensus_message random_message(struct base_prng *prng,
+                                               struct base_generation generation,
                                                const struct consensus_entry *log)
 {
     struct consensus_message message = {.type = (uint8_t)(1 + draw(prng, RAFT_SNAPSHOT)),
-                                        .ballot = ballot};
-    uint64_t *numbers[] = {&message.first, &message.last, &message.chosen, &message.echo,
+                                        .generation = generation};
+    uint64_t *numbers[] = {&message.first, &message.last, &message.decided, &message.echo,
                            &message.round};
     for (size_t i = 0; i < sizeof(numbers) / sizeof(*numbers); i++)
         *numbers[i] = draw(prng, 7);
-    message.other = rig_ballot(draw(prng, ballot.round + 1), 2);
+    message.other = rig_generation(draw(prng, generation.round + 1), 2);
     message.flags = draw(prng, 2) == 0 ? 0 : 1u << draw(prng, 9);
     if (draw(prng, 3) == 0 && message.first > 0) {
         message.type = RAFT_APPEND;
@@ -353,12 +364,13 @@ RAFT_RULE(random_messages_break_no_invariant, NONE)
         rig->config.cache_bytes_max = 4096 * draw(&prng, 2);
         rig_start(rig, &(struct consensus_boot){.entries = logs[run % 3],
                                                 .entry_count = (uint32_t)draw(&prng, 6)});
-        struct base_ballot own = run % 2 == 0 ? rig_lead(rig) : rig_ballot(1, 1);
+        struct base_generation own = run % 2 == 0 ? rig_lead(rig) : rig_generation(1, 1);
         for (int i = 0; i < 30; i++) {
             bool answers = run % 2 == 0 && draw(&prng, 10) > 0;
-            struct base_ballot ballot = answers ? own : rig_ballot(1 + draw(&prng, 5), 2);
+            struct base_generation generation =
+                answers ? own : rig_generation(1 + draw(&prng, 5), 2);
             const struct consensus_entry *log = logs[draw(&prng, 3)];
-            taken += rig_receive(rig, 2, random_message(&prng, ballot, log)) == TORC_OK;
+            taken += rig_receive(rig, 2, random_message(&prng, generation, log)) == TORC_OK;
             rig_sync(rig);
             rig_tick(rig, draw(&prng, 10));
             rig_forget(rig);

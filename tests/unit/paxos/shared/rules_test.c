@@ -8,10 +8,10 @@
 RULE(rule_1_promise_waits_for_its_record, PROMISE_BEFORE_DURABLE)
 {
     rig_start(rig, NULL);
-    rig_receive(rig, 2, rig_vote_request(rig, rig_ballot(1, 2)));
+    rig_receive(rig, 2, rig_vote_request(rig, rig_generation(1, 2)));
     bool early = rig_sent_vote(rig, 2) != NULL;
     /* Repeating the request must not release the answer early. */
-    rig_receive(rig, 2, rig_vote_request(rig, rig_ballot(1, 2)));
+    rig_receive(rig, 2, rig_vote_request(rig, rig_generation(1, 2)));
     early |= rig_sent_vote(rig, 2) != NULL;
     rig_sync(rig);
     return !early && rig_sent_vote(rig, 2) != NULL;
@@ -21,25 +21,25 @@ RULE(rule_1_promise_waits_for_its_record, PROMISE_BEFORE_DURABLE)
 RULE(rule_1_leader_counts_itself_when_durable, OWN_ACCEPT_EARLY)
 {
     rig_start(rig, NULL);
-    struct base_ballot ballot = rig_serve(rig);
+    struct base_generation generation = rig_serve(rig);
     rig_propose(rig, "a");
-    rig_accepted(rig, 2, ballot, 2, 2);
-    bool early = rig_info(rig).chosen == 2;
+    rig_accepted(rig, 2, generation, 2, 2);
+    bool early = rig_info(rig).decided == 2;
     rig_sync(rig);
-    return !early && rig_info(rig).chosen == 2;
+    return !early && rig_info(rig).decided == 2;
 }
 
-/* The other voters can choose an entry before this disk has it, but this replica applies it only
+/* The other voters can decide an entry before this disk has it, but this replica applies it only
  * from its own log. */
 RULE(rule_1_applied_is_in_the_own_log, APPLIED_UNLOGGED)
 {
     rig_start(rig, NULL);
-    struct base_ballot ballot = rig_serve(rig);
+    struct base_generation generation = rig_serve(rig);
     rig_propose(rig, "a");
-    rig_accepted(rig, 2, ballot, 2, 2);
-    rig_accepted(rig, 3, ballot, 2, 2);
+    rig_accepted(rig, 2, generation, 2, 2);
+    rig_accepted(rig, 3, generation, 2, 2);
     bool early = rig_info(rig).applied == 2;
-    cr_assert_eq(rig_info(rig).chosen, 2);
+    cr_assert_eq(rig_info(rig).decided, 2);
     rig_sync(rig);
     return !early && rig_info(rig).applied == 2;
 }
@@ -69,15 +69,15 @@ RULE(rule_6_leads_only_with_a_quorum, QUORUM_OFF_BY_ONE)
 RULE(rule_6_canvass_is_refused_while_a_leader_is_heard, NONE)
 {
     rig_start(rig, NULL);
-    rig_receive(rig, 2, rig_heartbeat(rig_ballot(1, 2), 1, 0));
+    rig_receive(rig, 2, rig_heartbeat(rig_generation(1, 2), 1, 0));
     struct consensus_message canvass = {.type = REPLICA_CANVASS, .first = 1, .last = 1, .round = 7};
-    canvass.ballot = rig_ballot(2, 3);
+    canvass.generation = rig_generation(2, 3);
     rig_receive(rig, 3, canvass);
     cr_assert_eq(rig_sent(rig, REPLICA_CANVASS_REPLY, 3)->flags, 0);
-    canvass.ballot = rig_ballot(2, 2);
+    canvass.generation = rig_generation(2, 2);
     rig_receive(rig, 2, canvass);
     cr_assert_eq(rig_sent(rig, REPLICA_CANVASS_REPLY, 2)->flags, REPLICA_YES);
-    canvass.ballot = rig_ballot(2, 3);
+    canvass.generation = rig_generation(2, 3);
     rig->now_ms += RIG_ELECTION_MS;
     rig_receive(rig, 3, canvass);
     cr_assert_eq(rig_sent(rig, REPLICA_CANVASS_REPLY, 3)->flags, REPLICA_YES);
@@ -88,9 +88,9 @@ RULE(rule_6_canvass_is_refused_while_a_leader_is_heard, NONE)
 RULE(rule_6_leader_without_a_quorum_steps_down, NONE)
 {
     rig_start(rig, NULL);
-    struct base_ballot ballot = rig_serve(rig);
+    struct base_generation generation = rig_serve(rig);
     rig_tick(rig, RIG_ELECTION_MS - 1);
-    rig_confirm(rig, 3, ballot, 1);
+    rig_confirm(rig, 3, generation, 1);
     rig_tick(rig, RIG_ELECTION_MS - 1);
     cr_assert_eq(rig_info(rig).role, CONSENSUS_LEADER);
     rig_tick(rig, 1);
@@ -103,11 +103,11 @@ RULE(rule_6_leader_without_a_quorum_steps_down, NONE)
 RULE(rule_7_read_waits_for_its_round, READ_WITHOUT_ROUND)
 {
     rig_start(rig, NULL);
-    struct base_ballot ballot = rig_serve(rig);
-    rig_confirm(rig, 2, ballot, rig_sent(rig, REPLICA_HEARTBEAT, 2)->round);
+    struct base_generation generation = rig_serve(rig);
+    rig_confirm(rig, 2, generation, rig_sent(rig, REPLICA_HEARTBEAT, 2)->round);
     cr_assert_eq(rig_read(rig, 9, CONSENSUS_READ_QUORUM), TORC_OK);
     bool early = rig->read_count > 0;
-    rig_confirm(rig, 2, ballot, rig_sent(rig, REPLICA_HEARTBEAT, 2)->round);
+    rig_confirm(rig, 2, generation, rig_sent(rig, REPLICA_HEARTBEAT, 2)->round);
     return !early && rig->read_count == 1 && rig->reads[0].status == TORC_OK;
 }
 
@@ -115,14 +115,14 @@ RULE(rule_7_read_waits_for_its_round, READ_WITHOUT_ROUND)
 RULE(rule_7_round_is_sent_after_the_read_came, READ_ROUND_REUSED)
 {
     rig_start(rig, NULL);
-    struct base_ballot ballot = rig_serve(rig);
+    struct base_generation generation = rig_serve(rig);
     uint64_t earlier = rig_sent(rig, REPLICA_HEARTBEAT, 2)->round;
-    rig_confirm(rig, 2, ballot, earlier);
+    rig_confirm(rig, 2, generation, earlier);
     rig_read(rig, 9, CONSENSUS_READ_QUORUM);
-    rig_confirm(rig, 3, ballot, earlier);
+    rig_confirm(rig, 3, generation, earlier);
     bool early = rig->read_count > 0;
     uint64_t later = rig_sent(rig, REPLICA_HEARTBEAT, 2)->round;
-    rig_confirm(rig, 2, ballot, later);
+    rig_confirm(rig, 2, generation, later);
     return !early && later > earlier && rig->read_count == 1;
 }
 
@@ -131,19 +131,19 @@ RULE(rule_7_round_is_sent_after_the_read_came, READ_ROUND_REUSED)
 RULE(rule_7_reads_share_the_next_round, NONE)
 {
     rig_start(rig, NULL);
-    struct base_ballot ballot = rig_serve(rig);
+    struct base_generation generation = rig_serve(rig);
     uint64_t round = rig_sent(rig, REPLICA_HEARTBEAT, 2)->round;
     rig_read(rig, 1, CONSENSUS_READ_QUORUM);
     rig_read(rig, 2, CONSENSUS_READ_QUORUM);
     cr_assert_eq(rig_sent(rig, REPLICA_HEARTBEAT, 2)->round, round);
-    rig_confirm(rig, 2, ballot, round);
+    rig_confirm(rig, 2, generation, round);
     cr_assert_eq(rig->read_count, 0);
     cr_assert_eq(rig_sent(rig, REPLICA_HEARTBEAT, 2)->round, round + 1);
     rig_read(rig, 3, CONSENSUS_READ_QUORUM);
-    rig_confirm(rig, 2, ballot, round + 1);
+    rig_confirm(rig, 2, generation, round + 1);
     cr_assert_eq(rig->read_count, 2);
     cr_assert_eq(rig_sent(rig, REPLICA_HEARTBEAT, 2)->round, round + 2);
-    rig_confirm(rig, 2, ballot, round + 2);
+    rig_confirm(rig, 2, generation, round + 2);
     cr_assert_eq(rig->read_count, 3);
     return true;
 }
@@ -153,9 +153,9 @@ RULE(rule_7_reads_share_the_next_round, NONE)
 RULE(rule_7_reads_ask_as_few_as_needed, NONE)
 {
     rig_start(rig, NULL);
-    struct base_ballot ballot = rig_serve(rig);
+    struct base_generation generation = rig_serve(rig);
     uint64_t round = rig_sent(rig, REPLICA_HEARTBEAT, 2)->round;
-    rig_confirm(rig, 3, ballot, round);
+    rig_confirm(rig, 3, generation, round);
     rig_forget(rig);
     rig_read(rig, 1, CONSENSUS_READ_QUORUM);
     cr_assert_eq(rig_sent(rig, REPLICA_HEARTBEAT, 3)->round, round + 1);
@@ -166,7 +166,7 @@ RULE(rule_7_reads_ask_as_few_as_needed, NONE)
     rig_tick(rig, 1);
     cr_assert_eq(rig_sent(rig, REPLICA_HEARTBEAT, 2)->round, round + 1);
     cr_assert_null(rig_sent(rig, REPLICA_HEARTBEAT, 3), "it was asked before");
-    rig_confirm(rig, 2, ballot, round + 1);
+    rig_confirm(rig, 2, generation, round + 1);
     cr_assert_eq(rig->read_count, 1);
     rig_forget(rig);
     rig_read(rig, 2, CONSENSUS_READ_QUORUM);
@@ -179,12 +179,12 @@ RULE(rule_7_reads_ask_as_few_as_needed, NONE)
 RULE(rule_7_reads_join_the_heartbeat, NONE)
 {
     rig_start(rig, NULL);
-    struct base_ballot ballot = rig_serve(rig);
+    struct base_generation generation = rig_serve(rig);
     uint64_t lost = rig_sent(rig, REPLICA_HEARTBEAT, 2)->round;
     rig_read(rig, 1, CONSENSUS_READ_QUORUM);
     rig_tick(rig, RIG_HEARTBEAT_MS);
     cr_assert_eq(rig_sent(rig, REPLICA_HEARTBEAT, 2)->round, lost + 1);
-    rig_confirm(rig, 2, ballot, lost + 1);
+    rig_confirm(rig, 2, generation, lost + 1);
     cr_assert_eq(rig->read_count, 1);
     return true;
 }
@@ -193,12 +193,12 @@ RULE(rule_7_reads_join_the_heartbeat, NONE)
 RULE(rule_7_read_waits_for_the_barrier, READ_BEFORE_BARRIER)
 {
     rig_start(rig, NULL);
-    struct base_ballot ballot = rig_lead(rig);
-    rig_confirm(rig, 2, ballot, rig_sent(rig, REPLICA_HEARTBEAT, 2)->round);
+    struct base_generation generation = rig_lead(rig);
+    rig_confirm(rig, 2, generation, rig_sent(rig, REPLICA_HEARTBEAT, 2)->round);
     rig_read(rig, 9, CONSENSUS_READ_QUORUM);
-    rig_confirm(rig, 2, ballot, rig_sent(rig, REPLICA_HEARTBEAT, 2)->round);
+    rig_confirm(rig, 2, generation, rig_sent(rig, REPLICA_HEARTBEAT, 2)->round);
     bool early = rig->read_count > 0;
-    rig_accepted(rig, 2, ballot, 1, 1);
+    rig_accepted(rig, 2, generation, 1, 1);
     return !early && rig->read_count == 1;
 }
 
@@ -206,12 +206,12 @@ RULE(rule_7_read_waits_for_the_barrier, READ_BEFORE_BARRIER)
 RULE(rule_7_read_waits_until_applied, READ_BEFORE_APPLIED)
 {
     rig_start(rig, NULL);
-    struct base_ballot ballot = rig_lead(rig);
-    rig_confirm(rig, 2, ballot, rig_sent(rig, REPLICA_HEARTBEAT, 2)->round);
+    struct base_generation generation = rig_lead(rig);
+    rig_confirm(rig, 2, generation, rig_sent(rig, REPLICA_HEARTBEAT, 2)->round);
     rig_read(rig, 9, CONSENSUS_READ_QUORUM);
-    rig_confirm(rig, 2, ballot, rig_sent(rig, REPLICA_HEARTBEAT, 2)->round);
+    rig_confirm(rig, 2, generation, rig_sent(rig, REPLICA_HEARTBEAT, 2)->round);
     bool early = rig->read_count > 0;
-    rig_accepted(rig, 3, ballot, 1, 1);
+    rig_accepted(rig, 3, generation, 1, 1);
     return !early && rig->read_count == 1;
 }
 
@@ -221,7 +221,7 @@ RULE(rule_7_reads_end_with_the_leadership, NONE)
     rig_start(rig, NULL);
     rig_serve(rig);
     rig_read(rig, 9, CONSENSUS_READ_QUORUM);
-    rig_receive(rig, 3, rig_heartbeat(rig_ballot(99, 3), 1, 0));
+    rig_receive(rig, 3, rig_heartbeat(rig_generation(99, 3), 1, 0));
     cr_assert_eq(rig->read_count, 1);
     cr_assert_eq(rig->reads[0].status, TORC_NOT_LEADER);
     return true;
@@ -232,11 +232,11 @@ RULE(rule_7_lease_counts_from_the_question, LEASE_FROM_ANSWER)
 {
     rig->config.lease_ms = 50;
     rig_start(rig, NULL);
-    struct base_ballot ballot = rig_serve(rig);
+    struct base_generation generation = rig_serve(rig);
     rig_tick(rig, RIG_HEARTBEAT_MS);
     uint64_t sent_ms = rig->now_ms, round = rig_sent(rig, REPLICA_HEARTBEAT, 2)->round;
     rig->now_ms += 10;
-    rig_confirm(rig, 2, ballot, round);
+    rig_confirm(rig, 2, generation, round);
     return consensus_lease_holds(rig->machine, sent_ms + 49) &&
            !consensus_lease_holds(rig->machine, sent_ms + 50);
 }
@@ -246,14 +246,14 @@ RULE(rule_7_granter_waits, LEASE_GRANT_FORGOTTEN)
 {
     rig->config.lease_ms = 50;
     rig_start(rig, NULL);
-    rig_receive(rig, 2, rig_heartbeat(rig_ballot(1, 2), 1, 0));
+    rig_receive(rig, 2, rig_heartbeat(rig_generation(1, 2), 1, 0));
     rig_sync(rig);
     rig->now_ms += 50;
-    rig_receive(rig, 3, rig_vote_request(rig, rig_ballot(2, 3)));
+    rig_receive(rig, 3, rig_vote_request(rig, rig_generation(2, 3)));
     rig_sync(rig);
     bool early = rig_sent_vote(rig, 3) != NULL;
     rig->now_ms += 1;
-    rig_receive(rig, 3, rig_vote_request(rig, rig_ballot(2, 3)));
+    rig_receive(rig, 3, rig_vote_request(rig, rig_generation(2, 3)));
     rig_sync(rig);
     return !early && rig_sent_vote(rig, 3) != NULL;
 }
@@ -263,27 +263,27 @@ RULE(rule_7_granter_waits_after_its_restart, LEASE_FORGOTTEN_AT_BOOT)
 {
     struct consensus_boot boot = {.lease_wait_ms = 50};
     rig_start(rig, &boot);
-    rig_receive(rig, 3, rig_vote_request(rig, rig_ballot(2, 3)));
+    rig_receive(rig, 3, rig_vote_request(rig, rig_generation(2, 3)));
     bool early = rig->seq > 0;
     rig->now_ms += 51;
-    rig_receive(rig, 3, rig_vote_request(rig, rig_ballot(2, 3)));
+    rig_receive(rig, 3, rig_vote_request(rig, rig_generation(2, 3)));
     rig_sync(rig);
     return !early && rig_sent_vote(rig, 3) != NULL;
 }
 
-/* A leader that hands over gives up its lease first, and gets none again under that ballot. */
+/* A leader that hands over gives up its lease first, and gets none again under that generation. */
 RULE(rule_7_lease_ends_with_the_transfer, LEASE_SURVIVES_TRANSFER)
 {
     rig->config.lease_ms = 50;
     rig_start(rig, NULL);
-    struct base_ballot ballot = rig_serve(rig);
-    rig_confirm(rig, 2, ballot, 1);
+    struct base_generation generation = rig_serve(rig);
+    rig_confirm(rig, 2, generation, 1);
     cr_assert(consensus_lease_holds(rig->machine, rig->now_ms));
     struct consensus_event event = {.type = CONSENSUS_TRANSFER};
     cr_assert_eq(rig_step(rig, event), TORC_OK);
     rig_turn(rig);
     bool held = consensus_lease_holds(rig->machine, rig->now_ms);
-    rig_confirm(rig, 2, ballot, rig_sent(rig, REPLICA_HEARTBEAT, 2)->round);
+    rig_confirm(rig, 2, generation, rig_sent(rig, REPLICA_HEARTBEAT, 2)->round);
     return !held && !consensus_lease_holds(rig->machine, rig->now_ms);
 }
 
@@ -292,17 +292,17 @@ RULE(rule_7_lease_ends_when_the_clock_stood, LEASE_KEPT_OVER_STOP)
 {
     rig->config.lease_ms = 50;
     rig_start(rig, NULL);
-    struct base_ballot ballot = rig_serve(rig);
-    rig_confirm(rig, 2, ballot, 1);
+    struct base_generation generation = rig_serve(rig);
+    rig_confirm(rig, 2, generation, 1);
     rig_tick(rig, RIG_HEARTBEAT_MS);
     uint64_t before = rig_sent(rig, REPLICA_HEARTBEAT, 2)->round;
     cr_assert(consensus_lease_holds(rig->machine, rig->now_ms));
     cr_assert_eq(rig_step(rig, (struct consensus_event){.type = CONSENSUS_CLOCK_STOOD}), TORC_OK);
     bool held = consensus_lease_holds(rig->machine, rig->now_ms);
-    rig_confirm(rig, 2, ballot, before);
+    rig_confirm(rig, 2, generation, before);
     held = held || consensus_lease_holds(rig->machine, rig->now_ms);
     rig_tick(rig, RIG_HEARTBEAT_MS);
-    rig_confirm(rig, 2, ballot, rig_sent(rig, REPLICA_HEARTBEAT, 2)->round);
+    rig_confirm(rig, 2, generation, rig_sent(rig, REPLICA_HEARTBEAT, 2)->round);
     return !held && consensus_lease_holds(rig->machine, rig->now_ms);
 }
 
@@ -310,7 +310,7 @@ RULE(rule_7_lease_ends_when_the_clock_stood, LEASE_KEPT_OVER_STOP)
 RULE(rule_7_stale_read_knows_its_age, FRESH_WITHOUT_ROUND)
 {
     rig_start(rig, NULL);
-    struct consensus_message heartbeat = rig_heartbeat(rig_ballot(1, 2), 1, 0);
+    struct consensus_message heartbeat = rig_heartbeat(rig_generation(1, 2), 1, 0);
     rig_receive(rig, 2, heartbeat);
     uint64_t asked_ms = rig_sent(rig, REPLICA_HEARTBEAT_REPLY, 2)->round;
     heartbeat.round = 2;
@@ -325,12 +325,12 @@ RULE(rule_7_stale_read_knows_its_age, FRESH_WITHOUT_ROUND)
     return !early && rig_info(rig).fresh_at_ms == asked_ms;
 }
 
-/* The leader sends TRANSFER once everything is chosen and the target has it. */
+/* The leader sends TRANSFER once everything is decided and the target has it. */
 RULE(transfer_asks_a_target_that_is_caught_up, NONE)
 {
     rig_start(rig, NULL);
-    struct base_ballot ballot = rig_serve(rig);
-    rig_confirm(rig, 2, ballot, 1);
+    struct base_generation generation = rig_serve(rig);
+    rig_confirm(rig, 2, generation, 1);
     struct consensus_event event = {.type = CONSENSUS_TRANSFER};
     event.u.transfer_to = 2;
     cr_assert_eq(rig_step(rig, event), TORC_OK);
@@ -339,14 +339,14 @@ RULE(transfer_asks_a_target_that_is_caught_up, NONE)
     cr_assert_null(rig_sent(rig, REPLICA_TRANSFER, 2));
     rig_receive(rig, 2,
                 (struct consensus_message){.type = REPLICA_HEARTBEAT_REPLY,
-                                           .ballot = ballot,
+                                           .generation = generation,
                                            .echo = 2,
                                            .round = rig->now_ms,
-                                           .chosen = 1});
+                                           .decided = 1});
     cr_assert_not_null(rig_sent(rig, REPLICA_TRANSFER, 2));
     /* No other replica takes over, so the leader goes on. */
     rig->now_ms += RIG_ELECTION_MS - 1;
-    rig_confirm(rig, 2, ballot, 2);
+    rig_confirm(rig, 2, generation, 2);
     rig_tick(rig, 1);
     cr_assert_eq(rig_propose(rig, "a"), TORC_OK);
     return true;
@@ -364,7 +364,7 @@ RULE(rule_12_heartbeats_are_due_on_one_grid, NONE)
         rig_forget(rig);
         rig_tick(rig, rig->wake_at_ms - rig->now_ms);
         cr_assert_not_null(rig_sent(rig, REPLICA_HEARTBEAT, 2));
-        rig_confirm(rig, 2, rig_info(rig).ballot, rig_sent(rig, REPLICA_HEARTBEAT, 2)->round);
+        rig_confirm(rig, 2, rig_info(rig).generation, rig_sent(rig, REPLICA_HEARTBEAT, 2)->round);
     }
     return true;
 }

@@ -9,9 +9,12 @@ enum { SLOTS = 300 };
 
 static struct consensus_entry entry_at(uint64_t slot, struct base_buffer *value)
 {
-    struct base_ballot ballot = {.round = 1, .node = 1, .incarnation = 1};
-    return (struct consensus_entry){
-        .slot = slot, .ballot = ballot, .origin = ballot, .kind = CONSENSUS_VALUE, .value = value};
+    struct base_generation generation = {.round = 1, .node = 1, .incarnation = 1};
+    return (struct consensus_entry){.slot = slot,
+                                    .generation = generation,
+                                    .origin = generation,
+                                    .kind = CONSENSUS_VALUE,
+                                    .value = value};
 }
 
 /* Random puts, overwrites and drops give the same contents as an array, and every reference is

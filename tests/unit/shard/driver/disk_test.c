@@ -77,7 +77,7 @@ void shard_node_loaded(struct shard_node *node, uint32_t group,
     loaded->first = entry_count > 0 ? entries[0].slot : 0;
     for (uint32_t i = 0; i < entry_count; i++) {
         const struct base_buffer *value = entries[i].value;
-        bool good = entries[i].slot == loaded->first + i && entries[i].ballot.round == 7 &&
+        bool good = entries[i].slot == loaded->first + i && entries[i].generation.round == 7 &&
                     entries[i].origin.round == 3;
         if (entries[i].kind == CONSENSUS_VALUE)
             good = good && value != NULL && value->data[0] == filler(group, entries[i].slot) &&
@@ -209,7 +209,7 @@ static void add_entry(struct shard_log_batch *batch, uint32_t group, uint64_t sl
                                   .group = group,
                                   .replica = group + 100,
                                   .slot = slot,
-                                  .ballot = {.round = 7},
+                                  .generation = {.round = 7},
                                   .origin = {.round = 3},
                                   .tag = (uint8_t)kind};
     struct base_buffer *value = NULL;

@@ -111,7 +111,7 @@ static void append(const struct store_record *records, size_t count)
     cr_assert_eq(request.status, TORC_OK);
 }
 
-/* Appends a replica, three entries, and that two of them are chosen, in two batches. */
+/* Appends a replica, three entries, and that two of them are decided, in two batches. */
 static void append_some(size_t value_size)
 {
     static uint8_t value[1 << 20];
@@ -125,7 +125,7 @@ static void append_some(size_t value_size)
                                                   .group = 4,
                                                   .replica = 40,
                                                   .slot = slot,
-                                                  .ballot = {.round = 5, .node = 2},
+                                                  .generation = {.round = 5, .node = 2},
                                                   .tag = CONSENSUS_VALUE,
                                                   .payload = base_bytes_of(value, value_size)};
     records[3] =
@@ -215,7 +215,7 @@ TEST_BODY(shard_driver_storage, records_are_read_back, set_up, tear_down)
     cr_assert_eq(found->entry_count, 3);
     cr_assert_eq(found->entries[2].slot, 3);
     cr_assert_eq(found->entries[2].value->size, 100);
-    cr_assert_eq(found->chosen, 2);
+    cr_assert_eq(found->decided, 2);
     cr_assert_eq(found->promised.round, 5);
     cr_assert_eq(found->birth.size, 5);
     cr_assert_not(found->damaged);

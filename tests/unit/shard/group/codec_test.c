@@ -15,10 +15,11 @@ static struct consensus_message message_make(struct base_pool *pool,
                                              struct consensus_entry entries[ENTRIES])
 {
     for (uint32_t i = 0; i < ENTRIES; i++) {
-        entries[i] = (struct consensus_entry){.slot = 10 + 3 * i,
-                                              .ballot = {.round = 4, .node = 1, .incarnation = 2},
-                                              .origin = {.round = 3, .node = 2, .incarnation = 1},
-                                              .kind = CONSENSUS_NOOP};
+        entries[i] =
+            (struct consensus_entry){.slot = 10 + 3 * i,
+                                     .generation = {.round = 4, .node = 1, .incarnation = 2},
+                                     .origin = {.round = 3, .node = 2, .incarnation = 1},
+                                     .kind = CONSENSUS_NOOP};
         if (values[i] == NULL)
             continue;
         entries[i].kind = CONSENSUS_VALUE;
@@ -28,10 +29,10 @@ static struct consensus_message message_make(struct base_pool *pool,
                                       .from = 1,
                                       .to = 2,
                                       .incarnation = 3,
-                                      .ballot = {.round = 4, .node = 1, .incarnation = 2},
+                                      .generation = {.round = 4, .node = 1, .incarnation = 2},
                                       .first = 10,
                                       .last = 30,
-                                      .chosen = 7,
+                                      .decided = 7,
                                       .durable = 8,
                                       .floor = 6,
                                       .round = 100,
@@ -97,12 +98,12 @@ Test(codec, consensus_messages_come_back)
         cr_assert_eq(read.from, 1);
         cr_assert_eq(read.to, 2);
         cr_assert_eq(read.incarnation, 3);
-        cr_assert_eq(read.ballot.round, 4);
-        cr_assert_eq(read.ballot.incarnation, 2);
-        cr_assert(base_ballot_is_none(read.other));
+        cr_assert_eq(read.generation.round, 4);
+        cr_assert_eq(read.generation.incarnation, 2);
+        cr_assert(base_generation_is_none(read.other));
         cr_assert_eq(read.first, 10);
         cr_assert_eq(read.last, 30);
-        cr_assert_eq(read.chosen, 7);
+        cr_assert_eq(read.decided, 7);
         cr_assert_eq(read.durable, 8);
         cr_assert_eq(read.floor, 6);
         cr_assert_eq(read.round, 100);

@@ -52,7 +52,7 @@ static void run(struct rig *rig)
     enum shard_group_event event;
     struct shard_group_output output;
     while ((event = shard_group_turn(rig->group, &rig->turn, &output)) != SHARD_GROUP_IDLE) {
-        if (event == SHARD_GROUP_CHOSEN)
+        if (event == SHARD_GROUP_DECIDED)
             shard_group_applied(rig->group, notes_apply(notes, &output.apply, output.batch));
         cr_assert(event != SHARD_GROUP_READS || output.read_count > 0);
         for (uint32_t i = 0; event == SHARD_GROUP_READS && i < output.read_count; i++) {
@@ -82,7 +82,7 @@ static void end(struct rig *rig)
     rig_fini(rig);
 }
 
-/* While the state store is busy, chosen entries wait. Later they are applied in order. */
+/* While the state store is busy, decided entries wait. Later they are applied in order. */
 Test(group, a_busy_store_keeps_the_order)
 {
     struct rig rig;
@@ -108,8 +108,8 @@ Test(group, a_busy_store_keeps_the_order)
     end(&rig);
 }
 
-/* Chosen entries are applied once and in order, and the log gets a mark for them. */
-Test(group, chosen_entries_are_applied_in_order)
+/* Decided entries are applied once and in order, and the log gets a mark for them. */
+Test(group, decided_entries_are_applied_in_order)
 {
     struct rig rig;
     struct notes notes;
@@ -143,7 +143,7 @@ Test(group, the_state_may_use_the_group_when_a_batch_is_written)
     end(&rig);
 }
 
-/* A full window refuses proposals until its entries are chosen. */
+/* A full window refuses proposals until its entries are decided. */
 Test(group, a_full_window_refuses)
 {
     struct rig rig;

@@ -85,7 +85,7 @@ static void send(void *context, const struct shard_leader_message *sent)
 static void lead(struct world *world, struct group *group)
 {
     shard_moves_retire(group->moves);
-    shard_moves_lead(group->moves, (struct base_ballot){++group->round, 1, 1}, world->now_ms);
+    shard_moves_lead(group->moves, (struct base_generation){++group->round, 1, 1}, world->now_ms);
 }
 
 static void moves_begin(struct world *world, uint32_t id, size_t chunk_bytes)

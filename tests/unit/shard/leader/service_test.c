@@ -251,7 +251,7 @@ static uint64_t last_slot(const struct bench *bench)
     return info.last;
 }
 
-/* Writes that arrive while an entry is being chosen share the next entry. */
+/* Writes that arrive while an entry is being decided share the next entry. */
 Test(service, writes_that_wait_share_an_entry)
 {
     struct bench *bench = bench_begin();
@@ -366,8 +366,10 @@ Test(service, a_lost_leadership_drops_a_queued_chunk)
 {
     vnodes_born--;
     struct bench *bench = bench_begin();
-    const struct move_copy copy = {
-        .order = 2, .epoch = 1, .ballot = {.round = 1, .node = 9, .incarnation = 1}, .number = 1};
+    const struct move_copy copy = {.order = 2,
+                                   .epoch = 1,
+                                   .generation = {.round = 1, .node = 9, .incarnation = 1},
+                                   .number = 1};
     bench->rig.cut = true;
     add(bench, put("a", "one"));
     send(bench);

@@ -122,9 +122,9 @@ static void answer(void *context, struct wire_client_id client, uint64_t number,
 
 static void lead(struct world *world, struct group *group)
 {
-    const struct base_ballot ballot = {group->leadership.ballot.round + 1, 1, 1};
+    const struct base_generation generation = {group->leadership.generation.round + 1, 1, 1};
     shard_transactions_retire(group->txns);
-    group->leadership = (struct shard_leadership){SHARD_ACTS, ballot};
+    group->leadership = (struct shard_leadership){SHARD_ACTS, generation};
     shard_transactions_lead(group->txns, world->now_ms);
 }
 
@@ -343,7 +343,7 @@ Test(txns, a_vote_with_too_few_results_aborts)
     const struct txn_message vote = {.type = TXN_SAYS_VOTE,
                                      .from = B,
                                      .to = A,
-                                     .attempt = {A, home->leadership.ballot, 1},
+                                     .attempt = {A, home->leadership.generation, 1},
                                      .vote = TXN_VOTE_YES,
                                      .payload = base_bytes_of(bytes, size)};
     cr_assert_eq(shard_transactions_receive(home->txns, &vote), TORC_OK);
@@ -504,7 +504,7 @@ Test(txns, a_key_that_has_moved)
 static void move_entry(struct group *group, struct move_entry entry)
 {
     entry.copy = (struct move_copy){2, 1, {1, 1, 1}, 1};
-    entry.sender = (struct base_ballot){1, 1, 1};
+    entry.sender = (struct base_generation){1, 1, 1};
     fixture_move(&group->fixture, &entry);
     fixture_apply(&group->fixture);
     fixture_write(&group->fixture);

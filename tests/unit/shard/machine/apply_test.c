@@ -301,7 +301,7 @@ Test(machine_apply, entry_without_effect_moves_the_slot)
     fixture_reopen(&fixture);
     struct shard_machine_info after = fixture_info(&fixture);
     cr_assert_eq(after.applied, before.applied + 1);
-    cr_assert(base_ballot_equal(after.barrier, apply.barrier));
+    cr_assert(base_generation_equal(after.barrier, apply.barrier));
     cr_assert_eq(after.clock, before.clock);
     cr_assert_neq(after.hash, before.hash);
     fixture_fini(&fixture);

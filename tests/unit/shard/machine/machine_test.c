@@ -145,7 +145,7 @@ Test(machine, reopens_as_it_was)
     fixture_reopen(&fixture);
     struct shard_machine_info after = fixture_info(&fixture);
     cr_assert_eq(after.applied, before.applied);
-    cr_assert(base_ballot_equal(after.barrier, before.barrier));
+    cr_assert(base_generation_equal(after.barrier, before.barrier));
     cr_assert_eq(after.clock, before.clock);
     cr_assert_eq(after.hash, before.hash);
     cr_assert_eq(after.vnodes_owned, before.vnodes_owned);
@@ -208,9 +208,9 @@ static void damage_and_use(struct fixture *fixture, struct base_prng *prng)
     while (store_iterator_next(iterator, &key, &value) == TORC_OK)
         rows++;
     store_iterator_free(iterator);
-    uint64_t chosen = base_prng_range(prng, 0, rows - 1);
+    uint64_t decided = base_prng_range(prng, 0, rows - 1);
     iterator = store_kv_iterate(fixture->kv, NULL, base_bytes_of(first, 1), base_bytes_of(end, 1));
-    for (uint64_t i = 0; i <= chosen; i++)
+    for (uint64_t i = 0; i <= decided; i++)
         cr_assert_eq(store_iterator_next(iterator, &key, &value), TORC_OK);
     uint8_t good[512], bad[512], name[64];
     size_t size = value.size, name_size = key.size, cut = size;

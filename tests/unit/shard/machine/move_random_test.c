@@ -42,7 +42,7 @@ struct request {
 
 struct group {
     struct fixture replicas[2];
-    struct base_ballot leader;
+    struct base_generation leader;
 };
 
 /* The copy that the source's leader is making. It is lost with the leader. */
@@ -473,10 +473,10 @@ static void finish_step(struct world *world, int g)
         world->refused += !activated;
         return;
     }
-    struct base_ballot leader = world->groups[g].leader;
+    struct base_generation leader = world->groups[g].leader;
     struct move_entry entry = entry_of(world, MOVE_ENTRY_FINAL, copy);
     entry.sender = leader;
-    entry.number = base_ballot_equal(there->sender, leader) ? there->finals : 0;
+    entry.number = base_generation_equal(there->sender, leader) ? there->finals : 0;
     if (entry.number < FINALS) {
         final_make(world, g, &entry, bytes);
     } else {
@@ -584,7 +584,7 @@ static void group_begin(struct world *world, int g)
     size_t size = shard_genesis_write(vnodes, count, request, sizeof(request));
     fixture_request_encoded(first, base_bytes_of(request, size));
     group_apply(world, g);
-    world->groups[g].leader = (struct base_ballot){1, 1 + (uint32_t)g, 1};
+    world->groups[g].leader = (struct base_generation){1, 1 + (uint32_t)g, 1};
 }
 
 static void world_begin(struct world *world, uint64_t seed)

@@ -11,7 +11,7 @@
 /* The fixture's group gets a vnode from the group OTHER, or gives one to it. */
 enum { OTHER = 9, ROWS_SIZE = 64 * 1024 };
 
-static const struct base_ballot sender = {5, 1, 1};
+static const struct base_generation sender = {5, 1, 1};
 
 static uint32_t vnode_of(const char *key)
 {

@@ -35,12 +35,12 @@ Test(member_step, a_successor_votes_before_its_predecessor_goes)
 {
     cr_assert_str_eq(step(), "123d");
     cr_assert_str_eq(step(), "a new replica does not answer");
-    progress[3] = (struct consensus_progress){.answers = true, .installing = true, .chosen = 100};
+    progress[3] = (struct consensus_progress){.answers = true, .installing = true, .decided = 100};
     cr_assert_str_eq(step(), "a new replica gets its snapshot");
-    progress[3] = (struct consensus_progress){.answers = true, .chosen = 99};
+    progress[3] = (struct consensus_progress){.answers = true, .decided = 99};
     cr_assert_str_eq(step(), "a new replica catches up");
     cr_assert_not(shard_members_are_news(&members, &wanted));
-    progress[3].chosen = 100;
+    progress[3].decided = 100;
     cr_assert_str_eq(step(), "1234");
     cr_assert(shard_members_are_news(&members, &wanted));
     facts.leader = 3;

@@ -711,7 +711,7 @@ Test(node, the_status_shows_all_replicas)
             cr_assert_eq(replica->role == CONSENSUS_LEADER, leads);
             cr_assert_eq(replica->serving, leads);
             cr_assert_str_empty(replica->trouble);
-            cr_assert_eq(replica->applied, replica->chosen);
+            cr_assert_eq(replica->applied, replica->decided);
             if (g != group)
                 continue;
             cr_assert(hash == 0 || hash == replica->state_hash);

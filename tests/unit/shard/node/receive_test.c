@@ -70,12 +70,13 @@ Test(node_receive, consensus_of_another_replica_is_refused)
     struct trio *trio = serving(1);
     const struct shard_node_counters *counters = shard_node_counters(trio_node(trio, 1));
     const struct cluster_map_replica *replicas = trio_map(trio)->groups[1].replicas;
-    const struct consensus_message right = {.type = REPLICA_HEARTBEAT,
-                                            .ballot = {.round = 99, .node = 2, .incarnation = 1},
-                                            .to = replicas[0].id,
-                                            .from = replicas[1].id,
-                                            .incarnation = 1,
-                                            .round = 1};
+    const struct consensus_message right = {
+        .type = REPLICA_HEARTBEAT,
+        .generation = {.round = 99, .node = 2, .incarnation = 1},
+        .to = replicas[0].id,
+        .from = replicas[1].id,
+        .incarnation = 1,
+        .round = 1};
     struct consensus_message wrong[] = {right, right, right, right};
     wrong[0].to = 1000; /* The id of an earlier replica. */
     wrong[1].from = replicas[0].id;
@@ -86,12 +87,12 @@ Test(node_receive, consensus_of_another_replica_is_refused)
         cr_assert_eq(consensus_as_it_is(trio, wrong[i], 0), TORC_OK);
         cr_assert_eq(counters->refused_replica, i + 1);
         cr_assert(shard_node_replica_info(trio_node(trio, 1), 1, &info));
-        cr_assert_lt(info.ballot.round, 99);
+        cr_assert_lt(info.generation.round, 99);
     }
     cr_assert_eq(consensus_as_it_is(trio, right, 0), TORC_OK);
     cr_assert_eq(counters->refused_replica, 4);
     cr_assert(shard_node_replica_info(trio_node(trio, 1), 1, &info));
-    cr_assert_eq(info.ballot.round, 99);
+    cr_assert_eq(info.generation.round, 99);
     trio_free(trio);
 }
 
@@ -103,7 +104,7 @@ Test(node_receive, only_the_known_storage_tells_its_new_incarnation)
     const struct cluster_map *map = trio_map(trio);
     const struct consensus_message heartbeat = {
         .type = REPLICA_HEARTBEAT,
-        .ballot = {.round = 99, .node = 2, .incarnation = 1},
+        .generation = {.round = 99, .node = 2, .incarnation = 1},
         .round = 1,
     };
     trio_kill(trio, 1);
@@ -148,19 +149,19 @@ Test(node_receive, malformed_consensus_is_counted)
     const struct shard_node_counters *counters = shard_node_counters(trio_node(trio, 1));
     uint64_t before = counters->refused_malformed;
     struct consensus_message prepare = {.type = PAXOS_PREPARE,
-                                        .ballot = {.round = 99, .node = 2, .incarnation = 1}};
+                                        .generation = {.round = 99, .node = 2, .incarnation = 1}};
     cr_assert_eq(consensus_from_peer(trio, prepare, 0), TORC_OK);
     cr_assert_eq(counters->refused_malformed, before + 1, "a PREPARE from slot 0 on");
     struct base_pool pool;
     struct counting counting;
     base_pool_init(&pool, counting_init(&counting), 1 << 10);
     struct consensus_entry entry = {.slot = 1000,
-                                    .ballot = prepare.ballot,
-                                    .origin = prepare.ballot,
+                                    .generation = prepare.generation,
+                                    .origin = prepare.generation,
                                     .kind = CONSENSUS_VALUE,
                                     .value = base_buffer_copy(&pool, base_bytes_text("value"))};
     struct consensus_message accept = {.type = PAXOS_ACCEPT,
-                                       .ballot = prepare.ballot,
+                                       .generation = prepare.generation,
                                        .first = 1000,
                                        .last = 1000,
                                        .entries = &entry,

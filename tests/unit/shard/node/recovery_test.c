@@ -55,7 +55,7 @@ static void record(struct bench *bench, enum store_record_kind kind, uint32_t gr
                                   .group = group,
                                   .replica = REPLICA + group,
                                   .slot = slot,
-                                  .ballot = {.round = round, .node = 1, .incarnation = 1},
+                                  .generation = {.round = round, .node = 1, .incarnation = 1},
                                   .origin = {.round = 1, .node = 1, .incarnation = 1},
                                   .payload = base_bytes_text(payload)};
     shard_recovery_record(bench->recovery, &record);
@@ -96,8 +96,8 @@ Test(recovery, the_last_record_of_a_slot_wins)
     end(&bench);
 }
 
-/* The promise is the highest ballot that was promised or accepted. A learned value promises
- * nothing. The chosen slot never falls. */
+/* The promise is the highest generation that was promised or accepted. A learned value promises
+ * nothing. The decided slot never falls. */
 Test(recovery, promises_and_marks_rise)
 {
     struct bench bench;
@@ -111,11 +111,11 @@ Test(recovery, promises_and_marks_rise)
     cr_assert_eq(only(&bench)->promised.round, 6);
     record(&bench, STORE_RECORD_MARK, 1, 2, 0, "");
     record(&bench, STORE_RECORD_MARK, 1, 1, 0, "");
-    cr_assert_eq(only(&bench)->chosen, 2);
+    cr_assert_eq(only(&bench)->decided, 2);
     end(&bench);
 }
 
-/* Entries in the flushed state are skipped, but their ballots still count as promised. */
+/* Entries in the flushed state are skipped, but their generations still count as promised. */
 Test(recovery, flushed_entries_are_skipped)
 {
     struct bench bench;
@@ -208,7 +208,7 @@ Test(recovery, a_replica_record_may_come_late)
     const struct shard_recovered *group = shard_recovery_at(bench.recovery, 0);
     cr_assert_eq(group->birth.size, 5);
     cr_assert_eq(group->promised.round, 5);
-    cr_assert_eq(group->chosen, 1);
+    cr_assert_eq(group->decided, 1);
     cr_assert_eq(group->entry_count, 1);
     cr_assert(shard_recovery_at(bench.recovery, 1)->damaged);
     end(&bench);

@@ -208,11 +208,11 @@ Test(node_txn, costs)
         (struct trio_txn_cost){.entries = 2 * 20 + 2, .syncs = 6 * 20 + 6, .messages = 4 * 20});
 }
 
-static uint64_t chosen_at_leader(struct trio *trio, uint32_t group)
+static uint64_t leader_decided_slot(struct trio *trio, uint32_t group)
 {
     const Torc__Wire__StatusReply *status = trio_status(trio, trio_leader(trio, group));
     cr_assert_eq(status->replicas[group]->group, group);
-    return status->replicas[group]->chosen;
+    return status->replicas[group]->decided;
 }
 
 /* An END waits 10 ms for another write, however far away the next heartbeat is. */
@@ -225,10 +225,10 @@ Test(node_txn, an_idle_group_ends_a_transaction_by_its_own_timer)
     struct wire_op ops[] = {trio_txn_add(keys.names[0], 1), trio_txn_add(keys.names[1], 1)};
     for (unsigned i = 1; i <= 10; i++) {
         trio_run(trio, 100 + 7 * i);
-        uint64_t before = chosen_at_leader(trio, 2);
+        uint64_t before = leader_decided_slot(trio, 2);
         trio_txn_ask(trio, i, ops, 2, keys.names[0]);
         trio_run(trio, 18);
-        cr_assert_eq(chosen_at_leader(trio, 2) - before, 2, "transaction %u has no END", i);
+        cr_assert_eq(leader_decided_slot(trio, 2) - before, 2, "transaction %u has no END", i);
     }
     trio_free(trio);
 }

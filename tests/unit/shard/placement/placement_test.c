@@ -222,7 +222,7 @@ Test(placement, a_newer_level_stops_the_group)
     bench_end(bench);
 }
 
-/* If too many entries are not chosen yet, a change is refused as busy, and no result follows. */
+/* If too many entries are not decided yet, a change is refused as busy, and no result follows. */
 Test(placement, a_full_window_is_busy)
 {
     struct bench *bench = bench_begin();
@@ -282,7 +282,7 @@ Test(placement, a_slot_of_another_leader_is_no_result)
     Torc__Wire__MarkUsed mark = mark_of(bench, 2, 1);
     cr_assert_eq(change(bench, 7, &mark), TORC_OK);
     rig_run(&bench->rig, 1);
-    /* The peers elect a leader among themselves. The group learns what they chose in that slot. */
+    /* The peers elect a leader among themselves. The group learns their entry of that slot. */
     bench->rig.peers_alive = true;
     rig_run(&bench->rig, 3000);
     bench->rig.cut = false;

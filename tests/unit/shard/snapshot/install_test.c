@@ -111,7 +111,7 @@ Test(snapshot_install, no_crash_leaves_half_a_state_unmarked)
         cr_assert_eq(state.installing, kept > 0 && kept < all);
         cr_assert_eq(state.slot, kept == all ? NEW_SLOT : OLD_SLOT);
         if (state.installing)
-            cr_assert(base_ballot_equal(state.barrier, config.barrier));
+            cr_assert(base_generation_equal(state.barrier, config.barrier));
         else
             cr_assert_eq(digest(target, GROUP), kept == 0 ? old : digest(source, GROUP));
         end();

@@ -128,7 +128,7 @@ static void make_write(struct write *write, uint64_t slot)
                                               .group = 1,
                                               .replica = 7,
                                               .slot = slot,
-                                              .ballot = {.round = 1},
+                                              .generation = {.round = 1},
                                               .payload = base_bytes_of(payload, sizeof payload)};
     write->records[1] =
         (struct store_record){.kind = STORE_RECORD_MARK, .group = 1, .replica = 7, .slot = slot};

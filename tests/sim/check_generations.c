@@ -1,22 +1,23 @@
 /*
- * Checks who proposes what (S2, S5, S6): each ballot has one value per slot, and only its owner uses
- * it, in the life that the ballot names, after a majority has voted for it.
+ * Checks who proposes what (S2, S5, S6): each generation has one value per slot, and only its owner
+ * uses it, in the life that the generation names, after a majority has voted for it. Reports call
+ * this checker "ballots".
  *
- * Without this two values can be chosen for one slot, and replicas diverge. check_paxos.c and
+ * Without this two values can be decided for one slot, and replicas diverge. check_paxos.c and
  * check_raft.c check which values a leader may propose.
  */
 #include "tests/sim/checks.h"
 #include "tests/sim/protocol.h"
 
-static bool owns(const struct sim_host *host, struct base_ballot ballot)
+static bool owns(const struct sim_host *host, struct base_generation generation)
 {
-    return ballot.node == host->id && ballot.incarnation == host->superblock.incarnation;
+    return generation.node == host->id && generation.incarnation == host->superblock.incarnation;
 }
 
 static void check_leads(struct sim *sim, const struct sim_host *host, uint32_t group,
-                        struct base_ballot ballot)
+                        struct base_generation generation)
 {
-    if (!ledger_ballot(sim->ledger, group, ballot)->leads)
+    if (!ledger_generation(sim->ledger, group, generation)->leads)
         sim_fail(sim, "ballots", "S2: group %u: node %u proposes without a quorum of promises",
                  group, host->id);
 }
@@ -24,14 +25,15 @@ static void check_leads(struct sim *sim, const struct sim_host *host, uint32_t g
 void check_proposer(struct sim *sim, const struct sim_host *host, const struct store_record *record,
                     uint32_t members)
 {
-    if (!owns(host, record->ballot))
+    if (!owns(host, record->generation))
         sim_fail(sim, "ballots",
                  "S2: group %u, slot %llu: node %u accepts a value that nobody proposed",
                  record->group, (unsigned long long)record->slot, host->id);
-    struct ledger_ballot *ballot = ledger_ballot(sim->ledger, record->group, record->ballot);
-    ballot->leads |= ledger_quorum(&sim->ledger->groups[record->group].members[members].members,
-                                   ballot->promises);
-    check_leads(sim, host, record->group, record->ballot);
+    struct ledger_generation *generation =
+        ledger_generation(sim->ledger, record->group, record->generation);
+    generation->leads |= ledger_quorum(&sim->ledger->groups[record->group].members[members].members,
+                                       generation->promises);
+    check_leads(sim, host, record->group, record->generation);
 }
 
 void check_same_value(struct sim *sim, const struct sim_host *host, uint32_t group,
@@ -40,7 +42,7 @@ void check_same_value(struct sim *sim, const struct sim_host *host, uint32_t gro
     const struct ledger_proposal *known = ledger_proposal(sim->ledger, proposal);
     if (known->value != value)
         sim_fail(sim, "ballots",
-                 "S6: group %u, slot %llu: node %u has a second value for one ballot", group,
+                 "S6: group %u, slot %llu: node %u has a second value for one generation", group,
                  (unsigned long long)known->slot, host->id);
 }
 
@@ -48,12 +50,12 @@ static uint32_t add_proposal(struct sim *sim, const struct sim_host *host,
                              const struct store_record *record, uint64_t value)
 {
     struct ledger_proposal added = {.slot = record->slot,
-                                    .ballot = record->ballot,
+                                    .generation = record->generation,
                                     .origin = record->origin,
                                     .kind = (enum consensus_entry_kind)record->tag,
                                     .value = value};
     if (record->kind == STORE_RECORD_LEARNED)
-        check_chosen_value(sim, host, record->group, record->slot, value, "is taught");
+        check_decided_value(sim, host, record->group, record->slot, value, "is taught");
     sim_protocol_of(sim, record->group)->proposed(sim, host, record, &added);
     check_effects_proposed(sim, record, &added);
     return ledger_add(sim->ledger, ledger_slot(sim->ledger, record->group, record->slot), &added);
@@ -66,7 +68,7 @@ uint32_t check_entry_given(struct sim *sim, const struct sim_host *host,
     uint64_t value =
         ledger_value((enum consensus_entry_kind)record->tag, record->origin, record->payload);
     uint32_t proposal = ledger_find(
-        sim->ledger, ledger_slot(sim->ledger, record->group, record->slot), record->ballot);
+        sim->ledger, ledger_slot(sim->ledger, record->group, record->slot), record->generation);
     if (proposal != 0)
         check_same_value(sim, host, record->group, proposal, value);
     else
@@ -76,12 +78,12 @@ uint32_t check_entry_given(struct sim *sim, const struct sim_host *host,
     return proposal;
 }
 
-void check_ballot_owner(struct sim *sim, const struct sim_host *host, uint32_t group,
-                        const struct consensus_message *message, uint32_t traits)
+void check_generation_owner(struct sim *sim, const struct sim_host *host, uint32_t group,
+                            const struct consensus_message *message, uint32_t traits)
 {
-    if ((traits & (SIM_STANDS | SIM_LEADS)) != 0 && !owns(host, message->ballot))
-        sim_fail(sim, "ballots", "S5: group %u: node %u uses a ballot of node %u, life %u", group,
-                 host->id, message->ballot.node, message->ballot.incarnation);
+    if ((traits & (SIM_STANDS | SIM_LEADS)) != 0 && !owns(host, message->generation))
+        sim_fail(sim, "ballots", "S5: group %u: node %u uses a generation of node %u, life %u",
+                 group, host->id, message->generation.node, message->generation.incarnation);
     if ((traits & SIM_LEADS) != 0)
-        check_leads(sim, host, group, message->ballot);
+        check_leads(sim, host, group, message->generation);
 }

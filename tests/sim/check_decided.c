@@ -1,8 +1,8 @@
 /*
- * Checks that only chosen values are called chosen (S1, S3, S8), in messages, in the log's marks
- * and by applying them. The ledger decides what is chosen.
+ * Checks that only decided values are called decided (S1, S3, S8), in messages, in the log's marks
+ * and by applying them. The ledger knows which these are. Reports call this checker "chosen".
  *
- * A replica that applies an unchosen value may differ from the others for ever. Consensus keeps
+ * A replica that applies an undecided value may differ from the others for ever. Consensus keeps
  * this rule.
  */
 #include "shard/machine/keys.h"
@@ -10,42 +10,42 @@
 #include "tests/sim/ledger.h"
 #include "tests/sim/sim.h"
 
-void check_chosen_claim(struct sim *sim, const struct sim_host *host, uint32_t group, uint64_t slot,
-                        const char *what)
+void check_decided_claim(struct sim *sim, const struct sim_host *host, uint32_t group,
+                         uint64_t slot, const char *what)
 {
-    if (slot > sim->ledger->groups[group].chosen)
+    if (slot > sim->ledger->groups[group].decided)
         sim_fail(sim, "chosen",
-                 "S3: group %u: node %u %s up to slot %llu; only slots up to %llu are chosen",
+                 "S3: group %u: node %u %s up to slot %llu; only slots up to %llu are decided",
                  group, host->id, what, (unsigned long long)slot,
-                 (unsigned long long)sim->ledger->groups[group].chosen);
+                 (unsigned long long)sim->ledger->groups[group].decided);
 }
 
-void check_chosen_value(struct sim *sim, const struct sim_host *host, uint32_t group, uint64_t slot,
-                        uint64_t value, const char *what)
+void check_decided_value(struct sim *sim, const struct sim_host *host, uint32_t group,
+                         uint64_t slot, uint64_t value, const char *what)
 {
-    uint64_t chosen = ledger_slot(sim->ledger, group, slot)->chosen;
-    if (chosen == 0)
-        sim_fail(sim, "chosen", "S3: group %u: node %u %s slot %llu, where nothing is chosen",
+    uint64_t decided = ledger_slot(sim->ledger, group, slot)->decided;
+    if (decided == 0)
+        sim_fail(sim, "chosen", "S3: group %u: node %u %s slot %llu, where nothing is decided",
                  group, host->id, what, (unsigned long long)slot);
-    if (chosen != value)
+    if (decided != value)
         sim_fail(sim, "chosen", "S1: group %u: node %u %s another value in slot %llu", group,
                  host->id, what, (unsigned long long)slot);
 }
 
 /* A recovery applies the slots that a mark covers, with the values of their last records. So these
- * must be the chosen values. */
+ * must be the decided values. */
 void check_marked(struct sim *sim, const struct sim_host *host, uint32_t group, uint64_t slot)
 {
     struct ledger *ledger = sim->ledger;
     struct ledger_replica *replica = ledger_replica(ledger, group, host->index);
-    check_chosen_claim(sim, host, group, slot, "marks");
+    check_decided_claim(sim, host, group, slot, "marks");
     for (uint64_t s = slot; s > replica->mark_logged && s > replica->installed; s--) {
         uint32_t given = ledger_slot(ledger, group, s)->logged[host->index];
         if (given == 0)
             sim_fail(sim, "chosen",
                      "S3: group %u: node %u marks slot %llu, and has never logged it", group,
                      host->id, (unsigned long long)s);
-        check_chosen_value(sim, host, group, s, ledger_proposal(ledger, given)->value, "marks");
+        check_decided_value(sim, host, group, s, ledger_proposal(ledger, given)->value, "marks");
     }
     if (slot > replica->mark_logged)
         replica->mark_logged = slot;
@@ -59,14 +59,14 @@ void check_applied(struct sim *sim, const struct sim_host *host, uint32_t group,
     struct ledger *ledger = sim->ledger;
     struct ledger_replica *replica = ledger_replica(ledger, group, host->index);
     uint64_t slot = state->slot;
-    check_chosen_claim(sim, host, group, slot, "applies");
+    check_decided_claim(sim, host, group, slot, "applies");
     for (uint64_t s = replica->applied + 1; s <= slot; s++) {
         uint32_t held = ledger_slot(ledger, group, s)->synced[host->index];
         if (held == 0)
             sim_fail(sim, "chosen",
                      "S8: group %u: node %u applies slot %llu, which its log does not have", group,
                      host->id, (unsigned long long)s);
-        check_chosen_value(sim, host, group, s, ledger_proposal(ledger, held)->value, "applies");
+        check_decided_value(sim, host, group, s, ledger_proposal(ledger, held)->value, "applies");
         check_effects_applied(sim, host, group, s, held, state->clock);
     }
     replica->applied = slot;

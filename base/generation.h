@@ -1,0 +1,43 @@
+/*
+ * base/generation -- the name of one leadership of a group: (round, node, incarnation), compared in
+ * this order.
+ *
+ * A process raises and syncs its incarnation before it sends anything, so a restarted process never
+ * uses an old generation again (docs/consensus.md, rule 2). Round 0 means "none", which is below
+ * every real generation.
+ */
+#ifndef TORC_BASE_GENERATION_H
+#define TORC_BASE_GENERATION_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct base_generation {
+    uint64_t round;
+    uint32_t node;
+    uint32_t incarnation;
+};
+
+/* Negative, 0 or positive: a is below, equal to or above b. */
+static inline int base_generation_compare(struct base_generation a, struct base_generation b)
+{
+    if (a.round != b.round)
+        return a.round < b.round ? -1 : 1;
+    if (a.node != b.node)
+        return a.node < b.node ? -1 : 1;
+    if (a.incarnation != b.incarnation)
+        return a.incarnation < b.incarnation ? -1 : 1;
+    return 0;
+}
+
+static inline bool base_generation_equal(struct base_generation a, struct base_generation b)
+{
+    return base_generation_compare(a, b) == 0;
+}
+
+static inline bool base_generation_is_none(struct base_generation generation)
+{
+    return generation.round == 0;
+}
+
+#endif /* TORC_BASE_GENERATION_H */

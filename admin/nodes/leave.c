@@ -45,6 +45,18 @@ static int check_room(const struct cluster_map *map, uint32_t node, uint32_t *re
     return 0;
 }
 
+static void describe(const struct admin_order *order, const struct cluster_map_node *node,
+                     uint32_t replicas, enum cluster_node_state state)
+{
+    FILE *out = admin_order_out(order);
+    fprintf(out, "Node %u at %s ", node->id, node->address);
+    if (replicas == 0)
+        fputs("has no replicas", out);
+    else
+        fprintf(out, "gives its %u replicas to other nodes", replicas);
+    fputs(state == CLUSTER_NODE_REMOVED ? ", and leaves the cluster for good.\n" : ".\n", out);
+}
+
 static int empty(struct admin_order *order, const struct cluster_map_node *node,
                  enum cluster_node_state state, const char *result)
 {
@@ -53,9 +65,7 @@ static int empty(struct admin_order *order, const struct cluster_map_node *node,
     if (node->state < state) {
         if (check_room(&order->view.map, node->id, &replicas) != 0)
             return 1;
-        fprintf(admin_order_out(order), "Node %u at %s gives its %u replicas to other nodes%s.\n",
-                node->id, node->address, replicas,
-                state == CLUSTER_NODE_REMOVED ? ", and leaves the cluster for good" : "");
+        describe(order, node, replicas, state);
         if (!admin_agree(order->agreed, "Go on?") || set_state(order, node->id, state) != 0)
             return 1;
     }

@@ -51,6 +51,13 @@ torc_cluster_test(
 )
 
 torc_cluster_test(
+    name = "stuck_group_test",
+    # Writes 720 MiB to each of three logs, which takes about 20 s on two cores.
+    tags = ["long"],
+    deps = ["//base:jansson"],
+)
+
+torc_cluster_test(
     name = "large_test",
     deps = ["//base:jansson"],
 )

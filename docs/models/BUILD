@@ -4,6 +4,7 @@ exports_files(
     [
         "README.md",
         "check.sh",
+        "install.pml",
         "lease.pml",
         "log.pml",
     ],

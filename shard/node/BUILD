@@ -67,3 +67,10 @@ cc_library(
         "//wire:body",
     ],
 )
+
+# tests/models checks that the functions named in docs/models/README.md are in these files.
+filegroup(
+    name = "sources",
+    srcs = glob(["*.c"]),
+    visibility = ["//tests/models:__pkg__"],
+)

@@ -122,3 +122,10 @@ cc_library(
         "//store:kv_int",
     ],
 )
+
+# tests/models checks that the functions named in docs/models/README.md are in these files.
+filegroup(
+    name = "sources",
+    srcs = glob(["*.c"]),
+    visibility = ["//tests/models:__pkg__"],
+)

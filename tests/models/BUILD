@@ -7,11 +7,16 @@ sh_test(
     data = [
         "//docs/models:README.md",
         "//docs/models:check.sh",
+        "//docs/models:install.pml",
         "//docs/models:lease.pml",
         "//docs/models:log.pml",
         "//paxos:sources",
+        "//shard/node:sources",
+        "//shard/snapshot:sources",
+        "//store:sources",
+        "//store/driver:sources",
     ],
-    # Takes two minutes. The result can only change when consensus does.
+    # Takes two minutes. The result can only change with a model, or with a function that it names.
     tags = [
         "harness",
         "long",

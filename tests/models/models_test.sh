@@ -50,35 +50,46 @@ holds lease.pml -DTHIRD=0
 for bug in ANSWER DRIFT ROUND FORGET BOOT KEEP ANYHAND; do
     finds lease.pml "-DBUG_$bug"
 done
+holds install.pml -DK=2
+holds install.pml "-DK=3 -DFLAT"
+for bug in UNMARKED LATE_MARKER MARKER_IGNORED MARKER_SLOT UNCLEARED CLEARED_ONCE UNDRAINED UNFENCED OVERLAP \
+    BEHIND REORDER UNFINISHED UNJOINED UNFLUSHED TRIM_APPLIED CACHE_KEPT CACHE_ABSENT; do
+    finds install.pml "-DBUG_$bug"
+done
 
-# defined NAME FILE -- succeeds if paxos/FILE defines the function. A call or a declaration is not enough.
+# defined NAME FILE -- succeeds if FILE defines the function. A call or a declaration is not enough.
 defined() {
-    grep -qE "^[a-z][a-z0-9_ ]*[ *]$1\(([^;]*|.*\) \{)$" "paxos/$2"
+    grep -qE "^[a-z][a-z0-9_ ]*[ *]$1\(([^;]*|.*\) \{)$" "$2"
 }
 
 # The README's tables have names of the model in the first column, and functions in the second one, as
-# `name`, `name` (file.c).
+# `name`, `name` (file.c). A table's head names the model, and may name the folder of the files.
 model=
+sources=
 named=0
 # The backquotes belong to the Markdown text.
 # shellcheck disable=SC2016
 while IFS='|' read -r _ left right _; do
-    [[ $left =~ \`([a-z]+\.pml)\` ]] && model=${BASH_REMATCH[1]} && continue
+    if [[ $left =~ \`([a-z]+\.pml)\` ]]; then
+        model=${BASH_REMATCH[1]}
+        sources=$(grep -oE '[a-z]+/' <<<"$right")
+        continue
+    fi
     [[ $left == *'`'* ]] || continue
     for name in $(grep -oE '`[A-Za-z_]+`' <<<"$left" | tr -d '`'); do
         grep -qE "^(proctype|inline|#define) $name\(" "$folder/$model" || fail "$model has no $name"
     done
     before=$named
     while read -r group; do
-        file=$(sed -E 's/.*\(([a-z\/]+\.c)\)/\1/' <<<"$group")
+        file=$sources$(sed -E 's/.*\(([a-z_\/]+\.c)\)/\1/' <<<"$group")
         for name in $(grep -oE '`[a-z_]+`' <<<"$group" | tr -d '`'); do
-            defined "$name" "$file" || fail "docs/models/README.md: $name is not in paxos/$file"
+            defined "$name" "$file" || fail "docs/models/README.md: $name is not in $file"
             named=$((named + 1))
         done
-    done < <(grep -oE '[^()]*\([a-z/]+\.c\)' <<<"$right")
+    done < <(grep -oE '[^()]*\([a-z_/]+\.c\)' <<<"$right")
     ((named > before)) || fail "docs/models/README.md: no function for $left"
 done < <(sed -n '/^## What stands for what/,/^## What is left out/p' "$folder/README.md")
-((named >= 40)) || fail "docs/models/README.md names only $named functions"
+((named >= 70)) || fail "docs/models/README.md names only $named functions"
 
 # The comments in the models name functions, too.
 while read -r name; do

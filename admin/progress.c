@@ -13,7 +13,6 @@ enum { RATE_MS = 8000, RATE_STEPS = 10 };
 void admin_progress_start(struct admin_progress *progress, FILE *out, const char *label,
                           const char *unit, uint64_t total)
 {
-    TORC_ASSERT(total > 0);
     *progress = (struct admin_progress){.out = out, .label = label, .unit = unit, .total = total};
     progress->start_ms = progress->shown_ms = admin_now_ms();
     progress->older.ms = progress->newer.ms = progress->start_ms;
@@ -48,6 +47,8 @@ static double rate_measure(struct admin_progress *progress, uint64_t done)
 
 static void draw(struct admin_progress *progress, uint64_t done)
 {
+    if (progress->total == 0)
+        return;
     progress->drawn = progress->terminal;
     char bar[BAR_WIDTH + 1], counts[COUNTS_SIZE], rate_text[ADMIN_NUMBER_SIZE],
         left[ADMIN_NUMBER_SIZE];

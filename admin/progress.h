@@ -26,7 +26,7 @@ struct admin_progress {
     bool drawn; /* The bar is on the current line. */
 };
 
-/* Starts the clock. Borrows `label` and `unit`. */
+/* Starts the clock. Borrows `label` and `unit`. A task with a `total` of 0 shows nothing. */
 void admin_progress_start(struct admin_progress *progress, FILE *out, const char *label,
                           const char *unit, uint64_t total);
 /* Cheap enough for every step: draws at most ten times a second, or prints a line every 5 s. */

@@ -63,6 +63,18 @@ Test(progress, the_rest_of_a_task)
     free(text);
 }
 
+/* A task without steps has no percentage, so it draws no bar. */
+Test(progress, an_empty_task_shows_nothing)
+{
+    struct admin_progress progress;
+    FILE *out = tmpfile();
+    admin_progress_start(&progress, out, "verifying", "keys", 0);
+    progress.terminal = true;
+    admin_progress_end(&progress, 0);
+    cr_assert_eq(ftell(out), 0);
+    fclose(out);
+}
+
 /* The time left follows the recent rate, even if that is below one step a second. */
 Test(progress, a_slow_task_has_a_time_left)
 {

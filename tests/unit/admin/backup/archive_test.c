@@ -75,6 +75,17 @@ Test(admin_archive, blocks_are_chained)
     scratch_remove(dir);
 }
 
+/* A cluster without keys has a backup too. */
+Test(admin_archive, a_backup_may_have_no_keys)
+{
+    struct admin_archive archive;
+    cr_assert(admin_archive_create(&archive, scratch_make(dir)) && admin_archive_finish(&archive));
+    admin_archive_close(&archive);
+    cr_assert(admin_archive_manifest(dir, &manifest) && is_whole());
+    cr_assert_eq(manifest.keys, 0);
+    scratch_remove(dir);
+}
+
 static bool take_released(void *context, const struct admin_record *record)
 {
     bool expires = base_bytes_equal(record->key, base_bytes_text("later"));

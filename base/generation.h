@@ -18,6 +18,15 @@ struct base_generation {
     uint32_t incarnation;
 };
 
+enum { BASE_GENERATION_ROUND_BITS = 48 };
+
+/* No cluster elects leaders so often that a round needs more bits. A message with such a round is
+ * malformed: the rounds after it could overflow. */
+static inline bool base_generation_is_valid(struct base_generation generation)
+{
+    return generation.round >> BASE_GENERATION_ROUND_BITS == 0;
+}
+
 /* Negative, 0 or positive: a is below, equal to or above b. */
 static inline int base_generation_compare(struct base_generation a, struct base_generation b)
 {

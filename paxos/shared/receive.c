@@ -27,11 +27,6 @@ const char *replica_message_name(const struct replica_protocol *protocol, uint8_
     return kind != NULL ? kind->name : "UNKNOWN";
 }
 
-static bool generation_valid(struct base_generation generation)
-{
-    return generation.round >> REPLICA_ROUND_BITS == 0;
-}
-
 static bool entries_valid(const struct consensus_message *message)
 {
     uint64_t slot = 0;
@@ -61,8 +56,8 @@ static bool well_formed(const struct replica *replica, uint32_t from_node,
     if (message->to != replica->config.replica || message->from == 0 || from_node == 0 ||
         from_node == replica->config.node || message->incarnation == 0)
         return false;
-    if (base_generation_is_none(message->generation) || !generation_valid(message->generation) ||
-        !generation_valid(message->other))
+    if (base_generation_is_none(message->generation) ||
+        !base_generation_is_valid(message->generation) || !base_generation_is_valid(message->other))
         return false;
     if (message->last == UINT64_MAX || message->first > message->last + 1)
         return false;

@@ -15,9 +15,6 @@
 
 enum {
     REPLICA_ROUNDS_KEPT = 64, /* Rounds whose send times are kept. */
-    /* Messages with a generation round of more bits are malformed: no cluster elects leaders that
-     * often. */
-    REPLICA_ROUND_BITS = 48,
     /* Room for the members before and after a change, and for replicas that are neither. */
     REPLICA_PEERS_MAX = 2 * CONSENSUS_MEMBERS_MAX + 4,
     REPLICA_SPAN_MAX = 1 << 20, /* Upper bound on slots in memory, whatever their size. */

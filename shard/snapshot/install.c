@@ -48,7 +48,8 @@ enum torc_status snapshot_install_new(const struct snapshot_install_config *conf
         consensus_members_read(
             base_bytes_of(bytes.data + SHARD_STATE_SIZE, bytes.size - SHARD_STATE_SIZE),
             &start.members) != TORC_OK ||
-        start.state.installing || start.state.slot != offer->slot || offer->slot > INT64_MAX)
+        start.state.installing || start.state.slot != offer->slot || offer->slot > INT64_MAX ||
+        !base_generation_is_valid(start.state.barrier))
         return TORC_MALFORMED;
     if (offer->slot <= config->applied)
         return TORC_STALE;

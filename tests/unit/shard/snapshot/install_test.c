@@ -172,3 +172,17 @@ Test(snapshot_install, bad_offers_are_refused)
                      TORC_MALFORMED);
     end();
 }
+
+/* Raft takes the barrier's round as its term, and could not count on from the highest number. */
+Test(snapshot_install, an_offer_with_an_impossible_round_is_refused)
+{
+    open_stores();
+    struct snapshot_start start = start_at(NEW_SLOT);
+    start.state.barrier.round = UINT64_C(1) << BASE_GENERATION_ROUND_BITS;
+    sender = snapshot_sender_new(allocator, source, GROUP, &start);
+    struct snapshot_message offer = snapshot_sender_offer(sender);
+    install = NULL;
+    cr_assert_eq(snapshot_install_new(&config, &offer, target, allocator, 0, &install),
+                 TORC_MALFORMED);
+    end();
+}

@@ -34,3 +34,12 @@ torc_fuzz_test(
         "//tests/lib:scratch",
     ],
 )
+
+torc_fuzz_test(
+    name = "archive_fuzz",
+    corpus = glob(["corpus/archive/*"]),
+    deps = [
+        "//admin/backup:archive",
+        "//tests/lib:scratch",
+    ],
+)

@@ -1,3 +1,4 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
 load("//tests:defs.bzl", "torc_fuzz_test", "torc_planted_bugs_test")
 
 package(default_visibility = ["//visibility:private"])
@@ -27,10 +28,32 @@ torc_fuzz_test(
     ],
 )
 
+cc_library(
+    name = "snapshot_input",
+    testonly = True,
+    hdrs = ["snapshot_input.h"],
+    deps = [
+        "//shard/snapshot",
+        "//tests/fuzz:input",
+    ],
+)
+
+torc_fuzz_test(
+    name = "snapshot_fuzz",
+    corpus = glob(["corpus/snapshot/*"]),
+    deps = [
+        ":snapshot_input",
+        "//shard/snapshot",
+        "//store:sim_kv",
+        "//tests/lib:counting",
+    ],
+)
+
 torc_fuzz_test(
     name = "node_fuzz",
     corpus = glob(["corpus/node/*"]),
     deps = [
+        ":snapshot_input",
         "//tests/fuzz:input",
         "//cluster",
         "//shard/group",

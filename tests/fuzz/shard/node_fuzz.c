@@ -3,20 +3,27 @@
  * fields have the value that a real message would have, or one near it. No assertion may fail,
  * neither in the node that gets the message nor in those that it talks to. The test does not check
  * the stored data, because nodes trust their peers (docs/architecture.md).
+ *
+ * A first byte from NEWEST_LEVEL on chooses a cluster that has snapshots and changes of members. Its
+ * low bits choose Raft, and a replica that waits for a snapshot.
  */
 #include <stdint.h>
 #include <string.h>
 
 #include "base/assert.h"
 #include "cluster/codec.h"
+#include "paxos/raft/raft.h"
 #include "shard/group/codec.h"
 #include "shard/leader/transactions.h"
+#include "shard/snapshot/sender.h"
 #include "tests/fuzz/input.h"
+#include "tests/fuzz/shard/snapshot_input.h"
 #include "tests/lib/trio_txn.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 enum { GROUPS = 2, MESSAGES_MAX = 24, ENTRIES_MAX = 3, VALUE_SIZE_MAX = 256 };
+enum { NEWEST_LEVEL = 240, WITH_RAFT = 1, WITH_ONE_BEHIND = 2 };
 
 /* ---- Messages ---- */
 
@@ -27,7 +34,15 @@ struct fuzz {
     uint32_t group;
     struct consensus_info info; /* State of the receiver's replica in `group`. */
     uint64_t number;
+    uint8_t mode;    /* 0, or the first byte if it is at least NEWEST_LEVEL. */
+    uint32_t behind; /* The node whose replica of group 1 waits for a snapshot, or 0. */
 };
+
+/* Nodes drop messages of earlier incarnations, and init_newest and leave_behind restart nodes. */
+static uint32_t incarnation_of(const struct fuzz *fuzz, uint32_t node)
+{
+    return 1u + (fuzz->mode != 0) + (node == fuzz->behind);
+}
 
 /* Returns the receiver's present generation or the next one, usually as if the sender had proposed
  * it. */
@@ -37,7 +52,7 @@ static struct base_generation take_generation(struct fuzz *fuzz)
     struct base_generation generation = fuzz->info.generation;
     if (whose % 4 != 0) {
         generation.node = whose % 4 == 1 ? fuzz->to : fuzz->from;
-        generation.incarnation = 1;
+        generation.incarnation = incarnation_of(fuzz, generation.node);
     }
     generation.round += whose / 4 % 4 == 0;
     if (whose / 16 == 0)
@@ -77,6 +92,13 @@ static size_t take_value(struct fuzz *fuzz, uint8_t value[VALUE_SIZE_MAX])
     return size + used;
 }
 
+static struct consensus_members members_on(struct fuzz *fuzz, uint32_t node)
+{
+    const struct consensus_members *members =
+        shard_node_members(trio_node(fuzz->trio, node), fuzz->group);
+    return members != NULL ? *members : (struct consensus_members){0};
+}
+
 static void take_entries(struct fuzz *fuzz, struct base_pool *pool,
                          struct consensus_message *message,
                          struct consensus_entry entries[ENTRIES_MAX])
@@ -96,6 +118,11 @@ static void take_entries(struct fuzz *fuzz, struct base_pool *pool,
                     : kind % 8 == 1 ? CONSENSUS_BARRIER
                                     : CONSENSUS_VALUE,
         };
+        if (fuzz->mode != 0 && kind % 8 == 2) {
+            entry->kind = CONSENSUS_MEMBERS;
+            size_t size = take_members(fuzz->input, members_on(fuzz, fuzz->to), value);
+            entry->value = base_buffer_copy(pool, base_bytes_of(value, size));
+        }
         if (entry->kind == CONSENSUS_VALUE)
             entry->value = base_buffer_copy(pool, base_bytes_of(value, take_value(fuzz, value)));
         if (message->last < entry->slot)
@@ -109,7 +136,7 @@ static void deliver(struct fuzz *fuzz, enum wire_type type, struct base_bytes bo
     const struct cluster_map *map = trio_map(fuzz->trio);
     bool peer = take(fuzz->input) % 32 != 0;
     struct wire_envelope envelope = {.type = type,
-                                     .incarnation = 1,
+                                     .incarnation = incarnation_of(fuzz, fuzz->from),
                                      .number = ++fuzz->number,
                                      .wall_ms = take_near(fuzz->input, 1000000),
                                      .body = body,
@@ -122,8 +149,32 @@ static void deliver(struct fuzz *fuzz, enum wire_type type, struct base_bytes bo
     /* These types arrive on the connection on which the peer itself sends little. On the other one,
      * the high message numbers from here would make the peer's real messages look old. */
     bool on_dealer = type == WIRE_TYPE_CONSENSUS || type == WIRE_TYPE_TRANSACTION ||
-                     type == WIRE_TYPE_WELCOME || type == WIRE_TYPE_MAP || type == WIRE_TYPE_RESULT;
+                     type == WIRE_TYPE_WELCOME || type == WIRE_TYPE_MAP ||
+                     type == WIRE_TYPE_RESULT || type == WIRE_TYPE_SNAPSHOT;
     (void)!trio_receive(fuzz->trio, fuzz->to, on_dealer, envelope);
+}
+
+/* Raft checks more fields against each other than chance would get right. */
+static void fit_to_raft(struct fuzz *fuzz, struct consensus_message *message)
+{
+    static const uint8_t types[] = {RAFT_REQUEST_VOTE, RAFT_VOTE,
+                                    RAFT_APPEND,       RAFT_APPEND,
+                                    RAFT_APPEND,       RAFT_APPENDED,
+                                    RAFT_MISMATCH,     RAFT_SNAPSHOT,
+                                    REPLICA_CANVASS,   REPLICA_REFUSED,
+                                    REPLICA_HEARTBEAT, REPLICA_HEARTBEAT_REPLY,
+                                    REPLICA_TRANSFER,  REPLICA_CANVASS_REPLY};
+    struct input *input = fuzz->input;
+    uint8_t how = take(input);
+    message->type = types[take(input) % sizeof(types)];
+    if (how % 4 != 0)
+        message->other = fuzz->info.barrier;
+    if (how / 4 % 4 == 0)
+        message->flags |= RAFT_FULL;
+    if (message->type == RAFT_MISMATCH)
+        message->echo = take_near(input, fuzz->info.last + 1);
+    if (message->type == RAFT_SNAPSHOT)
+        message->decided = message->last = take_near(input, message->first);
 }
 
 static void send_consensus(struct fuzz *fuzz)
@@ -137,7 +188,7 @@ static void send_consensus(struct fuzz *fuzz)
     struct consensus_message message = {.type = (uint8_t)(1 + take(input) % 13),
                                         .from = group->replicas[fuzz->from - 1].id,
                                         .to = group->replicas[fuzz->to - 1].id,
-                                        .incarnation = 1,
+                                        .incarnation = incarnation_of(fuzz, fuzz->from),
                                         .generation = take_generation(fuzz),
                                         .other = take_generation(fuzz),
                                         .first = take_near(input, info->decided + 1),
@@ -149,6 +200,8 @@ static void send_consensus(struct fuzz *fuzz)
                                         .echo = take_near(input, 10),
                                         .confirmed = take_near(input, 10),
                                         .flags = take(input)};
+    if ((fuzz->mode & WITH_RAFT) != 0)
+        fit_to_raft(fuzz, &message);
     take_entries(fuzz, &pool, &message, entries);
     struct shard_codec_outbox *outbox = shard_codec_outbox_new(base_allocator_system());
     shard_codec_outbox_add(outbox, fuzz->group, &message);
@@ -157,6 +210,68 @@ static void send_consensus(struct fuzz *fuzz)
     shard_codec_outbox_free(outbox);
     shard_codec_release(&message);
     base_pool_fini(&pool);
+}
+
+static void deliver_snapshot(struct fuzz *fuzz, const struct snapshot_message *message)
+{
+    const struct cluster_map_group *group = &trio_map(fuzz->trio)->groups[fuzz->group];
+    Torc__Wire__Snapshot body = TORC__WIRE__SNAPSHOT__INIT;
+    uint8_t packed[128];
+    body.group = fuzz->group;
+    body.type = message->type;
+    body.from = take_near(fuzz->input, group->replicas[fuzz->from - 1].id);
+    body.to = group->replicas[fuzz->to - 1].id;
+    body.slot = message->slot;
+    body.offset = message->offset;
+    body.limit = message->limit;
+    deliver(fuzz, WIRE_TYPE_SNAPSHOT,
+            base_bytes_of(packed, torc__wire__snapshot__pack(&body, packed)), message->bytes);
+}
+
+static void send_snapshot_message(struct fuzz *fuzz)
+{
+    struct input *input = fuzz->input;
+    struct snapshot_message message = {.type = take(input) % (SNAPSHOT_GONE + 2)};
+    message.slot = take_near(input, fuzz->info.applied);
+    message.offset = take_near(input, 0);
+    message.limit = take_near(input, 1000);
+    message.bytes = take_bytes(input, 15);
+    deliver_snapshot(fuzz, &message);
+}
+
+/* Gives the replica that is behind its leader's snapshot, with a changed offer and changed rows. */
+static void send_whole_snapshot(struct fuzz *fuzz)
+{
+    static uint8_t bytes[1 << 16];
+    const struct base_allocator *system = base_allocator_system();
+    struct snapshot_start start;
+    fuzz->group = 1;
+    fuzz->to = fuzz->behind;
+    fuzz->from = trio_leader(fuzz->trio, 1);
+    if (fuzz->from == 0 || fuzz->from == fuzz->to || trio_node(fuzz->trio, fuzz->to) == NULL ||
+        snapshot_start_read(trio_kv(fuzz->trio, fuzz->from), 1, &start) != TORC_OK)
+        return;
+    start.members = members_on(fuzz, fuzz->from);
+    struct snapshot_sender *sender =
+        snapshot_sender_new(system, trio_kv(fuzz->trio, fuzz->from), 1, &start);
+    struct snapshot_message message = {SNAPSHOT_PULL, start.state.slot, .limit = 1};
+    bool has_rows = snapshot_sender_receive(sender, &message) == TORC_OK &&
+                    snapshot_sender_chunk(sender, sizeof(bytes) / 2, &message) == TORC_OK;
+    TORC_ASSERT(has_rows && message.bytes.size <= sizeof(bytes));
+    memcpy(bytes, message.bytes.data, message.bytes.size);
+    snapshot_sender_free(sender);
+    message.bytes.data = bytes;
+    for (int changes = take(fuzz->input) % 4; changes > 1; changes--) {
+        size_t at = take_many(fuzz->input, 2) % (message.bytes.size + 1);
+        bytes[at] = take(fuzz->input);
+    }
+    uint8_t offer[OFFER_SIZE_MAX];
+    message.slot = start.state.slot = take_near(fuzz->input, start.state.slot);
+    struct base_bytes offered = base_bytes_of(offer, take_offer(fuzz->input, start, offer));
+    deliver_snapshot(fuzz, &(struct snapshot_message){SNAPSHOT_OFFER, message.slot, 0, 0, offered});
+    trio_run(fuzz->trio, 5);
+    deliver_snapshot(fuzz, &message);
+    trio_run(fuzz->trio, 20);
 }
 
 static void send_transaction(struct fuzz *fuzz)
@@ -269,7 +384,9 @@ static void send_random(struct fuzz *fuzz)
 
 static void send_any(struct fuzz *fuzz, uint8_t what)
 {
-    if (what % 16 < 8)
+    if (fuzz->mode != 0 && what % 16 >= 9 && what % 16 < 12)
+        send_snapshot_message(fuzz);
+    else if (what % 16 < 8)
         send_consensus(fuzz);
     else if (what % 16 < 9)
         send_map(fuzz);
@@ -295,19 +412,95 @@ static void leave_precommitted(struct trio *trio)
     trio_lose(trio, WIRE_TYPE_TRANSACTION);
 }
 
+static void init_newest(struct trio *trio, bool with_raft)
+{
+    trio_config(trio)->timing.cache_bytes_max = 1; /* Old entries come from the log, or are gone. */
+    for (uint32_t node = 1; node <= TRIO_NODES; node++) {
+        trio_kill(trio, node);
+        trio_start(trio, node);
+    }
+    struct cluster_map map;
+    cluster_map_init(&map, base_allocator_system());
+    cluster_map_copy(&map, trio_map(trio));
+    map.feature_level = CLUSTER_LEVEL_PROTOCOLS;
+    map.next_group = GROUPS + 1;
+    for (size_t vnode = 0; vnode < (size_t)1 << map.vnode_bits; vnode++)
+        map.targets[vnode] = map.owners[vnode];
+    for (uint32_t group = 0; group <= GROUPS && with_raft; group++)
+        map.groups[group].consensus = CLUSTER_CONSENSUS_RAFT;
+    trio_init_with(trio, &map); /* The nodes refuse it until they have stored its level. */
+    trio_run(trio, 50);
+    trio_init_with(trio, &map);
+    cluster_map_fini(&map);
+}
+
+/* Lets a follower of group 1 miss entries that the others drop, and returns its node. It has asked
+ * for a snapshot, and gets none but those of the input. */
+static uint32_t leave_behind(struct trio *trio)
+{
+    struct trio_answer answer;
+    struct consensus_info info;
+    uint32_t leader = trio_leader(trio, 1), behind = leader % TRIO_NODES + 1;
+    char key[] = "a";
+    while (trio_group_of(trio, key) != 1)
+        key[0]++;
+    struct wire_op op = trio_txn_add(key, 1);
+    trio_kill(trio, behind);
+    for (uint64_t number = 1; number <= 8; number++) {
+        (void)trio_request(trio, leader, number, &op, 500, &answer);
+        for (uint32_t node = 1; node <= TRIO_NODES; node++)
+            store_kv_flush(trio_kv(trio, node));
+        shard_node_log_facts(trio_node(trio, leader), trio_config(trio)->log_size_max + 1, 0, 0);
+        trio_run(trio, 200);
+    }
+    trio_lose(trio, WIRE_TYPE_SNAPSHOT);
+    trio_start(trio, behind);
+    for (int ms = 0;
+         !shard_node_replica_info(trio_node(trio, behind), 1, &info) || !info.behind_compaction;
+         ms++) {
+        TORC_ASSERT(ms < 5000);
+        trio_run(trio, 1);
+    }
+    trio_run(trio, 5);
+    return behind;
+}
+
+/* An accepted message may do harm only later, in an election or when the node reads its disk. */
+static void restart_and_elect(struct trio *trio, uint32_t node)
+{
+    uint32_t leader = trio_leader(trio, 1);
+    trio_lose(trio, 0);
+    if (leader != 0)
+        trio_isolate(trio, leader, true);
+    trio_run(trio, 700);
+    if (trio_node(trio, node) != NULL)
+        trio_kill(trio, node);
+    (void)trio_start_fails(trio, node);
+    if (leader != 0)
+        trio_isolate(trio, leader, false);
+    trio_run(trio, 300);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct input input = {data, size};
-    bool three_phases = size % 4 == 3;
+    uint8_t mode = size > 0 && data[0] >= NEWEST_LEVEL ? take(&input) : 0;
+    bool three_phases = mode == 0 && size % 4 == 3;
     struct trio *trio = three_phases ? trio_txn_new(CLUSTER_COMMIT_THREE_PHASE, TRIO_TXN_REPLICATED)
                                      : trio_new(GROUPS);
     if (three_phases)
         leave_precommitted(trio);
+    else if (mode != 0)
+        init_newest(trio, (mode & WITH_RAFT) != 0);
     else
         trio_init(trio);
     bool served = trio_run_until_serving(trio, 10000);
     TORC_ASSERT(served);
-    struct fuzz fuzz = {.trio = trio, .input = &input, .number = 1000000};
+    struct fuzz fuzz = {.trio = trio, .input = &input, .number = 1000000, .mode = mode};
+    if ((mode & WITH_ONE_BEHIND) != 0) {
+        fuzz.behind = leave_behind(trio);
+        send_whole_snapshot(&fuzz);
+    }
     for (int i = 0; i < MESSAGES_MAX && input.size > 0; i++) {
         uint8_t who = take(&input);
         fuzz.to = 1 + who % TRIO_NODES;
@@ -319,6 +512,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         send_any(&fuzz, take(&input));
     }
     trio_run(trio, 100);
+    if (mode != 0)
+        restart_and_elect(trio, fuzz.behind != 0 ? fuzz.behind : 1 + (uint32_t)(size % TRIO_NODES));
     trio_free(trio);
     return 0;
 }

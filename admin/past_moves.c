@@ -43,19 +43,28 @@ static const Torc__Wire__ReplicaStatus *replica_before(const struct admin_status
 
 static uint64_t vnodes_before(const Torc__Wire__ReplicaStatus *before, uint32_t ms)
 {
-    for (size_t i = 0; before != NULL && i < before->n_outages; i++) {
+    for (size_t i = 0; i < before->n_outages; i++) {
         if (before->outages[i]->ms == ms)
             return before->outages[i]->vnodes;
     }
     return 0;
 }
 
+static uint64_t rise(uint64_t before, uint64_t now)
+{
+    return now > before ? now - before : 0;
+}
+
 static void replica_take(struct admin_past_moves *past, const Torc__Wire__ReplicaStatus *replica,
                          const Torc__Wire__ReplicaStatus *before)
 {
-    uint64_t uncompared = before == NULL ? 0 : before->uncompared;
-    if (replica->uncompared > uncompared)
-        past->uncompared += replica->uncompared - uncompared;
+    static const Torc__Wire__ReplicaStatus nothing = TORC__WIRE__REPLICA_STATUS__INIT;
+    if (before == NULL)
+        before = &nothing;
+    past->uncompared += rise(before->uncompared, replica->uncompared);
+    past->counted_vnodes += rise(before->moved_vnodes, replica->moved_vnodes);
+    past->keys += rise(before->moved_keys, replica->moved_keys);
+    past->bytes += rise(before->moved_bytes, replica->moved_bytes);
     for (size_t i = 0; i < replica->n_outages; i++) {
         const Torc__Wire__Outage *outage = replica->outages[i];
         uint64_t vnodes = vnodes_before(before, outage->ms);

@@ -1,7 +1,7 @@
 /*
- * admin/past_moves -- sums what the nodes counted about vnodes that have moved: how long these had
- * no owner while they changed hands, and how many old copies were deleted without a comparison.
- * Nodes forget their counts when they end. Pure.
+ * admin/past_moves -- sums what the nodes counted about vnodes that have moved: their data, how long
+ * they had no owner while they changed hands, and how many old copies were deleted without a
+ * comparison. Nodes forget their counts when they end. Pure.
  */
 #ifndef TORC_ADMIN_PAST_MOVES_H
 #define TORC_ADMIN_PAST_MOVES_H
@@ -22,8 +22,9 @@ struct admin_outage {
 struct admin_past_moves {
     struct admin_outage outages[ADMIN_OUTAGES_MAX]; /* The shortest time first. */
     size_t outage_count;
-    uint64_t vnodes;     /* The sum over all outages. */
-    uint64_t uncompared; /* Old copies that were deleted without a comparison. */
+    uint64_t vnodes;                      /* The sum over all outages. */
+    uint64_t uncompared;                  /* Old copies that were deleted without a comparison. */
+    uint64_t counted_vnodes, keys, bytes; /* Vnodes whose data was counted, and that data. */
 };
 
 /* Sums the moves away from a shard, or from all shards if `shard` is 0. Leaves out what the same

@@ -62,7 +62,9 @@ void admin_plan_print_outcome(const struct admin_plan_forecast *expected,
     char keys[2][ADMIN_NUMBER_SIZE] = {"?", "?"}, bytes[2][ADMIN_NUMBER_SIZE] = {"?", "?"},
          time[2][ADMIN_NUMBER_SIZE] = {"?", "?"};
     for (size_t i = 0; i < 2; i++) {
-        if (both[i]->size_known)
+        if (both[i]->size_counted)
+            admin_count(both[i]->keys, keys[i]);
+        else if (both[i]->size_known)
             about_count(both[i]->keys, keys[i]);
         if (both[i]->size_known)
             admin_bytes(both[i]->bytes, bytes[i]);
@@ -73,6 +75,9 @@ void admin_plan_print_outcome(const struct admin_plan_forecast *expected,
     outcome_row("keys", keys[0], keys[1], out);
     outcome_row("data", bytes[0], bytes[1], out);
     outcome_row("time", time[0], time[1], out);
+    if (measured->size_known && !measured->size_counted)
+        fputs("the leaders have not counted exactly these moves, so keys and data are estimates\n",
+              out);
 }
 
 /* ---- For programs ---- */

@@ -75,10 +75,17 @@ static void effects_print(const struct rebalance *run)
                     "Moves are paused: nothing moves before `torc-admin rebalance --resume`.\n");
 }
 
-/* Estimates how much data has come to the shards that got vnodes. */
+/* Finds out how much data has moved. The leaders' counts do not fit the plan if a node has restarted
+ * meanwhile or is too old to count, or if other moves ran. Then the shards that got vnodes give an
+ * estimate. */
 static struct admin_plan_forecast data_measure(const struct rebalance *run,
                                                const struct admin_status *after)
 {
+    if (run->past.counted_vnodes == run->plan.moves)
+        return (struct admin_plan_forecast){.size_known = true,
+                                            .size_counted = true,
+                                            .keys = run->past.keys,
+                                            .bytes = run->past.bytes};
     struct admin_plan_forecast measured = {.size_known = true};
     for (size_t i = 0; i < run->plan.shard_count && measured.size_known; i++) {
         const struct admin_plan_shard *shard = &run->plan.shards[i];
@@ -222,6 +229,7 @@ static json_t *measured_json(const struct rebalance *run)
     if (measured->size_known) {
         json_object_set_new(json, "keys", json_integer((json_int_t)measured->keys));
         json_object_set_new(json, "bytes", json_integer((json_int_t)measured->bytes));
+        json_object_set_new(json, "counted", json_boolean(measured->size_counted));
     }
     return json;
 }
@@ -282,13 +290,13 @@ static void outcome_print(struct rebalance *run, const struct admin_status *afte
 {
     fprintf(run->out, "every vnode is where it should be\n");
     emptied_print(run);
+    admin_past_moves_read(after, &run->status, 0 /* all shards */, &run->past);
     if (run->plan.moves > 0)
         run->measured = data_measure(run, after);
     run->measured.time_known = true;
     run->measured.ms = pace->changed_ms - pace->start_ms;
     if (run->plan.moves > 0)
         admin_plan_print_outcome(&run->forecast, &run->measured, run->out);
-    admin_past_moves_read(after, &run->status, 0 /* all shards */, &run->past);
     past_print(&run->past, run->out);
 }
 
@@ -536,6 +544,7 @@ int admin_rebalance_main(int argc, char **argv)
         "  error, exit_status   what did not work, or null; the exit status\n"
         "  measured             ms, keys and bytes that moved, as far as known; null: not "
         "watched;\n"
+        "                       counted is false if keys and bytes are only estimates;\n"
         "                       unavailable (how long vnodes had no owner) and uncompared are as\n"
         "                       in `torc-admin move list`, for the vnodes that moved meanwhile\n"
         "  plan                 null when nothing was planned, else an object "

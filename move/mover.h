@@ -133,6 +133,9 @@ struct move_mover_counters {
      * this leader knows that the destination owns the vnode. Vnodes that another leader had sealed
      * are missing. */
     struct move_outages outages;
+    /* Vnodes that this leader has copied and sealed, and the keys that their snapshots had. The
+     * bytes are those of keys and values. */
+    uint64_t moved_vnodes, moved_keys, moved_bytes;
     uint64_t writing_ms; /* The sum of the times given to move_mover_wrote. */
 };
 

@@ -40,7 +40,8 @@ struct mover_copy {
     enum mover_stage stage;
     uint64_t since_ms;
     uint64_t sent_bytes, sent_rows;
-    const char *obstacle; /* Why the copy does not go on, for people, or NULL. */
+    uint64_t snapshot_keys, snapshot_bytes; /* The keys and values that were read so far. */
+    const char *obstacle;                   /* Why the copy does not go on, for people, or NULL. */
 
     /* OFFER */
     bool accepted; /* The destination has taken chunk 0. */

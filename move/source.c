@@ -350,6 +350,8 @@ static enum torc_status scan_chunk(struct move_mover *mover, struct mover_copy *
             chunk_row(mover, chunk, &copy->row);
         copy->has_row = false;
         copy->sent_rows++;
+        copy->snapshot_keys++;
+        copy->snapshot_bytes += copy->row.key.size + copy->row.value.size;
     }
     size_t rows_size = chunk->size - head;
     if (rows_size > 0) {
@@ -641,6 +643,11 @@ static void sealed_look(struct move_mover *mover, uint32_t vnode, const struct m
     }
     if (copy == NULL)
         copy = copy_add(mover, vnode, log->to, &log->sealed, turn->now_ms);
+    if (copy->stage == MOVER_SEAL) {
+        mover->history->counters.moved_vnodes++;
+        mover->history->counters.moved_keys += copy->snapshot_keys;
+        mover->history->counters.moved_bytes += copy->snapshot_bytes;
+    }
     if (copy->stage < MOVER_FINISH) {
         mover->history->counters.sealed++;
         mover->look_at_all = true; /* There is room for another copy. */

@@ -99,6 +99,9 @@ static void fill_counters(const struct shard_node *node, const struct move_mover
     uint64_t ms, vnodes;
     size_t cursor = 0, i = 0;
     status->uncompared = counters->uncompared;
+    status->moved_vnodes = counters->moved_vnodes;
+    status->moved_keys = counters->moved_keys;
+    status->moved_bytes = counters->moved_bytes;
     status->writing_ms = counters->writing_ms;
     while (move_outages_next(&counters->outages, &cursor, &ms, &vnodes))
         moves->outage_count++;

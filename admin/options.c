@@ -32,6 +32,21 @@ static const char *as_typed(const char *text)
     return typed;
 }
 
+static bool has_option(const struct admin_option *options, size_t option_count, const char *name)
+{
+    size_t i = 0;
+    while (i < option_count && strcmp(options[i].name, name) != 0)
+        i++;
+    return i < option_count;
+}
+
+/* A script may give --json and --yes to all of its commands, also to those that never ask. */
+static bool ignores_yes(const struct admin_option *options, size_t option_count)
+{
+    return has_option(options, option_count, "--json") &&
+           !has_option(options, option_count, "--yes");
+}
+
 static void help_print(const struct admin_usage *usage, const struct admin_option *options,
                        size_t option_count)
 {
@@ -43,11 +58,18 @@ static void help_print(const struct admin_usage *usage, const struct admin_optio
         int column = printf("  %-20s ", name);
         base_program_print_text(stdout, options[i].help, (size_t)column, HELP_INDENT);
     }
+    if (ignores_yes(options, option_count))
+        printf("  %-20s %s\n", "--yes", "has no effect: this command does not ask");
     printf("  %-20s %s\n", "-h, --help", "this text");
-    for (size_t i = 0; i < option_count; i++) {
-        if (strcmp(options[i].name, "--json") == 0)
-            printf("\nWith --json, a command that fails and has no result prints\n"
-                   "{\"error\": TEXT, \"exit_status\": NUMBER} on standard output.\n");
+    if (has_option(options, option_count, "--json")) {
+        if (strstr(usage->description, "Exit status") == NULL)
+            printf("\nExit status: 0, it worked; 1, something did not work; 2, the command line is "
+                   "wrong.\n");
+        printf(
+            "\nWith --json, a command that fails and has no result prints\n"
+            "{\"error\": TEXT, \"exit_status\": NUMBER} on standard output. Unless the text above "
+            "says\n"
+            "otherwise, Ctrl-C ends the command without that, and shells report the status 130.\n");
     }
     printf("\nExamples:\n%s", as_typed(usage->examples));
 }
@@ -157,7 +179,7 @@ int admin_options_read(const struct admin_usage *usage, const struct admin_optio
         } else if (base_program_asks_help(argv[i])) {
             help_print(usage, options, option_count);
             return 0;
-        } else {
+        } else if (strcmp(argv[i], "--yes") != 0 || !ignores_yes(options, option_count)) {
             const char *value;
             const struct admin_option *option =
                 option_find(usage, options, option_count, argc, argv, &i, &value);

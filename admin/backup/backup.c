@@ -125,15 +125,13 @@ int admin_backup_main(int argc, char **argv)
 {
     static struct backup backup;
     struct admin_target_options where = {NULL, NULL};
-    bool json = false, check = false, agreed = false;
+    bool json = false, check = false;
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(where),
         {"--rate", ADMIN_OPTION_NUMBER, "MIB", "copy at most so many MiB a second (no limit)",
          &backup.mib_per_second, 1, 1 << 20},
         {"--check", ADMIN_OPTION_FLAG, NULL,
          "only verify the backup that is there; needs no cluster", &check, 0, 0},
-        {"--yes", ADMIN_OPTION_FLAG, NULL, "has no effect: this command does not ask", &agreed, 0,
-         0},
         {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
     };
     static const struct admin_usage usage = {

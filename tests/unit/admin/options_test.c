@@ -97,6 +97,21 @@ Test(options, suggestions_name_the_cluster, .init = cr_redirect_stderr)
     cr_assert_str_eq(admin_said(), "`torc-admin status --dir a`");
 }
 
+/* A command for scripts takes --yes even if it never asks, and its help names exit statuses. */
+Test(options, commands_with_json_take_yes, .init = cr_redirect_stdout)
+{
+    const struct admin_option json = {"--json", ADMIN_OPTION_FLAG, NULL, "", &flag, 0, 0};
+    char *yes[] = {"tool", "--yes"}, *help[] = {"tool", "-h"}, said[2048];
+    cr_assert_eq(admin_options_read(&usage, &json, 1, 2, yes, &positional_count), -1);
+    cr_assert_eq(positional_count, 0);
+    cr_assert_eq(READ("tool", "--yes"), 2);
+    cr_assert_eq(admin_options_read(&usage, &json, 1, 2, help, &positional_count), 0);
+    fflush(stdout);
+    said[fread(said, 1, sizeof(said) - 1, cr_get_redirected_stdout())] = '\0';
+    cr_assert_not_null(strstr(said, "  --yes "), "%s", said);
+    cr_assert_not_null(strstr(said, "Exit status: 0"), "%s", said);
+}
+
 /* --help succeeds, and the command does not run. */
 Test(options, help_succeeds)
 {

@@ -39,10 +39,16 @@ static void reasons_find(const struct admin_explanation *explanation,
 {
     const struct admin_move *move = explanation->move;
     ret_reasons->count = 0;
+    if (move->step == ADMIN_MOVE_NONE)
+        return;
+    if (move->step == ADMIN_MOVE_WAITS && move->obstacle == NULL &&
+        (moves->paused || moves->copied + moves->sealed == 0)) {
+        admin_moves_explain(status, moves, ret_reasons);
+        return;
+    }
+    admin_moves_faults(status, moves, move, ret_reasons);
     if (move->obstacle != NULL)
         snprintf(ret_reasons->items[ret_reasons->count++], ADMIN_REASON_SIZE, "%s", move->obstacle);
-    else if (move->step == ADMIN_MOVE_WAITS && moves->copied + moves->sealed == 0)
-        admin_moves_explain(status, moves, ret_reasons);
 }
 
 static void move_print(const struct admin_explanation *explanation,
@@ -92,10 +98,7 @@ static int explanation_print_json(const struct admin_explanation *explanation,
                                   const struct admin_moves *moves)
 {
     static struct admin_reasons reasons;
-    json_t *because = json_array();
     reasons_find(explanation, status, moves, &reasons);
-    for (size_t i = 0; i < reasons.count; i++)
-        json_array_append_new(because, json_string(reasons.items[i]));
     json_t *json =
         json_pack("{s:o, s:I, s:I, s:I, s:o, s:o}", "key",
                   json_stringn((const char *)explanation->key.data, explanation->key.size), "vnode",
@@ -103,7 +106,7 @@ static int explanation_print_json(const struct admin_explanation *explanation,
                   "target", (json_int_t)explanation->target, "move",
                   explanation->move->step == ADMIN_MOVE_NONE ? json_null()
                                                              : admin_move_json(explanation->move),
-                  "because", because);
+                  "because", admin_reasons_json(&reasons));
     if (json == NULL)
         return admin_fail("the key is not UTF-8 and cannot stand in JSON");
     admin_json_print(json);

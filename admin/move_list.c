@@ -94,6 +94,14 @@ void admin_move_list_print(const struct admin_moves *moves, uint64_t now_ms, FIL
     }
 }
 
+static void faults_print(const struct admin_reasons *faults, FILE *out)
+{
+    if (faults->count > 0)
+        fprintf(out, "\nmoves are held up:\n");
+    for (size_t i = 0; i < faults->count; i++)
+        admin_print(out, "  %s\n", faults->items[i]);
+}
+
 /* Prints nothing if no vnode has moved since the nodes started. */
 static void past_print(const struct admin_status *status, FILE *out)
 {
@@ -132,6 +140,14 @@ json_t *admin_move_json(const struct admin_move *move)
                      "obstacle", move->obstacle == NULL ? "" : move->obstacle);
 }
 
+json_t *admin_reasons_json(const struct admin_reasons *reasons)
+{
+    json_t *list = json_array();
+    for (size_t i = 0; i < reasons->count; i++)
+        json_array_append_new(list, json_string(reasons->items[i]));
+    return list;
+}
+
 json_t *admin_move_list_json(const struct admin_moves *moves)
 {
     json_t *list = json_array();
@@ -160,11 +176,13 @@ static json_t *past_json(const struct admin_status *status)
     return shards;
 }
 
-static void list_print_json(const struct admin_status *status, const struct admin_moves *moves)
+static void list_print_json(const struct admin_status *status, const struct admin_moves *moves,
+                            const struct admin_reasons *faults)
 {
     static struct admin_past_moves past;
     json_t *json = admin_move_list_json(moves);
     admin_past_moves_read(status, NULL, 0 /* all shards */, &past);
+    json_object_set_new(json, "because", admin_reasons_json(faults));
     json_object_set_new(json, "unavailable", past_json(status));
     json_object_set_new(json, "uncompared", json_integer((json_int_t)past.uncompared));
     admin_json_print(json);
@@ -205,6 +223,7 @@ int admin_move_list_main(int argc, char **argv)
         "    sent_rows, sent_bytes  what was copied so far\n"
         "    since_ms               Unix time when the copy began; 0: not yet\n"
         "    obstacle               why it does not go on; \"\": it does\n"
+        "  because[]    what holds moves up in the cluster: missing leaders and full disks\n"
         "  unavailable[]  vnodes that moved away since the nodes started, and how long they had\n"
         "                 no owner meanwhile. For each shard:\n"
         "    shard, vnodes          the shard, and how many vnodes left it\n"
@@ -217,6 +236,7 @@ int admin_move_list_main(int argc, char **argv)
         0, 0};
     static struct admin_target target;
     static struct admin_status status;
+    static struct admin_reasons faults;
     struct admin_moves moves;
     size_t none;
     int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
@@ -227,10 +247,12 @@ int admin_move_list_main(int argc, char **argv)
     if (code != 0)
         return code;
     admin_moves_read(&status, &moves);
+    admin_moves_faults(&status, &moves, NULL /* only */, &faults);
     if (json) {
-        list_print_json(&status, &moves);
+        list_print_json(&status, &moves, &faults);
     } else {
         admin_move_list_print(&moves, unix_ms(), stdout);
+        faults_print(&faults, stdout);
         past_print(&status, stdout);
     }
     admin_moves_free(&moves);

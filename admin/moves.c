@@ -179,7 +179,7 @@ static bool group_moves(const struct admin_moves *moves, uint32_t group)
 
 /* Gives one reason for all shards without a leader. If most nodes are down, that is every shard. */
 static void leaders_add(const struct admin_status *status, const struct admin_moves *moves,
-                        struct admin_reasons *reasons)
+                        const struct admin_move *only, struct admin_reasons *reasons)
 {
     char shards[ADMIN_REASON_SIZE / 2] = "";
     size_t node, size = 0, count = 0;
@@ -189,7 +189,7 @@ static void leaders_add(const struct admin_status *status, const struct admin_mo
     for (size_t i = 0; i < status->map->n_groups; i++) {
         uint32_t group = status->map->groups[i]->id;
         if (group == 0 || admin_status_leader(status, group, &node) != NULL ||
-            !group_moves(moves, group))
+            !(only != NULL ? only->from == group || only->to == group : group_moves(moves, group)))
             continue;
         if (size < sizeof(shards))
             size += (size_t)snprintf(shards + size, sizeof(shards) - size, "%s%u",
@@ -217,6 +217,17 @@ static void disks_add(const struct admin_status *status, struct admin_reasons *r
     }
 }
 
+void admin_moves_faults(const struct admin_status *status, const struct admin_moves *moves,
+                        const struct admin_move *only, struct admin_reasons *ret_reasons)
+{
+    ret_reasons->count = 0;
+    if (moves->left == 0)
+        return;
+    leaders_add(status, moves, only, ret_reasons);
+    if (only == NULL)
+        disks_add(status, ret_reasons);
+}
+
 void admin_moves_explain(const struct admin_status *status, const struct admin_moves *moves,
                          struct admin_reasons *ret_reasons)
 {
@@ -230,7 +241,7 @@ void admin_moves_explain(const struct admin_status *status, const struct admin_m
                    "the cluster runs at feature level %u, and vnodes move from level %u on; "
                    "`torc-admin upgrade` raises it",
                    status->map->feature_level, LEVEL_MOVES);
-    leaders_add(status, moves, ret_reasons);
+    leaders_add(status, moves, NULL /* only */, ret_reasons);
     disks_add(status, ret_reasons);
     obstacles_add(moves, ret_reasons);
     if (ret_reasons->count == 0)

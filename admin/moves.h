@@ -53,6 +53,10 @@ struct admin_reasons {
     char items[ADMIN_REASONS_MAX][ADMIN_REASON_SIZE];
     size_t count;
 };
+/* Finds the faults of the cluster that hold moves up: groups without a leader, and full disks. Leaders
+ * cannot report these for each vnode. With `only`, finds just the missing leaders that this move needs. */
+void admin_moves_faults(const struct admin_status *status, const struct admin_moves *moves,
+                        const struct admin_move *only, struct admin_reasons *ret_reasons);
 /* Explains why nothing moves although vnodes should: at least one reason, each with a remedy. */
 void admin_moves_explain(const struct admin_status *status, const struct admin_moves *moves,
                          struct admin_reasons *ret_reasons);

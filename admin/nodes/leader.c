@@ -163,16 +163,27 @@ static int carry_out(struct admin_view *view, const struct transfers *plan)
     }
 }
 
+/* A balance that leaves shards without a leader has not reached its goal. */
+static int check_all_are_led(const struct admin_view *view)
+{
+    uint32_t count = 0;
+    for (uint32_t g = 1; g < view->map.group_count; g++)
+        count += admin_view_leader(view, &view->map.groups[g]) == NULL;
+    if (count == 0)
+        return 0;
+    return admin_fail("%u %s no leader, and only the others were spread; `torc-admin status` says "
+                      "what is wrong",
+                      count, count == 1 ? "shard has" : "shards have");
+}
+
 static int run(const struct admin_usage *usage, int argc, char **argv)
 {
     static struct admin_view view;
     static struct transfers plan;
     struct admin_target_options where = {NULL, NULL};
-    bool json = false, agreed = false;
+    bool json = false;
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(where),
-        {"--yes", ADMIN_OPTION_FLAG, NULL, "has no effect: this command does not ask", &agreed, 0,
-         0},
         {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
     };
     size_t count;
@@ -187,6 +198,8 @@ static int run(const struct admin_usage *usage, int argc, char **argv)
         code = plan_transfer(&view, argv + 1, &plan);
     if (code == 0)
         code = carry_out(&view, &plan);
+    if (code == 0 && count == 0)
+        code = check_all_are_led(&view);
     if (code == 0 && json)
         admin_json_print(json_pack("{s:I}", "moved", (json_int_t)plan.count));
     else if (code == 0)

@@ -40,3 +40,9 @@ cc_library(
         ("grow_long_test", ["long"], "large", ["long"]),
     ]
 ]
+
+torc_cluster_test(
+    name = "reports_test",
+    alone = False,
+    deps = ["//tests/cluster/repair:support"],
+)

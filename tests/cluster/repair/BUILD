@@ -12,6 +12,7 @@ cc_library(
         "hosts.h",
         "shell.h",
     ],
+    visibility = ["//tests/cluster:__subpackages__"],
     deps = [
         "//tests/cluster/lib:beside",
         "//tests/cluster/lib:cluster",

@@ -157,6 +157,20 @@ Test(moves, reasons_are_named, .init = set_up)
     expect_reason("vnode 3 from shard 1 to 2: the disk of a replica is full");
 }
 
+/* A shard without a leader holds up the moves in which it has a part, and no others. */
+Test(moves, faults_concern_the_moves_that_need_the_shard, .init = set_up)
+{
+    admin_moves_read(&status, &moves);
+    admin_moves_faults(&status, &moves, NULL, &reasons);
+    cr_assert_eq(reasons.count, 0);
+    replicas[2].serving = 0;
+    admin_moves_faults(&status, &moves, &moves.items[0], &reasons);
+    cr_assert_eq(reasons.count, 1);
+    admin_moves_faults(&status, &moves, &(struct admin_move){.from = 1, .to = 3}, &reasons);
+    cr_assert_eq(reasons.count, 0);
+    admin_moves_free(&moves);
+}
+
 /* Vnodes with the same obstacle give one reason. */
 Test(moves, equal_obstacles_are_one_reason, .init = set_up)
 {

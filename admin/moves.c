@@ -36,8 +36,8 @@ static enum admin_move_step step_of(const Torc__Wire__MoveStatus *row)
         return ADMIN_MOVE_SEALED;
     case STATE_LEAVING:
         return ADMIN_MOVE_CLEANED;
-    case STATE_RECEIVING:
-        return ADMIN_MOVE_COPIED;
+    case STATE_RECEIVING: /* The destination keeps this state when the source's leader is lost. */
+        return ADMIN_MOVE_NONE;
     default: /* The source owns the vnode until the seal. */
         return row->since_ms != 0 ? ADMIN_MOVE_COPIED : ADMIN_MOVE_WAITS;
     }

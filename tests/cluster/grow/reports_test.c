@@ -1,6 +1,6 @@
 /*
- * Tests what the commands report about moves: the data that has really moved, and a lost majority as the reason
- * why nothing moves.
+ * Tests what the commands report about moves: the data that has really moved, a copy that has ended with its
+ * leader, and a lost majority as the reason why nothing moves.
  */
 #include <signal.h>
 #include <string.h>
@@ -19,11 +19,21 @@ static void moved_data_is_counted(void)
                "\"keys\":1001,\"bytes\":1008005,\"counted\":true");
 }
 
+/* The throttle makes the first copy last half a minute. While moves are paused, the source's next leader
+ * does not begin it again, and only the destination remembers it. */
+static void an_abandoned_copy_waits(void)
+{
+    shell_admin(0, "leader transfer 2 1");
+    shell_admin(0, "rebalance --weight 1=1 --weight 2=0 --throttle 1KiB --yes --detach");
+    shell_await("move list", "is copied");
+    shell_admin(0, "rebalance --pause");
+    shell_admin(0, "leader transfer 2 2");
+    CLUSTER_CHECK(strstr(shell_admin(0, "move list"), "is copied") == NULL);
+}
+
 static void a_lost_majority_is_named(void)
 {
     static const char reason[] = "shards 1, 2 have no leader that serves";
-    shell_admin(0, "rebalance --weight 1=1 --weight 2=0 --throttle 1KiB --yes --detach");
-    shell_await("move list", " wait for their turn");
     cluster_signal(&cluster, "s2", SIGKILL);
     cluster_signal(&cluster, "s3", SIGKILL);
     shell_await("move list --yes", reason);
@@ -37,6 +47,7 @@ int main(void)
     cluster_start(&cluster, &(struct cluster_options){.nodes = 3, .shards = 1});
     shell_aim("--dir", cluster.dir);
     moved_data_is_counted();
+    an_abandoned_copy_waits();
     a_lost_majority_is_named();
     cluster_restart(&cluster, "s2");
     cluster_restart(&cluster, "s3");

@@ -135,7 +135,10 @@ torc_program_test(
     name = "%s_mutants_test" % protocol,
     srcs = ["mutants_test.c"],
     args = [protocol],
-    # Raft's take over a minute. The unit tests switch its rules off, too.
-    tags = ["harness"] + (["long"] if protocol == "raft" else []),
+    # Each takes minutes. The unit tests and the simulator switch the rules off, too.
+    tags = [
+        "harness",
+        "long",
+    ],
     deps = [":world_mutants"],
 ) for protocol in PROTOCOLS]

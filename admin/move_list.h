@@ -17,6 +17,7 @@ void admin_move_list_print(const struct admin_moves *moves, uint64_t now_ms, FIL
 json_t *admin_move_list_json(const struct admin_moves *moves);
 /* Returns one move. The caller releases the value. */
 json_t *admin_move_json(const struct admin_move *move);
+/* Returns an array of texts. The caller releases it. */
 json_t *admin_reasons_json(const struct admin_reasons *reasons);
 
 int admin_move_list_main(int argc, char **argv);

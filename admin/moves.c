@@ -188,8 +188,11 @@ static void leaders_add(const struct admin_status *status, const struct admin_mo
                             "what has moved; `torc-admin status` says what is wrong");
     for (size_t i = 0; i < status->map->n_groups; i++) {
         uint32_t group = status->map->groups[i]->id;
-        if (group == 0 || admin_status_leader(status, group, &node) != NULL ||
-            !(only != NULL ? only->from == group || only->to == group : group_moves(moves, group)))
+        if (group == 0 || admin_status_leader(status, group, &node) != NULL)
+            continue;
+        bool is_needed =
+            only == NULL ? group_moves(moves, group) : only->from == group || only->to == group;
+        if (!is_needed)
             continue;
         if (size < sizeof(shards))
             size += (size_t)snprintf(shards + size, sizeof(shards) - size, "%s%u",

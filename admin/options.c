@@ -65,11 +65,9 @@ static void help_print(const struct admin_usage *usage, const struct admin_optio
         if (strstr(usage->description, "Exit status") == NULL)
             printf("\nExit status: 0, it worked; 1, something did not work; 2, the command line is "
                    "wrong.\n");
-        printf(
-            "\nWith --json, a command that fails and has no result prints\n"
-            "{\"error\": TEXT, \"exit_status\": NUMBER} on standard output. Unless the text above "
-            "says\n"
-            "otherwise, Ctrl-C ends the command without that, and shells report the status 130.\n");
+        printf("\nWith --json, a command that fails and has no result prints\n"
+               "{\"error\": TEXT, \"exit_status\": NUMBER} on standard output.\n"
+               "A command that Ctrl-C kills prints no JSON, and shells report the status 130.\n");
     }
     printf("\nExamples:\n%s", as_typed(usage->examples));
 }

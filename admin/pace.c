@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
+/* Within these bounds, the pause between two looks is a quarter of the time that is left. */
 enum { LOOK_MS_MAX = 500, LOOK_MS_MIN = 50, LOOKS_LEFT = 4 };
 
 void admin_pace_start(struct admin_pace *pace, const struct admin_moves *moves, uint64_t now_ms)

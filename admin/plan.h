@@ -61,7 +61,7 @@ void admin_plan_free(struct admin_plan *plan);
 /* An estimate of the data that will move, and of the time. */
 struct admin_plan_forecast {
     bool size_known;
-    bool size_counted; /* The size is no estimate. */
+    bool size_counted; /* The leaders have counted keys and bytes. False: both are estimates. */
     uint64_t keys, bytes;
     bool time_known;
     uint64_t ms;

@@ -129,7 +129,7 @@ static void moves_print(const Torc__Wire__Map *map, FILE *out)
     char text[ADMIN_NUMBER_SIZE];
     uint32_t count = admin_ring_moves_left(map->ring);
     if (count > 0)
-        admin_print(out, "%s %s to move; `torc-admin move list` shows how far that is\n",
+        admin_print(out, "%s %s to move; `torc-admin move list` shows the progress\n",
                     admin_count(count, text), count == 1 ? "vnode is" : "vnodes are");
 }
 

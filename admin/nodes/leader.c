@@ -171,8 +171,8 @@ static int check_all_are_led(const struct admin_view *view)
         count += admin_view_leader(view, &view->map.groups[g]) == NULL;
     if (count == 0)
         return 0;
-    return admin_fail("%u %s no leader, and only the others were spread; `torc-admin status` says "
-                      "what is wrong",
+    return admin_fail("%u %s no leader, so the command balanced only the other shards; "
+                      "`torc-admin status` says what is wrong",
                       count, count == 1 ? "shard has" : "shards have");
 }
 

@@ -24,7 +24,7 @@ enum torc_status shard_databases_update(struct shard_run *run)
     uint64_t epoch = shard_vnode_next_owned(machine, 0, &vnode)
                          ? shard_vnode_state(machine, vnode)->move.epoch
                          : 0;
-    /* While a vnode stays here, only a swap changes its table. So moves of others need no read. */
+    /* While the group owns a vnode, only a swap changes its table. Moves of other vnodes do not. */
     if (!has_swapped && epoch == machine->databases_epoch && vnode == machine->databases_vnode)
         return TORC_OK;
     machine->databases = (struct shard_database_table){0};

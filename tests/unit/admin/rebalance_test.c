@@ -27,6 +27,7 @@ Test(rebalance, moves_until_all_have_their_share, .timeout = 60)
     EXPECT_TEXT("16 of 64 vnodes move: about");
     EXPECT_TEXT("every vnode is where it should be\n");
     EXPECT_TEXT("measured");
+    EXPECT_TEXT("so keys and data are estimates"); /* The mock counts no keys. */
     cr_assert_eq(mock.orders, 1);
     cr_assert_eq(RUN("--yes"), 0);
     EXPECT_TEXT("nothing to do: every shard has its share of the vnodes\n");

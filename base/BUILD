@@ -26,6 +26,8 @@ cc_library(
         "buffer.c",
         "decimal.c",
         "hash.c",
+        "hash_wide.c",
+        "hash_wide.h",
         "key.c",
         "mutant.c",
         "prng.c",

@@ -1,5 +1,7 @@
 #include "admin/call.h"
 
+#include <pthread.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -51,6 +53,45 @@ enum torc_status admin_caller_ask(struct admin_caller *caller,
         return status;
     return net_client_call(caller->client, question->type, question->body, question->payload,
                            question->answer_type, question->timeout_ms, ret_answer, &body);
+}
+
+/* ---- Many nodes at once ---- */
+
+/* Each caller needs about ten file descriptors, and a process may have only 1,024. */
+enum { ASKERS_MAX = 48 };
+
+struct askers {
+    const struct wire_id *cluster;
+    size_t count;
+    void (*ask)(struct admin_caller *caller, size_t index, void *context);
+    void *context;
+    atomic_size_t next;
+};
+
+static void *asker_run(void *context)
+{
+    struct askers *askers = context;
+    struct admin_caller *caller = admin_caller_new(askers->cluster);
+    for (size_t index; (index = atomic_fetch_add(&askers->next, 1)) < askers->count;)
+        askers->ask(caller, index, askers->context);
+    admin_caller_free(caller);
+    return NULL;
+}
+
+void admin_ask_each(const struct wire_id *cluster, size_t count,
+                    void (*ask)(struct admin_caller *caller, size_t index, void *context),
+                    void *context)
+{
+    struct askers askers = {.cluster = cluster, .count = count, .ask = ask, .context = context};
+    pthread_t threads[ASKERS_MAX - 1];
+    size_t started = 0;
+    /* This thread asks too, so all nodes are asked even if the system has no thread to spare. */
+    while (started + 1 < count && started + 1 < ASKERS_MAX &&
+           pthread_create(&threads[started], NULL, asker_run, &askers) == 0)
+        started++;
+    (void)asker_run(&askers);
+    for (size_t i = 0; i < started; i++)
+        pthread_join(threads[i], NULL);
 }
 
 /* ---- Changing the map ---- */

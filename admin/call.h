@@ -1,5 +1,5 @@
 /*
- * admin/call -- asks one node a question, and asks the placement group to change the cluster map.
+ * admin/call -- asks nodes questions, and asks the placement group to change the cluster map.
  */
 #ifndef TORC_ADMIN_CALL_H
 #define TORC_ADMIN_CALL_H
@@ -35,6 +35,15 @@ struct admin_question {
 enum torc_status admin_caller_ask(struct admin_caller *caller,
                                   const struct admin_question *question,
                                   struct wire_envelope *ret_answer) TORC_MUST_CHECK;
+
+/*
+ * Calls `ask` for each index below `count`, in many threads at once, and returns when all calls have.
+ * So nodes that do not answer cost one timeout together. A call may use its caller, and write only
+ * what belongs to its index.
+ */
+void admin_ask_each(const struct wire_id *cluster, size_t count,
+                    void (*ask)(struct admin_caller *caller, size_t index, void *context),
+                    void *context);
 
 enum { ADMIN_PLACE_TIMEOUT_MS = 15000, ADMIN_PLACE_TEXT_SIZE = 512 };
 

@@ -25,47 +25,64 @@ bool admin_status_belongs(struct wire_id *cluster, const struct wire_id *said)
     return memcmp(cluster, said, sizeof(*said)) == 0;
 }
 
-/* Asks a node for its status. If *cluster is unknown, sets it to the cluster of the node. */
-static void node_ask(struct admin_caller *caller, struct admin_status_node *node, uint64_t id,
-                     struct wire_id *cluster)
+struct asking {
+    struct admin_status_node *nodes;
+    struct wire_id clusters[ADMIN_TARGET_NODES_MAX]; /* Of the nodes that have answered. */
+};
+
+static void node_ask(struct admin_caller *caller, size_t index, void *context)
 {
+    struct asking *asking = context;
+    struct admin_status_node *node = &asking->nodes[index];
     Torc__Wire__StatusRequest request = TORC__WIRE__STATUS_REQUEST__INIT;
     struct wire_envelope answer;
     if (strncmp(node->address, CLUSTER_NO_ADDRESS, strlen(CLUSTER_NO_ADDRESS)) == 0) {
         node->reason = "was replaced";
         return;
     }
-    request.id = id;
+    request.id = index + 1;
     struct admin_question question = {.address = node->address,
                                       .type = WIRE_TYPE_STATUS_REQUEST,
                                       .body = &request.base,
                                       .answer_type = WIRE_TYPE_STATUS,
                                       .timeout_ms = ADMIN_STATUS_TIMEOUT_MS};
     enum torc_status status = admin_caller_ask(caller, &question, &answer);
-    if (status == TORC_OK && !admin_status_belongs(cluster, &answer.cluster)) {
-        node->reason = "is of another cluster";
-        return;
-    }
-    if (status == TORC_OK)
+    if (status == TORC_OK) {
+        asking->clusters[index] = answer.cluster;
         node->reply = torc__wire__status_reply__unpack(NULL, answer.body.size, answer.body.data);
+    }
     if (node->reply == NULL)
         node->reason = status == TORC_OK        ? "its answer cannot be read"
                        : status == TORC_TIMEOUT ? "does not answer"
                                                 : torc_status_text(status);
 }
 
+/* Asks the nodes from `first` on for their status. If the cluster is unknown, it is that of the first
+ * node that answers. */
+static void nodes_ask(struct admin_status *status, size_t first)
+{
+    struct asking asking = {.nodes = status->nodes + first};
+    admin_ask_each(&status->cluster, status->count - first, node_ask, &asking);
+    for (size_t i = 0; i < status->count - first; i++) {
+        struct admin_status_node *node = &asking.nodes[i];
+        if (node->reply == NULL || admin_status_belongs(&status->cluster, &asking.clusters[i]))
+            continue;
+        torc__wire__status_reply__free_unpacked(node->reply, NULL);
+        node->reply = NULL;
+        node->reason = "is of another cluster";
+    }
+}
+
 void admin_status_gather(const struct admin_target *target, struct admin_status *ret_status)
 {
     memset(ret_status, 0, sizeof(*ret_status));
     ret_status->cluster = target->cluster;
-    struct admin_caller *caller = admin_caller_new(&target->cluster);
     for (size_t i = 0; i < target->count; i++) {
         ret_status->nodes[i].address = target->addresses[i];
         ret_status->nodes[i].id = target->ids[i];
-        node_ask(caller, &ret_status->nodes[i], i + 1, &ret_status->cluster);
     }
     ret_status->count = target->count;
-    admin_caller_free(caller);
+    nodes_ask(ret_status, 0 /* first */);
 }
 
 /* ---- The nodes of the map ---- */
@@ -108,8 +125,8 @@ static bool map_nodes_ask(struct admin_caller *caller, struct admin_status *stat
         snprintf(status->map_addresses[at], ADMIN_TARGET_ADDRESS_SIZE, "%s", address);
         status->nodes[at] = (struct admin_status_node){.address = status->map_addresses[at]};
         status->count++;
-        node_ask(caller, &status->nodes[at], at + 1, &status->cluster);
     }
+    nodes_ask(status, first);
     return births_ask(caller, status, first);
 }
 

@@ -148,14 +148,23 @@ static void nodes_add(struct admin_target *target, const Torc__Wire__Map *map)
     }
 }
 
+static void map_find(struct admin_caller *caller, size_t index, void *context)
+{
+    struct found_map *all = context;
+    all[index] = map_ask(caller, all[index].address);
+}
+
 int admin_target_map(struct admin_target *target, Torc__Wire__Map **ret_map)
 {
     struct found_map best = {.map = NULL};
     const char *mapless = NULL; /* The first node that answers and has no map. */
     const char *damaged = NULL; /* A node that sent a damaged map. */
-    struct admin_caller *caller = admin_caller_new(&target->cluster);
+    struct found_map all[ADMIN_TARGET_NODES_MAX];
+    for (size_t i = 0; i < target->count; i++)
+        all[i].address = target->addresses[i];
+    admin_ask_each(&target->cluster, target->count, map_find, all);
     for (size_t i = 0; i < target->count; i++) {
-        struct found_map found = map_ask(caller, target->addresses[i]);
+        struct found_map found = all[i];
         if (found.damaged)
             damaged = target->addresses[i];
         else if (found.map == NULL && found.answered && mapless == NULL)
@@ -168,7 +177,6 @@ int admin_target_map(struct admin_target *target, Torc__Wire__Map **ret_map)
         if (found.map != NULL)
             torc__wire__map__free_unpacked(found.map, NULL);
     }
-    admin_caller_free(caller);
     Torc__Wire__Map *newest = best.map;
     if (newest == NULL && damaged != NULL)
         return admin_fail("the node at %s sent a damaged map; ask another one with --nodes",

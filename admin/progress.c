@@ -7,15 +7,13 @@
 #include "base/assert.h"
 
 enum { BAR_WIDTH = 30, REDRAW_MS = 100, PRINT_MS = 5000, COUNTS_SIZE = 128 };
-/* The rate covers at least so much time and so many steps, once there have been as many. */
-enum { RATE_MS = 8000, RATE_STEPS = 10 };
 
 void admin_progress_start(struct admin_progress *progress, FILE *out, const char *label,
                           const char *unit, uint64_t total)
 {
     *progress = (struct admin_progress){.out = out, .label = label, .unit = unit, .total = total};
     progress->start_ms = progress->shown_ms = admin_now_ms();
-    progress->older.ms = progress->newer.ms = progress->start_ms;
+    progress->speed = admin_speed_start(progress->start_ms);
     progress->terminal = isatty(fileno(out)) == 1;
 }
 
@@ -33,18 +31,6 @@ static void counts_write(const struct admin_progress *progress, uint64_t done, c
                  progress->unit);
 }
 
-/* Returns the recent steps per second. */
-static double rate_measure(struct admin_progress *progress, uint64_t done)
-{
-    uint64_t now_ms = admin_now_ms();
-    if (now_ms - progress->newer.ms >= RATE_MS && done >= progress->newer.done + RATE_STEPS) {
-        progress->older = progress->newer;
-        progress->newer = (struct admin_progress_mark){now_ms, done};
-    }
-    uint64_t ms = now_ms - progress->older.ms;
-    return (double)(done - progress->older.done) * 1000 / (double)(ms == 0 ? 1 : ms);
-}
-
 static void draw(struct admin_progress *progress, uint64_t done)
 {
     if (progress->total == 0)
@@ -52,13 +38,17 @@ static void draw(struct admin_progress *progress, uint64_t done)
     progress->drawn = progress->terminal;
     char bar[BAR_WIDTH + 1], counts[COUNTS_SIZE], rate_text[ADMIN_NUMBER_SIZE],
         left[ADMIN_NUMBER_SIZE];
-    double rate = rate_measure(progress, done);
+    double rate = admin_speed_take(&progress->speed, done, admin_now_ms());
     size_t filled = (size_t)(done * BAR_WIDTH / progress->total);
     memset(bar, ' ', BAR_WIDTH);
     memset(bar, '#', filled);
     bar[BAR_WIDTH] = '\0';
-    if (rate > 0)
-        admin_duration((uint64_t)((double)(progress->total - done) * 1000 / rate), left);
+    uint64_t left_ms =
+        rate > 0 ? (uint64_t)((double)(progress->total - done) * 1000 / rate) : UINT64_MAX;
+    if (left_ms < progress->left_ms_min)
+        left_ms = progress->left_ms_min;
+    if (left_ms != UINT64_MAX)
+        admin_duration(left_ms, left);
     else
         snprintf(left, sizeof(left), "?");
     if (rate > 0 && rate < 10)

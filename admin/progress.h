@@ -9,16 +9,18 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#include "admin/speed.h"
+
 struct admin_progress {
     FILE *out;
     const char *label; /* "loading" */
     const char *unit;  /* "keys" */
     uint64_t total;
     uint64_t start_ms, shown_ms;
-    /* The rate counts from the older of two earlier states, so that it follows changes of speed. */
-    struct admin_progress_mark {
-        uint64_t ms, done;
-    } older, newer;
+    struct admin_speed speed;
+    /* The caller may set this if it knows that a part of the task takes longer than the speed of the
+     * whole suggests. UINT64_MAX: the time left is unknown. */
+    uint64_t left_ms_min;
     /* Prints how much is left, without a percentage. For a task of which a part was done before the
      * start. */
     bool counts_down;

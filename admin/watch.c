@@ -4,6 +4,7 @@
 
 #include "admin/progress.h"
 #include "admin/report.h"
+#include "admin/time_left.h"
 
 #define PAUSED_TEXT "moves are paused; `torc-admin rebalance --resume` lets them go on"
 /* Does not suggest resuming the moves: that would delete old copies that may still be needed. */
@@ -43,6 +44,7 @@ struct watch {
     struct admin_status status;
     struct admin_pace pace;
     struct admin_progress progress;
+    struct admin_time_left time_left;
     bool begun;         /* A map has arrived, so `pace` is set. */
     const char *paused; /* Why nothing moves by the newest map. NULL: moves are not paused. */
     uint64_t seen_ms;   /* Time of the last map. */
@@ -76,6 +78,7 @@ static void pace_take(struct watch *watch, const struct admin_moves *moves, uint
     if (watch->pace.total == 0)
         return;
     watch->progress.total = watch->pace.total;
+    watch->progress.left_ms_min = admin_time_left_take(&watch->time_left, moves, now_ms);
     admin_progress_show(&watch->progress, watch->pace.total - watch->pace.left);
 }
 
@@ -148,6 +151,7 @@ int admin_watch(const struct admin_target *target, uint64_t map_version, FILE *o
     if (watch.begun && watch.pace.total > 0)
         admin_progress_end(&watch.progress, watch.pace.total - watch.pace.left);
     admin_status_free(&watch.status);
+    admin_time_left_free(&watch.time_left);
     *ret_pace = watch.pace;
     if (done)
         return 0;

@@ -45,6 +45,7 @@ cc_library(
         "rebalance_test",
         "ring_plan_test",
         "size_test",
+        "time_left_test",
         "verify_test",
         "watch_test",
     ]

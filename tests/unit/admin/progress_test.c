@@ -83,7 +83,7 @@ Test(progress, a_slow_task_has_a_time_left)
     FILE *out = open_memstream(&text, &size);
     struct admin_progress progress = {
         .out = out, .label = "moving", .unit = "vnodes", .total = 920};
-    progress.newer = (struct admin_progress_mark){admin_now_ms() - 40000, 900};
+    progress.speed.newer = (struct admin_speed_mark){admin_now_ms() - 40000, 900};
     admin_progress_show(&progress, 910);
     fclose(out);
     cr_assert_not_null(strstr(text, "0.25/s  40 s left"), "%s", text);

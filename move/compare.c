@@ -67,7 +67,7 @@ static void compare(struct move_mover *mover, struct mover_copy *copy,
         return;
     }
     mover->history->counters.differing++;
-    copy->differs = true;
+    copy->differs = mover->has_differed = true;
     copy->pause_seen = turn->paused;
     copy->obstacle = "rows were lost or changed on the way: the old copy is kept, moves are "
                      "paused, and docs/repair.md says what to do";
@@ -75,7 +75,7 @@ static void compare(struct move_mover *mover, struct mover_copy *copy,
 
 bool move_mover_wants_pause(const struct move_mover *mover)
 {
-    const struct mover_copy *copy = mover->copies;
+    const struct mover_copy *copy = mover->has_differed ? mover->copies : NULL;
     while (copy != NULL && (!copy->differs || copy->pause_seen))
         copy = copy->next;
     return copy != NULL;

@@ -10,14 +10,17 @@ enum {
     /* Finished counts that are kept until their source asks. A source whose count was dropped hears
      * that the rows were not counted. */
     COUNTS_KEPT_MAX = 256,
+    /* Finding a vnode's first row takes about as long as reading so many bytes. Without this, one
+     * turn could count thousands of small vnodes. */
+    COUNT_SEEK_BYTES = 4096,
 };
 
 struct mover_count *mover_count_of(const struct move_mover *mover, uint32_t vnode,
                                    const struct move_copy *name)
 {
-    struct mover_count *count = mover->counts;
-    while (count != NULL && (count->vnode != vnode || !move_copy_equal(&count->name, name)))
-        count = count->next;
+    struct mover_count *count = mover->counts_of == NULL ? NULL : mover->counts_of[vnode];
+    while (count != NULL && !move_copy_equal(&count->name, name))
+        count = count->next_of_vnode;
     return count;
 }
 
@@ -30,12 +33,16 @@ static void scan_end(struct move_mover *mover, struct mover_count *count)
 
 void mover_count_end(struct move_mover *mover, struct mover_count *count)
 {
-    struct mover_count **at = &mover->counts;
     if (count == NULL)
         return;
+    struct mover_count **at = &mover->counts_of[count->vnode];
     while (*at != count)
-        at = &(*at)->next;
-    *at = count->next;
+        at = &(*at)->next_of_vnode;
+    *at = count->next_of_vnode;
+    *(count->previous == NULL ? &mover->counts : &count->previous->next) = count->next;
+    *(count->next == NULL ? &mover->counts_last : &count->next->previous) = count->previous;
+    mover->counts_open -= count->source != 0 && !count->done;
+    mover->counts_kept -= count->source != 0 && count->done;
     scan_end(mover, count);
     base_free(mover->allocator, count, sizeof(*count));
 }
@@ -44,22 +51,20 @@ void mover_counts_fini(struct move_mover *mover)
 {
     while (mover->counts != NULL)
         mover_count_end(mover, mover->counts);
+    if (mover->counts_of != NULL)
+        base_free(mover->allocator, mover->counts_of,
+                  mover->config.vnode_count * sizeof(struct mover_count *));
 }
 
 /* Drops the oldest finished count if there are too many. */
 static void make_room(struct move_mover *mover)
 {
-    struct mover_count *oldest = NULL;
-    uint32_t done = 0;
-    for (struct mover_count *count = mover->counts; count != NULL; count = count->next) {
-        if (!count->done || count->source == 0)
-            continue;
-        done++;
-        if (oldest == NULL)
-            oldest = count;
-    }
-    if (done >= COUNTS_KEPT_MAX)
-        mover_count_end(mover, oldest);
+    if (mover->counts_kept < COUNTS_KEPT_MAX)
+        return;
+    struct mover_count *oldest = mover->counts;
+    while (!oldest->done || oldest->source == 0)
+        oldest = oldest->next;
+    mover_count_end(mover, oldest);
 }
 
 void mover_count_begin(struct move_mover *mover, uint32_t vnode, const struct move_copy *name,
@@ -72,19 +77,16 @@ void mover_count_begin(struct move_mover *mover, uint32_t vnode, const struct mo
     count->source = source;
     if (source != 0) /* Takes the snapshot at once, before clients write to the vnode. */
         count->scan = mover->group.scan(mover->group.context, vnode);
-    struct mover_count **at = &mover->counts;
-    while (*at != NULL)
-        at = &(*at)->next;
-    *at = count;
+    if (mover->counts_of == NULL)
+        mover->counts_of = base_alloc_zero(mover->allocator, mover->config.vnode_count *
+                                                                 sizeof(struct mover_count *));
+    count->next_of_vnode = mover->counts_of[vnode];
+    mover->counts_of[vnode] = count;
+    count->previous = mover->counts_last;
+    *(count->previous == NULL ? &mover->counts : &count->previous->next) = count;
+    mover->counts_last = count;
+    mover->counts_open += source != 0;
     mover_wake(mover, 0);
-}
-
-uint32_t mover_counts_open(const struct move_mover *mover)
-{
-    uint32_t open = 0;
-    for (const struct mover_count *count = mover->counts; count != NULL; count = count->next)
-        open += count->source != 0 && !count->done;
-    return open;
 }
 
 /* Counts further rows, up to the end of the vnode or about `bytes_max` bytes. Returns the bytes
@@ -105,6 +107,8 @@ static size_t count_rows(struct move_mover *mover, struct mover_count *count, si
         if (status != TORC_NOT_FOUND)
             move_tally_spoil(&count->tally);
         count->done = true;
+        mover->counts_open -= count->source != 0;
+        mover->counts_kept += count->source != 0;
         scan_end(mover, count);
         break;
     }
@@ -125,6 +129,7 @@ void mover_counts_turn(struct move_mover *mover, const struct move_turn *turn)
         }
         size_t bytes = count_rows(mover, count, left);
         move_pace_spend(&mover->pace, bytes / MOVE_PACE_COUNT_SHARE);
+        bytes += COUNT_SEEK_BYTES;
         left -= bytes < left ? bytes : left;
         if (count->done && count->source != 0)
             mover_sink_answer(mover, count->vnode, count->source, &count->name, MOVE_OBSTACLE_NONE,

@@ -66,6 +66,14 @@ static void received_drop(struct move_mover *mover)
     base_free(mover->allocator, received, received->size);
 }
 
+static void proposed_forget(struct move_mover *mover)
+{
+    if (mover->proposed != NULL)
+        base_free(mover->allocator, mover->proposed,
+                  mover->config.vnode_count * sizeof(*mover->proposed));
+    mover->proposed = NULL;
+}
+
 void move_mover_free(struct move_mover *mover)
 {
     if (mover == NULL)
@@ -77,8 +85,7 @@ void move_mover_free(struct move_mover *mover)
     while (mover->received != NULL)
         received_drop(mover);
     base_array_free(allocator, mover->touched, &mover->touched_capacity, sizeof(*mover->touched));
-    base_array_free(allocator, mover->proposed, &mover->proposed_capacity,
-                    sizeof(*mover->proposed));
+    proposed_forget(mover);
     base_array_free(allocator, mover->scratch, &mover->scratch_capacity, 1);
     base_free(allocator, mover->copy_of, mover->config.vnode_count * sizeof(struct mover_copy *));
     base_free(allocator, mover, sizeof(*mover));
@@ -88,7 +95,7 @@ void move_mover_free(struct move_mover *mover)
  * second one has no effect. */
 void move_mover_dropped(struct move_mover *mover)
 {
-    mover->proposed_count = 0;
+    proposed_forget(mover);
     mover->look_at_all = true;
     mover->wake_at_ms = 0;
 }
@@ -103,36 +110,15 @@ void mover_wake(struct move_mover *mover, uint64_t at_ms)
 
 uint32_t mover_proposed_of(const struct move_mover *mover, uint32_t vnode)
 {
-    for (size_t i = 0; i < mover->proposed_count; i++) {
-        if (mover->proposed[i].vnode == vnode)
-            return mover->proposed[i].count;
-    }
-    return 0;
+    return mover->proposed == NULL ? 0 : mover->proposed[vnode];
 }
 
 void mover_proposed_add(struct move_mover *mover, uint32_t vnode)
 {
-    for (size_t i = 0; i < mover->proposed_count; i++) {
-        if (mover->proposed[i].vnode == vnode) {
-            mover->proposed[i].count++;
-            return;
-        }
-    }
-    mover->proposed =
-        base_array_reserve(mover->allocator, mover->proposed, &mover->proposed_capacity,
-                           mover->proposed_count + 1, sizeof(*mover->proposed));
-    mover->proposed[mover->proposed_count++] = (struct mover_proposed){vnode, 1};
-}
-
-static void proposed_applied(struct move_mover *mover, uint32_t vnode)
-{
-    for (size_t i = 0; i < mover->proposed_count; i++) {
-        if (mover->proposed[i].vnode != vnode)
-            continue;
-        if (--mover->proposed[i].count == 0)
-            mover->proposed[i] = mover->proposed[--mover->proposed_count];
-        return;
-    }
+    if (mover->proposed == NULL)
+        mover->proposed =
+            base_alloc_zero(mover->allocator, mover->config.vnode_count * sizeof(*mover->proposed));
+    mover->proposed[vnode]++;
 }
 
 bool mover_propose(struct move_mover *mover, const struct move_turn *turn, uint32_t vnode,
@@ -206,7 +192,8 @@ enum torc_status move_mover_receive(struct move_mover *mover, const struct move_
 
 void move_mover_applied(struct move_mover *mover, uint32_t vnode)
 {
-    proposed_applied(mover, vnode);
+    if (mover_proposed_of(mover, vnode) > 0)
+        mover->proposed[vnode]--;
     struct mover_take *take = mover_take_of(mover, vnode);
     if (take != NULL)
         mover_sink_applied(mover, take);
@@ -362,14 +349,13 @@ bool move_mover_wants_quiet(const struct move_mover *mover)
     return mover->wants_quiet;
 }
 
-bool move_mover_status(const struct move_mover *mover, size_t i, struct move_status *ret_status)
+bool move_mover_status(const struct move_mover *mover, struct move_cursor *cursor,
+                       struct move_status *ret_status)
 {
-    const struct mover_copy *copy = mover->copies;
-    const struct mover_take *take = mover->takes;
-    while (copy != NULL && i > 0) {
-        copy = copy->next;
-        i--;
-    }
+    if (!cursor->begun)
+        *cursor = (struct move_cursor){.begun = true, .copy = mover->copies, .take = mover->takes};
+    const struct mover_copy *copy = cursor->copy;
+    const struct mover_take *take = cursor->take;
     if (copy != NULL) {
         enum move_state state = mover->group.vnode(mover->group.context, copy->vnode)->state;
         *ret_status = (struct move_status){
@@ -384,14 +370,12 @@ bool move_mover_status(const struct move_mover *mover, size_t i, struct move_sta
             .differs = copy->differs,
             .obstacle = mover_source_obstacle(mover, copy),
         };
+        cursor->copy = copy->next;
         return true;
-    }
-    while (take != NULL && i > 0) {
-        take = take->next;
-        i--;
     }
     if (take == NULL)
         return false;
+    cursor->take = take->next;
     *ret_status = (struct move_status){
         .vnode = take->vnode,
         .state = mover->group.vnode(mover->group.context, take->vnode)->state,

@@ -216,9 +216,15 @@ struct move_status {
     bool differs; /* The new copy differs from the rows here, which are kept (see `paused`). */
     const char *obstacle; /* Why the move does not go on, for people, or NULL. */
 };
-/* Gets the status of the vnode at index i, among all that are moving from or to the group. Returns
- * false if there are no more. */
-bool move_mover_status(const struct move_mover *mover, size_t i, struct move_status *ret_status);
+struct move_cursor { /* All zero at first. It is valid until the mover changes. */
+    bool begun;
+    const struct mover_copy *copy;
+    const struct mover_take *take;
+};
+/* Gets the status of the next vnode that is moving from or to the group. Returns false if there are
+ * no more. */
+bool move_mover_status(const struct move_mover *mover, struct move_cursor *cursor,
+                       struct move_status *ret_status);
 /* Aborts if an invariant is broken. */
 void move_mover_check(const struct move_mover *mover);
 

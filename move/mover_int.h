@@ -87,7 +87,8 @@ struct mover_copy {
 /* Counts the rows of a vnode that has moved. The destination counts them as they were when it got
  * the vnode. The source counts its own, which do not change any more. */
 struct mover_count {
-    struct mover_count *next;
+    struct mover_count *next, *previous; /* In the list of all counts. */
+    struct mover_count *next_of_vnode;   /* A vnode that moves to and fro has several. */
     uint32_t vnode;
     struct move_copy name;
     uint32_t source; /* The group that is told the result. 0: this group is the source. */
@@ -117,10 +118,6 @@ struct mover_received { /* A received message, kept for the next turn. */
     uint8_t entry[];
 };
 
-struct mover_proposed { /* How many entries about a vnode were proposed and are not applied yet. */
-    uint32_t vnode, count;
-};
-
 struct move_mover {
     const struct base_allocator *allocator;
     struct move_mover_config config;
@@ -136,8 +133,8 @@ struct move_mover {
     bool look_at_all;
     bool begins_no_more; /* One vnode had to wait for room or budget, so the next ones wait too. */
 
-    struct mover_proposed *proposed;
-    size_t proposed_count, proposed_capacity;
+    /* For each vnode, the entries that are proposed and not applied yet. NULL before the first. */
+    uint32_t *proposed;
 
     /* The list of all copies, the oldest first, and the copy of each vnode or NULL. */
     struct mover_copy *copies, **copy_of;
@@ -152,9 +149,13 @@ struct move_mover {
     /* Until then another group waits for a deletion here, so deletions are not postponed. */
     uint64_t awaited_until_ms;
     bool wants_quiet;
+    bool has_differed; /* One of its copies has differed from its original. */
 
     struct mover_take *takes;
-    struct mover_count *counts; /* In the order in which the vnodes moved. */
+    /* All counts, in the order in which the vnodes moved, and those of each vnode. After postponed
+     * comparisons there may be a count for every vnode, so nothing searches the whole list. */
+    struct mover_count *counts, *counts_last, **counts_of; /* counts_of: NULL before the first. */
+    uint32_t counts_open, counts_kept; /* Counts for other groups that go on, and that are done. */
     struct mover_received *received, *received_last;
     size_t received_bytes;
 
@@ -217,8 +218,6 @@ struct mover_count *mover_count_of(const struct move_mover *mover, uint32_t vnod
 void mover_count_begin(struct move_mover *mover, uint32_t vnode, const struct move_copy *name,
                        uint32_t source);
 void mover_count_end(struct move_mover *mover, struct mover_count *count); /* NULL is a no-op. */
-/* Returns how many vnodes were taken and are not counted yet. */
-uint32_t mover_counts_open(const struct move_mover *mover);
 void mover_counts_turn(struct move_mover *mover, const struct move_turn *turn);
 void mover_counts_fini(struct move_mover *mover);
 

@@ -136,7 +136,7 @@ static bool may_begin(const struct move_mover *mover, const struct mover_take *t
                       const struct move_turn *turn, enum move_obstacle *ret_obstacle)
 {
     const struct move_vnode *log = log_of(mover, take->vnode);
-    uint32_t taking = mover->postpones ? 0 : mover_counts_open(mover);
+    uint32_t taking = mover->postpones ? 0 : mover->counts_open;
     for (const struct mover_take *other = mover->takes; other != NULL; other = other->next)
         taking += other != take && other->chunks > 0 && other->finals == 0;
     *ret_obstacle = MOVE_OBSTACLE_NONE;

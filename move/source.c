@@ -677,19 +677,21 @@ static bool is_past(const struct move_mover *mover, const struct mover_copy *cop
 void mover_source_look(struct move_mover *mover, uint32_t vnode, const struct move_vnode *log,
                        const struct move_turn *turn)
 {
+    struct mover_copy *copy = mover_copy_of(mover, vnode);
+    bool may_begin = log->state == MOVE_OWNED && !turn->paused && !mover->begins_no_more;
+    if (copy == NULL && log->state != MOVE_SEALED && !may_begin)
+        return;
     struct move_wish wish = mover->group.wish(mover->group.context, vnode);
     if (log->state == MOVE_SEALED) {
         sealed_look(mover, vnode, log, &wish, turn);
         return;
     }
-    struct mover_copy *copy = mover_copy_of(mover, vnode);
     if (copy != NULL && is_past(mover, copy, log, &wish)) {
         copy_end(mover, copy);
         copy = NULL;
     }
-    if (copy != NULL || log->state != MOVE_OWNED || wish.target == 0 ||
-        wish.target == mover->config.group || wish.order <= log->epoch || turn->paused ||
-        mover->begins_no_more)
+    if (copy != NULL || !may_begin || wish.target == 0 || wish.target == mover->config.group ||
+        wish.order <= log->epoch)
         return;
     if (copy_may_begin(mover, turn->now_ms))
         copy_begin(mover, vnode, log, &wish, turn->now_ms);

@@ -320,9 +320,10 @@ bool shard_moves_keep_locks_off(const struct shard_moves *moves, const struct wi
 
 /* ---- Status ---- */
 
-bool shard_moves_status(const struct shard_moves *moves, size_t i, struct move_status *ret_status)
+bool shard_moves_status(const struct shard_moves *moves, struct move_cursor *cursor,
+                        struct move_status *ret_status)
 {
-    return moves->mover != NULL && move_mover_status(moves->mover, i, ret_status);
+    return moves->mover != NULL && move_mover_status(moves->mover, cursor, ret_status);
 }
 
 const struct move_mover_counters *shard_moves_counters(const struct shard_moves *moves)

@@ -49,7 +49,7 @@ void shard_moves_wrote(struct shard_moves *moves, uint64_t ms);
 struct shard_moves_turn {
     uint64_t now_ms;
     bool quiet;     /* All proposed entries are applied. */
-    bool disk_full; /* The group takes no writes that add data. */
+    bool disk_full; /* The disk of a voter is nearly full. */
     struct move_processors processors;
 };
 /* Sends and proposes everything that is due. Call it only on the leader, when all applied changes
@@ -73,7 +73,8 @@ bool shard_moves_keep_locks_off(const struct shard_moves *moves,
                                 const struct wire_request *request);
 
 /* As move_mover_status. */
-bool shard_moves_status(const struct shard_moves *moves, size_t i, struct move_status *ret_status);
+bool shard_moves_status(const struct shard_moves *moves, struct move_cursor *cursor,
+                        struct move_status *ret_status);
 /* The counts stay when leadership changes, and end with the process. */
 const struct move_mover_counters *shard_moves_counters(const struct shard_moves *moves);
 /* Gets the age of a transaction that has locked a key of the vnode. False: there is none. */

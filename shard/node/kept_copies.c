@@ -13,7 +13,7 @@ bool shard_node_kept_copy(const struct shard_node *node, size_t i, struct shard_
         if (replica->state != NODE_REPLICA_RUNNING || replica->service == NULL)
             continue;
         const struct shard_moves *moves = shard_service_moves(replica->service);
-        for (size_t m = 0; shard_moves_status(moves, m, &move); m++) {
+        for (struct move_cursor cursor = {0}; shard_moves_status(moves, &cursor, &move);) {
             if (!move.differs || i-- > 0)
                 continue;
             *ret_copy = (struct shard_kept_copy){move.from, move.to, move.vnode};

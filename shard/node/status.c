@@ -128,13 +128,14 @@ static void fill_moves(const struct shard_node *node, const struct node_replica 
         return;
     const struct shard_moves *from = shard_service_moves(replica->service);
     fill_counters(node, shard_moves_counters(from), moves, status);
-    while (shard_moves_status(from, moves->count, &move))
+    for (struct move_cursor cursor = {0}; shard_moves_status(from, &cursor, &move);)
         moves->count++;
     if (moves->count == 0)
         return;
     moves->list = base_alloc(node->allocator, moves->count * sizeof(*moves->list));
     moves->pointers = base_alloc(node->allocator, moves->count * sizeof(Torc__Wire__MoveStatus *));
-    for (size_t i = 0; shard_moves_status(from, i, &move); i++) {
+    struct move_cursor cursor = {0};
+    for (size_t i = 0; shard_moves_status(from, &cursor, &move); i++) {
         fill_move(node, from, &move, &moves->list[i]);
         moves->pointers[i] = &moves->list[i].status;
     }

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "base/prng.h"
 
@@ -13,7 +14,7 @@
  * The map never changes, and nothing fails: mover_test.c has the faults.
  */
 
-enum { VNODES_MAX = 256, KEY_SIZE = 16, VALUE_MAX = 1024, QUEUE_MAX = 1024, ENTRY_MAX = 16 << 20 };
+enum { VNODES_MAX = 8192, KEY_SIZE = 16, VALUE_MAX = 1024, QUEUE_MAX = 1024, ENTRY_MAX = 16 << 20 };
 
 struct setup {
     uint32_t vnodes, keys /* in each vnode */, value_size;
@@ -48,6 +49,8 @@ static struct world {
     struct item seals[VNODES_MAX];
     uint32_t arrived, deleted;
     uint64_t sent_bytes, open_max, outage_ms_max;
+    bool is_timed;
+    clock_t turn_max; /* The processor time of the longest turn. */
 } world;
 
 /* ---- Callbacks of struct move_group ---- */
@@ -154,7 +157,8 @@ static void group_watch(void *context, uint32_t vnode, bool watched)
 static bool propose(void *context, struct base_bytes entry)
 {
     struct group *group = context;
-    cr_assert_lt(group->proposed - group->applied, QUEUE_MAX);
+    if (group->proposed - group->applied == QUEUE_MAX)
+        return false;
     uint8_t *bytes = memcpy(malloc(entry.size), entry.data, entry.size);
     group->queue[group->proposed++ % QUEUE_MAX] =
         (struct item){world.now_ms + group->log_ms, bytes, entry.size};
@@ -301,7 +305,10 @@ static bool group_turn(struct group *group)
         .send = send,
         .context = group,
     };
+    clock_t began = world.is_timed ? clock() : 0;
     move_mover_turn(group->mover, &turn);
+    if (world.is_timed && clock() - began > world.turn_max)
+        world.turn_max = clock() - began;
     return true;
 }
 
@@ -338,6 +345,20 @@ Test(mover_speed, the_next_copy_begins_when_one_has_arrived)
     cr_assert_eq(world.from.history.counters.compared, 0);
     cr_assert(run_until_all(&world.deleted, 4000));
     cr_assert_eq(world.from.history.counters.compared, 64);
+    world_end();
+}
+
+/* All postponed comparisons begin in one turn. If that turn takes as long as an election timeout, the
+ * group loses its leader, and with it the counts. */
+Test(mover_speed, thousands_of_postponed_comparisons_do_not_stall_the_leader)
+{
+    world_begin((struct setup){VNODES_MAX, 1, 8, .trip_ms = 1, .limit = MOVE_PACE_UNLIMITED});
+    cr_assert(run_until_all(&world.arrived, 20000));
+    world.is_timed = true;
+    while (world.from.history.counters.compared < VNODES_MAX && world.now_ms < 60000)
+        step();
+    cr_assert_eq(world.from.history.counters.compared, VNODES_MAX);
+    cr_assert_lt(world.turn_max, CLOCKS_PER_SEC / 10, "%ld us", (long)world.turn_max);
     world_end();
 }
 
@@ -415,7 +436,8 @@ static bool obstacle_is_named(void)
     int named_ms = 0;
     for (int ms = 0; ms < 4000; ms++) {
         step();
-        named_ms += move_mover_status(world.from.mover, 0, &status) && status.obstacle != NULL;
+        named_ms += move_mover_status(world.from.mover, &(struct move_cursor){0}, &status) &&
+                    status.obstacle != NULL;
     }
     return named_ms > 2000;
 }

@@ -41,7 +41,7 @@ Test(mover, transactions_are_kept_off)
     cr_assert_gt(sleeps, off / 2, "the mover polls for the release of the lock");
     cr_assert_gt(on, 50);
     cr_assert_gt(owner->history.counters.locked, 2);
-    cr_assert(move_mover_status(owner->mover, 0, &status));
+    cr_assert(move_mover_status(owner->mover, &(struct move_cursor){0}, &status));
     cr_assert(status.is_locked);
     cr_assert_eq(owner->vnodes[0].log.state, MOVE_OWNED);
     owner->vnodes[0].stays_locked = false;
@@ -60,7 +60,7 @@ Test(mover, one_full_disk_holds_up_nobody_else)
     /* Group 1 owns vnodes 0 and 3, and may copy two at once. */
     order(world, 0, 2);
     run(world, 200);
-    cr_assert(move_mover_status(world->groups[0].mover, 0, &status));
+    cr_assert(move_mover_status(world->groups[0].mover, &(struct move_cursor){0}, &status));
     cr_assert_eq(status.vnode, 0);
     cr_assert_not_null(status.obstacle);
     order(world, 3, 3);
@@ -129,8 +129,9 @@ Test(mover, the_oldest_copy_reads_first)
         cr_assert_eq(move_mover_receive(from->mover, &answer), TORC_OK);
     }
     group_step(world, from);
-    cr_assert(move_mover_status(from->mover, 0, &first));
-    cr_assert(move_mover_status(from->mover, 1, &second));
+    struct move_cursor cursor = {0};
+    cr_assert(move_mover_status(from->mover, &cursor, &first));
+    cr_assert(move_mover_status(from->mover, &cursor, &second));
     cr_assert_eq(first.vnode, 0);
     cr_assert_gt(first.sent_rows, 0);
     cr_assert_eq(second.sent_rows, 0);
@@ -209,7 +210,7 @@ Test(mover, a_copy_that_differs_is_kept)
         cr_assert_eq(state_of(from, 0), MOVE_SEALED);
         cr_assert_eq(state_of(to, 0), MOVE_OWNED);
         cr_assert_eq(from->history.counters.differing, (uint64_t)i + 1);
-        cr_assert(move_mover_status(from->mover, 0, &status));
+        cr_assert(move_mover_status(from->mover, &(struct move_cursor){0}, &status));
         cr_assert(status.differs);
         cr_assert_eq(status.state, MOVE_LEAVING);
         cr_assert_not_null(status.obstacle);
@@ -243,7 +244,7 @@ Test(mover, a_pause_keeps_what_cannot_be_compared)
     lead_again(world, to);
     run(world, 500);
     cr_assert_eq(state_of(from, 0), MOVE_SEALED);
-    cr_assert(move_mover_status(from->mover, 0, &status));
+    cr_assert(move_mover_status(from->mover, &(struct move_cursor){0}, &status));
     cr_assert_not(status.differs);
     cr_assert_not_null(status.obstacle);
     world->paused = false;

@@ -313,7 +313,7 @@ Test(moves, a_full_disk_takes_nothing)
     group_of(&world, B)->full = true;
     order(&world, 5, B, 2);
     run(&world, 100);
-    cr_assert(shard_moves_status(group_of(&world, A)->moves, 0, &status));
+    cr_assert(shard_moves_status(group_of(&world, A)->moves, &(struct move_cursor){0}, &status));
     cr_assert_eq(status.vnode, 5);
     cr_assert_eq(status.state, MOVE_OWNED);
     cr_assert_eq(status.from, A);
@@ -323,7 +323,8 @@ Test(moves, a_full_disk_takes_nothing)
     group_of(&world, B)->full = false;
     run(&world, 2000);
     cr_assert_eq(log_of(&world, B, 5)->state, MOVE_OWNED);
-    cr_assert_not(shard_moves_status(group_of(&world, A)->moves, 0, &status));
+    cr_assert_not(
+        shard_moves_status(group_of(&world, A)->moves, &(struct move_cursor){0}, &status));
     world_end(&world);
 }
 

@@ -62,6 +62,7 @@ size_t node_find_moved(const struct shard_node *node, const struct shard_reply *
 struct unpublished { /* Vnodes whose owner the map does not know yet. */
     Torc__Wire__VnodeOwner *owners;
     size_t count;
+    size_t awaited; /* Vnodes that the compared groups are still to get. */
 };
 
 static void compare_group(const struct shard_node *node, const struct node_replica *replica,
@@ -70,6 +71,7 @@ static void compare_group(const struct shard_node *node, const struct node_repli
     uint32_t vnode_count = UINT32_C(1) << node->map.vnode_bits;
     for (uint32_t v = 0; v < vnode_count && unpublished->count < NODE_PUBLISH_MAX; v++) {
         const struct move_vnode *log = vnode_of(replica, v);
+        unpublished->awaited += log->state != MOVE_OWNED && node->map.targets[v] == replica->group;
         if (log->state != MOVE_OWNED || log->epoch <= node->map.epochs[v])
             continue;
         if (unpublished->owners == NULL)
@@ -151,6 +153,16 @@ static void pause(struct shard_node *node)
     node_place(node, node_place_target(node), &place);
 }
 
+/* Each message changes the map on all nodes and routers, so it collects many vnodes. But a rebalance
+ * ends only when the map has its last vnodes, so those wait less. */
+static uint64_t wait_ms(const struct unpublished *unpublished)
+{
+    enum { LEAST_MS = 40, VNODE_MS = 4 };
+    uint64_t ms = LEAST_MS + VNODE_MS * unpublished->awaited;
+    return unpublished->awaited > 0 && ms < NODE_PUBLISH_INTERVAL_MS ? ms
+                                                                     : NODE_PUBLISH_INTERVAL_MS;
+}
+
 void node_publish_turn(struct shard_node *node)
 {
     struct unpublished unpublished = {0};
@@ -159,7 +171,7 @@ void node_publish_turn(struct shard_node *node)
     compare(node, &unpublished);
     bool pauses = pause_is_wanted(node);
     bool again = unpublished.count > 0 || pauses;
-    node->publish_at_ms = again ? node->now_ms + NODE_PUBLISH_INTERVAL_MS : 0;
+    node->publish_at_ms = again ? node->now_ms + wait_ms(&unpublished) : 0;
     if (unpublished.count > 0)
         publish(node, &unpublished);
     if (pauses)

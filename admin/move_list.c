@@ -29,9 +29,9 @@ static void move_print(const struct admin_move *move, uint64_t now_ms, FILE *out
         admin_count(move->sent_rows, keys);
         admin_duration(now_ms > move->since_ms ? now_ms - move->since_ms : 0, since);
     }
-    fprintf(out, "%5u  %4u  %4u  %10s  %10s  %10s  %s%s%s\n", move->vnode, move->from, move->to,
-            keys, sent, since, admin_move_step_text(move), move->obstacle == NULL ? "" : ": ",
-            move->obstacle == NULL ? "" : move->obstacle);
+    admin_print(out, "%5u  %4u  %4u  %10s  %10s  %10s  %s%s%s\n", move->vnode, move->from, move->to,
+                keys, sent, since, admin_move_step_text(move), move->obstacle == NULL ? "" : ": ",
+                move->obstacle == NULL ? "" : move->obstacle);
 }
 
 static int pair_compare(const void *a, const void *b)

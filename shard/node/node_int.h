@@ -494,6 +494,9 @@ void node_status_of_peers(const struct shard_node *node, struct node_peers_statu
                           Torc__Wire__StatusReply *reply);
 
 /* status_txns.c */
+struct txn_age;
+/* The id by which operators name a transaction. 0: there is none. */
+uint64_t node_txn_id(const struct txn_age *age);
 /* NULL: there is no request, or this node does not lead the group. The result borrows keys from the group, so send it at once. */
 Torc__Wire__Txns *node_status_txns_new(const struct shard_node *node,
                                        const Torc__Wire__TxnsRequest *request);

@@ -54,7 +54,7 @@ static void fill_state(const struct node_replica *replica, Torc__Wire__ReplicaSt
 
 struct status_move {
     Torc__Wire__MoveStatus status;
-    char text[160];
+    char text[224];
 };
 
 struct status_moves { /* The parts of a replica's status that are about moves. */
@@ -86,9 +86,9 @@ static void fill_move(const struct shard_node *node, const struct shard_moves *m
         return;
     snprintf(to->text, sizeof(to->text),
              "a transaction over several shards holds a lock on one of its keys: request %llu of "
-             "client %016llx%016llx",
+             "client %016llx%016llx; `torc-admin txn show %016llx` says what it waits for",
              (unsigned long long)age.number, (unsigned long long)age.client_high,
-             (unsigned long long)age.client_low);
+             (unsigned long long)age.client_low, (unsigned long long)node_txn_id(&age));
     to->status.obstacle = to->text;
 }
 

@@ -25,7 +25,7 @@ struct txns_message {
     size_t lock_count, group_count;
 };
 
-static uint64_t id_of(const struct txn_age *age)
+uint64_t node_txn_id(const struct txn_age *age)
 {
     uint8_t bytes[TXN_AGE_SIZE];
     txn_age_write(bytes, age);
@@ -38,7 +38,7 @@ static Torc__Wire__TxnStatus status_of(const struct txn_attempt *attempt, const 
     Torc__Wire__TxnStatus status = TORC__WIRE__TXN_STATUS__INIT;
     uint8_t bytes[TXN_ATTEMPT_SIZE];
     txn_attempt_write(bytes, attempt);
-    status.id = id_of(age);
+    status.id = node_txn_id(age);
     status.attempt = base_hash(base_bytes_of(bytes, sizeof(bytes)));
     status.coordinator = attempt->group;
     status.state = (char *)(uintptr_t)state;
@@ -102,7 +102,7 @@ static void add_part(struct txns_message *all, const struct txn_part_view *view,
     if (view->holds && stamp > view->hold->since)
         status->age_ms = base_hlc_to_ms(stamp - view->hold->since);
     if (view->blocker != NULL) {
-        status->blocker = id_of(&view->blocker->age);
+        status->blocker = node_txn_id(&view->blocker->age);
         status->blocked = lock_fill(&all->blocked[place], &view->blocked);
     }
     if (status->id != request->locks_of)

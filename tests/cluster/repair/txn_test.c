@@ -1,10 +1,11 @@
 /*
  * `torc-admin txn`: shard 3 loses its majority. Transactions that it coordinates keep their locks in
  * shard 1, and one that shard 1 coordinates waits without a lock. The commands show that, and show
- * nothing once the nodes are back.
+ * nothing once the nodes are back. The locks also hold up a move, and `move list` names their holder.
  */
 #include <signal.h>
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "tests/cluster/lib/redis.h"
@@ -49,6 +50,19 @@ static void look(unsigned locked_key, uint64_t began_ms)
     json_decref(list);
 }
 
+/* Orders all vnodes of shard 1 to shard 2. The one with the locks cannot be sealed. */
+static void locks_hold_a_move_up(unsigned locked_key)
+{
+    static const char command[] = "`torc-admin txn show ";
+    char id[17] = "";
+    shell_admin(0, "rebalance --weight 1=0 --weight 2=2 --throttle off --yes --detach");
+    shell_await("move list", "holds a lock");
+    const char *named = strstr(shell_admin(0, "explain {k%u}", locked_key), command);
+    CLUSTER_CHECK(named != NULL);
+    memcpy(id, named + strlen(command), sizeof(id) - 1);
+    SHELL_SAYS(shell_admin(3, "txn show %s", id), "shard 1: prepared");
+}
+
 /* Starts a pipeline that lasts for seconds. With several of them the other shard always has a lock. */
 static void transactions_send(struct redis_peer *client, unsigned coordinating, unsigned other,
                               size_t writer)
@@ -85,6 +99,7 @@ int main(void)
     CLUSTER_CHECK(kill(pids[0], SIGKILL) == 0 && kill(pids[1], SIGKILL) == 0);
     for (size_t i = 0; i < 4; i++)
         close(writers[i].fd);
+    locks_hold_a_move_up(first);
     snprintf(command, sizeof(command), "MSETNX k%u a k%u b\r\n", first, second);
     redis_dial(&client, cluster.port);
     redis_send(&client, base_bytes_text(command));
@@ -98,6 +113,7 @@ int main(void)
     cluster_restart(&cluster, "s5");
     CLUSTER_CHECK(base_bytes_equal(redis_reply(&client), base_bytes_text(":1\r\n")));
     shell_await("txn list", "no transaction");
+    shell_admin(0, "rebalance --watch");
     cluster_stop(&cluster);
     return 0;
 }

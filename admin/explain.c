@@ -31,26 +31,6 @@ struct admin_explanation admin_explain(const struct admin_status *status,
     return explanation;
 }
 
-/* Finds the reasons why a vnode does not move. There are none if it moves, or if it waits for other
- * vnodes that move before it. */
-static void reasons_find(const struct admin_explanation *explanation,
-                         const struct admin_status *status, const struct admin_moves *moves,
-                         struct admin_reasons *ret_reasons)
-{
-    const struct admin_move *move = explanation->move;
-    ret_reasons->count = 0;
-    if (move->step == ADMIN_MOVE_NONE)
-        return;
-    if (move->step == ADMIN_MOVE_WAITS && move->obstacle == NULL &&
-        (moves->paused || moves->copied + moves->sealed == 0)) {
-        admin_moves_explain(status, moves, ret_reasons);
-        return;
-    }
-    admin_moves_faults(status, moves, move, ret_reasons);
-    if (move->obstacle != NULL)
-        snprintf(ret_reasons->items[ret_reasons->count++], ADMIN_REASON_SIZE, "%s", move->obstacle);
-}
-
 static void move_print(const struct admin_explanation *explanation,
                        const struct admin_reasons *reasons, FILE *out)
 {
@@ -85,7 +65,7 @@ void admin_explain_print(const struct admin_explanation *explanation,
     else
         fprintf(out, ", led by node %u at %s\n", node, address);
     fprintf(out, "target  shard %u\n", explanation->target);
-    reasons_find(explanation, status, moves, &reasons);
+    admin_move_explain(status, moves, explanation->move, &reasons);
     if (explanation->move->step == ADMIN_MOVE_NONE)
         fprintf(out, "move    none: the key is where it should be\n");
     else
@@ -98,7 +78,7 @@ static int explanation_print_json(const struct admin_explanation *explanation,
                                   const struct admin_moves *moves)
 {
     static struct admin_reasons reasons;
-    reasons_find(explanation, status, moves, &reasons);
+    admin_move_explain(status, moves, explanation->move, &reasons);
     json_t *json =
         json_pack("{s:o, s:I, s:I, s:I, s:o, s:o}", "key",
                   json_stringn((const char *)explanation->key.data, explanation->key.size), "vnode",

@@ -140,13 +140,15 @@ struct obstacle { /* Vnodes with the same obstacle. */
     uint32_t count;
 };
 
-static void obstacles_add(const struct admin_moves *moves, struct admin_reasons *reasons)
+/* Adds the obstacles of the vnodes that leave shard `from`. 0: any shard. */
+static void obstacles_add(const struct admin_moves *moves, uint32_t from,
+                          struct admin_reasons *reasons)
 {
     struct obstacle obstacles[ADMIN_REASONS_MAX] = {{NULL, 0}};
     for (uint32_t v = 0; v < moves->count; v++) {
         const struct admin_move *move = &moves->items[v];
         size_t i = 0;
-        if (move->obstacle == NULL)
+        if (move->obstacle == NULL || (from != 0 && move->from != from))
             continue;
         while (i < ADMIN_REASONS_MAX && obstacles[i].first != NULL &&
                strcmp(obstacles[i].first->obstacle, move->obstacle) != 0)
@@ -205,12 +207,29 @@ static void leaders_add(const struct admin_status *status, const struct admin_mo
                    count == 1 ? "shard" : "shards", shards, count == 1 ? "has" : "have");
 }
 
-static void disks_add(const struct admin_status *status, struct admin_reasons *reasons)
+/* Returns true if the node has a replica of a shard that is to get a vnode, or this vnode. */
+static bool node_gets(const Torc__Wire__StatusReply *node, const struct admin_moves *moves,
+                      const struct admin_move *only)
+{
+    for (uint32_t v = 0; v < moves->count; v++) {
+        const struct admin_move *move = &moves->items[v];
+        bool is_to_come = move->step == ADMIN_MOVE_WAITS || move->step == ADMIN_MOVE_COPIED;
+        for (size_t i = 0; is_to_come && (only == NULL || only == move) && i < node->n_replicas;
+             i++) {
+            if (node->replicas[i]->group == move->to)
+                return true;
+        }
+    }
+    return false;
+}
+
+static void disks_add(const struct admin_status *status, const struct admin_moves *moves,
+                      const struct admin_move *only, struct admin_reasons *reasons)
 {
     for (size_t i = 0; i < status->count; i++) {
         const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
         char free[ADMIN_NUMBER_SIZE], needed[ADMIN_NUMBER_SIZE];
-        if (reply != NULL && reply->disk_full)
+        if (reply != NULL && reply->disk_full && node_gets(reply, moves, only))
             reason_add(
                 reasons,
                 "the disk of node %u is full (%s free, %s needed), and shards with a replica "
@@ -227,8 +246,7 @@ void admin_moves_faults(const struct admin_status *status, const struct admin_mo
     if (moves->left == 0)
         return;
     leaders_add(status, moves, only, ret_reasons);
-    if (only == NULL)
-        disks_add(status, ret_reasons);
+    disks_add(status, moves, only, ret_reasons);
 }
 
 void admin_moves_explain(const struct admin_status *status, const struct admin_moves *moves,
@@ -245,10 +263,43 @@ void admin_moves_explain(const struct admin_status *status, const struct admin_m
                    "`torc-admin upgrade` raises it",
                    status->map->feature_level, LEVEL_MOVES);
     leaders_add(status, moves, NULL /* only */, ret_reasons);
-    disks_add(status, ret_reasons);
-    obstacles_add(moves, ret_reasons);
+    disks_add(status, moves, NULL /* only */, ret_reasons);
+    obstacles_add(moves, 0 /* any shard */, ret_reasons);
     if (ret_reasons->count == 0)
         reason_add(ret_reasons,
                    "the shards' leaders name no reason; if this lasts, `torc-admin status` and the "
                    "nodes' logs may say more");
+}
+
+/* Returns true if the shard has begun to copy vnodes, and an obstacle holds up each of them. */
+static bool is_held_up(const struct admin_moves *moves, uint32_t shard)
+{
+    bool any = false;
+    for (uint32_t v = 0; v < moves->count; v++) {
+        const struct admin_move *move = &moves->items[v];
+        if (move->from != shard || move->step != ADMIN_MOVE_COPIED)
+            continue;
+        if (move->obstacle == NULL)
+            return false;
+        any = true;
+    }
+    return any;
+}
+
+void admin_move_explain(const struct admin_status *status, const struct admin_moves *moves,
+                        const struct admin_move *move, struct admin_reasons *ret_reasons)
+{
+    bool waits = move->step == ADMIN_MOVE_WAITS && move->obstacle == NULL;
+    ret_reasons->count = 0;
+    if (move->step == ADMIN_MOVE_NONE)
+        return;
+    if (waits && (moves->paused || moves->copied + moves->sealed == 0)) {
+        admin_moves_explain(status, moves, ret_reasons);
+        return;
+    }
+    admin_moves_faults(status, moves, move, ret_reasons);
+    if (move->obstacle != NULL)
+        reason_add(ret_reasons, "%s", move->obstacle);
+    else if (waits && is_held_up(moves, move->from))
+        obstacles_add(moves, move->from, ret_reasons);
 }

@@ -54,11 +54,15 @@ struct admin_reasons {
     size_t count;
 };
 /* Finds the faults of the cluster that hold moves up: groups without a leader, and full disks. Leaders
- * cannot report these for each vnode. With `only`, finds just the missing leaders that this move needs. */
+ * cannot report these for each vnode. With `only`, finds just those that concern this move. */
 void admin_moves_faults(const struct admin_status *status, const struct admin_moves *moves,
                         const struct admin_move *only, struct admin_reasons *ret_reasons);
 /* Explains why nothing moves although vnodes should: at least one reason, each with a remedy. */
 void admin_moves_explain(const struct admin_status *status, const struct admin_moves *moves,
                          struct admin_reasons *ret_reasons);
+/* Explains why one of the moves does not go on. There is no reason if it does, or if it waits for other
+ * vnodes that move. */
+void admin_move_explain(const struct admin_status *status, const struct admin_moves *moves,
+                        const struct admin_move *move, struct admin_reasons *ret_reasons);
 
 #endif /* TORC_ADMIN_MOVES_H */

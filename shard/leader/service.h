@@ -71,6 +71,9 @@ void shard_service_request(struct shard_service *service, const struct shard_req
 struct shard_shortage {
     uint32_t node; /* 0: there is no such disk. */
     uint64_t free_bytes, needed_bytes;
+    /* The disk of at least one voter is nearly full, even if `node` is 0. Then the group takes no
+     * vnodes: they would use up that disk's reserve, and clients could not write any more. */
+    bool any_full;
 };
 /* During a shortage the leader refuses such writes with WIRE_REFUSED and TORC_FULL. Reads, deletes,
  * expiry and the ends of transactions continue. */

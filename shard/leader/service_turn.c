@@ -255,7 +255,7 @@ static void lead_moves(struct shard_service *service, const struct shard_turn *t
     }
     const struct shard_moves_turn moves_turn = {.now_ms = turn->now_ms,
                                                 .quiet = is_quiet(service),
-                                                .disk_full = service->shortage.node != 0,
+                                                .disk_full = service->shortage.any_full,
                                                 .processors = turn->processors};
     shard_moves_turn(service->moves, &moves_turn, sink);
 }

@@ -8,6 +8,7 @@
  *     leader whose own disk is full hands the group over to a voter with room.
  *   - Otherwise the group refuses writes that add data. It also does so once a single voter has
  *     used up its reserve: that voter could store nothing, and would lag until it needs a rebuild.
+ *   - The group takes no vnodes while any voter is full.
  *   - Reads, deletes, expiry, elections and the ends of transactions always go on. The reserve is
  *     for them.
  *
@@ -114,8 +115,9 @@ static struct shard_shortage judge(struct shard_node *node, const struct node_re
     /* This leader has no room and knows no voter to hand the group over to. */
     bool alone = node->room.full && *ret_roomy == 0;
     if (full == NULL || (count - full_count > count / 2 && !full->spent && !alone))
-        return (struct shard_shortage){0};
-    return (struct shard_shortage){full_node, full->free_bytes, full->needed_bytes};
+        return (struct shard_shortage){.any_full = full != NULL};
+    return (struct shard_shortage){full_node, full->free_bytes, full->needed_bytes,
+                                   .any_full = true};
 }
 
 void node_room_judge(struct shard_node *node)

@@ -1,4 +1,4 @@
-load("@rules_cc//cc:defs.bzl", "cc_binary")
+load("@rules_cc//cc:defs.bzl", "cc_binary", "cc_library")
 load("//tests/cluster:defs.bzl", "torc_cluster_test")
 
 # A library for LD_PRELOAD that makes disks as full as a test wants.
@@ -9,8 +9,28 @@ cc_binary(
     linkshared = True,
 )
 
+cc_library(
+    name = "disks",
+    testonly = True,
+    srcs = ["disks.c"],
+    hdrs = ["disks.h"],
+    deps = ["//tests/cluster/lib:cluster"],
+)
+
 torc_cluster_test(
     name = "full_disk_test",
     args = ["$(location :libsmall_disk.so)"],
     data = [":libsmall_disk.so"],
+    deps = [":disks"],
+)
+
+torc_cluster_test(
+    name = "full_moves_test",
+    alone = False,
+    args = ["$(location :libsmall_disk.so)"],
+    data = [":libsmall_disk.so"],
+    deps = [
+        ":disks",
+        "//tests/cluster/repair:support",
+    ],
 )

@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
+#include "tests/cluster/disk/disks.h"
 #include "tests/cluster/lib/client.h"
 #include "tests/cluster/lib/cluster.h"
 
@@ -25,23 +25,10 @@ struct test {
     struct client *client;
 };
 
-/* Sets the free space that a node sees on its disk. */
-static void set_free(const struct cluster *cluster, uint32_t node, unsigned mib)
-{
-    char path[SCRATCH_PATH_SIZE + 16], new_path[SCRATCH_PATH_SIZE + 32];
-    snprintf(path, sizeof(path), "%s/s%u.free", cluster->dir, node % 10);
-    snprintf(new_path, sizeof(new_path), "%s.new", path);
-    FILE *out = fopen(new_path, "we");
-    CLUSTER_CHECK(out != NULL);
-    fprintf(out, "%llu\n", (unsigned long long)mib << 20);
-    CLUSTER_CHECK(fclose(out) == 0);
-    CLUSTER_CHECK(rename(new_path, path) == 0);
-}
-
 static void set_free_all(const struct cluster *cluster, unsigned mib)
 {
     for (uint32_t node = 1; node <= 3; node++)
-        set_free(cluster, node, mib);
+        disks_set_free(cluster, node, mib);
 }
 
 /* Returns true once every SET is refused. The keys belong to all shards. */
@@ -136,10 +123,10 @@ static bool leads_nothing(void *context)
 
 static void one_disk_is_full(struct test *test)
 {
-    set_free(&test->cluster, 2, LOW_MIB);
+    disks_set_free(&test->cluster, 2, LOW_MIB);
     cluster_wait(leads_nothing, test, WAIT_MS, "a node without room leads nothing");
     CLUSTER_CHECK(writes_succeed(test));
-    set_free(&test->cluster, 2, SPENT_MIB);
+    disks_set_free(&test->cluster, 2, SPENT_MIB);
     cluster_wait(writes_are_refused, test, WAIT_MS, "writes wait for a node without reserve");
     reads_and_deletes_succeed(test);
     cluster_signal(&test->cluster, "s2", SIGKILL);
@@ -153,27 +140,19 @@ static void start_on_a_full_disk(struct test *test, const char *wrapper)
     char settings[SCRATCH_PATH_SIZE + 16], output[8192];
     const char *argv[] = {wrapper, "--config", settings, NULL};
     snprintf(settings, sizeof(settings), "%s/s2.yaml", test->cluster.dir);
-    set_free(&test->cluster, 2, 0);
+    disks_set_free(&test->cluster, 2, 0);
     int code = cluster_program(output, sizeof(output), argv);
     if (code != FULL_STATUS || strstr(output, "the disk is full: 0 bytes are free") == NULL)
         cluster_fail("a start without room: exit status %d\n%s", code, output);
-    set_free(&test->cluster, 2, SPENT_MIB);
+    disks_set_free(&test->cluster, 2, SPENT_MIB);
     cluster_restart(&test->cluster, "s2");
 }
 
 int main(int argc, char **argv)
 {
     struct test test;
-    char wrapper[SCRATCH_PATH_SIZE + 16], library[4096];
-    CLUSTER_CHECK(argc == 2 && realpath(argv[1], library) != NULL);
-    struct cluster_options options = {.shard_binary = wrapper};
-    cluster_prepare(&test.cluster, &options);
-    snprintf(wrapper, sizeof(wrapper), "%s/shard", test.cluster.scratch);
-    FILE *out = fopen(wrapper, "we");
-    CLUSTER_CHECK(out != NULL);
-    fprintf(out, "#!/bin/sh\nLD_PRELOAD='%s' exec '%s' \"$@\"\n", library, cluster_shard_binary());
-    CLUSTER_CHECK(fclose(out) == 0 && chmod(wrapper, 0700) == 0);
-    cluster_up(&test.cluster);
+    CLUSTER_CHECK(argc == 2);
+    const char *wrapper = disks_cluster_start(&test.cluster, 3 /* shards */, argv[1]);
     test.client = client_open(test.cluster.port, CLIENT_MS);
     all_disks_are_full(&test);
     reserved_space_is_not_free(&test);

@@ -171,6 +171,36 @@ Test(moves, faults_concern_the_moves_that_need_the_shard, .init = set_up)
     admin_moves_free(&moves);
 }
 
+/* A vnode that has not begun waits behind the copies of its shard, so their obstacle is its own. */
+Test(moves, a_waiting_vnode_has_the_obstacle_of_those_before_it, .init = set_up)
+{
+    static char locked[] = "a key is locked";
+    rows[0].since_ms = 1;
+    replicas[1].n_moves = 1;
+    for (size_t count = 0; count < 2; count++) {
+        admin_moves_read(&status, &moves);
+        admin_move_explain(&status, &moves, &moves.items[2], &reasons);
+        cr_assert_eq(reasons.count, count);
+        admin_moves_free(&moves);
+        rows[0].obstacle = locked;
+    }
+    cr_assert_str_eq(reasons.items[0], "vnode 0 from shard 1 to 2: a key is locked");
+}
+
+/* A full disk holds moves up only if the node has a replica of their destination. */
+Test(moves, full_disks_concern_destinations, .init = set_up)
+{
+    reply.disk_full = 1;
+    admin_moves_read(&status, &moves);
+    admin_move_explain(&status, &moves, &moves.items[2], &reasons);
+    cr_assert_not_null(strstr(reasons.items[0], "the disk of node 1 is full"));
+    reply.n_replicas = 2;
+    admin_moves_faults(&status, &moves, NULL, &reasons);
+    for (size_t i = 0; i < reasons.count; i++)
+        cr_assert_null(strstr(reasons.items[i], "disk"));
+    admin_moves_free(&moves);
+}
+
 /* Vnodes with the same obstacle give one reason. */
 Test(moves, equal_obstacles_are_one_reason, .init = set_up)
 {

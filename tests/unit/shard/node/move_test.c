@@ -255,6 +255,23 @@ Test(node_move, the_status_shows_moves)
     trio_free(trio);
 }
 
+/* One full disk does not stop clients' writes. But vnodes would use up its reserve, and then it would. */
+Test(node_move, one_full_disk_holds_vnodes_off)
+{
+    struct trio *trio = serving();
+    struct shard_node *follower = trio_node(trio, trio_leader(trio, 2) % TRIO_NODES + 1);
+    shard_node_disk_room(follower, 90, 100);
+    trio_run(trio, 500);
+    order(trio, 1, 2);
+    trio_run(trio, 10000);
+    cr_assert_not(has_left(trio, 1));
+    cr_assert_eq(add_until_done(trio, 1, "key", NULL), 1);
+    shard_node_disk_room(follower, 1000, 100);
+    trio_run(trio, 10000);
+    cr_assert(has_left(trio, 1));
+    trio_free(trio);
+}
+
 /* Returns the state of a vnode as the leader of a group has stored it. */
 static enum move_state state_of(struct trio *trio, uint32_t group, uint32_t vnode)
 {

@@ -1,0 +1,40 @@
+/*
+ * full_moves_test LIBRARY -- the disk of one node is nearly full. No vnode moves to a shard with a replica
+ * there, the commands say why, and clients go on writing. The moves end when the disk has room.
+ */
+#include <string.h>
+
+#include "tests/cluster/disk/disks.h"
+#include "tests/cluster/repair/shell.h"
+
+enum { PLENTY_MIB = 5000, LOW_MIB = 900, SAID_MS = 10000 };
+
+int main(int argc, char **argv)
+{
+    static const char disk[] = "the disk of node 2 is full";
+    struct cluster cluster;
+    CLUSTER_CHECK(argc == 2);
+    (void)disks_cluster_start(&cluster, 1 /* shard */, argv[1]);
+    shell_aim("--dir", cluster.dir);
+    shell_admin(0, "shard add --yes");
+    disks_set_free(&cluster, 2, LOW_MIB);
+    shell_await("status", "the disk of node 2");
+
+    shell_admin(0, "rebalance --weight 1=0 --throttle off --yes --detach");
+    uint64_t ordered_ms = cluster_now_ms();
+    shell_await("move list", "a disk of the group that is to get it is nearly full");
+    SHELL_SAYS(shell_admin(0, "move list"), disk);
+    /* The source has not offered this vnode yet. It waits behind those that were offered. */
+    const char *explained = shell_admin(0, "explain vim");
+    SHELL_SAYS(explained, "waits for its turn");
+    SHELL_SAYS(explained, disk);
+    CLUSTER_CHECK(cluster_now_ms() - ordered_ms < SAID_MS);
+    SHELL_SAYS(shell(0, "redis-cli -p %u set vim editor", cluster.port), "OK");
+    SHELL_SAYS(shell_admin(0, "move list"), "4,096 vnodes are to move");
+
+    disks_set_free(&cluster, 2, PLENTY_MIB);
+    shell_admin(0, "rebalance --watch");
+    SHELL_SAYS(shell(0, "redis-cli -p %u get vim", cluster.port), "editor");
+    cluster_stop(&cluster);
+    return 0;
+}

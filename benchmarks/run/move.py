@@ -16,6 +16,9 @@ from processes import Failure, run
 from servers import ADMIN, BIN
 
 REPLICAS = 3
+# RocksDB alone and the move take only seconds, and a disturbance of the machine can halve either rate. So both are
+# measured in several new clusters, and the median of their ratios counts.
+RATE_TURNS = 3
 STORE_RATE = f"{BIN}/benchmarks/load/store-rate"
 # Compactions make clients twice as fast or slow within a minute. So clients are measured in many short turns:
 # without a move, with one, without, and so on.
@@ -56,7 +59,7 @@ class Move(Filled):
 
     def __init__(self, options: argparse.Namespace, folder: str) -> None:
         super().__init__(options, folder)
-        self.found: Found = {"rest": [], "beside": []}
+        self.found: Found = {"rates": [], "rest": [], "beside": []}
 
     def admin(self, *words: str) -> str:
         return run([ADMIN, *words, "--dir", self.torc.folder])
@@ -74,8 +77,8 @@ class Move(Filled):
             outages[one["ms"]] = outages.get(one["ms"], 0) + one["vnodes"]
         return int(said["left"]), outages
 
-    def store(self) -> None:
-        """Writes the rows that the fourth shard will get into one store for each of its replicas."""
+    def store(self) -> float:
+        """Writes the rows that the fourth shard will get into one store for each replica. Returns the rate."""
         folders = [f"{self.folder}/store{i}" for i in range(REPLICAS)]
         rows = [str(self.keys // 4), str(self.options.value), str(self.keys - self.keys // 4)]
         stores = [start([STORE_RATE, folder, *rows]) for folder in folders]
@@ -86,8 +89,9 @@ class Move(Filled):
         for folder in folders:
             shutil.rmtree(folder)
         self.found["bytes"] = said[0]["bytes"]  # Exact, while torc-admin only estimates them.
-        self.found["store_bytes_s"] = said[0]["bytes"] / max(one["seconds"] for one in said)
-        say(f"the rows of a fourth shard into RocksDB alone: {self.found['store_bytes_s'] / 1e6:.0f} MB/s")
+        rate = float(said[0]["bytes"] / max(one["seconds"] for one in said))
+        say(f"the rows of a fourth shard into RocksDB alone: {rate / 1e6:.0f} MB/s")
+        return rate
 
     def settle(self) -> None:
         """Waits until old copies are compared, deleted and compacted."""
@@ -95,20 +99,36 @@ class Move(Filled):
         time.sleep(DELETED_SECONDS)
         self.torc.settle()
 
-    def alone(self) -> None:
+    def rate_turn(self) -> None:
+        """Fills a new cluster, and measures RocksDB alone and then the move to a fourth shard."""
+        self.torc.stop()
+        shutil.rmtree(self.torc.folder, ignore_errors=True)
+        self.torc.start()
+        self.fill()
+        store_bytes_s = self.store()
         say("3 to 4 shards, no clients, no throttle")
         self.admin("shard", "add", "--yes")
         watch = spent.Watch(self.torc.pids(), self.folder)
         began = time.monotonic()
         said = self.rebalance("--throttle", "off")
-        ended = time.monotonic()
-        said["spent"] = watch.stop(ended - began)
+        said["spent"] = watch.stop(time.monotonic() - began)
         say(moved_text(said))
         say(spent.text(said["spent"]))
+        ratio = self.found["bytes"] / said["measured"]["ms"] * 1000 / store_bytes_s
+        say(f"  that is {ratio:.2f} of RocksDB's rate")
+        self.found["rates"].append({"ratio": ratio, "store_bytes_s": store_bytes_s, "alone": said})
+
+    def alone(self) -> None:
+        """Leaves the cluster of the last turn running."""
+        for _ in range(RATE_TURNS):
+            self.rate_turn()
+        ended = time.monotonic()
         self.settle()
-        said["settled_seconds"] = time.monotonic() - ended
-        say(f"  old copies were compared, deleted and compacted within {said['settled_seconds']:.0f} s more")
-        self.found["alone"] = said
+        seconds = time.monotonic() - ended
+        say(f"  old copies were compared, deleted and compacted within {seconds:.0f} s more")
+        median = sorted(self.found["rates"], key=lambda turn: turn["ratio"])[RATE_TURNS // 2]
+        self.found["store_bytes_s"] = median["store_bytes_s"]
+        self.found["alone"] = dict(median["alone"], settled_seconds=seconds)
 
     def whole_beside(self) -> None:
         """Runs a rebalance from its forecast to its end while clients work."""
@@ -170,9 +190,6 @@ class Move(Filled):
 
     def run(self) -> Found:
         try:
-            self.torc.start()
-            self.fill()
-            self.store()
             self.alone()
             self.whole_beside()
             self.in_turns()
@@ -202,6 +219,8 @@ def bars(found: Found) -> list[Found]:
     listed = [
         ("bytes moved in a second / written into RocksDB alone, no clients, no throttle", ">=", RATE_LEAST,
          found["bytes"] / found["alone"]["measured"]["ms"] * 1000 / found["store_bytes_s"]),
+        ("the same, in the worst turn", None, None, min(turn["ratio"] for turn in found["rates"])),
+        ("the same, in the best turn", None, None, max(turn["ratio"] for turn in found["rates"])),
         ("p99 of SETs during a move / without", "<=", P99_MOST,
          statistics.geometric_mean(turn_ratios(found, lambda one: one["set"]["p99_us"]))),
         ("p99 of GETs during a move / without", "<=", P99_MOST,

@@ -113,9 +113,10 @@ class Watch:
         self.perf: Optional[subprocess.Popen[bytes]] = None
         if shutil.which("perf"):
             self.samples = tempfile.mktemp(prefix="perf.", dir=folder)
-            # A timer, since hardware counters make each switch between threads slow in a virtual machine.
-            command = ["perf", "record", "-q", "-g", "-e", "cpu-clock", "-F", str(SAMPLES_A_SECOND), "-o", self.samples]
-            command += ["-p", ",".join(map(str, pids))]
+            # One timer for each processor. Hardware counters, or a timer for each thread, would have to be set at each
+            # switch between threads, which is slow in a virtual machine.
+            command = ["perf", "record", "-q", "-a", "-g", "-e", "cpu-clock", "-F", str(SAMPLES_A_SECOND)]
+            command += ["-o", self.samples]
             self.perf = subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
 
     def sampled(self) -> Optional[dict[str, float]]:
@@ -124,7 +125,7 @@ class Watch:
             return None
         self.perf.send_signal(signal.SIGINT)
         self.perf.wait()
-        command = ["perf", "script", "-i", self.samples, "-F", "comm,ip,sym"]
+        command = ["perf", "script", "-i", self.samples, "-F", "comm,ip,sym", "--pid", ",".join(map(str, self.pids))]
         done = subprocess.run(command, capture_output=True, text=True, errors="replace", check=False)
         if os.path.exists(self.samples):
             os.unlink(self.samples)

@@ -112,6 +112,7 @@ class BenchTest(unittest.TestCase):
         found = {
             "bytes": 550e6,
             "store_bytes_s": 100e6,
+            "rates": [{"ratio": 0.6}, {"ratio": 0.3}, {"ratio": 0.5}],
             "alone": {"plan": {"ms": 10000}, "measured": {"ms": 11000}},
             "whole_beside": {"plan": {"ms": 10000}, "measured": {"ms": 20000}},
             "whole_alone": {"plan": {"ms": 10000}, "measured": {"ms": 9000}},
@@ -120,14 +121,16 @@ class BenchTest(unittest.TestCase):
             "beside": [dict(clients(ops_s, 14000), outages_ms=[2, 8, 40]) for ops_s in (1940, 7760)],
         }
         bars = move.bars(found)
-        self.assertEqual([bar["met"] for bar in bars], [True] * 4 + [None, True, None, False, True, True])
-        for bar, value in zip(bars, [0.5, 1.4, 1.4, 0.97, 0, 2, 10, 1, 0.1, 0.1]):
+        self.assertEqual([bar["met"] for bar in bars],
+                         [True, None, None] + [True] * 3 + [None, True, None, False, True, True])
+        for bar, value in zip(bars, [0.5, 0.3, 0.6, 1.4, 1.4, 0.97, 0, 2, 10, 1, 0.1, 0.1]):
             self.assertAlmostEqual(bar["value"], value)
         self.assertIn("MISSED", move.bar_table(bars))
 
         found["beside"] = [dict(clients(1000, 17000), outages_ms=[])]
         found["alone"]["measured"]["ms"] = 20000
-        self.assertEqual([bar["met"] for bar in move.bars(found)], [False] * 4 + [None] * 3 + [False, True, False])
+        self.assertEqual([bar["met"] for bar in move.bars(found)],
+                         [False, None, None] + [False] * 3 + [None] * 3 + [False, True, False])
 
     def test_runs_of_a_turn_count_by_their_length(self):
         def clients(figure):

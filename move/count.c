@@ -10,9 +10,8 @@ enum {
     /* Finished counts that are kept until their source asks. A source whose count was dropped hears
      * that the rows were not counted. */
     COUNTS_KEPT_MAX = 256,
-    /* Finding a vnode's first row takes about as long as reading so many bytes. Without this, one
-     * turn could count thousands of small vnodes. */
-    COUNT_SEEK_BYTES = 4096,
+    /* Finding a vnode's first row takes time too, so one turn counts no more vnodes than this. */
+    COUNTS_IN_TURN_MAX = 64,
 };
 
 struct mover_count *mover_count_of(const struct move_mover *mover, uint32_t vnode,
@@ -129,7 +128,7 @@ void mover_counts_turn(struct move_mover *mover, const struct move_turn *turn)
         }
         size_t bytes = count_rows(mover, count, left);
         move_pace_spend(&mover->pace, bytes / MOVE_PACE_COUNT_SHARE);
-        bytes += COUNT_SEEK_BYTES;
+        bytes += mover->config.chunk_bytes / COUNTS_IN_TURN_MAX;
         left -= bytes < left ? bytes : left;
         if (count->done && count->source != 0)
             mover_sink_answer(mover, count->vnode, count->source, &count->name, MOVE_OBSTACLE_NONE,

@@ -63,6 +63,7 @@ struct unpublished { /* Vnodes whose owner the map does not know yet. */
     Torc__Wire__VnodeOwner *owners;
     size_t count;
     size_t awaited; /* Vnodes that the compared groups are still to get. */
+    bool is_news;   /* A group's vnodes have changed since the last message. */
 };
 
 static void compare_group(const struct shard_node *node, const struct node_replica *replica,
@@ -108,6 +109,7 @@ static void compare(struct shard_node *node, struct unpublished *unpublished)
         if (!leads)
             replica->published = 0;
         if (leads && (again || replica->published != version)) {
+            unpublished->is_news |= replica->published != version;
             replica->published = version;
             compare_group(node, replica, unpublished);
         }
@@ -154,13 +156,14 @@ static void pause(struct shard_node *node)
 }
 
 /* Each message changes the map on all nodes and routers, so it collects many vnodes. But a rebalance
- * ends only when the map has its last vnodes, so those wait less. */
+ * ends only when the map has its last vnodes, so those wait less. A message that is only repeated
+ * does not hurry. */
 static uint64_t wait_ms(const struct unpublished *unpublished)
 {
     enum { LEAST_MS = 40, VNODE_MS = 4 };
     uint64_t ms = LEAST_MS + VNODE_MS * unpublished->awaited;
-    return unpublished->awaited > 0 && ms < NODE_PUBLISH_INTERVAL_MS ? ms
-                                                                     : NODE_PUBLISH_INTERVAL_MS;
+    bool hurries = unpublished->is_news && unpublished->awaited > 0;
+    return hurries && ms < NODE_PUBLISH_INTERVAL_MS ? ms : NODE_PUBLISH_INTERVAL_MS;
 }
 
 void node_publish_turn(struct shard_node *node)

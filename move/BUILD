@@ -42,6 +42,7 @@ cc_library(
         "outage.c",
         "sink.c",
         "source.c",
+        "stalls.c",
         "tally.c",
         "vnode.c",
     ],

@@ -230,6 +230,8 @@ void mover_look(struct move_mover *mover, uint32_t vnode, const struct move_turn
 
 static void look(struct move_mover *mover, const struct move_turn *turn)
 {
+    if (mover->touched_count > 0 || mover->look_at_all)
+        mover_stalls_find(mover);
     for (size_t i = 0; i < mover->touched_count; i++)
         mover_look(mover, mover->touched[i], turn);
     mover->touched_count = 0;

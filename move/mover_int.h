@@ -42,6 +42,8 @@ struct mover_copy {
     uint64_t sent_bytes, sent_rows;
     uint64_t snapshot_keys, snapshot_bytes; /* The keys and values that were read so far. */
     const char *obstacle;                   /* Why the copy does not go on, for people, or NULL. */
+    uint32_t repeats;     /* How often it was sent again since the destination's last answer. */
+    bool meets_full_disk; /* The destination has refused the offer for that reason. */
 
     /* OFFER */
     bool accepted; /* The destination has taken chunk 0. */
@@ -132,6 +134,7 @@ struct move_mover {
     size_t touched_count, touched_capacity;
     bool look_at_all;
     bool begins_no_more; /* One vnode had to wait for room or budget, so the next ones wait too. */
+    uint32_t stalled[MOVE_OFFERS_MAX], stalled_count; /* Groups to which no copy begins now. */
 
     /* For each vnode, the entries that are proposed and not applied yet. NULL before the first. */
     uint32_t *proposed;
@@ -192,6 +195,18 @@ const char *mover_source_obstacle(const struct move_mover *mover, const struct m
 /* Ends a comparison: the old rows may be deleted. */
 void mover_source_end(struct move_mover *mover, struct mover_copy *copy);
 struct mover_copy *mover_copy_of(const struct move_mover *mover, uint32_t vnode);
+
+/* stalls.c */
+/* True if the copy's destination has a full disk, or has not answered for about a second. */
+bool mover_is_stalled(const struct mover_copy *copy);
+/* The copy was sent again for lack of an answer. */
+void mover_stall_repeated(struct move_mover *mover, struct mover_copy *copy);
+void mover_stall_answered(struct move_mover *mover, struct mover_copy *copy,
+                          const struct move_message *answer);
+/* Finds the destinations of stalled copies, for mover_stall_bars. */
+void mover_stalls_find(struct move_mover *mover);
+/* True if no copy to the group may begin. */
+bool mover_stall_bars(const struct move_mover *mover, uint32_t group);
 
 /* sink.c */
 void mover_sink_look(struct move_mover *mover, uint32_t vnode, const struct move_vnode *log,

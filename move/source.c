@@ -131,14 +131,14 @@ static struct mover_copy *copy_add(struct move_mover *mover, uint32_t vnode, uin
 }
 
 /* Returns true if another copy may begin. Copies that the destination does not take yet do not count,
- * nor do those that are sealed or have arrived: their snapshots are sent. */
+ * nor do stalled ones, nor those that are sealed or have arrived: their snapshots are sent. */
 static bool has_room(const struct move_mover *mover)
 {
     uint32_t count = 0, active = 0;
     for (const struct mover_copy *copy = mover->copies; copy != NULL; copy = copy->next) {
         bool arrived = copy->stage == MOVER_COMPARE;
         count += !arrived || !mover->postpones;
-        active += !arrived && copy->stage != MOVER_FINISH &&
+        active += !arrived && copy->stage != MOVER_FINISH && !mover_is_stalled(copy) &&
                   (copy->stage != MOVER_OFFER || copy->obstacle == NULL);
     }
     return count < MOVE_OFFERS_MAX && active < mover->config.copies_max;
@@ -264,7 +264,6 @@ static void chunk_send(struct move_mover *mover, struct mover_copy *copy, struct
         .copy = copy->name,
         .entry = entry,
     };
-    copy->sent_bytes += entry.size;
     turn->send(turn->context, &message);
 }
 
@@ -277,6 +276,8 @@ static void chunks_send(struct move_mover *mover, struct mover_copy *copy,
         copy->resend_at_ms = turn->now_ms + mover->config.resend_ms;
     copy->heard = false;
     bool again = turn->now_ms >= copy->resend_at_ms;
+    if (again && copy->first != NULL && copy->first->sent)
+        mover_stall_repeated(mover, copy);
     size_t bytes = 0;
     for (struct mover_chunk *chunk = copy->first; chunk != NULL; chunk = chunk->next) {
         if (bytes >= mover->config.window_bytes)
@@ -285,6 +286,7 @@ static void chunks_send(struct move_mover *mover, struct mover_copy *copy,
         if (chunk->sent && !again)
             continue;
         mover->history->counters.sent_again += chunk->sent;
+        copy->sent_bytes += chunk->sent ? 0 : chunk->size; /* Repeats are no progress. */
         chunk->sent = true;
         copy->resend_at_ms = turn->now_ms + mover->config.resend_ms;
         chunk_send(mover, copy, base_bytes_of(chunk->bytes, chunk->size), turn);
@@ -308,6 +310,8 @@ static void offer(struct move_mover *mover, struct mover_copy *copy, const struc
         size_t size = move_entry_size(&first);
         TORC_ASSERT(size <= sizeof(bytes));
         move_entry_write(&first, bytes);
+        if (copy->resend_at_ms != 0)
+            mover_stall_repeated(mover, copy);
         chunk_send(mover, copy, base_bytes_of(bytes, size), turn);
         copy->resend_at_ms = turn->now_ms + mover->config.resend_ms;
     }
@@ -410,6 +414,8 @@ static bool is_nearly_done(const struct move_mover *mover, const struct mover_co
 
 const char *mover_source_obstacle(const struct move_mover *mover, const struct mover_copy *copy)
 {
+    if (mover_is_stalled(copy) && copy->obstacle == NULL)
+        return "the leader of the group that is to get it does not answer";
     if (copy->stage != MOVER_COPY || copy->is_locked)
         return copy->obstacle;
     size_t many_bytes = mover->config.changes_bytes_max / SOURCE_BEHIND_SHARE;
@@ -691,7 +697,7 @@ void mover_source_look(struct move_mover *mover, uint32_t vnode, const struct mo
         copy = NULL;
     }
     if (copy != NULL || !may_begin || wish.target == 0 || wish.target == mover->config.group ||
-        wish.order <= log->epoch)
+        wish.order <= log->epoch || mover_stall_bars(mover, wish.target))
         return;
     if (copy_may_begin(mover, turn->now_ms))
         copy_begin(mover, vnode, log, &wish, turn->now_ms);
@@ -746,6 +752,7 @@ void mover_source_answered(struct move_mover *mover, const struct move_message *
     if (copy == NULL || message->from != copy->to ||
         (!move_copy_equal(&copy->name, &message->copy) && !TORC_MUTANT(MOVE_OLD_ANSWER_COUNTS)))
         return;
+    mover_stall_answered(mover, copy, message);
     bool over = message->answer == MOVE_ANSWER_ACTIVATED || message->answer == MOVE_ANSWER_REFUSED;
     if (copy->stage == MOVER_OFFER)
         copy->obstacle = obstacle_there(message->obstacle);

@@ -21,6 +21,8 @@ struct setup {
     uint32_t trip_ms; /* The destination acknowledges a chunk after this time. */
     uint32_t writes_per_ms;
     uint64_t limit;
+    /* Odd vnodes are to go to group 3 instead, which takes none of them. */
+    enum { THIRD_NONE, THIRD_FULL, THIRD_SILENT } third;
 };
 
 struct item { /* An entry that is not applied yet. */
@@ -62,8 +64,9 @@ static const struct move_vnode *group_vnode(void *context, uint32_t vnode)
 
 static struct move_wish group_wish(void *context, uint32_t vnode)
 {
-    (void)context, (void)vnode;
-    return (struct move_wish){.target = 2, .order = 2, .epoch = 1};
+    (void)context;
+    uint32_t target = world.setup.third != THIRD_NONE && vnode % 2 == 1 ? 3 : 2;
+    return (struct move_wish){.target = target, .order = 2, .epoch = 1};
 }
 
 static struct move_row row_of(uint8_t key[KEY_SIZE], uint32_t index, uint32_t version)
@@ -165,8 +168,25 @@ static bool propose(void *context, struct base_bytes entry)
     return true;
 }
 
+static void third_receive(const struct move_message *message)
+{
+    const struct move_message refusal = {.from = 3,
+                                         .to = 1,
+                                         .vnode = message->vnode,
+                                         .copy = message->copy,
+                                         .is_answer = true,
+                                         .answer = MOVE_ANSWER_UNKNOWN,
+                                         .obstacle = MOVE_OBSTACLE_DISK_FULL};
+    if (world.setup.third == THIRD_FULL)
+        cr_assert_eq(move_mover_receive(world.from.mover, &refusal), TORC_OK);
+}
+
 static void send(void *context, const struct move_message *message)
 {
+    if (message->to == 3) {
+        third_receive(message);
+        return;
+    }
     struct group *other = context == &world.from ? &world.to : &world.from;
     world.sent_bytes += message->entry.size;
     cr_assert_eq(move_mover_receive(other->mover, message), TORC_OK);
@@ -360,6 +380,21 @@ Test(mover_speed, thousands_of_postponed_comparisons_do_not_stall_the_leader)
     cr_assert_eq(world.from.history.counters.compared, VNODES_MAX);
     cr_assert_lt(world.turn_max, CLOCKS_PER_SEC / 10, "%ld us", (long)world.turn_max);
     world_end();
+}
+
+/* Vnodes for a group that takes none must not occupy the places of all copies. Their status has a reason,
+ * and does not show progress. */
+Test(mover_speed, a_stalled_destination_holds_up_no_other)
+{
+    for (unsigned third = THIRD_FULL; third <= THIRD_SILENT; third++) {
+        struct move_status status;
+        world_begin((struct setup){512, 10, 100, 2, .limit = MOVE_PACE_UNLIMITED, .third = third});
+        cr_assert_not(run_until_all(&world.arrived, 2500));
+        cr_expect_eq(world.arrived, 256, "case %u: %u have arrived", third, world.arrived);
+        for (struct move_cursor at = {0}; move_mover_status(world.from.mover, &at, &status);)
+            cr_assert(status.to != 3 || (status.obstacle != NULL && status.sent_bytes == 0));
+        world_end();
+    }
 }
 
 /* The first vnode arrives when the budget has paid for it, not after all the others. */

@@ -203,6 +203,13 @@ static void order(struct test *test, unsigned round)
     torc__wire__map__free_unpacked(map, NULL);
 }
 
+static void throttle_end(struct test *test)
+{
+    char output[4096];
+    const char *words[] = {"rebalance", NULL}, *arguments[] = {"--resume", "--throttle=off", NULL};
+    CLUSTER_CHECK(cluster_ask(&test->cluster, output, sizeof(output), words, arguments) == 0);
+}
+
 /* ---- The test ---- */
 
 static void load(struct test *test)
@@ -276,6 +283,8 @@ int main(void)
     for (unsigned round = 0; round < ROUNDS; round++) {
         order(&test, round);
         cluster_wait(is_settled, &test, ROUND_MS, "the vnodes have moved");
+        if (round == 0) /* Without a throttle, moves overlap, and old copies stay for a while. */
+            throttle_end(&test);
     }
     __atomic_store_n(&test.ended, true, __ATOMIC_RELAXED);
     for (size_t i = 0; i < THREADS; i++)

@@ -17,7 +17,8 @@
 
 static bool is_listed(const struct admin_move *move)
 {
-    return move->step > ADMIN_MOVE_WAITS || move->obstacle != NULL;
+    return move->step == ADMIN_MOVE_COPIED || move->step == ADMIN_MOVE_SEALED ||
+           move->obstacle != NULL;
 }
 
 static void move_print(const struct admin_move *move, uint64_t now_ms, FILE *out)
@@ -62,12 +63,25 @@ static void waiting_print(const struct admin_moves *moves, FILE *out)
     free(waiting);
 }
 
+/* Without a throttle, thousands of old copies may wait for their deletion. */
+static void cleaned_print(const struct admin_moves *moves, FILE *out)
+{
+    char number[ADMIN_NUMBER_SIZE];
+    uint32_t count = 0;
+    for (uint32_t v = 0; v < moves->count; v++)
+        count += moves->items[v].step == ADMIN_MOVE_CLEANED && !is_listed(&moves->items[v]);
+    if (count > 0)
+        fprintf(out, "%s old %s still to be deleted\n", admin_count(count, number),
+                count == 1 ? "copy of a moved vnode is" : "copies of moved vnodes are");
+}
+
 void admin_move_list_print(const struct admin_moves *moves, uint64_t now_ms, FILE *out)
 {
     char left[ADMIN_NUMBER_SIZE], rate[ADMIN_NUMBER_SIZE];
     bool head = false;
     if (moves->left == 0)
-        fprintf(out, "every vnode is where it should be\n");
+        fprintf(out, moves->may_be_missing ? "the map shows no moves\n"
+                                           : "every vnode is where it should be\n");
     else
         admin_print(out, "%s %s to move%s\n", admin_count(moves->left, left),
                     moves->left == 1 ? "vnode is" : "vnodes are",
@@ -80,6 +94,7 @@ void admin_move_list_print(const struct admin_moves *moves, uint64_t now_ms, FIL
     else if (moves->bytes_max > 0)
         admin_print(out, "each shard sends at most %s a second; " THROTTLE_HINT "\n",
                     admin_bytes(moves->bytes_max, rate));
+    cleaned_print(moves, out);
     for (uint32_t v = 0; v < moves->count; v++) {
         if (!is_listed(&moves->items[v]))
             continue;
@@ -94,9 +109,9 @@ void admin_move_list_print(const struct admin_moves *moves, uint64_t now_ms, FIL
     }
 }
 
-static void faults_print(const struct admin_reasons *faults, FILE *out)
+static void faults_print(const struct admin_reasons *faults, uint32_t left, FILE *out)
 {
-    if (faults->count > 0)
+    if (faults->count > 0 && left > 0)
         fprintf(out, "\nmoves are held up:\n");
     for (size_t i = 0; i < faults->count; i++)
         admin_print(out, "  %s\n", faults->items[i]);
@@ -252,7 +267,7 @@ int admin_move_list_main(int argc, char **argv)
         list_print_json(&status, &moves, &faults);
     } else {
         admin_move_list_print(&moves, unix_ms(), stdout);
-        faults_print(&faults, stdout);
+        faults_print(&faults, moves.left, stdout);
         past_print(&status, stdout);
     }
     admin_moves_free(&moves);

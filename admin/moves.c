@@ -18,7 +18,7 @@ const char *admin_move_step_text(const struct admin_move *move)
     case ADMIN_MOVE_WAITS:
         return "waits for its turn";
     case ADMIN_MOVE_COPIED:
-        return "is copied";
+        return move->sent_bytes == 0 && move->obstacle != NULL ? "has not begun" : "is copied";
     case ADMIN_MOVE_SEALED:
         return "changes hands";
     case ADMIN_MOVE_CLEANED: /* An obstacle keeps the old copy. */
@@ -100,6 +100,7 @@ void admin_moves_read(const struct admin_status *status, struct admin_moves *ret
         };
         ret_moves->left += from != to;
     }
+    ret_moves->may_be_missing = admin_moves_may_be_missing(status);
     rows_take(status, ret_moves);
     for (uint32_t v = 0; v < ret_moves->count; v++) {
         const struct admin_move *move = &ret_moves->items[v];
@@ -179,13 +180,19 @@ static bool group_moves(const struct admin_moves *moves, uint32_t group)
     return false;
 }
 
+bool admin_moves_may_be_missing(const struct admin_status *status)
+{
+    size_t node;
+    return admin_status_leader(status, 0, &node) == NULL;
+}
+
 /* Gives one reason for all shards without a leader. If most nodes are down, that is every shard. */
 static void leaders_add(const struct admin_status *status, const struct admin_moves *moves,
                         const struct admin_move *only, struct admin_reasons *reasons)
 {
     char shards[ADMIN_REASON_SIZE / 2] = "";
     size_t node, size = 0, count = 0;
-    if (admin_status_leader(status, 0, &node) == NULL)
+    if (admin_moves_may_be_missing(status))
         reason_add(reasons, "the placement group (group 0) has no leader, so nobody takes note of "
                             "what has moved; `torc-admin status` says what is wrong");
     for (size_t i = 0; i < status->map->n_groups; i++) {
@@ -243,6 +250,8 @@ void admin_moves_faults(const struct admin_status *status, const struct admin_mo
                         const struct admin_move *only, struct admin_reasons *ret_reasons)
 {
     ret_reasons->count = 0;
+    if (moves->left == 0 && admin_moves_may_be_missing(status))
+        reason_add(ret_reasons, ADMIN_MOVES_MISSING_TEXT);
     if (moves->left == 0)
         return;
     leaders_add(status, moves, only, ret_reasons);

@@ -39,13 +39,21 @@ struct admin_moves {
     uint32_t differing;
     uint64_t sent_bytes; /* Total of the running copies. */
     bool paused;
-    uint64_t bytes_max; /* Limit in the map's settings: bytes per second and source group. */
+    bool may_be_missing; /* As admin_moves_may_be_missing. */
+    uint64_t bytes_max;  /* Limit in the map's settings: bytes per second and source group. */
 };
 
 /* Reads the moves of all vnodes. The status must have a map, and must outlive the result. The caller
  * frees the result. */
 void admin_moves_read(const struct admin_status *status, struct admin_moves *ret_moves);
 void admin_moves_free(struct admin_moves *moves);
+
+/* True if the placement group has no leader. Then its newest orders may be on no node that answers, and a
+ * map without moves proves nothing. */
+bool admin_moves_may_be_missing(const struct admin_status *status);
+#define ADMIN_MOVES_MISSING_TEXT                                                                   \
+    "the placement group (group 0) has no leader, so newer orders may be missing from the map; "   \
+    "`torc-admin status` says what is wrong"
 
 enum { ADMIN_REASONS_MAX = 8, ADMIN_REASON_SIZE = 512 };
 

@@ -62,6 +62,22 @@ static const char *cost_text(uint64_t bytes_max)
            "than an eighth or the machines are too slow.";
 }
 
+static void full_disks_print(const struct rebalance *run)
+{
+    for (size_t i = 0; i < run->status.count; i++) {
+        const Torc__Wire__StatusReply *node = run->status.nodes[i].reply;
+        for (size_t r = 0; node != NULL && node->disk_full && r < node->n_replicas; r++) {
+            for (size_t s = 0; s < run->plan.shard_count; s++) {
+                const struct admin_plan_shard *shard = &run->plan.shards[s];
+                if (shard->id == node->replicas[r]->group && shard->gets > 0)
+                    fprintf(run->out,
+                            "WARNING: shard %u gets nothing until node %u has room on its disk\n",
+                            shard->id, node->node);
+            }
+        }
+    }
+}
+
 static void effects_print(const struct rebalance *run)
 {
     const Torc__Wire__MoveSettings *now = run->status.map->moves;
@@ -70,6 +86,7 @@ static void effects_print(const struct rebalance *run)
         bytes_max = run->options.bytes_max;
     fprintf(run->out, "Clients go on reading and writing, and no request fails. %s\n",
             cost_text(bytes_max));
+    full_disks_print(run);
     if (now != NULL && now->paused)
         admin_print(run->out,
                     "Moves are paused: nothing moves before `torc-admin rebalance --resume`.\n");
@@ -386,6 +403,8 @@ static int cancel(struct rebalance *run)
     int code = plan_make(run);
     if (code != 0)
         return code;
+    if (run->plan.changes == 0 && admin_moves_may_be_missing(&run->status))
+        return admin_fail(ADMIN_MOVES_MISSING_TEXT);
     if (run->plan.changes == 0) {
         fprintf(run->out, "nothing moves, so there is nothing to cancel\n");
         return 0;
@@ -433,6 +452,8 @@ static int rebalance(struct rebalance *run)
         run->forecast = admin_plan_forecast(&run->plan, options->bytes_max);
     if (run->plan.changes > 0) {
         code = propose(run);
+    } else if (run->plan.moves == 0 && admin_moves_may_be_missing(&run->status)) {
+        code = admin_fail(ADMIN_MOVES_MISSING_TEXT);
     } else {
         if (run->plan.moves == 0) {
             fprintf(run->out, "nothing to do: every shard has its share of the vnodes\n");

@@ -18,7 +18,7 @@
 /* Help lines about the fields of admin_plan_json. */
 #define ADMIN_PLAN_FIELDS                                                                          \
     "  map_version, vnodes  version of the cluster map; how many vnodes there are\n"               \
-    "  moves, changes       vnodes that are to move, and those of them not ordered before\n"       \
+    "  moves, changes       vnodes that are to move, and vnodes whose order is new\n"              \
     "  keys, bytes, ms      about how much moves, and how long that takes; null: not known\n"      \
     "  shards[]             shard (its id), weight, vnodes, gives and gets (vnodes), emptied,\n"   \
     "                       keys and bytes (about what it has now; null: not known)\n"             \

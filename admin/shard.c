@@ -42,7 +42,7 @@ static bool replica_runs(const struct admin_status *status, const Torc__Wire__Re
         for (size_t j = 0; reply != NULL && j < reply->n_replicas; j++) {
             const Torc__Wire__ReplicaStatus *found = reply->replicas[j];
             if (found->replica == replica->id)
-                return found->role != 0 && found->trouble[0] == '\0';
+                return found->role != 0 && (found->serving || found->trouble[0] == '\0');
         }
     }
     return false;

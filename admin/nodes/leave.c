@@ -53,7 +53,8 @@ static void describe(const struct admin_order *order, const struct cluster_map_n
     if (replicas == 0)
         fputs("has no replicas", out);
     else
-        fprintf(out, "gives its %u replicas to other nodes", replicas);
+        fprintf(out, "gives its %u %s", replicas,
+                replicas == 1 ? "replica to another node" : "replicas to other nodes");
     fputs(state == CLUSTER_NODE_REMOVED ? ", and leaves the cluster for good.\n" : ".\n", out);
 }
 

@@ -20,7 +20,8 @@ int main(int argc, char **argv)
     disks_set_free(&cluster, 2, LOW_MIB);
     shell_await("status", "the disk of node 2");
 
-    shell_admin(0, "rebalance --weight 1=0 --throttle off --yes --detach");
+    SHELL_SAYS(shell_admin(0, "rebalance --weight 1=0 --throttle off --yes --detach"),
+               "shard 2 gets nothing until node 2 has room");
     uint64_t ordered_ms = cluster_now_ms();
     shell_await("move list", "a disk of the group that is to get it is nearly full");
     SHELL_SAYS(shell_admin(0, "move list"), disk);
@@ -29,12 +30,22 @@ int main(int argc, char **argv)
     SHELL_SAYS(explained, "waits for its turn");
     SHELL_SAYS(explained, disk);
     CLUSTER_CHECK(cluster_now_ms() - ordered_ms < SAID_MS);
+    SHELL_SAYS(shell(124, "timeout 13 '%s' rebalance --watch --dir '%s'", cluster_admin_binary(),
+                     cluster.dir),
+               disk);
     SHELL_SAYS(shell(0, "redis-cli -p %u set vim editor", cluster.port), "OK");
     SHELL_SAYS(shell_admin(0, "move list"), "4,096 vnodes are to move");
 
     disks_set_free(&cluster, 2, PLENTY_MIB);
     shell_admin(0, "rebalance --watch");
     SHELL_SAYS(shell(0, "redis-cli -p %u get vim", cluster.port), "editor");
+    CLUSTER_CHECK(strstr(shell_admin(0, "move list"), "has moved") == NULL);
+
+    /* Leaders that refuse writes still run. */
+    for (uint32_t node = 1; node <= cluster.nodes; node++)
+        disks_set_free(&cluster, node, LOW_MIB);
+    shell_await("status", "refuses writes");
+    CLUSTER_CHECK(strstr(shell_admin(0, "shard list"), "replicas run") == NULL);
     cluster_stop(&cluster);
     return 0;
 }

@@ -23,6 +23,7 @@ static void moved_data_is_counted(void)
  * does not begin it again, and only the destination remembers it. */
 static void an_abandoned_copy_waits(void)
 {
+    shell_await("move list --json", "\"moves\":[]"); /* Shard 1 has deleted its old copies. */
     shell_admin(0, "leader transfer 2 1");
     shell_admin(0, "rebalance --weight 1=1 --weight 2=0 --throttle 1KiB --yes --detach");
     shell_await("move list", "is copied");

@@ -113,7 +113,7 @@ static void status_answer(struct mock *mock, uint64_t route, const struct wire_e
         torc__wire__replica_status__init(&replicas[i]);
         replicas[i].group = mock->map->groups[i]->id;
         replicas[i].role = 3;
-        replicas[i].serving = 1;
+        replicas[i].serving = replicas[i].group != 0 || !mock->options.no_placement_leader;
         replicas[i].writing_ms = reply.uptime_ms * mock->options.load.writing_percent / 100;
         replicas[i].generation = &generation;
         pointers[i] = &replicas[i];

@@ -37,8 +37,9 @@ struct mock_options {
     uint32_t uncompared;       /* Old copies that shard 1 deleted without a comparison. */
     struct mock_rows old_rows; /* Rows of vnode 0 in shard 1. */
     struct mock_rows new_rows; /* Its rows in the other shards. */
-    bool short_scans;          /* A SCAN covers one vnode, as after many deletes. */
-    struct move_load load;     /* The load of every leader. */
+    bool no_placement_leader;
+    bool short_scans;      /* A SCAN covers one vnode, as after many deletes. */
+    struct move_load load; /* The load of every leader. */
 };
 
 struct mock {

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/move_list.h"
 #include "tests/unit/admin/mock.h"
 
 enum { TEXT_SIZE = 16384 };
@@ -228,4 +229,20 @@ Test(rebalance, wrong_options_are_refused, .timeout = 60)
     cr_assert_eq(admin_rebalance_main(4, contradiction), 2);
     cr_assert_eq(admin_rebalance_main(3, bad_rate), 2);
     cr_assert_eq(admin_rebalance_main(3, bad_weight), 2);
+}
+
+/* The nodes that have the newest order may be those that do not answer. */
+Test(rebalance, a_map_without_a_leader_proves_nothing, .timeout = 60)
+{
+    static const struct mock_options options = {.shards = 2, .no_placement_leader = true};
+    static const char *const words[] = {"--yes", "--cancel"};
+    mock_start(&mock, &options);
+    for (size_t i = 0; i < 2; i++) {
+        cr_assert_eq(mock_run(&mock, admin_rebalance_main, text, sizeof(text), words[i], NULL), 1);
+        cr_assert_not_null(strstr(text, "(group 0) has no leader"), "%s", text);
+    }
+    cr_assert_eq(mock_run(&mock, admin_move_list_main, text, sizeof(text), NULL), 0);
+    cr_assert_not_null(strstr(text, "(group 0) has no leader"), "%s", text);
+    cr_assert_null(strstr(text, "where it should be"), "%s", text);
+    mock_stop(&mock);
 }

@@ -27,7 +27,7 @@ bool admin_status_belongs(struct wire_id *cluster, const struct wire_id *said)
 
 struct asking {
     struct admin_status_node *nodes;
-    struct wire_id clusters[ADMIN_TARGET_NODES_MAX]; /* Of the nodes that have answered. */
+    struct wire_id clusters[ADMIN_TARGET_NODES_MAX]; /* The ids in their answers. */
 };
 
 static void node_ask(struct admin_caller *caller, size_t index, void *context)

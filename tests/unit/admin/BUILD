@@ -168,6 +168,11 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "speed_test",
+    deps = ["//admin:options"],
+)
+
+torc_unit_test(
     name = "report_test",
     deps = ["//admin:options"],
 )

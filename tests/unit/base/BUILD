@@ -20,6 +20,8 @@ torc_unit_test(name = "generation_test")
 
 torc_unit_test(name = "hash_test")
 
+torc_unit_test(name = "hash_wide_test")
+
 torc_unit_test(name = "hlc_test")
 
 torc_unit_test(

@@ -2,9 +2,6 @@
 
 #include <criterion/criterion.h>
 
-#define XXH_INLINE_ALL
-#include <xxhash.h>
-
 /* The hash must match the published XXH3-64. Otherwise every key would belong to another vnode, and
  * every record would fail its checksum. */
 Test(hash, golden_values)
@@ -12,19 +9,6 @@ Test(hash, golden_values)
     cr_assert_eq(base_hash(base_bytes_of(NULL, 0)), UINT64_C(0x2d06800538d394c2));
     cr_assert_eq(base_hash(base_bytes_text("torc")), UINT64_C(0xc391707079b8e025));
     cr_assert_eq(base_hash_seeded(base_bytes_text("torc"), 42), UINT64_C(0x56aaf0e457594d85));
-}
-
-/* Long inputs take other code if the processor has AVX2. Nodes with and without it must agree. */
-Test(hash, long_inputs_hash_alike_on_all_processors)
-{
-    static uint8_t bytes[5000];
-    for (size_t i = 0; i < sizeof(bytes); i++)
-        bytes[i] = (uint8_t)(i * 31 + i / 256);
-    for (size_t size = 200; size + 7 <= sizeof(bytes); size += 13) {
-        struct base_bytes input = base_bytes_of(bytes + size % 8, size);
-        cr_assert_eq(base_hash(input), XXH3_64bits(input.data, size));
-        cr_assert_eq(base_hash_seeded(input, size), XXH3_64bits_withSeed(input.data, size, size));
-    }
 }
 
 /* Seed 0 gives the plain hash, and other seeds give other hashes. */

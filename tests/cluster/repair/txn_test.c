@@ -63,7 +63,7 @@ static void locks_hold_a_move_up(unsigned locked_key)
     SHELL_SAYS(shell_admin(3, "txn show %s", id), "shard 1: prepared");
 }
 
-/* Starts a pipeline that lasts for seconds. With several of them the other shard always has a lock. */
+/* Starts a pipeline that lasts for seconds. With several of them the other shard mostly has a lock. */
 static void transactions_send(struct redis_peer *client, unsigned coordinating, unsigned other,
                               size_t writer)
 {
@@ -73,6 +73,20 @@ static void transactions_send(struct redis_peer *client, unsigned coordinating, 
                  "MULTI\r\nPING\r\nMSET {k%u}%zu a {k%u}%zu b\r\nEXEC\r\n", coordinating, i, other,
                  i);
         redis_send(client, base_bytes_text(command));
+    }
+}
+
+/* Ends the majority of shard 3 at a moment when shard 1 holds a lock for it. The nodes are first only
+ * stopped, so that the test can try again. */
+static void kill_while_locked(struct cluster *cluster)
+{
+    pid_t pids[] = {cluster_process(cluster, "s4").pid, cluster_process(cluster, "s5").pid};
+    for (bool is_locked = false; !is_locked;) {
+        shell_await("txn list", "1,3");
+        CLUSTER_CHECK(kill(pids[0], SIGSTOP) == 0 && kill(pids[1], SIGSTOP) == 0);
+        is_locked = strstr(shell_admin(SHELL_ANY, "txn list"), "unknown") != NULL;
+        int next = is_locked ? SIGKILL : SIGCONT;
+        CLUSTER_CHECK(kill(pids[0], next) == 0 && kill(pids[1], next) == 0);
     }
 }
 
@@ -94,9 +108,7 @@ int main(void)
         redis_dial(&writers[i], cluster.port);
         transactions_send(&writers[i], second, first, i);
     }
-    pid_t pids[] = {cluster_process(&cluster, "s4").pid, cluster_process(&cluster, "s5").pid};
-    shell_await("txn list", "1,3");
-    CLUSTER_CHECK(kill(pids[0], SIGKILL) == 0 && kill(pids[1], SIGKILL) == 0);
+    kill_while_locked(&cluster);
     for (size_t i = 0; i < 4; i++)
         close(writers[i].fd);
     locks_hold_a_move_up(first);

@@ -85,6 +85,8 @@ static void pace_take(struct watch *watch, const struct admin_moves *moves, uint
         return;
     watch->progress.total = watch->pace.total;
     watch->progress.left_ms_min = admin_time_left_take(&watch->time_left, moves, now_ms);
+    if (admin_pace_is_still(&watch->pace, now_ms))
+        watch->progress.left_ms_min = UINT64_MAX;
     admin_progress_show(&watch->progress, watch->pace.total - watch->pace.left);
 }
 

@@ -47,7 +47,9 @@ def _tidy(ctx, target, config):
     flags = _flags(ctx, target) if sources else []
     stamps = []
     for source in sources:
-        stamp = ctx.actions.declare_file("%s.%s.%s" % (ctx.label.name, source.basename, ctx.attr._stamp))
+        # A target may have files of the same name in several folders.
+        name = source.short_path[len(ctx.label.package):].strip("/").replace("/", ".")
+        stamp = ctx.actions.declare_file("%s.%s.%s" % (ctx.label.name, name, ctx.attr._stamp))
         ctx.actions.run_shell(
             inputs = depset(local + [config], transitive = [headers]),
             outputs = [stamp],

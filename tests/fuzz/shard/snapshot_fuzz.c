@@ -43,7 +43,7 @@ static struct store_kv *make_store(const struct base_allocator *allocator, uint8
     struct store_batch *batch = store_batch_new(allocator);
     const struct snapshot_start start = start_at(slot);
     for (uint32_t group = GROUP - 1; group <= GROUP + 1; group++) {
-        for (uint8_t i = 0; i < ROWS; i++) {
+        for (unsigned i = 0; i < ROWS; i++) {
             uint8_t key[SHARD_KEY_SPACE_SIZE + 1] = {[SHARD_KEY_SPACE_SIZE] = (uint8_t)(i * slot)};
             shard_key_space_write(key, "ddddeg"[i], group);
             store_batch_put(batch, base_bytes_of(key, sizeof(key)), base_bytes_of(&slot, i % 2));

@@ -11,8 +11,10 @@ enum { IDLE_TURNS_MAX = 60, IDLE_AT_ONCE_MS = 1 };
 void check_idle(struct sim *sim, struct sim_host *host, const struct shard_node_ready *ready,
                 uint64_t now_ms)
 {
+    /* Each group asks a full state again every 5 ms, so five groups may take turns in every millisecond. */
+    uint64_t at_once_ms = host->state_full_until_us > sim->now_us ? 0 : IDLE_AT_ONCE_MS;
     bool idle = ready->send_count + ready->load_count + ready->trim_count == 0 &&
-                ready->log == NULL && ready->wake_at_ms <= now_ms + IDLE_AT_ONCE_MS;
+                ready->log == NULL && ready->wake_at_ms <= now_ms + at_once_ms;
     host->idle_turns = idle ? host->idle_turns + 1 : 0;
     if (host->idle_turns > IDLE_TURNS_MAX)
         sim_fail(sim, "idle", "node %u wakes %u times in a row and does nothing", host->id,

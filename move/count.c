@@ -137,3 +137,19 @@ void mover_counts_turn(struct move_mover *mover, const struct move_turn *turn)
             mover_wake(mover, turn->now_ms);
     }
 }
+
+/* The index and the totals must agree with the list. */
+void mover_counts_check(const struct move_mover *mover)
+{
+    const struct mover_count *previous = NULL;
+    uint32_t open = 0, kept = 0;
+    for (const struct mover_count *count = mover->counts; count != NULL; count = count->next) {
+        TORC_ASSERT(count->previous == previous);
+        TORC_ASSERT(mover_count_of(mover, count->vnode, &count->name) != NULL);
+        open += count->source != 0 && !count->done;
+        kept += count->source != 0 && count->done;
+        previous = count;
+    }
+    TORC_ASSERT(mover->counts_last == previous);
+    TORC_ASSERT(mover->counts_open == open && mover->counts_kept == kept);
+}

@@ -390,6 +390,7 @@ bool move_mover_status(const struct move_mover *mover, struct move_cursor *curso
 void move_mover_check(const struct move_mover *mover)
 {
     TORC_ASSERT((mover->received == NULL) == (mover->received_bytes == 0));
+    mover_counts_check(mover);
     for (const struct mover_copy *copy = mover->copies; copy != NULL; copy = copy->next) {
         size_t bytes = 0;
         for (const struct mover_chunk *chunk = copy->first; chunk != NULL; chunk = chunk->next)

@@ -152,7 +152,7 @@ struct move_mover {
     /* Until then another group waits for a deletion here, so deletions are not postponed. */
     uint64_t awaited_until_ms;
     bool wants_quiet;
-    bool has_differed; /* One of its copies has differed from its original. */
+    bool has_differed; /* While false, no turn searches the copies for one that differs. */
 
     struct mover_take *takes;
     /* All counts, in the order in which the vnodes moved, and those of each vnode. After postponed
@@ -203,10 +203,10 @@ bool mover_is_stalled(const struct mover_copy *copy);
 void mover_stall_repeated(struct move_mover *mover, struct mover_copy *copy);
 void mover_stall_answered(struct move_mover *mover, struct mover_copy *copy,
                           const struct move_message *answer);
-/* Finds the destinations of stalled copies, for mover_stall_bars. */
+/* Finds the destinations of stalled copies, for mover_stalls_include. */
 void mover_stalls_find(struct move_mover *mover);
-/* True if no copy to the group may begin. */
-bool mover_stall_bars(const struct move_mover *mover, uint32_t group);
+/* True if the group is one of them. No copy to it may begin then. */
+bool mover_stalls_include(const struct move_mover *mover, uint32_t group);
 
 /* sink.c */
 void mover_sink_look(struct move_mover *mover, uint32_t vnode, const struct move_vnode *log,
@@ -235,6 +235,7 @@ void mover_count_begin(struct move_mover *mover, uint32_t vnode, const struct mo
 void mover_count_end(struct move_mover *mover, struct mover_count *count); /* NULL is a no-op. */
 void mover_counts_turn(struct move_mover *mover, const struct move_turn *turn);
 void mover_counts_fini(struct move_mover *mover);
+void mover_counts_check(const struct move_mover *mover);
 
 /* compare.c */
 /* Begins the comparison, when the destination owns the vnode. */

@@ -697,7 +697,7 @@ void mover_source_look(struct move_mover *mover, uint32_t vnode, const struct mo
         copy = NULL;
     }
     if (copy != NULL || !may_begin || wish.target == 0 || wish.target == mover->config.group ||
-        wish.order <= log->epoch || mover_stall_bars(mover, wish.target))
+        wish.order <= log->epoch || mover_stalls_include(mover, wish.target))
         return;
     if (copy_may_begin(mover, turn->now_ms))
         copy_begin(mover, vnode, log, &wish, turn->now_ms);

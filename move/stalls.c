@@ -37,7 +37,7 @@ void mover_stall_answered(struct move_mover *mover, struct mover_copy *copy,
         look_again(mover);
 }
 
-bool mover_stall_bars(const struct move_mover *mover, uint32_t group)
+bool mover_stalls_include(const struct move_mover *mover, uint32_t group)
 {
     for (uint32_t i = 0; i < mover->stalled_count; i++) {
         if (mover->stalled[i] == group)
@@ -51,7 +51,7 @@ void mover_stalls_find(struct move_mover *mover)
     mover->stalled_count = 0;
     for (const struct mover_copy *copy = mover->copies;
          copy != NULL && mover->stalled_count < MOVE_OFFERS_MAX; copy = copy->next) {
-        if (mover_is_stalled(copy) && !mover_stall_bars(mover, copy->to))
+        if (mover_is_stalled(copy) && !mover_stalls_include(mover, copy->to))
             mover->stalled[mover->stalled_count++] = copy->to;
     }
 }

@@ -156,14 +156,14 @@ static void pause(struct shard_node *node)
 }
 
 /* Each message changes the map on all nodes and routers, so it collects many vnodes. But a rebalance
- * ends only when the map has its last vnodes, so those wait less. A message that is only repeated
- * does not hurry. */
+ * ends only when the map has its last vnodes, so those wait less. After a message without new
+ * owners, the node waits the whole interval. */
 static uint64_t wait_ms(const struct unpublished *unpublished)
 {
     enum { LEAST_MS = 40, VNODE_MS = 4 };
     uint64_t ms = LEAST_MS + VNODE_MS * unpublished->awaited;
-    bool hurries = unpublished->is_news && unpublished->awaited > 0;
-    return hurries && ms < NODE_PUBLISH_INTERVAL_MS ? ms : NODE_PUBLISH_INTERVAL_MS;
+    bool is_near_end = unpublished->is_news && unpublished->awaited > 0;
+    return is_near_end && ms < NODE_PUBLISH_INTERVAL_MS ? ms : NODE_PUBLISH_INTERVAL_MS;
 }
 
 void node_publish_turn(struct shard_node *node)

@@ -65,7 +65,7 @@ void admin_explain_print(const struct admin_explanation *explanation,
     else
         fprintf(out, ", led by node %u at %s\n", node, address);
     fprintf(out, "target  shard %u\n", explanation->target);
-    admin_move_explain(status, moves, explanation->move, &reasons);
+    admin_moves_explain_one(status, moves, explanation->move, &reasons);
     if (explanation->move->step == ADMIN_MOVE_NONE)
         fprintf(out, "move    none: the key is where it should be\n");
     else
@@ -78,7 +78,7 @@ static int explanation_print_json(const struct admin_explanation *explanation,
                                   const struct admin_moves *moves)
 {
     static struct admin_reasons reasons;
-    admin_move_explain(status, moves, explanation->move, &reasons);
+    admin_moves_explain_one(status, moves, explanation->move, &reasons);
     json_t *json =
         json_pack("{s:o, s:I, s:I, s:I, s:o, s:o}", "key",
                   json_stringn((const char *)explanation->key.data, explanation->key.size), "vnode",

@@ -295,8 +295,8 @@ static bool is_held_up(const struct admin_moves *moves, uint32_t shard)
     return any;
 }
 
-void admin_move_explain(const struct admin_status *status, const struct admin_moves *moves,
-                        const struct admin_move *move, struct admin_reasons *ret_reasons)
+void admin_moves_explain_one(const struct admin_status *status, const struct admin_moves *moves,
+                             const struct admin_move *move, struct admin_reasons *ret_reasons)
 {
     bool waits = move->step == ADMIN_MOVE_WAITS && move->obstacle == NULL;
     ret_reasons->count = 0;

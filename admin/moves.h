@@ -70,7 +70,7 @@ void admin_moves_explain(const struct admin_status *status, const struct admin_m
                          struct admin_reasons *ret_reasons);
 /* Explains why one of the moves does not go on. There is no reason if it does, or if it waits for other
  * vnodes that move. */
-void admin_move_explain(const struct admin_status *status, const struct admin_moves *moves,
-                        const struct admin_move *move, struct admin_reasons *ret_reasons);
+void admin_moves_explain_one(const struct admin_status *status, const struct admin_moves *moves,
+                             const struct admin_move *move, struct admin_reasons *ret_reasons);
 
 #endif /* TORC_ADMIN_MOVES_H */

@@ -45,11 +45,11 @@ struct watch {
     struct admin_pace pace;
     struct admin_progress progress;
     struct admin_time_left time_left;
-    bool begun;         /* A map has arrived, so `pace` is set. */
-    bool is_doubtful;   /* The map shows no moves, but it may lack their order. */
-    const char *paused; /* Why nothing moves by the newest map. NULL: moves are not paused. */
-    uint64_t seen_ms;   /* Time of the last map. */
-    uint64_t said_ms;   /* Time when the reasons were last printed. */
+    bool begun;           /* A map has arrived, so `pace` is set. */
+    bool may_lack_orders; /* The map shows no moves, but it may lack their order. */
+    const char *paused;   /* Why nothing moves by the newest map. NULL: moves are not paused. */
+    uint64_t seen_ms;     /* Time of the last map. */
+    uint64_t said_ms;     /* Time when the reasons were last printed. */
 };
 
 /* Gets the newest map and its moves. Returns false if no node answers with a map that is new
@@ -58,16 +58,15 @@ static bool look(struct watch *watch, struct admin_moves *ret_moves)
 {
     admin_status_free(&watch->status);
     admin_status_discover(watch->target, &watch->status);
-    watch->is_doubtful = false;
+    watch->may_lack_orders = false;
     if (watch->status.map == NULL || watch->status.map->version < watch->map_version)
         return false;
     watch->map_version = watch->status.map->version;
     admin_moves_read(&watch->status, ret_moves);
-    watch->is_doubtful =
-        !watch->begun && ret_moves->left == 0 && admin_moves_may_be_missing(&watch->status);
-    if (watch->is_doubtful)
+    watch->may_lack_orders = !watch->begun && ret_moves->left == 0 && ret_moves->may_be_missing;
+    if (watch->may_lack_orders)
         admin_moves_free(ret_moves);
-    return !watch->is_doubtful;
+    return !watch->may_lack_orders;
 }
 
 static void pace_take(struct watch *watch, const struct admin_moves *moves, uint64_t now_ms)
@@ -99,7 +98,7 @@ static void still_say(struct watch *watch, const struct admin_moves *moves, uint
         return;
     watch->said_ms = now_ms;
     admin_progress_break(&watch->progress);
-    if (watch->is_doubtful) {
+    if (watch->may_lack_orders) {
         admin_print(watch->out, ADMIN_MOVES_MISSING_TEXT "\n");
         fflush(watch->out);
         return;

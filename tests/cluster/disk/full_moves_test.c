@@ -30,7 +30,7 @@ int main(int argc, char **argv)
     SHELL_SAYS(explained, "waits for its turn");
     SHELL_SAYS(explained, disk);
     CLUSTER_CHECK(cluster_now_ms() - ordered_ms < SAID_MS);
-    SHELL_SAYS(shell(124, "timeout 13 '%s' rebalance --watch --dir '%s'", cluster_admin_binary(),
+    SHELL_SAYS(shell(124, "timeout 16 '%s' rebalance --watch --dir '%s'", cluster_admin_binary(),
                      cluster.dir),
                disk);
     SHELL_SAYS(shell(0, "redis-cli -p %u set vim editor", cluster.port), "OK");

@@ -179,7 +179,7 @@ Test(moves, a_waiting_vnode_has_the_obstacle_of_those_before_it, .init = set_up)
     replicas[1].n_moves = 1;
     for (size_t count = 0; count < 2; count++) {
         admin_moves_read(&status, &moves);
-        admin_move_explain(&status, &moves, &moves.items[2], &reasons);
+        admin_moves_explain_one(&status, &moves, &moves.items[2], &reasons);
         cr_assert_eq(reasons.count, count);
         admin_moves_free(&moves);
         rows[0].obstacle = locked;
@@ -192,7 +192,7 @@ Test(moves, full_disks_concern_destinations, .init = set_up)
 {
     reply.disk_full = 1;
     admin_moves_read(&status, &moves);
-    admin_move_explain(&status, &moves, &moves.items[2], &reasons);
+    admin_moves_explain_one(&status, &moves, &moves.items[2], &reasons);
     cr_assert_not_null(strstr(reasons.items[0], "the disk of node 1 is full"));
     reply.n_replicas = 2;
     admin_moves_faults(&status, &moves, NULL, &reasons);

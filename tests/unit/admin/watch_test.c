@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "admin/report.h"
 #include "tests/unit/admin/mock.h"
@@ -101,6 +102,22 @@ Test(watch, kept_copies_are_not_risked, .timeout = 60)
     watch_paused(&options);
     cr_assert_null(strstr(text, "--resume"), "%s", text);
     cr_assert_not_null(strstr(text, "`torc-admin status` says what to do"), "%s", text);
+    stop();
+}
+
+/* Without a leader of the placement group, a map without moves does not end the command. */
+Test(watch, waits_for_a_map_that_has_all_orders, .timeout = 60)
+{
+    static const struct mock_options options = {.shards = 2, .no_placement_leader = true};
+    struct sigevent event = {.sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGINT};
+    struct admin_pace pace;
+    timer_t timer;
+    start(&options, 0);
+    cr_assert_eq(timer_create(CLOCK_MONOTONIC, &event, &timer), 0);
+    cr_assert_eq(timer_settime(timer, 0, &(struct itimerspec){.it_value.tv_sec = 14}, NULL), 0);
+    cr_assert_eq(admin_watch(&target, 1, out, &pace), ADMIN_EXIT_MOVING);
+    fflush(out);
+    cr_assert_not_null(strstr(text, "newer orders may be missing"), "%s", text);
     stop();
 }
 

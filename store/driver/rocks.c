@@ -645,8 +645,10 @@ static rocksdb_options_t *with_text_options(rocksdb_options_t *options)
     static const char text[] =
         /* A large file must not reach the disk all at once, and delay the syncs of the log. */
         "strict_bytes_per_sync=true;"
-        /* A walk waits for the disk in the loop's thread, so it reads ahead in few large steps. */
-        "block_based_table_factory={initial_auto_readahead_size=262144}";
+        /* A walk waits for the disk in the loop's thread. The kernel reads ahead in the background,
+         * also from one walk to the next. RocksDB would wait for each step, and begin anew. */
+        "advise_random_on_open=false;"
+        "block_based_table_factory={max_auto_readahead_size=0}";
     char *error = NULL;
     rocksdb_options_t *all = rocksdb_options_create();
     rocksdb_get_options_from_string(options, text, all, &error);

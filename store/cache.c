@@ -14,6 +14,7 @@ enum {
     /* The table has room for rows of twice this size on average, so it never grows. */
     ROW_SIZE_USUAL = 128,
     TABLE_SIZE_MIN = 64,
+    PREFIX_BITS = 12, /* The rows are counted in 2 to the power of this many classes. */
 };
 
 /* A row in the ring. key_size 0: unused space up to the ring's end. */
@@ -42,6 +43,9 @@ struct cache {
     uint64_t head, tail;
     struct slot *table; /* Open addressing with linear probing, at most half full. */
     size_t table_size, count;
+    /* The used slots, by the prefix of their keys. The table is far larger than the processor's
+     * cache, and a write need not search it if no cached key has its prefix. */
+    uint32_t prefix_counts[1 << PREFIX_BITS];
     /* Values that callers still hold. While there are any, no byte of the ring may change. */
     size_t values_out;
     /* NULL: written rows are not cached. */
@@ -76,6 +80,14 @@ static bool row_is(const struct row *row, uint64_t hash, struct base_bytes key)
 }
 
 /* ---- The table ---- */
+
+static uint32_t *prefix_count(struct cache *cache, struct base_bytes key)
+{
+    uint64_t prefix = 0;
+    for (size_t i = 0; i < STORE_CACHE_PREFIX_SIZE && i < key.size; i++)
+        prefix = prefix << 8 | key.data[i];
+    return &cache->prefix_counts[prefix * UINT64_C(0x9e3779b97f4a7c15) >> (64 - PREFIX_BITS)];
+}
 
 static size_t slot_next(const struct cache *cache, size_t at)
 {
@@ -112,6 +124,10 @@ static size_t slot_find(const struct cache *cache, uint64_t hash, struct base_by
 static void slot_remove(struct cache *cache, size_t hole)
 {
     size_t mask = cache->table_size - 1;
+    const struct row *row = row_at(cache, cache->table[hole].place - 1);
+    uint32_t *count = prefix_count(cache, base_bytes_of(row->bytes, row->key_size));
+    TORC_ASSERT(*count > 0);
+    --*count;
     for (size_t at = slot_next(cache, hole); cache->table[at].place != 0;
          at = slot_next(cache, at)) {
         size_t home = slot_home(cache, cache->table[at].hash);
@@ -171,6 +187,7 @@ static void row_keep(struct cache *cache, uint64_t hash, struct base_bytes key,
         memcpy(row->bytes + key.size, value.data, value.size);
     slot_put(cache, (struct slot){.hash = hash, .place = cache->head - size + 1});
     cache->count++;
+    ++*prefix_count(cache, key);
 }
 
 /* ---- The store ---- */
@@ -215,8 +232,9 @@ static enum torc_status cache_get_flushed(struct store_kv *kv, struct base_bytes
  * caller holds a value. */
 static void row_update(struct cache *cache, struct base_bytes key, struct base_bytes value)
 {
-    uint64_t hash = base_hash_seeded(key, cache->seed);
-    size_t at = slot_find(cache, hash, key);
+    size_t at = cache->table_size;
+    if (*prefix_count(cache, key) > 0)
+        at = slot_find(cache, base_hash_seeded(key, cache->seed), key);
     if (at < cache->table_size) {
         struct row *row = row_at(cache, cache->table[at].place - 1);
         if (value.data != NULL && value.size == row->value_size && cache->values_out == 0) {
@@ -227,7 +245,7 @@ static void row_update(struct cache *cache, struct base_bytes key, struct base_b
     }
     if (value.data != NULL && cache->should_keep != NULL &&
         cache->should_keep(cache->should_keep_context, key))
-        row_keep(cache, hash, key, value);
+        row_keep(cache, base_hash_seeded(key, cache->seed), key, value);
 }
 
 static enum torc_status cache_write(struct store_kv *kv, const struct store_batch *batch)
@@ -237,10 +255,11 @@ static enum torc_status cache_write(struct store_kv *kv, const struct store_batc
     if (status != TORC_OK || (cache->count == 0 && cache->should_keep == NULL))
         return status;
     struct base_bytes key, value;
-    /* The table is far larger than the processor's cache. Fetched together, its slots arrive in about
-     * the time of a few. */
-    for (size_t cursor = 0; store_batch_next(batch, &cursor, &key, &value);)
-        __builtin_prefetch(&cache->table[slot_home(cache, base_hash_seeded(key, cache->seed))]);
+    /* Fetched together, the slots arrive from memory in about the time of a few. */
+    for (size_t cursor = 0; store_batch_next(batch, &cursor, &key, &value);) {
+        if (*prefix_count(cache, key) > 0)
+            __builtin_prefetch(&cache->table[slot_home(cache, base_hash_seeded(key, cache->seed))]);
+    }
     for (size_t cursor = 0; store_batch_next(batch, &cursor, &key, &value);)
         row_update(cache, key, value);
     return TORC_OK;

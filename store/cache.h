@@ -31,7 +31,12 @@
 struct store_kv *store_cache_new(const struct base_allocator *allocator, struct store_kv *below,
                                  size_t size_max, uint64_t seed);
 
-enum { STORE_CACHE_SIZE_MIN = 4096 };
+enum {
+    STORE_CACHE_SIZE_MIN = 4096,
+    /* A write costs less if no cached key begins with the same bytes. In a node's keys they name the
+     * group, so this spares followers the search. */
+    STORE_CACHE_PREFIX_SIZE = 5,
+};
 
 /* From now on, also caches rows when they are written, if `should_keep` returns true for the key.
  * Before this call, only reads add rows. The function is called at most once per put, during the

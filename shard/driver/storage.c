@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "base/version.h"
 #include "shard/driver/refusal.h"
+#include "shard/machine/keys.h"
 #include "store/cache.h"
 #include "store/driver/rocks.h"
 #include "store/gather.h"
@@ -30,6 +31,9 @@ enum {
     STORAGE_OTHER_DESCRIPTORS = 64,
     STORAGE_STATE_FILES_MIN = 20, /* RocksDB raises lower values to this. */
 };
+
+_Static_assert((int)STORE_CACHE_PREFIX_SIZE == (int)SHARD_KEY_SPACE_SIZE,
+               "the row cache tells groups apart");
 
 static void refuse(const struct shard_driver_config *config, const char *text)
 {

@@ -11,15 +11,25 @@ static struct shard_arrival *find(struct shard_arrivals *arrivals, uint32_t vnod
     return NULL;
 }
 
+/* Returns an unused entry. If there is none, the entries are replaced in turn. */
+static struct shard_arrival *place(struct shard_arrivals *arrivals)
+{
+    for (int i = 0; i < SHARD_ARRIVALS_MAX; i++) {
+        if (arrivals->all[i].chunks == 0)
+            return &arrivals->all[i];
+    }
+    struct shard_arrival *replaced = &arrivals->all[arrivals->next];
+    arrivals->next = (arrivals->next + 1) % SHARD_ARRIVALS_MAX;
+    return replaced;
+}
+
 struct shard_arrival *shard_arrivals_chunk(struct shard_arrivals *arrivals, uint32_t vnode,
                                            const struct move_copy *copy, uint64_t number)
 {
     struct shard_arrival *arrival = find(arrivals, vnode);
     if (number == 0) {
-        if (arrival == NULL) {
-            arrival = &arrivals->all[arrivals->next];
-            arrivals->next = (arrivals->next + 1) % SHARD_ARRIVALS_MAX;
-        }
+        if (arrival == NULL)
+            arrival = place(arrivals);
         *arrival = (struct shard_arrival){.vnode = vnode, .copy = *copy, .chunks = 1};
         return arrival;
     }
@@ -31,6 +41,13 @@ struct shard_arrival *shard_arrivals_chunk(struct shard_arrivals *arrivals, uint
     }
     arrival->chunks++;
     return arrival;
+}
+
+void shard_arrivals_end(struct shard_arrivals *arrivals, uint32_t vnode)
+{
+    struct shard_arrival *arrival = find(arrivals, vnode);
+    if (arrival != NULL)
+        arrival->chunks = 0;
 }
 
 bool shard_arrival_is_new(struct shard_arrival *arrival, uint64_t token)

@@ -27,13 +27,15 @@ struct shard_arrival {
 /* All zero at first. */
 struct shard_arrivals {
     struct shard_arrival all[SHARD_ARRIVALS_MAX];
-    uint32_t next; /* The entry that is replaced next. */
+    uint32_t next; /* The entry that is replaced next if all are used. */
 };
 
 /* Reports that chunk `number` of a copy is taken now. Returns NULL if nothing is known of the vnode's
  * rows; else what shard_arrival_is_new needs, until the next chunk. */
 struct shard_arrival *shard_arrivals_chunk(struct shard_arrivals *arrivals, uint32_t vnode,
                                            const struct move_copy *copy, uint64_t number);
+/* Reports that no more chunks of the vnode's copy will be taken, which makes room for another one. */
+void shard_arrivals_end(struct shard_arrivals *arrivals, uint32_t vnode);
 /* True if no row with this token has come before. Call it for each row of the chunk, in order. */
 bool shard_arrival_is_new(struct shard_arrival *arrival, uint64_t token);
 

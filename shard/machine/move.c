@@ -283,6 +283,7 @@ static enum torc_status step_finish(struct shard_run *run, const struct move_ent
 {
     switch (entry->kind) {
     case MOVE_ENTRY_FINAL:
+        shard_arrivals_end(&run->machine->arrivals, entry->vnode);
         records_take(run, entry);
         return rows_take(run, NULL, entry->rows);
     case MOVE_ENTRY_CHUNK:
@@ -297,8 +298,10 @@ static enum torc_status step_finish(struct shard_run *run, const struct move_ent
     case MOVE_ENTRY_REFUSED:
         open_delete(run, entry->vnode);
         return TORC_OK;
-    case MOVE_ENTRY_ACTIVATE:
     case MOVE_ENTRY_GIVE_UP:
+        shard_arrivals_end(&run->machine->arrivals, entry->vnode);
+        return TORC_OK;
+    case MOVE_ENTRY_ACTIVATE:
     case MOVE_ENTRY_DELETE:
         break;
     }

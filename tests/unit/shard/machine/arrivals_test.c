@@ -36,6 +36,18 @@ Test(arrivals, each_copy_begins_anew)
     cr_assert(shard_arrival_is_new(arrival, 10));
 }
 
+/* Otherwise the rows of a large vnode would all be looked up, only because small ones overtake it. */
+Test(arrivals, copies_that_have_ended_displace_no_other)
+{
+    struct shard_arrivals arrivals = {0};
+    cr_assert_not_null(shard_arrivals_chunk(&arrivals, 0, &first_copy, 0));
+    for (uint32_t vnode = 1; vnode <= 2 * SHARD_ARRIVALS_MAX; vnode++) {
+        cr_assert_not_null(shard_arrivals_chunk(&arrivals, vnode, &first_copy, 0));
+        shard_arrivals_end(&arrivals, vnode);
+    }
+    cr_assert_not_null(shard_arrivals_chunk(&arrivals, 0, &first_copy, 1));
+}
+
 Test(arrivals, a_bounded_number_of_vnodes_is_remembered)
 {
     struct shard_arrivals arrivals = {0};

@@ -467,14 +467,17 @@ void node_handle_init(struct shard_node *node, uint64_t route, const Torc__Wire_
 
 /* ---- Asking for changes ---- */
 
-/* Returns the node to ask for a change of the map. This is the known leader of the placement group, and
- * every second time another replica, because the known leader may be out of date. */
-uint32_t node_place_target(struct shard_node *node)
+uint32_t node_place_leader(const struct shard_node *node)
 {
     const struct node_replica *placement = node_find_replica(node, CLUSTER_PLACEMENT_GROUP);
-    uint32_t to = node->place_node;
     if (placement != NULL && placement->state == NODE_REPLICA_RUNNING)
-        to = shard_placement_leader_node(placement->placement);
+        return shard_placement_leader_node(placement->placement);
+    return node->place_node;
+}
+
+uint32_t node_place_target(struct shard_node *node)
+{
+    uint32_t to = node_place_leader(node);
     const struct cluster_map_group *group = &node->map.groups[0];
     uint32_t round = node->place_rounds++;
     return to != 0 && round % 2 == 0 ? to : group->replicas[round / 2 % group->replica_count].node;

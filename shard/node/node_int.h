@@ -198,8 +198,9 @@ struct shard_node {
         has_taken_part; /* A replica has heard a peer. A greeting would come too late, and only stop it. */
     uint64_t greeting_until_ms, greet_at_ms;
     uint64_t place_at_ms, trim_at_ms, map_at_ms;
-    uint64_t publish_at_ms; /* 0: the map knows everything that groups here own. */
-    uint64_t published_map; /* The map's version at the last comparison with these groups. */
+    uint64_t publish_at_ms;   /* 0: the map knows everything that groups here own. */
+    uint64_t publish_wait_ms; /* From the last such message to the next. */
+    uint64_t published_map;   /* The map's version at the last comparison with these groups. */
     struct node_removals removals;
     uint64_t freed_bytes; /* Deleted rows of old replicas, for shard_node_take_freed_bytes. */
     uint64_t round_min;   /* The highest round that a replica which has ended here promised. */
@@ -399,6 +400,8 @@ void node_handle_result(struct shard_node *node, const Torc__Wire__Result *resul
 void node_map_turn(struct shard_node *node);
 void node_send_result(struct shard_node *node, uint64_t route, uint64_t id, enum torc_status status,
                       const char *text, uint32_t leader_node);
+/* Returns the node that leads the placement group, as far as this one knows; or 0. */
+uint32_t node_place_leader(const struct shard_node *node);
 /* Returns the node to ask for a change of the map: the known leader of the placement group, and
  * every second time the next of its replicas, in case the leader is another by now. */
 uint32_t node_place_target(struct shard_node *node);

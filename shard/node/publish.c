@@ -129,7 +129,12 @@ static void publish(struct shard_node *node, const struct unpublished *unpublish
     Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
     place.change_case = TORC__WIRE__PLACE__CHANGE_PUBLISH;
     place.publish = &published;
-    node_place(node, node_place_target(node), &place);
+    /* A follower refuses the message, and a rebalance would wait for the next one. So the known leader
+     * always gets it too. */
+    uint32_t leader = node_place_leader(node), to = node_place_target(node);
+    if (leader != 0 && leader != to)
+        node_place(node, leader, &place);
+    node_place(node, to, &place);
     base_free(node->allocator, owners, unpublished->count * sizeof(Torc__Wire__VnodeOwner *));
 }
 
@@ -155,15 +160,16 @@ static void pause(struct shard_node *node)
     node_place(node, node_place_target(node), &place);
 }
 
-/* Each message changes the map on all nodes and routers, so it collects many vnodes. But a rebalance
- * ends only when the map has its last vnodes, so those wait less. After a message without new
- * owners, the node waits the whole interval. */
-static uint64_t wait_ms(const struct unpublished *unpublished)
+/* Returns the time until the next message. Each one changes the map on all nodes and routers, so it
+ * collects many vnodes. But a rebalance ends only when the map has its last vnodes, so those wait
+ * less. A message without effect is repeated soon, and then less and less often. */
+static uint64_t wait_ms(const struct unpublished *unpublished, uint64_t last_wait_ms)
 {
     enum { LEAST_MS = 40, VNODE_MS = 4 };
     uint64_t ms = LEAST_MS + VNODE_MS * unpublished->awaited;
-    bool is_near_end = unpublished->is_news && unpublished->awaited > 0;
-    return is_near_end && ms < NODE_PUBLISH_INTERVAL_MS ? ms : NODE_PUBLISH_INTERVAL_MS;
+    if (!unpublished->is_news && ms < 2 * last_wait_ms)
+        ms = 2 * last_wait_ms;
+    return ms < NODE_PUBLISH_INTERVAL_MS ? ms : NODE_PUBLISH_INTERVAL_MS;
 }
 
 void node_publish_turn(struct shard_node *node)
@@ -174,7 +180,9 @@ void node_publish_turn(struct shard_node *node)
     compare(node, &unpublished);
     bool pauses = pause_is_wanted(node);
     bool again = unpublished.count > 0 || pauses;
-    node->publish_at_ms = again ? node->now_ms + wait_ms(&unpublished) : 0;
+    if (again)
+        node->publish_wait_ms = wait_ms(&unpublished, node->publish_wait_ms);
+    node->publish_at_ms = again ? node->now_ms + node->publish_wait_ms : 0;
     if (unpublished.count > 0)
         publish(node, &unpublished);
     if (pauses)

@@ -18,7 +18,7 @@ void mover_compare_begin(struct move_mover *mover, struct mover_copy *copy)
     copy->stage = MOVER_COMPARE;
     copy->resend_at_ms = copy->silent_from_ms = 0;
     copy->heard = true;
-    mover->look_at_all = true; /* The copy has arrived, which makes room for another one. */
+    mover->look_for_copies = true; /* The copy has arrived, which makes room for another one. */
     mover_wake(mover, 0);
 }
 

@@ -25,6 +25,7 @@ struct move_mover_config move_mover_preset(uint32_t group, uint32_t vnode_count,
         .takes_max = 32,
         .chunk_bytes = entry_bytes_max < CHUNK_BYTES ? entry_bytes_max : CHUNK_BYTES,
         .window_bytes = 512 << 10,
+        .group_window_bytes = 2 << 20,
         .changes_bytes_max = 32 << 20,
         .entry_bytes_max = entry_bytes_max,
         .resend_ms = 300,
@@ -230,17 +231,18 @@ void mover_look(struct move_mover *mover, uint32_t vnode, const struct move_turn
 
 static void look(struct move_mover *mover, const struct move_turn *turn)
 {
-    if (mover->touched_count > 0 || mover->look_at_all)
+    if (mover->touched_count > 0 || mover->look_at_all || mover->look_for_copies)
         mover_stalls_find(mover);
     for (size_t i = 0; i < mover->touched_count; i++)
         mover_look(mover, mover->touched[i], turn);
     mover->touched_count = 0;
-    if (!mover->look_at_all)
+    bool at_all = mover->look_at_all;
+    if (!at_all && !mover->look_for_copies)
         return;
-    mover->look_at_all = false;
+    mover->look_at_all = mover->look_for_copies = false;
     mover->begins_no_more = false;
     uint32_t first = mover->history->look_from;
-    for (uint32_t i = 0; i < mover->config.vnode_count; i++)
+    for (uint32_t i = 0; i < mover->config.vnode_count && (at_all || !mover->begins_no_more); i++)
         mover_look(mover, (first + i) % mover->config.vnode_count, turn);
 }
 
@@ -273,7 +275,7 @@ static void delete_rows(struct move_mover *mover, const struct move_turn *turn)
  * owns it. */
 static void measure_outages(struct move_mover *mover, uint64_t now_ms)
 {
-    for (struct mover_copy *copy = mover->copies; copy != NULL; copy = copy->next) {
+    for (struct mover_copy *copy = mover_copies_at_work(mover); copy != NULL; copy = copy->next) {
         copy->seal_is_ours |= copy->stage == MOVER_SEAL;
         if (copy->stage == MOVER_FINISH && copy->seal_is_ours && copy->sealed_ms == 0)
             copy->sealed_ms = now_ms;
@@ -290,7 +292,7 @@ static void measure_outages(struct move_mover *mover, uint64_t now_ms)
  * destination, or are only compared, do not count. */
 static bool copies_go_on(const struct move_mover *mover)
 {
-    const struct mover_copy *copy = mover->copies;
+    const struct mover_copy *copy = mover_copies_at_work(mover);
     while (copy != NULL && (copy->stage > MOVER_FINISH || copy->obstacle != NULL))
         copy = copy->next;
     return copy != NULL || mover->takes != NULL;
@@ -317,6 +319,28 @@ static void postpone(struct move_mover *mover, const struct move_turn *turn)
     mover->postpones = may_wait && turn->now_ms < until_ms;
     if (mover->postpones)
         mover_wake(mover, until_ms);
+    else
+        mover->postponed_last = NULL;
+}
+
+/* Moves copies that only wait for their comparison to the front of the list, where later turns pass
+ * over them. */
+static void pass_over_postponed(struct move_mover *mover)
+{
+    struct mover_copy **front = mover_copies_at_work_link(mover), **at = front;
+    while (mover->postpones && *at != NULL) {
+        struct mover_copy *copy = *at;
+        if (copy->stage != MOVER_COMPARE) {
+            at = &copy->next;
+            continue;
+        }
+        bool is_in_place = at == front;
+        *at = copy->next;
+        copy->next = *front;
+        *front = mover->postponed_last = copy;
+        front = &copy->next;
+        at = is_in_place ? front : at;
+    }
 }
 
 void move_mover_turn(struct move_mover *mover, const struct move_turn *turn)
@@ -335,6 +359,7 @@ void move_mover_turn(struct move_mover *mover, const struct move_turn *turn)
     }
     mover_source_turn(mover, turn);
     measure_outages(mover, turn->now_ms);
+    pass_over_postponed(mover);
     mover_sink_turn(mover, turn);
     delete_rows(mover, turn);
 }
@@ -391,7 +416,10 @@ void move_mover_check(const struct move_mover *mover)
 {
     TORC_ASSERT((mover->received == NULL) == (mover->received_bytes == 0));
     mover_counts_check(mover);
+    bool passed_over = mover->postponed_last != NULL;
     for (const struct mover_copy *copy = mover->copies; copy != NULL; copy = copy->next) {
+        TORC_ASSERT(!passed_over || (mover->postpones && copy->stage == MOVER_COMPARE));
+        passed_over &= copy != mover->postponed_last;
         size_t bytes = 0;
         for (const struct mover_chunk *chunk = copy->first; chunk != NULL; chunk = chunk->next)
             bytes += chunk->size;

@@ -106,8 +106,9 @@ struct move_mover_config {
     uint32_t takes_max;  /* Copies that the group takes at once, without the sealed ones. */
     size_t chunk_bytes;  /* Size of a chunk, unless a single row is larger. */
     size_t window_bytes; /* Size of the chunks of one copy that are sent and not acknowledged. */
-    size_t changes_bytes_max; /* Total size of the keys that are written during one copy. */
-    size_t entry_bytes_max;   /* The largest entry that the destination's log takes. */
+    size_t group_window_bytes; /* The same for the snapshots of all copies to one group. */
+    size_t changes_bytes_max;  /* Total size of the keys that are written during one copy. */
+    size_t entry_bytes_max;    /* The largest entry that the destination's log takes. */
     uint32_t resend_ms; /* Time after which a chunk without an acknowledgement is sent again. */
     /* Longest time for which a vnode refuses locks, so that it can be sealed. */
     uint32_t lock_wait_ms;

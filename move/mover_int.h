@@ -133,14 +133,20 @@ struct move_mover {
     uint32_t *touched;
     size_t touched_count, touched_capacity;
     bool look_at_all;
+    /* There may be room or budget for more copies. This look ends at the first vnode that must wait. */
+    bool look_for_copies;
     bool begins_no_more; /* One vnode had to wait for room or budget, so the next ones wait too. */
     uint32_t stalled[MOVE_OFFERS_MAX], stalled_count; /* Groups to which no copy begins now. */
 
     /* For each vnode, the entries that are proposed and not applied yet. NULL before the first. */
     uint32_t *proposed;
 
-    /* The list of all copies, the oldest first, and the copy of each vnode or NULL. */
+    /* The list of all copies, and the copy of each vnode or NULL. Those that have not arrived are in
+     * the order in which they began. */
     struct mover_copy *copies, **copy_of;
+    /* This copy and all before it wait for a postponed comparison; or NULL. They may be thousands, and
+     * turns pass over them. */
+    struct mover_copy *postponed_last;
     /* Read from snapshots in this turn. A read may wait for the disk, and the node can neither log
      * nor apply meanwhile. So all copies together read about one chunk in a turn. */
     size_t scanned_bytes;
@@ -195,6 +201,9 @@ const char *mover_source_obstacle(const struct move_mover *mover, const struct m
 /* Ends a comparison: the old rows may be deleted. */
 void mover_source_end(struct move_mover *mover, struct mover_copy *copy);
 struct mover_copy *mover_copy_of(const struct move_mover *mover, uint32_t vnode);
+/* Return the rest of the list after `postponed_last`, and the pointer that leads to it. */
+struct mover_copy *mover_copies_at_work(const struct move_mover *mover);
+struct mover_copy **mover_copies_at_work_link(struct move_mover *mover);
 
 /* stalls.c */
 /* True if the copy's destination has a full disk, or has not answered for about a second. */

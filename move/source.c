@@ -33,6 +33,16 @@ struct mover_copy *mover_copy_of(const struct move_mover *mover, uint32_t vnode)
     return mover->copy_of[vnode];
 }
 
+struct mover_copy *mover_copies_at_work(const struct move_mover *mover)
+{
+    return mover->postponed_last == NULL ? mover->copies : mover->postponed_last->next;
+}
+
+struct mover_copy **mover_copies_at_work_link(struct move_mover *mover)
+{
+    return mover->postponed_last == NULL ? &mover->copies : &mover->postponed_last->next;
+}
+
 static void rows_end(struct move_mover *mover, struct mover_copy *copy)
 {
     if (copy->scan != NULL)
@@ -81,6 +91,7 @@ static void copy_end(struct move_mover *mover, struct mover_copy *copy)
     while (*at != copy)
         at = &(*at)->next;
     *at = copy->next;
+    mover->postponed_last = NULL;
     mover->copy_of[copy->vnode] = NULL;
     copy_clear(mover, copy);
     mover_count_end(mover, mover_count_of(mover, copy->vnode, &copy->name));
@@ -123,7 +134,7 @@ static struct mover_copy *copy_add(struct move_mover *mover, uint32_t vnode, uin
     copy->to = to;
     copy->name = *name;
     copy->since_ms = now_ms;
-    struct mover_copy **at = &mover->copies;
+    struct mover_copy **at = mover_copies_at_work_link(mover);
     while (*at != NULL)
         at = &(*at)->next;
     *at = mover->copy_of[vnode] = copy;
@@ -131,17 +142,35 @@ static struct mover_copy *copy_add(struct move_mover *mover, uint32_t vnode, uin
 }
 
 /* Returns true if another copy may begin. Copies that the destination does not take yet do not count,
- * nor do stalled ones, nor those that are sealed or have arrived: their snapshots are sent. */
+ * nor do those to a stalled group, nor those that are sealed or have arrived: their snapshots are sent. */
 static bool has_room(const struct move_mover *mover)
 {
     uint32_t count = 0, active = 0;
-    for (const struct mover_copy *copy = mover->copies; copy != NULL; copy = copy->next) {
+    for (const struct mover_copy *copy = mover_copies_at_work(mover); copy != NULL;
+         copy = copy->next) {
         bool arrived = copy->stage == MOVER_COMPARE;
         count += !arrived || !mover->postpones;
-        active += !arrived && copy->stage != MOVER_FINISH && !mover_is_stalled(copy) &&
+        active += !arrived && copy->stage != MOVER_FINISH &&
+                  !mover_stalls_include(mover, copy->to) &&
                   (copy->stage != MOVER_OFFER || copy->obstacle == NULL);
     }
     return count < MOVE_OFFERS_MAX && active < mover->config.copies_max;
+}
+
+/* Returns true if the copy may send more rows of its snapshot. All copies to one group also share a
+ * window. More chunks would only wait there, and be dropped when its queue is full. The rounds after a
+ * snapshot do not count, because they may never end. */
+static bool snapshot_has_window(const struct move_mover *mover, const struct mover_copy *copy)
+{
+    size_t bytes = 0;
+    if (copy->bytes >= mover->config.window_bytes)
+        return false;
+    for (const struct mover_copy *other = mover_copies_at_work(mover); other != NULL;
+         other = other->next) {
+        if (other->to == copy->to && other->stage == MOVER_COPY && other->rounds == 0)
+            bytes += other->bytes;
+    }
+    return bytes < mover->config.group_window_bytes;
 }
 
 /* Returns true if a copy could send more rows than the pace has allowed. It gets the budget before a
@@ -150,8 +179,8 @@ static bool rows_wait_for_pace(const struct move_mover *mover)
 {
     if (mover->pace.limit == MOVE_PACE_UNLIMITED)
         return false;
-    const struct mover_copy *copy = mover->copies;
-    while (copy != NULL && (copy->scan == NULL || copy->bytes >= mover->config.window_bytes))
+    const struct mover_copy *copy = mover_copies_at_work(mover);
+    while (copy != NULL && (copy->scan == NULL || !snapshot_has_window(mover, copy)))
         copy = copy->next;
     return copy != NULL;
 }
@@ -163,7 +192,8 @@ static bool offers_need_budget(const struct move_mover *mover, uint64_t now_ms)
     if (mover->pace.limit == MOVE_PACE_UNLIMITED)
         return false;
     size_t offers = 0;
-    for (const struct mover_copy *copy = mover->copies; copy != NULL; copy = copy->next)
+    for (const struct mover_copy *copy = mover_copies_at_work(mover); copy != NULL;
+         copy = copy->next)
         offers += copy->stage == MOVER_OFFER && now_ms - copy->since_ms < SOURCE_RESERVE_MS;
     return (int64_t)(offers * mover->config.chunk_bytes) >= mover->pace.bytes;
 }
@@ -180,7 +210,7 @@ static bool copy_may_begin(struct move_mover *mover, uint64_t now_ms)
         mover_wake(mover, now_ms + SOURCE_RESERVE_MS);
     else
         return true;
-    mover->look_at_all = true;
+    mover->look_for_copies = true;
     return false;
 }
 
@@ -414,7 +444,10 @@ static bool is_nearly_done(const struct move_mover *mover, const struct mover_co
 
 const char *mover_source_obstacle(const struct move_mover *mover, const struct mover_copy *copy)
 {
-    if (mover_is_stalled(copy) && copy->obstacle == NULL)
+    /* A copy that waits for the shared window has sent nothing that could go unanswered. */
+    bool waits = copy->scan != NULL && mover_stalls_include(mover, copy->to) &&
+                 !snapshot_has_window(mover, copy);
+    if ((mover_is_stalled(copy) || waits) && copy->obstacle == NULL)
         return "the leader of the group that is to get it does not answer";
     if (copy->stage != MOVER_COPY || copy->is_locked)
         return copy->obstacle;
@@ -486,7 +519,7 @@ static bool copy_rows(struct move_mover *mover, struct mover_copy *copy,
                       const struct move_turn *turn)
 {
     enum torc_status status = TORC_OK;
-    while (copy->scan != NULL && status == TORC_OK && copy->bytes < mover->config.window_bytes &&
+    while (copy->scan != NULL && status == TORC_OK && snapshot_has_window(mover, copy) &&
            move_pace_allows(&mover->pace)) {
         if (mover->scanned_bytes >= mover->config.chunk_bytes) {
             mover_wake(mover, turn->now_ms);
@@ -543,7 +576,8 @@ static void copy_turn(struct move_mover *mover, struct mover_copy *copy,
 
 void move_mover_unlocked(struct move_mover *mover)
 {
-    for (const struct mover_copy *copy = mover->copies; copy != NULL; copy = copy->next) {
+    for (const struct mover_copy *copy = mover_copies_at_work(mover); copy != NULL;
+         copy = copy->next) {
         if (copy->is_locked)
             mover_wake(mover, 0);
     }
@@ -656,7 +690,7 @@ static void sealed_look(struct move_mover *mover, uint32_t vnode, const struct m
     }
     if (copy->stage < MOVER_FINISH) {
         mover->history->counters.sealed++;
-        mover->look_at_all = true; /* There is room for another copy. */
+        mover->look_for_copies = true;
         finish_begin(mover, copy, turn->now_ms);
     }
     if (wish->epoch >= copy->name.order && copy->stage != MOVER_COMPARE &&
@@ -821,7 +855,7 @@ void mover_source_turn(struct move_mover *mover, const struct move_turn *turn)
 {
     struct mover_copy *next;
     mover->scanned_bytes = 0;
-    for (struct mover_copy *copy = mover->copies; copy != NULL; copy = next) {
+    for (struct mover_copy *copy = mover_copies_at_work(mover); copy != NULL; copy = next) {
         next = copy->next;
         one_turn(mover, copy, turn);
     }

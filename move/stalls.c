@@ -49,7 +49,7 @@ bool mover_stalls_include(const struct move_mover *mover, uint32_t group)
 void mover_stalls_find(struct move_mover *mover)
 {
     mover->stalled_count = 0;
-    for (const struct mover_copy *copy = mover->copies;
+    for (const struct mover_copy *copy = mover_copies_at_work(mover);
          copy != NULL && mover->stalled_count < MOVE_OFFERS_MAX; copy = copy->next) {
         if (mover_is_stalled(copy) && !mover_stalls_include(mover, copy->to))
             mover->stalled[mover->stalled_count++] = copy->to;

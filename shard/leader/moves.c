@@ -131,6 +131,7 @@ struct shard_moves *shard_moves_new(uint32_t group, size_t entry_bytes_max, size
     if (chunk_bytes > 0 && chunk_bytes < config.chunk_bytes) {
         config.chunk_bytes = chunk_bytes;
         config.window_bytes = 2 * chunk_bytes;
+        config.group_window_bytes = 2 * config.window_bytes;
     }
     moves->config = config;
     return moves;

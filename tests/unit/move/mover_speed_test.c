@@ -21,8 +21,9 @@ struct setup {
     uint32_t trip_ms; /* The destination acknowledges a chunk after this time. */
     uint32_t writes_per_ms;
     uint64_t limit;
-    /* Odd vnodes are to go to group 3 instead, which takes none of them. */
-    enum { THIRD_NONE, THIRD_FULL, THIRD_SILENT } third;
+    /* Odd vnodes are to go to group 3 instead, which takes none of them. THIRD_OFFERS_ONLY: it accepts
+     * offers, and then acknowledges no rows. */
+    enum { THIRD_NONE, THIRD_FULL, THIRD_SILENT, THIRD_OFFERS_ONLY } third;
 };
 
 struct item { /* An entry that is not applied yet. */
@@ -170,15 +171,21 @@ static bool propose(void *context, struct base_bytes entry)
 
 static void third_receive(const struct move_message *message)
 {
-    const struct move_message refusal = {.from = 3,
-                                         .to = 1,
-                                         .vnode = message->vnode,
-                                         .copy = message->copy,
-                                         .is_answer = true,
-                                         .answer = MOVE_ANSWER_UNKNOWN,
-                                         .obstacle = MOVE_OBSTACLE_DISK_FULL};
-    if (world.setup.third == THIRD_FULL)
-        cr_assert_eq(move_mover_receive(world.from.mover, &refusal), TORC_OK);
+    struct move_message answer = {.from = 3,
+                                  .to = 1,
+                                  .vnode = message->vnode,
+                                  .copy = message->copy,
+                                  .is_answer = true,
+                                  .answer = MOVE_ANSWER_UNKNOWN,
+                                  .obstacle = MOVE_OBSTACLE_DISK_FULL};
+    bool accepts = world.setup.third == THIRD_OFFERS_ONLY && message->entry.size < VALUE_MAX;
+    if (accepts) {
+        answer.answer = MOVE_ANSWER_TAKING;
+        answer.obstacle = MOVE_OBSTACLE_NONE;
+        answer.chunks = 1;
+    }
+    if (accepts || world.setup.third == THIRD_FULL)
+        cr_assert_eq(move_mover_receive(world.from.mover, &answer), TORC_OK);
 }
 
 static void send(void *context, const struct move_message *message)
@@ -395,6 +402,40 @@ Test(mover_speed, a_stalled_destination_holds_up_no_other)
             cr_assert(status.to != 3 || (status.obstacle != NULL && status.sent_bytes == 0));
         world_end();
     }
+}
+
+/* Some copies to a silent group have sent nothing, because others fill the window. They are stalled
+ * too: they leave their places to other groups, and their status has a reason. */
+Test(mover_speed, copies_that_wait_for_a_silent_group_hold_up_no_other)
+{
+    struct move_status status;
+    uint32_t most = 0;
+    world_begin((struct setup){256, 600, 1000, 2, .limit = MOVE_PACE_UNLIMITED,
+                               .third = THIRD_OFFERS_ONLY});
+    while (world.arrived < 128 && world.now_ms < 3000) {
+        uint32_t at_once = 0;
+        step();
+        for (struct move_cursor at = {0}; move_mover_status(world.from.mover, &at, &status);)
+            at_once += status.to == 2 && status.state == MOVE_OWNED;
+        most = world.now_ms > 500 && at_once > most ? at_once : most;
+    }
+    cr_expect_eq(world.arrived, 128);
+    cr_expect_geq(most, 8);
+    for (struct move_cursor at = {0}; move_mover_status(world.from.mover, &at, &status);)
+        cr_assert(status.to != 3 || status.obstacle != NULL);
+    world_end();
+}
+
+/* More chunks would only wait at the destination, which drops them when its queue is full. */
+Test(mover_speed, the_copies_to_one_group_share_a_window)
+{
+    const struct move_mover_config config = move_mover_preset(1, 16, ENTRY_MAX);
+    world_begin((struct setup){16, 2000, 1000, .trip_ms = 50, .limit = MOVE_PACE_UNLIMITED});
+    cr_assert_not(run_until_all(&world.arrived, 75)); /* No rows are acknowledged yet. */
+    cr_assert_geq(world.sent_bytes, config.group_window_bytes);
+    cr_assert_lt(world.sent_bytes, config.group_window_bytes + 2 * config.chunk_bytes);
+    cr_assert(run_until_all(&world.arrived, 5000));
+    world_end();
 }
 
 /* The first vnode arrives when the budget has paid for it, not after all the others. */

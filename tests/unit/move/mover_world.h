@@ -500,6 +500,7 @@ static void lead(struct world *world, struct group *group)
         .takes_max = 2,
         .chunk_bytes = 150,
         .window_bytes = 300,
+        .group_window_bytes = 450,
         .changes_bytes_max = 500,
         .entry_bytes_max = ENTRY_MAX,
         .resend_ms = 50,

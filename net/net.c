@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <zmq.h>
@@ -433,23 +434,44 @@ enum torc_status net_send(struct net *net, struct net_peer *peer, struct base_by
     return TORC_OK;
 }
 
-enum torc_status net_send_made(struct net *net, struct net_peer *peer, size_t size,
-                               void (*make)(void *context, uint8_t *at), void *context)
+/* Sends the message, or closes it. */
+static enum torc_status send_message(struct net *net, struct net_peer *peer, zmq_msg_t *message)
 {
-    zmq_msg_t message;
     TORC_ASSERT(!net->closing && !peer->closing);
-    int failed = zmq_msg_init_size(&message, size);
-    TORC_ASSERT(failed == 0);
-    make(context, zmq_msg_data(&message));
     peer->watch.may_have_messages = true; /* As in net_send. */
-    if (zmq_msg_send(&message, peer->watch.socket, ZMQ_DONTWAIT) < 0) {
+    if (zmq_msg_send(message, peer->watch.socket, ZMQ_DONTWAIT) < 0) {
         int error = errno;
-        zmq_msg_close(&message);
+        zmq_msg_close(message);
         errno = error;
         return note_failure(net);
     }
     net->counters.sent++;
     return TORC_OK;
+}
+
+enum torc_status net_send_made(struct net *net, struct net_peer *peer, size_t size,
+                               void (*make)(void *context, uint8_t *at), void *context)
+{
+    zmq_msg_t message;
+    int failed = zmq_msg_init_size(&message, size);
+    TORC_ASSERT(failed == 0);
+    make(context, zmq_msg_data(&message));
+    return send_message(net, peer, &message);
+}
+
+/* ZeroMQ may call this in any thread. */
+static void free_given(void *memory, void *context)
+{
+    (void)context;
+    free(memory);
+}
+
+enum torc_status net_send_given(struct net *net, struct net_peer *peer, void *memory, size_t size)
+{
+    zmq_msg_t message;
+    int failed = zmq_msg_init_data(&message, memory, size, free_given, NULL);
+    TORC_ASSERT(failed == 0);
+    return send_message(net, peer, &message);
 }
 
 enum torc_status net_answer(struct net *net, uint64_t route, struct base_bytes message)

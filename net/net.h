@@ -94,6 +94,8 @@ enum torc_status net_send(struct net *net, struct net_peer *peer, struct base_by
 /* Sends a message of `size` bytes, which `make` writes directly into its buffer. */
 enum torc_status net_send_made(struct net *net, struct net_peer *peer, size_t size,
                                void (*make)(void *context, uint8_t *at), void *context);
+/* Sends a message without a copy. `memory` is from malloc; net frees it, whatever the status. */
+enum torc_status net_send_given(struct net *net, struct net_peer *peer, void *memory, size_t size);
 /* Sends an answer along a route. TORC_FULL, TORC_NOT_FOUND: dropped and counted. */
 enum torc_status net_answer(struct net *net, uint64_t route, struct base_bytes message);
 

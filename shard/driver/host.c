@@ -177,7 +177,12 @@ static void send_messages(struct host *host, const struct shard_node_ready *read
             status = net_answer(host->net, send->route, send->message);
         } else {
             struct net_peer *peer = find_peer(host, send->node);
-            status = peer == NULL ? TORC_NOT_FOUND : net_send(host->net, peer, send->message);
+            /* net frees this memory. That is right, because the node allocates with malloc. */
+            void *large = peer == NULL ? NULL : shard_node_take_message(host->node, i);
+            if (large != NULL)
+                status = net_send_given(host->net, peer, large, send->message.size);
+            else
+                status = peer == NULL ? TORC_NOT_FOUND : net_send(host->net, peer, send->message);
         }
         /* net drops and counts a message that cannot be sent. Its sender retries. */
         (void)status;

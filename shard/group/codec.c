@@ -16,7 +16,9 @@ struct growing_bytes {
 
 struct shard_codec_outbox {
     const struct base_allocator *allocator;
-    struct growing_bytes body, payload;
+    struct growing_bytes body;
+    struct base_buffer **values; /* The payload is these, one behind the other. */
+    size_t value_count, values_capacity, payload_size;
     /* Memory for the entries of one message. Kept, so that a steady load allocates nothing. */
     Torc__Wire__Entry *entries;
     Torc__Wire__Entry **list;
@@ -36,8 +38,10 @@ void shard_codec_outbox_free(struct shard_codec_outbox *outbox)
     if (outbox == NULL)
         return;
     const struct base_allocator *allocator = outbox->allocator;
+    shard_codec_outbox_clear(outbox);
     base_array_free(allocator, outbox->body.data, &outbox->body.capacity, 1);
-    base_array_free(allocator, outbox->payload.data, &outbox->payload.capacity, 1);
+    base_array_free(allocator, outbox->values, &outbox->values_capacity,
+                    sizeof(struct base_buffer *));
     base_array_free(allocator, outbox->entries, &outbox->entries_capacity,
                     sizeof(*outbox->entries));
     base_array_free(allocator, outbox->list, &outbox->list_capacity, sizeof(*outbox->list));
@@ -90,8 +94,10 @@ static void outbox_add_entries(struct shard_codec_outbox *outbox,
         if (from->value == NULL || from->value->size == 0)
             continue;
         entry->value_size = from->value->size;
-        memcpy(grow(allocator, &outbox->payload, from->value->size), from->value->data,
-               from->value->size);
+        outbox->values = base_array_reserve(allocator, outbox->values, &outbox->values_capacity,
+                                            outbox->value_count + 1, sizeof(struct base_buffer *));
+        outbox->values[outbox->value_count++] = base_buffer_ref(from->value);
+        outbox->payload_size += from->value->size;
     }
 }
 
@@ -159,15 +165,28 @@ struct base_bytes shard_codec_outbox_body(const struct shard_codec_outbox *outbo
     return base_bytes_of(outbox->body.data, outbox->body.size);
 }
 
-struct base_bytes shard_codec_outbox_payload(const struct shard_codec_outbox *outbox)
+size_t shard_codec_outbox_payload_size(const struct shard_codec_outbox *outbox)
 {
-    return base_bytes_of(outbox->payload.data, outbox->payload.size);
+    return outbox->payload_size;
+}
+
+struct base_bytes shard_codec_outbox_payload_write(const struct shard_codec_outbox *outbox,
+                                                   uint8_t *at, size_t capacity)
+{
+    size_t size = 0;
+    TORC_ASSERT(outbox->payload_size <= capacity);
+    for (size_t i = 0; i < outbox->value_count; i++) {
+        memcpy(at + size, outbox->values[i]->data, outbox->values[i]->size);
+        size += outbox->values[i]->size;
+    }
+    return base_bytes_of(at, size);
 }
 
 void shard_codec_outbox_clear(struct shard_codec_outbox *outbox)
 {
-    outbox->body.size = 0;
-    outbox->payload.size = 0;
+    for (size_t i = 0; i < outbox->value_count; i++)
+        base_buffer_unref(outbox->values[i]);
+    outbox->body.size = outbox->value_count = outbox->payload_size = 0;
 }
 
 static struct base_generation generation_read(const Torc__Wire__Generation *message)

@@ -54,14 +54,17 @@ enum torc_status shard_codec_move_read(const Torc__Wire__Move *body, struct base
 struct shard_codec_outbox; /* Opaque. */
 struct shard_codec_outbox *shard_codec_outbox_new(const struct base_allocator *allocator);
 void shard_codec_outbox_free(struct shard_codec_outbox *outbox);
-/* Encodes the message at once and keeps no reference to it. */
+/* Encodes the message at once. Holds references to the values of its entries until the next clear. */
 void shard_codec_outbox_add(struct shard_codec_outbox *outbox, uint32_t group,
                             const struct consensus_message *message);
 void shard_codec_outbox_add_pulse(struct shard_codec_outbox *outbox,
                                   const Torc__Wire__Pulse *pulse);
-/* The body and payload since the last clear. Borrowed until the next add or clear. */
+/* The body since the last clear. Borrowed until the next add or clear. */
 struct base_bytes shard_codec_outbox_body(const struct shard_codec_outbox *outbox);
-struct base_bytes shard_codec_outbox_payload(const struct shard_codec_outbox *outbox);
+size_t shard_codec_outbox_payload_size(const struct shard_codec_outbox *outbox);
+/* Copies the payload to `at`, where it must fit, and returns it. */
+struct base_bytes shard_codec_outbox_payload_write(const struct shard_codec_outbox *outbox,
+                                                   uint8_t *at, size_t capacity);
 void shard_codec_outbox_clear(struct shard_codec_outbox *outbox); /* Keeps the memory. */
 
 enum { SHARD_CODEC_ENTRIES_MAX = 1 << 15 }; /* Log entries in one message of one group. */

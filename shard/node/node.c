@@ -143,8 +143,7 @@ void shard_node_free(struct shard_node *node)
     base_array_free(allocator, node->turn.loads, &node->turn.loads_capacity,
                     sizeof(*node->turn.loads));
     base_array_free(allocator, node->trims, &node->trims_capacity, sizeof(*node->trims));
-    base_array_free(allocator, node->sends.list, &node->sends.capacity, sizeof(*node->sends.list));
-    base_array_free(allocator, node->sends.bytes, &node->sends.bytes_capacity, 1);
+    node_free_sends(node);
     base_free(allocator, node->entries, SHARD_CODEC_ENTRIES_MAX * sizeof(struct consensus_entry));
     base_array_free(allocator, node->room_body, &node->room_body_capacity, 1);
     node_backups_free(node);

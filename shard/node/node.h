@@ -51,6 +51,8 @@ struct shard_node_config {
     uint64_t seed;
 };
 
+enum { SHARD_SEND_LARGE_SIZE = 64 << 10 }; /* See shard_node_take_message. */
+
 struct shard_send { /* A whole message (wire/envelope.h). */
     uint32_t node;  /* To this peer; or 0: */
     uint64_t route; /* back to where a message came from. */
@@ -123,6 +125,11 @@ void shard_node_disk_room(struct shard_node *node, uint64_t free_bytes, uint64_t
 bool shard_node_disk_is_full(const struct shard_node *node);
 /* Tells how busy the machine is, for the pace of moves. The driver tells this about once a second. */
 void shard_node_processors(struct shard_node *node, struct move_processors processors);
+
+/* Gives the caller the memory of sends[index] of the last turn, to free with the node's allocator. The
+ * next turn frees what was not taken. NULL: the message is an answer, or smaller than
+ * SHARD_SEND_LARGE_SIZE, and the caller must copy it. */
+void *shard_node_take_message(struct shard_node *node, size_t index);
 
 /* Does everything that is due. `wall_ms` is Unix time. */
 void shard_node_turn(struct shard_node *node, uint64_t now_ms, uint64_t wall_ms,

@@ -170,8 +170,11 @@ struct node_renewal {
 struct node_sends {
     struct shard_send *list;
     size_t count, capacity;
-    uint8_t *bytes; /* The messages of `list`, one behind the other. */
+    uint8_t *bytes; /* The small messages of `list`, one behind the other. */
     size_t size, bytes_capacity;
+    /* For each message of the last turn: its own memory, until the driver takes it; else NULL. */
+    struct base_bytes *handed;
+    size_t handed_count, handed_capacity;
 };
 
 struct shard_node {
@@ -350,8 +353,9 @@ struct shard_codec_outbox *node_turn_outbox(void *context, uint32_t peer_id);
 void node_send_collected(struct shard_node *node);
 /* Hands the queued messages to the driver. They are valid until the next message is queued. */
 void node_finish_sends(struct shard_node *node, struct shard_node_ready *ready);
-/* Gives back the memory that a burst of large messages took. */
+/* Gives back the memory that a burst of messages took. */
 void node_shrink_sends(struct shard_node *node);
+void node_free_sends(struct shard_node *node);
 
 /* renewal.c */
 /* Carries out a step of `torc-admin init` towards another first map. */

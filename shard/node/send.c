@@ -1,23 +1,31 @@
 /*
- * Messages that the node sends. They lie one behind the other in one buffer until the turn ends.
+ * Messages that the node sends. Small ones lie one behind the other in one buffer until the turn ends.
+ * A large one to a peer has its own memory, which the driver can hand to the network without a copy.
  */
 #include "base/assert.h"
 #include "shard/node/node_int.h"
 
 /* ---- One message ---- */
 
-/* Reserves `size` bytes for a message. The caller writes the body behind the envelope's header;
- * end_message writes the header and the payload. */
-static uint8_t *begin_message(struct shard_node *node, size_t size)
+static bool has_own_memory(uint32_t to, size_t size)
+{
+    return to != 0 && size >= SHARD_SEND_LARGE_SIZE;
+}
+
+/* Reserves exactly `size` bytes for a message. The caller may write body and payload to their places;
+ * end_message writes the rest. */
+static uint8_t *begin_message(struct shard_node *node, uint32_t to, size_t size)
 {
     struct node_sends *sends = &node->sends;
+    if (has_own_memory(to, size))
+        return base_alloc(node->allocator, size);
     sends->bytes = base_array_reserve(node->allocator, sends->bytes, &sends->bytes_capacity,
                                       sends->size + size, 1);
     return sends->bytes + sends->size;
 }
 
-static void end_message(struct shard_node *node, uint32_t to, uint64_t route, enum wire_type type,
-                        struct base_bytes body, struct base_bytes payload)
+static void end_message(struct shard_node *node, uint8_t *at, uint32_t to, uint64_t route,
+                        enum wire_type type, struct base_bytes body, struct base_bytes payload)
 {
     struct node_sends *sends = &node->sends;
     /* Only messages of consensus name the peer's incarnation, and only that one takes them.
@@ -37,29 +45,31 @@ static void end_message(struct shard_node *node, uint32_t to, uint64_t route, en
                                      .body = body,
                                      .payload = payload};
     size_t size = wire_envelope_size(&envelope);
-    wire_envelope_write(&envelope, sends->bytes + sends->size);
+    wire_envelope_write(&envelope, at);
     sends->list = base_array_reserve(node->allocator, sends->list, &sends->capacity,
                                      sends->count + 1, sizeof(*sends->list));
-    /* Later messages may move the buffer, so node_finish_sends fills in the address. */
-    sends->list[sends->count++] =
-        (struct shard_send){.node = to, .route = route, .message = {.data = NULL, .size = size}};
-    sends->size += size;
+    /* Later messages may move the shared buffer, so node_finish_sends fills in addresses there. */
+    bool is_large = has_own_memory(to, size);
+    sends->list[sends->count++] = (struct shard_send){
+        .node = to, .route = route, .message = {.data = is_large ? at : NULL, .size = size}};
+    sends->size += is_large ? 0 : size;
 }
 
 void node_send_packed(struct shard_node *node, uint32_t to, uint64_t route, enum wire_type type,
                       struct base_bytes body, struct base_bytes payload)
 {
-    begin_message(node, WIRE_ENVELOPE_SIZE + body.size + payload.size);
-    end_message(node, to, route, type, body, payload);
+    uint8_t *at = begin_message(node, to, WIRE_ENVELOPE_SIZE + body.size + payload.size);
+    end_message(node, at, to, route, type, body, payload);
 }
 
 void node_send(struct shard_node *node, uint32_t to, uint64_t route, enum wire_type type,
                const ProtobufCMessage *body, struct base_bytes payload)
 {
     size_t body_size = protobuf_c_message_get_packed_size(body);
-    uint8_t *at = begin_message(node, WIRE_ENVELOPE_SIZE + body_size + payload.size);
+    uint8_t *at = begin_message(node, to, WIRE_ENVELOPE_SIZE + body_size + payload.size);
     protobuf_c_message_pack(body, at + WIRE_ENVELOPE_SIZE);
-    end_message(node, to, route, type, base_bytes_of(at + WIRE_ENVELOPE_SIZE, body_size), payload);
+    end_message(node, at, to, route, type, base_bytes_of(at + WIRE_ENVELOPE_SIZE, body_size),
+                payload);
 }
 
 void node_send_relayed(void *context, uint64_t route, const Torc__Wire__Relay *body,
@@ -75,8 +85,12 @@ static void send_outbox(struct shard_node *node, struct node_peer *peer)
     struct base_bytes body = shard_codec_outbox_body(peer->outbox);
     if (body.size == 0)
         return;
-    node_send_packed(node, peer->id, 0, WIRE_TYPE_CONSENSUS, node_room_tell(node, body),
-                     shard_codec_outbox_payload(peer->outbox));
+    body = node_room_tell(node, body);
+    size_t size = shard_codec_outbox_payload_size(peer->outbox);
+    uint8_t *at = begin_message(node, peer->id, WIRE_ENVELOPE_SIZE + body.size + size);
+    struct base_bytes payload =
+        shard_codec_outbox_payload_write(peer->outbox, at + WIRE_ENVELOPE_SIZE + body.size, size);
+    end_message(node, at, peer->id, 0, WIRE_TYPE_CONSENSUS, body, payload);
     shard_codec_outbox_clear(peer->outbox);
 }
 
@@ -87,7 +101,7 @@ struct shard_codec_outbox *node_turn_outbox(void *context, uint32_t peer_id)
     if (peer == NULL)
         return NULL;
     size_t size =
-        shard_codec_outbox_body(peer->outbox).size + shard_codec_outbox_payload(peer->outbox).size;
+        shard_codec_outbox_body(peer->outbox).size + shard_codec_outbox_payload_size(peer->outbox);
     if (size >= NODE_MESSAGE_SIZE)
         send_outbox(node, peer);
     return peer->outbox;
@@ -136,18 +150,42 @@ void node_send_collected(struct shard_node *node)
     send_replies(node);
 }
 
+/* Frees the large messages of the last turn that the driver has not taken. */
+static void free_handed(struct shard_node *node)
+{
+    struct node_sends *sends = &node->sends;
+    for (size_t i = 0; i < sends->handed_count; i++)
+        base_free(node->allocator, (void *)(uintptr_t)sends->handed[i].data, sends->handed[i].size);
+    sends->handed_count = 0;
+}
+
 void node_finish_sends(struct shard_node *node, struct shard_node_ready *ready)
 {
     struct node_sends *sends = &node->sends;
-    const uint8_t *message = sends->bytes;
+    const uint8_t *small = sends->bytes;
+    free_handed(node);
+    sends->handed = base_array_reserve(node->allocator, sends->handed, &sends->handed_capacity,
+                                       sends->count, sizeof(*sends->handed));
     for (size_t i = 0; i < sends->count; i++) {
-        sends->list[i].message.data = message;
-        message += sends->list[i].message.size;
+        struct base_bytes *message = &sends->list[i].message;
+        sends->handed[sends->handed_count++] = *message;
+        if (message->data != NULL)
+            continue;
+        message->data = small;
+        small += message->size;
     }
     ready->sends = sends->list;
     ready->send_count = sends->count;
     sends->count = 0;
     sends->size = 0;
+}
+
+void *shard_node_take_message(struct shard_node *node, size_t index)
+{
+    TORC_ASSERT(index < node->sends.handed_count);
+    void *memory = (void *)(uintptr_t)node->sends.handed[index].data;
+    node->sends.handed[index].data = NULL;
+    return memory;
 }
 
 void node_shrink_sends(struct shard_node *node)
@@ -157,4 +195,16 @@ void node_shrink_sends(struct shard_node *node)
         return;
     base_array_free(node->allocator, sends->bytes, &sends->bytes_capacity, 1);
     sends->bytes = NULL;
+}
+
+void node_free_sends(struct shard_node *node)
+{
+    struct node_sends *sends = &node->sends;
+    struct shard_node_ready unsent;
+    node_finish_sends(node, &unsent);
+    free_handed(node);
+    base_array_free(node->allocator, sends->list, &sends->capacity, sizeof(*sends->list));
+    base_array_free(node->allocator, sends->bytes, &sends->bytes_capacity, 1);
+    base_array_free(node->allocator, sends->handed, &sends->handed_capacity,
+                    sizeof(*sends->handed));
 }

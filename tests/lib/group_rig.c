@@ -111,7 +111,10 @@ static void receive(struct rig *rig, uint64_t to, const struct consensus_message
 static void deliver_outbox(struct rig *rig, uint32_t peer)
 {
     struct base_bytes body = shard_codec_outbox_body(rig->outboxes[peer]);
-    struct base_bytes payload = shard_codec_outbox_payload(rig->outboxes[peer]);
+    size_t capacity = shard_codec_outbox_payload_size(rig->outboxes[peer]) + 1;
+    uint8_t *memory = base_alloc(rig->allocator, capacity);
+    struct base_bytes payload =
+        shard_codec_outbox_payload_write(rig->outboxes[peer], memory, capacity);
     Torc__Wire__Consensus *message = torc__wire__consensus__unpack(NULL, body.size, body.data);
     TORC_ASSERT(message != NULL);
     size_t payload_at = 0;
@@ -125,6 +128,7 @@ static void deliver_outbox(struct rig *rig, uint32_t peer)
         shard_codec_release(&read);
     }
     torc__wire__consensus__free_unpacked(message, NULL);
+    base_free(rig->allocator, memory, capacity);
     shard_codec_outbox_clear(rig->outboxes[peer]);
 }
 

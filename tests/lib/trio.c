@@ -565,6 +565,10 @@ static void turn(struct trio *trio, uint32_t id)
             !back ? send->node : (send->route == TRIO_CLIENT_ROUTE ? 0 : (uint32_t)send->route);
         post(trio, (struct trio_message){.from = id, .to = to, .route = id, .on_dealer = back},
              send->message);
+        /* The trio takes large messages, like the driver. The simulator leaves them to the node. */
+        void *large = shard_node_take_message(host->node, i);
+        TORC_ASSERT((large != NULL) == (!back && send->message.size >= SHARD_SEND_LARGE_SIZE));
+        base_free(trio->allocator, large, send->message.size);
     }
     /* A correct node sleeps after some turns. One that never does has a timer that it forgot to
      * move on. */

@@ -39,7 +39,6 @@ static void check_consensus(struct sim *sim, const struct wire_envelope *envelop
         codec->outbox = shard_codec_outbox_new(sim->allocator);
         base_pool_init(&codec->pool, sim->allocator, CODEC_POOL_SIZE);
     }
-    shard_codec_outbox_clear(codec->outbox);
     size_t payload_at = 0;
     for (size_t i = 0; i < body->n_messages; i++) {
         struct consensus_message message;
@@ -64,8 +63,10 @@ static void check_consensus(struct sim *sim, const struct wire_envelope *envelop
     memcpy(again, messages.data, messages.size);
     torc__wire__consensus__pack(&disk, again + messages.size);
     check_same(sim, envelope, "body", envelope->body, base_bytes_of(again, size));
+    size = shard_codec_outbox_payload_size(codec->outbox);
     check_same(sim, envelope, "payload", envelope->payload,
-               shard_codec_outbox_payload(codec->outbox));
+               shard_codec_outbox_payload_write(codec->outbox, scratch(sim, size + 1), size));
+    shard_codec_outbox_clear(codec->outbox);
 }
 
 /* Maps, also the one in an INIT, are decoded into struct cluster_map and encoded from there. */

@@ -38,9 +38,9 @@ static void fuzz_consensus(struct base_bytes bytes, struct base_bytes payload)
         shard_codec_outbox_add(outbox, body->messages[i]->group, &message);
         shard_codec_release(&message);
     }
-    TORC_ASSERT(pool.buffer_count == 0);
-    TORC_ASSERT(shard_codec_outbox_payload(outbox).size == taken);
+    TORC_ASSERT(shard_codec_outbox_payload_size(outbox) == taken);
     shard_codec_outbox_free(outbox);
+    TORC_ASSERT(pool.buffer_count == 0);
     base_pool_fini(&pool);
     torc__wire__consensus__free_unpacked(body, NULL);
 }

@@ -205,8 +205,11 @@ static void send_consensus(struct fuzz *fuzz)
     take_entries(fuzz, &pool, &message, entries);
     struct shard_codec_outbox *outbox = shard_codec_outbox_new(base_allocator_system());
     shard_codec_outbox_add(outbox, fuzz->group, &message);
+    size_t capacity = shard_codec_outbox_payload_size(outbox) + 1;
+    uint8_t *payload = base_alloc(base_allocator_system(), capacity);
     deliver(fuzz, WIRE_TYPE_CONSENSUS, shard_codec_outbox_body(outbox),
-            shard_codec_outbox_payload(outbox));
+            shard_codec_outbox_payload_write(outbox, payload, capacity));
+    base_free(base_allocator_system(), payload, capacity);
     shard_codec_outbox_free(outbox);
     shard_codec_release(&message);
     base_pool_fini(&pool);

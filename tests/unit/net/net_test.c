@@ -74,6 +74,23 @@ TEST_BODY(net, a_turn_is_bounded_in_bytes, endpoint_setup, endpoint_teardown)
         endpoint_close(&servers[i]);
 }
 
+/* The sanitizers notice if net does not free the memory, whether it sends the message or not. */
+TEST_BODY(net, a_given_message_is_sent_and_freed, endpoint_setup, endpoint_teardown)
+{
+    struct endpoint server = {.echo = true}, client = {0};
+    endpoint_open(&client, NULL, 2);
+    endpoint_open(&server, "tcp://127.0.0.1:*", 3);
+    struct net_peer *absent = net_connect(client.net, "tcp://127.0.0.1:1", NULL);
+    cr_assert_eq(net_send_given(client.net, absent, strdup("lost"), strlen("lost")), TORC_FULL);
+    struct net_peer *peer = net_connect(client.net, net_address(server.net), NULL);
+    ENDPOINT_RUN_UNTIL(net_send(client.net, peer, text_of("hello")) == TORC_OK);
+    cr_assert_eq(net_send_given(client.net, peer, strdup("given"), strlen("given")), TORC_OK);
+    ENDPOINT_RUN_UNTIL(client.answers == 2);
+    cr_assert(base_bytes_equal(base_bytes_of(client.last, client.last_size), text_of("given")));
+    endpoint_close(&client);
+    endpoint_close(&server);
+}
+
 /* net_connect returns the same peer for the same address, and another one for another address. */
 TEST_BODY(net, connect_gives_one_peer_per_address, endpoint_setup, endpoint_teardown)
 {

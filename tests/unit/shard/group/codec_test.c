@@ -49,6 +49,7 @@ struct exchange {
     struct base_pool pool;
     struct shard_codec_outbox *outbox;
     Torc__Wire__Consensus *body;
+    uint8_t memory[1 << 16];
     struct base_bytes payload;
 };
 
@@ -65,10 +66,12 @@ static void exchange_init(struct exchange *exchange, size_t pool_size)
     shard_codec_outbox_add(exchange->outbox, 1, &message);
     shard_codec_outbox_add(exchange->outbox, 2, &message);
     shard_codec_release(&message);
-    base_pool_fini(&sender);
     struct base_bytes body = shard_codec_outbox_body(exchange->outbox);
     exchange->body = torc__wire__consensus__unpack(NULL, body.size, body.data);
-    exchange->payload = shard_codec_outbox_payload(exchange->outbox);
+    exchange->payload = shard_codec_outbox_payload_write(exchange->outbox, exchange->memory,
+                                                         sizeof(exchange->memory));
+    shard_codec_outbox_clear(exchange->outbox);
+    base_pool_fini(&sender); /* Asserts that the outbox has released the values. */
     cr_assert_not_null(exchange->body);
     cr_assert_eq(exchange->body->n_messages, 2);
 }

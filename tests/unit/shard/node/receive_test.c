@@ -37,7 +37,8 @@ static enum torc_status consensus_as_it_is(struct trio *trio, struct consensus_m
     struct counting counting;
     struct shard_codec_outbox *outbox = shard_codec_outbox_new(counting_init(&counting));
     shard_codec_outbox_add(outbox, 1, &message);
-    struct base_bytes payload = shard_codec_outbox_payload(outbox);
+    static uint8_t memory[1 << 16];
+    struct base_bytes payload = shard_codec_outbox_payload_write(outbox, memory, sizeof(memory));
     struct wire_envelope envelope = {.type = WIRE_TYPE_CONSENSUS,
                                      .storage = map->nodes[1].storage,
                                      .node = 2,

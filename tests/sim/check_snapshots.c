@@ -98,6 +98,14 @@ void check_snapshot_stage(struct sim *sim, struct sim_host *host, uint32_t group
     note_installed(replica, slot);
 }
 
+void check_snapshot_last_turn(struct sim *sim, struct sim_host *host)
+{
+    for (uint32_t g = 0; g <= sim->group_last; g++) {
+        if (host->stages[g] != SNAPSHOT_NO_STAGE)
+            check_snapshot_stage(sim, host, g, SNAPSHOT_NO_STAGE);
+    }
+}
+
 void check_snapshot_recovered(struct sim *sim, const struct sim_host *host, uint32_t group)
 {
     struct ledger_replica *replica = ledger_replica(sim->ledger, group, host->index);

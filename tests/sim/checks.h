@@ -244,6 +244,8 @@ void check_snapshot_received(struct sim *sim, const struct sim_host *host,
 /* An installation has reached another stage, or has ended. */
 void check_snapshot_stage(struct sim *sim, struct sim_host *host, uint32_t group,
                           enum snapshot_stage stage);
+/* A node ends. Its last turn may have finished an installation that no check has seen yet. */
+void check_snapshot_last_turn(struct sim *sim, struct sim_host *host);
 void check_snapshot_hides_log(struct sim *sim, const struct sim_host *host, uint32_t group,
                               const struct consensus_info *info);
 void check_snapshot_recovered(struct sim *sim, const struct sim_host *host, uint32_t group);

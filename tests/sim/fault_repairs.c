@@ -213,6 +213,7 @@ void repairs_crash_at_step(struct sim *sim, struct sim_host *host)
 
 void repairs_note_death(struct sim *sim, struct sim_host *host)
 {
+    check_snapshot_last_turn(sim, host);
     struct sim_coverage *rows = sim->coverage;
     uint64_t *const by_step[][2] = {
         [STEP_ORDERED] = {&rows->member_died_ordered, &rows->leader_died_ordered},

@@ -14,7 +14,7 @@ enum {
     /* The table has room for rows of twice this size on average, so it never grows. */
     ROW_SIZE_USUAL = 128,
     TABLE_SIZE_MIN = 64,
-    PREFIX_BITS = 12, /* The rows are counted in 2 to the power of this many classes. */
+    PREFIX_BITS = 12, /* Bits of the hash of a prefix. A collision only costs a search. */
 };
 
 /* A row in the ring. key_size 0: unused space up to the ring's end. */

@@ -168,22 +168,25 @@ static void on_wake(uv_timer_t *timer)
     host->turn_wanted = true;
 }
 
+/* Sends message number `index` of the turn. */
+static enum torc_status send_to_peer(struct host *host, const struct shard_send *send, size_t index)
+{
+    struct net_peer *peer = find_peer(host, send->node);
+    if (peer == NULL)
+        return TORC_NOT_FOUND;
+    /* net calls free on this memory, so the node must allocate with malloc. */
+    void *large = shard_node_take_message(host->node, index);
+    return large != NULL ? net_send_given(host->net, peer, large, send->message.size)
+                         : net_send(host->net, peer, send->message);
+}
+
 static void send_messages(struct host *host, const struct shard_node_ready *ready)
 {
     for (size_t i = 0; i < ready->send_count; i++) {
         const struct shard_send *send = &ready->sends[i];
-        enum torc_status status;
-        if (send->node == 0) {
-            status = net_answer(host->net, send->route, send->message);
-        } else {
-            struct net_peer *peer = find_peer(host, send->node);
-            /* net frees this memory. That is right, because the node allocates with malloc. */
-            void *large = peer == NULL ? NULL : shard_node_take_message(host->node, i);
-            if (large != NULL)
-                status = net_send_given(host->net, peer, large, send->message.size);
-            else
-                status = peer == NULL ? TORC_NOT_FOUND : net_send(host->net, peer, send->message);
-        }
+        enum torc_status status = send->node == 0
+                                      ? net_answer(host->net, send->route, send->message)
+                                      : send_to_peer(host, send, i);
         /* net drops and counts a message that cannot be sent. Its sender retries. */
         (void)status;
     }

@@ -170,7 +170,7 @@ struct node_renewal {
 struct node_sends {
     struct shard_send *list;
     size_t count, capacity;
-    uint8_t *bytes; /* The small messages of `list`, one behind the other. */
+    uint8_t *bytes; /* The messages of `list` without own memory, one behind the other. */
     size_t size, bytes_capacity;
     /* For each message of the last turn: its own memory, until the driver takes it; else NULL. */
     struct base_bytes *handed;
@@ -202,7 +202,7 @@ struct shard_node {
     uint64_t greeting_until_ms, greet_at_ms;
     uint64_t place_at_ms, trim_at_ms, map_at_ms;
     uint64_t publish_at_ms;   /* 0: the map knows everything that groups here own. */
-    uint64_t publish_wait_ms; /* From the last such message to the next. */
+    uint64_t publish_wait_ms; /* The pause after the last message about new owners. */
     uint64_t published_map;   /* The map's version at the last comparison with these groups. */
     struct node_removals removals;
     uint64_t freed_bytes; /* Deleted rows of old replicas, for shard_node_take_freed_bytes. */

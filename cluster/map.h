@@ -38,6 +38,9 @@ enum {
     CLUSTER_LEVEL_DATABASES = 5,
     /* From this one on, groups may run Raft, and clusters three-phase commit. */
     CLUSTER_LEVEL_PROTOCOLS = 6,
+    /* From this one on, entries name their level, and the state machine follows the rules that
+     * shard_is_guarded stands for. */
+    CLUSTER_LEVEL_GUARDS = 7,
     CLUSTER_FORMER_NODES_MAX = 65536,
 };
 

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/key.h"
+#include "base/version.h"
 #include "wire/cover.h"
 
 /* ---- Valid fields of each operation ---- */
@@ -308,10 +309,13 @@ enum torc_status wire_entry_read(struct base_bytes bytes, struct wire_entry *ret
 {
     if (bytes.size < WIRE_ENTRY_HEADER_SIZE || bytes.data[0] != WIRE_OP_VERSION)
         return TORC_MALFORMED;
-    if (bytes.data[1] != 0 || bytes.data[2] != 0 || bytes.data[3] != 0)
+    uint8_t level = bytes.data[1];
+    if ((level != 0 && level < WIRE_ENTRY_LEVEL_MIN) || level > TORC_LEVEL_MAX ||
+        bytes.data[2] != 0 || bytes.data[3] != 0)
         return TORC_MALFORMED;
     struct wire_entry entry = {
         .clock = base_get_le64(bytes.data + 8),
+        .level = level,
         .request_count = base_get_le32(bytes.data + 4),
         .requests =
             base_bytes_of(bytes.data + WIRE_ENTRY_HEADER_SIZE, bytes.size - WIRE_ENTRY_HEADER_SIZE),
@@ -505,6 +509,12 @@ size_t wire_entry_begin(uint8_t *at, size_t capacity, uint64_t clock, uint32_t r
     base_put_le32(at + 4, request_count);
     base_put_le64(at + 8, clock);
     return WIRE_ENTRY_HEADER_SIZE;
+}
+
+void wire_entry_set_level(uint8_t *entry, uint32_t level)
+{
+    TORC_ASSERT(level <= TORC_LEVEL_MAX);
+    entry[1] = level >= WIRE_ENTRY_LEVEL_MIN ? (uint8_t)level : 0;
 }
 
 size_t wire_answer_begin(uint8_t *at, size_t capacity, enum wire_answer_status status,

@@ -25,7 +25,8 @@
  * A log entry:
  *
  *      0  u8   version                        8  u64  clock stamp of the leader
- *      4  u32  number of requests            16  the requests
+ *      1  u8   feature level, or 0           16  the requests
+ *      4  u32  number of requests
  *
  * An answer:
  *
@@ -59,6 +60,7 @@ enum {
     WIRE_OPS_BASIC_MAX = 4096, /* A request with more is extended. */
     WIRE_GROUPS_MAX = 256,     /* Limit of groups whose keys a request that writes may have. */
     WIRE_DATABASE_SET_SIZE = 32, /* A bit for each database, the lowest first. */
+    WIRE_ENTRY_LEVEL_MIN = 7,    /* Entries of lower feature levels have 0 as their level. */
 };
 
 /*
@@ -308,6 +310,7 @@ bool wire_request_is_extended(const struct wire_request *request);
 /* Reads a log entry, but not the requests in it. TORC_MALFORMED: the entry is invalid. */
 struct wire_entry {
     uint64_t clock;
+    uint8_t level; /* The feature level of the leader's map. 0: below WIRE_ENTRY_LEVEL_MIN. */
     uint32_t request_count;
     struct base_bytes requests; /* Read each of them with wire_request_read. */
 };
@@ -353,6 +356,8 @@ void wire_request_end(uint8_t *request, size_t size, uint16_t op_count);
 /* Never change a request after it was first sent: all copies must have the same bytes. */
 
 size_t wire_entry_begin(uint8_t *at, size_t capacity, uint64_t clock, uint32_t request_count);
+/* Puts the feature level into an entry that has begun, unless older versions run that level. */
+void wire_entry_set_level(uint8_t *entry, uint32_t level);
 
 size_t wire_answer_begin(uint8_t *at, size_t capacity, enum wire_answer_status status,
                          uint64_t number, uint64_t clock, uint64_t detail);

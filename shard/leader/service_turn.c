@@ -68,6 +68,7 @@ static enum torc_status propose_entry(struct shard_service *service, uint64_t st
     if (entry == NULL)
         return TORC_FULL;
     size_t at = wire_entry_begin(entry->data, entry->size, stamp, count);
+    wire_entry_set_level(entry->data, service->config.map->feature_level);
     memcpy(entry->data + at, waiting.data, size);
     enum torc_status status = shard_group_propose(service->group, entry, turn->now_ms);
     base_buffer_unref(entry);
@@ -197,6 +198,7 @@ static uint64_t sink_propose_entry(void *context, struct base_bytes request)
         return 0;
     uint64_t stamp = service_next_stamp(service, at->clocks, at->turn->now_ms);
     size_t head = wire_entry_begin(entry->data, entry->size, stamp, 1 /* request */);
+    wire_entry_set_level(entry->data, service->config.map->feature_level);
     memcpy(entry->data + head, request.data, request.size);
     enum torc_status status = shard_group_propose(service->group, entry, at->turn->now_ms);
     base_buffer_unref(entry);

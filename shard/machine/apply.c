@@ -415,6 +415,8 @@ static enum torc_status entry_apply(struct shard_run *run, const struct wire_ent
     uint64_t least = machine->state.clock + 1;
     machine->state.clock = stamp > least ? stamp : least;
     run->entry_clock = machine->state.clock;
+    if (entry->level > machine->state.level)
+        machine->state.level = entry->level;
 
     records_expire(run);
     shard_records_open(&machine->records, records_max);

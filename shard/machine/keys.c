@@ -239,6 +239,7 @@ void shard_state_write(uint8_t at[SHARD_STATE_SIZE], const struct shard_state *s
     at[1] = state->closed ? STATE_CLOSED : state->genesis ? STATE_BEGUN : 0;
     if (state->installing)
         at[1] = STATE_INSTALLING;
+    at[2] = state->level;
     base_put_le32(at + 4, state->barrier.node);
     base_put_le64(at + 8, state->slot);
     base_put_le64(at + 16, state->barrier.round);
@@ -253,13 +254,15 @@ enum torc_status shard_state_read(struct base_bytes bytes, struct shard_state *r
     if (status != TORC_OK)
         return status;
     const uint8_t *at = bytes.data;
-    if (at[1] > STATE_INSTALLING || base_get_le16(at + 2) != 0 || base_get_le32(at + 28) != 0)
+    if (at[1] > STATE_INSTALLING || (at[2] != 0 && at[2] < WIRE_ENTRY_LEVEL_MIN) || at[3] != 0 ||
+        base_get_le32(at + 28) != 0)
         return TORC_DAMAGED;
     *ret_state = (struct shard_state){
         .slot = base_get_le64(at + 8),
         .barrier = {base_get_le64(at + 16), base_get_le32(at + 4), base_get_le32(at + 24)},
         .clock = base_get_le64(at + 32),
         .hash = base_get_le64(at + 40),
+        .level = at[2],
         .genesis = at[1] == STATE_BEGUN || at[1] == STATE_CLOSED,
         .installing = at[1] == STATE_INSTALLING,
         .closed = at[1] == STATE_CLOSED,

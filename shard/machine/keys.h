@@ -113,6 +113,7 @@ struct shard_state { /* The group as a whole. */
     bool closed; /* The group owns no vnode, and never will. */
     /* A snapshot is being written over the state of `slot`, so the other rows mean nothing. */
     bool installing;
+    uint8_t level; /* The highest feature level that an applied entry has named. */
 };
 void shard_state_write(uint8_t at[SHARD_STATE_SIZE], const struct shard_state *state);
 enum torc_status shard_state_read(struct base_bytes bytes,

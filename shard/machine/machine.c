@@ -256,6 +256,7 @@ void shard_machine_info(const struct shard_machine *machine, struct shard_machin
         .barrier = machine->state.barrier,
         .clock = machine->state.clock,
         .hash = machine->state.hash,
+        .level = machine->state.level,
         .genesis = machine->state.genesis,
         .closed = machine->state.closed,
         .vnodes_owned = machine->vnodes_owned,

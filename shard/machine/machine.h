@@ -242,6 +242,7 @@ struct shard_machine_info {
     struct base_generation barrier;
     uint64_t clock;
     uint64_t hash; /* Hash of all writes so far. Replicas at the same applied slot have the same. */
+    uint8_t level; /* The highest feature level that an applied entry has named, or 0. */
     bool genesis;  /* The group has applied GENESIS. */
     bool closed;   /* The group has applied CLOSE, and never owns a vnode again. */
     uint32_t vnodes_owned;

@@ -121,6 +121,14 @@ struct shard_machine {
     struct shard_memory locks, prepared;       /* ... its locks, and the row that is stored. */
 };
 
+/* Returns true if the rules of feature level 7 hold. They change what entries do, so all replicas
+ * have to begin with them at the same slot, whatever their maps say: at the first entry that names
+ * the level. A later leader with an older map does not undo that. */
+static inline bool shard_is_guarded(const struct shard_machine *machine)
+{
+    return machine->state.level >= WIRE_ENTRY_LEVEL_MIN;
+}
+
 /* An attempt that this group has committed as the coordinator's, and that some participants may not
  * have applied yet. */
 struct shard_unfinished {
@@ -161,7 +169,7 @@ void shard_answer_drop(struct shard_run *run);
 /* Adds a complete outcome, and copies its answer. */
 void shard_outcomes_add(struct shard_outcomes *outcomes, const struct shard_outcome *outcome);
 
-/* ---- rows.c ---- */
+/* ---- run.c ---- */
 
 /* Gets a key from the batch, or from kv if the batch does not change it. TORC_OK, TORC_NOT_FOUND.
  * Release the value only if it has a handle: a value from the batch has none. */
@@ -170,6 +178,8 @@ enum torc_status shard_run_get(struct shard_run *run, struct base_bytes key,
 /* Every write of an apply must go through these two, because they update the running hash. */
 void shard_run_put(struct shard_run *run, struct base_bytes key, struct base_bytes value);
 void shard_run_delete(struct shard_run *run, struct base_bytes key);
+
+/* ---- rows.c ---- */
 
 /* A key's row, as an operation sees it. */
 struct shard_row {

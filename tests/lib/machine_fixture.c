@@ -132,6 +132,7 @@ struct base_bytes fixture_entry(struct fixture *fixture)
 {
     TORC_ASSERT(fixture->request_count > 0);
     wire_entry_begin(fixture->entry, fixture->entry_size, fixture->stamp, fixture->request_count);
+    wire_entry_set_level(fixture->entry, fixture->level);
     fixture->request_count = 0;
     return base_bytes_of(fixture->entry, fixture->entry_size);
 }

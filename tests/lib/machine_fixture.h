@@ -26,6 +26,7 @@ struct fixture {
     struct store_batch *batch;
     struct shard_outcomes *outcomes;
     uint64_t stamp; /* Timestamp of the next entry. fixture_sleep increases it. */
+    uint32_t level; /* The feature level that the next entries name. */
     uint64_t number;
     uint8_t *entry; /* The entry under construction: a header and requests. */
     size_t entry_size, entry_capacity;

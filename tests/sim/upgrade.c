@@ -1,6 +1,7 @@
 /* The operator runs `torc-admin upgrade` while nodes crash and messages are lost: first all nodes
  * mark their data with the new feature level, then the map gets it. check_map.c makes sure that no
  * node takes a map of a higher level than its data is marked with. */
+#include "base/version.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/sim.h"
 
@@ -10,15 +11,6 @@ enum {
     UPGRADE_BEGIN_US = 1000000,
     UPGRADE_RETRY_US = 300000,
 };
-
-/* Returns the level that the run's protocols need. Without Raft and three-phase commit, level 6 is
- * the same as level 5. */
-static uint32_t newest_level(const struct sim *sim)
-{
-    const struct sim_narrowing *given = &sim->options.narrowing;
-    return given->consensus == SIM_PAXOS && !given->three_phase ? CLUSTER_LEVEL_DATABASES
-                                                                : CLUSTER_LEVEL_PROTOCOLS;
-}
 
 /* A mixed cluster may begin with Multi-Paxos alone, and get groups of Raft after its upgrade. */
 static bool may_begin_older(const struct sim *sim)
@@ -36,10 +28,10 @@ uint32_t upgrade_first_level(const struct sim *sim)
 {
     enum { OLDER_SEEDS = 8 };
     bool lower = sim->options.seed / UPGRADE_SEEDS % 2 == 0;
-    bool stays_older =
-        newest_level(sim) < CLUSTER_LEVEL_PROTOCOLS && sim->options.seed % OLDER_SEEDS == 0;
+    bool stays_older = sim->options.narrowing.consensus == SIM_PAXOS && may_begin_older(sim) &&
+                       sim->options.seed % OLDER_SEEDS == 0;
     if (!upgrade_is_wanted(sim) && !stays_older)
-        return newest_level(sim);
+        return TORC_LEVEL_MAX;
     if (repairs_are_wanted(sim))
         return upgrade_is_wanted(sim) && lower ? CLUSTER_LEVEL_CLOSES : CLUSTER_LEVEL_MEMBERS;
     if (!sim_has(sim, SIM_FAULT_moves))
@@ -59,15 +51,15 @@ void upgrade_begin(struct sim *sim)
 }
 
 /* Returns true if the node's data is marked with the new level. */
-static bool is_marked(const struct sim *sim, const struct sim_host *host)
+static bool is_marked(const struct sim_host *host)
 {
-    return host->node != NULL && host->superblock.feature_level >= newest_level(sim);
+    return host->node != NULL && host->superblock.feature_level >= TORC_LEVEL_MAX;
 }
 
 static bool all_marked(const struct sim *sim)
 {
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
-        if (!sim->hosts[i].lost && sim->hosts[i].fatal == NULL && !is_marked(sim, &sim->hosts[i]))
+        if (!sim->hosts[i].lost && sim->hosts[i].fatal == NULL && !is_marked(&sim->hosts[i]))
             return false;
     }
     return true;
@@ -77,7 +69,7 @@ static bool is_raised(const struct sim *sim)
 {
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
         const struct sim_host *host = &sim->hosts[i];
-        if (host->node != NULL && shard_node_map(host->node)->feature_level >= newest_level(sim))
+        if (host->node != NULL && shard_node_map(host->node)->feature_level >= TORC_LEVEL_MAX)
             return true;
     }
     return false;
@@ -91,7 +83,7 @@ void upgrade_continue(struct sim *sim)
         sim->coverage->levels_raised++;
         return;
     }
-    change.level = newest_level(sim);
+    change.level = TORC_LEVEL_MAX;
     change.stored_data = !all_marked(sim);
     place.change_case = TORC__WIRE__PLACE__CHANGE_RAISE_LEVEL;
     place.raise_level = &change;

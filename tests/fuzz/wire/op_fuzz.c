@@ -81,6 +81,7 @@ static void entry_verify(struct base_bytes bytes)
     TORC_ASSERT(lies_in(entry.requests, bytes) && entry.request_count > 0);
     uint8_t again[WIRE_ENTRY_HEADER_SIZE];
     wire_entry_begin(again, sizeof(again), entry.clock, entry.request_count);
+    wire_entry_set_level(again, entry.level);
     TORC_ASSERT(memcmp(again, bytes.data, sizeof(again)) == 0);
     size_t at = 0, size = 1;
     for (uint32_t i = 0; i < entry.request_count && size > 0; i++) {

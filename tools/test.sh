@@ -209,17 +209,13 @@ run_build
 ((whole_tree == 0 || long == 0)) || run_tidy
 # Many unit tests wait for a mock or a clock, so run more of them at once than there are processors.
 run_tier unit plain $((2 * both)) unit golden property purity
-# Continuous integration has only half an hour. So it runs no unit tests with the sanitizers.
-sanitized=(unit golden property)
-[[ -z ${CI:-} ]] || sanitized=(golden property)
-run_tier unit-asan asan $((2 * both)) "${sanitized[@]}"
+run_tier unit-asan asan $((2 * both)) unit golden property
 run_tier fuzz asan "$both" fuzz_replay
 run_tier harness plain "$both" harness
 ((long == 0)) || run_tier threads tsan "$both" tsan
 in_base asan shutdown >/dev/null 2>&1 || true # The next tests need its memory.
 ((long == 0)) || in_base tsan shutdown >/dev/null 2>&1 || true
 run_tier process plain 3 process # Most of them have the tag `exclusive`, and run alone.
-[[ -z ${CI:-} ]] || bazel shutdown
 
 if ((${#failures[@]} > 0)); then
     echo

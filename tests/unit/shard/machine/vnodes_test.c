@@ -22,7 +22,7 @@ Test(vnodes, a_scan_stays_as_it_began)
     struct fixture fixture;
     fixture_init(&fixture);
     size_t counts[1 << FIXTURE_VNODE_BITS] = {0}, found = 0;
-    char key[16];
+    char key[24];
     for (int i = 0; i < KEYS; i++) {
         snprintf(key, sizeof(key), "key%d", i);
         fixture_do_op(&fixture, op_put_for(key, "old", 1000 + i));
@@ -61,7 +61,7 @@ Test(vnodes, a_scan_goes_on_after_a_key)
 {
     struct fixture fixture;
     struct move_row row;
-    char key[16], keys[KEYS][16];
+    char key[24], keys[KEYS][24];
     size_t count = 0;
     fixture_init(&fixture);
     for (int i = 0; i < KEYS; i++) {
@@ -127,7 +127,7 @@ Test(vnodes, records_of_a_vnode_are_found)
 {
     struct fixture fixture;
     struct move_record record;
-    char key[16];
+    char key[24];
     fixture_init(&fixture);
     bool wanted[KEYS + 1] = {false};
     size_t count = 0;

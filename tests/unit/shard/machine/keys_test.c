@@ -25,7 +25,7 @@ Test(keys, layout_is_fixed)
     shard_data_head_write(at, 1, 2);
     cr_assert_eq(memcmp(at, "\1\0\0\0\0\0\0\0\2\0\0\0\0\0\0\0", SHARD_DATA_HEAD_SIZE), 0);
 
-    struct shard_state state = {1, {2, 3, 4}, 5, 6, true, false, false};
+    struct shard_state state = {1, {2, 3, 4}, 5, 6, true, false, false, 0};
     shard_state_write(at, &state);
     cr_assert_eq(memcmp(at,
                         "\1\1\0\0\3\0\0\0\1\0\0\0\0\0\0\0\2\0\0\0\0\0\0\0"

@@ -30,6 +30,7 @@ struct store_batch {
     const struct base_allocator *allocator;
     uint8_t *bytes;
     size_t bytes_size, bytes_capacity;
+    size_t live_size;           /* The part of `bytes` that has keys and their newest values. */
     struct batch_write *writes; /* One per key, in the order of first writes. */
     size_t write_count, write_capacity;
     uint32_t *table;
@@ -38,7 +39,10 @@ struct store_batch {
     size_t order_capacity;
 };
 
-enum { TABLE_SIZE_MIN = 64 };
+enum {
+    TABLE_SIZE_MIN = 64,
+    DEAD_SIZE_MIN = 1 << 20, /* Fewer bytes of replaced values are not worth a compaction. */
+};
 
 struct store_batch *store_batch_new(const struct base_allocator *allocator)
 {
@@ -65,7 +69,7 @@ void store_batch_clear(struct store_batch *batch)
     for (size_t i = 0; i < batch->write_count; i++)
         batch->table[batch->writes[i].slot] = 0;
     batch->write_count = 0;
-    batch->bytes_size = 0;
+    batch->bytes_size = batch->live_size = 0;
 }
 
 /* The slot of the key, or the empty slot where it would go. */
@@ -108,6 +112,30 @@ static size_t batch_append(struct store_batch *batch, struct base_bytes bytes)
     return at;
 }
 
+/* Drops replaced and deleted values once they take more room than all else. The writes that made
+ * them dead have copied more bytes than this does, so a put stays linear on average. */
+static void batch_compact_if_due(struct store_batch *batch)
+{
+    size_t dead_size = batch->bytes_size - batch->live_size;
+    if (dead_size < DEAD_SIZE_MIN || dead_size < batch->live_size)
+        return;
+    uint8_t *old = batch->bytes;
+    size_t old_capacity = batch->bytes_capacity;
+    batch->bytes = NULL;
+    batch->bytes_size = batch->bytes_capacity = 0;
+    for (size_t i = 0; i < batch->write_count; i++) {
+        struct batch_write *write = &batch->writes[i];
+        write->key_at = batch_append(batch, base_bytes_of(old + write->key_at, write->key_size));
+        if (write->deleted)
+            write->value_at = write->value_size = 0;
+        else
+            write->value_at =
+                batch_append(batch, base_bytes_of(old + write->value_at, write->value_size));
+    }
+    TORC_ASSERT(batch->bytes_size == batch->live_size);
+    base_array_free(batch->allocator, old, &old_capacity, 1);
+}
+
 /* The write of the key. Adds one if the batch does not have the key yet. */
 static struct batch_write *batch_write_of(struct store_batch *batch, struct base_bytes key)
 {
@@ -124,6 +152,7 @@ static struct batch_write *batch_write_of(struct store_batch *batch, struct base
     struct batch_write *write = &batch->writes[batch->write_count++];
     *write = (struct batch_write){.hash = hash, .key_size = key.size, .slot = slot};
     write->key_at = batch_append(batch, key);
+    batch->live_size += key.size;
     batch->table[slot] = (uint32_t)batch->write_count;
     return write;
 }
@@ -134,19 +163,29 @@ static bool batch_owns(const struct store_batch *batch, struct base_bytes bytes)
     return bytes.size > 0 && at >= start && at < start + batch->bytes_capacity;
 }
 
+static void batch_drop_value(struct store_batch *batch, struct batch_write *write)
+{
+    if (!write->deleted)
+        batch->live_size -= write->value_size;
+    write->deleted = true;
+}
+
 void store_batch_put(struct store_batch *batch, struct base_bytes key, struct base_bytes value)
 {
     TORC_ASSERT(!batch_owns(batch, key));
     TORC_ASSERT(!batch_owns(batch, value));
     struct batch_write *write = batch_write_of(batch, key);
+    batch_drop_value(batch, write);
     /* Reuse the old value's memory if the new one fits. So a counter that every operation of an
      * entry writes takes its space only once. */
     if (write->value_at > 0 && value.size <= write->value_size) {
         if (value.size > 0)
             memcpy(batch->bytes + write->value_at, value.data, value.size);
     } else {
+        batch_compact_if_due(batch);
         write->value_at = batch_append(batch, value);
     }
+    batch->live_size += value.size;
     write->value_size = value.size;
     write->deleted = false;
 }
@@ -154,8 +193,7 @@ void store_batch_put(struct store_batch *batch, struct base_bytes key, struct ba
 void store_batch_delete(struct store_batch *batch, struct base_bytes key)
 {
     TORC_ASSERT(!batch_owns(batch, key));
-    struct batch_write *write = batch_write_of(batch, key);
-    write->deleted = true;
+    batch_drop_value(batch, batch_write_of(batch, key));
 }
 
 size_t store_batch_count(const struct store_batch *batch)

@@ -196,3 +196,50 @@ Test(store, batch_refuses_its_own_memory, .signal = SIGABRT)
     cr_assert_eq(store_batch_find(batch, text("a"), &found), TORC_OK);
     store_batch_put(batch, text("b"), found);
 }
+
+/* A value that grows with each write, as with APPEND, does not leave all its older forms behind. */
+Test(store, batch_frees_outgrown_values)
+{
+    enum { STEP = 1024, STEPS = 600 };
+    static uint8_t value[STEP * STEPS];
+    struct counting counting;
+    struct store_batch *batch = store_batch_new(counting_init(&counting));
+    struct base_bytes found;
+    store_batch_put(batch, text("kept"), text("one"));
+    store_batch_put(batch, text("empty"), text(""));
+    store_batch_put(batch, text("gone"), text("two"));
+    store_batch_delete(batch, text("gone"));
+    for (size_t i = 1; i <= STEPS; i++) {
+        value[i * STEP - 1] = (uint8_t)i;
+        store_batch_put(batch, text(i % 2 == 0 ? "even" : "odd"), base_bytes_of(value, i * STEP));
+    }
+    cr_assert_lt(counting.bytes_peak, 16 * sizeof(value));
+    cr_assert_eq(store_batch_find(batch, text("even"), &found), TORC_OK);
+    cr_assert(base_bytes_equal(found, base_bytes_of(value, sizeof(value))));
+    assert_holds(batch, "kept", "one");
+    assert_holds(batch, "empty", "");
+    cr_assert_eq(store_batch_find(batch, text("gone"), &found), TORC_NOT_FOUND);
+    store_batch_put(batch, text("gone"), text("2"));
+    assert_holds(batch, "gone", "2");
+    store_batch_free(batch);
+    counting_fini(&counting);
+}
+
+/* Large values that are deleted or replaced by small ones give their room to later ones. */
+Test(store, batch_frees_deleted_and_shrunk_values)
+{
+    static const uint8_t value[1 << 18];
+    struct store_batch *batch = store_batch_new(base_allocator_system());
+    char key_text[32];
+    for (uint64_t i = 0; i < 200; i++) {
+        struct base_bytes key = numbered(key_text, "k", i);
+        store_batch_put(batch, key, base_bytes_of(value, sizeof(value)));
+        if (i % 2 == 0)
+            store_batch_delete(batch, key);
+        else
+            store_batch_put(batch, key, text("small"));
+    }
+    cr_assert_lt(store_batch_size(batch), 8 * sizeof(value));
+    assert_holds(batch, "k1", "small");
+    store_batch_free(batch);
+}

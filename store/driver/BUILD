@@ -79,6 +79,13 @@ cc_library(
     ],
 )
 
+# The options of every read of RocksDB.
+cc_library(
+    name = "read_options",
+    hdrs = ["read_options.h"],
+    deps = ["//base:rocksdb"],
+)
+
 # Starts compactions after many deletes, and prevents those that may not fit on the disk.
 cc_library(
     name = "compactor",
@@ -87,6 +94,7 @@ cc_library(
     visibility = ["//tests:__subpackages__"],
     deps = [
         ":pthread",
+        ":read_options",
         "//base",
         "//base:log",
         "//base:rocksdb",
@@ -115,6 +123,7 @@ cc_library(
     deps = [
         ":compactor",
         ":loader",
+        ":read_options",
         "//base",
         "//base:log",
         "//base:rocksdb",

@@ -12,6 +12,7 @@
 
 #include "base/assert.h"
 #include "base/log.h"
+#include "store/driver/read_options.h"
 
 enum {
     CHECK_INTERVAL_MS = 500,
@@ -191,7 +192,7 @@ static void set_disabled(struct store_compactor *compactor, bool disabled)
 static bool has_room_for_rows(const struct store_compactor *compactor)
 {
     uint64_t size = 0, free_bytes = free_size(compactor);
-    rocksdb_readoptions_t *options = rocksdb_readoptions_create();
+    rocksdb_readoptions_t *options = store_read_options_new();
     rocksdb_readoptions_set_fill_cache(options, 0);
     rocksdb_iterator_t *rows = rocksdb_create_iterator(compactor->db, options);
     bool fits = true;

@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "store/driver/compactor.h"
 #include "store/driver/loader.h"
+#include "store/driver/read_options.h"
 #include "store/kv_int.h"
 
 enum {
@@ -176,7 +177,7 @@ static struct store_snapshot *rocks_snapshot(struct store_kv *store)
     struct rocks_kv *kv = rocks_of(store);
     struct store_snapshot *snapshot = assert_allocated(malloc(sizeof(*snapshot)));
     snapshot->snapshot = rocksdb_create_snapshot(kv->db);
-    snapshot->options = rocksdb_readoptions_create();
+    snapshot->options = store_read_options_new();
     rocksdb_readoptions_set_snapshot(snapshot->options, snapshot->snapshot);
     kv->snapshots_out++;
     return snapshot;
@@ -208,7 +209,7 @@ static struct store_iterator *rocks_iterate(struct store_kv *store,
         memcpy(iterator->bounds, first.data, first.size);
     if (end.size > 0)
         memcpy(iterator->bounds + first.size, end.data, end.size);
-    iterator->options = rocksdb_readoptions_create();
+    iterator->options = store_read_options_new();
     if (snapshot != NULL)
         rocksdb_readoptions_set_snapshot(iterator->options, snapshot->snapshot);
     /* A walk reads each block once, and would push the blocks of clients' reads out of the cache. */
@@ -788,8 +789,8 @@ enum torc_status store_rocks_open(const struct store_rocks_config *config, char 
     kv->damaged = config->damaged;
     kv->damaged_context = config->damaged_context;
     kv->unchecked_size = CHECK_SIZE; /* So that the first write checks the disk. */
-    kv->read = rocksdb_readoptions_create();
-    kv->read_flushed = rocksdb_readoptions_create();
+    kv->read = store_read_options_new();
+    kv->read_flushed = store_read_options_new();
     rocksdb_readoptions_set_read_tier(kv->read_flushed, READ_TIER_PERSISTED);
     kv->write = rocksdb_writeoptions_create();
     rocksdb_writeoptions_disable_WAL(kv->write, 1);

@@ -75,3 +75,13 @@ torc_unit_test(
         "//tests/lib:kv_trace",
     ],
 )
+
+torc_unit_test(
+    name = "rot_test",
+    size = "medium",
+    deps = [
+        "//store/driver:rocks",
+        "//store:kv",
+        "//tests/lib:scratch",
+    ],
+)

@@ -37,6 +37,7 @@ cc_library(
     deps = [
         "//base",
         "//base:program",
+        "//base:settings",
     ],
 )
 
@@ -131,11 +132,13 @@ cc_library(
     name = "map",
     srcs = [
         "compare.c",
+        "limit_options.c",
         "map.c",
         "protocols.c",
     ],
     hdrs = [
         "compare.h",
+        "limit_options.h",
         "map.h",
         "protocols.h",
     ],
@@ -143,6 +146,7 @@ cc_library(
     deps = [
         ":options",
         "//base",
+        "//cluster",
         "//cluster:map",
         "//ring",
         "//wire:envelope",
@@ -318,6 +322,7 @@ cc_binary(
         ":supervisor",
         "//admin/backup",
         "//admin/nodes",
+        "//admin/settings",
         "//admin/txn",
         "//base",
         "//base:jansson",

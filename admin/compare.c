@@ -69,6 +69,14 @@ void admin_map_compare(const Torc__Wire__Map *existing, const Torc__Wire__Map *g
     compare_numbers(&comparison, "replicas of each", existing->groups[0]->n_replicas,
                     given->groups[0]->n_replicas);
     compare_numbers(&comparison, "vnodes", existing->ring->n_owners, given->ring->n_owners);
+    const Torc__Wire__Limits *limits =
+        existing->settings != NULL ? existing->settings->first_limits : existing->limits;
+    compare_numbers(&comparison, "as key_size_max", limits->key_size_max,
+                    given->limits->key_size_max);
+    compare_numbers(&comparison, "as value_size_max", limits->value_size_max,
+                    given->limits->value_size_max);
+    compare_numbers(&comparison, "as request_size_max", limits->request_size_max,
+                    given->limits->request_size_max);
     if (existing->lease_ms != given->lease_ms)
         add(&comparison, "its lease is %u ms, given was %u ms", existing->lease_ms,
             given->lease_ms);

@@ -306,6 +306,25 @@ static void pause_note(const struct admin_status *status, struct admin_health *h
              count == 1 ? "vnode waits" : "vnodes wait");
 }
 
+const char *admin_loading_text(const Torc__Wire__Map *map, char text[ADMIN_LOADING_TEXT_SIZE])
+{
+    if (map == NULL || map->settings == NULL || map->settings->loading[0] == '\0')
+        return NULL;
+    snprintf(text, ADMIN_LOADING_TEXT_SIZE,
+             "the restore of %s has not ended, so keys may be missing, and clients get LOADING. If "
+             "the restore no longer runs, repeat it with the same backup. `torc-admin loading end` "
+             "opens the cluster as it is",
+             map->settings->loading);
+    return text;
+}
+
+static void loading_judge(const struct admin_status *status, struct admin_health *health)
+{
+    char text[ADMIN_LOADING_TEXT_SIZE];
+    if (admin_loading_text(status->map, text) != NULL)
+        problem_add(health, ADMIN_UNAVAILABLE, "%s", text);
+}
+
 void admin_health_judge(const struct admin_status *status, struct admin_health *ret_health)
 {
     ret_health->state = ADMIN_HEALTHY;
@@ -313,6 +332,7 @@ void admin_health_judge(const struct admin_status *status, struct admin_health *
     ret_health->note[0] = '\0';
     pause_note(status, ret_health);
     births_judge(status, ret_health);
+    loading_judge(status, ret_health);
     if (admin_health_is_known(status))
         groups_judge(status, ret_health);
     else

@@ -33,6 +33,9 @@ void admin_health_judge(const struct admin_status *status, struct admin_health *
 /* Returns true if any node answered. Otherwise the cluster is judged unavailable, because programs
  * have to assume that. */
 bool admin_health_is_known(const struct admin_status *status);
+/* Describes the loading mark of the map, and returns `text`. NULL: there is no map or no mark. */
+enum { ADMIN_LOADING_TEXT_SIZE = 512 };
+const char *admin_loading_text(const Torc__Wire__Map *map, char text[ADMIN_LOADING_TEXT_SIZE]);
 /* Returns "healthy", "degraded" or "unavailable". */
 const char *admin_health_name(enum admin_health_state state);
 

@@ -10,6 +10,7 @@
 
 #include "admin/compare.h"
 #include "admin/dev_start.h"
+#include "admin/limit_options.h"
 #include "admin/options.h"
 #include "admin/renew.h"
 #include "admin/report.h"
@@ -322,6 +323,7 @@ int admin_init_main(int argc, char **argv)
     uint64_t shards = 3, replicas = 0, vnodes = VNODES_DEFAULT, timeout_s = TIMEOUT_S_DEFAULT;
     uint64_t lease_ms = 0;
     struct admin_protocol_options protocols = {0};
+    struct admin_limit_options limits = {0};
     bool agreed = false;
     const struct admin_option options[] = {
         {"--cluster", ADMIN_OPTION_TEXT, "HEX", "the cluster's id, 32 hexadecimal digits", &cluster,
@@ -337,6 +339,7 @@ int admin_init_main(int argc, char **argv)
         {"--lease", ADMIN_OPTION_NUMBER, "MS", ADMIN_LEASE_HELP, &lease_ms, 10,
          CLUSTER_LEASE_MS_MAX},
         ADMIN_PROTOCOL_OPTIONS(protocols),
+        ADMIN_LIMIT_OPTIONS(limits),
         {"--yes", ADMIN_OPTION_FLAG, NULL,
          "do not ask before a cluster that nobody wrote to is given up", &agreed, 0, 0},
         {"--timeout", ADMIN_OPTION_NUMBER, "SECONDS", "how long to try (30)", &timeout_s, 1, 3600},
@@ -369,6 +372,9 @@ int admin_init_main(int argc, char **argv)
     code = nodes_read(nodes, &spec);
     if (code == 0)
         code = admin_protocol_options(&protocols, &spec.protocols);
+    spec.limits = admin_map_limits_preset;
+    if (code == 0)
+        code = admin_limit_options_apply(&limits, &spec.limits);
     if (code != 0)
         return code;
     spec.shard_count = (uint32_t)shards;

@@ -16,6 +16,7 @@
 #include "admin/rebalance.h"
 #include "admin/report.h"
 #include "admin/ring_plan.h"
+#include "admin/settings/commands.h"
 #include "admin/shard.h"
 #include "admin/status.h"
 #include "admin/txn/commands.h"
@@ -70,6 +71,9 @@ static const struct command commands[] = {
     {"txn show", "ID: one of them, with its locks", admin_txn_show_main, true},
     {"backup", "copy one instant of all keys into a directory", admin_backup_main, true},
     {"restore", "fill an empty cluster from a backup", admin_restore_main, true},
+    {"loading end", "open a cluster whose restore will not be finished", admin_loading_end_main,
+     true},
+    {"limits", "show or change the largest key, value and request", admin_limits_main, true},
     {"upgrade", "raise the feature level after a new version was installed", admin_upgrade_main,
      true},
 };

@@ -7,8 +7,7 @@
 #include "cluster/codec.h"
 #include "ring/planner.h"
 
-/* The limits of new clusters. */
-static const struct wire_limits limits = {
+const struct wire_limits admin_map_limits_preset = {
     .key_size_max = 4096,
     .value_size_max = 8 << 20,
     .request_size_max = 9 << 20,
@@ -80,7 +79,7 @@ static void fill_map(const struct admin_map_spec *spec, struct cluster_map *map)
     map->read_mode = spec->lease_ms > 0 ? CONSENSUS_READ_LEASE : CONSENSUS_READ_QUORUM;
     map->lease_ms = spec->lease_ms;
     map->commit = spec->protocols.commit;
-    map->limits = limits;
+    map->limits = spec->limits.key_size_max == 0 ? admin_map_limits_preset : spec->limits;
     map->next_replica = 1;
     map->next_group = spec->shard_count + 1;
     memcpy(map->nodes, spec->nodes, spec->node_count * sizeof(*map->nodes));

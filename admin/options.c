@@ -9,6 +9,7 @@
 #include "admin/report.h"
 #include "base/assert.h"
 #include "base/program.h"
+#include "base/settings.h"
 
 enum { HELP_INDENT = 23 }; /* Column where the help of an option begins. */
 
@@ -100,6 +101,17 @@ static int option_take(const struct admin_option *option, const char *value)
                                 " to %" PRIu64,
                                 option->name, value, option->min, option->max);
         *(uint64_t *)option->target = number;
+        return 0;
+    }
+    case ADMIN_OPTION_SIZE: {
+        char min[BASE_SETTINGS_NUMBER_SIZE], max[BASE_SETTINGS_NUMBER_SIZE];
+        uint64_t size;
+        if (!base_settings_size_read(value, &size) || size < option->min || size > option->max)
+            return admin_refuse(
+                "%s is '%s'; it must be a whole number of B, KiB or MiB from %s to %s",
+                option->name, value, base_settings_size(option->min, min),
+                base_settings_size(option->max, max));
+        *(uint64_t *)option->target = size;
         return 0;
     }
     case ADMIN_OPTION_CLUSTER:

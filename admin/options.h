@@ -18,6 +18,7 @@ struct admin_texts { /* An option that may be given several times. */
 enum admin_option_type {
     ADMIN_OPTION_FLAG,   /* --json             -> bool */
     ADMIN_OPTION_NUMBER, /* --port P           -> uint64_t, in min..max */
+    ADMIN_OPTION_SIZE,   /* --key-size-max 4KiB -> uint64_t, bytes in min..max */
     ADMIN_OPTION_TEXT,   /* --dir DIR          -> const char *, borrowed from argv */
     /* --nodes ADDRESSES, --dir DIR: as a text. Commands that a message suggests get it too. */
     ADMIN_OPTION_CLUSTER,

@@ -42,6 +42,7 @@ const char *admin_read_ask(struct admin_caller *caller, const struct admin_readi
     struct wire_client_id client;
     ssize_t drawn = getrandom(&client, sizeof(client), 0);
     TORC_ASSERT(drawn == (ssize_t)sizeof(client));
+    client.high = WIRE_LOADER_HIGH; /* The operator may look at an unfinished restore. */
     size_t capacity = WIRE_REQUEST_HEADER_SIZE;
     for (uint16_t i = 0; i < reading->op_count; i++)
         capacity += wire_op_size(&reading->ops[i]);

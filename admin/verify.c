@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/health.h"
 #include "admin/json.h"
 #include "admin/look.h"
 #include "admin/map.h"
@@ -225,6 +226,9 @@ static void verify_end(struct verify *run)
 
 static void cluster_verify(struct verify *run)
 {
+    char loading[ADMIN_LOADING_TEXT_SIZE];
+    if (admin_loading_text(run->status->map, loading) != NULL)
+        flaw_add(run, "%s", loading);
     all_replicas_compare(run);
     for (size_t i = 0; i < run->shard_count; i++) {
         const char *problem = shard_walk(run, run->shards[i]);

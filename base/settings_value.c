@@ -91,6 +91,11 @@ static void number_write(uint64_t value, const struct unit *units, size_t unit_c
     snprintf(buffer, buffer_size, "%" PRIu64 "%s", value / units[i].factor, units[i].name);
 }
 
+bool base_settings_size_read(const char *text, uint64_t *ret_size)
+{
+    return number_read(text, size_units, SIZE_UNITS, ret_size);
+}
+
 const char *base_settings_size(uint64_t size, char buffer[BASE_SETTINGS_NUMBER_SIZE])
 {
     number_write(size, size_units, SIZE_UNITS - 1, buffer, BASE_SETTINGS_NUMBER_SIZE);

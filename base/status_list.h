@@ -31,6 +31,7 @@
     X(TORC_DAMAGED, "damaged: what is stored cannot be trusted")                                   \
     X(TORC_UNSUPPORTED, "not supported")                                                           \
     X(TORC_CONDITION, "a condition did not hold; nothing was done")                                \
-    X(TORC_CLOSED, "closed meanwhile")
+    X(TORC_CLOSED, "closed meanwhile")                                                             \
+    X(TORC_LOADING, "the cluster is being restored from a backup; see torc-admin status")
 
 #endif /* TORC_BASE_STATUS_LIST_H */

@@ -36,11 +36,13 @@ cc_library(
         "change.c",
         "nodes.c",
         "repair.c",
+        "settings.c",
     ],
     hdrs = [
         "change.h",
         "nodes.h",
         "repair.h",
+        "settings.h",
     ],
     copts = TORC_CORE_COPTS,
     visibility = ["//visibility:public"],

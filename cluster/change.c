@@ -5,6 +5,7 @@
 #include "base/version.h"
 #include "cluster/codec.h"
 #include "cluster/nodes.h"
+#include "cluster/settings.h"
 
 /* Epochs and orders from outside must be lower, so that the next ones never overflow. */
 #define CHANGE_EPOCH_MAX (UINT64_C(1) << 62)
@@ -453,12 +454,23 @@ const char *cluster_change_unknown(const Torc__Wire__Place *place)
 /* The lowest feature level at which a change does something. */
 static uint32_t level_of(Torc__Wire__Place__ChangeCase change)
 {
+    if (change >= TORC__WIRE__PLACE__CHANGE_SET_LIMITS)
+        return CLUSTER_LEVEL_GUARDS;
     if (change >= TORC__WIRE__PLACE__CHANGE_ADD_NODE)
         return CLUSTER_LEVEL_MEMBERS;
     return change == TORC__WIRE__PLACE__CHANGE_CLOSE_GROUP ||
                    change == TORC__WIRE__PLACE__CHANGE_RETURN_GROUP
                ? CLUSTER_LEVEL_CLOSES
                : CLUSTER_LEVEL_MOVES;
+}
+
+/* Whether an operator orders other shards, or other owners of vnodes. Orders that were given before
+ * the loading mark still end: all groups have the mark. */
+static bool reshapes(Torc__Wire__Place__ChangeCase change)
+{
+    return change == TORC__WIRE__PLACE__CHANGE_ADD_GROUP ||
+           change == TORC__WIRE__PLACE__CHANGE_REMOVE_GROUP ||
+           change == TORC__WIRE__PLACE__CHANGE_SET_TARGETS;
 }
 
 enum torc_status cluster_change_apply(struct cluster_map *map, const Torc__Wire__Place *place,
@@ -474,7 +486,15 @@ enum torc_status cluster_change_apply(struct cluster_map *map, const Torc__Wire_
         *ret_text = level_text;
         return TORC_UNSUPPORTED;
     }
+    if (cluster_map_is_loading(map) && reshapes(place->change_case)) {
+        *ret_text = CLUSTER_LOADING_TEXT;
+        return TORC_CONDITION;
+    }
     switch (place->change_case) {
+    case TORC__WIRE__PLACE__CHANGE_SET_LIMITS:
+        return cluster_settings_set_limits(map, place->set_limits, ret_text);
+    case TORC__WIRE__PLACE__CHANGE_SET_LOADING:
+        return cluster_settings_set_loading(map, place->set_loading, ret_text);
     case TORC__WIRE__PLACE__CHANGE_ADD_GROUP:
         return add_group(map, place->add_group, ret_text);
     case TORC__WIRE__PLACE__CHANGE_REMOVE_GROUP:

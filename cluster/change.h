@@ -9,6 +9,7 @@
  *   below CLUSTER_LEVEL_CLOSES     REMOVE_GROUP removes the group at once
  *   below CLUSTER_LEVEL_MEMBERS    nodes and replicas stay as they are
  *   below CLUSTER_LEVEL_PROTOCOLS  ADD_GROUP adds only groups of Multi-Paxos
+ *   below CLUSTER_LEVEL_GUARDS     the limits stay as they are, and there is no loading mark
  *   at every level                 a change that this version does not know changes nothing
  */
 #ifndef TORC_CLUSTER_CHANGE_H
@@ -33,7 +34,8 @@ const char *cluster_change_unknown(const Torc__Wire__Place *place);
  *   TORC_EXISTS       the replica or group is there already
  *   TORC_STALE        it was made for another version of the map
  *   TORC_CONDITION    the group that is to be removed is still needed, or the target of a vnode is
- *                     being removed, or a replica cannot have that successor
+ *                     being removed, or a replica cannot have that successor, or the map has the
+ *                     loading mark
  *   TORC_FOREIGN      the node has another storage id
  *   TORC_FULL         the map has no room for more groups or nodes
  *   TORC_UNSUPPORTED  the map's feature level is too low, or this version does not know the change

@@ -10,7 +10,8 @@
 struct map_message {
     Torc__Wire__Map map;
     Torc__Wire__Ring ring;
-    Torc__Wire__Limits limits;
+    Torc__Wire__Limits limits, first_limits;
+    Torc__Wire__MapSettings settings;
     Torc__Wire__MoveSettings moves;
     Torc__Wire__Node *nodes, **node_list;
     Torc__Wire__Group *groups, **group_list;
@@ -22,7 +23,7 @@ static ProtobufCBinaryData id_bytes(const struct wire_id *id)
     return (ProtobufCBinaryData){.len = WIRE_ID_SIZE, .data = (uint8_t *)(uintptr_t)id->bytes};
 }
 
-static Torc__Wire__Limits limits_message(const struct wire_limits *limits)
+Torc__Wire__Limits cluster_limits_message(const struct wire_limits *limits)
 {
     Torc__Wire__Limits message = TORC__WIRE__LIMITS__INIT;
     message.key_size_max = limits->key_size_max;
@@ -72,12 +73,22 @@ static void map_message_moves(const struct cluster_map *map, struct map_message 
     message->map.n_former_nodes = map->former_node_count;
 }
 
+static void map_message_settings(const struct cluster_map *map, struct map_message *message)
+{
+    torc__wire__map_settings__init(&message->settings);
+    message->first_limits = cluster_limits_message(&map->settings.first_limits);
+    message->settings.version = map->settings.version;
+    message->settings.first_limits = &message->first_limits;
+    message->settings.loading = (char *)(uintptr_t)map->settings.loading;
+    message->map.settings = &message->settings;
+}
+
 static void map_message_build(const struct cluster_map *map, const struct base_allocator *allocator,
                               struct map_message *message)
 {
     torc__wire__map__init(&message->map);
     torc__wire__ring__init(&message->ring);
-    message->limits = limits_message(&map->limits);
+    message->limits = cluster_limits_message(&map->limits);
     message->nodes = base_alloc(allocator, map->node_count * sizeof(*message->nodes));
     message->node_list = base_alloc(allocator, map->node_count * sizeof(*message->node_list));
     for (uint32_t i = 0; i < map->node_count; i++) {
@@ -119,6 +130,8 @@ static void map_message_build(const struct cluster_map *map, const struct base_a
     message->map.commit = map->commit;
     if (map->feature_level >= CLUSTER_LEVEL_MOVES)
         map_message_moves(map, message);
+    if (map->settings.version > 0)
+        map_message_settings(map, message);
 }
 
 static void map_message_free(const struct cluster_map *map, const struct base_allocator *allocator,
@@ -189,7 +202,7 @@ bool cluster_group_read(const Torc__Wire__Group *message, struct cluster_map_gro
     return true;
 }
 
-static struct wire_limits limits_read(const Torc__Wire__Limits *message)
+struct wire_limits cluster_limits_read(const Torc__Wire__Limits *message)
 {
     return (struct wire_limits){.key_size_max = message->key_size_max,
                                 .value_size_max = message->value_size_max,
@@ -232,6 +245,20 @@ static bool map_read_moves(const Torc__Wire__Map *message, struct cluster_map *r
     return true;
 }
 
+static bool settings_read(const Torc__Wire__MapSettings *message,
+                          struct cluster_map_settings *ret_settings)
+{
+    if (message == NULL)
+        return true;
+    if (message->version == 0 || message->first_limits == NULL ||
+        !cluster_source_fits(message->loading))
+        return false;
+    ret_settings->version = message->version;
+    ret_settings->first_limits = cluster_limits_read(message->first_limits);
+    memcpy(ret_settings->loading, message->loading, strlen(message->loading) + 1);
+    return true;
+}
+
 /* Reads everything but the fields of map_read_moves. */
 static bool map_read_routes(const Torc__Wire__Map *message, struct cluster_map *ret_map)
 {
@@ -241,7 +268,7 @@ static bool map_read_routes(const Torc__Wire__Map *message, struct cluster_map *
                         message->ring->vnode_bits);
     ret_map->version = message->version;
     ret_map->feature_level = message->feature_level;
-    ret_map->limits = limits_read(message->limits);
+    ret_map->limits = cluster_limits_read(message->limits);
     ret_map->next_replica = message->next_replica;
     ret_map->read_mode = message->read_mode;
     ret_map->lease_ms = message->lease_ms;
@@ -257,7 +284,7 @@ static bool map_read_routes(const Torc__Wire__Map *message, struct cluster_map *
     size_t vnodes = message->ring->n_owners;
     memcpy(ret_map->owners, message->ring->owners, vnodes * sizeof(*ret_map->owners));
     memcpy(ret_map->epochs, message->ring->epochs, vnodes * sizeof(*ret_map->epochs));
-    return true;
+    return settings_read(message->settings, &ret_map->settings);
 }
 
 /* Replaces the map by the new one if that is good. */
@@ -316,7 +343,7 @@ void cluster_birth_of(const struct cluster_map *map, uint32_t group,
     TORC_ASSERT(found != NULL);
     *ret_birth = (struct cluster_birth){.group = *found,
                                         .vnode_bits = map->vnode_bits,
-                                        .limits = map->limits,
+                                        .limits = *cluster_map_first_limits(map),
                                         .lease_ms = map->lease_ms,
                                         .commit = map->commit,
                                         .allocator = allocator};
@@ -345,7 +372,7 @@ void cluster_birth_encode(const struct cluster_birth *birth, const struct base_a
     Torc__Wire__Replica replicas[CONSENSUS_MEMBERS_MAX], *list[CONSENSUS_MEMBERS_MAX];
     Torc__Wire__Group group;
     cluster_group_message(&birth->group, &group, replicas, list);
-    Torc__Wire__Limits limits = limits_message(&birth->limits);
+    Torc__Wire__Limits limits = cluster_limits_message(&birth->limits);
     Torc__Wire__Birth message = TORC__WIRE__BIRTH__INIT;
     message.group = &group;
     message.vnode_bits = birth->vnode_bits;
@@ -372,7 +399,7 @@ static bool birth_read(const Torc__Wire__Birth *message, struct cluster_birth *b
     if (message->n_vnodes > vnodes)
         return false;
     birth->vnode_bits = message->vnode_bits;
-    birth->limits = limits_read(message->limits);
+    birth->limits = cluster_limits_read(message->limits);
     if (!cluster_map_limits_fit(&birth->limits))
         return false;
     birth->first_entry_hash = message->first_entry_hash;

@@ -65,6 +65,7 @@ void cluster_map_copy(struct cluster_map *map, const struct cluster_map *from)
     map->version = from->version;
     map->feature_level = from->feature_level;
     map->limits = from->limits;
+    map->settings = from->settings;
     map->next_replica = from->next_replica;
     map->next_group = from->next_group;
     cluster_map_set_unasked(map, from->unasked, from->unasked_count);
@@ -306,6 +307,14 @@ bool cluster_map_limits_fit(const struct wire_limits *limits)
            limits->value_size_max > 0 && limits->request_size_max > limits->value_size_max;
 }
 
+bool cluster_source_fits(const char *source)
+{
+    size_t size = 0;
+    while (source[size] >= ' ' && source[size] <= '~')
+        size++;
+    return source[size] == '\0' && size < CLUSTER_SOURCE_SIZE;
+}
+
 const char *cluster_map_route_flaw(const struct cluster_map *map)
 {
     if (map->version == 0 || map->owners == NULL)
@@ -381,6 +390,9 @@ const char *cluster_map_flaw(const struct cluster_map *map)
         return "the lease is longer than a minute";
     if (!replica_ids_distinct(map))
         return "two replicas have the same id";
+    if (map->settings.version > 0 && (map->feature_level < CLUSTER_LEVEL_GUARDS ||
+                                      !cluster_map_limits_fit(&map->settings.first_limits)))
+        return "the settings have changed below feature level 7, or the first limits fit nothing";
     flaw = protocols_flaw(map);
     if (flaw == NULL)
         flaw = members_flaw(map);

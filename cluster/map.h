@@ -26,6 +26,7 @@ enum {
     CLUSTER_NEW_REPLICAS_MAX = CLUSTER_REPLICAS_MAX - 2,
     CLUSTER_VNODE_BITS_MAX = 16,
     CLUSTER_ADDRESS_SIZE = 64,
+    CLUSTER_SOURCE_SIZE = 128,
     CLUSTER_PLACEMENT_GROUP = 0,
     CLUSTER_LEASE_MS_MAX = 60000, /* After a leader has died, its group has none for so long. */
     CLUSTER_LEVEL_MOVES = 2, /* From this feature level on, groups can be added and vnodes moved. */
@@ -120,6 +121,17 @@ struct cluster_map_moves {
     uint64_t bytes_max;
 };
 
+/* Every shard copies these into its log, together with the limits of the map. */
+struct cluster_map_settings {
+    uint64_t version; /* Rises when the limits or the mark change. 0: they never have. */
+    struct wire_limits first_limits; /* See cluster_map_first_limits. */
+    /* The loading mark: names the source of an unfinished restore, which keeps clients out and
+     * shards and vnodes as they are. "": there is none. */
+    char loading[CLUSTER_SOURCE_SIZE];
+};
+#define CLUSTER_LOADING_TEXT                                                                       \
+    "a restore into this cluster has not ended; `torc-admin status` says how to finish it"
+
 struct cluster_map {
     struct cluster_map_birth birth;
     struct cluster_map_witness witness; /* Only while the version is 0. */
@@ -145,6 +157,7 @@ struct cluster_map {
     uint32_t *former_nodes; /* Ids of nodes that have left. No node gets them again. */
     uint32_t former_node_count;
     struct wire_limits limits;
+    struct cluster_map_settings settings;
     uint64_t next_replica; /* As next_group. */
     uint32_t read_mode;    /* enum consensus_read_mode. */
     /* How long the lease of a leader lasts, in groups that are made from this map. 0 in mode
@@ -188,6 +201,18 @@ bool cluster_map_has_closed(const struct cluster_map *map, uint32_t id);
 /* Whether keys have a size that requests can name, and a request with the largest value has
  * room. */
 bool cluster_map_limits_fit(const struct wire_limits *limits);
+/* The limits of the first map. Every replica begins with them, also one that is built after they
+ * have changed: it may apply its group's log from the first slot. */
+static inline const struct wire_limits *cluster_map_first_limits(const struct cluster_map *map)
+{
+    return map->settings.version == 0 ? &map->limits : &map->settings.first_limits;
+}
+static inline bool cluster_map_is_loading(const struct cluster_map *map)
+{
+    return map->settings.loading[0] != '\0';
+}
+/* Whether the text fits into the loading mark, and is safe to print. */
+bool cluster_source_fits(const char *source);
 /* The lowest feature level at which a group may run these protocols. 0: this version does not know
  * one of them. */
 uint32_t cluster_protocols_level(uint32_t consensus, uint32_t commit);

@@ -55,7 +55,8 @@ static const struct op_shape shapes[] = {
     [WIRE_OP_GENESIS] = {BIT_ALWAYS, MODE_NONE, .value = true, .leader = true},
     [WIRE_OP_TICK] = {BIT_ALWAYS, MODE_NONE, .leader = true},
     [WIRE_OP_REMOVE_EXPIRED] = {BIT_ALWAYS, MODE_NONE, .value = true, .leader = true},
-    [WIRE_OP_LIMITS] = {BIT_ALWAYS, MODE_NONE, .value = true, .a = true, .leader = true},
+    [WIRE_OP_SETTINGS] = {BIT_ALWAYS, MODE_NONE, .value = true, .a = true, .b = true,
+                          .leader = true},
     [WIRE_OP_GET_RANGE] = {BIT_ALWAYS, MODE_NONE, .key = true, .a = true, .b = true},
     [WIRE_OP_BIT_COUNT] = {BIT_ALWAYS, MODE_NONE, WIRE_OP_BITS, .key = true, .a = true, .b = true},
     [WIRE_OP_BIT_POSITION] = {BIT_ALWAYS, MODE_NONE, WIRE_OP_BITS | WIRE_OP_ONE | WIRE_OP_NO_END,
@@ -141,9 +142,9 @@ static bool op_fits(const struct wire_op *op)
         return false;
     if ((op->flags & WIRE_OP_NO_END) != 0 && (op->b != 0 || (op->flags & WIRE_OP_BITS) != 0))
         return false;
-    if (op->type == WIRE_OP_SET_BIT && op->b > 1)
+    if ((op->type == WIRE_OP_SET_BIT || op->type == WIRE_OP_SETTINGS) && op->b > 1)
         return false;
-    return op->type != WIRE_OP_LIMITS || op->value.size == WIRE_LIMITS_SIZE;
+    return op->type != WIRE_OP_SETTINGS || op->value.size == WIRE_LIMITS_SIZE;
 }
 
 static bool op_within(const struct wire_op *op, const struct wire_limits *limits)

@@ -55,10 +55,10 @@ enum {
     WIRE_ANSWER_HEADER_SIZE = 32,
     WIRE_RESULT_HEADER_SIZE = 24,
     WIRE_KEY_HEADER_SIZE = 10, /* Before each key in the answer to a SCAN: u64 token, u16 size. */
-    WIRE_LIMITS_SIZE = 12,     /* Size of the value of LIMITS: the fields of struct wire_limits. */
-    WIRE_OPS_MAX = 32768,      /* Limit of operations in one request. */
-    WIRE_OPS_BASIC_MAX = 4096, /* A request with more is extended. */
-    WIRE_GROUPS_MAX = 256,     /* Limit of groups whose keys a request that writes may have. */
+    WIRE_LIMITS_SIZE = 12, /* Size of the value of SETTINGS: the fields of struct wire_limits. */
+    WIRE_OPS_MAX = 32768,  /* Limit of operations in one request. */
+    WIRE_OPS_BASIC_MAX = 4096,   /* A request with more is extended. */
+    WIRE_GROUPS_MAX = 256,       /* Limit of groups whose keys a request that writes may have. */
     WIRE_DATABASE_SET_SIZE = 32, /* A bit for each database, the lowest first. */
     WIRE_ENTRY_LEVEL_MIN = 7,    /* Entries of lower feature levels have 0 as their level. */
 };
@@ -87,9 +87,9 @@ enum {
       true)                   /* the group's first entry: value = owned vnodes; by the leader */   \
     X(WIRE_OP_TICK, 15, true) /* moves the group's clock to the stamp; by the leader */            \
     X(WIRE_OP_REMOVE_EXPIRED, 16, true) /* value = keys with versions; by the leader */            \
-    X(WIRE_OP_LIMITS, 17, true) /* value = new limits, a = version they replace; by the leader */  \
-    X(WIRE_OP_GET_RANGE, 18, false)    /* a: first, b: last byte, signed; below 0: from the end */ \
-    X(WIRE_OP_BIT_COUNT, 19, false)    /* a, b: as GET_RANGE; number of bits that are set */       \
+    X(WIRE_OP_SETTINGS, 17, true)   /* value: limits, a: version, b: 1 = loading; by the leader */ \
+    X(WIRE_OP_GET_RANGE, 18, false) /* a: first, b: last byte, signed; below 0: from the end */    \
+    X(WIRE_OP_BIT_COUNT, 19, false) /* a, b: as GET_RANGE; number of bits that are set */          \
     X(WIRE_OP_BIT_POSITION, 20, false) /* a, b: as GET_RANGE; position of the first bit, or -1 */  \
     X(WIRE_OP_SET_BIT, 21, true)       /* a: position, b: 0 or 1; the bit before */                \
     X(WIRE_OP_ADD_DECIMAL, 22, true)   /* value: a decimal fraction as text; the sum as text */    \
@@ -176,6 +176,14 @@ enum wire_request_flags {
 struct wire_client_id {
     uint64_t high, low;
 };
+
+/* The high half of the id of a *loader*: a tool that may use a cluster that has the loading mark.
+ * The id is part of every copy of a request, and of every part of a transaction. */
+#define WIRE_LOADER_HIGH UINT64_C(0x746f72632d6c6f61)
+static inline bool wire_client_is_loader(struct wire_client_id client)
+{
+    return client.high == WIRE_LOADER_HIGH;
+}
 
 struct wire_op {
     enum wire_op_type type;

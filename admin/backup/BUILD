@@ -31,6 +31,7 @@ cc_library(
         "//admin:json",
         "//admin:options",
         "//admin/nodes",
+        "//admin/settings",
         "//base",
         "//base:jansson",
         "//ring",

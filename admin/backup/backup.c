@@ -89,6 +89,8 @@ static int make(struct backup *backup)
     signal(SIGINT, interrupt);
     signal(SIGTERM, interrupt);
     for (int tries = 1;; tries++) {
+        if (cluster_map_is_loading(&backup->view.map))
+            return admin_fail("no backup was made: " CLUSTER_LOADING_TEXT);
         int code = try_once(backup);
         if (code != 0 && is_interrupted)
             return admin_fail("interrupted: no backup was made");

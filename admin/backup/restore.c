@@ -1,6 +1,7 @@
 /*
  * The command `restore`. It writes the keys of a backup as a client does, so the cluster may have any shape.
  */
+#include <inttypes.h>
 #include <string.h>
 
 #include "admin/agree.h"
@@ -9,6 +10,7 @@
 #include "admin/json.h"
 #include "admin/nodes/view.h"
 #include "admin/report.h"
+#include "admin/settings/commands.h"
 #include "base/key.h"
 
 struct restore {
@@ -16,7 +18,10 @@ struct restore {
     bool overwrite, agreed, json;
     struct admin_manifest manifest;
     struct admin_view view;
-    uint64_t lasting; /* Keys of the backup without an expiry. */
+    char source[CLUSTER_SOURCE_SIZE]; /* Names the backup in the loading mark. */
+    bool marks;                       /* The cluster's feature level has the mark. */
+    bool resumes;                     /* An earlier restore of this backup has left the mark. */
+    uint64_t lasting;                 /* Keys of the backup without an expiry. */
 };
 
 static bool check_record(void *context, const struct admin_record *record)
@@ -34,41 +39,103 @@ static bool check_record(void *context, const struct admin_record *record)
         record->value.size <= limits->value_size_max)
         return true;
     admin_fail("the backup has a key of %zu bytes with a value of %zu, and the cluster's limits "
-               "are %u and %u",
+               "are %u and %u; `torc-admin limits` raises them",
                record->key.size, record->value.size, limits->key_size_max, limits->value_size_max);
     return false;
 }
 
-static int fill(struct restore *restore, struct admin_writer *writer)
+/* Whether this cluster may take the backup. `count` is the number of its keys. */
+static int check_target(const struct restore *restore, uint64_t count)
 {
     char keys[ADMIN_NUMBER_SIZE], number[ADMIN_NUMBER_SIZE], cluster[33];
     const struct admin_manifest *manifest = &restore->manifest;
+    const struct cluster_map *map = &restore->view.map;
+    admin_id_text(map->cluster.bytes, WIRE_ID_SIZE, cluster);
+    if (cluster_map_is_loading(map) && !restore->resumes)
+        return admin_fail(
+            "the restore of %s has not ended, so nothing was restored. Finish it with "
+            "that backup, or give it up with `torc-admin loading end`",
+            map->settings.loading);
+    bool must_be_empty = !restore->overwrite && !restore->resumes;
+    if (count > 0 && must_be_empty && strcmp(cluster, manifest->cluster) == 0)
+        return admin_fail("this cluster has keys, and the id of the one that the backup is from, "
+                          "so nothing was restored. Name a new cluster with --nodes or --dir");
+    if (count > 0 && must_be_empty)
+        return admin_fail("the cluster has %s keys, so nothing was restored. Restore into a new "
+                          "cluster, or add --overwrite to write the backup's keys over them",
+                          admin_count(count, number));
+    FILE *out = restore->json ? stderr : stdout;
+    fprintf(out, "%s keys of cluster %s, as of %s, go into cluster %s, which has %s.\n",
+            admin_count(manifest->keys, keys), manifest->cluster, manifest->taken, cluster,
+            count == 0 ? "none" : admin_count(count, number));
+    if (restore->marks)
+        fputs("Clients get the error LOADING until the restore has ended.\n", out);
+    else
+        admin_print(out,
+                    "Keep clients away: below feature level %d the cluster serves, and looks "
+                    "healthy, also if the restore does not end. `torc-admin upgrade` raises the "
+                    "level.\n",
+                    CLUSTER_LEVEL_GUARDS);
+    return admin_agree(restore->agreed, "Restore them?") ? 0 : 1;
+}
+
+static int mark(struct restore *restore, bool begins)
+{
+    return restore->marks ? admin_loading_set(&restore->view, restore->source, begins) : 0;
+}
+
+static int verify(struct restore *restore)
+{
+    return admin_archive_read(restore->dir, &restore->manifest, "verifying", check_record, restore)
+               ? 0
+               : 2;
+}
+
+/* Verifies the backup, and keeps clients out. An empty cluster gets the mark first, so that it does
+ * not look finished if the long verification is interrupted. A cluster with keys serves until the
+ * backup is known to be good. */
+static int prepare(struct restore *restore, struct admin_writer *writer, uint64_t count)
+{
+    if (count > 0) {
+        int code = verify(restore);
+        return code != 0 ? code : mark(restore, true);
+    }
+    if (mark(restore, true) != 0 || !admin_writer_count(writer, &count))
+        return 1;
+    int code;
+    if (count > 0 && !restore->overwrite && !restore->resumes)
+        code = admin_fail("clients have written keys meanwhile, so nothing was restored. Restore "
+                          "into a new cluster, or add --overwrite");
+    else
+        code = verify(restore);
+    if (code != 0 && !restore->resumes)
+        (void)mark(restore, false); /* If this fails, it says so. */
+    return code;
+}
+
+static int fill(struct restore *restore, struct admin_writer *writer)
+{
+    char number[ADMIN_NUMBER_SIZE];
+    const struct admin_manifest *manifest = &restore->manifest;
+    const char *again = restore->marks ? "run it again" : "run it again with --overwrite";
     uint64_t count;
     if (!admin_writer_count(writer, &count))
         return 1;
-    admin_id_text(restore->view.map.cluster.bytes, WIRE_ID_SIZE, cluster);
-    if (count > 0 && !restore->overwrite && strcmp(cluster, manifest->cluster) == 0)
-        return admin_fail("this cluster has keys, and the id of the one that the backup is from, "
-                          "so nothing was restored. Name a new cluster with --nodes or --dir");
-    if (count > 0 && !restore->overwrite)
-        return admin_fail("the cluster has %s keys, so nothing was restored. Restore into a new "
-                          "cluster. To finish a restore that was interrupted, add --overwrite",
-                          admin_count(count, number));
-    fprintf(restore->json ? stderr : stdout,
-            "%s keys of cluster %s, as of %s, go into cluster %s, which has %s.\n",
-            admin_count(manifest->keys, keys), manifest->cluster, manifest->taken, cluster,
-            count == 0 ? "none" : admin_count(count, number));
-    if (!admin_agree(restore->agreed, "Restore them?"))
-        return 1;
-    if (!admin_archive_read(restore->dir, manifest, "verifying", check_record, restore))
-        return 2;
+    int code = check_target(restore, count);
+    if (code == 0)
+        code = prepare(restore, writer, count);
+    if (code != 0)
+        return code;
     if (!admin_archive_read(restore->dir, manifest, "restoring", admin_writer_put, writer) ||
         !admin_writer_count(writer, &count))
-        return admin_fail("the restore is not complete; run it again with --overwrite");
+        return admin_fail("the restore is not complete; %s", again);
     if (count < restore->lasting)
         return admin_fail("all keys were acknowledged, but the cluster has only %s; stop its "
-                          "clients, and run it again with --overwrite",
-                          admin_count(count, number));
+                          "clients, and %s",
+                          admin_count(count, number), again);
+    if (mark(restore, false) != 0)
+        return admin_fail("all keys are restored, but clients may still get LOADING; `torc-admin "
+                          "loading end` opens the cluster");
     if (restore->json)
         admin_json_print(json_pack("{s:I, s:I, s:s}", "restored", (json_int_t)manifest->keys,
                                    "keys", (json_int_t)count, "taken", manifest->taken));
@@ -93,7 +160,9 @@ int admin_restore_main(int argc, char **argv)
         "torc-admin restore DIRECTORY [OPTIONS]",
         "Verifies a backup, and fills an empty cluster with it. The cluster may have any number "
         "of\n"
-        "nodes, shards and replicas: `torc-admin init` makes it. Keep clients away until the end.\n"
+        "nodes, shards and replicas: `torc-admin init` makes it. Clients get the error LOADING "
+        "until\n"
+        "the end. If the command is interrupted, run it again.\n"
         "\n"
         "Exit status:\n"
         "  0  all keys are restored\n"
@@ -112,6 +181,11 @@ int admin_restore_main(int argc, char **argv)
         return 2;
     code = admin_view_open(&restore.view, &where);
     if (code == 0) {
+        snprintf(restore.source, sizeof(restore.source),
+                 "backup %016" PRIx64 " of cluster %s (taken %s)", restore.manifest.checksum,
+                 restore.manifest.cluster, restore.manifest.taken);
+        restore.marks = restore.view.map.feature_level >= CLUSTER_LEVEL_GUARDS;
+        restore.resumes = strcmp(restore.view.map.settings.loading, restore.source) == 0;
         struct admin_writer *writer = admin_writer_new(&restore.view.map);
         code = writer == NULL ? 1 : fill(&restore, writer);
         if (writer != NULL)

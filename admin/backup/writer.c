@@ -53,7 +53,8 @@ struct admin_writer *admin_writer_new(const struct cluster_map *map)
             seeds[options.seed_count++] = node->address;
     }
     struct torc *torc;
-    if (torc_open(&options, text, &torc) != TORC_OK) {
+    if (libtorc_open(&options, map->feature_level >= CLUSTER_LEVEL_GUARDS, text, &torc) !=
+        TORC_OK) {
         admin_fail("the cluster cannot be reached: %s", text);
         return NULL;
     }
@@ -90,8 +91,9 @@ static void on_reply(void *context, const struct torc_reply *reply)
     for (size_t i = 0; i < torc_request_count(batch->request); i++) {
         const struct torc_result *result = torc_reply_result(reply, i);
         if (result == NULL || result->status != TORC_OK)
-            fail(writer,
-                 result == NULL ? torc_reply_text(reply) : torc_status_text(result->status));
+            fail(writer, status == TORC_LOADING ? "another command has ended the loading mark"
+                         : result == NULL       ? torc_reply_text(reply)
+                                                : torc_status_text(result->status));
     }
     writer->answered_ms = admin_now_ms();
     writer->count--;

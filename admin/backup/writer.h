@@ -12,7 +12,8 @@
 
 struct admin_writer;
 
-struct admin_writer *admin_writer_new(const struct cluster_map *map); /* Borrows the map. */
+/* Borrows the map. From feature level 7 on, it writes only while the cluster has the loading mark. */
+struct admin_writer *admin_writer_new(const struct cluster_map *map);
 void admin_writer_free(struct admin_writer *writer);
 /* Is an admin_record_taker, with the writer as its context. No key may come twice. */
 bool admin_writer_put(void *context, const struct admin_record *record);

@@ -61,6 +61,12 @@ void router_command_error(struct router *router, struct router_call *call,
 /* The cluster's limits. Without a map they are the limits that most clusters have, and
  * request_size_max is 0. */
 const struct wire_limits *router_limits(const struct router *router);
+/* Whether the router's map has the loading mark. */
+static inline bool router_is_loading(const struct router *router)
+{
+    const struct router_map *map = router_courier_map(router->courier);
+    return map != NULL && map->is_loading;
+}
 /* The deadline of a command that begins now. */
 static inline uint64_t router_deadline_us(const struct router *router)
 {

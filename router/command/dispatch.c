@@ -23,6 +23,14 @@ static bool is_paused(const struct router *router, const struct router_connectio
            (command->flags & ROUTER_FLAG_WHILE_PAUSED) == 0;
 }
 
+/* Whether the router itself answers LOADING. Shards decide that for the commands that reach them:
+ * a shard knows the slot at which the mark begins and ends, and the router's map may be old. */
+static bool is_kept_out(const struct router *router, const struct router_command *command)
+{
+    return command->local != NULL && (command->flags & ROUTER_FLAG_LOADING) == 0 &&
+           router_is_loading(router);
+}
+
 /* Whether the command waits for all earlier ones of the connection. A LOCAL command must not overtake
  * an EXEC or a script: SCRIPT EXISTS would miss the script of an earlier EVAL. */
 static bool waits_for_all(const struct router_connection *connection,
@@ -57,6 +65,11 @@ static enum router_begun begin(struct router *router, struct router_connection *
         return wait_for(connection, ROUTER_WAIT_REPLIES);
     if (command->refusal != NULL)
         return router_fail_text(router, connection, command->refusal);
+    if (is_kept_out(router, command)) {
+        router->scratch.size = 0;
+        router_buffer_format(&router->scratch, "LOADING %s", torc_status_text(TORC_LOADING));
+        return router_fail(router, connection);
+    }
     if (walks)
         return router_walk_begin(router, connection, command);
     if (command->local != NULL)

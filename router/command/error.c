@@ -60,6 +60,8 @@ static bool append_outcome(const struct router_call *call, struct router_buffer 
         router_buffer_text(text, "UNKNOWN outcome unknown: ");
     else if (tally->refused > 0 && tally->worst.status == TORC_FULL)
         router_buffer_text(text, "MISCONF "); /* As Redis says when its disk is full. */
+    else if (tally->refused > 0 && tally->worst.status == TORC_LOADING)
+        router_buffer_text(text, "LOADING ");
     else if (tally->refused > 0)
         router_buffer_text(text, "ERR refused: ");
     else if (tally->nothing_done > 0)

@@ -89,6 +89,7 @@ static struct router_map *make_tables(const struct cluster_map *from)
     map->version = from->version;
     map->feature_level = from->feature_level;
     map->limits = from->limits;
+    map->is_loading = cluster_map_is_loading(from);
     take_nodes(map, from);
     take_groups(map, from);
     take_ring(map, from);

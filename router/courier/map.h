@@ -38,6 +38,7 @@ struct router_map {
     size_t group_count;
     struct ring *ring;
     struct wire_limits limits;
+    bool is_loading; /* The map has the loading mark. */
 };
 
 /*

@@ -10,7 +10,6 @@
 #include "base/settings.h"
 
 enum {
-    SHARD_REQUEST_SIZE_MAX = 9 << 20, /* One request, with the largest key and value. */
     SHARD_LOG_BATCH_SIZE_MAX = 16 << 20,
     /* The log needs this much even if it keeps nothing for replicas that lag: slack segments, spare
      * segments, the one that is being written, and the entries that are not flushed yet. Those take

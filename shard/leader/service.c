@@ -38,8 +38,8 @@ enum torc_status shard_service_new(const struct shard_service_config *config,
                         config->move_chunk_bytes, machine, config->map, allocator);
     service->txns = shard_transactions_new(&txns, machine, service->owners, service->moves,
                                            &service->leadership, allocator);
-    service->upkeep =
-        (struct shard_upkeep){.allocator = allocator, .birth = birth, .machine = machine};
+    service->upkeep = (struct shard_upkeep){
+        .allocator = allocator, .birth = birth, .map = config->map, .machine = machine};
     service->reservations = shard_reservations_new(allocator);
     service->outcomes = shard_outcomes_new(allocator);
     service->answers = shard_outcomes_new(allocator);
@@ -357,11 +357,12 @@ static void sort_request(struct shard_service *service, const struct wire_reques
 static void sort_requests(struct shard_service *service, const struct shard_request_batch *batch,
                           bool leads, uint64_t stamp, struct shard_turn *turn)
 {
+    struct shard_machine_info machine;
+    shard_machine_info(service->machine, &machine);
     struct base_bytes rest = batch->requests;
     for (uint32_t i = 0; i < batch->request_count; i++) {
         struct wire_request request;
-        enum torc_status status =
-            wire_request_read(rest, &service->config.machine.limits, &request);
+        enum torc_status status = wire_request_read(rest, &machine.settings.limits, &request);
         size_t size = status == TORC_OK
                           ? request.encoded.size
                           : refuse_unreadable(service, rest, batch->route, status, turn);

@@ -53,9 +53,7 @@ static void refuse_reads(struct shard_service *service, uint32_t slot,
 {
     struct base_bytes rest = unanswered(&service->reads[slot]);
     while (rest.size > 0) {
-        struct wire_request request;
-        enum torc_status read = wire_request_read(rest, &service->config.machine.limits, &request);
-        TORC_ASSERT(read == TORC_OK);
+        struct wire_request request = service_read_queued(rest);
         service_answer_status(service, turn, service->reads[slot].route, status, request.number,
                               detail);
         rest = base_bytes_of(rest.data + request.encoded.size, rest.size - request.encoded.size);
@@ -105,10 +103,7 @@ void service_reads_take(struct shard_service *service, const struct service_list
         slot == SERVICE_READ_NONE ? NULL : base_buffer_new(service->pool, size);
     if (requests == NULL) {
         for (size_t i = 0; i < list->count; i++) {
-            struct wire_request request;
-            enum torc_status read =
-                wire_request_read(list->items[i], &service->config.machine.limits, &request);
-            TORC_ASSERT(read == TORC_OK);
+            struct wire_request request = service_read_queued(list->items[i]);
             service_answer_status(service, turn, route, WIRE_BUSY, request.number, 0);
         }
         return;

@@ -52,6 +52,16 @@ static void propose_tick(struct shard_upkeep *upkeep, const struct shard_leader_
         upkeep->tick_wanted = false;
 }
 
+static void propose_settings(struct shard_upkeep *upkeep, const struct shard_leader_sink *sink)
+{
+    uint8_t request[SHARD_SETTINGS_REQUEST_SIZE];
+    const struct shard_settings settings = {.version = upkeep->map->settings.version,
+                                            .limits = upkeep->map->limits,
+                                            .is_loading = cluster_map_is_loading(upkeep->map)};
+    shard_settings_request_write(request, &settings);
+    (void)propose(upkeep, request, sizeof(request), sink);
+}
+
 static void propose_close(struct shard_upkeep *upkeep, const struct shard_leader_sink *sink)
 {
     uint8_t request[256];
@@ -83,7 +93,9 @@ void shard_upkeep_turn(struct shard_upkeep *upkeep, uint64_t stamp,
     }
     bool expired = machine.next_expiry_ms != 0 && machine.next_expiry_ms <= base_hlc_to_ms(stamp);
     bool clock_behind = base_hlc_to_ms(machine.clock) < machine.next_expiry_ms;
-    if (upkeep->tick_wanted || (expired && clock_behind))
+    if (machine.settings.version < upkeep->map->settings.version)
+        propose_settings(upkeep, sink);
+    else if (upkeep->tick_wanted || (expired && clock_behind))
         propose_tick(upkeep, sink);
     else if (expired)
         propose_removal(upkeep, sink);

@@ -1,7 +1,7 @@
 /*
  * shard/leader/upkeep -- proposes the entries that a group needs besides clients' writes: GENESIS,
  * which gives a new group its vnodes; TICK, which moves the group's clock; the removal of expired
- * keys; and CLOSE, which ends a group before it is removed. Has at most one such entry under way.
+ * keys; SETTINGS, which copies the limits and the loading mark from the map; and CLOSE, which ends a group before it is removed. Has at most one such entry under way.
  */
 #ifndef TORC_SHARD_LEADER_UPKEEP_H
 #define TORC_SHARD_LEADER_UPKEEP_H
@@ -20,6 +20,7 @@ enum { SHARD_UPKEEP_KEYS_MAX = 256 /* Expired keys removed by one entry. */ };
 struct shard_upkeep {
     const struct base_allocator *allocator;
     const struct cluster_birth *birth; /* Has the group's first vnodes. */
+    const struct cluster_map *map;
     struct shard_machine *machine;
     bool closes;      /* The cluster map wants to remove the group. */
     bool tick_wanted; /* A read found a key that has expired now, but not by the group's clock. */

@@ -18,6 +18,7 @@ cc_library(
         "merge.h",
         "prepared.h",
         "records.h",
+        "settings.h",
         "vnodes.h",
     ],
     copts = TORC_CORE_COPTS,

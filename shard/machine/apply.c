@@ -9,7 +9,7 @@
  *  1. The group owns the vnode of the first written key. The request's record is stored with it.
  *  2. The request has no record. If it has one, the recorded answer is given again.
  *  3. The request's last time has not passed.
- *  4. The group owns the vnodes of all other keys.
+ *  4. The loading mark allows the request, and the group owns the vnodes of all other keys.
  *  5. No transaction has locked a key.
  *
  * Then it runs, and its answer becomes its record.
@@ -34,8 +34,8 @@ static bool leader_op_fits(const struct shard_machine *machine, const struct wir
         return shard_genesis_fits(machine, op->value);
     case WIRE_OP_REMOVE_EXPIRED:
         return shard_removal_fits(op->value);
-    case WIRE_OP_LIMITS:
-        return shard_limits_fit(op->value);
+    case WIRE_OP_SETTINGS:
+        return shard_settings_fit(op);
     case WIRE_OP_MOVE:
         return shard_move_fits(machine, op->value);
     default:
@@ -151,6 +151,23 @@ static struct base_bytes answer_moved(struct shard_run *run, const struct wire_r
     return shard_answer_moved(run, request->client, request->number, vnode);
 }
 
+/* Answers a request that must not run in this group: the loading mark keeps it out, or one of its
+ * vnodes is elsewhere. Returns false if the request may run. */
+static bool answer_if_kept_out(struct shard_run *run, const struct wire_request *request,
+                               const struct request_plan *plan, struct base_bytes *ret_answer)
+{
+    uint32_t moved;
+    if (shard_settings_refuse(&run->machine->settings, request->client, plan->writes)) {
+        *ret_answer =
+            answer_refusal(run, request->client, request->number, WIRE_REFUSED, TORC_LOADING);
+        return true;
+    }
+    if (!find_moved_vnode(run->machine, request, plan, &moved))
+        return false;
+    *ret_answer = answer_moved(run, request, moved);
+    return true;
+}
+
 /* The clock at which operation `index` of a request runs. Each takes one tick, but in a read-only
  * request none does. */
 static uint64_t op_tick(const struct shard_run *run, uint64_t before, uint16_t index)
@@ -208,7 +225,7 @@ static enum torc_status request_run(struct shard_run *run, const struct wire_req
     }
     shard_answer_begin(run, WIRE_DONE, request->number, after > run->stamp ? after : run->stamp,
                        machine->databases.swaps);
-    run->values_left = machine->limits.request_size_max;
+    run->values_left = machine->settings.limits.request_size_max;
     struct wire_op op;
     size_t cursor = 0;
     for (uint16_t i = 0; wire_op_next(request, &cursor, &op); i++) {
@@ -283,9 +300,7 @@ static enum torc_status request_check_and_run(struct shard_run *run,
                                               enum shard_request_fate *ret_fate,
                                               struct base_bytes *ret_answer)
 {
-    uint32_t moved;
-    if (find_moved_vnode(run->machine, request, plan, &moved)) {
-        *ret_answer = answer_moved(run, request, moved);
+    if (answer_if_kept_out(run, request, plan, ret_answer)) {
         *ret_fate = SHARD_REQUEST_REFUSED;
         return TORC_OK;
     }
@@ -358,8 +373,8 @@ static enum torc_status internal_request_apply(struct shard_run *run,
         case WIRE_OP_REMOVE_EXPIRED:
             status = shard_removal_run(run, op.value);
             break;
-        case WIRE_OP_LIMITS:
-            shard_limits_run(run, &op);
+        case WIRE_OP_SETTINGS:
+            shard_settings_run(run, &op);
             break;
         case WIRE_OP_MOVE:
             status = shard_move_run(run, op.value);
@@ -498,14 +513,11 @@ enum torc_status shard_machine_read(struct shard_machine *machine,
         .stamp = stamp,
         .is_bounded = request->flags == WIRE_REQUEST_BOUNDED,
     };
-    uint32_t moved;
-    if (find_moved_vnode(machine, request, &plan, &moved)) {
-        (void)answer_moved(&run, request, moved);
+    struct base_bytes answer;
+    if (answer_if_kept_out(&run, request, &plan, &answer))
         return TORC_OK;
-    }
     if (shard_txn_has_locked(machine, request) && !TORC_MUTANT(TXN_READS_UNLOCKED))
         return TORC_BUSY;
-    struct base_bytes answer;
     enum torc_status status = request_run(&run, request, &plan, &answer);
     TORC_ASSERT(status == TORC_OK || status == TORC_STALE || status == TORC_DAMAGED);
     return status;

@@ -19,7 +19,7 @@ static enum torc_status merge(struct shard_run *run, struct base_bytes own_bytes
     /* The leader deals with a swap of databases between the parts, and with a large answer. */
     if ((own.detail != others.detail && !TORC_MUTANT(SWAP_BETWEEN_PARTS)) ||
         others.status != WIRE_DONE ||
-        own_bytes.size + entry->answer.size > run->machine->limits.request_size_max)
+        own_bytes.size + entry->answer.size > run->machine->settings.limits.request_size_max)
         return TORC_CONDITION;
     shard_outcomes_clear(merging.outcomes);
     shard_answer_begin(&merging, WIRE_DONE, others.number,

@@ -71,7 +71,7 @@ void shard_key_installed_write(uint8_t at[SHARD_KEY_STATE_SIZE], uint32_t group)
     at[5] = 'i';
 }
 
-void shard_key_limits_write(uint8_t at[SHARD_KEY_STATE_SIZE], uint32_t group)
+void shard_key_settings_write(uint8_t at[SHARD_KEY_STATE_SIZE], uint32_t group)
 {
     key_head(at, 'g', group);
     at[5] = 'l';
@@ -270,29 +270,30 @@ enum torc_status shard_state_read(struct base_bytes bytes, struct shard_state *r
     return TORC_OK;
 }
 
-void shard_limits_write(uint8_t at[SHARD_LIMITS_SIZE], const struct wire_limits *limits,
-                        uint64_t version)
+void shard_settings_write(uint8_t at[SHARD_SETTINGS_SIZE], const struct shard_settings *settings)
 {
-    memset(at, 0, SHARD_LIMITS_SIZE);
+    memset(at, 0, SHARD_SETTINGS_SIZE);
     at[0] = SHARD_STATE_VERSION;
-    base_put_le32(at + 4, limits->key_size_max);
-    base_put_le32(at + 8, limits->value_size_max);
-    base_put_le32(at + 12, limits->request_size_max);
-    base_put_le64(at + 16, version);
+    at[1] = settings->is_loading;
+    base_put_le32(at + 4, settings->limits.key_size_max);
+    base_put_le32(at + 8, settings->limits.value_size_max);
+    base_put_le32(at + 12, settings->limits.request_size_max);
+    base_put_le64(at + 16, settings->version);
 }
 
-enum torc_status shard_limits_read(struct base_bytes bytes, struct wire_limits *ret_limits,
-                                   uint64_t *ret_version)
+enum torc_status shard_settings_read(struct base_bytes bytes, struct shard_settings *ret_settings)
 {
-    enum torc_status status = value_check(bytes, SHARD_LIMITS_SIZE);
+    enum torc_status status = value_check(bytes, SHARD_SETTINGS_SIZE);
     if (status != TORC_OK)
         return status;
     const uint8_t *at = bytes.data;
-    if (at[1] != 0 || base_get_le16(at + 2) != 0)
+    if (at[1] > 1 || base_get_le16(at + 2) != 0)
         return TORC_DAMAGED;
-    *ret_limits =
-        (struct wire_limits){base_get_le32(at + 4), base_get_le32(at + 8), base_get_le32(at + 12)};
-    *ret_version = base_get_le64(at + 16);
+    *ret_settings = (struct shard_settings){
+        .version = base_get_le64(at + 16),
+        .limits = {base_get_le32(at + 4), base_get_le32(at + 8), base_get_le32(at + 12)},
+        .is_loading = at[1] == 1,
+    };
     return TORC_OK;
 }
 

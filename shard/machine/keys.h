@@ -13,6 +13,7 @@
 #include "base/generation.h"
 #include "base/status.h"
 #include "move/vnode.h"
+#include "shard/machine/settings.h"
 #include "txn/attempt.h"
 #include "wire/op.h"
 
@@ -30,7 +31,7 @@ enum {
     SHARD_DATA_HEAD_SIZE = 16,
     SHARD_INDEX_SIZE = 8,
     SHARD_STATE_SIZE = 48,
-    SHARD_LIMITS_SIZE = 24,
+    SHARD_SETTINGS_SIZE = 24,
     SHARD_VNODE_SIZE = 24,
     SHARD_VNODE_MOVED_VERSION = 2,
     SHARD_VNODE_MOVED_SIZE = 144, /* Value of a vnode that has moved or is moving. */
@@ -47,7 +48,7 @@ void shard_key_index_write(uint8_t *at, uint32_t group, uint64_t expiry_ms, uint
 void shard_key_state_write(uint8_t at[SHARD_KEY_STATE_SIZE], uint32_t group);
 void shard_key_members_write(uint8_t at[SHARD_KEY_STATE_SIZE], uint32_t group);
 void shard_key_installed_write(uint8_t at[SHARD_KEY_STATE_SIZE], uint32_t group);
-void shard_key_limits_write(uint8_t at[SHARD_KEY_STATE_SIZE], uint32_t group);
+void shard_key_settings_write(uint8_t at[SHARD_KEY_STATE_SIZE], uint32_t group);
 void shard_key_records_write(uint8_t at[SHARD_KEY_RECORDS_SIZE], uint32_t group, uint64_t slot);
 void shard_key_vnode_write(uint8_t at[SHARD_KEY_VNODE_SIZE], uint32_t group, uint32_t vnode);
 void shard_key_open_write(uint8_t at[SHARD_KEY_VNODE_SIZE], uint32_t group, uint32_t vnode);
@@ -119,10 +120,9 @@ void shard_state_write(uint8_t at[SHARD_STATE_SIZE], const struct shard_state *s
 enum torc_status shard_state_read(struct base_bytes bytes,
                                   struct shard_state *ret_state) TORC_MUST_CHECK;
 
-void shard_limits_write(uint8_t at[SHARD_LIMITS_SIZE], const struct wire_limits *limits,
-                        uint64_t version);
-enum torc_status shard_limits_read(struct base_bytes bytes, struct wire_limits *ret_limits,
-                                   uint64_t *ret_version) TORC_MUST_CHECK;
+void shard_settings_write(uint8_t at[SHARD_SETTINGS_SIZE], const struct shard_settings *settings);
+enum torc_status shard_settings_read(struct base_bytes bytes,
+                                     struct shard_settings *ret_settings) TORC_MUST_CHECK;
 
 struct shard_vnode_state {
     struct move_vnode move;

@@ -42,22 +42,6 @@ static enum torc_status state_load(struct shard_machine *machine)
     return status == TORC_OK && machine->state.installing ? TORC_DAMAGED : status;
 }
 
-static enum torc_status limits_load(struct shard_machine *machine)
-{
-    uint8_t key[SHARD_KEY_STATE_SIZE];
-    shard_key_limits_write(key, machine->config.group);
-    struct store_value value;
-    enum torc_status status =
-        store_kv_get(machine->kv, NULL, base_bytes_of(key, sizeof(key)), &value);
-    if (status == TORC_NOT_FOUND)
-        return TORC_OK;
-    if (status != TORC_OK)
-        return status;
-    status = shard_limits_read(value.bytes, &machine->limits, &machine->limits_version);
-    store_value_release(&value);
-    return status;
-}
-
 static enum torc_status records_load(struct shard_machine *machine)
 {
     uint8_t first[SHARD_KEY_RECORDS_SIZE], end[SHARD_KEY_RECORDS_SIZE];
@@ -115,7 +99,7 @@ static enum torc_status machine_load(struct shard_machine *machine)
     if (status == TORC_OK)
         status = letters_check(machine);
     if (status == TORC_OK)
-        status = limits_load(machine);
+        status = shard_settings_open(machine);
     if (status == TORC_OK)
         status = shard_vnodes_open(machine);
     if (status == TORC_OK)
@@ -139,7 +123,7 @@ enum torc_status shard_machine_open(const struct shard_machine_config *config, s
     machine->config = *config;
     machine->kv = kv;
     machine->allocator = allocator;
-    machine->limits = config->limits;
+    machine->settings.limits = config->limits;
     shard_vnode_pages_init(machine);
     machine->vnodes_version = 1;
     shard_records_init(&machine->records, allocator);
@@ -173,7 +157,7 @@ void shard_machine_close(struct shard_machine *machine)
     base_free(allocator, machine, sizeof(*machine));
 }
 
-/* ---- State and limits ---- */
+/* ---- State ---- */
 
 void shard_state_put(struct shard_run *run)
 {
@@ -186,32 +170,6 @@ void shard_state_put(struct shard_run *run)
     shard_state_write(value, &machine->state);
     store_batch_put(run->batch, base_bytes_of(key, sizeof(key)),
                     base_bytes_of(value, sizeof(value)));
-}
-
-static struct wire_limits limits_fields(const uint8_t *at)
-{
-    return (struct wire_limits){base_get_le32(at), base_get_le32(at + 4), base_get_le32(at + 8)};
-}
-
-bool shard_limits_fit(struct base_bytes value)
-{
-    TORC_ASSERT(value.size == WIRE_LIMITS_SIZE);
-    struct wire_limits limits = limits_fields(value.data);
-    return limits.key_size_max > 0 && limits.key_size_max <= UINT16_MAX &&
-           limits.value_size_max > 0 && limits.request_size_max > limits.value_size_max;
-}
-
-void shard_limits_run(struct shard_run *run, const struct wire_op *op)
-{
-    struct shard_machine *machine = run->machine;
-    if (op->a != machine->limits_version)
-        return;
-    machine->limits = limits_fields(op->value.data);
-    machine->limits_version++;
-    uint8_t key[SHARD_KEY_STATE_SIZE], value[SHARD_LIMITS_SIZE];
-    shard_key_limits_write(key, machine->config.group);
-    shard_limits_write(value, &machine->limits, machine->limits_version);
-    shard_run_put(run, base_bytes_of(key, sizeof(key)), base_bytes_of(value, sizeof(value)));
 }
 
 /* ---- Internal requests of the leader ---- */
@@ -266,7 +224,7 @@ void shard_machine_info(const struct shard_machine *machine, struct shard_machin
         .txn_prepared = txn_participant_prepared_count(machine->participant),
         .txn_ends = txn_participant_ends_count(machine->participant),
         .txn_unfinished = machine->unfinished_count,
-        .limits = machine->limits,
+        .settings = machine->settings,
         .counters = machine->counters,
     };
 }
@@ -290,7 +248,7 @@ void shard_machine_check(const struct shard_machine *machine)
     TORC_ASSERT(owned == machine->vnodes_owned);
     TORC_ASSERT(machine->state.genesis || owned == 0);
     TORC_ASSERT(!machine->state.closed || shard_machine_is_unused(machine));
-    TORC_ASSERT(machine->limits.key_size_max > 0);
+    TORC_ASSERT(machine->settings.limits.key_size_max > 0);
     shard_records_check(&machine->records);
     txn_participant_check(machine->participant);
 }

@@ -14,7 +14,7 @@
  *     'g' group32 'r' slot64             the request records of one entry
  *     'g' group32 'v' vnode32            the vnode's state (owned, moving), epochs, deletion clock
  *     'g' group32 'o' vnode32            sealed vnode: keys whose newest value the new owner lacks
- *     'g' group32 'l'                    limits and their version
+ *     'g' group32 'l'                    settings: limits, loading mark, and their version
  *     'g' group32 'p' attempt            prepared attempt: age, locks, changes, answer
  *     'g' group32 'q' attempt            pre-committed attempt: the participants, the answer
  *     'g' group32 'f' attempt            finished attempt: committed or aborted
@@ -35,6 +35,7 @@
 #include "base/bytes.h"
 #include "base/generation.h"
 #include "base/status.h"
+#include "shard/machine/settings.h"
 #include "store/kv.h"
 #include "txn/entry.h"
 #include "txn/participant.h"
@@ -46,7 +47,7 @@ struct shard_machine; /* Opaque. */
 struct shard_machine_config {
     uint32_t group;
     uint32_t vnode_bits;          /* Q = 2^vnode_bits. */
-    struct wire_limits limits;    /* In force until a LIMITS entry replaces them. */
+    struct wire_limits limits;    /* In force until a SETTINGS entry replaces them. */
     uint64_t request_time_max_ms; /* How far ahead of the clock a request's last time may be. */
     uint64_t records_bytes_max;   /* Limit of the request records. When it is reached, the leader
                                      refuses writes (TORC_BUSY) until old records expire. */
@@ -251,7 +252,7 @@ struct shard_machine_info {
     size_t txn_prepared;     /* Prepared attempts. */
     size_t txn_ends;         /* Finished attempts that the group has to remember. */
     size_t txn_unfinished;   /* See shard_machine_unfinished. */
-    struct wire_limits limits;
+    struct shard_settings settings;
     struct shard_machine_counters counters;
 };
 void shard_machine_info(const struct shard_machine *machine, struct shard_machine_info *ret_info);

@@ -73,7 +73,7 @@ struct shard_index_search {
     uint64_t blocked_ms[SHARD_BLOCKER_COUNT];
 };
 
-/* Invariant: `state`, `limits` and `vnodes` already include the changes of the batch that is being
+/* Invariant: `state`, `settings` and `vnodes` already include the changes of the batch that is being
  * applied. */
 struct shard_machine {
     struct shard_machine_config config;
@@ -81,8 +81,7 @@ struct shard_machine {
     const struct base_allocator *allocator;
 
     struct shard_state state;
-    struct wire_limits limits;
-    uint64_t limits_version; /* 0: the limits are those of `config`. */
+    struct shard_settings settings;
     /* The states of all vnodes, in pages. A page is NULL until the group has one of its vnodes: among
      * many groups, each has few. */
     struct shard_vnode_state **vnode_pages;
@@ -344,10 +343,15 @@ bool shard_genesis_fits(const struct shard_machine *machine, struct base_bytes v
 void shard_genesis_run(struct shard_run *run, struct base_bytes value);
 void shard_close_run(struct shard_run *run);
 
+/* ---- settings.c ---- */
+
+/* TORC_OK, TORC_DAMAGED, TORC_NEWER. */
+enum torc_status shard_settings_open(struct shard_machine *machine) TORC_MUST_CHECK;
+bool shard_settings_fit(const struct wire_op *op);
+void shard_settings_run(struct shard_run *run, const struct wire_op *op);
+
 /* ---- machine.c ---- */
 
-bool shard_limits_fit(struct base_bytes value);
-void shard_limits_run(struct shard_run *run, const struct wire_op *op);
 /* Writes slot, barrier, clock and hash. Every apply ends with it. */
 void shard_state_put(struct shard_run *run);
 /* Writes an internal request with one operation. The operation's value may already be in its place

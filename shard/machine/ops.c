@@ -39,7 +39,7 @@ enum torc_status shard_op_run(struct shard_run *run, const struct wire_op *op, u
         return TORC_OK;
     }
     struct value_run value = {.clock = run->clock,
-                              .value_size_max = run->machine->limits.value_size_max,
+                              .value_size_max = run->machine->settings.limits.value_size_max,
                               .values_left = run->values_left,
                               .room = room,
                               .context = run};

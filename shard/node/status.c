@@ -47,6 +47,7 @@ static void fill_state(const struct node_replica *replica, Torc__Wire__ReplicaSt
     status->clock = info.clock;
     status->state_hash = info.hash;
     status->records_bytes = info.records_bytes;
+    status->settings_version = info.settings.version;
     status->serving = status->serving && info.genesis;
 }
 

@@ -13,7 +13,7 @@ static bool is_leaders_own(const struct wire_request *request)
     if ((request->flags & WIRE_REQUEST_INTERNAL) == 0)
         return false;
     while (wire_op_next(request, &cursor, &op)) {
-        if (op.type != WIRE_OP_GENESIS && op.type != WIRE_OP_TICK)
+        if (op.type != WIRE_OP_GENESIS && op.type != WIRE_OP_TICK && op.type != WIRE_OP_SETTINGS)
             return false;
     }
     return true;

@@ -83,8 +83,8 @@ static void info_memory(const struct router *router, struct router_buffer *text)
 
 static void info_persistence(const struct router *router, struct router_buffer *text)
 {
-    (void)router;
-    router_buffer_text(text, "# Persistence\r\nloading:0\r\naof_enabled:1\r\n");
+    router_buffer_format(text, "# Persistence\r\nloading:%d\r\naof_enabled:1\r\n",
+                         router_is_loading(router));
 }
 
 static void info_replication(const struct router *router, struct router_buffer *text)

@@ -6,6 +6,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "router/libtorc/driver/all_databases.h"
 #include <sys/eventfd.h>
 #include <unistd.h>
 
@@ -227,9 +229,10 @@ static struct torc *torc_new(const struct torc_options *options)
 }
 
 static enum torc_status open_io(struct torc *torc, const struct torc_options *options,
-                                const struct wire_id *cluster, char *text)
+                                const struct wire_id *cluster, bool is_loader, char *text)
 {
     struct libtorc_io_config config = {
+        .is_loader = is_loader,
         .cluster = *cluster,
         .seeds = (const char *const *)torc->seeds,
         .seed_count = torc->seed_count,
@@ -264,7 +267,8 @@ static enum torc_status start_thread(struct torc *torc, char *text)
     return error == 0 ? TORC_OK : TORC_NO_MEMORY;
 }
 
-enum torc_status torc_open(const struct torc_options *options, char *text, struct torc **ret_torc)
+enum torc_status libtorc_open(const struct torc_options *options, bool is_loader, char *text,
+                              struct torc **ret_torc)
 {
     char unwanted[TORC_TEXT_SIZE];
     struct torc_options read;
@@ -279,7 +283,7 @@ enum torc_status torc_open(const struct torc_options *options, char *text, struc
         return TORC_INVALID;
     }
     struct torc *torc = torc_new(&read);
-    enum torc_status status = open_io(torc, &read, &cluster, text);
+    enum torc_status status = open_io(torc, &read, &cluster, is_loader, text);
     if (status == TORC_OK)
         status = start_thread(torc, text);
     if (status != TORC_OK) {
@@ -288,6 +292,11 @@ enum torc_status torc_open(const struct torc_options *options, char *text, struc
     }
     *ret_torc = torc;
     return TORC_OK;
+}
+
+enum torc_status torc_open(const struct torc_options *options, char *text, struct torc **ret_torc)
+{
+    return libtorc_open(options, false /* is_loader */, text, ret_torc);
 }
 
 void torc_close(struct torc *torc)

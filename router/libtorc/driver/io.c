@@ -224,6 +224,8 @@ static void make_client(struct libtorc_io *io)
         .message_size_max = PAYLOAD_SIZE_MAX,
     };
     entropy(&config.client, sizeof(config.client));
+    if (io->config.is_loader)
+        config.client.high = WIRE_LOADER_HIGH;
     entropy(&config.seed, sizeof(config.seed));
     while (io->incarnation == 0)
         entropy(&io->incarnation, sizeof(io->incarnation));

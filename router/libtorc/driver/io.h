@@ -19,6 +19,7 @@ struct libtorc_io_config {
     size_t seed_count;
     uint32_t timeout_ms, inflight_max;
     size_t inflight_size_max;
+    bool is_loader; /* See wire_client_is_loader. */
     /* All three functions run on the loop's thread. `take` returns the new calls, in every turn.
      * False ends the loop. */
     bool (*take)(void *context, struct libtorc_list *ret_calls);

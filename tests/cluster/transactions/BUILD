@@ -17,3 +17,9 @@ load("//tests/cluster:defs.bzl", "torc_cluster_test")
         ("bank_long_test", "bank.py", ["100"], "large", ["long"]),
     ]
 ]
+
+# Other packages run their scripts against a cluster in the same way.
+exports_files([
+    "main.c",
+    "running.py",
+])

@@ -49,7 +49,7 @@ static struct wire_op take_op(struct input *input)
     uint8_t value = take(input);
     op.value =
         value % 8 < 6 ? base_bytes_text(values[value % 8]) : take_bytes(input, VALUE_SIZE_MAX);
-    if (op.type >= WIRE_OP_SCAN && op.type <= WIRE_OP_LIMITS)
+    if (op.type >= WIRE_OP_SCAN && op.type <= WIRE_OP_SETTINGS)
         op.key.size = 0;
     return op;
 }

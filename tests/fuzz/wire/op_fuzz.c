@@ -27,7 +27,7 @@ static void op_verify(const struct wire_request *request, const struct wire_op *
     TORC_ASSERT(op->type == WIRE_OP_SWAP ||
                 base_key_read(op->key).name.size <= limits.key_size_max);
     bool internal = (request->flags & WIRE_REQUEST_INTERNAL) != 0;
-    bool leaders = (op->type >= WIRE_OP_GENESIS && op->type <= WIRE_OP_LIMITS) ||
+    bool leaders = (op->type >= WIRE_OP_GENESIS && op->type <= WIRE_OP_SETTINGS) ||
                    (op->type >= WIRE_OP_TXN_PREPARE && op->type <= WIRE_OP_CLOSE) ||
                    op->type >= WIRE_OP_TXN_DECIDE;
     TORC_ASSERT(leaders == internal);

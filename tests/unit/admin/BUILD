@@ -73,6 +73,11 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "limit_options_test",
+    deps = ["//admin:map"],
+)
+
+torc_unit_test(
     name = "protocols_test",
     deps = ["//admin:map"],
 )

@@ -17,6 +17,7 @@ package(default_visibility = ["//visibility:private"])
         "map_test",
         "nodes_test",
         "repair_test",
+        "settings_test",
     ]
 ]
 

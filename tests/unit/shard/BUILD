@@ -300,6 +300,7 @@ torc_unit_test(
         "machine/chunks_test",
         "machine/expiry_test",
         "machine/keys_test",
+        "machine/settings_test",
         "machine/apply_test",
         "machine/move_random_test",
         "machine/move_test",

@@ -41,7 +41,7 @@ static enum torc_status build_read(struct built *built, struct wire_request *ret
 
 static bool has_key(enum wire_op_type type)
 {
-    return type <= WIRE_OP_CHECK || (type > WIRE_OP_LIMITS && type < WIRE_OP_TXN_PREPARE) ||
+    return type <= WIRE_OP_CHECK || (type > WIRE_OP_SETTINGS && type < WIRE_OP_TXN_PREPARE) ||
            type == WIRE_OP_RESERVE || type == WIRE_OP_SWAP;
 }
 
@@ -73,7 +73,7 @@ static struct wire_op op_of(enum wire_op_type type)
         op.condition = WIRE_IF_PRESENT;
     if (type == WIRE_OP_SCAN || type == WIRE_OP_COUNT || type == WIRE_OP_CLEAR)
         op.b = 1;
-    if (type == WIRE_OP_LIMITS)
+    if (type == WIRE_OP_SETTINGS)
         op.value = base_bytes_of(value, sizeof(value));
     return op;
 }
@@ -256,7 +256,7 @@ Test(op, conditions_and_times_fit_their_type)
         [WIRE_OP_SCAN] = {"0", "0"},          [WIRE_OP_COUNT] = {"0", "0"},
         [WIRE_OP_CLEAR] = {"0", "0"},         [WIRE_OP_GENESIS] = {"0", "0"},
         [WIRE_OP_TICK] = {"0", "0"},          [WIRE_OP_REMOVE_EXPIRED] = {"0", "0"},
-        [WIRE_OP_LIMITS] = {"0", "0"},        [WIRE_OP_GET_RANGE] = {"0", "0"},
+        [WIRE_OP_SETTINGS] = {"0", "0"},      [WIRE_OP_GET_RANGE] = {"0", "0"},
         [WIRE_OP_BIT_COUNT] = {"0", "0"},     [WIRE_OP_BIT_POSITION] = {"0", "0"},
         [WIRE_OP_SET_BIT] = {"0", "0"},       [WIRE_OP_ADD_DECIMAL] = {"0", "0"},
         [WIRE_OP_TXN_PREPARE] = {"0", "0"},   [WIRE_OP_TXN_END] = {"0", "0"},
@@ -314,9 +314,12 @@ Test(op, unused_fields_are_refused)
         op.a = 1;
         bool a = type == WIRE_OP_ADD || type == WIRE_OP_SWAP || type == WIRE_OP_SET_RANGE ||
                  type == WIRE_OP_SCAN || type == WIRE_OP_COUNT || type == WIRE_OP_CLEAR ||
-                 type == WIRE_OP_LIMITS || (type >= WIRE_OP_GET_RANGE && type <= WIRE_OP_SET_BIT);
+                 type == WIRE_OP_SETTINGS || (type >= WIRE_OP_GET_RANGE && type <= WIRE_OP_SET_BIT);
         cr_assert_eq(read_one(op), a ? TORC_OK : TORC_MALFORMED, "a of %d", number);
         op = op_of(type);
+        op.b = 1;
+        if (type == WIRE_OP_SETTINGS)
+            cr_assert_eq(read_one(op), TORC_OK);
         op.b = 2;
         bool b = type == WIRE_OP_EXPIRE || type == WIRE_OP_RESERVE || type == WIRE_OP_SWAP ||
                  type == WIRE_OP_SCAN || type == WIRE_OP_COUNT || type == WIRE_OP_CLEAR ||

@@ -14,7 +14,7 @@ Test(keys, layout_is_fixed)
     cr_assert_eq(memcmp(at, "e\0\0\0\1\0\0\0\0\0\0\0\2\0\0\0\0\0\0\0\3k", 22), 0);
     shard_key_state_write(at, 1);
     cr_assert_eq(memcmp(at, "g\0\0\0\1a", SHARD_KEY_STATE_SIZE), 0);
-    shard_key_limits_write(at, 1);
+    shard_key_settings_write(at, 1);
     cr_assert_eq(memcmp(at, "g\0\0\0\1l", SHARD_KEY_STATE_SIZE), 0);
     shard_key_records_write(at, 1, 2);
     cr_assert_eq(memcmp(at, "g\0\0\0\1r\0\0\0\0\0\0\0\2", SHARD_KEY_RECORDS_SIZE), 0);
@@ -165,23 +165,22 @@ Test(keys, values_are_validated)
     memset(at, 0, sizeof(at)); /* No version. */
     cr_assert_eq(shard_data_read(base_bytes_of(at, SHARD_DATA_HEAD_SIZE), &data), TORC_DAMAGED);
 
-    struct wire_limits limits = {1, 2, 3}, limits_read;
-    uint64_t version;
-    shard_limits_write(at, &limits, 4);
-    struct base_bytes bytes = base_bytes_of(at, SHARD_LIMITS_SIZE);
-    cr_assert_eq(shard_limits_read(bytes, &limits_read, &version), TORC_OK);
-    cr_assert(limits_read.key_size_max == 1 && limits_read.value_size_max == 2 &&
-              limits_read.request_size_max == 3 && version == 4);
+    struct shard_settings settings = {4, {1, 2, 3}, true}, settings_read;
+    shard_settings_write(at, &settings);
+    struct base_bytes bytes = base_bytes_of(at, SHARD_SETTINGS_SIZE);
+    cr_assert_eq(shard_settings_read(bytes, &settings_read), TORC_OK);
+    cr_assert_arr_eq(&settings_read.limits, &settings.limits, sizeof(settings.limits));
+    cr_assert(settings_read.version == 4 && settings_read.is_loading);
     bytes.size--;
-    cr_assert_eq(shard_limits_read(bytes, &limits_read, &version), TORC_DAMAGED);
+    cr_assert_eq(shard_settings_read(bytes, &settings_read), TORC_DAMAGED);
     bytes.size++;
-    for (int i = 1; i <= 3; i++) { /* Unused bytes must be zero. */
-        at[i] = 1;
-        cr_assert_eq(shard_limits_read(bytes, &limits_read, &version), TORC_DAMAGED);
+    for (int i = 1; i <= 3; i++) { /* Unused bits must be zero. */
+        at[i] = 2;
+        cr_assert_eq(shard_settings_read(bytes, &settings_read), TORC_DAMAGED);
         at[i] = 0;
     }
     at[0] = SHARD_STATE_VERSION + 1;
-    cr_assert_eq(shard_limits_read(bytes, &limits_read, &version), TORC_NEWER);
+    cr_assert_eq(shard_settings_read(bytes, &settings_read), TORC_NEWER);
 }
 
 /* An index row has the version of the key's row, which is never 0. */

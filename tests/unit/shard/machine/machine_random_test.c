@@ -91,7 +91,7 @@ static struct wire_op random_op(struct base_prng *prng, uint64_t now_ms, uint64_
 {
     unsigned drawn = 1 + (unsigned)draw(prng, WIRE_OP_CHECK + NEWER_OPS - 1);
     if (drawn > WIRE_OP_CHECK) /* Skips the numbers of walks and of the leader's operations. */
-        drawn += WIRE_OP_LIMITS - WIRE_OP_CHECK;
+        drawn += WIRE_OP_SETTINGS - WIRE_OP_CHECK;
     struct wire_op op = {.type = (enum wire_op_type)drawn};
     switch (op.type) {
     case WIRE_OP_GET_RANGE:

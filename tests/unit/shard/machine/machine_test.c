@@ -79,9 +79,9 @@ Test(machine, genesis_is_validated)
     fixture_fini(&fixture);
 }
 
-/* An entry changes the limits only if it names their current version. New limits apply at once, and
- * are kept over a restart. */
-Test(machine, limits_change_by_compare_and_set)
+/* An entry changes the limits only if it names a higher version. New limits apply at once, and are
+ * kept over a restart. */
+Test(machine, limits_change_with_higher_versions)
 {
     struct fixture fixture;
     fixture_init(&fixture);
@@ -89,25 +89,26 @@ Test(machine, limits_change_by_compare_and_set)
     base_put_le32(value, 100);
     base_put_le32(value + 4, 10);
     base_put_le32(value + 8, 5000);
-    struct wire_op op = {.type = WIRE_OP_LIMITS, .value = base_bytes_of(value, sizeof(value))};
+    struct wire_op op = {.type = WIRE_OP_SETTINGS, .value = base_bytes_of(value, sizeof(value))};
+    op.a = 1;
     fixture_do_op(&fixture, op_put("k", "123456789"));
     apply_internal(&fixture, &op);
     fixture_apply(&fixture);
     fixture_write(&fixture);
-    cr_assert_eq(fixture_info(&fixture).limits.value_size_max, 10);
+    cr_assert_eq(fixture_info(&fixture).settings.limits.value_size_max, 10);
     cr_assert_eq(fixture_do_op(&fixture, op_append("k", "0")).number, 10);
     cr_assert_eq(fixture_do_op(&fixture, op_append("k", "1")).kind, WIRE_RESULT_ERROR);
     base_put_le32(value + 4, 20);
-    apply_internal(&fixture, &op); /* Version 0 has been replaced. */
+    apply_internal(&fixture, &op); /* The group has this version already. */
     fixture_apply(&fixture);
     fixture_write(&fixture);
     fixture_reopen(&fixture);
-    cr_assert_eq(fixture_info(&fixture).limits.value_size_max, 10);
-    op.a = 1;
+    cr_assert_eq(fixture_info(&fixture).settings.limits.value_size_max, 10);
+    op.a = 3;
     apply_internal(&fixture, &op);
     fixture_apply(&fixture);
     fixture_write(&fixture);
-    cr_assert_eq(fixture_info(&fixture).limits.value_size_max, 20);
+    cr_assert_eq(fixture_info(&fixture).settings.limits.value_size_max, 20);
     base_put_le32(value, 0); /* With this limit, no key would be allowed. */
     apply_internal(&fixture, &op);
     cr_assert_eq(fixture_apply_bytes(&fixture, fixture_entry(&fixture)), TORC_MALFORMED);
@@ -321,7 +322,8 @@ Test(machine, limits_that_fit_nothing_are_refused)
         base_put_le32(value, cases[i].key_size_max);
         base_put_le32(value + 4, cases[i].value_size_max);
         base_put_le32(value + 8, cases[i].request_size_max);
-        struct wire_op op = {.type = WIRE_OP_LIMITS, .value = base_bytes_of(value, sizeof(value))};
+        struct wire_op op = {.type = WIRE_OP_SETTINGS,
+                             .value = base_bytes_of(value, sizeof(value))};
         apply_internal(&fixture, &op);
         cr_assert_eq(fixture_apply_bytes(&fixture, fixture_entry(&fixture)), TORC_MALFORMED, "%zu",
                      i);

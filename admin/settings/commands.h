@@ -1,0 +1,22 @@
+/*
+ * admin/settings/commands -- `limits` and `loading end`, and the loading mark of `restore`. They
+ * change the map, and the leader of each shard copies the change into its log.
+ *
+ * The functions return 0, or the exit status after they have printed what is wrong.
+ */
+#ifndef TORC_ADMIN_SETTINGS_COMMANDS_H
+#define TORC_ADMIN_SETTINGS_COMMANDS_H
+
+#include "admin/nodes/view.h"
+
+int admin_limits_main(int argc, char **argv);
+int admin_loading_end_main(int argc, char **argv);
+
+/* Sets or ends the loading mark of this source, as admin_settings_change does. */
+int admin_loading_set(struct admin_view *view, const char *source, bool begins);
+
+/* Has the placement group make the change, and waits until every shard has applied it. The view
+ * then has the new map. */
+int admin_settings_change(struct admin_view *view, Torc__Wire__Place *place);
+
+#endif /* TORC_ADMIN_SETTINGS_COMMANDS_H */

@@ -1,0 +1,72 @@
+/* The loading mark, and the command `loading end`. */
+#include <string.h>
+
+#include "admin/agree.h"
+#include "admin/json.h"
+#include "admin/report.h"
+#include "admin/settings/commands.h"
+
+int admin_loading_set(struct admin_view *view, const char *source, bool begins)
+{
+    char copy[CLUSTER_SOURCE_SIZE]; /* `source` may point into the map, which changes. */
+    Torc__Wire__SetLoading change = TORC__WIRE__SET_LOADING__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    snprintf(copy, sizeof(copy), "%s", source);
+    change.source = copy;
+    change.begins = begins;
+    change.settings_version = view->map.settings.version;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_LOADING;
+    place.set_loading = &change;
+    return admin_settings_change(view, &place);
+}
+
+static int end(struct admin_view *view, bool agreed, bool json)
+{
+    bool was_loading = cluster_map_is_loading(&view->map);
+    if (was_loading) {
+        fprintf(json ? stderr : stdout,
+                "The restore of %s has not ended, so keys may be missing.\n"
+                "If the restore still runs, it will fail.\n",
+                view->map.settings.loading);
+        if (!admin_agree(agreed, "Let clients use the cluster as it is?") ||
+            admin_loading_set(view, view->map.settings.loading, false) != 0)
+            return 1;
+    }
+    if (json)
+        admin_json_print(json_pack("{s:b}", "ended", was_loading));
+    else
+        puts(was_loading ? "The cluster is open." : "The cluster has no loading mark.");
+    return 0;
+}
+
+int admin_loading_end_main(int argc, char **argv)
+{
+    static struct admin_view view;
+    struct admin_target_options where = {NULL, NULL};
+    bool agreed = false, json = false;
+    const struct admin_option options[] = {
+        ADMIN_TARGET_OPTIONS(where),
+        ADMIN_YES_OPTION(agreed),
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
+    };
+    static const struct admin_usage usage = {
+        "torc-admin loading end [OPTIONS]",
+        "Gives an unfinished restore up, and lets clients use the cluster with the keys that it\n"
+        "has. To finish the restore instead, run `torc-admin restore` again with the same backup.\n"
+        "\n"
+        "Exit status: 0, the cluster is open; 1, something did not work, or the answer was not "
+        "yes.\n"
+        "\n"
+        "Fields of --json: ended (false: the cluster had no loading mark)\n",
+        "  torc-admin loading end --nodes tcp://10.0.1.1:7380\n", 0, 0};
+    size_t none;
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &none);
+    if (code >= 0)
+        return code;
+    code = admin_view_open(&view, &where);
+    if (code == 0)
+        code = end(&view, agreed, json);
+    admin_view_close(&view);
+    return code;
+}

@@ -1,0 +1,78 @@
+#include "cluster/settings.h"
+
+#include <string.h>
+
+#include "cluster/codec.h"
+
+const char *cluster_limits_flaw(const struct wire_limits *limits)
+{
+    if (limits->key_size_max < CLUSTER_KEY_LIMIT_MIN ||
+        limits->key_size_max > CLUSTER_KEY_LIMIT_MAX)
+        return "key_size_max must be from 64 bytes to 32 KiB";
+    if (limits->value_size_max < CLUSTER_VALUE_LIMIT_MIN ||
+        limits->value_size_max > CLUSTER_VALUE_LIMIT_MAX)
+        return "value_size_max must be from 1 KiB to 14 MiB";
+    if (limits->request_size_max < limits->value_size_max + CLUSTER_REQUEST_ROOM ||
+        limits->request_size_max > CLUSTER_REQUEST_LIMIT_MAX)
+        return "request_size_max must be at least 1 MiB more than value_size_max, and at most "
+               "15 MiB";
+    return NULL;
+}
+
+/* Call it before the map gets other settings. */
+static void begin_change(struct cluster_map *map)
+{
+    map->settings.first_limits = *cluster_map_first_limits(map);
+    map->settings.version++;
+    map->version++;
+}
+
+enum torc_status cluster_settings_set_limits(struct cluster_map *map,
+                                             const Torc__Wire__Limits *change,
+                                             const char **ret_text)
+{
+    const struct wire_limits limits = cluster_limits_read(change);
+    const char *flaw = cluster_limits_flaw(&limits);
+    if (flaw != NULL) {
+        *ret_text = flaw;
+        return TORC_INVALID;
+    }
+    if (memcmp(&limits, &map->limits, sizeof(limits)) == 0)
+        return TORC_OK;
+    if (cluster_map_is_loading(map)) { /* The loader has checked its data against the limits. */
+        *ret_text = CLUSTER_LOADING_TEXT;
+        return TORC_CONDITION;
+    }
+    begin_change(map);
+    map->limits = limits;
+    return TORC_OK;
+}
+
+/* Only the source of the mark can end it, and a change that was made for older settings is refused.
+ * So neither a second tool nor a late copy of a message opens or closes the cluster. */
+enum torc_status cluster_settings_set_loading(struct cluster_map *map,
+                                              const Torc__Wire__SetLoading *change,
+                                              const char **ret_text)
+{
+    if (!cluster_source_fits(change->source) || change->source[0] == '\0') {
+        *ret_text = "the source of a load has 1 to 127 printable ASCII characters";
+        return TORC_INVALID;
+    }
+    bool is_loading = cluster_map_is_loading(map);
+    if (is_loading && strcmp(map->settings.loading, change->source) != 0) {
+        *ret_text = "the cluster is being loaded from another source; `torc-admin status` names it";
+        return TORC_EXISTS;
+    }
+    if (is_loading == (change->begins != 0))
+        return TORC_OK;
+    if (change->settings_version != map->settings.version) {
+        *ret_text = "another command has changed the limits or the loading mark meanwhile; look at "
+                    "`torc-admin status`, and try again";
+        return TORC_STALE;
+    }
+    begin_change(map);
+    memset(map->settings.loading, 0, sizeof(map->settings.loading));
+    if (change->begins)
+        memcpy(map->settings.loading, change->source, strlen(change->source));
+    return TORC_OK;
+}

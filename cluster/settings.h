@@ -1,0 +1,35 @@
+/*
+ * cluster/settings -- the changes of the cluster map that every shard copies into its log: the
+ * limits of sizes, and the loading mark. They are changes of cluster/change.h, which has the
+ * statuses, and need CLUSTER_LEVEL_GUARDS.
+ */
+#ifndef TORC_CLUSTER_SETTINGS_H
+#define TORC_CLUSTER_SETTINGS_H
+
+#include "base/status.h"
+#include "cluster/map.h"
+#include "wire/torc.pb-c.h"
+
+/* The ranges in which an operator may set the limits. */
+enum {
+    CLUSTER_KEY_LIMIT_MIN = 64,
+    CLUSTER_KEY_LIMIT_MAX = 32 << 10, /* An entry that removes expired keys has 64 KiB. */
+    CLUSTER_VALUE_LIMIT_MIN = 1 << 10,
+    CLUSTER_VALUE_LIMIT_MAX = 14 << 20,
+    /* A request has this much room beside the largest value. SWAPDB needs it too. */
+    CLUSTER_REQUEST_ROOM = 1 << 20,
+    /* An entry has 16 MiB, and a transaction's entry has more in it than the request. */
+    CLUSTER_REQUEST_LIMIT_MAX = CLUSTER_VALUE_LIMIT_MAX + CLUSTER_REQUEST_ROOM,
+};
+
+/* Returns NULL if an operator may set these limits. Else says which are possible (static memory). */
+const char *cluster_limits_flaw(const struct wire_limits *limits);
+
+enum torc_status cluster_settings_set_limits(struct cluster_map *map,
+                                             const Torc__Wire__Limits *change,
+                                             const char **ret_text) TORC_MUST_CHECK;
+enum torc_status cluster_settings_set_loading(struct cluster_map *map,
+                                              const Torc__Wire__SetLoading *change,
+                                              const char **ret_text) TORC_MUST_CHECK;
+
+#endif /* TORC_CLUSTER_SETTINGS_H */

@@ -1,0 +1,18 @@
+load("//tests/cluster:defs.bzl", "torc_cluster_test")
+
+[
+    torc_cluster_test(
+        name = name + "_test",
+        srcs = ["//tests/cluster/transactions:main.c"],
+        alone = False,
+        args = ["$(location %s.py)" % name],
+        data = [
+            name + ".py",
+            "//tests/cluster/transactions:running.py",
+        ],
+    )
+    for name in [
+        "limits",
+        "loading",
+    ]
+]

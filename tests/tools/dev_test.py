@@ -127,6 +127,12 @@ class DevTest(unittest.TestCase):
         }
         self.assertEqual(self.last_line(tests, 0), "9 passed, 0 failed")
 
+    def test_continuous_integration_runs_what_a_newcomer_runs(self):
+        scenario = {"tests": {"//a:x_test": {"tags": ["unit"], "log": synthesis(3, 3)}}}
+        plain = self.run_in(["dev", "test"], scenario).stdout.splitlines()[-1]
+        self.assertEqual(plain, "9 passed, 0 failed")
+        self.assertEqual(self.run_in([".ci/run"], scenario, CI="true").stdout.splitlines()[-1], plain)
+
     def test_a_cached_pass_is_a_pass(self):
         tests = {"//a:x": {"tags": ["process"], "state": "(cached) PASSED"}}
         self.assertEqual(self.last_line(tests, 0), "1 passed, 0 failed")

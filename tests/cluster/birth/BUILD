@@ -21,6 +21,12 @@ torc_cluster_test(
 )
 
 torc_cluster_test(
+    name = "limits_test",
+    alone = False,
+    deps = [":operator"],
+)
+
+torc_cluster_test(
     name = "lost_node_test",
     alone = False,
     deps = [":operator"],

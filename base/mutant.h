@@ -153,6 +153,10 @@
     X(WATCH_IGNORES_BATCH, "an EXEC misses writes of earlier transactions of its batch")           \
     X(WATCH_NOT_COMMITTED, "an EXEC that the router runs does not commit on its watched keys")     \
     X(WATCH_ABSENT_BY_STATE, "a watched key may be written and deleted again")                     \
+    X(WATCH_IGNORES_SWAPS, "an EXEC misses that its database was swapped there and back")          \
+    X(DELETED_KEY_FORGOTTEN, "a group does not remember which key it has deleted")                 \
+    X(SECOND_READ_TRUSTED, "a script takes a value of another version than it has checked")        \
+    X(OVERDUE_KEY_SHARED, "a transaction locks a key that only another lock keeps from expiring")  \
     X(CONNECTION_UNCLAIMED, "transactions of one connection run side by side")                     \
     X(SEVERAL_KEYS_ONE_BY_ONE, "MSET, MGET and DEL take effect key by key")                        \
     X(DATABASE_IGNORED, "commands in a transaction use database 0")

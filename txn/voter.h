@@ -80,6 +80,8 @@ enum txn_prepare_result {
     /* The group can never prepare the attempt. The entry did nothing, and the answer says why. */
     TXN_PREPARE_REFUSED,
     TXN_PREPARE_OVER, /* The attempt had already ended. */
+    /* The attempt must give way, and the entry did nothing. A later attempt may succeed. */
+    TXN_PREPARE_AGAIN,
 };
 /* A PREPARE entry was applied, whichever leader proposed it. */
 void txn_voter_prepare_applied(struct txn_voter *voter, const struct txn_attempt *attempt,

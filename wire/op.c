@@ -35,7 +35,7 @@ struct op_shape {
 
 static const struct op_shape shapes[] = {
     [WIRE_OP_GET] = {BIT_ALWAYS, MODE_NONE, .key = true},
-    [WIRE_OP_STAT] = {BIT_ALWAYS, MODE_NONE, .key = true},
+    [WIRE_OP_STAT] = {BIT_ALWAYS, MODE_NONE, WIRE_OP_WATCH, .key = true},
     [WIRE_OP_PUT] = {BIT_ALWAYS | BIT_STATE, MODE_ANY, WIRE_OP_RETURN_OLD, .key = true,
                      .value = true},
     [WIRE_OP_DELETE] = {BIT_ALWAYS | 1 << WIRE_IF_VERSION | 1 << WIRE_IF_VALUE, MODE_NONE,
@@ -77,6 +77,14 @@ static const struct op_shape shapes[] = {
     [WIRE_OP_SWAP] = {BIT_ALWAYS, MODE_NONE, .key = true, .a = true, .b = true},
 };
 
+/* A CHECK with the flag WIRE_OP_WATCH. */
+static const struct op_shape watch_shape = {BIT_ALWAYS | 1 << WIRE_IF_ABSENT | 1 << WIRE_IF_VERSION,
+                                            MODE_NONE,
+                                            WIRE_OP_WATCH,
+                                            .key = true,
+                                            .a = true,
+                                            .b = true};
+
 bool wire_op_writes(enum wire_op_type type)
 {
     switch (type) {
@@ -114,7 +122,8 @@ static bool op_fits(const struct wire_op *op)
 {
     if ((unsigned)op->type == 0 || (unsigned)op->type >= sizeof(shapes) / sizeof(shapes[0]))
         return false;
-    const struct op_shape *shape = &shapes[op->type];
+    bool watches = op->type == WIRE_OP_CHECK && op->flags == WIRE_OP_WATCH;
+    const struct op_shape *shape = watches ? &watch_shape : &shapes[op->type];
     if ((unsigned)op->condition > WIRE_IF_EXPIRY_EARLIER ||
         !(shape->conditions >> op->condition & 1))
         return false;
@@ -293,6 +302,16 @@ bool wire_op_answers_value(const struct wire_op *op)
 {
     return op->type == WIRE_OP_GET || op->type == WIRE_OP_GET_RANGE ||
            op->type == WIRE_OP_ADD_DECIMAL || (op->flags & WIRE_OP_RETURN_OLD) != 0;
+}
+
+bool wire_request_watches(const struct wire_request *request)
+{
+    struct wire_op op;
+    for (size_t cursor = 0; wire_op_next(request, &cursor, &op);) {
+        if ((op.flags & WIRE_OP_WATCH) != 0)
+            return true;
+    }
+    return false;
 }
 
 bool wire_request_is_extended(const struct wire_request *request)

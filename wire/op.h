@@ -155,6 +155,10 @@ enum wire_op_flags {
     WIRE_OP_ALL_DATABASES = 32,
     /* COUNT with a cover: the result's bytes begin with the set of databases whose keys the walk has passed. */
     WIRE_OP_LIST_DATABASES = 64,
+    /* From feature level 7 on. STAT: the version of an absent key is the group's clock.
+     * CHECK: the condition must have held ever since a read that gave the version a, and whose
+     * answer counted b swaps. With WIRE_IF_ALWAYS, no databases may have been swapped since. */
+    WIRE_OP_WATCH = 128,
 };
 
 enum wire_request_flags {
@@ -314,6 +318,8 @@ bool wire_op_answers_value(const struct wire_op *op);
 /* Returns true if the request uses something that nodes know only from feature level 5 on:
  * databases, reservations, or more than WIRE_OPS_BASIC_MAX operations. */
 bool wire_request_is_extended(const struct wire_request *request);
+/* Returns true if an operation has the flag WIRE_OP_WATCH. */
+bool wire_request_watches(const struct wire_request *request);
 
 /* Reads a log entry, but not the requests in it. TORC_MALFORMED: the entry is invalid. */
 struct wire_entry {

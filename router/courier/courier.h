@@ -64,7 +64,8 @@ struct router_outcome {
     /* ANSWERED, for a request that was added as a whole, in place of the result: DONE with a result
      * for each operation, or CHECK_FAILED. Valid until the call returns. */
     const struct wire_answer *answer;
-    uint64_t clock;          /* ANSWERED: the group's clock when the operation ran. */
+    uint64_t clock; /* ANSWERED: the group's clock when the operation ran. */
+    uint64_t swaps; /* ANSWERED, with a result: how often databases were swapped by then. */
     enum torc_status status; /* REFUSED. */
     /* Not ANSWERED: what the courier waited for. Valid as long as the courier. */
     const char *reason;

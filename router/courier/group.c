@@ -333,6 +333,7 @@ static void request_answered(struct router_courier *courier, struct router_group
     struct router_outcome outcome = {
         .type = ROUTER_ANSWERED,
         .answer = request->whole ? answer : NULL,
+        .swaps = answer->detail,
         .clock = answer->clock,
         .group = group->id,
     };

@@ -227,6 +227,8 @@ static enum torc_status begin_transaction(struct shard_service *service,
  * soon have it too. */
 static bool fits_level(const struct shard_service *service, const struct wire_request *request)
 {
+    if (service->config.map->feature_level < CLUSTER_LEVEL_GUARDS && wire_request_watches(request))
+        return false;
     return service->config.map->feature_level >= CLUSTER_LEVEL_DATABASES ||
            !wire_request_is_extended(request);
 }

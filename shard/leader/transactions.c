@@ -459,7 +459,7 @@ static bool may_prepare(struct shard_transactions *txns, const struct txn_voter_
         (sink->may_lock == NULL || sink->may_lock(sink->context, &request)))
         return true;
     txn_voter_proposed(txns->voter, &action->attempt);
-    txn_voter_prepare_applied(txns->voter, &action->attempt, TXN_PREPARE_OVER,
+    txn_voter_prepare_applied(txns->voter, &action->attempt, TXN_PREPARE_AGAIN,
                               base_bytes_of(NULL, 0));
     return false;
 }

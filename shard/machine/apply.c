@@ -194,8 +194,11 @@ static enum torc_status request_checks(struct shard_run *run, const struct wire_
         enum torc_status status = shard_row_read(run, plan->tokens[i], op.key, &row);
         if (status != TORC_OK)
             return status;
-        bool holds = shard_op_holds(&op, &row);
+        status = shard_check_run(run, &op, plan->tokens[i], &row);
         shard_row_release(&row);
+        if (status != TORC_OK && status != TORC_CONDITION)
+            return status;
+        bool holds = status == TORC_OK;
         if (!holds && !TORC_MUTANT(CHECK_IGNORED))
             break;
     }
@@ -210,7 +213,7 @@ static enum torc_status request_run(struct shard_run *run, const struct wire_req
                                     const struct request_plan *plan, struct base_bytes *ret_answer)
 {
     struct shard_machine *machine = run->machine;
-    uint64_t before = machine->state.clock;
+    uint64_t before = shard_request_clock(run, request->op_count);
     uint16_t failed;
     enum torc_status status = request_checks(run, request, plan, before, &failed);
     if (status != TORC_OK)

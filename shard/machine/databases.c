@@ -46,6 +46,8 @@ void shard_swap_run(struct shard_run *run, const struct wire_op *op, uint64_t to
 {
     struct shard_database_table table = run->machine->databases;
     shard_database_table_swap(&table, (uint8_t)op->a, (uint8_t)op->b);
+    if (!shard_is_guarded(run->machine)) /* Older nodes could not read the last swaps. */
+        table.recent_count = 0;
     size_t size =
         shard_database_table_write(&table, shard_row_value(run, SHARD_DATABASE_TABLE_SIZE_MAX));
     shard_answer_result(run, &(struct wire_result){.kind = WIRE_RESULT_OK, .version = run->clock});

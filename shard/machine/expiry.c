@@ -23,6 +23,26 @@ struct removal {
     struct base_bytes key;
 };
 
+/* ---- When keys expire ---- */
+
+uint64_t shard_expiry_clock(const struct shard_run *run, struct base_bytes key, uint64_t clock)
+{
+    const struct txn_locks *locks = txn_participant_locks(run->machine->participant);
+    uint64_t since;
+    return txn_locks_since(locks, key, &since) && since < clock ? since : clock;
+}
+
+_Static_assert(WIRE_OPS_MAX <= 1 << BASE_HLC_COUNTER_BITS, "a request fits into a millisecond");
+
+uint64_t shard_request_clock(const struct shard_run *run, uint16_t op_count)
+{
+    uint64_t clock = run->machine->state.clock, last_ms = base_hlc_to_ms(clock + op_count);
+    if (run->batch == NULL || !shard_is_guarded(run->machine) ||
+        base_hlc_to_ms(clock + 1) == last_ms)
+        return clock;
+    return base_hlc_from_ms(last_ms) - 1;
+}
+
 /* ---- The index ---- */
 
 static struct base_bytes index_key(struct shard_machine *machine, uint64_t expiry_ms,

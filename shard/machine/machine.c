@@ -69,7 +69,7 @@ static enum torc_status records_load(struct shard_machine *machine)
  * of torc knows: this one would ignore what they say. Reads one row of each kind. */
 static enum torc_status letters_check(struct shard_machine *machine)
 {
-    static const char known[] = "acfilmnopqrv"; /* shard/machine/machine.h has the list. */
+    static const char known[] = "acfilmnopqrvw"; /* shard/machine/machine.h has the list. */
     uint8_t first[SHARD_KEY_STATE_SIZE], end[SHARD_KEY_SPACE_SIZE];
     shard_key_state_write(first, machine->config.group);
     shard_key_space_end_write(end, 'g', machine->config.group);
@@ -109,6 +109,8 @@ static enum torc_status machine_load(struct shard_machine *machine)
     if (status == TORC_OK)
         status = shard_txn_open(machine);
     if (status == TORC_OK)
+        status = shard_deleted_keys_open(machine);
+    if (status == TORC_OK)
         status = shard_databases_update(&(struct shard_run){.machine = machine});
     return status;
 }
@@ -147,6 +149,7 @@ void shard_machine_close(struct shard_machine *machine)
     const struct base_allocator *allocator = machine->allocator;
     shard_records_fini(&machine->records);
     shard_txn_close(machine);
+    shard_deleted_keys_close(machine);
     shard_vnodes_close(machine);
     shard_memory_free(allocator, &machine->search.from);
     shard_memory_free(allocator, &machine->key);

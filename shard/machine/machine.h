@@ -15,6 +15,7 @@
  *     'g' group32 'v' vnode32            the vnode's state (owned, moving), epochs, deletion clock
  *     'g' group32 'o' vnode32            sealed vnode: keys whose newest value the new owner lacks
  *     'g' group32 'l'                    settings: limits, loading mark, and their version
+ *     'g' group32 'w' page64             keys that were deleted lately, for WATCH
  *     'g' group32 'p' attempt            prepared attempt: age, locks, changes, answer
  *     'g' group32 'q' attempt            pre-committed attempt: the participants, the answer
  *     'g' group32 'f' attempt            finished attempt: committed or aborted

@@ -111,6 +111,8 @@ struct shard_machine {
     uint32_t swaps_prepared;
     struct shard_memory stored_ops; /* For shard_request_stored. */
 
+    struct shard_deleted_keys *deleted_keys; /* NULL: no deletion was remembered yet. */
+
     struct txn_participant *participant;
     struct shard_unfinished *unfinished; /* In the order of attempts. */
     size_t unfinished_count, unfinished_capacity;
@@ -150,6 +152,7 @@ struct shard_run {
     uint64_t stamp;        /* For reads: the clock that an entry would get now. Otherwise 0. */
     size_t values_left;    /* Bytes of values that the answer may still take. */
     bool is_bounded;       /* WIRE_REQUEST_BOUNDED. */
+    bool read_overdue;     /* It has read a key that only a lock keeps from expiring. */
     size_t read_size;      /* Bytes of the values that its operations have looked at. */
     size_t answer_at;      /* Where the answer that is being written begins in `outcomes`. */
     uint16_t result_count; /* Number of results in that answer. */
@@ -252,6 +255,27 @@ bool shard_txn_locks_vnode(const struct shard_machine *machine, uint32_t vnode);
 /* Returns true if the bytes are exactly one answer, as request records store it. */
 bool shard_answer_fits(struct base_bytes bytes);
 
+/* ---- watched.c ---- */
+
+/* Evaluates a CHECK on the row of its key. TORC_OK: it holds. TORC_CONDITION: it does not.
+ * TORC_DAMAGED, TORC_STALE. */
+enum torc_status shard_check_run(struct shard_run *run, const struct wire_op *op, uint64_t token,
+                                 const struct shard_row *row) TORC_MUST_CHECK;
+
+/* ---- deleted_keys.c ---- */
+
+/* Remembers that a key was deleted, or expired, at `clock`. Call it before shard_vnode_deleted. */
+void shard_deleted_keys_add(struct shard_run *run, struct base_bytes key, uint64_t clock);
+/* A vnode has come from another group: any of its keys may have been deleted up to its deletion
+ * clock. */
+void shard_deleted_keys_add_vnode(struct shard_run *run, uint32_t vnode);
+/* Returns a clock after which the key was certainly not deleted. */
+uint64_t shard_deleted_keys_last(const struct shard_machine *machine, uint32_t vnode,
+                                 struct base_bytes key);
+/* TORC_OK, TORC_DAMAGED, TORC_NEWER. */
+enum torc_status shard_deleted_keys_open(struct shard_machine *machine) TORC_MUST_CHECK;
+void shard_deleted_keys_close(struct shard_machine *machine);
+
 /* ---- decision.c ---- */
 
 /* Makes a COMMIT of a DECIDE. Its answer is then valid until the next PREPARE. TORC_CONDITION: the
@@ -295,6 +319,14 @@ static inline bool shard_expired(uint64_t expiry_ms, uint64_t clock)
 {
     return expiry_ms != 0 && expiry_ms <= base_hlc_to_ms(clock);
 }
+
+/* Returns the time that decides whether the key has expired. While the key is locked, that is the
+ * time of its lock: the key must not disappear before the transaction that has read it ends
+ * (docs/time.md, "Expiry"). */
+uint64_t shard_expiry_clock(const struct shard_run *run, struct base_bytes key, uint64_t clock);
+/* Returns the clock before the first operation of a request. From level 7 on, all operations then
+ * have their ticks in one millisecond, so no key expires between two of them. */
+uint64_t shard_request_clock(const struct shard_run *run, uint16_t op_count);
 
 void shard_index_put(struct shard_run *run, uint64_t expiry_ms, uint64_t token,
                      struct base_bytes key);

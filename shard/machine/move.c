@@ -140,6 +140,7 @@ static void clocks_take(struct shard_run *run, const struct move_entry *entry)
         entry->deleted < machine->state.clock ? entry->deleted : machine->state.clock;
     if (deleted > vnode->deleted)
         vnode->deleted = deleted;
+    shard_deleted_keys_add_vnode(run, entry->vnode);
 }
 
 /* ---- The keys that a seal leaves open ---- */

@@ -50,6 +50,8 @@ enum torc_status shard_op_run(struct shard_run *run, const struct wire_op *op, u
         return status;
     struct value_row old = value_of(&row);
     value_op_run(&value, op, blind ? NULL : &old);
+    if ((op->flags & WIRE_OP_WATCH) != 0 && !row.live)
+        value.result.version = run->clock;
     run->values_left = value.values_left;
     run->read_size += row.value.size;
     shard_answer_result(run, &value.result);

@@ -45,16 +45,6 @@ static bool row_read_tentative(struct shard_run *run, uint64_t token, struct bas
     return true;
 }
 
-/* Returns the time that decides whether the key has expired. While the key is locked, that is the
- * time of its lock: the key must not disappear before the transaction that has read it ends
- * (docs/time.md, "Expiry"). */
-static uint64_t expiry_clock(const struct shard_run *run, struct base_bytes key, uint64_t clock)
-{
-    const struct txn_locks *locks = txn_participant_locks(run->machine->participant);
-    uint64_t since;
-    return txn_locks_since(locks, key, &since) && since < clock ? since : clock;
-}
-
 enum torc_status shard_row_read(struct shard_run *run, uint64_t token, struct base_bytes key,
                                 struct shard_row *ret_row)
 {
@@ -77,10 +67,11 @@ enum torc_status shard_row_read(struct shard_run *run, uint64_t token, struct ba
     row.expiry_ms = data.expiry_ms;
     bool seen = TORC_MUTANT(EXPIRED_SEEN) || (TORC_MUTANT(EXPIRED_SEEN_HERE) &&
                                               run->batch != NULL && TORC_MUTANT_PLACE.node == 2);
-    if (shard_expired(data.expiry_ms, expiry_clock(run, key, run->clock)) && !seen) {
+    if (shard_expired(data.expiry_ms, shard_expiry_clock(run, key, run->clock)) && !seen) {
         row_set_absent(run, token, &row);
     } else {
-        uint64_t stamp = expiry_clock(run, key, run->stamp);
+        uint64_t stamp = shard_expiry_clock(run, key, run->stamp);
+        run->read_overdue |= shard_expired(data.expiry_ms, run->clock);
         row.live = true;
         row.version = data.version;
         row.value = data.value;
@@ -125,6 +116,12 @@ void shard_row_put(struct shard_run *run, uint64_t token, struct base_bytes key,
 {
     struct shard_machine *machine = run->machine;
     TORC_ASSERT(machine->value.capacity >= SHARD_DATA_HEAD_SIZE + value_size);
+    /* Below level 7 a PREPARE may run into the millisecond in which a key expires that it has
+     * written. An operation that keeps this expiry then leaves a key that is gone at once. */
+    if (run->tentative != NULL && shard_expired(expiry_ms, run->clock)) {
+        shard_row_delete(run, token, key, old);
+        return;
+    }
     TORC_ASSERT(expiry_ms == 0 || !shard_expired(expiry_ms, run->clock));
     shard_data_head_write(machine->value.data, run->clock, expiry_ms);
     if (run->tentative != NULL) {
@@ -190,6 +187,7 @@ static void row_remove(struct shard_run *run, uint64_t token, struct base_bytes 
         return;
     }
     shard_row_drop(run, token, key, old);
+    shard_deleted_keys_add(run, key, clock);
     shard_vnode_deleted(run, ring_vnode(token, run->machine->config.vnode_bits), clock);
 }
 

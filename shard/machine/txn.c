@@ -271,6 +271,7 @@ static enum torc_status prepare_evaluate(struct shard_run *run,
     struct shard_run tentative = *run;
     tentative.tentative = machine->tentative;
     tentative.outcomes = machine->tentative_outcomes;
+    tentative.read_overdue = false;
     store_batch_clear(machine->tentative);
     shard_outcomes_clear(machine->tentative_outcomes);
     uint64_t since = machine->state.clock;
@@ -278,10 +279,18 @@ static enum torc_status prepare_evaluate(struct shard_run *run,
     enum torc_status status = shard_request_evaluate(&tentative, &request, own, &fate, &answer);
     if (status != TORC_OK)
         return status;
+    /* The locks must show each key as the operations saw it, so they get the operations' time. */
+    if (shard_is_guarded(machine))
+        since = machine->state.clock;
     if (fate == SHARD_REQUEST_BLOCKED) {
         prepare_outcome(run, &entry->attempt, TXN_PREPARE_BLOCKED, base_bytes_of(NULL, 0));
     } else if (fate == SHARD_REQUEST_REFUSED || !is_done(answer)) {
         prepare_outcome(run, &entry->attempt, TXN_PREPARE_REFUSED, answer);
+    } else if (tentative.read_overdue && shard_is_guarded(machine) &&
+               !TORC_MUTANT(OVERDUE_KEY_SHARED)) {
+        /* A lock of this time would not keep the key, which would vanish under the attempt when the
+         * earlier locks go. A lock of the earlier time would let readers keep it alive for ever. */
+        prepare_outcome(run, &entry->attempt, TXN_PREPARE_AGAIN, base_bytes_of(NULL, 0));
     } else {
         size_t size = request.op_count * sizeof(struct txn_lock_want);
         struct txn_lock_want *wants = (struct txn_lock_want *)(void *)shard_memory_reserve(

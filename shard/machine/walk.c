@@ -175,10 +175,13 @@ static enum torc_status walk_collect(struct walk *walk, const struct wire_op *op
         status = shard_data_read(state_value, &data);
         if (status != TORC_OK)
             return status;
-        if (shard_expired(data.expiry_ms, walk->run->clock))
+        uint64_t clock = walk->run->clock;
+        if (shard_expired(data.expiry_ms, clock))
+            clock = shard_expiry_clock(walk->run, key, clock);
+        if (shard_expired(data.expiry_ms, clock))
             continue;
         if (found_add(walk, op, found, token, key) && data.expiry_ms != 0) {
-            uint64_t ttl_ms = data.expiry_ms - base_hlc_to_ms(walk->run->clock);
+            uint64_t ttl_ms = data.expiry_ms - base_hlc_to_ms(clock);
             found->expiring++;
             found->ttl_ms += ttl_ms < BASE_HLC_MS_MAX ? ttl_ms : BASE_HLC_MS_MAX;
         }

@@ -60,6 +60,7 @@ cc_library(
         "figures.c",
         "host.c",
         "jobs/bank.c",
+        "jobs/expiring.c",
         "jobs/flash.c",
         "jobs/hot.c",
         "jobs/jobs.c",

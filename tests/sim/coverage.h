@@ -166,6 +166,8 @@ enum sim_need {
     X(model_transactions, true)                                                                    \
     X(model_walks, true) /* KEYS and DBSIZE right after a commit. */                               \
     X(databases_swapped, true)                                                                     \
+    X(swaps_judged, SIM_BATCH) /* EXECs that had to fail, since databases were swapped. */         \
+    X(expiries_judged, true)   /* Readers that found a key of jobs/expiring.c gone. */             \
     /* Requests. */                                                                                \
     X(answered_from_records, true)                                                                 \
     X(late_copies_refused, true)                                                                   \

@@ -113,7 +113,7 @@
     {"MOVE_EPOCH_FORGOTTEN", MOVED, 1},
 
 /* Transactions, scripts and databases. */
-#define ATOMIC "bank hot model serial skew swaps watch"
+#define ATOMIC "bank expiring hot model serial skew swaps watch"
 {"SWAP_NOT_MOVED", "swaps agreement", 130},
 {"SWAP_LOCKS_NOTHING", ATOMIC, 29},
 {"SWAP_BETWEEN_PARTS", ATOMIC, 321},
@@ -133,6 +133,10 @@
 {"WATCH_IGNORES_BATCH", ATOMIC, 48},
 {"WATCH_NOT_COMMITTED", ATOMIC, 42},
 {"WATCH_ABSENT_BY_STATE", ATOMIC, 2},
+{"WATCH_IGNORES_SWAPS", "swaps", 7},
+{"DELETED_KEY_FORGOTTEN", "watch", 2},
+{"SECOND_READ_TRUSTED", "swaps", 1},
+{"OVERDUE_KEY_SHARED", "expiring", 1},
 {"CONNECTION_UNCLAIMED", ATOMIC, 18},
 {"SEVERAL_KEYS_ONE_BY_ONE", ATOMIC, 12},
 {"DATABASE_IGNORED", ATOMIC, 1},

@@ -193,6 +193,9 @@ static void walk_done(struct router *router, struct router_call *call, uint32_t 
         return;
     }
     router_call_tally(call, outcome);
+    /* INFO also asks groups without vnodes, and these know nothing of swaps. */
+    if (outcome->type == ROUTER_ANSWERED && walk->host != NULL && walk->type->ask == NULL)
+        walk->host->answered(walk, outcome->swaps);
     if (outcome->type == ROUTER_ANSWERED && outcome->result->kind != WIRE_RESULT_ERROR)
         answer_take(router, call, group, outcome->result);
     router_connection_touch(router, call->connection);

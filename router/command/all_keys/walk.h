@@ -26,6 +26,8 @@ struct router_walk;
 struct router_walk_host {
     /* Called when a step has ended. It may change walk->rows. */
     void (*correct_rows)(struct router *router, struct router_walk *walk);
+    /* Called for each answer, with its count of swaps of databases. */
+    void (*answered)(struct router_walk *walk, uint64_t swaps);
     /* Called instead of router_call_finish. `failure` NULL: call->out has the reply. */
     void (*ended)(struct router_call *call, const struct router_outcome *failure);
 };

@@ -2,8 +2,9 @@
  * router/command/transaction/listing -- commands over all keys inside a transaction.
  *
  * They walk as they always do, and see the transaction's own writes too. The commit does not check what
- * they have found, so they are not isolated from keys that other clients add or delete meanwhile. FLUSHDB
- * and FLUSHALL list the keys and delete them in the workspace, so that they take effect with the rest.
+ * they have found, so they are not isolated from keys that other clients add or delete meanwhile. But a
+ * SWAPDB has the transaction run again. FLUSHDB and FLUSHALL list the keys and delete them in the
+ * workspace, so that they take effect with the rest.
  */
 #include "router/command/transaction/transaction_int.h"
 
@@ -56,6 +57,16 @@ static void correct_rows(struct router *router, struct router_walk *walk)
     walk->rows = rows;
 }
 
+/* Steps before and after a swap would list keys of two databases. */
+static void answered(struct router_walk *walk, uint64_t swaps)
+{
+    struct router_batch *batch = walk->host_context;
+    batch->conflicts |= batch->has_walked && swaps != batch->walked_swaps;
+    batch->read_count += !batch->has_walked;
+    batch->has_walked = true;
+    batch->walked_swaps = swaps;
+}
+
 static void ended(struct router_call *call, const struct router_outcome *failure)
 {
     router_batch_settle(((struct router_walk *)call->work)->host_context, failure);
@@ -91,7 +102,7 @@ static void count_own_writes(struct router_workspace *space, struct router_walk 
 
 enum router_progress router_listing_run(const struct router_execution *execution)
 {
-    static const struct router_walk_host host = {correct_rows, ended};
+    static const struct router_walk_host host = {correct_rows, answered, ended};
     static const struct router_walk_type flush = {.step_end = flush_step_end,
                                                   .reply = router_flush_reply};
     const struct router_statement *statement = execution->statement;

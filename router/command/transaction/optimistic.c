@@ -124,19 +124,30 @@ bool router_optimistic_go_alone(struct router_batch *batch)
     return batch->count == 1;
 }
 
+/* Gets the next encoded CHECK of a transaction's watches. False: there is none. */
+static bool watch_next(const struct router_transaction *transaction, size_t *cursor,
+                       struct base_bytes *ret_watch)
+{
+    size_t at = *cursor;
+    if (!router_ops_next(&transaction->watches, cursor, &(struct wire_op){0}))
+        return false;
+    *ret_watch = base_bytes_of(transaction->watches.data + at, *cursor - at);
+    return true;
+}
+
 static bool watches_hold(struct router_batch *batch)
 {
-    const struct router_buffer *watches = &batch->current->watches;
-    struct wire_op op;
-    for (size_t cursor = 0; router_ops_next(watches, &cursor, &op);) {
-        const struct router_row *row = router_workspace_find(&batch->space, op.key);
-        if (row->version != op.a || (row->written && !TORC_MUTANT(WATCH_IGNORES_BATCH)))
+    struct base_bytes watch;
+    if (batch->current->watch_failed)
+        return false;
+    for (size_t cursor = 0; watch_next(batch->current, &cursor, &watch);) {
+        if (!router_workspace_is_as_watched(&batch->space, watch))
             return false;
     }
     for (size_t cursor = 0;
-         router_ops_next(watches, &cursor, &op) && !TORC_MUTANT(WATCH_NOT_COMMITTED);) {
-        struct router_row *row = router_workspace_find(&batch->space, op.key);
-        row->observed = row->watched = true;
+         watch_next(batch->current, &cursor, &watch) && !TORC_MUTANT(WATCH_NOT_COMMITTED);) {
+        router_workspace_watch(&batch->space, watch);
+        batch->read_count++; /* WATCH has read the key, too. */
     }
     return true;
 }
@@ -183,10 +194,30 @@ static enum router_progress transaction_run(struct router_batch *batch)
 
 /* ---- The commit ---- */
 
+/* A walk leaves no versions to check, so the commit checks that no databases were swapped since. That
+ * CHECK takes a key that the commit has anyway. Returns the number of operations. */
+static size_t walks_check(const struct router_batch *batch, struct router_buffer *ops)
+{
+    if (!batch->has_walked || !router_nodes_watch(batch->router))
+        return 0;
+    for (size_t i = 0; i < batch->space.count; i++) {
+        const struct router_row *row = batch->space.rows[i];
+        if (!row->observed && !row->written)
+            continue;
+        router_ops_append(ops, &(struct wire_op){.type = WIRE_OP_CHECK,
+                                                 .flags = WIRE_OP_WATCH,
+                                                 .b = batch->walked_swaps,
+                                                 .key = row->key});
+        return 1;
+    }
+    return 0;
+}
+
 static void commit(struct router_batch *batch)
 {
     struct router_buffer *ops = ops_of(batch);
     size_t checks = router_workspace_checks(&batch->space, ops), writes = 0;
+    checks += walks_check(batch, ops);
     batch->phase = ROUTER_PHASE_COMMITTING;
     if (batch->count > 1 || !batch->first->is_void)
         writes = router_workspace_writes(&batch->space, ops);
@@ -224,15 +255,21 @@ enum router_progress router_optimistic_advance(struct router_batch *batch)
     return progress;
 }
 
-/* Has all transactions claim the key whose check has failed. They may not have declared it. */
+/* Has all transactions claim the key whose check has failed. They may not have declared it. If that was
+ * the check of a WATCH, the next run of its transaction must decline: the row may look unchanged. */
 static void conflict_take(struct router_batch *batch, uint64_t check)
 {
     batch->conflicts = true;
     for (size_t i = 0; i < batch->space.count; i++) {
-        if (!batch->space.rows[i]->observed || check-- != 0)
+        const struct router_row *row = batch->space.rows[i];
+        struct base_bytes watch;
+        if (!row->observed || check-- != 0)
             continue;
-        for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch)
-            router_transaction_claim(batch->router, at, batch->space.rows[i]->key);
+        for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
+            router_transaction_claim(batch->router, at, row->key);
+            for (size_t cursor = 0; watch_next(at, &cursor, &watch);)
+                at->watch_failed |= base_bytes_equal(watch, row->watch);
+        }
     }
 }
 
@@ -245,7 +282,8 @@ void router_optimistic_answered(struct router_batch *batch, uint32_t part,
     if (batch->phase != ROUTER_PHASE_RUNNING || router_batch_overflows(batch))
         return;
     if (wire_result_next(answer, &(size_t){0}, &result) && result.kind != WIRE_RESULT_ERROR)
-        router_workspace_fill(&batch->space, batch->space.rows[part], &result, answer->clock);
+        batch->conflicts |=
+            !router_workspace_fill(&batch->space, batch->space.rows[part], &result, answer->clock);
     else
         batch->failure = (struct router_outcome){.type = ROUTER_REFUSED, .status = TORC_MALFORMED};
 }

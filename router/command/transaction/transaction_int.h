@@ -37,6 +37,7 @@ struct router_transaction {
     struct router_call *call;
     struct router_statements statements;
     struct router_buffer watches; /* Encoded CHECKs. */
+    bool watch_failed;            /* One of them has failed in the commit of an earlier run. */
     bool is_exec;
     unsigned traits;
     uint64_t deadline_us;
@@ -95,7 +96,7 @@ struct router_batch {
 
     size_t pending;                /* Requests and walks without an outcome. */
     struct router_outcome failure; /* Type 0: none. */
-    bool conflicts;                /* A check of the commit has failed. */
+    bool conflicts;                /* Keys that it has read have changed. */
     bool overflows;                /* It has too many keys or bytes. */
     uint64_t offsets; /* DIRECT: the sum of the offsets at which it writes into values. */
 
@@ -108,6 +109,8 @@ struct router_batch {
     size_t work;      /* Commands that it has run since it last stopped. */
     struct router_eval eval;
     struct router_call *walk;
+    bool has_walked;
+    uint64_t walked_swaps; /* How often databases were swapped before its walks. */
 
     struct router_batch *next; /* In the list of ready or of yielded batches. */
 };
@@ -137,6 +140,13 @@ static inline bool router_ops_next(const struct router_buffer *ops, size_t *curs
                                    struct wire_op *ret_op)
 {
     return wire_op_next(&(struct wire_request){.ops = router_buffer_bytes(ops)}, cursor, ret_op);
+}
+
+/* Whether nodes know WIRE_OP_WATCH. */
+static inline bool router_nodes_watch(const struct router *router)
+{
+    const struct router_map *map = router_courier_map(router->courier);
+    return map != NULL && map->feature_level >= CLUSTER_LEVEL_GUARDS;
 }
 
 /* ---- transaction.c ---- */

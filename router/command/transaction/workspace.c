@@ -95,11 +95,14 @@ void router_workspace_want_for(struct router_workspace *space, const struct wire
         router_workspace_want(space, row, ignores_bytes ? ROUTER_DEPTH_STAT : ROUTER_DEPTH_VALUE);
 }
 
-void router_workspace_fill(struct router_workspace *space, struct router_row *row,
+bool router_workspace_fill(struct router_workspace *space, struct router_row *row,
                            const struct wire_result *result, uint64_t clock)
 {
     bool live = result->kind != WIRE_RESULT_NIL;
-    /* A second read may find a newer version. Then the commit fails, since it checks the first. */
+    /* The commit checks only the first version, and a SWAPDB may bring that one back. */
+    if (row->read != ROUTER_DEPTH_NONE && (!live || result->version != row->version) &&
+        !TORC_MUTANT(SECOND_READ_TRUSTED))
+        return false;
     if (row->read == ROUTER_DEPTH_NONE) {
         row->was_live = live;
         row->version = result->version;
@@ -107,15 +110,51 @@ void router_workspace_fill(struct router_workspace *space, struct router_row *ro
     }
     row->wanted = row->read = live ? row->wanted : ROUTER_DEPTH_VALUE;
     if (row->written)
-        return;
+        return true;
     row->now = (struct value_row){.live = live, .stored = live, .expiry_ms = result->number};
     if (result->kind == WIRE_RESULT_STAT && row->read == ROUTER_DEPTH_STAT) {
         row->now.value.size = (size_t)base_get_le64(result->bytes.data);
-        return;
+        return true;
     }
     router_buffer_append(&row->value, result->bytes);
     row->now.value = router_buffer_bytes(&row->value);
     space->size += row->value.capacity;
+    return true;
+}
+
+/* ---- WATCH ---- */
+
+static struct wire_op check_of(struct base_bytes watch)
+{
+    struct wire_op check;
+    bool more = wire_op_next(&(struct wire_request){.ops = watch}, &(size_t){0}, &check);
+    TORC_ASSERT(more);
+    return check;
+}
+
+bool router_workspace_is_as_watched(const struct router_workspace *space, struct base_bytes watch)
+{
+    struct wire_op check = check_of(watch);
+    const struct router_row *row = router_workspace_find(space, check.key);
+    if (row->written && !TORC_MUTANT(WATCH_IGNORES_BATCH))
+        return false;
+    return check.condition == WIRE_IF_ABSENT ? !row->was_live : row->version == check.a;
+}
+
+/* Returns true if `a` cannot hold unless `b` does. The row must be as both want it. */
+static bool implies(struct wire_op a, struct wire_op b)
+{
+    if (a.flags != b.flags) /* The one without the flag is from before an upgrade. */
+        return a.flags == WIRE_OP_WATCH;
+    return a.b != b.b ? a.b < b.b : a.a <= b.a;
+}
+
+void router_workspace_watch(struct router_workspace *space, struct base_bytes watch)
+{
+    struct router_row *row = router_workspace_find(space, check_of(watch).key);
+    row->observed = true;
+    if (row->watch.size == 0 || implies(check_of(watch), check_of(row->watch)))
+        row->watch = watch;
 }
 
 /* ---- Writing ---- */
@@ -176,15 +215,16 @@ size_t router_workspace_checks(const struct router_workspace *space, struct rout
     for (size_t i = 0; i < space->count; i++) {
         const struct router_row *row = space->rows[i];
         /* The version of an absent key also changes with deletions of other keys. */
-        bool by_version = row->was_live || row->watched;
+        struct wire_op check = {.type = WIRE_OP_CHECK,
+                                .condition = row->was_live ? WIRE_IF_VERSION : WIRE_IF_ABSENT,
+                                .a = row->was_live ? row->version : 0,
+                                .key = row->key};
         if (!row->observed || (TORC_MUTANT(COMMIT_CHECKS_WRITTEN_ONLY) && !row->written) ||
-            (TORC_MUTANT(COMMIT_SKIPS_ABSENT) && !by_version))
+            (TORC_MUTANT(COMMIT_SKIPS_ABSENT) && !row->was_live && row->watch.size == 0))
             continue;
-        router_ops_append(
-            ops, &(struct wire_op){.type = WIRE_OP_CHECK,
-                                   .condition = by_version ? WIRE_IF_VERSION : WIRE_IF_ABSENT,
-                                   .a = by_version ? row->version : 0,
-                                   .key = row->key});
+        if (row->watch.size > 0)
+            check = check_of(row->watch);
+        router_ops_append(ops, &check);
         count++;
     }
     return count;

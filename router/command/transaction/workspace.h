@@ -23,11 +23,12 @@ struct router_row {
     bool was_live; /* These three are from the first read. */
     uint64_t version, clock;
     bool observed; /* A command depends on what was read, so the commit checks it. */
-    bool watched;  /* The commit checks its version even if the key is absent. */
     bool written;
     bool was_put;         /* It got a value here, whether it still has one or not. */
     struct value_row now; /* If only STAT was read, the value has a size and no bytes. */
     struct router_buffer value;
+    /* The encoded CHECK of a WATCH, borrowed. If there is one, it is the row's check. */
+    struct base_bytes watch;
     struct base_bytes key;
     uint64_t hash;
     struct router_row *next_in_bucket, *next_wanted;
@@ -58,9 +59,15 @@ void router_workspace_want(struct router_workspace *space, struct router_row *ro
                            enum router_depth depth);
 /* The same for as much as an operation needs, which may be nothing. */
 void router_workspace_want_for(struct router_workspace *space, const struct wire_op *op);
-/* Takes the result of the GET or STAT that row->wanted asks for, and the clock of its answer. */
-void router_workspace_fill(struct router_workspace *space, struct router_row *row,
+/* Takes the result of the GET or STAT that row->wanted asks for, and the clock of its answer. False:
+ * an earlier read found another version, so the workspace must not be used any more. */
+bool router_workspace_fill(struct router_workspace *space, struct router_row *row,
                            const struct wire_result *result, uint64_t clock);
+/* Returns true if the row is as the encoded CHECK of a WATCH wants it. Only the commit can tell whether
+ * it always was. */
+bool router_workspace_is_as_watched(const struct router_workspace *space, struct base_bytes watch);
+/* Has the commit check that CHECK, unless it has one for the key that goes further back. */
+void router_workspace_watch(struct router_workspace *space, struct base_bytes watch);
 
 /* Runs an operation whose row has what it needs, at the time at which the row was read. The result
  * is valid until the next operation. */

@@ -37,8 +37,6 @@ static const struct known knowns[] = {
      "EVAL \"return redis.call('swapdb', 0, 1)\" 0"},
     {"client|reply", "-ERR Command not allowed inside a*", "+QUEUED*", 0, false,
      "MULTI\nCLIENT REPLY ON"},
-    {"exec", "[*]-1*", "[*]*", 0, false, "WATCH {k}a\nSET {k}b v\nDEL {k}b\nMULTI\nEXEC"},
-    {"exec", "_*", "[*]*", 0, false, "HELLO 3\nWATCH {k}a\nSET {k}b v\nDEL {k}b\nMULTI\nEXEC"},
     {"client|setinfo", "*", "-ERR *", 0, true, "CLIENT SETINFO LIB-NAME x"},
     {"client|tracking", "-ERR CLIENT TRACKING is not supp*", "*", 0, false, "CLIENT TRACKING ON"},
     {"wait", ":1*", ":0*", 0, true, "WAIT 0 0"},

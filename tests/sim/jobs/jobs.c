@@ -11,7 +11,7 @@ static const struct workload {
     /* Lists prove most, so they are drawn twice as often. */
     {"serial", lists_begin}, {"serial", lists_begin}, {"bank", bank_begin},
     {"skew", skew_begin},    {"hot", hot_begin},      {"watch", flash_begin},
-    {"model", model_begin},  {"swaps", swaps_begin},
+    {"model", model_begin},  {"swaps", swaps_begin},  {"expiring", expiring_begin},
 };
 enum { WORKLOAD_COUNT = sizeof(workloads) / sizeof(workloads[0]) };
 
@@ -29,6 +29,8 @@ void jobs_fini(struct sim *sim)
     lists_fini(sim);
     base_array_free(sim->allocator, jobs->hot.returned, &jobs->hot.capacity, sizeof(bool));
     base_array_free(sim->allocator, jobs->swaps.sides, &jobs->swaps.capacity, sizeof(uint8_t));
+    base_array_free(sim->allocator, jobs->expiring.spans, &jobs->expiring.capacity,
+                    sizeof(struct expiring_span));
     base_free(sim->allocator, jobs, sizeof(*jobs));
 }
 

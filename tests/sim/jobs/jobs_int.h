@@ -14,6 +14,7 @@ enum {
     LISTS_OPEN = 5, /* Lists that are in use at one time. */
     LISTS_ACCESSES_MAX = 4,
     MODEL_KEYS = 4,
+    EXPIRING_COUNTERS = 2,
     SWAPS_PAIRS = 8, /* Pairs of databases, from database 1 on. model.c has the higher ones. */
 };
 
@@ -33,6 +34,11 @@ struct lists_access {
 struct model_key {
     uint32_t value; /* 0: the key is absent. */
     bool expires;
+};
+
+/* The places in the order of a counter at which clients have seen a phase. */
+struct expiring_span {
+    int64_t first, last;
 };
 
 struct job {
@@ -78,7 +84,14 @@ struct job {
         } flash;
         struct {
             uint32_t pair, stamp, swaps_ended;
+            uint32_t swaps_left; /* Swaps that the job still sends itself. */
+            bool saw_key, must_fail;
         } swaps;
+        struct {
+            uint64_t least_phase; /* The latest one in any reply before the step was sent. */
+            uint32_t counter;
+            bool increments;
+        } expiring;
     };
 };
 
@@ -110,6 +123,11 @@ struct sim_jobs {
         uint8_t *sides; /* By stamp: a bit for each side on which it may be. */
         size_t count, capacity;
     } swaps;
+    struct sim_expiring {
+        uint64_t phase, renewals;
+        struct expiring_span *spans; /* By phase, then by counter. */
+        size_t count, capacity;
+    } expiring;
     struct sim_model {
         bool busy, has_database;
         uint32_t generation, last_value;
@@ -143,6 +161,7 @@ __attribute__((format(printf, 2, 3))) _Noreturn void job_fail(const struct job *
 /* ---- Workloads. Each `begin` returns false if it has nothing to send now ---- */
 
 bool bank_begin(struct job *job);
+bool expiring_begin(struct job *job);
 bool flash_begin(struct job *job);
 bool hot_begin(struct job *job);
 bool lists_begin(struct job *job);

@@ -5,10 +5,14 @@
  * A side is the content that travels between the two databases. If no swap overlaps a step, the number of
  * swaps tells its side, and a stamp must be read on the side on which it was written. After a swap with an
  * unknown outcome, clients take the next pair of databases.
+ *
+ * Two swaps in a row bring all versions back. An EXEC must notice them all the same, and a script must not
+ * keep what it has read between them.
  */
 #include "tests/sim/jobs/jobs_int.h"
 
 #include "base/key.h"
+#include "tests/sim/operator.h"
 
 #define SWAPS_ALL "t:d0 t:d1 t:d2 t:d3"
 enum { SWAPS_KEYS = 4, BOTH_SIDES = 3 };
@@ -72,6 +76,25 @@ static void read_stamps(struct job *job, bool all)
     job_send(job, all ? JOB_READS : JOB_PLAIN, stamps_read);
 }
 
+static void read_twice_ended(struct job *job)
+{
+    for (uint32_t i = 1; i <= SWAPS_KEYS && job->outcome == HISTORY_OK; i++) {
+        if (job_number(job, i) != job_number(job, 1) ||
+            job_number(job, 0) != (job_number(job, i) != 0 ? SWAPS_KEYS : 0))
+            job_fail(job, "the keys of database %u differ", job->database);
+    }
+}
+
+/* A script that does not declare the keys first reads their versions, and then each value by itself. */
+static void read_twice(struct job *job)
+{
+    database_draw(job);
+    job_add(job, "EXISTS " SWAPS_ALL);
+    for (uint32_t i = 0; i < SWAPS_KEYS; i++)
+        job_add(job, "GET t:d%u", i);
+    job_send(job, JOB_READS, read_twice_ended);
+}
+
 static void write_stamps(struct job *job, struct sim_swaps *swaps)
 {
     swaps->sides = base_array_reserve(job->sim->allocator, swaps->sides, &swaps->capacity,
@@ -81,6 +104,23 @@ static void write_stamps(struct job *job, struct sim_swaps *swaps)
     database_draw(job);
     job_add(job, "MSET t:d0 %u t:d1 %u t:d2 %u t:d3 %u", stamp, stamp, stamp, stamp);
     job_send(job, 0, written);
+}
+
+static void committed(struct job *job)
+{
+    if (job->swaps.must_fail && job->outcome == HISTORY_OK)
+        job_fail(job, "EXEC succeeds although the database of a watched key was swapped");
+    job->sim->coverage->swaps_judged += job->swaps.must_fail;
+}
+
+static void swapped(struct job *job);
+
+static void swap(struct job *job)
+{
+    job->swaps.swaps_left--;
+    job->sim->jobs->swaps.pairs[job->swaps.pair].begun++;
+    job_add(job, "SWAPDB %u %u", 1 + 2 * job->swaps.pair, 2 + 2 * job->swaps.pair);
+    job_send(job, JOB_PLAIN, swapped);
 }
 
 static void swapped(struct job *job)
@@ -93,8 +133,36 @@ static void swapped(struct job *job)
     swaps->pairs[job->swaps.pair].ended++;
     swaps->pairs[job->swaps.pair].done += job->outcome == HISTORY_OK;
     job->sim->coverage->databases_swapped += job->outcome == HISTORY_OK;
-    if (job->is_last) /* Some groups may not have heard of the commit yet. */
+    job->swaps.must_fail |= job->swaps.saw_key && job->outcome == HISTORY_OK;
+    if (job->swaps.swaps_left > 0) {
+        swap(job);
+    } else if (job->watches) {
+        job_add(job, "GET t:d1");
+        job_send(job, JOB_EXEC, committed);
+    } else if (job->is_last) { /* Some groups may not have heard of the commit yet. */
         read_stamps(job, false /* all */);
+    }
+}
+
+static void watched(struct job *job)
+{
+    /* Below that level, EXEC compares only versions. */
+    job->swaps.saw_key = job->outcome == HISTORY_OK && job_number(job, 0) != 0 &&
+                         upgrade_first_level(job->sim) >= CLUSTER_LEVEL_GUARDS;
+    swap(job);
+}
+
+static void swaps_send(struct job *job)
+{
+    job->swaps.swaps_left = job->is_last ? 1 + job_draw(job, 2) : 1;
+    if (job->swaps.swaps_left == 1 || sim_chance(job->sim, 500)) {
+        swap(job);
+        return;
+    }
+    database_draw(job);
+    job_watch(job, "t:d0");
+    job_add(job, "GET t:d0");
+    job_send(job, JOB_PLAIN, watched);
 }
 
 /* A swap is one request with an operation for each vnode. */
@@ -111,10 +179,10 @@ bool swaps_begin(struct job *job)
         return false;
     job->swaps.pair = swaps->pair;
     if (swap_fits(&job->sim->options) && sim_chance(job->sim, 200)) {
-        swaps->pairs[swaps->pair].begun++;
-        job_add(job, "SWAPDB %u %u", 1 + 2 * swaps->pair, 2 + 2 * swaps->pair);
-        job_send(job, JOB_PLAIN, swapped);
-    } else if (sim_chance(job->sim, 550)) {
+        swaps_send(job);
+    } else if (sim_chance(job->sim, 250)) {
+        read_twice(job);
+    } else if (sim_chance(job->sim, 500)) {
         read_stamps(job, sim_chance(job->sim, 800));
     } else if (sim_chance(job->sim, 850)) {
         write_stamps(job, swaps);

@@ -312,6 +312,7 @@ torc_unit_test(
         "machine/records_test",
         "machine/vnodes_test",
         "machine/walk_test",
+        "machine/watched_test",
     ]
 ]
 

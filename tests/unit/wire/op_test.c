@@ -290,6 +290,9 @@ static unsigned flags_of(enum wire_op_type type)
     case WIRE_OP_EXPIRE:
     case WIRE_OP_PERSIST:
         return WIRE_OP_RETURN_OLD;
+    case WIRE_OP_STAT:
+    case WIRE_OP_CHECK:
+        return WIRE_OP_WATCH;
     case WIRE_OP_BIT_COUNT:
         return WIRE_OP_BITS;
     case WIRE_OP_BIT_POSITION:

@@ -28,6 +28,24 @@ Test(database_table, is_a_permutation)
     cr_assert(same && table.swaps == 1000);
 }
 
+/* Without the last swaps, the row has the form that versions below level 7 read. */
+Test(database_table, stores_the_last_swaps_only_if_it_has_them)
+{
+    struct shard_database_table table = {0}, read;
+    uint8_t bytes[SHARD_DATABASE_TABLE_SIZE_MAX];
+    shard_database_table_swap(&table, 0, 1);
+    shard_database_table_swap(&table, 0, 2);
+    size_t size = shard_database_table_write(&table, bytes);
+    cr_assert_eq(shard_database_table_read(base_bytes_of(bytes, size), &read), TORC_OK);
+    cr_assert(read.swaps == 2 && read.recent_count == 2);
+    cr_assert_arr_eq(read.recent, "\1\2\0\1", 4);
+    for (size = 8; size < 8 + 1 + 4; size++)
+        cr_assert_eq(shard_database_table_read(base_bytes_of(bytes, size), &read), TORC_DAMAGED);
+    table.recent_count = 0;
+    cr_assert_eq(shard_database_table_write(&table, bytes), 11);
+    cr_assert_arr_eq(bytes, "\2\0\0\0\0\0\0\0\2\0\1", 11);
+}
+
 /* Two databases must never share their rows. */
 Test(database_table, refuses_a_number_twice)
 {

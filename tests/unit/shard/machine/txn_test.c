@@ -1,6 +1,7 @@
 #include <criterion/criterion.h>
 
 #include "base/hlc.h"
+#include "base/version.h"
 #include "tests/lib/machine_fixture.h"
 
 /* The fixture's group, OWN, participates in attempts that OTHER coordinates, and coordinates some
@@ -373,6 +374,115 @@ Test(machine_txn, a_locked_key_does_not_expire)
     expect_value(&fixture, "a", NULL);
     expect_value(&fixture, "b", "2");
     fixture_fini(&fixture);
+}
+
+static uint64_t key_count(struct fixture *fixture)
+{
+    struct wire_op count = op_walk(WIRE_OP_COUNT, 0, 100);
+    struct wire_answer answer;
+    cr_assert_eq(fixture_read(fixture, &count, 1, &answer), TORC_OK);
+    return base_get_le64(fixture_result(&answer, 0).bytes.data);
+}
+
+/* A second reader may share a lock until the key is due. After that it gives way, since the key goes
+ * with the last lock from before. Walks see the key for as long as reads do. */
+Test(machine_txn, no_new_reader_locks_a_key_that_is_due)
+{
+    for (int reopened = 0; reopened <= 1; reopened++) {
+        struct fixture fixture;
+        struct txn_attempt first = attempt_of(OTHER, 1), second = attempt_of(OTHER, 2),
+                           late = attempt_of(OTHER, 3), retry = attempt_of(OTHER, 4);
+        struct wire_op get = op_get("a");
+        fixture_init(&fixture);
+        fixture.level = TORC_LEVEL_MAX;
+        fixture_do_op(&fixture, op_put_for("a", "1", 100));
+        cr_assert_eq(prepare(&fixture, &first, 1, &get, 1), TXN_PREPARE_DONE);
+        fixture_sleep(&fixture, 99);
+        cr_assert_eq(prepare(&fixture, &second, 2, &get, 1), TXN_PREPARE_DONE);
+        fixture_sleep(&fixture, 1);
+        if (reopened)
+            fixture_reopen(&fixture);
+        cr_assert_eq(prepare(&fixture, &late, 3, &get, 1), TXN_PREPARE_AGAIN);
+        cr_assert_eq(state_of(&fixture, &late), TXN_UNSEEN);
+        end(&fixture, &first, TXN_COMMITTED);
+        expect_value(&fixture, "a", "1");
+        cr_assert_eq(key_count(&fixture), 1);
+        end(&fixture, &second, TXN_COMMITTED);
+        expect_value(&fixture, "a", NULL);
+        cr_assert_eq(prepare(&fixture, &retry, 3, &get, 1), TXN_PREPARE_DONE);
+        expect_value(&fixture, "a", NULL);
+        cr_assert_eq(key_count(&fixture), 0);
+        fixture_fini(&fixture);
+    }
+}
+
+/* The next entry begins so many ticks before a millisecond ends. */
+static void stamp_near_next_ms(struct fixture *fixture, uint64_t ticks)
+{
+    fixture->stamp = base_hlc_from_ms(base_hlc_to_ms(fixture->stamp) + 1) - ticks;
+}
+
+/* Returns the kind of a result in the answer of a prepared attempt. */
+static enum wire_result_kind prepared_kind(struct fixture *fixture,
+                                           const struct txn_attempt *attempt, size_t index)
+{
+    struct store_value held;
+    struct wire_answer answer;
+    cr_assert_eq(shard_machine_prepared_answer(fixture->machine, attempt, &held), TORC_OK);
+    cr_assert_eq(wire_answer_read(held.bytes, &answer), TORC_OK);
+    enum wire_result_kind kind = fixture_result(&answer, index).kind;
+    store_value_release(&held);
+    return kind;
+}
+
+/* Logs from below level 7 may have a PREPARE that writes a key, runs past its expiry, and writes it
+ * again. Each operation that keeps the expiry must apply, wherever the millisecond ends. */
+Test(machine_txn, a_key_may_expire_inside_a_prepare)
+{
+    struct wire_op keep = op_put("k", "2");
+    keep.expiry_mode = WIRE_EXPIRY_KEEP;
+    const struct wire_op seconds[] = {op_append("k", "0"),        op_add("k", 1),
+                                      op_set_range("k", 1, "0"),  op_set_bit("k", 7, false),
+                                      op_add_decimal("k", "0.5"), keep};
+    for (size_t i = 0; i < 8 * sizeof(seconds) / sizeof(seconds[0]); i++) {
+        struct fixture fixture;
+        struct txn_attempt attempt = attempt_of(OTHER, 1);
+        struct wire_op ops[] = {op_put_for("k", "1", 1), op_get("k"), seconds[i / 8]};
+        fixture_init(&fixture);
+        stamp_near_next_ms(&fixture, 1 + i % 8);
+        cr_assert_eq(prepare(&fixture, &attempt, 1, ops, 3), TXN_PREPARE_DONE);
+        cr_assert_eq(prepared_kind(&fixture, &attempt, 1), WIRE_RESULT_BYTES);
+        fixture_reopen(&fixture);
+        fixture_sleep(&fixture, 2);
+        end(&fixture, &attempt, TXN_COMMITTED);
+        expect_value(&fixture, "k", NULL);
+        fixture_fini(&fixture);
+    }
+}
+
+/* From level 7 on, all operations of a request agree whether a key has expired. So do the readers that
+ * meet the locks of a PREPARE. */
+Test(machine_txn, time_stands_still_inside_a_request)
+{
+    for (uint64_t i = 0; i < 16; i++) {
+        struct fixture fixture;
+        struct txn_attempt attempt = attempt_of(OTHER, 1);
+        struct wire_op ops[] = {op_get("k"), op_put("other", "1"), op_get("k")};
+        fixture_init(&fixture);
+        fixture.level = TORC_LEVEL_MAX;
+        fixture_do_op(&fixture, op_put_for("k", "1", 1));
+        stamp_near_next_ms(&fixture, 1 + i / 2);
+        if (i % 2 == 0) {
+            struct wire_answer answer = fixture_do(&fixture, ops, 3);
+            cr_assert_eq(fixture_result(&answer, 0).kind, fixture_result(&answer, 2).kind);
+        } else {
+            cr_assert_eq(prepare(&fixture, &attempt, 1, ops, 3), TXN_PREPARE_DONE);
+            enum wire_result_kind kind = prepared_kind(&fixture, &attempt, 0);
+            cr_assert_eq(prepared_kind(&fixture, &attempt, 2), kind);
+            expect_value(&fixture, "k", kind == WIRE_RESULT_NIL ? NULL : "1");
+        }
+        fixture_fini(&fixture);
+    }
 }
 
 /* A raised mark deletes what is stored about finished attempts before it. */

@@ -48,15 +48,20 @@ Test(workspace, a_blind_write_needs_no_check)
               ops[0].b == 1050 && ops[1].type == 0);
 }
 
-/* If the value is read later than the size, the commit checks the earlier version. */
-Test(workspace, the_first_version_counts)
+/* If the value is read later than the size, it must have the version that the commit checks. */
+Test(workspace, a_second_read_must_find_the_first_version)
 {
+    struct wire_result value = {
+        .kind = WIRE_RESULT_BYTES, .version = 6, .bytes = base_bytes_text("v")};
     run((struct wire_op){.type = WIRE_OP_STAT},
         (struct wire_result){
             .kind = WIRE_RESULT_STAT, .version = 5, .bytes = base_bytes_of("\1\0\0\0\0\0\0", 8)});
-    run((struct wire_op){.type = WIRE_OP_GET},
-        (struct wire_result){
-            .kind = WIRE_RESULT_BYTES, .version = 6, .bytes = base_bytes_text("new")});
+    struct router_row *row = space.rows[0];
+    router_workspace_want(&space, row, ROUTER_DEPTH_VALUE);
+    cr_assert_not(router_workspace_fill(&space, row, &value, 1 /* clock */));
+    cr_assert_not(router_workspace_fill(&space, row, &absent, 1 /* clock */));
+    value.version = 5;
+    cr_assert(router_workspace_fill(&space, row, &value, 1 /* clock */));
     const struct wire_op *ops = commit();
     cr_assert(ops[0].condition == WIRE_IF_VERSION && ops[0].a == 5 && ops[1].type == 0);
 }

@@ -1,0 +1,90 @@
+"""Tests that WATCH and scripts notice swaps of their database, and do not mind their neighbours."""
+
+import unittest
+
+import redis
+from running import connect, repeating, wait_until
+
+SPREAD = [f"k{i}" for i in range(12)]  # In several shards.
+
+# Each kind of EXEC takes another way through the router.
+BODIES = {
+    "write": lambda pipe: pipe.set("{t}done", 1),
+    "read": lambda pipe: pipe.get("{t}done"),
+    "nothing": lambda pipe: pipe.ping(),
+    "write over shards": lambda pipe: pipe.mset(dict.fromkeys(SPREAD, 1)),
+    "read over shards": lambda pipe: pipe.mget(SPREAD),
+    "script that writes": lambda pipe: pipe.eval("redis.call('GET', '{t}watched') redis.call('SET', 'k0', 1)", 0),
+    "script that reads": lambda pipe: pipe.eval("return redis.call('GET', '{t}watched')", 0),
+}
+
+
+class Watches(unittest.TestCase):
+    def setUp(self):
+        self.client, self.other = connect(), connect(1)
+        self.client.flushall()
+
+    def expect(self, commits, meanwhile):
+        for name, body in BODIES.items():
+            with self.subTest(name), self.client.pipeline() as pipe:
+                pipe.watch("{t}watched")
+                meanwhile()
+                pipe.multi()
+                body(pipe)
+                if commits:
+                    pipe.execute()
+                else:
+                    self.assertRaises(redis.WatchError, pipe.execute)
+
+    def come_and_go(self, key):
+        self.client.set(key, 1)
+        self.client.delete(key)
+
+    def expire(self, key):
+        self.client.set(key, 1, px=1)
+        wait_until(lambda: not self.client.exists(key), "the key expires")
+
+    def swap_twice(self, a, b):
+        self.client.swapdb(a, b)
+        self.client.swapdb(a, b)
+
+    def test_neighbours_do_not_break_the_watch_of_an_absent_key(self):
+        with repeating(lambda client: client.pipeline().set("{t}busy", 1).delete("{t}busy").execute()):
+            self.expect(True, lambda: (self.come_and_go("{t}a"), self.expire("{t}b")))
+
+    def test_a_key_that_came_and_went_breaks_its_watch(self):
+        self.expect(False, lambda: self.come_and_go("{t}watched"))
+        self.expect(False, lambda: self.expire("{t}watched"))
+
+    def test_swaps_break_a_watch_if_the_key_is_on_either_side(self):
+        self.other.set("{t}watched", 1)
+        self.expect(False, lambda: self.swap_twice(0, 1))
+        self.client.set("{t}watched", 0)
+        self.expect(False, lambda: self.swap_twice(0, 2))
+
+    def test_other_swaps_do_not(self):
+        self.expect(True, lambda: self.swap_twice(0, 1))
+        self.client.set("{t}watched", 0)
+        self.expect(True, lambda: self.client.swapdb(1, 2))
+
+    def test_scripts_see_one_database(self):
+        """A script that has committed in a database has read only that one: by size, value and walk."""
+        script = """redis.call('EXISTS', 'name')
+            for i = 1, ARGV[1] do redis.call('GET', 'before' .. i) end
+            local name, listed = redis.call('GET', 'name'), redis.call('KEYS', 'only in *')
+            for i = 1, ARGV[1] do redis.call('GET', 'after' .. i) end
+            redis.call('SET', 'copy', name .. ', ' .. table.concat(listed))"""
+        self.client.mset({"name": "a", "only in a": 1})
+        self.other.mset({"name": "b", "only in b": 1})
+        rounds = []
+        with repeating(lambda client: (self.swap_twice(0, 1), rounds.append(client.mget(SPREAD)))):
+            while len(rounds) < 20:
+                try:
+                    connect().eval(script, 0, len(rounds) % 3)
+                except redis.ResponseError as error:
+                    self.assertIn("TIMEOUT", str(error))
+                name, copy = self.other.mget("name", "copy")
+                self.assertIn(copy, (None, name + b", only in " + name))
+
+
+unittest.main(verbosity=2)

@@ -138,7 +138,11 @@ bool router_connection_unread(struct router *router, uint32_t connection, size_t
 /* Tells that the client has closed its sending side. Its commands are still run and answered. Then
  * the connection is closed. */
 void router_connection_ended(struct router *router, uint32_t slot);
-/* Tells that the connection has ended. Commands that have begun are still carried out. The number
+/* Tells that the client has closed or reset its socket, so that no reply reaches it. The router
+ * drops all replies from now on, and still runs the commands that have arrived. So read the socket
+ * on, up to router_connection_ended. A write that fails ends with router_connection_written too. */
+void router_connection_gone(struct router *router, uint32_t slot);
+/* Tells that the driver has closed the socket. Commands that have begun are still carried out. The number
  * is free again, and the bytes of a ROUTER_WRITE are freed. */
 void router_connection_closed(struct router *router, uint32_t slot);
 /* Prepares for the end of the process. No further command begins, and those under way are

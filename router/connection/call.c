@@ -74,7 +74,7 @@ struct router_call *router_call_new(struct router *router, struct router_connect
     call->command = command;
     call->type = type;
     call->protocol = connection->protocol;
-    call->drops_reply = drops_reply(connection);
+    call->drops_reply = drops_reply(connection) || connection->is_gone;
     call->started_us = connection->waiting_us != 0 ? connection->waiting_us : router->now_us;
     if (connection->last_call != NULL)
         connection->last_call->next = call;
@@ -149,6 +149,11 @@ void router_call_finish(struct router *router, struct router_call *call)
     if (took_us > router->stats.call_us_max)
         router->stats.call_us_max = took_us;
     router->dispatcher->ended(router, call, took_us);
+    /* During an outage each further command would wait for its deadline too. Clients that have given
+     * up would keep their places for hours, and their writes would take effect long afterwards. */
+    bool timed_out = call->tally.nothing_done > 0 || call->tally.unknown > 0;
+    if (timed_out && connection->is_gone && connection->state == ROUTER_CONNECTION_OPEN)
+        connection->state = ROUTER_CONNECTION_CLOSING;
     call->finished = true;
     if (call->drops_reply)
         router_buffer_clear(&call->out);

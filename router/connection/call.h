@@ -50,7 +50,7 @@ struct router_call {
     const struct router_call_type *type;
     unsigned protocol;
     bool finished;                /* `out` is its reply. */
-    bool drops_reply;             /* After CLIENT REPLY OFF or SKIP. */
+    bool drops_reply;             /* After CLIENT REPLY OFF or SKIP, or the client is gone. */
     bool alone;                   /* No command behind it begins before it has ended. */
     uint32_t pending, part_count; /* Parts without an outcome, and all parts. */
     uint64_t started_us;          /* When the command was read first. */

@@ -153,6 +153,13 @@ void router_connection_ended(struct router *router, uint32_t slot)
     router_connection_touch(router, connection);
 }
 
+void router_connection_gone(struct router *router, uint32_t slot)
+{
+    struct router_connection *connection = router_connection_at(router, slot);
+    connection->is_gone = true;
+    router_connection_touch(router, connection);
+}
+
 bool router_connection_written(struct router *router, uint32_t slot)
 {
     struct router_connection *connection = router_connection_at(router, slot);
@@ -218,9 +225,21 @@ static bool may_read(const struct router *router, const struct router_connection
            router_unread_reads_on(router, connection);
 }
 
+/* Drops the replies for a client that is gone. Commands that waited for the client to read go on in
+ * the next turn, so that commands of other clients run in between. */
+static void replies_drop(struct router *router, struct router_connection *connection)
+{
+    bool waited = !router_input_may_run(router, connection);
+    router_buffer_clear(&connection->output);
+    if (waited && router_input_may_run(router, connection))
+        router_input_resume_later(router, connection);
+}
+
 /* Makes the actions for an open connection: write, pause, resume or close. */
 static void actions_make(struct router *router, struct router_connection *connection)
 {
+    if (connection->is_gone)
+        replies_drop(router, connection);
     if (router_unread_size(connection) > router->config.client_output_max) {
         router->stats.connections_killed++;
         connection->state = ROUTER_CONNECTION_KILLED;

@@ -79,6 +79,8 @@ struct router_connection {
     struct router_buffer output;  /* Replies for the next write. */
     struct router_buffer writing; /* Replies that the driver is writing, while is_writing. */
     bool is_writing;
+    bool
+        is_gone; /* The client has closed its socket. Its commands are run, their replies dropped. */
     size_t held_size;       /* Bytes of replies that wait in calls for an earlier call to end. */
     size_t reply_size_mean; /* Running mean size of replied values. The newest counts half. */
 
@@ -161,7 +163,7 @@ struct router {
     size_t clients_size; /* Bytes that all connections held when each was counted last. */
     /* To be looked at before the turn ends. */
     struct router_connection *touched_first, *touched_last;
-    struct router_connection *resumes_first; /* They have more backlog to run in the next turn. */
+    struct router_connection *resumes_first; /* They have more input to run in the next turn. */
     struct router_connection *watched_first, *watched_last; /* In the order of report_at_us. */
     uint32_t *slow_readers;
     size_t slow_reader_capacity;
@@ -213,7 +215,9 @@ void router_connections_check(const struct router *router);
 bool router_input_may_run(const struct router *router, const struct router_connection *connection);
 /* Runs the commands in the connection's input until one has to wait. */
 void router_input_run(struct router *router, struct router_connection *connection);
-/* Called when a turn begins. Connections with more backlog go on. */
+/* Has the connection go on with its commands in the next turn. */
+void router_input_resume_later(struct router *router, struct router_connection *connection);
+/* Called when a turn begins. Those connections go on. */
 void router_input_resume(struct router *router);
 
 /* ---- pause.c ---- */

@@ -29,6 +29,7 @@ bool router_input_may_run(const struct router *router, const struct router_conne
 {
     return connection->state == ROUTER_CONNECTION_OPEN && connection->wait == ROUTER_WAIT_NOTHING &&
            !router_runs_alone(connection) && !router->draining &&
+           !(connection->is_gone && connection->resumes) &&
            connection->call_count < router->config.client_inflight_max &&
            !expects_large_replies(connection) &&
            (router_unread_size(connection) <= router->config.client_output_pause ||
@@ -90,6 +91,15 @@ static void input_run(struct router *router, struct router_connection *connectio
     router_buffer_consume(&connection->input, used);
 }
 
+void router_input_resume_later(struct router *router, struct router_connection *connection)
+{
+    if (connection->resumes)
+        return;
+    connection->resumes = true;
+    connection->resumes_next = router->resumes_first;
+    router->resumes_first = connection;
+}
+
 /* Runs one piece of the backlog in each turn, so that commands of other clients run in between. */
 static void backlog_run(struct router *router, struct router_connection *connection)
 {
@@ -100,9 +110,7 @@ static void backlog_run(struct router *router, struct router_connection *connect
         return;
     router_backlog_take(&connection->backlog, &connection->input);
     input_run(router, connection);
-    connection->resumes = true;
-    connection->resumes_next = router->resumes_first;
-    router->resumes_first = connection;
+    router_input_resume_later(router, connection);
 }
 
 void router_input_run(struct router *router, struct router_connection *connection)

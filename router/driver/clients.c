@@ -78,6 +78,22 @@ static void client_close(struct client *client)
     uv_close((uv_handle_t *)&client->tcp, on_client_closed);
 }
 
+/* Handles a failed read or write. False: the client was closed.
+ *
+ * A client that has closed its socket answers the first reply with a reset. The commands that it sent
+ * before are still in the socket, and Linux lets the router read them. Other errors mean that the
+ * client has been out of reach for minutes, and its commands are too old to be run. */
+static bool client_failed(struct client *client, int error)
+{
+    if (error == UV_ECONNRESET || error == UV_EPIPE) {
+        router_connection_gone(client->owner->router, client->connection);
+        return true;
+    }
+    router_connection_closed(client->owner->router, client->connection);
+    client_close(client);
+    return false;
+}
+
 static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
 {
     struct client *client = handle->data;
@@ -112,13 +128,10 @@ static void on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffer)
                                 base_bytes_of(buffer->base, (size_t)count));
         return;
     }
-    if (count == UV_EOF) {
-        uv_read_stop(stream);
-        router_connection_ended(clients->router, client->connection);
+    if (count != UV_EOF && !client_failed(client, (int)count))
         return;
-    }
-    router_connection_closed(clients->router, client->connection);
-    client_close(client);
+    uv_read_stop(stream);
+    router_connection_ended(clients->router, client->connection);
 }
 
 static void refuse(struct client *client)
@@ -193,14 +206,9 @@ static void on_written(uv_write_t *write, int status)
             return;
     }
     clients->config.on_event(clients->config.context);
-    if (status == 0) {
-        (void)router_connection_written(
-            clients->router,
-            client->connection); /* on_event has made sure that router_ready follows. */
-        return;
-    }
-    router_connection_closed(clients->router, client->connection);
-    client_close(client);
+    /* on_event has made sure that router_ready follows. */
+    if (status == 0 || client_failed(client, status))
+        (void)router_connection_written(clients->router, client->connection);
 }
 
 /* Writes what the socket accepts at once, and the rest in pieces later. True: call router_ready
@@ -215,11 +223,10 @@ static bool client_write(struct router_clients *clients, struct client *client,
     if (done == bytes.size)
         return router_connection_written(clients->router, client->connection);
     client->unwritten = base_bytes_of(bytes.data + done, bytes.size - done);
-    if (write_piece(client) == 0)
-        return false;
-    router_connection_closed(clients->router, client->connection);
-    client_close(client);
-    return true;
+    int error = write_piece(client);
+    if (error != 0 && client_failed(client, error))
+        (void)router_connection_written(clients->router, client->connection);
+    return error != 0;
 }
 
 /* Logs why the core closed a client. Each of these clients held at least 64 KiB, so nobody can fill

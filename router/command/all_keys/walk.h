@@ -99,7 +99,7 @@ void router_flush_reply(struct router *router, struct router_call *call, struct 
 /* Whether the walk may stop early, because nobody waits for its keys any more. */
 static inline bool router_walk_is_abandoned(const struct router_call *call)
 {
-    return router_is_closed(call->connection) &&
+    return (router_is_closed(call->connection) || call->connection->is_gone) &&
            ((const struct router_walk *)call->work)->host == NULL;
 }
 

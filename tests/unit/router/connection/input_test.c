@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "router/connection/connection.h"
 #include "tests/unit/router/small_router.h"
 
 /* Without a map no command can end. */
@@ -213,4 +214,51 @@ Test(input, an_announced_size_gets_no_memory)
     cr_assert_eq(router_connection_room(large.router, large.client).size, 0);
     cr_assert_leq(large.counting.bytes, before + LARGE_READ);
     large_end(&large);
+}
+
+/* ---- Clients that close without reading ---- */
+
+/* The replies are many times client_output_max. They are dropped, in portions, and all commands run.
+ * Then the connection is closed. */
+Test(input, commands_of_a_client_that_is_gone_are_run)
+{
+    struct counting counting;
+    struct router_config config = small_config();
+    struct router *router = router_new(counting_init(&counting), &config, 1);
+    uint32_t client = small_open(router);
+    bool closed = false;
+    unsigned turns = 0;
+    router_connection_gone(router, client);
+    for (unsigned i = 0; i < 200; i++)
+        small_send(router, client, "COMMAND DOCS get\r\n");
+    router_connection_ended(router, client);
+    for (; !closed; turns++) {
+        cr_assert_lt(turns, 200);
+        router_turn(router, 1, 1);
+        cr_assert_eq(small_end_turn(router, &closed), 0);
+    }
+    cr_assert_eq(router->stats.commands, 200);
+    cr_assert_gt(turns, 5);
+    router_free(router);
+    counting_fini(&counting);
+}
+
+/* Without nodes each DBSIZE would wait for its deadline, one after the other. */
+Test(input, a_timeout_ends_the_commands_of_a_client_that_is_gone)
+{
+    struct counting counting;
+    struct router_config config = small_config();
+    struct router *router = router_new(counting_init(&counting), &config, 1);
+    uint32_t client = small_open(router);
+    bool closed = false;
+    small_send(router, client, "SET a 1\r\nDBSIZE\r\nDBSIZE\r\n");
+    router_connection_gone(router, client);
+    (void)small_end_turn(router, &closed);
+    cr_assert_not(closed);
+    router_turn(router, 1000001, 1);
+    cr_assert_eq(small_end_turn(router, &closed), 0);
+    cr_assert(closed);
+    cr_assert_eq(router->stats.commands, 1);
+    router_free(router);
+    counting_fini(&counting);
 }

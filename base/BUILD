@@ -199,8 +199,10 @@ cc_library(
 cc_library(
     name = "lua",
     linkopts = [
-        "-llua5.1-bitop",
-        "-llua5.1",
+        # The archives, since only they let router/script/intern.c replace a function.
+        "-Wl,--wrap=luaS_newlstr",
+        "-l:liblua5.1-bitop.a",
+        "-l:liblua5.1.a",
         "-lm",
     ],
     visibility = ["//router/script:__pkg__"],

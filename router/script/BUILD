@@ -22,6 +22,7 @@ cc_library(
     ],
     hdrs = ["script.h"],
     copts = TORC_CORE_COPTS,
+    linkstatic = True,  # intern.c calls functions that Lua's archive hides from shared objects.
     visibility = [
         "//router:__subpackages__",
         "//tests:__subpackages__",

@@ -108,6 +108,11 @@ void *router_vm_resize(void *context, void *old, size_t old_size, size_t size);
 /* Frees Lua's state without calling Lua, so the state need not be consistent. Keeps `out`. */
 void router_vm_wipe(struct router_vm *vm);
 
+/* ---- intern.c ---- */
+
+/* Aborts unless the Lua library has the structures that intern.c expects, and calls it. */
+void router_lua_check_interning(lua_State *lua);
+
 /* ---- memory_limit.c ---- */
 
 /* Fails the running run if a block cannot fit, however much of the heap is garbage. */

@@ -22,6 +22,7 @@ cc_library(
         deps = [":engine"],
     )
     for name in [
+        "intern_test",
         "memory_limit_test",
         "run_test",
         "same_as_redis_test",

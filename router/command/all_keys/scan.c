@@ -10,7 +10,7 @@
 #include "router/resp/word.h"
 #include "ring/ring.h"
 
-enum { COUNT_PRESET = 10 };
+enum { COUNT_PRESET = 10, COUNT_SPARSE = 1000 };
 
 static bool fail(struct router *router, const char *text)
 {
@@ -60,6 +60,14 @@ static void take_rows(struct router_walk *walk)
     }
 }
 
+/* A script must end within request_timeout_ms, and each page costs it a round trip. So where a small
+ * page has no match, a second step looks much further. COUNT is only a hint. */
+static bool is_sparse_in_script(const struct router_walk *walk)
+{
+    return walk->host != NULL && walk->matching && walk->found_count == 0 &&
+           walk->count < COUNT_SPARSE;
+}
+
 /* A cursor stands for 2^32 tokens. If there are more keys with these tokens than were asked for,
  * the reply would have the cursor with which the command began, and the client would never get on.
  * So the command takes another step. */
@@ -77,6 +85,10 @@ static bool step_end(struct router *router, struct router_call *call)
     if (walk->bounded && is_over)
         walk->bound = cut;
     take_rows(walk);
+    if (is_over && walk->bounded && is_sparse_in_script(walk)) {
+        walk->count = COUNT_SPARSE;
+        walk->one_group = is_over = false;
+    }
     if (!is_over)
         router_walk_step(router, call, walk->bound);
     return is_over;

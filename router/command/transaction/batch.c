@@ -147,7 +147,8 @@ static void fail(struct router_batch *batch)
         .status = TORC_TOO_LARGE,
         .reason = "the transaction is too large, and nothing was done: it may have 32767 reads and "
                   "writes of keys in 256 shards, write request_size_max bytes, and read "
-                  "transaction_size_max",
+                  "transaction_size_max. A key that a script deletes counts twice. Split the work "
+                  "over several transactions",
     };
     struct router_outcome failure = batch->failure;
     if (failure.type == ROUTER_NOTHING_DONE && failure.group == 0 && batch->first->conflicts > 0)

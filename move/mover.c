@@ -86,6 +86,7 @@ void move_mover_free(struct move_mover *mover)
     while (mover->received != NULL)
         received_drop(mover);
     base_array_free(allocator, mover->touched, &mover->touched_capacity, sizeof(*mover->touched));
+    base_array_free(allocator, mover->stalled, &mover->stalled_capacity, sizeof(*mover->stalled));
     proposed_forget(mover);
     base_array_free(allocator, mover->scratch, &mover->scratch_capacity, 1);
     base_free(allocator, mover->copy_of, mover->config.vnode_count * sizeof(struct mover_copy *));
@@ -357,6 +358,7 @@ void move_mover_turn(struct move_mover *mover, const struct move_turn *turn)
         mover_sink_take(mover, &mover->received->message, turn);
         received_drop(mover);
     }
+    mover_stalls_turn(mover, turn->now_ms);
     mover_source_turn(mover, turn);
     measure_outages(mover, turn->now_ms);
     pass_over_postponed(mover);

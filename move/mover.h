@@ -101,7 +101,8 @@ struct move_mover_config {
     uint32_t group;
     uint32_t vnode_count;
     /* Copies that the group sends at once. An offer that the destination does not accept yet does
-     * not count, nor does a sealed vnode, but there are at most MOVE_OFFERS_MAX copies in all. */
+     * not count, nor does a sealed vnode, but there are at most MOVE_OFFERS_MAX copies in all.
+     * Copies to a stalled group count for neither limit (move/stalls.c). */
     uint32_t copies_max;
     uint32_t takes_max;  /* Copies that the group takes at once, without the sealed ones. */
     size_t chunk_bytes;  /* Size of a chunk, unless a single row is larger. */

@@ -113,6 +113,12 @@ struct mover_take {
     enum move_obstacle obstacle;
 };
 
+/* A group to which no copy begins now. */
+struct mover_stall {
+    uint32_t group;
+    bool has_snapshot; /* A copy to it holds one. */
+};
+
 struct mover_received { /* A received message, kept for the next turn. */
     struct mover_received *next;
     struct move_message message;
@@ -136,7 +142,9 @@ struct move_mover {
     /* There may be room or budget for more copies. This look ends at the first vnode that must wait. */
     bool look_for_copies;
     bool begins_no_more; /* One vnode had to wait for room or budget, so the next ones wait too. */
-    uint32_t stalled[MOVE_OFFERS_MAX], stalled_count; /* Groups to which no copy begins now. */
+    struct mover_stall *stalled; /* Ascending by group. */
+    size_t stalled_count, stalled_capacity;
+    uint32_t snapshots_left; /* Accepted offers that may still take a snapshot in this turn. */
 
     /* For each vnode, the entries that are proposed and not applied yet. NULL before the first. */
     uint32_t *proposed;
@@ -198,6 +206,8 @@ void mover_source_turn(struct move_mover *mover, const struct move_turn *turn);
 void mover_source_fini(struct move_mover *mover);
 /* Returns why a copy does not end, for people, or NULL. */
 const char *mover_source_obstacle(const struct move_mover *mover, const struct mover_copy *copy);
+/* Frees the snapshot and the chunks of a copy that is not sealed, and offers it under a new name. */
+void mover_source_offer_again(struct move_mover *mover, struct mover_copy *copy);
 /* Ends a comparison: the old rows may be deleted. */
 void mover_source_end(struct move_mover *mover, struct mover_copy *copy);
 struct mover_copy *mover_copy_of(const struct move_mover *mover, uint32_t vnode);
@@ -206,7 +216,7 @@ struct mover_copy *mover_copies_at_work(const struct move_mover *mover);
 struct mover_copy **mover_copies_at_work_link(struct move_mover *mover);
 
 /* stalls.c */
-/* True if the copy's destination has a full disk, or has not answered for about a second. */
+/* True if the copy's destination has a full disk, or has taken nothing for about a second. */
 bool mover_is_stalled(const struct mover_copy *copy);
 /* The copy was sent again for lack of an answer. */
 void mover_stall_repeated(struct move_mover *mover, struct mover_copy *copy);
@@ -216,6 +226,11 @@ void mover_stall_answered(struct move_mover *mover, struct mover_copy *copy,
 void mover_stalls_find(struct move_mover *mover);
 /* True if the group is one of them. No copy to it may begin then. */
 bool mover_stalls_include(const struct move_mover *mover, uint32_t group);
+/* Bounds the snapshots that copies hold, and finds comparisons without an answer. Call it before
+ * mover_source_turn. */
+void mover_stalls_turn(struct move_mover *mover, uint64_t now_ms);
+/* True if an accepted offer may take its snapshot now, which then counts. */
+bool mover_stalls_grant_snapshot(struct move_mover *mover);
 
 /* sink.c */
 void mover_sink_look(struct move_mover *mover, uint32_t vnode, const struct move_vnode *log,

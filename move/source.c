@@ -149,9 +149,10 @@ static bool has_room(const struct move_mover *mover)
     for (const struct mover_copy *copy = mover_copies_at_work(mover); copy != NULL;
          copy = copy->next) {
         bool arrived = copy->stage == MOVER_COMPARE;
+        if (mover_stalls_include(mover, copy->to))
+            continue;
         count += !arrived || !mover->postpones;
         active += !arrived && copy->stage != MOVER_FINISH &&
-                  !mover_stalls_include(mover, copy->to) &&
                   (copy->stage != MOVER_OFFER || copy->obstacle == NULL);
     }
     return count < MOVE_OFFERS_MAX && active < mover->config.copies_max;
@@ -228,6 +229,19 @@ static void copy_begin(struct move_mover *mover, uint32_t vnode, const struct mo
     move_pace_spend(&mover->pace, MOVE_PACE_VNODE_COST);
     mover->history->look_from = vnode + 1 < mover->config.vnode_count ? vnode + 1 : 0;
     mover->history->counters.copies++;
+}
+
+void mover_source_offer_again(struct move_mover *mover, struct mover_copy *copy)
+{
+    copy_clear(mover, copy);
+    *copy = (struct mover_copy){.next = copy->next,
+                                .vnode = copy->vnode,
+                                .to = copy->to,
+                                .name = copy->name,
+                                .stage = MOVER_OFFER,
+                                .since_ms = copy->since_ms,
+                                .repeats = copy->repeats};
+    copy->name.number = ++mover->copy_number;
 }
 
 /* ---- Chunks ---- */
@@ -332,7 +346,9 @@ static void offer(struct move_mover *mover, struct mover_copy *copy, const struc
     const struct move_entry first = {
         .kind = MOVE_ENTRY_CHUNK, .vnode = copy->vnode, .copy = copy->name, .number = 0};
     uint8_t bytes[256];
-    if (copy->obstacle != NULL && turn->now_ms - copy->since_ms > SOURCE_OFFER_MS) {
+    /* No other vnode would fare better at a stalled group, and new offers would use up the pace. */
+    bool stays = mover_is_stalled(copy) && !turn->paused;
+    if (copy->obstacle != NULL && !stays && turn->now_ms - copy->since_ms > SOURCE_OFFER_MS) {
         copy_end(mover, copy);
         return;
     }
@@ -821,7 +837,7 @@ static void one_turn(struct move_mover *mover, struct mover_copy *copy,
 {
     if (copy->failed && copy->stage < MOVER_SEAL)
         copy_fail(mover, copy, turn->now_ms, "the group that is to get it refused it");
-    if (copy->stage == MOVER_OFFER && copy->accepted)
+    if (copy->stage == MOVER_OFFER && copy->accepted && mover_stalls_grant_snapshot(mover))
         rows_begin(mover, copy);
     switch (copy->stage) {
     case MOVER_OFFER:

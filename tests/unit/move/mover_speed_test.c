@@ -16,14 +16,29 @@
 
 enum { VNODES_MAX = 8192, KEY_SIZE = 16, VALUE_MAX = 1024, QUEUE_MAX = 1024, ENTRY_MAX = 16 << 20 };
 
+enum { ANSWERS_MAX = 4096 };
+
 struct setup {
     uint32_t vnodes, keys /* in each vnode */, value_size;
     uint32_t trip_ms; /* The destination acknowledges a chunk after this time. */
     uint32_t writes_per_ms;
     uint64_t limit;
     /* Odd vnodes are to go to group 3 instead, which takes none of them. THIRD_OFFERS_ONLY: it accepts
-     * offers, and then acknowledges no rows. */
-    enum { THIRD_NONE, THIRD_FULL, THIRD_SILENT, THIRD_OFFERS_ONLY } third;
+     * offers, and then acknowledges no rows. THIRD_STUCK: the same, but it answers each chunk.
+     * THIRD_NO_COUNTS: it takes vnodes, and never tells its count. THIRD_ACCEPTS: it
+     * acknowledges rows, and never takes a sealed vnode. */
+    enum {
+        THIRD_NONE,
+        THIRD_FULL,
+        THIRD_SILENT,
+        THIRD_OFFERS_ONLY,
+        THIRD_STUCK,
+        THIRD_NO_COUNTS,
+        THIRD_ACCEPTS
+    } third;
+    /* If not 0: so many groups from 3 on behave so. Each is to get an equal run of the first half of
+     * the vnodes. */
+    uint32_t third_count;
 };
 
 struct item { /* An entry that is not applied yet. */
@@ -52,6 +67,9 @@ static struct world {
     struct item seals[VNODES_MAX];
     uint32_t arrived, deleted;
     uint64_t sent_bytes, open_max, outage_ms_max;
+    struct move_message answers[ANSWERS_MAX]; /* Delivered after the turn. */
+    size_t answer_count;
+    uint32_t scans, scans_max; /* Snapshots that are open now, and at most. */
     bool is_timed;
     clock_t turn_max; /* The processor time of the longest turn. */
 } world;
@@ -67,6 +85,9 @@ static struct move_wish group_wish(void *context, uint32_t vnode)
 {
     (void)context;
     uint32_t target = world.setup.third != THIRD_NONE && vnode % 2 == 1 ? 3 : 2;
+    uint32_t half = world.setup.vnodes / 2;
+    if (world.setup.third_count > 0)
+        target = vnode < half ? 3 + vnode * world.setup.third_count / half : 2;
     return (struct move_wish){.target = target, .order = 2, .epoch = 1};
 }
 
@@ -91,8 +112,16 @@ static void *group_scan(void *context, uint32_t vnode)
     size_t size = world.setup.keys * sizeof(uint32_t);
     struct scan *scan = calloc(1, sizeof(*scan) + size);
     scan->first = vnode * world.setup.keys;
+    if (++world.scans > world.scans_max)
+        world.scans_max = world.scans;
     memcpy(scan->versions, ((struct group *)context)->versions + scan->first, size);
     return scan;
+}
+
+static void group_scan_end(void *scan)
+{
+    world.scans--;
+    free(scan);
 }
 
 static enum torc_status group_scan_next(void *context, struct move_row *ret_row)
@@ -171,26 +200,36 @@ static bool propose(void *context, struct base_bytes entry)
 
 static void third_receive(const struct move_message *message)
 {
-    struct move_message answer = {.from = 3,
+    struct move_message answer = {.from = message->to,
                                   .to = 1,
                                   .vnode = message->vnode,
                                   .copy = message->copy,
                                   .is_answer = true,
-                                  .answer = MOVE_ANSWER_UNKNOWN,
-                                  .obstacle = MOVE_OBSTACLE_DISK_FULL};
-    bool accepts = world.setup.third == THIRD_OFFERS_ONLY && message->entry.size < VALUE_MAX;
-    if (accepts) {
-        answer.answer = MOVE_ANSWER_TAKING;
-        answer.obstacle = MOVE_OBSTACLE_NONE;
-        answer.chunks = 1;
+                                  .answer = MOVE_ANSWER_TAKING,
+                                  .chunks = 1};
+    struct move_entry entry;
+    unsigned third = world.setup.third;
+    if (third == THIRD_SILENT || move_entry_read(message->entry, &entry) != TORC_OK ||
+        (third == THIRD_OFFERS_ONLY && entry.number > 0) ||
+        (third == THIRD_ACCEPTS && entry.kind != MOVE_ENTRY_CHUNK))
+        return;
+    if (third == THIRD_FULL) {
+        answer.answer = MOVE_ANSWER_UNKNOWN;
+        answer.obstacle = MOVE_OBSTACLE_DISK_FULL;
+        answer.chunks = 0;
+    } else if (entry.kind == MOVE_ENTRY_ACTIVATE) {
+        answer.answer = MOVE_ANSWER_ACTIVATED;
+        answer.counting = MOVE_COUNTING_ON;
+    } else if (third >= THIRD_NO_COUNTS) {
+        answer.chunks = entry.number + 1;
     }
-    if (accepts || world.setup.third == THIRD_FULL)
-        cr_assert_eq(move_mover_receive(world.from.mover, &answer), TORC_OK);
+    world.answers[world.answer_count++] = answer;
+    cr_assert_lt(world.answer_count, ANSWERS_MAX);
 }
 
 static void send(void *context, const struct move_message *message)
 {
-    if (message->to == 3) {
+    if (message->to >= 3) {
         third_receive(message);
         return;
     }
@@ -267,7 +306,7 @@ static void group_begin(struct group *group, uint32_t id, uint32_t log_ms)
         .wish = group_wish,
         .scan = group_scan,
         .scan_next = group_scan_next,
-        .scan_end = free,
+        .scan_end = group_scan_end,
         .row = group_row,
         .open_keys = group_open_keys,
         .record = group_record,
@@ -336,6 +375,9 @@ static bool group_turn(struct group *group)
     move_mover_turn(group->mover, &turn);
     if (world.is_timed && clock() - began > world.turn_max)
         world.turn_max = clock() - began;
+    for (size_t i = 0; i < world.answer_count; i++)
+        cr_assert_eq(move_mover_receive(world.from.mover, &world.answers[i]), TORC_OK);
+    world.answer_count = 0;
     return true;
 }
 
@@ -423,6 +465,53 @@ Test(mover_speed, copies_that_wait_for_a_silent_group_hold_up_no_other)
     cr_expect_geq(most, 8);
     for (struct move_cursor at = {0}; move_mover_status(world.from.mover, &at, &status);)
         cr_assert(status.to != 3 || status.obstacle != NULL);
+    world_end();
+}
+
+/* The stalled groups come first, so the source has copies to all of them before it reaches group 2.
+ * It needs about a second to find each of them stalled. */
+Test(mover_speed, many_stalled_destinations_hold_up_no_other)
+{
+    static const uint32_t counts[] = {4, 40};
+    for (unsigned third = THIRD_FULL; third <= THIRD_ACCEPTS; third++) {
+        for (size_t i = 0; i < 2; i++) {
+            uint32_t half = counts[i] * 10;
+            world_begin((struct setup){2 * half, 2, 100, 2, .limit = 16 << 20, .third = third,
+                                       .third_count = counts[i]});
+            while (world.deleted < half && world.now_ms < 3000 + 1200 * counts[i])
+                step();
+            cr_expect_eq(world.deleted, half, "case %u, %u groups: %u", third, counts[i],
+                         world.deleted);
+            world_end();
+        }
+    }
+}
+
+/* Under a tight limit, new offers to full disks would take the budget of the other copies. */
+Test(mover_speed, offers_to_full_disks_are_not_renewed)
+{
+    world_begin((struct setup){128, 2, 100, 2, .limit = MOVE_PACE_UNLIMITED, .third = THIRD_FULL,
+                               .third_count = 8});
+    cr_assert_not(run_until_all(&world.arrived, 1000));
+    uint64_t copies = world.from.history.counters.copies;
+    cr_assert_not(run_until_all(&world.arrived, 20000));
+    cr_assert_eq(world.from.history.counters.copies, copies);
+    world_end();
+}
+
+/* Neither while many destinations are stalled, nor when all of them answer again at once. */
+Test(mover_speed, stalled_destinations_hold_few_snapshots)
+{
+    world_begin((struct setup){256, 1000, 1000, 2, .limit = MOVE_PACE_UNLIMITED,
+                               .third = THIRD_SILENT, .third_count = 16});
+    world.to.stopped = true;
+    cr_assert_not(run_until_all(&world.arrived, 16000));
+    cr_assert_geq(world.from.history.counters.copies, 128);
+    world.setup.third = THIRD_OFFERS_ONLY;
+    cr_assert_not(run_until_all(&world.arrived, 5000));
+    cr_assert_geq(world.scans_max, MOVE_OFFERS_MAX);
+    cr_assert_leq(world.scans_max, 2 * MOVE_OFFERS_MAX + 16);
+    move_mover_check(world.from.mover);
     world_end();
 }
 

@@ -167,9 +167,10 @@ static const Torc__Wire__Node *node_next(const Torc__Wire__Map *map, size_t *at)
  */
 static enum torc_status leader_ask(const Torc__Wire__Map *map, struct admin_caller *caller,
                                    const Torc__Wire__Place *place, unsigned timeout_ms,
-                                   char *ret_text)
+                                   char *ret_text, bool *ret_repeated)
 {
     uint64_t now_ms = admin_now_ms(), deadline_ms = now_ms + timeout_ms;
+    *ret_repeated = false;
     const Torc__Wire__Node *named = NULL;
     size_t at = 0;
     snprintf(ret_text, ADMIN_PLACE_TEXT_SIZE, "the map has no placement group");
@@ -183,6 +184,7 @@ static enum torc_status leader_ask(const Torc__Wire__Map *map, struct admin_call
                      answer.status == TORC_OK ? "" : answer.text);
             return answer.status;
         }
+        *ret_repeated |= answer.status == TORC_TIMEOUT || answer.status == TORC_UNKNOWN;
         snprintf(ret_text, ADMIN_PLACE_TEXT_SIZE,
                  "no leader of the placement group answered within %u s (node %u at %s: %s); the "
                  "change may be made yet, and the same command again does no harm",
@@ -198,11 +200,19 @@ static enum torc_status leader_ask(const Torc__Wire__Map *map, struct admin_call
 enum torc_status admin_place(const Torc__Wire__Map *map, const Torc__Wire__Place *place,
                              unsigned timeout_ms, char ret_text[ADMIN_PLACE_TEXT_SIZE])
 {
+    bool repeated;
+    return admin_place_repeated(map, place, timeout_ms, ret_text, &repeated);
+}
+
+enum torc_status admin_place_repeated(const Torc__Wire__Map *map, const Torc__Wire__Place *place,
+                                      unsigned timeout_ms, char ret_text[ADMIN_PLACE_TEXT_SIZE],
+                                      bool *ret_repeated)
+{
     struct wire_id cluster = {{0}};
     if (map->cluster.len == WIRE_ID_SIZE)
         memcpy(cluster.bytes, map->cluster.data, WIRE_ID_SIZE);
     struct admin_caller *caller = admin_caller_new(&cluster);
-    enum torc_status status = leader_ask(map, caller, place, timeout_ms, ret_text);
+    enum torc_status status = leader_ask(map, caller, place, timeout_ms, ret_text, ret_repeated);
     admin_caller_free(caller);
     return status;
 }

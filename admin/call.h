@@ -64,5 +64,10 @@ enum { ADMIN_PLACE_TIMEOUT_MS = 15000, ADMIN_PLACE_TEXT_SIZE = 512 };
 enum torc_status admin_place(const Torc__Wire__Map *map, const Torc__Wire__Place *place,
                              unsigned timeout_ms,
                              char ret_text[ADMIN_PLACE_TEXT_SIZE]) TORC_MUST_CHECK;
+/* Does the same. *ret_repeated: a try before the last one had no known outcome, and may have made
+ * the change. */
+enum torc_status admin_place_repeated(const Torc__Wire__Map *map, const Torc__Wire__Place *place,
+                                      unsigned timeout_ms, char ret_text[ADMIN_PLACE_TEXT_SIZE],
+                                      bool *ret_repeated) TORC_MUST_CHECK;
 
 #endif /* TORC_ADMIN_CALL_H */

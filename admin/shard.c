@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/random.h>
 
 #include "admin/agree.h"
 #include "admin/call.h"
@@ -11,6 +12,7 @@
 #include "admin/protocols.h"
 #include "admin/report.h"
 #include "admin/shard_nodes.h"
+#include "base/assert.h"
 #include "cluster/map.h"
 
 enum {
@@ -81,6 +83,7 @@ struct additions {
     struct addition items[ADD_COUNT_MAX];
     uint32_t count, replica_count;
     uint32_t consensus; /* enum cluster_consensus. 0 until it is chosen, unless it was given. */
+    uint64_t command;   /* Random, and not 0. Tells this command's shards from those of others. */
 };
 
 int admin_shard_level_check(const Torc__Wire__Map *map)
@@ -158,22 +161,33 @@ static void additions_print(const struct additions *additions, FILE *out)
             SAFE_REPLICAS);
 }
 
-/* Returns true if the newest map has the shard with exactly these nodes and this protocol. Then an earlier try has
- * added it, and only the answer was lost. */
-static bool is_made(const struct admin_target_options *where, const struct additions *additions,
-                    const struct addition *addition)
+/* Below CLUSTER_LEVEL_GUARDS the map does not name the command that added a shard. Then a shard with
+ * the planned nodes and protocol counts as this command's. */
+static bool is_own(const Torc__Wire__Map *map, const Torc__Wire__Group *group,
+                   const struct additions *additions, const struct addition *addition)
+{
+    if (group->added_by != 0 || map->feature_level >= CLUSTER_LEVEL_GUARDS)
+        return group->added_by == additions->command;
+    bool same =
+        group->n_replicas == additions->replica_count && group->consensus == additions->consensus;
+    for (uint32_t i = 0; same && i < additions->replica_count; i++)
+        same = group->replicas[i]->node == addition->nodes[i];
+    return same;
+}
+
+/* Returns true if an earlier try of this command has added the shard, and only the answer was lost.
+ * `map` is the one from before the first try. */
+static bool is_made(const struct admin_target_options *where, const Torc__Wire__Map *map,
+                    const struct additions *additions, const struct addition *addition)
 {
     static struct admin_target target;
     static struct admin_status status;
     if (admin_look(where, &target, &status) != 0)
         return false;
     const Torc__Wire__Group *group = admin_status_map_group(&status, addition->id);
-    bool same = group != NULL && group->n_replicas == additions->replica_count &&
-                group->consensus == additions->consensus;
-    for (uint32_t i = 0; same && i < additions->replica_count; i++)
-        same = group->replicas[i]->node == addition->nodes[i];
+    bool own = group != NULL && is_own(map, group, additions, addition);
     admin_status_free(&status);
-    return same;
+    return own;
 }
 
 static int additions_make(const struct admin_target_options *where, const Torc__Wire__Map *map,
@@ -191,8 +205,12 @@ static int additions_make(const struct admin_target_options *where, const Torc__
         change.consensus = additions->consensus;
         change.nodes = addition->nodes;
         change.n_nodes = additions->replica_count;
-        enum torc_status status = admin_place(map, &place, ADMIN_PLACE_TIMEOUT_MS, text);
-        if (status == TORC_OK || (status == TORC_EXISTS && is_made(where, additions, addition)))
+        change.command = additions->command;
+        bool repeated;
+        enum torc_status status =
+            admin_place_repeated(map, &place, ADMIN_PLACE_TIMEOUT_MS, text, &repeated);
+        if (status == TORC_OK ||
+            (status == TORC_EXISTS && repeated && is_made(where, map, additions, addition)))
             continue;
         if (status == TORC_EXISTS || status == TORC_STALE)
             snprintf(text, sizeof(text), "another command changed the shards meanwhile");
@@ -313,7 +331,8 @@ int admin_shard_add_main(int argc, char **argv)
         "Adds shards to a running cluster, on the nodes that have the fewest replicas. It shows\n"
         "what it will do and asks, then waits until the new shards serve. Clients notice nothing.\n"
         "A new shard owns no keys: `torc-admin rebalance` gives it its share. Called again, it\n"
-        "adds more. Once it has asked, Ctrl-C ends only the waiting.\n"
+        "adds more. Of two commands that plan the same shard at once, one adds it and the other\n"
+        "fails. Once it has asked, Ctrl-C ends only the waiting.\n"
         "\n"
         "Exit status:\n"
         "  0  they were added, and serve (with --detach: were added)\n"
@@ -334,6 +353,9 @@ int admin_shard_add_main(int argc, char **argv)
     if (code >= 0)
         return code;
     additions = (struct additions){.count = (uint32_t)count, .replica_count = (uint32_t)replicas};
+    ssize_t drawn = getrandom(&additions.command, sizeof(additions.command), 0);
+    TORC_ASSERT(drawn == (ssize_t)sizeof(additions.command));
+    additions.command |= 1;
     code = admin_consensus_option(consensus, &additions.consensus);
     return code != 0 ? code : add(&add_options, &additions);
 }

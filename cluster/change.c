@@ -200,6 +200,8 @@ static enum torc_status add_group(struct cluster_map *map, const Torc__Wire__Add
     for (uint32_t i = 0; i < group.replica_count; i++)
         group.replicas[i] = (struct cluster_map_replica){
             .id = map->next_replica++, .node = change->nodes[i], .voter = true};
+    if (map->feature_level >= CLUSTER_LEVEL_GUARDS)
+        group.added_by = change->command;
     cluster_map_add_group(map, &group);
     map->next_group++;
     map->version++;

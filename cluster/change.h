@@ -9,7 +9,8 @@
  *   below CLUSTER_LEVEL_CLOSES     REMOVE_GROUP removes the group at once
  *   below CLUSTER_LEVEL_MEMBERS    nodes and replicas stay as they are
  *   below CLUSTER_LEVEL_PROTOCOLS  ADD_GROUP adds only groups of Multi-Paxos
- *   below CLUSTER_LEVEL_GUARDS     the limits stay as they are, and there is no loading mark
+ *   below CLUSTER_LEVEL_GUARDS     the limits stay as they are, there is no loading mark, and
+ *                                  ADD_GROUP does not note which command added the group
  *   at every level                 a change that this version does not know changes nothing
  */
 #ifndef TORC_CLUSTER_CHANGE_H

@@ -40,6 +40,7 @@ void cluster_group_message(const struct cluster_map_group *from, Torc__Wire__Gro
     group->id = from->id;
     group->consensus = from->consensus;
     group->closing = from->closing;
+    group->added_by = from->added_by;
     group->order = from->order;
     group->reported_slot = from->reported_slot;
     group->n_replicas = from->replica_count;
@@ -186,6 +187,7 @@ bool cluster_group_read(const Torc__Wire__Group *message, struct cluster_map_gro
     ret_group->id = message->id;
     ret_group->consensus = message->consensus;
     ret_group->closing = message->closing != 0;
+    ret_group->added_by = message->added_by;
     ret_group->order = message->order;
     ret_group->reported_slot = message->reported_slot;
     ret_group->replica_count = (uint32_t)message->n_replicas;

@@ -92,6 +92,9 @@ struct cluster_map_group {
      * group's log keeps the newest order that it has acted on, and ignores maps with a lower one. */
     uint64_t order;
     uint64_t reported_slot; /* The slot of the newest report of members that the map has taken. */
+    /* The random number of the command that added the group. 0: it came with the first map, from an
+     * older torc-admin, or below CLUSTER_LEVEL_GUARDS. */
+    uint64_t added_by;
     uint32_t replica_count;
     struct cluster_map_replica replicas[CLUSTER_REPLICAS_MAX]; /* Ascending by id. */
 };

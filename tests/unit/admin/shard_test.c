@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "admin/report.h"
+#include "cluster/map.h"
 #include "tests/lib/mock_cluster.h"
 
 /* The mock cluster has three nodes, the placement group, and shards 1 and 2. Shard 2 owns no vnode.
@@ -173,6 +174,8 @@ struct changes {
     size_t node_count;
     uint32_t nodes[NODES];
     enum torc_status answer;
+    unsigned unknown_count; /* So many changes are first answered with TORC_UNKNOWN. */
+    bool by_another;        /* Another command has added the shard. */
     /* If not 0: vnode 0 gets this owner half a second after the first question. */
     uint32_t owner;
     uint64_t asked_ms; /* Time of the first question. */
@@ -200,6 +203,8 @@ static void place(struct changes *changes, const Torc__Wire__Place *asked)
     cr_assert_eq(asked->change_case, TORC__WIRE__PLACE__CHANGE_ADD_GROUP);
     const Torc__Wire__AddGroup *group = asked->add_group;
     changes->added = group->id;
+    if (map.feature_level >= CLUSTER_LEVEL_GUARDS)
+        groups[GROUPS].added_by = group->command + changes->by_another;
     changes->node_count = group->n_nodes;
     for (size_t i = 0; i < group->n_nodes && i < NODES; i++)
         changes->nodes[i] = group->nodes[i];
@@ -232,7 +237,8 @@ static void answer(void *context, const struct mock_request *request)
         mock_answer(request, WIRE_TYPE_STATUS, &replies[request->node - 1].base);
     } else {
         cr_assert_eq(request->type, WIRE_TYPE_PLACE);
-        result.status = changes->answer;
+        result.status = changes->unknown_count > 0 ? TORC_UNKNOWN : changes->answer;
+        changes->unknown_count -= changes->unknown_count > 0;
         if (changes->answer == TORC_OK || changes->answer == TORC_EXISTS)
             place(changes, (const Torc__Wire__Place *)request->body);
         mock_answer(request, WIRE_TYPE_RESULT, &result.base);
@@ -271,9 +277,28 @@ Test(shard, add_adds_a_shard, .init = set_up, .timeout = 60)
  * then succeeds. */
 Test(shard, add_finds_its_own_shard, .init = set_up, .timeout = 60)
 {
-    struct changes changes = {.answer = TORC_EXISTS};
-    cr_assert_eq(run(admin_shard_add_main, &changes, "--yes --json"), 0);
-    cr_assert_eq(changes.added, GROUPS);
+    static const uint32_t levels[] = {CLUSTER_LEVEL_MOVES, CLUSTER_LEVEL_GUARDS};
+    for (size_t i = 0; i < 2; i++) {
+        struct changes changes = {.answer = TORC_EXISTS, .unknown_count = 1};
+        set_up();
+        map.feature_level = levels[i];
+        cr_assert_eq(run(admin_shard_add_main, &changes, "--yes --json"), 0);
+        cr_assert_eq(changes.added, GROUPS);
+    }
+}
+
+/* An equal command was faster. That is certain if the first try finds the shard. After a try with an
+ * unknown outcome, the map tells which command added the shard. */
+Test(shard, add_does_not_report_the_shard_of_another_command, .init = set_up, .timeout = 60)
+{
+    struct changes changes = {.answer = TORC_EXISTS, .by_another = true};
+    cr_expect_eq(run(admin_shard_add_main, &changes, "--yes"), 1);
+    cr_expect_not_null(strstr(admin_said(), "another command"));
+    set_up();
+    map.feature_level = CLUSTER_LEVEL_GUARDS;
+    changes.unknown_count = 1;
+    cr_expect_eq(run(admin_shard_add_main, &changes, "--yes"), 1);
+    cr_expect_not_null(strstr(admin_said(), "another command"));
 }
 
 /* Without enough nodes or the feature level, or with a wrong option, the command changes

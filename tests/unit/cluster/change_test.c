@@ -103,6 +103,7 @@ static enum torc_status add_group(uint32_t id, uint32_t *nodes, size_t node_coun
     change.nodes = nodes;
     change.n_nodes = node_count;
     change.consensus = consensus;
+    change.command = 77;
     place.add_group = &change;
     return apply(&place);
 }
@@ -285,6 +286,19 @@ Test(placement_change, a_group_is_added)
     }
     cr_assert_eq(add_group(4, nodes, 1, CLUSTER_CONSENSUS_PAXOS), TORC_OK);
     end();
+}
+
+/* Older versions do not know the command's number, and all replicas must make the same map. */
+Test(placement_change, a_group_names_its_command_from_level_7_on)
+{
+    uint32_t node = 1;
+    for (uint32_t level = CLUSTER_LEVEL_GUARDS - 1; level <= CLUSTER_LEVEL_GUARDS; level++) {
+        begin(level);
+        cr_assert_eq(add_group(3, &node, 1, 0), TORC_OK);
+        cr_assert_eq(cluster_map_find_group(&map, 3)->added_by,
+                     level == CLUSTER_LEVEL_GUARDS ? 77 : 0);
+        end();
+    }
 }
 
 /* The request names the id of the new group, so a repeated request does not add a second one. */

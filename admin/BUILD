@@ -92,10 +92,14 @@ cc_library(
     srcs = [
         "dataset.c",
         "digest.c",
+        "encoding.c",
+        "tsv.c",
     ],
     hdrs = [
         "dataset.h",
         "digest.h",
+        "encoding.h",
+        "tsv.h",
     ],
     visibility = [":users"],
     deps = [

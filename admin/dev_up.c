@@ -37,6 +37,7 @@ struct up {
     struct admin_texts sets;
     /* The content of load_file. It is read before anything is made or started. */
     struct admin_dataset data;
+    bool verbatim;
     struct admin_dev dev;
     bool fresh; /* The first start in this directory. */
     pid_t supervisor;
@@ -454,6 +455,9 @@ int admin_dev_up_main(int argc, char **argv)
          &up.segment_size, 20 << 20, 1 << 30},
         {"--load", ADMIN_OPTION_TEXT, "FILE", "load \"key<TAB>value\" lines or stanzas",
          &up.load_file, 0, 0},
+        {"--verbatim", ADMIN_OPTION_FLAG, NULL,
+         "with --load: the file has no comments, and quotes belong to keys and values",
+         &up.verbatim, 0, 0},
         {"--no-load", ADMIN_OPTION_FLAG, NULL, "load nothing, and do not check what was loaded",
          &up.no_load, 0, 0},
         {"--set", ADMIN_OPTION_TEXTS, "NAME=VALUE",
@@ -486,7 +490,9 @@ int admin_dev_up_main(int argc, char **argv)
         return 2;
     if (up.no_load && up.load_file != NULL)
         return admin_refuse("--load loads a file and --no-load nothing: give one of them");
-    if (up.load_file != NULL && admin_dataset_read_file(up.load_file, &up.data) != 0)
+    if (up.verbatim && up.load_file == NULL)
+        return admin_refuse("--verbatim says how to read a file: name one with --load FILE");
+    if (up.load_file != NULL && admin_dataset_read_file(up.load_file, up.verbatim, &up.data) != 0)
         return 2;
     code = up_run(&up);
     admin_dataset_free(&up.data);

@@ -91,6 +91,16 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "encoding_test",
+    deps = ["//admin:dataset"],
+)
+
+torc_unit_test(
+    name = "tsv_test",
+    deps = ["//admin:dataset"],
+)
+
+torc_unit_test(
     name = "dev_file_test",
     deps = [
         "//admin:dev_file",

@@ -8,11 +8,12 @@
 #include "tests/lib/scratch.h"
 
 static struct admin_dataset dataset;
+static bool verbatim;
 
 static const char *parse(const char *text, size_t *ret_line)
 {
     uint8_t *copy = (uint8_t *)strdup(text);
-    const char *flaw = admin_dataset_parse(copy, strlen(text), &dataset, ret_line);
+    const char *flaw = admin_dataset_parse(copy, strlen(text), verbatim, &dataset, ret_line);
     if (flaw != NULL)
         free(copy);
     return flaw;
@@ -86,7 +87,7 @@ Test(dataset, files_in_utf16_are_read)
         FILE *out = fopen(path, "we");
         cr_assert_eq(fwrite(texts[i], 1, sizeof(texts[i]), out), sizeof(texts[i]));
         fclose(out);
-        cr_assert_eq(admin_dataset_read_file(path, &dataset), 0);
+        cr_assert_eq(admin_dataset_read_file(path, false, &dataset), 0);
         cr_assert_eq(dataset.count, 1);
         expect_pair(0, "\xc3\xbc", "\xe2\x82\xac");
         admin_dataset_free(&dataset);
@@ -115,7 +116,7 @@ Test(dataset, many_repeated_keys_are_merged)
     for (int i = 0; i < 2 * KEYS; i++)
         fprintf(out, "key%d\t%d\n", i % KEYS, i);
     fclose(out);
-    cr_assert_null(admin_dataset_parse((uint8_t *)text, size, &dataset, &line));
+    cr_assert_null(admin_dataset_parse((uint8_t *)text, size, false, &dataset, &line));
     cr_assert_eq(dataset.count, KEYS);
     for (size_t i = 0; i < KEYS; i++) {
         char key[16], value[16];
@@ -147,10 +148,104 @@ Test(dataset, files_are_read)
     char dir[SCRATCH_PATH_SIZE], path[SCRATCH_PATH_SIZE + 16];
     snprintf(path, sizeof(path), "%s/pairs", scratch_make(dir));
     scratch_write(dir, "pairs", "k\tv\n");
-    cr_assert_eq(admin_dataset_read_file(path, &dataset), 0);
+    cr_assert_eq(admin_dataset_read_file(path, false, &dataset), 0);
     cr_assert_str_eq(dataset.source, path);
     expect_pair(0, "k", "v");
     admin_dataset_free(&dataset);
     scratch_remove(dir);
-    cr_assert_eq(admin_dataset_read_file(path, &dataset), 2);
+    cr_assert_eq(admin_dataset_read_file(path, false, &dataset), 2);
+}
+
+/* Parses the text, and compares its pairs with "key=value|key=value|". */
+static void expect_pairs(const char *text, const char *expected)
+{
+    char got[256] = "";
+    size_t line = 0, size = 0;
+    const char *flaw = parse(text, &line);
+    cr_assert_null(flaw, "%s: line %zu: %s", text, line, flaw);
+    for (size_t i = 0; i < dataset.count; i++) {
+        struct admin_pair pair = dataset.pairs[i];
+        size += (size_t)snprintf(got + size, sizeof(got) - size, "%.*s=%.*s|", (int)pair.key.size,
+                                 pair.key.data, (int)pair.value.size, pair.value.data);
+    }
+    cr_expect_str_eq(got, expected, "%s gives %s", text, got);
+    admin_dataset_free(&dataset);
+}
+
+static void expect_flaw(const char *text, size_t expected_line, const char *part)
+{
+    size_t line = 0;
+    const char *flaw = parse(text, &line);
+    cr_assert_not_null(flaw, "%s", text);
+    cr_expect_not_null(strstr(flaw, part), "%s: %s", text, flaw);
+    cr_expect_eq(line, expected_line, "%s: line %zu", text, line);
+}
+
+/* The lines that exports, spreadsheets and people put around a table give no keys. */
+Test(dataset, lines_around_a_table_are_skipped)
+{
+    static const char *const texts[] = {
+        "# Exported: 2021-03-21\n# Source: shop\na\t1\nb\t2\n",
+        "#Exported: 2021-03-21\n\na\t1\n# more\nb\t2\n# 2 rows",
+        "# Exported: 2021-03-21\t\n# key\tvalue\na\t1\nb\t2\n",
+        "Report\n\na\t1\nb\t2\n",
+        "Report: March\n\na\t1\nb\t2\n",
+        "Report\t\n\t\na\t1\nb\t2\n\t\n\t\t\n",
+        "```tsv\na\t1\nb\t2\n```\n",
+        "sep=\t\na\t1\r\r\n\xef\xbb\xbf\"b\"\t2\r\r\n\x1a",
+        "a\t1\t\t\nb\t2\t\t\n",
+    };
+    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
+        expect_pairs(texts[i], "a=1|b=2|");
+    expect_pairs("# Exported: 2021-03-21\nName: a\n \n# next\nName: \"b\"\n# kept\n",
+                 "a=Name: a|b=Name: \"b\"\n# kept|");
+}
+
+Test(dataset, rows_that_resemble_such_lines_are_kept)
+{
+    expect_pairs("#fff\twhite\n# of items\t3\n", "#fff=white|# of items=3|");
+    expect_pairs("a\t\n\nb\t2\t\n", "a=|b=2\t|");
+    expect_pairs("Name: a\nx\t1\n\nName: b\nx\t2\n", "a=Name: a\nx\t1|b=Name: b\nx\t2|");
+    expect_pairs("Name: a\nSize:\t1\nText: x\ty\n", "a=Name: a\nSize:\t1\nText: x\ty|");
+}
+
+Test(dataset, quotes_around_a_field_are_removed)
+{
+    expect_pairs("\"a\"\t\"1\"\n\"b \"\"c\"\"\"\t\"\"", "a=1|b \"c\"=|");
+    expect_pairs("\"a\tb\"\t\"1\"\t\"2\"\nc\t\"x\n\n\ty\"\n", "a\tb=1\t2|c=x\n\n\ty|");
+    expect_pairs("\"a\"\t\"1\nb\t2\"\n\"# c\"\t\"3\t\"\n", "a=1\nb\t2|# c=3\t|");
+    expect_pairs("5\" disk\t{\"a\": \"b\"}\n\"x\" y\t\"p\" or \"q\"\nz\t\"open\nw\t1\n",
+                 "5\" disk={\"a\": \"b\"}|\"x\" y=\"p\" or \"q\"|z=\"open|w=1|");
+}
+
+/* A file that could be read in two ways is refused, and line numbers count the lines in quotes. */
+Test(dataset, doubtful_files_are_refused)
+{
+    expect_flaw("Exported: 2021-03-21\na\t1\n", 1, "if this line is a title");
+    expect_flaw("# Exported: 2021-03-21\na,1\nb,2\n", 2, "Commas");
+    expect_flaw("# Exported: 2021-03-21\n", 1, "no keys");
+    expect_flaw("a\t1\nb\t\"open\nc\t5\"\n", 2, "--verbatim");
+    expect_flaw("a\t1\n\"b\nc\"\t2\n", 2, "line end");
+    expect_flaw("a\t\"1\n2\"\n\"\"\t3\n", 3, "the key is empty");
+}
+
+Test(dataset, a_verbatim_file_has_no_comments_and_quotes)
+{
+    verbatim = true;
+    expect_pairs("# a\t\"1\"\t\n\"b\"\t\"open\t\nc\t5\"\t\n",
+                 "# a=\"1\"\t|\"b\"=\"open\t|c=5\"\t|");
+    expect_flaw("a\t1\n# text\n", 2, "a TAB is missing");
+}
+
+Test(dataset, notes_name_the_first_line)
+{
+    size_t line;
+    cr_assert_null(parse("\n# one\n# two\na\t1\n\"b\"\t2\nc \t3\t4\n", &line));
+    cr_expect_eq(dataset.notes[ADMIN_DATASET_COLUMNS].first_line, 6);
+    cr_expect_eq(dataset.notes[ADMIN_DATASET_SKIPPED].count, 2);
+    cr_expect_eq(dataset.notes[ADMIN_DATASET_SKIPPED].first_line, 2);
+    cr_expect_eq(dataset.notes[ADMIN_DATASET_QUOTED].first_line, 5);
+    cr_expect_eq(dataset.notes[ADMIN_DATASET_SPACED].first_line, 6);
+    cr_expect_eq(dataset.notes[ADMIN_DATASET_PADDED].count, 0);
+    admin_dataset_free(&dataset);
 }

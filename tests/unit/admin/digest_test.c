@@ -19,7 +19,8 @@ static void set_up(void)
     size_t line;
     snprintf(path, sizeof(path), "%s/load.digest", scratch_make(dir));
     static const char text[] = "a\t1\nb b\t\nc\tlonger value\n";
-    cr_assert_null(admin_dataset_parse((uint8_t *)strdup(text), sizeof(text) - 1, &dataset, &line));
+    cr_assert_null(
+        admin_dataset_parse((uint8_t *)strdup(text), sizeof(text) - 1, false, &dataset, &line));
     snprintf(dataset.source, sizeof(dataset.source), "some file");
 }
 

@@ -17,7 +17,7 @@ static struct admin_dataset dataset_of(const char *lines)
     size_t line, size = strlen(lines);
     uint8_t *text = malloc(size + 1);
     memcpy(text, lines, size + 1);
-    cr_assert_null(admin_dataset_parse(text, size, &dataset, &line));
+    cr_assert_null(admin_dataset_parse(text, size, false, &dataset, &line));
     return dataset;
 }
 

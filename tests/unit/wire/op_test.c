@@ -70,7 +70,7 @@ static struct wire_op op_of(enum wire_op_type type)
     if (type == WIRE_OP_EXPIRE)
         op.expiry_mode = WIRE_EXPIRY_RELATIVE;
     if (type == WIRE_OP_CHECK)
-        op.condition = WIRE_IF_PRESENT;
+        op.condition = WIRE_IF_ABSENT;
     if (type == WIRE_OP_SCAN || type == WIRE_OP_COUNT || type == WIRE_OP_CLEAR)
         op.b = 1;
     if (type == WIRE_OP_SETTINGS)

@@ -247,7 +247,7 @@ static bool control_serve(struct supervisor *supervisor)
     return down;
 }
 
-/* Runs until a signal, the request "down" or the end of the caller. */
+/* Runs until SIGTERM, SIGINT, the request "down" or the end of the caller. */
 static void supervise(struct supervisor *supervisor)
 {
     struct pollfd fds[] = {{.fd = supervisor->signal_fd, .events = POLLIN},
@@ -259,8 +259,12 @@ static void supervise(struct supervisor *supervisor)
             return;
         if (fds[0].revents != 0) {
             struct signalfd_siginfo info;
-            if (read(supervisor->signal_fd, &info, sizeof(info)) == sizeof(info) &&
-                info.ssi_signo != SIGCHLD)
+            bool has_signal = read(supervisor->signal_fd, &info, sizeof(info)) == sizeof(info);
+            if (has_signal && info.ssi_signo == SIGHUP)
+                fputs("torc-admin: the supervisor ignores SIGHUP; `torc-admin dev down` ends the "
+                      "cluster\n",
+                      stderr);
+            else if (has_signal && info.ssi_signo != SIGCHLD)
                 return;
             children_reap(supervisor);
         }

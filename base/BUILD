@@ -72,8 +72,16 @@ package_group(
 
 cc_library(
     name = "log",
-    srcs = ["log.c"],
-    hdrs = ["log.h"],
+    srcs = [
+        "hangup.c",
+        "log.c",
+        "log_queue.c",
+    ],
+    hdrs = [
+        "hangup.h",
+        "log.h",
+        "log_queue.h",
+    ],
     visibility = [":shells"],
     deps = [":base"],
 )

@@ -3,15 +3,17 @@
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "base/log_queue.h"
+
 static const char *const level_names[] = {"debug", "info", "warn", "error"};
 static enum base_log_level log_level = BASE_LOG_INFO;
 static int log_fd = STDERR_FILENO;
-
-enum { LOG_LINE_SIZE_MAX = 4096 };
+static struct base_log_queue *log_queue; /* NULL: each thread writes its lines itself. */
 
 void base_log_open(enum base_log_level level, int fd)
 {
@@ -31,7 +33,7 @@ int base_log_level_of(const char *name)
 /* Appends to the line after *used bytes. The last byte of the line is reserved for the newline. */
 static void append(char *line, size_t *used, const char *format, va_list arguments)
 {
-    size_t room = LOG_LINE_SIZE_MAX - 1 - *used;
+    size_t room = BASE_LOG_LINE_SIZE_MAX - 1 - *used;
     int wanted = vsnprintf(line + *used, room, format, arguments);
     if (wanted > 0)
         *used += (size_t)wanted < room ? (size_t)wanted : room - 1;
@@ -46,11 +48,9 @@ __attribute__((format(printf, 3, 4))) static void append_format(char *line, size
     va_end(arguments);
 }
 
-void base_log(enum base_log_level level, const char *event, const char *format, ...)
+/* Writes the fields that every line has, and returns their size. */
+static size_t begin_line(char *line, enum base_log_level level, const char *event)
 {
-    if (level < log_level)
-        return;
-    char line[LOG_LINE_SIZE_MAX];
     size_t used = 0;
     struct timespec now;
     struct tm utc;
@@ -60,6 +60,15 @@ void base_log(enum base_log_level level, const char *event, const char *format, 
     strftime(stamp, sizeof(stamp), "%Y-%m-%dT%H:%M:%S", &utc);
     append_format(line, &used, "ts=%s.%03ldZ level=%s event=%s", stamp, now.tv_nsec / 1000000,
                   level_names[level], event);
+    return used;
+}
+
+void base_log(enum base_log_level level, const char *event, const char *format, ...)
+{
+    if (level < log_level)
+        return;
+    char line[BASE_LOG_LINE_SIZE_MAX];
+    size_t used = begin_line(line, level, event);
     if (format[0] != '\0') {
         append_format(line, &used, " ");
         va_list arguments;
@@ -68,8 +77,53 @@ void base_log(enum base_log_level level, const char *event, const char *format, 
         va_end(arguments);
     }
     line[used++] = '\n';
+    if (log_queue != NULL) {
+        base_log_queue_add(log_queue, line, used, level == BASE_LOG_ERROR /* urgent */);
+        return;
+    }
     ssize_t written = write(log_fd, line, used);
     (void)written; /* If the log cannot be written, nothing can report it. */
+}
+
+void base_log_flush(void)
+{
+    if (log_queue != NULL)
+        base_log_queue_flush(log_queue);
+}
+
+static size_t report_dropped(char line[BASE_LOG_LINE_SIZE_MAX], uint64_t count)
+{
+    size_t used = begin_line(line, BASE_LOG_WARN, "log_dropped");
+    append_format(line, &used,
+                  " lines=%llu why=\"the log's reader or disk did not take these lines\"",
+                  (unsigned long long)count);
+    line[used++] = '\n';
+    return used;
+}
+
+/* Failed assertions of torc and of its libraries print to stderr, and then abort. With the real
+ * stderr and a stalled reader, such a process would hang instead of ending. */
+static ssize_t write_last_words(void *cookie, const char *text, size_t size)
+{
+    (void)cookie;
+    for (size_t at = 0; at < size; at += BASE_LOG_LINE_SIZE_MAX) {
+        size_t part = size - at < BASE_LOG_LINE_SIZE_MAX ? size - at : BASE_LOG_LINE_SIZE_MAX;
+        base_log_queue_add(log_queue, text + at, part, true /* urgent */);
+    }
+    base_log_flush();
+    return (ssize_t)size;
+}
+
+void base_log_open_queued(enum base_log_level level)
+{
+    base_log_open(level, STDERR_FILENO);
+    log_queue = base_log_queue_new(log_fd, report_dropped);
+    if (log_queue == NULL)
+        return;
+    atexit(base_log_flush);
+    FILE *queued = fopencookie(NULL, "w", (cookie_io_functions_t){.write = write_last_words});
+    if (queued != NULL && setvbuf(queued, NULL, _IONBF, 0) == 0)
+        stderr = queued;
 }
 
 static bool needs_no_quotes(unsigned char c)

@@ -17,6 +17,12 @@ enum base_log_level { BASE_LOG_DEBUG, BASE_LOG_INFO, BASE_LOG_WARN, BASE_LOG_ERR
 /* Sets the lowest level that is logged and the file descriptor, which the caller keeps open. The
  * default is info to standard error. Call it before any thread starts. */
 void base_log_open(enum base_log_level level, int fd);
+/* The same for servers, which must never wait for the reader of their log: lines go to standard error
+ * through a queue (base/log_queue.h), and so does all that is printed to stderr. The event
+ * `log_dropped` counts the lines that were lost. Call it once, and do not fork afterwards. */
+void base_log_open_queued(enum base_log_level level);
+/* Waits for the queued lines, for a limited time. Call it before _exit and execv; exit calls it. */
+void base_log_flush(void);
 /* The level with this name ("debug", "info", "warn" or "error"), or -1. */
 int base_log_level_of(const char *name);
 

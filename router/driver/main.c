@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/descriptors.h"
+#include "base/hangup.h"
 #include "base/log.h"
 #include "base/scheduling.h"
 #include "net/address.h"
@@ -64,13 +65,15 @@ enum { OTHER_DESCRIPTORS = 64 };
 
 int main(int argc, char **argv)
 {
+    base_hangup_block();
     struct router_driver_config config;
     memset(&config, 0, sizeof(config));
     struct base_settings *settings = router_driver_settings(&config);
     int code = base_settings_start(settings, &program, argc, argv);
     if (code < 0) {
         signal(SIGPIPE, SIG_IGN);
-        base_log_open((enum base_log_level)config.log_level, 2 /* standard error */);
+        base_log_open_queued((enum base_log_level)config.log_level);
+        base_hangup_log();
         base_scheduling_batch();
         config.clients_max =
             base_descriptors_fit(OTHER_DESCRIPTORS, "clients_max", config.clients_max);

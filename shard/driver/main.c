@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/hangup.h"
 #include "base/log.h"
 #include "base/scheduling.h"
 #include "base/version.h"
@@ -96,6 +97,7 @@ static const struct base_settings_program program = {"torc-shard", usage, comman
 
 int main(int argc, char **argv)
 {
+    base_hangup_block();
     if (argc > 1 && strcmp(argv[1], "format") == 0)
         return shard_driver_format(argc - 1, argv + 1);
     struct shard_driver_config config;
@@ -104,7 +106,8 @@ int main(int argc, char **argv)
     int code = base_settings_start(settings, &program, argc, argv);
     if (code < 0) {
         signal(SIGPIPE, SIG_IGN);
-        base_log_open((enum base_log_level)config.log_level, 2 /* standard error */);
+        base_log_open_queued((enum base_log_level)config.log_level);
+        base_hangup_log();
         base_scheduling_batch();
         code = shard_host_run(&config);
     }

@@ -121,6 +121,7 @@ static void note_replace(const struct refusal *refusal)
              ": %s\" remedy=\"see that this directory can be written to, start the node again, and "
              "run `torc-admin init` again\"",
              refusal->config->node, refusal->config->dir, strerror(errno));
+    base_log_flush();
     _exit(1);
 }
 
@@ -396,6 +397,7 @@ void shard_refusal_begin(const struct shard_driver_config *config, const char *t
              noted ? "do what the next line of this log says"
                    : "see that the data directory can be written to, and start the node again: it "
                      "then notes the damage, and says how to repair it");
+    base_log_flush();
     /* Without the note, a new start would open the damaged state again. */
     if (noted)
         execv("/proc/self/exe", arguments_read());

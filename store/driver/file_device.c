@@ -59,6 +59,7 @@ static _Noreturn void die(const char *operation, const char *name)
              "operation=%s file=%s errno=%d text=%s "
              "remedy=\"check the disk, then start the node again: it checks what is stored\"",
              operation, name, error, text);
+    base_log_flush();
     _exit(STORE_EXIT_IO);
 }
 

@@ -128,6 +128,7 @@ static void die_on_error(const struct rocks_kv *kv, const char *operation, const
              "remedy=\"check the disk and its free space, then start the node again\"",
              operation, base_log_quote(path, sizeof(path), kv->path, strlen(kv->path)),
              base_log_quote(text, sizeof(text), error, strlen(error)));
+    base_log_flush();
     _exit(STORE_ROCKS_FAILED_EXIT);
 }
 

@@ -65,3 +65,13 @@ torc_unit_test(
     name = "key_test",
     deps = ["//ring"],
 )
+
+torc_unit_test(
+    name = "log_queue_test",
+    deps = ["//base:log"],
+)
+
+torc_unit_test(
+    name = "hangup_test",
+    deps = ["//base:log"],
+)

@@ -11,6 +11,8 @@
 
 enum { CALL_ADDRESS_SIZE = 128 };
 
+#define ADMIN_UNRESOLVED "has a host name that does not resolve"
+
 struct admin_caller {
     struct wire_id cluster;
     struct net_client *client; /* Connected to `address`, or NULL. */
@@ -51,8 +53,27 @@ enum torc_status admin_caller_ask(struct admin_caller *caller,
     enum torc_status status = caller_connect(caller, question->address);
     if (status != TORC_OK)
         return status;
+    net_client_expect(caller->client, question->node);
     return net_client_call(caller->client, question->type, question->body, question->payload,
                            question->answer_type, question->timeout_ms, ret_answer, &body);
+}
+
+const char *admin_caller_failure(const struct admin_caller *caller, enum torc_status status)
+{
+    static const char *const silences[] = {
+        [NET_SILENCE_NODE] = "does not answer",
+        [NET_SILENCE_WRONG_NODE] = "does not answer, but another node does at its address",
+        [NET_SILENCE_UNRESOLVED] = ADMIN_UNRESOLVED,
+        [NET_SILENCE_NAME_SERVER] = ADMIN_UNRESOLVED " in time",
+    };
+    return status == TORC_TIMEOUT && caller->client != NULL
+               ? silences[net_client_silence(caller->client)]
+               : torc_status_text(status);
+}
+
+bool admin_failure_is_of_name(const char *failure)
+{
+    return strncmp(failure, ADMIN_UNRESOLVED, strlen(ADMIN_UNRESOLVED)) == 0;
 }
 
 /* ---- Many nodes at once ---- */
@@ -110,6 +131,7 @@ static struct place_answer node_ask(struct admin_caller *caller, const Torc__Wir
     struct place_answer answer = {.status = TORC_TIMEOUT};
     struct wire_envelope envelope;
     struct admin_question question = {.address = node->address,
+                                      .node = node->id,
                                       .type = WIRE_TYPE_PLACE,
                                       .body = &place->base,
                                       .answer_type = WIRE_TYPE_RESULT,
@@ -121,8 +143,7 @@ static struct place_answer node_ask(struct admin_caller *caller, const Torc__Wir
         result = torc__wire__result__unpack(NULL, envelope.body.size, envelope.body.data);
     if (result == NULL) {
         snprintf(answer.text, sizeof(answer.text), "%s",
-                 status == TORC_OK || status == TORC_TIMEOUT ? "does not answer"
-                                                             : torc_status_text(status));
+                 admin_caller_failure(caller, status == TORC_OK ? TORC_MALFORMED : status));
         return answer;
     }
     answer.status = (enum torc_status)result->status;

@@ -19,6 +19,8 @@ void admin_caller_free(struct admin_caller *caller); /* NULL is a no-op. */
 
 struct admin_question {
     const char *address; /* "tcp://127.0.0.1:7380" */
+    /* Only this node of the caller's cluster may act and answer. 0: any node. Not for MAP_REQUEST. */
+    uint32_t node;
     enum wire_type type;
     const ProtobufCMessage *body;
     struct base_bytes payload;
@@ -35,6 +37,13 @@ struct admin_question {
 enum torc_status admin_caller_ask(struct admin_caller *caller,
                                   const struct admin_question *question,
                                   struct wire_envelope *ret_answer) TORC_MUST_CHECK;
+
+/* Says why the last question has failed with `status`, in words that follow "the node at ADDRESS", such as
+ * "does not answer" (static memory). */
+const char *admin_caller_failure(const struct admin_caller *caller, enum torc_status status);
+/* Whether such a text says that a host name does not resolve. The node may be well then. */
+bool admin_failure_is_of_name(const char *failure);
+#define ADMIN_NAME_HELP "check the name, and the name server of this machine"
 
 /*
  * Calls `ask` for each index below `count`, in many threads at once, and returns when all calls have.

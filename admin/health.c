@@ -15,6 +15,10 @@ enum {
     STARTED_MS = 3000, /* A node has reached its peers so long after its start. */
 };
 
+#define NO_MAJORITY_HELP                                                                           \
+    "No node can be replaced or removed without a majority: if the data of most nodes is gone, "   \
+    "see docs/operations.md#a-lost-majority"
+
 const char *admin_health_name(enum admin_health_state state)
 {
     return state == ADMIN_HEALTHY    ? "healthy"
@@ -58,11 +62,44 @@ static void copies_judge(const Torc__Wire__ReplicaStatus *leader, struct admin_h
     }
 }
 
+/* Counts the voters of a group of the map, which may be NULL, and those that no node reports. */
+static size_t voters_missing(const struct admin_status *status, const Torc__Wire__Group *group,
+                             size_t *ret_voters)
+{
+    size_t voters = 0, missing = 0;
+    for (size_t i = 0; group != NULL && i < group->n_replicas; i++) {
+        if (group->order > 0 && !group->replicas[i]->voter)
+            continue;
+        voters++;
+        missing += admin_status_missing(status, group->id, group->replicas[i]) != NULL;
+    }
+    *ret_voters = voters;
+    return missing;
+}
+
+/* Returns false if group 0, or a group with a replica on the node, has no majority. */
+static bool can_be_replaced(const struct admin_status *status, uint32_t node)
+{
+    for (size_t g = 0; status->map != NULL && g < status->map->n_groups; g++) {
+        const Torc__Wire__Group *group = status->map->groups[g];
+        bool is_needed = group->id == CLUSTER_PLACEMENT_GROUP;
+        size_t voters, at;
+        for (size_t i = 0; i < group->n_replicas; i++)
+            is_needed |= group->replicas[i]->node == node;
+        if (!is_needed || admin_status_leader(status, group->id, &at) != NULL)
+            continue;
+        size_t missing = voters_missing(status, group, &voters);
+        if (missing > 0 && voters - missing <= voters / 2)
+            return false;
+    }
+    return true;
+}
+
 /* A group needs a leader without trouble, and for that a majority of its replicas in the map. */
 static void group_judge(const struct admin_status *status, uint32_t id, struct admin_health *health)
 {
     const Torc__Wire__Group *group = admin_status_map_group(status, id);
-    size_t leader_node, voters = 0, missing = 0;
+    size_t leader_node, voters;
     const Torc__Wire__ReplicaStatus *leader = admin_status_leader(status, id, &leader_node);
     if (leader != NULL) {
         if (leader->trouble[0] != '\0')
@@ -71,12 +108,7 @@ static void group_judge(const struct admin_status *status, uint32_t id, struct a
         copies_judge(leader, health);
         return;
     }
-    for (size_t i = 0; group != NULL && i < group->n_replicas; i++) {
-        if (group->order > 0 && !group->replicas[i]->voter)
-            continue;
-        voters++;
-        missing += admin_status_missing(status, id, group->replicas[i]) != NULL;
-    }
+    size_t missing = voters_missing(status, group, &voters);
     if (missing == 0)
         problem_add(health, ADMIN_UNAVAILABLE, "group %u has no leader that serves", id);
     else
@@ -123,9 +155,14 @@ static const char *mapless_text(const struct admin_status *status,
                     memcmp(node->storage.data, reply->storage.data, node->storage.len) == 0;
         if (same && node->joined)
             return " yet: the other nodes must reach its address";
+        if (!same && !can_be_replaced(status, node->id))
+            return ": it was formatted again after its data was lost. " NO_MAJORITY_HELP;
         return same ? ": `init` did not reach it; repeat the same `init`"
                     : ": it was formatted again after its data was lost. " ADMIN_LOST_HELP;
     }
+    if (!can_be_replaced(status, reply->node))
+        return ", and the cluster's map does not have this node. It can join when group 0 has a "
+               "majority again";
     return status->map != NULL
                ? ", and the cluster's map does not have this node: `torc-admin node add ADDRESS` "
                  "or `torc-admin node replace ID --with ADDRESS` takes it in"
@@ -172,13 +209,42 @@ static uint32_t replicas_on(const Torc__Wire__Map *map, uint32_t id)
     return count;
 }
 
+/* Returns an address at which the node has answered with its data, or NULL. */
+static const char *other_address(const struct admin_status *status, uint32_t id)
+{
+    for (size_t i = 0; i < status->count; i++) {
+        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
+        if (reply != NULL && reply->node == id && reply->initialised)
+            return status->nodes[i].address;
+    }
+    return NULL;
+}
+
 static void silent_judge(const struct admin_status *status, const struct admin_status_node *node,
                          struct admin_health *health)
 {
     char silence[ADMIN_NOTE_SIZE];
     if (state_of(status->map, node->id) == CLUSTER_NODE_REMOVED)
         return;
-    if (status->map != NULL && replicas_on(status->map, node->id) == 0)
+    const char *other = other_address(status, node->id);
+    if (admin_failure_is_of_name(node->reason))
+        problem_add(
+            health, ADMIN_DEGRADED,
+            "node %u at %s %s: " ADMIN_NAME_HELP
+            ". If the node has another address now, run `torc-admin node address %u ADDRESS`",
+            node->id, node->address, node->reason, node->id);
+    else if (other != NULL)
+        problem_add(health, ADMIN_DEGRADED,
+                    "node %u runs at %s, but the cluster looks for it at %s: if it has moved, run "
+                    "`torc-admin node address %u %s`",
+                    node->id, other, node->address, node->id, other);
+    else if (!can_be_replaced(status, node->id))
+        problem_add(health, ADMIN_DEGRADED,
+                    "node %u at %s %s: start it again with its data; if it ends, the last lines of "
+                    "its log say why. If it has another address now, run `torc-admin node address "
+                    "%u ADDRESS`. " NO_MAJORITY_HELP,
+                    node->id, node->address, node->reason, node->id);
+    else if (status->map != NULL && replicas_on(status->map, node->id) == 0)
         problem_add(health, ADMIN_DEGRADED,
                     "node %u at %s %s, and has no replicas: start it again, or run `torc-admin "
                     "node remove %u --dead`",
@@ -222,8 +288,9 @@ static void measures_judge(const struct admin_status *status, const Torc__Wire__
                 peer->trouble[0] == '\0' && peer->uptime_ms > STARTED_MS)
                 problem_add(health, ADMIN_DEGRADED,
                             "node %u has not heard node %u for %s, though both run: check the "
-                            "network between them",
-                            reply->node, peer->node, admin_duration(silent->silent_ms, text));
+                            "network between them, and that node %u finds node %u at its address",
+                            reply->node, peer->node, admin_duration(silent->silent_ms, text),
+                            peer->node, reply->node);
         }
     }
 }
@@ -330,6 +397,11 @@ void admin_health_judge(const struct admin_status *status, struct admin_health *
     ret_health->state = ADMIN_HEALTHY;
     ret_health->count = ret_health->left_out = 0;
     ret_health->note[0] = '\0';
+    if (status->former_node != 0) /* Paused moves matter more, and overwrite this note. */
+        snprintf(ret_health->note, sizeof(ret_health->note),
+                 "node %u was removed from the cluster, and still runs: stop it, and delete its "
+                 "data directory",
+                 status->former_node);
     pause_note(status, ret_health);
     births_judge(status, ret_health);
     loading_judge(status, ret_health);

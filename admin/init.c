@@ -51,7 +51,7 @@ static bool node_send(struct admin_caller *caller, const struct cluster_map_node
     enum torc_status status = admin_caller_ask(caller, &question, &answer);
     if (status != TORC_OK) {
         snprintf(ret_reason, reason_size, "node %u at %s: %s", node->id, node->address,
-                 status == TORC_TIMEOUT ? "does not answer" : torc_status_text(status));
+                 admin_caller_failure(caller, status));
         return false;
     }
     Torc__Wire__Result *result =

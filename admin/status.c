@@ -27,6 +27,7 @@ bool admin_status_belongs(struct wire_id *cluster, const struct wire_id *said)
 
 struct asking {
     struct admin_status_node *nodes;
+    bool by_id; /* Only the node with the id of each entry may answer. */
     struct wire_id clusters[ADMIN_TARGET_NODES_MAX]; /* The ids in their answers. */
 };
 
@@ -40,8 +41,13 @@ static void node_ask(struct admin_caller *caller, size_t index, void *context)
         node->reason = "was replaced";
         return;
     }
+    if (admin_address_is_lost(node->address)) {
+        node->reason = "has lost its address to another node";
+        return;
+    }
     request.id = index + 1;
     struct admin_question question = {.address = node->address,
+                                      .node = asking->by_id ? node->id : 0,
                                       .type = WIRE_TYPE_STATUS_REQUEST,
                                       .body = &request.base,
                                       .answer_type = WIRE_TYPE_STATUS,
@@ -52,16 +58,15 @@ static void node_ask(struct admin_caller *caller, size_t index, void *context)
         node->reply = torc__wire__status_reply__unpack(NULL, answer.body.size, answer.body.data);
     }
     if (node->reply == NULL)
-        node->reason = status == TORC_OK        ? "its answer cannot be read"
-                       : status == TORC_TIMEOUT ? "does not answer"
-                                                : torc_status_text(status);
+        node->reason =
+            status == TORC_OK ? "its answer cannot be read" : admin_caller_failure(caller, status);
 }
 
 /* Asks the nodes from `first` on for their status. If the cluster is unknown, it is that of the first
  * node that answers. */
-static void nodes_ask(struct admin_status *status, size_t first)
+static void nodes_ask(struct admin_status *status, size_t first, bool by_id)
 {
-    struct asking asking = {.nodes = status->nodes + first};
+    struct asking asking = {.nodes = status->nodes + first, .by_id = by_id};
     admin_ask_each(&status->cluster, status->count - first, node_ask, &asking);
     for (size_t i = 0; i < status->count - first; i++) {
         struct admin_status_node *node = &asking.nodes[i];
@@ -82,7 +87,7 @@ void admin_status_gather(const struct admin_target *target, struct admin_status 
         ret_status->nodes[i].id = target->ids[i];
     }
     ret_status->count = target->count;
-    nodes_ask(ret_status, 0 /* first */);
+    nodes_ask(ret_status, 0 /* first */, false /* by_id */);
 }
 
 /* ---- The nodes of the map ---- */
@@ -126,8 +131,29 @@ static bool map_nodes_ask(struct admin_caller *caller, struct admin_status *stat
         status->nodes[at] = (struct admin_status_node){.address = status->map_addresses[at]};
         status->count++;
     }
-    nodes_ask(status, first);
+    nodes_ask(status, first, false /* by_id */);
     return births_ask(caller, status, first);
+}
+
+static bool answers_at_its_address(const Torc__Wire__Map *map, const struct admin_status_node *node)
+{
+    const Torc__Wire__Node *known = map_node_at(map, node->address);
+    return node->reply != NULL && known != NULL && known->id == node->reply->node;
+}
+
+/* Adds the nodes of the map at whose addresses other nodes have answered. They would be missed
+ * otherwise. Asks them by their ids, because a name may have further IP addresses. */
+static void hidden_nodes_ask(struct admin_status *status)
+{
+    size_t first = status->count;
+    for (size_t i = 0; i < first && status->count < ADMIN_TARGET_NODES_MAX; i++) {
+        const struct admin_status_node *node = &status->nodes[i];
+        const Torc__Wire__Node *known = map_node_at(status->map, node->address);
+        if (node->reply != NULL && known != NULL && known->id != node->reply->node)
+            status->nodes[status->count++] =
+                (struct admin_status_node){.address = node->address, .id = known->id};
+    }
+    nodes_ask(status, first, true /* by_id */);
 }
 
 static bool has_left(const Torc__Wire__Map *map, const struct admin_status_node *node)
@@ -151,9 +177,11 @@ static void surplus_nodes_drop(struct admin_status *status)
             const struct admin_status_node *other = &status->nodes[j];
             repeated = repeated ||
                        (j != i && other->reply != NULL && other->reply->node == node->reply->node &&
-                        map_node_at(status->map, other->address) != NULL &&
-                        map_node_at(status->map, node->address) == NULL);
+                        answers_at_its_address(status->map, other) &&
+                        !answers_at_its_address(status->map, node));
         }
+        if (!repeated && node->reply != NULL && has_left(status->map, node))
+            status->former_node = node->reply->node;
         if (repeated || has_left(status->map, node)) {
             if (node->reply != NULL)
                 torc__wire__status_reply__free_unpacked(node->reply, NULL);
@@ -192,6 +220,7 @@ void admin_status_discover(const struct admin_target *target, struct admin_statu
         }
     }
     admin_caller_free(caller);
+    hidden_nodes_ask(ret_status);
     surplus_nodes_drop(ret_status);
     for (size_t i = 0; i < ret_status->count; i++) {
         struct admin_status_node *node = &ret_status->nodes[i];
@@ -372,7 +401,8 @@ int admin_status_main(int argc, char **argv)
         "  cluster     its id, or null\n"
         "  health      healthy, degraded or unavailable\n"
         "  problems[]  what is wrong and what to do, a text each\n"
-        "  notes[]     what is not wrong and may have been forgotten: moves that are paused\n"
+        "  notes[]     what is not wrong and may have been forgotten: moves that are paused, or a\n"
+        "              removed node that still runs\n"
         "  warnings[]  what is dangerous, and leaves the health as it is: three-phase commit\n"
         "  commit      2pc or 3pc, or null\n"
         "  nodes[]     address, node (its id), answers; reason, when it does not. Else storage,\n"

@@ -31,6 +31,7 @@ struct admin_status {
     struct wire_id cluster;   /* All zero: unknown, since no node answered. */
     struct admin_birth birth; /* The birth of the oldest cluster with this id that answered. */
     Torc__Wire__Map *map;     /* NULL: no node that answered has one, or it was not asked for. */
+    uint32_t former_node;     /* A node that has left the cluster, and still answers. 0: none. */
     /* The addresses of nodes that are in the map and not in the target. */
     char map_addresses[ADMIN_TARGET_NODES_MAX][ADMIN_TARGET_ADDRESS_SIZE];
 };

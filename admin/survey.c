@@ -29,8 +29,10 @@ static void node_ask(struct admin_caller *caller, const struct cluster_map_node 
                                       .timeout_ms = SURVEY_TIMEOUT_MS};
     memset(ret_answer, 0, sizeof(*ret_answer));
     ret_answer->status = admin_caller_ask(caller, &question, &envelope);
-    if (ret_answer->status != TORC_OK)
+    if (ret_answer->status != TORC_OK) {
+        ret_answer->failure = admin_caller_failure(caller, ret_answer->status);
         return;
+    }
     Torc__Wire__StatusReply *reply =
         torc__wire__status_reply__unpack(NULL, envelope.body.size, envelope.body.data);
     if (reply == NULL || reply->storage.len != WIRE_ID_SIZE) {
@@ -166,8 +168,9 @@ static bool node_flaw(const struct admin_map_spec *spec, uint32_t at,
     char found[33], given[33];
     if (answer->status != TORC_OK)
         snprintf(buffer, buffer_size, "%s",
-                 answer->status == TORC_TIMEOUT ? "does not answer"
-                                                : torc_status_text(answer->status));
+                 answer->failure != NULL          ? answer->failure
+                 : answer->status == TORC_TIMEOUT ? "does not answer"
+                                                  : torc_status_text(answer->status));
     else if (!id_equal(&answer->cluster, &spec->cluster))
         snprintf(buffer, buffer_size, "was formatted for cluster %s; given was cluster %s",
                  admin_id_text(answer->cluster.bytes, WIRE_ID_SIZE, found),

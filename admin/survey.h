@@ -17,6 +17,7 @@
 
 struct admin_survey_answer { /* The answer of one node of the spec. */
     enum torc_status status; /* TORC_OK: the other fields are set. */
+    const char *failure;     /* From admin_caller_failure. NULL: the status says all. */
     struct wire_id cluster, storage;
     uint32_t node;
     bool initialised;        /* The node has a map. */

@@ -1,6 +1,7 @@
 #include "admin/target.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "admin/dev_file.h"
@@ -8,6 +9,8 @@
 #include "admin/report.h"
 #include "admin/survey.h"
 #include "base/assert.h"
+#include "cluster/addresses.h"
+#include "cluster/codec.h"
 
 enum { MAP_TIMEOUT_MS = 2000 };
 
@@ -75,9 +78,36 @@ struct found_map {        /* The answer of a node. */
     Torc__Wire__Map *map; /* NULL: the node has no valid one, or does not answer. */
     const char *address;
     uint64_t made_ms, birth;
-    bool answered;
-    bool damaged; /* The node sent a map that breaks a rule. */
+    const char *failure; /* Why the node does not answer. NULL: it does. */
+    bool damaged;        /* The node sent a map that breaks a rule. */
 };
+
+bool admin_address_is_lost(const char *address)
+{
+    return strncmp(address, CLUSTER_MOVING_ADDRESS, strlen(CLUSTER_MOVING_ADDRESS)) == 0;
+}
+
+/* Writes the addresses that nodes have announced into the map of the reply, which must be valid. So all
+ * commands find these nodes before the map has their addresses. */
+static void addresses_apply(Torc__Wire__MapReply *reply)
+{
+    struct cluster_map_node nodes[CLUSTER_MAP_NODES_MAX];
+    Torc__Wire__Map *map = reply->map;
+    for (size_t i = 0; i < map->n_nodes; i++) {
+        if (i == CLUSTER_MAP_NODES_MAX || !cluster_node_read(map->nodes[i], &nodes[i]))
+            return;
+    }
+    struct cluster_addresses known = {.allocator = base_allocator_system()};
+    cluster_addresses_merge(&known, reply->addresses, reply->n_addresses, NULL /* any node */);
+    cluster_addresses_apply(&known, nodes, map->n_nodes, map->version);
+    cluster_addresses_fini(&known);
+    for (size_t i = 0; i < map->n_nodes; i++) {
+        if (map->nodes[i]->address != protobuf_c_empty_string)
+            free(map->nodes[i]->address);
+        map->nodes[i]->address = strdup(nodes[i].address);
+        TORC_ASSERT(map->nodes[i]->address != NULL);
+    }
+}
 
 static struct found_map map_ask(struct admin_caller *caller, const char *address)
 {
@@ -89,24 +119,25 @@ static struct found_map map_ask(struct admin_caller *caller, const char *address
                                       .body = &request.base,
                                       .answer_type = WIRE_TYPE_MAP,
                                       .timeout_ms = MAP_TIMEOUT_MS};
-    found.answered = admin_caller_ask(caller, &question, &answer) == TORC_OK;
-    if (!found.answered)
+    enum torc_status status = admin_caller_ask(caller, &question, &answer);
+    if (status != TORC_OK) {
+        found.failure = admin_caller_failure(caller, status);
         return found;
+    }
     Torc__Wire__MapReply *reply =
         torc__wire__map_reply__unpack(NULL, answer.body.size, answer.body.data);
     if (reply == NULL)
         return found;
-    Torc__Wire__Map *map = reply->map;
     found.made_ms = reply->made_ms;
     found.birth = reply->first_entry_hash;
-    reply->map = NULL;
-    torc__wire__map_reply__free_unpacked(reply, NULL);
-    found.damaged = map != NULL && !admin_map_is_valid(map);
-    if (found.damaged) {
-        torc__wire__map__free_unpacked(map, NULL);
-        map = NULL;
+    found.damaged = reply->map != NULL && !admin_map_is_valid(reply->map);
+    if (reply->map != NULL && !found.damaged) {
+        if (reply->n_addresses > 0)
+            addresses_apply(reply);
+        found.map = reply->map;
+        reply->map = NULL;
     }
-    found.map = map;
+    torc__wire__map_reply__free_unpacked(reply, NULL);
     return found;
 }
 
@@ -167,7 +198,7 @@ int admin_target_map(struct admin_target *target, Torc__Wire__Map **ret_map)
         struct found_map found = all[i];
         if (found.damaged)
             damaged = target->addresses[i];
-        else if (found.map == NULL && found.answered && mapless == NULL)
+        else if (found.map == NULL && found.failure == NULL && mapless == NULL)
             mapless = target->addresses[i];
         if (is_better(&found, &best)) {
             struct found_map before = best;
@@ -185,6 +216,12 @@ int admin_target_map(struct admin_target *target, Torc__Wire__Map **ret_map)
         return admin_fail("the node at %s has no map, and no other node that was asked has one. "
                           "%s",
                           mapless, ADMIN_MAPLESS_HELP);
+    for (size_t i = 0; newest == NULL && i < target->count; i++) {
+        if (admin_failure_is_of_name(all[i].failure))
+            return admin_fail(
+                "the node at %s %s, and no other node that was asked answers; " ADMIN_NAME_HELP,
+                all[i].address, all[i].failure);
+    }
     if (newest == NULL)
         return admin_fail("none of the %zu nodes asked (%s%s) answers; %s", target->count,
                           target->addresses[0], target->count > 1 ? ", ..." : "",

@@ -67,6 +67,10 @@ int admin_target_map(struct admin_target *target, Torc__Wire__Map **ret_map);
  * answer or has no valid map (admin_map_is_valid). */
 Torc__Wire__Map *admin_target_map_of(struct admin_caller *caller, const char *address);
 
+/* In the maps of these two functions, nodes have the addresses that they have announced
+ * (cluster/addresses.h). Returns true for the placeholder of a node whose address another one has taken. */
+bool admin_address_is_lost(const char *address);
+
 /* Convert between an id and its text, "00..ff". admin_id_read returns false if the text is not 32
  * hexadecimal digits. */
 bool admin_id_read(const char *text, size_t size, struct wire_id *ret_id);

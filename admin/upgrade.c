@@ -156,6 +156,7 @@ static enum torc_status node_mark(struct raising *raising, const Torc__Wire__Nod
     const Torc__Wire__Place place = place_of(raising);
     struct wire_envelope answer;
     struct admin_question question = {.address = node->address,
+                                      .node = node->id,
                                       .type = WIRE_TYPE_PLACE,
                                       .body = &place.base,
                                       .answer_type = WIRE_TYPE_RESULT,
@@ -168,9 +169,9 @@ static enum torc_status node_mark(struct raising *raising, const Torc__Wire__Nod
         status = result == NULL ? TORC_MALFORMED : (enum torc_status)result->status;
     if (status != TORC_OK)
         snprintf(raising->text, raising->text_size, "node %u at %s: %s", node->id, node->address,
-                 result != NULL && result->text[0] != '\0' ? result->text
-                 : status == TORC_TIMEOUT                  ? "does not answer"
-                                                           : torc_status_text(status));
+                 result != NULL && result->text[0] != '\0'
+                     ? result->text
+                     : admin_caller_failure(raising->caller, status));
     if (result != NULL)
         torc__wire__result__free_unpacked(result, NULL);
     return status;

@@ -11,10 +11,12 @@ exports_files(
 cc_library(
     name = "map",
     srcs = [
+        "addresses.c",
         "codec.c",
         "map.c",
     ],
     hdrs = [
+        "addresses.h",
         "codec.h",
         "map.h",
     ],

@@ -58,6 +58,20 @@ cc_library(
     ],
 )
 
+# Asks which node a connection leads to.
+cc_library(
+    name = "probe",
+    srcs = ["probe.c"],
+    hdrs = ["probe.h"],
+    visibility = ["//tests:__subpackages__"],
+    deps = [
+        "//base",
+        "//base:zmq",
+        "//wire:envelope",
+        "//wire:proto",
+    ],
+)
+
 # Numbers the senders on a ROUTER.
 cc_library(
     name = "routes",
@@ -76,11 +90,13 @@ cc_library(
     deps = [
         ":address",
         ":dial",
+        ":probe",
         ":routes",
         ":socket",
         "//base",
         "//base:uv",
         "//base:zmq",
+        "//wire:envelope",
     ],
 )
 
@@ -93,6 +109,7 @@ cc_library(
     deps = [
         ":address",
         ":dial",
+        ":probe",
         ":socket",
         "//base",
         "//base:zmq",

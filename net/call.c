@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "net/address.h"
 #include "net/dial.h"
+#include "net/probe.h"
 #include "net/socket.h"
 
 enum {
@@ -25,6 +26,8 @@ struct net_client {
     struct wire_id cluster;
     zmq_msg_t answer; /* The answer to the last call. */
     struct wire_arena *arena;
+    uint32_t node; /* 0: any. */
+    enum net_silence silence;
 };
 
 /* A request that waits for its answer. */
@@ -34,6 +37,7 @@ struct call {
     struct wire_envelope question;
     enum wire_type answer_type;
     uint64_t resend_at_ms; /* 0: not sent yet, because there is no connection. */
+    bool wrong_node;       /* Another node than the receiver has answered. */
 };
 
 static uint64_t clock_ms(clockid_t clock)
@@ -69,6 +73,16 @@ void net_client_close(struct net_client *client)
     base_free(base_allocator_system(), client, sizeof(*client));
 }
 
+void net_client_expect(struct net_client *client, uint32_t node)
+{
+    client->node = node;
+}
+
+enum net_silence net_client_silence(const struct net_client *client)
+{
+    return client->silence;
+}
+
 /* Connects with a new random identity, so that no message for an earlier connection can arrive. */
 static void call_open(struct net_client *client, struct call *call)
 {
@@ -85,6 +99,8 @@ static void call_open(struct net_client *client, struct call *call)
 /* Each copy has a higher number, so the receiver does not drop it as a duplicate. */
 static void call_send(struct call *call, uint64_t now_ms)
 {
+    if (call->question.to_node != 0 && call->resend_at_ms != 0)
+        net_probe_send(call->socket);
     call->question.number++;
     call->question.wall_ms = clock_ms(CLOCK_REALTIME);
     zmq_msg_t message;
@@ -96,15 +112,23 @@ static void call_send(struct call *call, uint64_t now_ms)
         call->resend_at_ms = now_ms + CALL_RESEND_MS;
 }
 
-/* Reads messages until one is the answer. TORC_STALE: none yet. */
+/* Reads messages until one is the answer. TORC_STALE: none yet. TORC_TIMEOUT: none can come. */
 static enum torc_status call_take(struct call *call, zmq_msg_t *message,
                                   struct wire_envelope *ret_answer)
 {
     while (zmq_msg_recv(message, call->socket, ZMQ_DONTWAIT) >= 0) {
         struct base_bytes bytes = base_bytes_of(zmq_msg_data(message), zmq_msg_size(message));
         enum torc_status status = wire_envelope_read(bytes, ret_answer);
-        if (status == TORC_NEWER || (status == TORC_OK && ret_answer->type == call->answer_type))
+        if (status == TORC_OK && call->question.to_node != 0 &&
+            !net_probe_is_from(ret_answer, &call->question.cluster, call->question.to_node)) {
+            call->wrong_node = true;
+            if (net_dial_address_count(call->dial) == 1)
+                return TORC_TIMEOUT; /* The name was looked up only a moment ago. */
+            net_dial_move_on(call->dial);
+        } else if (status == TORC_NEWER ||
+                   (status == TORC_OK && ret_answer->type == call->answer_type)) {
             return status;
+        }
     }
     return TORC_STALE;
 }
@@ -150,12 +174,18 @@ enum torc_status net_client_call(struct net_client *client, enum wire_type type,
     protobuf_c_message_pack(body, packed);
     struct call call = {.question = {.type = type,
                                      .cluster = client->cluster,
+                                     .to_node = client->node,
                                      .body = base_bytes_of(packed, size),
                                      .payload = payload},
                         .answer_type = answer_type};
     struct wire_envelope answer;
+    TORC_ASSERT(client->node == 0 || answer_type != WIRE_TYPE_MAP); /* A probe gets a MAP too. */
     call_open(client, &call);
     enum torc_status status = call_run(&call, &client->answer, timeout_ms, &answer);
+    client->silence = call.wrong_node                          ? NET_SILENCE_WRONG_NODE
+                      : net_dial_is_unresolved(call.dial)      ? NET_SILENCE_UNRESOLVED
+                      : net_dial_address_count(call.dial) == 0 ? NET_SILENCE_NAME_SERVER
+                                                               : NET_SILENCE_NODE;
     net_dial_free(call.dial);
     zmq_close(call.socket);
     base_free(base_allocator_system(), packed, size + 1);

@@ -23,6 +23,20 @@ enum torc_status net_client_open(const char *address, const struct wire_id *clus
                                  struct net_client **ret_client) TORC_MUST_CHECK;
 void net_client_close(struct net_client *client); /* NULL is a no-op. */
 
+/* Addresses the next calls to this node of the client's cluster; 0: to any node. No other node acts on
+ * such a call, and if another one answers, the name's other IP addresses are tried. The answer must not
+ * be a MAP. */
+void net_client_expect(struct net_client *client, uint32_t node);
+
+enum net_silence {
+    NET_SILENCE_NODE,        /* Nothing answered at the address. */
+    NET_SILENCE_WRONG_NODE,  /* Only another node than the expected one answered. */
+    NET_SILENCE_UNRESOLVED,  /* The lookup of the host name found nothing. */
+    NET_SILENCE_NAME_SERVER, /* The lookup did not end in time. */
+};
+/* Why the last call ended with TORC_TIMEOUT. */
+enum net_silence net_client_silence(const struct net_client *client);
+
 /*
  * Sends `body` and `payload` as a message of `type`, and waits at most timeout_ms for a message of
  * `answer_type`. TORC_OK: *ret_answer and *ret_body are valid until the next call or close.

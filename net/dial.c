@@ -32,9 +32,11 @@ struct net_dial {
     uint64_t current_since_ms;
     struct net_lookup *lookup; /* The running lookup. NULL: none. */
     uint32_t lookup_wait_ms;
+    bool leaves;     /* After the lookup, the socket gives up its connection for another address. */
+    bool unresolved; /* The last lookup found no address. */
 };
 
-static bool is_connected(struct net_dial *dial)
+bool net_dial_is_connected(struct net_dial *dial)
 {
     int events = 0;
     size_t size = sizeof(events);
@@ -74,13 +76,23 @@ static void end_lookup(struct net_dial *dial, uint64_t now_ms)
     net_lookup_free(dial->lookup);
     dial->lookup = NULL;
     dial->current_since_ms = now_ms;
-    if (count == 0 || is_connected(dial))
+    bool leaves = dial->leaves, connected = net_dial_is_connected(dial);
+    dial->leaves = false;
+    dial->unresolved = count == 0;
+    if (count == 0 || (connected && !leaves))
         return; /* If the name was not found, the known addresses may still be right. */
-    for (size_t i = 0; i < count; i++)
+    size_t next = 0;
+    for (size_t i = 0; i < count; i++) {
         snprintf(dial->endpoints[i], NET_DIAL_ADDRESS_SIZE,
                  strchr(ips[i], ':') != NULL ? "tcp://[%s]:%s" : "tcp://%s:%s", ips[i], dial->port);
+        if (connected && strcmp(dial->endpoints[i], dial->connected) == 0)
+            next = (i + 1) % count;
+    }
     dial->count = count;
-    try_address(dial, 0, now_ms);
+    dial->current = next;
+    /* A node that is only paused keeps its connection, and the messages that wait in it. */
+    if (!connected || strcmp(dial->endpoints[next], dial->connected) != 0)
+        try_address(dial, next, now_ms);
 }
 
 struct net_dial *net_dial_new(void *socket, const char *address, uint64_t now_ms)
@@ -102,9 +114,9 @@ uint64_t net_dial_step(struct net_dial *dial, uint64_t now_ms)
 {
     if (dial->lookup != NULL)
         end_lookup(dial, now_ms);
-    if (is_connected(dial)) {
+    if (net_dial_is_connected(dial)) {
         dial->current_since_ms = now_ms;
-        return now_ms + DIAL_CHECK_MS;
+        return now_ms + (dial->lookup != NULL ? dial->lookup_wait_ms : DIAL_CHECK_MS);
     }
     bool last = dial->current + 1 >= dial->count;
     uint64_t patience_ms = last && dial->count > 0 ? DIAL_AGAIN_MS : DIAL_NEXT_MS;
@@ -115,6 +127,25 @@ uint64_t net_dial_step(struct net_dial *dial, uint64_t now_ms)
             begin_lookup(dial);
     }
     return now_ms + (dial->lookup != NULL ? dial->lookup_wait_ms : DIAL_NEXT_MS);
+}
+
+void net_dial_move_on(struct net_dial *dial)
+{
+    if (dial->name[0] == '\0')
+        return;
+    dial->leaves = true;
+    if (dial->lookup == NULL)
+        begin_lookup(dial);
+}
+
+size_t net_dial_address_count(const struct net_dial *dial)
+{
+    return dial->count;
+}
+
+bool net_dial_is_unresolved(const struct net_dial *dial)
+{
+    return dial->unresolved;
 }
 
 void net_dial_free(struct net_dial *dial)

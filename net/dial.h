@@ -5,13 +5,16 @@
  *
  * - Host names: libzmq would look them up on the thread that serves all connections, and a slow
  *   name server would block them all. So libzmq gets only numeric addresses.
- * - Nodes that move: if no address of a name answers, the name is looked up again.
+ * - Nodes that move: if no address of a name answers, or the owner finds the wrong node there, the
+ *   name is looked up again.
  * - Protocol errors: if another program has answered at the address, libzmq gives up for good. This
  *   module tries again.
  */
 #ifndef TORC_NET_DIAL_H
 #define TORC_NET_DIAL_H
 
+#include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 struct net_dial; /* Opaque. */
@@ -23,6 +26,15 @@ struct net_dial *net_dial_new(void *socket, const char *address, uint64_t now_ms
 /* Does what is due, and returns the time of the next call. This may consume the readable event of
  * the socket's descriptor, so check ZMQ_EVENTS afterwards. */
 uint64_t net_dial_step(struct net_dial *dial, uint64_t now_ms);
+/* Tells that the connection may lead to the wrong node. The next steps look the name up again, and go on
+ * to its next address if it has another one. Does nothing for a numeric address. */
+void net_dial_move_on(struct net_dial *dial);
+/* May consume the readable event, as net_dial_step does. */
+bool net_dial_is_connected(struct net_dial *dial);
+/* The number of IP addresses that are known. 0: no lookup has found one yet. */
+size_t net_dial_address_count(const struct net_dial *dial);
+/* Whether the last lookup of the name has found nothing. */
+bool net_dial_is_unresolved(const struct net_dial *dial);
 /* Call it before closing the socket. Never waits. NULL is a no-op. */
 void net_dial_free(struct net_dial *dial);
 

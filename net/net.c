@@ -11,6 +11,7 @@
 #include "base/assert.h"
 #include "net/address.h"
 #include "net/dial.h"
+#include "net/probe.h"
 #include "net/routes.h"
 #include "net/socket.h"
 
@@ -18,6 +19,10 @@ enum {
     /* Limit per socket and turn, so that no socket starves the others. */
     NET_TURN_MESSAGES_MAX = 4096,
     NET_ADDRESS_SIZE = NET_DIAL_ADDRESS_SIZE,
+    NET_QUIET_MS = 2000,    /* A peer that has sent nothing for so long is asked who it is, */
+    NET_PROBE_MS = 900,     /* at each check of its connection, but not more often than this. */
+    NET_SILENCE_MS = 5000,  /* If no node answers for so long, the name is looked up again. */
+    NET_TROUBLE_MS = 10000, /* Least time between two reports about one peer. */
 };
 
 /*
@@ -44,11 +49,20 @@ struct net_peer {
     void *owner;
     struct net_peer *next;
     bool closing;
+    struct wire_id cluster; /* See net_peer_expect. */
+    uint32_t node;          /* 0: any. */
+    uint32_t wrong_node;    /* Another node has sent the last answer. 0: no. */
+    uint64_t heard_ms;      /* The last answer of the expected node. */
+    uint64_t probed_ms;
+    uint64_t dialed_ms; /* When the peer last had no connection, or was told to move on. */
+    enum { NET_UNTROUBLED, NET_UNRESOLVED, NET_WRONG_NODE } reported;
+    uint64_t report_at_ms; /* The next report may be made then. */
 };
 
 struct net {
     struct net_config config;
     struct net_callbacks callbacks;
+    void (*report)(void *context, const char *address, const char *why); /* May be NULL. */
     uv_loop_t *loop;
     void *context;
     struct net_watch router; /* socket NULL: there is no ROUTER. */
@@ -342,6 +356,46 @@ const struct net_counters *net_counters(const struct net *net)
 
 /* ---- Peers ---- */
 
+/* A connection proves nothing: after nodes have restarted, another one may have the IP address. */
+static void check_node(struct net_peer *peer, bool connected, uint64_t now_ms)
+{
+    if (!connected) {
+        peer->dialed_ms = now_ms;
+        return;
+    }
+    if (peer->node == 0 || now_ms - peer->heard_ms < NET_QUIET_MS ||
+        now_ms - peer->probed_ms < NET_PROBE_MS)
+        return;
+    peer->probed_ms = now_ms;
+    net_probe_send(peer->watch.socket);
+    if (now_ms - peer->heard_ms >= NET_SILENCE_MS && now_ms - peer->dialed_ms >= NET_SILENCE_MS) {
+        peer->dialed_ms = now_ms;
+        net_dial_move_on(peer->dial);
+    }
+}
+
+static void report_trouble(struct net *net, struct net_peer *peer, bool connected, uint64_t now_ms)
+{
+    char why[NET_TEXT_SIZE] =
+        "its host name does not resolve: correct the name, or the name server";
+    bool unresolved = !connected && net_dial_is_unresolved(peer->dial);
+    if (connected && peer->wrong_node == 0)
+        peer->reported = NET_UNTROUBLED;
+    if ((!unresolved && peer->wrong_node == 0) || net->report == NULL ||
+        peer->reported == (unresolved ? NET_UNRESOLVED : NET_WRONG_NODE) ||
+        now_ms < peer->report_at_ms)
+        return;
+    peer->reported = unresolved ? NET_UNRESOLVED : NET_WRONG_NODE;
+    peer->report_at_ms = now_ms + NET_TROUBLE_MS;
+    if (!unresolved)
+        snprintf(why, sizeof(why),
+                 "node %u of this or another cluster answers there instead of node %u: a host name "
+                 "is looked up again; if node %u has another address, run `torc-admin node address "
+                 "%u ADDRESS`",
+                 peer->wrong_node, peer->node, peer->node, peer->node);
+    net->report(net->callbacks.context, peer->address, why);
+}
+
 /* Maintains all connections that are due. */
 static void on_dial(uv_timer_t *timer)
 {
@@ -350,7 +404,10 @@ static void on_dial(uv_timer_t *timer)
     for (struct net_peer *peer = net->peers; peer != NULL; peer = peer->next) {
         if (peer->closing)
             continue;
+        bool connected = net_dial_is_connected(peer->dial);
+        check_node(peer, connected, now_ms);
         uint64_t peer_next_ms = net_dial_step(peer->dial, now_ms);
+        report_trouble(net, peer, connected, now_ms);
         next_ms = peer_next_ms < next_ms ? peer_next_ms : next_ms;
         peer->watch.may_have_messages = true; /* As in net_send. */
     }
@@ -375,6 +432,7 @@ struct net_peer *net_connect(struct net *net, const char *address, void *owner)
     struct net_peer *peer = base_alloc_zero(base_allocator_system(), sizeof(*peer));
     memcpy(peer->address, address, strlen(address) + 1);
     peer->owner = owner;
+    peer->heard_ms = peer->dialed_ms = uv_now(net->loop);
     peer->watch.socket = socket;
     peer->dial = net_dial_new(socket, address, uv_now(net->loop));
     watch_socket(net, &peer->watch);
@@ -387,6 +445,38 @@ struct net_peer *net_connect(struct net *net, const char *address, void *owner)
 void *net_peer_owner(const struct net_peer *peer)
 {
     return peer->owner;
+}
+
+void net_peer_expect(struct net_peer *peer, const struct wire_id *cluster, uint32_t node)
+{
+    TORC_ASSERT(node != 0);
+    if (peer->node != node)
+        peer->wrong_node = 0;
+    peer->cluster = *cluster;
+    peer->node = node;
+}
+
+void net_peer_heard(struct net_peer *peer, const struct wire_envelope *answer)
+{
+    struct net *net = peer->watch.net;
+    uint64_t now_ms = uv_now(net->loop);
+    if (peer->node == 0 || net_probe_is_from(answer, &peer->cluster, peer->node)) {
+        peer->heard_ms = now_ms;
+        peer->wrong_node = 0;
+        return;
+    }
+    peer->wrong_node = answer->node;
+    if (now_ms - peer->dialed_ms < NET_PROBE_MS)
+        return; /* This bounds the lookups while a name server keeps giving the old address. */
+    peer->dialed_ms = now_ms;
+    net_dial_move_on(peer->dial);
+    uv_timer_start(&net->dial, on_dial, 0, 0);
+}
+
+void net_report_troubles(struct net *net,
+                         void (*report)(void *context, const char *address, const char *why))
+{
+    net->report = report;
 }
 
 static void on_peer_closed(uv_handle_t *handle)

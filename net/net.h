@@ -27,6 +27,7 @@
 
 #include "base/bytes.h"
 #include "base/status.h"
+#include "wire/envelope.h"
 
 struct net;      /* Opaque. */
 struct net_peer; /* Opaque. The connection to one address. */
@@ -85,6 +86,15 @@ const char *net_address(const struct net *net);
  * object for the same address. NULL: this is not an address. net_peer_owner returns `owner`. */
 struct net_peer *net_connect(struct net *net, const char *address, void *owner);
 void *net_peer_owner(const struct net_peer *peer);
+/* Tells which node the address should lead to. While that node is silent, net asks who is there
+ * (net/probe.h), and the answers arrive like any others. If another node answers, or none for some time,
+ * net looks the host name up again. The owner must pass each answer to net_peer_heard. */
+void net_peer_expect(struct net_peer *peer, const struct wire_id *cluster, uint32_t node);
+void net_peer_heard(struct net_peer *peer, const struct wire_envelope *answer);
+/* From now on, calls `report` with the context of the callbacks when a peer cannot be reached for a reason
+ * that an operator can mend: once, when that begins. `why` says what to do, and has no quotes. */
+void net_report_troubles(struct net *net,
+                         void (*report)(void *context, const char *address, const char *why));
 /* Closes the connection. No more messages of the peer are delivered. */
 void net_disconnect(struct net *net, struct net_peer *peer);
 

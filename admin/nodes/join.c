@@ -55,9 +55,32 @@ static int check_answer(const struct cluster_map *map, const struct admin_status
     return 0;
 }
 
-/* Finds out which node runs at the address. It is one of the map, or may join. */
+static int check_moved(const struct cluster_map_node *moved, const struct admin_status_node *asked,
+                       struct cluster_map_node *ret_node)
+{
+    const Torc__Wire__StatusReply *reply = asked->reply;
+    if (reply == NULL)
+        return admin_fail(
+            "the node at %s %s. First start node %u there, with the data directory that it has and "
+            "the new address in its setting listen. Then run this command again",
+            asked->address, asked->reason, moved->id);
+    if (reply->node != moved->id)
+        return admin_fail("the node at %s is node %u, and not node %u", asked->address, reply->node,
+                          moved->id);
+    if (reply->storage.len != WIRE_ID_SIZE ||
+        memcmp(reply->storage.data, moved->storage.bytes, WIRE_ID_SIZE) != 0)
+        return admin_fail("the node at %s has another data directory than node %u had. Start it "
+                          "with that one; if that is lost, " BASE_ADVICE_LOST,
+                          asked->address, moved->id);
+    ret_node->id = moved->id;
+    ret_node->storage = moved->storage;
+    return 0;
+}
+
+/* Finds out which node runs at the address. It must be `moved`. If that is NULL, it is one of the map, or
+ * may join. */
 static int ask_node(const struct cluster_map *map, const char *address,
-                    struct cluster_map_node *ret_node)
+                    const struct cluster_map_node *moved, struct cluster_map_node *ret_node)
 {
     static struct admin_target target = {.count = 1};
     static struct admin_status status;
@@ -74,7 +97,10 @@ static int ask_node(const struct cluster_map *map, const char *address,
     struct admin_status_node asked = status.nodes[0];
     if (asked.reply != NULL && memcmp(&status.cluster, &map->cluster, WIRE_ID_SIZE) != 0)
         asked = (struct admin_status_node){.address = address, .reason = "is of another cluster"};
-    int code = check_answer(map, &asked, ret_node);
+    int code = asked.reply == NULL && admin_failure_is_of_name(asked.reason)
+                   ? admin_fail("the node at %s %s: " ADMIN_NAME_HELP, address, asked.reason)
+               : moved != NULL ? check_moved(moved, &asked, ret_node)
+                               : check_answer(map, &asked, ret_node);
     admin_status_free(&status);
     return code;
 }
@@ -110,7 +136,7 @@ static int add(struct admin_order *order)
     static struct cluster_replacement steps[CLUSTER_GROUPS_MAX];
     const struct admin_view *view = &order->view;
     struct cluster_map_node node;
-    int code = ask_node(&view->map, order->arguments[0], &node);
+    int code = ask_node(&view->map, order->arguments[0], NULL, &node);
     if (code != 0)
         return code;
     struct admin_goal goal = {.joiner = node.id, .steps = steps};
@@ -205,7 +231,7 @@ static int replace(struct admin_order *order)
     bool has_left = admin_view_names_former_node(view, order->arguments[0]);
     const struct cluster_map_node *old =
         has_left ? NULL : admin_view_named_node(view, order->arguments[0]);
-    int code = has_left || old != NULL ? ask_node(&view->map, order->text, &node) : 2;
+    int code = has_left || old != NULL ? ask_node(&view->map, order->text, NULL, &node) : 2;
     if (code != 0)
         return code;
     const struct admin_goal goal = {.leaver = has_left ? 0 : old->id, .joiner = node.id};
@@ -260,34 +286,21 @@ static int set_address(struct admin_order *order)
 {
     struct cluster_map_node node;
     const struct cluster_map_node *named = admin_view_named_node(&order->view, order->arguments[0]);
-    int code = named == NULL ? 2 : ask_node(&order->view.map, order->arguments[1], &node);
+    int code = named == NULL ? 2 : ask_node(&order->view.map, order->arguments[1], named, &node);
     if (code != 0)
         return code;
-    if (node.id != named->id)
-        return admin_fail("the node at %s is node %u, and not node %u", node.address, node.id,
-                          named->id);
     fprintf(admin_order_out(order), "Node %u moves from %s to %s.\n", node.id, named->address,
             node.address);
-    if (!admin_agree(order->agreed, "Go on?"))
-        return 1;
-    Torc__Wire__SetNodeAddress set = TORC__WIRE__SET_NODE_ADDRESS__INIT;
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
-    set.node = node.id;
-    set.address = node.address;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_SET_NODE_ADDRESS;
-    place.set_node_address = &set;
-    code = admin_order_place(order, &place);
-    return code != 0 ? code
-                     : admin_order_finish(order, &(struct admin_goal){.joiner = node.id},
-                                          "The map has the new address.");
+    return admin_agree(order->agreed, "Go on?") ? admin_address_change(order, &node) : 1;
 }
 
 int admin_node_address_main(int argc, char **argv)
 {
     static const struct admin_usage usage = {
         "torc-admin node address ID ADDRESS [OPTIONS]",
-        "Tells the cluster that node ID, with its data, runs at another address "
-        "now.\n" ADMIN_ORDER_HELP,
+        "Tells the cluster that node ID, with its data, runs at another address now. This needs\n"
+        "no majority. If several nodes have moved, run it for each, with all new addresses in "
+        "--nodes.\n" ADMIN_ORDER_HELP,
         "  torc-admin node address 2 tcp://10.0.1.2:7380 --nodes tcp://10.0.0.1:7380\n", 2, 2};
     return admin_order_main(&usage, NULL, set_address, argc, argv);
 }

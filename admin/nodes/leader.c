@@ -128,6 +128,7 @@ static void ask(const struct admin_view *view, const struct cluster_map_node *no
     place.change_case = TORC__WIRE__PLACE__CHANGE_TRANSFER_LEADERS;
     place.transfer_leaders = &transfer;
     const struct admin_question question = {.address = node->address,
+                                            .node = node->id,
                                             .type = WIRE_TYPE_PLACE,
                                             .body = &place.base,
                                             .answer_type = WIRE_TYPE_RESULT,

@@ -159,10 +159,13 @@ int admin_order_wait(struct admin_order *order, const struct admin_goal *goal)
 
 int admin_order_finish(struct admin_order *order, const struct admin_goal *goal, const char *result)
 {
-    char took[ADMIN_NUMBER_SIZE];
     int code = order->detach ? 0 : admin_order_wait(order, goal);
-    if (code != 0)
-        return code;
+    return code != 0 ? code : admin_order_report(order, result);
+}
+
+int admin_order_report(const struct admin_order *order, const char *result)
+{
+    char took[ADMIN_NUMBER_SIZE];
     uint64_t elapsed_ms = admin_now_ms() - order->began_ms;
     if (order->json)
         admin_json_print(

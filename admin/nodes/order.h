@@ -48,5 +48,10 @@ int admin_order_wait(struct admin_order *order, const struct admin_goal *goal);
 /* Waits unless --detach was given, and prints the result. */
 int admin_order_finish(struct admin_order *order, const struct admin_goal *goal,
                        const char *result);
+/* Prints the result without waiting. */
+int admin_order_report(const struct admin_order *order, const char *result);
+
+/* The work of `node address`, after `node` has answered at its new address. In address.c. */
+int admin_address_change(struct admin_order *order, struct cluster_map_node *node);
 
 #endif /* TORC_ADMIN_NODES_ORDER_H */

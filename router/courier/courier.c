@@ -29,6 +29,7 @@ struct router_courier *router_courier_new(const struct base_allocator *allocator
     struct router_courier *courier = base_alloc_zero(allocator, sizeof(*courier));
     courier->allocator = allocator;
     courier->config = *config;
+    courier->addresses.allocator = allocator;
     courier->sink = sink;
     courier->prng = base_prng_seeded(config->seed);
     router_cluster_choice_init(&courier->choice, &config->cluster);
@@ -81,6 +82,7 @@ void router_courier_free(struct router_courier *courier)
     router_buffer_fini(&courier->bodies);
     router_buffer_fini(&courier->payloads);
     wire_arena_free(courier->arena);
+    cluster_addresses_fini(&courier->addresses);
     router_map_free(courier->first_map);
     router_map_free(courier->map);
     base_free(allocator, courier, sizeof(*courier));
@@ -162,6 +164,18 @@ uint32_t router_courier_peer(struct router_courier *courier, const char *address
                                         courier->peer_count + 1, sizeof(*courier->peers));
     memcpy(courier->peers[courier->peer_count].address, address, size);
     return (uint32_t)courier->peer_count++;
+}
+
+static const char *address_of(const struct router_courier *courier,
+                              const struct cluster_map_node *node)
+{
+    return cluster_addresses_of(&courier->addresses, node, courier->map->version);
+}
+
+uint32_t router_courier_node_peer(struct router_courier *courier,
+                                  const struct cluster_map_node *node)
+{
+    return router_courier_peer(courier, address_of(courier, node));
 }
 
 size_t router_courier_peer_count(const struct router_courier *courier)
@@ -280,6 +294,7 @@ static void map_forget(struct router_courier *courier)
     size_t former_count = courier->group_count;
     router_map_free(courier->first_map);
     router_map_free(courier->map);
+    cluster_addresses_fini(&courier->addresses);
     courier->first_map = NULL;
     courier->map = NULL;
     courier->groups = NULL;
@@ -324,6 +339,19 @@ static void map_take(struct router_courier *courier, const Torc__Wire__Map *mess
     router_seed_answers_map_arrived(&courier->seed_answers, courier->now_us);
 }
 
+static void addresses_take(struct router_courier *courier, const Torc__Wire__MapReply *reply)
+{
+    const struct router_map *map = courier->map != NULL ? courier->map : courier->first_map;
+    if (map == NULL)
+        return;
+    const struct cluster_nodes nodes = {map->nodes, map->node_count};
+    cluster_addresses_prune(&courier->addresses, &nodes);
+    if (!cluster_addresses_merge(&courier->addresses, reply->addresses, reply->n_addresses, &nodes))
+        return;
+    for (size_t i = 0; i < courier->group_count; i++)
+        router_group_update(courier, courier->groups[i], &map->groups[i]);
+}
+
 static void map_reply_take(struct router_courier *courier, const Torc__Wire__MapReply *reply,
                            bool known_storage)
 {
@@ -333,10 +361,13 @@ static void map_reply_take(struct router_courier *courier, const Torc__Wire__Map
     if (verdict == ROUTER_CLUSTER_OLDER)
         map_forget(courier);
     /* The map of another cluster is not read: it may have the same nodes and another ring. */
-    if (verdict == ROUTER_CLUSTER_OTHER || (verdict == ROUTER_CLUSTER_SERVED && !known_storage))
+    if (verdict == ROUTER_CLUSTER_OTHER || (verdict == ROUTER_CLUSTER_SERVED && !known_storage)) {
         courier->counters.messages_rejected++;
-    else if (reply->map != NULL) /* NULL: the node has no newer map. */
+        return;
+    }
+    if (reply->map != NULL) /* NULL: the node has no newer map. */
         map_take(courier, reply->map);
+    addresses_take(courier, reply);
 }
 
 /* ---- Receiving ---- */
@@ -362,6 +393,17 @@ static bool has_known_storage(const struct router_courier *courier,
         return true;
     const struct cluster_map_node *node = router_map_node_find(courier->map, envelope->node);
     return node == NULL || memcmp(&node->storage, &envelope->storage, sizeof(node->storage)) == 0;
+}
+
+bool router_courier_admits(const struct router_courier *courier, uint32_t peer,
+                           const struct wire_envelope *envelope)
+{
+    TORC_ASSERT(peer < courier->peer_count);
+    if (courier->map == NULL || envelope->type == WIRE_TYPE_MAP)
+        return true;
+    const struct cluster_map_node *node = router_map_node_find(courier->map, envelope->node);
+    /* A node that has left the map may still answer what it was asked before. */
+    return node == NULL || strcmp(address_of(courier, node), courier->peers[peer].address) == 0;
 }
 
 void router_courier_large(struct router_courier *courier, size_t size)
@@ -441,7 +483,7 @@ static void map_request_send(struct router_courier *courier, uint32_t peer, uint
 
 static void map_request_node(struct router_courier *courier, const struct cluster_map_node *node)
 {
-    map_request_send(courier, router_courier_peer(courier, node->address), node->id);
+    map_request_send(courier, router_courier_node_peer(courier, node), node->id);
 }
 
 /* Asks the seeds that are not in the map. They may be nodes of another cluster with the same id.
@@ -451,7 +493,8 @@ static void unknown_seeds_ask(struct router_courier *courier)
     for (uint32_t i = 0; i < courier->seed_peers; i++) {
         size_t at = 0;
         while (at < courier->map->node_count &&
-               strcmp(courier->map->nodes[at].address, courier->peers[i].address) != 0)
+               strcmp(address_of(courier, &courier->map->nodes[at]), courier->peers[i].address) !=
+                   0)
             at++;
         if (at == courier->map->node_count)
             map_request_send(courier, i, 0);

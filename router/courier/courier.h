@@ -196,6 +196,10 @@ uint32_t router_courier_key_group(const struct router_courier *courier, struct b
 bool router_courier_seeks_leader(const struct router_courier *courier, uint32_t id);
 /* Takes a message of a node. Counts and drops a message that makes no sense here. */
 void router_courier_receive(struct router_courier *courier, const struct wire_envelope *envelope);
+/* Whether a message may count that came from this peer. A node answers requests only on the connection to
+ * its own address. Any node may send a map: that is how the courier finds nodes that have moved. */
+bool router_courier_admits(const struct router_courier *courier, uint32_t peer,
+                           const struct wire_envelope *envelope);
 /* The connection to a peer broke. If it led a group, the other replicas are asked at once. */
 void router_courier_peer_lost(struct router_courier *courier, uint32_t peer);
 

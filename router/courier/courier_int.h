@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "base/prng.h"
+#include "cluster/addresses.h"
 #include "router/buffer.h"
 #include "router/courier/courier.h"
 #include "router/courier/cluster_choice.h"
@@ -160,7 +161,8 @@ struct router_courier {
     struct router_group *removed; /* Groups of earlier maps. Outcomes still point to their texts. */
     struct router_peer *peers;    /* The seeds first. */
     size_t peer_count, peer_capacity, seed_peers;
-    uint64_t map_at_us;     /* When to ask for a map, or to subscribe, again. */
+    struct cluster_addresses addresses; /* These count instead of the map's. */
+    uint64_t map_at_us;                 /* When to ask for a map, or to subscribe, again. */
     size_t map_refreshed;   /* Subscriptions so far. Chooses the node for the next one. */
     uint32_t map_ask_node;  /* A node with a newer map; 0: none is known. */
     uint64_t map_ask_at_us; /* When that node may be asked. */
@@ -272,6 +274,9 @@ void router_group_turn(struct router_courier *courier, struct router_group *grou
 struct router_group *router_courier_group(const struct router_courier *courier, uint32_t id);
 /* Returns the number of the peer with this address. Adds the peer if it is new. */
 uint32_t router_courier_peer(struct router_courier *courier, const char *address);
+/* Does the same for the address at which a node of the map is reached. */
+uint32_t router_courier_node_peer(struct router_courier *courier,
+                                  const struct cluster_map_node *node);
 /* The next turn has to come at this time or earlier. */
 void router_courier_wake(struct router_courier *courier, uint64_t at_us);
 /* Adds a message with this body. The caller sets the size of its payload, which is the end of

@@ -147,7 +147,7 @@ void router_group_update(struct router_courier *courier, struct router_group *gr
             replica = old.replicas[before];
         replica.node = row->voters[i];
         replica.peer =
-            router_courier_peer(courier, router_map_node_find(courier->map, replica.node)->address);
+            router_courier_node_peer(courier, router_map_node_find(courier->map, replica.node));
         group->replicas[i] = replica;
         if (before != ROUTER_NO_LEADER && before == old.leader)
             group->leader = i;

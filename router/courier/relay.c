@@ -113,7 +113,7 @@ static void link_send(struct router_relay *relay, size_t index, const Torc__Wire
     TORC_ASSERT(index < relay->link_count);
     struct router_courier *courier = relay->courier;
     const struct cluster_map_node *node = &courier->map->nodes[index];
-    uint32_t peer = router_courier_peer(courier, node->address);
+    uint32_t peer = router_courier_node_peer(courier, node);
     router_courier_send(courier, peer, node->id, WIRE_TYPE_RELAY, &body->base)->payload = payload;
 }
 

@@ -13,6 +13,7 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "base/version.h"
+#include "cluster/addresses.h"
 #include "net/address.h"
 #include "net/net.h"
 #include "router/driver/clients.h"
@@ -99,8 +100,7 @@ static void connect_peers(struct host *host)
         const char *address = router_courier_peer_address(courier, (uint32_t)host->peer_count);
         struct host_peer *peer = &host->peers[host->peer_count];
         *peer = (struct host_peer){.net = net_connect(host->net, address, NULL)};
-        if (peer->net == NULL &&
-            strncmp(address, CLUSTER_NO_ADDRESS, strlen(CLUSTER_NO_ADDRESS)) != 0)
+        if (peer->net == NULL && !cluster_address_is_placeholder(address))
             base_log(BASE_LOG_ERROR, "peer_address",
                      "id=%s address=\"%s\" why=\"nothing can connect to this address of a node\" "
                      "remedy=\"correct the setting seeds, or the node's address\"",
@@ -126,6 +126,8 @@ static void send_message(struct host *host, const struct router_message *message
         .payload = message->payload,
     };
     struct net_peer *peer = host->peers[message->peer].net;
+    if (peer != NULL && message->node != 0)
+        net_peer_expect(peer, &host->cluster, message->node);
     if (peer != NULL) /* net counts what it drops, and the core sends it again. */
         (void)!net_send_made(host->net, peer, wire_envelope_size(&envelope), make_message,
                              &envelope);
@@ -139,8 +141,13 @@ static void on_answer(void *context, struct net_peer *net_peer, struct base_byte
     size_t i = 0;
     while (i < host->peer_count && host->peers[i].net != net_peer)
         i++;
+    if (status == TORC_OK)
+        net_peer_heard(net_peer, &envelope);
     if (status == TORC_OK && i == host->peer_count)
         status = TORC_NOT_FOUND;
+    else if (status == TORC_OK &&
+             !router_courier_admits(router_courier(host->router), (uint32_t)i, &envelope))
+        status = TORC_FOREIGN;
     else if (status == TORC_OK && !wire_envelope_is_for(&envelope, 0, host->incarnation))
         status = TORC_STALE;
     else if (status == TORC_OK && !wire_address_window_take(&host->peers[i].window, &envelope))
@@ -152,6 +159,13 @@ static void on_answer(void *context, struct net_peer *net_peer, struct base_byte
     }
     on_event(host);
     router_receive(host->router, &envelope);
+}
+
+static void on_trouble(void *context, const char *address, const char *why)
+{
+    const struct host *host = context;
+    base_log(BASE_LOG_WARN, "peer_unreachable", "id=%s address=%s why=\"%s\"", host->config->id,
+             address, why);
 }
 
 /* ---- The turn ---- */
@@ -289,8 +303,10 @@ static bool open_net(struct host *host)
     struct net_callbacks callbacks = {.on_answer = on_answer, .context = host};
     char text[NET_TEXT_SIZE];
     entropy(&config.identity, sizeof(config.identity));
-    if (net_open(&host->loop, &config, &callbacks, text, &host->net) == TORC_OK)
+    if (net_open(&host->loop, &config, &callbacks, text, &host->net) == TORC_OK) {
+        net_report_troubles(host->net, on_trouble);
         return true;
+    }
     base_log(BASE_LOG_ERROR, "net_failed", "id=%s why=\"%s\"", host->config->id, text);
     return false;
 }

@@ -21,8 +21,9 @@ static void check_listen(const struct base_settings *settings,
     const char *flaw = net_address_flaw(address, config->insecure);
     if (net_address_flaw(address, true /* insecure */) != NULL)
         base_settings_flaw(settings, flaws, "resp.listen", NULL,
-                           "must be an address such as 127.0.0.1:7379 or [::1]:7379; names such as "
-                           "localhost are not looked up");
+                           "must be an address such as 127.0.0.1:7379 or [::1]:7379, with an IP "
+                           "address of this machine. Only this setting takes no host name: seeds "
+                           "may be names, and clients may connect by a name");
     else if (flaw != NULL)
         base_settings_flaw(settings, flaws, "resp.listen", "insecure", "is refused: %s", flaw);
 }

@@ -84,7 +84,8 @@ static const struct base_settings_item items[] = {
      .preset = "tcp://127.0.0.1:7401",
      .offset = AT(listen),
      .check = check_address,
-     .help = "The address at which other nodes, routers and tools reach this node."},
+     .help = "The IP address and port on which this node listens. Other nodes, routers and tools "
+             "may reach it by a host name."},
     {.name = "insecure",
      .type = BASE_SETTINGS_BOOL,
      .preset = "false",

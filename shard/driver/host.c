@@ -9,6 +9,7 @@
 #include "base/advice.h"
 #include "base/assert.h"
 #include "base/log.h"
+#include "cluster/addresses.h"
 #include "net/net.h"
 #include "shard/node/clock_watch.h"
 #include "shard/driver/disk.h"
@@ -49,7 +50,9 @@ struct host {
     uv_timer_t wake, facts, drain;
     uv_prepare_t prepare;
     uv_signal_t terminate, interrupt;
-    uint64_t map_version; /* The connections are those of this version of the map. */
+    /* The connections are those of these versions of the map and of the announced addresses. */
+    uint64_t map_version, addresses_version;
+    bool removed; /* The map does not have this node, and that was logged. */
     struct net_peer *peers[CLUSTER_MAP_NODES_MAX];
     uint32_t peer_nodes[CLUSTER_MAP_NODES_MAX];
     size_t peer_count;
@@ -108,32 +111,36 @@ static bool is_among(struct net_peer *const *peers, size_t count, const struct n
     return i < count;
 }
 
-/* Connects to the nodes of a newer map, and disconnects from addresses that are no longer in it. Tells
- * the store whether the map sends it rows in bulk. */
-static void follow_map(struct host *host)
+/* Returns NULL if the node has no address to which anything can connect. */
+static struct net_peer *connect_to(struct host *host, const struct cluster_map_node *node)
 {
-    const struct cluster_map *map = shard_node_map(host->node);
-    if (map->version == host->map_version)
-        return;
+    const char *address = shard_node_address_of(host->node, node);
+    if (cluster_address_is_placeholder(address))
+        return NULL;
+    struct net_peer *peer = net_connect(host->net, address, host);
+    if (peer == NULL)
+        base_log(BASE_LOG_ERROR, "peer_address",
+                 "node=%u address=\"%s\" why=\"nothing can connect to this address of a node\" "
+                 "remedy=\"run `torc-admin node address ID ADDRESS`; or, while no client has "
+                 "written anything, `torc-admin init` again with the right address\"",
+                 node->id, address);
+    else
+        net_peer_expect(peer, &shard_node_map(host->node)->cluster, node->id);
+    return peer;
+}
+
+/* Connects to the present addresses of the map's nodes, and disconnects from all others. */
+static void connect_peers(struct host *host, const struct cluster_map *map)
+{
     struct net_peer *before[CLUSTER_MAP_NODES_MAX];
     size_t before_count = host->peer_count;
     memcpy(before, host->peers, before_count * sizeof(before[0]));
-    host->map_version = map->version;
-    store_rocks_expect_bulk(host->storage.rocks, shard_node_takes_bulk(host->node));
     host->peer_count = 0;
     for (uint32_t i = 0; i < map->node_count; i++) {
         const struct cluster_map_node *node = &map->nodes[i];
-        if (node->id == host->config->node || !cluster_node_has_address(node))
+        struct net_peer *peer = node->id == host->config->node ? NULL : connect_to(host, node);
+        if (peer == NULL)
             continue;
-        struct net_peer *peer = net_connect(host->net, node->address, host);
-        if (peer == NULL) {
-            base_log(BASE_LOG_ERROR, "peer_address",
-                     "node=%u address=\"%s\" why=\"nothing can connect to this address of a node\" "
-                     "remedy=\"run `torc-admin node address ID ADDRESS`; or, while no client has "
-                     "written anything, `torc-admin init` again with the right address\"",
-                     node->id, node->address);
-            continue;
-        }
         host->peer_nodes[host->peer_count] = node->id;
         /* net_connect returns the same peer for the same address. */
         host->peers[host->peer_count++] = peer;
@@ -142,6 +149,35 @@ static void follow_map(struct host *host)
         if (!is_among(host->peers, host->peer_count, before[i]) && !is_among(before, i, before[i]))
             net_disconnect(host->net, before[i]);
     }
+}
+
+static void log_removal(struct host *host, const struct cluster_map *map)
+{
+    const struct cluster_map_node *self = cluster_map_find_node(map, (uint32_t)host->config->node);
+    bool removed = self == NULL || !cluster_node_has_address(self);
+    if (removed && !host->removed)
+        base_log(BASE_LOG_ERROR, "removed",
+                 "node=%llu why=\"this node was removed from the cluster, or another node has "
+                 "replaced it: it never takes part again\" remedy=\"stop it, and delete its data "
+                 "directory; to use this machine again, format a node with a new number, and run "
+                 "`torc-admin node add ADDRESS`\"",
+                 (unsigned long long)host->config->node);
+    host->removed = removed;
+}
+
+/* Follows a newer map and newly announced addresses. Tells the store whether the map sends it rows in
+ * bulk. */
+static void follow_map(struct host *host)
+{
+    const struct cluster_map *map = shard_node_map(host->node);
+    uint64_t addresses_version = shard_node_addresses_version(host->node);
+    if (map->version == host->map_version && addresses_version == host->addresses_version)
+        return;
+    host->map_version = map->version;
+    host->addresses_version = addresses_version;
+    store_rocks_expect_bulk(host->storage.rocks, shard_node_takes_bulk(host->node));
+    connect_peers(host, map);
+    log_removal(host, map);
     /* Every vnode that moves makes a new map, which is not worth a line. */
     bool grown = map->node_count != host->map_nodes || map->group_count != host->map_groups;
     host->map_nodes = map->node_count;
@@ -309,13 +345,21 @@ static void on_prepare(uv_prepare_t *prepare)
 
 /* ---- Events ---- */
 
-static void receive(struct host *host, uint64_t route, bool on_dealer, struct base_bytes message)
+/* `peer`: the connection of this node on which the message came. NULL: it came along `route`. */
+static void receive(struct host *host, uint64_t route, struct net_peer *peer,
+                    struct base_bytes message)
 {
     struct wire_envelope envelope;
     uint64_t now = now_ms();
     enum torc_status status = wire_envelope_read(message, &envelope);
+    if (status == TORC_OK && peer != NULL) {
+        net_peer_heard(peer, &envelope);
+        /* Otherwise whoever has one peer's address could answer in the name of any other. */
+        if (find_peer(host, envelope.node) != peer)
+            status = TORC_FOREIGN;
+    }
     if (status == TORC_OK)
-        status = shard_node_receive(host->node, route, on_dealer, &envelope, now);
+        status = shard_node_receive(host->node, route, peer != NULL, &envelope, now);
     if (status == TORC_OK && envelope.node != 0)
         watch_clocks(host, envelope.node, envelope.wall_ms, now);
     if (status != TORC_OK && status != TORC_STALE)
@@ -325,13 +369,19 @@ static void receive(struct host *host, uint64_t route, bool on_dealer, struct ba
 
 static void on_request(void *context, uint64_t route, struct base_bytes message)
 {
-    receive(context, route, false, message);
+    receive(context, route, NULL, message);
 }
 
 static void on_answer(void *context, struct net_peer *peer, struct base_bytes message)
 {
-    (void)peer;
-    receive(context, 0, true, message);
+    receive(context, 0, peer, message);
+}
+
+static void on_trouble(void *context, const char *address, const char *why)
+{
+    const struct host *host = context;
+    base_log(BASE_LOG_WARN, "peer_unreachable", "node=%llu address=%s why=\"%s\"",
+             (unsigned long long)host->config->node, address, why);
 }
 
 static void on_net_turn(void *context)
@@ -567,6 +617,8 @@ static bool open_net(struct host *host)
         base_log(BASE_LOG_ERROR, "listen_failed",
                  "node=%llu why=\"%s\" remedy=\"" BASE_ADVICE_LISTEN "\"",
                  (unsigned long long)host->config->node, text);
+    else
+        net_report_troubles(host->net, on_trouble);
     if (status == TORC_OK && host->config->insecure)
         base_log(BASE_LOG_WARN, "insecure",
                  "node=%llu why=\"anybody who can connect to %s can read and write all data\" "

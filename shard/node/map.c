@@ -51,7 +51,7 @@ static void rebuild_peers(struct shard_node *node)
             known->outbox = NULL;
         } else {
             peers[at].id = from->id;
-            peers[at].heard_ms = node->now_ms;
+            peers[at].heard_ms = peers[at].reached_ms = node->now_ms;
             peers[at].storage = from->storage;
             peers[at].outbox = shard_codec_outbox_new(node->allocator);
         }
@@ -176,6 +176,10 @@ static void send_map(struct shard_node *node, uint64_t route, uint64_t known_ver
     reply.first_entry_hash = birth.hash;
     reply.heard_node = node->map.witness.node;
     reply.version = node->map.version;
+    struct cluster_addresses_message addresses;
+    cluster_addresses_write(&node->addresses.known, &addresses);
+    reply.addresses = addresses.pointers;
+    reply.n_addresses = addresses.count;
     reply.map = node->map.version > known_version ? map_message(node) : NULL;
     node_send(node, 0, route, WIRE_TYPE_MAP, &reply.base, base_bytes_of(NULL, 0));
     if (reply.map != NULL)
@@ -191,6 +195,12 @@ static bool is_welcomed(const struct shard_node *node)
     return false;
 }
 
+void node_greet_new_peers(struct shard_node *node)
+{
+    if (!is_welcomed(node) && !node->has_taken_part && node->config.recovered_batch > 0)
+        node_greet(node); /* Peers know whether this log is complete. */
+}
+
 void node_take_map(struct shard_node *node, const struct cluster_map *map)
 {
     TORC_ASSERT(map->version > node->map.version || TORC_MUTANT(OLD_MAP_TAKEN));
@@ -201,9 +211,8 @@ void node_take_map(struct shard_node *node, const struct cluster_map *map)
     cluster_map_copy(&node->map, map);
     node->map.birth = birth;
     rebuild_peers(node);
-    if (nodes_change && !is_welcomed(node) && !node->has_taken_part &&
-        node->config.recovered_batch > 0)
-        node_greet(node); /* Peers know whether this log is complete. */
+    if (nodes_change)
+        node_greet_new_peers(node);
     write_map_hint(node, nodes_change);
     node->place_at_ms = node->now_ms;
     if (nodes_change)
@@ -282,28 +291,52 @@ static void bring_map(struct shard_node *node, uint32_t to, uint64_t its_version
     torc__wire__map__free_unpacked(init.map, NULL);
 }
 
+static bool names_node(const Torc__Wire__Map *map, uint32_t id, const struct wire_id *storage)
+{
+    for (size_t i = 0; map != NULL && i < map->n_nodes; i++) {
+        const Torc__Wire__Node *named = map->nodes[i];
+        if (named->id == id && named->storage.len == WIRE_ID_SIZE &&
+            memcmp(named->storage.data, storage->bytes, WIRE_ID_SIZE) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* Only a node of the running cluster brings a map. If the sender is a peer, shard_node_receive has checked
+ * its storage id. Another sender may have joined while this node was away: then the map that it brings
+ * names it, and has the birth of this node's cluster. */
+static bool may_bring(struct shard_node *node, const struct wire_envelope *envelope,
+                      const Torc__Wire__Init *init)
+{
+    if (envelope->node == 0 || envelope->to_node != node->config.id)
+        return false;
+    if (node_find_peer(node, envelope->node) != NULL)
+        return true;
+    return names_node(init->map, envelope->node, &envelope->storage) &&
+           envelope->node != node->config.id && !cluster_map_had_node(&node->map, envelope->node) &&
+           (node->map.version == 0 || cluster_birth(node).hash == init->running_hash);
+}
+
 /* Takes a map that a node has brought, if it names this node with its data directory. */
-static void take_brought_map(struct shard_node *node, const Torc__Wire__Init *init)
+static void take_brought_map(struct shard_node *node, const struct wire_envelope *envelope,
+                             const Torc__Wire__Init *init)
 {
     Torc__Wire__MapReply reply = TORC__WIRE__MAP_REPLY__INIT;
     reply.map = init->map;
     reply.made_ms = init->made_ms;
     reply.first_entry_hash = init->running_hash;
-    for (size_t i = 0; init->map != NULL && i < init->map->n_nodes; i++) {
-        const Torc__Wire__Node *named = init->map->nodes[i];
-        if (named->id == node->config.id && named->storage.len == WIRE_ID_SIZE &&
-            memcmp(named->storage.data, node->config.storage.bytes, WIRE_ID_SIZE) == 0) {
-            take_newer_map(node, &reply);
-            return;
-        }
-    }
-    node->counters.refused_foreign++;
+    if (may_bring(node, envelope, init) &&
+        names_node(init->map, node->config.id, &node->config.storage))
+        take_newer_map(node, &reply);
+    else
+        node->counters.refused_foreign++;
 }
 
 void node_handle_map(struct shard_node *node, uint32_t from, const Torc__Wire__MapReply *reply)
 {
     take_newer_map(node, reply);
     bring_map(node, from, reply->version);
+    node_addresses_exchange(node, from, reply);
 }
 
 void node_send_result(struct shard_node *node, uint64_t route, uint64_t id, enum torc_status status,
@@ -327,6 +360,10 @@ void node_handle_place(struct shard_node *node, uint64_t route, const Torc__Wire
         return;
     if (place->change_case == TORC__WIRE__PLACE__CHANGE_TRANSFER_LEADERS) {
         node_handle_transfer(node, route, place);
+        return;
+    }
+    if (place->change_case == TORC__WIRE__PLACE__CHANGE_ANNOUNCE_ADDRESSES) {
+        node_handle_addresses(node, route, place);
         return;
     }
     struct node_replica *replica = node_find_replica(node, CLUSTER_PLACEMENT_GROUP);
@@ -440,10 +477,15 @@ static void accept_init(struct shard_node *node, uint64_t route, const struct cl
         node_send_result(node, route, 0, status, refusal_text(node, status), 0);
 }
 
-void node_handle_init(struct shard_node *node, uint64_t route, const Torc__Wire__Init *init)
+void node_handle_init(struct shard_node *node, uint64_t route, const struct wire_envelope *envelope,
+                      const Torc__Wire__Init *init)
 {
     if (init->running_hash != 0) {
-        take_brought_map(node, init);
+        take_brought_map(node, envelope, init);
+        return;
+    }
+    if (envelope->node != 0) { /* Only `torc-admin init` sends a first map, or takes one back. */
+        node->counters.refused_foreign++;
         return;
     }
     if (init->renewal != NULL) {
@@ -539,6 +581,7 @@ void node_map_turn(struct shard_node *node)
             cluster_birth(node); /* The stored map of an earlier version does not have it. */
     if (node->place_at_ms != 0 && node->now_ms >= node->place_at_ms)
         node->place_at_ms = node_births_turn(node) ? node->now_ms + NODE_PLACE_INTERVAL_MS : 0;
+    node_addresses_turn(node);
     if (node->peer_count == 0) {
         node->map_at_ms = 0;
         return;

@@ -104,6 +104,7 @@ enum torc_status shard_node_new(const struct shard_node_config *config,
     cluster_map_init(&node->map, allocator);
     node_level_init(node);
     node_read_map_hint(node);
+    node_addresses_init(node);
     node_greet(node);
     for (size_t i = 0; i < shard_recovery_count(recovery); i++) {
         const struct shard_recovered *recovered = shard_recovery_at(recovery, i);
@@ -152,6 +153,7 @@ void shard_node_free(struct shard_node *node)
     node_renewal_free(node);
     node_level_free(node);
     shard_relay_fini(&node->relay);
+    cluster_addresses_fini(&node->addresses.known);
     cluster_map_fini(&node->map);
     wire_arena_free(node->arena);
     base_free(allocator, node->requesters, NODE_REQUESTERS_MAX * sizeof(*node->requesters));

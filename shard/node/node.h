@@ -146,6 +146,11 @@ bool shard_node_is_drained(const struct shard_node *node);
 
 /* The newest map that this node knows; version 0: none. The driver connects to its nodes. */
 const struct cluster_map *shard_node_map(const struct shard_node *node);
+/* Where a node of that map is reached: at the address that it has announced, or else at the map's. Valid
+ * until the next call that changes the node. */
+const char *shard_node_address_of(const struct shard_node *node, const struct cluster_map_node *of);
+/* Rises whenever such an address may have changed without a new map. */
+uint64_t shard_node_addresses_version(const struct shard_node *node);
 /* Describes the consensus of a group's replica; false: no replica of it runs here. */
 bool shard_node_replica_info(const struct shard_node *node, uint32_t group,
                              struct consensus_info *ret_info);

@@ -5,6 +5,7 @@
 #ifndef TORC_SHARD_NODE_NODE_INT_H
 #define TORC_SHARD_NODE_NODE_INT_H
 
+#include "cluster/addresses.h"
 #include "cluster/codec.h"
 #include "shard/leader/clock.h"
 #include "shard/leader/service.h"
@@ -78,6 +79,9 @@ struct node_peer {
     struct shard_codec_outbox *outbox;
     struct node_room room;
     uint64_t heard_ms; /* Its last message; before the first, when it became a peer. */
+    /* The same for the connection that the peer has opened. A peer that connects to a wrong address
+     * still answers on this node's connection, but none of its replicas is heard. */
+    uint64_t reached_ms;
     bool shares_group; /* The map has a group with replicas on both nodes. */
     struct node_peer_pulse pulse;
 };
@@ -155,6 +159,13 @@ struct node_level {          /* Feature levels of the stored data. */
     char text[256];          /* Why the node cannot run the cluster's level. */
 };
 
+struct node_addresses {
+    struct cluster_addresses known;
+    uint64_t version,
+        stored_version; /* Counts the changes of `known`; the count that is flushed. */
+    uint64_t at_ms;     /* The next step is due then. */
+};
+
 struct node_leader { /* The leader of a group that has no replica here. */
     uint32_t group, node;
     uint64_t heard_ms;
@@ -187,7 +198,8 @@ struct shard_node {
     uint64_t fatal_expected, fatal_found;
 
     struct cluster_map map;
-    uint64_t nodes_version;  /* Older maps may have other nodes or addresses. */
+    uint64_t nodes_version; /* Older maps may have other nodes or addresses. */
+    struct node_addresses addresses;
     struct node_peer *peers; /* The nodes of the map except this one, ascending by id. */
     size_t peer_count;
     uint64_t subscribers[NODE_SUBSCRIBERS_MAX];
@@ -394,7 +406,11 @@ void node_read_map_hint(struct shard_node *node);
 bool node_map_is_kept(const struct shard_node *node);
 /* The same, even without its replica of the placement group. */
 bool node_map_is_flushed(const struct shard_node *node);
-void node_handle_init(struct shard_node *node, uint64_t route, const Torc__Wire__Init *init);
+/* Greets again after peers or their addresses have changed, unless a peer has answered a greeting or
+ * the node has taken part. */
+void node_greet_new_peers(struct shard_node *node);
+void node_handle_init(struct shard_node *node, uint64_t route, const struct wire_envelope *envelope,
+                      const Torc__Wire__Init *init);
 void node_handle_map_request(struct shard_node *node, uint64_t route,
                              const Torc__Wire__MapRequest *request);
 void node_handle_map(struct shard_node *node, uint32_t from, const Torc__Wire__MapReply *reply);
@@ -411,6 +427,16 @@ uint32_t node_place_leader(const struct shard_node *node);
 uint32_t node_place_target(struct shard_node *node);
 /* Asks a node for a change of the map; it may be this one. */
 void node_place(struct shard_node *node, uint32_t to, const Torc__Wire__Place *place);
+
+/* addresses.c */
+/* Reads the announced addresses that an earlier process stored. */
+void node_addresses_init(struct shard_node *node);
+void node_handle_addresses(struct shard_node *node, uint64_t route, const Torc__Wire__Place *place);
+/* Takes the addresses of a peer's MAP, and sends the peer those that it lacks. */
+void node_addresses_exchange(struct shard_node *node, uint32_t peer,
+                             const Torc__Wire__MapReply *reply);
+/* Needs no timer of its own: other timers wake the node at least every NODE_TRIM_INTERVAL_MS. */
+void node_addresses_turn(struct shard_node *node);
 
 /* births.c */
 /* Adds a replica as the map describes it, and writes its REPLICA record to the log; `first_entry`

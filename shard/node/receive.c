@@ -29,6 +29,8 @@ static enum torc_status check_peer(struct shard_node *node, struct node_peer *pe
         peer->incarnation = envelope->incarnation;
     if (envelope->durable_batch > peer->durable_batch)
         peer->durable_batch = envelope->durable_batch;
+    if (!on_dealer)
+        peer->reached_ms = node->now_ms;
     node_peer_heard(node, peer);
     shard_clocks_heard(&node->clocks, peer->id, envelope->wall_ms, node->now_ms);
     return TORC_OK;
@@ -292,7 +294,7 @@ static enum torc_status dispatch(struct shard_node *node, struct node_peer *peer
         node_handle_map_request(node, route, (const Torc__Wire__MapRequest *)body);
         return TORC_OK;
     case WIRE_TYPE_INIT:
-        node_handle_init(node, route, (const Torc__Wire__Init *)body);
+        node_handle_init(node, route, envelope, (const Torc__Wire__Init *)body);
         return TORC_OK;
     case WIRE_TYPE_PLACE:
         node_handle_place(node, route, (const Torc__Wire__Place *)body);

@@ -67,7 +67,7 @@ void node_status_of_peers(const struct shard_node *node, struct node_peers_statu
         Torc__Wire__SilentPeer *silent = &memory->list[i];
         torc__wire__silent_peer__init(silent);
         silent->node = nodes[i + 1] = node->peers[i].id;
-        silent->silent_ms = node->now_ms - node->peers[i].heard_ms;
+        silent->silent_ms = node->now_ms - node->peers[i].reached_ms;
         if (silent->silent_ms >= NODE_SILENT_MS)
             memory->pointers[reply->n_silent_peers++] = silent;
     }

@@ -105,6 +105,8 @@ static void send_message(struct libtorc_io *io, const struct router_message *mes
         .payload = message->payload,
     };
     struct net_peer *peer = io->peers[message->peer].net;
+    if (peer != NULL && message->node != 0)
+        net_peer_expect(peer, &io->config.cluster, message->node);
     if (peer != NULL) /* net counts what it drops, and the courier sends it again. */
         (void)!net_send_made(io->net, peer, wire_envelope_size(&envelope), make_message, &envelope);
 }
@@ -116,7 +118,10 @@ static void on_answer(void *context, struct net_peer *net_peer, struct base_byte
     size_t i = 0;
     while (i < io->peer_count && io->peers[i].net != net_peer)
         i++;
-    if (i == io->peer_count || wire_envelope_read(message, &envelope) != TORC_OK ||
+    if (i == io->peer_count || wire_envelope_read(message, &envelope) != TORC_OK)
+        return;
+    net_peer_heard(net_peer, &envelope);
+    if (!router_courier_admits(libtorc_client_courier(io->client), (uint32_t)i, &envelope) ||
         !wire_envelope_is_for(&envelope, 0, io->incarnation) ||
         !wire_address_window_take(&io->peers[i].window, &envelope))
         return;

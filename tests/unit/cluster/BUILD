@@ -12,6 +12,7 @@ package(default_visibility = ["//visibility:private"])
         ],
     )
     for name in [
+        "addresses_test",
         "change_test",
         "codec_test",
         "map_test",

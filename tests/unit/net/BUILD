@@ -8,6 +8,7 @@ cc_library(
     testonly = True,
     srcs = ["endpoint.c"],
     hdrs = ["endpoint.h"],
+    visibility = ["//tests/unit:__subpackages__"],
     deps = [
         "//base:criterion",
         "//base:uv",
@@ -104,6 +105,17 @@ torc_unit_test(
         "//base:uv",
         "//net",
         "//net:call",
+    ],
+)
+
+torc_unit_test(
+    name = "probe_test",
+    size = "medium",
+    deps = [
+        ":endpoint",
+        ":name_server",
+        "//net:call",
+        "//net:probe",
     ],
 )
 

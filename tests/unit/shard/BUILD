@@ -47,6 +47,7 @@ torc_unit_test(
         ],
     )
     for name in [
+        "node/addresses_test",
         "node/answer_for_removed_test",
         "node/births_test",
         "node/level_test",

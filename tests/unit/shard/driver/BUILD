@@ -72,6 +72,8 @@ torc_unit_test(
         "//shard/driver:format",
         "//shard/driver:host",
         "//tests/lib:scratch",
+        "//tests/lib:simple_map",
+        "//tests/unit/net:endpoint",
     ],
 )
 

@@ -13,7 +13,9 @@
 #include "net/call.h"
 #include "shard/driver/format.h"
 #include "tests/lib/scratch.h"
+#include "tests/lib/simple_map.h"
 #include "tests/lib/test_body.h"
+#include "tests/unit/net/endpoint.h"
 
 /* One torc-shard process without a map: its start and end, its address and its settings.
  * tests/cluster has the tests of several nodes. */
@@ -174,6 +176,81 @@ TEST_BODY(shard_driver_host, another_cluster_is_not_answered, set_up, tear_down)
                  TORC_TIMEOUT);
     net_client_close(client);
     cr_assert_eq(end(&process, SIGTERM), 0);
+}
+
+/* Gives the node its first map, with the nodes 1 and 3 at these endpoints. */
+static void send_first_map(const struct process *process, const struct endpoint peers[2],
+                           const struct wire_id *cluster)
+{
+    struct net_client *client;
+    struct wire_envelope answer;
+    const ProtobufCMessage *body;
+    struct cluster_map map;
+    Torc__Wire__StatusRequest request = TORC__WIRE__STATUS_REQUEST__INIT;
+    Torc__Wire__Init init = TORC__WIRE__INIT__INIT;
+    cr_assert_eq(net_client_open(process->address, cluster, &client), TORC_OK);
+    cr_assert_eq(net_client_call(client, WIRE_TYPE_STATUS_REQUEST, &request.base,
+                                 base_bytes_of(NULL, 0), WIRE_TYPE_STATUS, CALL_MS, &answer, &body),
+                 TORC_OK);
+    simple_map_init(&map, 3, 1, 4);
+    map.cluster = *cluster;
+    map.nodes[1].storage = answer.storage;
+    for (size_t i = 0; i < 2; i++)
+        snprintf(map.nodes[2 * i].address, CLUSTER_ADDRESS_SIZE, "%s", net_address(peers[i].net));
+    init.map = simple_map_message(&map);
+    cr_assert_eq(net_client_call(client, WIRE_TYPE_INIT, &init.base, base_bytes_of(NULL, 0),
+                                 WIRE_TYPE_RESULT, CALL_MS, &answer, &body),
+                 TORC_OK);
+    const Torc__Wire__Result *result = (const Torc__Wire__Result *)body;
+    cr_assert_eq(result->status, TORC_OK, "%s", result->text);
+    torc__wire__map__free_unpacked(init.map, NULL);
+    cluster_map_fini(&map);
+    net_client_close(client);
+}
+
+static void welcome_as(struct endpoint *peer, const struct wire_id *cluster, uint8_t node,
+                       const Torc__Wire__Welcome *welcome)
+{
+    uint8_t body[64], message[WIRE_ENVELOPE_SIZE + sizeof(body)];
+    const struct wire_envelope envelope = {
+        .type = WIRE_TYPE_WELCOME,
+        .cluster = *cluster,
+        .storage = {{node}},
+        .node = node,
+        .incarnation = 1,
+        .number = 1,
+        .body = base_bytes_of(body, torc__wire__welcome__pack(welcome, body))};
+    wire_envelope_write(&envelope, message);
+    cr_assert_eq(
+        net_answer(peer->net, peer->route, base_bytes_of(message, wire_envelope_size(&envelope))),
+        TORC_OK);
+}
+
+/* Two answers come on the connection to node 1, and each would end the node with its own words. The one
+ * in the name of node 3 does not count. */
+TEST_BODY(shard_driver_host, a_peer_answers_only_for_itself, set_up, tear_down)
+{
+    const struct wire_id cluster = {.bytes = {0x00, 0x11, 0x22, 0x33, 0x44, 0x55, 0x66, 0x77, 0x88,
+                                              0x99, 0xaa, 0xbb, 0xcc, 0xdd, 0xee, 0xff}};
+    static struct endpoint peers[2];
+    struct process process;
+    Torc__Wire__Welcome longer_log = TORC__WIRE__WELCOME__INIT, foreign = TORC__WIRE__WELCOME__INIT;
+    longer_log.seen_batch = 1000000;
+    foreign.status = TORC_FOREIGN;
+    start(&process);
+    endpoint_setup();
+    endpoint_open(&peers[0], "tcp://127.0.0.1:*", 1);
+    endpoint_open(&peers[1], "tcp://127.0.0.1:*", 3);
+    send_first_map(&process, peers, &cluster);
+    ENDPOINT_RUN_UNTIL(peers[0].requests > 0);
+    welcome_as(&peers[0], &cluster, 3, &longer_log);
+    welcome_as(&peers[0], &cluster, 1, &foreign);
+    cr_assert_eq(end(&process, 0), 1, "%s", process.text);
+    expect_says(&process, "another storage id");
+    cr_assert_null(strstr(process.text, "expected_batch"), "%s", process.text);
+    endpoint_close(&peers[0]);
+    endpoint_close(&peers[1]);
+    endpoint_teardown();
 }
 
 /* SIGTERM and SIGINT both end the process in order. */

@@ -1,0 +1,34 @@
+load("@rules_cc//cc:defs.bzl", "cc_binary")
+load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+
+# A library for LD_PRELOAD that stands in for the name server.
+cc_binary(
+    name = "libnames.so",
+    testonly = True,
+    srcs = ["names.c"],
+    linkshared = True,
+)
+
+# Clusters without `torc-admin dev`, whose processes get their own addresses and standard error.
+[
+    sh_test(
+        name = name,
+        size = "medium",
+        srcs = [script],
+        args = cases,
+        data = CLUSTER_BINARIES + [
+            "processes.py",
+            ":libnames.so",
+        ],
+        tags = [
+            "exclusive",
+            "process",
+        ] + tags,
+    )
+    for name, script, cases, tags in [
+        ("logs_test", "logs.py", [], []),
+        ("addresses_test", "addresses.py", ["names_are_exchanged", "all_nodes_move"], []),
+        ("addresses_long_test", "addresses.py", ["numbers_are_exchanged", "shard_serves_without_group_0"], ["long"]),
+        ("advice_test", "advice.py", [], []),
+    ]
+]

@@ -1,0 +1,44 @@
+#!/usr/bin/python3 -B
+"""Messages about nodes that are away advise only what can work."""
+
+import subprocess
+
+from processes import ROUTER, SHARD, run, wait_until
+
+
+def nodes_are_away(cluster):
+    cluster.create(named=True, shards=1)
+    cluster.stop(3)
+    text = cluster.admin("node", "address", 3, cluster.at(13), "--yes", expect=1)[1]
+    assert "First start node 3 there" in text and "format" not in text, text
+    assert "node replace 3" in cluster.admin("status")[1]
+
+    cluster.start(4, 4)
+    cluster.admin("node", "replace", 3, "--with", cluster.at(4), "--yes", expect=0)
+    cluster.start(3, 3)
+    wait_until(lambda: "event=removed" in cluster.log(3), "the replaced node says so", 20)
+    assert "node 3 was removed from the cluster" in cluster.admin("status")[1]
+
+    cluster.stop(2, 3, 4)
+    wait_until(lambda: not any(group["leader"] for group in cluster.status()["groups"]), "node 1 gives up leading")
+    text = cluster.admin("status")[1]
+    assert "without a majority" in text and "node replace" not in text, text
+
+
+def names_do_not_resolve(cluster):
+    cluster.start_router([cluster.name(1)])
+    for words in (["status"], ["node", "list"]):
+        text = cluster.admin(*words, nodes=[cluster.name(1)], expect=1)[1]
+        assert "does not resolve" in text and "does not answer" not in text, text
+    wait_until(lambda: "does not resolve" in cluster.log("router"), "the router says so", 10)
+
+
+def listen_takes_no_name(cluster):
+    for program, setting in ((SHARD, "listen=tcp://localhost:7401"), (ROUTER, "resp.listen=localhost:7379")):
+        (cluster.dir / "empty.yaml").write_text(f"cluster: '{cluster.id}'\n")
+        words = [program, "--config", cluster.dir / "empty.yaml", "--set", setting, "--check-config"]
+        text = " ".join(subprocess.run(words, capture_output=True, text=True).stderr.split())
+        assert "Only this setting takes no host name" in text, text
+
+
+run(nodes_are_away, names_do_not_resolve, listen_takes_no_name)

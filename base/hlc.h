@@ -29,4 +29,21 @@ static inline uint64_t base_hlc_to_ms(uint64_t clock)
     return clock >> BASE_HLC_COUNTER_BITS;
 }
 
+/* The year 2200. A later expiry stands for "never" by any clock, and is not converted. */
+#define BASE_HLC_NEVER_MS UINT64_C(7258118400000)
+
+/* These convert an expiry between Unix time and the clock of a group that is `ahead_ms` ahead, so
+ * that the time to live stays the same. 0 (none) and negative times stay what they are. */
+static inline uint64_t base_hlc_expiry_from_unix(uint64_t expiry_ms, uint64_t ahead_ms)
+{
+    return expiry_ms == 0 || expiry_ms >= BASE_HLC_NEVER_MS ? expiry_ms : expiry_ms + ahead_ms;
+}
+
+static inline uint64_t base_hlc_expiry_to_unix(uint64_t expiry_ms, uint64_t ahead_ms)
+{
+    if (expiry_ms == 0 || expiry_ms >= BASE_HLC_NEVER_MS)
+        return expiry_ms;
+    return expiry_ms > ahead_ms ? expiry_ms - ahead_ms : 1;
+}
+
 #endif /* TORC_BASE_HLC_H */

@@ -58,8 +58,9 @@ static int copy(struct backup *backup)
     if (!admin_cut_take(cut, &backup->view))
         return TRY_AGAIN;
     backup->began_ms = admin_now_ms();
-    const struct admin_states states = {cut->shards, cut->shard_count, backup->view.map.vnode_bits,
-                                        admin_cut_read, cut};
+    const struct admin_states states = {
+        cut->shards, cut->shard_count, backup->view.map.vnode_bits, admin_cut_read,
+        cut,         cut->clocks};
     if (admin_extract(&states, take_record, backup, &flaw))
         return 0;
     if (flaw != NULL)

@@ -139,6 +139,10 @@ bool admin_cut_take(struct admin_cut *cut, struct admin_view *view)
     for (size_t i = 0; i < cut->shard_count; i++) {
         if (!has_led_throughout(view, cut->shards[i], cut->generations[i]))
             return fail(cut, "shard %u has changed its leader", cut->shards[i]);
+        size_t at;
+        const Torc__Wire__ReplicaStatus *leader =
+            admin_status_leader(&view->status, cut->shards[i], &at);
+        cut->clocks[i] = (struct admin_shard_clock){leader->clock, leader->clock_ahead_ms};
     }
     return true;
 }

@@ -17,7 +17,8 @@ struct admin_cut {
         struct admin_caller *caller;
     } nodes[CLUSTER_MAP_NODES_MAX]; /* Only nodes that lead a shard are here. */
     size_t node_count;
-    /* These three have the same order. */
+    /* These four have the same order. */
+    struct admin_shard_clock clocks[CLUSTER_GROUPS_MAX];
     uint32_t shards[CLUSTER_GROUPS_MAX];
     struct admin_cut_node *leaders[CLUSTER_GROUPS_MAX];
     struct base_generation generations[CLUSTER_GROUPS_MAX];

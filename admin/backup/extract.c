@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "admin/progress.h"
+#include "base/hlc.h"
 #include "ring/token.h"
 #include "shard/machine/database_table.h"
 #include "shard/machine/keys.h"
@@ -19,7 +20,8 @@ struct extraction {
     admin_record_taker take;
     void *context;
     const char *flaw;
-    uint32_t shard;       /* Its rows are being read. */
+    uint32_t shard; /* Its rows are being read. */
+    struct admin_shard_clock clock;
     struct owner *owners; /* One for each vnode. */
     /* Attempts that a shard has decided to commit. Sorted when all are read. */
     struct txn_attempt *committed;
@@ -77,6 +79,16 @@ static int compare_attempts(const void *a, const void *b)
     return txn_attempt_compare(a, b);
 }
 
+/* A key that was written before the shard's clock went ahead has its expiry in Unix time already. It
+ * keeps that expiry, unless clients may have seen the key gone. */
+static uint64_t unix_expiry_ms(const struct extraction *run, uint64_t expiry_ms, uint64_t version)
+{
+    uint64_t clock_ms = base_hlc_to_ms(run->clock.clock);
+    if (base_hlc_to_ms(version) + run->clock.ahead_ms <= clock_ms && expiry_ms > clock_ms)
+        return expiry_ms;
+    return base_hlc_expiry_to_unix(expiry_ms, run->clock.ahead_ms);
+}
+
 /* A backup has the numbers of databases as clients use them, and so needs no table. */
 static bool take_record(struct extraction *run, struct admin_record record)
 {
@@ -105,8 +117,9 @@ static bool take_prepared(void *context, struct base_bytes key, struct base_byte
         return true;
     for (size_t at = 0; shard_prepared_change_next(prepared.changes, &at, &change);) {
         store_batch_put(run->changed, change.key, base_bytes_of("", 0));
+        uint64_t expiry_ms = base_hlc_expiry_to_unix(change.expiry_ms, run->clock.ahead_ms);
         if (!change.deleted &&
-            !take_record(run, (struct admin_record){change.key, change.value, change.expiry_ms}))
+            !take_record(run, (struct admin_record){change.key, change.value, expiry_ms}))
             return false;
     }
     return true;
@@ -128,7 +141,8 @@ static bool take_data(void *context, struct base_bytes state_key, struct base_by
     run->vnodes_done += vnode != run->vnode;
     run->vnode = vnode;
     admin_progress_show(&run->progress, run->vnodes_done);
-    return take_record(run, (struct admin_record){key, data.value, data.expiry_ms});
+    uint64_t expiry_ms = unix_expiry_ms(run, data.expiry_ms, data.version);
+    return take_record(run, (struct admin_record){key, data.value, expiry_ms});
 }
 
 /* Reads the rows of one kind: 'd' for the clients' keys, else a letter of the group's own rows. */
@@ -138,6 +152,7 @@ static bool read_rows(struct extraction *run, size_t shard_at, char letter,
     uint8_t first[SHARD_KEY_STATE_SIZE], end[SHARD_KEY_STATE_SIZE];
     size_t size = letter == 'd' ? SHARD_KEY_SPACE_SIZE : SHARD_KEY_STATE_SIZE;
     run->shard = run->states->shards[shard_at];
+    run->clock = run->states->clocks[shard_at];
     if (letter == 'd') {
         shard_key_space_write(first, letter, run->shard);
         shard_key_space_end_write(end, letter, run->shard);

@@ -14,6 +14,10 @@ struct admin_row_range {
     void *context;
 };
 
+struct admin_shard_clock { /* As in ReplicaStatus. */
+    uint64_t clock, ahead_ms;
+};
+
 struct admin_states {
     const uint32_t *shards; /* Ascending. */
     size_t shard_count;
@@ -21,6 +25,7 @@ struct admin_states {
     /* Gives each row of the range to its `take`, in order. False if that or the reading fails. */
     bool (*read)(void *context, const struct admin_row_range *range);
     void *context;
+    const struct admin_shard_clock *clocks; /* One for each shard. */
 };
 
 /* Gives each key to `take` once. If it fails, *ret_flaw says what is wrong with the states (static text), or is

@@ -112,6 +112,7 @@ struct router_group {
     uint64_t clock;  /* The highest clock in any message; 0: none. */
     uint64_t stamp;  /* The clock with which the leader would stamp an entry, at stamp_at_us. */
     uint64_t stamp_at_us;
+    uint64_t clock_ahead_ms;      /* As in the newest Reply of a leader. */
     uint64_t request_time_max_ms; /* 0: unknown. */
     struct router_request_list waiting, sent;
     uint64_t silent_since_us; /* Since then, requests are under way and no answer has come. */

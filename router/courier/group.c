@@ -199,6 +199,11 @@ void router_group_peer_lost(struct router_courier *courier, struct router_group 
         leader_set(courier, group, ROUTER_NO_LEADER);
 }
 
+uint64_t router_courier_clock_ahead_ms(const struct router_courier *courier, struct base_bytes key)
+{
+    return router_courier_group(courier, router_courier_key_group(courier, key))->clock_ahead_ms;
+}
+
 /* ---- Answers ---- */
 
 /* Call this when a node has refused the only copy under way, which then has no effect. The request
@@ -434,6 +439,8 @@ void router_group_reply(struct router_courier *courier, struct router_group *gro
     if (reply->credit > replica->credit)
         replica->credit = reply->credit;
     clock_note(courier, group, reply->clock, group->leader == index ? reply->stamp : 0);
+    if (reply->stamp != 0)
+        group->clock_ahead_ms = reply->clock_ahead_ms;
     if (group->leader == index)
         shortage_take(group, reply);
     owners_take(courier, group, envelope->node, reply);

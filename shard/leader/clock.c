@@ -4,71 +4,229 @@
 #include "base/hlc.h"
 #include "base/mutant.h"
 
-void shard_clocks_heard(struct shard_clocks *clocks, uint32_t node, uint64_t wall_ms,
-                        uint64_t now_ms)
+enum {
+    AGREE_MS = 100, /* Two clocks that differ by at most this much confirm each other. */
+    /* Messages that waited in a queue make all clocks look slow for a moment. So the time goes back
+     * by much only when the clocks have said so for this long. */
+    SET_BACK_AFTER_MS = 1000,
+    ADJUST_INTERVAL_MS = 1000,
+    SLOW_DOWN_MS = 10, /* In each interval, while the time is a little ahead of most clocks. */
+    /* In each interval, while stamps are behind the time. Times to live are shorter by this share. */
+    CATCH_UP_MS = 1,
+    LISTEN_MS = 10000, /* Once it knows the time, a node follows the stamps of peers for so long. */
+};
+
+/* The limit keeps the offset far from an overflow, whatever a clock shows. */
+static int64_t offset_of(uint64_t unix_ms, uint64_t now_ms)
 {
+    return (int64_t)(unix_ms < BASE_HLC_MS_MAX ? unix_ms : BASE_HLC_MS_MAX) - (int64_t)now_ms;
+}
+
+static uint64_t time_of(int64_t offset_ms, uint64_t now_ms)
+{
+    int64_t unix_ms = (int64_t)now_ms + offset_ms;
+    return unix_ms > 0 ? (uint64_t)unix_ms : 0;
+}
+
+/* ---- Samples ---- */
+
+static bool is_recent(const struct shard_clock_sample *sample, uint64_t now_ms)
+{
+    return sample->heard_ms + SHARD_CLOCK_AGE_MAX_MS >= now_ms;
+}
+
+static void store_sample(struct shard_clocks *clocks, struct shard_clock_sample sample)
+{
+    struct shard_clock_sample *samples = clocks->samples;
     uint32_t at = 0;
-    while (at < clocks->count && clocks->samples[at].node != node)
+    while (at < clocks->count && samples[at].node != sample.node)
         at++;
     for (uint32_t i = 0; at == SHARD_CLOCK_NODES_MAX && i < clocks->count; i++) {
-        if (clocks->samples[i].heard_ms + SHARD_CLOCK_AGE_MAX_MS < now_ms)
+        if (!is_recent(&samples[i], sample.heard_ms))
             at = i; /* Nodes that have left must not fill the table. */
     }
     if (at == SHARD_CLOCK_NODES_MAX)
         return;
     if (at == clocks->count)
         clocks->count++;
-    /* Keeps the offset far from an overflow, whatever the node's clock shows. */
-    if (wall_ms > BASE_HLC_MS_MAX)
-        wall_ms = BASE_HLC_MS_MAX;
-    clocks->samples[at].node = node;
-    clocks->samples[at].offset_ms = (int64_t)wall_ms - (int64_t)now_ms;
-    clocks->samples[at].heard_ms = now_ms;
+    for (; at > 0 && samples[at - 1].offset_ms > sample.offset_ms; at--)
+        samples[at] = samples[at - 1];
+    for (; at + 1 < clocks->count && samples[at + 1].offset_ms < sample.offset_ms; at++)
+        samples[at] = samples[at + 1];
+    samples[at] = sample;
 }
 
-/* Inserts a value into an ascending list. */
-static void insert_sorted(uint64_t *list, uint32_t *count, uint64_t value)
+/* ---- The nodes' time. `heard` has the offsets of the recent samples, ascending. ---- */
+
+static void know(struct shard_clocks *clocks, uint64_t now_ms)
 {
-    uint32_t at = *count;
-    while (at > 0 && list[at - 1] > value) {
-        list[at] = list[at - 1];
-        at--;
-    }
-    list[at] = value;
-    (*count)++;
+    clocks->is_known = true;
+    clocks->known_at_ms = now_ms;
 }
 
-uint64_t shard_clocks_median(const struct shard_clocks *clocks, const uint32_t *nodes,
-                             uint32_t node_count, uint64_t now_ms)
+static bool is_too_slow(const struct shard_clocks *clocks, int64_t offset_ms)
 {
-    uint64_t shown[SHARD_CLOCK_NODES_MAX];
-    uint32_t count = 0;
-    TORC_ASSERT(node_count <= sizeof(shown) / sizeof(shown[0]));
-    for (uint32_t i = 0; i < node_count; i++) {
-        for (uint32_t s = 0; s < clocks->count; s++) {
-            if (clocks->samples[s].node != nodes[i] ||
-                clocks->samples[s].heard_ms + SHARD_CLOCK_AGE_MAX_MS < now_ms)
-                continue;
-            int64_t wall_ms = (int64_t)now_ms + clocks->samples[s].offset_ms;
-            insert_sorted(shown, &count, wall_ms > 0 ? (uint64_t)wall_ms : 0);
-        }
-    }
-    if (TORC_MUTANT(FASTEST_CLOCK) && count > 0)
-        return shown[count - 1];
-    return count == 0 ? 0 : shown[(count - 1) / 2];
+    return clocks->has_floor && offset_ms < clocks->floor_offset_ms - SHARD_CLOCK_ERROR_MS;
 }
 
-uint64_t shard_stamp_next(struct shard_stamp *stamp, uint64_t group_clock, uint64_t median_ms,
+/* Finds the time after a start. Of two clocks that disagree the slower one counts, unless it is
+ * provably wrong: a group cannot take back a clock that is too far ahead. */
+static void guess(struct shard_clocks *clocks, const int64_t *heard, uint64_t now_ms)
+{
+    uint32_t count = clocks->heard_count;
+    clocks->offset_ms = heard[(count - 1) / 2];
+    if (count == 2 && is_too_slow(clocks, heard[0]) && !is_too_slow(clocks, heard[1]))
+        clocks->offset_ms = heard[1];
+    bool agree = count == 2 && heard[1] - heard[0] <= AGREE_MS;
+    if (clocks->node_count == 1 || (clocks->node_count > 1 && (count >= 3 || agree)))
+        know(clocks, now_ms);
+}
+
+/* Corrects the time only if the clocks of most nodes say that it is too low, or too high. So one
+ * wrong clock cannot move it, whichever nodes are away. */
+static void correct(struct shard_clocks *clocks, const int64_t *heard, bool adjusts,
+                    uint64_t now_ms)
+{
+    uint32_t count = clocks->heard_count;
+    uint32_t most = (clocks->node_count > count ? clocks->node_count : count) / 2 + 1;
+    if (count < most && count >= 3)
+        most = count; /* Many nodes are away, and groups on the others may still serve. */
+    if (count < most) {
+        clocks->ahead_since_ms = 0;
+        return;
+    }
+    int64_t low_ms = heard[count - most], high_ms = heard[most - 1];
+    if (clocks->offset_ms < low_ms || (TORC_MUTANT(SLOWER_OF_TWO_CLOCKS) && count == 2))
+        clocks->offset_ms = low_ms;
+    int64_t ahead_ms = clocks->offset_ms - high_ms;
+    if (ahead_ms <= SHARD_CLOCK_ERROR_MS)
+        clocks->ahead_since_ms = 0;
+    else if (clocks->ahead_since_ms == 0)
+        clocks->ahead_since_ms = now_ms;
+    if (clocks->ahead_since_ms != 0 && now_ms - clocks->ahead_since_ms >= SET_BACK_AFTER_MS)
+        clocks->offset_ms = high_ms;
+    else if (ahead_ms > 0 && adjusts)
+        clocks->offset_ms -= ahead_ms < SLOW_DOWN_MS ? ahead_ms : SLOW_DOWN_MS;
+    if (TORC_MUTANT(FASTEST_CLOCK))
+        clocks->offset_ms = heard[count - 1];
+}
+
+static void update(struct shard_clocks *clocks, uint64_t now_ms)
+{
+    int64_t heard[SHARD_CLOCK_NODES_MAX];
+    clocks->heard_count = 0;
+    for (uint32_t i = 0; i < clocks->count; i++) {
+        if (is_recent(&clocks->samples[i], now_ms))
+            heard[clocks->heard_count++] = clocks->samples[i].offset_ms;
+    }
+    if (clocks->heard_count == 0)
+        return;
+    bool adjusts = now_ms - clocks->adjusted_ms >= ADJUST_INTERVAL_MS;
+    if (adjusts)
+        clocks->adjusted_ms = now_ms;
+    if (clocks->is_known)
+        correct(clocks, heard, adjusts, now_ms);
+    else
+        guess(clocks, heard, now_ms);
+    if (adjusts && clocks->held_offset_ms < clocks->offset_ms)
+        clocks->held_offset_ms += CATCH_UP_MS;
+    if (clocks->is_known && clocks->held_offset_ms >= clocks->offset_ms)
+        clocks->is_held = false;
+}
+
+void shard_clocks_heard(struct shard_clocks *clocks, uint32_t node, uint64_t wall_ms,
+                        uint64_t now_ms)
+{
+    store_sample(clocks, (struct shard_clock_sample){node, offset_of(wall_ms, now_ms), now_ms});
+    update(clocks, now_ms);
+}
+
+void shard_clocks_passed(struct shard_clocks *clocks, uint64_t group_clock, uint64_t now_ms)
+{
+    int64_t offset_ms = offset_of(base_hlc_to_ms(group_clock), now_ms);
+    if (clocks->is_known || (clocks->has_floor && offset_ms <= clocks->floor_offset_ms))
+        return;
+    clocks->floor_offset_ms = offset_ms;
+    clocks->has_floor = true;
+    update(clocks, now_ms);
+}
+
+static void hold(struct shard_clocks *clocks, uint64_t unix_ms, uint64_t now_ms)
+{
+    if (clocks->is_held)
+        return;
+    clocks->held_offset_ms = offset_of(unix_ms, now_ms);
+    clocks->is_held = true;
+}
+
+void shard_clocks_rely_on(struct shard_clocks *clocks, uint64_t stamp, uint64_t now_ms)
+{
+    if (!clocks->is_known && clocks->node_count > 0)
+        hold(clocks, base_hlc_to_ms(stamp), now_ms);
+}
+
+/* ---- Peers ---- */
+
+struct shard_times shard_clocks_tell(const struct shard_clocks *clocks, uint64_t now_ms)
+{
+    return (struct shard_times){
+        .time_ms = clocks->is_known ? time_of(clocks->offset_ms, now_ms) : 0,
+        .held_ms = clocks->is_held ? time_of(clocks->held_offset_ms, now_ms) : 0};
+}
+
+/* A node takes each time only once. Every message makes a time a little late, and nodes that took
+ * it from each other again and again would add these delays up. */
+void shard_clocks_told(struct shard_clocks *clocks, struct shard_times times, uint64_t now_ms)
+{
+    if (times.time_ms != 0 && !clocks->is_known) {
+        clocks->offset_ms = offset_of(times.time_ms, now_ms);
+        know(clocks, now_ms);
+    }
+    if (times.held_ms != 0 && (!clocks->is_known || now_ms - clocks->known_at_ms < LISTEN_MS))
+        hold(clocks, times.held_ms, now_ms);
+    update(clocks, now_ms);
+}
+
+/* ---- Reading ---- */
+
+bool shard_clocks_in_doubt(const struct shard_clocks *clocks)
+{
+    return !clocks->is_known && clocks->heard_count == 2;
+}
+
+uint64_t shard_clocks_time_ms(const struct shard_clocks *clocks, uint64_t now_ms)
+{
+    return clocks->count == 0 ? 0 : time_of(clocks->offset_ms, now_ms);
+}
+
+uint64_t shard_clocks_stamp_ms(const struct shard_clocks *clocks, uint64_t now_ms)
+{
+    return clocks->is_held ? time_of(clocks->held_offset_ms, now_ms)
+                           : shard_clocks_time_ms(clocks, now_ms);
+}
+
+int64_t shard_clocks_error_ms(const struct shard_clocks *clocks, uint32_t node)
+{
+    for (uint32_t i = 0; i < clocks->count; i++) {
+        if (clocks->samples[i].node == node)
+            return clocks->samples[i].offset_ms - clocks->offset_ms;
+    }
+    return 0;
+}
+
+/* ---- Stamps ---- */
+
+uint64_t shard_stamp_next(struct shard_stamp *stamp, uint64_t group_clock, uint64_t time_ms,
                           uint64_t now_ms)
 {
-    uint64_t median = base_hlc_from_ms(median_ms);
-    uint64_t next = median;
-    if (group_clock > median || stamp->last > median) {
+    uint64_t time = base_hlc_from_ms(time_ms);
+    uint64_t next = time;
+    if (group_clock > time || stamp->last > time) {
         uint64_t passed_ms = stamp->last_ms == 0 ? 0 : now_ms - stamp->last_ms;
         uint64_t step = base_hlc_from_ms(passed_ms) / 2, room = UINT64_MAX - stamp->last;
         next = stamp->last + (step < room ? step : room);
-        if (next < median)
-            next = median;
+        if (next < time)
+            next = time;
     }
     if (next < group_clock)
         next = group_clock;

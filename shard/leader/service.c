@@ -84,35 +84,7 @@ void shard_service_attach(struct shard_service *service, struct shard_group *gro
     service->group = group;
 }
 
-/* ---- Clock, answers, credit ---- */
-
-uint64_t service_machine_clock(const struct shard_service *service)
-{
-    struct shard_machine_info info;
-    shard_machine_info(service->machine, &info);
-    return info.clock;
-}
-
-uint64_t service_median_ms(const struct shard_service *service, const struct shard_clocks *clocks,
-                           uint64_t now_ms)
-{
-    uint32_t voters[CONSENSUS_MEMBERS_MAX];
-    uint32_t count = shard_group_voters(service->group, voters);
-    return shard_clocks_median(clocks, voters, count, now_ms);
-}
-
-uint64_t service_next_stamp(struct shard_service *service, const struct shard_clocks *clocks,
-                            uint64_t now_ms)
-{
-    return shard_stamp_next(&service->stamp, service_machine_clock(service),
-                            service_median_ms(service, clocks, now_ms), now_ms);
-}
-
-uint64_t shard_service_stamp(struct shard_service *service, const struct shard_clocks *clocks,
-                             uint64_t now_ms)
-{
-    return shard_service_leads(service) ? service_next_stamp(service, clocks, now_ms) : 0;
-}
+/* ---- Answers and credit ---- */
 
 void service_answer_status(struct shard_service *service, struct shard_turn *turn, uint64_t route,
                            enum wire_answer_status status, uint64_t number, uint64_t detail)

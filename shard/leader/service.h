@@ -84,7 +84,7 @@ const struct shard_shortage *shard_service_shortage(const struct shard_service *
 /* Call it in each turn before shard_service_run_group. On the leader it proposes the waiting writes and
  * gives a turn to upkeep, transactions and moves. If the leadership is lost, it answers all pending
  * requests. */
-void shard_service_lead(struct shard_service *service, const struct shard_clocks *clocks,
+void shard_service_lead(struct shard_service *service, struct shard_clocks *clocks,
                         struct shard_turn *turn);
 /* Runs the group's turn: applies decided entries, and answers the requests that are done. */
 void shard_service_run_group(struct shard_service *service, struct shard_turn *turn);
@@ -115,6 +115,10 @@ uint64_t shard_service_wake_at(const struct shard_service *service,
  * not lead. */
 uint64_t shard_service_stamp(struct shard_service *service, const struct shard_clocks *clocks,
                              uint64_t now_ms);
+/* Returns how far that clock is ahead of the nodes' time. 0: by at most SHARD_CLOCK_ERROR_MS, or
+ * this replica does not lead. */
+uint64_t shard_service_clock_ahead_ms(const struct shard_service *service,
+                                      const struct shard_clocks *clocks, uint64_t now_ms);
 const struct shard_machine *shard_service_machine(const struct shard_service *service);
 const struct shard_moves *shard_service_moves(const struct shard_service *service);
 const struct shard_transactions *shard_service_transactions(const struct shard_service *service);

@@ -1,6 +1,7 @@
 /*
  * shard/leader/service_int -- shared by the files of the service: service.c (requests, leadership
- * and outcomes), service_turn.c (the leader's turn), service_locks.c and service_reads.c.
+ * and outcomes), service_turn.c (the leader's turn), service_clock.c, service_locks.c and
+ * service_reads.c.
  */
 #ifndef TORC_SHARD_LEADER_SERVICE_INT_H
 #define TORC_SHARD_LEADER_SERVICE_INT_H
@@ -88,6 +89,7 @@ struct shard_service {
 
     struct shard_leadership leadership;
     struct shard_stamp stamp;
+    uint64_t clock_ahead_ms; /* See shard_service_clock_ahead_ms. As of the last stamp. */
     struct shard_upkeep upkeep;
     struct shard_shortage shortage;
     bool pool_full;   /* The last turn got no buffer for an entry. */
@@ -106,13 +108,6 @@ void service_show_answers(struct shard_service *service, struct shard_turn *turn
 /* Answers a client's request if it is pending here. Otherwise does nothing. */
 void service_answer_pending(struct shard_service *service, struct wire_client_id client,
                             uint64_t number, struct base_bytes answer, struct shard_turn *turn);
-uint64_t service_machine_clock(const struct shard_service *service);
-/* Returns the median of the voters' clocks. */
-uint64_t service_median_ms(const struct shard_service *service, const struct shard_clocks *clocks,
-                           uint64_t now_ms);
-/* Returns the clock that an entry would get now. */
-uint64_t service_next_stamp(struct shard_service *service, const struct shard_clocks *clocks,
-                            uint64_t now_ms);
 /* Brings `leadership` up to date with consensus. If the leadership is lost, answers all pending
  * requests. Returns whether this replica leads. */
 bool service_follow_leadership(struct shard_service *service, const struct consensus_info *info,
@@ -121,6 +116,18 @@ bool service_follow_leadership(struct shard_service *service, const struct conse
 /* For a planted bug: answers reads on a follower, without a consensus read. It is in service.c
  * because tests/cluster/follower_reads.sed turns the bug on there. */
 bool service_reads_unasked(const struct shard_service *service);
+
+/* service_clock.c */
+uint64_t service_machine_clock(const struct shard_service *service);
+/* Both return the clock that an entry would get now. The first also keeps it in `stamp`. */
+uint64_t service_next_stamp(struct shard_service *service, const struct shard_clocks *clocks,
+                            uint64_t now_ms);
+uint64_t service_peek_stamp(const struct shard_service *service, const struct shard_clocks *clocks,
+                            uint64_t now_ms);
+/* Converts the absolute expiries in the last request of the queue, which has this size, from Unix
+ * time to the group's clock. Call it once for each request. */
+void service_convert_expiries(const struct shard_service *service, struct shard_waiting *queue,
+                              size_t size);
 
 /* service_locks.c */
 

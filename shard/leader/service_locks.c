@@ -38,8 +38,13 @@ bool service_block(struct shard_service *service, struct base_bytes request, uin
 bool service_queue_write(struct shard_service *service, const struct wire_request *request,
                          uint64_t now_ms)
 {
-    return must_wait(service, request) ? service_block(service, request->encoded, now_ms)
-                                       : queue(service, request, now_ms);
+    bool waits = must_wait(service, request);
+    if (waits ? !service_block(service, request->encoded, now_ms)
+              : !queue(service, request, now_ms))
+        return false;
+    service_convert_expiries(service, waits ? &service->blocked : &service->waiting,
+                             request->encoded.size);
+    return true;
 }
 
 void service_unblock(struct shard_service *service, struct shard_turn *turn)

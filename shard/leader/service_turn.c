@@ -1,6 +1,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/hlc.h"
 #include "base/mutant.h"
 #include "shard/leader/service_int.h"
 
@@ -139,9 +140,12 @@ static bool delays_finishing(const struct shard_service *service)
            !shard_transactions_wants_room(service->txns);
 }
 
-static void propose_waiting(struct shard_service *service, const struct shard_clocks *clocks,
+static void propose_waiting(struct shard_service *service, struct shard_clocks *clocks,
                             struct shard_turn *turn)
 {
+    /* The entries that are not applied yet may show which of two clocks is wrong. */
+    if (service->leadership.stage != SHARD_ACTS && shard_clocks_in_doubt(clocks))
+        return;
     while (service->waiting.end > 0) {
         struct consensus_info info;
         shard_group_info(service->group, &info);
@@ -150,8 +154,9 @@ static void propose_waiting(struct shard_service *service, const struct shard_cl
         if (hold || info.inflight >= entries_max(service) || delays_finishing(service))
             return;
         service->finishing_size = service->finish_at_ms = 0;
-        enum torc_status status =
-            propose_entry(service, service_next_stamp(service, clocks, turn->now_ms), turn);
+        uint64_t stamp = service_next_stamp(service, clocks, turn->now_ms);
+        shard_clocks_rely_on(clocks, stamp, turn->now_ms);
+        enum torc_status status = propose_entry(service, stamp, turn);
         if (status == TORC_FULL)
             return;
         if (status != TORC_OK) {
@@ -185,6 +190,7 @@ static bool sink_propose(void *context, struct base_bytes request)
     }
     if (!shard_waiting_add(&service->waiting, request))
         return false;
+    service_convert_expiries(service, &service->waiting, request.size);
     service->finishing_size += finishes ? request.size : 0;
     return true;
 }
@@ -299,11 +305,12 @@ static void lead_parts(struct shard_service *service, const struct shard_clocks 
 
 /* ---- The turn ---- */
 
-void shard_service_lead(struct shard_service *service, const struct shard_clocks *clocks,
+void shard_service_lead(struct shard_service *service, struct shard_clocks *clocks,
                         struct shard_turn *turn)
 {
     struct consensus_info info;
     shard_group_info(service->group, &info);
+    shard_clocks_passed(clocks, service_machine_clock(service), turn->now_ms);
     if (service->finish_at_ms <= turn->now_ms)
         service->finish_at_ms = 0;
     if (!service_follow_leadership(service, &info, turn))
@@ -365,7 +372,7 @@ uint64_t shard_service_wake_at(const struct shard_service *service,
     if (machine.next_expiry_ms == 0 || shard_upkeep_is_waiting(&service->upkeep) ||
         shard_moves_wants_quiet(service->moves) || service->pool_full || service->window_full)
         return wake_at;
-    uint64_t clock_ms = service_median_ms(service, clocks, now_ms);
+    uint64_t clock_ms = base_hlc_to_ms(service_peek_stamp(service, clocks, now_ms));
     uint64_t expiry_at =
         machine.next_expiry_ms <= clock_ms ? now_ms : now_ms + (machine.next_expiry_ms - clock_ms);
     return expiry_at < wake_at ? expiry_at : wake_at;

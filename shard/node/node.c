@@ -322,6 +322,7 @@ void shard_node_turn(struct shard_node *node, uint64_t now_ms, uint64_t wall_ms,
     TORC_ASSERT(now_ms >= node->now_ms);
     node->now_ms = node->turn.now_ms = now_ms;
     node->wall_ms = wall_ms;
+    node->clocks.node_count = node->map.node_count;
     shard_clocks_heard(&node->clocks, node->config.id, wall_ms, now_ms);
     node_shrink_sends(node);
     if (node->fatal != NULL) {

@@ -2,8 +2,8 @@
  * Watches the peers with one small message per node, however many groups they share.
  *
  * Idle groups rest: their leaders send few heartbeats (docs/consensus.md). The pulse wakes them when
- * a node falls silent, so they elect as quickly as busy groups. It also measures round trips, and
- * tells each node how fast the others are (slowness.h).
+ * a node falls silent, so they elect as quickly as busy groups. It also measures round trips, tells
+ * each node how fast the others are (slowness.h), and tells a node that has started the time.
  */
 #include "base/assert.h"
 #include "shard/node/node_int.h"
@@ -75,6 +75,8 @@ void node_pulse_heard(struct shard_node *node, struct node_peer *peer,
     peer->pulse.sent_ms = pulse->sent_ms;
     peer->pulse.arrived_ms = node->now_ms;
     peer->pulse.cost_ms = (uint64_t)pulse->disk_ms + pulse->link_ms;
+    shard_clocks_told(&node->clocks, (struct shard_times){pulse->time_ms, pulse->held_ms},
+                      node->now_ms);
     if (pulse->echo_ms != 0)
         shard_delays_add(&peer->pulse.trips,
                          node->now_ms > pulse->echo_ms ? node->now_ms - pulse->echo_ms : 0);
@@ -127,6 +129,9 @@ void node_pulse_send(struct shard_node *node, struct node_peer *peer)
         pulse.echo_ms = peer->pulse.sent_ms + (node->now_ms - peer->pulse.arrived_ms);
     pulse.disk_ms = node->pulse.disk_ms;
     pulse.link_ms = node->pulse.link_ms;
+    struct shard_times times = shard_clocks_tell(&node->clocks, node->now_ms);
+    pulse.time_ms = times.time_ms;
+    pulse.held_ms = times.held_ms;
     shard_codec_outbox_add_pulse(peer->outbox, &pulse);
 }
 

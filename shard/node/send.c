@@ -128,6 +128,8 @@ static void send_replies(struct shard_node *node)
         shard_machine_info(shard_service_machine(replica->service), &info);
         body.clock = info.clock;
         body.stamp = shard_service_stamp(replica->service, &node->clocks, node->now_ms);
+        body.clock_ahead_ms =
+            shard_service_clock_ahead_ms(replica->service, &node->clocks, node->now_ms);
         body.credit = shard_service_credit(replica->service, reply->route);
         body.map_version = node->map.version;
         body.leader_node = shard_service_leader_node(replica->service);

@@ -36,7 +36,8 @@ static void fill_consensus(const struct node_replica *replica, Torc__Wire__Repli
     status->inflight = info.inflight;
 }
 
-static void fill_state(const struct node_replica *replica, Torc__Wire__ReplicaStatus *status)
+static void fill_state(const struct shard_node *node, const struct node_replica *replica,
+                       Torc__Wire__ReplicaStatus *status)
 {
     if (replica->service == NULL) {
         status->state_hash = shard_placement_hash(replica->placement);
@@ -45,6 +46,8 @@ static void fill_state(const struct node_replica *replica, Torc__Wire__ReplicaSt
     struct shard_machine_info info;
     shard_machine_info(shard_service_machine(replica->service), &info);
     status->clock = info.clock;
+    status->clock_ahead_ms =
+        shard_service_clock_ahead_ms(replica->service, &node->clocks, node->now_ms);
     status->state_hash = info.hash;
     status->records_bytes = info.records_bytes;
     status->settings_version = info.settings.version;
@@ -208,7 +211,7 @@ static void fill_replicas(const struct shard_node *node, struct status_message *
             node_status_of_repair(node, replica, &message->repairs[message->count], status);
         }
         if (replica->state == NODE_REPLICA_RUNNING) {
-            fill_state(replica, status);
+            fill_state(node, replica, status);
             fill_moves(node, replica, &message->moves[message->count], status);
         }
         const char *leading = leader_trouble(replica);

@@ -62,16 +62,13 @@ void node_status_of_peers(const struct shard_node *node, struct node_peers_statu
     reply->link_ms = node->pulse.link_ms;
     reply->slow = node->pulse.is_slow;
     reply->silent_peers = memory->pointers;
-    uint32_t nodes[CLUSTER_MAP_NODES_MAX] = {node->config.id};
     for (size_t i = 0; i < node->peer_count; i++) {
         Torc__Wire__SilentPeer *silent = &memory->list[i];
         torc__wire__silent_peer__init(silent);
-        silent->node = nodes[i + 1] = node->peers[i].id;
+        silent->node = node->peers[i].id;
         silent->silent_ms = node->now_ms - node->peers[i].reached_ms;
         if (silent->silent_ms >= NODE_SILENT_MS)
             memory->pointers[reply->n_silent_peers++] = silent;
     }
-    reply->clock_ahead_ms =
-        (int64_t)shard_clocks_median(&node->clocks, nodes, 1, node->now_ms) -
-        (int64_t)shard_clocks_median(&node->clocks, nodes, node->map.node_count, node->now_ms);
+    reply->clock_ahead_ms = shard_clocks_error_ms(&node->clocks, node->config.id);
 }

@@ -1,59 +1,56 @@
 /*
- * Checks that a group's clock is not ahead of all but one of its voters' wall clocks: one wrong
- * clock must not move it. Keys would expire too early, and clocks cannot be turned back.
- * shard/leader/clock.c keeps this rule.
+ * Checks that one wrong clock does no harm: no group's clock is ahead of the true time, and no time
+ * to live counts from before its write. So none ends early. shard/leader/clock.c keeps this rule.
  *
- * Runs in which clocks jump or drift are left out, since the true limit is unknown there.
+ * Runs in which several clocks are wrong, or a monotonic clock drifts, are left out.
  */
 #include "base/hlc.h"
-#include "shard/leader/clock.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/sim.h"
 
-/* A leader uses samples of other clocks that are up to SHARD_CLOCK_AGE_MAX_MS old. Rates differ by
- * less than a fifth, so a sample is wrong by at most that much. */
-enum { CLOCK_SLACK_MS = SHARD_CLOCK_AGE_MAX_MS / 5 + 100 };
+enum {
+    CLOCK_SLACK_MS = 150,       /* Right clocks differ a little, and messages take time. */
+    CLOCK_LATE_SLACK_MS = 2500, /* With faults that delay messages, which make clocks look slow. */
+};
 
-/* Returns the second-fastest clock of the voters, the highest that a leader may take. A single
- * voter takes its own. */
-static uint64_t second_fastest_ms(const struct sim *sim, uint32_t group)
+static bool is_judged(const struct sim *sim)
 {
-    const struct cluster_map_group *members = &sim->groups[group];
-    uint64_t fastest = 0, next = 0;
-    for (uint32_t i = 0; i < sim->options.nodes; i++) {
-        if (members->order == 0 && cluster_map_replica_on(members, i + 1) == NULL)
-            continue; /* Once members have changed, any node may have had a voter. */
-        uint64_t ms = host_wall_ms(sim, &sim->hosts[i]);
-        if (ms > fastest) {
-            next = fastest;
-            fastest = ms;
-        } else if (ms > next) {
-            next = ms;
-        }
-    }
-    return members->replica_count == 1 ? fastest : next;
+    bool has_errors = sim_has(sim, SIM_FAULT_clocks) || sim_has(sim, SIM_FAULT_jumps);
+    return (!has_errors || sim->options.wrong_clock_node != 0) && !sim_has(sim, SIM_FAULT_drift);
 }
 
-/* Returns the limit for a group. A vnode brings the clock of its former group along, so where
- * vnodes move the clocks of all groups count. */
-static uint64_t limit_ms(const struct sim *sim, uint32_t group)
+static uint64_t true_ms(const struct sim *sim)
 {
-    uint64_t most = second_fastest_ms(sim, group);
-    for (uint32_t g = 1; sim_has(sim, SIM_FAULT_moves) && g <= sim->group_last; g++)
-        most = second_fastest_ms(sim, g) > most ? second_fastest_ms(sim, g) : most;
-    return most;
+    return (uint64_t)((int64_t)host_wall_ms(sim, &sim->hosts[0]) - sim->hosts[0].wall_error_ms);
 }
 
 void check_clock(struct sim *sim, uint32_t group, uint64_t clock)
 {
-    if (group == CLUSTER_PLACEMENT_GROUP || sim_has(sim, SIM_FAULT_jumps) ||
-        sim_has(sim, SIM_FAULT_drift))
+    if (group == CLUSTER_PLACEMENT_GROUP || !is_judged(sim) || clock == 0)
         return;
-    uint64_t most = limit_ms(sim, group) + CLOCK_SLACK_MS;
+    uint64_t clock_ms = base_hlc_to_ms(clock);
     sim->coverage->clocks_judged++;
-    if (base_hlc_to_ms(clock) > most)
-        sim_fail(sim, "clock",
-                 "group %u: its clock shows %llu ms, %llu more than all but one of its voters",
-                 group, (unsigned long long)base_hlc_to_ms(clock),
-                 (unsigned long long)(base_hlc_to_ms(clock) - most + CLOCK_SLACK_MS));
+    sim->began_with_slow_clock |=
+        sim->clocks[group] == 0 && clock_ms + SIM_WRONG_CLOCK_MS_MIN / 2 < true_ms(sim);
+    if (clock_ms > true_ms(sim) + CLOCK_SLACK_MS)
+        sim_fail(sim, "clock", "group %u: its clock is %llu ms ahead of the true time", group,
+                 (unsigned long long)(clock_ms - true_ms(sim)));
+}
+
+static bool delays_messages(const struct sim *sim)
+{
+    return sim_has(sim, SIM_FAULT_slow_links) || sim_has(sim, SIM_FAULT_stragglers) ||
+           sim_has(sim, SIM_FAULT_slow_nodes) || sim_has(sim, SIM_FAULT_pauses) ||
+           sim_has(sim, SIM_FAULT_long_pauses);
+}
+
+/* If a group began by the slow clock, its stamps rightly stay behind (docs/time.md). */
+void check_clock_ttl(struct sim *sim, const char *key, uint64_t clock, uint64_t asked_us)
+{
+    uint64_t slack_ms = delays_messages(sim) ? CLOCK_LATE_SLACK_MS : CLOCK_SLACK_MS;
+    uint64_t asked_ms = true_ms(sim) - (sim->now_us - asked_us) / 1000;
+    if (is_judged(sim) && !sim->began_with_slow_clock &&
+        base_hlc_to_ms(clock) + slack_ms < asked_ms)
+        sim_fail(sim, "clock", "the time to live of key %s counts from %llu ms before its write",
+                 key, (unsigned long long)(asked_ms - base_hlc_to_ms(clock)));
 }

@@ -137,6 +137,7 @@ static void narrow_expiry(struct sim *sim, const struct sim_key *key, struct sim
         sim_fail(sim, "expiry", "key %s was written at version %llu and is read at version %llu",
                  key->name, (unsigned long long)put->version, (unsigned long long)version);
     put->version = version;
+    check_clock_ttl(sim, key->name, version, put->asked_us);
     put->end_min_ms = put->end_max_ms = base_hlc_to_ms(version) + put->ttl_ms;
 }
 

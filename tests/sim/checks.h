@@ -114,6 +114,8 @@ void check_read(struct sim *sim, const struct sim_host *host, uint32_t group, ui
 
 /* check_clock.c: a state of the group has this clock. */
 void check_clock(struct sim *sim, uint32_t group, uint64_t clock);
+/* The time to live of a key counts from `clock`. The client asked for the write at `asked_us`. */
+void check_clock_ttl(struct sim *sim, const char *key, uint64_t clock, uint64_t asked_us);
 
 /* ---- What clients see ---- */
 

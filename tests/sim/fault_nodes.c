@@ -2,6 +2,7 @@
  * Faults of routers. */
 #include "base/assert.h"
 #include "cluster/codec.h"
+#include "shard/leader/clock.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/sim.h"
@@ -43,6 +44,9 @@ void fault_long_pauses(struct sim *sim)
     uint64_t least_ms = sim->options.request_timeout_ms;
     if (least_ms < 3 * sim->options.lease_ms)
         least_ms = 3 * sim->options.lease_ms;
+    if (sim->options.wrong_clock_node != 0 && sim_has(sim, SIM_FAULT_clocks) &&
+        sim_chance(sim, 300))
+        least_ms = SHARD_CLOCK_AGE_MAX_MS; /* The other nodes forget its clock meanwhile. */
     sim_happened(sim, SIM_FAULT_long_pauses);
     pause_for(sim, host, sim_draw(sim, 1000 * least_ms, 2000 * least_ms));
 }
@@ -68,11 +72,19 @@ void fault_memory(struct sim *sim)
 
 /* ---- Clocks ---- */
 
+int64_t fault_wall_error_ms(struct sim *sim, const struct sim_host *host)
+{
+    uint64_t most_ms = sim->options.wall_error_ms_max;
+    if (host->id != sim->options.wrong_clock_node)
+        return (int64_t)sim_draw(sim, 0, 2 * most_ms) - (int64_t)most_ms;
+    int64_t error_ms = (int64_t)sim_draw(sim, SIM_WRONG_CLOCK_MS_MIN, 100 * SIM_WRONG_CLOCK_MS_MIN);
+    return sim_chance(sim, 600) ? -error_ms : error_ms;
+}
+
 void fault_jumps(struct sim *sim)
 {
     struct sim_host *host = fault_any_host(sim);
-    uint64_t most_ms = sim->options.wall_error_ms_max;
-    host->wall_error_ms = (int64_t)sim_draw(sim, 0, 2 * most_ms) - (int64_t)most_ms;
+    host->wall_error_ms = fault_wall_error_ms(sim, host);
     sim_happened(sim, SIM_FAULT_jumps);
     sim_trace(sim, "clock jump", host->index, host->life, 0, 0);
 }

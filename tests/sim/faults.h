@@ -136,6 +136,7 @@ void fault_pauses(struct sim *sim);
 void fault_long_pauses(struct sim *sim);
 void fault_slow_nodes(struct sim *sim);
 void fault_memory(struct sim *sim);
+int64_t fault_wall_error_ms(struct sim *sim, const struct sim_host *host); /* Draws one. */
 void fault_jumps(struct sim *sim);
 void fault_drift(struct sim *sim);
 void fault_wipes(struct sim *sim);

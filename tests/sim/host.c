@@ -33,8 +33,7 @@ void host_init(struct sim *sim, uint32_t index)
     if (sim_has(sim, SIM_FAULT_clocks)) {
         sim_happened(sim, SIM_FAULT_clocks);
         host->usual_rate = (uint32_t)sim_draw(sim, options->rate_min, options->rate_max);
-        host->wall_error_ms = (int64_t)sim_draw(sim, 0, 2 * options->wall_error_ms_max) -
-                              (int64_t)options->wall_error_ms_max;
+        host->wall_error_ms = fault_wall_error_ms(sim, host);
     }
     host->clock_rate = host->usual_rate;
     base_pool_init(&host->pool, sim->allocator, HOST_POOL_SIZE);

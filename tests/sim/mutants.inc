@@ -73,7 +73,8 @@
     {"APPEND_REFUSED", "linearizability", 9}, {"TTL_TOO_LONG", "expiry", 3},
     {"APPEND_DROPS_TTL", "own", 72}, {"GAP_NOT_ZERO", "own", 7}, {"ABSENT_BUT_STORED", "own", 731},
     {"TTL_LOST", "expiry", 2}, {"EXPIRING_PUT_SKIPPED", "expiry", 5},
-    {"VALUE_OF_EXPIRING_WRONG", "expiry", 5}, {"FASTEST_CLOCK", "clock expiry linearizability", 45},
+    {"VALUE_OF_EXPIRING_WRONG", "expiry", 5}, {"FASTEST_CLOCK", "clock expiry linearizability", 48},
+    {"SLOWER_OF_TWO_CLOCKS", "clock", 64},
 
     /* Answers of leaders, and what routers make of them. */
     {"FOLLOWER_READS", READS, 54}, {"OUTCOME_TO_WRONG_ROUTE", "routes answers", 2},

@@ -184,6 +184,18 @@ static void draw_repairs(struct sim_options *options)
             node->timing.election_timeout_ms * (uint32_t)draw(prng, 1, 10);
 }
 
+/* In some runs with wrong clocks only one clock is wrong, by more than the run lasts. The others
+ * are right, so checkers can compare the clocks of groups with the true time. */
+static void draw_wrong_clock(struct sim_options *options)
+{
+    struct base_prng drawn = base_prng_seeded(options->seed ^ UINT64_C(0x636C6F636B));
+    if (!chance(&drawn, 500))
+        return;
+    options->wrong_clock_node = (uint32_t)draw(&drawn, 1, options->nodes);
+    options->wall_error_ms_max = 10;
+    options->rate_min = options->rate_max = 1000;
+}
+
 void sim_options_draw(struct sim_options *options, uint64_t seed)
 {
     struct base_prng drawn = base_prng_seeded(seed);
@@ -219,6 +231,7 @@ void sim_options_draw(struct sim_options *options, uint64_t seed)
     draw_faults(options);
     draw_moves(options);
     draw_repairs(options);
+    draw_wrong_clock(options);
 }
 
 /* Prints the weights of the kinds that the run has. */
@@ -250,13 +263,13 @@ void sim_options_print(const struct sim_options *o, FILE *out)
     fprintf(out,
             " loss=%u duplicates=%u stragglers=%u delay_us=%llu..%llu sync_us=%llu..%llu"
             " turn_us=%llu fault_us=%llu think_us=%llu chaos_us=%llu rate=%u..%u wall_ms=%llu"
-            " busy=%u",
+            " wrong_clock=%u busy=%u",
             o->loss, o->duplicates, o->stragglers, (unsigned long long)o->delay_us_min,
             (unsigned long long)o->delay_us_max, (unsigned long long)o->sync_us_min,
             (unsigned long long)o->sync_us_max, (unsigned long long)o->turn_us_max,
             (unsigned long long)o->fault_us_mean, (unsigned long long)o->think_us_mean,
             (unsigned long long)o->chaos_us, o->rate_min, o->rate_max,
-            (unsigned long long)o->wall_error_ms_max, o->busy);
+            (unsigned long long)o->wall_error_ms_max, o->wrong_clock_node, o->busy);
     fprintf(out,
             " reads=%u kinds=%u/%u/%u/%u/%u hot=%u inflight=%u output_pause=%u router_message=%u"
             " sector=%u segment=%llu batch=%u log_size_max=%llu flush_bytes=%llu keys=%u value=%u"

@@ -44,6 +44,8 @@ enum sim_key_kind {
 };
 
 /* "Per mille" is a probability in thousandths, a "weight" a frequency relative to the others. */
+enum { SIM_WRONG_CLOCK_MS_MIN = 600000 };
+
 struct sim_options {
     uint64_t seed;
     uint32_t nodes, routers, clients;
@@ -63,7 +65,9 @@ struct sim_options {
     uint64_t turn_us_max;                /* The longest delay until a node reacts to an event. */
     uint32_t rate_min, rate_max; /* Speed of the nodes' clocks, in thousandths of the true one. */
     uint64_t wall_error_ms_max;
-    uint32_t lease_ms; /* 0: no leases, reads ask a majority. */
+    uint32_t
+        wrong_clock_node; /* Its wall clock is off by SIM_WRONG_CLOCK_MS_MIN or more. 0: none. */
+    uint32_t lease_ms;    /* 0: no leases, reads ask a majority. */
 
     uint32_t sector_size;
     uint64_t segment_size;

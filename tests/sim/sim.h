@@ -124,6 +124,7 @@ struct sim {
     size_t states_capacity[SIM_GROUPS_MAX];
     uint32_t leaders[SIM_GROUPS_MAX]; /* Node ids. 0: none yet. */
     uint64_t clocks[SIM_GROUPS_MAX];  /* The highest clock of each group's states. */
+    bool began_with_slow_clock;       /* The first entry of a group has the wrong clock's time. */
     bool leader_changed;
 
     /* Reports. */

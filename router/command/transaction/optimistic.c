@@ -11,6 +11,7 @@
  */
 #include "router/command/transaction/transaction_int.h"
 
+#include "base/hlc.h"
 #include "base/mutant.h"
 
 enum {
@@ -273,6 +274,18 @@ static void conflict_take(struct router_batch *batch, uint64_t check)
     }
 }
 
+/* Commands and the commit give expiries in Unix time. So the times of a group whose clock is ahead
+ * become Unix time before a command sees them. Returns what router_workspace_fill does. */
+static bool row_fill(struct router_batch *batch, struct router_row *row, struct wire_result result,
+                     uint64_t clock)
+{
+    uint64_t ahead_ms = router_courier_clock_ahead_ms(batch->router->courier, row->key);
+    uint64_t ahead = base_hlc_from_ms(ahead_ms);
+    result.number = base_hlc_expiry_to_unix(result.number, ahead_ms);
+    return router_workspace_fill(&batch->space, row, &result,
+                                 ahead < clock ? clock - ahead : clock);
+}
+
 void router_optimistic_answered(struct router_batch *batch, uint32_t part,
                                 const struct wire_answer *answer)
 {
@@ -282,8 +295,7 @@ void router_optimistic_answered(struct router_batch *batch, uint32_t part,
     if (batch->phase != ROUTER_PHASE_RUNNING || router_batch_overflows(batch))
         return;
     if (wire_result_next(answer, &(size_t){0}, &result) && result.kind != WIRE_RESULT_ERROR)
-        batch->conflicts |=
-            !router_workspace_fill(&batch->space, batch->space.rows[part], &result, answer->clock);
+        batch->conflicts |= !row_fill(batch, batch->space.rows[part], result, answer->clock);
     else
         batch->failure = (struct router_outcome){.type = ROUTER_REFUSED, .status = TORC_MALFORMED};
 }

@@ -33,7 +33,9 @@ static bool add_size(void *context, const struct admin_record *record)
 static size_t size_of_values(void)
 {
     static const uint32_t shards[] = {1, 2, 3};
-    const struct admin_states states = {shards, 3, trio_map(trio)->vnode_bits, read_rows, trio};
+    static const struct admin_shard_clock clocks[3];
+    const struct admin_states states = {shards,    3,    trio_map(trio)->vnode_bits,
+                                        read_rows, trio, clocks};
     const char *flaw;
     size_t size = 0;
     cr_assert(admin_extract(&states, add_size, &size, &flaw));

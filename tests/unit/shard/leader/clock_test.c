@@ -4,49 +4,132 @@
 
 #include "base/hlc.h"
 
-static const uint32_t voters[] = {1, 2, 3};
+enum { AWAY = INT32_MIN, STEP_MS = 100, MINUTE_MS = 60000, UNIX_MS = 100000000 };
 
-/* The lower median counts, so a single wrong clock has little effect. */
-Test(clock, one_wrong_clock_does_not_decide)
+static struct shard_clocks clocks;
+static uint64_t now_ms = 1000;
+
+/* For `ms`, hears the nodes whose clocks are off by these errors. */
+static void run(uint64_t ms, const int32_t *errors_ms, uint32_t count)
 {
-    struct shard_clocks clocks = {0};
-    shard_clocks_heard(&clocks, 1, 5000, 100);
-    shard_clocks_heard(&clocks, 2, 5010, 100);
-    shard_clocks_heard(&clocks, 3, UINT64_MAX, 100);
-    cr_assert_eq(shard_clocks_median(&clocks, voters, 3, 100), 5010);
-    shard_clocks_heard(&clocks, 3, 0, 100);
-    cr_assert_eq(shard_clocks_median(&clocks, voters, 3, 100), 5000);
-    cr_assert_eq(shard_clocks_median(&clocks, voters, 2, 100), 5000);
+    clocks.node_count = count;
+    for (uint64_t end_ms = now_ms + ms; now_ms < end_ms;) {
+        now_ms += STEP_MS;
+        for (uint32_t i = 0; i < count; i++) {
+            if (errors_ms[i] != AWAY)
+                shard_clocks_heard(&clocks, i + 1,
+                                   (uint64_t)((int64_t)now_ms + UNIX_MS + errors_ms[i]), now_ms);
+        }
+    }
+}
+#define RUN(ms, ...)                                                                               \
+    run(ms, (const int32_t[]){__VA_ARGS__}, sizeof((int32_t[]){__VA_ARGS__}) / sizeof(int32_t))
+
+static int64_t stamp_error_ms(void)
+{
+    return (int64_t)shard_clocks_stamp_ms(&clocks, now_ms) - (int64_t)(now_ms + UNIX_MS);
 }
 
-/* Samples advance with the monotonic clock. Missing and old samples do not count. */
-Test(clock, old_samples_do_not_count)
+/* The time stays right with a slow or a fast clock, whichever nodes are away. */
+Test(clock, one_wrong_clock_does_not_move_the_time)
 {
-    struct shard_clocks clocks = {0};
-    cr_assert_eq(shard_clocks_median(&clocks, voters, 3, 100), 0);
-    shard_clocks_heard(&clocks, 1, 5000, 100);
-    shard_clocks_heard(&clocks, 2, 9000, 200);
-    cr_assert_eq(shard_clocks_median(&clocks, voters, 3, 100 + SHARD_CLOCK_AGE_MAX_MS),
-                 5000 + SHARD_CLOCK_AGE_MAX_MS);
-    cr_assert_eq(shard_clocks_median(&clocks, voters, 3, 101 + SHARD_CLOCK_AGE_MAX_MS),
-                 9000 + SHARD_CLOCK_AGE_MAX_MS - 99);
-    cr_assert_eq(shard_clocks_median(&clocks, voters, 3, 201 + SHARD_CLOCK_AGE_MAX_MS), 0);
-    /* A negative time counts as 0. */
-    shard_clocks_heard(&clocks, 1, 0, 90000);
-    cr_assert_eq(shard_clocks_median(&clocks, voters, 1, 90000), 0);
+    for (uint32_t count = 3; count <= 5; count++) {
+        for (uint32_t away = 0; away < 1u << count; away++) {
+            for (int32_t error_ms = -MINUTE_MS; error_ms <= MINUTE_MS; error_ms += 2 * MINUTE_MS) {
+                int32_t all[5] = {error_ms}, some[5];
+                for (uint32_t i = 0; i < count; i++)
+                    some[i] = (away >> i & 1) != 0 ? AWAY : all[i];
+                clocks = (struct shard_clocks){0};
+                run(1000, all, count);
+                run(30000, some, count);
+                cr_assert_eq(stamp_error_ms(), 0, "%u nodes, away %x", count, away);
+                run(1000, all, count);
+                cr_assert_eq(stamp_error_ms(), 0);
+                cr_assert_eq(shard_clocks_error_ms(&clocks, 1), error_ms);
+            }
+        }
+    }
+}
+
+/* The time follows most clocks forward at once, and back after a second. */
+Test(clock, most_clocks_move_the_time)
+{
+    RUN(1000, 0, 0, 0);
+    RUN(STEP_MS, MINUTE_MS, MINUTE_MS, AWAY);
+    cr_assert_eq(stamp_error_ms(), MINUTE_MS);
+    RUN(1500, 0, 0, AWAY);
+    cr_assert_eq(stamp_error_ms(), 0);
+}
+
+/* Late messages make the clocks of all peers look slow. */
+Test(clock, late_messages_hardly_move_the_time)
+{
+    RUN(1000, 0, 0, 0);
+    RUN(STEP_MS, 0, -MINUTE_MS, -MINUTE_MS);
+    RUN(3000, 0, -1000, -1000);
+    cr_assert_geq(stamp_error_ms(), -40);
+    RUN(200000, 0, -1000, -1000);
+    cr_assert_eq(stamp_error_ms(), -1000);
+}
+
+Test(clock, a_node_that_starts_takes_the_time_of_a_peer)
+{
+    RUN(1000, -MINUTE_MS, 0, AWAY);
+    cr_assert(shard_clocks_in_doubt(&clocks));
+    cr_assert_eq(shard_clocks_tell(&clocks, now_ms).time_ms, 0);
+    shard_clocks_told(&clocks, (struct shard_times){.time_ms = now_ms + UNIX_MS}, now_ms);
+    RUN(30000, -MINUTE_MS, 0, AWAY);
+    cr_assert_eq(stamp_error_ms(), 0);
+    cr_assert_eq(shard_clocks_tell(&clocks, now_ms).time_ms, now_ms + UNIX_MS);
+}
+
+/* Without a peer that knows the time, the newest entry shows up a slow clock, but no fast one wins. */
+Test(clock, two_nodes_that_start_ask_the_clocks_of_groups)
+{
+    for (int32_t error_ms = -MINUTE_MS; error_ms <= MINUTE_MS; error_ms += 2 * MINUTE_MS) {
+        clocks = (struct shard_clocks){0};
+        shard_clocks_passed(&clocks, base_hlc_from_ms(now_ms + UNIX_MS - 5000), now_ms);
+        RUN(2 * MINUTE_MS, error_ms, 0, AWAY);
+        cr_assert_eq(stamp_error_ms(), 0);
+    }
+}
+
+/* Stamps that were made from a low guess catch up slowly, on every node. */
+Test(clock, stamps_do_not_jump_from_a_guess)
+{
+    RUN(1000, -3000, 0, AWAY);
+    shard_clocks_rely_on(&clocks, base_hlc_from_ms(shard_clocks_stamp_ms(&clocks, now_ms)), now_ms);
+    RUN(STEP_MS, -3000, 0, 0);
+    RUN(15000, -3000, 0, 0);
+    cr_assert_eq(stamp_error_ms(), -3000 + 15);
+    cr_assert_eq(shard_clocks_time_ms(&clocks, now_ms), now_ms + UNIX_MS);
+
+    struct shard_times told = shard_clocks_tell(&clocks, now_ms);
+    clocks = (struct shard_clocks){.node_count = 3};
+    shard_clocks_told(&clocks, told, now_ms);
+    cr_assert_eq(stamp_error_ms(), -3000 + 15);
+    RUN(3000000, -3000, 0, 0);
+    cr_assert_eq(stamp_error_ms(), 0);
+    cr_assert_eq(shard_clocks_tell(&clocks, now_ms).held_ms, 0);
+}
+
+Test(clock, an_unused_guess_is_dropped)
+{
+    RUN(1000, -MINUTE_MS, 0, AWAY);
+    cr_assert_eq(stamp_error_ms(), -MINUTE_MS);
+    RUN(STEP_MS, -MINUTE_MS, 0, 0);
+    cr_assert_eq(stamp_error_ms(), 0);
 }
 
 /* A full table ignores new nodes and still updates the known ones. */
 Test(clock, the_table_is_bounded)
 {
-    struct shard_clocks clocks = {0};
     for (uint32_t node = 1; node <= SHARD_CLOCK_NODES_MAX + 10; node++)
-        shard_clocks_heard(&clocks, node, 5000, 100);
+        shard_clocks_heard(&clocks, node, node <= SHARD_CLOCK_NODES_MAX ? 5000 : 7000, 100);
     cr_assert_eq(clocks.count, SHARD_CLOCK_NODES_MAX);
     shard_clocks_heard(&clocks, 1, 6000, 100);
-    const uint32_t first = 1, over = SHARD_CLOCK_NODES_MAX + 1;
-    cr_assert_eq(shard_clocks_median(&clocks, &first, 1, 100), 6000);
-    cr_assert_eq(shard_clocks_median(&clocks, &over, 1, 100), 0);
+    cr_assert_eq(shard_clocks_error_ms(&clocks, 1), 1000);
+    cr_assert_eq(shard_clocks_error_ms(&clocks, SHARD_CLOCK_NODES_MAX + 1), 0);
 }
 
 /* A stamp is the median, but never below the group's clock or an earlier stamp. */
@@ -75,11 +158,9 @@ Test(clock, ahead_of_the_median_it_runs_at_half_speed)
 /* A stamp never overflows: at the largest value it stands still. */
 Test(clock, the_last_millisecond_holds)
 {
-    struct shard_clocks clocks = {0};
-    const uint32_t node = 1;
-    shard_clocks_heard(&clocks, node, UINT64_MAX, 100);
+    shard_clocks_heard(&clocks, 1, UINT64_MAX, 100);
     struct shard_stamp stamp = {0};
-    uint64_t median = shard_clocks_median(&clocks, &node, 1, 5000);
+    uint64_t median = shard_clocks_stamp_ms(&clocks, 5000);
     cr_assert_eq(shard_stamp_next(&stamp, 0, median, 5000), base_hlc_from_ms(BASE_HLC_MS_MAX));
     /* The peers' clocks are right again and time goes on. Without a limit the stamp would wrap to
      * 0. */

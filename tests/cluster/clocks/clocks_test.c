@@ -1,0 +1,186 @@
+/*
+ * clocks_test LIBRARY -- runs nodes with wrong wall clocks. One wrong clock must end no time to live
+ * early. After all clocks were ahead, absolute expiries and a backup must keep the times to live.
+ */
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "tests/cluster/lib/client.h"
+#include "tests/cluster/lib/cluster.h"
+
+enum { WAIT_MS = 60000, HOUR_S = 3600, DAY_S = 24 * HOUR_S, SLACK_S = 120, OUTPUT_SIZE = 8192 };
+
+enum { EARLY_MS_MAX = 500 }; /* A node hears the time of a peer with some delay. */
+
+static struct cluster cluster;
+static struct client *client;
+
+static void set_clock(uint32_t node, int64_t error_s)
+{
+    char path[SCRATCH_PATH_SIZE + 32];
+    snprintf(path, sizeof(path), "%s/clock-%u", cluster.scratch, node);
+    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    CLUSTER_CHECK(fd >= 0 && write(fd, &error_s, sizeof(error_s)) == sizeof(error_s));
+    close(fd);
+}
+
+/* Starts a cluster whose nodes run with the library. A script finds each node's file. */
+static void start(const char *library)
+{
+    static char wrapper[SCRATCH_PATH_SIZE + 32];
+    char found[SCRATCH_PATH_SIZE * 8], shard[SCRATCH_PATH_SIZE * 8];
+    cluster_prepare(&cluster, &(struct cluster_options){.shards = 2, .shard_binary = wrapper});
+    snprintf(wrapper, sizeof(wrapper), "%s/torc-shard", cluster.scratch);
+    CLUSTER_CHECK(realpath(library, found) != NULL);
+    CLUSTER_CHECK(realpath(cluster_shard_binary(), shard) != NULL);
+    FILE *out = fopen(wrapper, "we");
+    CLUSTER_CHECK(out != NULL);
+    fprintf(out,
+            "#!/bin/sh\n[ \"$1\" = --config ] && node=$(sed -n 's/^node: *//p' \"$2\")\n"
+            "TORC_TEST_CLOCK=\"%s/clock-$node\" LD_PRELOAD='%s' exec '%s' \"$@\"\n",
+            cluster.scratch, found, shard);
+    CLUSTER_CHECK(fclose(out) == 0 && chmod(wrapper, 0700) == 0);
+    for (uint32_t node = 1; node <= 3; node++)
+        set_clock(node, 0);
+    cluster_up(&cluster);
+    client = client_open(cluster.port, WAIT_MS);
+}
+
+static bool status_says(void *text)
+{
+    char output[OUTPUT_SIZE];
+    (void)cluster_ask(&cluster, output, sizeof(output), (const char *[]){"status", NULL},
+                      (const char *[]){NULL});
+    return strstr(output, text) != NULL;
+}
+
+static void expect_ttl(const char *key, int64_t ttl_s)
+{
+    struct client_answer answer = client_command(client, "TTL", key, NULL);
+    if (answer.outcome != CLIENT_OK || answer.integer > ttl_s || answer.integer < ttl_s - SLACK_S)
+        cluster_fail("%s has a time to live of %lld s, and should have %lld s", key,
+                     (long long)answer.integer, (long long)ttl_s);
+}
+
+#define DO(...) CLUSTER_CHECK(client_command(client, __VA_ARGS__, NULL).outcome == CLIENT_OK)
+
+static uint64_t locked_ms; /* When the client asked for the newest lock. */
+
+static bool sets_lock(void *key)
+{
+    locked_ms = cluster_now_ms();
+    return client_command(client, "SET", key, "held", "EX", "600", NULL).outcome == CLIENT_OK;
+}
+
+/* Node 3 is away while these nodes restart and a client takes a lock. */
+static void lock_outlives_the_return(char *key, const char *const *restarted)
+{
+    cluster_signal(&cluster, "s3", SIGKILL);
+    for (size_t i = 0; restarted[i] != NULL; i++)
+        cluster_signal(&cluster, restarted[i], SIGKILL);
+    for (size_t i = 0; restarted[i] != NULL; i++)
+        cluster_restart(&cluster, restarted[i]);
+    cluster_wait_served(&cluster, WAIT_MS);
+    cluster_wait(sets_lock, key, WAIT_MS, "two nodes take a write");
+    cluster_restart(&cluster, "s3");
+    cluster_wait_converged(&cluster, WAIT_MS);
+    expect_ttl(key, 600);
+    int64_t left_ms = client_command(client, "PTTL", key, NULL).integer;
+    int64_t early_ms = 600000 - left_ms - (int64_t)(cluster_now_ms() - locked_ms);
+    if (early_ms > EARLY_MS_MAX)
+        cluster_fail("%s will end %lld ms early", key, (long long)early_ms);
+}
+
+static void one_wrong_clock(void)
+{
+    DO("MSET", "a", "1", "b", "1", "c", "1", "d", "1", "e", "1");
+    set_clock(1, -HOUR_S);
+    cluster_wait(status_says, "behind the others", WAIT_MS, "status names the slow clock");
+    lock_outlives_the_return("{lock}1", (const char *[]){"s1", "s2", NULL});
+    lock_outlives_the_return("{lock}2", (const char *[]){"s2", NULL});
+    set_clock(1, HOUR_S);
+    lock_outlives_the_return("{lock}3", (const char *[]){"s1", "s2", NULL});
+    expect_ttl("{lock}1", 600);
+}
+
+static bool early_key_has_aged(void *context)
+{
+    (void)context;
+    struct client_answer answer = client_command(client, "TTL", "early", NULL);
+    return answer.outcome == CLIENT_OK && answer.integer <= 70 * DAY_S;
+}
+
+static void expect_all_ttls(void)
+{
+    static const char *const keys[] = {"relative", "set", "expire", "script", "script_ex",
+                                       "renamed",  "m1",  "m2",     "m3",     "m4"};
+    for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++)
+        expect_ttl(keys[i], HOUR_S);
+}
+
+static void all_clocks_were_ahead(void)
+{
+    char at[32];
+    DO("SET", "early", "v", "EX", "8640000");
+    for (uint32_t node = 1; node <= 3; node++)
+        set_clock(node, 30 * DAY_S);
+    cluster_wait(early_key_has_aged, NULL, WAIT_MS, "the nodes follow their clocks");
+    cluster_wait(sets_lock, "a", WAIT_MS, "a write has the new time");
+    DO("MSET", "a", "1", "b", "1", "c", "1", "d", "1", "e", "1");
+    for (uint32_t node = 1; node <= 3; node++)
+        set_clock(node, 0);
+    cluster_wait(status_says, "the clock of shard 1 is", WAIT_MS, "status names shard 1");
+    cluster_wait(status_says, "the clock of shard 2 is", WAIT_MS, "status names shard 2");
+
+    struct timespec now;
+    clock_gettime(CLOCK_REALTIME, &now);
+    snprintf(at, sizeof(at), "%lld", (long long)now.tv_sec + HOUR_S - 1);
+    DO("SET", "relative", "v", "EX", "3600");
+    DO("SET", "set", "v", "EXAT", at);
+    DO("SET", "expire", "v");
+    DO("EXPIREAT", "expire", at);
+    DO("EVAL", "redis.call('SET', KEYS[1], 'v', 'EXAT', ARGV[1])", "1", "script", at);
+    DO("EVAL", "redis.call('SET', KEYS[1], 'v', 'EX', 3599)", "1", "script_ex");
+    DO("SET", "source", "v", "EX", "3599");
+    DO("RENAME", "source", "renamed");
+    DO("MULTI");
+    for (char key[] = "m1"; key[1] <= '4'; key[1]++)
+        DO("SET", key, "v", "EXAT", at);
+    DO("EXEC");
+    expect_all_ttls();
+}
+
+static void restore_keeps_ttls(void)
+{
+    struct cluster second;
+    char dir[SCRATCH_PATH_SIZE + 32], output[OUTPUT_SIZE];
+    snprintf(dir, sizeof(dir), "%s/backup", cluster.scratch);
+    CLUSTER_CHECK(cluster_ask(&cluster, output, sizeof(output), (const char *[]){"backup", NULL},
+                              (const char *[]){dir, NULL}) == 0);
+    cluster_start(&second, &(struct cluster_options){.shards = 1});
+    CLUSTER_CHECK(cluster_ask(&second, output, sizeof(output), (const char *[]){"restore", NULL},
+                              (const char *[]){dir, "--yes", NULL}) == 0);
+    client_close(client);
+    client = client_open(second.port, WAIT_MS);
+    expect_all_ttls();
+    expect_ttl("early", 100 * DAY_S);
+    client_close(client);
+    cluster_stop(&second);
+}
+
+int main(int argc, char **argv)
+{
+    CLUSTER_CHECK(argc == 2);
+    start(argv[1]);
+    one_wrong_clock();
+    all_clocks_were_ahead();
+    restore_keeps_ttls();
+    cluster_stop(&cluster);
+    return 0;
+}

@@ -187,7 +187,7 @@ static bool dir_empty(const char *dir)
     bool empty = true;
     for (struct dirent *entry; empty && (entry = readdir(listing)) != NULL;)
         empty = strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0 ||
-                strcmp(entry->d_name, "lock") == 0;
+                strcmp(entry->d_name, "lock") == 0 || strcmp(entry->d_name, "lost+found") == 0;
     closedir(listing);
     return empty;
 }

@@ -58,6 +58,12 @@ static void id_text(char *text, const uint8_t *id)
         snprintf(text + 2 * i, 3, "%02x", id[i]);
 }
 
+/* True for the names that the root of a new volume has. */
+static bool is_of_file_system(const char *name)
+{
+    return strcmp(name, ".") == 0 || strcmp(name, "..") == 0 || strcmp(name, "lost+found") == 0;
+}
+
 /* Copies the first name in the directory, or "" if it is empty. Returns false, with errno set, if
  * it cannot be read. */
 static bool first_entry(int directory_fd, char *name, size_t name_size)
@@ -69,7 +75,7 @@ static bool first_entry(int directory_fd, char *name, size_t name_size)
     name[0] = '\0';
     const struct dirent *entry;
     while ((entry = readdir(list)) != NULL && name[0] == '\0')
-        if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
+        if (!is_of_file_system(entry->d_name))
             snprintf(name, name_size, "%s", entry->d_name);
     closedir(list);
     return true;

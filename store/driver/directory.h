@@ -37,9 +37,10 @@ struct store_directory_format_options {
 };
 
 /*
- * Formats `path`, which must be an empty directory or not exist in an existing directory. Draws a
- * random storage id. TORC_EXISTS: the directory is not empty; nothing changed. TORC_INVALID: an
- * option is out of range. TORC_IO, or the status of make_state.
+ * Formats `path`, which must be an empty directory or not exist in an existing directory. The
+ * lost+found of a volume does not count. Draws a random storage id. TORC_EXISTS: the directory is
+ * not empty; nothing changed. TORC_INVALID: an option is out of range. TORC_IO, or the status of
+ * make_state.
  */
 enum torc_status store_directory_format(const char *path,
                                         const struct store_directory_format_options *options,

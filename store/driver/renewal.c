@@ -167,16 +167,14 @@ static enum torc_status log_empty(const struct store_device *device)
     return status == TORC_NOT_FOUND ? device->sync_directory(device->context) : status;
 }
 
-/* RocksDB has no subdirectories. */
+/* RocksDB has no subdirectories. If the state has a volume of its own, lost+found stays. */
 static enum torc_status state_empty(const char *path)
 {
     const struct dirent *entry;
     DIR *list = opendir(path);
     bool good = list != NULL;
-    while (good && (entry = readdir(list)) != NULL) {
-        bool dots = strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0;
-        good = dots || unlinkat(dirfd(list), entry->d_name, 0) == 0;
-    }
+    while (good && (entry = readdir(list)) != NULL)
+        good = unlinkat(dirfd(list), entry->d_name, 0) == 0 || errno == EISDIR;
     int error = errno;
     if (list != NULL)
         closedir(list);

@@ -69,6 +69,7 @@ TEST_BODY(dev_file, other_directories_are_foreign, set_up, tear_down)
 {
     struct admin_dev again;
     scratch_write(dir, "lock", "");
+    scratch_write(dir, "lost+found", "");
     cr_assert_eq(admin_dev_load(dir, &again), ADMIN_DEV_ABSENT);
     scratch_write(dir, "notes.txt", "mine");
     cr_assert_eq(admin_dev_load(dir, &again), ADMIN_DEV_FOREIGN);

@@ -99,6 +99,16 @@ Test(directory, formatted_directory_opens, .init = set_up)
         cr_assert_eq(access(part(parts[i]), F_OK), 0, "%s", parts[i]);
 }
 
+/* The root of a new volume counts as empty, both for a format and for a start. */
+Test(directory, lost_and_found_does_not_count, .init = set_up)
+{
+    cr_assert(mkdir(path, 0700) == 0 && mkdir(part("lost+found"), 0) == 0);
+    expect_refusal(TORC_NOT_FOUND, "is empty");
+    format();
+    cr_assert_eq(open_again(), TORC_OK, "%s", text);
+    store_directory_close(directory);
+}
+
 /* Two formats never draw the same storage id. */
 Test(directory, storage_ids_differ, .init = set_up)
 {

@@ -3,6 +3,7 @@
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "store/log.h"
@@ -119,6 +120,9 @@ TEST_BODY(store_driver, a_reset_keeps_the_identity_only, set_up, tear_down)
     snprintf(state, sizeof(state), "%s/state", path);
     snprintf(old, sizeof(old), "%s/000007.sst", state);
     scratch_write(state, "000007.sst", "rows");
+    char found[sizeof(old)];
+    snprintf(found, sizeof(found), "%s/lost+found", state); /* The state has its own volume. */
+    cr_assert_eq(mkdir(found, 0700), 0);
     struct store_directory *directory = open_directory();
     log_is_new(directory); /* Makes the first segment. */
     status = TORC_IO;

@@ -408,6 +408,8 @@ int admin_status_main(int argc, char **argv)
         "  nodes[]     address, node (its id), answers; reason, when it does not. Else storage,\n"
         "              incarnation, epoch and map_version (both: of its map), version, uptime_ms,\n"
         "              initialised (it has a map), trouble (what keeps it from taking part),\n"
+        "              scrub_interval_ms, scrubbed_ms (when it last had read all its files; 0:\n"
+        "              never), scrub_left_bytes (still to read in the present pass),\n"
         "              log_bytes, log_batches, log_syncs, disk_free_bytes, disk_needed_bytes,\n"
         "              disk_full, disk_ms, link_ms, slow, clock_ahead_ms, rebuilds (replicas that "
         "it\n"

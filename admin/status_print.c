@@ -65,6 +65,22 @@ static void node_print(const struct admin_status_node *node, FILE *out)
             reply->initialised ? "" : "  no map yet");
 }
 
+/* Prints how far the background read of the node's files has come. */
+static void scrub_print(const Torc__Wire__StatusReply *reply, FILE *out)
+{
+    char ended[32] = "not yet", left[ADMIN_NUMBER_SIZE];
+    struct tm utc;
+    if (reply == NULL || reply->scrub_interval_ms == 0)
+        return;
+    time_t seconds = (time_t)(reply->scrubbed_ms / 1000);
+    if (seconds != 0 && gmtime_r(&seconds, &utc) != NULL)
+        strftime(ended, sizeof(ended), "%Y-%m-%dT%H:%M:%SZ", &utc);
+    fprintf(out, "files of node %u last read in full: %s", reply->node, ended);
+    if (reply->scrub_left_bytes > 0)
+        fprintf(out, "; %s left to read now", admin_bytes(reply->scrub_left_bytes, left));
+    fputc('\n', out);
+}
+
 /* Returns " (since 2026-01-02T03:04:05Z)", or "" if the time is unknown. */
 static const char *since_text(uint64_t since_ms, char *buffer, size_t buffer_size)
 {
@@ -160,6 +176,8 @@ void admin_status_print(const struct admin_status *status, FILE *out)
             "incarnation", "epoch", "storage", "disk free", "needed");
     for (size_t i = 0; i < status->count; i++)
         node_print(&status->nodes[i], out);
+    for (size_t i = 0; i < status->count; i++)
+        scrub_print(status->nodes[i].reply, out);
     fprintf(out, "\ngroup  node  %-9s  %-10s  %10s  %10s  %8s\n", "role", "ballot", "chosen",
             "applied", "lag");
     uint32_t group_max = admin_status_group_max(status);
@@ -236,6 +254,10 @@ static json_t *node_json(const struct admin_status_node *node)
         (int)reply->initialised, "disk_free_bytes", (json_int_t)reply->disk_free_bytes,
         "disk_needed_bytes", (json_int_t)reply->disk_needed_bytes, "disk_full",
         (int)reply->disk_full, "trouble", text_json(reply->trouble));
+    json_object_update_new(json, json_pack("{s:I, s:I, s:I}", "scrub_interval_ms",
+                                           (json_int_t)reply->scrub_interval_ms, "scrubbed_ms",
+                                           (json_int_t)reply->scrubbed_ms, "scrub_left_bytes",
+                                           (json_int_t)reply->scrub_left_bytes));
     struct admin_rebuilds rebuilds = {0};
     admin_rebuilds_add(&rebuilds, reply);
     json_object_update_new(json, json_pack("{s:I, s:I, s:b, s:I, s:I, s:I}", "disk_ms",

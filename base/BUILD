@@ -187,6 +187,12 @@ cc_library(
 )
 
 cc_library(
+    name = "lz4",
+    linkopts = ["-llz4"],
+    visibility = ["//store/driver:__pkg__"],
+)
+
+cc_library(
     name = "rocksdb",
     linkopts = ["-lrocksdb"],
     visibility = ["//store/driver:__pkg__"],

@@ -11,8 +11,8 @@
 
 /* Ends a message about one replica that is lost for good. */
 #define BASE_ADVICE_REPLICA                                                                        \
-    "`torc-admin replica replace GROUP NODE` gives it a successor now, or its node does after "    \
-    "replace_after "                                                                               \
+    "`torc-admin replica replace GROUP NODE` gives it a successor now, or its node does within "   \
+    "15 seconds unless replace_after is 0 "                                                        \
     "(see docs/repair.md)"
 
 /* Ends a message about a node that cannot listen on its address. */

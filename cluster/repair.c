@@ -3,6 +3,9 @@
 #include "base/assert.h"
 #include "cluster/nodes.h"
 
+/* Time for a node that has just started to get the newest map, and for the status to show the fault. */
+enum { LOST_WAIT_MS_MAX = 15000 };
+
 struct plan {
     const struct cluster_map *map;
     const enum cluster_liveness *liveness;
@@ -57,6 +60,11 @@ static uint32_t best_node(const struct plan *plan, const struct cluster_map_grou
             best = at;
     }
     return best;
+}
+
+uint64_t cluster_repair_lost_wait_ms(uint64_t replace_after_ms)
+{
+    return replace_after_ms < LOST_WAIT_MS_MAX ? replace_after_ms : LOST_WAIT_MS_MAX;
 }
 
 enum cluster_obstacle cluster_repair_obstacle(const struct cluster_map *map,

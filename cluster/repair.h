@@ -21,6 +21,10 @@ struct cluster_replacement {
 
 enum cluster_obstacle { CLUSTER_NO_OBSTACLE = 0, CLUSTER_NO_MAJORITY, CLUSTER_NO_NODE };
 
+/* How long a replica that is lost or damaged waits for its successor. A silent node may come back
+ * whole, so its replicas wait for all of replace_after. A lost replica does not. */
+uint64_t cluster_repair_lost_wait_ms(uint64_t replace_after_ms);
+
 /* Says what keeps a replica of the group from getting a successor on another node. */
 enum cluster_obstacle cluster_repair_obstacle(const struct cluster_map *map,
                                               const enum cluster_liveness *liveness,

@@ -55,6 +55,8 @@ struct store_device {
     enum torc_status (*rename)(void *context, uint64_t from, uint64_t to);
     enum torc_status (*remove)(void *context, uint64_t segment);
     enum torc_status (*sync_directory)(void *context);
+    /* Checks that no other program has deleted or replaced a segment. May be NULL. */
+    enum torc_status (*check_names)(void *context);
 
     /* Functions for one copy, 0 or 1, of STORE_SUPERBLOCK_SIZE bytes. TORC_NOT_FOUND: the copy was
      * never written. */

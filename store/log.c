@@ -293,6 +293,71 @@ uint64_t store_log_unbroken_from(const struct store_log *log, uint32_t group_num
     return first;
 }
 
+/* --- Verifying --- */
+
+static bool read_scratch(struct store_log *log, struct store_log_cursor at, uint32_t blocks)
+{
+    uint32_t block_size = log->geometry.block_size;
+    size_t size = (size_t)blocks * block_size;
+    log->scratch =
+        base_array_reserve(log->allocator, log->scratch, &log->scratch_capacity, size, 1);
+    return log->device->read(log->device->context, at.segment, (uint64_t)at.block * block_size,
+                             log->scratch, size) == TORC_OK;
+}
+
+/* Finds the first unused block of a live segment. False: the header of the next one is damaged. */
+static bool find_end(struct store_log *log, size_t index, uint32_t *ret_end)
+{
+    struct store_log_segment_header header;
+    uint64_t batch;
+    *ret_end = log->position.block;
+    if (index + 1 == log->index.segment_count)
+        return true;
+    uint64_t next = log->index.segments[index + 1].segment;
+    if (!read_scratch(log, (struct store_log_cursor){next, 0}, 1) ||
+        !store_log_segment_header_read(&log->geometry, log->scratch, next, &batch, &header))
+        return false;
+    *ret_end = header.previous_end;
+    return true;
+}
+
+enum torc_status store_log_verify(struct store_log *log, struct store_log_cursor *cursor,
+                                  size_t size_max)
+{
+    const struct store_log_geometry *geometry = &log->geometry;
+    const struct store_log_segment *segments = log->index.segments;
+    size_t index = 0, count = log->index.segment_count;
+    while (index < count && (segments[index].segment < cursor->segment ||
+                             segments[index].segment <= log->damaged_segment))
+        index++;
+    if (index == count) {
+        *cursor = (struct store_log_cursor){0};
+        return TORC_OK;
+    }
+    if (segments[index].segment != cursor->segment)
+        *cursor = (struct store_log_cursor){segments[index].segment, 0};
+    uint32_t end;
+    if (!find_end(log, index, &end)) {
+        *cursor = (struct store_log_cursor){segments[index + 1].segment, 0};
+        return TORC_DAMAGED;
+    }
+    TORC_ASSERT(cursor->block < end);
+    size_t wanted = size_max < geometry->block_size ? 1 : size_max / geometry->block_size;
+    uint32_t blocks = wanted < end - cursor->block ? (uint32_t)wanted : end - cursor->block;
+    if (!read_scratch(log, *cursor, blocks))
+        return TORC_DAMAGED;
+    for (uint32_t i = 0; i < blocks; i++, cursor->block++) {
+        struct store_block_stamp stamp;
+        if (store_block_classify(log->scratch + (size_t)i * geometry->block_size,
+                                 geometry->block_size, geometry->seed, cursor->segment,
+                                 cursor->block, &stamp) != STORE_BLOCK_CURRENT)
+            return TORC_DAMAGED;
+    }
+    if (cursor->block == end)
+        *cursor = (struct store_log_cursor){index + 1 == count ? 0 : cursor->segment + 1, 0};
+    return TORC_OK;
+}
+
 /* --- Position, statistics, check --- */
 
 bool store_log_position_is_saved(const struct store_log *log)
@@ -411,6 +476,7 @@ enum torc_status store_log_open(const struct store_log_config *config,
     log->device = device;
     log->allocator = allocator;
     log->superblock = superblock;
+    log->position.batch = superblock->position.batch;
     store_log_index_init(&log->index, allocator);
     enum torc_status status = list_segments(log);
     if (status == TORC_OK && superblock->position.segment > 0)
@@ -426,6 +492,24 @@ enum torc_status store_log_open(const struct store_log_config *config,
     store_log_check(log);
     *ret_log = log;
     return TORC_OK;
+}
+
+enum torc_status store_log_begin_anew(const struct store_device *device,
+                                      const struct base_allocator *allocator,
+                                      struct store_superblock *superblock)
+{
+    const struct store_log_config config = {
+        .batch_size_max = STORE_RECORD_HEADER_SIZE + 1, .spare_segments = 1, .slack_segments = 1};
+    struct store_log *log;
+    /* Batches after the superblock's position are in its segment, and each has a block or more. */
+    uint64_t batch = superblock->position.batch + superblock->segment_size / superblock->block_size;
+    superblock->oldest = 0;
+    superblock->position = (struct store_position){.batch = batch};
+    enum torc_status status =
+        store_log_open(&config, device, allocator, superblock, NULL, NULL, &log);
+    if (status == TORC_OK)
+        store_log_close(log);
+    return status;
 }
 
 void store_log_close(struct store_log *log)

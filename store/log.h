@@ -109,6 +109,15 @@ enum torc_status store_log_open(const struct store_log_config *config,
                                 const struct store_log_visitor *visitor,
                                 struct store_log_damage *ret_damage, struct store_log **ret_log);
 
+/*
+ * Begins an empty log on a device whose segments were all removed. Its batches get higher numbers
+ * than any of the log that `superblock` describes. Otherwise peers would take the new log for an
+ * older copy of that one. TORC_FULL, TORC_IO: `superblock` is invalid, and must be loaded again.
+ */
+enum torc_status store_log_begin_anew(const struct store_device *device,
+                                      const struct base_allocator *allocator,
+                                      struct store_superblock *superblock);
+
 /* Frees the memory and writes nothing. NULL is a no-op. */
 void store_log_close(struct store_log *log);
 
@@ -140,6 +149,21 @@ enum torc_status store_log_append(struct store_log *log, const struct store_reco
  */
 enum torc_status store_log_read(struct store_log *log, uint32_t group, uint64_t slot, void *buffer,
                                 size_t buffer_size, struct store_record *ret_record);
+
+/* A place in the log. All zero: the beginning. */
+struct store_log_cursor {
+    uint64_t segment;
+    uint32_t block;
+};
+
+/*
+ * Reads at most `size_max` bytes, and at least one block, from the cursor on, and compares their
+ * checksums. Moves the cursor behind them, or from the end of the log to its beginning. Skips the
+ * segments up to the last one in which store_log_open has found damage. TORC_DAMAGED: the cursor is at a block that is
+ * corrupt or cannot be read. Changes nothing.
+ */
+enum torc_status store_log_verify(struct store_log *log, struct store_log_cursor *cursor,
+                                  size_t size_max);
 
 /* The lowest slot from which all slots up to `last` can be read; last + 1 if that one cannot. After an open,
  * trimmed entries whose segments still exist are back, and there may be gaps between them. */

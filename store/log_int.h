@@ -52,7 +52,8 @@ struct store_log {
     uint64_t syncs;
     uint64_t copied_records;
     uint64_t torn_batches;
-    bool failed; /* A write or sync failed, so the contents of the disk are unknown. */
+    uint64_t damaged_segment; /* The newest one in which recovery has found damage. 0: none. */
+    bool failed;              /* A write or sync failed, so the contents of the disk are unknown. */
 };
 
 /* Contents of a segment's header block. The batch in its stamp is the last one before the

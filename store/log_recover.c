@@ -221,6 +221,7 @@ static enum torc_status read_record(struct recovery *r, uint32_t first, uint32_t
     if (!span_good(r, first, payload_at, payload_size) ||
         base_hash(record.payload) != payload_hash) {
         record = damage_of(&record);
+        r->log->damaged_segment = r->segment;
         at.damaged = true;
     }
     *offset = payload_at + payload_size;

@@ -35,6 +35,7 @@ cc_library(
     visibility = ["//tests:__subpackages__"],
     deps = [
         ":config",
+        ":refusal",
         "//base",
         "//base:log",
         "//shard/node",
@@ -50,6 +51,26 @@ cc_library(
     deps = ["//move:pace"],
 )
 
+# Has the cluster replace the replicas of a damaged node, and empties the node's data directory.
+cc_library(
+    name = "rebuild",
+    srcs = ["rebuild.c"],
+    hdrs = ["rebuild.h"],
+    deps = [
+        ":config",
+        "//base",
+        "//base:log",
+        "//net:call",
+        "//shard/node",
+        "//store/driver:background",
+        "//store/driver:damage",
+        "//store/driver:directory",
+        "//store/driver:note",
+        "//store/driver:renewal",
+        "//store/driver:rocks",
+    ],
+)
+
 # Runs instead of a node whose state is damaged.
 cc_library(
     name = "refusal",
@@ -62,6 +83,7 @@ cc_library(
         "//base:log",
         "//base:uv",
         "//net",
+        ":rebuild",
         "//store/driver:damage",
         "//store/driver:directory",
         "//store/driver:renewal",
@@ -96,6 +118,7 @@ cc_library(
     visibility = ["//tests:__subpackages__"],
     deps = [
         ":config",
+        ":rebuild",
         ":refusal",
         "//base",
         "//base:descriptors",
@@ -129,7 +152,6 @@ cc_library(
         "//net",
         "//shard/node",
         "//store:cache",
-        "//store:gather",
     ],
 )
 

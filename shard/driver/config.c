@@ -114,9 +114,17 @@ static const struct base_settings_item items[] = {
      .preset = "600s",
      .offset = AT(replace_after_ms),
      .help =
-         "When a node has been silent or a replica lost for so long, its groups get new replicas "
-         "on the nodes that are left. 0: only when an operator says so. Give all nodes the same "
-         "value."},
+         "When a node has been silent for so long, its groups get new replicas on the nodes that "
+         "are left. Lost and damaged replicas are rebuilt after this time too, but after 15s at "
+         "most. 0: only when an operator says so. Give all nodes the same value."},
+    {.name = "scrub_interval",
+     .type = BASE_SETTINGS_DURATION,
+     .min = 0,
+     .max = UINT64_C(365) * 24 * 3600 * 1000,
+     .preset = "168h",
+     .offset = AT(scrub_interval_ms),
+     .help = "The node reads all its files once in this time, slowly and in the background, to "
+             "find damage before a rebuild needs them. 0: never."},
     {.name = "rebuild_rate_max",
      .type = BASE_SETTINGS_SIZE,
      .min = 0,

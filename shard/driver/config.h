@@ -25,7 +25,7 @@ struct shard_driver_config {
     char *listen;
     bool insecure;
     int log_level;
-    uint64_t replace_after_ms, rebuild_rate_max;
+    uint64_t replace_after_ms, rebuild_rate_max, scrub_interval_ms;
     uint64_t log_size_max, flush_bytes, pool_bytes;
     uint64_t election_timeout_ms, heartbeat_interval_ms, retransmit_timeout_ms;
     uint64_t greeting_timeout_ms;

@@ -1,16 +1,19 @@
 #include "shard/driver/disk.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/log.h"
-#include "shard/driver/config.h"
+#include "shard/driver/refusal.h"
 
 enum {
     DISK_LOAD_ENTRIES_MAX = 256,
     DISK_LOAD_BYTES_MAX = 1 << 20,
     DISK_LOADS_MAX = 4096,
     DISK_BUFFER_SIZE = SHARD_LOG_BATCH_SIZE_MAX, /* Any entry fits. */
+    DISK_CHECK_INTERVAL_MS = 1000,
+    DISK_CHECK_SIZE_MAX = 4 << 20, /* Writes of the log wait while the thread reads this. */
 };
 
 /* A request to the storage thread. */
@@ -39,8 +42,11 @@ struct shard_disk {
     struct shard_load *waiting; /* Loads not begun yet, in order. */
     size_t waiting_count, waiting_capacity;
     bool asking_facts;
-    bool full;    /* A write was refused. */
-    bool damaged; /* A record does not read back. */
+    uint64_t log_bytes;
+    const struct shard_driver_config *checking; /* NULL: no check is under way. */
+    struct store_log_cursor cursor;             /* Where the next check reads. */
+    bool full;                                  /* A write was refused. */
+    bool damaged;                               /* A record does not read back. */
 };
 
 struct shard_disk *shard_disk_new(struct store_thread *thread, struct base_pool *pool,
@@ -221,6 +227,37 @@ void shard_disk_ask_facts(struct shard_disk *disk)
     submit(disk, new_request(disk, STORE_REQUEST_STATS));
 }
 
+/* The cursor is not stored, because every start reads the whole log. */
+void shard_disk_check_log(struct shard_disk *disk, const struct shard_driver_config *config)
+{
+    if (disk->checking != NULL)
+        return;
+    disk->checking = config;
+    struct disk_request *request = new_request(disk, STORE_REQUEST_CHECK);
+    request->request.u.check.cursor = disk->cursor;
+    if (config->scrub_interval_ms > 0) {
+        /* Twice as fast as needed, since the size is rounded down to whole blocks. */
+        uint64_t size =
+            2 * disk->log_bytes * DISK_CHECK_INTERVAL_MS / config->scrub_interval_ms + 1;
+        request->request.u.check.size_max = size < DISK_CHECK_SIZE_MAX ? size : DISK_CHECK_SIZE_MAX;
+    }
+    submit(disk, request);
+}
+
+static void finish_check(struct shard_disk *disk, const struct store_request *request)
+{
+    char text[256];
+    disk->cursor = request->u.check.cursor;
+    if (request->status != TORC_OK) {
+        snprintf(text, sizeof(text),
+                 "log/%016llx has a damaged block %u. Never put back a file of the log: without "
+                 "this note, a start finds out what is lost",
+                 (unsigned long long)disk->cursor.segment, disk->cursor.block);
+        shard_refusal_begin(disk->checking, text);
+    }
+    disk->checking = NULL;
+}
+
 static void finish(struct shard_disk *disk, struct disk_request *request, struct shard_node *node,
                    uint64_t now_ms)
 {
@@ -233,11 +270,15 @@ static void finish(struct shard_disk *disk, struct disk_request *request, struct
         break;
     case STORE_REQUEST_STATS:
         disk->asking_facts = false;
+        disk->log_bytes = request->request.u.stats.bytes;
         shard_node_log_facts(node, request->request.u.stats.bytes, request->request.u.stats.appends,
                              request->request.u.stats.syncs);
         break;
     case STORE_REQUEST_SUPERBLOCK: /* The device ends the process if this write fails. */
         shard_node_level_stored(node, request->request.u.superblock.feature_level, now_ms);
+        break;
+    case STORE_REQUEST_CHECK:
+        finish_check(disk, &request->request);
         break;
     case STORE_REQUEST_TRIM:
         break;

@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "base/buffer.h"
+#include "shard/driver/config.h"
 #include "shard/node/node.h"
 #include "store/driver/storage_thread.h"
 
@@ -24,6 +25,10 @@ void shard_disk_free(struct shard_disk *disk, struct store_request *stopped);
 void shard_disk_submit(struct shard_disk *disk, const struct shard_node_ready *ready);
 /* Asks for the size of the log. A later shard_disk_collect tells it with shard_node_log_facts. */
 void shard_disk_ask_facts(struct shard_disk *disk);
+/* Call it about once a second. Has the thread check that the log's files still exist, and read its
+ * share of them for scrub_interval. If a file is gone, the process ends. If a block is damaged, a
+ * later shard_disk_collect starts the process anew (shard/driver/refusal.h). Borrows `config`. */
+void shard_disk_check_log(struct shard_disk *disk, const struct shard_driver_config *config);
 /* Tells the node which requests are done. Returns whether there were any. */
 bool shard_disk_collect(struct shard_disk *disk, struct shard_node *node, uint64_t now_ms);
 /* Whether the log had no room for a write. The node hears neither of that write nor of any later

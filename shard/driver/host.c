@@ -20,7 +20,6 @@
 #include "shard/node/node.h"
 #include "store/cache.h"
 #include "store/driver/rocks.h"
-#include "store/gather.h"
 
 enum {
     HOST_FACTS_INTERVAL_MS = 1000,
@@ -60,11 +59,10 @@ struct host {
     size_t unmeasured_bytes; /* Logged since the free space of the disk was measured. */
     /* All bytes that were logged: so far, at the last on_facts, at the last flush_last_deletes. */
     uint64_t logged_bytes, logged_before_bytes, flushed_bytes;
-    uint64_t freed_bytes; /* Not yet reported: see report_freed. */
-    bool disk_full;       /* Less is free than needed, and that was logged. */
-    bool full;            /* The state has no room, and that was logged. */
-    size_t kept_copies;   /* As many differing copies of moved vnodes were logged. */
-    uint64_t splits;      /* As many split transactions were logged. */
+    bool disk_full;     /* Less is free than needed, and that was logged. */
+    bool full;          /* The state has no room, and that was logged. */
+    size_t kept_copies; /* As many differing copies of moved vnodes were logged. */
+    uint64_t splits;    /* As many split transactions were logged. */
     /* The groups that this node led when leaders were logged last, ascending. */
     uint32_t led[CLUSTER_GROUPS_MAX];
     size_t led_count;
@@ -415,17 +413,6 @@ static void flush_last_deletes(struct host *host)
     store_kv_flush(host->storage.kv);
 }
 
-/* Tells RocksDB's compactor the size of the deleted old copies of vnodes. The deletes must have reached
- * RocksDB first, or a compaction would keep these rows. */
-static void report_freed(struct host *host)
-{
-    host->freed_bytes += shard_node_take_freed_bytes(host->node);
-    if (host->freed_bytes == 0 || store_gather_drain(host->storage.kv) != TORC_OK)
-        return;
-    store_rocks_freed(host->storage.rocks, host->freed_bytes);
-    host->freed_bytes = 0;
-}
-
 /* Logs all differing copies when there are more than before. */
 static void log_kept_copies(struct host *host)
 {
@@ -486,6 +473,8 @@ static void log_leaders(struct host *host)
 static void on_facts(uv_timer_t *timer)
 {
     struct host *host = timer->data;
+    host_storage_watch(&host->storage, host->node);
+    shard_disk_check_log(host->disk, host->config);
     shard_disk_ask_facts(host->disk);
     measure_disk(host);
     shard_processors_measure(&host->processors);
@@ -494,7 +483,6 @@ static void on_facts(uv_timer_t *timer)
     log_splits(host);
     log_leaders(host);
     flush_last_deletes(host);
-    report_freed(host);
     bool full = shard_node_is_full(host->node);
     if (full && !host->full)
         base_log(
@@ -591,6 +579,8 @@ static bool open_node(struct host *host)
     enum torc_status status = shard_node_new(&node, host->storage.recovery, host->storage.kv,
                                              &host->storage.pool, base_allocator_system(), now_ms(),
                                              clock_ms(CLOCK_REALTIME), &text, &host->node);
+    if (status == TORC_DAMAGED)
+        shard_refusal_begin(config, text);
     if (status != TORC_OK)
         base_log(BASE_LOG_ERROR, "refused",
                  "node=%llu dir=\"%s\" why=\"%s\" remedy=\"" BASE_ADVICE_LOST "\"",

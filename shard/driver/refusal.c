@@ -15,6 +15,7 @@
 #include "base/log.h"
 #include "base/version.h"
 #include "net/net.h"
+#include "shard/driver/rebuild.h"
 #include "store/driver/damage.h"
 #include "store/driver/directory.h"
 #include "store/driver/renewal.h"
@@ -26,6 +27,7 @@ enum {
     REFUSAL_ARGUMENTS_SIZE = 128 << 10,
     REFUSAL_ARGUMENTS_MAX = 256,
     REFUSAL_TROUBLE_SIZE = STORE_DAMAGE_TEXT_SIZE + 4096 + 512,
+    REFUSAL_LOOK_MS = 100,
     REFUSAL_QUEUE_MAX = 1024,
     REFUSAL_MESSAGE_SIZE_MAX = 64 << 20, /* Requests up to this size are read and refused. */
     REFUSAL_ARENA_SIZE = 1 << 20,
@@ -38,6 +40,8 @@ struct refusal {
     struct store_renewal *renewal; /* The map that was given up; NULL: the state is damaged. */
     bool ended;                    /* `init` has decided: the node itself starts next. */
     struct net *net;
+    struct shard_rebuild *rebuild; /* NULL: only an operator repairs this node. */
+    uv_timer_t look;
     struct wire_arena *arena;
     uint64_t number; /* Number of the last message sent. */
     uint64_t started_ms;
@@ -259,8 +263,19 @@ static void signal_open(struct refusal *refusal, uv_signal_t *signal, int number
     uv_signal_start(signal, on_signal, number);
 }
 
+static void on_look(uv_timer_t *timer)
+{
+    struct refusal *refusal = timer->data;
+    if (shard_rebuild_is_due(refusal->rebuild))
+        end(refusal);
+}
+
 static void serve(struct refusal *refusal)
 {
+    uv_timer_init(&refusal->loop, &refusal->look);
+    refusal->look.data = refusal;
+    if (refusal->rebuild != NULL)
+        uv_timer_start(&refusal->look, on_look, REFUSAL_LOOK_MS, REFUSAL_LOOK_MS);
     signal_open(refusal, &refusal->terminate, SIGTERM);
     signal_open(refusal, &refusal->interrupt, SIGINT);
     refuse(refusal->config, refusal->trouble);
@@ -268,6 +283,7 @@ static void serve(struct refusal *refusal)
              refusal->superblock->node, refusal->superblock->incarnation,
              net_address(refusal->net));
     uv_run(&refusal->loop, UV_RUN_DEFAULT);
+    uv_close((uv_handle_t *)&refusal->look, NULL);
     uv_close((uv_handle_t *)&refusal->terminate, NULL);
     uv_close((uv_handle_t *)&refusal->interrupt, NULL);
     net_close(refusal->net, on_net_closed, refusal);
@@ -312,7 +328,7 @@ bool shard_refusal_is_due(const struct shard_driver_config *config)
 }
 
 static void trouble_write(const struct shard_driver_config *config, bool is_retired,
-                          char trouble[REFUSAL_TROUBLE_SIZE])
+                          const struct shard_rebuild *rebuild, char trouble[REFUSAL_TROUBLE_SIZE])
 {
     char note[STORE_DAMAGE_TEXT_SIZE] = "";
     if (is_retired) {
@@ -325,8 +341,11 @@ static void trouble_write(const struct shard_driver_config *config, bool is_reti
     (void)store_damage_read(config->dir, note);
     snprintf(trouble, REFUSAL_TROUBLE_SIZE,
              "its state is damaged, so it does not vote, lead or answer; the others go on serving "
-             "while they are a majority; put back the file that is named here, then delete "
+             "while they are a majority; %sput back the file that is named here, then delete "
              "%s/" STORE_DAMAGE_FILE " and start the node again (see docs/repair.md): %s",
+             rebuild == NULL ? ""
+                             : "it is rebuilt by itself once each of its groups has a majority "
+                               "without it; if a group has none, ",
              config->dir, note);
 }
 
@@ -346,8 +365,10 @@ int shard_refusal_run(const struct shard_driver_config *config)
     }
     bool is_retired = !store_damage_read(config->dir, note) &&
                       store_renewal_read(config->dir, &renewal) == TORC_OK;
-    trouble_write(config, is_retired, trouble);
+    struct shard_rebuild *rebuild = is_retired ? NULL : shard_rebuild_new(config, directory);
+    trouble_write(config, is_retired, rebuild, trouble);
     struct refusal refusal = {.config = config,
+                              .rebuild = rebuild,
                               .superblock = store_directory_superblock(directory),
                               .trouble = trouble,
                               .renewal = is_retired ? &renewal : NULL,
@@ -361,6 +382,9 @@ int shard_refusal_run(const struct shard_driver_config *config)
         refuse(config, "its superblock cannot be written: check the disk, and that the data "
                        "directory can be written to, then start the node again");
     good = good && run(&refusal);
+    if (rebuild != NULL && refusal.ended)
+        good = refusal.ended = shard_rebuild_empty_directory(rebuild);
+    shard_rebuild_free(rebuild);
     wire_arena_free(refusal.arena);
     store_directory_close(directory);
     store_renewal_free(&renewal);

@@ -6,7 +6,7 @@
  * that finds the note opens neither state nor log and has no consensus: it cannot vote, lead or
  * answer reads. It stays up, so that a supervisor does not restart it again and again, and its
  * status tells the operator what to do. It answers requests like a node without replicas, so that
- * senders ask another node.
+ * senders ask another node. Meanwhile shard/driver/rebuild.h has the cluster replace its replicas.
  *
  * A node that has given up its first map (shard/driver/renewal.h) runs in the same way, until
  * `torc-admin init` decides how it goes on.
@@ -29,8 +29,8 @@ bool shard_refusal_is_due(const struct shard_driver_config *config);
 enum { SHARD_REFUSAL_ENDED = -1 };
 
 /* Runs until SIGTERM or SIGINT. Returns the exit status: 0, or 1 if the directory cannot be opened
- * or the address is not free. SHARD_REFUSAL_ENDED: `init` has decided, and the node itself has to
- * start now. */
+ * or the address is not free. SHARD_REFUSAL_ENDED: `init` has decided, or the damaged data is
+ * deleted, and the node itself has to start now. */
 int shard_refusal_run(const struct shard_driver_config *config);
 
 #endif /* TORC_SHARD_DRIVER_REFUSAL_H */

@@ -5,12 +5,14 @@
 #include <string.h>
 #include <sys/random.h>
 #include <sys/statvfs.h>
+#include <unistd.h>
 
 #include "base/advice.h"
 #include "base/assert.h"
 #include "base/descriptors.h"
 #include "base/log.h"
 #include "base/version.h"
+#include "shard/driver/rebuild.h"
 #include "shard/driver/refusal.h"
 #include "shard/machine/keys.h"
 #include "store/cache.h"
@@ -111,9 +113,27 @@ bool host_storage_free_size(const struct shard_driver_config *config, uint64_t *
     return true;
 }
 
+/* Ends the process without closing anything, because RocksDB would write into whatever directory
+ * has the path now. */
+static void end_if_misplaced(const struct host_storage *storage)
+{
+    char text[STORE_DIRECTORY_TEXT_SIZE], quoted[2 * STORE_DIRECTORY_TEXT_SIZE];
+    if (store_directory_check_place(storage->directory, storage->config->dir, text, sizeof(text)) ==
+        TORC_OK)
+        return;
+    base_log(BASE_LOG_ERROR, "data_gone",
+             "node=%" PRIu64 " why=%s remedy=\"put the directory back and start the node again; if "
+             "it is lost, " BASE_ADVICE_LOST "\"",
+             storage->config->node, base_log_quote(quoted, sizeof(quoted), text, strlen(text)));
+    base_log_flush();
+    _exit(STORE_ROCKS_FAILED_EXIT);
+}
+
 static void on_damage(void *context, const char *text)
 {
-    shard_refusal_begin(context, text);
+    const struct host_storage *storage = context;
+    end_if_misplaced(storage); /* RocksDB misses its files then, too. */
+    shard_refusal_begin(storage->config, text);
 }
 
 /* Returns how many files of the state RocksDB may keep open: `most`, or a quarter of the process's
@@ -141,7 +161,8 @@ static bool open_state(struct host_storage *storage, const struct shard_driver_c
     rocks.block_cache_size = config->state_cache_bytes;
     rocks.free_size_min = STORE_ROCKS_FREE_SIZE; /* The node refuses writes long before. */
     rocks.damaged = on_damage;
-    rocks.damaged_context = (void *)(uintptr_t)config;
+    rocks.damaged_context = storage;
+    rocks.scrub_interval_ms = config->scrub_interval_ms;
     rocks.open_files_max = state_files_max(storage, config, rocks.open_files_max);
     char text[STORE_DIRECTORY_TEXT_SIZE];
     enum torc_status status = store_rocks_open(&rocks, text, sizeof(text), &storage->rocks);
@@ -269,10 +290,32 @@ static bool start_thread(struct host_storage *storage, const struct shard_driver
 
 bool host_storage_open(struct host_storage *storage, const struct shard_driver_config *config)
 {
+    storage->config = config;
     base_pool_init(&storage->pool, base_allocator_system(), config->pool_bytes);
     return open_directory(storage, config) && check_log_size(storage, config) &&
            open_state(storage, config) && open_log(storage, config) &&
            raise_incarnation(storage, config) && start_thread(storage, config);
+}
+
+void host_storage_watch(struct host_storage *storage, struct shard_node *node)
+{
+    const struct shard_driver_config *config = storage->config;
+    end_if_misplaced(storage);
+    struct store_scrub_progress progress = store_rocks_check(storage->rocks);
+    shard_node_scrub_facts(node,
+                           (struct shard_scrub_facts){.interval_ms = config->scrub_interval_ms,
+                                                      .ended_ms = progress.ended_ms,
+                                                      .left_bytes = progress.left_bytes});
+    /* The compactor sees only deletes that have reached RocksDB, and no more writes may come to push
+     * them there. If RocksDB is busy, the next call tries again. */
+    enum torc_status status = store_gather_drain(storage->kv);
+    (void)status;
+    const struct cluster_map *map = shard_node_map(node);
+    if ((map->version != storage->peers_version || map->birth.hash != storage->peers_birth) &&
+        shard_rebuild_keep_peers(config, map)) {
+        storage->peers_version = map->version;
+        storage->peers_birth = map->birth.hash;
+    }
 }
 
 void host_storage_recovered(struct host_storage *storage)

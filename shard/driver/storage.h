@@ -10,12 +10,14 @@
 
 #include "base/buffer.h"
 #include "shard/driver/config.h"
+#include "shard/node/node.h"
 #include "shard/node/recovery.h"
 #include "store/driver/directory.h"
 #include "store/driver/storage_thread.h"
 #include "store/kv.h"
 
 struct host_storage {
+    const struct shard_driver_config *config;
     struct base_pool pool; /* Memory for entries. */
     struct store_directory *directory;
     struct store_superblock *superblock; /* The thread writes it: read only, once that runs. */
@@ -25,7 +27,8 @@ struct host_storage {
     struct store_log *log;
     struct store_thread *thread;
     uint64_t recovered_batch;
-    bool full; /* The open failed because the disk has no room. */
+    uint64_t peers_version, peers_birth; /* The map whose peers the directory has. */
+    bool full;                           /* The open failed because the disk has no room. */
 };
 
 /* False: a log line says what was expected and what was found. Close the storage then too. */
@@ -34,6 +37,12 @@ bool host_storage_open(struct host_storage *storage, const struct shard_driver_c
  * disk. False: the operating system does not say. */
 bool host_storage_free_size(const struct shard_driver_config *config, uint64_t *ret_free_bytes,
                             uint64_t *ret_disk_bytes);
+/*
+ * Call it about once a second. Ends the process if the data directory is no longer in its place,
+ * and starts the process anew if the background has found damage. Otherwise tells the node how far
+ * the background read has come, and keeps the addresses of its peers for a rebuild.
+ */
+void host_storage_watch(struct host_storage *storage, struct shard_node *node);
 /* Frees what recovery gathered. The node has taken it over. */
 void host_storage_recovered(struct host_storage *storage);
 /* Ends the thread. Returns the requests that it had not given back. */

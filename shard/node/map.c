@@ -79,25 +79,30 @@ static bool same_nodes(const struct cluster_map *a, const struct cluster_map *b)
     return true;
 }
 
+void shard_node_map_put(struct store_batch *batch, const struct cluster_map *map)
+{
+    struct base_bytes encoded;
+    uint8_t birth[BIRTH_ROW_SIZE];
+    cluster_map_encode(map, map->allocator, &encoded);
+    base_put_le64(birth, map->birth.made_ms);
+    base_put_le64(birth + 8, map->birth.hash);
+    store_batch_put(batch, base_bytes_of(hint_key, sizeof(hint_key)), encoded);
+    store_batch_put(batch, base_bytes_of(birth_key, sizeof(birth_key)),
+                    base_bytes_of(birth, sizeof(birth)));
+    base_free(map->allocator, (void *)(uintptr_t)encoded.data, encoded.size);
+}
+
 /* Writes the map for the next start of this node, which then knows the addresses of its peers. It is
  * never the truth for voting. A flush writes all of the state that is in memory, and while vnodes
  * move there are several maps a second: so only new addresses are worth one. */
 static void write_map_hint(struct shard_node *node, bool flush)
 {
-    struct base_bytes encoded;
-    cluster_map_encode(&node->map, node->allocator, &encoded);
     struct store_batch *batch = store_batch_new(node->allocator);
-    uint8_t birth[BIRTH_ROW_SIZE];
-    base_put_le64(birth, node->map.birth.made_ms);
-    base_put_le64(birth + 8, node->map.birth.hash);
-    store_batch_put(batch, base_bytes_of(hint_key, sizeof(hint_key)), encoded);
-    store_batch_put(batch, base_bytes_of(birth_key, sizeof(birth_key)),
-                    base_bytes_of(birth, sizeof(birth)));
+    shard_node_map_put(batch, &node->map);
     /* If the store is busy, it keeps the older map, which also names peers to ask. */
     if (store_kv_write(node->kv, batch) == TORC_OK && flush)
         store_kv_flush(node->kv);
     store_batch_free(batch);
-    base_free(node->allocator, (void *)(uintptr_t)encoded.data, encoded.size);
 }
 
 bool node_map_is_kept(const struct shard_node *node)

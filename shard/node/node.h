@@ -123,6 +123,11 @@ void shard_node_log_facts(struct shard_node *node, uint64_t bytes, uint64_t batc
  * second. room.c describes the consequences. */
 void shard_node_disk_room(struct shard_node *node, uint64_t free_bytes, uint64_t needed_bytes);
 bool shard_node_disk_is_full(const struct shard_node *node);
+/* Tells how far the background read of the state's files has come, for the status. */
+struct shard_scrub_facts {
+    uint64_t interval_ms, ended_ms, left_bytes; /* As in StatusReply. */
+};
+void shard_node_scrub_facts(struct shard_node *node, struct shard_scrub_facts facts);
 /* Tells how busy the machine is, for the pace of moves. The driver tells this about once a second. */
 void shard_node_processors(struct shard_node *node, struct move_processors processors);
 
@@ -151,6 +156,8 @@ const struct cluster_map *shard_node_map(const struct shard_node *node);
 const char *shard_node_address_of(const struct shard_node *node, const struct cluster_map_node *of);
 /* Rises whenever such an address may have changed without a new map. */
 uint64_t shard_node_addresses_version(const struct shard_node *node);
+/* Adds the rows in which a starting node looks for its copy of the map. */
+void shard_node_map_put(struct store_batch *batch, const struct cluster_map *map);
 /* Describes the consensus of a group's replica; false: no replica of it runs here. */
 bool shard_node_replica_info(const struct shard_node *node, uint32_t group,
                              struct consensus_info *ret_info);

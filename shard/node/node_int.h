@@ -253,6 +253,7 @@ struct shard_node {
 
     uint64_t durable_batch;
     uint64_t log_bytes, log_batches, log_syncs;
+    struct shard_scrub_facts scrub;
     /* The log was above log_size_max at the last measurement, and was not trimmed since. */
     bool log_is_large;
     uint64_t logged_bytes;    /* Handed to the log since the start. */

@@ -3,17 +3,16 @@
  *
  *   - The leader of the placement group does so for replicas on nodes that are drained or removed,
  *     or that it has not heard for replace_after (cluster/repair.h).
- *   - Every node does so for its own replicas that have been lost for replace_after.
+ *   - Every node does so for its own replicas that are lost, after a shorter wait.
  */
 #include "cluster/repair.h"
 #include "shard/node/node_int.h"
 
 enum { REPAIRS_INTERVAL_MS = 500, REPAIRS_MAX = 256 };
 
-static bool is_overdue(const struct shard_node *node, uint64_t since_ms)
+static bool is_overdue(const struct shard_node *node, uint64_t since_ms, uint64_t wait_ms)
 {
-    return node->config.replace_after_ms != 0 &&
-           node->now_ms - since_ms >= node->config.replace_after_ms;
+    return wait_ms != 0 && node->now_ms - since_ms >= wait_ms;
 }
 
 static enum cluster_liveness liveness_of(struct shard_node *node, uint32_t id)
@@ -27,7 +26,9 @@ static enum cluster_liveness liveness_of(struct shard_node *node, uint32_t id)
                                       : CLUSTER_ALIVE;
     /* A new leader may have been cut off itself until now. */
     bool has_listened = node->now_ms - node->repairs.followed_ms >= NODE_SILENT_MS;
-    return has_listened && is_overdue(node, peer->heard_ms) ? CLUSTER_DEAD : CLUSTER_SILENT;
+    return has_listened && is_overdue(node, peer->heard_ms, node->config.replace_after_ms)
+               ? CLUSTER_DEAD
+               : CLUSTER_SILENT;
 }
 
 static size_t plan_for_cluster(struct shard_node *node, struct cluster_replacement *list)
@@ -70,7 +71,8 @@ static size_t plan_for_lost(struct shard_node *node, struct cluster_replacement 
             continue;
         node->repairs.last = at;
         list[0] = (struct cluster_replacement){here->id, here->node};
-        return is_overdue(node, node->repairs.whole_ms) ? 1 : 0;
+        uint64_t wait_ms = cluster_repair_lost_wait_ms(node->config.replace_after_ms);
+        return is_overdue(node, node->repairs.whole_ms, wait_ms) ? 1 : 0;
     }
     node->repairs.whole_ms = node->now_ms;
     return 0;

@@ -309,6 +309,11 @@ static struct status_rows *rows_new(const struct shard_node *node,
     return NULL;
 }
 
+void shard_node_scrub_facts(struct shard_node *node, struct shard_scrub_facts facts)
+{
+    node->scrub = facts;
+}
+
 void node_handle_status(struct shard_node *node, uint64_t route,
                         const Torc__Wire__StatusRequest *request)
 {
@@ -339,6 +344,9 @@ void node_handle_status(struct shard_node *node, uint64_t route,
     reply.log_bytes = node->log_bytes;
     reply.log_batches = node->log_batches;
     reply.log_syncs = node->log_syncs;
+    reply.scrub_interval_ms = node->scrub.interval_ms;
+    reply.scrubbed_ms = node->scrub.ended_ms;
+    reply.scrub_left_bytes = node->scrub.left_bytes;
     reply.uptime_ms = node->now_ms - node->started_ms;
     reply.version = (char *)(uintptr_t)TORC_VERSION;
     reply.initialised = node->map.version > 0;

@@ -44,12 +44,24 @@ cc_library(
     ],
 )
 
+# A small file with a checksum, replaced atomically.
+cc_library(
+    name = "note",
+    srcs = ["note.c"],
+    hdrs = ["note.h"],
+    visibility = [":users"],
+    deps = [
+        "//base",
+    ],
+)
+
 # The file that records damage of the state.
 cc_library(
     name = "damage",
     srcs = ["damage.c"],
     hdrs = ["damage.h"],
     visibility = [":users"],
+    deps = [":note"],
 )
 
 # The file that records that a node gave up its first map, and the reset of its log and state.
@@ -60,8 +72,10 @@ cc_library(
     visibility = [":users"],
     deps = [
         ":directory",
+        ":note",
         "//base",
         "//store:device",
+        "//store:log",
         "//store:superblock",
     ],
 )
@@ -86,18 +100,70 @@ cc_library(
     deps = ["//base:rocksdb"],
 )
 
-# Starts compactions after many deletes, and prevents those that may not fit on the disk.
+# A thread that works beside the loop.
+cc_library(
+    name = "background",
+    srcs = ["background.c"],
+    hdrs = ["background.h"],
+    visibility = [":users"],
+    deps = [
+        ":pthread",
+        "//base",
+    ],
+)
+
+# Reads a table file of RocksDB block by block.
+cc_library(
+    name = "table",
+    srcs = ["table.c"],
+    hdrs = ["table.h"],
+    visibility = ["//tests:__subpackages__"],
+    deps = [
+        "//base",
+        "//base:lz4",
+    ],
+)
+
+# Finds and verifies RocksDB's list of files.
+cc_library(
+    name = "manifest",
+    srcs = ["manifest.c"],
+    hdrs = ["manifest.h"],
+    visibility = ["//tests:__subpackages__"],
+    deps = [
+        "//base",
+    ],
+)
+
+# Reads all of RocksDB's files in the background.
+cc_library(
+    name = "scrubber",
+    srcs = ["scrubber.c"],
+    hdrs = ["scrubber.h"],
+    visibility = ["//tests:__subpackages__"],
+    deps = [
+        ":background",
+        ":manifest",
+        ":table",
+        "//base",
+        "//base:log",
+        "//base:rocksdb",
+    ],
+)
+
+# Starts compactions of dead bytes, and prevents those that may not fit on the disk.
 cc_library(
     name = "compactor",
     srcs = ["compactor.c"],
     hdrs = ["compactor.h"],
     visibility = ["//tests:__subpackages__"],
     deps = [
-        ":pthread",
+        ":background",
         ":read_options",
         "//base",
         "//base:log",
         "//base:rocksdb",
+        "//store:kv",
     ],
 )
 
@@ -124,6 +190,8 @@ cc_library(
         ":compactor",
         ":loader",
         ":read_options",
+        ":scrubber",
+        ":table",
         "//base",
         "//base:log",
         "//base:rocksdb",

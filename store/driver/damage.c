@@ -8,6 +8,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "store/driver/note.h"
+
 enum { FILE_MODE = 0600 };
 
 static bool path_join(char path[PATH_MAX], const char *directory)
@@ -15,18 +17,6 @@ static bool path_join(char path[PATH_MAX], const char *directory)
     int size = snprintf(path, PATH_MAX, "%s/%s", directory, STORE_DAMAGE_FILE);
     errno = ENAMETOOLONG;
     return size > 0 && size < PATH_MAX;
-}
-
-/* Makes new names in the directory durable. */
-static bool directory_sync(const char *directory)
-{
-    int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    bool synced = fd >= 0 && fsync(fd) == 0;
-    int error = errno;
-    if (fd >= 0)
-        close(fd);
-    errno = error;
-    return synced;
 }
 
 bool store_damage_note(const char *directory, const char *text)
@@ -49,7 +39,7 @@ bool store_damage_note(const char *directory, const char *text)
     bool written = write(fd, line, size + 1) == (ssize_t)size + 1 && fsync(fd) == 0;
     int error = errno;
     close(fd);
-    if (!directory_sync(directory))
+    if (!store_note_sync_directory(directory))
         return false;
     errno = error;
     return written || access(path, F_OK) == 0;

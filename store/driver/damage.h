@@ -1,6 +1,7 @@
 /*
- * store/driver/damage -- the file DIR/damaged, which records that the state of a data directory is
- * damaged and what was found. Later starts do not use the state until an operator removes the file.
+ * store/driver/damage -- the file DIR/damaged, which records that a data directory is damaged and
+ * what was found. Later starts use neither state nor log until a rebuild or an operator removes the
+ * file.
  */
 #ifndef TORC_STORE_DRIVER_DAMAGE_H
 #define TORC_STORE_DRIVER_DAMAGE_H

@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,6 +19,10 @@
 
 enum { DIRECTORY_MODE = 0700, FILE_MODE = 0600, ID_TEXT_SIZE = 2 * STORE_ID_SIZE + 1 };
 
+/* A node must find these under the path of its directory for as long as it runs. */
+static const char *const watched[] = {".", "superblock.0", "superblock.1", "log", "state"};
+enum { WATCHED_COUNT = sizeof watched / sizeof *watched };
+
 struct store_directory {
     const struct base_allocator *allocator;
     int fd;
@@ -28,6 +33,7 @@ struct store_directory {
     bool repaired;
     char *state_path;
     size_t state_path_size;
+    struct stat opened[WATCHED_COUNT];
 };
 
 /* The directory, and the buffer for the operator's line. */
@@ -325,6 +331,10 @@ static enum torc_status open_at(const struct explainer *explainer,
     status = load_superblock(explainer, directory);
     if (status != TORC_OK)
         return status;
+    for (size_t i = 0; i < WATCHED_COUNT; i++)
+        if (fstatat(directory->fd, watched[i], &directory->opened[i], 0) != 0)
+            return explain(explainer, TORC_IO, "cannot be read: %s: %s", watched[i],
+                           strerror(errno));
     return check_expectation(explainer, &directory->superblock, expectation);
 }
 
@@ -412,6 +422,31 @@ enum torc_status store_directory_inspect(const char *path,
     if (status == TORC_OK)
         *ret_superblock = superblock;
     return status;
+}
+
+enum torc_status store_directory_check_place(const struct store_directory *directory,
+                                             const char *path, char *text, size_t text_size)
+{
+    const struct explainer explainer = {.path = path, .text = text, .text_size = text_size};
+    for (size_t i = 0; i < WATCHED_COUNT; i++) {
+        char name[PATH_MAX];
+        struct stat now;
+        snprintf(name, sizeof name, "%s/%s", path, watched[i]);
+        const char *part = i == 0 ? "it" : watched[i];
+        if (stat(name, &now) == 0) {
+            if (now.st_dev != directory->opened[i].st_dev ||
+                now.st_ino != directory->opened[i].st_ino)
+                return explain(&explainer, TORC_NOT_FOUND,
+                               "has changed while the node ran: %s was replaced or unmounted",
+                               part);
+        } else if (errno != EACCES && errno != ENOMEM) { /* These two say nothing about the data. */
+            return explain(&explainer, TORC_NOT_FOUND,
+                           "has changed while the node ran: %s was deleted, renamed or unmounted "
+                           "(%s)",
+                           part, strerror(errno));
+        }
+    }
+    return TORC_OK;
 }
 
 void store_directory_close(struct store_directory *directory)

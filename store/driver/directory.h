@@ -1,6 +1,6 @@
 /*
  * store/driver/directory -- a node's data directory: superblock.0, superblock.1, log/, state/,
- * lock, and sometimes the files of damage.h and renewal.h.
+ * lock, and small files such as those of damage.h and renewal.h.
  *
  * Only store_directory_format creates a data directory. A start never does: store_directory_open
  * creates nothing but the lock file.
@@ -71,6 +71,11 @@ enum torc_status store_directory_inspect(const char *path,
                                          const struct store_directory_expectation *expectation,
                                          struct store_superblock *ret_superblock, char *text,
                                          size_t text_size);
+/* Checks that `path` still leads to the directory, superblocks, log/ and state/ that were opened.
+ * TORC_NOT_FOUND: it does not, so a start would not find what the node writes. Any thread may call
+ * it. */
+enum torc_status store_directory_check_place(const struct store_directory *directory,
+                                             const char *path, char *text, size_t text_size);
 /* Unlocks and closes the directory. NULL is a no-op. */
 void store_directory_close(struct store_directory *directory);
 

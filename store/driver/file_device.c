@@ -406,6 +406,30 @@ static enum torc_status file_sync_directory(void *context)
     return TORC_OK;
 }
 
+/* Writes to an open file succeed even when it has no name any more, and no start would find them. */
+static enum torc_status file_check_names(void *context)
+{
+    const struct store_file_device *device = context;
+    for (size_t i = 0; i < device->segment_count; i++) {
+        const struct segment_file *file = &device->segments[i];
+        char name[NAME_SIZE];
+        struct stat named, open;
+        segment_name(name, file->segment);
+        if (fstatat(device->log_fd, name, &named, 0) != 0
+                ? errno != ENOENT
+                : (uint64_t)named.st_size == file->size &&
+                      (file->fd < 0 || fstat(file->fd, &open) != 0 || open.st_ino == named.st_ino))
+            continue;
+        base_log(BASE_LOG_ERROR, "data_gone",
+                 "file=log/%s why=\"this file was deleted, replaced or cut while the node ran\" "
+                 "remedy=\"start the node again: it checks what is stored\"",
+                 name);
+        base_log_flush();
+        _exit(STORE_EXIT_IO);
+    }
+    return TORC_OK;
+}
+
 /* Unreadable bytes count as zeroes. That makes the copy invalid, and the other copy repairs it. */
 static enum torc_status file_superblock_read(void *context, unsigned copy, void *buffer)
 {
@@ -452,6 +476,7 @@ struct store_device store_file_device_of(struct store_file_device *device)
         .rename = file_rename,
         .remove = file_remove,
         .sync_directory = file_sync_directory,
+        .check_names = file_check_names,
         .superblock_read = file_superblock_read,
         .superblock_write = file_superblock_write,
         .superblock_sync = file_superblock_sync,

@@ -2,141 +2,66 @@
 
 #include <dirent.h>
 #include <errno.h>
-#include <fcntl.h>
-#include <limits.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/assert.h"
-#include "base/hash.h"
+#include "store/driver/note.h"
+#include "store/log.h"
 
-/*
- * Layout of the file, little-endian: u64 magic, u64 checksum of the rest, u32 stage, u32 zero, u64
- * token, u64 birth, u64 creation time, the map.
- */
-enum { FILE_MODE = 0600, HEAD_SIZE = 48, CHECKED_AT = 16, FILE_SIZE_MAX = 64 << 20 };
+/* Contents of the file, little-endian: u32 stage, u32 zero, u64 token, u64 birth, u64 creation
+ * time, the map. */
+enum { HEAD_SIZE = 32 };
 
-#define RENEWAL_MAGIC UINT64_C(0x314C4157454E4552) /* "RENEWAL1" */
-
-static bool path_join(char path[PATH_MAX], const char *directory, const char *name)
-{
-    int size = snprintf(path, PATH_MAX, "%s/%s", directory, name);
-    errno = ENAMETOOLONG;
-    return size > 0 && size < PATH_MAX;
-}
-
-/* Makes new, replaced and removed names in the directory durable. */
-static bool directory_sync(const char *path)
-{
-    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    bool synced = fd >= 0 && fsync(fd) == 0;
-    int error = errno;
-    if (fd >= 0)
-        close(fd);
-    errno = error;
-    return synced;
-}
+static const struct store_note note = {STORE_RENEWAL_FILE,
+                                       UINT64_C(0x314C4157454E4552) /* "RENEWAL1" */};
 
 /* --- The file --- */
 
-static bool file_write(const char *path, const uint8_t *bytes, size_t size)
-{
-    int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, FILE_MODE);
-    if (fd < 0)
-        return false;
-    size_t written = 0;
-    ssize_t part = 0;
-    while (written < size && (part = write(fd, bytes + written, size - written)) > 0)
-        written += (size_t)part;
-    bool good = written == size && fsync(fd) == 0;
-    int error = errno;
-    close(fd);
-    errno = error;
-    return good;
-}
-
 bool store_renewal_write(const char *path, const struct store_renewal *renewal)
 {
-    char final[PATH_MAX], draft[PATH_MAX];
-    if (!path_join(final, path, STORE_RENEWAL_FILE) ||
-        !path_join(draft, path, STORE_RENEWAL_FILE ".new"))
-        return false;
     size_t size = HEAD_SIZE + renewal->map.size;
     uint8_t *bytes = calloc(1, size);
     TORC_ASSERT(bytes != NULL);
-    base_put_le64(bytes, RENEWAL_MAGIC);
-    base_put_le32(bytes + 16, (uint32_t)renewal->stage);
-    base_put_le64(bytes + 24, renewal->token);
-    base_put_le64(bytes + 32, renewal->birth);
-    base_put_le64(bytes + 40, renewal->made_ms);
+    base_put_le32(bytes, (uint32_t)renewal->stage);
+    base_put_le64(bytes + 8, renewal->token);
+    base_put_le64(bytes + 16, renewal->birth);
+    base_put_le64(bytes + 24, renewal->made_ms);
     if (renewal->map.size > 0)
         memcpy(bytes + HEAD_SIZE, renewal->map.data, renewal->map.size);
-    base_put_le64(bytes + 8, base_hash(base_bytes_of(bytes + CHECKED_AT, size - CHECKED_AT)));
-    bool good = file_write(draft, bytes, size) && rename(draft, final) == 0 && directory_sync(path);
+    bool good = store_note_write(path, &note, base_bytes_of(bytes, size));
     int error = errno;
     free(bytes);
     errno = error;
     return good;
 }
 
-static enum torc_status file_read(int fd, uint8_t **ret_bytes, size_t *ret_size)
-{
-    struct stat stat;
-    if (fstat(fd, &stat) != 0)
-        return TORC_IO;
-    if (stat.st_size < HEAD_SIZE || stat.st_size > FILE_SIZE_MAX)
-        return TORC_DAMAGED;
-    size_t size = (size_t)stat.st_size;
-    uint8_t *bytes = malloc(size);
-    TORC_ASSERT(bytes != NULL);
-    if (pread(fd, bytes, size, 0) != (ssize_t)size) {
-        free(bytes);
-        return TORC_IO;
-    }
-    *ret_bytes = bytes;
-    *ret_size = size;
-    return TORC_OK;
-}
-
 static bool note_decode(const uint8_t *bytes, size_t size, struct store_renewal *renewal)
 {
-    uint32_t stage = base_get_le32(bytes + 16);
-    if (base_get_le64(bytes) != RENEWAL_MAGIC ||
-        base_get_le64(bytes + 8) !=
-            base_hash(base_bytes_of(bytes + CHECKED_AT, size - CHECKED_AT)) ||
-        (stage != STORE_RENEWAL_RETIRED && stage != STORE_RENEWAL_RESETTING))
+    uint32_t stage = size < HEAD_SIZE ? 0 : base_get_le32(bytes);
+    if (stage != STORE_RENEWAL_RETIRED && stage != STORE_RENEWAL_RESETTING)
         return false;
     size_t map_size = size - HEAD_SIZE;
     uint8_t *map = malloc(map_size + 1);
     TORC_ASSERT(map != NULL);
     memcpy(map, bytes + HEAD_SIZE, map_size);
     *renewal = (struct store_renewal){.stage = (enum store_renewal_stage)stage,
-                                      .token = base_get_le64(bytes + 24),
-                                      .birth = base_get_le64(bytes + 32),
-                                      .made_ms = base_get_le64(bytes + 40),
+                                      .token = base_get_le64(bytes + 8),
+                                      .birth = base_get_le64(bytes + 16),
+                                      .made_ms = base_get_le64(bytes + 24),
                                       .map = base_bytes_of(map, map_size)};
     return true;
 }
 
 enum torc_status store_renewal_read(const char *path, struct store_renewal *ret_renewal)
 {
-    char name[PATH_MAX];
-    uint8_t *bytes;
-    size_t size;
-    if (!path_join(name, path, STORE_RENEWAL_FILE))
-        return TORC_IO;
-    int fd = open(name, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return errno == ENOENT ? TORC_NOT_FOUND : TORC_IO;
-    enum torc_status status = file_read(fd, &bytes, &size);
-    close(fd);
+    struct base_bytes contents;
+    enum torc_status status = store_note_read(path, &note, &contents);
     if (status != TORC_OK)
         return status;
-    status = note_decode(bytes, size, ret_renewal) ? TORC_OK : TORC_DAMAGED;
-    free(bytes);
+    status = note_decode(contents.data, contents.size, ret_renewal) ? TORC_OK : TORC_DAMAGED;
+    store_note_free(contents);
     return status;
 }
 
@@ -148,9 +73,7 @@ void store_renewal_free(struct store_renewal *renewal)
 
 bool store_renewal_remove(const char *path)
 {
-    char name[PATH_MAX];
-    return path_join(name, path, STORE_RENEWAL_FILE) && (unlink(name) == 0 || errno == ENOENT) &&
-           directory_sync(path);
+    return store_note_remove(path, STORE_RENEWAL_FILE);
 }
 
 /* --- The reset --- */
@@ -179,7 +102,19 @@ static enum torc_status state_empty(const char *path)
     if (list != NULL)
         closedir(list);
     errno = error;
-    return good && directory_sync(path) ? TORC_OK : TORC_IO;
+    return good && store_note_sync_directory(path) ? TORC_OK : TORC_IO;
+}
+
+static enum torc_status
+both_empty(struct store_directory *directory,
+           enum torc_status (*make_state)(void *context, const char *state_path), void *context)
+{
+    const struct store_device *device = store_directory_device(directory);
+    const char *state_path = store_directory_state_path(directory);
+    enum torc_status status = log_empty(device);
+    if (status == TORC_OK)
+        status = state_empty(state_path);
+    return status == TORC_OK ? make_state(context, state_path) : status;
 }
 
 enum torc_status store_renewal_reset(struct store_directory *directory,
@@ -187,18 +122,24 @@ enum torc_status store_renewal_reset(struct store_directory *directory,
                                                                     const char *state_path),
                                      void *context)
 {
-    const struct store_device *device = store_directory_device(directory);
-    const char *state_path = store_directory_state_path(directory);
-    enum torc_status status = log_empty(device);
-    if (status == TORC_OK)
-        status = state_empty(state_path);
-    if (status == TORC_OK)
-        status = make_state(context, state_path);
+    enum torc_status status = both_empty(directory, make_state, context);
     if (status != TORC_OK)
         return status;
     struct store_superblock *superblock = store_directory_superblock(directory);
     superblock->incarnation++; /* So that no peer mistakes the node for the one with the old map. */
     superblock->oldest = 0;
     superblock->position = (struct store_position){0};
-    return store_superblock_update(device, superblock);
+    return store_superblock_update(store_directory_device(directory), superblock);
+}
+
+enum torc_status store_renewal_empty(struct store_directory *directory,
+                                     enum torc_status (*make_state)(void *context,
+                                                                    const char *state_path),
+                                     void *context)
+{
+    enum torc_status status = both_empty(directory, make_state, context);
+    if (status != TORC_OK)
+        return status;
+    return store_log_begin_anew(store_directory_device(directory), base_allocator_system(),
+                                store_directory_superblock(directory));
 }

@@ -50,4 +50,12 @@ enum torc_status store_renewal_reset(struct store_directory *directory,
                                                                     const char *state_path),
                                      void *context) TORC_MUST_CHECK;
 
+/* Empties the log and the state of a node that stays in its cluster. Unlike after a reset, the
+ * numbers of the log's batches go on (store_log_begin_anew). If the call fails or the process dies,
+ * the call must be repeated. Statuses as above, and TORC_FULL. */
+enum torc_status store_renewal_empty(struct store_directory *directory,
+                                     enum torc_status (*make_state)(void *context,
+                                                                    const char *state_path),
+                                     void *context) TORC_MUST_CHECK;
+
 #endif /* TORC_STORE_DRIVER_RENEWAL_H */

@@ -1,5 +1,6 @@
 #include "store/driver/rocks.h"
 
+#include <dirent.h>
 #include <rocksdb/c.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +14,7 @@
 #include "store/driver/compactor.h"
 #include "store/driver/loader.h"
 #include "store/driver/read_options.h"
+#include "store/driver/table.h"
 #include "store/kv_int.h"
 
 enum {
@@ -74,6 +76,7 @@ struct rocks_kv {
     uint64_t free_size_min;
     size_t memory_size_max; /* The most that may be in memory while the disk is full. */
     struct store_compactor *compactor;
+    struct store_scrubber *scrubber;
     uint8_t bulk_key;
     uint64_t debt_max;
     bool behind;          /* The compaction backlog exceeds debt_max. */
@@ -476,9 +479,22 @@ uint64_t store_rocks_upcoming_size(struct store_kv *store)
            property(kv, "rocksdb.cur-size-all-mem-tables");
 }
 
-void store_rocks_freed(struct store_kv *store, uint64_t bytes)
+struct store_scrub_progress store_rocks_check(struct store_kv *store)
 {
-    store_compactor_freed(rocks_of(store)->compactor, bytes);
+    struct rocks_kv *kv = rocks_of(store);
+    die_on_error(kv, "scrub", store_scrubber_damage(kv->scrubber));
+    /* RocksDB reports the error of a compaction only to the next write, and none may come. */
+    if (property(kv, "rocksdb.background-errors") > 0 &&
+        pthread_mutex_trylock(&kv->write_lock) == 0) {
+        char *error = NULL;
+        rocksdb_writebatch_clear(kv->batch);
+        rocksdb_write(kv->db, kv->write, kv->batch, &error);
+        pthread_mutex_unlock(&kv->write_lock);
+        if (error != NULL && is_damage(error))
+            die_on_error(kv, "compaction", error);
+        rocksdb_free(error);
+    }
+    return store_scrubber_progress(kv->scrubber);
 }
 
 void store_rocks_expect_bulk(struct store_kv *store, bool bulk)
@@ -590,6 +606,7 @@ static void rocks_close(struct store_kv *store)
     TORC_ASSERT(kv->snapshots_out == 0);
     TORC_ASSERT(kv->iterators_out == 0);
     TORC_ASSERT(kv->loads_out == 0);
+    store_scrubber_free(kv->scrubber);
     store_compactor_free(kv->compactor);
     rocksdb_writebatch_destroy(kv->batch);
     rocksdb_close(kv->db);
@@ -650,7 +667,9 @@ static rocksdb_options_t *with_text_options(rocksdb_options_t *options)
         /* A walk waits for the disk in the loop's thread. The kernel reads ahead in the background,
          * also from one walk to the next. RocksDB would wait for each step, and begin anew. */
         "advise_random_on_open=false;"
-        "block_based_table_factory={max_auto_readahead_size=0}";
+        "block_based_table_factory={max_auto_readahead_size=0;"
+        /* The format that store/driver/table.c reads. */
+        "format_version=5;checksum=kXXH3}";
     char *error = NULL;
     rocksdb_options_t *all = rocksdb_options_create();
     rocksdb_get_options_from_string(options, text, all, &error);
@@ -756,12 +775,34 @@ static bool may_open(const struct store_rocks_config *config, char *error, size_
     return false;
 }
 
+/* A footer has no checksum. RocksDB takes a damaged version in it for a newer format, and allocates
+ * whatever a damaged size in it says. */
+static bool has_whole_footers(const char *directory, char *error, size_t error_size)
+{
+    char path[PATH_MAX];
+    bool whole = true;
+    DIR *list = opendir(directory);
+    for (const struct dirent *entry; whole && list != NULL && (entry = readdir(list)) != NULL;) {
+        uint64_t number = store_table_number(entry->d_name);
+        store_table_path(directory, number, path);
+        whole = number == 0 || !store_table_has_bad_footer(path);
+    }
+    if (list != NULL)
+        closedir(list);
+    if (!whole)
+        snprintf(error, error_size, "%s: %s (%s has a damaged footer)", directory,
+                 open_advice(TORC_DAMAGED), path);
+    return whole;
+}
+
 enum torc_status store_rocks_open(const struct store_rocks_config *config, char *error,
                                   size_t error_size, struct store_kv **ret_kv)
 {
     char *failure = NULL;
     if (!may_open(config, error, error_size))
         return TORC_FULL;
+    if (!has_whole_footers(config->path, error, error_size))
+        return TORC_DAMAGED;
     rocksdb_options_t *options = options_new(config);
     /* With little free space, a compaction may not fit, so the compactor decides. */
     bool roomy = free_size(config->path) >> 30 >= ROOMY_GIB;
@@ -805,6 +846,8 @@ enum torc_status store_rocks_open(const struct store_rocks_config *config, char 
                                                              .path = config->path,
                                                              .free_size_min = kv->free_size_min,
                                                              .started_without = !roomy});
+    kv->scrubber = store_scrubber_new(&(struct store_scrubber_config){
+        .db = db, .path = kv->path, .interval_ms = config->scrub_interval_ms});
     *ret_kv = &kv->kv;
     return TORC_OK;
 }

@@ -10,6 +10,7 @@
 #ifndef TORC_STORE_DRIVER_ROCKS_H
 #define TORC_STORE_DRIVER_ROCKS_H
 
+#include "store/driver/scrubber.h"
 #include "store/kv.h"
 
 enum {
@@ -30,11 +31,11 @@ struct store_rocks_config {
      * the data in memory does not fit beside them, the store does not flush. Writes then return
      * TORC_FULL once half a write buffer is in memory. */
     uint64_t free_size_min;
-    /* First byte of the keys that walks iterate over. After many deletes of such keys, the store is
-     * compacted. */
+    /* First byte of the keys that walks iterate over. Walks have to skip their tombstones. */
     uint8_t bulk_key;
     /* Compaction backlog in bytes above which writes are slowed down: they return TORC_BUSY. */
     uint64_t compaction_debt_max;
+    uint64_t scrub_interval_ms; /* See struct store_scrubber_config. */
     /* Called when a file of the store is damaged. `error` names the file, and is valid during the
      * call. If the function returns or is NULL, a failed read or write ends the process, and an
      * iteration returns TORC_DAMAGED. */
@@ -43,7 +44,7 @@ struct store_rocks_config {
 };
 
 /* The configuration of a node, which opens an existing store. In the order of the fields: 64 MiB,
- * 128 MiB, 512, 2, 128 MiB, 'd', 32 GiB. */
+ * 128 MiB, 512, 2, 128 MiB, 'd', 32 GiB, 0. */
 struct store_rocks_config store_rocks_config_default(const char *path);
 
 /*
@@ -60,9 +61,9 @@ enum torc_status store_rocks_open(const struct store_rocks_config *config, char 
  * compaction. */
 uint64_t store_rocks_upcoming_size(struct store_kv *kv);
 
-/* Tells the size of rows that were deleted. The store itself knows only their number, and would not
- * compact for a few large ones. */
-void store_rocks_freed(struct store_kv *kv, uint64_t bytes);
+/* Takes what the scrubber and RocksDB's compactions have found. Damage has the same effect as in a
+ * failed read. Call it about once a second. */
+struct store_scrub_progress store_rocks_check(struct store_kv *kv);
 
 /* Tells whether rows are arriving in bulk. Meanwhile the store compacts less often (compactor.h). */
 void store_rocks_expect_bulk(struct store_kv *kv, bool bulk);

@@ -139,6 +139,16 @@ static enum torc_status raise_superblock(struct store_thread *thread,
     return longer || higher ? store_superblock_update(thread->device, superblock) : TORC_OK;
 }
 
+static enum torc_status check(struct store_thread *thread, struct store_request *request)
+{
+    const struct store_device *device = thread->device;
+    enum torc_status status =
+        device->check_names == NULL ? TORC_OK : device->check_names(device->context);
+    if (status != TORC_OK || request->u.check.size_max == 0)
+        return status;
+    return store_log_verify(thread->log, &request->u.check.cursor, request->u.check.size_max);
+}
+
 static void do_request(struct store_thread *thread, struct store_request *request)
 {
     switch (request->kind) {
@@ -157,6 +167,9 @@ static void do_request(struct store_thread *thread, struct store_request *reques
     case STORE_REQUEST_STATS:
         store_log_stats(thread->log, &request->u.stats);
         request->status = TORC_OK;
+        return;
+    case STORE_REQUEST_CHECK:
+        request->status = check(thread, request);
         return;
     }
 }

@@ -31,6 +31,7 @@ enum store_request_kind {
     STORE_REQUEST_TRIM,
     STORE_REQUEST_SUPERBLOCK,
     STORE_REQUEST_STATS,
+    STORE_REQUEST_CHECK,
 };
 
 struct store_request {
@@ -65,6 +66,11 @@ struct store_request {
             uint32_t feature_level;
         } superblock;
         struct store_log_stats stats;
+        /* Has the device check its names. Then calls store_log_verify, unless size_max is 0. */
+        struct {
+            struct store_log_cursor cursor;
+            size_t size_max;
+        } check;
     } u;
     void *context;           /* For the submitter. */
     enum torc_status status; /* Result: the status of the log's function. */

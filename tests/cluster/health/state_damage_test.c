@@ -1,8 +1,8 @@
 /*
  * Files of a node's state are damaged while the node is down. Once the node reads them, it takes
  * part in nothing, even after a restart, and its status says what to do. Its process keeps running,
- * so that no supervisor restarts it again and again. The other two nodes keep serving. Once the
- * files are restored, the node is healthy again.
+ * so that no supervisor restarts it again and again. The other two nodes keep serving. With
+ * replace_after 0 the node is not rebuilt. Once the files are restored, it is healthy again.
  */
 #include <dirent.h>
 #include <signal.h>
@@ -116,7 +116,9 @@ int main(void)
     static struct files files;
     char note[SCRATCH_PATH_SIZE + 16];
     struct cluster_options options = {
-        .nodes = 3, .shards = 1, .sets = {"flush_bytes=1MiB", "state.free_size_min=64MiB"}};
+        .nodes = 3,
+        .shards = 1,
+        .sets = {"flush_bytes=1MiB", "state.free_size_min=64MiB", "replace_after=0s"}};
     cluster_start(&cluster, &options);
     snprintf(note, sizeof(note), "%s/s3/damaged", cluster.dir);
     write_all(&cluster, 1);

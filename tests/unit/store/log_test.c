@@ -497,3 +497,71 @@ TEST_BODY(log, records_of_a_larger_limit_are_copied, set_up, tear_down)
     cr_assert_eq(store_log_read(disk.log, 1, 1, buffer, sizeof buffer, &record), TORC_OK);
     cr_assert_eq(record.payload.size, 5800);
 }
+
+/* Verifies the log from its beginning to its end, or to the first damage. */
+static enum torc_status verify_all(struct store_log_cursor *cursor)
+{
+    enum torc_status status;
+    *cursor = (struct store_log_cursor){0};
+    do {
+        status = store_log_verify(disk.log, cursor, 5 * BLOCK_SIZE);
+    } while (status == TORC_OK && cursor->segment != 0);
+    return status;
+}
+
+/* store_log_verify finds a flipped bit in every block that was written, and looks at no other. */
+TEST_BODY(log, verify_covers_the_written_blocks, set_up, tear_down)
+{
+    struct store_log_cursor cursor;
+    uint64_t found = 0;
+    append(log_record_replica(0));
+    for (uint64_t slot = 1; slot <= 12; slot++)
+        append_entry(0, slot, 3000); /* 7 blocks. */
+    cr_assert_geq(stats().segments, 3);
+    cr_assert_eq(verify_all(&cursor), TORC_OK);
+    for (uint64_t segment = 1; segment <= stats().position.segment; segment++) {
+        for (uint32_t block = 0; block < BLOCKS; block++) {
+            uint64_t bit = ((uint64_t)block * BLOCK_SIZE + 200) * 8;
+            if (store_sim_device_flip(disk.sim, segment, bit) != TORC_OK)
+                break;
+            if (verify_all(&cursor) == TORC_DAMAGED) {
+                cr_assert(cursor.segment == segment && cursor.block == block);
+                found++;
+            }
+            cr_assert_eq(store_sim_device_flip(disk.sim, segment, bit), TORC_OK);
+        }
+    }
+    cr_assert_eq(found, stats().segments + 1 + 12 * 7);
+}
+
+/* Recovery has reported this damage for one replica, so it does not stop the whole node again. */
+TEST_BODY(log, verify_skips_damage_that_recovery_has_found, set_up, tear_down)
+{
+    struct store_log_cursor cursor;
+    append(log_record_replica(0));
+    append_entry(0, 1, 3000);
+    cr_assert_eq(store_log_save_position(disk.log), TORC_OK);
+    cr_assert_eq(store_sim_device_flip(disk.sim, stats().oldest, 5 * BLOCK_SIZE * 8 + 999),
+                 TORC_OK);
+    cr_assert_eq(verify_all(&cursor), TORC_DAMAGED);
+    cr_assert(reopen() == TORC_OK && disk.damaged_count == 1);
+    cr_assert_eq(verify_all(&cursor), TORC_OK);
+}
+
+/* The new log has no records, and continues above batches that the superblock had not heard of. */
+TEST_BODY(log, a_log_begun_anew_repeats_no_batch_number, set_up, tear_down)
+{
+    uint64_t last = append(log_record_replica(0)), segment, size;
+    for (uint64_t round = 1; round < BLOCKS - 1; round++)
+        last = append(log_record_promise(0, round));
+    cr_assert_not(store_log_position_is_saved(disk.log));
+    log_disk_close(&disk);
+    while (disk.device.next(disk.device.context, 0, &segment, &size) == TORC_OK)
+        cr_assert_eq(disk.device.remove(disk.device.context, segment), TORC_OK);
+    cr_assert_eq(store_log_begin_anew(&disk.device, disk.allocator, &disk.superblock), TORC_OK);
+    store_sim_device_power_loss(disk.sim, lost, NULL);
+    cr_assert(log_disk_open(&disk) == TORC_OK && disk.record_count == 0);
+    cr_assert_geq(stats().position.batch, last);
+    append(log_record_replica(1));
+    cr_assert(reopen() == TORC_OK && disk.record_count == 1);
+}

@@ -1,3 +1,4 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
 load("//tests:defs.bzl", "torc_program_test", "torc_unit_test")
 
 package(default_visibility = ["//visibility:private"])
@@ -76,12 +77,65 @@ torc_unit_test(
     ],
 )
 
+cc_library(
+    name = "rocks_rig",
+    testonly = True,
+    srcs = ["rocks_rig.c"],
+    hdrs = ["rocks_rig.h"],
+    deps = [
+        "//base",
+        "//base:criterion",
+        "//store/driver:background",
+        "//store/driver:rocks",
+        "//tests/lib:scratch",
+    ],
+)
+
 torc_unit_test(
     name = "rot_test",
     size = "medium",
     deps = [
-        "//store/driver:rocks",
-        "//store:kv",
+        ":rocks_rig",
+        "//store/driver:table",
+    ],
+)
+
+torc_unit_test(
+    name = "table_test",
+    deps = [
+        ":rocks_rig",
+        "//store/driver:table",
+    ],
+)
+
+torc_unit_test(
+    name = "manifest_test",
+    deps = [
+        ":rocks_rig",
+        "//store/driver:manifest",
+    ],
+)
+
+torc_unit_test(
+    name = "scrubber_test",
+    size = "medium",
+    deps = [
+        ":rocks_rig",
+        "//store/driver:scrubber",
+    ],
+)
+
+torc_unit_test(
+    name = "note_test",
+    deps = [
+        "//store/driver:note",
         "//tests/lib:scratch",
+    ],
+)
+
+torc_unit_test(
+    name = "background_test",
+    deps = [
+        "//store/driver:background",
     ],
 )

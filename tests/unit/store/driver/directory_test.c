@@ -109,6 +109,31 @@ Test(directory, lost_and_found_does_not_count, .init = set_up)
     store_directory_close(directory);
 }
 
+static void expect_place(enum torc_status expected, const char *words)
+{
+    cr_assert_eq(store_directory_check_place(directory, path, text, sizeof text), expected);
+    cr_assert(expected == TORC_OK || strstr(text, words) != NULL, "%s", text);
+}
+
+/* The open directory notices when it, or a part of it, is moved away or replaced. */
+Test(directory, a_changed_place_is_noticed, .init = set_up)
+{
+    const char *const parts[] = {"", "superblock.0", "superblock.1", "log", "state"};
+    char away[sizeof path + 8];
+    snprintf(away, sizeof away, "%s.away", path);
+    format();
+    cr_assert_eq(open_again(), TORC_OK, "%s", text);
+    for (size_t i = 0; i < 5; i++) {
+        expect_place(TORC_OK, "");
+        cr_assert_eq(rename(part(parts[i]), away), 0);
+        expect_place(TORC_NOT_FOUND, "was deleted, renamed or unmounted");
+        cr_assert_eq(mkdir(part(parts[i]), 0700), 0);
+        expect_place(TORC_NOT_FOUND, "was replaced");
+        cr_assert(rmdir(part(parts[i])) == 0 && rename(away, part(parts[i])) == 0);
+    }
+    store_directory_close(directory);
+}
+
 /* Two formats never draw the same storage id. */
 Test(directory, storage_ids_differ, .init = set_up)
 {

@@ -709,6 +709,8 @@ TEST_BODY(store_driver, rocks_newer_is_reported, setup, teardown)
     make_store_with_a_file();
     find_file(".sst", false, name);
     flip_byte(name, -12, SEEK_END, 0x40); /* The format version is before the magic number. */
+    cr_assert_eq(open_status(false), TORC_DAMAGED, "%s", error); /* The rest is as in version 5. */
+    flip_byte(name, -20, SEEK_END, 0x40);
     cr_assert_eq(open_status(false), TORC_NEWER, "%s", error);
 }
 

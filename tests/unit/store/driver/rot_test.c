@@ -1,121 +1,263 @@
 /*
- * Damages the files of a RocksDB store, and checks that no way to read them loses a row in silence.
+ * Flips one bit at the start, middle and end of every kind of block of every file of a store. No way
+ * to read the store may lose or change a row in silence, and the background read must find each bit.
+ *
+ * Damage ends the process, so each read runs in a child. The parent never opens RocksDB, whose
+ * threads would not exist in a child.
  */
 #include <criterion/criterion.h>
-#include <glob.h>
-#include <rocksdb/c.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
+#include <sys/sendfile.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
-#include "store/driver/rocks.h"
-#include "tests/lib/scratch.h"
+#include "store/driver/background.h"
+#include "store/driver/table.h"
 #include "tests/lib/test_body.h"
+#include "tests/unit/store/driver/rocks_rig.h"
 
-enum { LOADS = 3, LOAD_ROWS = 300, ROWS = LOADS * LOAD_ROWS, KEY_SIZE = 8, VALUE_SIZE = 100 };
+enum { LEVEL_ROWS = 900, LOADED_ROWS = 150, ROWS = LEVEL_ROWS + LOADED_ROWS, VALUE_SIZE = 100 };
+enum outcome { ALL_RIGHT = 10, REPORTED, SILENT_LOSS }; /* The exit status of a child. */
 
-static char folder[SCRATCH_PATH_SIZE], error[1024];
+TestSuite(store_rot, .timeout = 600);
 
-static void setup(void)
+/* These two replace the real ones for RocksDB too. Syncs would take most of the test's time. */
+int fsync(int fd)
 {
-    scratch_make(folder);
+    (void)fd;
+    return 0;
 }
 
-static void teardown(void)
+int fdatasync(int fd)
 {
-    scratch_remove(folder);
+    return fsync(fd);
 }
 
-TestSuite(store_rot, .timeout = 120);
-
-static struct store_kv *open_store(bool create)
+static void on_damage(void *context, const char *error)
 {
-    struct store_rocks_config config = store_rocks_config_default(folder);
+    (void)context;
+    (void)error;
+    _exit(REPORTED);
+}
+
+static struct store_kv *open_store(uint64_t scrub_interval_ms)
+{
+    char error[1024];
     struct store_kv *kv;
-    config.create = create;
-    cr_assert_eq(store_rocks_open(&config, error, sizeof(error), &kv), TORC_OK, "%s", error);
+    struct store_rocks_config config = store_rocks_config_default(rig_path);
+    config.damaged = on_damage;
+    config.scrub_interval_ms = scrub_interval_ms;
+    enum torc_status status = store_rocks_open(&config, error, sizeof(error), &kv);
+    if (status != TORC_OK)
+        _exit(status == TORC_DAMAGED ? REPORTED : 1);
     return kv;
 }
 
-/* Each load makes a file of its own. */
-static void load_rows(struct store_kv *kv, unsigned first)
+static pid_t start_child(enum outcome (*work)(void))
 {
-    uint8_t row[STORE_ROW_HEAD_SIZE + KEY_SIZE + VALUE_SIZE] = {KEY_SIZE, 0, 0, 0, VALUE_SIZE};
-    struct store_load *load = store_kv_load(kv);
-    for (unsigned i = first; i < first + LOAD_ROWS; i++) {
-        snprintf((char *)row + STORE_ROW_HEAD_SIZE, KEY_SIZE + VALUE_SIZE, "d%07u", i);
-        while (store_load_add(load, base_bytes_of(row, sizeof(row))) != TORC_OK)
-            continue;
+    pid_t child = fork();
+    if (child == 0)
+        _exit((int)work());
+    return child;
+}
+
+static int outcome_of(pid_t child)
+{
+    int status;
+    cr_assert_eq(waitpid(child, &status, 0), child);
+    return WIFEXITED(status) ? WEXITSTATUS(status) : -WTERMSIG(status);
+}
+
+static int in_child(enum outcome (*work)(void))
+{
+    return outcome_of(start_child(work));
+}
+
+/* A level of several files with an ingested one among them, and files of level 0 above them. */
+static enum outcome make_store(void)
+{
+    struct store_kv *kv = rig_open(NULL);
+    rig_write(kv, (struct rig_rows){.end = LEVEL_ROWS, .step = 1, .size = VALUE_SIZE});
+    store_kv_close(kv);
+    if (!rig_compact(20000))
+        return SILENT_LOSS;
+    kv = rig_open(NULL);
+    rig_write(kv, (struct rig_rows){.end = LEVEL_ROWS, .step = 7, .size = VALUE_SIZE});
+    rig_load(kv, (struct rig_rows){LEVEL_ROWS, ROWS, .step = 1, .size = VALUE_SIZE});
+    store_kv_close(kv);
+    return ALL_RIGHT;
+}
+
+/* ---- The ways to read ---- */
+
+static enum outcome get_all(void)
+{
+    struct store_kv *kv = open_store(0);
+    for (unsigned row = 0; row < ROWS; row++) {
+        struct store_value value;
+        if (store_kv_get(kv, NULL, rig_key(row), &value) != TORC_OK ||
+            !base_bytes_equal(value.bytes, rig_value(row, VALUE_SIZE)))
+            return SILENT_LOSS;
+        store_value_release(&value);
     }
-    while (store_load_finish(load) != TORC_OK)
-        nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
-    store_load_free(load);
+    return ALL_RIGHT;
 }
 
-static void flip(const char *name, long at)
-{
-    FILE *file = fopen(name, "r+b");
-    cr_assert(file != NULL && fseek(file, at, SEEK_SET) == 0);
-    int byte = fgetc(file);
-    cr_assert(byte != EOF && fseek(file, at, SEEK_SET) == 0);
-    fputc(byte ^ 1, file);
-    cr_assert_eq(fclose(file), 0);
-}
-
-/* Walks over all rows. Returns the status that ended the walk. */
-static enum torc_status walk(struct store_kv *kv, unsigned *ret_rows)
+static enum outcome iterate(void)
 {
     struct base_bytes key, value;
+    struct store_kv *kv = open_store(0);
     struct store_iterator *rows =
-        store_kv_iterate(kv, NULL, base_bytes_text("d"), base_bytes_text("e"));
-    enum torc_status status;
-    for (*ret_rows = 0; (status = store_iterator_next(rows, &key, &value)) == TORC_OK;)
-        ++*ret_rows;
-    store_iterator_free(rows);
-    return status;
-}
-
-/* Compacts the whole store into small files, and leaves a newer file above them. */
-static void make_level_of_files(void)
-{
-    char *failure = NULL;
-    struct store_kv *kv = open_store(true);
-    for (unsigned i = 0; i < LOADS; i++)
-        load_rows(kv, i * LOAD_ROWS);
-    store_kv_close(kv);
-    rocksdb_options_t *options = rocksdb_options_create();
-    rocksdb_options_set_compression(options, rocksdb_no_compression);
-    rocksdb_options_set_target_file_size_base(options, 30000);
-    rocksdb_t *db = rocksdb_open(options, folder, &failure);
-    cr_assert_null(failure);
-    rocksdb_compact_range(db, NULL, 0, NULL, 0);
-    rocksdb_close(db);
-    rocksdb_options_destroy(options);
-    kv = open_store(false);
-    struct store_batch *batch = store_batch_new(base_allocator_system());
-    store_batch_put(batch, base_bytes_text("d0000000"), base_bytes_text("new"));
-    store_batch_put(batch, base_bytes_text("d0000899"), base_bytes_text("new"));
-    cr_assert_eq(store_kv_write(kv, batch), TORC_OK);
-    store_batch_free(batch);
-    store_kv_close(kv);
-}
-
-/* An iteration reports a damaged first block of any file. */
-TEST_BODY(store_rot, an_iteration_skips_no_file, setup, teardown)
-{
-    char pattern[SCRATCH_PATH_SIZE + 8];
-    glob_t files;
-    make_level_of_files();
-    snprintf(pattern, sizeof(pattern), "%s/*.sst", folder);
-    cr_assert(glob(pattern, 0, NULL, &files) == 0 && files.gl_pathc > LOADS);
-    for (size_t i = 0; i < files.gl_pathc; i++) {
-        unsigned rows;
-        flip(files.gl_pathv[i], 10);
-        struct store_kv *kv = open_store(false);
-        enum torc_status status = walk(kv, &rows);
-        cr_expect_eq(status, TORC_DAMAGED, "%s: %u of %d rows", files.gl_pathv[i], rows, ROWS);
-        store_kv_close(kv);
-        flip(files.gl_pathv[i], 10);
+        store_kv_iterate(kv, store_kv_snapshot(kv), base_bytes_text("d"), base_bytes_text("e"));
+    for (unsigned row = 0; row < ROWS; row++) {
+        if (store_iterator_next(rows, &key, &value) != TORC_OK ||
+            !base_bytes_equal(key, rig_key(row)) ||
+            !base_bytes_equal(value, rig_value(row, VALUE_SIZE)))
+            return SILENT_LOSS;
     }
+    return store_iterator_next(rows, &key, &value) == TORC_NOT_FOUND ? ALL_RIGHT : SILENT_LOSS;
+}
+
+/* A compaction that went past the damage would leave intact files with a hole. */
+static enum outcome compact(void)
+{
+    store_kv_close(open_store(0));
+    return rig_compact(1 << 20) ? iterate() : REPORTED;
+}
+
+static enum outcome scrub(void)
+{
+    struct store_kv *kv = open_store(1);
+    for (uint64_t began_ms = store_background_now_ms(); store_rocks_check(kv).ended_ms == 0;)
+        rig_pause(began_ms, "the pass ends");
+    return ALL_RIGHT;
+}
+
+/* ---- The damage ---- */
+
+/* Makes rig_path a new copy of the original store. */
+static void copy_store(const glob_t *files)
+{
+    char path[PATH_MAX];
+    rig_set_up();
+    for (size_t i = 0; i < files->gl_pathc; i++) {
+        snprintf(path, sizeof(path), "%s%s", rig_path, strrchr(files->gl_pathv[i], '/'));
+        int from = open(files->gl_pathv[i], O_RDONLY | O_CLOEXEC);
+        int to = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+        cr_assert_geq(sendfile(to, from, NULL, 1 << 20), 0);
+        close(from);
+        close(to);
+    }
+}
+
+/* Lists the first, a middle and the last data block, then filter, index, properties, metaindex and
+ * footer. */
+static size_t blocks_of(const char *path, struct store_table_block ret_blocks[8])
+{
+    enum { OTHER_BLOCKS = 4 };
+    struct store_table *table;
+    cr_assert_eq(store_table_open(path, false, &table), TORC_OK);
+    size_t all = store_table_block_count(table), data = all - OTHER_BLOCKS, count = 0;
+    for (size_t i = 0; i < all; i++) {
+        if (i == 0 || i == data / 2 || i >= data - 1)
+            ret_blocks[count++] = store_table_block_at(table, i);
+    }
+    store_table_close(table);
+    ret_blocks[count] = (struct store_table_block){
+        ret_blocks[count - 1].offset + ret_blocks[count - 1].size, STORE_TABLE_FOOTER_SIZE};
+    return count + 1;
+}
+
+/* Tries all damage of one file at once, because RocksDB pauses for a second after a failed compaction.
+ * Returns how often the damage was reported. */
+static unsigned damage_table(const glob_t *files, const char *table, enum outcome (*read)(void),
+                             bool must_report)
+{
+    struct store_table_block blocks[8];
+    struct {
+        char copy[SCRATCH_PATH_SIZE];
+        uint64_t offset;
+        pid_t child;
+    } tries[3 * 8];
+    size_t count = 3 * blocks_of(table, blocks);
+    unsigned reported = 0;
+    for (size_t i = 0; i < count; i++) {
+        char path[PATH_MAX];
+        copy_store(files);
+        memcpy(tries[i].copy, rig_path, sizeof(rig_path));
+        tries[i].offset = blocks[i / 3].offset + (blocks[i / 3].size - 1) * (i % 3) / 2;
+        snprintf(path, sizeof(path), "%s%s", rig_path, strrchr(table, '/'));
+        rig_flip(path, tries[i].offset);
+        tries[i].child = start_child(read);
+    }
+    for (size_t i = 0; i < count; i++) {
+        int outcome = outcome_of(tries[i].child);
+        cr_expect(outcome == REPORTED || (outcome == ALL_RIGHT && !must_report),
+                  "outcome %d with damage at %llu of %s", outcome,
+                  (unsigned long long)tries[i].offset, table);
+        reported += outcome == REPORTED;
+        scratch_remove(tries[i].copy);
+    }
+    return reported;
+}
+
+static void try_all_damage(enum outcome (*read)(void), bool must_report)
+{
+    char original[SCRATCH_PATH_SIZE];
+    unsigned reported = 0;
+    cr_assert_eq(in_child(make_store), ALL_RIGHT);
+    glob_t files = rig_files("*"), tables = rig_files("*.sst");
+    cr_assert_geq(tables.gl_pathc, 5);
+    memcpy(original, rig_path, sizeof(original));
+    copy_store(&files);
+    cr_assert_eq(in_child(read), ALL_RIGHT);
+    rig_tear_down();
+    for (size_t i = 0; i < tables.gl_pathc; i++)
+        reported += damage_table(&files, tables.gl_pathv[i], read, must_report);
+    cr_assert_geq(reported, 12 * tables.gl_pathc);
+    memcpy(rig_path, original, sizeof(original));
     globfree(&files);
+    globfree(&tables);
+}
+
+TEST_BODY(store_rot, gets_lose_nothing_in_silence, rig_set_up, rig_tear_down)
+{
+    try_all_damage(get_all, false);
+}
+
+TEST_BODY(store_rot, iterations_lose_nothing_in_silence, rig_set_up, rig_tear_down)
+{
+    try_all_damage(iterate, false);
+}
+
+TEST_BODY(store_rot, compactions_lose_nothing_in_silence, rig_set_up, rig_tear_down)
+{
+    try_all_damage(compact, false);
+}
+
+TEST_BODY(store_rot, the_background_read_finds_all_damage, rig_set_up, rig_tear_down)
+{
+    try_all_damage(scrub, true);
+}
+
+static enum outcome delete_and_wait(void)
+{
+    struct store_kv *kv = open_store(0);
+    rig_write(kv, (struct rig_rows){.end = 20000, .step = 1});
+    for (uint64_t began_ms = store_background_now_ms();; (void)store_rocks_check(kv))
+        rig_pause(began_ms, "the compaction fails");
+    return SILENT_LOSS;
+}
+
+/* A compaction meets damage, and no write follows that RocksDB could refuse. */
+TEST_BODY(store_rot, a_failed_compaction_is_reported_without_a_write, rig_set_up, rig_tear_down)
+{
+    cr_assert_eq(in_child(make_store), ALL_RIGHT);
+    glob_t tables = rig_files("*.sst");
+    rig_flip(tables.gl_pathv[1], 10);
+    globfree(&tables);
+    cr_assert_eq(in_child(delete_and_wait), REPORTED);
 }

@@ -1,0 +1,42 @@
+/*
+ * shard/driver/rebuild -- repairs a node with a damaged data directory, without an operator
+ * (docs/adr/0018-a-damaged-node-is-removed-before-it-is-emptied.md).
+ *
+ *     a thread orders a successor on this node for each of its replicas
+ *         ──▶ each group removes the old replica, and the map gets a new id that nobody has used
+ *         ──▶ the map has no other replica here: log and state are emptied, and the node starts
+ *
+ * A group removes a member only by a majority, and this node takes no part in it. So nothing is
+ * deleted before consensus has shown that the others can do without it, and no old id votes again.
+ *
+ * The map is in the damaged state. So a healthy node keeps the addresses of its peers in the file
+ * DIR/peers.
+ */
+#ifndef TORC_SHARD_DRIVER_REBUILD_H
+#define TORC_SHARD_DRIVER_REBUILD_H
+
+#include <stdbool.h>
+
+#include "cluster/map.h"
+#include "shard/driver/config.h"
+#include "store/driver/directory.h"
+
+struct shard_rebuild; /* Opaque. */
+
+/* Writes the file with the peers of this map, unless it has them already. False: try again later. */
+bool shard_rebuild_keep_peers(const struct shard_driver_config *config,
+                              const struct cluster_map *map);
+
+/* Starts the thread. Borrows both arguments until shard_rebuild_free. NULL: replace_after is 0, or
+ * no peer is known. */
+struct shard_rebuild *shard_rebuild_new(const struct shard_driver_config *config,
+                                        struct store_directory *directory);
+void shard_rebuild_free(struct shard_rebuild *rebuild); /* NULL is a no-op. */
+
+/* Whether all groups have removed the replicas of this node. */
+bool shard_rebuild_is_due(const struct shard_rebuild *rebuild);
+/* Empties log and state, stores the map, and removes the note of damage. Only when it is due. False:
+ * a log line says why not, and the next start tries again. */
+bool shard_rebuild_empty_directory(struct shard_rebuild *rebuild);
+
+#endif /* TORC_SHARD_DRIVER_REBUILD_H */

@@ -1,0 +1,33 @@
+/*
+ * store/driver/note -- a small file in the data directory, with a checksum. It is replaced
+ * atomically, so a crash leaves either the old or the new one.
+ */
+#ifndef TORC_STORE_DRIVER_NOTE_H
+#define TORC_STORE_DRIVER_NOTE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "base/status.h"
+
+struct store_note {
+    const char *name;
+    uint64_t magic; /* Names the kind and the version of the contents. */
+};
+
+/* Durable if it returns true. Otherwise the old file still exists, and errno has the reason. */
+bool store_note_write(const char *directory, const struct store_note *note,
+                      struct base_bytes contents);
+/* Free *ret_contents with store_note_free. TORC_NOT_FOUND: there is no file. TORC_DAMAGED. TORC_IO. */
+enum torc_status store_note_read(const char *directory, const struct store_note *note,
+                                 struct base_bytes *ret_contents) TORC_MUST_CHECK;
+void store_note_free(struct base_bytes contents);
+/* Removes any file of the directory. Durable if it returns true, also if there was no file.
+ * Otherwise errno has the reason. */
+bool store_note_remove(const char *directory, const char *name);
+
+/* Makes new, replaced and removed names in the directory durable. False: errno has the reason. */
+bool store_note_sync_directory(const char *directory);
+
+#endif /* TORC_STORE_DRIVER_NOTE_H */

@@ -151,6 +151,33 @@ cc_library(
     ],
 )
 
+# Chooses the range of keys whose compaction pays.
+cc_library(
+    name = "dead_range",
+    srcs = ["dead_range.c"],
+    hdrs = ["dead_range.h"],
+    visibility = ["//tests:__subpackages__"],
+    deps = [
+        "//base",
+    ],
+)
+
+# Estimates the dead bytes of each file.
+cc_library(
+    name = "dead_rows",
+    srcs = ["dead_rows.c"],
+    hdrs = ["dead_rows.h"],
+    visibility = ["//tests:__subpackages__"],
+    deps = [
+        ":background",
+        ":dead_range",
+        ":read_options",
+        ":table",
+        "//base",
+        "//base:rocksdb",
+    ],
+)
+
 # Starts compactions of dead bytes, and prevents those that may not fit on the disk.
 cc_library(
     name = "compactor",
@@ -159,6 +186,7 @@ cc_library(
     visibility = ["//tests:__subpackages__"],
     deps = [
         ":background",
+        ":dead_rows",
         ":read_options",
         "//base",
         "//base:log",

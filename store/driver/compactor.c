@@ -2,7 +2,6 @@
 
 #include <pthread.h>
 #include <rocksdb/c.h>
-#include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,6 +11,8 @@
 
 #include "base/assert.h"
 #include "base/log.h"
+#include "store/driver/background.h"
+#include "store/driver/dead_rows.h"
 #include "store/driver/read_options.h"
 
 enum {
@@ -22,21 +23,28 @@ enum {
     RETRY_INTERVAL_MS = 3000,
     /* With low space: the time between two compactions, or two checks whether one fits. */
     LOW_INTERVAL_MS = 1000,
-    ROW_SIZE = 32,      /* The most that a file needs for a row beside its key and value. */
-    DELETED_MIN = 1000, /* Walks skip fewer deleted rows in no time. */
-    /* Compact when at least one row is deleted for every four that exist. The compaction then
-     * writes four rows for each deleted one. */
-    DELETED_SHARE = 4,
-    /* While rows are still being deleted, wait for more, so that one compaction removes them all: a
-     * vnode that moves away deletes its rows, and the next one follows. */
-    DELETED_SOON_SHARE = 1,
-    DELETES_REST_MS = 3000, /* After so long without a delete no more are expected. */
-    /* Compact also when deleted rows have a sixth of the size of all files. A cluster that grows from
-     * three shards to four deletes a fifth. */
-    FREED_SHARE = 6,
-    FREED_MIN = 1 << 20,
-    DELETED_LOW_MIN = 1,
-    DELETED_LOW_SHARE = 32,
+    ROW_SIZE = 32, /* The most that a file needs for a row beside its key and value. */
+    /* A compaction is due when one byte in so many is dead. A cluster that grows from three shards
+     * to four deletes a fifth. */
+    DEAD_SHARE = 8,
+    /* While the dead bytes grow, wait for more, so that one compaction removes them all: a vnode
+     * that moves away deletes its rows, and the next one follows. */
+    DEAD_GROWING_SHARE = 2,
+    DEAD_LOW_SHARE = 32, /* With low space. */
+    DEAD_MIN = 256 << 10,
+    DEAD_LOW_MIN = 16 << 10,
+    GROWTH_SHARE = 16,   /* The dead bytes count as growing when this fraction is added, */
+    REST_MS = 3000,      /* and for so long afterwards. */
+    TOMBSTONE_SIZE = 64, /* A tombstone in memory counts for so many bytes. */
+    /* Bytes a second. With more writes, RocksDB's own compactions remove overwritten rows soon. */
+    BUSY_RATE = 256 << 10,
+    SURVEY_MS = 50,
+    /* After a survey, the next one waits so many times as long as the survey took. */
+    SURVEY_PAUSE_FACTOR = 4,
+    SURVEY_BUSY_PAUSE_FACTOR = 100,
+    SURVEY_PAUSE_MS_MAX = 5000,
+    SNAPSHOT_SECONDS_MAX = 5, /* An older snapshot may still need the dead rows. */
+    BOTTOMMOST_FORCE_OPTIMIZED = 3,
     LEVEL0_FILES_MAX = 8, /* With low space, this many files are compacted in any case. */
     /* To leave the low-space state, the disk must have the required space and this fraction of it
      * in addition. */
@@ -48,26 +56,26 @@ struct store_compactor {
     rocksdb_t *db;
     char *path;
     uint64_t free_size_min;
-    _Atomic uint64_t deleted; /* Rows deleted since the last compaction of the whole store began. */
-    _Atomic uint64_t freed_bytes, freed_ms; /* Their known size, and when it last grew. */
+    uint8_t bulk_key;
+    struct store_dead_rows *dead_rows;
+    _Atomic uint64_t deleted;      /* Rows with bulk_key deleted since the last worker began. */
+    _Atomic uint64_t written_size; /* Since the last check. */
     _Atomic uint64_t upcoming_size;
     atomic_bool bulk;
 
-    pthread_t thread, worker;
-    pthread_mutex_t mutex;
-    pthread_cond_t wake;
-    bool stopping;
+    struct store_background background;
+    pthread_t worker;
     atomic_bool working;          /* The worker is still running. */
     atomic_bool worker_must_stop; /* Tells the worker to end. */
+    struct store_dead_plan plan;  /* The worker's task. No survey runs while the worker does. */
     /* Used by the thread only: */
-    uint64_t compacted;  /* The value of `deleted` when the worker was started. */
     bool worker_started; /* The worker was started and must be joined. */
     bool low_space;      /* The next automatic compaction may not fit. */
     bool disabled;       /* Automatic compactions are disabled. */
-    bool checked;
-    uint64_t retry_ms;
-    uint64_t deleted_seen, deletes_rest_ms; /* Since when `deleted` has been `deleted_seen`. */
-    uint64_t errors;                        /* Errors in RocksDB's background threads so far. */
+    uint64_t retry_ms, survey_ms, checked_ms;
+    uint64_t busy_until_ms, growing_until_ms;
+    uint64_t dead_size; /* When it last grew or shrank. */
+    uint64_t errors;    /* Errors in RocksDB's background threads so far. */
 };
 
 /* ---- Decisions ---- */
@@ -124,30 +132,7 @@ bool store_compaction_may_wait(const struct store_levels *levels, uint64_t free_
                                  (uint64_t)BULK_FREE_GIB << 30, false);
 }
 
-bool store_compaction_is_due(uint64_t deleted, uint64_t rows, uint64_t rest_ms, bool low_space)
-{
-    uint64_t share = low_space                   ? DELETED_LOW_SHARE
-                     : rest_ms < DELETES_REST_MS ? DELETED_SOON_SHARE
-                                                 : DELETED_SHARE;
-    return deleted >= (low_space ? DELETED_LOW_MIN : DELETED_MIN) && deleted >= rows / share;
-}
-
-bool store_compaction_frees_enough(uint64_t freed_bytes, const struct store_levels *levels,
-                                   uint64_t rest_ms)
-{
-    uint64_t size = levels->first_size + levels->second_size + levels->rest_size;
-    return rest_ms >= DELETES_REST_MS && freed_bytes >= FREED_MIN &&
-           freed_bytes >= size / FREED_SHARE;
-}
-
 /* ---- State of the disk and the store ---- */
-
-static uint64_t now_ms(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
 
 static uint64_t free_size(const struct store_compactor *compactor)
 {
@@ -210,41 +195,45 @@ static bool has_room_for_rows(const struct store_compactor *compactor)
     return fits && !compactor->worker_must_stop;
 }
 
-/* Flushes the memory and compacts the whole store. */
-static void *compact_all(void *context)
+/* Flushes the memory, because its tombstones have to take part, and then follows the plan. Errors
+ * show in has_failed. */
+static void compact(const struct store_compactor *compactor)
 {
-    struct store_compactor *compactor = context;
-    if (compactor->low_space && !has_room_for_rows(compactor)) {
-        compactor->deleted += DELETED_MIN; /* So that the compaction is tried again later. */
-        compactor->working = false;
-        return NULL;
+    const struct store_dead_plan *plan = &compactor->plan;
+    char *error = NULL;
+    rocksdb_flushoptions_t *flush = rocksdb_flushoptions_create();
+    rocksdb_flush(compactor->db, flush, &error);
+    rocksdb_flushoptions_destroy(flush);
+    if (error != NULL || plan->action == STORE_DEAD_FLUSH) {
+        rocksdb_free(error);
+        return;
     }
     rocksdb_compactoptions_t *options = rocksdb_compactoptions_create();
     rocksdb_compactoptions_set_exclusive_manual_compaction(options, 0);
-    rocksdb_compact_range_opt(compactor->db, options, NULL, 0, NULL, 0);
+    /* RocksDB may move a file to the last level unread, with its tombstones. */
+    rocksdb_compactoptions_set_bottommost_level_compaction(options, BOTTOMMOST_FORCE_OPTIMIZED);
+    rocksdb_compact_range_opt(compactor->db, options, (const char *)plan->first.data,
+                              plan->first.size, (const char *)plan->last.data, plan->last.size);
     rocksdb_compactoptions_destroy(options);
+}
+
+static void *work(void *context)
+{
+    struct store_compactor *compactor = context;
+    if (!compactor->low_space || has_room_for_rows(compactor)) {
+        compactor->deleted = 0;
+        compact(compactor);
+    }
     compactor->working = false;
     return NULL;
 }
 
-/* Blocks signals in the new thread, because the loop thread handles them. */
-static bool create(pthread_t *thread, void *(*body)(void *context), void *context)
+static void start_worker(struct store_compactor *compactor, struct store_dead_plan plan)
 {
-    sigset_t all, before;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    int error = pthread_create(thread, NULL, body, context);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
-    return error == 0;
-}
-
-static void start_worker(struct store_compactor *compactor)
-{
-    compactor->compacted = atomic_exchange(&compactor->deleted, 0);
-    compactor->freed_bytes = 0;
+    compactor->plan = plan;
     compactor->worker_must_stop = false;
     compactor->working = true;
-    compactor->worker_started = create(&compactor->worker, compact_all, compactor);
+    compactor->worker_started = store_background_create(&compactor->worker, work, compactor);
     if (!compactor->worker_started)
         compactor->working = false;
 }
@@ -267,7 +256,8 @@ static bool has_failed(struct store_compactor *compactor)
     uint64_t errors = property(compactor, "rocksdb.background-errors"), before = compactor->errors;
     if (before == 0 && errors > 0)
         base_log(BASE_LOG_ERROR, "state_not_compacted",
-                 "errors=%llu why=\"another program took the disk space of a flush or compaction: "
+                 "errors=%llu why=\"a flush or compaction has failed; unless a later line reports "
+                 "damage, another program took its disk space: "
                  "until the next start, compactions need twice the space, and without it deleted "
                  "keys keep theirs\" remedy=\"free more space, or start the node again\"",
                  (unsigned long long)errors);
@@ -280,28 +270,80 @@ static void watch_worker(struct store_compactor *compactor)
     if (!compactor->working) {
         pthread_join(compactor->worker, NULL);
         compactor->worker_started = false;
-        compactor->retry_ms = now_ms() + (compactor->low_space ? LOW_INTERVAL_MS : 0);
-        if (has_failed(compactor)) {
-            compactor->deleted += compactor->compacted;
-            compactor->retry_ms = now_ms() + RETRY_INTERVAL_MS;
-        }
+        compactor->retry_ms =
+            store_background_now_ms() + (compactor->low_space ? LOW_INTERVAL_MS : 0);
+        if (has_failed(compactor))
+            compactor->retry_ms = store_background_now_ms() + RETRY_INTERVAL_MS;
     } else if (free_size(compactor) < compactor->free_size_min) {
         stop_worker(compactor);
-        compactor->deleted += DELETED_MIN;
-        compactor->retry_ms = now_ms() + RETRY_INTERVAL_MS;
+        compactor->retry_ms = store_background_now_ms() + RETRY_INTERVAL_MS;
     }
 }
 
-/* Returns for how long no row has been deleted. */
-static uint64_t deletes_rest(struct store_compactor *compactor)
+/* ---- Dead bytes ---- */
+
+static bool is_busy(struct store_compactor *compactor)
 {
-    uint64_t deleted = compactor->deleted;
-    if (deleted != compactor->deleted_seen) {
-        compactor->deleted_seen = deleted;
-        compactor->deletes_rest_ms = now_ms();
-    }
-    return now_ms() - compactor->deletes_rest_ms;
+    uint64_t now = store_background_now_ms(), size = atomic_exchange(&compactor->written_size, 0);
+    if (size > (now - compactor->checked_ms) * BUSY_RATE / 1000)
+        compactor->busy_until_ms = now + REST_MS;
+    compactor->checked_ms = now;
+    return now < compactor->busy_until_ms;
 }
+
+/* Beside many writes, a survey looks at one file, and takes a hundredth of the time. */
+static void survey(struct store_compactor *compactor, bool busy)
+{
+    uint64_t began_ms = store_background_now_ms();
+    store_dead_rows_survey(compactor->dead_rows, began_ms + (busy ? 0 : SURVEY_MS));
+    uint64_t took_ms = store_background_now_ms() - began_ms;
+    uint64_t pause_ms = took_ms * (busy ? SURVEY_BUSY_PAUSE_FACTOR : SURVEY_PAUSE_FACTOR);
+    compactor->survey_ms = store_background_now_ms() +
+                           (pause_ms < SURVEY_PAUSE_MS_MAX ? pause_ms : SURVEY_PAUSE_MS_MAX);
+}
+
+static bool is_growing(struct store_compactor *compactor, const struct store_dead_facts *facts)
+{
+    uint64_t size = facts->memory_dead_size;
+    for (size_t i = 0; i < facts->file_count; i++)
+        size += facts->files[i].dead_size;
+    bool grew = size > compactor->dead_size + compactor->dead_size / GROWTH_SHARE;
+    if (grew)
+        compactor->growing_until_ms = store_background_now_ms() + REST_MS;
+    if (grew || size < compactor->dead_size)
+        compactor->dead_size = size;
+    return store_background_now_ms() < compactor->growing_until_ms;
+}
+
+static bool has_old_snapshot(const struct store_compactor *compactor)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_REALTIME, &now);
+    uint64_t taken = property(compactor, "rocksdb.oldest-snapshot-time");
+    return taken != 0 && taken + SNAPSHOT_SECONDS_MAX < (uint64_t)now.tv_sec;
+}
+
+static struct store_dead_plan plan_for_dead_bytes(struct store_compactor *compactor)
+{
+    bool low_space = compactor->low_space, busy = is_busy(compactor) && !low_space;
+    if (store_background_now_ms() < compactor->survey_ms)
+        return (struct store_dead_plan){.action = STORE_DEAD_WAIT};
+    survey(compactor, busy);
+    uint64_t in_memory = property(compactor, "rocksdb.num-deletes-active-mem-table") +
+                         property(compactor, "rocksdb.num-deletes-imm-mem-tables");
+    uint64_t deleted = compactor->deleted;
+    struct store_dead_facts facts = {
+        .memory_dead_size = (deleted < in_memory ? deleted : in_memory) * TOMBSTONE_SIZE,
+        .dead_size_min = low_space ? DEAD_LOW_MIN : DEAD_MIN};
+    facts.files = store_dead_rows_files(compactor->dead_rows, !busy, &facts.file_count);
+    bool growing = is_growing(compactor, &facts);
+    facts.share = low_space ? DEAD_LOW_SHARE : growing ? DEAD_GROWING_SHARE : DEAD_SHARE;
+    if (has_old_snapshot(compactor))
+        return (struct store_dead_plan){.action = STORE_DEAD_WAIT};
+    return store_dead_range_plan(&facts);
+}
+
+/* ---- The thread ---- */
 
 /* Returns true if RocksDB runs a compaction, or is about to. */
 static bool compacts(const struct store_compactor *compactor)
@@ -324,36 +366,15 @@ static void check(struct store_compactor *compactor)
     compactor->low_space = low_space;
     if ((low_space || waits) != compactor->disabled)
         set_disabled(compactor, low_space || waits);
-    uint64_t rest_ms = deletes_rest(compactor);
     uint64_t unflushed = property(compactor, "rocksdb.cur-size-all-mem-tables");
-    if (waits || now_ms() < compactor->retry_ms ||
+    if (waits || store_background_now_ms() < compactor->retry_ms ||
         !store_compaction_fits(unflushed, free_bytes, compactor->free_size_min, false))
         return;
-    uint64_t rows = property(compactor, "rocksdb.estimate-num-keys");
-    uint64_t freed_ms =
-        compactor->freed_ms; /* Read before the clock, which is then not behind it. */
-    /* The number of rows that an earlier process deleted is unknown, so compact once. */
-    if (store_compaction_is_due(compactor->deleted, rows, rest_ms, low_space) ||
-        store_compaction_frees_enough(compactor->freed_bytes, &levels, now_ms() - freed_ms) ||
-        (low_space && (!compactor->checked || levels.first_files >= LEVEL0_FILES_MAX)))
-        start_worker(compactor);
-    compactor->checked = true;
-}
-
-/* ---- The thread ---- */
-
-/* Waits for at most this time. Returns false when the compactor should end. */
-static bool pause_for(struct store_compactor *compactor, uint64_t ms)
-{
-    uint64_t until_ms = now_ms() + ms;
-    struct timespec until = {.tv_sec = (time_t)(until_ms / 1000),
-                             .tv_nsec = (long)(until_ms % 1000) * 1000000};
-    pthread_mutex_lock(&compactor->mutex);
-    if (!compactor->stopping)
-        (void)pthread_cond_timedwait(&compactor->wake, &compactor->mutex, &until);
-    bool go_on = !compactor->stopping;
-    pthread_mutex_unlock(&compactor->mutex);
-    return go_on;
+    struct store_dead_plan plan = plan_for_dead_bytes(compactor);
+    if (low_space && levels.first_files >= LEVEL0_FILES_MAX)
+        plan = (struct store_dead_plan){.action = STORE_DEAD_COMPACT_ALL};
+    if (plan.action != STORE_DEAD_WAIT)
+        start_worker(compactor, plan);
 }
 
 static void *run(void *context)
@@ -364,9 +385,10 @@ static void *run(void *context)
             watch_worker(compactor);
         else
             check(compactor);
-    } while (pause_for(compactor, !compactor->worker_started ? CHECK_INTERVAL_MS
-                                  : compactor->low_space     ? WATCH_INTERVAL_MS
-                                                             : WORK_INTERVAL_MS));
+    } while (store_background_pause(&compactor->background,
+                                    !compactor->worker_started ? CHECK_INTERVAL_MS
+                                    : compactor->low_space     ? WATCH_INTERVAL_MS
+                                                               : WORK_INTERVAL_MS));
     if (compactor->worker_started)
         stop_worker(compactor);
     return NULL;
@@ -383,14 +405,10 @@ struct store_compactor *store_compactor_new(const struct store_compactor_config 
     TORC_ASSERT(compactor->path != NULL);
     compactor->free_size_min = config->free_size_min;
     compactor->low_space = compactor->disabled = config->started_without;
-    pthread_condattr_t attributes;
-    pthread_condattr_init(&attributes);
-    pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
-    pthread_cond_init(&compactor->wake, &attributes);
-    pthread_condattr_destroy(&attributes);
-    pthread_mutex_init(&compactor->mutex, NULL);
-    bool created = create(&compactor->thread, run, compactor);
-    TORC_ASSERT(created);
+    compactor->bulk_key = config->bulk_key;
+    compactor->dead_rows = store_dead_rows_new(config->db, compactor->path);
+    compactor->checked_ms = store_background_now_ms();
+    store_background_start(&compactor->background, run, compactor);
     return compactor;
 }
 
@@ -398,33 +416,28 @@ void store_compactor_free(struct store_compactor *compactor)
 {
     if (compactor == NULL)
         return;
-    pthread_mutex_lock(&compactor->mutex);
-    compactor->stopping = true;
-    pthread_cond_signal(&compactor->wake);
-    pthread_mutex_unlock(&compactor->mutex);
-    pthread_join(compactor->thread, NULL);
-    pthread_cond_destroy(&compactor->wake);
-    pthread_mutex_destroy(&compactor->mutex);
+    store_background_stop(&compactor->background);
+    store_dead_rows_free(compactor->dead_rows);
     free(compactor->path);
     free(compactor);
 }
 
-void store_compactor_deleted(struct store_compactor *compactor, size_t count)
+void store_compactor_written(struct store_compactor *compactor, const struct store_batch *batch)
 {
-    if (count > 0)
-        compactor->deleted += count;
-}
-
-void store_compactor_freed(struct store_compactor *compactor, uint64_t bytes)
-{
-    compactor->freed_ms = now_ms();
-    compactor->freed_bytes += bytes;
+    struct base_bytes key, value;
+    uint64_t deleted = 0;
+    for (size_t cursor = 0; store_batch_next(batch, &cursor, &key, &value);) {
+        store_dead_rows_written(compactor->dead_rows, key);
+        deleted += value.data == NULL && key.data[0] == compactor->bulk_key;
+    }
+    compactor->deleted += deleted;
+    compactor->written_size += store_batch_size(batch);
 }
 
 void store_compactor_expect_bulk(struct store_compactor *compactor, bool bulk)
 {
     if (atomic_exchange(&compactor->bulk, bulk) != bulk)
-        pthread_cond_signal(&compactor->wake); /* If this is missed, the next check follows soon. */
+        store_background_wake(&compactor->background); /* Or the next check follows soon. */
 }
 
 uint64_t store_compactor_upcoming_size(const struct store_compactor *compactor)

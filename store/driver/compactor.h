@@ -3,8 +3,9 @@
  *
  * RocksDB compacts when enough data was written. It does not handle three cases well:
  *
- * - After many deletes, a walk over the rows must skip the deleted ones and read all their values.
- *   The compactor removes them soon, instead of waiting until enough new rows were written.
+ * - Deleted and overwritten rows keep their disk space, and walks must skip them, until enough new
+ *   rows were written. The compactor estimates the dead bytes of each file (dead_rows.h), and
+ *   compacts the ranges of keys in which that pays (dead_range.h).
  * - If the disk becomes full during a compaction, RocksDB hardly compacts any more afterwards, and
  *   may end the process. So the compactor disables compactions that may not fit. It then compacts
  *   deleted rows under supervision, and stops before the disk is full.
@@ -21,6 +22,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "store/kv.h"
+
 struct store_compactor;
 
 /* The largest compaction above level 1 that RocksDB may choose. */
@@ -30,8 +33,9 @@ enum { STORE_BULK_FILES_MAX = 20 };
 
 struct store_compactor_config {
     void *db;               /* A rocksdb_t. Borrowed until store_compactor_free. */
-    const char *path;       /* A path on the disk whose free space matters. Copied. */
+    const char *path;       /* Its directory. Copied. */
     uint64_t free_size_min; /* Bytes that compactions must leave free on the disk. */
+    uint8_t bulk_key;       /* See struct store_rocks_config. */
     bool started_without;   /* The store was opened with automatic compactions disabled. */
 };
 
@@ -39,10 +43,8 @@ struct store_compactor *store_compactor_new(const struct store_compactor_config 
 /* Stops a running compaction that the compactor has started. NULL is a no-op. */
 void store_compactor_free(struct store_compactor *compactor);
 
-/* Reports that `count` rows were deleted. */
-void store_compactor_deleted(struct store_compactor *compactor, size_t count);
-/* Reports the size of deleted rows, where the caller knows it. */
-void store_compactor_freed(struct store_compactor *compactor, uint64_t bytes);
+/* Reports a batch that RocksDB has taken. */
+void store_compactor_written(struct store_compactor *compactor, const struct store_batch *batch);
 
 /* Reports whether rows are arriving in bulk. */
 void store_compactor_expect_bulk(struct store_compactor *compactor, bool bulk);
@@ -72,15 +74,5 @@ bool store_compaction_fits(uint64_t size, uint64_t free_bytes, uint64_t free_siz
  * while RocksDB has any to do (`compacts`), or level 1 would grow without a bound. */
 bool store_compaction_may_wait(const struct store_levels *levels, uint64_t free_bytes,
                                bool compacts);
-
-/* True if enough rows were deleted since the last compaction to justify another one. More are
- * required as long as rows are still being deleted: `rest_ms` is the time since the last delete.
- * With low space, a few are always enough. */
-bool store_compaction_is_due(uint64_t deleted, uint64_t rows, uint64_t rest_ms, bool low_space);
-
-/* True if a compaction would free a good part of the files. `rest_ms` is the time since `freed_bytes`
- * has last grown. */
-bool store_compaction_frees_enough(uint64_t freed_bytes, const struct store_levels *levels,
-                                   uint64_t rest_ms);
 
 #endif /* TORC_STORE_DRIVER_COMPACTOR_H */

@@ -429,10 +429,8 @@ bool store_rocks_is_stall(const char *error)
     return strcmp(error, "Result incomplete: Write stall") == 0;
 }
 
-/* Returns the number of deleted rows that walks would have to skip. */
-static size_t fill_batch(struct rocks_kv *kv, const struct store_batch *batch)
+static void fill_batch(struct rocks_kv *kv, const struct store_batch *batch)
 {
-    size_t deleted = 0;
     struct base_bytes key, value;
     rocksdb_writebatch_clear(kv->batch);
     for (size_t cursor = 0; store_batch_next(batch, &cursor, &key, &value);) {
@@ -442,9 +440,7 @@ static size_t fill_batch(struct rocks_kv *kv, const struct store_batch *batch)
             continue;
         }
         rocksdb_writebatch_delete(kv->batch, (const char *)key.data, key.size);
-        deleted += key.size > 0 && key.data[0] == kv->bulk_key;
     }
-    return deleted;
 }
 
 static enum torc_status rocks_write(struct store_kv *store, const struct store_batch *batch)
@@ -456,7 +452,7 @@ static enum torc_status rocks_write(struct store_kv *store, const struct store_b
     flush_if_wanted(kv);
     if (pthread_mutex_trylock(&kv->write_lock) != 0)
         return TORC_BUSY;
-    size_t deleted = fill_batch(kv, batch);
+    fill_batch(kv, batch);
     char *error = NULL;
     rocksdb_write(kv->db, kv->write, kv->batch, &error);
     pthread_mutex_unlock(&kv->write_lock);
@@ -468,7 +464,7 @@ static enum torc_status rocks_write(struct store_kv *store, const struct store_b
         return TORC_FULL;
     die_on_error(kv, "write", error);
     kv->room_since_ns = 0;
-    store_compactor_deleted(kv->compactor, deleted);
+    store_compactor_written(kv->compactor, batch);
     return TORC_OK;
 }
 
@@ -845,6 +841,7 @@ enum torc_status store_rocks_open(const struct store_rocks_config *config, char 
         store_compactor_new(&(struct store_compactor_config){.db = db,
                                                              .path = config->path,
                                                              .free_size_min = kv->free_size_min,
+                                                             .bulk_key = config->bulk_key,
                                                              .started_without = !roomy});
     kv->scrubber = store_scrubber_new(&(struct store_scrubber_config){
         .db = db, .path = kv->path, .interval_ms = config->scrub_interval_ms});

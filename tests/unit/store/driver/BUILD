@@ -126,6 +126,22 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "dead_rows_test",
+    size = "medium",
+    deps = [
+        ":rocks_rig",
+        "//store/driver:dead_rows",
+    ],
+)
+
+torc_unit_test(
+    name = "dead_range_test",
+    deps = [
+        "//store/driver:dead_range",
+    ],
+)
+
+torc_unit_test(
     name = "note_test",
     deps = [
         "//store/driver:note",

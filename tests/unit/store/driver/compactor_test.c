@@ -38,20 +38,6 @@ Test(store_driver, compactor_estimates_the_next_compaction)
     cr_assert_eq(store_levels_upcoming_size(&(struct store_levels){0}), 0);
 }
 
-/* A compaction is due when a good part of the rows was deleted, and a larger part while rows are
- * still being deleted. With low space, a few deletes are enough. */
-Test(store_driver, compactor_waits_for_enough_deletes)
-{
-    enum { REST_MS = 3000 };
-    cr_assert_not(store_compaction_is_due(999, 0, REST_MS, false));
-    cr_assert(store_compaction_is_due(1000, 4000, REST_MS, false));
-    cr_assert_not(store_compaction_is_due(1000, 4000, REST_MS - 1, false));
-    cr_assert(store_compaction_is_due(4000, 4000, 0, false));
-    cr_assert_not(store_compaction_is_due(1000, 5000, REST_MS, false));
-    cr_assert(store_compaction_is_due(1000, 32000, 0, true));
-    cr_assert_not(store_compaction_is_due(0, 0, REST_MS, true));
-}
-
 /* Compactions leave free_size_min free. After the disk was too full, they start again only with
  * some extra space. */
 Test(store_driver, compactor_begins_nothing_that_may_not_fit)
@@ -73,14 +59,4 @@ Test(store_driver, compactor_waits_only_within_bounds)
     cr_assert_not(store_compaction_may_wait(&levels, enough - 1, false));
     levels.first_files++;
     cr_assert_not(store_compaction_may_wait(&levels, enough, false));
-}
-
-/* A few deleted rows are worth a compaction if they are large, once no more are being deleted. */
-Test(store_driver, compactor_counts_the_size_of_deleted_rows)
-{
-    const struct store_levels levels = {.first_size = 100 * MIB, .rest_size = 500 * MIB};
-    cr_assert(store_compaction_frees_enough(100 * MIB, &levels, 3000));
-    cr_assert_not(store_compaction_frees_enough(99 * MIB, &levels, 3000));
-    cr_assert_not(store_compaction_frees_enough(100 * MIB, &levels, 2999));
-    cr_assert_not(store_compaction_frees_enough(0, &(struct store_levels){0}, 3000));
 }

@@ -12,6 +12,7 @@ struct keeper {
     struct fixture fixture;
     struct shard_upkeep upkeep;
     struct cluster_birth birth;
+    struct cluster_map map;
     bool log_full;
     uint32_t proposed;      /* Number of proposed entries. */
     enum wire_op_type type; /* Type of the last one. */
@@ -55,6 +56,7 @@ static void begin(struct keeper *keeper)
     fixture_init_bare(&keeper->fixture);
     keeper->upkeep = (struct shard_upkeep){.allocator = keeper->fixture.allocator,
                                            .birth = &keeper->birth,
+                                           .map = &keeper->map,
                                            .machine = keeper->fixture.machine};
 }
 

@@ -226,6 +226,7 @@ cc_library(
         "size.c",
         "time_left.c",
         "verify.c",
+        "verify_rows.c",
         "watch.c",
     ],
     hdrs = [
@@ -242,6 +243,7 @@ cc_library(
         "size.h",
         "time_left.h",
         "verify.h",
+        "verify_rows.h",
         "watch.h",
     ],
     visibility = [":users"],

@@ -274,6 +274,14 @@ static void measures_judge(const struct admin_status *status, const Torc__Wire__
     if (rebuilds.count > 0)
         problem_add(health, ADMIN_DEGRADED, "node %u is %s", reply->node,
                     admin_rebuilds_text(&rebuilds, text));
+    for (size_t i = 0; i < reply->n_replicas; i++) {
+        if (reply->replicas[i]->count_differs)
+            problem_add(health, ADMIN_DEGRADED,
+                        "shard %u has other rows on node %u than on its leader, so one of the two "
+                        "has lost keys: run `torc-admin verify` "
+                        "(docs/upgrading.md#holes-from-earlier-versions)",
+                        reply->replicas[i]->group, reply->node);
+    }
     if (reply->slow)
         problem_add(health, ADMIN_DEGRADED,
                     "node %u is slow, and lets others lead: a sync takes %u ms, a round trip %u ms "

@@ -12,6 +12,7 @@
 #include "admin/options.h"
 #include "admin/read.h"
 #include "admin/report.h"
+#include "admin/verify_rows.h"
 #include "base/assert.h"
 #include "ring/token.h"
 
@@ -39,6 +40,7 @@ struct verify {
     bool moving;        /* Vnodes were to move when the walk began. */
     uint64_t waited_ms; /* Time spent on waiting for leaders. */
     json_t *flaws;      /* JSON array of texts. */
+    json_t *uncompared; /* The same, for replicas whose rows could not be compared. */
 };
 
 __attribute__((format(printf, 2, 3))) static void flaw_add(struct verify *run, const char *format,
@@ -189,6 +191,13 @@ static void all_replicas_compare(struct verify *run)
     }
 }
 
+static void all_rows_compare(struct verify *run)
+{
+    const Torc__Wire__Map *map = run->status->map;
+    for (size_t i = 1; i < map->n_groups; i++)
+        admin_verify_rows(run->status, map->groups[i], run->flaws, run->uncompared);
+}
+
 /* ---- The command ---- */
 
 static void *array_new(size_t count, size_t item_size)
@@ -211,12 +220,14 @@ static void verify_begin(struct verify *run)
     run->seen = array_new(run->vnode_count, sizeof(*run->seen));
     run->suspicious = array_new(run->vnode_count, sizeof(*run->suspicious));
     run->flaws = json_array();
+    run->uncompared = json_array();
     run->moving = admin_ring_moves_left(map->ring) > 0;
 }
 
 static void verify_end(struct verify *run)
 {
     json_decref(run->flaws);
+    json_decref(run->uncompared);
     free(run->suspicious);
     free(run->seen);
     free(run->shards);
@@ -230,6 +241,7 @@ static void cluster_verify(struct verify *run)
     if (admin_loading_text(run->status->map, loading) != NULL)
         flaw_add(run, "%s", loading);
     all_replicas_compare(run);
+    all_rows_compare(run);
     for (size_t i = 0; i < run->shard_count; i++) {
         const char *problem = shard_walk(run, run->shards[i]);
         if (problem != NULL)
@@ -249,7 +261,10 @@ static void result_print(const struct verify *run)
     if (run->moving)
         printf("vnodes are moving, so some keys may have been read twice or not at all\n");
     if (flaws == 0)
-        printf("each is in the one shard that owns it, and the replicas agree\n");
+        printf("each is in the one shard that owns it%s\n",
+               json_array_size(run->uncompared) == 0 ? ", and the replicas agree" : "");
+    for (size_t i = 0; i < json_array_size(run->uncompared); i++)
+        printf("rows not compared: %s\n", json_string_value(json_array_get(run->uncompared, i)));
     for (size_t i = 0; i < flaws; i++)
         printf("WRONG: %s\n", json_string_value(json_array_get(run->flaws, i)));
 }
@@ -266,15 +281,17 @@ int admin_verify_main(int argc, char **argv)
         "torc-admin verify [--nodes ADDRESSES | --dir DIR] [--json]",
         "Walks over the names of all keys and checks that each is in one shard alone, the one "
         "that\n"
-        "owns its vnode; and that replicas which have applied the same have the same state. "
-        "Vnodes\n"
-        "may move meanwhile. Reads as a SCAN of all keys does, and changes nothing.\n"
+        "owns its vnode. Has every replica read all its rows, and compares them with those of the\n"
+        "other replicas and with the replica's own sums. Clients may write and vnodes may move\n"
+        "meanwhile. Changes no key, but a replica whose rows do not match its sums counts as "
+        "lost.\n"
         "\n"
         "Exit status: 0, all is right; 1, something is wrong or could not be read.\n"
         "\n"
         "Fields of --json:\n"
-        "  keys     how many were read\n"
-        "  flaws[]  what is wrong, a text each; empty: all is right\n",
+        "  keys          how many were read\n"
+        "  flaws[]       what is wrong, a text each; empty: all is right\n"
+        "  uncompared[]  replicas whose rows were not compared, a text each\n",
         "  torc-admin verify\n"
         "  torc-admin verify --json | jq .flaws\n",
         0, 0};
@@ -293,7 +310,8 @@ int admin_verify_main(int argc, char **argv)
     cluster_verify(&run);
     code = json_array_size(run.flaws) > 0;
     if (json)
-        admin_json_print(json_pack("{s:I, s:O}", "keys", (json_int_t)run.keys, "flaws", run.flaws));
+        admin_json_print(json_pack("{s:I, s:O, s:O}", "keys", (json_int_t)run.keys, "flaws",
+                                   run.flaws, "uncompared", run.uncompared));
     else
         result_print(&run);
     verify_end(&run);

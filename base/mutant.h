@@ -118,6 +118,9 @@
       "a router that gets a map forgets which vnodes have moved since it was made")                \
     X(MOVE_TTL_LEFT, "keys lose their time to live when their vnode moves")                        \
     X(MOVE_EPOCH_FORGOTTEN, "a group forgets that it owned a vnode when the last row is deleted")  \
+    X(SUM_KEEPS_OLD_ROW, "a write does not take the row that it replaces out of the sum")          \
+    X(COPY_ITERATION_SKIPS, "the iteration of a move skips rows and reports no error")             \
+    X(SNAPSHOT_ITERATION_SKIPS, "the iteration of a snapshot skips rows and reports no error")     \
     X(SNAPSHOT_WITHOUT_VIEW, "a snapshot has rows that were written after its slot")               \
     X(SNAPSHOT_WITHOUT_RECORDS, "a snapshot lacks the records of requests")                        \
     X(SNAPSHOT_WITHOUT_LOCKS, "a snapshot lacks prepared transactions and their locks")            \

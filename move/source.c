@@ -560,7 +560,7 @@ static bool copy_rows(struct move_mover *mover, struct mover_copy *copy,
     if (status != TORC_OK) {
         copy_fail(mover, copy, turn->now_ms,
                   status == TORC_TOO_LARGE ? "a value is larger than an entry of the log"
-                                           : "its rows do not decode");
+                                           : "its rows are damaged");
         return false;
     }
     if (copy->scan != NULL && !move_pace_allows(&mover->pace))

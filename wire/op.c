@@ -73,6 +73,8 @@ static const struct op_shape shapes[] = {
     [WIRE_OP_TXN_DO_COMMIT] = {BIT_ALWAYS, MODE_NONE, .value = true, .leader = true},
     [WIRE_OP_MOVE] = {BIT_ALWAYS, MODE_NONE, .value = true, .leader = true},
     [WIRE_OP_CLOSE] = {BIT_ALWAYS, MODE_NONE, .leader = true},
+    [WIRE_OP_COUNT_ROWS] = {BIT_ALWAYS, MODE_NONE, .leader = true},
+    [WIRE_OP_ROWS_COUNTED] = {BIT_ALWAYS, MODE_NONE, .a = true, .b = true, .leader = true},
     [WIRE_OP_RESERVE] = {BIT_ALWAYS, MODE_NONE, .key = true, .b = true},
     [WIRE_OP_SWAP] = {BIT_ALWAYS, MODE_NONE, .key = true, .a = true, .b = true},
 };

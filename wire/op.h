@@ -102,6 +102,9 @@ enum {
     /* A step of a vnode that moves between groups, by the leader. move/entry.h has the value. */  \
     X(WIRE_OP_MOVE, 28, true)                                                                      \
     X(WIRE_OP_CLOSE, 29, true) /* the group will never own a vnode again; by the leader */         \
+    /* The first count of the rows (shard/machine/first_count.h), by the leader. */                \
+    X(WIRE_OP_COUNT_ROWS, 35, true)                                                                \
+    X(WIRE_OP_ROWS_COUNTED, 36, true) /* a, b: number and hash of the leader's rows */             \
     /* b: milliseconds. Changes nothing, but the leader holds back writes of other clients. */     \
     X(WIRE_OP_RESERVE, 30, true)                                                                   \
     /* a, b: databases. A request has one for each vnode, with the key of the vnode's table. */    \

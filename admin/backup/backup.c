@@ -7,6 +7,7 @@
 
 #include "admin/backup/commands.h"
 #include "admin/backup/cut.h"
+#include "admin/backup/spread.h"
 #include "admin/json.h"
 #include "admin/report.h"
 
@@ -19,6 +20,7 @@ struct backup {
     struct admin_view view;
     struct admin_cut cut;
     struct admin_archive archive;
+    struct admin_spread spread; /* Only with --check. */
 };
 
 static volatile sig_atomic_t is_interrupted;
@@ -107,21 +109,39 @@ static int make(struct backup *backup)
     }
 }
 
+static bool note_key(void *context, const struct admin_record *record)
+{
+    admin_spread_add(context, record->key);
+    return true;
+}
+
 static void report(const struct backup *backup, bool json)
 {
     char keys[ADMIN_NUMBER_SIZE], bytes[ADMIN_NUMBER_SIZE];
     const struct admin_manifest *manifest = &backup->archive.manifest;
+    uint64_t missing = admin_spread_missing(&backup->spread);
     if (json) {
         json_t *result = admin_manifest_json(manifest);
         json_object_set_new(result, "held_ms", json_integer((json_int_t)backup->cut.held_ms));
+        if (backup->cut.shard_count > 0)
+            json_object_set_new(result, "summed", json_boolean(!backup->cut.lacks_sums));
+        if (missing > 0)
+            json_object_set_new(result, "missing", json_integer((json_int_t)missing));
         admin_json_print(result);
         return;
     }
     printf("%s is verified: %s keys (%s) of cluster %s, as of %s.\n", backup->dir,
            admin_count(manifest->keys, keys), admin_bytes(manifest->bytes, bytes),
            manifest->cluster, manifest->taken);
+    if (missing > 0)
+        printf("WARNING: its keys are spread unevenly over the ring, as if about %s were missing "
+               "(docs/upgrading.md#holes-from-earlier-versions).\n",
+               admin_count(missing, keys));
     if (backup->cut.held_ms > 0)
         printf("Requests waited at most %" PRIu64 " ms for the cut.\n", backup->cut.held_ms);
+    if (backup->cut.lacks_sums)
+        printf("Not all shards keep sums of their rows yet, so a key that a leader has lost would "
+               "be missing unnoticed. `torc-admin upgrade` begins the sums.\n");
 }
 
 int admin_backup_main(int argc, char **argv)
@@ -151,7 +171,9 @@ int admin_backup_main(int argc, char **argv)
         "  2  the command line is wrong, or the directory cannot be used\n"
         "\n"
         "Fields of --json: format, cluster, taken (UTC), keys, bytes, checksum, and\n"
-        "  held_ms  requests waited at most so long for the cut\n",
+        "  held_ms  requests waited at most so long for the cut\n"
+        "  summed   all rows were compared with the sums that the shards keep\n"
+        "  missing  only with --check, if the backup seems to have a hole: about so many keys\n",
         "  torc-admin backup /backups/monday --nodes tcp://10.0.0.1:7380\n"
         "  torc-admin backup /backups/monday --check\n",
         1, 1};
@@ -164,7 +186,7 @@ int admin_backup_main(int argc, char **argv)
     if (check) {
         struct admin_manifest *manifest = &backup.archive.manifest;
         code = !admin_archive_manifest(backup.dir, manifest) ||
-               !admin_archive_read(backup.dir, manifest, "verifying", NULL, NULL);
+               !admin_archive_read(backup.dir, manifest, "verifying", note_key, &backup.spread);
     } else {
         code = admin_view_open(&backup.view, &where);
         if (code == 0)

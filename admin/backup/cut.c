@@ -5,6 +5,7 @@
 #include <sys/random.h>
 
 #include "admin/report.h"
+#include "base/alloc.h"
 #include "base/assert.h"
 
 enum {
@@ -79,12 +80,31 @@ static struct base_generation generation_of(const Torc__Wire__ReplicaStatus *rep
                                     .incarnation = replica->generation->incarnation};
 }
 
+/* A leader with a hole from before its sums would pass every check of its own. */
+static bool check_first_count(struct admin_cut *cut, const struct admin_view *view,
+                              const struct cluster_map_group *group)
+{
+    for (uint32_t i = 0; i < group->replica_count; i++) {
+        const Torc__Wire__ReplicaStatus *replica = admin_view_replica(view, &group->replicas[i]);
+        if (replica != NULL && replica->count_differs)
+            return fail(cut,
+                        "shard %u has other rows on node %u than on its leader, which `torc-admin "
+                        "verify` shows",
+                        group->id, group->replicas[i].node);
+    }
+    return true;
+}
+
 static bool note_leaders(struct admin_cut *cut, const struct admin_view *view)
 {
     for (uint32_t g = 1; g < view->map.group_count; g++) {
         const struct cluster_map_replica *leader = admin_view_leader(view, &view->map.groups[g]);
         if (leader == NULL)
             return fail(cut, "shard %u has no leader", view->map.groups[g].id);
+        if (!check_first_count(cut, view, &view->map.groups[g]))
+            return false;
+        const Torc__Wire__ReplicaStatus *status = admin_view_replica(view, leader);
+        cut->lacks_sums |= view->map.feature_level < CLUSTER_LEVEL_GUARDS || status->counting;
         size_t at = 0;
         while (at < cut->node_count && cut->nodes[at].node.id != leader->node)
             at++;
@@ -94,7 +114,7 @@ static bool note_leaders(struct admin_cut *cut, const struct admin_view *view)
                                         admin_caller_new(&view->map.cluster)};
         cut->shards[cut->shard_count] = view->map.groups[g].id;
         cut->leaders[cut->shard_count] = &cut->nodes[at];
-        cut->generations[cut->shard_count++] = generation_of(admin_view_replica(view, leader));
+        cut->generations[cut->shard_count++] = generation_of(status);
     }
     return true;
 }
@@ -153,6 +173,8 @@ void admin_cut_end(struct admin_cut *cut)
     for (size_t i = 0; i < cut->node_count; i++)
         admin_caller_free(cut->nodes[i].caller);
     cut->node_count = 0;
+    base_array_free(base_allocator_system(), cut->row, &cut->row_capacity, 1);
+    cut->row = NULL;
 }
 
 /* ---- Reading it ---- */
@@ -175,12 +197,45 @@ static bool take_rows(struct admin_cut *cut, const struct admin_row_range *range
     return true;
 }
 
+static bool is_whole_row(struct base_bytes bytes)
+{
+    return bytes.size >= ROW_HEAD_SIZE &&
+           bytes.size - ROW_HEAD_SIZE >=
+               (size_t)base_get_le32(bytes.data) + base_get_le32(bytes.data + 4);
+}
+
+/* Asks for the next rows. If the node sends only a piece of a large row, asks for the other pieces too. */
+static bool ask_rows(struct admin_cut *cut, const struct admin_cut_node *node,
+                     Torc__Wire__Backup *request, struct base_bytes *ret_rows)
+{
+    cut->row_size = 0;
+    do {
+        struct base_bytes piece;
+        request->row_offset = cut->row_size;
+        if (!ask(cut, node, request, &piece))
+            return false;
+        if (cut->row_size == 0 && (piece.size == 0 || is_whole_row(piece))) {
+            *ret_rows = piece;
+            return true;
+        }
+        if (piece.size == 0)
+            return fail(cut, "node %u has sent only a part of a row", node->node.id);
+        cut->row = base_array_reserve(base_allocator_system(), cut->row, &cut->row_capacity,
+                                      cut->row_size + piece.size, 1);
+        memcpy(cut->row + cut->row_size, piece.data, piece.size);
+        cut->row_size += piece.size;
+        *ret_rows = base_bytes_of(cut->row, cut->row_size);
+    } while (!is_whole_row(*ret_rows));
+    return true;
+}
+
 bool admin_cut_read(void *context, const struct admin_row_range *range)
 {
     static uint8_t next[2 * UINT16_MAX]; /* Has room for every key of the state. */
     struct admin_cut *cut = context;
     Torc__Wire__Backup request = TORC__WIRE__BACKUP__INIT;
     request.step = TORC__WIRE__BACKUP__STEP__READ;
+    request.takes_pieces = true;
     request.first =
         (ProtobufCBinaryData){range->first.size, (uint8_t *)(uintptr_t)range->first.data};
     request.end = (ProtobufCBinaryData){range->end.size, (uint8_t *)(uintptr_t)range->end.data};
@@ -189,7 +244,7 @@ bool admin_cut_read(void *context, const struct admin_row_range *range)
         if (admin_now_ms() - cut->kept_ms >= KEEP_INTERVAL_MS &&
             !ask_all(cut, TORC__WIRE__BACKUP__STEP__KEEP))
             return false;
-        if (!ask(cut, cut->leaders[range->shard_at], &request, &rows) ||
+        if (!ask_rows(cut, cut->leaders[range->shard_at], &request, &rows) ||
             !take_rows(cut, range, rows, &last))
             return false;
         if (last.size == 0)

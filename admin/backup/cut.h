@@ -23,6 +23,9 @@ struct admin_cut {
     struct admin_cut_node *leaders[CLUSTER_GROUPS_MAX];
     struct base_generation generations[CLUSTER_GROUPS_MAX];
     size_t shard_count;
+    bool lacks_sums; /* A leader could not compare all its rows with sums. */
+    uint8_t *row;    /* The pieces of a large row that have arrived. */
+    size_t row_size, row_capacity;
     char failure
         [256]; /* Why a function has returned false. "": the taker of the rows has ended it. */
 };

@@ -22,12 +22,14 @@ struct applying {
     struct store_batch *batch;
     struct shard_outcomes *outcomes;
     unsigned width;
+    uint32_t level; /* From level 7 on the machine keeps sums of its rows. */
     uint64_t slot, number, clock;
     uint8_t entry[WIDTH_MAX * MICRO_REQUEST_SIZE_MAX];
 };
 
 static void apply(struct applying *applying, size_t entry_size)
 {
+    wire_entry_set_level(applying->entry, applying->level);
     struct shard_apply entry = {
         .slot = ++applying->slot,
         .barrier = {1, 1, 1},
@@ -56,7 +58,8 @@ static void genesis(struct applying *applying)
     apply(applying, size);
 }
 
-static void *begin(const struct base_allocator *allocator, const char *folder, unsigned width)
+static void *begin_at(const struct base_allocator *allocator, const char *folder, unsigned width,
+                      uint32_t level)
 {
     char error[256];
     struct store_rocks_config rocks = store_rocks_config_default(folder);
@@ -69,6 +72,7 @@ static void *begin(const struct base_allocator *allocator, const char *folder, u
                                           .records_bytes_max = 64 << 20};
     applying->allocator = allocator;
     applying->width = width;
+    applying->level = level;
     applying->clock = base_hlc_from_ms(1000000);
     enum torc_status status = store_rocks_open(&rocks, error, sizeof(error), &applying->kv);
     TORC_ASSERT(status == TORC_OK);
@@ -78,6 +82,17 @@ static void *begin(const struct base_allocator *allocator, const char *folder, u
     TORC_ASSERT(status == TORC_OK);
     genesis(applying);
     return applying;
+}
+
+static void *begin(const struct base_allocator *allocator, const char *folder, unsigned width)
+{
+    return begin_at(allocator, folder, width, WIRE_ENTRY_LEVEL_MIN);
+}
+
+static void *begin_without_sums(const struct base_allocator *allocator, const char *folder,
+                                unsigned width)
+{
+    return begin_at(allocator, folder, width, 0);
 }
 
 static void run(void *context)
@@ -113,5 +128,6 @@ static void end(void *context)
 const struct part parts_apply[] = {
     {"apply: a SET on RocksDB, unsynced", 1, begin, run, end},
     {"apply: a SET on RocksDB, unsynced, 16 an entry", 16, begin, run, end},
+    {"apply: the same without sums (level 6)", 16, begin_without_sums, run, end},
     {NULL, 0, NULL, NULL, NULL},
 };

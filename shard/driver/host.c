@@ -63,6 +63,7 @@ struct host {
     bool full;          /* The state has no room, and that was logged. */
     size_t kept_copies; /* As many differing copies of moved vnodes were logged. */
     uint64_t splits;    /* As many split transactions were logged. */
+    uint64_t damaged;   /* As many damaged replicas were logged. */
     /* The groups that this node led when leaders were logged last, ascending. */
     uint32_t led[CLUSTER_GROUPS_MAX];
     size_t led_count;
@@ -433,6 +434,17 @@ static void log_kept_copies(struct host *host)
     host->kept_copies = count;
 }
 
+static void log_damaged(struct host *host)
+{
+    const struct shard_node_counters *counters = shard_node_counters(host->node);
+    if (counters->damaged > host->damaged)
+        base_log(BASE_LOG_ERROR, "rows_damaged",
+                 "node=%llu group=%u why=\"the rows do not match their sums, so the replica is "
+                 "lost\" remedy=\"see docs/repair.md\"",
+                 (unsigned long long)host->config->node, counters->damaged_group);
+    host->damaged = counters->damaged;
+}
+
 static void log_splits(struct host *host)
 {
     const struct shard_node_counters *counters = shard_node_counters(host->node);
@@ -481,6 +493,7 @@ static void on_facts(uv_timer_t *timer)
     shard_node_processors(host->node, host->processors.measured);
     log_kept_copies(host);
     log_splits(host);
+    log_damaged(host);
     log_leaders(host);
     flush_last_deletes(host);
     bool full = shard_node_is_full(host->node);

@@ -35,8 +35,9 @@ struct shard_group {
     enum stage stage; /* STAGE_CONSENSUS between turns. */
     /* The caller has reads in the memory of consensus. A step would invalidate them. */
     bool reads_lent;
-    bool entry_lent; /* The caller is applying the first entry of the queue. */
-    uint64_t marked; /* Last decided mark that was given to the log. */
+    bool entry_lent;                     /* The caller is applying the first entry of the queue. */
+    uint64_t marked;                     /* Last decided mark that was given to the log. */
+    uint64_t pause_slot, pause_until_ms; /* See shard_group_pause_after. Time 0: no pause. */
     uint64_t wake_at;
     enum torc_status trouble; /* Why the group has stopped. TORC_OK: it has not. */
 };
@@ -236,10 +237,23 @@ static void queue_applies(struct shard_group *group, const struct consensus_read
     group->queue_count += ready->apply_count;
 }
 
+void shard_group_pause_after(struct shard_group *group, uint64_t slot, uint64_t until_ms)
+{
+    group->pause_slot = slot;
+    group->pause_until_ms = until_ms;
+}
+
+static bool has_entry_due(const struct shard_group *group)
+{
+    return group->queue_count > 0 &&
+           (group->pause_until_ms == 0 ||
+            group->queue[group->queue_first].entry.slot <= group->pause_slot);
+}
+
 /* A batch takes entries up to about apply_bytes_max, and none after the store has refused it. */
 static bool batch_takes_entry(const struct shard_group *group)
 {
-    return group->queue_count > 0 && group->batch_bytes < group->config.apply_bytes_max &&
+    return has_entry_due(group) && group->batch_bytes < group->config.apply_bytes_max &&
            !shard_group_is_stalled(group);
 }
 
@@ -310,7 +324,7 @@ static void collect_load(struct shard_group *group, const struct consensus_ready
 
 static bool has_to_apply(const struct shard_group *group)
 {
-    return group->queue_count > 0 || group->batch_slot != 0;
+    return has_entry_due(group) || group->batch_slot != 0;
 }
 
 static void take_outputs(struct shard_group *group, const struct consensus_ready *ready,
@@ -328,6 +342,8 @@ enum shard_group_event shard_group_turn(struct shard_group *group, struct shard_
 {
     TORC_ASSERT(!group->entry_lent);
     group->reads_lent = false;
+    if (group->pause_until_ms <= turn->now_ms)
+        group->pause_until_ms = 0;
     while (group->stage != STAGE_END && group->trouble == TORC_OK) {
         if (group->stage == STAGE_CONSENSUS) {
             struct consensus_ready ready;
@@ -357,6 +373,8 @@ enum shard_group_event shard_group_turn(struct shard_group *group, struct shard_
     uint64_t retry_at = turn->now_ms + GROUP_STALL_RETRY_MS;
     if (shard_group_is_stalled(group) && group->wake_at > retry_at)
         group->wake_at = retry_at;
+    if (group->pause_until_ms != 0 && group->wake_at > group->pause_until_ms)
+        group->wake_at = group->pause_until_ms;
     return SHARD_GROUP_IDLE;
 }
 

@@ -121,7 +121,9 @@ uint32_t shard_group_voters(const struct shard_group *group,
 /* Says why the group has stopped for good: its state or an entry did not decode, or shard_group_end
  * was called. TORC_OK: it has not stopped. */
 enum torc_status shard_group_trouble(const struct shard_group *group);
-/* Stops the group for good, because its replica is removed. */
+/* Lets the group apply no entry after `slot` before the time `until_ms`. Consensus goes on. */
+void shard_group_pause_after(struct shard_group *group, uint64_t slot, uint64_t until_ms);
+/* Stops the group for good, because its replica is removed or damaged. */
 void shard_group_end(struct shard_group *group);
 /* Whether the state store has refused the last write. The group repeats it and applies nothing else
  * until then. */

@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "ring/token.h"
+#include "shard/machine/first_count.h"
 #include "shard/machine/vnodes.h"
 
 struct shard_moves {
@@ -11,6 +12,7 @@ struct shard_moves {
     struct shard_machine *machine;
     const struct cluster_map *map;
     uint64_t map_version; /* Version of the map at the mover's last turn. */
+    bool awaited_sums;    /* The result of awaits_sums then. */
     struct move_mover_config config;
     struct move_mover_history history;
     struct move_mover *mover;     /* Exists from shard_moves_lead to shard_moves_retire. */
@@ -27,13 +29,27 @@ static const struct move_vnode *group_vnode(void *context, uint32_t vnode)
     return shard_vnode_at(moves->machine, vnode);
 }
 
+/* No copy begins before the first count has settled: nothing could check the copy's rows. */
+static bool awaits_sums(const struct shard_moves *moves)
+{
+    return moves->map->feature_level >= CLUSTER_LEVEL_GUARDS &&
+           !shard_first_count_is_settled(moves->machine);
+}
+
+static bool wishes_have_changed(const struct shard_moves *moves)
+{
+    return moves->map_version != moves->map->version || moves->awaited_sums != awaits_sums(moves);
+}
+
 static struct move_wish group_wish(void *context, uint32_t vnode)
 {
-    const struct cluster_map *map = ((const struct shard_moves *)context)->map;
+    const struct shard_moves *moves = context;
+    const struct cluster_map *map = moves->map;
     if (map->version == 0 || map->feature_level < CLUSTER_LEVEL_MOVES ||
         vnode >= UINT32_C(1) << map->vnode_bits)
         return (struct move_wish){0};
-    return (struct move_wish){map->targets[vnode], map->orders[vnode], map->epochs[vnode]};
+    return (struct move_wish){awaits_sums(moves) ? 0 : map->targets[vnode], map->orders[vnode],
+                              map->epochs[vnode]};
 }
 
 static void *group_scan(void *context, uint32_t vnode)
@@ -167,6 +183,7 @@ void shard_moves_lead(struct shard_moves *moves, struct base_generation generati
         .context = moves,
     };
     moves->map_version = moves->map->version;
+    moves->awaited_sums = awaits_sums(moves);
     moves->mover = move_mover_new(&moves->config, &calls, &moves->history, generation, now_ms,
                                   moves->allocator);
     const struct shard_vnode_watcher watcher = {.written = group_written, .context = moves};
@@ -269,9 +286,10 @@ void shard_moves_turn(struct shard_moves *moves, const struct shard_moves_turn *
         .send = turn_send,
         .context = &at,
     };
-    if (moves->map_version != moves->map->version)
+    if (wishes_have_changed(moves))
         move_mover_mapped(moves->mover);
     moves->map_version = moves->map->version;
+    moves->awaited_sums = awaits_sums(moves);
     move_mover_turn(moves->mover, &calls);
 }
 
@@ -279,14 +297,16 @@ uint64_t shard_moves_wake_at(const struct shard_moves *moves)
 {
     if (moves->mover == NULL)
         return UINT64_MAX;
-    return moves->map_version != moves->map->version ? 0 : move_mover_wake_at(moves->mover);
+    return wishes_have_changed(moves) ? 0 : move_mover_wake_at(moves->mover);
 }
 
 /* ---- What moves ask of the leader ---- */
 
 bool shard_moves_want_pause(const struct shard_moves *moves)
 {
-    return moves->mover != NULL && move_mover_wants_pause(moves->mover);
+    /* The leader may have a hole. A move would copy it, and then delete the rows of this replica. */
+    return shard_first_count_differs(moves->machine) ||
+           (moves->mover != NULL && move_mover_wants_pause(moves->mover));
 }
 
 bool shard_moves_wants_quiet(const struct shard_moves *moves)

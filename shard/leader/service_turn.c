@@ -295,6 +295,7 @@ static void lead_parts(struct shard_service *service, const struct shard_clocks 
                                      .may_lock = sink_may_lock,
                                      .context = &at};
     service->upkeep.closes = is_closing(service);
+    service->upkeep.now_ms = turn->now_ms;
     lead_moves(service, turn, &sink);
     if (!shard_moves_wants_quiet(service->moves))
         shard_upkeep_turn(&service->upkeep, service_next_stamp(service, clocks, turn->now_ms),
@@ -368,6 +369,8 @@ uint64_t shard_service_wake_at(const struct shard_service *service,
         wake_at = shard_reservations_wake_at(service->reservations);
     if (shard_moves_wake_at(service->moves) < wake_at)
         wake_at = shard_moves_wake_at(service->moves);
+    if (shard_upkeep_wake_at(&service->upkeep, now_ms) < wake_at)
+        wake_at = shard_upkeep_wake_at(&service->upkeep, now_ms);
     /* Expired keys cannot be removed now, and a timer for them would be due all the time. */
     if (machine.next_expiry_ms == 0 || shard_upkeep_is_waiting(&service->upkeep) ||
         shard_moves_wants_quiet(service->moves) || service->pool_full || service->window_full)

@@ -2,8 +2,12 @@
 
 #include "base/assert.h"
 #include "base/hlc.h"
+#include "shard/machine/first_count.h"
 
-enum { REMOVAL_SIZE_MAX = 64 * 1024 };
+enum {
+    REMOVAL_SIZE_MAX = 64 * 1024,
+    COUNT_INTERVAL_MS = 20, /* Leaves most of the time to clients' writes. */
+};
 
 void shard_upkeep_reset(struct shard_upkeep *upkeep)
 {
@@ -80,6 +84,27 @@ static void propose_removal(struct shard_upkeep *upkeep, const struct shard_lead
     base_free(upkeep->allocator, request, REMOVAL_SIZE_MAX);
 }
 
+static bool has_to_count(const struct shard_upkeep *upkeep)
+{
+    return upkeep->map->feature_level >= CLUSTER_LEVEL_GUARDS &&
+           !shard_first_count_is_settled(upkeep->machine);
+}
+
+static void propose_count(struct shard_upkeep *upkeep, const struct shard_leader_sink *sink)
+{
+    uint8_t request[256];
+    size_t size = shard_first_count_write(upkeep->machine, request, sizeof(request));
+    (void)propose(upkeep, request, size, sink);
+    upkeep->count_at_ms = upkeep->now_ms + COUNT_INTERVAL_MS;
+}
+
+uint64_t shard_upkeep_wake_at(const struct shard_upkeep *upkeep, uint64_t now_ms)
+{
+    if (!has_to_count(upkeep))
+        return UINT64_MAX;
+    return upkeep->count_at_ms > now_ms ? upkeep->count_at_ms : now_ms + COUNT_INTERVAL_MS;
+}
+
 void shard_upkeep_turn(struct shard_upkeep *upkeep, uint64_t stamp,
                        const struct shard_leader_sink *sink)
 {
@@ -97,6 +122,8 @@ void shard_upkeep_turn(struct shard_upkeep *upkeep, uint64_t stamp,
         propose_settings(upkeep, sink);
     else if (upkeep->tick_wanted || (expired && clock_behind))
         propose_tick(upkeep, sink);
+    else if (has_to_count(upkeep) && upkeep->now_ms >= upkeep->count_at_ms)
+        propose_count(upkeep, sink);
     else if (expired)
         propose_removal(upkeep, sink);
     else if (upkeep->closes && !machine.closed && shard_machine_is_unused(upkeep->machine))

@@ -1,7 +1,9 @@
 /*
  * shard/leader/upkeep -- proposes the entries that a group needs besides clients' writes: GENESIS,
  * which gives a new group its vnodes; TICK, which moves the group's clock; the removal of expired
- * keys; SETTINGS, which copies the limits and the loading mark from the map; and CLOSE, which ends a group before it is removed. Has at most one such entry under way.
+ * keys; SETTINGS, which copies the limits and the loading mark from the map; the steps of the first
+ * count of the rows; and CLOSE, which ends a group before it is removed. Has at most one such entry
+ * under way.
  */
 #ifndef TORC_SHARD_LEADER_UPKEEP_H
 #define TORC_SHARD_LEADER_UPKEEP_H
@@ -25,6 +27,8 @@ struct shard_upkeep {
     bool closes;      /* The cluster map wants to remove the group. */
     bool tick_wanted; /* A read found a key that has expired now, but not by the group's clock. */
     uint64_t slot;    /* Slot of the last proposed entry. 0: none under this leadership. */
+    uint64_t now_ms;  /* The monotonic clock at this turn. */
+    uint64_t count_at_ms; /* The next step of the first count is not proposed earlier. */
 };
 
 /* Call it when this replica begins or ceases to lead. */
@@ -34,5 +38,7 @@ bool shard_upkeep_is_waiting(const struct shard_upkeep *upkeep);
 /* Proposes an entry if one is due. `stamp` is the clock that an entry would get now. */
 void shard_upkeep_turn(struct shard_upkeep *upkeep, uint64_t stamp,
                        const struct shard_leader_sink *sink);
+/* Returns when the next step of the first count needs a turn, always after `now_ms`. UINT64_MAX: never. */
+uint64_t shard_upkeep_wake_at(const struct shard_upkeep *upkeep, uint64_t now_ms);
 
 #endif /* TORC_SHARD_LEADER_UPKEEP_H */

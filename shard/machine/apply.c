@@ -385,6 +385,10 @@ static enum torc_status internal_request_apply(struct shard_run *run,
         case WIRE_OP_CLOSE:
             shard_close_run(run);
             break;
+        case WIRE_OP_COUNT_ROWS:
+        case WIRE_OP_ROWS_COUNTED:
+            status = shard_first_count_run(run, &op);
+            break;
         case WIRE_OP_TICK: /* The entry's stamp has already moved the clock. */
             break;
         default:

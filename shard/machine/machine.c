@@ -3,6 +3,7 @@
 #include "base/hash.h"
 #include "shard/machine/flushed.h"
 #include "shard/machine/machine_int.h"
+#include "shard/machine/sums.h"
 
 /* ---- Memory ---- */
 
@@ -69,7 +70,7 @@ static enum torc_status records_load(struct shard_machine *machine)
  * of torc knows: this one would ignore what they say. Reads one row of each kind. */
 static enum torc_status letters_check(struct shard_machine *machine)
 {
-    static const char known[] = "acfilmnopqrvw"; /* shard/machine/machine.h has the list. */
+    static const char known[] = "acfilmnopqrsvw"; /* shard/machine/machine.h has the list. */
     uint8_t first[SHARD_KEY_STATE_SIZE], end[SHARD_KEY_SPACE_SIZE];
     shard_key_state_write(first, machine->config.group);
     shard_key_space_end_write(end, 'g', machine->config.group);
@@ -93,7 +94,10 @@ static enum torc_status letters_check(struct shard_machine *machine)
 
 static enum torc_status machine_load(struct shard_machine *machine)
 {
-    enum torc_status status = state_load(machine);
+    enum torc_status status = shard_sums_load(machine->allocator, machine->kv, NULL,
+                                              machine->config.group, &machine->sums);
+    if (status == TORC_OK)
+        status = state_load(machine);
     if (status == TORC_NOT_FOUND) /* The group has applied nothing yet, so it has no other rows. */
         return TORC_OK;
     if (status == TORC_OK)
@@ -151,6 +155,7 @@ void shard_machine_close(struct shard_machine *machine)
     shard_txn_close(machine);
     shard_deleted_keys_close(machine);
     shard_vnodes_close(machine);
+    shard_sums_free(machine->sums);
     shard_memory_free(allocator, &machine->search.from);
     shard_memory_free(allocator, &machine->key);
     shard_memory_free(allocator, &machine->value);

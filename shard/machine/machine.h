@@ -21,6 +21,7 @@
  *     'g' group32 'f' attempt            finished attempt: committed or aborted
  *     'g' group32 'm' group32            mark: all earlier attempts of that coordinator are over
  *     'g' group32 'c' attempt            attempt that this group committed: the participants
+ *     'g' group32 's' ...                the sums of the other rows: see shard/machine/sums.h
  *     'g' group32 'n', 'g' group32 'i'   not the machine's: see shard/snapshot/start.h
  *
  * Ownership: the configuration is copied; kv and allocator are borrowed for the machine's life.

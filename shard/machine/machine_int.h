@@ -91,6 +91,7 @@ struct shard_machine {
     struct shard_deletion deletion;
     uint64_t freed_bytes; /* See shard_vnodes_freed_bytes. */
     struct shard_arrivals arrivals;
+    struct shard_sums *sums;
     struct shard_deletion_count deletions;
     struct shard_records records;
     /* No key that the leader may remove expires earlier. 0: there is none to remove. */
@@ -295,6 +296,14 @@ void shard_swap_run(struct shard_run *run, const struct wire_op *op, uint64_t to
 uint32_t shard_move_records(struct base_bytes value);
 /* Applies a MOVE. TORC_OK, TORC_DAMAGED. */
 enum torc_status shard_move_run(struct shard_run *run, struct base_bytes value) TORC_MUST_CHECK;
+
+/* ---- first_count.c ---- */
+
+/* Applies COUNT_ROWS or ROWS_COUNTED. TORC_OK, TORC_DAMAGED. */
+enum torc_status shard_first_count_run(struct shard_run *run,
+                                       const struct wire_op *op) TORC_MUST_CHECK;
+/* Counts the few rows of a group that is about to apply GENESIS. */
+void shard_first_count_at_birth(struct shard_run *run);
 
 /* ---- vnodes.c ---- */
 

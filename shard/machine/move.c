@@ -1,6 +1,7 @@
 #include "base/mutant.h"
 #include "shard/machine/machine_int.h"
 #include "shard/machine/merge.h"
+#include "shard/machine/sums.h"
 
 /*
  * Applies the entries about vnodes that move between groups (move/entry.h). move/vnode.c decides
@@ -239,8 +240,15 @@ static enum torc_status delete_run(struct shard_run *run, uint32_t vnode)
     if (status != TORC_OK && status != TORC_NOT_FOUND)
         return status;
     gone_drop(run, size);
-    if (status == TORC_NOT_FOUND &&
-        move_vnode_deleted(&shard_vnode_to_change(machine, vnode)->move))
+    if (status == TORC_OK)
+        return TORC_OK;
+    /* Rows that the iteration has missed would come back to life when the vnode returns. */
+    if (!shard_sum_equal(shard_sums_of_part(machine->sums, SHARD_PART_VNODES + vnode),
+                         (struct shard_sum){0})) {
+        shard_sums_note_mismatch(machine->sums);
+        return TORC_DAMAGED;
+    }
+    if (move_vnode_deleted(&shard_vnode_to_change(machine, vnode)->move))
         shard_vnode_changed(run, vnode, MOVE_LEAVING);
     return TORC_OK;
 }

@@ -155,6 +155,7 @@ void shard_genesis_run(struct shard_run *run, struct base_bytes value)
     if (machine->state.genesis)
         return;
     TORC_ASSERT(machine->vnodes_owned == 0);
+    shard_first_count_at_birth(run);
     machine->state.genesis = true;
     for (size_t at = 0; at < value.size; at += GENESIS_ITEM_SIZE) {
         uint32_t vnode = base_get_le32(value.data + at);

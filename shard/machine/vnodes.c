@@ -2,6 +2,7 @@
 
 #include "base/mutant.h"
 #include "shard/machine/machine_int.h"
+#include "shard/machine/sums.h"
 
 const struct move_vnode *shard_vnode_at(const struct shard_machine *machine, uint32_t vnode)
 {
@@ -49,6 +50,8 @@ struct shard_vnode_scan {
     /* NULL before the first row is read. An iterator keeps RocksDB's memtables and files alive, and a
      * leader may hold hundreds of scans that it reads later. */
     struct store_iterator *iterator;
+    bool is_checked;
+    struct shard_sum unread; /* The vnode's sum, minus the rows that were returned. */
 };
 
 static void scan_seek(struct shard_vnode_scan *scan, struct base_bytes first)
@@ -64,6 +67,8 @@ struct shard_vnode_scan *shard_vnode_scan_new(const struct shard_machine *machin
     scan->machine = machine;
     scan->snapshot = store_kv_snapshot(machine->kv);
     shard_vnode_range(machine, vnode, 0 /* token */, &scan->range);
+    scan->is_checked = shard_sums_first_count(machine->sums)->is_done;
+    scan->unread = shard_sums_of_part(machine->sums, SHARD_PART_VNODES + vnode);
     return scan;
 }
 
@@ -77,6 +82,7 @@ struct shard_vnode_scan *shard_vnode_scan_after(const struct shard_machine *mach
     shard_key_data_write(first, machine->config.group, token, key);
     first[size - 1] = 0; /* `key` with a zero byte is the first one that can follow `key`. */
     struct shard_vnode_scan *scan = shard_vnode_scan_new(machine, ring_vnode(token, vnode_bits));
+    scan->is_checked = false;
     scan_seek(scan, base_bytes_of(first, size));
     base_free(machine->allocator, first, size);
     return scan;
@@ -106,6 +112,15 @@ enum torc_status shard_vnode_scan_next(struct shard_vnode_scan *scan, struct mov
     if (scan->iterator == NULL)
         scan_seek(scan, base_bytes_of(scan->range.first, sizeof(scan->range.first)));
     enum torc_status status = store_iterator_next(scan->iterator, &state_key, &value);
+    if (status == TORC_OK && TORC_MUTANT(COPY_ITERATION_SKIPS) && scan->unread.rows == 2)
+        status = store_iterator_next(scan->iterator, &state_key, &value);
+    if (status == TORC_OK && scan->is_checked)
+        shard_sum_subtract(&scan->unread, shard_sum_of_row(state_key, value));
+    if (status == TORC_NOT_FOUND && scan->is_checked &&
+        !shard_sum_equal(scan->unread, (struct shard_sum){0})) {
+        shard_sums_note_mismatch(scan->machine->sums);
+        return TORC_DAMAGED;
+    }
     if (status == TORC_OK)
         status = shard_key_data_read(state_key, &token, &key);
     return status == TORC_OK ? row_fill(key, value, ret_row) : status;

@@ -52,7 +52,8 @@ struct shard_vnode_scan *shard_vnode_scan_new(const struct shard_machine *machin
 struct shard_vnode_scan *shard_vnode_scan_after(const struct shard_machine *machine,
                                                 struct base_bytes key);
 /* Gets the next row, borrowed until the next call. TORC_NOT_FOUND: there are no more.
- * TORC_DAMAGED. */
+ * TORC_DAMAGED: also instead of the end, if a scan of a whole vnode has not returned the rows that the
+ * vnode's sum describes. The machine's sums then note the mismatch. */
 enum torc_status shard_vnode_scan_next(struct shard_vnode_scan *scan,
                                        struct move_row *ret_row) TORC_MUST_CHECK;
 void shard_vnode_scan_free(struct shard_vnode_scan *scan); /* NULL is a no-op. */

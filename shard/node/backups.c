@@ -1,11 +1,16 @@
 /*
  * Keeps views of the store for backups, and sends their rows. admin/backup/README.md has the protocol.
  */
-#include <string.h>
-
 #include "shard/node/node_int.h"
+#include "shard/snapshot/range.h"
 
-enum { HOLD_MS_MAX = 1000, UNUSED_MS_MAX = 60000, ROWS_SIZE = 256 << 10, ROW_HEAD_SIZE = 8 };
+enum {
+    HOLD_MS_MAX = 1000,
+    UNUSED_MS_MAX = 60000,
+    ROWS_SIZE = 256 << 10,
+    PIECE_SIZE =
+        16 << 20, /* The store reads the whole row again for each piece, so pieces are large. */
+};
 
 static void end_hold(struct shard_node *node, struct node_backup *backup)
 {
@@ -20,6 +25,7 @@ static void end_hold(struct shard_node *node, struct node_backup *backup)
 static void end_backup(struct shard_node *node, struct node_backup *backup)
 {
     end_hold(node, backup);
+    snapshot_range_free(backup->range);
     store_snapshot_release(node->kv, backup->view);
     *backup = node->backups[--node->backup_count];
 }
@@ -44,39 +50,29 @@ static const char *hold(struct shard_node *node, uint64_t cut)
     return NULL;
 }
 
-struct rows {
-    uint8_t *bytes;
-    size_t size, capacity;
-};
-
-static const char *read_rows(struct shard_node *node, const struct node_backup *backup,
-                             const Torc__Wire__Backup *request, struct rows *rows)
+static const char *read_rows(struct shard_node *node, struct node_backup *backup,
+                             const Torc__Wire__Backup *request, struct base_bytes *ret_rows)
 {
-    struct base_bytes first = base_bytes_of(request->first.data, request->first.len);
-    struct base_bytes end = base_bytes_of(request->end.data, request->end.len), key, value;
-    if (first.size == 0 || base_bytes_compare(first, end) >= 0)
+    const struct snapshot_range_request reading = {
+        .first = base_bytes_of(request->first.data, request->first.len),
+        .end = base_bytes_of(request->end.data, request->end.len),
+        .size = ROWS_SIZE,
+        .piece_size = request->takes_pieces ? PIECE_SIZE : SIZE_MAX,
+        .row_offset = request->row_offset};
+    if (reading.first.size == 0 || base_bytes_compare(reading.first, reading.end) >= 0)
         return "was asked for an empty range";
-    struct store_iterator *iterator = store_kv_iterate(node->kv, backup->view, first, end);
-    enum torc_status status = TORC_OK;
-    while (rows->size < ROWS_SIZE &&
-           (status = store_iterator_next(iterator, &key, &value)) == TORC_OK) {
-        size_t size = ROW_HEAD_SIZE + key.size + value.size;
-        rows->bytes =
-            base_array_reserve(node->allocator, rows->bytes, &rows->capacity, rows->size + size, 1);
-        uint8_t *at = rows->bytes + rows->size;
-        base_put_le32(at, (uint32_t)key.size);
-        base_put_le32(at + 4, (uint32_t)value.size);
-        memcpy(at + ROW_HEAD_SIZE, key.data, key.size);
-        if (value.size > 0)
-            memcpy(at + ROW_HEAD_SIZE + key.size, value.data, value.size);
-        rows->size += size;
-    }
-    store_iterator_free(iterator);
-    return status == TORC_OK || status == TORC_NOT_FOUND ? NULL : "has damaged rows";
+    if (backup->range == NULL)
+        backup->range = snapshot_range_new(node->allocator, node->kv, backup->view);
+    enum torc_status status = snapshot_range_read(backup->range, &reading, ret_rows);
+    if (status != TORC_DAMAGED)
+        return status == TORC_OK ? NULL : "was asked for a piece beyond its row";
+    if (reading.first.size >= SHARD_KEY_SPACE_SIZE)
+        node_mark_damaged(node, base_get_be32(reading.first.data + 1));
+    return "has damaged rows";
 }
 
 static const char *take_step(struct shard_node *node, const Torc__Wire__Backup *request,
-                             struct rows *rows)
+                             struct base_bytes *ret_rows)
 {
     struct node_backup *backup = NULL;
     if (node->map.feature_level < CLUSTER_LEVEL_MEMBERS || node->greeting)
@@ -95,7 +91,7 @@ static const char *take_step(struct shard_node *node, const Torc__Wire__Backup *
         end_hold(node, backup);
         return NULL;
     case TORC__WIRE__BACKUP__STEP__READ:
-        return read_rows(node, backup, request, rows);
+        return read_rows(node, backup, request, ret_rows);
     case TORC__WIRE__BACKUP__STEP__END:
         end_backup(node, backup);
         return NULL;
@@ -106,7 +102,12 @@ static const char *take_step(struct shard_node *node, const Torc__Wire__Backup *
 
 void node_handle_backup(struct shard_node *node, uint64_t route, const Torc__Wire__Backup *request)
 {
-    struct rows rows = {0};
+    if (request->step >= TORC__WIRE__BACKUP__STEP__PAUSE &&
+        request->step <= TORC__WIRE__BACKUP__STEP__DROP) {
+        node_handle_verify(node, route, request);
+        return;
+    }
+    struct base_bytes rows = {0};
     Torc__Wire__Result result = TORC__WIRE__RESULT__INIT;
     const char *refusal = take_step(node, request, &rows);
     result.id = request->id;
@@ -114,14 +115,13 @@ void node_handle_backup(struct shard_node *node, uint64_t route, const Torc__Wir
         result.status = TORC_CONDITION;
         result.text = (char *)(uintptr_t)refusal;
     }
-    node_send(node, 0, route, WIRE_TYPE_BACKUP_REPLY, &result.base,
-              base_bytes_of(rows.bytes, rows.size));
-    base_array_free(node->allocator, rows.bytes, &rows.capacity, 1);
+    node_send(node, 0, route, WIRE_TYPE_BACKUP_REPLY, &result.base, rows);
 }
 
 uint64_t node_backups_turn(struct shard_node *node)
 {
-    uint64_t at_ms = UINT64_MAX;
+    uint64_t at_ms = node_damaged_turn(node);
+    node_audits_drop(node, UNUSED_MS_MAX);
     for (size_t i = node->backup_count; i-- > 0;) {
         struct node_backup *backup = &node->backups[i];
         uint64_t end_ms =
@@ -136,6 +136,10 @@ uint64_t node_backups_turn(struct shard_node *node)
 
 void node_backups_free(struct shard_node *node)
 {
-    while (node->backup_count > 0)
-        store_snapshot_release(node->kv, node->backups[--node->backup_count].view);
+    node_audits_drop(node, 0 /* ms unused */);
+    while (node->backup_count > 0) {
+        struct node_backup *backup = &node->backups[--node->backup_count];
+        snapshot_range_free(backup->range);
+        store_snapshot_release(node->kv, backup->view);
+    }
 }

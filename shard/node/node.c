@@ -246,11 +246,11 @@ static uint64_t earlier(uint64_t a_ms, uint64_t b_ms)
 /* Runs the parts that watch nodes and rebuild replicas. Returns when one is due again. */
 static uint64_t turn_repair(struct shard_node *node)
 {
+    uint64_t at_ms = node_backups_turn(node);
     if (node->map.feature_level < CLUSTER_LEVEL_MEMBERS)
-        return UINT64_MAX;
-    uint64_t at_ms = node_pulse_turn(node);
+        return at_ms;
+    at_ms = earlier(at_ms, node_pulse_turn(node));
     node_handover_turn(node);
-    at_ms = earlier(at_ms, node_backups_turn(node));
     at_ms = earlier(at_ms, node_members_turn(node));
     at_ms = earlier(at_ms, node_repairs_turn(node));
     at_ms = earlier(at_ms, node_snapshots_in_turn(node));

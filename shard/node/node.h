@@ -205,6 +205,9 @@ struct shard_node_counters {
      * three-phase commit lets happen. Then the two groups of the newest one. */
     uint64_t splits;
     uint32_t split_aborted_in, split_committed_in;
+    /* Replicas whose rows were found not to match their sums, and the group of the newest one. */
+    uint64_t damaged;
+    uint32_t damaged_group;
 };
 const struct shard_node_counters *shard_node_counters(const struct shard_node *node);
 /* Aborts on the first broken invariant. */

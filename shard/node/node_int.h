@@ -140,7 +140,15 @@ struct node_receivings { /* Snapshots that replicas here need. */
 struct node_backup {
     uint64_t cut; /* The tool's id for it. */
     struct store_snapshot *view;
-    uint64_t holds_until_ms; /* Not 0: no group applies entries. */
+    struct snapshot_range *range; /* Checks the rows that the tool reads now, or NULL. */
+    uint64_t holds_until_ms;      /* Not 0: no group applies entries. */
+    uint64_t used_ms;
+};
+
+struct node_audit { /* A view of one group that `torc-admin verify` has the node read. */
+    uint64_t id;    /* The tool's id for it. */
+    uint32_t group;
+    struct snapshot_audit *audit; /* NULL: this place is free. */
     uint64_t used_ms;
 };
 
@@ -223,6 +231,7 @@ struct shard_node {
     struct node_receivings in;
     struct node_backup backups[NODE_BACKUPS_MAX];
     size_t backup_count;
+    struct node_audit audits[NODE_BACKUPS_MAX];
     struct node_repairs repairs;
     struct node_pulse pulse;
     uint64_t members_at_ms, handover_at_ms;
@@ -284,6 +293,8 @@ uint64_t node_next_tick(const struct shard_node *node, uint32_t interval_ms);
 /* snapshots_out.c */
 void node_send_snapshot(struct shard_node *node, const struct node_replica *from,
                         struct node_remote to, const struct snapshot_message *message);
+struct snapshot_message node_snapshot_message(const Torc__Wire__Snapshot *body,
+                                              struct base_bytes payload);
 /* Takes a message of a receiver. TORC_MALFORMED. */
 enum torc_status node_snapshots_out_receive(struct shard_node *node, struct node_replica *replica,
                                             struct node_remote asker,
@@ -305,6 +316,15 @@ uint64_t node_snapshots_in_turn(struct shard_node *node);
 void node_handle_backup(struct shard_node *node, uint64_t route, const Torc__Wire__Backup *request);
 uint64_t node_backups_turn(struct shard_node *node);
 void node_backups_free(struct shard_node *node);
+
+/* verify.c */
+/* Takes the replica of the group out of service, because its rows do not match their sums. */
+void node_mark_damaged(struct shard_node *node, uint32_t group);
+/* Does that if the replica's state machine has found such rows. */
+void node_mark_if_sums_differ(struct shard_node *node, struct node_replica *replica);
+void node_handle_verify(struct shard_node *node, uint64_t route, const Torc__Wire__Backup *request);
+/* Drops the views that no tool has asked for since `unused_ms` or longer. */
+void node_audits_drop(struct shard_node *node, uint64_t unused_ms);
 
 /* members.c */
 struct node_members_message {

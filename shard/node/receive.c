@@ -128,8 +128,7 @@ static void receive_snapshot(struct shard_node *node, const struct node_peer *pe
         return;
     }
     const struct node_remote from = {peer->id, body->from};
-    const struct snapshot_message message = {(enum snapshot_message_type)body->type, body->slot,
-                                             body->offset, body->limit, payload};
+    const struct snapshot_message message = node_snapshot_message(body, payload);
     enum torc_status status = TORC_MALFORMED;
     if (body->type >= SNAPSHOT_WANT && body->type <= SNAPSHOT_DONE)
         status = node_snapshots_out_receive(node, replica, from, &message);
@@ -209,7 +208,7 @@ static void receive_request(struct shard_node *node, uint64_t route,
 {
     struct node_replica *replica = node_find_replica(node, body->group);
     if (replica == NULL || replica->service == NULL || replica->consensus == NULL ||
-        node->greeting) {
+        replica->is_damaged || node->greeting) {
         /* One reply without answers and without a leader refuses all requests of the message: the
          * requester then asks another node. */
         Torc__Wire__Reply reply = TORC__WIRE__REPLY__INIT;

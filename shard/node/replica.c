@@ -330,6 +330,7 @@ static void step(struct shard_node *node, struct node_replica *replica)
         if (replica->service == NULL || !shard_service_has_work(replica->service))
             break;
     }
+    node_mark_if_sums_differ(node, replica);
     if (shard_group_trouble(replica->consensus) == TORC_OK)
         return;
     lead(node, replica); /* Gives up what is pending. */

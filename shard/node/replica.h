@@ -90,6 +90,8 @@ struct node_replica {
     const char *trouble;       /* Why it does not vote or apply; static text; NULL: it does. */
     uint64_t trouble_since_ms; /* Unix time. */
     bool trouble_stays;        /* Until the process ends. */
+    bool is_damaged;           /* Its rows do not match their sums. It votes, but serves nobody. */
+    uint64_t stop_at_ms;       /* Not 0: it is damaged and leads. It stops if it still does then. */
 
     /* Only of the placement group, and only while it is BORN: */
     struct base_buffer *first_entry; /* Entry 1 of its log: the first map. */
@@ -131,6 +133,9 @@ uint64_t node_replica_wake_at(const struct shard_node *node, const struct node_r
 void node_run_replica(struct shard_node *node, struct node_replica *replica);
 /* Slot up to which the flushed state has the replica's entries. */
 uint64_t node_replica_flushed(const struct node_replica *replica);
+
+/* Has damaged replicas give up leading (verify.c). Returns when it is due again. */
+uint64_t node_damaged_turn(struct shard_node *node);
 
 /* Notes for the status why the replica does not vote or apply until the process ends. The first
  * reason stays. `text` must be static. */

@@ -89,7 +89,8 @@ static bool ask_leader(struct shard_node *node, struct node_replica *replica)
     node->in.busy_sender = info.leader_node;
     replica->rebuild.asked_until_ms = node->now_ms + node->config.timing.election_timeout_ms;
     node_send_snapshot(node, replica, replica->rebuild.sender,
-                       &(struct snapshot_message){.type = SNAPSHOT_WANT, .slot = info.applied + 1});
+                       &(struct snapshot_message){
+                           .type = SNAPSHOT_WANT, .slot = info.applied + 1, .takes_pieces = true});
     return true;
 }
 

@@ -10,6 +10,7 @@
 enum {
     CLIENTS_RECENT_MS = 1000,
     CLIENTS_CHUNK_DIVISOR = 4,
+    WHOLE_ROW_CHUNKS = 4, /* A row with more bytes than so many chunks is sent in pieces. */
     RATE_BESIDE_CLIENTS = 8 << 20, /* Bytes a second for each processor. */
     BURST_US = 2000, /* The sender may make up for so much time in which it sent nothing. */
 };
@@ -25,7 +26,26 @@ void node_send_snapshot(struct shard_node *node, const struct node_replica *from
     body.slot = message->slot;
     body.offset = message->offset;
     body.limit = message->limit;
+    body.takes_pieces = message->takes_pieces;
+    body.row_size = message->row_size;
+    body.row_offset = message->row_offset;
+    body.rows = message->sum.rows;
+    body.hash = message->sum.hash;
     node_send(node, to.node, 0, WIRE_TYPE_SNAPSHOT, &body.base, message->bytes);
+}
+
+struct snapshot_message node_snapshot_message(const Torc__Wire__Snapshot *body,
+                                              struct base_bytes payload)
+{
+    return (struct snapshot_message){.type = (enum snapshot_message_type)body->type,
+                                     .slot = body->slot,
+                                     .offset = body->offset,
+                                     .limit = body->limit,
+                                     .bytes = payload,
+                                     .takes_pieces = body->takes_pieces,
+                                     .row_size = body->row_size,
+                                     .row_offset = body->row_offset,
+                                     .sum = {body->rows, body->hash}};
 }
 
 static uint64_t slot_of(const struct node_sending *sending)
@@ -49,36 +69,41 @@ static struct node_sending *find_sending(struct shard_node *node, const struct n
     return NULL;
 }
 
-/* Takes a snapshot of `slot_min` or later. NULL: not now, and the receiver asks again. */
+/* Takes a snapshot of the wanted slot or a later one. NULL: not now, and the receiver asks again. */
 static struct node_sending *begin_sending(struct shard_node *node, struct node_replica *from,
-                                          struct node_remote to, uint64_t slot_min)
+                                          struct node_remote to,
+                                          const struct snapshot_message *want)
 {
     struct snapshot_start start;
     if (node->out.count == NODE_SENDINGS_MAX || from->state != NODE_REPLICA_RUNNING ||
-        shard_group_trouble(from->consensus) != TORC_OK ||
+        from->is_damaged || shard_group_trouble(from->consensus) != TORC_OK ||
         snapshot_start_read(node->kv, from->group, &start) != TORC_OK ||
-        start.state.slot < slot_min)
+        start.state.slot < want->slot)
         return NULL;
     start.members = *shard_group_applied_members(from->consensus);
+    struct snapshot_sender *sender = snapshot_sender_new(
+        node->allocator, node->kv, from->group, &start,
+        want->takes_pieces ? WHOLE_ROW_CHUNKS * node->config.snapshot_chunk_bytes : SIZE_MAX);
+    if (sender == NULL) {
+        node_mark_damaged(node, from->group);
+        return NULL;
+    }
     struct node_sending *sending = &node->out.list[node->out.count++];
     *sending = (struct node_sending){
-        .from = from,
-        .to = to,
-        .logged_bytes = node->logged_bytes,
-        .sender = snapshot_sender_new(node->allocator, node->kv, from->group, &start)};
+        .from = from, .to = to, .logged_bytes = node->logged_bytes, .sender = sender};
     return sending;
 }
 
 static void answer_want(struct shard_node *node, struct node_replica *replica,
-                        struct node_remote asker, uint64_t slot_min)
+                        struct node_remote asker, const struct snapshot_message *want)
 {
     struct node_sending *sending = find_sending(node, replica, asker.replica);
-    if (sending != NULL && (slot_of(sending) < slot_min || slot_of(sending) < replica->trimmed)) {
+    if (sending != NULL && (slot_of(sending) < want->slot || slot_of(sending) < replica->trimmed)) {
         end_sending(node, sending);
         sending = NULL;
     }
     if (sending == NULL)
-        sending = begin_sending(node, replica, asker, slot_min);
+        sending = begin_sending(node, replica, asker, want);
     if (sending == NULL)
         return;
     sending->heard_ms = node->now_ms;
@@ -91,7 +116,7 @@ enum torc_status node_snapshots_out_receive(struct shard_node *node, struct node
                                             const struct snapshot_message *message)
 {
     if (message->type == SNAPSHOT_WANT) {
-        answer_want(node, replica, asker, message->slot);
+        answer_want(node, replica, asker, message);
         return TORC_OK;
     }
     struct node_sending *sending = find_sending(node, replica, asker.replica);
@@ -138,7 +163,10 @@ static void send_chunk(struct shard_node *node, struct node_sending *sending)
     size_t size = node->config.snapshot_chunk_bytes;
     if (gives_way(node))
         size = size / CLIENTS_CHUNK_DIVISOR + 1;
-    if (snapshot_sender_chunk(sending->sender, size, &chunk) != TORC_OK) {
+    enum torc_status status = snapshot_sender_chunk(sending->sender, size, &chunk);
+    if (status == TORC_DAMAGED)
+        node_mark_damaged(node, sending->from->group);
+    if (status != TORC_OK) {
         end_sending(node, sending);
         return;
     }

@@ -2,6 +2,7 @@
  * The parts of a node's status that are about rebuilds, members and peers.
  */
 #include "ring/token.h"
+#include "shard/machine/first_count.h"
 #include "shard/node/node_int.h"
 
 /* Rows arrive in the order of their tokens, and vnodes are about equal in size. */
@@ -33,6 +34,11 @@ void node_status_of_repair(const struct shard_node *node, const struct node_repl
         if (replica->change_obstacle != NULL)
             status->change_obstacle = (char *)(uintptr_t)replica->change_obstacle;
     }
+    if (replica->service != NULL && node->map.feature_level >= CLUSTER_LEVEL_GUARDS) {
+        const struct shard_machine *machine = shard_service_machine(replica->service);
+        status->counting = !shard_first_count_is_settled(machine);
+        status->count_differs = shard_first_count_differs(machine);
+    }
     if (!replica->rebuild.is_needed)
         return;
     Torc__Wire__Rebuild *rebuild = status->rebuild = &memory->rebuild;
@@ -44,6 +50,7 @@ void node_status_of_repair(const struct shard_node *node, const struct node_repl
     rebuild->bytes = progress->bytes;
     rebuild->per_mille = written_per_mille(&node->map, replica->group, progress);
     rebuild->running_ms = node->now_ms - progress->began_ms;
+    rebuild->stalled_ms = node->now_ms - progress->advanced_ms;
 }
 
 void node_status_of_peers(const struct shard_node *node, struct node_peers_status *memory,

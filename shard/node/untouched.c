@@ -13,7 +13,8 @@ static bool is_leaders_own(const struct wire_request *request)
     if ((request->flags & WIRE_REQUEST_INTERNAL) == 0)
         return false;
     while (wire_op_next(request, &cursor, &op)) {
-        if (op.type != WIRE_OP_GENESIS && op.type != WIRE_OP_TICK && op.type != WIRE_OP_SETTINGS)
+        if (op.type != WIRE_OP_GENESIS && op.type != WIRE_OP_TICK && op.type != WIRE_OP_SETTINGS &&
+            op.type != WIRE_OP_COUNT_ROWS && op.type != WIRE_OP_ROWS_COUNTED)
             return false;
     }
     return true;
@@ -41,6 +42,8 @@ bool shard_untouched_by_entry(const struct consensus_entry *entry)
 static bool is_untouched_row(struct base_bytes key, struct base_bytes value)
 {
     struct shard_vnode_state vnode;
+    if (key.size > SHARD_KEY_SPACE_SIZE && key.data[SHARD_KEY_SPACE_SIZE] == 's')
+        return true;
     if (key.size == SHARD_KEY_STATE_SIZE)
         return key.data[SHARD_KEY_SPACE_SIZE] == 'a' || key.data[SHARD_KEY_SPACE_SIZE] == 'l';
     /* The row of a vnode keeps the time at which a key was last deleted or expired. */

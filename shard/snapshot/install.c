@@ -26,6 +26,9 @@ struct snapshot_install {
     struct snapshot_key last_key;
     struct store_batch *batch;
     struct store_load *load; /* NULL: rows are written in batches. */
+    uint8_t *row;            /* The pieces of a large row that have arrived. */
+    size_t row_size, row_capacity;
+    struct shard_sum offered, written;
     /* Copies of chunks that came too early, or that the store was too busy to take. */
     struct snapshot_message waiting[WAITING_MAX];
     size_t waiting_count;
@@ -58,7 +61,11 @@ enum torc_status snapshot_install_new(const struct snapshot_install_config *conf
         .allocator = allocator,
         .kv = kv,
         .config = *config,
-        .progress = {.stage = SNAPSHOT_MARKING, .start = start, .began_ms = now_ms},
+        .progress = {.stage = SNAPSHOT_MARKING,
+                     .start = start,
+                     .began_ms = now_ms,
+                     .advanced_ms = now_ms},
+        .offered = offer->sum,
         .old_rows = {.allocator = allocator, .kv = kv, .group = config->group},
         .batch = store_batch_new(allocator),
         .heard_ms = now_ms,
@@ -85,13 +92,16 @@ void snapshot_install_free(struct snapshot_install *install)
     snapshot_key_fini(&install->last_key, install->allocator);
     store_load_free(install->load);
     store_batch_free(install->batch);
+    base_array_free(install->allocator, install->row, &install->row_capacity, 1);
     base_free(install->allocator, install, sizeof(*install));
 }
 
 /* ---- Chunks ---- */
 
-/* Advances *last_key over the rows. False: they are not ascending rows of the group after it. */
-static bool check_rows(uint32_t group, struct base_bytes rows, struct base_bytes *last_key)
+/* Advances *last_key over the rows, and adds them to *sum. False: they are not ascending rows of the group
+ * after that key. */
+static bool check_rows(uint32_t group, struct base_bytes rows, struct base_bytes *last_key,
+                       struct shard_sum *sum)
 {
     struct base_bytes key, value;
     while (store_rows_next(&rows, &key, &value)) {
@@ -99,6 +109,7 @@ static bool check_rows(uint32_t group, struct base_bytes rows, struct base_bytes
             base_bytes_compare(key, *last_key) <= 0)
             return false;
         *last_key = key;
+        shard_sum_add(sum, shard_sum_of_row(key, value));
     }
     return rows.size == 0;
 }
@@ -108,7 +119,7 @@ static bool check_rows(uint32_t group, struct base_bytes rows, struct base_bytes
 static bool may_load(const struct snapshot_install *install, struct base_bytes last_key)
 {
     const struct snapshot_progress *progress = &install->progress;
-    return progress->bytes > install->config.load_after_bytes &&
+    return progress->bytes > install->config.load_after_bytes && progress->last_key.size > 0 &&
            last_key.data[0] == progress->last_key.data[0] && last_key.data[0] != 'g';
 }
 
@@ -141,30 +152,75 @@ static enum torc_status write_rows(struct snapshot_install *install, struct base
     return store_kv_write(install->kv, install->batch);
 }
 
-/* Writes the next chunk of the stream. TORC_MALFORMED. TORC_BUSY: the store did not take it. */
-static enum torc_status write_chunk(struct snapshot_install *install,
-                                    const struct snapshot_message *chunk)
+/* Writes the next whole rows of the stream. TORC_MALFORMED. TORC_BUSY: the store did not take them.
+ * TORC_DAMAGED: the snapshot does not have the rows that were offered. */
+static enum torc_status take_rows(struct snapshot_install *install, struct base_bytes rows,
+                                  bool is_last)
 {
     struct snapshot_progress *progress = &install->progress;
     struct base_bytes last_key = progress->last_key;
-    bool is_last = chunk->type == SNAPSHOT_LAST_ROWS;
-    if (!check_rows(install->config.group, chunk->bytes, &last_key) ||
-        (chunk->bytes.size == 0 && !is_last))
+    struct shard_sum written = install->written;
+    if (!check_rows(install->config.group, rows, &last_key, &written) ||
+        (rows.size == 0 && !is_last))
         return TORC_MALFORMED;
+    if (is_last && install->offered.rows != 0 && !shard_sum_equal(written, install->offered) &&
+        !TORC_MUTANT(SNAPSHOT_GAP_TAKEN)) {
+        progress->stage = SNAPSHOT_FAILED;
+        return TORC_DAMAGED;
+    }
     enum torc_status status = !is_last && may_load(install, last_key)
-                                  ? load_rows(install, chunk->bytes)
-                                  : write_rows(install, chunk->bytes, is_last);
+                                  ? load_rows(install, rows)
+                                  : write_rows(install, rows, is_last);
     if (status == TORC_IO)
         progress->stage = SNAPSHOT_FAILED;
     install->store_is_busy = status != TORC_OK;
     if (install->store_is_busy)
         return TORC_BUSY;
-    if (chunk->bytes.size > 0)
+    if (rows.size > 0)
         snapshot_key_set(&install->last_key, install->allocator, last_key);
     progress->last_key = base_bytes_of(install->last_key.data, install->last_key.size);
-    progress->bytes = chunk->offset + chunk->bytes.size;
+    install->written = written;
     if (is_last)
         progress->stage = SNAPSHOT_FLUSHING;
+    return TORC_OK;
+}
+
+/* Keeps a piece of a large row, and writes the row with its last piece. Statuses of take_rows. */
+static enum torc_status take_piece(struct snapshot_install *install,
+                                   const struct snapshot_message *chunk)
+{
+    size_t size = install->row_size + chunk->bytes.size;
+    if (chunk->type != SNAPSHOT_ROWS || chunk->bytes.size == 0 || size > chunk->row_size ||
+        chunk->row_size > UINT32_MAX)
+        return TORC_MALFORMED;
+    install->row =
+        base_array_reserve(install->allocator, install->row, &install->row_capacity, size, 1);
+    memcpy(install->row + install->row_size, chunk->bytes.data, chunk->bytes.size);
+    if (size < chunk->row_size) {
+        install->row_size = size;
+        return TORC_OK;
+    }
+    enum torc_status status = take_rows(install, base_bytes_of(install->row, size), false);
+    if (status != TORC_OK)
+        return status;
+    base_array_free(install->allocator, install->row, &install->row_capacity, 1);
+    install->row = NULL;
+    install->row_size = 0;
+    return TORC_OK;
+}
+
+/* Takes the next chunk of the stream. Statuses of take_rows. */
+static enum torc_status take_chunk(struct snapshot_install *install,
+                                   const struct snapshot_message *chunk)
+{
+    enum torc_status status = TORC_MALFORMED;
+    if (chunk->row_size != 0)
+        status = take_piece(install, chunk);
+    else if (install->row_size == 0)
+        status = take_rows(install, chunk->bytes, chunk->type == SNAPSHOT_LAST_ROWS);
+    if (status != TORC_OK)
+        return status;
+    install->progress.bytes = chunk->offset + chunk->bytes.size;
     install->has_news = true;
     return TORC_OK;
 }
@@ -193,7 +249,7 @@ static void write_waiting(struct snapshot_install *install)
             i++;
             continue;
         }
-        if (chunk->offset == install->progress.bytes && write_chunk(install, chunk) == TORC_BUSY)
+        if (chunk->offset == install->progress.bytes && take_chunk(install, chunk) == TORC_BUSY)
             return;
         drop_waiting(install, i);
         i = 0;
@@ -214,7 +270,7 @@ enum torc_status snapshot_install_receive(struct snapshot_install *install,
         message->offset - progress->bytes >= install->config.window_bytes)
         return TORC_OK;
     bool is_next = message->offset == progress->bytes || TORC_MUTANT(SNAPSHOT_GAP_TAKEN);
-    enum torc_status status = is_next ? write_chunk(install, message) : TORC_BUSY;
+    enum torc_status status = is_next ? take_chunk(install, message) : TORC_BUSY;
     if (status != TORC_BUSY)
         return status;
     keep_waiting(install, message);
@@ -236,13 +292,15 @@ static void write_marker(struct snapshot_install *install)
         install->progress.stage = SNAPSHOT_CLEARING;
 }
 
-static void clear(struct snapshot_install *install, uint64_t *freed_bytes)
+static void clear(struct snapshot_install *install, uint64_t now_ms, uint64_t *freed_bytes)
 {
     enum torc_status status =
         TORC_MUTANT(SNAPSHOT_OLD_ROWS_KEPT)
             ? TORC_NOT_FOUND
             : snapshot_walk_delete(&install->old_rows, true /* keep_start */, freed_bytes);
     install->store_is_busy = status == TORC_BUSY;
+    if (!install->store_is_busy)
+        install->progress.advanced_ms = now_ms;
     if (status == TORC_DAMAGED)
         install->progress.stage = SNAPSHOT_FAILED;
     if (status != TORC_NOT_FOUND)
@@ -268,6 +326,7 @@ static bool ask(struct snapshot_install *install, uint64_t now_ms,
     } else if (progress->stage < SNAPSHOT_FLUSHING && now_ms >= install->resend_at_ms) {
         message.type = SNAPSHOT_RESEND;
         message.bytes = progress->last_key;
+        message.row_offset = install->row_size;
     } else {
         return false;
     }
@@ -290,7 +349,7 @@ bool snapshot_install_turn(struct snapshot_install *install, uint64_t now_ms, ui
     if (progress->stage == SNAPSHOT_MARKING)
         write_marker(install);
     else if (progress->stage == SNAPSHOT_CLEARING)
-        clear(install, freed_bytes);
+        clear(install, now_ms, freed_bytes);
     else if (progress->stage == SNAPSHOT_RECEIVING)
         write_waiting(install);
     else if (progress->stage == SNAPSHOT_FLUSHING &&
@@ -301,6 +360,8 @@ bool snapshot_install_turn(struct snapshot_install *install, uint64_t now_ms, ui
     if (progress->stage < SNAPSHOT_FLUSHING && now_ms - install->heard_ms >= SNAPSHOT_SILENCE_MS)
         progress->stage = SNAPSHOT_FAILED;
 
+    if (install->has_news)
+        progress->advanced_ms = now_ms;
     bool asks = ask(install, now_ms, ret_message);
     if (install->store_is_busy)
         progress->wake_at_ms = now_ms + STORE_RETRY_MS;

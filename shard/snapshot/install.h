@@ -2,7 +2,7 @@
  * shard/snapshot/install -- writes one snapshot over a group's rows in the store.
  *
  *     MARKING ──▶ CLEARING ──▶ RECEIVING ──▶ FLUSHING ──▶ INSTALLED
- *        └───────────┴────────────┴──▶ FAILED: no sender or no space; begin again with another offer
+ *        └───────────┴────────────┴──▶ FAILED: no sender, no space or wrong rows; begin again with another offer
  *
  * A crash leaves the store with its first batches up to some point. The first batch replaces the
  * state row by a marker, and the last one writes the new state row. So a start finds the old state,
@@ -42,7 +42,8 @@ struct snapshot_progress {
     enum snapshot_stage stage;
     struct snapshot_start start; /* Where consensus goes on afterwards. */
     uint64_t began_ms;
-    uint64_t bytes;             /* Size of the rows that are written. */
+    uint64_t advanced_ms; /* Rows were last deleted or taken then. */
+    uint64_t bytes;       /* Size of the rows that are written, and of the pieces of the next. */
     struct base_bytes last_key; /* Empty: no row is written. */
     uint64_t wake_at_ms;
 };
@@ -55,7 +56,8 @@ enum torc_status snapshot_install_new(const struct snapshot_install_config *conf
                                       struct snapshot_install **ret_install) TORC_MUST_CHECK;
 void snapshot_install_free(struct snapshot_install *install); /* NULL is a no-op. */
 
-/* Takes a message of the replica that made the offer. TORC_MALFORMED: nothing of it was written. */
+/* Takes a message of the replica that made the offer. TORC_MALFORMED: nothing of it was written.
+ * TORC_DAMAGED: the rows do not have the sum that was offered, and the installation has failed. */
 enum torc_status snapshot_install_receive(struct snapshot_install *install,
                                           const struct snapshot_message *message,
                                           uint64_t now_ms) TORC_MUST_CHECK;

@@ -6,13 +6,17 @@
  * or is ignored. A row in the stream is
  *
  *     u32 size of the key, u32 size of the value, key, value
+ *
+ * A chunk has whole rows, or one piece of a large row. So no row is too large for a message.
  */
 #ifndef TORC_SHARD_SNAPSHOT_MESSAGE_H
 #define TORC_SHARD_SNAPSHOT_MESSAGE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "shard/machine/sums.h"
 
 enum { SNAPSHOT_ROW_HEAD_SIZE = 8 };
 
@@ -24,7 +28,7 @@ enum snapshot_message_type { /* Nodes send these numbers to each other. */
                              SNAPSHOT_DONE, /* It has all rows. */
                              /* From the sender: */
                              SNAPSHOT_OFFER, /* It holds a snapshot of `slot`. `bytes`: the state row, then the members. */
-                             SNAPSHOT_ROWS,      /* `bytes`: whole rows, from `offset` on. */
+                             SNAPSHOT_ROWS,      /* `bytes`: the stream from `offset` on. */
                              SNAPSHOT_LAST_ROWS, /* The same, and no row follows. */
                              SNAPSHOT_GONE,      /* It holds no snapshot of `slot`. */
 };
@@ -33,6 +37,10 @@ struct snapshot_message {
     enum snapshot_message_type type;
     uint64_t slot, offset, limit;
     struct base_bytes bytes;
+    bool takes_pieces; /* WANT: false if the receiver's version knows only whole rows. */
+    uint64_t row_size; /* ROWS: the chunk is a piece of a row of this size. 0: it has whole rows. */
+    uint64_t row_offset; /* RESEND: the receiver has so many bytes of the row after the last key. */
+    struct shard_sum sum; /* OFFER: the sum of all rows of the stream. No rows: it is not known. */
 };
 
 #endif /* TORC_SHARD_SNAPSHOT_MESSAGE_H */

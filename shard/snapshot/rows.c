@@ -42,6 +42,25 @@ void snapshot_key_fini(struct snapshot_key *key, const struct base_allocator *al
     *key = (struct snapshot_key){0};
 }
 
+void snapshot_row_pack(struct base_bytes key, struct base_bytes value, size_t offset, size_t size,
+                       uint8_t *at)
+{
+    uint8_t head[STORE_ROW_HEAD_SIZE];
+    base_put_le32(head, (uint32_t)key.size);
+    base_put_le32(head + 4, (uint32_t)value.size);
+    const struct base_bytes fields[] = {base_bytes_of(head, sizeof(head)), key, value};
+    for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++) {
+        size_t skipped = offset < fields[i].size ? offset : fields[i].size;
+        size_t taken = fields[i].size - skipped < size ? fields[i].size - skipped : size;
+        if (taken > 0)
+            memcpy(at, fields[i].data + skipped, taken);
+        offset -= skipped;
+        size -= taken;
+        at += taken;
+    }
+    TORC_ASSERT(size == 0);
+}
+
 /* ---- Walking ---- */
 
 static struct store_iterator *open_space(const struct snapshot_walk *walk)

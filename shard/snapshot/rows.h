@@ -24,6 +24,10 @@ void snapshot_key_set(struct snapshot_key *key, const struct base_allocator *all
                       struct base_bytes bytes);
 void snapshot_key_fini(struct snapshot_key *key, const struct base_allocator *allocator);
 
+/* Writes `size` bytes of a packed row (store/kv.h) to `at`, beginning with the byte at `offset`. */
+void snapshot_row_pack(struct base_bytes key, struct base_bytes value, size_t offset, size_t size,
+                       uint8_t *at);
+
 /* ---- Walking ---- */
 
 struct snapshot_walk { /* The caller sets the first four fields, and all others to zero. */

@@ -1,7 +1,5 @@
 #include "shard/snapshot/sender.h"
 
-#include <string.h>
-
 #include "base/assert.h"
 #include "base/mutant.h"
 #include "shard/snapshot/rows.h"
@@ -14,16 +12,30 @@ struct snapshot_sender {
     uint64_t slot;
     uint64_t offset; /* Where the next chunk begins. */
     uint64_t limit;
-    bool ended; /* The last chunk was sent. */
+    uint64_t pause_at; /* The walk gets a new iterator at this offset. */
+    bool ended;        /* The last chunk was sent. */
     uint8_t offer[SHARD_STATE_SIZE + CONSENSUS_MEMBERS_SIZE_MAX];
     size_t offer_size;
+    struct shard_sum stream_sum; /* For the offer. */
     uint8_t *chunk;
     size_t chunk_capacity;
+    size_t whole_size_max;
+
+    /* The row at `offset`, if it was read already. It is borrowed from the walk. */
+    bool has_row;
+    struct base_bytes key, value;
+    uint64_t row_offset; /* So many bytes of that row are before `offset`. */
+
+    struct shard_sums *sums; /* The sums of the view. */
+    struct shard_sum read;   /* The rows that the sums cover, up to `read_until` in the stream. */
+    uint64_t read_until;
+    bool has_skipped;
 };
 
 struct snapshot_sender *snapshot_sender_new(const struct base_allocator *allocator,
                                             struct store_kv *kv, uint32_t group,
-                                            const struct snapshot_start *start)
+                                            const struct snapshot_start *start,
+                                            size_t whole_size_max)
 {
     TORC_ASSERT(!start->state.installing);
     TORC_ASSERT(start->members.count > 0);
@@ -38,6 +50,16 @@ struct snapshot_sender *snapshot_sender_new(const struct base_allocator *allocat
     shard_state_write(sender->offer, &start->state);
     sender->offer_size = SHARD_STATE_SIZE +
                          consensus_members_write(&start->members, sender->offer + SHARD_STATE_SIZE);
+    sender->whole_size_max = whole_size_max;
+    sender->pause_at = ITERATOR_BYTES_MAX;
+    if (shard_sums_load(allocator, kv, sender->view, group, &sender->sums) != TORC_OK) {
+        snapshot_sender_free(sender);
+        return NULL;
+    }
+    if (shard_sums_first_count(sender->sums)->is_done) {
+        sender->stream_sum = shard_sums_of_parts(sender->sums, 0, SHARD_PART_NONE);
+        shard_sum_add(&sender->stream_sum, shard_sums_of_loaded_rows(sender->sums));
+    }
     return sender;
 }
 
@@ -45,6 +67,7 @@ void snapshot_sender_free(struct snapshot_sender *sender)
 {
     const struct base_allocator *allocator = sender->walk.allocator;
     snapshot_walk_fini(&sender->walk);
+    shard_sums_free(sender->sums);
     store_snapshot_release(sender->walk.kv, sender->view);
     base_array_free(allocator, sender->chunk, &sender->chunk_capacity, 1);
     base_free(allocator, sender, sizeof(*sender));
@@ -54,7 +77,20 @@ struct snapshot_message snapshot_sender_offer(const struct snapshot_sender *send
 {
     return (struct snapshot_message){.type = SNAPSHOT_OFFER,
                                      .slot = sender->slot,
-                                     .bytes = base_bytes_of(sender->offer, sender->offer_size)};
+                                     .bytes = base_bytes_of(sender->offer, sender->offer_size),
+                                     .sum = sender->stream_sum};
+}
+
+/* Goes back, or forward, to the place that a RESEND names. */
+static void seek(struct snapshot_sender *sender, const struct snapshot_message *resend)
+{
+    /* Reading a large row again would take long, so a loss within that row keeps it. */
+    if (resend->offset - resend->row_offset != sender->offset - sender->row_offset) {
+        snapshot_walk_seek(&sender->walk, resend->bytes);
+        sender->has_row = false;
+    }
+    sender->offset = resend->offset;
+    sender->row_offset = resend->row_offset;
 }
 
 enum torc_status snapshot_sender_receive(struct snapshot_sender *sender,
@@ -67,12 +103,15 @@ enum torc_status snapshot_sender_receive(struct snapshot_sender *sender,
         return TORC_OK;
     }
     TORC_ASSERT(message->type == SNAPSHOT_RESEND);
-    if (message->offset == 0 ? message->bytes.size > 0
-                             : !snapshot_key_is_of(message->bytes, sender->walk.group))
+    if (message->row_offset > message->offset ||
+        (message->offset == message->row_offset
+             ? message->bytes.size > 0
+             : !snapshot_key_is_of(message->bytes, sender->walk.group)))
         return TORC_MALFORMED;
-    if (message->offset != sender->offset)
-        snapshot_walk_seek(&sender->walk, message->bytes);
-    sender->offset = message->offset;
+    /* Rows that this sender has not read are missing in its check. It can be asked for such a place if an
+     * earlier sender of the same slot has sent them. The receiver's check still covers them. */
+    sender->has_skipped |= message->offset - message->row_offset > sender->read_until;
+    seek(sender, message);
     sender->limit = message->limit;
     sender->ended = false;
     return TORC_OK;
@@ -87,48 +126,82 @@ static bool is_left_out(struct base_bytes key)
 {
     int letter =
         key.data[0] == 'g' && key.size > SHARD_KEY_SPACE_SIZE ? key.data[SHARD_KEY_SPACE_SIZE] : 0;
-    return snapshot_key_is_start(key) || (TORC_MUTANT(SNAPSHOT_WITHOUT_RECORDS) && letter == 'r') ||
+    return snapshot_key_is_start(key) ||
+           (TORC_MUTANT(SNAPSHOT_ITERATION_SKIPS) && key.data[0] == 'd' &&
+            key.data[SHARD_KEY_SPACE_SIZE] >> 6 == 1) ||
+           (TORC_MUTANT(SNAPSHOT_WITHOUT_RECORDS) && letter == 'r') ||
            (TORC_MUTANT(SNAPSHOT_WITHOUT_LOCKS) && letter == SHARD_ATTEMPT_PREPARED) ||
            (TORC_MUTANT(SNAPSHOT_WITHOUT_EXPIRY) && key.data[0] == 'e');
 }
 
-/* Appends a row to a chunk of `used` bytes, and returns the new size. */
-static size_t append(struct snapshot_sender *sender, size_t used, struct base_bytes key,
-                     struct base_bytes value)
+static size_t row_size(const struct snapshot_sender *sender)
 {
-    size_t size = used + SNAPSHOT_ROW_HEAD_SIZE + key.size + value.size;
-    sender->chunk =
-        base_array_reserve(sender->walk.allocator, sender->chunk, &sender->chunk_capacity, size, 1);
-    uint8_t *at = sender->chunk + used;
-    base_put_le32(at, (uint32_t)key.size);
-    base_put_le32(at + 4, (uint32_t)value.size);
-    memcpy(at + SNAPSHOT_ROW_HEAD_SIZE, key.data, key.size);
-    if (value.size > 0)
-        memcpy(at + SNAPSHOT_ROW_HEAD_SIZE + key.size, value.data, value.size);
-    return size;
+    return SNAPSHOT_ROW_HEAD_SIZE + sender->key.size + sender->value.size;
+}
+
+/* Reads the row at `offset`, unless the sender has it. TORC_NOT_FOUND: the stream ends. TORC_DAMAGED. */
+static enum torc_status read_row(struct snapshot_sender *sender)
+{
+    while (!sender->has_row) {
+        enum torc_status status = snapshot_walk_next(&sender->walk, &sender->key, &sender->value);
+        if (status == TORC_NOT_FOUND && !sender->has_skipped &&
+            !shard_sum_equal(sender->read, shard_sums_of_parts(sender->sums, 0, SHARD_PART_NONE)))
+            return TORC_DAMAGED;
+        if (status != TORC_OK)
+            return status;
+        sender->has_row = !is_left_out(sender->key);
+    }
+    uint64_t begins = sender->offset - sender->row_offset;
+    if (begins >= sender->read_until) { /* A row that is sent again counts only once. */
+        if (shard_sums_cover(sender->sums, sender->key))
+            shard_sum_add(&sender->read, shard_sum_of_row(sender->key, sender->value));
+        sender->read_until = begins + row_size(sender);
+    }
+    return TORC_OK;
+}
+
+/* Appends up to `size_max` more bytes of the row to a chunk of `used` bytes, and returns the new size. */
+static size_t append(struct snapshot_sender *sender, size_t used, size_t size_max)
+{
+    size_t rest = row_size(sender) - sender->row_offset, size = rest < size_max ? rest : size_max;
+    sender->chunk = base_array_reserve(sender->walk.allocator, sender->chunk,
+                                       &sender->chunk_capacity, used + size, 1);
+    snapshot_row_pack(sender->key, sender->value, sender->row_offset, size, sender->chunk + used);
+    sender->offset += size;
+    sender->has_row = size < rest;
+    sender->row_offset = sender->has_row ? sender->row_offset + size : 0;
+    return used + size;
 }
 
 enum torc_status snapshot_sender_chunk(struct snapshot_sender *sender, size_t size,
                                        struct snapshot_message *ret_message)
 {
     TORC_ASSERT(snapshot_sender_has_chunk(sender));
-    struct base_bytes key, value;
+    struct snapshot_message chunk = {.slot = sender->slot, .offset = sender->offset};
     size_t used = 0;
     enum torc_status status = TORC_OK;
-    while (used < size && (status = snapshot_walk_next(&sender->walk, &key, &value)) == TORC_OK) {
-        if (!is_left_out(key))
-            used = append(sender, used, key, value);
+    while (used < size && (status = read_row(sender)) == TORC_OK) {
+        if (sender->row_offset >= row_size(sender))
+            return TORC_MALFORMED;
+        if (row_size(sender) <= sender->whole_size_max && sender->row_offset == 0) {
+            used = append(sender, used, SIZE_MAX);
+            continue;
+        }
+        if (used == 0) {
+            chunk.row_size = row_size(sender);
+            used = append(sender, used, size);
+        }
+        break;
     }
     if (status == TORC_DAMAGED)
         return status;
     sender->ended = status == TORC_NOT_FOUND;
-    *ret_message =
-        (struct snapshot_message){.type = sender->ended ? SNAPSHOT_LAST_ROWS : SNAPSHOT_ROWS,
-                                  .slot = sender->slot,
-                                  .offset = sender->offset,
-                                  .bytes = base_bytes_of(sender->chunk, used)};
-    if (sender->offset % ITERATOR_BYTES_MAX + used >= ITERATOR_BYTES_MAX)
+    chunk.type = sender->ended ? SNAPSHOT_LAST_ROWS : SNAPSHOT_ROWS;
+    chunk.bytes = base_bytes_of(sender->chunk, used);
+    *ret_message = chunk;
+    if (sender->offset >= sender->pause_at && !sender->has_row) {
         snapshot_walk_pause(&sender->walk);
-    sender->offset += used;
+        sender->pause_at = sender->offset + ITERATOR_BYTES_MAX;
+    }
     return TORC_OK;
 }

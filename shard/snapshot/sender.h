@@ -13,10 +13,11 @@
 struct snapshot_sender; /* Opaque. */
 
 /* Takes a view of the store, whose applied state and members are those of `start`. Borrows kv and
- * allocator. */
+ * allocator. Rows above `whole_size_max` bytes are sent in pieces. NULL: the group's sums do not decode. */
 struct snapshot_sender *snapshot_sender_new(const struct base_allocator *allocator,
                                             struct store_kv *kv, uint32_t group,
-                                            const struct snapshot_start *start);
+                                            const struct snapshot_start *start,
+                                            size_t whole_size_max);
 void snapshot_sender_free(struct snapshot_sender *sender);
 
 /* The OFFER. Its bytes live as long as the sender. */
@@ -28,7 +29,8 @@ enum torc_status snapshot_sender_receive(struct snapshot_sender *sender,
 /* Whether the receiver has room for another chunk, and there is one. */
 bool snapshot_sender_has_chunk(const struct snapshot_sender *sender);
 /* Makes that chunk, which ends with the row that reaches `size`. It is valid until the next call.
- * TORC_DAMAGED: the store does not read back. */
+ * TORC_DAMAGED: the store does not read back, or the rows that were read do not match the group's sums.
+ * TORC_MALFORMED: a RESEND has named a place beyond its row. */
 enum torc_status snapshot_sender_chunk(struct snapshot_sender *sender, size_t size,
                                        struct snapshot_message *ret_message) TORC_MUST_CHECK;
 

@@ -151,6 +151,7 @@ void check_rows(struct sim *sim)
             if (!must_agree(sim, host, g))
                 continue;
             check_index(sim, host, g);
+            check_sums(sim, host, g);
             check_index_rows(sim, host, g);
             for (const char *letter = spaces; first != NULL && *letter != '\0'; letter++)
                 compare_space(sim, first, host, g, *letter);

@@ -43,6 +43,7 @@ static void compare(struct sim *sim, const struct sim_host *host, uint32_t group
 
 void check_state(struct sim *sim, struct sim_host *host)
 {
+    check_sums_trusted(sim, host);
     for (uint32_t g = 0; g <= sim->group_last; g++) {
         struct consensus_info info;
         struct shard_state state;

@@ -178,6 +178,12 @@ void check_idle(struct sim *sim, struct sim_host *host, const struct shard_node_
 /* check_rows.c: at rest. */
 void check_rows(struct sim *sim);
 
+/* check_sums.c */
+/* Compares the sums of a group on the host with its rows. */
+void check_sums(struct sim *sim, const struct sim_host *host, uint32_t group);
+/* After each turn: no replica takes itself for damaged. */
+void check_sums_trusted(struct sim *sim, const struct sim_host *host);
+
 /* ---- Vnodes ---- */
 
 /* check_owner.c: a replica has applied something; at rest. */

@@ -68,7 +68,7 @@
     {"REMOVAL_BLIND", "expiry linearizability", 7}, {"RECORD_BY_SESSION", "expiry " EFFECTS, 8},
     {"RECORD_NOT_ASKED", EFFECTS, 12}, {"RECORDS_NOT_LOADED", "agreement " EFFECTS, 2},
     {"REFUSAL_UNRECORDED", EFFECTS, 44}, {"LAST_TIME_UNCHECKED", EFFECTS, 72},
-    {"DELETE_IN_BATCH_UNSEEN", "agreement " EFFECTS, 6}, {"INDEX_ROW_MISSING", "agreement", 15},
+    {"DELETE_IN_BATCH_UNSEEN", "agreement " EFFECTS, 6}, {"INDEX_ROW_MISSING", "agreement sums", 15},
     {"INDEX_ROW_KEPT", "agreement liveness", 5}, {"INDEX_VERSION_WRONG", "agreement", 147},
     {"APPEND_REFUSED", "linearizability", 9}, {"TTL_TOO_LONG", "expiry", 3},
     {"APPEND_DROPS_TTL", "own", 72}, {"GAP_NOT_ZERO", "own", 7}, {"ABSENT_BUT_STORED", "own", 731},
@@ -144,10 +144,13 @@
 
 /* Members and snapshots. These come last. */
 #define FIRST_OF_REPAIRS "SNAPSHOT_WITHOUT_VIEW"
-{"SNAPSHOT_WITHOUT_VIEW", "snapshots agreement", 7},
-{"SNAPSHOT_WITHOUT_RECORDS", "snapshots agreement", 1},
-{"SNAPSHOT_WITHOUT_LOCKS", "snapshots agreement", 8},
-{"SNAPSHOT_WITHOUT_EXPIRY", "snapshots agreement", 1},
+{"SNAPSHOT_WITHOUT_VIEW", "snapshots agreement sums", 7},
+{"SNAPSHOT_WITHOUT_RECORDS", "snapshots agreement sums", 1},
+{"SNAPSHOT_WITHOUT_LOCKS", "snapshots agreement sums", 8},
+{"SNAPSHOT_WITHOUT_EXPIRY", "snapshots agreement sums", 1},
+{"SUM_KEEPS_OLD_ROW", "sums", 1},
+{"COPY_ITERATION_SKIPS", "sums", 7},
+{"SNAPSHOT_ITERATION_SKIPS", "sums", 1},
 {"SNAPSHOT_UNMARKED", "snapshots agreement", 7},
 {"SNAPSHOT_HALF_IS_WHOLE", "snapshots agreement", 7},
 {"SNAPSHOT_OLD_ROWS_KEPT", "snapshots agreement", 7},

@@ -256,7 +256,9 @@ static void send_whole_snapshot(struct fuzz *fuzz)
         return;
     start.members = members_on(fuzz, fuzz->from);
     struct snapshot_sender *sender =
-        snapshot_sender_new(system, trio_kv(fuzz->trio, fuzz->from), 1, &start);
+        snapshot_sender_new(system, trio_kv(fuzz->trio, fuzz->from), 1, &start, SIZE_MAX);
+    if (sender == NULL)
+        return;
     struct snapshot_message message = {SNAPSHOT_PULL, start.state.slot, .limit = 1};
     bool has_rows = snapshot_sender_receive(sender, &message) == TORC_OK &&
                     snapshot_sender_chunk(sender, sizeof(bytes) / 2, &message) == TORC_OK;
@@ -271,7 +273,8 @@ static void send_whole_snapshot(struct fuzz *fuzz)
     uint8_t offer[OFFER_SIZE_MAX];
     message.slot = start.state.slot = take_near(fuzz->input, start.state.slot);
     struct base_bytes offered = base_bytes_of(offer, take_offer(fuzz->input, start, offer));
-    deliver_snapshot(fuzz, &(struct snapshot_message){SNAPSHOT_OFFER, message.slot, 0, 0, offered});
+    deliver_snapshot(fuzz,
+                     &(struct snapshot_message){SNAPSHOT_OFFER, message.slot, .bytes = offered});
     trio_run(fuzz->trio, 5);
     deliver_snapshot(fuzz, &message);
     trio_run(fuzz->trio, 20);

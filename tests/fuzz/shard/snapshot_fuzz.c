@@ -19,6 +19,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 enum { GROUP = 2, OLD_SLOT = 3, NEW_SLOT = 7, ROWS = 6, STEPS_MAX = 100, MEMORY_MAX = 1 << 20 };
 enum { KEY_SIZE_MAX = SHARD_KEY_SPACE_SIZE + 3, VALUE_SIZE_MAX = 8, CHUNK_ROWS_MAX = 3 };
+/* The rows that have a value are sent in pieces. */
+enum { WHOLE_SIZE_MAX = SNAPSHOT_ROW_HEAD_SIZE + SHARD_KEY_SPACE_SIZE + 1 };
 
 struct fuzz {
     struct input input;
@@ -112,6 +114,7 @@ static void send_to_receiver(struct fuzz *fuzz, enum snapshot_message_type type)
         .bytes = base_bytes_of(memmove(rows + sizeof(rows) - size, rows, size), size)};
     message.slot = take_near(input, fuzz->progress->start.state.slot);
     message.offset = take_near(input, fuzz->progress->bytes);
+    message.row_size = take(input) % 4 == 1 ? take_near(input, size) : 0;
     (void)!snapshot_install_receive(fuzz->install, &message, fuzz->now_ms);
 }
 
@@ -122,6 +125,7 @@ static void send_to_sender(struct fuzz *fuzz, enum snapshot_message_type type)
         .type = type, .slot = NEW_SLOT, .bytes = base_bytes_of(key, take_key(&fuzz->input, key))};
     message.offset = take_near(&fuzz->input, fuzz->progress->bytes);
     message.limit = take_near(&fuzz->input, message.offset + 100);
+    message.row_offset = take_near(&fuzz->input, 0);
     (void)!snapshot_sender_receive(fuzz->sender, &message);
 }
 
@@ -144,8 +148,10 @@ static void send_chunk(struct fuzz *fuzz, bool is_lost)
         return;
     enum torc_status status =
         snapshot_sender_chunk(fuzz->sender, 1 + take(&fuzz->input) % 32u, &chunk);
+    if (status == TORC_MALFORMED) /* A made-up RESEND has named a place beyond its row. */
+        return;
     TORC_ASSERT(status == TORC_OK);
-    struct base_bytes rows = chunk.bytes, key, value;
+    struct base_bytes rows = chunk.row_size == 0 ? chunk.bytes : base_bytes_of(NULL, 0), key, value;
     while (store_rows_next(&rows, &key, &value))
         TORC_ASSERT(is_of_group(key));
     TORC_ASSERT(rows.size == 0);
@@ -222,7 +228,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct fuzz fuzz = {.input = {data, size},
                         .source = make_store(allocator, NEW_SLOT),
                         .target = make_store(allocator, OLD_SLOT)};
-    fuzz.sender = snapshot_sender_new(allocator, fuzz.source, GROUP, &start);
+    fuzz.sender = snapshot_sender_new(allocator, fuzz.source, GROUP, &start, WHOLE_SIZE_MAX);
     uint64_t other_rows = hash_of_other_rows(fuzz.target);
     run(&fuzz, allocator);
     TORC_ASSERT(hash_of_other_rows(fuzz.target) == other_rows);

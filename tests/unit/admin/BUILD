@@ -46,6 +46,7 @@ cc_library(
         "ring_plan_test",
         "size_test",
         "time_left_test",
+        "verify_rows_test",
         "verify_test",
         "watch_test",
     ]
@@ -269,6 +270,14 @@ torc_unit_test(
     deps = [
         "//admin/backup",
         "//tests/lib:scratch",
+    ],
+)
+
+torc_unit_test(
+    name = "backup/spread_test",
+    deps = [
+        "//admin/backup",
+        "//ring",
     ],
 )
 

@@ -21,7 +21,10 @@ Test(verify, a_sound_cluster_passes, .timeout = 60)
     cr_assert_str_eq(text,
                      "64 keys read in 3 shards\n"
                      "vnodes are moving, so some keys may have been read twice or not at all\n"
-                     "each is in the one shard that owns it, and the replicas agree\n");
+                     "each is in the one shard that owns it\n"
+                     "rows not compared: shard 1: node 1 runs an older torc\n"
+                     "rows not compared: shard 2: node 1 runs an older torc\n"
+                     "rows not compared: shard 3: node 1 runs an older torc\n");
     mock_stop(&mock);
 }
 

@@ -66,6 +66,7 @@ torc_unit_test(
         "node/status_test",
         "node/three_phase_test",
         "node/transaction_test",
+        "node/verify_test",
         "node/walks_test",
     ]
 ]
@@ -310,7 +311,9 @@ torc_unit_test(
         "machine/machine_test",
         "machine/txn_test",
         "machine/merge_test",
+        "machine/first_count_test",
         "machine/records_test",
+        "machine/sums_test",
         "machine/vnodes_test",
         "machine/walk_test",
         "machine/watched_test",

@@ -7,7 +7,7 @@
 
 static const struct wire_limits limits = {256, 4096, 65536};
 
-enum { LAST_OP = WIRE_OP_TXN_DO_COMMIT };
+enum { LAST_OP = WIRE_OP_ROWS_COUNTED };
 
 /* One request being put together. */
 struct built {
@@ -265,6 +265,7 @@ Test(op, conditions_and_times_fit_their_type)
         [WIRE_OP_CLOSE] = {"0", "0"},         [WIRE_OP_RESERVE] = {"0", "0"},
         [WIRE_OP_SWAP] = {"0", "0"},          [WIRE_OP_TXN_DECIDE] = {"0", "0"},
         [WIRE_OP_TXN_PRECOMMIT] = {"0", "0"}, [WIRE_OP_TXN_DO_COMMIT] = {"0", "0"},
+        [WIRE_OP_COUNT_ROWS] = {"0", "0"},    [WIRE_OP_ROWS_COUNTED] = {"0", "0"},
     };
     for (int type = 0; type < 40; type++) {
         for (int condition = 0; condition < 12; condition++) {
@@ -318,6 +319,7 @@ Test(op, unused_fields_are_refused)
         bool a = type == WIRE_OP_ADD || type == WIRE_OP_SWAP || type == WIRE_OP_SET_RANGE ||
                  type == WIRE_OP_SCAN || type == WIRE_OP_COUNT || type == WIRE_OP_CLEAR ||
                  type == WIRE_OP_SETTINGS || (type >= WIRE_OP_GET_RANGE && type <= WIRE_OP_SET_BIT);
+        a |= type == WIRE_OP_ROWS_COUNTED;
         cr_assert_eq(read_one(op), a ? TORC_OK : TORC_MALFORMED, "a of %d", number);
         op = op_of(type);
         op.b = 1;
@@ -327,6 +329,7 @@ Test(op, unused_fields_are_refused)
         bool b = type == WIRE_OP_EXPIRE || type == WIRE_OP_RESERVE || type == WIRE_OP_SWAP ||
                  type == WIRE_OP_SCAN || type == WIRE_OP_COUNT || type == WIRE_OP_CLEAR ||
                  (type >= WIRE_OP_GET_RANGE && type < WIRE_OP_SET_BIT);
+        b |= type == WIRE_OP_ROWS_COUNTED;
         cr_assert_eq(read_one(op), b ? TORC_OK : TORC_MALFORMED, "b of %d", number);
         for (unsigned flag = 1; flag <= 128; flag *= 2) {
             op = op_of(type);
@@ -343,7 +346,8 @@ Test(op, unused_fields_are_refused)
                      type == WIRE_OP_ADD_DECIMAL || type == WIRE_OP_PUT || type == WIRE_OP_APPEND ||
                      type == WIRE_OP_SET_RANGE || type == WIRE_OP_GENESIS ||
                      type == WIRE_OP_REMOVE_EXPIRED ||
-                     (type >= WIRE_OP_TXN_PREPARE && type != WIRE_OP_CLOSE && !has_key(type));
+                     (type >= WIRE_OP_TXN_PREPARE && type <= WIRE_OP_TXN_DO_COMMIT &&
+                      type != WIRE_OP_CLOSE && !has_key(type));
         cr_assert_eq(read_one(op), value ? TORC_OK : TORC_MALFORMED, "value of %d", number);
     }
     struct wire_op bit = op_of(WIRE_OP_SET_BIT);

@@ -14,7 +14,9 @@ load("//tests:defs.bzl", "torc_purity_test", "torc_unit_test")
         ],
     )
     for name in [
+        "audit_test",
         "install_test",
+        "range_test",
         "rows_test",
         "sender_test",
         "start_test",

@@ -29,6 +29,7 @@ static struct {
 static void post(struct snapshot_message message)
 {
     uint64_t at = base_prng_range(&prng, 0, FLYING_MAX - 1);
+    cr_assert_leq(message.bytes.size, sizeof(flying[at].bytes), "too large for a message");
     if (message.bytes.size > 0)
         memcpy(flying[at].bytes, message.bytes.data, message.bytes.size);
     message.bytes.data = flying[at].bytes;
@@ -38,10 +39,12 @@ static void post(struct snapshot_message message)
 static void begin(uint64_t seed)
 {
     open_stores();
+    add_large_rows();
+    add_sums();
     memset(flying, 0, sizeof(flying));
     prng = base_prng_seeded(seed);
     struct snapshot_start start = start_at(NEW_SLOT);
-    sender = snapshot_sender_new(allocator, source, GROUP, &start);
+    sender = snapshot_sender_new(allocator, source, GROUP, &start, CHUNK_MAX);
     struct snapshot_message offer = snapshot_sender_offer(sender);
     cr_assert_eq(snapshot_install_new(&config, &offer, target, allocator, now_ms, &install),
                  TORC_OK);
@@ -76,7 +79,8 @@ static void end(void)
     close_stores();
 }
 
-/* The copy is that of the offer's slot, over a bad network, with a busy store and later writes. */
+/* The copy is that of the offer's slot, over a bad network, with a busy store and later writes.
+ * Some rows are much larger than a message. */
 Test(snapshot_install, the_copy_is_exact)
 {
     for (uint64_t seed = 1; seed <= 20; seed++) {
@@ -129,10 +133,40 @@ Test(snapshot_install, a_failed_load_is_not_taken_for_whole)
     while (snapshot_sender_has_chunk(sender)) {
         cr_assert_eq(snapshot_sender_chunk(sender, CHUNK_MAX, &message), TORC_OK);
         cr_assert_eq(snapshot_install_receive(install, &message, now_ms), TORC_OK);
-        store_sim_kv_faults_set(target, (struct store_sim_kv_faults){.write_full = true});
+        if (snapshot_install_progress(install)->last_key.size > 0)
+            store_sim_kv_faults_set(target, (struct store_sim_kv_faults){.write_full = true});
     }
     cr_assert_eq(snapshot_install_progress(install)->stage, SNAPSHOT_FAILED);
     cr_assert(stored_start(target).state.installing);
+    end();
+}
+
+/* The receiver checks by itself that the rows which it has written are those that were offered. */
+Test(snapshot_install, other_rows_than_offered_are_not_installed)
+{
+    begin(1);
+    run_until(SNAPSHOT_RECEIVING);
+    struct snapshot_message message = {.type = SNAPSHOT_LAST_ROWS, .slot = NEW_SLOT};
+    cr_assert_eq(snapshot_install_receive(install, &message, now_ms), TORC_DAMAGED);
+    cr_assert_eq(snapshot_install_progress(install)->stage, SNAPSHOT_FAILED);
+    cr_assert(stored_start(target).state.installing);
+    end();
+}
+
+/* A sender that answers and sends no rows is alive, but the installation does not advance. */
+Test(snapshot_install, offers_are_no_progress)
+{
+    begin(1);
+    run_until(SNAPSHOT_RECEIVING);
+    uint64_t advanced_ms = now_ms;
+    struct snapshot_message message, offer = snapshot_sender_offer(sender);
+    for (int i = 0; i < 10; i++) {
+        cr_assert_eq(snapshot_install_receive(install, &offer, now_ms += 1000), TORC_OK);
+        snapshot_install_turn(install, now_ms, &freed, &message);
+    }
+    cr_assert_eq(snapshot_install_progress(install)->advanced_ms, advanced_ms);
+    run_until(SNAPSHOT_FLUSHING);
+    cr_assert_eq(snapshot_install_progress(install)->advanced_ms, now_ms);
     end();
 }
 
@@ -179,7 +213,7 @@ Test(snapshot_install, an_offer_with_an_impossible_round_is_refused)
     open_stores();
     struct snapshot_start start = start_at(NEW_SLOT);
     start.state.barrier.round = UINT64_C(1) << BASE_GENERATION_ROUND_BITS;
-    sender = snapshot_sender_new(allocator, source, GROUP, &start);
+    sender = snapshot_sender_new(allocator, source, GROUP, &start, CHUNK_MAX);
     struct snapshot_message offer = snapshot_sender_offer(sender);
     install = NULL;
     cr_assert_eq(snapshot_install_new(&config, &offer, target, allocator, 0, &install),

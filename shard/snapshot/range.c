@@ -1,0 +1,136 @@
+#include "shard/snapshot/range.h"
+
+#include "shard/machine/keys.h"
+#include "shard/machine/sums.h"
+#include "shard/snapshot/rows.h"
+
+struct snapshot_range {
+    const struct base_allocator *allocator;
+    struct store_kv *kv;
+    const struct store_snapshot *view;
+    struct snapshot_key next, end; /* A request with these keys goes on with the range. */
+    struct shard_sums *sums;       /* NULL: no sum describes the range. */
+    struct shard_sum unread;       /* The sum of the range, minus the rows that were returned. */
+    uint8_t *rows;
+    size_t size, capacity;
+};
+
+struct snapshot_range *snapshot_range_new(const struct base_allocator *allocator,
+                                          struct store_kv *kv, const struct store_snapshot *view)
+{
+    struct snapshot_range *range = base_alloc(allocator, sizeof(*range));
+    *range = (struct snapshot_range){.allocator = allocator, .kv = kv, .view = view};
+    return range;
+}
+
+void snapshot_range_free(struct snapshot_range *range)
+{
+    if (range == NULL)
+        return;
+    snapshot_key_fini(&range->next, range->allocator);
+    snapshot_key_fini(&range->end, range->allocator);
+    shard_sums_free(range->sums);
+    base_array_free(range->allocator, range->rows, &range->capacity, 1);
+    base_free(range->allocator, range, sizeof(*range));
+}
+
+/* Finds the parts whose rows are exactly those of the range. False: there are no such parts. */
+static bool find_parts(struct base_bytes first, struct base_bytes end, uint32_t *ret_first,
+                       uint32_t *ret_end)
+{
+    uint8_t letter_first[SHARD_KEY_STATE_SIZE], wanted[SHARD_KEY_STATE_SIZE];
+    if (first.size == SHARD_KEY_SPACE_SIZE && first.data[0] == 'd') {
+        shard_key_space_end_write(wanted, 'd', base_get_be32(first.data + 1));
+        *ret_first = SHARD_PART_VNODES;
+        *ret_end = SHARD_PART_NONE;
+    } else if (first.size == SHARD_KEY_STATE_SIZE && first.data[0] == 'g' &&
+               first.data[SHARD_KEY_SPACE_SIZE] >= 'a' && first.data[SHARD_KEY_SPACE_SIZE] <= 'z') {
+        shard_key_letter_write(letter_first, wanted, base_get_be32(first.data + 1),
+                               (char)first.data[SHARD_KEY_SPACE_SIZE]);
+        *ret_first = shard_part_of(first, 0 /* vnode bits: only keys need them */);
+        *ret_end = *ret_first + 1;
+    } else {
+        return false;
+    }
+    return *ret_first != SHARD_PART_NONE &&
+           base_bytes_equal(end, base_bytes_of(wanted, first.size));
+}
+
+static enum torc_status begin(struct snapshot_range *range,
+                              const struct snapshot_range_request *request)
+{
+    uint32_t first, end;
+    shard_sums_free(range->sums);
+    range->sums = NULL;
+    if (find_parts(request->first, request->end, &first, &end)) {
+        if (shard_sums_load(range->allocator, range->kv, range->view,
+                            base_get_be32(request->first.data + 1), &range->sums) != TORC_OK)
+            return TORC_DAMAGED;
+        range->unread = shard_sums_of_parts(range->sums, first, end);
+    }
+    snapshot_key_set(&range->next, range->allocator, request->first);
+    snapshot_key_set(&range->end, range->allocator, request->end);
+    return TORC_OK;
+}
+
+/* Adds the rest of a row to the answer, or its next piece. False: the answer takes no further row. */
+static bool add_row(struct snapshot_range *range, const struct snapshot_range_request *request,
+                    struct base_bytes key, struct base_bytes value)
+{
+    size_t offset = range->size == 0 ? request->row_offset : 0;
+    size_t rest = STORE_ROW_HEAD_SIZE + key.size + value.size - offset;
+    size_t size = rest < request->piece_size ? rest : request->piece_size;
+    if (size < rest && range->size > 0)
+        return false;
+    range->rows =
+        base_array_reserve(range->allocator, range->rows, &range->capacity, range->size + size, 1);
+    snapshot_row_pack(key, value, offset, size, range->rows + range->size);
+    range->size += size;
+    if (size < rest)
+        return false;
+    if (range->sums != NULL && shard_sums_cover(range->sums, key))
+        shard_sum_subtract(&range->unread, shard_sum_of_row(key, value));
+    snapshot_key_set(&range->next, range->allocator, key);
+    range->next.size++; /* Includes the zero byte behind the key. */
+    return offset == 0 && range->size < request->size;
+}
+
+/* A range of one key has no sum. A lookup, which takes another way through the store, checks it instead. */
+static bool is_stored(const struct snapshot_range *range, struct base_bytes key)
+{
+    struct store_value value;
+    if (store_kv_get(range->kv, range->view, key, &value) != TORC_OK)
+        return false;
+    store_value_release(&value);
+    return true;
+}
+
+enum torc_status snapshot_range_read(struct snapshot_range *range,
+                                     const struct snapshot_range_request *request,
+                                     struct base_bytes *ret_rows)
+{
+    bool goes_on =
+        base_bytes_equal(request->first, base_bytes_of(range->next.data, range->next.size)) &&
+        base_bytes_equal(request->end, base_bytes_of(range->end.data, range->end.size));
+    if (!goes_on && begin(range, request) != TORC_OK)
+        return TORC_DAMAGED;
+    struct base_bytes key, value;
+    struct store_iterator *iterator =
+        store_kv_iterate(range->kv, range->view, request->first, request->end);
+    enum torc_status status = store_iterator_next(iterator, &key, &value);
+    if (status == TORC_OK && request->row_offset >= STORE_ROW_HEAD_SIZE + key.size + value.size)
+        status = TORC_MALFORMED;
+    range->size = 0;
+    while (status == TORC_OK && add_row(range, request, key, value))
+        status = store_iterator_next(iterator, &key, &value);
+    store_iterator_free(iterator);
+    if (status == TORC_NOT_FOUND) {
+        bool lacks_rows = range->sums != NULL
+                              ? !shard_sum_equal(range->unread, (struct shard_sum){0})
+                              : range->size == 0 && is_stored(range, request->first);
+        status = lacks_rows ? TORC_DAMAGED : TORC_OK;
+    }
+    if (status == TORC_OK)
+        *ret_rows = base_bytes_of(range->rows, range->size);
+    return status;
+}

@@ -1,0 +1,29 @@
+load("@rules_cc//cc:defs.bzl", "cc_binary")
+load("//tests/cluster:defs.bzl", "torc_cluster_test")
+
+# Deletes keys from the state of a stopped node.
+cc_binary(
+    name = "lose_keys",
+    testonly = True,
+    srcs = ["lose_keys.c"],
+    deps = [
+        "//base",
+        "//store:kv",
+        "//store/driver:rocks",
+    ],
+)
+
+torc_cluster_test(
+    name = "holes_test",
+    srcs = ["//tests/cluster/transactions:main.c"],
+    alone = False,
+    args = [
+        "$(location holes.py)",
+        "$(location :lose_keys)",
+    ],
+    data = [
+        "holes.py",
+        ":lose_keys",
+        "//tests/cluster/transactions:running.py",
+    ],
+)

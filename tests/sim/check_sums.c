@@ -1,0 +1,60 @@
+/*
+ * Checks that the sums of each replica describe its rows, and that no replica takes itself for damaged. The
+ * simulated stores lose no rows. So a replica that finds a mismatch has either kept them wrongly, or has read
+ * its rows wrongly for a snapshot or a move. shard/machine/run.c keeps the sums.
+ */
+#include "shard/machine/keys.h"
+#include "shard/machine/sums.h"
+#include "tests/sim/checks.h"
+#include "tests/sim/sim.h"
+
+static void subtract_rows(struct store_kv *kv, uint32_t group, unsigned vnode_bits,
+                          const struct shard_sums *sums, struct shard_sum *parts)
+{
+    for (const char *space = "deg"; *space != '\0'; space++) {
+        uint8_t first[SHARD_KEY_SPACE_SIZE], end[SHARD_KEY_SPACE_SIZE];
+        struct base_bytes key, value;
+        shard_key_space_write(first, *space, group);
+        shard_key_space_end_write(end, *space, group);
+        struct store_iterator *rows = store_kv_iterate(
+            kv, NULL, base_bytes_of(first, sizeof(first)), base_bytes_of(end, sizeof(end)));
+        while (store_iterator_next(rows, &key, &value) == TORC_OK) {
+            if (shard_sums_cover(sums, key))
+                shard_sum_subtract(&parts[shard_part_of(key, vnode_bits)],
+                                   shard_sum_of_row(key, value));
+        }
+        store_iterator_free(rows);
+    }
+}
+
+void check_sums(struct sim *sim, const struct sim_host *host, uint32_t group)
+{
+    struct shard_sums *sums;
+    if (shard_sums_load(sim->allocator, host->gather, NULL, group, &sums) != TORC_OK)
+        sim_fail(sim, "sums", "group %u: the sums on node %u do not decode", group, host->id);
+    unsigned vnode_bits = shard_node_map(host->node)->vnode_bits;
+    uint32_t count = shard_part_count(vnode_bits);
+    struct shard_sum *parts = base_alloc(sim->allocator, count * sizeof(*parts));
+    for (uint32_t part = 0; part < count; part++)
+        parts[part] = shard_sums_of_part(sums, part);
+    subtract_rows(host->gather, group, vnode_bits, sums, parts);
+    for (uint32_t part = 0; part < count; part++) {
+        if (!shard_sum_equal(parts[part], (struct shard_sum){0}))
+            sim_fail(sim, "sums", "group %u: the sum of part %u on node %u is not that of its rows",
+                     group, part, host->id);
+    }
+    const struct shard_first_count *first = shard_sums_first_count(sums);
+    if (first->has_leaders && (!first->is_done || !shard_sum_equal(first->found, first->leaders)))
+        sim_fail(sim, "sums", "group %u: node %u has counted other rows than its leader", group,
+                 host->id);
+    base_free(sim->allocator, parts, count * sizeof(*parts));
+    shard_sums_free(sums);
+}
+
+void check_sums_trusted(struct sim *sim, const struct sim_host *host)
+{
+    const struct shard_node_counters *counters = shard_node_counters(host->node);
+    if (counters->damaged > 0)
+        sim_fail(sim, "sums", "group %u: node %u has read rows that do not match its sums",
+                 counters->damaged_group, host->id);
+}

@@ -9,7 +9,8 @@
 struct admin_rebuilds {
     uint32_t count; /* Replicas that receive a snapshot, or wait for one. */
     uint64_t bytes, bytes_per_second;
-    uint64_t left_ms; /* 0: not known yet. */
+    uint64_t left_ms;    /* 0: not known. */
+    uint64_t stalled_ms; /* A snapshot has not advanced for so long. 0: all advance. */
 };
 
 /* Adds those of a node. NULL is a no-op. */

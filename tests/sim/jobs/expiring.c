@@ -10,7 +10,13 @@
 
 #include "tests/sim/operator.h"
 
-enum { EXPIRING_LIFE_MS_MAX = 100 };
+#define EXPIRING_PHASE "t:{e}generation t:{e}key"
+enum {
+    EXPIRING_LIFE_MS_MAX = 150,
+    EXPIRING_RUSH_MS = 300, /* Clients go on reading for so long after the key should expire. */
+    EXPIRING_OTHER_KEYS = 4,
+    EXPIRING_GENERATIONS = 60,
+};
 
 /* Returns the phase in the first two values, and checks it against real time. */
 static uint64_t phase_take(struct job *job)
@@ -33,19 +39,14 @@ static uint64_t phase_take(struct job *job)
     return phase;
 }
 
-static void counted(struct job *job)
+/* Notes the step's place in the order of a counter, and checks it against the other phases. */
+static void place_take(struct job *job, uint64_t phase, uint32_t counter, int64_t place)
 {
     struct sim_expiring *expiring = &job->sim->jobs->expiring;
-    if (job->outcome != HISTORY_OK)
-        return;
-    uint64_t phase = phase_take(job);
-    /* An increment comes before the reads of its result. */
-    int64_t place = 2 * job_number(job, 2) - job->expiring.increments;
     for (size_t other = 0; other < expiring->count / EXPIRING_COUNTERS; other++) {
-        struct expiring_span *span =
-            &expiring->spans[other * EXPIRING_COUNTERS + job->expiring.counter];
+        struct expiring_span *span = &expiring->spans[other * EXPIRING_COUNTERS + counter];
         if ((other < phase && span->last > place) || (other > phase && span->first < place))
-            job_fail(job, "the counter puts phase %llu on the wrong side of phase %zu",
+            job_fail(job, "counter %u puts phase %llu on the wrong side of phase %zu", counter,
                      (unsigned long long)phase, other);
         if (other == phase && place < span->first)
             span->first = place;
@@ -54,25 +55,88 @@ static void counted(struct job *job)
     }
 }
 
-bool expiring_begin(struct job *job)
+static void step_send(struct job *job);
+
+static void renewed(struct job *job)
+{
+    if (job->outcome == HISTORY_OK && job_rushes(job))
+        step_send(job);
+}
+
+static void renew(struct job *job)
 {
     struct sim_expiring *expiring = &job->sim->jobs->expiring;
+    uint32_t life_ms = 1 + job_draw(job, EXPIRING_LIFE_MS_MAX);
+    expiring->renewals++;
+    expiring->renewed_phase = expiring->phase;
+    job_rush(job, (life_ms + EXPIRING_RUSH_MS) * UINT64_C(1000));
+    job_add(job, "INCR t:{e}generation");
+    job_add(job, "SET t:{e}key 1 PX %u", life_ms);
+    job_send(job, 0, renewed);
+}
+
+/* Only few expiries meet two readers and a third group at the right moment. So runs that have the groups
+ * and clients for that keep their clients together for many generations. */
+static bool wants_next_generation(struct job *job)
+{
+    const struct sim_options *options = &job->sim->options;
+    const struct sim_expiring *expiring = &job->sim->jobs->expiring;
+    return options->groups >= 3 && options->clients >= 8 && options->seed % 2 == 1 &&
+           expiring->renewals < EXPIRING_GENERATIONS && expiring->phase % 2 == 1 &&
+           expiring->phase > expiring->renewed_phase && sim_chance(job->sim, 400);
+}
+
+/* An increment comes before the reads of its result. */
+static void incremented(struct job *job)
+{
+    if (job->outcome != HISTORY_OK)
+        return;
+    place_take(job, phase_take(job), job->expiring.counter, 2 * job_number(job, 2) - 1);
+    if (job_rushes(job))
+        step_send(job);
+}
+
+static void counters_read(struct job *job)
+{
+    if (job->outcome != HISTORY_OK)
+        return;
+    uint64_t phase = phase_take(job);
+    for (uint32_t counter = 0; counter < EXPIRING_COUNTERS; counter++)
+        place_take(job, phase, counter, 2 * job_number(job, 2 + counter));
+    if (job_rushes(job))
+        step_send(job);
+}
+
+static void step_send(struct job *job)
+{
+    const struct sim_expiring *expiring = &job->sim->jobs->expiring;
+    if (wants_next_generation(job)) {
+        renew(job);
+        return;
+    }
+    job->expiring.least_phase = expiring->phase;
+    if (job->client->index % 3 == 0) {
+        job_add(job, "MGET " EXPIRING_PHASE " t:ec0 t:ec1 t:ec2");
+        job_send(job, sim_chance(job->sim, 800) ? JOB_PLAIN : JOB_READS, counters_read);
+        return;
+    }
+    job->expiring.counter = job_draw(job, EXPIRING_COUNTERS);
+    job_add(job, "MGET " EXPIRING_PHASE);
+    job_add(job, "INCR t:ec%u", job->expiring.counter);
+    /* Writers queue for this key. Meanwhile each has locked the phase, but not yet its counter. */
+    job_add(job, "SET t:ex%u 1", (uint32_t)(expiring->renewals % EXPIRING_OTHER_KEYS));
+    job_send(job, sim_chance(job->sim, 850) ? JOB_UNDECLARED : 0, incremented);
+}
+
+bool expiring_begin(struct job *job)
+{
     /* Below that level, a key may expire under the second of two transactions that read it. */
     if (upgrade_first_level(job->sim) < CLUSTER_LEVEL_GUARDS)
         return false;
-    bool is_gone = expiring->phase == 0 || expiring->phase % 2 == 1;
-    if (sim_chance(job->sim, is_gone ? 300 : 20)) {
-        expiring->renewals++;
-        job_add(job, "INCR t:eg");
-        job_add(job, "SET t:ek 1 PX %u", 1 + job_draw(job, EXPIRING_LIFE_MS_MAX));
-        job_send(job, 0, NULL);
+    if (job_rushes(job) || sim_chance(job->sim, 500)) {
+        step_send(job);
         return true;
     }
-    job->expiring.least_phase = expiring->phase;
-    job->expiring.counter = job_draw(job, EXPIRING_COUNTERS);
-    job->expiring.increments = sim_chance(job->sim, 650);
-    job_add(job, "MGET t:eg t:ek");
-    job_add(job, "%s t:ec%u", job->expiring.increments ? "INCR" : "GET", job->expiring.counter);
-    job_send(job, job->expiring.increments ? 0 : JOB_READS, counted);
+    renew(job);
     return true;
 }

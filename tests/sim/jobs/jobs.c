@@ -39,6 +39,22 @@ uint32_t job_draw(struct job *job, uint32_t count)
     return (uint32_t)sim_draw(job->sim, 0, count - 1);
 }
 
+void job_rush(struct job *job, uint64_t us)
+{
+    job->sim->jobs->rush = job->workload;
+    job->sim->jobs->rush_end_us = job->sim->now_us + us;
+}
+
+static bool is_rush(const struct sim *sim)
+{
+    return sim->now_us < sim->jobs->rush_end_us && !sim->healed;
+}
+
+bool job_rushes(const struct job *job)
+{
+    return is_rush(job->sim) && job->sim->jobs->rush == job->workload && job->is_last;
+}
+
 bool job_has_databases(const struct job *job)
 {
     const struct router_map *map =
@@ -61,14 +77,19 @@ static struct job *job_new(struct sim *sim, struct sim_client *client, uint32_t 
 bool jobs_ask(struct sim *sim, struct sim_client *client)
 {
     uint64_t most = sim->options.operations_max;
-    if (!sim->routers[client->router].is_whole || !sim_chance(sim, sim->jobs->share))
+    bool rushes = is_rush(sim);
+    if (!sim->routers[client->router].is_whole || (!rushes && !sim_chance(sim, sim->jobs->share)))
         return false;
-    uint64_t count = sim_chance(sim, 700) ? 1 : sim_draw(sim, 2, JOBS_PIPELINE_MAX);
+    uint64_t count = rushes || sim_chance(sim, 700) ? 1 : sim_draw(sim, 2, JOBS_PIPELINE_MAX);
     for (uint32_t i = 0; i < count && (most == 0 || sim->operations_asked < most);) {
         const struct workload *workload =
             &workloads[sim_chance(sim, 500) ? sim->jobs->favourite
                                             : sim_draw(sim, 0, WORKLOAD_COUNT - 1)];
+        if (rushes)
+            workload = sim->jobs->rush;
+        rushes = false; /* That workload may have nothing to send. */
         struct job *job = job_new(sim, client, i, workload->checker);
+        job->workload = workload;
         job->is_last = i + 1 == count;
         if (!workload->begin(job))
             continue;

@@ -15,7 +15,7 @@
 
 enum {
     JOBS_DATABASES = 256,
-    JOBS_VOLATILE_KEYS_MAX = 28, /* Keys that may expire or appear while no client waits. */
+    JOBS_VOLATILE_KEYS_MAX = 33, /* Keys that may expire or appear while no client waits. */
 };
 
 struct job;

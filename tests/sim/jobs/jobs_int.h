@@ -14,7 +14,7 @@ enum {
     LISTS_OPEN = 5, /* Lists that are in use at one time. */
     LISTS_ACCESSES_MAX = 4,
     MODEL_KEYS = 4,
-    EXPIRING_COUNTERS = 2,
+    EXPIRING_COUNTERS = 3,
     SWAPS_PAIRS = 8, /* Pairs of databases, from database 1 on. model.c has the higher ones. */
 };
 
@@ -23,6 +23,8 @@ enum job_flags {
     JOB_READS = 1, /* A script goes by EVAL_RO. */
     JOB_PLAIN = 2, /* One command, as it is. */
     JOB_EXEC = 4,  /* Inside MULTI. No other step of a job that watches keys is. */
+    /* As a script that declares no key. Its router cannot keep it apart from others on its keys. */
+    JOB_UNDECLARED = 8,
 };
 
 struct lists_access {
@@ -45,7 +47,8 @@ struct job {
     struct sim *sim;
     struct sim_client *client;
     const char *checker;
-    bool is_last; /* Only the last job of a pipeline may have several steps. */
+    const struct workload *workload; /* NULL for the final jobs. */
+    bool is_last;                    /* Only the last job of a pipeline may have several steps. */
     bool watches, watch_failed;
 
     /* The next step. */
@@ -90,15 +93,16 @@ struct job {
         struct {
             uint64_t least_phase; /* The latest one in any reply before the step was sent. */
             uint32_t counter;
-            bool increments;
         } expiring;
     };
 };
 
 struct sim_jobs {
     struct job jobs[SIM_CLIENTS_MAX][JOBS_PIPELINE_MAX];
-    uint32_t share;     /* Per mille of the pipelines that go to whole routers. */
-    uint32_t favourite; /* This workload gets half of the jobs, so that they meet. */
+    uint32_t share;              /* Per mille of the pipelines that go to whole routers. */
+    uint32_t favourite;          /* This workload gets half of the jobs, so that they meet. */
+    const struct workload *rush; /* All jobs are of this workload until that time. */
+    uint64_t rush_end_us;
 
     struct sim_lists {
         struct history_graph *graph;
@@ -124,7 +128,9 @@ struct sim_jobs {
         size_t count, capacity;
     } swaps;
     struct sim_expiring {
-        uint64_t phase, renewals;
+        uint64_t phase; /* The latest one in any reply. */
+        uint64_t renewals,
+            renewed_phase;           /* Renewals that were sent, and `phase` at the last one. */
         struct expiring_span *spans; /* By phase, then by counter. */
         size_t count, capacity;
     } expiring;
@@ -141,6 +147,10 @@ struct sim_jobs {
 
 /* Returns a number below `count`. */
 uint32_t job_draw(struct job *job, uint32_t count);
+/* For a race that lasts only a moment: all jobs that begin in this time are of this job's workload. */
+void job_rush(struct job *job, uint64_t us);
+/* Returns true during such a time of its workload, if the job may send another step. */
+bool job_rushes(const struct job *job);
 /* Returns true if the job's router knows that the cluster has databases and reservations. */
 bool job_has_databases(const struct job *job);
 

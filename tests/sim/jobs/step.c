@@ -108,8 +108,8 @@ static void script_write(struct job *job, unsigned flags, enum role role)
     struct words keys, words;
     words_find(job->commands, '\0', JOBS_KEY_PREFIX, &keys);
     words_find(job->commands, '\0', "", &words);
-    if (sim_chance(job->sim, 400)) {
-        keys.count = job_draw(job, (uint32_t)keys.count);
+    if ((flags & JOB_UNDECLARED) != 0 || sim_chance(job->sim, 400)) {
+        keys.count = (flags & JOB_UNDECLARED) != 0 ? 0 : job_draw(job, (uint32_t)keys.count);
         job->sim->coverage->scripts_undeclared++;
     }
     job->sim->coverage->scripts++;
@@ -139,8 +139,8 @@ static void body_write(struct job *job, unsigned flags)
     bool several = strchr(job->commands, ';') != strrchr(job->commands, ';');
     bool by_exec = (flags & JOB_EXEC) != 0 ||
                    (is_free && !job->watches && sim_chance(sim, several ? 550 : 250));
-    bool by_script =
-        job->script != NULL || (several && !by_exec) || (is_free && sim_chance(sim, 300));
+    bool by_script = job->script != NULL || (flags & JOB_UNDECLARED) != 0 ||
+                     (several && !by_exec) || (is_free && sim_chance(sim, 300));
     enum role role = by_exec ? ROLE_STATUS : ROLE_RESULT;
     if (by_exec)
         command_write(job, "MULTI", ROLE_STATUS);

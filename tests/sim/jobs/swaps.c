@@ -15,7 +15,7 @@
 #include "tests/sim/operator.h"
 
 #define SWAPS_ALL "t:d0 t:d1 t:d2 t:d3"
-enum { SWAPS_KEYS = 4, BOTH_SIDES = 3 };
+enum { SWAPS_KEYS = 4, BOTH_SIDES = 3, SWAPS_RUSH_US = 100000 };
 
 static void database_draw(struct job *job)
 {
@@ -76,6 +76,8 @@ static void read_stamps(struct job *job, bool all)
     job_send(job, all ? JOB_READS : JOB_PLAIN, stamps_read);
 }
 
+static void read_twice(struct job *job);
+
 static void read_twice_ended(struct job *job)
 {
     for (uint32_t i = 1; i <= SWAPS_KEYS && job->outcome == HISTORY_OK; i++) {
@@ -83,6 +85,8 @@ static void read_twice_ended(struct job *job)
             job_number(job, 0) != (job_number(job, i) != 0 ? SWAPS_KEYS : 0))
             job_fail(job, "the keys of database %u differ", job->database);
     }
+    if (job->outcome == HISTORY_OK && job_rushes(job))
+        read_twice(job);
 }
 
 /* A script that does not declare the keys first reads their versions, and then each value by itself. */
@@ -92,7 +96,7 @@ static void read_twice(struct job *job)
     job_add(job, "EXISTS " SWAPS_ALL);
     for (uint32_t i = 0; i < SWAPS_KEYS; i++)
         job_add(job, "GET t:d%u", i);
-    job_send(job, JOB_READS, read_twice_ended);
+    job_send(job, JOB_READS | JOB_UNDECLARED, read_twice_ended);
 }
 
 static void write_stamps(struct job *job, struct sim_swaps *swaps)
@@ -117,7 +121,8 @@ static void swapped(struct job *job);
 
 static void swap(struct job *job)
 {
-    job->swaps.swaps_left--;
+    if (--job->swaps.swaps_left > 0)
+        job_rush(job, SWAPS_RUSH_US);
     job->sim->jobs->swaps.pairs[job->swaps.pair].begun++;
     job_add(job, "SWAPDB %u %u", 1 + 2 * job->swaps.pair, 2 + 2 * job->swaps.pair);
     job_send(job, JOB_PLAIN, swapped);
@@ -178,10 +183,10 @@ bool swaps_begin(struct job *job)
     if (!job_has_databases(job))
         return false;
     job->swaps.pair = swaps->pair;
-    if (swap_fits(&job->sim->options) && sim_chance(job->sim, 200)) {
-        swaps_send(job);
-    } else if (sim_chance(job->sim, 250)) {
+    if (job_rushes(job) && sim_chance(job->sim, 800)) {
         read_twice(job);
+    } else if (swap_fits(&job->sim->options) && sim_chance(job->sim, 200)) {
+        swaps_send(job);
     } else if (sim_chance(job->sim, 500)) {
         read_stamps(job, sim_chance(job->sim, 800));
     } else if (sim_chance(job->sim, 850)) {

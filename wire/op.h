@@ -228,6 +228,13 @@ enum wire_answer_status {
     WIRE_TOO_EARLY,
 };
 
+/* Details of WIRE_BUSY which say that the leader takes requests on other keys. Other details are
+ * below these, and mean nothing. */
+enum wire_busy_detail {
+    WIRE_BUSY_KEY = 1 << 16, /* The key is locked or moves, and the request cannot wait for it. */
+    WIRE_BUSY_STUCK,         /* The same, and the key has been locked for a second or more. */
+};
+
 enum wire_result_kind {
     WIRE_RESULT_NIL = 1, /* The key is absent, or the condition did not hold. */
     WIRE_RESULT_OK,      /* Done, without a value. */

@@ -39,6 +39,10 @@ struct router_recipient {
     bool writes;
 };
 
+struct router_share {
+    size_t recipient_count, bytes_size;
+};
+
 struct router_request {
     enum router_request_state state;
     bool keyed;   /* Goes to the group of a key or token. If false, it only waits for a map. */
@@ -68,9 +72,10 @@ struct router_request {
     uint64_t serial;      /* Orders requests with the same deadline. */
     size_t deadline_rank; /* Its place in courier->deadlines. */
     uint32_t sent_node, sent_incarnation;
-    const char *reason;   /* Why the newest copy has failed; NULL: it has not. */
-    uint32_t pauses;      /* How often it has waited because no group owned its vnode. */
-    uint64_t route_at_us; /* UNROUTED with a map: when to ask the owner again. */
+    const char *reason;        /* Why the newest copy has failed; NULL: it has not. */
+    uint32_t pauses;           /* How often it has waited because no group owned its vnode. */
+    uint64_t route_at_us;      /* UNROUTED with a map: when to ask the owner again. */
+    struct router_share stuck; /* Its part of courier->stuck. */
     struct router_buffer bytes;
     struct router_recipient *recipients; /* One for each operation, or one for a whole request. */
     size_t recipient_count, recipient_capacity;
@@ -173,6 +178,7 @@ struct router_courier {
     size_t stale_count;                                /* Requests that any replica may answer. */
     struct router_request **deadlines; /* All requests, as a heap: the first deadline is on top. */
     size_t deadline_capacity;
+    struct router_share stuck; /* Waits for keys that stay locked (locked_keys.c). */
     struct router_request_list unrouted;
     uint64_t unrouted_at_us; /* The lowest route_at_us of these, or an earlier time. */
     size_t bucket_count;     /* A power of two. */
@@ -244,6 +250,14 @@ void router_request_destroy(struct router_courier *courier, struct router_reques
 /* Like router_courier_add_request, but also takes a request whose deadline has passed. */
 void router_request_add_whole(struct router_courier *courier,
                               const struct router_courier_request *added, bool is_part);
+
+/* locked_keys.c */
+
+/* Handles a sent request that the leader has refused with this detail of WIRE_BUSY. */
+void router_request_locked(struct router_courier *courier, struct router_request *request,
+                           enum wire_busy_detail detail);
+/* Takes the request out of courier->stuck. */
+void router_request_unstick(struct router_courier *courier, struct router_request *request);
 
 /* split_read.c */
 

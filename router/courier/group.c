@@ -383,7 +383,10 @@ static void answer_take(struct router_courier *courier, struct router_group *gro
         copy_refused(courier, request, "no leader was found");
         break;
     case WIRE_BUSY:
-        leader_busy(courier, group, request, "the leader is overloaded");
+        if (answer->detail == WIRE_BUSY_KEY || answer->detail == WIRE_BUSY_STUCK)
+            router_request_locked(courier, request, (enum wire_busy_detail)answer->detail);
+        else
+            leader_busy(courier, group, request, "the leader is overloaded");
         break;
     /* The last time is too far ahead of the leader's clock. It cannot be changed, since an earlier
      * copy may still arrive. */

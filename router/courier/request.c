@@ -552,6 +552,7 @@ static void request_forget(struct router_courier *courier, struct router_request
     router_request_unlist(courier, request);
     remove_by_number(courier, request);
     router_deadlines_remove(courier, request);
+    router_request_unstick(courier, request);
     if (request->ordered && request->state == ROUTER_REQUEST_HELD) {
         struct router_request *before = find_by_key(courier, request->owner, request->key_hash);
         while (before->held != request)

@@ -23,6 +23,7 @@ cc_library(
         "pending.h",
         "reservations.h",
         "service.h",
+        "stuck_locks.h",
         "transactions.h",
         "upkeep.h",
         "waiting.h",

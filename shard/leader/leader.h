@@ -31,6 +31,7 @@ struct shard_leadership {
     enum shard_leader_stage stage;
     /* This replica leads at this generation, or led at it last. */
     struct base_generation generation;
+    uint64_t stamp; /* The clock for an entry, as of the leader's last turn. */
 };
 
 struct txn_message;

@@ -242,15 +242,16 @@ static void admit_write(struct shard_service *service, const struct wire_request
     if (status == TORC_OK &&
         (shard_pending_is_full(service->pending) || !fits_level(service, request)))
         status = TORC_BUSY;
+    uint64_t detail = 0;
     if (status == TORC_OK && spans) {
         status = begin_transaction(service, request, stamp, turn->now_ms);
     } else if (status == TORC_OK) {
-        status = service_queue_write(service, request, turn->now_ms) ? TORC_OK : TORC_BUSY;
+        status = service_queue_write(service, request, turn->now_ms, &detail) ? TORC_OK : TORC_BUSY;
     }
     if (status != TORC_OK) {
         bool large = status == TORC_TOO_LARGE;
         service_answer_status(service, turn, route, large ? WIRE_REFUSED : WIRE_BUSY,
-                              request->number, large ? TORC_TOO_LARGE : 0);
+                              request->number, large ? TORC_TOO_LARGE : detail);
         return;
     }
     shard_pending_add(service->pending, request->client, request->number, route);
@@ -278,6 +279,7 @@ static void stop_leading(struct shard_service *service, struct shard_turn *turn)
             service, turn, route,
             TORC_MUTANT(DEPOSED_SAYS_NOT_LEADER) ? WIRE_NOT_LEADER : WIRE_NO_ANSWER, number, 0);
     service_reads_refuse_all(service, turn);
+    service->waiters = (struct service_all_waiters){0};
     shard_upkeep_reset(&service->upkeep);
 }
 
@@ -291,7 +293,8 @@ bool service_follow_leadership(struct shard_service *service, const struct conse
     if (leads && !shard_service_leads(service)) {
         /* Attempts and copies are numbered anew in each leadership, under its generation. */
         TORC_ASSERT(base_generation_compare(info->generation, service->leadership.generation) > 0);
-        service->leadership = (struct shard_leadership){SHARD_ADMITS, info->generation};
+        service->leadership =
+            (struct shard_leadership){.stage = SHARD_ADMITS, .generation = info->generation};
         shard_upkeep_reset(&service->upkeep);
         service->stamp = (struct shard_stamp){0};
     }
@@ -396,12 +399,11 @@ void service_answer_pending(struct shard_service *service, struct wire_client_id
 static void block(struct shard_service *service, const struct shard_outcome *outcome,
                   struct shard_turn *turn)
 {
-    uint64_t route;
-    if (!shard_pending_has(service->pending, outcome->client, outcome->number) ||
-        service_block(service, outcome->answer, turn->now_ms))
-        return;
-    if (shard_pending_take(service->pending, outcome->client, outcome->number, &route))
-        service_answer_status(service, turn, route, WIRE_BUSY, outcome->number, 0);
+    uint64_t detail;
+    struct wire_request request = service_read_queued(outcome->answer);
+    if (shard_pending_has(service->pending, outcome->client, outcome->number) &&
+        !service_block(service, &request, turn->now_ms, &detail))
+        service_refuse_waiter(service, &request, detail, turn);
 }
 
 /* Reports the time of a measured entry to the moves, which slow down when clients' writes do. */

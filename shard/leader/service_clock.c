@@ -36,6 +36,7 @@ uint64_t service_next_stamp(struct shard_service *service, const struct shard_cl
 {
     uint64_t stamp = shard_stamp_next(&service->stamp, service_machine_clock(service),
                                       shard_clocks_stamp_ms(clocks, now_ms), now_ms);
+    service->leadership.stamp = stamp;
     service->clock_ahead_ms = ahead_ms_of(stamp, clocks, now_ms);
     return stamp;
 }

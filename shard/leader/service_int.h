@@ -36,6 +36,19 @@ struct service_reads {
         confirmed_clock; /* The group's clock after the first consensus read. 0: none has ended. */
 };
 
+/* Counts requests that wait for a lock, a reservation or a vnode. Each pass of service_unblock
+ * counts anew, so a request that has gone since may still be in here. */
+struct service_waiters {
+    uint32_t count, stuck_count; /* All, and those that meet a stuck lock. */
+};
+
+struct service_all_waiters {
+    struct service_waiters writes, reads;
+    uint32_t read_slots;
+    size_t read_bytes;   /* Size of the buffers of these slots. */
+    uint64_t pass_at_ms; /* When service_unblock looks at them at the latest. 0: there are none. */
+};
+
 /* Reads of the message that shard_service_request is taking. */
 struct service_list {
     struct base_bytes *items;
@@ -59,6 +72,7 @@ struct shard_service {
     struct shard_waiting blocked; /* Writes that wait for a lock or a moving vnode. */
     bool unlocked;             /* A lock was released or a vnode moved: look at `blocked` again. */
     uint64_t blocked_since_ms; /* Since when the first of `blocked` is the first. */
+    struct service_all_waiters waiters;
     /* Bytes of `waiting` that only finish transactions, and until when they wait for a write. */
     size_t finishing_size;
     uint64_t finish_at_ms;
@@ -131,12 +145,22 @@ void service_convert_expiries(const struct shard_service *service, struct shard_
 
 /* service_locks.c */
 
-/* Queues a client's write for the next entry, or until it need not wait any more. False: no room. */
+/* If one of the next three functions returns false, answer WIRE_BUSY with *ret_detail. */
+
+/* Queues a client's write for the next entry, or until it need not wait any more. */
 bool service_queue_write(struct shard_service *service, const struct wire_request *request,
-                         uint64_t now_ms);
-/* Queues a write until it need not wait any more. False: no room. */
-bool service_block(struct shard_service *service, struct base_bytes request, uint64_t now_ms);
-/* Lets the reads and writes go on that need not wait any more. */
+                         uint64_t now_ms, uint64_t *ret_detail);
+/* Queues a write until it need not wait any more. */
+bool service_block(struct shard_service *service, const struct wire_request *request,
+                   uint64_t now_ms, uint64_t *ret_detail);
+/* Counts a read of this slot that has to wait. Until the first one, `locked` must be false. */
+bool service_read_may_wait(struct shard_service *service, const struct service_reads *reads,
+                           const struct wire_request *request, uint64_t now_ms,
+                           uint64_t *ret_detail);
+/* Answers a pending write WIRE_BUSY. It must be in no queue and no entry. */
+void service_refuse_waiter(struct shard_service *service, const struct wire_request *request,
+                           uint64_t detail, struct shard_turn *turn);
+/* Lets the reads and writes go on that need not wait any more, and refuses those that may not. */
 void service_unblock(struct shard_service *service, struct shard_turn *turn);
 /* Whether a request or a transaction waits for a lock. */
 bool service_locks_are_awaited(const struct shard_service *service);

@@ -1,15 +1,77 @@
 /*
  * shard/leader/service_locks -- requests of this group that wait for transactions, reservations or
  * moving vnodes, and transactions that give way to them.
+ *
+ * Waiters have a bounded share of the leader's places, and go at their deadline. Otherwise one key
+ * that stays locked would stop the requests on all others. A refused waiter waits in its router.
  */
 #include "base/assert.h"
 #include "base/mutant.h"
 #include "shard/leader/service_int.h"
+#include "shard/leader/stuck_locks.h"
 
 /* A request on several keys may find one of them locked whenever it looks. So while one waits, new
  * transactions give way for a part of each period, and the locks drain. They must not give way all
  * the time: the lock may be of a transaction that waits for a dead group. */
 enum { DRAIN_PERIOD_MS = 100, DRAIN_FROM_MS = 25, DRAIN_TO_MS = 50 };
+
+enum {
+    WAITERS_SHARE = 4, /* Waiters may have a quarter of a router's credit, and of the read slots. */
+    /* A whole pipeline may wait behind each of these requests in a router, which learns that the key
+     * stays locked only from a refusal. */
+    STUCK_WAITERS_MAX = 16,
+    PASS_INTERVAL_MS = 250, /* Deadlines pass and locks become stuck without any event. */
+};
+
+static uint32_t share_of(uint32_t places)
+{
+    return places < WAITERS_SHARE ? 1 : places / WAITERS_SHARE;
+}
+
+/* Counts a request that has to wait. False: it may not, also if `is_allowed` is false. */
+static bool count_waiter(struct shard_service *service, struct service_waiters *waiters,
+                         const struct wire_request *request, bool is_allowed, uint64_t now_ms,
+                         uint64_t *ret_detail)
+{
+    uint64_t stamp = service->stamp.last;
+    bool is_stuck = shard_meets_stuck_lock(service->machine, request, NULL, stamp);
+    bool is_late = request->flags != WIRE_REQUEST_STALE && request->last_time < stamp;
+    if (!is_allowed || is_late || waiters->count >= share_of(service->config.credit) ||
+        (is_stuck && waiters->stuck_count >= STUCK_WAITERS_MAX)) {
+        *ret_detail = is_stuck ? WIRE_BUSY_STUCK : WIRE_BUSY_KEY;
+        return false;
+    }
+    waiters->count++;
+    waiters->stuck_count += is_stuck;
+    if (service->waiters.pass_at_ms == 0)
+        service->waiters.pass_at_ms = now_ms + PASS_INTERVAL_MS;
+    return true;
+}
+
+bool service_read_may_wait(struct shard_service *service, const struct service_reads *reads,
+                           const struct wire_request *request, uint64_t now_ms,
+                           uint64_t *ret_detail)
+{
+    struct service_all_waiters *all = &service->waiters;
+    bool has_slot =
+        reads->locked || (all->read_slots < share_of(service->config.read_batches_max) &&
+                          all->read_bytes < service->blocked.size_max);
+    /* Nothing has checked the last time of a read, and a stale read has none. */
+    bool is_in_time = now_ms - reads->came_ms < service->config.machine.request_time_max_ms;
+    if (!count_waiter(service, &all->reads, request, has_slot && is_in_time, now_ms, ret_detail))
+        return false;
+    all->read_slots += !reads->locked;
+    all->read_bytes += reads->locked ? 0 : reads->requests->size;
+    return true;
+}
+
+void service_refuse_waiter(struct shard_service *service, const struct wire_request *request,
+                           uint64_t detail, struct shard_turn *turn)
+{
+    uint64_t route;
+    if (shard_pending_take(service->pending, request->client, request->number, &route))
+        service_answer_status(service, turn, route, WIRE_BUSY, request->number, detail);
+}
 
 static bool must_wait(struct shard_service *service, const struct wire_request *request)
 {
@@ -28,18 +90,21 @@ static bool queue(struct shard_service *service, const struct wire_request *requ
     return true;
 }
 
-bool service_block(struct shard_service *service, struct base_bytes request, uint64_t now_ms)
+bool service_block(struct shard_service *service, const struct wire_request *request,
+                   uint64_t now_ms, uint64_t *ret_detail)
 {
     if (service->blocked.end == 0)
         service->blocked_since_ms = now_ms;
-    return shard_waiting_add(&service->blocked, request);
+    bool fits = shard_waiting_has_room(&service->blocked, request->encoded.size);
+    return count_waiter(service, &service->waiters.writes, request, fits, now_ms, ret_detail) &&
+           shard_waiting_add(&service->blocked, request->encoded);
 }
 
 bool service_queue_write(struct shard_service *service, const struct wire_request *request,
-                         uint64_t now_ms)
+                         uint64_t now_ms, uint64_t *ret_detail)
 {
     bool waits = must_wait(service, request);
-    if (waits ? !service_block(service, request->encoded, now_ms)
+    if (waits ? !service_block(service, request, now_ms, ret_detail)
               : !queue(service, request, now_ms))
         return false;
     service_convert_expiries(service, waits ? &service->blocked : &service->waiting,
@@ -50,16 +115,21 @@ bool service_queue_write(struct shard_service *service, const struct wire_reques
 void service_unblock(struct shard_service *service, struct shard_turn *turn)
 {
     service->unlocked |= shard_reservations_expire(service->reservations, turn->now_ms);
-    if (!service->unlocked)
+    uint64_t detail, pass_at_ms = service->waiters.pass_at_ms;
+    if (!service->unlocked && (pass_at_ms == 0 || turn->now_ms < pass_at_ms))
         return;
     service->unlocked = false;
+    service->waiters = (struct service_all_waiters){0};
     service_reads_unlock(service, turn);
     struct base_bytes rest = shard_waiting_bytes(&service->blocked);
     struct shard_waiting kept = shard_waiting_empty(service->allocator, service->blocked.size_max);
     while (rest.size > 0) {
         struct wire_request request = service_read_queued(rest);
         bool waits = must_wait(service, &request);
-        if (waits || !queue(service, &request, turn->now_ms)) {
+        if (waits && !count_waiter(service, &service->waiters.writes, &request, true /* allowed */,
+                                   turn->now_ms, &detail)) {
+            service_refuse_waiter(service, &request, detail, turn);
+        } else if (waits || !queue(service, &request, turn->now_ms)) {
             bool added = shard_waiting_add(&kept, request.encoded);
             TORC_ASSERT(added);
             service->unlocked |= !waits; /* The queue was full, so the next turn tries again. */

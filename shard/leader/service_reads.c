@@ -192,7 +192,8 @@ static void evaluate_reads(struct shard_service *service, uint32_t slot, struct 
     uint8_t *bytes = reads->requests->data;
     enum torc_status status = TORC_OK;
     size_t kept = 0;
-    bool locked = false, deferred = false;
+    uint64_t detail;
+    bool deferred = false;
     reads->locked = false;
     set_deferred(service, reads, false);
     if (reads->confirmed_clock == 0)
@@ -203,27 +204,30 @@ static void evaluate_reads(struct shard_service *service, uint32_t slot, struct 
         status = defers ? TORC_BUSY : evaluate_read(service, reads, &request, turn);
         if (status != TORC_OK && status != TORC_BUSY)
             break;
-        if (status == TORC_BUSY) {
+        if (status == TORC_BUSY && !defers &&
+            !service_read_may_wait(service, reads, &request, turn->now_ms, &detail)) {
+            service_answer_status(service, turn, reads->route, WIRE_BUSY, request.number, detail);
+        } else if (status == TORC_BUSY) {
             memmove(bytes + kept, request.encoded.data, request.encoded.size);
             kept += request.encoded.size;
             deferred |= defers;
-            locked |= !defers;
+            reads->locked |= !defers;
         }
         reads->first += request.encoded.size;
     }
     reads->first -= kept;
     memmove(bytes + reads->first, bytes, kept);
     service->upkeep.tick_wanted |= status == TORC_STALE;
-    if (locked && service->finish_at_ms != 0) { /* The next turn proposes the delayed END. */
+    if (reads->locked && service->finish_at_ms != 0) { /* The next turn proposes the delayed END. */
         service->finish_at_ms = 0;
         service->unlocked = true;
     }
     if (status == TORC_STALE || status == TORC_FULL) {
+        reads->locked = false;
         read_again(service, slot);
     } else if (status == TORC_DAMAGED) {
         refuse_reads(service, slot, WIRE_REFUSED, (uint64_t)status, turn);
     } else if (kept > 0) {
-        reads->locked = locked;
         set_deferred(service, reads, deferred);
     } else {
         free_reads(service, slot);

@@ -323,6 +323,7 @@ void shard_service_lead(struct shard_service *service, struct shard_clocks *cloc
     if (service->leadership.stage != SHARD_ACTS)
         begin_to_act(service, turn->now_ms);
     /* First, or the next transaction would take each released lock before those that wait. */
+    (void)service_next_stamp(service, clocks, turn->now_ms);
     service_unblock(service, turn);
     service_reads_walk_on(service, turn);
     lead_parts(service, clocks, turn);
@@ -365,6 +366,8 @@ uint64_t shard_service_wake_at(const struct shard_service *service,
         wake_at = service->walks.at_ms + 1;
     if (shard_transactions_wake_at(service->txns) < wake_at)
         wake_at = shard_transactions_wake_at(service->txns);
+    if (service->waiters.pass_at_ms != 0 && service->waiters.pass_at_ms < wake_at)
+        wake_at = service->waiters.pass_at_ms;
     if (shard_reservations_wake_at(service->reservations) < wake_at)
         wake_at = shard_reservations_wake_at(service->reservations);
     if (shard_moves_wake_at(service->moves) < wake_at)

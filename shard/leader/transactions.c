@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/mutant.h"
+#include "shard/leader/stuck_locks.h"
 #include "shard/leader/transactions_int.h"
 #include "shard/machine/vnodes.h"
 
@@ -224,13 +225,13 @@ void shard_transactions_refuse_data(struct shard_transactions *txns, bool refuse
     txns->refuses_data = refuse;
 }
 
-/* Votes NO, because the disk has no room for the data that the part would add. */
-static void refuse_for_space(struct shard_transactions *txns, const struct txn_message *message)
+/* Votes NO. The coordinator passes the answer on to the client. */
+static void refuse_part(struct shard_transactions *txns, const struct txn_message *message,
+                        enum wire_answer_status status, uint64_t detail)
 {
     uint8_t at[WIRE_ANSWER_HEADER_SIZE];
-    txn_voter_refuse(
-        txns->voter, &message->attempt,
-        txns_status_answer(at, WIRE_REFUSED, message->age.number, 0 /* clock */, TORC_FULL));
+    txn_voter_refuse(txns->voter, &message->attempt,
+                     txns_status_answer(at, status, message->age.number, 0 /* clock */, detail));
 }
 
 /* Hands a part to the voter, as the value of its PREPARE entry. False: the part is malformed. */
@@ -247,7 +248,12 @@ static bool receive_prepare(struct shard_transactions *txns, const struct txn_me
             return false;
     }
     if (txns->refuses_data && shard_request_adds_data(&request)) {
-        refuse_for_space(txns, message);
+        refuse_part(txns, message, WIRE_REFUSED, TORC_FULL);
+        return true;
+    }
+    /* The transaction would keep a place of its coordinator until its deadline. */
+    if (shard_meets_stuck_lock(txns->machine, &request, &message->age, txns->leadership->stamp)) {
+        refuse_part(txns, message, WIRE_BUSY, WIRE_BUSY_STUCK);
         return true;
     }
     struct txn_entry_prepare entry = {message->attempt, message->mark, message->age,

@@ -13,10 +13,16 @@ void shard_waiting_fini(struct shard_waiting *waiting)
     waiting->first = waiting->end = 0;
 }
 
+bool shard_waiting_has_room(const struct shard_waiting *waiting, size_t size)
+{
+    size_t used = waiting->end - waiting->first;
+    return used == 0 || used + size <= waiting->size_max;
+}
+
 bool shard_waiting_add(struct shard_waiting *waiting, struct base_bytes request)
 {
     size_t size = waiting->end - waiting->first;
-    if (size > 0 && size + request.size > waiting->size_max)
+    if (!shard_waiting_has_room(waiting, request.size))
         return false;
     if (waiting->first > 0) {
         memmove(waiting->bytes, waiting->bytes + waiting->first, size);

@@ -38,7 +38,8 @@ static inline struct base_bytes shard_waiting_bytes(const struct shard_waiting *
 {
     return base_bytes_of(waiting->bytes + waiting->first, waiting->end - waiting->first);
 }
-/* Appends a request. False: the queue is full. */
+bool shard_waiting_has_room(const struct shard_waiting *waiting, size_t size);
+/* Appends a request. False: the queue has no room for it. */
 bool shard_waiting_add(struct shard_waiting *waiting, struct base_bytes request);
 /* Removes the first `size` bytes. An empty queue gives back the memory that a burst needed. */
 void shard_waiting_drop(struct shard_waiting *waiting, size_t size);

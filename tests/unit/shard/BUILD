@@ -63,6 +63,7 @@ torc_unit_test(
         "node/replica_test",
         "node/slowness_test",
         "node/start_test",
+        "node/stuck_locks_test",
         "node/status_test",
         "node/three_phase_test",
         "node/transaction_test",

@@ -1,5 +1,5 @@
-/* Leaders refuse writes because the disk of a node is nearly full. One node leads two groups, and
- * the tests decide what it answers. */
+/* Leaders refuse requests: because the disk of a node is nearly full, or a key is locked. One node
+ * leads two groups, and the tests decide what it answers. */
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <string.h>
@@ -114,12 +114,13 @@ static void turn(struct world *world, uint64_t passed_us)
 
 /* Answers the last request like the leader of a group. `disk_node` has the full disk; 0: there is
  * none. */
-static void answer(struct world *world, uint32_t group, bool refuses, uint32_t disk_node)
+static void answer_with(struct world *world, uint32_t group, enum wire_answer_status status,
+                        uint64_t detail, uint32_t disk_node)
 {
+    bool refuses = status != WIRE_DONE;
     uint8_t payload[128];
     struct wire_result nothing = {.kind = WIRE_RESULT_NIL};
-    size_t size = wire_answer_begin(payload, sizeof(payload), refuses ? WIRE_REFUSED : WIRE_DONE,
-                                    world->number, 0, refuses ? TORC_FULL : 0);
+    size_t size = wire_answer_begin(payload, sizeof(payload), status, world->number, 0, detail);
     if (!refuses)
         size += wire_result_write(payload + size, sizeof(payload) - size, &nothing);
     wire_answer_end(payload, size, refuses ? 0 : 1);
@@ -127,13 +128,19 @@ static void answer(struct world *world, uint32_t group, bool refuses, uint32_t d
     reply.group = group;
     reply.answer_count = 1;
     reply.clock = reply.stamp = base_hlc_from_ms(1000000);
-    reply.credit = 100;
+    reply.credit = 100 + world->number;
     reply.map_version = reply.leader_node = 1;
     reply.disk_node = disk_node;
     reply.disk_free_bytes = disk_node == 0 ? 0 : 3 << 20;
     reply.disk_needed_bytes = disk_node == 0 ? 0 : 5 << 20;
     receive(world, WIRE_TYPE_REPLY, &reply.base, base_bytes_of(payload, size));
     turn(world, 0);
+}
+
+static void answer(struct world *world, uint32_t group, bool refuses, uint32_t disk_node)
+{
+    answer_with(world, group, refuses ? WIRE_REFUSED : WIRE_DONE, refuses ? TORC_FULL : 0,
+                disk_node);
 }
 
 static void world_init(struct world *world)
@@ -296,4 +303,52 @@ Test(full_disk, a_silent_shard_is_not_waited_for)
     cr_assert_str_eq(world.outcomes[0],
                      "a shard is read-only: the disk of one of its nodes is nearly full");
     world_fini(&world);
+}
+
+/* A request that may not wait for its key in the leader waits alone, and says so at its deadline. */
+Test(locked_keys, other_requests_pass_a_refused_waiter)
+{
+    struct world world;
+    world_init(&world);
+    add(&world, WIRE_OP_PUT, 0);
+    turn(&world, 1000);
+    answer_with(&world, 1, WIRE_BUSY, WIRE_BUSY_STUCK, 0);
+    cr_assert_str_empty(world.sent);
+    router_courier_add(world.courier, 2 /* owner */,
+                       &(struct wire_op){.type = WIRE_OP_GET, .key = key_of(1)}, &world, 1);
+    turn(&world, 0);
+    cr_assert_str_eq(world.sent, "1: GET");
+    answer(&world, 1, false, 0);
+    unsigned copies = 0;
+    while (world.outcomes[0][0] == '\0') {
+        turn(&world, 1000);
+        copies += world.sent[0] != '\0';
+        if (world.sent[0] != '\0')
+            answer_with(&world, 1, WIRE_BUSY, WIRE_BUSY_STUCK, 0);
+    }
+    cr_assert(copies >= 4 && copies <= 8, "%u copies", copies);
+    cr_assert_not_null(strstr(world.outcomes[0], "keeps a key locked"));
+    world_fini(&world);
+}
+
+/* Once requests on keys that stay locked have their share of the courier, further ones fail. */
+Test(locked_keys, waiters_have_a_share_of_the_courier)
+{
+    static const uint8_t value[90];
+    const struct wire_op put = {
+        .type = WIRE_OP_PUT, .key = key_of(1), .value = base_bytes_of(value, sizeof(value))};
+    struct world world;
+    world_init(&world);
+    uint64_t owner = 0;
+    while (world.outcomes[0][0] == '\0') {
+        cr_assert_lt(router_courier_inflight_size(world.courier), 30000);
+        router_courier_add(world.courier, ++owner, &put, &world, 0);
+        turn(&world, 0);
+        answer_with(&world, 1, WIRE_BUSY, WIRE_BUSY_STUCK, 0);
+    }
+    cr_assert_gt(router_courier_inflight_size(world.courier), 20000);
+    cr_assert_not_null(strstr(world.outcomes[0], "too many commands wait for it"));
+    router_courier_free(world.courier);
+    wire_arena_free(world.arena);
+    counting_fini(&world.counting);
 }

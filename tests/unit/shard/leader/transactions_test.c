@@ -124,7 +124,7 @@ static void lead(struct world *world, struct group *group)
 {
     const struct base_generation generation = {group->leadership.generation.round + 1, 1, 1};
     shard_transactions_retire(group->txns);
-    group->leadership = (struct shard_leadership){SHARD_ACTS, generation};
+    group->leadership = (struct shard_leadership){.stage = SHARD_ACTS, .generation = generation};
     shard_transactions_lead(group->txns, world->now_ms);
 }
 

@@ -1,0 +1,44 @@
+#include "shard/leader/stuck_locks.h"
+
+#include "base/hlc.h"
+#include "txn/participant.h"
+
+static bool is_stuck(const struct txn_hold *hold, const struct txn_age *age, uint64_t stamp)
+{
+    return hold != NULL &&
+           base_hlc_to_ms(hold->since) + SHARD_LOCK_STUCK_MS <= base_hlc_to_ms(stamp) &&
+           (age == NULL || txn_age_compare(age, &hold->age) != 0);
+}
+
+static bool any_is_stuck(const struct txn_participant *participant, const struct txn_age *age,
+                         uint64_t stamp)
+{
+    const struct txn_prepared *prepared;
+    for (size_t i = 0; (prepared = txn_participant_prepared(participant, i)) != NULL; i++) {
+        if (is_stuck(&prepared->hold, age, stamp))
+            return true;
+    }
+    return false;
+}
+
+bool shard_meets_stuck_lock(struct shard_machine *machine, const struct wire_request *request,
+                            const struct txn_age *age, uint64_t stamp)
+{
+    const struct txn_participant *participant = shard_machine_participant(machine);
+    const struct txn_locks *locks = txn_participant_locks(participant);
+    if (txn_locks_count(locks) == 0)
+        return false;
+    struct wire_request stored = shard_request_stored(machine, request);
+    if (shard_swap_holds_back(machine, &stored))
+        return any_is_stuck(participant, age, stamp);
+    struct wire_op op;
+    for (size_t cursor = 0; wire_op_next(&stored, &cursor, &op);) {
+        if (op.key.size == 0) /* A walk waits for all transactions that were prepared before it. */
+            return any_is_stuck(participant, age, stamp);
+        struct txn_lock_want want = {op.key, wire_op_writes(op.type) ? TXN_LOCK_EXCLUSIVE
+                                                                     : TXN_LOCK_SHARED};
+        if (is_stuck(txn_locks_blocker(locks, &want), age, stamp))
+            return true;
+    }
+    return false;
+}

@@ -1,0 +1,20 @@
+/*
+ * shard/leader/stuck_locks -- tells locks that stay from those that come and go.
+ *
+ * A transaction holds its locks for milliseconds, unless its coordinating group has no leader. Then
+ * requests for these keys pile up, and must not take the places that requests for other keys need.
+ */
+#ifndef TORC_SHARD_LEADER_STUCK_LOCKS_H
+#define TORC_SHARD_LEADER_STUCK_LOCKS_H
+
+#include "shard/machine/machine.h"
+#include "txn/attempt.h"
+
+enum { SHARD_LOCK_STUCK_MS = 1000 }; /* A lock that was taken so long ago is stuck. */
+
+/* Whether the request has to wait for a stuck lock. `age`: the transaction of which the request is a
+ * part, whose own locks do not count; or NULL. `stamp`: the clock that an entry would get now. */
+bool shard_meets_stuck_lock(struct shard_machine *machine, const struct wire_request *request,
+                            const struct txn_age *age, uint64_t stamp);
+
+#endif /* TORC_SHARD_LEADER_STUCK_LOCKS_H */

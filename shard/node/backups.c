@@ -9,7 +9,7 @@ enum {
     UNUSED_MS_MAX = 60000,
     ROWS_SIZE = 256 << 10,
     PIECE_SIZE =
-        16 << 20, /* The store reads the whole row again for each piece, so pieces are large. */
+        4 << 20, /* The store reads the whole row again for each piece, so pieces are large. */
 };
 
 static void end_hold(struct shard_node *node, struct node_backup *backup)

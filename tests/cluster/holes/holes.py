@@ -42,7 +42,10 @@ def repair(node):
     wait_until(is_healthy, "the replica is rebuilt", 60)
 
 
+LARGE = os.urandom(8 << 20)  # Snapshots and backups send it in pieces.
 connect().mset({f"key:{i}": os.urandom(1000) for i in range(KEYS)})
+for i in range(KEYS - 4, KEYS):
+    connect().set(f"key:{i}", LARGE)
 
 # Replicas are compared at one slot, so writes do not make them differ.
 with repeating(lambda client: client.incr("key:hot"), lambda client: client.mset({f"key:{i}": i for i in range(20)})):
@@ -61,6 +64,8 @@ repair(2)
 lose_keys(3)
 admin("leader", "transfer", str(SHARD), "3")
 made = admin("backup", BACKUP, "--json")
+with open(f"{BACKUP}/keys.torc", "rb") as keys:
+    assert keys.read().count(LARGE) == 4
 shutil.rmtree(BACKUP)
 assert "node 3 has damaged rows" in made.stderr, made
 assert json.loads(made.stdout)["keys"] == KEYS and json.loads(made.stdout)["summed"], made

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/hash.h"
 #include "base/log.h"
 #include "cluster/codec.h"
 #include "cluster/repair.h"
@@ -46,7 +47,7 @@ struct shard_rebuild {
     struct peers peers;
     size_t peer_count;
     struct cluster_map map; /* The newest that a peer has sent. */
-    char obstacle[TEXT_SIZE];
+    uint64_t obstacle_hash; /* The text that was logged last has this hash. 0: there was none. */
     uint64_t replicas[CLUSTER_GROUPS_MAX];
     uint32_t nodes[CLUSTER_GROUPS_MAX];
 };
@@ -104,9 +105,10 @@ static size_t read_peers(const char *dir, struct peers *ret_peers)
 static void log_obstacle(struct shard_rebuild *rebuild, const char *text)
 {
     char quoted[2 * TEXT_SIZE];
-    if (strncmp(rebuild->obstacle, text, TEXT_SIZE - 1) == 0)
+    uint64_t hash = base_hash(base_bytes_text(text));
+    if (hash == rebuild->obstacle_hash)
         return;
-    snprintf(rebuild->obstacle, TEXT_SIZE, "%s", text);
+    rebuild->obstacle_hash = hash;
     base_log(BASE_LOG_WARN, "rebuild_waits",
              "node=%" PRIu64 " why=%s remedy=\"if this lasts, see docs/repair.md\"",
              rebuild->config->node, base_log_quote(quoted, sizeof(quoted), text, strlen(text)));
@@ -212,7 +214,7 @@ static void *run(void *context)
          turn++) {
         struct net_client *client;
         pause_ms = PAUSE_MS;
-        if (turn == PATIENT_ROUNDS * rebuild->peer_count && rebuild->obstacle[0] == '\0')
+        if (turn == PATIENT_ROUNDS * rebuild->peer_count && rebuild->obstacle_hash == 0)
             log_obstacle(rebuild, "no leader of the placement group has answered yet; the group "
                                   "needs a majority of its other replicas");
         if (net_client_open(rebuild->peers.addresses[turn % rebuild->peer_count], &rebuild->cluster,

@@ -50,6 +50,8 @@ struct store_scrubber {
     const rocksdb_livefiles_t *files; /* As of the last look. */
     uint64_t files_size, look_at_ms;
     char missing[PATH_MAX]; /* The last look did not find this file. */
+    char manifest[PATH_MAX];
+    ino_t manifest_inode;
     int position_fd;
     struct position position;
     struct store_table *table; /* The file position.number, or NULL. */
@@ -77,9 +79,23 @@ static uint64_t number_at(const struct store_scrubber *scrubber, int index)
 
 /* ---- Files that are gone ---- */
 
-static bool find_missing(const struct store_scrubber *scrubber, char ret_path[PATH_MAX])
+/* RocksDB appends to the MANIFEST that it has open, so a copy under the same name is of no use. */
+static bool is_manifest_replaced(struct store_scrubber *scrubber, const char *path)
 {
-    if (store_manifest_find(scrubber->config.path, ret_path) == TORC_DAMAGED)
+    struct stat file;
+    if (stat(path, &file) != 0)
+        return false;
+    if (strcmp(path, scrubber->manifest) != 0) {
+        memcpy(scrubber->manifest, path, strlen(path) + 1);
+        scrubber->manifest_inode = file.st_ino;
+    }
+    return file.st_ino != scrubber->manifest_inode;
+}
+
+static bool find_missing(struct store_scrubber *scrubber, char ret_path[PATH_MAX])
+{
+    enum torc_status status = store_manifest_find(scrubber->config.path, ret_path);
+    if (status == TORC_DAMAGED || (status == TORC_OK && is_manifest_replaced(scrubber, ret_path)))
         return true;
     for (int i = 0; i < rocksdb_livefiles_count(scrubber->files); i++) {
         struct stat file;

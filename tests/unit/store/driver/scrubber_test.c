@@ -115,6 +115,20 @@ TEST_BODY(store_scrubber, deleted_files_are_missed_without_passes, set_up, rig_t
     }
 }
 
+TEST_BODY(store_scrubber, a_replaced_manifest_is_missed, set_up, rig_tear_down)
+{
+    struct store_kv *kv = open_store(WEEK_MS);
+    for (uint64_t began_ms = store_background_now_ms();
+         store_rocks_check(kv).left_bytes == 0 && store_rocks_check(kv).ended_ms == 0;)
+        rig_pause(began_ms, "the scrubber has seen the files");
+    glob_t files = rig_files("MANIFEST-*");
+    const char *path = files.gl_pathv[files.gl_pathc - 1];
+    cr_assert_eq(unlink(path), 0);
+    scratch_write(rig_path, strrchr(path, '/') + 1, "");
+    expect_damage(kv, path);
+    globfree(&files);
+}
+
 /* Files come and go all the time, and none of that is damage. */
 TEST_BODY(store_scrubber, compactions_raise_no_alarm, set_up, rig_tear_down)
 {

@@ -89,7 +89,6 @@ struct shard_machine {
     uint64_t vnodes_version; /* Rises whenever the state of a vnode's move or ownership changes. */
     struct shard_vnodes_watch watch;
     struct shard_deletion deletion;
-    uint64_t freed_bytes; /* See shard_vnodes_freed_bytes. */
     struct shard_arrivals arrivals;
     struct shard_sums *sums;
     struct shard_deletion_count deletions;

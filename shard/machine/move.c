@@ -198,7 +198,6 @@ static enum torc_status gone_collect(struct shard_run *run, struct shard_merge *
         memcpy(at + GONE_HEAD_SIZE, key.data, key.size);
         size += GONE_HEAD_SIZE + key.size;
         bytes += state_key.size + state_value.size;
-        machine->freed_bytes += state_key.size + state_value.size;
     }
     *ret_size = size;
     return TORC_OK;

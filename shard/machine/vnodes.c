@@ -21,11 +21,6 @@ bool shard_vnode_is_locked(const struct shard_machine *machine, uint32_t vnode)
     return shard_txn_locks_vnode(machine, vnode) && !TORC_MUTANT(MOVE_LOCK_SEALED);
 }
 
-uint64_t shard_vnodes_freed_bytes(const struct shard_machine *machine)
-{
-    return machine->freed_bytes;
-}
-
 uint64_t shard_vnodes_version(const struct shard_machine *machine)
 {
     return machine->vnodes_version;

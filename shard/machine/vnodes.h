@@ -24,9 +24,6 @@ bool shard_vnode_is_locked(const struct shard_machine *machine, uint32_t vnode);
 /* Rises whenever an entry changes the state of a vnode, so that the leader looks at vnodes only
  * then. */
 uint64_t shard_vnodes_version(const struct shard_machine *machine);
-/* Returns the size of the rows that were deleted since the machine was opened, because their vnodes
- * have left. */
-uint64_t shard_vnodes_freed_bytes(const struct shard_machine *machine);
 
 /* Returns true if this group can apply an entry (move/entry.h). The leader must check each entry
  * that another group has sent before it proposes it: an invalid one would stop this group when it

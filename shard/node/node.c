@@ -461,21 +461,6 @@ bool shard_node_takes_bulk(const struct shard_node *node)
     return false;
 }
 
-uint64_t shard_node_take_freed_bytes(struct shard_node *node)
-{
-    uint64_t bytes = node->freed_bytes;
-    node->freed_bytes = 0;
-    for (size_t i = 0; i < node->replica_count; i++) {
-        struct node_replica *replica = node->replicas[i];
-        if (replica->service == NULL)
-            continue;
-        uint64_t all = shard_vnodes_freed_bytes(shard_service_machine(replica->service));
-        bytes += all - replica->freed_bytes;
-        replica->freed_bytes = all;
-    }
-    return bytes;
-}
-
 bool shard_node_serves_row(const struct shard_node *node, struct base_bytes state_key)
 {
     uint32_t group;

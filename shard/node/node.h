@@ -179,8 +179,6 @@ bool shard_node_lease_holds(const struct shard_node *node, uint32_t group, uint6
 /* Whether new replicas are built here, or vnodes move here with no limit on their rate, and the disk has room
  * for them. Linear in the size of the map. */
 bool shard_node_takes_bulk(const struct shard_node *node);
-/* Returns the size of the rows of moved vnodes and old replicas that were deleted since the last call. */
-uint64_t shard_node_take_freed_bytes(struct shard_node *node);
 /* Whether clients read this row of the state here, because this node leads the group that owns it. */
 bool shard_node_serves_row(const struct shard_node *node, struct base_bytes state_key);
 /* Whether shard_service_is_held_up is true for any group. */

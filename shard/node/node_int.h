@@ -225,8 +225,7 @@ struct shard_node {
     uint64_t publish_wait_ms; /* The pause after the last message about new owners. */
     uint64_t published_map;   /* The map's version at the last comparison with these groups. */
     struct node_removals removals;
-    uint64_t freed_bytes; /* Deleted rows of old replicas, for shard_node_take_freed_bytes. */
-    uint64_t round_min;   /* The highest round that a replica which has ended here promised. */
+    uint64_t round_min; /* The highest round that a replica which has ended here promised. */
     struct node_sendings out;
     struct node_receivings in;
     struct node_backup backups[NODE_BACKUPS_MAX];

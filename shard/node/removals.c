@@ -186,8 +186,7 @@ static uint64_t flushed_fence(const struct shard_node *node)
 
 static void delete_rows(struct shard_node *node, struct node_removal *removal)
 {
-    enum torc_status status =
-        snapshot_walk_delete(&removal->rows, false /* keep_start */, &node->freed_bytes);
+    enum torc_status status = snapshot_walk_delete(&removal->rows, false /* keep_start */);
     if (status == TORC_DAMAGED)
         removal->stage = NODE_REMOVAL_FAILED;
     if (status == TORC_NOT_FOUND && write_fence(node)) {

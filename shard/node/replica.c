@@ -390,7 +390,7 @@ bool node_give_up_state(struct shard_node *node, struct node_replica *replica)
     shard_placement_free(replica->placement);
     replica->service = NULL;
     replica->placement = NULL;
-    replica->published = replica->freed_bytes = 0;
+    replica->published = 0;
     node_replica_enter(replica, NODE_REPLICA_INSTALLING);
     replica->dirty = true;
     return true;

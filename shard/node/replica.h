@@ -77,8 +77,7 @@ struct node_replica {
     struct shard_placement *placement; /* NULL until the placement group's replica runs. */
     bool dirty;                        /* It has work for the next turn. */
     uint64_t trimmed;                  /* The log was told to drop entries up to this slot. */
-    uint64_t published;   /* Version of its vnodes that the map was last told; 0: none. */
-    uint64_t freed_bytes; /* shard_node_take_freed_bytes has reported so many. */
+    uint64_t published; /* Version of its vnodes that the map was last told; 0: none. */
 
     struct node_rebuild rebuild;
     const char *change_obstacle; /* Static text, or NULL. */

@@ -112,7 +112,7 @@ static enum snapshot_stage advance(struct shard_node *node, struct node_replica 
     struct node_rebuild *rebuild = &replica->rebuild;
     const struct snapshot_progress *progress = snapshot_install_progress(rebuild->install);
     struct snapshot_message message;
-    if (snapshot_install_turn(rebuild->install, node->now_ms, &node->freed_bytes, &message)) {
+    if (snapshot_install_turn(rebuild->install, node->now_ms, &message)) {
         node_send_snapshot(node, replica, rebuild->sender, &message);
         if (message.type == SNAPSHOT_DONE && all_rows_are_written(node))
             node->in.flush_at_ms = node->now_ms; /* No other group could share the flush. */

@@ -292,12 +292,11 @@ static void write_marker(struct snapshot_install *install)
         install->progress.stage = SNAPSHOT_CLEARING;
 }
 
-static void clear(struct snapshot_install *install, uint64_t now_ms, uint64_t *freed_bytes)
+static void clear(struct snapshot_install *install, uint64_t now_ms)
 {
-    enum torc_status status =
-        TORC_MUTANT(SNAPSHOT_OLD_ROWS_KEPT)
-            ? TORC_NOT_FOUND
-            : snapshot_walk_delete(&install->old_rows, true /* keep_start */, freed_bytes);
+    enum torc_status status = TORC_MUTANT(SNAPSHOT_OLD_ROWS_KEPT)
+                                  ? TORC_NOT_FOUND
+                                  : snapshot_walk_delete(&install->old_rows, true /* keep_start */);
     install->store_is_busy = status == TORC_BUSY;
     if (!install->store_is_busy)
         install->progress.advanced_ms = now_ms;
@@ -339,7 +338,7 @@ static bool ask(struct snapshot_install *install, uint64_t now_ms,
     return true;
 }
 
-bool snapshot_install_turn(struct snapshot_install *install, uint64_t now_ms, uint64_t *freed_bytes,
+bool snapshot_install_turn(struct snapshot_install *install, uint64_t now_ms,
                            struct snapshot_message *ret_message)
 {
     struct snapshot_progress *progress = &install->progress;
@@ -349,7 +348,7 @@ bool snapshot_install_turn(struct snapshot_install *install, uint64_t now_ms, ui
     if (progress->stage == SNAPSHOT_MARKING)
         write_marker(install);
     else if (progress->stage == SNAPSHOT_CLEARING)
-        clear(install, now_ms, freed_bytes);
+        clear(install, now_ms);
     else if (progress->stage == SNAPSHOT_RECEIVING)
         write_waiting(install);
     else if (progress->stage == SNAPSHOT_FLUSHING &&

@@ -61,9 +61,8 @@ void snapshot_install_free(struct snapshot_install *install); /* NULL is a no-op
 enum torc_status snapshot_install_receive(struct snapshot_install *install,
                                           const struct snapshot_message *message,
                                           uint64_t now_ms) TORC_MUST_CHECK;
-/* Does the next step, and adds the size of deleted rows to *freed_bytes. True: send *ret_message,
- * which is valid until the next call. */
-bool snapshot_install_turn(struct snapshot_install *install, uint64_t now_ms, uint64_t *freed_bytes,
+/* Does the next step. True: send *ret_message, which is valid until the next call. */
+bool snapshot_install_turn(struct snapshot_install *install, uint64_t now_ms,
                            struct snapshot_message *ret_message);
 /* Valid until the installation is freed. */
 const struct snapshot_progress *snapshot_install_progress(const struct snapshot_install *install);

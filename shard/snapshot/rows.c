@@ -115,8 +115,7 @@ void snapshot_walk_fini(struct snapshot_walk *walk)
 
 /* ---- Deleting ---- */
 
-enum torc_status snapshot_walk_delete(struct snapshot_walk *walk, bool keep_start,
-                                      uint64_t *freed_bytes)
+enum torc_status snapshot_walk_delete(struct snapshot_walk *walk, bool keep_start)
 {
     TORC_ASSERT(walk->view == NULL);
     struct snapshot_key before = {0};
@@ -133,9 +132,7 @@ enum torc_status snapshot_walk_delete(struct snapshot_walk *walk, bool keep_star
         bytes += key.size + value.size;
     }
     snapshot_walk_pause(walk);
-    if (store_batch_count(batch) == 0 || store_kv_write(walk->kv, batch) == TORC_OK) {
-        *freed_bytes += bytes;
-    } else {
+    if (store_batch_count(batch) > 0 && store_kv_write(walk->kv, batch) != TORC_OK) {
         snapshot_walk_seek(walk, base_bytes_of(before.data, before.size));
         status = TORC_BUSY;
     }

@@ -52,10 +52,9 @@ void snapshot_walk_fini(struct snapshot_walk *walk);
 
 /* ---- Deleting ---- */
 
-/* Deletes the next rows of a walk over the newest state, and adds their size to *freed_bytes.
+/* Deletes the next rows of a walk over the newest state.
  * TORC_OK: call it again. TORC_BUSY: the store took nothing; call it again later. TORC_NOT_FOUND:
  * no row is left. TORC_DAMAGED. */
-enum torc_status snapshot_walk_delete(struct snapshot_walk *walk, bool keep_start,
-                                      uint64_t *freed_bytes) TORC_MUST_CHECK;
+enum torc_status snapshot_walk_delete(struct snapshot_walk *walk, bool keep_start) TORC_MUST_CHECK;
 
 #endif /* TORC_SHARD_SNAPSHOT_ROWS_H */

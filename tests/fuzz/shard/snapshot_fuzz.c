@@ -28,7 +28,7 @@ struct fuzz {
     struct snapshot_sender *sender;
     struct snapshot_install *install;
     const struct snapshot_progress *progress;
-    uint64_t now_ms, freed;
+    uint64_t now_ms;
 };
 
 static struct snapshot_start start_at(uint64_t slot)
@@ -134,7 +134,7 @@ static void send_to_sender(struct fuzz *fuzz, enum snapshot_message_type type)
 static void turn(struct fuzz *fuzz, uint64_t ms)
 {
     struct snapshot_message message;
-    if (snapshot_install_turn(fuzz->install, fuzz->now_ms += ms, &fuzz->freed, &message) &&
+    if (snapshot_install_turn(fuzz->install, fuzz->now_ms += ms, &message) &&
         message.type != SNAPSHOT_DONE && message.slot == NEW_SLOT)
         (void)!snapshot_sender_receive(fuzz->sender, &message);
     if (fuzz->progress->stage == SNAPSHOT_FLUSHING)

@@ -17,7 +17,7 @@ static const struct snapshot_install_config config = {.group = GROUP,
 static struct snapshot_sender *sender;
 static struct snapshot_install *install;
 static struct base_prng prng;
-static uint64_t now_ms, freed;
+static uint64_t now_ms;
 
 /* The network: a message overwrites a random place, and a random place is delivered. So messages
  * are lost, repeated and reordered. */
@@ -62,7 +62,7 @@ static void run_until(enum snapshot_stage stage)
             status = snapshot_install_receive(install, &message, now_ms);
         if (status != TORC_OK)
             break;
-        if (snapshot_install_turn(install, ++now_ms, &freed, &message))
+        if (snapshot_install_turn(install, ++now_ms, &message))
             post(message);
         if (snapshot_sender_has_chunk(sender) &&
             snapshot_sender_chunk(sender, base_prng_range(&prng, 1, CHUNK_MAX), &message) ==
@@ -90,7 +90,7 @@ Test(snapshot_install, the_copy_is_exact)
         store_sim_kv_faults_set(target, (struct store_sim_kv_faults){.write_busy_ppm = 200000});
         run_until(SNAPSHOT_FLUSHING);
         struct snapshot_message message;
-        snapshot_install_turn(install, now_ms += 60000, &freed, &message);
+        snapshot_install_turn(install, now_ms += 60000, &message);
         cr_assert_eq(snapshot_install_progress(install)->stage, SNAPSHOT_FLUSHING);
         store_kv_flush(target);
         run_until(SNAPSHOT_INSTALLED);
@@ -162,7 +162,7 @@ Test(snapshot_install, offers_are_no_progress)
     struct snapshot_message message, offer = snapshot_sender_offer(sender);
     for (int i = 0; i < 10; i++) {
         cr_assert_eq(snapshot_install_receive(install, &offer, now_ms += 1000), TORC_OK);
-        snapshot_install_turn(install, now_ms, &freed, &message);
+        snapshot_install_turn(install, now_ms, &message);
     }
     cr_assert_eq(snapshot_install_progress(install)->advanced_ms, advanced_ms);
     run_until(SNAPSHOT_FLUSHING);
@@ -187,7 +187,7 @@ Test(snapshot_install, bad_chunks_write_nothing)
         cr_assert_eq(snapshot_install_receive(install, &message, now_ms), TORC_MALFORMED);
     }
     cr_assert_eq(store_sim_kv_unflushed_batches(target), batches);
-    snapshot_install_turn(install, now_ms + SNAPSHOT_SILENCE_MS, &freed, &message);
+    snapshot_install_turn(install, now_ms + SNAPSHOT_SILENCE_MS, &message);
     cr_assert_eq(snapshot_install_progress(install)->stage, SNAPSHOT_FAILED);
     end();
 }

@@ -22,15 +22,14 @@ Test(snapshot_rows, deleting_empties_one_group)
 {
     for (int keep_start = 0; keep_start <= 1; keep_start++) {
         open_stores();
-        uint64_t others = digest(target, GROUP - 1) + digest(target, GROUP + 1), freed = 0;
+        uint64_t others = digest(target, GROUP - 1) + digest(target, GROUP + 1);
         store_sim_kv_faults_set(target, (struct store_sim_kv_faults){.write_busy_ppm = 800000});
         struct snapshot_walk walk = {.allocator = allocator, .kv = target, .group = GROUP};
-        while (snapshot_walk_delete(&walk, keep_start, &freed) != TORC_NOT_FOUND)
+        while (snapshot_walk_delete(&walk, keep_start) != TORC_NOT_FOUND)
             continue;
         cr_assert_eq(digest(target, GROUP), 0);
         cr_assert_eq(digest(target, GROUP - 1) + digest(target, GROUP + 1), others);
         cr_assert_eq(stored_start(target).state.slot, keep_start ? OLD_SLOT : 0);
-        cr_assert_gt(freed, ROWS * SHARD_KEY_SPACE_SIZE);
         snapshot_walk_fini(&walk);
         close_stores();
     }

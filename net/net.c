@@ -49,10 +49,11 @@ struct net_peer {
     void *owner;
     struct net_peer *next;
     bool closing;
-    struct wire_id cluster; /* See net_peer_expect. */
-    uint32_t node;          /* 0: any. */
-    uint32_t wrong_node;    /* Another node has sent the last answer. 0: no. */
-    uint64_t heard_ms;      /* The last answer of the expected node. */
+    bool expects; /* net_peer_expect has set the next two fields. */
+    struct wire_id cluster;
+    uint32_t node;
+    uint32_t wrong_node; /* Another node has sent the last answer. 0: no. */
+    uint64_t heard_ms;   /* The last answer of the expected node. */
     uint64_t probed_ms;
     uint64_t dialed_ms; /* When the peer last had no connection, or was told to move on. */
     enum { NET_UNTROUBLED, NET_UNRESOLVED, NET_WRONG_NODE } reported;
@@ -363,7 +364,7 @@ static void check_node(struct net_peer *peer, bool connected, uint64_t now_ms)
         peer->dialed_ms = now_ms;
         return;
     }
-    if (peer->node == 0 || now_ms - peer->heard_ms < NET_QUIET_MS ||
+    if (!peer->expects || now_ms - peer->heard_ms < NET_QUIET_MS ||
         now_ms - peer->probed_ms < NET_PROBE_MS)
         return;
     peer->probed_ms = now_ms;
@@ -449,23 +450,25 @@ void *net_peer_owner(const struct net_peer *peer)
 
 void net_peer_expect(struct net_peer *peer, const struct wire_id *cluster, uint32_t node)
 {
-    TORC_ASSERT(node != 0);
-    if (peer->node != node)
-        peer->wrong_node = 0;
+    peer->expects = true;
     peer->cluster = *cluster;
-    peer->node = node;
+    if (node != 0 && node != peer->node) {
+        peer->node = node;
+        peer->wrong_node = 0;
+    }
 }
 
 void net_peer_heard(struct net_peer *peer, const struct wire_envelope *answer)
 {
     struct net *net = peer->watch.net;
     uint64_t now_ms = uv_now(net->loop);
-    if (peer->node == 0 || net_probe_is_from(answer, &peer->cluster, peer->node)) {
+    if (!peer->expects || net_probe_is_from(answer, &peer->cluster, peer->node)) {
         peer->heard_ms = now_ms;
         peer->wrong_node = 0;
         return;
     }
-    peer->wrong_node = answer->node;
+    /* The owner has better words for a seed of another cluster. */
+    peer->wrong_node = peer->node != 0 ? answer->node : 0;
     if (now_ms - peer->dialed_ms < NET_PROBE_MS)
         return; /* This bounds the lookups while a name server keeps giving the old address. */
     peer->dialed_ms = now_ms;

@@ -86,7 +86,7 @@ const char *net_address(const struct net *net);
  * object for the same address. NULL: this is not an address. net_peer_owner returns `owner`. */
 struct net_peer *net_connect(struct net *net, const char *address, void *owner);
 void *net_peer_owner(const struct net_peer *peer);
-/* Tells which node the address should lead to. While that node is silent, net asks who is there
+/* Tells which node the address should lead to; 0: the one that was named last, or else any of the cluster. While that node is silent, net asks who is there
  * (net/probe.h), and the answers arrive like any others. If another node answers, or none for some time,
  * net looks the host name up again. The owner must pass each answer to net_peer_heard. */
 void net_peer_expect(struct net_peer *peer, const struct wire_id *cluster, uint32_t node);

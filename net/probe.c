@@ -27,5 +27,6 @@ void net_probe_send(void *socket)
 bool net_probe_is_from(const struct wire_envelope *envelope, const struct wire_id *cluster,
                        uint32_t node)
 {
-    return envelope->node == node && memcmp(&envelope->cluster, cluster, sizeof(*cluster)) == 0;
+    return (node == 0 || envelope->node == node) &&
+           memcmp(&envelope->cluster, cluster, sizeof(*cluster)) == 0;
 }

@@ -126,7 +126,7 @@ static void send_message(struct host *host, const struct router_message *message
         .payload = message->payload,
     };
     struct net_peer *peer = host->peers[message->peer].net;
-    if (peer != NULL && message->node != 0)
+    if (peer != NULL)
         net_peer_expect(peer, &host->cluster, message->node);
     if (peer != NULL) /* net counts what it drops, and the core sends it again. */
         (void)!net_send_made(host->net, peer, wire_envelope_size(&envelope), make_message,

@@ -618,8 +618,12 @@ static bool open_net(struct host *host)
     enum torc_status status = net_open(&host->loop, &config, &callbacks, text, &host->net);
     if (status != TORC_OK)
         base_log(BASE_LOG_ERROR, "listen_failed",
-                 "node=%llu why=\"%s\" remedy=\"" BASE_ADVICE_LISTEN "\"",
-                 (unsigned long long)host->config->node, text);
+                 "node=%llu why=\"%s\" remedy=\"" BASE_ADVICE_LISTEN "%s\"",
+                 (unsigned long long)host->config->node, text,
+                 status == TORC_LOCKED && shard_node_map(host->node)->version > 0
+                     ? "; but if that process is a node that has replaced this one, this node was "
+                       "removed from the cluster: delete its data directory"
+                     : "");
     else
         net_report_troubles(host->net, on_trouble);
     if (status == TORC_OK && host->config->insecure)

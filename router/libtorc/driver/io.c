@@ -105,7 +105,7 @@ static void send_message(struct libtorc_io *io, const struct router_message *mes
         .payload = message->payload,
     };
     struct net_peer *peer = io->peers[message->peer].net;
-    if (peer != NULL && message->node != 0)
+    if (peer != NULL)
         net_peer_expect(peer, &io->config.cluster, message->node);
     if (peer != NULL) /* net counts what it drops, and the courier sends it again. */
         (void)!net_send_made(io->net, peer, wire_envelope_size(&envelope), make_message, &envelope);

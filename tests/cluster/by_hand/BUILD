@@ -27,7 +27,8 @@ cc_binary(
     )
     for name, script, cases, tags in [
         ("logs_test", "logs.py", [], []),
-        ("addresses_test", "addresses.py", ["names_are_exchanged", "all_nodes_move"], []),
+        ("addresses_test", "addresses.py", ["all_nodes_move"], []),
+        ("names_test", "addresses.py", ["names_are_exchanged"], ["long"]),
         ("addresses_long_test", "addresses.py", ["numbers_are_exchanged", "shard_serves_without_group_0"], ["long"]),
         ("advice_test", "advice.py", [], []),
     ]

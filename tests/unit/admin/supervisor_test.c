@@ -125,6 +125,18 @@ TEST_BODY(supervisor, starts_all_and_ends_all, set_up, tear_down)
     close(lock_fd);
 }
 
+/* SIGHUP ends neither the supervisor nor its processes, and the log says so. */
+TEST_BODY(supervisor, sighup_ends_nothing, set_up, tear_down)
+{
+    pid_t pid = start();
+    cr_assert_eq(kill(pid, SIGHUP), 0);
+    WAIT_FOR(file_says("supervisor.log", "ignores SIGHUP"));
+    for (size_t i = 0; i < 3; i++)
+        cr_assert(alive(i));
+    expect_ask("down", "ok");
+    cr_assert_eq(waitpid(pid, NULL, 0), pid);
+}
+
 /* A killed process stays down until a request to restart it. The log says how it ended, with its
  * last lines. */
 TEST_BODY(supervisor, says_what_ended_and_restarts_on_demand, set_up, tear_down)

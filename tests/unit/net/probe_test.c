@@ -97,13 +97,14 @@ static void close_fakes(void)
 }
 
 /* Connects by a name that leads to the wrong fake first. With one address, corrects the name then. */
-static void find_node(const struct wire_id *cluster, uint32_t node, const char *second_ip)
+static void find_node(uint32_t expected, const struct wire_id *cluster, uint32_t node,
+                      const char *second_ip)
 {
     open_fakes(cluster, node);
     name_server_set("127.0.0.1", second_ip);
     struct net *client = open_net(NULL, NULL);
     struct net_peer *peer = net_connect(client, named, NULL);
-    net_peer_expect(peer, &ours, 1);
+    net_peer_expect(peer, &ours, expected);
     ENDPOINT_RUN_UNTIL(net_counters(wrong.net)->received > 0);
     if (second_ip == NULL)
         name_server_set("127.0.0.2", NULL);
@@ -115,20 +116,26 @@ static void find_node(const struct wire_id *cluster, uint32_t node, const char *
 /* The connection never breaks, and yet the name is looked up again. */
 TEST_BODY(net_probe, another_node_causes_a_lookup, endpoint_setup, endpoint_teardown)
 {
-    find_node(&ours, 2, NULL);
+    find_node(1, &ours, 2, NULL);
     cr_assert_not_null(strstr(trouble, "instead of node 1"), "%s", trouble);
 }
 
 /* A node of another cluster is wrong, even with the right number. The name's next address is tried. */
 TEST_BODY(net_probe, another_cluster_is_passed_over, endpoint_setup, endpoint_teardown)
 {
-    find_node(&theirs, 1, "127.0.0.2");
+    find_node(1, &theirs, 1, "127.0.0.2");
 }
 
-/* So is a program that takes the connection and answers nothing. */
+/* The same holds for a seed, at which any node of the cluster may answer. */
+TEST_BODY(net_probe, a_seed_must_be_of_the_cluster, endpoint_setup, endpoint_teardown)
+{
+    find_node(0, &theirs, 1, NULL);
+}
+
+/* The name is also looked up again if a program takes the connection and answers nothing. */
 TEST_BODY(net_probe, silence_causes_a_lookup, endpoint_setup, endpoint_teardown)
 {
-    find_node(&ours, 0, NULL);
+    find_node(1, &ours, 0, NULL);
 }
 
 /* The owner learns of a name that does not resolve. */

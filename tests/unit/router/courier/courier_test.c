@@ -117,6 +117,26 @@ Test(router_courier, outcomes_are_true_while_vnodes_move, .timeout = 120)
     expect_true_outcomes(true);
 }
 
+/* A reply counts only from the address of the node that it names. A map counts from any address. */
+Test(router_courier, a_node_answers_only_at_its_address)
+{
+    static struct world world;
+    world_init(&world, 3);
+    world.calm = true;
+    world_add(&world, 0, 0, (struct wire_op){.type = WIRE_OP_ADD, .a = 1});
+    world_turn_until(&world, 0);
+    const struct cluster_map_node *node = &router_courier_map(world.courier)->nodes[0];
+    const struct wire_envelope reply = {.type = WIRE_TYPE_REPLY, .node = node->id};
+    const struct wire_envelope map = {.type = WIRE_TYPE_MAP, .node = node->id};
+    cr_assert_eq(router_courier_peer_count(world.courier), NODES);
+    for (uint32_t peer = 0; peer < NODES; peer++) {
+        bool is_own = strcmp(router_courier_peer_address(world.courier, peer), node->address) == 0;
+        cr_assert_eq(router_courier_admits(world.courier, peer, &reply), is_own);
+        cr_assert(router_courier_admits(world.courier, peer, &map));
+    }
+    world_fini(&world);
+}
+
 /* While no group owns the key, the courier sends the request again after pauses, which grow. */
 Test(router_courier, requests_follow_moved_vnodes_at_once)
 {

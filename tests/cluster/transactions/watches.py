@@ -1,6 +1,8 @@
 """Tests that WATCH and scripts notice swaps of their database, and do not mind their neighbours."""
 
+import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 import redis
 from running import connect, repeating, wait_until
@@ -67,24 +69,28 @@ class Watches(unittest.TestCase):
         self.client.set("{t}watched", 0)
         self.expect(True, lambda: self.client.swapdb(1, 2))
 
-    def test_scripts_see_one_database(self):
-        """A script that has committed in a database has read only that one: by size, value and walk."""
-        script = """redis.call('EXISTS', 'name')
-            for i = 1, ARGV[1] do redis.call('GET', 'before' .. i) end
-            local name, listed = redis.call('GET', 'name'), redis.call('KEYS', 'only in *')
-            for i = 1, ARGV[1] do redis.call('GET', 'after' .. i) end
-            redis.call('SET', 'copy', name .. ', ' .. table.concat(listed))"""
+    def copy_around_swaps(self, read):
+        """Runs a script that reads between two SWAPDBs, and returns what it has written. It waits for subscribers."""
+        script = f"""local function gate(name) repeat until redis.call('PUBSUB', 'NUMSUB', name)[2] > 0 end
+            redis.call('EXISTS', 'name')
+            gate('before') local value = {read} gate('after')
+            redis.call('SET', 'copy', value)"""
         self.client.mset({"name": "a", "only in a": 1})
         self.other.mset({"name": "b", "only in b": 1})
-        rounds = []
-        with repeating(lambda client: (self.swap_twice(0, 1), rounds.append(client.mget(SPREAD)))):
-            while len(rounds) < 20:
-                try:
-                    connect().eval(script, 0, len(rounds) % 3)
-                except redis.ResponseError as error:
-                    self.assertIn("TIMEOUT", str(error))
-                name, copy = self.other.mget("name", "copy")
-                self.assertIn(copy, (None, name + b", only in " + name))
+        with ThreadPoolExecutor(1) as pool, connect().pubsub() as gates:
+            done = pool.submit(connect().eval, script, 0)
+            for gate in ("before", "after"):
+                time.sleep(0.2)  # If the script is not at the gate yet, the test only proves less.
+                self.client.swapdb(0, 1)
+                gates.subscribe(gate)
+            done.result()
+        return self.client.get("copy")
+
+    def test_a_script_keeps_no_value_from_between_two_swaps(self):
+        self.assertEqual(self.copy_around_swaps("redis.call('GET', 'name')"), b"a")
+
+    def test_a_script_keeps_no_walk_from_between_two_swaps(self):
+        self.assertEqual(self.copy_around_swaps("redis.call('KEYS', 'only*')[1]"), b"only in a")
 
 
 unittest.main(verbosity=2)

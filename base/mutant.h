@@ -33,6 +33,9 @@
     X(ROUTER_OLD_MAP, "a router replaces its map by an older one")                                 \
     X(GREETING_REFUSED, "a node does not answer a greeting of an earlier incarnation")             \
     X(REQUEST_TWICE, "a leader accepts the same message with requests twice")                      \
+    X(DRAFT_ALWAYS_GROWS, "each change of a value in place multiplies the memory for it")          \
+    X(ENTRY_NEVER_FULL, "an entry runs all its requests, whatever they cost")                      \
+    X(TURN_NEVER_FULL, "a turn applies and reads all that is there, whatever that costs")          \
     X(REFUSED_BATCH_FORGOTTEN,                                                                     \
       "a batch counts as written although the state was too busy to take it")                      \
     X(APPLIED_APART, "batches are written without the applied slot that belongs to them")          \

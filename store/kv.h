@@ -41,7 +41,8 @@ void store_batch_clear(struct store_batch *batch);
 void store_batch_put(struct store_batch *batch, struct base_bytes key, struct base_bytes value);
 void store_batch_delete(struct store_batch *batch, struct base_bytes key);
 size_t store_batch_count(const struct store_batch *batch); /* Number of different keys. */
-/* Bytes of keys and values, including values that a longer one has replaced. */
+/* Bytes of keys and values. Replaced and deleted values count until the batch drops them, which it
+ * does when they take more than 1 MiB and more than all else. */
 size_t store_batch_size(const struct store_batch *batch);
 /* Looks a key up in the batch. TORC_OK: the batch puts it; *ret_value is valid until the batch
  * changes. TORC_NOT_FOUND: the batch deletes it. TORC_STALE: the batch does not mention it, so ask

@@ -6,8 +6,6 @@
 #include "base/mutant.h"
 #include "value/bits.h"
 
-enum { DECIMAL_SIZE_MAX = 20 }; /* "-9223372036854775808" */
-
 /* ---- Results ---- */
 
 static void result_simple(struct value_run *run, enum wire_result_kind kind, uint64_t number,
@@ -148,7 +146,7 @@ static bool decimal_read(struct base_bytes text, int64_t *ret_value)
 {
     bool negative = text.size > 0 && text.data[0] == '-';
     size_t at = negative ? 1 : 0;
-    if (text.size == at || text.size > DECIMAL_SIZE_MAX)
+    if (text.size == at || text.size > VALUE_INTEGER_SIZE_MAX)
         return false;
     if (text.data[at] == '0' && text.size > 1)
         return false;
@@ -166,9 +164,9 @@ static bool decimal_read(struct base_bytes text, int64_t *ret_value)
     return true;
 }
 
-static size_t decimal_write(int64_t value, uint8_t at[DECIMAL_SIZE_MAX])
+static size_t decimal_write(int64_t value, uint8_t at[VALUE_INTEGER_SIZE_MAX])
 {
-    uint8_t digits[DECIMAL_SIZE_MAX];
+    uint8_t digits[VALUE_INTEGER_SIZE_MAX];
     uint64_t rest = value < 0 ? 0 - (uint64_t)value : (uint64_t)value;
     size_t count = 0;
     do {
@@ -197,13 +195,31 @@ static void row_put(struct value_run *run, uint64_t expiry_ms, size_t size)
     run->size = size;
 }
 
-/* Writes the row again with another expiry. */
+/* Puts `bytes` at an offset of the value. If that lies behind its end, zeros fill the gap. */
+static void row_patch(struct value_run *run, const struct value_row *row, uint64_t expiry_ms,
+                      size_t offset, struct base_bytes bytes)
+{
+    size_t end = offset + bytes.size, old_size = row->value.size;
+    run->change = VALUE_PATCHED;
+    run->expiry_ms = expiry_ms;
+    run->size = end > old_size ? end : old_size;
+    run->patch_at = offset;
+    run->patch = bytes;
+    run->work += offset > old_size ? offset - old_size : 0;
+}
+
+void value_patch(const struct value_run *run, uint8_t *at, size_t old_size)
+{
+    TORC_ASSERT(run->change == VALUE_PATCHED && old_size <= run->size);
+    if (run->patch_at > old_size)
+        memset(at + old_size, TORC_MUTANT(GAP_NOT_ZERO) ? 1 : 0, run->patch_at - old_size);
+    if (run->patch.size > 0)
+        memcpy(at + run->patch_at, run->patch.data, run->patch.size);
+}
+
 static void row_set_expiry(struct value_run *run, const struct value_row *row, uint64_t expiry_ms)
 {
-    uint8_t *value = run->room(run->context, row->value.size);
-    if (row->value.size > 0)
-        memcpy(value, row->value.data, row->value.size);
-    row_put(run, expiry_ms, row->value.size);
+    row_patch(run, row, expiry_ms, 0 /* offset */, base_bytes_of(NULL, 0));
 }
 
 static void get_run(struct value_run *run, const struct value_row *row)
@@ -324,7 +340,7 @@ static void add_run(struct value_run *run, const struct wire_op *op, const struc
     }
     value += delta;
     result_simple(run, WIRE_RESULT_INTEGER, (uint64_t)value, run->clock);
-    size_t size = decimal_write(value, run->room(run->context, DECIMAL_SIZE_MAX));
+    size_t size = decimal_write(value, run->room(run->context, VALUE_INTEGER_SIZE_MAX));
     row_put(run, row->live ? row->expiry_ms : 0, size);
 }
 
@@ -361,19 +377,6 @@ static void add_decimal_run(struct value_run *run, const struct wire_op *op,
     row_put(run, expiry_ms, size);
 }
 
-/* Begins a new value of `size` bytes with the old value, and fills the rest with zeros. */
-static uint8_t *value_grow(struct value_run *run, const struct value_row *row, size_t size)
-{
-    size_t old_size = row->value.size;
-    TORC_ASSERT(size >= old_size);
-    uint8_t *at = run->room(run->context, size);
-    if (old_size > 0)
-        memcpy(at, row->value.data, old_size);
-    if (size > old_size)
-        memset(at + old_size, TORC_MUTANT(GAP_NOT_ZERO) ? 1 : 0, size - old_size);
-    return at;
-}
-
 /* APPEND is a SET_RANGE at the value's end that also creates an empty value. */
 static void set_range_run(struct value_run *run, const struct wire_op *op,
                           const struct value_row *row)
@@ -391,14 +394,9 @@ static void set_range_run(struct value_run *run, const struct wire_op *op,
         result_error(run, WIRE_ERROR_TOO_LARGE, row->version);
         return;
     }
-    size_t end = (size_t)offset + op->value.size;
-    size_t size = end > old_size ? end : old_size;
-    result_simple(run, WIRE_RESULT_INTEGER, size, run->clock);
-    uint8_t *at = value_grow(run, row, size);
-    if (op->value.size > 0)
-        memcpy(at + offset, op->value.data, op->value.size);
     bool keeps = row->live && !TORC_MUTANT(APPEND_DROPS_TTL);
-    row_put(run, keeps ? row->expiry_ms : 0, size);
+    row_patch(run, row, keeps ? row->expiry_ms : 0, (size_t)offset, op->value);
+    result_simple(run, WIRE_RESULT_INTEGER, run->size, run->clock);
 }
 
 /* The range of bits that BIT_COUNT or BIT_POSITION searches. */
@@ -417,7 +415,9 @@ static struct value_range op_bits(const struct wire_op *op, const struct value_r
 static void bit_count_run(struct value_run *run, const struct wire_op *op,
                           const struct value_row *row)
 {
-    uint64_t count = value_bits_count(row->value, op_bits(op, row));
+    struct value_range range = op_bits(op, row);
+    uint64_t count = value_bits_count(row->value, range);
+    run->work += (size_t)(range.count / 8);
     result_simple(run, WIRE_RESULT_INTEGER, count, row->version);
 }
 
@@ -430,6 +430,7 @@ static void bit_position_run(struct value_run *run, const struct wire_op *op,
     bool endless = (op->flags & WIRE_OP_NO_END) != 0;
     struct value_range range = op_bits(op, row);
     int64_t position = value_bits_find(row->value, range, one);
+    run->work += (size_t)((position < 0 ? range.count : (uint64_t)position - range.first) / 8);
     if (position < 0 && !one && !row->live)
         position = 0;
     else if (position < 0 && !one && endless && range.count > 0)
@@ -440,18 +441,16 @@ static void bit_position_run(struct value_run *run, const struct wire_op *op,
 static void set_bit_run(struct value_run *run, const struct wire_op *op,
                         const struct value_row *row)
 {
-    size_t old_size = row->value.size;
     if (op->a / 8 >= run->value_size_max) {
         result_error(run, WIRE_ERROR_TOO_LARGE, row->version);
         return;
     }
-    size_t byte = (size_t)(op->a / 8), size = byte < old_size ? old_size : byte + 1;
+    size_t byte = (size_t)(op->a / 8);
     uint8_t mask = (uint8_t)(0x80 >> op->a % 8);
-    bool before = byte < old_size && (row->value.data[byte] & mask) != 0;
-    result_simple(run, WIRE_RESULT_INTEGER, before, run->clock);
-    uint8_t *at = value_grow(run, row, size);
-    at[byte] = (uint8_t)(op->b == 1 ? at[byte] | mask : at[byte] & ~mask);
-    row_put(run, row->live ? row->expiry_ms : 0, size);
+    uint8_t before = byte < row->value.size ? row->value.data[byte] : 0;
+    result_simple(run, WIRE_RESULT_INTEGER, (before & mask) != 0, run->clock);
+    run->patched_byte = (uint8_t)(op->b == 1 ? before | mask : before & ~mask);
+    row_patch(run, row, row->live ? row->expiry_ms : 0, byte, base_bytes_of(&run->patched_byte, 1));
 }
 
 /* Adds the result of EXPIRE or PERSIST. Returns false if the old value does not fit into the
@@ -501,6 +500,7 @@ static void persist_run(struct value_run *run, const struct wire_op *op,
 void value_op_run(struct value_run *run, const struct wire_op *op, const struct value_row *row)
 {
     run->change = VALUE_UNCHANGED;
+    run->work = op->value.size;
     switch (op->type) {
     case WIRE_OP_GET:
         get_run(run, row);
@@ -549,4 +549,5 @@ void value_op_run(struct value_run *run, const struct wire_op *op, const struct 
     default:
         TORC_ASSERT(!"an operation on a value");
     }
+    run->work += run->result.bytes.size;
 }

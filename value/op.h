@@ -23,7 +23,14 @@ struct value_row {
     struct base_bytes value; /* Empty if the key does not exist. */
 };
 
-enum value_change { VALUE_UNCHANGED, VALUE_WRITTEN, VALUE_DELETED };
+enum { VALUE_INTEGER_SIZE_MAX = 20 }; /* "-9223372036854775808" */
+
+enum value_change {
+    VALUE_UNCHANGED,
+    VALUE_WRITTEN, /* The new value is in the memory from `room`. */
+    VALUE_PATCHED, /* value_patch makes the new value of the old one, which is not larger. */
+    VALUE_DELETED,
+};
 
 struct value_run {
     uint64_t clock; /* The time of the operation (base/hlc.h), and the version of what it writes. */
@@ -38,8 +45,12 @@ struct value_run {
     struct wire_result result;
     uint8_t stat[8];
     enum value_change change;
-    uint64_t expiry_ms; /* WRITTEN: the new expiry, and the size of the new value. */
+    uint64_t expiry_ms; /* WRITTEN, PATCHED: the new expiry, and the size of the new value. */
     size_t size;
+    size_t patch_at; /* PATCHED: the bytes that change, which may be `patched_byte`. */
+    struct base_bytes patch;
+    uint8_t patched_byte;
+    size_t work; /* Bytes that the operation searches, answers or writes. */
 };
 
 /* Returns true if the row meets the operation's condition. Not for the conditions of EXPIRE. */
@@ -50,5 +61,8 @@ bool value_op_is_blind(const struct value_run *run, const struct wire_op *op);
 /* Runs an operation on a client's key. `row` may be NULL if it is blind. A CHECK only answers OK:
  * the caller has evaluated it before. */
 void value_op_run(struct value_run *run, const struct wire_op *op, const struct value_row *row);
+/* Completes an operation that has patched its value. `at` has the `old_size` bytes of the old value,
+ * and room for run->size. A caller that may change the old value in place so copies nothing. */
+void value_patch(const struct value_run *run, uint8_t *at, size_t old_size);
 
 #endif /* TORC_VALUE_OP_H */

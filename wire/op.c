@@ -327,17 +327,34 @@ bool wire_request_is_extended(const struct wire_request *request)
     return request->op_count > WIRE_OPS_BASIC_MAX;
 }
 
+enum { RECORDS_MAX_BITS = 10 };
+
+static uint16_t records_max_pack(uint64_t bytes)
+{
+    unsigned shift = 0;
+    while (bytes >> shift >> RECORDS_MAX_BITS != 0)
+        shift++;
+    return (uint16_t)(shift << RECORDS_MAX_BITS | bytes >> shift);
+}
+
+static uint64_t records_max_unpack(uint16_t packed)
+{
+    return (uint64_t)(packed & ((1U << RECORDS_MAX_BITS) - 1)) << (packed >> RECORDS_MAX_BITS);
+}
+
 enum torc_status wire_entry_read(struct base_bytes bytes, struct wire_entry *ret_entry)
 {
     if (bytes.size < WIRE_ENTRY_HEADER_SIZE || bytes.data[0] != WIRE_OP_VERSION)
         return TORC_MALFORMED;
     uint8_t level = bytes.data[1];
+    uint16_t packed = base_get_le16(bytes.data + 2);
     if ((level != 0 && level < WIRE_ENTRY_LEVEL_MIN) || level > TORC_LEVEL_MAX ||
-        bytes.data[2] != 0 || bytes.data[3] != 0)
+        packed != (level == 0 ? 0 : records_max_pack(records_max_unpack(packed))))
         return TORC_MALFORMED;
     struct wire_entry entry = {
         .clock = base_get_le64(bytes.data + 8),
         .level = level,
+        .records_bytes_max = records_max_unpack(packed),
         .request_count = base_get_le32(bytes.data + 4),
         .requests =
             base_bytes_of(bytes.data + WIRE_ENTRY_HEADER_SIZE, bytes.size - WIRE_ENTRY_HEADER_SIZE),
@@ -537,6 +554,11 @@ void wire_entry_set_level(uint8_t *entry, uint32_t level)
 {
     TORC_ASSERT(level <= TORC_LEVEL_MAX);
     entry[1] = level >= WIRE_ENTRY_LEVEL_MIN ? (uint8_t)level : 0;
+}
+
+void wire_entry_set_records_max(uint8_t *entry, uint64_t bytes_max)
+{
+    base_put_le16(entry + 2, entry[1] == 0 ? 0 : records_max_pack(bytes_max));
 }
 
 size_t wire_answer_begin(uint8_t *at, size_t capacity, enum wire_answer_status status,

@@ -26,6 +26,7 @@
  *
  *      0  u8   version                        8  u64  clock stamp of the leader
  *      1  u8   feature level, or 0           16  the requests
+ *      2  u16  limit of the request records, or 0: the low 10 bits, shifted left by the high 6
  *      4  u32  number of requests
  *
  * An answer:
@@ -219,8 +220,9 @@ enum wire_answer_status {
     /* The group does not own a key. detail: vnode << 32 | group that owns it, or 0. */
     WIRE_MOVED,
     WIRE_NOT_LEADER, /* Not proposed. detail: the node that probably leads, or 0. */
-    WIRE_BUSY,       /* Not proposed, because a limit is reached. */
-    WIRE_REFUSED,    /* Not proposed, because the request is invalid. detail: enum torc_status. */
+    WIRE_BUSY,       /* This copy did nothing, because a limit is reached. */
+    /* Not executed, because the request is invalid or too costly. detail: enum torc_status. */
+    WIRE_REFUSED,
     /* The leader lost its leadership, and the outcome is unknown. Retry with the same number. */
     WIRE_NO_ANSWER,
     /* Not proposed. The last time is so far ahead of the group's clock that the group would not
@@ -294,6 +296,15 @@ struct wire_answer {
 
 /* ---- Limits ---- */
 
+/* The most work of one request in one group, in bytes of values (docs/limits.md). Replicas apply entries
+ * by these numbers, so other ones need a new feature level. */
+enum {
+    /* Read from the store, searched, or filled with zeros. Leaves room for the checks of a
+     * transaction that has read 256 MiB. */
+    WIRE_REQUEST_TOUCHED_MAX = 288 << 20,
+    WIRE_REQUEST_PATCHED_MAX = 64 << 20, /* Changed in part, and so written again as a whole. */
+};
+
 /* The cluster map has these limits (docs/limits.md). */
 struct wire_limits {
     uint32_t key_size_max;     /* Default: 4096. */
@@ -335,6 +346,7 @@ bool wire_request_watches(const struct wire_request *request);
 struct wire_entry {
     uint64_t clock;
     uint8_t level; /* The feature level of the leader's map. 0: below WIRE_ENTRY_LEVEL_MIN. */
+    uint64_t records_bytes_max; /* The leader's limit of the request records. 0: none. */
     uint32_t request_count;
     struct base_bytes requests; /* Read each of them with wire_request_read. */
 };
@@ -382,6 +394,9 @@ void wire_request_end(uint8_t *request, size_t size, uint16_t op_count);
 size_t wire_entry_begin(uint8_t *at, size_t capacity, uint64_t clock, uint32_t request_count);
 /* Puts the feature level into an entry that has begun, unless older versions run that level. */
 void wire_entry_set_level(uint8_t *entry, uint32_t level);
+/* Puts the limit of the request records into an entry, if that names a level. Rounds it down to ten
+ * significant bits. */
+void wire_entry_set_records_max(uint8_t *entry, uint64_t bytes_max);
 
 size_t wire_answer_begin(uint8_t *at, size_t capacity, enum wire_answer_status status,
                          uint64_t number, uint64_t clock, uint64_t detail);

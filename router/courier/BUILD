@@ -25,6 +25,7 @@ cc_library(
         "//cluster:map",
         "//ring",
         "//router:buffer",
+        "//value",
         "//wire:body",
         "//wire:envelope",
         "//wire:op",

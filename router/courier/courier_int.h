@@ -13,6 +13,7 @@
 #include "cluster/addresses.h"
 #include "router/buffer.h"
 #include "router/courier/courier.h"
+#include "value/cost.h"
 #include "router/courier/cluster_choice.h"
 #include "router/courier/seed_answers.h"
 #include "wire/body.h"
@@ -53,8 +54,8 @@ struct router_request {
     /* is_question: the courier itself asks whether a disk of the group is full, and no client gets
      * the outcome. has_questions: the request waits for such questions (request.c). */
     bool is_question, has_questions;
-    bool writes;      /* An operation may change something. */
-    size_t value_ops; /* The number of operations whose result is a value. */
+    bool writes;            /* An operation may change something. */
+    struct value_cost cost; /* The cost of its operations, if it is not whole. */
     /* The request was sent, and contains its last time (docs/requests.md). Its bytes never change
      * again, since all copies must be equal. */
     bool stamped;

@@ -13,7 +13,8 @@ enum {
     SPARE_BYTES_MAX = 4096, /* A request with more memory is freed instead. */
     /* Operations that share a request, and (below) their bytes. */
     REQUEST_OPS_MAX = 1024,
-    REQUEST_SIZE_MAX = ROUTER_LARGE_MIN, /* A larger operation is sent alone. */
+    REQUEST_SIZE_MAX = ROUTER_LARGE_MIN,                /* A larger operation is sent alone. */
+    REQUEST_SCANNED_MAX = WIRE_REQUEST_TOUCHED_MAX / 8, /* Bytes that they search or fill. */
     JOIN_SHARE = 8, /* Operations join a request only during the first eighth of its timeout. */
 };
 
@@ -116,6 +117,20 @@ static void remove_by_number(struct router_courier *courier, struct router_reque
 
 /* ---- Requests ---- */
 
+/* The cost of no operation. The router does not know the key's value, so that may have any size. */
+static struct value_cost cost_begin(const struct router_courier *courier)
+{
+    return (struct value_cost){
+        .size_max = courier->map == NULL ? UINT32_MAX : courier->map->limits.value_size_max};
+}
+
+/* The router does not know the group's clock, so every absolute expiry may be in the past. */
+static void cost_add(const struct router_courier *courier, struct value_cost *cost,
+                     const struct wire_op *op)
+{
+    value_cost_add(cost, op, INT64_MAX, (uint32_t)cost_begin(courier).size_max);
+}
+
 static struct router_request *request_new(struct router_courier *courier, uint64_t deadline_us,
                                           uint8_t flags)
 {
@@ -132,6 +147,7 @@ static struct router_request *request_new(struct router_courier *courier, uint64
                                            .recipient_capacity = kept.recipient_capacity};
     }
     request->number = ++courier->number_last;
+    request->cost = cost_begin(courier);
     request->created_us = courier->now_us;
     request->deadline_us = deadline_us;
     request->serial = ++courier->serial_last;
@@ -199,25 +215,20 @@ static void op_append(struct router_courier *courier, struct router_request *req
     router_courier_large(courier, size);
     recipient_append(courier, request, recipient);
     wire_request_end(request->bytes.data, request->bytes.size, (uint16_t)request->recipient_count);
-    request->value_ops += wire_op_answers_value(op);
+    cost_add(courier, &request->cost, op);
 }
 
-/* Returns how many values fit into one answer if each has the largest size. */
-static size_t values_max(const struct router_courier *courier)
-{
-    return courier->map == NULL
-               ? 1
-               : courier->map->limits.request_size_max / courier->map->limits.value_size_max;
-}
-
-/* Returns false if the request's answer may lack room for the value of another operation. A request
- * that only reads has no such limit: it is sent again for the missing values. One that writes runs
+/* Returns false if another operation may make the request too costly for a node, or its answer may lack
+ * room for a value. A request that only reads is sent again for the missing values. One that writes runs
  * only once, so all values must fit. */
-static bool values_fit(const struct router_courier *courier, const struct router_request *request,
-                       const struct wire_op *op)
+static bool cost_fits(const struct router_courier *courier, const struct router_request *request,
+                      const struct wire_op *op)
 {
-    return (!request->writes && !wire_op_writes(op->type)) ||
-           request->value_ops + wire_op_answers_value(op) <= values_max(courier);
+    struct value_cost cost = request->cost;
+    cost_add(courier, &cost, op);
+    return cost.scanned <= REQUEST_SCANNED_MAX &&
+           ((!request->writes && !wire_op_writes(op->type)) ||
+            cost.answered <= courier->map->limits.request_size_max);
 }
 
 /* The largest size of a request that several operations share. 0: there is no map, so the limit is
@@ -258,7 +269,7 @@ static bool may_join(const struct router_courier *courier, const struct router_r
     return !is_read_only(courier, op->key) && !request->stamped &&
            request->recipient_count < REQUEST_OPS_MAX &&
            request->bytes.size + wire_op_size(op) <= shared_size_max(courier) &&
-           values_fit(courier, request, op) &&
+           cost_fits(courier, request, op) &&
            age_us <= (uint64_t)courier->config.request_timeout_ms * 1000 / JOIN_SHARE;
 }
 
@@ -639,8 +650,10 @@ static void ops_remove(struct router_courier *courier, struct router_request *re
     for (size_t i = 0; i < count; i++) {
         bool more = wire_op_next(&encoded, &ops_size, &op);
         TORC_ASSERT(more);
-        request->value_ops -= wire_op_answers_value(&op);
     }
+    request->cost = cost_begin(courier);
+    for (size_t cursor = ops_size; wire_op_next(&encoded, &cursor, &op);)
+        cost_add(courier, &request->cost, &op);
     memmove(ops, ops + ops_size, size - ops_size);
     request->bytes.size -= ops_size;
     courier->bytes_size -= ops_size;
@@ -715,7 +728,8 @@ static void split_operations(struct router_courier *courier, struct router_reque
     request->bytes.size = size;
     request->recipient_count = 1;
     request->writes = request->recipients[0].writes;
-    request->value_ops = wire_op_answers_value(&first);
+    request->cost = cost_begin(courier);
+    cost_add(courier, &request->cost, &first);
     router_request_unlist(courier, request);
     renumber(courier, request);
     router_request_route(courier, request);

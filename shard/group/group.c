@@ -7,7 +7,10 @@
 #include "cluster/map.h"
 #include "shard/machine/keys.h"
 
-enum { GROUP_STALL_RETRY_MS = 5 };
+enum {
+    GROUP_STALL_RETRY_MS = 5,
+    GROUP_BATCH_KEPT_MAX = 16 << 20, /* The memory of a larger batch is freed once it is written. */
+};
 
 /* The next thing that shard_group_turn does. */
 enum stage {
@@ -301,6 +304,10 @@ static bool write_batch(struct shard_group *group, uint64_t now_ms)
         return false;
     struct consensus_event event = {
         .type = CONSENSUS_APPLIED, .now_ms = now_ms, .u.applied_slot = group->batch_slot};
+    if (store_batch_size(group->batch) > GROUP_BATCH_KEPT_MAX) {
+        store_batch_free(group->batch);
+        group->batch = store_batch_new(group->allocator);
+    }
     store_batch_clear(group->batch);
     group->batch_slot = 0;
     group->batch_bytes = 0;
@@ -359,7 +366,10 @@ enum shard_group_event shard_group_turn(struct shard_group *group, struct shard_
         } else if (!has_to_apply(group)) {
             /* Applied entries make reads safe and free the window: look for new outputs. */
             group->stage = STAGE_CONSENSUS;
-        } else if (batch_takes_entry(group)) {
+        } else if (shard_turn_is_full(turn) && group->batch_slot == 0) {
+            group->wake_at = turn->now_ms;
+            group->stage = STAGE_END;
+        } else if (batch_takes_entry(group) && !shard_turn_is_full(turn)) {
             ret_output->apply = lend_entry(group);
             ret_output->batch = group->batch;
             return SHARD_GROUP_DECIDED;

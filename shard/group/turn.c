@@ -3,6 +3,8 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/mutant.h"
+#include "shard/machine/machine.h"
 
 void shard_log_batch_add(struct shard_log_batch *batch, const struct base_allocator *allocator,
                          const struct store_record *record, struct base_buffer *buffer)
@@ -125,4 +127,9 @@ void shard_replies_free(struct shard_replies *replies, const struct base_allocat
         base_array_free(allocator, replies->list[i].answers, &replies->list[i].answers_capacity, 1);
     base_array_free(allocator, replies->list, &replies->capacity, sizeof(*replies->list));
     *replies = (struct shard_replies){0};
+}
+
+bool shard_turn_is_full(const struct shard_turn *turn)
+{
+    return turn->work >= shard_work_max(turn->work_max) && !TORC_MUTANT(TURN_NEVER_FULL);
 }

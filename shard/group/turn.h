@@ -99,6 +99,9 @@ struct shard_turn {
     const struct base_allocator *allocator;
     struct base_pool *pool;
     uint64_t now_ms;
+    /* The work of entries and reads in this turn (shard/machine/machine.h), and the limit after
+     * which further ones wait for the next turn. 0: SHARD_WORK_MAX. */
+    uint64_t work, work_max;
     struct move_processors processors; /* As the driver last measured them. */
     struct shard_log_batch *log;
     struct shard_replies replies;
@@ -110,5 +113,8 @@ struct shard_turn {
     struct shard_load *loads;
     size_t load_count, loads_capacity;
 };
+
+/* Whether the turn has done so much that the node must first send its messages and take new ones. */
+bool shard_turn_is_full(const struct shard_turn *turn);
 
 #endif /* TORC_SHARD_GROUP_TURN_H */

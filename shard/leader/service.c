@@ -419,6 +419,21 @@ static void time_writes(struct shard_service *service, uint64_t now_ms)
     service->timed_slot = 0;
 }
 
+/* A request came too late in a full entry, and did nothing. Queues it for another entry, if its
+ * client waits here. */
+static void requeue(struct shard_service *service, const struct shard_outcome *outcome,
+                    struct shard_turn *turn)
+{
+    uint64_t detail = 0;
+    struct wire_request request = service_read_queued(outcome->answer);
+    if (!shard_pending_has(service->pending, outcome->client, outcome->number))
+        return;
+    if (service_queue_write(service, &request, turn->now_ms, &detail))
+        service->requeued = true;
+    else
+        service_refuse_waiter(service, &request, detail, turn);
+}
+
 static void take_outcomes(struct shard_service *service, struct shard_turn *turn)
 {
     shard_machine_applied(service->machine);
@@ -429,6 +444,8 @@ static void take_outcomes(struct shard_service *service, struct shard_turn *turn
             service_answer_pending(service, outcome.client, outcome.number, outcome.answer, turn);
         else if (outcome.kind == SHARD_LOCKED)
             block(service, &outcome, turn);
+        else if (outcome.kind == SHARD_DEFERRED)
+            requeue(service, &outcome, turn);
         else if (outcome.kind == SHARD_VNODE_MOVES)
             shard_moves_applied(service->moves, (uint32_t)outcome.number);
         else
@@ -450,6 +467,7 @@ void shard_service_run_group(struct shard_service *service, struct shard_turn *t
         if (event == SHARD_GROUP_DECIDED) {
             enum torc_status status = shard_machine_apply(service->machine, &output.apply,
                                                           output.batch, service->outcomes);
+            turn->work += shard_machine_take_work(service->machine);
             shard_group_applied(service->group, status);
         } else if (event == SHARD_GROUP_APPLIED) {
             take_outcomes(service, turn);

@@ -30,7 +30,7 @@ struct service_reads {
     enum consensus_read_mode mode;
     bool again;    /* Needs a new consensus read. */
     bool locked;   /* Goes on when a lock is released, or when an awaited vnode has come. */
-    bool deferred; /* Has a walk that goes on in a later turn. */
+    bool deferred; /* Has a read that this turn had no time for. */
     uint64_t came_ms;
     uint64_t
         confirmed_clock; /* The group's clock after the first consensus read. 0: none has ended. */
@@ -76,6 +76,7 @@ struct shard_service {
     /* Bytes of `waiting` that only finish transactions, and until when they wait for a write. */
     size_t finishing_size;
     uint64_t finish_at_ms;
+    bool requeued; /* A full entry has given writes back since the leader's last turn. */
     struct shard_reservations *reservations;
     struct shard_transactions *txns;
     struct shard_moves *moves;

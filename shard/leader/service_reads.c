@@ -173,6 +173,7 @@ static enum torc_status evaluate_read(struct shard_service *service,
     uint64_t rows_before = shard_machine_rows_walked(service->machine);
     enum torc_status status =
         shard_machine_read(service->machine, request, service->stamp.last, service->answers);
+    turn->work += shard_machine_take_work(service->machine);
     if (is_walk(request))
         note_walk(service, shard_machine_rows_walked(service->machine) - rows_before, turn->now_ms);
     if (status == TORC_OK)
@@ -182,7 +183,7 @@ static enum torc_status evaluate_read(struct shard_service *service,
     return status;
 }
 
-/* Answers the reads of a message from the current state. Keeps those that meet a lock and walks
+/* Answers the reads of a message from the current state. Keeps those that meet a lock and those
  * that the turn has no time for, and goes on with the others. Stops if the turn's answers are full,
  * or if a key has expired but the group's clock is behind:
  * then the rest needs a new consensus read. */
@@ -200,7 +201,8 @@ static void evaluate_reads(struct shard_service *service, uint32_t slot, struct 
         reads->confirmed_clock = service_machine_clock(service);
     while (reads->first < reads->end) {
         struct wire_request request = service_read_queued(unanswered(reads));
-        bool defers = is_walk(&request) && !has_time_to_walk(service, turn->now_ms);
+        bool defers = shard_turn_is_full(turn) ||
+                      (is_walk(&request) && !has_time_to_walk(service, turn->now_ms));
         status = defers ? TORC_BUSY : evaluate_read(service, reads, &request, turn);
         if (status != TORC_OK && status != TORC_BUSY)
             break;
@@ -245,11 +247,14 @@ bool service_reads_stale(struct shard_service *service, const struct wire_reques
     if (info.fresh_at_ms == 0 || (age_ms > request->last_time && !TORC_MUTANT(STALE_AGE_IGNORED)) ||
         shard_group_is_stalled(service->group))
         return false;
-    if (shard_replies_are_full(&turn->replies)) {
+    if (shard_replies_are_full(&turn->replies) || shard_turn_is_full(turn)) {
         service_answer_status(service, turn, route, WIRE_BUSY, request->number, 0);
         return true;
     }
-    if (shard_machine_read(service->machine, request, 0 /* stamp */, service->answers) != TORC_OK) {
+    enum torc_status status =
+        shard_machine_read(service->machine, request, 0 /* stamp */, service->answers);
+    turn->work += shard_machine_take_work(service->machine);
+    if (status != TORC_OK) {
         shard_outcomes_clear(service->answers);
         return false;
     }
@@ -295,7 +300,8 @@ void service_reads_unlock(struct shard_service *service, struct shard_turn *turn
 
 void service_reads_walk_on(struct shard_service *service, struct shard_turn *turn)
 {
-    while (service->reads_deferred > 0 && has_time_to_walk(service, turn->now_ms)) {
+    while (service->reads_deferred > 0 && has_time_to_walk(service, turn->now_ms) &&
+           !shard_turn_is_full(turn)) {
         uint32_t slot = service->walks.next % service->reads_count;
         service->walks.next = slot + 1;
         if (service->reads[slot].deferred)

@@ -70,6 +70,7 @@ static enum torc_status propose_entry(struct shard_service *service, uint64_t st
         return TORC_FULL;
     size_t at = wire_entry_begin(entry->data, entry->size, stamp, count);
     wire_entry_set_level(entry->data, service->config.map->feature_level);
+    wire_entry_set_records_max(entry->data, service->config.machine.records_bytes_max);
     memcpy(entry->data + at, waiting.data, size);
     enum torc_status status = shard_group_propose(service->group, entry, turn->now_ms);
     base_buffer_unref(entry);
@@ -316,7 +317,7 @@ void shard_service_lead(struct shard_service *service, struct shard_clocks *cloc
         service->finish_at_ms = 0;
     if (!service_follow_leadership(service, &info, turn))
         return;
-    service->pool_full = service->window_full = false;
+    service->pool_full = service->window_full = service->requeued = false;
     propose_waiting(service, clocks, turn);
     if (!may_act(service, &info))
         return;
@@ -341,7 +342,8 @@ bool shard_service_has_work(const struct shard_service *service)
     bool txns = shard_transactions_wake_at(service->txns) == 0;
     bool unblocks = service->unlocked && service_locks_are_awaited(service);
     bool moves = moves_are_due(service, 0 /* ms */);
-    return shard_service_leads(service) && (reads || begins || txns || unblocks || moves) &&
+    return shard_service_leads(service) &&
+           (reads || begins || txns || unblocks || moves || service->requeued) &&
            may_act(service, &info);
 }
 

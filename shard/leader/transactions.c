@@ -386,6 +386,7 @@ void shard_transactions_applied(struct shard_transactions *txns,
         break;
     case SHARD_ANSWERED:
     case SHARD_LOCKED:
+    case SHARD_DEFERRED:
     case SHARD_VNODE_MOVES:
         TORC_ASSERT(!"an outcome of a transaction");
     }

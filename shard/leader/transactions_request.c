@@ -120,7 +120,7 @@ static uint32_t read_part_answers(const struct shard_transactions *txns,
 
 /* Proposes the COMMIT, DECIDE or PRECOMMIT entry, with the merged answer. Any other status than
  * TORC_OK says why there can be no such entry. TORC_BUSY: one part ran before a swap of databases and
- * one after it, so the client must try again. */
+ * one after it, or the request records have no room for the answer, so the client must try again. */
 static enum torc_status propose_commit(struct shard_transactions *txns,
                                        const struct txn_action *action, enum wire_op_type type,
                                        const struct shard_leader_sink *sink)
@@ -144,6 +144,8 @@ static enum torc_status propose_commit(struct shard_transactions *txns,
     size_t head = SHARD_TXN_VALUE_AT + txn_entry_commit_size(&entry);
     if (head + merged > txns->config.entry_bytes_max)
         return TORC_TOO_LARGE;
+    if (!shard_machine_takes_record(txns->machine, merged))
+        return TORC_BUSY;
     uint8_t *request = txns_scratch(txns, head + merged + merged);
     /* txn_entry_commit_write copies the answer from here into the entry. */
     uint8_t *answer = request + head + merged;

@@ -12,6 +12,7 @@ cc_library(
         "arrivals.h",
         "chunks.h",
         "database_table.h",
+        "drafts.h",
         "first_count.h",
         "flushed.h",
         "keys.h",

@@ -11,6 +11,8 @@
  *  3. The request's last time has not passed.
  *  4. The loading mark allows the request, and the group owns the vnodes of all other keys.
  *  5. No transaction has locked a key.
+ *  6. From feature level 7 on: the entry has room for the request's work, the request records for its
+ *     answer, and the request is within its own limits (work.c).
  *
  * Then it runs, and its answer becomes its record.
  */
@@ -178,7 +180,8 @@ static uint64_t op_tick(const struct shard_run *run, uint64_t before, uint16_t i
 }
 
 /* Evaluates all CHECKs before any operation runs, so that a failed one leaves nothing to undo.
- * *ret_failed is the index of the first CHECK that failed, or op_count. */
+ * *ret_failed is the index of the first CHECK that failed, or op_count. TORC_TOO_LARGE: those of a read
+ * outside the log have passed the limit of a request. */
 static enum torc_status request_checks(struct shard_run *run, const struct wire_request *request,
                                        const struct request_plan *plan, uint64_t before,
                                        uint16_t *ret_failed)
@@ -191,7 +194,10 @@ static enum torc_status request_checks(struct shard_run *run, const struct wire_
             continue;
         run->clock = op_tick(run, before, i);
         struct shard_row row;
-        enum torc_status status = shard_row_read(run, plan->tokens[i], op.key, &row);
+        if (run->batch == NULL && run->machine->work - run->request_work > WIRE_REQUEST_TOUCHED_MAX)
+            return TORC_TOO_LARGE;
+        enum torc_status status =
+            shard_row_read_for(run, plan->tokens[i], op.key, value_op_use(&op), &row);
         if (status != TORC_OK)
             return status;
         status = shard_check_run(run, &op, plan->tokens[i], &row);
@@ -208,7 +214,7 @@ static enum torc_status request_checks(struct shard_run *run, const struct wire_
 
 /* Runs a request and adds its answer, which *ret_answer borrows from the outcomes. If the request
  * writes, the group's clock moves on by one tick for each operation.
- * TORC_DAMAGED, TORC_STALE: there is no answer. */
+ * TORC_DAMAGED, TORC_STALE, TORC_TOO_LARGE: there is no answer. */
 static enum torc_status request_run(struct shard_run *run, const struct wire_request *request,
                                     const struct request_plan *plan, struct base_bytes *ret_answer)
 {
@@ -296,10 +302,10 @@ static bool answer_without_running(struct shard_run *run, const struct wire_requ
     return false;
 }
 
-/* Makes the checks 4 and 5, then runs the request. Does not record it. */
+/* Makes the checks 4 to 6, then runs the request. Does not record it. */
 static enum torc_status request_check_and_run(struct shard_run *run,
                                               const struct wire_request *request,
-                                              const struct request_plan *plan,
+                                              const struct request_plan *plan, bool is_recorded,
                                               enum shard_request_fate *ret_fate,
                                               struct base_bytes *ret_answer)
 {
@@ -311,8 +317,23 @@ static enum torc_status request_check_and_run(struct shard_run *run,
         *ret_fate = SHARD_REQUEST_BLOCKED;
         return TORC_OK;
     }
-    *ret_fate = SHARD_REQUEST_RAN;
-    return request_run(run, request, plan, ret_answer);
+    enum shard_verdict verdict = SHARD_VERDICT_RUNS;
+    run->has_drafts = shard_is_guarded(run->machine);
+    run->kept_size = 0;
+    enum torc_status status =
+        run->has_drafts ? shard_request_judge(run, request, plan->tokens, is_recorded, &verdict)
+                        : TORC_OK;
+    if (status != TORC_OK)
+        return status;
+    *ret_fate = verdict == SHARD_VERDICT_DEFERRED ? SHARD_REQUEST_DEFERRED
+                : verdict == SHARD_VERDICT_BUSY   ? SHARD_REQUEST_REFUSED
+                                                  : SHARD_REQUEST_RAN;
+    if (verdict == SHARD_VERDICT_BUSY)
+        *ret_answer = answer_refusal(run, request->client, request->number, WIRE_BUSY, 0);
+    if (verdict == SHARD_VERDICT_TOO_LARGE)
+        *ret_answer =
+            answer_refusal(run, request->client, request->number, WIRE_REFUSED, TORC_TOO_LARGE);
+    return verdict == SHARD_VERDICT_RUNS ? request_run(run, request, plan, ret_answer) : TORC_OK;
 }
 
 enum torc_status shard_request_evaluate(struct shard_run *run, const struct wire_request *request,
@@ -325,7 +346,12 @@ enum torc_status shard_request_evaluate(struct shard_run *run, const struct wire
         *ret_fate = SHARD_REQUEST_REFUSED;
         return TORC_OK;
     }
-    return request_check_and_run(run, request, &plan, ret_fate, ret_answer);
+    enum torc_status status =
+        request_check_and_run(run, request, &plan, with_record, ret_fate, ret_answer);
+    shard_rows_settle(run);
+    if (status == TORC_OK && *ret_fate == SHARD_REQUEST_DEFERRED)
+        *ret_fate = SHARD_REQUEST_BLOCKED;
+    return status;
 }
 
 /* Applies a client's request. If it ran and writes, records its answer for retries. */
@@ -339,9 +365,12 @@ static enum torc_status client_request_apply(struct shard_run *run,
     run->clock = machine->state.clock;
     if (answer_without_running(run, request, &plan, &answer))
         return TORC_OK;
-    enum torc_status status = request_check_and_run(run, request, &plan, &fate, &answer);
-    if (status == TORC_OK && fate == SHARD_REQUEST_BLOCKED) {
-        struct shard_outcome outcome = {.kind = SHARD_LOCKED,
+    enum torc_status status =
+        request_check_and_run(run, request, &plan, plan.writes, &fate, &answer);
+    run->has_drafts = false; /* They stay for the next request. */
+    if (status == TORC_OK && (fate == SHARD_REQUEST_BLOCKED || fate == SHARD_REQUEST_DEFERRED)) {
+        struct shard_outcome outcome = {.kind = fate == SHARD_REQUEST_BLOCKED ? SHARD_LOCKED
+                                                                              : SHARD_DEFERRED,
                                         .client = request->client,
                                         .number = request->number,
                                         .answer = request->encoded};
@@ -366,6 +395,7 @@ static enum torc_status internal_request_apply(struct shard_run *run,
                                                const struct wire_request *request)
 {
     struct wire_op op;
+    shard_rows_settle(run);
     for (size_t cursor = 0; wire_op_next(request, &cursor, &op);) {
         enum torc_status status = TORC_OK;
         run->clock = ++run->machine->state.clock;
@@ -441,6 +471,8 @@ static enum torc_status entry_apply(struct shard_run *run, const struct wire_ent
         machine->state.level = entry->level;
 
     records_expire(run);
+    run->entry_work = machine->work;
+    run->records_bytes_max = entry->records_bytes_max;
     shard_records_open(&machine->records, records_max);
     enum torc_status status = TORC_OK;
     size_t at = 0;
@@ -455,10 +487,14 @@ static enum torc_status entry_apply(struct shard_run *run, const struct wire_ent
             request = shard_request_stored(machine, &request);
         status =
             internal ? internal_request_apply(run, &request) : client_request_apply(run, &request);
+        /* Whether the table is read again depends on what this replica has in memory. */
+        uint64_t work = machine->work;
         if (status == TORC_OK)
             status = shard_databases_update(run);
+        machine->work = work;
         at += request.encoded.size;
     }
+    shard_rows_settle(run);
     records_put(run, slot);
     return status;
 }
@@ -518,6 +554,8 @@ enum torc_status shard_machine_read(struct shard_machine *machine,
         .outcomes = outcomes,
         .clock = machine->state.clock,
         .stamp = stamp,
+        .request_work = machine->work,
+        .has_drafts = request->op_count > 1,
         .is_bounded = request->flags == WIRE_REQUEST_BOUNDED,
     };
     struct base_bytes answer;
@@ -526,6 +564,11 @@ enum torc_status shard_machine_read(struct shard_machine *machine,
     if (shard_txn_has_locked(machine, request) && !TORC_MUTANT(TXN_READS_UNLOCKED))
         return TORC_BUSY;
     enum torc_status status = request_run(&run, request, &plan, &answer);
+    shard_rows_settle(&run);
+    if (status == TORC_TOO_LARGE) {
+        (void)answer_refusal(&run, request->client, request->number, WIRE_REFUSED, TORC_TOO_LARGE);
+        return TORC_OK;
+    }
     TORC_ASSERT(status == TORC_OK || status == TORC_STALE || status == TORC_DAMAGED);
     return status;
 }
@@ -550,7 +593,7 @@ enum torc_status shard_machine_admit(struct shard_machine *machine,
         return TORC_INVALID;
     /* Records are deleted only when an entry is applied. So if some have expired, the request must
      * be proposed: its own entry makes room for it. */
-    if (machine->records.bytes >= machine->config.records_bytes_max &&
+    if (!shard_machine_takes_record(machine, WIRE_ANSWER_HEADER_SIZE + WIRE_RESULT_HEADER_SIZE) &&
         !shard_records_due(&machine->records, now))
         return TORC_BUSY;
     return TORC_OK;

@@ -236,7 +236,8 @@ static enum torc_status removal_run(struct shard_run *run, const struct removal 
 enum torc_status shard_removal_run(struct shard_run *run, struct base_bytes value)
 {
     struct removal item;
-    for (size_t cursor = 0; removal_next(value, &cursor, &item);) {
+    /* The leader finds the keys that a full entry leaves, and names them in its next one. */
+    for (size_t cursor = 0; !shard_entry_is_full(run) && removal_next(value, &cursor, &item);) {
         enum torc_status status = removal_run(run, &item);
         if (status != TORC_OK)
             return status;

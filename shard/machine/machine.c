@@ -134,6 +134,8 @@ enum torc_status shard_machine_open(const struct shard_machine_config *config, s
     machine->vnodes_version = 1;
     shard_records_init(&machine->records, allocator);
     machine->participant = txn_participant_new(allocator);
+    shard_drafts_init(&machine->drafts, allocator);
+    machine->costs = store_batch_new(allocator);
     machine->tentative = store_batch_new(allocator);
     machine->tentative_outcomes = shard_outcomes_new(allocator);
     enum torc_status status = machine_load(machine);
@@ -152,6 +154,8 @@ void shard_machine_close(struct shard_machine *machine)
         return;
     const struct base_allocator *allocator = machine->allocator;
     shard_records_fini(&machine->records);
+    shard_drafts_fini(&machine->drafts);
+    store_batch_free(machine->costs);
     shard_txn_close(machine);
     shard_deleted_keys_close(machine);
     shard_vnodes_close(machine);

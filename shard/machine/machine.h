@@ -51,15 +51,28 @@ struct shard_machine_config {
     uint32_t vnode_bits;          /* Q = 2^vnode_bits. */
     struct wire_limits limits;    /* In force until a SETTINGS entry replaces them. */
     uint64_t request_time_max_ms; /* How far ahead of the clock a request's last time may be. */
-    uint64_t records_bytes_max;   /* Limit of the request records. When it is reached, the leader
-                                     refuses writes (TORC_BUSY) until old records expire. */
+    /* Limit of the request records. When it is reached, writes are answered BUSY until old records
+     * expire. Replicas go by the leader's limit, which its entries name. */
+    uint64_t records_bytes_max;
+    /* The work after which an entry is full. It must be the same on all replicas, so only tests set
+     * it. 0: SHARD_WORK_MAX. */
+    uint64_t work_max;
 };
+
+/* Work is counted in bytes of values that are read, written, searched or answered. */
+enum { SHARD_WORK_MAX = 32 << 20 };
+static inline uint64_t shard_work_max(uint64_t configured)
+{
+    return configured != 0 ? configured : SHARD_WORK_MAX;
+}
 
 /* Tells the leader what an applied request or operation did. */
 enum shard_outcome_kind {
     SHARD_ANSWERED = 1, /* `answer` goes to the client. */
     SHARD_LOCKED,       /* A transaction has locked a key, so the request did nothing. `answer` is
                            the request: propose it again when the lock is released. */
+    SHARD_DEFERRED,     /* The entry was full, so the request did nothing. `answer` is the request:
+                           propose it again. */
     SHARD_TXN_PREPARE,  /* `result` says whether the attempt is prepared. If it is REFUSED,
                            `answer` says why. */
     SHARD_TXN_END,      /* The attempt has ended in this group. */
@@ -75,7 +88,7 @@ enum shard_outcome_kind {
 };
 struct shard_outcome {
     enum shard_outcome_kind kind;
-    struct wire_client_id client; /* ANSWERED, LOCKED, REFUSE: who sent the request. */
+    struct wire_client_id client; /* ANSWERED, LOCKED, DEFERRED, REFUSE: who sent the request. */
     uint64_t number;              /* The request's number, or the vnode. */
     struct txn_attempt attempt;   /* PREPARE, END, COMMIT, FORGET. */
     enum txn_prepare_result result;
@@ -145,6 +158,8 @@ enum torc_status shard_machine_read(struct shard_machine *machine,
                                     const struct wire_request *request, uint64_t stamp,
                                     struct shard_outcomes *outcomes) TORC_MUST_CHECK;
 
+/* Returns the work of all entries and reads since the last call. */
+uint64_t shard_machine_take_work(struct shard_machine *machine);
 /* The rows that SCAN, COUNT and CLEAR have read since the start. */
 uint64_t shard_machine_rows_walked(const struct shard_machine *machine);
 
@@ -160,6 +175,9 @@ uint64_t shard_machine_rows_walked(const struct shard_machine *machine);
 enum torc_status shard_machine_admit(struct shard_machine *machine,
                                      const struct wire_request *request, uint64_t stamp,
                                      struct shard_outcomes *outcomes) TORC_MUST_CHECK;
+
+/* Returns true if the request records have room for an answer of this size now. */
+bool shard_machine_takes_record(const struct shard_machine *machine, size_t answer_size);
 
 /* ---- Entries that the leader itself makes ---- */
 
@@ -238,6 +256,10 @@ bool shard_machine_is_unused(const struct shard_machine *machine);
 struct shard_machine_counters {
     uint64_t from_records; /* Retries that were answered from the record of the first execution. */
     uint64_t too_late;     /* Requests that were refused because their last time had passed. */
+    uint64_t deferred;     /* Requests that a full entry has left for a later one. */
+    /* For the simulator: the most work that an entry had done before a request that it still ran, and
+     * the result of the last shard_machine_take_work. */
+    uint64_t entry_work_most, work_last;
 };
 
 struct shard_machine_info {

@@ -12,10 +12,13 @@
 #include "ring/token.h"
 #include "shard/machine/arrivals.h"
 #include "shard/machine/database_table.h"
+#include "shard/machine/drafts.h"
 #include "shard/machine/keys.h"
 #include "shard/machine/machine.h"
 #include "shard/machine/records.h"
 #include "shard/machine/vnodes.h"
+#include "value/cost.h"
+#include "value/op.h"
 
 /* Larger stamps count as this one (the year 2248). So a leader with a broken wall clock cannot make
  * the group's clock overflow. */
@@ -101,6 +104,10 @@ struct shard_machine {
 
     struct shard_memory key, value; /* Buffers for the row that is being read or written. */
     struct shard_memory tokens;     /* uint64_t for each operation of the current request. */
+    struct shard_drafts drafts;
+    /* The work since the machine was opened, and its count at the last shard_machine_take_work. */
+    uint64_t work, work_taken;
+    struct store_batch *costs; /* The cost of the current request for each key (work.c). */
 
     struct shard_database_table databases;
     /* The vnodes_version at which the table was last known to be right. 0: a swap has run since. */
@@ -148,12 +155,15 @@ struct shard_run {
     /* Decides which records and last times have expired: the clock before the entry's first
      * request. If the entry activates a vnode, at least the clock of its old owner. */
     uint64_t entry_clock;
+    uint64_t entry_work, request_work; /* machine->work when the entry and the request began. */
+    uint64_t records_bytes_max;        /* The limit that the entry names. 0: none. */
+    bool has_drafts;                   /* The request's large rows may stay in drafts. */
+    size_t kept_size;      /* Bytes that it has put into drafts only to read them again. */
     uint64_t clock;        /* The current operation's tick. If it writes, the row's version. */
     uint64_t stamp;        /* For reads: the clock that an entry would get now. Otherwise 0. */
     size_t values_left;    /* Bytes of values that the answer may still take. */
     bool is_bounded;       /* WIRE_REQUEST_BOUNDED. */
     bool read_overdue;     /* It has read a key that only a lock keeps from expiring. */
-    size_t read_size;      /* Bytes of the values that its operations have looked at. */
     size_t answer_at;      /* Where the answer that is being written begins in `outcomes`. */
     uint16_t result_count; /* Number of results in that answer. */
 };
@@ -193,10 +203,16 @@ struct shard_row {
     /* Empty if the key does not exist. Borrowed until the row is released or the batch changes. */
     struct base_bytes value;
     struct store_value held;
+    enum shard_draft_state
+        draft; /* The state of the row's draft. HEAD: `value` may have only a size. */
 };
-/* TORC_DAMAGED. TORC_STALE: see shard_machine_read. */
+/* While a client's request runs, a large row may come from a draft, or stay in one.
+ * TORC_DAMAGED. TORC_STALE: see shard_machine_read. */
 enum torc_status shard_row_read(struct shard_run *run, uint64_t token, struct base_bytes key,
                                 struct shard_row *ret_row) TORC_MUST_CHECK;
+/* The same, but reads the row again only if its draft lacks what `use` needs. */
+enum torc_status shard_row_read_for(struct shard_run *run, uint64_t token, struct base_bytes key,
+                                    enum value_use use, struct shard_row *ret_row) TORC_MUST_CHECK;
 void shard_row_release(struct shard_row *row);
 /* Number of rows that were deleted in the last one to two minutes of the group's clock. */
 uint64_t shard_rows_deleted_lately(const struct shard_machine *machine);
@@ -209,6 +225,12 @@ uint8_t *shard_row_value(struct shard_run *run, size_t size);
  * row was not read (a blind write), so its place in the expiry index stays behind. */
 void shard_row_put(struct shard_run *run, uint64_t token, struct base_bytes key,
                    const struct shard_row *old, uint64_t expiry_ms, size_t value_size);
+/* Writes the row whose value an operation has patched. A large one is only changed in its draft. */
+void shard_row_patch(struct shard_run *run, uint64_t token, struct base_bytes key,
+                     const struct shard_row *old, const struct value_run *value);
+/* Writes the changed drafts, and drops all. Only clients' operations on keys see drafts, so this must
+ * come before anything else reads or writes rows. */
+void shard_rows_settle(struct shard_run *run);
 /* Deletes a row at the operation's tick. `old` as above. */
 void shard_row_delete(struct shard_run *run, uint64_t token, struct base_bytes key,
                       const struct shard_row *old);
@@ -220,16 +242,35 @@ void shard_row_expire(struct shard_run *run, uint64_t token, struct base_bytes k
 void shard_row_drop(struct shard_run *run, uint64_t token, struct base_bytes key,
                     const struct shard_row *old);
 
+/* ---- work.c ---- */
+
+/* Returns true if the entry has done so much that only what is cheap or must be done may follow.
+ * Never below feature level 7. */
+bool shard_entry_is_full(const struct shard_run *run);
+
+enum shard_verdict {
+    SHARD_VERDICT_RUNS = 1,
+    SHARD_VERDICT_DEFERRED,  /* The entry is full. */
+    SHARD_VERDICT_BUSY,      /* The request records have no room for the answer. */
+    SHARD_VERDICT_TOO_LARGE, /* The request passes a limit in any entry. */
+};
+/* Decides whether a request of an entry may run, and changes no row. `tokens` has one for each
+ * operation. TORC_OK, TORC_DAMAGED. */
+enum torc_status shard_request_judge(struct shard_run *run, const struct wire_request *request,
+                                     const uint64_t *tokens, bool is_recorded,
+                                     enum shard_verdict *ret_verdict) TORC_MUST_CHECK;
+
 /* ---- apply.c ---- */
 
 enum shard_request_fate {
-    SHARD_REQUEST_RAN = 1, /* Also if one of its CHECKs failed. */
+    SHARD_REQUEST_RAN = 1, /* Also if one of its CHECKs failed, or if it costs too much. */
     SHARD_REQUEST_REFUSED, /* The answer says why, or comes from the record of a first execution. */
     SHARD_REQUEST_BLOCKED, /* A transaction has locked a key: there is no answer. */
+    SHARD_REQUEST_DEFERRED, /* The entry is full: there is no answer. */
 };
 /* Checks and runs a request, and adds its answer to the outcomes, but no record. `with_record`:
  * this group would have the request's record, so it also looks for one, and checks the last time.
- * TORC_OK, TORC_DAMAGED. */
+ * A request that a full entry defers counts as BLOCKED. TORC_OK, TORC_DAMAGED. */
 enum torc_status shard_request_evaluate(struct shard_run *run, const struct wire_request *request,
                                         bool with_record, enum shard_request_fate *ret_fate,
                                         struct base_bytes *ret_answer) TORC_MUST_CHECK;

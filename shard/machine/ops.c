@@ -25,15 +25,24 @@ static uint8_t *room(void *run, size_t size)
     return shard_row_value(run, size);
 }
 
+/* A read outside the log has changed nothing, so it can stop at any operation. */
+static bool read_has_passed_limit(const struct shard_run *run)
+{
+    return run->batch == NULL && run->machine->work - run->request_work >
+                                     (run->is_bounded ? READ_SIZE_MAX : WIRE_REQUEST_TOUCHED_MAX);
+}
+
 enum torc_status shard_op_run(struct shard_run *run, const struct wire_op *op, uint64_t token)
 {
-    if (op->type == WIRE_OP_SCAN || op->type == WIRE_OP_COUNT || op->type == WIRE_OP_CLEAR)
+    if (op->type == WIRE_OP_SCAN || op->type == WIRE_OP_COUNT || op->type == WIRE_OP_CLEAR) {
+        shard_rows_settle(run);
         return shard_walk_run(run, op);
+    }
     if (op->type == WIRE_OP_SWAP) {
         shard_swap_run(run, op, token);
         return TORC_OK;
     }
-    if (run->is_bounded && run->read_size > READ_SIZE_MAX && op->type != WIRE_OP_CHECK) {
+    if (read_has_passed_limit(run) && op->type != WIRE_OP_CHECK) {
         shard_answer_result(
             run, &(struct wire_result){.kind = WIRE_RESULT_ERROR, .error = WIRE_ERROR_TOO_LARGE});
         return TORC_OK;
@@ -45,7 +54,8 @@ enum torc_status shard_op_run(struct shard_run *run, const struct wire_op *op, u
                               .context = run};
     struct shard_row row = {0};
     bool blind = value_op_is_blind(&value, op) && !TORC_MUTANT(VALUE_OF_EXPIRING_WRONG);
-    enum torc_status status = blind ? TORC_OK : shard_row_read(run, token, op->key, &row);
+    enum value_use use = TORC_MUTANT(VALUE_OF_EXPIRING_WRONG) ? VALUE_USE_PATCH : value_op_use(op);
+    enum torc_status status = blind ? TORC_OK : shard_row_read_for(run, token, op->key, use, &row);
     if (status != TORC_OK)
         return status;
     struct value_row old = value_of(&row);
@@ -53,10 +63,12 @@ enum torc_status shard_op_run(struct shard_run *run, const struct wire_op *op, u
     if ((op->flags & WIRE_OP_WATCH) != 0 && !row.live)
         value.result.version = run->clock;
     run->values_left = value.values_left;
-    run->read_size += row.value.size;
+    run->machine->work += value.work;
     shard_answer_result(run, &value.result);
     if (value.change == VALUE_WRITTEN)
         shard_row_put(run, token, op->key, blind ? NULL : &row, value.expiry_ms, value.size);
+    else if (value.change == VALUE_PATCHED)
+        shard_row_patch(run, token, op->key, &row, &value);
     else if (value.change == VALUE_DELETED)
         shard_row_delete(run, token, op->key, blind ? NULL : &row);
     shard_row_release(&row);

@@ -320,6 +320,16 @@ struct base_bytes shard_records_close(struct shard_records *records, uint64_t sl
     return base_bytes_of(block->bytes, block->size);
 }
 
+size_t shard_records_open_size(const struct shard_records *records)
+{
+    return records->open == NULL ? 0 : records->open->size;
+}
+
+uint64_t shard_record_size_max(uint64_t answer_size)
+{
+    return BLOCK_HEAD_SIZE + RECORD_HEAD_SIZE + answer_size;
+}
+
 bool shard_records_due(const struct shard_records *records, uint64_t clock)
 {
     return records->heap_count > 0 && records->heap[0]->last_time < clock;

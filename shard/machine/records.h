@@ -73,6 +73,10 @@ bool shard_records_find(const struct shard_records *records, struct wire_client_
 void shard_records_open(struct shard_records *records, uint32_t count_max);
 void shard_records_add(struct shard_records *records, const struct shard_record *record);
 struct base_bytes shard_records_close(struct shard_records *records, uint64_t slot);
+/* The size of the value that the current entry has so far. */
+size_t shard_records_open_size(const struct shard_records *records);
+/* The most that a record with such an answer adds to `bytes`. */
+uint64_t shard_record_size_max(uint64_t answer_size);
 
 /* Iterates over the records of a vnode whose last times are not before `clock`. *cursor starts as
  * 0. Returns false at the end. The records must not change during the iteration. */

@@ -1,6 +1,14 @@
 #include "base/mutant.h"
 #include "shard/machine/machine_int.h"
 
+enum {
+    /* A value gets a draft if it has this share of an entry's work: 4 KiB. A smaller one costs little
+     * to read and write for each operation. */
+    DRAFT_SHARE = 8192,
+    /* A request keeps so many bytes of values that it only reads. Further ones it reads each time. */
+    DRAFTS_KEPT_SIZE_MAX = 32 << 20,
+};
+
 static struct base_bytes data_key(struct shard_machine *machine, uint64_t token,
                                   struct base_bytes key)
 {
@@ -28,11 +36,17 @@ static void row_set_absent(const struct shard_run *run, uint64_t token, struct s
 static bool row_read_tentative(struct shard_run *run, uint64_t token, struct base_bytes key,
                                struct shard_row *ret_row)
 {
-    struct base_bytes bytes;
-    if (run->tentative == NULL ||
-        store_batch_find(run->tentative, data_key(run->machine, token, key), &bytes) != TORC_OK)
+    if (run->tentative == NULL)
         return false;
-    struct shard_row row = {.stored_version = base_get_le64(bytes.data)};
+    struct base_bytes bytes, state_key = data_key(run->machine, token, key);
+    const struct shard_draft *draft = shard_drafts_find(&run->machine->drafts, state_key);
+    bool is_draft = draft != NULL && draft->state == SHARD_DRAFT_CHANGED;
+    if (is_draft)
+        bytes = shard_draft_row(draft);
+    else if (store_batch_find(run->tentative, state_key, &bytes) != TORC_OK)
+        return false;
+    struct shard_row row = {.stored_version = base_get_le64(bytes.data),
+                            .draft = is_draft ? SHARD_DRAFT_CHANGED : SHARD_DRAFT_VOID};
     uint64_t expiry_ms = base_get_le64(bytes.data + 8);
     row.version = row.stored_version;
     row.stored = row.live = expiry_ms != SHARD_ROW_DELETED_MS;
@@ -45,21 +59,70 @@ static bool row_read_tentative(struct shard_run *run, uint64_t token, struct bas
     return true;
 }
 
+static bool needs_draft(const struct shard_run *run, size_t value_size)
+{
+    return run->has_drafts &&
+           value_size >= shard_work_max(run->machine->config.work_max) / DRAFT_SHARE;
+}
+
+/* Puts as much of a stored row into a draft as later operations may need. Returns how much. */
+static enum shard_draft_state draft_make(struct shard_run *run, struct base_bytes state_key,
+                                         const struct shard_data *data, enum value_use use)
+{
+    struct shard_drafts *drafts = &run->machine->drafts;
+    struct shard_draft *draft = shard_drafts_add(drafts, state_key);
+    size_t size = data->value.size;
+    draft->data = *data;
+    draft->data.value.data = NULL;
+    draft->state = SHARD_DRAFT_HEAD;
+    if (use == VALUE_USE_HEAD || (use == VALUE_USE_BYTES && run->kept_size >= DRAFTS_KEPT_SIZE_MAX))
+        return draft->state;
+    run->kept_size += use == VALUE_USE_BYTES ? size : 0;
+    memcpy(shard_draft_resize(drafts, draft, size), data->value.data, size);
+    return draft->state = SHARD_DRAFT_KEPT;
+}
+
+/* Gets a row from its draft if that has enough for `use`, or else from the state. Sets row->held and
+ * row->draft. TORC_NOT_FOUND, TORC_DAMAGED. */
+static enum torc_status data_get(struct shard_run *run, struct base_bytes state_key,
+                                 enum value_use use, struct shard_row *row,
+                                 struct shard_data *ret_data)
+{
+    const struct shard_draft *draft =
+        run->has_drafts ? shard_drafts_find(&run->machine->drafts, state_key) : NULL;
+    if (draft != NULL && (draft->state != SHARD_DRAFT_HEAD || use == VALUE_USE_HEAD)) {
+        row->draft = draft->state;
+        *ret_data = draft->data;
+        return TORC_OK;
+    }
+    enum torc_status status = shard_run_get(run, state_key, &row->held);
+    TORC_ASSERT(status == TORC_OK || status == TORC_NOT_FOUND);
+    if (status == TORC_OK)
+        status = shard_data_read(row->held.bytes, ret_data);
+    if (status == TORC_OK && needs_draft(run, ret_data->value.size))
+        row->draft = draft_make(run, state_key, ret_data, use);
+    return status;
+}
+
 enum torc_status shard_row_read(struct shard_run *run, uint64_t token, struct base_bytes key,
                                 struct shard_row *ret_row)
 {
+    return shard_row_read_for(run, token, key, VALUE_USE_BYTES, ret_row);
+}
+
+enum torc_status shard_row_read_for(struct shard_run *run, uint64_t token, struct base_bytes key,
+                                    enum value_use use, struct shard_row *ret_row)
+{
     struct shard_row row = {0};
+    struct shard_data data;
     if (row_read_tentative(run, token, key, ret_row))
         return TORC_OK;
-    enum torc_status status = shard_run_get(run, data_key(run->machine, token, key), &row.held);
-    TORC_ASSERT(status == TORC_OK || status == TORC_NOT_FOUND);
+    enum torc_status status = data_get(run, data_key(run->machine, token, key), use, &row, &data);
     if (status == TORC_NOT_FOUND) {
         row_set_absent(run, token, &row);
         *ret_row = row;
         return TORC_OK;
     }
-    struct shard_data data;
-    status = shard_data_read(row.held.bytes, &data);
     if (status != TORC_OK)
         goto fail_decode;
     row.stored = true;
@@ -111,6 +174,35 @@ static void report_written(const struct shard_run *run, uint64_t token, struct b
         shard_vnode_written(run->machine, token, key);
 }
 
+/* The row is replaced as a whole, so its draft is outdated, and need not be written. */
+static void draft_drop(struct shard_run *run, struct base_bytes state_key)
+{
+    struct shard_draft *draft = shard_drafts_find(&run->machine->drafts, state_key);
+    if (draft != NULL)
+        shard_draft_drop(&run->machine->drafts, draft);
+}
+
+static void row_store(struct shard_run *run, struct base_bytes state_key, struct base_bytes row)
+{
+    if (run->tentative != NULL)
+        store_batch_put(run->tentative, state_key, row);
+    else
+        shard_run_put(run, state_key, row);
+}
+
+/* Does all that goes with a write of a row, except to store it. */
+static void row_written(struct shard_run *run, uint64_t token, struct base_bytes key,
+                        const struct shard_row *old, uint64_t expiry_ms)
+{
+    if (run->tentative != NULL)
+        return;
+    report_written(run, token, key);
+    if (old != NULL && old->stored && old->expiry_ms != 0 && old->expiry_ms != expiry_ms)
+        shard_index_delete(run, old->expiry_ms, token, key);
+    if (expiry_ms != 0)
+        shard_index_put(run, expiry_ms, token, key);
+}
+
 void shard_row_put(struct shard_run *run, uint64_t token, struct base_bytes key,
                    const struct shard_row *old, uint64_t expiry_ms, size_t value_size)
 {
@@ -124,18 +216,52 @@ void shard_row_put(struct shard_run *run, uint64_t token, struct base_bytes key,
     }
     TORC_ASSERT(expiry_ms == 0 || !shard_expired(expiry_ms, run->clock));
     shard_data_head_write(machine->value.data, run->clock, expiry_ms);
-    if (run->tentative != NULL) {
-        store_batch_put(run->tentative, data_key(machine, token, key),
-                        base_bytes_of(machine->value.data, SHARD_DATA_HEAD_SIZE + value_size));
+    struct base_bytes state_key = data_key(machine, token, key);
+    draft_drop(run, state_key);
+    row_store(run, state_key,
+              base_bytes_of(machine->value.data, SHARD_DATA_HEAD_SIZE + value_size));
+    row_written(run, token, key, old, expiry_ms);
+}
+
+void shard_row_patch(struct shard_run *run, uint64_t token, struct base_bytes key,
+                     const struct shard_row *old, const struct value_run *value)
+{
+    struct shard_machine *machine = run->machine;
+    size_t old_size = old->value.size;
+    if (!needs_draft(run, value->size) || shard_expired(value->expiry_ms, run->clock)) {
+        uint8_t *at = shard_row_value(run, value->size);
+        if (old_size > 0)
+            memcpy(at, old->value.data, old_size);
+        value_patch(value, at, old_size);
+        shard_row_put(run, token, key, old, value->expiry_ms, value->size);
         return;
     }
-    report_written(run, token, key);
-    shard_run_put(run, data_key(machine, token, key),
-                  base_bytes_of(machine->value.data, SHARD_DATA_HEAD_SIZE + value_size));
-    if (old != NULL && old->stored && old->expiry_ms != 0 && old->expiry_ms != expiry_ms)
-        shard_index_delete(run, old->expiry_ms, token, key);
-    if (expiry_ms != 0)
-        shard_index_put(run, expiry_ms, token, key);
+    struct shard_draft *draft = shard_drafts_add(&machine->drafts, data_key(machine, token, key));
+    /* Counts the write that is to come, so that the entry is full before its drafts are too many. */
+    machine->work += value->size - (draft->state == SHARD_DRAFT_CHANGED ? old_size : 0);
+    uint8_t *at = shard_draft_resize(&machine->drafts, draft, value->size);
+    if (draft->state < SHARD_DRAFT_KEPT && old_size > 0)
+        memcpy(at, old->value.data, old_size);
+    value_patch(value, at, old_size);
+    draft->state = SHARD_DRAFT_CHANGED;
+    draft->data.version = run->clock;
+    draft->data.expiry_ms = value->expiry_ms;
+    shard_data_head_write(draft->row, run->clock, value->expiry_ms);
+    row_written(run, token, key, old, value->expiry_ms);
+}
+
+void shard_rows_settle(struct shard_run *run)
+{
+    struct shard_drafts *drafts = &run->machine->drafts;
+    struct shard_draft *draft;
+    struct base_bytes state_key;
+    for (size_t cursor = 0; (draft = shard_drafts_next(drafts, &cursor, &state_key)) != NULL;) {
+        if (draft->state == SHARD_DRAFT_CHANGED)
+            row_store(run, state_key, shard_draft_row(draft));
+        shard_draft_drop(drafts, draft);
+    }
+    shard_drafts_clear(drafts);
+    run->has_drafts = false;
 }
 
 enum { DELETION_PERIOD_MS = 60 * 1000 };
@@ -178,6 +304,7 @@ void shard_row_drop(struct shard_run *run, uint64_t token, struct base_bytes key
 static void row_remove(struct shard_run *run, uint64_t token, struct base_bytes key,
                        const struct shard_row *old, uint64_t clock)
 {
+    draft_drop(run, data_key(run->machine, token, key));
     if (run->tentative != NULL) {
         uint8_t head[SHARD_DATA_HEAD_SIZE];
         base_put_le64(head, clock);

@@ -36,6 +36,7 @@ void shard_run_put(struct shard_run *run, struct base_bytes key, struct base_byt
     uint64_t *hash = &run->machine->state.hash;
     *hash = base_hash_seeded(value, base_hash_seeded(key, *hash + 1));
     sums_update(run, key, &value);
+    run->machine->work += value.size;
     if (TORC_MUTANT(INDEX_ROW_MISSING) && key.data[0] == 'e' && TORC_MUTANT_PLACE.node == 3)
         return;
     store_batch_put(run->batch, key, value);
@@ -50,8 +51,8 @@ void shard_run_delete(struct shard_run *run, struct base_bytes key)
     store_batch_delete(run->batch, key);
 }
 
-enum torc_status shard_run_get(struct shard_run *run, struct base_bytes key,
-                               struct store_value *ret_value)
+static enum torc_status state_get(struct shard_run *run, struct base_bytes key,
+                                  struct store_value *ret_value)
 {
     if (run->batch != NULL) {
         struct base_bytes bytes;
@@ -64,4 +65,13 @@ enum torc_status shard_run_get(struct shard_run *run, struct base_bytes key,
             return status;
     }
     return store_kv_get(run->machine->kv, NULL, key, ret_value);
+}
+
+enum torc_status shard_run_get(struct shard_run *run, struct base_bytes key,
+                               struct store_value *ret_value)
+{
+    enum torc_status status = state_get(run, key, ret_value);
+    if (status == TORC_OK)
+        run->machine->work += ret_value->bytes.size;
+    return status;
 }

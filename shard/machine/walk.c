@@ -12,11 +12,11 @@ enum {
     WALK_ROWS_MAX = 65536,        /* Rows that one operation reads, including expired ones. */
     WALK_BYTES_MAX = 1024 * 1024, /* Size of the keys that it collects. */
     /* Size of the values that it reads. RocksDB reads values together with their keys, so without
-     * this limit, counting large values would take long. CLEAR does not have it: it is replicated,
-     * and replicas that run a version without this limit must delete the same keys. */
+     * this limit, counting large values would take long. CLEAR has it only from feature level 7 on:
+     * it is replicated, and replicas of a version without this limit must delete the same keys. */
     WALK_VALUES_MAX = 8 * 1024 * 1024,
     /* Deleted rows that RocksDB still has to step over. Their number is estimated from the recent
-     * deletions, as if these were spread evenly over the ring. Not for CLEAR, as above. */
+     * deletions, as if these were spread evenly over the ring. Not for CLEAR: replicas differ in it. */
     WALK_DELETED_MAX = 2048,
     /* A walk passes so many keys of other databases, or as many as it is asked for. */
     WALK_OTHERS_MIN = 2048,
@@ -160,7 +160,8 @@ static enum torc_status walk_collect(struct walk *walk, const struct wire_op *op
         bool full = found->count >= op->b || rows >= WALK_ROWS_MAX ||
                     (found->others >= op->b && found->others >= WALK_OTHERS_MIN) ||
                     found->size + WIRE_KEY_HEADER_SIZE + key.size > WALK_BYTES_MAX ||
-                    (values_size >= WALK_VALUES_MAX && op->type != WIRE_OP_CLEAR);
+                    (values_size >= WALK_VALUES_MAX &&
+                     (op->type != WIRE_OP_CLEAR || shard_is_guarded(machine)));
         if (rows > 0 && full && token >> 1 != last_token >> 1) {
             found->next = token & ~UINT64_C(1);
             return TORC_OK;
@@ -168,6 +169,7 @@ static enum torc_status walk_collect(struct walk *walk, const struct wire_op *op
         rows++;
         /* A large value takes as long to read as several rows. */
         machine->rows_walked += 1 + state_value.size / WALK_ROW_SIZE;
+        machine->work += state_value.size;
         values_size += state_value.size;
         last_token = token;
 

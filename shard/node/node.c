@@ -97,6 +97,7 @@ enum torc_status shard_node_new(const struct shard_node_config *config,
     node->turn = (struct shard_turn){.allocator = allocator,
                                      .pool = pool,
                                      .now_ms = now_ms,
+                                     .work_max = config->work_max,
                                      .outbox = node_turn_outbox,
                                      .message = node_leader_says,
                                      .context = node};
@@ -260,10 +261,15 @@ static uint64_t turn_repair(struct shard_node *node)
 static void turn_replicas(struct shard_node *node)
 {
     /* A replica of the placement group may bring the first map, and with it nodes to greet. */
-    for (size_t i = 0; i < node->replica_count && !node->greeting; i++) {
-        struct node_replica *replica = node->replicas[i];
-        if (node_replica_wake_at(node, replica) <= node->now_ms)
-            node_run_replica(node, replica);
+    for (size_t i = 0, first = node->replica_first; i < node->replica_count && !node->greeting;
+         i++) {
+        size_t at = (first + i) % node->replica_count;
+        bool was_full = shard_turn_is_full(&node->turn);
+        if (node_replica_wake_at(node, node->replicas[at]) <= node->now_ms)
+            node_run_replica(node, node->replicas[at]);
+        /* The replica that fills a turn comes last in the next one, so that no other one starves. */
+        if (!was_full && shard_turn_is_full(&node->turn))
+            node->replica_first = at + 1;
     }
 }
 
@@ -312,6 +318,8 @@ static void finish_ready(struct shard_node *node, struct shard_node_ready *ret_r
         node->turn.log = take_batch(node);
     }
     node_finish_sends(node, ret_ready);
+    ret_ready->work = node->turn.work;
+    node->turn.work = 0;
     node->turn.load_count = 0;
     node->trim_count = 0;
 }
@@ -324,6 +332,7 @@ void shard_node_turn(struct shard_node *node, uint64_t now_ms, uint64_t wall_ms,
     node->wall_ms = wall_ms;
     node->clocks.node_count = node->map.node_count;
     shard_clocks_heard(&node->clocks, node->config.id, wall_ms, now_ms);
+    node->turn.work = 0; /* Reads that were answered on arrival must not use up every turn. */
     node_shrink_sends(node);
     if (node->fatal != NULL) {
         *ret_ready = (struct shard_node_ready){.fatal = node->fatal,

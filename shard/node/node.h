@@ -36,6 +36,7 @@ struct shard_node_config {
     uint32_t level;           /* Feature level of the stored data; 0: the lowest. */
     struct shard_timing timing;
     size_t apply_bytes_max;
+    uint64_t work_max; /* The work of a full entry, and of a full turn. 0: SHARD_WORK_MAX. */
     uint64_t request_time_max_ms, records_bytes_max; /* See struct shard_machine_config. */
     uint32_t credit, pending_max, read_batches_max;  /* See struct shard_service_config. */
     uint32_t entries_max;                            /* The same, for each group. */
@@ -84,6 +85,7 @@ struct shard_node_ready {
      * shard_node_level_stored. */
     uint32_t level;
     uint64_t wake_at_ms; /* The next turn is due then at the latest. */
+    uint64_t work;       /* The turn's work: see struct shard_turn. */
     const char *fatal;   /* Not NULL: the process must end, with this text; nothing was sent. */
     uint64_t fatal_expected, fatal_found; /* Log batches, if `fatal` is about them; else 0. */
     /* Not NULL: nothing else is ready, now or later. The driver stores this and ends the node.

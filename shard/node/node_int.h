@@ -252,6 +252,7 @@ struct shard_node {
     uint64_t number; /* The last message sent had this number. */
 
     struct shard_turn turn;
+    size_t replica_first; /* The index at which a turn begins to run the replicas. */
     struct shard_log_batch *batches[NODE_BATCHES_MAX]; /* Free, with their memory. */
     size_t batch_count;
     struct shard_trim *trims;

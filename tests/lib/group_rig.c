@@ -218,6 +218,7 @@ void rig_turn(struct rig *rig)
     TORC_ASSERT(status == TORC_OK || status == TORC_DAMAGED);
     if (rig->lead != NULL)
         rig->lead(rig);
+    rig->turn.work = 0;
     rig->run(rig);
     take_answers(rig);
     take_log(rig);

@@ -48,6 +48,15 @@ void fixture_init(struct fixture *fixture)
     fixture_write(fixture);
 }
 
+void fixture_init_large(struct fixture *fixture)
+{
+    fixture_init(fixture);
+    fixture->level = WIRE_ENTRY_LEVEL_MIN;
+    fixture->config.limits = (struct wire_limits){4096, FIXTURE_LARGE_SIZE, 9 << 20};
+    fixture->config.records_bytes_max = 256 << 20;
+    fixture_reopen(fixture);
+}
+
 void fixture_fini(struct fixture *fixture)
 {
     shard_machine_close(fixture->machine);
@@ -118,6 +127,37 @@ uint64_t fixture_request(struct fixture *fixture, const struct wire_op *ops, siz
     return fixture->number;
 }
 
+void fixture_prepare(struct fixture *fixture, const struct txn_attempt *attempt,
+                     const struct wire_op *ops, size_t count)
+{
+    size_t part_size = request_size(ops, count);
+    uint8_t *part = base_alloc(fixture->allocator, part_size);
+    struct txn_entry_prepare entry = {
+        .attempt = *attempt,
+        .mark = {attempt->group, attempt->generation, 1},
+        .age = {fixture->stamp + base_hlc_from_ms(LAST_TIME_MS), fixture_client().high,
+                fixture_client().low, ++fixture->number},
+    };
+    entry.request = request_write(part, part_size, entry.age.number, entry.age.time, ops, count);
+    size_t capacity = SHARD_TXN_VALUE_AT + txn_entry_prepare_size(&entry);
+    uint8_t *at = base_alloc(fixture->allocator, capacity);
+    size_t size = txn_entry_prepare_write(&entry, at + SHARD_TXN_VALUE_AT);
+    size = shard_txn_op_write(WIRE_OP_TXN_PREPARE, size, at, capacity);
+    fixture_request_encoded(fixture, base_bytes_of(at, size));
+    base_free(fixture->allocator, at, capacity);
+    base_free(fixture->allocator, part, part_size);
+}
+
+void fixture_commit(struct fixture *fixture, const struct txn_attempt *attempt)
+{
+    uint8_t at[SHARD_TXN_VALUE_AT + TXN_ENTRY_END_SIZE];
+    struct txn_entry_end entry = {
+        *attempt, {attempt->group, attempt->generation, 1}, TXN_COMMITTED};
+    txn_entry_end_write(&entry, at + SHARD_TXN_VALUE_AT);
+    size_t size = shard_txn_op_write(WIRE_OP_TXN_END, TXN_ENTRY_END_SIZE, at, sizeof(at));
+    fixture_request_encoded(fixture, base_bytes_of(at, size));
+}
+
 void fixture_move(struct fixture *fixture, const struct move_entry *entry)
 {
     size_t capacity = SHARD_MOVE_VALUE_AT + move_entry_size(entry);
@@ -133,6 +173,7 @@ struct base_bytes fixture_entry(struct fixture *fixture)
     TORC_ASSERT(fixture->request_count > 0);
     wire_entry_begin(fixture->entry, fixture->entry_size, fixture->stamp, fixture->request_count);
     wire_entry_set_level(fixture->entry, fixture->level);
+    wire_entry_set_records_max(fixture->entry, fixture->config.records_bytes_max);
     fixture->request_count = 0;
     return base_bytes_of(fixture->entry, fixture->entry_size);
 }

@@ -12,7 +12,7 @@
 #include "store/sim_kv.h"
 #include "tests/lib/counting.h"
 
-enum { FIXTURE_GROUP = 7, FIXTURE_VNODE_BITS = 4 };
+enum { FIXTURE_GROUP = 7, FIXTURE_VNODE_BITS = 4, FIXTURE_LARGE_SIZE = 8 << 20 };
 
 /* Time on the fixture's clock at the start. */
 #define FIXTURE_START_MS UINT64_C(1000000)
@@ -37,6 +37,8 @@ struct fixture {
 void fixture_init_bare(struct fixture *fixture);
 /* Also applies a genesis entry that gives all vnodes to this machine. */
 void fixture_init(struct fixture *fixture);
+/* The same with the limits of a real cluster, and entries of feature level 7. */
+void fixture_init_large(struct fixture *fixture);
 /* Closes everything and asserts that no memory is left. */
 void fixture_fini(struct fixture *fixture);
 
@@ -52,6 +54,10 @@ void fixture_request_as(struct fixture *fixture, uint64_t number, uint64_t last_
                         const struct wire_op *ops, size_t count);
 /* Adds a request that is already encoded. */
 void fixture_request_encoded(struct fixture *fixture, struct base_bytes request);
+/* Add the PREPARE of an attempt that another group coordinates, and the END that commits it. */
+void fixture_prepare(struct fixture *fixture, const struct txn_attempt *attempt,
+                     const struct wire_op *ops, size_t count);
+void fixture_commit(struct fixture *fixture, const struct txn_attempt *attempt);
 /* Adds a record that a leader logs while a vnode moves. */
 void fixture_move(struct fixture *fixture, const struct move_entry *entry);
 /* Returns the entry and begins a new one. Valid until the next request is added. */

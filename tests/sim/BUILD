@@ -41,6 +41,7 @@ cc_library(
         "check_state.c",
         "check_sums.c",
         "check_vote.c",
+        "check_work.c",
         "client.c",
         "connections.c",
         "counters.c",

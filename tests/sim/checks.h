@@ -175,6 +175,13 @@ void check_router_map(struct sim *sim, struct sim_router *router);
 void check_idle(struct sim *sim, struct sim_host *host, const struct shard_node_ready *ready,
                 uint64_t now_ms);
 
+/* check_work.c */
+/* Returns the allocator for nodes. It watches their memory during a turn. */
+const struct base_allocator *check_work_allocator(struct sim *sim);
+/* Before and after each turn of a node. */
+void check_work_begin(const struct sim_host *host);
+void check_work(struct sim *sim, const struct sim_host *host, const struct shard_node_ready *ready);
+
 /* check_rows.c: at rest. */
 void check_rows(struct sim *sim);
 

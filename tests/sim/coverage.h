@@ -193,6 +193,7 @@ enum sim_need {
     X(read_only, false) /* Refused because disks are nearly full. */                               \
     X(not_leader, true)                                                                            \
     X(busy_answers, true)                                                                          \
+    X(turns_full, false) /* Turns that reached their limit of work. */                             \
     X(moved_answers, false)                                                                        \
     X(library_replies, true)                                                                       \
     X(transactions, true)                                                                          \

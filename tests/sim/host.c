@@ -254,9 +254,9 @@ void host_start(struct sim *sim, struct sim_host *host)
     const char *text = "";
     host->cache = store_cache_new(sim->allocator, host->kv, cache_size(sim), sim->options.seed);
     host->gather = store_gather_new(sim->allocator, host->cache, gather_size(sim));
-    enum torc_status status =
-        shard_node_new(&config, host->recovery, host->gather, &host->pool, sim->allocator,
-                       host_now_ms(sim, host), host_wall_ms(sim, host), &text, &host->node);
+    enum torc_status status = shard_node_new(&config, host->recovery, host->gather, &host->pool,
+                                             check_work_allocator(sim), host_now_ms(sim, host),
+                                             host_wall_ms(sim, host), &text, &host->node);
     shard_recovery_free(host->recovery);
     host->recovery = NULL;
     memset(host->applied, 0, sizeof(host->applied));
@@ -387,7 +387,9 @@ static bool take_turn(struct sim *sim, struct sim_host *host, uint64_t now_ms,
                       struct shard_node_ready *ret_ready)
 {
     struct store_sim_kv_counters before = store_sim_kv_counters(host->kv);
+    check_work_begin(host);
     shard_node_turn(host->node, now_ms, host_wall_ms(sim, host), ret_ready);
+    check_work(sim, host, ret_ready);
     count_store_faults(sim, host, &before);
     if (has_met_damage(host, &before)) {
         disk_drop(sim, ret_ready->log);

@@ -76,6 +76,10 @@
     {"VALUE_OF_EXPIRING_WRONG", "expiry", 5}, {"FASTEST_CLOCK", "clock expiry linearizability", 48},
     {"SLOWER_OF_TWO_CLOCKS", "clock", 64},
 
+    /* The work and memory of entries and turns. */
+    {"ENTRY_NEVER_FULL", "work", 85}, {"TURN_NEVER_FULL", "work", 10},
+    {"DRAFT_ALWAYS_GROWS", "work", 34},
+
     /* Answers of leaders, and what routers make of them. */
     {"FOLLOWER_READS", READS, 54}, {"OUTCOME_TO_WRONG_ROUTE", "routes answers", 2},
     {"DEPOSED_SAYS_NOT_LEADER", EFFECTS, 54}, {"NOTHING_DONE_EARLY", EFFECTS, 5},

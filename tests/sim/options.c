@@ -87,6 +87,8 @@ static void draw_node(struct base_prng *prng, struct sim_options *options)
     node->entry_bytes_max = options->batch_size_max - STORE_RECORD_HEADER_SIZE;
     /* Clients write little, so some runs have small chunks: then copies of vnodes have many. */
     node->move_chunk_bytes = options->seed / 16 % 4 == 0 ? 0 : 64u << options->seed / 16 % 4;
+    /* Clients' values are small, so in some runs entries and turns are full after a few of them. */
+    node->work_max = options->seed % 3 == 1 ? 128u << options->seed / 3 % 6 : 0;
     /* In some runs, writes are often refused because too many others wait for an entry. */
     node->waiting_bytes_max = options->seed % WAITING_SCARCE_SEEDS == 8 ? 300 : 0;
 }
@@ -276,7 +278,7 @@ void sim_options_print(const struct sim_options *o, FILE *out)
             " timeout_ms=%u silence_ms=%u lease_ms=%u heartbeat=%u election=%u retransmit=%u "
             "window=%u/%zu"
             " cache=%zu message=%zu reads_max=%u apply=%zu credit=%u read_batches=%u greeting=%u"
-            " move_chunk=%zu\n",
+            " move_chunk=%zu work=%llu\n",
             o->read_share, o->kinds[0], o->kinds[1], o->kinds[2], o->kinds[3], o->kinds[4],
             o->hot_share, o->inflight_max, o->output_pause, o->router_message_max, o->sector_size,
             (unsigned long long)o->segment_size, o->batch_size_max,
@@ -285,5 +287,5 @@ void sim_options_print(const struct sim_options *o, FILE *out)
             t->heartbeat_interval_ms, t->election_timeout_ms, t->retransmit_timeout_ms,
             t->window_entries_max, t->window_bytes_max, t->cache_bytes_max, t->message_bytes_max,
             t->reads_max, n->apply_bytes_max, n->credit, n->read_batches_max,
-            n->greeting_timeout_ms, n->move_chunk_bytes);
+            n->greeting_timeout_ms, n->move_chunk_bytes, (unsigned long long)n->work_max);
 }

@@ -99,6 +99,10 @@ void router_batch_done(struct router *router, struct router_call *call, uint32_t
     struct router_batch *batch = ((struct router_transaction *)call->work)->batch;
     bool answered = outcome->type == ROUTER_ANSWERED;
     (void)router;
+    if ((batch->traits & ROUTER_KEY_BY_KEY) != 0) {
+        router_key_by_key_done(batch, outcome);
+        return;
+    }
     if (answered && batch->phase == ROUTER_PHASE_DIRECT)
         router_direct_answered(batch, outcome->answer);
     else if (answered)
@@ -147,7 +151,8 @@ static void fail(struct router_batch *batch)
         .status = TORC_TOO_LARGE,
         .reason = "the transaction is too large, and nothing was done: it may have 32767 reads and "
                   "writes of keys in 256 shards, write request_size_max bytes, and read "
-                  "transaction_size_max. A key that a script deletes counts twice. Split the work "
+                  "transaction_size_max; in one shard it may touch 288 MiB of values, and change "
+                  "values of 64 MiB. A key that a script deletes counts twice. Split the work "
                   "over several transactions",
     };
     struct router_outcome failure = batch->failure;
@@ -167,6 +172,10 @@ static void fail(struct router_batch *batch)
         end(batch, &failure);
     } else if (batch->limits.request_size_max != router_limits(batch->router)->request_size_max) {
         router_batch_free(batch); /* It began before the router knew the limits. */
+    } else if (router_key_by_key_takes(batch)) {
+        batch->first->traits |= ROUTER_KEY_BY_KEY;
+        batch->first->batch_count_max = 1;
+        router_batch_free(batch);
     } else if (batch->phase == ROUTER_PHASE_DIRECT) {
         /* The router reads values one by one, and writes each key once. That may fit. */
         batch->first->traits |= ROUTER_COMPUTES;
@@ -214,7 +223,9 @@ static void begin(struct router_batch *batch)
         batch->deadline_us =
             at->deadline_us < batch->deadline_us ? at->deadline_us : batch->deadline_us;
     }
-    if (is_direct(batch))
+    if ((batch->traits & ROUTER_KEY_BY_KEY) != 0)
+        router_key_by_key_send(batch);
+    else if (is_direct(batch))
         router_direct_send(batch);
     else
         router_optimistic_begin(batch);

@@ -9,8 +9,16 @@
 #include "router/resp/reply.h"
 
 /* A short operation at a high offset writes a large value. Past so many such bytes the router runs
- * the transaction itself, where the limits count what is really written. */
+ * the transaction itself, where the limits count what is really written. From feature level 7 on,
+ * nodes count that. */
 enum { OFFSETS_MAX = 32 << 20 };
+
+static bool offsets_overflow(const struct router_batch *batch)
+{
+    const struct router_map *map = router_courier_map(batch->router->courier);
+    return batch->offsets > OFFSETS_MAX &&
+           (map == NULL || map->feature_level < CLUSTER_LEVEL_GUARDS);
+}
 
 /* Returns the number of operations. */
 static size_t statement_append(struct router_batch *batch, const struct router_statement *statement,
@@ -61,8 +69,8 @@ void router_direct_send(struct router_batch *batch)
         /* RESTORE unpacks its value, so the operations may be far larger than the commands. */
         for (size_t i = 0; i < at->statements.count && !batch->overflows; i++) {
             count += statement_append(batch, &at->statements.list[i], ops);
-            batch->overflows = batch->offsets > OFFSETS_MAX ||
-                               ops->size > batch->router->config.transaction_size_max;
+            batch->overflows =
+                offsets_overflow(batch) || ops->size > batch->router->config.transaction_size_max;
         }
     }
     if (count > 0)

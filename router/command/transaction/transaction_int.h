@@ -25,6 +25,7 @@ enum router_traits {
     ROUTER_RETURNS_VALUES = 2,
     ROUTER_IS_CONDITIONAL = 4, /* It watches keys, or is an MSETNX. */
     ROUTER_COMPUTES = 8,       /* Nodes cannot run it by themselves. */
+    ROUTER_KEY_BY_KEY = 16,    /* It costs too much for one request, and need not be one. */
 };
 
 struct router_claim {
@@ -99,6 +100,8 @@ struct router_batch {
     bool conflicts;                /* Keys that it has read have changed. */
     bool overflows;                /* It has too many keys or bytes. */
     uint64_t offsets; /* DIRECT: the sum of the offsets at which it writes into values. */
+    int64_t sum;      /* KEY_BY_KEY: of the results so far, */
+    size_t keys_left; /* and the number of keys without one. */
 
     struct router_workspace space;
     size_t counted_size; /* Its part of transactions_size of the first transaction's connection. */
@@ -198,6 +201,14 @@ bool router_batch_overflows(struct router_batch *batch);
 void router_direct_send(struct router_batch *batch);
 /* Makes the replies of all transactions. */
 void router_direct_answered(struct router_batch *batch, const struct wire_answer *answer);
+
+/* ---- key_by_key.c ---- */
+
+/* Whether a batch that has overflown is one command that may take effect key by key. */
+bool router_key_by_key_takes(const struct router_batch *batch);
+void router_key_by_key_send(struct router_batch *batch);
+/* Takes the outcome for one key. The last one makes the reply. */
+void router_key_by_key_done(struct router_batch *batch, const struct router_outcome *outcome);
 
 /* ---- optimistic.c ---- */
 

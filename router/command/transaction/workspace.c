@@ -4,6 +4,7 @@
 #include "base/hash.h"
 #include "base/mutant.h"
 #include "router/courier/courier.h"
+#include "value/cost.h"
 
 void router_workspace_fini(struct router_workspace *space)
 {
@@ -85,9 +86,7 @@ void router_workspace_want(struct router_workspace *space, struct router_row *ro
 void router_workspace_want_for(struct router_workspace *space, const struct wire_op *op)
 {
     struct router_row *row = router_workspace_row(space, op->key);
-    bool ignores_bytes =
-        (op->type == WIRE_OP_STAT || op->type == WIRE_OP_PUT || op->type == WIRE_OP_DELETE) &&
-        !wire_op_answers_value(op) && op->condition != WIRE_IF_VALUE;
+    bool ignores_bytes = value_op_use(op) == VALUE_USE_HEAD;
     /* Only a read brings the clock of the key's group. */
     if (row->clock == 0 && op->expiry_mode >= WIRE_EXPIRY_RELATIVE)
         router_workspace_want(space, row, ROUTER_DEPTH_STAT);
@@ -167,6 +166,22 @@ static uint8_t *room(void *context, size_t size)
     return router_buffer_grow(&space->spare, size + 1);
 }
 
+/* Makes the row's buffer hold the value that an operation has written or patched. */
+static void value_take(struct router_workspace *space, struct router_row *row, size_t old_size)
+{
+    struct router_buffer before = row->value;
+    if (space->run.change == VALUE_PATCHED) {
+        row->value.size = old_size;
+        (void)router_buffer_grow(&row->value, space->run.size - old_size + 1);
+        value_patch(&space->run, row->value.data, old_size);
+    } else {
+        row->value = space->spare;
+        space->spare = before;
+    }
+    row->value.size = space->run.size;
+    space->size = space->size - before.capacity + row->value.capacity;
+}
+
 void router_workspace_erase(struct router_row *row)
 {
     row->written = true;
@@ -185,19 +200,17 @@ const struct wire_result *router_workspace_run(struct router_workspace *space,
                               .room = room,
                               .context = space};
     row->observed |= !row->written && !value_op_is_blind(run, op);
-    space->copied += row->value.size + op->value.size;
     struct value_row old = row->now;
     if (TORC_MUTANT(OWN_WRITE_UNSEEN) && !old.live && row->was_live)
         old = (struct value_row){.live = true, .value = router_buffer_bytes(&row->value)};
     value_op_run(run, op, &old);
+    space->copied += run->work;
     if (run->change == VALUE_DELETED)
         router_workspace_erase(row);
-    if (run->change == VALUE_WRITTEN) {
-        struct router_buffer before = row->value;
-        row->value = space->spare;
-        row->value.size = run->size;
-        space->spare = before;
-        space->size = space->size - before.capacity + row->value.capacity;
+    if (run->change == VALUE_WRITTEN || run->change == VALUE_PATCHED) {
+        value_take(space, row, old.value.size);
+        if (run->result.kind == WIRE_RESULT_BYTES && run->change == VALUE_PATCHED)
+            run->result.bytes.data = row->value.data; /* The buffer may have moved. */
         row->written = row->was_put = true;
         row->now = (struct value_row){.live = true,
                                       .stored = true,

@@ -28,6 +28,15 @@ torc_fuzz_test(
     ],
 )
 
+torc_fuzz_test(
+    name = "cost_fuzz",
+    corpus = glob(["corpus/cost/*"]),
+    deps = [
+        "//tests/fuzz:input",
+        "//tests/lib:machine_fixture",
+    ],
+)
+
 cc_library(
     name = "snapshot_input",
     testonly = True,

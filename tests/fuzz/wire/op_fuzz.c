@@ -82,6 +82,7 @@ static void entry_verify(struct base_bytes bytes)
     uint8_t again[WIRE_ENTRY_HEADER_SIZE];
     wire_entry_begin(again, sizeof(again), entry.clock, entry.request_count);
     wire_entry_set_level(again, entry.level);
+    wire_entry_set_records_max(again, entry.records_bytes_max);
     TORC_ASSERT(memcmp(again, bytes.data, sizeof(again)) == 0);
     size_t at = 0, size = 1;
     for (uint32_t i = 0; i < entry.request_count && size > 0; i++) {

@@ -301,6 +301,7 @@ torc_unit_test(
     )
     for name in [
         "machine/chunks_test",
+        "machine/drafts_test",
         "machine/expiry_test",
         "machine/keys_test",
         "machine/settings_test",
@@ -318,6 +319,7 @@ torc_unit_test(
         "machine/vnodes_test",
         "machine/walk_test",
         "machine/watched_test",
+        "machine/work_test",
     ]
 ]
 

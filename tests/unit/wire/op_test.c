@@ -605,6 +605,23 @@ Test(op, entry_header_is_validated)
     cr_assert_eq(wire_entry_read(base_bytes_of(at, least), &entry), TORC_MALFORMED);
 }
 
+/* An entry with a level names the limit of the request records, or a little less. */
+Test(op, entry_names_the_limit_of_records)
+{
+    static uint8_t at[1024];
+    static const uint64_t sizes[] = {0, 1, 1023, 2001, 256 << 20, 1000000007, UINT64_C(1) << 40};
+    struct wire_entry entry;
+    for (size_t i = 0; i < 2 * sizeof(sizes) / sizeof(*sizes); i++) {
+        uint64_t named = i % 2 == 0 ? 0 : sizes[i / 2];
+        wire_entry_begin(at, sizeof(at), 5, 1);
+        wire_entry_set_level(at, i % 2 == 0 ? WIRE_ENTRY_LEVEL_MIN - 1 : WIRE_ENTRY_LEVEL_MIN);
+        wire_entry_set_records_max(at, sizes[i / 2]);
+        cr_assert_eq(wire_entry_read(base_bytes_of(at, sizeof(at)), &entry), TORC_OK);
+        cr_assert(entry.records_bytes_max <= named &&
+                  entry.records_bytes_max >= named - named / 512);
+    }
+}
+
 /* Flags that nobody gives, what must be zero, more operations than may be, and keys of no size. */
 Test(op, fields_out_of_range_are_refused)
 {

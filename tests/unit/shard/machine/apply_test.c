@@ -370,7 +370,7 @@ Test(machine_apply, records_are_bounded)
         again(&fixture, 900 + count, fixture.stamp + minute, &add, 1);
     }
     cr_assert_gt(count, 1000);
-    cr_assert_geq(fixture_info(&fixture).records_bytes, fixture.config.records_bytes_max);
+    cr_assert_gt(fixture_info(&fixture).records_bytes + 128, fixture.config.records_bytes_max);
     cr_assert_lt(fixture_info(&fixture).records_bytes, fixture.config.records_bytes_max + 256);
     request.number = 900;
     cr_assert_eq(shard_machine_admit(fixture.machine, &request, fixture.stamp, fixture.outcomes),

@@ -582,12 +582,15 @@ static void model_removal(struct model *model, struct fixture *fixture)
     }
 }
 
-/* 100,000 random operations have the same results as in the model: values, versions, expiries and
+/* Random operations have the same results as in the model: values, versions, expiries and
  * errors. */
-Test(machine_random, does_what_a_dictionary_says, .timeout = 120)
+static void compare_with_model(uint32_t level, size_t ops_max)
 {
     struct fixture fixture;
     fixture_init(&fixture);
+    fixture.level = level;
+    fixture.config.work_max = 8 * 8192; /* Values of 8 bytes and more get drafts. */
+    fixture.config.records_bytes_max = 1 << 30;
     fixture.config.limits.value_size_max = 2 * VALUE_SIZE_MAX;
     fixture_reopen(&fixture);
     static struct model model;
@@ -595,7 +598,7 @@ Test(machine_random, does_what_a_dictionary_says, .timeout = 120)
     struct base_prng prng = base_prng_seeded(42);
     uint64_t versions[KEY_COUNT] = {0};
     size_t op_count = 0;
-    while (op_count < 100000) {
+    while (op_count < ops_max) {
         struct random_request requests[3];
         uint64_t numbers[3];
         size_t count = 1 + draw(&prng, 2);
@@ -623,6 +626,16 @@ Test(machine_random, does_what_a_dictionary_says, .timeout = 120)
     }
     shard_machine_check(fixture.machine);
     fixture_fini(&fixture);
+}
+
+Test(machine_random, does_what_a_dictionary_says, .timeout = 120)
+{
+    compare_with_model(0 /* level */, 100000);
+}
+
+Test(machine_random, does_the_same_with_drafts, .timeout = 120)
+{
+    compare_with_model(WIRE_ENTRY_LEVEL_MIN, 30000);
 }
 
 /* ---- The same entries, applied in different ways ---- */

@@ -1,0 +1,78 @@
+/*
+ * router/command/transaction/key_by_key -- runs a DEL, UNLINK, EXISTS, TOUCH or MSET whose keys have too
+ * large values for one request. Only nodes know these sizes, so the command has begun as a transaction.
+ * It stays one for the scheduler, so that later commands of its connection wait for it.
+ */
+#include "router/command/transaction/transaction_int.h"
+
+#include "base/assert.h"
+#include "router/resp/reply.h"
+
+static bool plan_of(const struct router_batch *batch, struct router_plan *ret_plan)
+{
+    const struct router_statement *statement = &batch->first->statements.list[0];
+    return !batch->first->is_exec && statement->command->plan != NULL &&
+           router_statement_plan(batch->router, statement, &batch->limits, ret_plan);
+}
+
+/* A command that only reads gets a second try on the router before, where its limit is higher. */
+bool router_key_by_key_takes(const struct router_batch *batch)
+{
+    struct router_plan plan;
+    TORC_ASSERT(batch->count == 1);
+    return plan_of(batch, &plan) && plan.op_count > 1 && !plan.lists_values &&
+           !plan.if_all_absent && (plan.writes || batch->phase != ROUTER_PHASE_DIRECT);
+}
+
+static void result_add(struct router_batch *batch, const struct wire_result *result)
+{
+    struct router_plan plan;
+    batch->sum += router_key_number(result);
+    if (--batch->keys_left > 0)
+        return;
+    if (plan_of(batch, &plan) && plan.adds_up)
+        router_reply_integer(&batch->first->reply, batch->sum);
+    else
+        router_reply_simple(&batch->first->reply, "OK");
+}
+
+void router_key_by_key_send(struct router_batch *batch)
+{
+    const struct router_statement *statement = &batch->first->statements.list[0];
+    struct router_call *call = batch->first->call;
+    struct router_plan plan;
+    struct wire_result miss;
+    batch->phase = ROUTER_PHASE_DIRECT;
+    if (!plan_of(batch, &plan)) { /* The limits have changed since its first try. */
+        router_reply_error_bytes(&batch->first->reply,
+                                 router_buffer_bytes(&batch->router->scratch));
+        return;
+    }
+    batch->keys_left = plan.op_count;
+    router_courier_set_arrival(batch->router->courier, batch->router->now_us);
+    for (size_t i = 0; i < plan.op_count; i++) {
+        struct wire_op op = router_plan_op(&plan, statement->args, i);
+        if (router_plan_misses(&plan, &op, &miss)) {
+            result_add(batch, &miss);
+            continue;
+        }
+        op.key = router_key_in(batch->router, statement->database, op.key);
+        batch->pending++;
+        call->pending++;
+        router_courier_add(batch->router->courier, call->connection->id, &op, call, 0 /* part */);
+    }
+}
+
+void router_key_by_key_done(struct router_batch *batch, const struct router_outcome *outcome)
+{
+    if (outcome->type == ROUTER_ANSWERED)
+        result_add(batch, outcome->result);
+    else if ((batch->traits & ROUTER_WRITES) == 0)
+        batch->failure = *outcome;
+    else
+        batch->failure = (struct router_outcome){
+            .type = ROUTER_UNKNOWN,
+            .reason = "the values are so large that it went key by key, and not all keys were done",
+            .group = outcome->group};
+    router_batch_settle(batch, NULL);
+}

@@ -1,0 +1,3 @@
+load("//tests/cluster:defs.bzl", "torc_cluster_test")
+
+torc_cluster_test(name = "costs_test")

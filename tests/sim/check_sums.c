@@ -54,7 +54,8 @@ void check_sums(struct sim *sim, const struct sim_host *host, uint32_t group)
 void check_sums_trusted(struct sim *sim, const struct sim_host *host)
 {
     const struct shard_node_counters *counters = shard_node_counters(host->node);
-    if (counters->damaged > 0)
+    /* A node that is being ended for an unreadable row is right to distrust its rows. */
+    if (counters->damaged > 0 && !host->lost)
         sim_fail(sim, "sums", "group %u: node %u has read rows that do not match its sums",
                  counters->damaged_group, host->id);
 }

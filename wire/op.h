@@ -237,6 +237,10 @@ enum wire_busy_detail {
     WIRE_BUSY_STUCK,         /* The same, and the key has been locked for a second or more. */
 };
 
+/* The detail of WIRE_REFUSED for a request that costs too much. The group records this refusal, so no
+ * other copy runs. Older routers see only the low half. */
+#define WIRE_REFUSED_COSTLY (UINT64_C(1) << 32 | TORC_TOO_LARGE)
+
 enum wire_result_kind {
     WIRE_RESULT_NIL = 1, /* The key is absent, or the condition did not hold. */
     WIRE_RESULT_OK,      /* Done, without a value. */

@@ -308,7 +308,7 @@ static void shortage_take(struct router_group *group, const Torc__Wire__Reply *r
 static void request_refused(struct router_courier *courier, struct router_request *request,
                             const struct wire_answer *answer)
 {
-    bool in_doubt = request->writes && request->in_doubt;
+    bool in_doubt = request->writes && request->in_doubt && answer->detail != WIRE_REFUSED_COSTLY;
     if (in_doubt && answer->detail == TORC_FULL) {
         /* Try again until the disk has room. The answer then says whether the earlier copy ran. */
         leader_busy(courier, request->group, request, router_request_shortage(courier, request));

@@ -14,7 +14,7 @@ enum {
     /* Operations that share a request, and (below) their bytes. */
     REQUEST_OPS_MAX = 1024,
     REQUEST_SIZE_MAX = ROUTER_LARGE_MIN,                /* A larger operation is sent alone. */
-    REQUEST_SCANNED_MAX = WIRE_REQUEST_TOUCHED_MAX / 8, /* Bytes that they search or fill. */
+    REQUEST_SCANNED_MAX = WIRE_REQUEST_TOUCHED_MAX / 2, /* Bytes that they search or fill. */
     JOIN_SHARE = 8, /* Operations join a request only during the first eighth of its timeout. */
 };
 
@@ -124,11 +124,26 @@ static struct value_cost cost_begin(const struct router_courier *courier)
         .size_max = courier->map == NULL ? UINT32_MAX : courier->map->limits.value_size_max};
 }
 
-/* The router does not know the group's clock, so every absolute expiry may be in the past. */
+/* Returns a time that the key's group has not reached when a request that is made now runs there. If
+ * that proves wrong, the worst outcome is that a request is refused as too costly. */
+static uint64_t group_time_max_ms(const struct router_courier *courier, struct base_bytes key)
+{
+    const struct router_group *group =
+        courier->map == NULL
+            ? NULL
+            : router_courier_group(courier, router_courier_key_group(courier, key));
+    if (group == NULL || group->stamp == 0)
+        return INT64_MAX;
+    return base_hlc_to_ms(group->stamp) + (courier->now_us - group->stamp_at_us) / 1000 +
+           courier->config.request_timeout_ms;
+}
+
 static void cost_add(const struct router_courier *courier, struct value_cost *cost,
                      const struct wire_op *op)
 {
-    value_cost_add(cost, op, INT64_MAX, (uint32_t)cost_begin(courier).size_max);
+    bool needs_time = op->type == WIRE_OP_EXPIRE && op->expiry_mode == WIRE_EXPIRY_ABSOLUTE;
+    value_cost_add(cost, op, needs_time ? group_time_max_ms(courier, op->key) : 0,
+                   (uint32_t)cost_begin(courier).size_max);
 }
 
 static struct router_request *request_new(struct router_courier *courier, uint64_t deadline_us,

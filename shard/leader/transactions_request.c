@@ -197,18 +197,19 @@ void txns_refusals_free(struct shard_transactions *txns)
         refusal_end(txns, &txns->refusals);
 }
 
-/* Prepares the log entry that records a failed CHECK. A retry must get the same answer, even if the
- * CHECK would hold by then. */
+/* Prepares the log entry that records a failed CHECK, or a part that costs too much. A retry must get
+ * the same answer, even if it could commit by then. */
 static void refusal_add(struct shard_transactions *txns, const struct txn_action *action,
                         const struct wire_answer *answer)
 {
     uint8_t at[WIRE_ANSWER_HEADER_SIZE];
     struct wire_request request = txns_read_kept(action->request.bytes);
-    uint64_t index =
-        shard_parts_op_index(&request, action->request.groups, action->group, answer->detail);
+    uint64_t detail = answer->detail;
+    if (answer->status == WIRE_CHECK_FAILED)
+        detail = shard_parts_op_index(&request, action->request.groups, action->group, detail);
     const struct txn_entry_refuse entry = {
         action->age, record_vnode(txns, &request),
-        txns_status_answer(at, answer->status, request.number, answer->clock, index)};
+        txns_status_answer(at, answer->status, request.number, answer->clock, detail)};
     size_t size = SHARD_TXN_VALUE_AT + txn_entry_refuse_size(&entry);
     struct refusal *refusal = base_alloc(txns->allocator, sizeof(*refusal) + size);
     *refusal = (struct refusal){.next = txns->refusals, .age = action->age, .size = size};
@@ -253,7 +254,8 @@ void txns_give_up(struct shard_transactions *txns, const struct txn_action *acti
     uint8_t at[WIRE_ANSWER_HEADER_SIZE];
     if (action->group == 0 || wire_answer_read(action->bytes, &answer) != TORC_OK)
         answer = (struct wire_answer){.status = WIRE_TOO_LATE};
-    if (answer.status == WIRE_CHECK_FAILED && answer.number == age->number) {
+    bool is_costly = answer.status == WIRE_REFUSED && answer.detail == WIRE_REFUSED_COSTLY;
+    if ((answer.status == WIRE_CHECK_FAILED || is_costly) && answer.number == age->number) {
         refusal_add(txns, action, &answer);
         return;
     }

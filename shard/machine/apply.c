@@ -331,8 +331,8 @@ static enum torc_status request_check_and_run(struct shard_run *run,
     if (verdict == SHARD_VERDICT_BUSY)
         *ret_answer = answer_refusal(run, request->client, request->number, WIRE_BUSY, 0);
     if (verdict == SHARD_VERDICT_TOO_LARGE)
-        *ret_answer =
-            answer_refusal(run, request->client, request->number, WIRE_REFUSED, TORC_TOO_LARGE);
+        *ret_answer = answer_refusal(run, request->client, request->number, WIRE_REFUSED,
+                                     WIRE_REFUSED_COSTLY);
     return verdict == SHARD_VERDICT_RUNS ? request_run(run, request, plan, ret_answer) : TORC_OK;
 }
 

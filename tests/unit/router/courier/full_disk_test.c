@@ -46,6 +46,8 @@ static void done(void *context, void *call, uint32_t part, const struct router_o
     cr_assert_eq(call, world);
     cr_assert_str_empty(world->outcomes[part], "a second outcome");
     const char *text = outcome->type == ROUTER_ANSWERED ? "answered" : outcome->reason;
+    if (text == NULL)
+        text = torc_status_text(outcome->status);
     snprintf(world->outcomes[part], sizeof(world->outcomes[part]), "%s", text);
 }
 
@@ -284,6 +286,19 @@ Test(full_disk, a_transaction_names_the_disk_of_its_own_shard)
     add_transaction(&world);
     answer(&world, 1, true, 2);
     cr_assert_not_null(strstr(world.outcomes[0], "shard 1 is read-only: the disk of node 2"));
+    world_fini(&world);
+}
+
+/* The group records that a request costs too much, so no earlier copy can have run. */
+Test(costly_requests, a_refusal_holds_for_all_copies)
+{
+    struct world world;
+    world_init(&world);
+    add_transaction(&world);
+    turn(&world, 600000);
+    cr_assert_str_eq(world.sent, "1: PUT PUT");
+    answer_with(&world, 1, WIRE_REFUSED, WIRE_REFUSED_COSTLY, 0);
+    cr_assert_str_eq(world.outcomes[0], torc_status_text(TORC_TOO_LARGE));
     world_fini(&world);
 }
 

@@ -126,7 +126,7 @@ static void assert_too_large(struct fixture *fixture, size_t count)
     size_t rows = fixture_space_count(fixture, 'd');
     struct wire_answer answer = fixture_do(fixture, ops, count);
     cr_assert_eq(answer.status, WIRE_REFUSED);
-    cr_assert_eq(answer.detail, TORC_TOO_LARGE);
+    cr_assert_eq(answer.detail, WIRE_REFUSED_COSTLY);
     cr_assert_lt(shard_machine_take_work(fixture->machine), WIRE_REQUEST_TOUCHED_MAX);
     /* A late copy must not run, even if it would be cheap by then. */
     fixture_request_as(fixture, answer.number, fixture->stamp + base_hlc_from_ms(1000), ops, 1);

@@ -30,6 +30,8 @@ enum {
     /* While the dead bytes grow, wait for more, so that one compaction removes them all: a vnode
      * that moves away deletes its rows, and the next one follows. */
     DEAD_GROWING_SHARE = 2,
+    /* A compaction in the middle of a short run of deletes would copy rows that are about to go. */
+    GROWING_WAIT_MS = 10000,
     DEAD_LOW_SHARE = 32, /* With low space. */
     DEAD_MIN = 256 << 10,
     DEAD_LOW_MIN = 16 << 10,
@@ -73,7 +75,7 @@ struct store_compactor {
     bool low_space;      /* The next automatic compaction may not fit. */
     bool disabled;       /* Automatic compactions are disabled. */
     uint64_t retry_ms, survey_ms, checked_ms;
-    uint64_t busy_until_ms, growing_until_ms;
+    uint64_t busy_until_ms, growing_since_ms, growing_until_ms;
     uint64_t dead_size; /* When it last grew or shrank. */
     uint64_t errors;    /* Errors in RocksDB's background threads so far. */
 };
@@ -231,6 +233,7 @@ static void *work(void *context)
 static void start_worker(struct store_compactor *compactor, struct store_dead_plan plan)
 {
     compactor->plan = plan;
+    compactor->growing_until_ms = 0;
     compactor->worker_must_stop = false;
     compactor->working = true;
     compactor->worker_started = store_background_create(&compactor->worker, work, compactor);
@@ -308,11 +311,14 @@ static bool is_growing(struct store_compactor *compactor, const struct store_dea
     for (size_t i = 0; i < facts->file_count; i++)
         size += facts->files[i].dead_size;
     bool grew = size > compactor->dead_size + compactor->dead_size / GROWTH_SHARE;
+    uint64_t now_ms = store_background_now_ms();
+    if (grew && now_ms >= compactor->growing_until_ms)
+        compactor->growing_since_ms = now_ms;
     if (grew)
-        compactor->growing_until_ms = store_background_now_ms() + REST_MS;
+        compactor->growing_until_ms = now_ms + REST_MS;
     if (grew || size < compactor->dead_size)
         compactor->dead_size = size;
-    return store_background_now_ms() < compactor->growing_until_ms;
+    return now_ms < compactor->growing_until_ms;
 }
 
 static bool has_old_snapshot(const struct store_compactor *compactor)
@@ -338,7 +344,9 @@ static struct store_dead_plan plan_for_dead_bytes(struct store_compactor *compac
     facts.files = store_dead_rows_files(compactor->dead_rows, !busy, &facts.file_count);
     bool growing = is_growing(compactor, &facts);
     facts.share = low_space ? DEAD_LOW_SHARE : growing ? DEAD_GROWING_SHARE : DEAD_SHARE;
-    if (has_old_snapshot(compactor))
+    bool is_early = growing && !low_space &&
+                    store_background_now_ms() - compactor->growing_since_ms < GROWING_WAIT_MS;
+    if (is_early || has_old_snapshot(compactor))
         return (struct store_dead_plan){.action = STORE_DEAD_WAIT};
     return store_dead_range_plan(&facts);
 }

@@ -282,6 +282,11 @@ static void measures_judge(const struct admin_status *status, const Torc__Wire__
                         "(docs/upgrading.md#holes-from-earlier-versions)",
                         reply->replicas[i]->group, reply->node);
     }
+    if (reply->refuses_requesters)
+        problem_add(health, ADMIN_DEGRADED,
+                    "node %u refuses further routers and libtorc programs: it serves %u; end some, "
+                    "or let programs share a router (docs/limits.md#the-cluster)",
+                    reply->node, reply->requesters);
     if (reply->slow)
         problem_add(health, ADMIN_DEGRADED,
                     "node %u is slow, and lets others lead: a sync takes %u ms, a round trip %u ms "

@@ -182,6 +182,7 @@ cc_library(
     visibility = [
         "//net:__pkg__",
         "//router/driver:__pkg__",
+        "//tests/cluster/requesters:__pkg__",
         "//tests/unit/net:__pkg__",
     ],
 )

@@ -35,7 +35,7 @@ struct net_peer; /* Opaque. The connection to one address. */
 /* A route is a number that leads back to the sender of a message on the ROUTER. It is never 0, and
  * a process never uses it for another sender. With more than NET_ROUTES_MAX routes, the one that
  * was silent for longest is forgotten. */
-enum { NET_ROUTES_MAX = 4096, NET_TEXT_SIZE = 256 };
+enum { NET_ROUTES_MAX = 16384, NET_TEXT_SIZE = 256 };
 
 struct net_callbacks {
     /* A message arrived on the ROUTER. */

@@ -72,6 +72,7 @@ static void leader_answered(struct router_courier *courier, struct router_group 
 {
     group->silent_since_us = group->answered_us = courier->now_us;
     group->given_up_us = 0;
+    group->is_refused = false;
 }
 
 static void leader_set(struct router_courier *courier, struct router_group *group, uint32_t leader)
@@ -168,6 +169,7 @@ void router_group_welcome(struct router_courier *courier, struct router_group *g
     struct router_replica *replica = &group->replicas[index];
     if (welcome->credit > replica->credit)
         replica->credit = welcome->credit;
+    group->is_refused |= welcome->status == TORC_FULL;
     /* A new leader that does not serve yet sends no stamp. Without any stamp no request can get its
      * last time. */
     bool knows_time = welcome->stamp != 0 || group->stamp != 0;

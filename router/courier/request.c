@@ -847,6 +847,9 @@ static const char *fail_reason(const struct router_courier *courier,
     }
     if (courier->map == NULL)
         return router_cluster_choice_text(&courier->choice);
+    if (request->group != NULL && request->group->leader == ROUTER_NO_LEADER &&
+        request->group->is_refused)
+        return "a node serves 4096 routers and libtorc programs, and refuses more until one ends";
     if (request->reason != NULL)
         return request->reason;
     TORC_ASSERT(request->group != NULL); /* The map has routed the request. */

@@ -223,7 +223,8 @@ static void send_messages(struct host *host, const struct shard_node_ready *read
                                       ? net_answer(host->net, send->route, send->message)
                                       : send_to_peer(host, send, i);
         /* net drops and counts a message that cannot be sent. Its sender retries. */
-        (void)status;
+        if (status == TORC_NOT_FOUND && send->node == 0)
+            shard_node_route_closed(host->node, send->route);
     }
 }
 
@@ -558,6 +559,10 @@ static bool serves_row(void *context, struct base_bytes state_key)
 {
     return shard_node_serves_row(context, state_key);
 }
+
+/* A sender whose route is forgotten comes back as a new one, without its window of duplicates. */
+_Static_assert((int)NET_ROUTES_MAX >= 4 * (int)SHARD_NODE_REQUESTERS_MAX,
+               "peers, tools and refused requesters need routes too");
 
 static bool open_node(struct host *host)
 {

@@ -61,6 +61,8 @@ void shard_service_free(struct shard_service *service)
     for (uint32_t i = 0; i < service->reads_count; i++)
         base_buffer_unref(service->reads[i].requests);
     base_array_free(allocator, service->reads, &service->reads_capacity, sizeof(*service->reads));
+    base_array_free(allocator, service->routes, &service->routes_capacity,
+                    sizeof(*service->routes));
     shard_waiting_fini(&service->waiting);
     shard_waiting_fini(&service->blocked);
     base_array_free(allocator, service->groups, &service->groups_capacity,
@@ -109,36 +111,56 @@ void service_show_answers(struct shard_service *service, struct shard_turn *turn
     shard_outcomes_clear(service->answers);
 }
 
+/* Returns whether the group knows the route. *ret_at is its position, or the one where it belongs. */
+static bool find_route(const struct shard_service *service, uint64_t route, size_t *ret_at)
+{
+    size_t low = 0, high = service->route_count;
+    while (low < high) {
+        size_t middle = (low + high) / 2;
+        if (service->routes[middle].route < route)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    *ret_at = low;
+    return low < service->route_count && service->routes[low].route == route;
+}
+
 void shard_service_heard(struct shard_service *service, uint64_t route, uint64_t sequence)
 {
-    for (uint32_t i = 0; i < service->route_count; i++) {
-        if (service->routes[i].route == route) {
-            if (service->routes[i].sequence < sequence)
-                service->routes[i].sequence = sequence;
-            return;
-        }
+    size_t at;
+    if (find_route(service, route, &at)) {
+        if (service->routes[at].sequence < sequence)
+            service->routes[at].sequence = sequence;
+        return;
     }
-    /* A full table replaces the oldest requester. If that one still lives, its next message adds it
-     * again. */
-    uint32_t at = service->route_next;
-    service->route_next = (at + 1) % SHARD_SERVICE_ROUTES_MAX;
-    if (service->route_count < SHARD_SERVICE_ROUTES_MAX)
-        service->route_count++;
+    /* Requesters greet all replicas. Those that have sent no request here need no memory. */
+    if (sequence == 0 || service->route_count == SHARD_SERVICE_ROUTES_MAX)
+        return;
+    service->routes =
+        base_array_reserve(service->allocator, service->routes, &service->routes_capacity,
+                           service->route_count + 1, sizeof(*service->routes));
+    memmove(&service->routes[at + 1], &service->routes[at],
+            (service->route_count++ - at) * sizeof(*service->routes));
     service->routes[at] = (struct service_route){.route = route, .sequence = sequence};
+}
+
+void shard_service_forget(struct shard_service *service, uint64_t route)
+{
+    size_t at;
+    if (find_route(service, route, &at))
+        memmove(&service->routes[at], &service->routes[at + 1],
+                (--service->route_count - at) * sizeof(*service->routes));
 }
 
 uint64_t shard_service_credit(const struct shard_service *service, uint64_t route)
 {
+    size_t at;
     uint64_t room = service->config.pending_max - shard_pending_count(service->pending);
     if (room > service->config.credit)
         room = service->config.credit;
-    for (uint32_t i = 0; i < service->route_count; i++) {
-        if (service->routes[i].route != route)
-            continue;
-        uint64_t sequence = service->routes[i].sequence;
-        return sequence > UINT64_MAX - room ? UINT64_MAX : sequence + room;
-    }
-    return room;
+    uint64_t sequence = find_route(service, route, &at) ? service->routes[at].sequence : 0;
+    return sequence > UINT64_MAX - room ? UINT64_MAX : sequence + room;
 }
 
 uint32_t shard_service_leader_node(const struct shard_service *service)

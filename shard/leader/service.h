@@ -26,7 +26,7 @@
 struct shard_service; /* Opaque. */
 struct shard_moves;
 
-enum { SHARD_SERVICE_ROUTES_MAX = 256 /* Requesters that a group remembers. */ };
+enum { SHARD_SERVICE_ROUTES_MAX = 4096 /* Requesters that a group remembers. */ };
 
 struct shard_service_config {
     struct shard_machine_config machine;
@@ -101,8 +101,10 @@ enum torc_status shard_service_move(struct shard_service *service,
                                     const struct move_message *message);
 
 /* The requester has sent all requests up to this position. Those that did not arrive are lost and
- * use no credit. */
+ * use no credit. Requesters past SHARD_SERVICE_ROUTES_MAX are ignored. */
 void shard_service_heard(struct shard_service *service, uint64_t route, uint64_t sequence);
+/* Frees the place of a requester that has left. */
+void shard_service_forget(struct shard_service *service, uint64_t route);
 /* Returns the position up to which this requester may send. Since it is a total, lost messages with
  * credit do no harm. */
 uint64_t shard_service_credit(const struct shard_service *service, uint64_t route);

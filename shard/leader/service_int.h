@@ -99,8 +99,8 @@ struct shard_service {
         uint32_t next;        /* Deferred slots take turns, from this one on. */
     } walks;
 
-    struct service_route routes[SHARD_SERVICE_ROUTES_MAX];
-    uint32_t route_count, route_next;
+    struct service_route *routes; /* Ascending by route. */
+    size_t route_count, routes_capacity;
 
     struct shard_leadership leadership;
     struct shard_stamp stamp;

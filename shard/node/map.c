@@ -173,7 +173,7 @@ static Torc__Wire__Map *map_message(const struct shard_node *node)
     return map;
 }
 
-static void send_map(struct shard_node *node, uint64_t route, uint64_t known_version)
+void node_send_map(struct shard_node *node, uint64_t route, uint64_t known_version)
 {
     Torc__Wire__MapReply reply = TORC__WIRE__MAP_REPLY__INIT;
     struct cluster_map_birth birth = cluster_birth(node);
@@ -226,32 +226,10 @@ void node_take_map(struct shard_node *node, const struct cluster_map *map)
         node->members_at_ms = node->now_ms;
     for (size_t i = 0; i < node->replica_count; i++)
         node->replicas[i]->rests_until_ms = 0; /* The map may have work for its leader. */
-    for (uint32_t i = 0; i < node->subscriber_count; i++)
-        send_map(node, node->subscribers[i], map->version - 1);
+    node_requesters_push_map(node);
 }
 
 /* ---- The map's messages ---- */
-
-static void subscribe(struct shard_node *node, uint64_t route)
-{
-    for (uint32_t i = 0; i < node->subscriber_count; i++) {
-        if (node->subscribers[i] == route)
-            return;
-    }
-    /* If there are too many subscribers, drop the oldest. It learns of new maps from replies. */
-    node->subscribers[node->subscriber_next] = route;
-    node->subscriber_next = (node->subscriber_next + 1) % NODE_SUBSCRIBERS_MAX;
-    if (node->subscriber_count < NODE_SUBSCRIBERS_MAX)
-        node->subscriber_count++;
-}
-
-void node_handle_map_request(struct shard_node *node, uint64_t route,
-                             const Torc__Wire__MapRequest *request)
-{
-    send_map(node, route, request->known_version);
-    if (request->subscribe)
-        subscribe(node, route);
-}
 
 static void take_newer_map(struct shard_node *node, const Torc__Wire__MapReply *reply)
 {

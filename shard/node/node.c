@@ -77,7 +77,6 @@ enum torc_status shard_node_new(const struct shard_node_config *config,
         return TORC_INVALID;
     }
     struct shard_node *node = base_alloc_zero(allocator, sizeof(*node));
-    node->requesters = base_alloc_zero(allocator, NODE_REQUESTERS_MAX * sizeof(*node->requesters));
     node->relay =
         (struct shard_relay){.allocator = allocator, .send = node_send_relayed, .context = node};
     if (config->incarnation > 1)
@@ -157,7 +156,7 @@ void shard_node_free(struct shard_node *node)
     cluster_addresses_fini(&node->addresses.known);
     cluster_map_fini(&node->map);
     wire_arena_free(node->arena);
-    base_free(allocator, node->requesters, NODE_REQUESTERS_MAX * sizeof(*node->requesters));
+    node_requesters_free(node);
     base_free(allocator, node, sizeof(*node));
 }
 
@@ -289,6 +288,8 @@ static uint64_t node_wake_at(const struct shard_node *node)
         wake_at = node->removals.at_ms;
     if (node->closing_at_ms < wake_at && node->closing_at_ms != 0)
         wake_at = node->closing_at_ms;
+    if (node->requesters.push_at_ms < wake_at && node->requesters.push_at_ms != 0)
+        wake_at = node->requesters.push_at_ms;
     if (node->removed_answer_count > 0)
         wake_at = node->now_ms;
     for (size_t i = 0; i < node->replica_count; i++) {
@@ -354,6 +355,8 @@ void shard_node_turn(struct shard_node *node, uint64_t now_ms, uint64_t wall_ms,
         node->repair_at_ms = turn_repair(node);
         turn_replicas(node);
         node_publish_turn(node);
+        if (node->requesters.push_at_ms != 0 && node->requesters.push_at_ms <= now_ms)
+            node_requesters_push_map(node);
         node_closing_turn(node);
         node_removals_turn(node);
         node_trim_turn(node);

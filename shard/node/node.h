@@ -142,6 +142,12 @@ void *shard_node_take_message(struct shard_node *node, size_t index);
 void shard_node_turn(struct shard_node *node, uint64_t now_ms, uint64_t wall_ms,
                      struct shard_node_ready *ret_ready);
 
+enum { SHARD_NODE_REQUESTERS_MAX = 4096 }; /* Routers and libtorc programs that a node serves. */
+
+/* Tells that a message could not be sent along the route, because its connection has ended. The
+ * messages of the last turn stay valid. */
+void shard_node_route_closed(struct shard_node *node, uint64_t route);
+
 /* Tells that the clock behind `now_ms` stood still for a while. Leases that this node holds end. */
 void shard_node_clock_stood(struct shard_node *node, uint64_t now_ms);
 

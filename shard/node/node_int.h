@@ -20,7 +20,6 @@
 #include "wire/dedup.h"
 
 enum {
-    NODE_SUBSCRIBERS_MAX = 256,
     NODE_GREETING_INTERVAL_MS = 100,
     NODE_PLACE_INTERVAL_MS = 300,
     NODE_TRIM_INTERVAL_MS = 500,
@@ -33,8 +32,7 @@ enum {
     NODE_BATCHES_MAX = 64,
     NODE_MESSAGE_SIZE = 4 << 20,    /* A peer's outbox of this size is sent within the turn. */
     NODE_SENDS_KEPT_MAX = 16 << 20, /* Memory for messages that is kept for the next turn. */
-    NODE_REQUESTERS_MAX = 256,
-    NODE_SENDINGS_MAX = 8, /* Snapshots that the node sends at once. */
+    NODE_SENDINGS_MAX = 8,          /* Snapshots that the node sends at once. */
     NODE_BACKUPS_MAX = 4,
     NODE_SNAPSHOT_CHUNK_BYTES = 256 << 10,
     NODE_SILENT_MS = 3000, /* A peer that sends nothing for so long gets no new replicas. */
@@ -91,7 +89,19 @@ struct node_peer {
  * proposed for the first copy. */
 struct node_requester {
     uint64_t route;
+    uint64_t heard_ms;
+    bool subscribes;
+    uint64_t map_version; /* The newest map that a subscriber was sent. */
     struct wire_window window;
+};
+
+struct node_requesters {
+    struct node_requester *list; /* Ascending by route. */
+    size_t count, capacity;
+    size_t next;         /* The subscriber at this position gets a new map next. */
+    uint64_t push_at_ms; /* More subscribers get the map then. 0: all have it. */
+    uint64_t look_at_ms; /* The node may look for requesters that have left again then. */
+    uint64_t refused_ms; /* When the node last had no place for one. 0: never. */
 };
 
 enum node_removal_stage {
@@ -210,8 +220,6 @@ struct shard_node {
     struct node_addresses addresses;
     struct node_peer *peers; /* The nodes of the map except this one, ascending by id. */
     size_t peer_count;
-    uint64_t subscribers[NODE_SUBSCRIBERS_MAX];
-    uint32_t subscriber_count, subscriber_next;
 
     struct node_replica **replicas; /* Ascending by group; each has an allocation of its own. */
     size_t replica_count, replicas_capacity;
@@ -274,8 +282,7 @@ struct shard_node {
     struct shard_node_counters counters;
     struct node_renewal renewal;
     struct node_level level;
-    struct node_requester *requesters; /* NODE_REQUESTERS_MAX. */
-    uint32_t requester_count, requester_next;
+    struct node_requesters requesters;
     struct shard_relay relay;
 };
 
@@ -432,8 +439,8 @@ bool node_map_is_flushed(const struct shard_node *node);
 void node_greet_new_peers(struct shard_node *node);
 void node_handle_init(struct shard_node *node, uint64_t route, const struct wire_envelope *envelope,
                       const Torc__Wire__Init *init);
-void node_handle_map_request(struct shard_node *node, uint64_t route,
-                             const Torc__Wire__MapRequest *request);
+/* Sends a MAP along the route. It has the map only if that is newer than `known_version`. */
+void node_send_map(struct shard_node *node, uint64_t route, uint64_t known_version);
 void node_handle_map(struct shard_node *node, uint32_t from, const Torc__Wire__MapReply *reply);
 void node_handle_place(struct shard_node *node, uint64_t route, const Torc__Wire__Place *place);
 void node_handle_result(struct shard_node *node, const Torc__Wire__Result *result);
@@ -494,6 +501,14 @@ void node_removals_free(struct shard_node *node);
 void node_removal_stored(struct shard_node *node, const struct shard_batch_part *part);
 /* Ends removed replicas and deletes their data, as far as that is due. */
 void node_removals_turn(struct shard_node *node);
+
+/* requesters.c */
+/* Finds or adds the sender of a message. NULL: the node has no place for it. The result is valid until
+ * the next call. */
+struct node_requester *node_requester_heard(struct shard_node *node, uint64_t route);
+/* Sends the map to some of the subscribers that lack it, and sets push_at_ms for the others. */
+void node_requesters_push_map(struct shard_node *node);
+void node_requesters_free(struct shard_node *node);
 
 /* closing.c */
 /* Asks the placement group to remove the groups that are led here and have closed. */

@@ -155,7 +155,9 @@ static void receive_hello(struct shard_node *node, uint64_t route,
     }
     const struct node_replica *replica =
         hello->group == 0 ? NULL : node_find_replica(node, hello->group);
-    if (replica != NULL && replica->service != NULL) {
+    if (hello->group != 0 && node_requester_heard(node, route) == NULL) {
+        welcome.status = TORC_FULL;
+    } else if (replica != NULL && replica->service != NULL) {
         struct shard_machine_info info;
         shard_machine_info(shard_service_machine(replica->service), &info);
         welcome.clock = info.clock;
@@ -187,43 +189,54 @@ static void receive_welcome(struct shard_node *node, struct node_peer *peer,
 
 /* ---- Requests ---- */
 
-/* Returns the window of a requester. A new one takes the place of the oldest when the table is
- * full. */
-static struct wire_window *find_window(struct shard_node *node, uint64_t route)
+/* One reply without answers and without a leader refuses all requests of a message: the requester
+ * then greets the replicas, and learns more. */
+static void refuse_request(struct shard_node *node, uint64_t route, uint32_t group)
 {
-    for (uint32_t i = 0; i < node->requester_count; i++) {
-        if (node->requesters[i].route == route)
-            return &node->requesters[i].window;
-    }
-    struct node_requester *requester = &node->requesters[node->requester_next];
-    node->requester_next = (node->requester_next + 1) % NODE_REQUESTERS_MAX;
-    if (node->requester_count < NODE_REQUESTERS_MAX)
-        node->requester_count++;
-    *requester = (struct node_requester){.route = route};
-    return &requester->window;
+    Torc__Wire__Reply reply = TORC__WIRE__REPLY__INIT;
+    reply.group = group;
+    reply.map_version = node->map.version;
+    node_send(node, 0, route, WIRE_TYPE_REPLY, &reply.base, base_bytes_of(NULL, 0));
 }
 
-static void receive_request(struct shard_node *node, uint64_t route,
-                            const Torc__Wire__Request *body, struct base_bytes payload)
+/* A requester without a place gets the map too. It needs the map to learn why it is refused. */
+static void receive_map_request(struct shard_node *node, uint64_t route,
+                                const Torc__Wire__MapRequest *request)
 {
-    struct node_replica *replica = node_find_replica(node, body->group);
-    if (replica == NULL || replica->service == NULL || replica->consensus == NULL ||
-        replica->is_damaged || node->greeting) {
-        /* One reply without answers and without a leader refuses all requests of the message: the
-         * requester then asks another node. */
-        Torc__Wire__Reply reply = TORC__WIRE__REPLY__INIT;
-        reply.group = body->group;
-        reply.map_version = node->map.version;
-        node_send(node, 0, route, WIRE_TYPE_REPLY, &reply.base, base_bytes_of(NULL, 0));
+    node_send_map(node, route, request->known_version);
+    struct node_requester *requester =
+        request->subscribe ? node_requester_heard(node, route) : NULL;
+    if (requester == NULL)
         return;
+    requester->subscribes = true;
+    requester->map_version = node->map.version;
+}
+
+/* TORC_STALE: the message has arrived before. */
+static enum torc_status receive_request(struct shard_node *node, uint64_t route,
+                                        const struct wire_envelope *envelope,
+                                        const Torc__Wire__Request *body)
+{
+    struct node_requester *requester = node_requester_heard(node, route);
+    if (requester != NULL && !TORC_MUTANT(REQUEST_TWICE) &&
+        !wire_window_take(&requester->window, envelope->incarnation, envelope->number)) {
+        node->counters.refused_repeated++;
+        return TORC_STALE;
+    }
+    struct node_replica *replica = node_find_replica(node, body->group);
+    if (requester == NULL || replica == NULL || replica->service == NULL ||
+        replica->consensus == NULL || replica->is_damaged || node->greeting) {
+        refuse_request(node, route, body->group);
+        return TORC_OK;
     }
     node->request_ms = node->now_ms;
     struct shard_request_batch batch = {.route = route,
                                         .sequence = body->sequence,
                                         .request_count = body->request_count,
-                                        .requests = payload};
+                                        .requests = envelope->payload};
     shard_service_request(replica->service, &batch, &node->clocks, &node->turn);
     replica->dirty = true;
+    return TORC_OK;
 }
 
 static enum torc_status receive_relay(struct shard_node *node, uint64_t route,
@@ -284,13 +297,12 @@ static enum torc_status dispatch(struct shard_node *node, struct node_peer *peer
         return receive_from_peer(node, peer, envelope, body);
     switch (envelope->type) {
     case WIRE_TYPE_REQUEST:
-        receive_request(node, route, (const Torc__Wire__Request *)body, envelope->payload);
-        return TORC_OK;
+        return receive_request(node, route, envelope, (const Torc__Wire__Request *)body);
     case WIRE_TYPE_HELLO:
         receive_hello(node, route, envelope, (const Torc__Wire__Hello *)body);
         return TORC_OK;
     case WIRE_TYPE_MAP_REQUEST:
-        node_handle_map_request(node, route, (const Torc__Wire__MapRequest *)body);
+        receive_map_request(node, route, (const Torc__Wire__MapRequest *)body);
         return TORC_OK;
     case WIRE_TYPE_INIT:
         node_handle_init(node, route, envelope, (const Torc__Wire__Init *)body);
@@ -362,11 +374,6 @@ enum torc_status shard_node_receive(struct shard_node *node, uint64_t route, boo
         bool greets = envelope->type == WIRE_TYPE_HELLO && !TORC_MUTANT(GREETING_REFUSED);
         if (status != TORC_OK && !greets)
             return status;
-    }
-    if (envelope->type == WIRE_TYPE_REQUEST && peer == NULL && !TORC_MUTANT(REQUEST_TWICE) &&
-        !wire_window_take(find_window(node, route), envelope->incarnation, envelope->number)) {
-        node->counters.refused_repeated++;
-        return TORC_STALE;
     }
     const ProtobufCMessage *body;
     enum torc_status status = wire_body_read(node->arena, envelope, &body);

@@ -11,7 +11,7 @@
 #include "wire/torc.pb-c.h"
 
 enum {
-    SHARD_RELAY_LISTENERS_MAX = 1024,
+    SHARD_RELAY_LISTENERS_MAX = 4096,
     /* Publishers wait for a router that has more bytes unconfirmed, until it stalls for so long. */
     SHARD_RELAY_UNREAD_PAUSE = 8 << 20,
     SHARD_RELAY_STALL_MS = 2 * WIRE_RELAY_RENEW_MS,

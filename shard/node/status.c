@@ -314,6 +314,8 @@ void shard_node_scrub_facts(struct shard_node *node, struct shard_scrub_facts fa
     node->scrub = facts;
 }
 
+enum { REFUSAL_SHOWN_MS = 10000 }; /* Refused requesters try again every few seconds. */
+
 void node_handle_status(struct shard_node *node, uint64_t route,
                         const Torc__Wire__StatusRequest *request)
 {
@@ -358,6 +360,9 @@ void node_handle_status(struct shard_node *node, uint64_t route,
     reply.level_min = TORC_LEVEL_MIN;
     reply.level_max = TORC_LEVEL_MAX;
     reply.level = node->level.stored;
+    reply.requesters = (uint32_t)node->requesters.count;
+    reply.refuses_requesters = node->requesters.refused_ms != 0 &&
+                               node->now_ms - node->requesters.refused_ms < REFUSAL_SHOWN_MS;
     struct node_peers_status peers;
     node_status_of_peers(node, &peers, &reply);
     struct status_rows *rows = rows_new(node, request->vnode_rows);

@@ -763,6 +763,10 @@ Test(service, credit_follows_what_was_sent)
     cr_assert_eq(shard_service_credit(bench->service, ROUTE), UINT64_MAX);
     for (uint64_t route = 100; route < 100 + 2 * SHARD_SERVICE_ROUTES_MAX; route++)
         shard_service_heard(bench->service, route, 10);
+    cr_assert_eq(shard_service_credit(bench->service, ROUTE), UINT64_MAX);
+    cr_assert_eq(shard_service_credit(bench->service, 98 + SHARD_SERVICE_ROUTES_MAX), 14);
+    cr_assert_eq(shard_service_credit(bench->service, 99 + SHARD_SERVICE_ROUTES_MAX), 4);
+    shard_service_forget(bench->service, ROUTE);
     cr_assert_eq(shard_service_credit(bench->service, ROUTE), 4);
     bench_end(bench);
 }

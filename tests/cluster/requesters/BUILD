@@ -1,0 +1,14 @@
+load("//tests/cluster:defs.bzl", "torc_cluster_test")
+
+torc_cluster_test(
+    name = "requesters_test",
+    alone = False,
+    deps = [
+        "//admin:cluster",
+        "//base:descriptors",
+        "//base:zmq",
+        "//tests/cluster/lib:seeds",
+        "//wire:body",
+        "//wire:envelope",
+    ],
+)

@@ -40,6 +40,8 @@ enum {
     TOMBSTONE_SIZE = 64, /* A tombstone in memory counts for so many bytes. */
     /* Bytes a second. With more writes, RocksDB's own compactions remove overwritten rows soon. */
     BUSY_RATE = 256 << 10,
+    IDLE_FLUSH_SIZE =
+        16 << 20, /* When the writes have ended, so many bytes in memory are flushed. */
     SURVEY_MS = 50,
     /* After a survey, the next one waits so many times as long as the survey took. */
     SURVEY_PAUSE_FACTOR = 4,
@@ -379,6 +381,11 @@ static void check(struct store_compactor *compactor)
         !store_compaction_fits(unflushed, free_bytes, compactor->free_size_min, false))
         return;
     struct store_dead_plan plan = plan_for_dead_bytes(compactor);
+    /* Rows in memory would be replayed after a crash, and the survey cannot tell which older rows
+     * they have replaced. */
+    if (plan.action == STORE_DEAD_WAIT && !low_space && unflushed >= IDLE_FLUSH_SIZE &&
+        store_background_now_ms() >= compactor->busy_until_ms)
+        plan.action = STORE_DEAD_FLUSH;
     if (low_space && levels.first_files >= LEVEL0_FILES_MAX)
         plan = (struct store_dead_plan){.action = STORE_DEAD_COMPACT_ALL};
     if (plan.action != STORE_DEAD_WAIT)

@@ -44,6 +44,20 @@ TEST_BODY(store_dead_rows, overwritten_rows_are_found_after_a_restart, rig_set_u
     store_kv_close(kv);
 }
 
+/* The new rows fit into memory, and nothing asks for their flush. */
+TEST_BODY(store_dead_rows, overwritten_rows_are_found_when_writes_end, rig_set_up, rig_tear_down)
+{
+    struct store_kv *kv = rig_open(NULL);
+    rig_load(kv, large);
+    uint64_t size = rig_size();
+    rig_write(kv, (struct rig_rows){.end = LARGE_ROWS, .step = 1, .size = 16});
+    rig_write(kv, (struct rig_rows){1000, 1000 + 2 * LARGE_ROWS, .step = 1, .size = LARGE_SIZE});
+    for (uint64_t began_ms = store_background_now_ms(); rig_size() <= size;)
+        rig_pause(began_ms, "the new rows are in a file");
+    wait_for_size(size * 5 / 2);
+    store_kv_close(kv);
+}
+
 /* Many tombstones come and go beside the large rows, and then the last quarter of those is deleted.
  * The files with the other rows are not rewritten. */
 TEST_BODY(store_dead_rows, unchanged_files_stay, rig_set_up, rig_tear_down)

@@ -126,24 +126,31 @@ PRELOAD = [
     ]
 ]
 
-# Builds a torc-shard that answers reads from a follower. The linker prefers the changed file to the original.
-genrule(
-    name = "follower_reads_service",
-    testonly = True,
-    srcs = [
-        "follower_reads.sed",
-        "//shard/leader:service.c",
-    ],
-    outs = ["follower_reads_service.c"],
-    cmd = "sed -f $(location follower_reads.sed) $(location //shard/leader:service.c) >$@ " +
-          "&& test $$(diff $(location //shard/leader:service.c) $@ | grep -c '^>') -eq 5",
-)
+# Builds a torc-shard that answers reads from a follower. The linker prefers the changed files to the originals.
+[
+    genrule(
+        name = "follower_reads_" + name,
+        testonly = True,
+        srcs = [
+            "follower_reads.sed",
+            "//shard/leader:%s.c" % name,
+        ],
+        outs = ["follower_reads_%s.c" % name],
+        cmd = ("sed -f $(location follower_reads.sed) $(location //shard/leader:{0}.c) >$@ && " +
+               "test $$(diff $(location //shard/leader:{0}.c) $@ | grep -c '^>') -eq {1}").format(name, changed_lines),
+    )
+    for name, changed_lines in [
+        ("service", 4),
+        ("service_clock", 1),
+    ]
+]
 
 cc_binary(
     name = "torc-shard-follower-reads",
     testonly = True,
     srcs = [
         "follower_reads_service.c",
+        "follower_reads_service_clock.c",
         "//shard/driver:main.c",
     ],
     deps = [

@@ -24,6 +24,11 @@ enum {
     /* Two write buffers: the store fills one while RocksDB flushes the other. */
     MEMTABLES_MAX = 2 * MEMTABLES_MERGED,
     MEMTABLES_WAITING_MAX = MEMTABLES_MAX - 3, /* With one more, RocksDB would slow writes down. */
+    /* RocksDB counts memtables, but one large write makes a memtable of any size. So the store takes
+     * no writes while they have three write buffers, and at least this size. At half of that it asks
+     * for a flush. */
+    CROWDED_SIZE_MIN = 192 << 20,
+    BATCH_KEPT_MAX = 16 << 20, /* The memory of a larger batch is freed after its write. */
     /* A compaction of level 0 rewrites all of level 1, so level 1 should be no larger than the new
      * files. */
     LEVEL0_COMPACTION_FILES = 8,
@@ -72,6 +77,8 @@ struct rocks_kv {
     bool flush_wanted;           /* A flush was requested when RocksDB would have had to wait. */
     size_t unchecked_size; /* Bytes written since the last check of the disk and the compactions. */
     bool full;             /* The data in memory does not fit on the disk. */
+    bool crowded;          /* The memtables have reached crowded_size. */
+    uint64_t crowded_size;
     uint64_t room_since_ns; /* RocksDB refuses writes since then despite free space; 0: no. */
     uint64_t free_size_min;
     size_t memory_size_max; /* The most that may be in memory while the disk is full. */
@@ -404,6 +411,15 @@ static void check_compactions(struct rocks_kv *kv, size_t written_size)
                                                 ((double)debt / (double)(kv->debt_max + 1)));
 }
 
+static void check_memory(struct rocks_kv *kv)
+{
+    uint64_t unflushed = property(kv, "rocksdb.cur-size-all-mem-tables");
+    kv->crowded = unflushed >= kv->crowded_size;
+    if (unflushed >= kv->crowded_size / 2 && property(kv, "rocksdb.num-running-flushes") == 0)
+        kv->flush_wanted = true;
+    flush_if_wanted(kv);
+}
+
 /* TORC_OK, TORC_BUSY or TORC_FULL. On a full disk, small writes continue in memory, so that groups
  * can elect leaders, delete keys and answer reads. */
 static enum torc_status may_write(struct rocks_kv *kv, size_t size)
@@ -411,11 +427,15 @@ static enum torc_status may_write(struct rocks_kv *kv, size_t size)
     if (kv->behind && now_ns() < kv->write_at_ns)
         return TORC_BUSY;
     kv->unchecked_size += size;
-    if (kv->full || kv->unchecked_size >= CHECK_SIZE) {
+    if (kv->full || kv->crowded || kv->unchecked_size >= CHECK_SIZE) {
         check_disk(kv);
-        check_compactions(kv, kv->unchecked_size);
+        check_memory(kv);
+        /* A write that is refused must not delay the next one. */
+        check_compactions(kv, kv->crowded ? 0 : kv->unchecked_size);
         kv->unchecked_size = 0;
     }
+    if (!kv->full && kv->crowded)
+        return TORC_BUSY;
     if (!kv->full)
         return TORC_OK;
     size_t unflushed = (size_t)property(kv, "rocksdb.cur-size-all-mem-tables");
@@ -456,6 +476,10 @@ static enum torc_status rocks_write(struct store_kv *store, const struct store_b
     char *error = NULL;
     rocksdb_write(kv->db, kv->write, kv->batch, &error);
     pthread_mutex_unlock(&kv->write_lock);
+    if (store_batch_size(batch) > BATCH_KEPT_MAX) {
+        rocksdb_writebatch_destroy(kv->batch);
+        kv->batch = rocksdb_writebatch_create();
+    }
     if (error != NULL && store_rocks_is_stall(error)) {
         rocksdb_free(error);
         return TORC_BUSY;
@@ -823,6 +847,9 @@ enum torc_status store_rocks_open(const struct store_rocks_config *config, char 
                                                                       : STORE_ROCKS_FREE_SIZE;
     /* RocksDB flushes automatically when a whole write buffer is in memory. */
     kv->memory_size_max = config->write_buffer_size / 2;
+    kv->crowded_size = 3 * (uint64_t)config->write_buffer_size;
+    if (kv->crowded_size < CROWDED_SIZE_MIN)
+        kv->crowded_size = CROWDED_SIZE_MIN;
     kv->debt_max = config->compaction_debt_max;
     kv->damaged = config->damaged;
     kv->damaged_context = config->damaged_context;

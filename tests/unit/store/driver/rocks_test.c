@@ -246,6 +246,24 @@ TEST_BODY(store_driver, rocks_says_busy_instead_of_stalling, setup, teardown)
     store_kv_close(kv);
 }
 
+/* Large writes do not pile up in memory: the store flushes them, and is busy until that is done. */
+TEST_BODY(store_driver, rocks_limits_the_memory_of_large_writes, setup, teardown)
+{
+    enum { VALUE_SIZE = 16 << 20, WRITES = 20 };
+    static uint8_t bytes[VALUE_SIZE];
+    struct store_kv *kv = open_store(true, 64 << 20);
+    for (int i = 0; i < WRITES; i++) {
+        uint64_t deadline_ms = now_ms() + 30000;
+        enum torc_status status;
+        while ((status = put(kv, "key", base_bytes_of(bytes, VALUE_SIZE))) == TORC_BUSY &&
+               now_ms() < deadline_ms)
+            usleep(1000);
+        cr_assert_eq(status, TORC_OK);
+        cr_assert_lt(store_kv_unflushed_size(kv), 256 << 20);
+    }
+    store_kv_close(kv);
+}
+
 /* store_rocks_is_stall is true only for RocksDB's refusal to wait, and not for a background error,
  * whose text is similar. */
 TEST_BODY(store_driver, rocks_tells_stalls_from_errors, setup, teardown)

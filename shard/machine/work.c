@@ -142,10 +142,13 @@ static uint64_t answer_size(const struct shard_machine *machine, const struct re
            (cost->values < values_max ? cost->values : values_max);
 }
 
-static enum shard_verdict verdict_of(const struct shard_machine *machine,
-                                     const struct request_cost *cost, bool only_cheap)
+static enum shard_verdict verdict_of(const struct shard_run *run, const struct request_cost *cost,
+                                     bool only_cheap)
 {
-    if (cost->touched > WIRE_REQUEST_TOUCHED_MAX || cost->written > WIRE_REQUEST_PATCHED_MAX)
+    const struct shard_machine *machine = run->machine;
+    /* The changes of a part are also in its prepared row, so they take twice the memory. */
+    uint64_t written_max = (uint64_t)WIRE_REQUEST_PATCHED_MAX / (run->tentative != NULL ? 2U : 1U);
+    if (cost->touched > WIRE_REQUEST_TOUCHED_MAX || cost->written > written_max)
         return SHARD_VERDICT_TOO_LARGE;
     if (only_cheap && cost->touched + cost->added + cost->values >
                           shard_work_max(machine->config.work_max) / CHEAP_SHARE)
@@ -163,7 +166,7 @@ static enum torc_status request_cost_find(struct shard_run *run, const struct wi
     enum torc_status status = TORC_OK;
     struct wire_op op;
     for (size_t cursor = 0, i = 0; status == TORC_OK && wire_op_next(request, &cursor, &op) &&
-                                   verdict_of(machine, cost, only_cheap) == SHARD_VERDICT_RUNS;
+                                   verdict_of(run, cost, only_cheap) == SHARD_VERDICT_RUNS;
          i++) {
         cost->results += result_size(machine, &op);
         if (op.key.size == 0) /* A walk reads up to its own limit. */
@@ -199,7 +202,7 @@ enum torc_status shard_request_judge(struct shard_run *run, const struct wire_re
     enum torc_status status = request_cost_find(run, request, tokens, only_cheap, &cost);
     if (status != TORC_OK)
         return status;
-    enum shard_verdict verdict = verdict_of(machine, &cost, only_cheap);
+    enum shard_verdict verdict = verdict_of(run, &cost, only_cheap);
     uint64_t size =
         verdict == SHARD_VERDICT_RUNS ? answer_size(machine, &cost) : WIRE_ANSWER_HEADER_SIZE;
     if (verdict != SHARD_VERDICT_DEFERRED && is_recorded && run->records_bytes_max != 0 &&

@@ -152,7 +152,8 @@ static void fail(struct router_batch *batch)
         .reason = "the transaction is too large, and nothing was done: it may have 32767 reads and "
                   "writes of keys in 256 shards, write request_size_max bytes, and read "
                   "transaction_size_max; in one shard it may touch 288 MiB of values, and change "
-                  "values of 64 MiB. A key that a script deletes counts twice. Split the work "
+                  "values of 64 MiB (32 MiB if it has keys in other shards too). "
+                  "A key that a script deletes counts twice. Split the work "
                   "over several transactions",
     };
     struct router_outcome failure = batch->failure;

@@ -21,7 +21,7 @@ enum {
      * and a part of a transaction writes and reads its changes once more. */
     WORK_MAX = 2 * (2 * SHARD_WORK_MAX + WIRE_REQUEST_TOUCHED_MAX) + 4 * WIRE_REQUEST_PATCHED_MAX,
     /* Arrays double, and the counting allocator holds the old one beside the new one. */
-    MEMORY_MAX = 10 * WIRE_REQUEST_PATCHED_MAX,
+    MEMORY_MAX = 8 * WIRE_REQUEST_PATCHED_MAX,
     RECORDS_MAX = 13 * MIB,
     ANSWERS_MAX = 2 * SHARD_WORK_MAX + RECORDS_MAX,
     COST_STEPS = 64,

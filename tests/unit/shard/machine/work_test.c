@@ -160,6 +160,13 @@ Test(work, a_request_past_a_limit_does_nothing, .timeout = 120)
         ops[1 + i] = op_expire(key_of(i), WIRE_IF_ALWAYS, 100000);
     assert_too_large(&fixture, 10);
     cr_assert_eq(fixture_do(&fixture, ops, 9).status, WIRE_DONE);
+    for (uint64_t values = 5; values >= 4; values--) { /* A part may change half as much. */
+        fixture_prepare(&fixture, &(struct txn_attempt){OTHER, {3, 1, 1}, 1000 + values}, ops + 1,
+                        values);
+        apply(&fixture);
+        cr_assert_eq(last_outcome(&fixture).result,
+                     values == 5 ? TXN_PREPARE_REFUSED : TXN_PREPARE_DONE);
+    }
     fixture_fini(&fixture);
 }
 

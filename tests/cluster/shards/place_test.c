@@ -32,6 +32,8 @@ static char text[ADMIN_PLACE_TEXT_SIZE];
 static void answer(void *context, const struct mock_request *request)
 {
     struct script *said = context;
+    if (request->type == WIRE_TYPE_MAP_REQUEST) /* The caller asks who is there (net/probe.h). */
+        return;
     uint32_t at = said->question_count++;
     const Torc__Wire__Place *place = (const Torc__Wire__Place *)request->body;
     Torc__Wire__Result result = TORC__WIRE__RESULT__INIT;

@@ -129,6 +129,13 @@ void shard_replies_free(struct shard_replies *replies, const struct base_allocat
     *replies = (struct shard_replies){0};
 }
 
+void shard_turn_add_work(struct shard_turn *turn, uint64_t work)
+{
+    turn->work += work;
+    if (work > 0)
+        turn->work_last = work;
+}
+
 bool shard_turn_is_full(const struct shard_turn *turn)
 {
     return turn->work >= shard_work_max(turn->work_max) && !TORC_MUTANT(TURN_NEVER_FULL);

@@ -102,6 +102,7 @@ struct shard_turn {
     /* The work of entries and reads in this turn (shard/machine/machine.h), and the limit after
      * which further ones wait for the next turn. 0: SHARD_WORK_MAX. */
     uint64_t work, work_max;
+    uint64_t work_last;                /* The last step's part of `work`, for the simulator. */
     struct move_processors processors; /* As the driver last measured them. */
     struct shard_log_batch *log;
     struct shard_replies replies;
@@ -116,5 +117,7 @@ struct shard_turn {
 
 /* Whether the turn has done so much that the node must first send its messages and take new ones. */
 bool shard_turn_is_full(const struct shard_turn *turn);
+/* Counts the work of one entry or read. */
+void shard_turn_add_work(struct shard_turn *turn, uint64_t work);
 
 #endif /* TORC_SHARD_GROUP_TURN_H */

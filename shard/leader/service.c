@@ -489,7 +489,7 @@ void shard_service_run_group(struct shard_service *service, struct shard_turn *t
         if (event == SHARD_GROUP_DECIDED) {
             enum torc_status status = shard_machine_apply(service->machine, &output.apply,
                                                           output.batch, service->outcomes);
-            turn->work += shard_machine_take_work(service->machine);
+            shard_turn_add_work(turn, shard_machine_take_work(service->machine));
             shard_group_applied(service->group, status);
         } else if (event == SHARD_GROUP_APPLIED) {
             take_outcomes(service, turn);

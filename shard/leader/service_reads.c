@@ -173,7 +173,7 @@ static enum torc_status evaluate_read(struct shard_service *service,
     uint64_t rows_before = shard_machine_rows_walked(service->machine);
     enum torc_status status =
         shard_machine_read(service->machine, request, service->stamp.last, service->answers);
-    turn->work += shard_machine_take_work(service->machine);
+    shard_turn_add_work(turn, shard_machine_take_work(service->machine));
     if (is_walk(request))
         note_walk(service, shard_machine_rows_walked(service->machine) - rows_before, turn->now_ms);
     if (status == TORC_OK)
@@ -253,7 +253,7 @@ bool service_reads_stale(struct shard_service *service, const struct wire_reques
     }
     enum torc_status status =
         shard_machine_read(service->machine, request, 0 /* stamp */, service->answers);
-    turn->work += shard_machine_take_work(service->machine);
+    shard_turn_add_work(turn, shard_machine_take_work(service->machine));
     if (status != TORC_OK) {
         shard_outcomes_clear(service->answers);
         return false;

@@ -257,9 +257,8 @@ struct shard_machine_counters {
     uint64_t from_records; /* Retries that were answered from the record of the first execution. */
     uint64_t too_late;     /* Requests that were refused because their last time had passed. */
     uint64_t deferred;     /* Requests that a full entry has left for a later one. */
-    /* For the simulator: the most work that an entry had done before a request that it still ran, and
-     * the result of the last shard_machine_take_work. */
-    uint64_t entry_work_most, work_last;
+    /* For the simulator: the most work that an entry had done before a request that it still ran. */
+    uint64_t entry_work_most;
 };
 
 struct shard_machine_info {

@@ -19,9 +19,9 @@ enum {
 
 uint64_t shard_machine_take_work(struct shard_machine *machine)
 {
-    machine->counters.work_last = machine->work - machine->work_taken;
+    uint64_t work = machine->work - machine->work_taken;
     machine->work_taken = machine->work;
-    return machine->counters.work_last;
+    return work;
 }
 
 /* ---- Entries ---- */

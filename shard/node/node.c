@@ -320,6 +320,7 @@ static void finish_ready(struct shard_node *node, struct shard_node_ready *ret_r
     }
     node_finish_sends(node, ret_ready);
     ret_ready->work = node->turn.work;
+    ret_ready->work_last = node->turn.work_last;
     node->turn.work = 0;
     node->turn.load_count = 0;
     node->trim_count = 0;

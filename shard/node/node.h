@@ -84,9 +84,9 @@ struct shard_node_ready {
     /* Not 0: the driver marks the stored data with this feature level, then calls
      * shard_node_level_stored. */
     uint32_t level;
-    uint64_t wake_at_ms; /* The next turn is due then at the latest. */
-    uint64_t work;       /* The turn's work: see struct shard_turn. */
-    const char *fatal;   /* Not NULL: the process must end, with this text; nothing was sent. */
+    uint64_t wake_at_ms;      /* The next turn is due then at the latest. */
+    uint64_t work, work_last; /* The turn's work: see struct shard_turn. */
+    const char *fatal; /* Not NULL: the process must end, with this text; nothing was sent. */
     uint64_t fatal_expected, fatal_found; /* Log batches, if `fatal` is about them; else 0. */
     /* Not NULL: nothing else is ready, now or later. The driver stores this and ends the node.
      * While it is stored, no later process of this node takes part in anything. */

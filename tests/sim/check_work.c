@@ -44,7 +44,7 @@ void check_work_begin(const struct sim_host *host)
 
 void check_work(struct sim *sim, const struct sim_host *host, const struct shard_node_ready *ready)
 {
-    uint64_t work_max = shard_work_max(sim->options.node.work_max), last = 0;
+    uint64_t work_max = shard_work_max(sim->options.node.work_max), last = ready->work_last;
     meter.host = NULL;
     if (ready->work == 0)
         return;
@@ -58,13 +58,11 @@ void check_work(struct sim *sim, const struct sim_host *host, const struct shard
                      "limit is twice %llu",
                      g, host->id, (unsigned long long)info.counters.entry_work_most,
                      (unsigned long long)work_max);
-        last = info.counters.work_last > last ? info.counters.work_last : last;
     }
     sim->coverage->turns_full += ready->work >= work_max;
     if (ready->work >= work_max + last)
-        sim_fail(
-            sim, "work",
-            "a turn of node %u costs %llu bytes, and its last step at most %llu; the limit is %llu",
-            host->id, (unsigned long long)ready->work, (unsigned long long)last,
-            (unsigned long long)work_max);
+        sim_fail(sim, "work",
+                 "a turn of node %u costs %llu bytes, and its last step %llu; the limit is %llu",
+                 host->id, (unsigned long long)ready->work, (unsigned long long)last,
+                 (unsigned long long)work_max);
 }

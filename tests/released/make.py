@@ -206,6 +206,7 @@ def pack(path, directory, manifest):
 def make(commit, port, directory):
     cluster = Cluster(directory, port)
     cluster.admin("upgrade", "--yes")
+    cluster.admin("limits", "--key-size-max", "8KiB", "--yes")  # Settings in the map and in the logs.
     databases = swap_databases(port)
     writers = [write_keys(port)]
     replace_replicas(cluster)

@@ -35,7 +35,10 @@ static bool count_waiter(struct shard_service *service, struct service_waiters *
 {
     uint64_t stamp = service->stamp.last;
     bool is_stuck = shard_meets_stuck_lock(service->machine, request, NULL, stamp);
-    bool is_late = request->flags != WIRE_REQUEST_STALE && request->last_time < stamp;
+    /* The reads of torc-admin have no last time. service_read_may_wait limits how long they wait. */
+    bool has_last_time = request->flags != WIRE_REQUEST_STALE &&
+                         (request->last_time != 0 || wire_request_writes(request));
+    bool is_late = has_last_time && request->last_time < stamp;
     if (!is_allowed || is_late || waiters->count >= share_of(service->config.credit) ||
         (is_stuck && waiters->stuck_count >= STUCK_WAITERS_MAX)) {
         *ret_detail = is_stuck ? WIRE_BUSY_STUCK : WIRE_BUSY_KEY;

@@ -33,6 +33,8 @@ static void end_backup(struct shard_node *node, struct node_backup *backup)
 /* The next two functions return NULL, or the end of a sentence that begins with "node N". */
 static const char *hold(struct shard_node *node, uint64_t cut)
 {
+    if (cluster_map_is_loading(&node->map)) /* Older tools do not know the mark. */
+        return "has only a part of the keys: a restore has not ended";
     if (node->backup_count == NODE_BACKUPS_MAX || node->turn.is_held)
         return "is busy with other backups; it drops one that was interrupted after a minute";
     for (size_t i = 0; i < node->replica_count; i++) {

@@ -12,6 +12,7 @@ load("//tests/cluster:defs.bzl", "torc_cluster_test")
     for name, script, args, size, tags in [
         ("commands_test", "commands.py", [], "medium", []),
         ("watches_test", "watches.py", [], "medium", []),
+        ("tools_test", "tools.py", [], "medium", []),
         ("bank_test", "bank.py", ["8"], "medium", []),
         ("bank_mixed_test", "bank.py", ["4", "mixed"], "medium", []),
         ("bank_three_phase_test", "bank.py", ["2", "3pc"], "medium", []),

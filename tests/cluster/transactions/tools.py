@@ -1,0 +1,11 @@
+"""The operator's tools read keys that transactions over several shards keep locking."""
+
+from running import admin, connect, repeating
+
+KEYS = {f"key:{i}": i for i in range(12)}
+
+connect().mset(KEYS)
+with repeating(*[lambda client: client.mset(KEYS)] * 4):
+    for i in range(20):
+        admin("key", f"key:{i % len(KEYS)}")
+    admin("verify")

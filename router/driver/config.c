@@ -166,9 +166,11 @@ static const struct base_settings_item items[] = {
      .max = 1 << 30,
      .preset = "256MiB",
      .offset = AT(transaction_size_max),
-     .help = "Memory for the queued commands of a MULTI, for the values that a transaction or "
-             "script reads, and for its replies. Past it, the transaction ends with an error and "
-             "does nothing."},
+     .help =
+         "Memory for the queued commands of a MULTI, for the values that a transaction or "
+         "script reads, and for its replies. Past it, the transaction ends with an error and "
+         "does nothing. The values of all transactions together may take twice as much; further "
+         "transactions wait."},
     {.name = "script_memory_max",
      .type = BASE_SETTINGS_SIZE,
      .min = 16 << 20,

@@ -267,12 +267,6 @@ static bool plan_bitfield_ro(struct router_planning *planning)
     return plan(planning, true);
 }
 
-static void take(struct router_computing *computing, size_t source, struct base_bytes value)
-{
-    (void)source; /* There is one. */
-    router_buffer_append(&computing->value, value);
-}
-
 static enum router_computed compute(struct router_computing *computing)
 {
     struct router_buffer *value = &computing->value;
@@ -289,14 +283,11 @@ static enum router_computed compute(struct router_computing *computing)
 
 const struct router_computation router_bitfield = {
     .plan = plan_bitfield,
-    .keeps_expiry = true,
-    .take = take,
     .compute = compute,
 };
 
 const struct router_computation router_bitfield_ro = {
     .plan = plan_bitfield_ro,
-    .take = take,
     .compute = compute,
 };
 

@@ -14,7 +14,7 @@
 #include "router/buffer.h"
 #include "router/command/command.h"
 
-/* The data of one computation. The buffers are empty whenever it begins. */
+/* The data of one computation. The buffers are empty when it begins, but see `take`. */
 struct router_computing {
     const struct base_bytes *args;
     size_t arg_count;
@@ -36,11 +36,11 @@ struct router_computation {
     /* Checks the words, and plans to GET each key. */
     router_plan_function *plan;
     bool only_writes_first; /* The first key is not among the sources. */
-    /* The written key keeps its expiry, and an empty value is written too. Otherwise the key loses
-     * its expiry, and an empty value deletes it. */
-    bool keeps_expiry;
     /* Takes the value of a source, which is empty for an absent key. Called in any order of
-     * sources. */
+     * sources. The written key loses its expiry, and an empty value deletes it.
+     *
+     * NULL: the command has one key, which keeps its expiry. `compute` finds the key's own value in
+     * `value`, and may change or lengthen it only if it returns WRITE. */
     void (*take)(struct router_computing *computing, size_t source, struct base_bytes value);
     /* Called when all sources were taken. Makes the reply, and the value to write. */
     enum router_computed (*compute)(struct router_computing *computing);

@@ -27,6 +27,7 @@ void router_batch_free(struct router_batch *batch)
     if (batch->walk != NULL)
         router_call_free(router, batch->walk);
     router_eval_end(batch);
+    router_pool_leave(batch);
     router_buffer_fini(&batch->eval.reply);
     router_workspace_fini(&batch->space);
     base_free(router->allocator, batch, sizeof(*batch));
@@ -157,7 +158,13 @@ static void fail(struct router_batch *batch)
                   "over several transactions",
     };
     struct router_outcome failure = batch->failure;
-    if (failure.type == ROUTER_NOTHING_DONE && failure.group == 0 && batch->first->conflicts > 0)
+    uint64_t timeout_us = (uint64_t)batch->router->config.courier.request_timeout_ms * 1000;
+    if (failure.type == ROUTER_NOTHING_DONE && batch->first->room > 0 &&
+        batch->began_us + timeout_us / 2 >= batch->deadline_us)
+        failure.reason = "it waited for memory, of which all transactions together have twice "
+                         "transaction_size_max, and did not end";
+    else if (failure.type == ROUTER_NOTHING_DONE && failure.group == 0 &&
+             batch->first->conflicts > 0)
         failure.reason = "other clients kept changing its keys";
     else if (failure.type == ROUTER_NOTHING_DONE && batch->began_us >= batch->deadline_us)
         failure.reason = "earlier transactions of this connection or on its keys did not end";
@@ -171,6 +178,8 @@ static void fail(struct router_batch *batch)
         break_up(batch, failure);
     } else if (failure.type != 0) {
         end(batch, &failure);
+    } else if (batch->lacked_room > 0) {
+        router_pool_wait(batch);
     } else if (batch->limits.request_size_max != router_limits(batch->router)->request_size_max) {
         router_batch_free(batch); /* It began before the router knew the limits. */
     } else if (router_key_by_key_takes(batch)) {
@@ -224,7 +233,9 @@ static void begin(struct router_batch *batch)
         batch->deadline_us =
             at->deadline_us < batch->deadline_us ? at->deadline_us : batch->deadline_us;
     }
-    if ((batch->traits & ROUTER_KEY_BY_KEY) != 0)
+    if (batch->first->room > 0 && batch->began_us >= batch->deadline_us)
+        batch->failure = (struct router_outcome){.type = ROUTER_NOTHING_DONE};
+    else if ((batch->traits & ROUTER_KEY_BY_KEY) != 0)
         router_key_by_key_send(batch);
     else if (is_direct(batch))
         router_direct_send(batch);
@@ -250,7 +261,7 @@ void router_batch_advance(struct router_batch *batch)
     }
     if (batch->conflicts)
         router_optimistic_remember(batch);
-    if (batch->conflicts || batch->merged_into != NULL) {
+    if (batch->conflicts || batch->is_displaced || batch->merged_into != NULL) {
         router_batch_free(batch);
         return;
     }
@@ -262,8 +273,8 @@ void router_batch_advance(struct router_batch *batch)
     if (batch->phase == ROUTER_PHASE_FORMING)
         begin(batch);
     resume(batch);
-    enum router_progress progress =
-        batch->phase == ROUTER_PHASE_DIRECT ? ROUTER_DONE : router_optimistic_advance(batch);
+    bool only_settles = batch->phase == ROUTER_PHASE_DIRECT || batch->phase == ROUTER_PHASE_FORMING;
+    enum router_progress progress = only_settles ? ROUTER_DONE : router_optimistic_advance(batch);
     if (progress == ROUTER_LEAVES) {
         router_batch_free(batch);
     } else if (progress == ROUTER_YIELDS) {

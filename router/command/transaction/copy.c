@@ -16,20 +16,20 @@ struct copy {
 };
 
 /* Returns whether it has copied. */
-static bool copy_rows(struct router_batch *batch, struct router_row *from,
-                      const struct router_row *to, const struct copy *copy)
+static bool copy_rows(struct router_batch *batch, struct router_row *from, struct router_row *to,
+                      const struct copy *copy)
 {
     const struct wire_op put = {
         .type = WIRE_OP_PUT,
         .condition = copy->replaces ? WIRE_IF_ALWAYS : WIRE_IF_ABSENT,
         .expiry_mode = from->now.expiry_ms != 0 ? WIRE_EXPIRY_ABSOLUTE : WIRE_EXPIRY_NONE,
         .b = from->now.expiry_ms,
-        .value = from->now.value,
+        .value = copy->removes_source ? base_bytes_of(NULL, 0) : from->now.value,
     };
     if (from == to || router_execute_op(batch, to, put)->kind != WIRE_RESULT_OK)
         return false;
     if (copy->removes_source)
-        router_workspace_erase(from);
+        router_workspace_move(from, to);
     return true;
 }
 
@@ -48,7 +48,7 @@ static void copy_run(const struct router_execution *execution, const struct copy
         router_execute_row(batch, copy->database, copy->name, ROUTER_DEPTH_STAT);
     if (batch->space.wanted != NULL)
         return;
-    bool exists = router_execute_op(batch, from, (struct wire_op){.type = WIRE_OP_GET})->kind !=
+    bool exists = router_execute_op(batch, from, (struct wire_op){.type = WIRE_OP_STAT})->kind !=
                   WIRE_RESULT_NIL;
     bool copied = exists && to != NULL && copy_rows(batch, from, to, copy);
     if (!exists && copy->renames)

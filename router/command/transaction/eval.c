@@ -12,6 +12,7 @@ enum {
     SLOW_FROM_SLICES = 32,
     FIRST_KEY = 3,
     RUNS_MAX = 1024, /* Each has an interpreter and a stack. Further scripts wait. */
+    LONG_WAIT_US = 100000,
 };
 
 void router_eval_end(struct router_batch *batch)
@@ -205,11 +206,33 @@ bool router_eval_keeps_going(const struct router_batch *batch)
                (uint64_t)router->config.courier.request_timeout_ms * 1000 / 2;
 }
 
+/* Scripts that wait for a key that stays locked, or for a shard that is down, would take all places. So
+ * those that have waited long give up their places, and run again if their reads succeed. That happens to
+ * a transaction only once, so that scripts also end when all reads are slow. */
+static void waiters_displace(struct router *router)
+{
+    struct router_transactions *all = router_transactions_of(router);
+    if (router->now_us < all->displace_at_us)
+        return;
+    all->displace_at_us = router->now_us + LONG_WAIT_US / 4;
+    for (struct router_transaction *at = all->first; at != NULL; at = at->next) {
+        struct router_batch *batch = at->batch;
+        if (batch == NULL || batch->current != at || batch->eval.run == NULL ||
+            batch->eval.killed || batch->pending == 0 || batch->walk != NULL || at->was_displaced ||
+            router->now_us - batch->eval.resumed_us < LONG_WAIT_US)
+            continue;
+        batch->is_displaced = at->was_displaced = true;
+        router_eval_end(batch);
+    }
+}
+
 enum router_progress router_eval_run(const struct router_execution *execution)
 {
     struct router_batch *batch = execution->batch;
     struct router *router = batch->router;
     struct router_eval *eval = &batch->eval;
+    if (eval->script == NULL && router_transactions_of(router)->run_count == RUNS_MAX)
+        waiters_displace(router);
     if (eval->script == NULL && router_transactions_of(router)->run_count == RUNS_MAX)
         return ROUTER_YIELDS;
     if (eval->script == NULL && !begin(execution)) {

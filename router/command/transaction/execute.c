@@ -115,7 +115,11 @@ static void computation_run(const struct router_execution *execution,
                                          .value = empty,
                                          .second = empty,
                                          .reply = empty};
-    for (size_t i = computation->only_writes_first; i < plan->op_count; i++) {
+    bool in_place = computation->take == NULL;
+    struct router_row *lender = in_place ? plan_row(execution, plan, 0) : NULL;
+    if (lender != NULL)
+        computing.value = router_workspace_lend(&batch->space, lender);
+    for (size_t i = computation->only_writes_first; i < plan->op_count && !in_place; i++) {
         const struct wire_result *source = router_execute_op(batch, plan_row(execution, plan, i),
                                                              (struct wire_op){.type = WIRE_OP_GET});
         batch->overflows |= batch->space.copied > batch->router->config.transaction_size_max;
@@ -125,16 +129,17 @@ static void computation_run(const struct router_execution *execution,
         computing.any_taken = true;
     }
     enum router_computed computed = computation->compute(&computing);
-    if (computed == ROUTER_COMPUTED_WRITE && computing.value.size == 0 &&
-        !computation->keeps_expiry)
+    if (lender != NULL) {
+        router_workspace_take_back(&batch->space, lender, computing.value,
+                                   computed == ROUTER_COMPUTED_WRITE);
+        computing.value = empty;
+    } else if (computed == ROUTER_COMPUTED_WRITE && computing.value.size == 0) {
         router_workspace_erase(plan_row(execution, plan, 0));
-    else if (computed == ROUTER_COMPUTED_WRITE)
-        (void)router_execute_op(batch, plan_row(execution, plan, 0),
-                                (struct wire_op){.type = WIRE_OP_PUT,
-                                                 .expiry_mode = computation->keeps_expiry
-                                                                    ? WIRE_EXPIRY_KEEP
-                                                                    : WIRE_EXPIRY_NONE,
-                                                 .value = router_buffer_bytes(&computing.value)});
+    } else if (computed == ROUTER_COMPUTED_WRITE) {
+        (void)router_execute_op(
+            batch, plan_row(execution, plan, 0),
+            (struct wire_op){.type = WIRE_OP_PUT, .value = router_buffer_bytes(&computing.value)});
+    }
     if (computed == ROUTER_COMPUTED_TOO_LARGE)
         router_reply_error(execution->out,
                            "ERR value would be larger than the limit value_size_max");

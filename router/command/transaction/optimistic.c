@@ -23,6 +23,14 @@ enum {
     COPIED_MAX = 1 << 20,
 };
 
+/* Only a value from before the limits were lowered can be so large. */
+static const struct router_outcome value_too_large = {
+    .type = ROUTER_REFUSED,
+    .status = TORC_TOO_LARGE,
+    .reason = "a stored value is larger than the limit value_size_max, and nothing was done; "
+              "`torc-admin limits` raises the limit",
+};
+
 static struct router_buffer *ops_of(const struct router_batch *batch)
 {
     return &router_transactions_of(batch->router)->ops;
@@ -214,6 +222,18 @@ static size_t walks_check(const struct router_batch *batch, struct router_buffer
     return 0;
 }
 
+static bool writes_too_large_value(const struct router_batch *batch)
+{
+    if (batch->limits.request_size_max == 0 || (batch->count == 1 && batch->first->is_void))
+        return false;
+    for (size_t i = 0; i < batch->space.count; i++) {
+        const struct router_row *row = batch->space.rows[i];
+        if (row->written && row->now.value.size > batch->limits.value_size_max)
+            return true;
+    }
+    return false;
+}
+
 static void commit(struct router_batch *batch)
 {
     struct router_buffer *ops = ops_of(batch);
@@ -249,7 +269,11 @@ enum router_progress router_optimistic_advance(struct router_batch *batch)
     if (progress == ROUTER_WAITS && batch->count > 1 && wants_group_without_leader(batch) &&
         !router_optimistic_go_alone(batch))
         return ROUTER_LEAVES;
-    if (progress == ROUTER_DONE)
+    if (progress != ROUTER_LEAVES && !router_pool_holds(batch))
+        return ROUTER_WAITS;
+    if (progress == ROUTER_DONE && writes_too_large_value(batch))
+        batch->failure = value_too_large;
+    else if (progress == ROUTER_DONE)
         commit(batch);
     else if (progress == ROUTER_WAITS && !router_batch_overflows(batch))
         read_wanted(batch);
@@ -294,10 +318,14 @@ void router_optimistic_answered(struct router_batch *batch, uint32_t part,
         conflict_take(batch, answer->detail);
     if (batch->phase != ROUTER_PHASE_RUNNING || router_batch_overflows(batch))
         return;
-    if (wire_result_next(answer, &(size_t){0}, &result) && result.kind != WIRE_RESULT_ERROR)
+    bool has_result = wire_result_next(answer, &(size_t){0}, &result);
+    if (has_result && result.kind != WIRE_RESULT_ERROR)
         batch->conflicts |= !row_fill(batch, batch->space.rows[part], result, answer->clock);
+    else if (has_result && result.error == WIRE_ERROR_TOO_LARGE)
+        batch->failure = value_too_large;
     else
         batch->failure = (struct router_outcome){.type = ROUTER_REFUSED, .status = TORC_MALFORMED};
+    (void)router_pool_holds(batch);
 }
 
 void router_optimistic_remember(struct router_batch *batch)

@@ -182,13 +182,17 @@ static struct router_claimed *company_of(struct router_transactions *all, size_t
 static bool join(struct router *router, size_t table_size, struct router_transaction *transaction)
 {
     struct router_transactions *all = router_transactions_of(router);
-    bool alone = transaction->is_slow || router_transaction_lacks_leader(router, transaction);
+    bool alone = transaction->is_slow || transaction->room > 0 ||
+                 router_transaction_lacks_leader(router, transaction);
     size_t count_max = alone ? 1 : transaction->batch_count_max,
            size = transaction->statements.bytes.size;
     struct router_batch *batch;
     struct places places;
-    places_find(all, table_size, transaction, claims_keys(router, transaction), &places);
-    if (!batch_find(&places, &batch) || (batch != NULL && !has_room(batch, 1, count_max, size))) {
+    bool is_admitted = router_pool_admits(router, transaction);
+    places_find(all, table_size, transaction, is_admitted && claims_keys(router, transaction),
+                &places);
+    if (!is_admitted || !batch_find(&places, &batch) ||
+        (batch != NULL && !has_room(batch, 1, count_max, size))) {
         /* A transaction may wait long for its own pipeline, so then it holds up no other client. */
         if (!places.at[0]->blocked)
             places_block(&places);
@@ -209,6 +213,7 @@ static bool join(struct router *router, size_t table_size, struct router_transac
                                        .count_max = count_max,
                                        .space.allocator = router->allocator,
                                        .eval.reply = router_buffer_empty(router->allocator)};
+        router_pool_enter(batch, transaction);
         router_batch_list_append(&all->ready, batch);
     }
     if (company != NULL)

@@ -49,6 +49,9 @@ struct router_transaction {
     bool takes_turns; /* If not, the claims only tell which groups it needs. */
     size_t batch_count_max;
     bool is_slow; /* It runs alone, and others do not wait for it. */
+    size_t
+        room; /* The bytes of the pool that its next run waits for (pool.c). 0: it does not wait. */
+    bool was_displaced; /* Its script has lost its place once (eval.c). */
     uint32_t conflicts;
     /* The keys that its last batch had, as encoded reads, and how long that batch took. */
     struct router_buffer last_keys;
@@ -99,12 +102,16 @@ struct router_batch {
     struct router_outcome failure; /* Type 0: none. */
     bool conflicts;                /* Keys that it has read have changed. */
     bool overflows;                /* It has too many keys or bytes. */
-    uint64_t offsets; /* DIRECT: the sum of the offsets at which it writes into values. */
-    int64_t sum;      /* KEY_BY_KEY: of the results so far, */
-    size_t keys_left; /* and the number of keys without one. */
+    size_t
+        lacked_room; /* Not 0: it overflows only because the pool had no room for so many bytes. */
+    bool is_displaced; /* Its script has lost its place, so it must run again. */
+    uint64_t offsets;  /* DIRECT: the sum of the offsets at which it writes into values. */
+    int64_t sum;       /* KEY_BY_KEY: of the results so far, */
+    size_t keys_left;  /* and the number of keys without one. */
 
     struct router_workspace space;
     size_t counted_size; /* Its part of transactions_size of the first transaction's connection. */
+    size_t pooled_size;  /* Its part of the pool. */
     size_t read_count;
     uint32_t reserve_ms, reserved_group; /* Groups up to that one were asked. */
     struct router_transaction *current;
@@ -130,7 +137,10 @@ struct router_transactions {
     struct router_claimed *claimed; /* scheduler.c */
     size_t claimed_capacity;
     struct router_scripts *scripts;
-    size_t run_count;         /* Scripts that have begun and not ended. */
+    size_t run_count;        /* Scripts that have begun and not ended. */
+    uint64_t displace_at_us; /* When eval.c may look again for scripts that wait long. */
+    size_t pool_size;        /* Bytes of all workspaces but that of `outside_pool`. */
+    struct router_batch *outside_pool;
     struct router_buffer ops; /* For the request that is being made. */
 };
 
@@ -195,6 +205,19 @@ void router_batch_done(struct router *router, struct router_call *call, uint32_t
 void router_batch_settle(struct router_batch *batch, const struct router_outcome *failure);
 /* Sets `overflows` if the workspace or the replies have passed a limit, and returns it. */
 bool router_batch_overflows(struct router_batch *batch);
+
+/* ---- pool.c ---- */
+
+/* Whether there is memory for a waiting transaction to begin. */
+bool router_pool_admits(const struct router *router, const struct router_transaction *transaction);
+/* Gives a new batch the memory that its admitted transaction has waited for. */
+void router_pool_enter(struct router_batch *batch, const struct router_transaction *transaction);
+void router_pool_leave(struct router_batch *batch);
+/* Counts the workspace of a batch that has not sent its commit. False: the batch overflows, and its
+ * values are freed. So no command may be in the middle of its run. */
+bool router_pool_holds(struct router_batch *batch);
+/* Frees a batch of one transaction that lacks room, and has the transaction wait for memory. */
+void router_pool_wait(struct router_batch *batch);
 
 /* ---- direct.c ---- */
 

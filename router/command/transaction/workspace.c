@@ -6,16 +6,25 @@
 #include "router/courier/courier.h"
 #include "value/cost.h"
 
-void router_workspace_fini(struct router_workspace *space)
+void router_workspace_free_values(struct router_workspace *space)
 {
     for (size_t i = 0; i < space->count; i++) {
+        space->size -= space->rows[i]->value.capacity;
+        router_buffer_fini(&space->rows[i]->value);
+    }
+    space->spare.allocator = space->allocator;
+    router_buffer_fini(&space->spare);
+}
+
+void router_workspace_fini(struct router_workspace *space)
+{
+    router_workspace_free_values(space);
+    for (size_t i = 0; i < space->count; i++) {
         struct router_row *row = space->rows[i];
-        router_buffer_fini(&row->value);
         base_free(space->allocator, row, sizeof(*row) + row->key.size);
     }
     base_array_free(space->allocator, space->rows, &space->capacity, sizeof(struct router_row *));
     base_free(space->allocator, space->buckets, space->bucket_count * sizeof(struct router_row *));
-    base_free(space->allocator, space->spare.data, space->spare.capacity);
 }
 
 /* ---- Rows ---- */
@@ -186,6 +195,43 @@ void router_workspace_erase(struct router_row *row)
 {
     row->written = true;
     row->now = (struct value_row){.live = false};
+}
+
+struct router_buffer router_workspace_lend(struct router_workspace *space, struct router_row *row)
+{
+    struct router_buffer value = row->value;
+    TORC_ASSERT(row->written || row->read == ROUTER_DEPTH_VALUE);
+    row->observed |= !row->written;
+    space->size -= value.capacity;
+    value.size = row->now.value.size; /* A deleted key keeps its buffer. */
+    return value;
+}
+
+void router_workspace_take_back(struct router_workspace *space, struct router_row *row,
+                                struct router_buffer value, bool changed)
+{
+    space->size += value.capacity;
+    if (!changed)
+        return;
+    space->copied += value.size - row->now.value.size;
+    row->value = value;
+    row->written = row->was_put = true;
+    row->now = (struct value_row){.live = true,
+                                  .stored = true,
+                                  .expiry_ms = row->now.live ? row->now.expiry_ms : 0,
+                                  .value = router_buffer_bytes(&value)};
+}
+
+void router_workspace_move(struct router_row *from, struct router_row *to)
+{
+    struct router_buffer value = from->value;
+    TORC_ASSERT(to->written);
+    if (to->now.live) { /* If not, its expiry has passed. */
+        from->value = to->value;
+        to->value = value;
+        to->now.value = from->now.value;
+    }
+    router_workspace_erase(from);
 }
 
 const struct wire_result *router_workspace_run(struct router_workspace *space,

@@ -47,6 +47,8 @@ struct router_workspace {
 };
 
 void router_workspace_fini(struct router_workspace *space);
+/* Frees most of the memory. Afterwards only router_workspace_fini may use the rows. */
+void router_workspace_free_values(struct router_workspace *space);
 
 /* NULL: no command has named the key. */
 struct router_row *router_workspace_find(const struct router_workspace *space,
@@ -73,6 +75,13 @@ void router_workspace_watch(struct router_workspace *space, struct base_bytes wa
  * is valid until the next operation. */
 const struct wire_result *router_workspace_run(struct router_workspace *space,
                                                const struct wire_op *op, uint32_t value_size_max);
+/* Lends the value of a row that was read, so that a command can change it in place. */
+struct router_buffer router_workspace_lend(struct router_workspace *space, struct router_row *row);
+/* Takes the lent value back. If it has changed, the key is written, and keeps its expiry. */
+void router_workspace_take_back(struct router_workspace *space, struct router_row *row,
+                                struct router_buffer value, bool changed);
+/* Deletes `from`, and gives its value to `to` without a copy. `to` must just have been written. */
+void router_workspace_move(struct router_row *from, struct router_row *to);
 /* Deletes a key, whatever it has. */
 void router_workspace_erase(struct router_row *row);
 

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "tests/cluster/lib/client.h"
@@ -163,6 +164,52 @@ static void costly_pipelines(struct connection *connection)
     CLUSTER_CHECK(replies_expect(connection, 1) == KEYS);
 }
 
+static double router_cpu_s(const struct cluster *cluster)
+{
+    clockid_t clock;
+    struct timespec time;
+    CLUSTER_CHECK(clock_getcpuclockid(cluster_process(cluster, "r1").pid, &clock) == 0);
+    CLUSTER_CHECK(clock_gettime(clock, &time) == 0);
+    return (double)time.tv_sec + (double)time.tv_nsec / 1e9;
+}
+
+/* The router runs these commands itself. With a copy of the value for each, it needs 20 s or more. */
+static void changes_on_the_router(const struct cluster *cluster, struct connection *connection)
+{
+    enum { ROUNDS = 10000 };
+    double before_s = router_cpu_s(cluster);
+    fprintf(connection->out, "SETBIT {r}a %u 1\r\nEXPIRE {r}a 3600\r\nMULTI\r\n", LAST_BIT);
+    for (unsigned i = 0; i < ROUNDS; i++)
+        fprintf(connection->out,
+                "BITFIELD {r}a INCRBY u8 #%u 1\r\nRENAME {r}a {r}b\r\nRENAME {r}b {r}a\r\n", i);
+    fprintf(connection->out, "EXEC\r\nBITCOUNT {r}a\r\n");
+    CLUSTER_CHECK(replies_expect(connection, 3 * ROUNDS + 5) == ROUNDS + 1);
+    fprintf(connection->out, "TTL {r}a\r\n");
+    CLUSTER_CHECK(replies_expect(connection, 1) > 0);
+    CLUSTER_CHECK(router_cpu_s(cluster) - before_s < 5);
+}
+
+/* Together the scripts need more than clients_size_max, so they must take turns. */
+static void large_scripts_at_once(const struct cluster *cluster)
+{
+    enum { CLIENTS = 12 };
+    struct connection clients[CLIENTS];
+    for (unsigned i = 0; i < CLIENTS; i++) {
+        clients[i] = connection_open(cluster);
+        fprintf(clients[i].out,
+                "EVAL \"for i = 1, 20 do redis.call('SETBIT', ARGV[1] .. i, %u, 1) end "
+                "for i = 1, 20 do redis.call('DEL', ARGV[1] .. i) end "
+                "return redis.call('INCR', ARGV[1])\" 0 script%u.\r\n",
+                LAST_BIT, i);
+    }
+    for (unsigned i = 0; i < CLIENTS; i++)
+        CLUSTER_CHECK(fflush(clients[i].out) == 0);
+    for (unsigned i = 0; i < CLIENTS; i++) {
+        CLUSTER_CHECK(replies_expect(&clients[i], 1) == 1);
+        connection_close(&clients[i]);
+    }
+}
+
 static json_int_t records_size_max(const struct cluster *cluster)
 {
     json_t *status = cluster_status(cluster), *group, *replica;
@@ -217,6 +264,8 @@ int main(void)
     changes_of_few_values(&connection, "bitmap1", "bitmap2");
     transaction_past_the_limit(&connection);
     costly_pipelines(&connection);
+    changes_on_the_router(&cluster, &connection);
+    large_scripts_at_once(&cluster);
     connection_close(&connection);
     cluster_wait_converged(&cluster, TIMEOUT_S * 1000);
     cluster_stop(&cluster);

@@ -55,6 +55,10 @@ wait_until(lambda: "value_size_max is 1024" in error_of(lambda: client.set("a", 
 assert "value_size_max" in error_of(lambda: client.append("small1", "x"))
 assert client.get("small1") == b"s" * (40 * KIB) and client.get(key) is None
 assert error_of(lambda: client.get("grown")) != ""
+for large in ("small1", "grown"):  # An answer has room for the first one only.
+    for command in ("RENAME", "COPY"):
+        assert "value_size_max" in error_of(lambda: client.execute_command(command, large, "other"))
+assert client.exists("small1", "grown", "other") == 2
 client.swapdb(1, 2)
 admin("limits", "--value-size-max", "14MiB", "--key-size-max", "32KiB", "--yes")
 wait_until(lambda: client.get(key) == value, "the long key is back")

@@ -159,6 +159,8 @@ cc_library(
         ],
     )
     for name in [
+        "command/transaction/eval_test",
+        "command/transaction/pool_test",
         "connection/admission_test",
         "connection/call_test",
         "connection/connection_test",

@@ -15,7 +15,7 @@ enum {
     CATCH_UP_MS = 5000, /* A replica gets so long to apply what the others have applied. */
     TRIES_MAX = 4,
     SUM_SIZE = 16,
-    TEXT_SIZE = 128,
+    LINE_INTERVAL_MS = 5000,
 };
 
 struct replica {
@@ -24,8 +24,8 @@ struct replica {
     struct admin_caller *caller;
     /* The status of the last step. TORC_OK, TORC_BUSY: the replica still takes part. */
     enum torc_status status;
-    char refusal[TEXT_SIZE]; /* The end of a sentence that begins with "node N". */
-    uint8_t *sums;           /* The result of shard/snapshot/audit.h, or NULL. */
+    char refusal[ADMIN_ROWS_REFUSAL_SIZE]; /* The end of a sentence that begins with "node N". */
+    uint8_t *sums;                         /* The result of shard/snapshot/audit.h, or NULL. */
 };
 
 struct comparison {
@@ -35,6 +35,8 @@ struct comparison {
     struct replica *replicas;
     size_t count;
     json_t *flaws, *uncompared;
+    FILE *out; /* For lines of progress, or NULL. */
+    uint64_t began_ms, line_ms;
 };
 
 static void fail(struct replica *replica, enum torc_status status, const char *refusal)
@@ -112,6 +114,16 @@ static bool take_views(struct comparison *run)
     return !missed;
 }
 
+static void show_progress(struct comparison *run, uint32_t node)
+{
+    char took[ADMIN_NUMBER_SIZE];
+    if (run->out == NULL || admin_now_ms() - run->line_ms < LINE_INTERVAL_MS)
+        return;
+    run->line_ms = admin_now_ms();
+    admin_print(run->out, "node %u has been reading its rows for %s\n", node,
+                admin_duration(run->line_ms - run->began_ms, took));
+}
+
 /* The replicas take turns, so that no view stays unused for long. */
 static void read_views(struct comparison *run)
 {
@@ -127,6 +139,7 @@ static void read_views(struct comparison *run)
                 continue;
             struct base_bytes sums = ask(run, replica, TORC__WIRE__BACKUP__STEP__SUM);
             reads |= replica->status == TORC_BUSY;
+            show_progress(run, replica->node);
             if (replica->status == TORC_OK && sums.size != run->sums_size)
                 fail(replica, TORC_MALFORMED, "gives an answer that cannot be read");
             if (replica->status != TORC_OK)
@@ -240,25 +253,65 @@ static void add_replica(struct comparison *run, const struct admin_status *statu
             .node = id, .address = node->address, .caller = admin_caller_new(&status->cluster)};
 }
 
+static struct comparison comparison_of(const struct admin_status *status, uint32_t shard,
+                                       size_t replicas_max)
+{
+    struct comparison run = {.shard = shard,
+                             .sums_size = (1 + status->map->ring->n_owners) * SUM_SIZE,
+                             .replicas = calloc(replicas_max + 1, sizeof(struct replica))};
+    TORC_ASSERT(run.replicas != NULL);
+    TORC_ASSERT(getrandom(&run.id, sizeof(run.id), 0) == sizeof(run.id));
+    return run;
+}
+
+static void read_rows(struct comparison *run)
+{
+    for (int tries = 1; !take_views(run) && tries < TRIES_MAX; tries++)
+        continue;
+    read_views(run);
+}
+
+static void comparison_fini(struct comparison *run)
+{
+    for (size_t i = 0; i < run->count; i++) {
+        admin_caller_free(run->replicas[i].caller);
+        free(run->replicas[i].sums);
+    }
+    free(run->replicas);
+}
+
 void admin_verify_rows(const struct admin_status *status, const Torc__Wire__Group *group,
                        json_t *flaws, json_t *uncompared)
 {
-    struct comparison run = {.shard = group->id,
-                             .sums_size = (1 + status->map->ring->n_owners) * SUM_SIZE,
-                             .replicas = calloc(group->n_replicas + 1, sizeof(struct replica)),
-                             .flaws = flaws,
-                             .uncompared = uncompared};
-    TORC_ASSERT(run.replicas != NULL);
-    TORC_ASSERT(getrandom(&run.id, sizeof(run.id), 0) == sizeof(run.id));
+    struct comparison run = comparison_of(status, group->id, group->n_replicas);
+    run.flaws = flaws;
+    run.uncompared = uncompared;
     for (size_t i = 0; i < group->n_replicas; i++)
         add_replica(&run, status, group->replicas[i]->node);
-    for (int tries = 1; !take_views(&run) && tries < TRIES_MAX; tries++)
-        continue;
-    read_views(&run);
+    read_rows(&run);
     judge(&run);
-    for (size_t i = 0; i < run.count; i++) {
-        admin_caller_free(run.replicas[i].caller);
-        free(run.replicas[i].sums);
+    comparison_fini(&run);
+}
+
+enum torc_status admin_rows_read(const struct admin_status *status, uint32_t shard, uint32_t node,
+                                 FILE *out, char ret_refusal[ADMIN_ROWS_REFUSAL_SIZE])
+{
+    const struct admin_status_node *asked = find_node(status, node);
+    snprintf(ret_refusal, ADMIN_ROWS_REFUSAL_SIZE, "does not answer");
+    if (asked == NULL)
+        return TORC_TIMEOUT;
+    if (asked->reply->level_max < LEVEL_WITH_AUDITS) {
+        admin_print(out, "Node %u runs an older torc, and cannot check its rows.\n", node);
+        return TORC_OK;
     }
-    free(run.replicas);
+    struct comparison run = comparison_of(status, shard, 1);
+    run.out = out;
+    run.began_ms = run.line_ms = admin_now_ms();
+    run.replicas[run.count++] = (struct replica){
+        .node = node, .address = asked->address, .caller = admin_caller_new(&status->cluster)};
+    read_rows(&run);
+    enum torc_status result = run.replicas[0].sums != NULL ? TORC_OK : run.replicas[0].status;
+    memcpy(ret_refusal, run.replicas[0].refusal, ADMIN_ROWS_REFUSAL_SIZE);
+    comparison_fini(&run);
+    return result;
 }

@@ -65,7 +65,8 @@ static bool takes_part(const struct admin_status_node *node)
 }
 
 /* Tells each node that answers all that any of them knows, since they may not reach each other. A node
- * that misses this hears it from its peers. */
+ * that misses this hears it from its peers, unless its state is damaged. A damaged node needs the
+ * addresses to have itself rebuilt. */
 static void spread(struct admin_caller *caller, const struct admin_status *status,
                    const struct cluster_map_node *moved)
 {
@@ -83,7 +84,7 @@ static void spread(struct admin_caller *caller, const struct admin_status *statu
     (void)tell(caller, moved->address, moved->id, &message);
     for (size_t i = 0; i < status->count; i++) {
         const struct admin_status_node *node = &status->nodes[i];
-        if (takes_part(node) && node->reply->node != moved->id)
+        if (node->reply != NULL && node->reply->initialised && node->reply->node != moved->id)
             (void)tell(caller, node->address, node->reply->node, &message);
     }
     cluster_addresses_fini(&known);

@@ -48,6 +48,8 @@ static bool replica_blocks(const struct admin_view *view, uint32_t group,
     const Torc__Wire__StatusReply *node = admin_view_node(view, replica->node);
     const Torc__Wire__ReplicaStatus *status = admin_view_replica(view, replica);
     uint32_t id = replica->node;
+    if (node == NULL && admin_view_is_in_trouble(view, id))
+        return block(rest, "group %u needs node %u, which " ADMIN_VIEW_TROUBLE, group, id);
     if (node == NULL)
         return block(
             rest,

@@ -4,6 +4,7 @@
 #include "admin/agree.h"
 #include "admin/nodes/commands.h"
 #include "admin/nodes/order.h"
+#include "admin/nodes/remaining.h"
 #include "admin/report.h"
 
 static int replace(struct admin_order *order)
@@ -34,6 +35,8 @@ static int replace(struct admin_order *order)
         old->fate != CLUSTER_LEAVES)
         return admin_fail("node %u has a replica of group %u already; choose another one with --to",
                           to->id, group->id);
+    if (admin_view_is_in_trouble(view, to->id))
+        return admin_fail("node %u " ADMIN_VIEW_TROUBLE, to->id);
     if (view->liveness[to - view->map.nodes] != CLUSTER_ALIVE)
         return admin_fail(
             "node %u does not answer, or its disk is full; choose another one with --to", to->id);
@@ -48,7 +51,11 @@ static int replace(struct admin_order *order)
     const struct cluster_replacement step = {old->id, to->id};
     goal.steps = &step;
     goal.step_count = 1;
-    if (!admin_agree(order->agreed, "Go on?") || admin_order_steps(order, &goal) != 0)
+    bool drops_voter =
+        to == from && old->voter && old->fate == CLUSTER_STAYS && status != NULL && !status->lost;
+    if (!admin_agree(order->agreed, "Go on?") ||
+        (drops_voter && admin_remaining_check(&order->view, group, from->id) != 0) ||
+        admin_order_steps(order, &goal) != 0)
         return 1;
     return admin_order_finish(order, &goal, result);
 }
@@ -65,7 +72,9 @@ int admin_replica_replace_main(int argc, char **argv)
         "Gives the replica of GROUP on NODE a successor, which gets a copy from the group's "
         "leader.\n"
         "That repairs a damaged replica, or moves one. A shard's group has the shard's "
-        "number.\n" ADMIN_ORDER_HELP,
+        "number.\n"
+        "Before an intact replica is replaced on its own node, the others read all their rows.\n"
+        "If too few of them answer and are intact, nothing is changed.\n" ADMIN_ORDER_HELP,
         "  torc-admin replica replace 3 2\n"
         "  torc-admin replica replace 3 2 --to 5 --nodes tcp://10.0.0.1:7380\n",
         2, 2};

@@ -7,6 +7,10 @@
 #include "admin/status.h"
 #include "cluster/repair.h"
 
+/* The end of a sentence about a node for which admin_view_is_in_trouble holds. */
+#define ADMIN_VIEW_TROUBLE                                                                         \
+    "runs but is damaged or refused; `torc-admin status` says what it has found, and what helps"
+
 struct admin_view { /* It is large, and points into itself: keep it in static memory. */
     struct admin_target target;
     struct admin_status status;
@@ -26,6 +30,8 @@ void admin_view_close(struct admin_view *view);
 const Torc__Wire__StatusReply *admin_view_node(const struct admin_view *view, uint32_t node);
 const Torc__Wire__ReplicaStatus *admin_view_replica(const struct admin_view *view,
                                                     const struct cluster_map_replica *replica);
+/* Whether the node runs but takes part in nothing, as one with a damaged state does. */
+bool admin_view_is_in_trouble(const struct admin_view *view, uint32_t node);
 /* Returns the replica that leads the group and serves, or NULL. */
 const struct cluster_map_replica *admin_view_leader(const struct admin_view *view,
                                                     const struct cluster_map_group *group);

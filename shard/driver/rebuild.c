@@ -9,6 +9,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "base/log.h"
+#include "cluster/addresses.h"
 #include "cluster/codec.h"
 #include "cluster/repair.h"
 #include "net/call.h"
@@ -42,7 +43,9 @@ struct shard_rebuild {
     struct store_directory *directory;
     struct wire_id cluster, storage;
     struct store_background background;
-    atomic_bool is_due; /* The thread has ended its work. */
+    pthread_mutex_t mutex;              /* Guards `announced`. */
+    struct cluster_addresses announced; /* Nodes that have moved. */
+    atomic_bool is_due;                 /* The thread has ended its work. */
     /* Until then, used by the thread only: */
     struct peers peers;
     size_t peer_count;
@@ -205,6 +208,20 @@ static uint64_t ask(struct shard_rebuild *rebuild, struct net_client *client)
     return status == TORC_CONDITION ? REFUSED_PAUSE_MS : PAUSE_MS;
 }
 
+/* Goes round the known peers and the announced addresses. A map does not replace the latter, because
+ * the map gets an address only some time after the announcement. */
+static void choose_address(struct shard_rebuild *rebuild, size_t turn,
+                           char ret_address[CLUSTER_ADDRESS_SIZE])
+{
+    pthread_mutex_lock(&rebuild->mutex);
+    size_t at = turn % (rebuild->peer_count + rebuild->announced.count);
+    memcpy(ret_address,
+           at < rebuild->peer_count ? rebuild->peers.addresses[at]
+                                    : rebuild->announced.list[at - rebuild->peer_count].address,
+           CLUSTER_ADDRESS_SIZE);
+    pthread_mutex_unlock(&rebuild->mutex);
+}
+
 static void *run(void *context)
 {
     struct shard_rebuild *rebuild = context;
@@ -213,12 +230,15 @@ static void *run(void *context)
                           store_background_pause(&rebuild->background, pause_ms);
          turn++) {
         struct net_client *client;
+        char address[CLUSTER_ADDRESS_SIZE];
         pause_ms = PAUSE_MS;
         if (turn == PATIENT_ROUNDS * rebuild->peer_count && rebuild->obstacle_hash == 0)
-            log_obstacle(rebuild, "no leader of the placement group has answered yet; the group "
-                                  "needs a majority of its other replicas");
-        if (net_client_open(rebuild->peers.addresses[turn % rebuild->peer_count], &rebuild->cluster,
-                            &client) != TORC_OK)
+            log_obstacle(rebuild,
+                         "no leader of the placement group has answered yet; the group "
+                         "needs a majority of its other replicas. If those have moved, run "
+                         "`torc-admin node address` for one of them again");
+        choose_address(rebuild, turn, address);
+        if (net_client_open(address, &rebuild->cluster, &client) != TORC_OK)
             continue;
         pause_ms = ask(rebuild, client);
         net_client_close(client);
@@ -313,6 +333,8 @@ struct shard_rebuild *shard_rebuild_new(const struct shard_driver_config *config
     memcpy(rebuild->cluster.bytes, superblock->cluster_id, WIRE_ID_SIZE);
     memcpy(rebuild->storage.bytes, superblock->storage_id, WIRE_ID_SIZE);
     cluster_map_init(&rebuild->map, base_allocator_system());
+    rebuild->announced.allocator = base_allocator_system();
+    pthread_mutex_init(&rebuild->mutex, NULL);
     store_background_start(&rebuild->background, run, rebuild);
     return rebuild;
 }
@@ -322,8 +344,19 @@ void shard_rebuild_free(struct shard_rebuild *rebuild)
     if (rebuild == NULL)
         return;
     store_background_stop(&rebuild->background);
+    pthread_mutex_destroy(&rebuild->mutex);
+    cluster_addresses_fini(&rebuild->announced);
     cluster_map_fini(&rebuild->map);
     base_free(base_allocator_system(), rebuild, sizeof(*rebuild));
+}
+
+void shard_rebuild_add_addresses(struct shard_rebuild *rebuild,
+                                 const Torc__Wire__AnnounceAddresses *message)
+{
+    pthread_mutex_lock(&rebuild->mutex);
+    cluster_addresses_merge(&rebuild->announced, message->known, message->n_known,
+                            NULL /* any node */);
+    pthread_mutex_unlock(&rebuild->mutex);
 }
 
 bool shard_rebuild_is_due(const struct shard_rebuild *rebuild)

@@ -10,7 +10,7 @@
  * deleted before consensus has shown that the others can do without it, and no old id votes again.
  *
  * The map is in the damaged state. So a healthy node keeps the addresses of its peers in the file
- * DIR/peers.
+ * DIR/peers. `torc-admin node address` tells a damaged node of peers that have moved since.
  */
 #ifndef TORC_SHARD_DRIVER_REBUILD_H
 #define TORC_SHARD_DRIVER_REBUILD_H
@@ -20,6 +20,7 @@
 #include "cluster/map.h"
 #include "shard/driver/config.h"
 #include "store/driver/directory.h"
+#include "wire/torc.pb-c.h"
 
 struct shard_rebuild; /* Opaque. */
 
@@ -32,6 +33,10 @@ bool shard_rebuild_keep_peers(const struct shard_driver_config *config,
 struct shard_rebuild *shard_rebuild_new(const struct shard_driver_config *config,
                                         struct store_directory *directory);
 void shard_rebuild_free(struct shard_rebuild *rebuild); /* NULL is a no-op. */
+
+/* The thread asks at these addresses too, until the process ends. */
+void shard_rebuild_add_addresses(struct shard_rebuild *rebuild,
+                                 const Torc__Wire__AnnounceAddresses *message);
 
 /* Whether all groups have removed the replicas of this node. */
 bool shard_rebuild_is_due(const struct shard_rebuild *rebuild);

@@ -113,6 +113,33 @@ static void answer_map_request(struct refusal *refusal, uint64_t route)
     answer(refusal, route, WIRE_TYPE_MAP, &reply.base);
 }
 
+/* Takes the addresses of peers that have moved. This node cannot announce an address of its own. */
+static void answer_place(struct refusal *refusal, uint64_t route, const Torc__Wire__Place *place)
+{
+    Torc__Wire__Result result = TORC__WIRE__RESULT__INIT;
+    if (place->change_case != TORC__WIRE__PLACE__CHANGE_ANNOUNCE_ADDRESSES || place->id == 0)
+        return;
+    if (refusal->rebuild != NULL)
+        shard_rebuild_add_addresses(refusal->rebuild, place->announce_addresses);
+    result.id = place->id;
+    result.status = place->announce_addresses->own[0] == '\0' ? TORC_OK : TORC_INVALID;
+    answer(refusal, route, WIRE_TYPE_RESULT, &result.base);
+}
+
+/* A tool that has the rows read repeats the step at which the node met the damage. Without an answer
+ * the tool would wait for its long timeout. */
+static void answer_backup(struct refusal *refusal, uint64_t route,
+                          const Torc__Wire__Backup *request)
+{
+    Torc__Wire__Result result = TORC__WIRE__RESULT__INIT;
+    if (request->step != TORC__WIRE__BACKUP__STEP__SUM || refusal->renewal != NULL)
+        return;
+    result.id = request->id;
+    result.status = TORC_DAMAGED;
+    result.text = (char *)(uintptr_t) "has found that its state is damaged";
+    answer(refusal, route, WIRE_TYPE_BACKUP_REPLY, &result.base);
+}
+
 /* ---- Another first map ---- */
 
 /* Replaces the note, or ends the process: after a failed write either note may be on the disk. */
@@ -230,6 +257,10 @@ static void on_request(void *context, uint64_t route, struct base_bytes message)
         answer_request(refusal, route, (const Torc__Wire__Request *)body);
     else if (envelope.type == WIRE_TYPE_MAP_REQUEST)
         answer_map_request(refusal, route);
+    else if (envelope.type == WIRE_TYPE_PLACE)
+        answer_place(refusal, route, (const Torc__Wire__Place *)body);
+    else if (envelope.type == WIRE_TYPE_BACKUP)
+        answer_backup(refusal, route, (const Torc__Wire__Backup *)body);
     else if (envelope.type == WIRE_TYPE_INIT)
         answer_init(refusal, route, (const Torc__Wire__Init *)body);
 }

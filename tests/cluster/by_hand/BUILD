@@ -1,12 +1,18 @@
 load("@rules_cc//cc:defs.bzl", "cc_binary")
 load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
 
+exports_files(
+    ["processes.py"],
+    visibility = ["//tests/cluster:__subpackages__"],
+)
+
 # A library for LD_PRELOAD that stands in for the name server.
 cc_binary(
     name = "libnames.so",
     testonly = True,
     srcs = ["names.c"],
     linkshared = True,
+    visibility = ["//tests/cluster:__subpackages__"],
 )
 
 # Clusters without `torc-admin dev`, whose processes get their own addresses and standard error.

@@ -39,6 +39,7 @@ class Cluster:
         self.reserved = socket.create_server((f"{self.net}.254", int(os.environ.get("TORC_PORT", 0))))
         self.port = self.reserved.getsockname()[1]
         self.running, self.places, self.storages = {}, {}, {}
+        self.settings = {}  # Further settings of the nodes.
         (self.dir / "names").mkdir()
         self.env = dict(os.environ, LD_PRELOAD=str(NAMES), TORC_TEST_NAMES=str(self.dir / "names"))
         self.env["ASAN_OPTIONS"] = os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"
@@ -66,7 +67,8 @@ class Cluster:
             printed = subprocess.check_output(words + ["--segment-size", "20971520"], text=True)
             self.storages[node] = printed.strip().removeprefix("storage=")
         self.places[node] = place
-        self.launch(node, SHARD, {"cluster": self.id, "node": node, "dir": directory, "listen": self.at(place)}, stderr)
+        settings = {"cluster": self.id, "node": node, "dir": directory, "listen": self.at(place), **self.settings}
+        self.launch(node, SHARD, settings, stderr)
         wait_until(lambda: self.listens(place), f"node {node} listens")
 
     def start_router(self, seeds, stderr=None):

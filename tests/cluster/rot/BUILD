@@ -1,4 +1,4 @@
-load("//tests/cluster:defs.bzl", "torc_cluster_test")
+load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES", "torc_cluster_test")
 
 # Files of running nodes are damaged or taken away.
 torc_cluster_test(
@@ -11,4 +11,15 @@ torc_cluster_test(
     name = "gone_test",
     alone = False,
     deps = ["//base:jansson"],
+)
+
+sh_test(
+    name = "commands_test",
+    size = "medium",
+    srcs = ["commands.py"],
+    data = CLUSTER_BINARIES + [
+        "//tests/cluster/by_hand:libnames.so",
+        "//tests/cluster/by_hand:processes.py",
+    ],
+    tags = ["process"],
 )

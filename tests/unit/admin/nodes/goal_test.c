@@ -23,8 +23,10 @@ static void start(void)
             (struct cluster_map_replica){.id = i + 1, .node = i + 1, .voter = i < 3};
         torc__wire__replica_status__init(pointers[i] = &statuses[i]);
         statuses[i].replica = i + 1;
-        replies[i] =
-            (Torc__Wire__StatusReply){.node = i + 1, .replicas = &pointers[i], .n_replicas = 1};
+        torc__wire__status_reply__init(&replies[i]);
+        replies[i].node = i + 1;
+        replies[i].replicas = &pointers[i];
+        replies[i].n_replicas = 1;
         view.replies[i] = view.status.nodes[i].reply = &replies[i];
     }
     nodes[0].state = CLUSTER_NODE_DRAINING;
@@ -53,6 +55,9 @@ Test(admin_goal, a_blocker_comes_with_its_remedy)
     expect(1, "replica replace 0 4`");
     view.replies[3] = NULL;
     expect(1, "node remove 4 --dead`");
+    char trouble[] = "its state is damaged";
+    replies[3].trouble = trouble;
+    expect(1, "needs node 4, which runs but is damaged");
     group.replicas[0].fate = CLUSTER_STAYS;
     expect(1, "node add ADDRESS`");
     statuses[1].serving = false;

@@ -106,12 +106,18 @@ static void group_judge(const struct admin_status *status, uint32_t id, struct a
             problem_add(health, ADMIN_UNAVAILABLE, "node %u, group %u: %s",
                         admin_status_node_id(&status->nodes[leader_node]), id, leader->trouble);
         copies_judge(leader, health);
-        char ahead[ADMIN_NUMBER_SIZE];
+        char offset[ADMIN_NUMBER_SIZE];
         if (leader->clock_ahead_ms > 0)
             problem_add(health, ADMIN_DEGRADED,
                         "the clock of shard %u is %s ahead of the nodes' clocks, so its keys "
                         "expire late (docs/operations.md#a-wrong-clock)",
-                        id, admin_duration(leader->clock_ahead_ms, ahead));
+                        id, admin_duration(leader->clock_ahead_ms, offset));
+        if (leader->clock_behind_ms > 0)
+            problem_add(
+                health, ADMIN_DEGRADED,
+                "the clock of shard %u is %s behind the nodes' clocks, so absolute expiries "
+                "come late; set all clocks, then see docs/time.md#groups-that-are-behind",
+                id, admin_duration(leader->clock_behind_ms, offset));
         return;
     }
     size_t missing = voters_missing(status, group, &voters);

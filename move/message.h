@@ -17,6 +17,7 @@ enum move_obstacle {
     MOVE_OBSTACLE_DISK_FULL,
     MOVE_OBSTACLE_LEAVING, /* The group still deletes rows from the vnode's earlier stay. */
     MOVE_OBSTACLE_BUSY,    /* The group receives as many copies as its limit allows. */
+    MOVE_OBSTACLE_CLOCK,   /* The group's clock is ahead, and would end the vnode's keys early. */
 };
 
 /* How far a destination has counted the rows that it took over. */

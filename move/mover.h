@@ -78,6 +78,9 @@ struct move_turn {
     uint64_t now_ms;
     bool quiet;     /* Every entry that was ever proposed is applied. */
     bool disk_full; /* Take no new copies. */
+    /* Give and take no vnode that is not sealed yet. After a move the faster of the two groups'
+     * clocks judges the expiries of both, so keys of the other group would end early. */
+    bool clock_is_ahead;
     /* Begin no new copies. Keep the old copy of a moved vnode if the new one differs, or if the two
      * cannot be compared. */
     bool paused;

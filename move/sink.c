@@ -56,6 +56,8 @@ void mover_sink_answer(struct move_mover *mover, uint32_t vnode, uint32_t to,
         message.chunks = log->chunks;
         message.finals = log->finals;
         message.sender = log->sender;
+        if (turn->clock_is_ahead && log->finals == 0) /* It went ahead during the copy. */
+            message.obstacle = MOVE_OBSTACLE_CLOCK;
     } else if (message.answer == MOVE_ANSWER_UNKNOWN) {
         message.obstacle = log->state == MOVE_LEAVING ? MOVE_OBSTACLE_LEAVING : obstacle;
     } else if (message.answer == MOVE_ANSWER_ACTIVATED) {
@@ -144,6 +146,8 @@ static bool may_begin(const struct move_mover *mover, const struct mover_take *t
         return false; /* The map has changed since. The source's map will too. */
     if (log->state == MOVE_LEAVING || log->state == MOVE_SEALED)
         *ret_obstacle = MOVE_OBSTACLE_LEAVING;
+    else if (turn->clock_is_ahead)
+        *ret_obstacle = MOVE_OBSTACLE_CLOCK;
     else if (turn->disk_full)
         *ret_obstacle = MOVE_OBSTACLE_DISK_FULL;
     else if (taking >= mover->config.takes_max)

@@ -767,6 +767,9 @@ static const char *obstacle_there(enum move_obstacle obstacle)
         return "the group that is to get it still deletes its rows of an earlier stay";
     case MOVE_OBSTACLE_BUSY:
         return "the group that is to get it takes other vnodes first";
+    case MOVE_OBSTACLE_CLOCK:
+        return "the clock of the group that is to get it is ahead, and would end its keys early "
+               "(docs/time.md#a-group-that-is-ahead)";
     }
     return NULL;
 }
@@ -806,7 +809,10 @@ void mover_source_answered(struct move_mover *mover, const struct move_message *
     bool over = message->answer == MOVE_ANSWER_ACTIVATED || message->answer == MOVE_ANSWER_REFUSED;
     if (copy->stage == MOVER_OFFER)
         copy->obstacle = obstacle_there(message->obstacle);
-    if (message->answer == MOVE_ANSWER_TAKING)
+    if (message->answer == MOVE_ANSWER_TAKING && message->obstacle == MOVE_OBSTACLE_CLOCK &&
+        copy->stage < MOVER_SEAL)
+        copy->failed = true; /* The answer to the next offer shows the obstacle. */
+    else if (message->answer == MOVE_ANSWER_TAKING)
         taking_heard(mover, copy, message);
     else if (over && copy->stage == MOVER_FINISH)
         finished(mover, copy, message->answer);
@@ -837,6 +843,10 @@ static void one_turn(struct move_mover *mover, struct mover_copy *copy,
 {
     if (copy->failed && copy->stage < MOVER_SEAL)
         copy_fail(mover, copy, turn->now_ms, "the group that is to get it refused it");
+    if (turn->clock_is_ahead && (copy->stage == MOVER_OFFER || copy->stage == MOVER_COPY))
+        copy_fail(mover, copy, turn->now_ms,
+                  "the clock of its group is ahead, and would end keys of the other group early "
+                  "(docs/time.md#a-group-that-is-ahead)");
     if (copy->stage == MOVER_OFFER && copy->accepted && mover_stalls_grant_snapshot(mover))
         rows_begin(mover, copy);
     switch (copy->stage) {

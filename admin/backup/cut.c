@@ -162,7 +162,8 @@ bool admin_cut_take(struct admin_cut *cut, struct admin_view *view)
         size_t at;
         const Torc__Wire__ReplicaStatus *leader =
             admin_status_leader(&view->status, cut->shards[i], &at);
-        cut->clocks[i] = (struct admin_shard_clock){leader->clock, leader->clock_ahead_ms};
+        cut->clocks[i] = (struct admin_shard_clock){leader->clock, leader->clock_ahead_ms,
+                                                    leader->clock_behind_ms};
     }
     return true;
 }

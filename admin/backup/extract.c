@@ -79,14 +79,23 @@ static int compare_attempts(const void *a, const void *b)
     return txn_attempt_compare(a, b);
 }
 
+/* Converts an expiry by the shard's clock, so that the key keeps the time to live that clients see. */
+static uint64_t to_unix(const struct admin_shard_clock *clock, uint64_t expiry_ms)
+{
+    if (expiry_ms == 0 || expiry_ms >= BASE_HLC_NEVER_MS)
+        return expiry_ms;
+    return base_hlc_expiry_to_unix(expiry_ms, clock->ahead_ms) + clock->behind_ms;
+}
+
 /* A key that was written before the shard's clock went ahead has its expiry in Unix time already. It
  * keeps that expiry, unless clients may have seen the key gone. */
 static uint64_t unix_expiry_ms(const struct extraction *run, uint64_t expiry_ms, uint64_t version)
 {
     uint64_t clock_ms = base_hlc_to_ms(run->clock.clock);
-    if (base_hlc_to_ms(version) + run->clock.ahead_ms <= clock_ms && expiry_ms > clock_ms)
+    uint64_t ahead_ms = run->clock.ahead_ms;
+    if (ahead_ms > 0 && base_hlc_to_ms(version) + ahead_ms <= clock_ms && expiry_ms > clock_ms)
         return expiry_ms;
-    return base_hlc_expiry_to_unix(expiry_ms, run->clock.ahead_ms);
+    return to_unix(&run->clock, expiry_ms);
 }
 
 /* A backup has the numbers of databases as clients use them, and so needs no table. */
@@ -117,7 +126,7 @@ static bool take_prepared(void *context, struct base_bytes key, struct base_byte
         return true;
     for (size_t at = 0; shard_prepared_change_next(prepared.changes, &at, &change);) {
         store_batch_put(run->changed, change.key, base_bytes_of("", 0));
-        uint64_t expiry_ms = base_hlc_expiry_to_unix(change.expiry_ms, run->clock.ahead_ms);
+        uint64_t expiry_ms = to_unix(&run->clock, change.expiry_ms);
         if (!change.deleted &&
             !take_record(run, (struct admin_record){change.key, change.value, expiry_ms}))
             return false;

@@ -15,7 +15,7 @@ struct admin_row_range {
 };
 
 struct admin_shard_clock { /* As in ReplicaStatus. */
-    uint64_t clock, ahead_ms;
+    uint64_t clock, ahead_ms, behind_ms;
 };
 
 struct admin_states {

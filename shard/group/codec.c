@@ -381,7 +381,7 @@ enum torc_status shard_codec_move_read(const Torc__Wire__Move *body, struct base
         message.vnode >= 1 << CLUSTER_VNODE_BITS_MAX || message.copy.order == 0 ||
         message.copy.epoch == 0 || message.copy.number == 0 ||
         base_generation_is_none(message.copy.generation) || body->answer > MOVE_ANSWER_REFUSED ||
-        body->obstacle > MOVE_OBSTACLE_BUSY || body->counting > MOVE_COUNTING_DONE ||
+        body->obstacle > MOVE_OBSTACLE_CLOCK || body->counting > MOVE_COUNTING_DONE ||
         (message.is_answer && payload.size > 0))
         return TORC_MALFORMED;
     *ret_message = message;

@@ -278,6 +278,7 @@ void shard_moves_turn(struct shard_moves *moves, const struct shard_moves_turn *
         .now_ms = turn->now_ms,
         .quiet = turn->quiet,
         .disk_full = turn->disk_full,
+        .clock_is_ahead = turn->clock_is_ahead,
         .paused = moves->map->moves.paused,
         .bytes_max = moves->map->moves.bytes_max,
         .processors = turn->processors,

@@ -48,8 +48,9 @@ void shard_moves_wrote(struct shard_moves *moves, uint64_t ms);
 
 struct shard_moves_turn {
     uint64_t now_ms;
-    bool quiet;     /* All proposed entries are applied. */
-    bool disk_full; /* The disk of a voter is nearly full. */
+    bool quiet;          /* All proposed entries are applied. */
+    bool disk_full;      /* The disk of a voter is nearly full. */
+    bool clock_is_ahead; /* See service_outruns_other_groups. */
     struct move_processors processors;
 };
 /* Sends and proposes everything that is due. Call it only on the leader, when all applied changes

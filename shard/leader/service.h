@@ -121,6 +121,9 @@ uint64_t shard_service_stamp(struct shard_service *service, const struct shard_c
  * this replica does not lead. */
 uint64_t shard_service_clock_ahead_ms(const struct shard_service *service,
                                       const struct shard_clocks *clocks, uint64_t now_ms);
+/* Likewise, how far that clock is behind the nodes' time (see shard_clocks_rely_on). */
+uint64_t shard_service_clock_behind_ms(const struct shard_service *service,
+                                       const struct shard_clocks *clocks, uint64_t now_ms);
 const struct shard_machine *shard_service_machine(const struct shard_service *service);
 const struct shard_moves *shard_service_moves(const struct shard_service *service);
 const struct shard_transactions *shard_service_transactions(const struct shard_service *service);

@@ -55,6 +55,24 @@ uint64_t shard_service_clock_ahead_ms(const struct shard_service *service,
                : 0;
 }
 
+uint64_t shard_service_clock_behind_ms(const struct shard_service *service,
+                                       const struct shard_clocks *clocks, uint64_t now_ms)
+{
+    if (!shard_service_leads(service))
+        return 0;
+    uint64_t stamp_ms = base_hlc_to_ms(service_peek_stamp(service, clocks, now_ms));
+    uint64_t time_ms = shard_clocks_time_ms(clocks, now_ms);
+    return time_ms > stamp_ms + SHARD_CLOCK_ERROR_MS ? time_ms - stamp_ms : 0;
+}
+
+bool service_outruns_other_groups(const struct shard_service *service,
+                                  const struct shard_clocks *clocks, uint64_t now_ms)
+{
+    uint64_t others_ms = shard_clocks_stamp_ms(clocks, now_ms);
+    uint64_t stamp_ms = base_hlc_to_ms(service_peek_stamp(service, clocks, now_ms));
+    return others_ms != 0 && stamp_ms > others_ms + SHARD_CLOCK_ERROR_MS;
+}
+
 /* Converts the expiries of an encoded request in place. */
 static void convert_expiries(uint8_t *bytes, size_t size, uint64_t ahead_ms)
 {

@@ -134,6 +134,10 @@ bool service_reads_unasked(const struct shard_service *service);
 
 /* service_clock.c */
 uint64_t service_machine_clock(const struct shard_service *service);
+/* Whether the group's stamps are more than SHARD_CLOCK_ERROR_MS ahead of those that other groups get
+ * from this node. Those stamps may themselves lag behind the nodes' time. */
+bool service_outruns_other_groups(const struct shard_service *service,
+                                  const struct shard_clocks *clocks, uint64_t now_ms);
 /* Both return the clock that an entry would get now. The first also keeps it in `stamp`. */
 uint64_t service_next_stamp(struct shard_service *service, const struct shard_clocks *clocks,
                             uint64_t now_ms);

@@ -252,8 +252,8 @@ static bool moves_are_due(const struct shard_service *service, uint64_t now_ms)
            (shard_moves_wants_quiet(service->moves) && is_quiet(service));
 }
 
-static void lead_moves(struct shard_service *service, const struct shard_turn *turn,
-                       const struct shard_leader_sink *sink)
+static void lead_moves(struct shard_service *service, const struct shard_clocks *clocks,
+                       const struct shard_turn *turn, const struct shard_leader_sink *sink)
 {
     if (!moves_are_due(service, turn->now_ms))
         return;
@@ -262,9 +262,11 @@ static void lead_moves(struct shard_service *service, const struct shard_turn *t
         shard_moves_wrote(service->moves, turn->now_ms - service->timed_from_ms);
         service->timed_from_ms = turn->now_ms;
     }
+    bool is_ahead = service_outruns_other_groups(service, clocks, turn->now_ms);
     const struct shard_moves_turn moves_turn = {.now_ms = turn->now_ms,
                                                 .quiet = is_quiet(service),
                                                 .disk_full = service->shortage.any_full,
+                                                .clock_is_ahead = is_ahead,
                                                 .processors = turn->processors};
     shard_moves_turn(service->moves, &moves_turn, sink);
 }
@@ -297,7 +299,7 @@ static void lead_parts(struct shard_service *service, const struct shard_clocks 
                                      .context = &at};
     service->upkeep.closes = is_closing(service);
     service->upkeep.now_ms = turn->now_ms;
-    lead_moves(service, turn, &sink);
+    lead_moves(service, clocks, turn, &sink);
     if (!shard_moves_wants_quiet(service->moves))
         shard_upkeep_turn(&service->upkeep, service_next_stamp(service, clocks, turn->now_ms),
                           &sink);

@@ -1,6 +1,7 @@
 /*
  * clocks_test LIBRARY -- runs nodes with wrong wall clocks. One wrong clock must end no time to live
- * early. After all clocks were ahead, absolute expiries and a backup must keep the times to live.
+ * early. After all clocks were ahead, absolute expiries and a backup must keep the times to live,
+ * and so must moves. A backup must also keep them while the stamps lag.
  */
 #include <fcntl.h>
 #include <signal.h>
@@ -31,7 +32,7 @@ static void set_clock(uint32_t node, int64_t error_s)
 }
 
 /* Starts a cluster whose nodes run with the library. A script finds each node's file. */
-static void start(const char *library)
+static void start(const char *library, int64_t error_s)
 {
     static char wrapper[SCRATCH_PATH_SIZE + 32];
     char found[SCRATCH_PATH_SIZE * 8], shard[SCRATCH_PATH_SIZE * 8];
@@ -47,7 +48,7 @@ static void start(const char *library)
             cluster.scratch, found, shard);
     CLUSTER_CHECK(fclose(out) == 0 && chmod(wrapper, 0700) == 0);
     for (uint32_t node = 1; node <= 3; node++)
-        set_clock(node, 0);
+        set_clock(node, error_s);
     cluster_up(&cluster);
     client = client_open(cluster.port, WAIT_MS);
 }
@@ -156,20 +157,82 @@ static void all_clocks_were_ahead(void)
     expect_all_ttls();
 }
 
-static void restore_keeps_ttls(void)
+#define ADMIN(output, ...)                                                                         \
+    cluster_ask(&cluster, output, sizeof(output), (const char *[]){__VA_ARGS__, NULL},             \
+                (const char *[]){NULL})
+
+static bool moves_say(void *text)
 {
-    struct cluster second;
+    static char output[1 << 20];
+    (void)ADMIN(output, "move", "list");
+    return strstr(output, text) != NULL;
+}
+
+/* Shards 1 and 2 are ahead, and the new shard 3 is not. */
+static void no_vnode_leaves_a_shard_that_is_ahead(void)
+{
+    char output[OUTPUT_SIZE];
+    CLUSTER_CHECK(ADMIN(output, "shard", "add", "--yes") == 0);
+    CLUSTER_CHECK(ADMIN(output, "rebalance", "--yes", "--detach") == 0);
+    cluster_wait(moves_say, "the clock of its group is ahead", WAIT_MS, "the moves wait");
+    CLUSTER_CHECK(!status_says("the clock of shard 3"));
+}
+
+/* Stops the cluster, and connects the client to `second`, which has the keys of a backup. */
+static void restore_into(struct cluster *second)
+{
     char dir[SCRATCH_PATH_SIZE + 32], output[OUTPUT_SIZE];
     snprintf(dir, sizeof(dir), "%s/backup", cluster.scratch);
     CLUSTER_CHECK(cluster_ask(&cluster, output, sizeof(output), (const char *[]){"backup", NULL},
                               (const char *[]){dir, NULL}) == 0);
-    cluster_start(&second, &(struct cluster_options){.shards = 1});
-    CLUSTER_CHECK(cluster_ask(&second, output, sizeof(output), (const char *[]){"restore", NULL},
+    cluster_start(second, &(struct cluster_options){.shards = 1});
+    CLUSTER_CHECK(cluster_ask(second, output, sizeof(output), (const char *[]){"restore", NULL},
                               (const char *[]){dir, "--yes", NULL}) == 0);
     client_close(client);
-    client = client_open(second.port, WAIT_MS);
+    cluster_stop(&cluster);
+    client = client_open(second->port, WAIT_MS);
+}
+
+static void restore_keeps_ttls(void)
+{
+    struct cluster second;
+    restore_into(&second);
     expect_all_ttls();
     expect_ttl("early", 100 * DAY_S);
+    client_close(client);
+    cluster_stop(&second);
+}
+
+static bool sets_without_ttl(void *key)
+{
+    return client_command(client, "SET", key, "v", NULL).outcome == CLIENT_OK;
+}
+
+/* The cluster was down for two hours. So nothing proves that node 1's clock is an hour slow. */
+static void stamps_lag_after_a_wrong_guess(void)
+{
+    static const char *const nodes[] = {"s1", "s2", "s3"};
+    for (uint32_t i = 0; i < 3; i++)
+        cluster_signal(&cluster, nodes[i], SIGKILL);
+    set_clock(1, -HOUR_S);
+    set_clock(2, 0);
+    set_clock(3, 0);
+    cluster_restart(&cluster, "s1");
+    cluster_restart(&cluster, "s2");
+    cluster_wait_served(&cluster, WAIT_MS);
+    cluster_wait(sets_lock, "lock", WAIT_MS, "two nodes take a write");
+    cluster_restart(&cluster, "s3");
+    cluster_wait_converged(&cluster, WAIT_MS);
+    cluster_wait(status_says, "the clock of shard 1 is", WAIT_MS, "status names shard 1");
+    cluster_wait(status_says, "the clock of shard 2 is", WAIT_MS, "status names shard 2");
+    CLUSTER_CHECK(status_says("behind the nodes' clocks"));
+    /* The router's first request to a shard may have a deadline from before the downtime. */
+    cluster_wait(sets_without_ttl, "forever", WAIT_MS, "three nodes take a write");
+
+    struct cluster second;
+    restore_into(&second);
+    expect_ttl("lock", 600);
+    CLUSTER_CHECK(client_command(client, "TTL", "forever", NULL).integer == -1);
     client_close(client);
     cluster_stop(&second);
 }
@@ -177,10 +240,16 @@ static void restore_keeps_ttls(void)
 int main(int argc, char **argv)
 {
     CLUSTER_CHECK(argc == 2);
-    start(argv[1]);
+    start(argv[1], 0 /* error_s */);
     one_wrong_clock();
-    all_clocks_were_ahead();
-    restore_keeps_ttls();
+    /* Stamps that still catch up with a guess would not follow the jump of all clocks. */
+    client_close(client);
     cluster_stop(&cluster);
+    start(argv[1], 0 /* error_s */);
+    all_clocks_were_ahead();
+    no_vnode_leaves_a_shard_that_is_ahead();
+    restore_keeps_ttls();
+    start(argv[1], -2 * HOUR_S);
+    stamps_lag_after_a_wrong_guess();
     return 0;
 }

@@ -54,7 +54,7 @@ static void fuzz_move(struct base_bytes bytes, struct base_bytes payload)
     if (body != NULL && shard_codec_move_read(body, payload, &message) == TORC_OK) {
         TORC_ASSERT(message.from != message.to && message.copy.order > 0);
         TORC_ASSERT(message.answer <= MOVE_ANSWER_REFUSED);
-        TORC_ASSERT(message.obstacle <= MOVE_OBSTACLE_BUSY);
+        TORC_ASSERT(message.obstacle <= MOVE_OBSTACLE_CLOCK);
         TORC_ASSERT(message.counting <= MOVE_COUNTING_DONE);
         shard_codec_move_init(&again, &message);
         TORC_ASSERT(again.body.counting == body->counting && again.body.rows == body->rows &&

@@ -18,6 +18,7 @@ struct group {
     uint64_t round;
     bool deaf;        /* Loses all messages to it. */
     bool full;        /* Its disk is nearly full. */
+    bool ahead;       /* Its clock is ahead. */
     bool slow;        /* Applies entries only every 5 ms. */
     uint32_t entries; /* Number of entries from propose_entry. */
 };
@@ -186,7 +187,8 @@ static void step(struct world *world)
             .propose = propose, .propose_entry = propose_entry, .send = send, .context = &at};
         const struct shard_moves_turn turn = {.now_ms = world->now_ms,
                                               .quiet = group->fixture.request_count == 0,
-                                              .disk_full = group->full};
+                                              .disk_full = group->full,
+                                              .clock_is_ahead = group->ahead};
         if (shard_moves_wake_at(group->moves) <= world->now_ms)
             shard_moves_turn(group->moves, &turn, &sink);
         shard_moves_check(group->moves);
@@ -326,6 +328,37 @@ Test(moves, a_full_disk_takes_nothing)
     cr_assert_not(
         shard_moves_status(group_of(&world, A)->moves, &(struct move_cursor){0}, &status));
     world_end(&world);
+}
+
+/* The clock of either group goes ahead before the offer (vnode 0), or during the copy (vnode 1). */
+Test(moves, a_group_that_is_ahead_gives_and_takes_nothing)
+{
+    static struct world world;
+    for (uint32_t ahead = A; ahead <= B; ahead++) {
+        world_begin(&world);
+        for (uint32_t vnode = 0; vnode < 2; vnode++) {
+            order(&world, vnode, B, 2);
+            for (int i = 0; vnode == 1 && log_of(&world, B, vnode)->state != MOVE_RECEIVING; i++) {
+                cr_assert_lt(i, 1000);
+                run(&world, 1);
+            }
+            group_of(&world, ahead)->ahead = true;
+            bool is_named = false;
+            for (int i = 0; i < 5000; i++) {
+                struct move_status status;
+                run(&world, 1);
+                is_named |= shard_moves_status(group_of(&world, A)->moves, &(struct move_cursor){0},
+                                               &status) &&
+                            status.obstacle != NULL && strstr(status.obstacle, "is ahead") != NULL;
+            }
+            cr_assert(is_named, "group %u, vnode %u", ahead, vnode);
+            cr_assert_eq(log_of(&world, A, vnode)->state, MOVE_OWNED);
+            group_of(&world, ahead)->ahead = false;
+            run(&world, 5000);
+            cr_assert_eq(log_of(&world, B, vnode)->state, MOVE_OWNED);
+        }
+        world_end(&world);
+    }
 }
 
 /* After the seal, requests for the vnode wait at the destination. The destination finishes the move

@@ -49,7 +49,7 @@
     {"ROT_IS_TORN", "recovery log", 34}, {"RECYCLED_UNCOPIED", "recovery promises", 48},
     {"OLDEST_RECORD_COUNTS", "recovery " VALUES, 4},
     {"PROMISE_LOST_AT_RECOVERY", "recovery promises", 12},
-    {"TRIM_BEFORE_FLUSH", "recovery trimming agreement chosen", 28},
+    {"TRIM_BEFORE_FLUSH", "recovery trimming agreement chosen", 35},
 
     /* Lives of nodes, and the cluster map. */
     {"INCARNATION_REUSED", "ballots delivery", 2}, {"NO_GREETING", "amnesiac durable promises", 6},
@@ -99,7 +99,7 @@
     {"TXN_ROOM_UNHEARD", "idle", 358},
 
     /* A leader that wakes too late, or without work. */
-    {"LOCKED_EXPIRY_DUE", "idle", 28},
+    {"LOCKED_EXPIRY_DUE", "idle", 31},
 
     /* Disks that are nearly full. */
     {"DELETES_REFUSED", "room", 318},

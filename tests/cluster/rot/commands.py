@@ -65,7 +65,8 @@ def peers_have_moved(cluster, damaged):
 
 
 def damage_twice(cluster):
-    cluster.settings = {"flush_bytes": "1MiB", "state.free_size_min": "64MiB", "scrub_interval": "0s", "replace_after": "1s"}
+    cluster.settings = {"flush_bytes": "1MiB", "state.free_size_min": "64MiB", "scrub_interval": "0s",
+                        "replace_after": "1s"}
     cluster.create(shards=1)
     leader = next(group["leader"] for group in cluster.status()["groups"] if group["group"] == 1)
     replace_meets_damage(cluster, leader)

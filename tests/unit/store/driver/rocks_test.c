@@ -257,7 +257,7 @@ TEST_BODY(store_driver, rocks_limits_the_memory_of_large_writes, setup, teardown
         enum torc_status status;
         while ((status = put(kv, "key", base_bytes_of(bytes, VALUE_SIZE))) == TORC_BUSY &&
                now_ms() < deadline_ms)
-            usleep(1000);
+            nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
         cr_assert_eq(status, TORC_OK);
         cr_assert_lt(store_kv_unflushed_size(kv), 256 << 20);
     }

@@ -22,6 +22,7 @@ load("//tests/cluster:defs.bzl", "torc_cluster_test")
         "6d3fbb0",
         "80db925",
         "5e8edb1",
+        "3047073",
     ]
 ]
 

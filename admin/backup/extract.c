@@ -8,7 +8,7 @@
 #include "shard/machine/database_table.h"
 #include "shard/machine/keys.h"
 #include "shard/machine/prepared.h"
-#include "store/kv.h"
+#include "store/state/kv.h"
 
 struct owner {
     uint32_t shard; /* 0: none so far. */

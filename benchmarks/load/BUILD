@@ -73,9 +73,9 @@ cc_binary(
         "//ring",
         "//shard/machine",
         "//store/driver:rocks",
-        "//store:cache",
-        "//store:gather",
-        "//store:kv",
+        "//store/state:cache",
+        "//store/state:gather",
+        "//store/state:kv",
     ],
 )
 

@@ -22,9 +22,9 @@
 #include "benchmarks/load/data.h"
 #include "ring/token.h"
 #include "shard/machine/keys.h"
-#include "store/cache.h"
+#include "store/state/cache.h"
 #include "store/driver/rocks.h"
-#include "store/gather.h"
+#include "store/state/gather.h"
 
 enum {
     OTHER_GROUP = 1,

@@ -5,7 +5,7 @@
 #include "benchmarks/micro/data.h"
 #include "benchmarks/micro/memory_device.h"
 #include "benchmarks/micro/part.h"
-#include "store/log.h"
+#include "store/log/log.h"
 
 enum { WIDTH_MAX = 16, KEPT_SLOTS = 1000, TRIM_EVERY = 64, GROUP = 1, REPLICA = 100 };
 

@@ -3,7 +3,7 @@
 #define TORC_BENCHMARKS_MICRO_MEMORY_DEVICE_H
 
 #include "base/alloc.h"
-#include "store/device.h"
+#include "store/log/device.h"
 
 enum { MEMORY_DEVICE_SEGMENTS_MAX = 64 };
 

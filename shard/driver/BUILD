@@ -88,7 +88,7 @@ cc_library(
         "//store/driver:directory",
         "//store/driver:renewal",
         "//store/driver:rocks",
-        "//store:superblock",
+        "//store/log:superblock",
         "//wire:body",
         "//wire:envelope",
         "//wire:proto",
@@ -127,10 +127,10 @@ cc_library(
         "//store/driver:directory",
         "//store/driver:rocks",
         "//store/driver:storage_thread",
-        "//store:cache",
-        "//store:gather",
-        "//store:kv",
-        "//store:log",
+        "//store/state:cache",
+        "//store/state:gather",
+        "//store/state:kv",
+        "//store/log",
     ],
 )
 
@@ -151,7 +151,7 @@ cc_library(
         "//base:uv",
         "//net",
         "//shard/node",
-        "//store:cache",
+        "//store/state:cache",
     ],
 )
 

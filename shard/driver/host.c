@@ -18,7 +18,7 @@
 #include "shard/driver/renewal.h"
 #include "shard/driver/storage.h"
 #include "shard/node/node.h"
-#include "store/cache.h"
+#include "store/state/cache.h"
 #include "store/driver/rocks.h"
 
 enum {

@@ -15,10 +15,10 @@
 #include "shard/driver/rebuild.h"
 #include "shard/driver/refusal.h"
 #include "shard/machine/keys.h"
-#include "store/cache.h"
+#include "store/state/cache.h"
 #include "store/driver/rocks.h"
-#include "store/gather.h"
-#include "store/log.h"
+#include "store/state/gather.h"
+#include "store/log/log.h"
 
 enum {
     STORAGE_REQUESTS_MAX = 65536,

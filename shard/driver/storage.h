@@ -14,7 +14,7 @@
 #include "shard/node/recovery.h"
 #include "store/driver/directory.h"
 #include "store/driver/storage_thread.h"
-#include "store/kv.h"
+#include "store/state/kv.h"
 
 struct host_storage {
     const struct shard_driver_config *config;

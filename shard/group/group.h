@@ -16,7 +16,7 @@
 #include "paxos/protocols.h"
 #include "shard/machine/machine.h"
 #include "shard/group/turn.h"
-#include "store/kv.h"
+#include "store/state/kv.h"
 
 struct shard_group; /* Opaque. */
 

@@ -14,7 +14,7 @@
 #include "move/pace.h"
 #include "paxos/consensus.h"
 #include "shard/group/codec.h"
-#include "store/record.h"
+#include "store/log/record.h"
 #include "wire/op.h"
 
 /* ---- The log batch ---- */

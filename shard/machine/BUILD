@@ -35,7 +35,7 @@ cc_library(
         "//base",
         "//move",
         "//ring",
-        "//store:kv",
+        "//store/state:kv",
         "//txn",
         "//value",
         "//wire:op",

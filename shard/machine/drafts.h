@@ -13,7 +13,7 @@
 
 #include "base/alloc.h"
 #include "shard/machine/keys.h"
-#include "store/kv.h"
+#include "store/state/kv.h"
 
 enum shard_draft_state {
     SHARD_DRAFT_VOID,    /* The draft says nothing: the row is new to it, or was replaced since. */

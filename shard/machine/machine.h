@@ -38,7 +38,7 @@
 #include "base/generation.h"
 #include "base/status.h"
 #include "shard/machine/settings.h"
-#include "store/kv.h"
+#include "store/state/kv.h"
 #include "txn/entry.h"
 #include "txn/participant.h"
 #include "txn/voter.h"

@@ -10,7 +10,7 @@
 #include <stddef.h>
 
 #include "base/alloc.h"
-#include "store/kv.h"
+#include "store/state/kv.h"
 
 struct shard_merge_write;
 

@@ -20,7 +20,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "store/kv.h"
+#include "store/state/kv.h"
 
 /* ---- The sum of some rows ---- */
 

@@ -23,7 +23,7 @@
 #include "shard/node/recovery.h"
 #include "shard/group/turn.h"
 #include "shard/snapshot/install.h"
-#include "store/kv.h"
+#include "store/state/kv.h"
 #include "wire/envelope.h"
 
 struct shard_node; /* Opaque. */

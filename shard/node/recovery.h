@@ -12,8 +12,8 @@
 #include "base/alloc.h"
 #include "base/buffer.h"
 #include "paxos/consensus.h"
-#include "store/kv.h"
-#include "store/record.h"
+#include "store/state/kv.h"
+#include "store/log/record.h"
 
 struct shard_recovery; /* Opaque. */
 

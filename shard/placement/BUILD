@@ -17,6 +17,6 @@ cc_library(
         "//cluster",
         "//shard/group",
         "//shard/machine",
-        "//store:kv",
+        "//store/state:kv",
     ],
 )

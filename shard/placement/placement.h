@@ -16,7 +16,7 @@
 #include "shard/group/group.h"
 #include "cluster/map.h"
 #include "shard/group/turn.h"
-#include "store/kv.h"
+#include "store/state/kv.h"
 
 struct shard_placement; /* Opaque. */
 

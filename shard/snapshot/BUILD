@@ -15,7 +15,7 @@ cc_library(
         "//base",
         "//paxos",
         "//shard/machine",
-        "//store:kv",
+        "//store/state:kv",
     ],
 )
 

@@ -5,7 +5,7 @@
 #ifndef TORC_SHARD_SNAPSHOT_RANGE_H
 #define TORC_SHARD_SNAPSHOT_RANGE_H
 
-#include "store/kv.h"
+#include "store/state/kv.h"
 
 struct snapshot_range; /* Opaque. */
 
@@ -23,7 +23,7 @@ struct snapshot_range_request {
     size_t row_offset; /* The reader has so many bytes of the first row. */
 };
 
-/* Gets the next packed rows (store/kv.h), which are valid until the next call. They are empty only at the end.
+/* Gets the next packed rows (store/state/kv.h), which are valid until the next call. They are empty only at the end.
  * TORC_DAMAGED: the rows do not read back, or do not match their sums. TORC_MALFORMED: `row_offset` is not in
  * the first row. */
 enum torc_status snapshot_range_read(struct snapshot_range *range,

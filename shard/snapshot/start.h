@@ -10,7 +10,7 @@
 
 #include "paxos/consensus.h"
 #include "shard/machine/keys.h"
-#include "store/kv.h"
+#include "store/state/kv.h"
 
 struct snapshot_start { /* A field is zero if its row is absent. */
     struct shard_state state;

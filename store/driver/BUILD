@@ -26,7 +26,7 @@ cc_library(
     deps = [
         "//base",
         "//base:log",
-        "//store:device",
+        "//store/log:device",
     ],
 )
 
@@ -39,8 +39,8 @@ cc_library(
     deps = [
         ":file_device",
         "//base",
-        "//store:device",
-        "//store:superblock",
+        "//store/log:device",
+        "//store/log:superblock",
     ],
 )
 
@@ -74,9 +74,9 @@ cc_library(
         ":directory",
         ":note",
         "//base",
-        "//store:device",
-        "//store:log",
-        "//store:superblock",
+        "//store/log:device",
+        "//store/log",
+        "//store/log:superblock",
     ],
 )
 
@@ -89,7 +89,7 @@ cc_library(
     deps = [
         ":pthread",
         "//base",
-        "//store:log",
+        "//store/log",
     ],
 )
 
@@ -191,7 +191,7 @@ cc_library(
         "//base",
         "//base:log",
         "//base:rocksdb",
-        "//store:kv",
+        "//store/state:kv",
     ],
 )
 
@@ -204,7 +204,7 @@ cc_library(
         ":pthread",
         "//base",
         "//base:rocksdb",
-        "//store:kv",
+        "//store/state:kv",
     ],
 )
 
@@ -223,8 +223,8 @@ cc_library(
         "//base",
         "//base:log",
         "//base:rocksdb",
-        "//store:kv",
-        "//store:kv_int",
+        "//store/state:kv",
+        "//store/state:kv_int",
     ],
 )
 

@@ -22,7 +22,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "store/kv.h"
+#include "store/state/kv.h"
 
 struct store_compactor;
 

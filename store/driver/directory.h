@@ -17,8 +17,8 @@
 
 #include "base/alloc.h"
 #include "base/status.h"
-#include "store/device.h"
-#include "store/superblock.h"
+#include "store/log/device.h"
+#include "store/log/superblock.h"
 
 enum { STORE_DIRECTORY_TEXT_SIZE = 1024 };
 

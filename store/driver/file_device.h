@@ -23,7 +23,7 @@
 
 #include "base/alloc.h"
 #include "base/status.h"
-#include "store/device.h"
+#include "store/log/device.h"
 
 enum {
     STORE_EXIT_IO = 74,                 /* Exit status after a failed write or sync (EX_IOERR). */

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
-#include "store/kv.h"
+#include "store/state/kv.h"
 
 #define FILE_PREFIX "load-"
 

@@ -32,7 +32,7 @@ struct store_loader *store_loader_new(const struct store_loader_config *config);
 /* Drops the rows that are not ingested. Waits for a write or sync that is under way. */
 void store_loader_free(struct store_loader *loader);
 
-/* Copies packed rows (store/kv.h). False: the queue is full. */
+/* Copies packed rows (store/state/kv.h). False: the queue is full. */
 bool store_loader_add(struct store_loader *loader, struct base_bytes rows);
 /* Has the last file ingested although it is not full. True: all rows are in the store, and durable. */
 bool store_loader_finish(struct store_loader *loader);

@@ -8,7 +8,7 @@
 
 #include "base/assert.h"
 #include "store/driver/note.h"
-#include "store/log.h"
+#include "store/log/log.h"
 
 /* Contents of the file, little-endian: u32 stage, u32 zero, u64 token, u64 birth, u64 creation
  * time, the map. */

@@ -15,7 +15,7 @@
 #include "store/driver/loader.h"
 #include "store/driver/read_options.h"
 #include "store/driver/table.h"
-#include "store/kv_int.h"
+#include "store/state/kv_int.h"
 
 enum {
     /* The number of memtables that form the write buffer. They are flushed into one file. Finding a

@@ -11,7 +11,7 @@
 #define TORC_STORE_DRIVER_ROCKS_H
 
 #include "store/driver/scrubber.h"
-#include "store/kv.h"
+#include "store/state/kv.h"
 
 enum {
     STORE_ROCKS_FAILED_EXIT = 74, /* EX_IOERR of sysexits.h */

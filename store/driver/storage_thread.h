@@ -19,7 +19,7 @@
 #include <stdint.h>
 
 #include "base/status.h"
-#include "store/log.h"
+#include "store/log/log.h"
 
 enum { STORE_THREAD_IDLE_MS = 10 };
 

@@ -18,10 +18,10 @@ cc_library(
     deps = [
         "//base",
         "//paxos:interface",
-        "//store:log",
-        "//store:record",
-        "//store:sim_device",
-        "//store:superblock",
+        "//store/log",
+        "//store/log:record",
+        "//tests/sim/store:sim_device",
+        "//store/log:superblock",
     ],
 )
 

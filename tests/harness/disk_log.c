@@ -1,8 +1,8 @@
 #include "tests/harness/disk_log.h"
 
 #include "base/assert.h"
-#include "store/log.h"
-#include "store/sim_device.h"
+#include "store/log/log.h"
+#include "tests/sim/store/sim_device.h"
 #include "tests/harness/disk.h"
 
 enum {

@@ -7,7 +7,7 @@
 
 #include "base/prng.h"
 #include "paxos/consensus.h"
-#include "store/record.h"
+#include "store/log/record.h"
 
 struct disk_batch;
 struct disk_log;

@@ -32,7 +32,7 @@ cc_library(
     hdrs = ["kv_trace.h"],
     deps = [
         "//base",
-        "//store:kv",
+        "//store/state:kv",
     ],
 )
 
@@ -43,22 +43,22 @@ cc_library(
     hdrs = ["log_disk.h"],
     deps = [
         "//base",
-        "//store:log_unstamped",
-        "//store:sim_device",
+        "//store/log:log_unstamped",
+        "//tests/sim/store:sim_device",
     ],
 )
 
-# store/block.c without one of its checks (see the file).
+# store/log/block.c without one of its checks (see the file).
 [
     cc_library(
         name = "block_unchecked_" + check,
         testonly = True,
         srcs = ["block_unchecked.c"],
         local_defines = ["UNCHECKED_" + check.upper()],
-        textual_hdrs = ["//store:block.c"],
+        textual_hdrs = ["//store/log:block.c"],
         deps = [
             "//base",
-            "//store:block_stamp",
+            "//store/log:block_stamp",
         ],
     )
     for check in [
@@ -80,7 +80,7 @@ cc_library(
         "//shard/group",
         "//shard/node",
         "//shard/placement",
-        "//store:sim_kv",
+        "//tests/sim/store:sim_kv",
         "//wire:body",
         "//wire:op",
     ],
@@ -129,8 +129,8 @@ cc_library(
         ":counting",
         "//base",
         "//shard/machine",
-        "//store:kv",
-        "//store:sim_kv",
+        "//store/state:kv",
+        "//tests/sim/store:sim_kv",
         "//wire:op",
     ],
 )
@@ -147,7 +147,7 @@ cc_library(
         "//paxos",
         "//shard/group",
         "//shard/leader",
-        "//store:sim_kv",
+        "//tests/sim/store:sim_kv",
         "//wire:op",
         "//wire:proto",
     ],

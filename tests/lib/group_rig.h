@@ -13,7 +13,7 @@
 #include "shard/group/codec.h"
 #include "shard/group/group.h"
 #include "shard/group/turn.h"
-#include "store/sim_kv.h"
+#include "tests/sim/store/sim_kv.h"
 #include "tests/lib/counting.h"
 
 enum {

@@ -11,8 +11,8 @@
 #include <stdint.h>
 
 #include "base/alloc.h"
-#include "store/log.h"
-#include "store/sim_device.h"
+#include "store/log/log.h"
+#include "tests/sim/store/sim_device.h"
 
 enum {
     LOG_MODEL_GROUPS = 4, /* Groups 0 to 3. */

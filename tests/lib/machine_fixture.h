@@ -9,7 +9,7 @@
 
 #include "move/entry.h"
 #include "shard/machine/machine.h"
-#include "store/sim_kv.h"
+#include "tests/sim/store/sim_kv.h"
 #include "tests/lib/counting.h"
 
 enum { FIXTURE_GROUP = 7, FIXTURE_VNODE_BITS = 4, FIXTURE_LARGE_SIZE = 8 << 20 };

@@ -10,7 +10,7 @@
 #include "cluster/codec.h"
 #include "ring/token.h"
 #include "shard/placement/placement.h"
-#include "store/sim_kv.h"
+#include "tests/sim/store/sim_kv.h"
 #include "wire/body.h"
 
 enum { TRIO_GROUPS_MAX = 64, TRIO_VNODE_BITS = 6, TRIO_POOL_SIZE = 64 * 1024 * 1024 };

@@ -24,7 +24,7 @@ cc_library(
         "//shard/group",
         "//shard/machine",
         "//shard/node",
-        "//store:sim_kv",
+        "//tests/sim/store:sim_kv",
         "//tests/lib:counting",
         "//tests/lib:simple_map",
         "//txn",

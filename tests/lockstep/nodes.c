@@ -7,7 +7,7 @@
 #include "base/version.h"
 #include "ring/token.h"
 #include "shard/machine/keys.h"
-#include "store/sim_kv.h"
+#include "tests/sim/store/sim_kv.h"
 #include "tests/lib/simple_map.h"
 #include "tests/lockstep/lockstep_int.h"
 

@@ -13,7 +13,7 @@ sh_test(
         "//paxos:sources",
         "//shard/node:sources",
         "//shard/snapshot:sources",
-        "//store:sources",
+        "//store/state:sources",
         "//store/driver:sources",
     ],
     # Takes two minutes. The result can only change with a model, or with a function that it names.

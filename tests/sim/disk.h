@@ -4,7 +4,7 @@
  *
  * disk.c does what the storage thread of shard/driver does, in simulated time. disk_recovery.c does
  * what shard/driver does at a start, and decides which outcomes are right on a disk that lost
- * something. The state is in store/sim_kv.
+ * something. The state is in tests/sim/store/sim_kv.
  */
 #ifndef TORC_TESTS_SIM_DISK_H
 #define TORC_TESTS_SIM_DISK_H
@@ -14,8 +14,8 @@
 #include <stdint.h>
 
 #include "shard/node/node.h"
-#include "store/kv.h"
-#include "store/sim_device.h"
+#include "store/state/kv.h"
+#include "tests/sim/store/sim_device.h"
 
 struct sim;
 struct sim_host;

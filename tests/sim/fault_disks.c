@@ -3,7 +3,7 @@
 
 #include "base/assert.h"
 #include "shard/machine/keys.h"
-#include "store/block.h"
+#include "store/log/block.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/sim.h"
 

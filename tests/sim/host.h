@@ -8,10 +8,10 @@
 #ifndef TORC_TESTS_SIM_HOST_H
 #define TORC_TESTS_SIM_HOST_H
 
-#include "store/cache.h"
-#include "store/gather.h"
-#include "store/log.h"
-#include "store/sim_kv.h"
+#include "store/state/cache.h"
+#include "store/state/gather.h"
+#include "store/log/log.h"
+#include "tests/sim/store/sim_kv.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/events.h"
 #include "tests/sim/network.h"

@@ -8,7 +8,7 @@ cc_binary(
     srcs = ["lose_keys.c"],
     deps = [
         "//base",
-        "//store:kv",
+        "//store/state:kv",
         "//store/driver:rocks",
     ],
 )

@@ -60,7 +60,7 @@ torc_program_test(
         deps = [
             ":journal",
             "//store/driver:directory",
-            "//store:log",
+            "//store/log",
         ],
     )
     for kind in [

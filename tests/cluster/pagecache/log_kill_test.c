@@ -21,7 +21,7 @@
 #include "base/assert.h"
 #include "base/prng.h"
 #include "store/driver/directory.h"
-#include "store/log.h"
+#include "store/log/log.h"
 #include "tests/cluster/pagecache/journal.h"
 
 enum {

@@ -53,7 +53,7 @@ torc_fuzz_test(
     deps = [
         ":snapshot_input",
         "//shard/snapshot",
-        "//store:sim_kv",
+        "//tests/sim/store:sim_kv",
         "//tests/lib:counting",
     ],
 )

@@ -11,7 +11,7 @@
 #include "shard/snapshot/install.h"
 #include "shard/snapshot/rows.h"
 #include "shard/snapshot/sender.h"
-#include "store/sim_kv.h"
+#include "tests/sim/store/sim_kv.h"
 #include "tests/fuzz/shard/snapshot_input.h"
 #include "tests/lib/counting.h"
 

@@ -10,7 +10,7 @@ filegroup(
 torc_fuzz_test(
     name = "superblock_fuzz",
     corpus = [":superblock_corpus"],
-    deps = ["//store:superblock"],
+    deps = ["//store/log:superblock"],
 )
 
 torc_planted_bugs_test(
@@ -20,10 +20,10 @@ torc_planted_bugs_test(
         "position": "s/!position_valid(&superblock)/false/",
         "version": "s/version != STORE_SUPERBLOCK_VERSION ||/false ||/",
     },
-    core = "//store:superblock.c",
+    core = "//store/log:superblock.c",
     corpus = ":superblock_corpus",
     fuzz = "superblock_fuzz",
-    deps = ["//store:superblock"],
+    deps = ["//store/log:superblock"],
 )
 
 filegroup(
@@ -32,7 +32,7 @@ filegroup(
 )
 
 LOG_DEPS = [
-    "//store:log",
+    "//store/log",
     "//tests/lib:counting",
     "//tests/lib:log_disk",
 ]
@@ -51,11 +51,11 @@ torc_planted_bugs_test(
         "payload": "s/payload_size > length - \\*offset - sizeof header/false/",
         "damage": "s/.slot = record->slot};/.slot = 0};/",
     },
-    core = "//store:log_recover.c",
+    core = "//store/log:log_recover.c",
     corpus = ":log_corpus",
     fuzz = "log_fuzz",
     deps = LOG_DEPS + [
-        "//store:block_stamp",
-        "//store:log_int",
+        "//store/log:block_stamp",
+        "//store/log:log_int",
     ],
 )

@@ -12,7 +12,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/hash.h"
-#include "store/block.h"
+#include "store/log/block.h"
 #include "tests/lib/counting.h"
 #include "tests/lib/log_disk.h"
 

@@ -1,6 +1,6 @@
 /* Decodes any bytes as a superblock. An accepted one must encode to the same bytes. Hardly any
  * input has a correct checksum, so each one is also tried with the checksum corrected. */
-#include "store/superblock.h"
+#include "store/log/superblock.h"
 
 #include <string.h>
 

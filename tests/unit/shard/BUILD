@@ -21,8 +21,8 @@ torc_unit_test(
     name = "node/log_test",
     deps = [
         "//shard/node",
-        "//store:kv",
-        "//store:sim_kv",
+        "//store/state:kv",
+        "//tests/sim/store:sim_kv",
         "//tests/lib:trio",
     ],
 )
@@ -38,8 +38,8 @@ torc_unit_test(
             "//shard/machine",
             "//shard/node",
             "//shard/node:node_int",
-            "//store:kv",
-            "//store:sim_kv",
+            "//store/state:kv",
+            "//tests/sim/store:sim_kv",
             "//tests/lib:counting",
             "//tests/lib:trio",
             "//tests/lib:trio_map",
@@ -229,7 +229,7 @@ torc_unit_test(
     name = "machine/flushed_test",
     deps = [
         "//shard/machine",
-        "//store:sim_kv",
+        "//tests/sim/store:sim_kv",
         "//tests/lib:counting",
     ],
 )
@@ -239,7 +239,7 @@ torc_unit_test(
     deps = [
         "//shard/machine",
         "//shard/node",
-        "//store:sim_kv",
+        "//tests/sim/store:sim_kv",
         "//tests/lib:counting",
     ],
 )
@@ -249,7 +249,7 @@ torc_unit_test(
     name = "group/group_test",
     deps = [
         "//shard/group",
-        "//store:sim_kv",
+        "//tests/sim/store:sim_kv",
         "//tests/lib:group_rig",
     ],
 )
@@ -258,7 +258,7 @@ torc_unit_test(
     name = "placement/placement_test",
     deps = [
         "//shard/placement",
-        "//store:sim_kv",
+        "//tests/sim/store:sim_kv",
         "//tests/lib:group_rig",
     ],
 )
@@ -267,7 +267,7 @@ torc_unit_test(
     name = "leader/service_test",
     deps = [
         "//shard/leader",
-        "//store:sim_kv",
+        "//tests/sim/store:sim_kv",
         "//tests/lib:group_rig",
     ],
 )
@@ -293,8 +293,8 @@ torc_unit_test(
         deps = [
             "//ring",
             "//shard/machine",
-            "//store:kv",
-            "//store:sim_kv",
+            "//store/state:kv",
+            "//tests/sim/store:sim_kv",
             "//tests/lib:counting",
             "//tests/lib:machine_fixture",
             "//wire:op",

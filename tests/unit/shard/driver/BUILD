@@ -45,7 +45,7 @@ torc_unit_test(
         "//base:log",
         "//shard/driver:format",
         "//shard/driver:storage",
-        "//store:superblock",
+        "//store/log:superblock",
         "//tests/lib:scratch",
     ],
 )
@@ -55,7 +55,7 @@ torc_unit_test(
     deps = [
         "//base:log",
         "//shard/driver:disk",
-        "//store:sim_device",
+        "//tests/sim/store:sim_device",
         "//tests/lib:counting",
     ],
 )

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "store/sim_device.h"
+#include "tests/sim/store/sim_device.h"
 #include "tests/lib/counting.h"
 
 /* struct shard_disk between a storage thread on a simulated device and a mock of the node, which

@@ -13,7 +13,7 @@
 
 #include "base/log.h"
 #include "shard/driver/format.h"
-#include "store/superblock.h"
+#include "store/log/superblock.h"
 #include "tests/lib/scratch.h"
 #include "tests/lib/test_body.h"
 

@@ -3,7 +3,7 @@
 #include <criterion/criterion.h>
 
 #include "shard/machine/keys.h"
-#include "store/sim_kv.h"
+#include "tests/sim/store/sim_kv.h"
 #include "tests/lib/counting.h"
 
 static void put(struct store_kv *kv, const struct base_allocator *allocator, uint32_t group,

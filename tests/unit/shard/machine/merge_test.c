@@ -5,7 +5,7 @@
 #include <criterion/criterion.h>
 
 #include "base/prng.h"
-#include "store/sim_kv.h"
+#include "tests/sim/store/sim_kv.h"
 #include "tests/lib/counting.h"
 
 enum { KEYS = 40 };

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "shard/node/node.h"
-#include "store/sim_kv.h"
+#include "tests/sim/store/sim_kv.h"
 #include "tests/lib/trio.h"
 
 enum { GROUP = 1, LARGE = 1 << 30 /* The log_size_max of the nodes. */ };

@@ -5,7 +5,7 @@
 
 #include "cluster/codec.h"
 #include "shard/node/node.h"
-#include "store/sim_kv.h"
+#include "tests/sim/store/sim_kv.h"
 #include "tests/lib/trio.h"
 
 struct bench {

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "shard/machine/keys.h"
-#include "store/sim_kv.h"
+#include "tests/sim/store/sim_kv.h"
 #include "tests/lib/counting.h"
 
 struct bench {

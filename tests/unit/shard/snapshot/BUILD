@@ -9,7 +9,7 @@ load("//tests:defs.bzl", "torc_purity_test", "torc_unit_test")
         ],
         deps = [
             "//shard/snapshot",
-            "//store:sim_kv",
+            "//tests/sim/store:sim_kv",
             "//tests/lib:counting",
         ],
     )

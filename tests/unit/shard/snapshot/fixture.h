@@ -10,7 +10,7 @@
 #include "shard/machine/sums.h"
 #include "shard/snapshot/rows.h"
 #include "shard/snapshot/start.h"
-#include "store/sim_kv.h"
+#include "tests/sim/store/sim_kv.h"
 #include "tests/lib/counting.h"
 
 enum { GROUP = 2, OLD_SLOT = 3, NEW_SLOT = 7, ROWS = 300, LARGE_SIZE = 5000, VNODE_BITS = 2 };

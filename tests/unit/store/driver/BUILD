@@ -32,7 +32,7 @@ torc_unit_test(
     deps = [
         "//store/driver:directory",
         "//store/driver:renewal",
-        "//store:log",
+        "//store/log",
         "//tests/lib:scratch",
     ],
 )
@@ -59,10 +59,10 @@ torc_unit_test(
     name = "loader_test",
     deps = [
         "//store/driver:rocks",
-        "//store:cache",
-        "//store:gather",
-        "//store:kv",
-        "//store:sim_kv",
+        "//store/state:cache",
+        "//store/state:gather",
+        "//store/state:kv",
+        "//tests/sim/store:sim_kv",
     ],
 )
 
@@ -71,8 +71,8 @@ torc_unit_test(
     size = "medium",
     deps = [
         "//store/driver:rocks",
-        "//store:kv",
-        "//store:sim_kv",
+        "//store/state:kv",
+        "//tests/sim/store:sim_kv",
         "//tests/lib:kv_trace",
     ],
 )

@@ -12,10 +12,10 @@
 
 #include "base/assert.h"
 #include "base/prng.h"
-#include "store/cache.h"
+#include "store/state/cache.h"
 #include "store/driver/rocks.h"
-#include "store/gather.h"
-#include "store/sim_kv.h"
+#include "store/state/gather.h"
+#include "tests/sim/store/sim_kv.h"
 #include "tests/lib/test_body.h"
 
 enum { KEY_SIZE = 5, VALUE_SIZE = 8000, ROWS = 700, FILE_SIZE = 2 << 20 };

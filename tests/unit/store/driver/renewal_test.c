@@ -6,7 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "store/log.h"
+#include "store/log/log.h"
 #include "tests/lib/scratch.h"
 #include "tests/lib/test_body.h"
 

@@ -20,7 +20,7 @@
 #include <unistd.h>
 
 #include "base/prng.h"
-#include "store/sim_kv.h"
+#include "tests/sim/store/sim_kv.h"
 #include "tests/lib/kv_trace.h"
 #include "tests/lib/test_body.h"
 

@@ -1,0 +1,69 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+load("//:torc.bzl", "TORC_CORE_COPTS")
+
+package(default_visibility = ["//visibility:private"])
+
+# The ordered map that holds the state: its interface and its batches. Pure.
+cc_library(
+    name = "kv",
+    srcs = [
+        "batch.c",
+        "kv.c",
+        "kv_int.h",
+    ],
+    hdrs = ["kv.h"],
+    copts = TORC_CORE_COPTS,
+    visibility = ["//store:users"],
+    deps = ["//base"],
+)
+
+# For implementations of the map only.
+cc_library(
+    name = "kv_int",
+    hdrs = ["kv_int.h"],
+    visibility = [
+        "//store/driver:__pkg__",
+        "//tests/sim/store:__pkg__",
+        "//tests/unit/store/state:__pkg__",
+    ],
+    deps = [":kv"],
+)
+
+# In front of an implementation: collects small batches into a large, sorted one. Pure.
+cc_library(
+    name = "gather",
+    srcs = [
+        "gather.c",
+        "kv_int.h",
+    ],
+    hdrs = ["gather.h"],
+    copts = TORC_CORE_COPTS,
+    visibility = ["//store:users"],
+    deps = [
+        ":kv",
+        "//base",
+    ],
+)
+
+# In front of an implementation: caches rows. Pure.
+cc_library(
+    name = "cache",
+    srcs = [
+        "cache.c",
+        "kv_int.h",
+    ],
+    hdrs = ["cache.h"],
+    copts = TORC_CORE_COPTS,
+    visibility = ["//store:users"],
+    deps = [
+        ":kv",
+        "//base",
+    ],
+)
+
+# tests/models checks that the functions named in docs/models/README.md are in these files.
+filegroup(
+    name = "sources",
+    srcs = glob(["*.c"]),
+    visibility = ["//tests/models:__pkg__"],
+)

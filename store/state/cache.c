@@ -1,0 +1,357 @@
+#include "store/state/cache.h"
+
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/hash.h"
+#include "store/state/kv_int.h"
+
+enum {
+    ROW_ALIGNMENT = 16,
+    ROW_SHARE = 8, /* The ring's size divided by this is the largest row that is cached. */
+    /* Larger rows are not cached either: making room for one would block the loop thread. */
+    ROW_SIZE_MAX = 64 << 10,
+    /* The table has room for rows of twice this size on average, so it never grows. */
+    ROW_SIZE_USUAL = 128,
+    TABLE_SIZE_MIN = 64,
+    PREFIX_BITS = 12, /* Bits of the hash of a prefix. A collision only costs a search. */
+};
+
+/* A row in the ring. key_size 0: unused space up to the ring's end. */
+struct row {
+    uint64_t hash;
+    uint32_t key_size, value_size;
+    uint8_t bytes[]; /* The key, then the value. */
+};
+
+struct slot {
+    uint64_t hash;
+    uint64_t place; /* Position of the row plus 1. 0: the slot is empty. */
+};
+
+/*
+ * Positions count all bytes ever written to the ring. A row is at its position modulo the ring's
+ * size, in one piece. Invariant: tail <= positions of rows < head <= tail + ring_size. The row of
+ * each used slot exists and has the slot's hash.
+ */
+struct cache {
+    struct store_kv kv; /* First. */
+    const struct base_allocator *allocator;
+    struct store_kv *below;
+    uint8_t *ring;
+    size_t ring_size;
+    uint64_t head, tail;
+    struct slot *table; /* Open addressing with linear probing, at most half full. */
+    size_t table_size, count;
+    /* The used slots, by the prefix of their keys. The table is far larger than the processor's
+     * cache, and a write need not search it if no cached key has its prefix. */
+    uint32_t prefix_counts[1 << PREFIX_BITS];
+    /* Values that callers still hold. While there are any, no byte of the ring may change. */
+    size_t values_out;
+    /* NULL: written rows are not cached. */
+    bool (*should_keep)(void *context, struct base_bytes key);
+    void *should_keep_context;
+    uint64_t seed; /* Seed of the hash. */
+    uint64_t hits, misses;
+};
+
+static struct cache *cache_of(struct store_kv *kv)
+{
+    return (struct cache *)kv;
+}
+
+/* ---- The ring ---- */
+
+static struct row *row_at(const struct cache *cache, uint64_t position)
+{
+    return (struct row *)(void *)(cache->ring + position % cache->ring_size);
+}
+
+static size_t row_size(size_t key_size, size_t value_size)
+{
+    size_t size = sizeof(struct row) + key_size + value_size;
+    return (size + ROW_ALIGNMENT - 1) / ROW_ALIGNMENT * ROW_ALIGNMENT;
+}
+
+static bool row_is(const struct row *row, uint64_t hash, struct base_bytes key)
+{
+    return row->hash == hash && row->key_size == key.size &&
+           memcmp(row->bytes, key.data, key.size) == 0;
+}
+
+/* ---- The table ---- */
+
+static uint32_t *prefix_count(struct cache *cache, struct base_bytes key)
+{
+    uint64_t prefix = 0;
+    for (size_t i = 0; i < STORE_CACHE_PREFIX_SIZE && i < key.size; i++)
+        prefix = prefix << 8 | key.data[i];
+    return &cache->prefix_counts[prefix * UINT64_C(0x9e3779b97f4a7c15) >> (64 - PREFIX_BITS)];
+}
+
+static size_t slot_next(const struct cache *cache, size_t at)
+{
+    return (at + 1) & (cache->table_size - 1);
+}
+
+static size_t slot_home(const struct cache *cache, uint64_t hash)
+{
+    return (size_t)hash & (cache->table_size - 1);
+}
+
+static void slot_put(struct cache *cache, struct slot slot)
+{
+    size_t at = slot_home(cache, slot.hash);
+    while (cache->table[at].place != 0)
+        at = slot_next(cache, at);
+    cache->table[at] = slot;
+}
+
+/* Index of the key's slot, or table_size if the key is not cached. */
+static size_t slot_find(const struct cache *cache, uint64_t hash, struct base_bytes key)
+{
+    for (size_t at = slot_home(cache, hash); cache->table[at].place != 0;
+         at = slot_next(cache, at)) {
+        const struct slot *slot = &cache->table[at];
+        if (slot->hash == hash && row_is(row_at(cache, slot->place - 1), hash, key))
+            return at;
+    }
+    return cache->table_size;
+}
+
+/* Moves later slots up into the gap, so that no slot must be marked as deleted.
+ * shard/machine/records.c does the same. */
+static void slot_remove(struct cache *cache, size_t hole)
+{
+    size_t mask = cache->table_size - 1;
+    const struct row *row = row_at(cache, cache->table[hole].place - 1);
+    uint32_t *count = prefix_count(cache, base_bytes_of(row->bytes, row->key_size));
+    TORC_ASSERT(*count > 0);
+    --*count;
+    for (size_t at = slot_next(cache, hole); cache->table[at].place != 0;
+         at = slot_next(cache, at)) {
+        size_t home = slot_home(cache, cache->table[at].hash);
+        if (((at - home) & mask) < ((at - hole) & mask))
+            continue;
+        cache->table[hole] = cache->table[at];
+        hole = at;
+    }
+    cache->table[hole] = (struct slot){0};
+    cache->count--;
+}
+
+/* ---- Adding and evicting rows ---- */
+
+/* Evicts the oldest row. Its slot may be gone already, or belong to a newer row of the same key. */
+static void row_pop(struct cache *cache)
+{
+    const struct row *row = row_at(cache, cache->tail);
+    if (row->key_size > 0) {
+        size_t at = slot_find(cache, row->hash, base_bytes_of(row->bytes, row->key_size));
+        if (at < cache->table_size && cache->table[at].place == cache->tail + 1)
+            slot_remove(cache, at);
+    }
+    cache->tail += row_size(row->key_size, row->value_size);
+}
+
+/* Makes room for a new row at the head, and returns it. */
+static struct row *row_push(struct cache *cache, size_t size)
+{
+    size_t left = cache->ring_size - (size_t)(cache->head % cache->ring_size);
+    size_t skipped = left < size ? left : 0;
+    while (cache->head + skipped + size > cache->tail + cache->ring_size)
+        row_pop(cache);
+    if (skipped > 0) {
+        *row_at(cache, cache->head) =
+            (struct row){.value_size = (uint32_t)(skipped - sizeof(struct row))};
+        cache->head += skipped;
+    }
+    struct row *row = row_at(cache, cache->head);
+    cache->head += size;
+    return row;
+}
+
+static void row_keep(struct cache *cache, uint64_t hash, struct base_bytes key,
+                     struct base_bytes value)
+{
+    size_t size = row_size(key.size, value.size);
+    if (cache->values_out > 0 || size > cache->ring_size / ROW_SHARE || size > ROW_SIZE_MAX)
+        return;
+    while (cache->count >= cache->table_size / 2)
+        row_pop(cache);
+    struct row *row = row_push(cache, size);
+    *row = (struct row){
+        .hash = hash, .key_size = (uint32_t)key.size, .value_size = (uint32_t)value.size};
+    memcpy(row->bytes, key.data, key.size);
+    if (value.size > 0)
+        memcpy(row->bytes + key.size, value.data, value.size);
+    slot_put(cache, (struct slot){.hash = hash, .place = cache->head - size + 1});
+    cache->count++;
+    ++*prefix_count(cache, key);
+}
+
+/* ---- The store ---- */
+
+static void value_give_back(void *handle)
+{
+    struct cache *cache = handle;
+    TORC_ASSERT(cache->values_out > 0);
+    cache->values_out--;
+}
+
+static enum torc_status cache_get(struct store_kv *kv, const struct store_snapshot *snapshot,
+                                  struct base_bytes key, struct store_value *ret_value)
+{
+    struct cache *cache = cache_of(kv);
+    if (snapshot != NULL)
+        return store_kv_get(cache->below, snapshot, key, ret_value);
+    uint64_t hash = base_hash_seeded(key, cache->seed);
+    size_t at = slot_find(cache, hash, key);
+    if (at < cache->table_size) {
+        const struct row *row = row_at(cache, cache->table[at].place - 1);
+        cache->hits++;
+        cache->values_out++;
+        *ret_value = (struct store_value){base_bytes_of(row->bytes + key.size, row->value_size),
+                                          value_give_back, cache};
+        return TORC_OK;
+    }
+    cache->misses++;
+    enum torc_status status = store_kv_get(cache->below, NULL, key, ret_value);
+    if (status == TORC_OK)
+        row_keep(cache, hash, key, ret_value->bytes);
+    return status;
+}
+
+static enum torc_status cache_get_flushed(struct store_kv *kv, struct base_bytes key,
+                                          struct store_value *ret_value)
+{
+    return store_kv_get_flushed(cache_of(kv)->below, key, ret_value);
+}
+
+/* Updates a cached row after a write. Overwrites the value in place if the size is the same and no
+ * caller holds a value. */
+static void row_update(struct cache *cache, struct base_bytes key, struct base_bytes value)
+{
+    size_t at = cache->table_size;
+    if (*prefix_count(cache, key) > 0)
+        at = slot_find(cache, base_hash_seeded(key, cache->seed), key);
+    if (at < cache->table_size) {
+        struct row *row = row_at(cache, cache->table[at].place - 1);
+        if (value.data != NULL && value.size == row->value_size && cache->values_out == 0) {
+            memcpy(row->bytes + key.size, value.data, value.size);
+            return;
+        }
+        slot_remove(cache, at);
+    }
+    if (value.data != NULL && cache->should_keep != NULL &&
+        cache->should_keep(cache->should_keep_context, key))
+        row_keep(cache, base_hash_seeded(key, cache->seed), key, value);
+}
+
+static enum torc_status cache_write(struct store_kv *kv, const struct store_batch *batch)
+{
+    struct cache *cache = cache_of(kv);
+    enum torc_status status = store_kv_write(cache->below, batch);
+    if (status != TORC_OK || (cache->count == 0 && cache->should_keep == NULL))
+        return status;
+    struct base_bytes key, value;
+    /* Fetched together, the slots arrive from memory in about the time of a few. */
+    for (size_t cursor = 0; store_batch_next(batch, &cursor, &key, &value);) {
+        if (*prefix_count(cache, key) > 0)
+            __builtin_prefetch(&cache->table[slot_home(cache, base_hash_seeded(key, cache->seed))]);
+    }
+    for (size_t cursor = 0; store_batch_next(batch, &cursor, &key, &value);)
+        row_update(cache, key, value);
+    return TORC_OK;
+}
+
+static struct store_snapshot *cache_snapshot(struct store_kv *kv)
+{
+    return store_kv_snapshot(cache_of(kv)->below);
+}
+
+static void cache_snapshot_release(struct store_kv *kv, struct store_snapshot *snapshot)
+{
+    store_snapshot_release(cache_of(kv)->below, snapshot);
+}
+
+/* Returns an iterator of the store below, which then works without the cache. */
+static struct store_iterator *cache_iterate(struct store_kv *kv,
+                                            const struct store_snapshot *snapshot,
+                                            struct base_bytes first, struct base_bytes end)
+{
+    return store_kv_iterate(cache_of(kv)->below, snapshot, first, end);
+}
+
+/* A load writes only keys without a row, and the cache does not remember that a key has none. */
+static struct store_load *cache_load(struct store_kv *kv)
+{
+    return store_kv_load(cache_of(kv)->below);
+}
+
+static void cache_flush(struct store_kv *kv)
+{
+    store_kv_flush(cache_of(kv)->below);
+}
+
+static size_t cache_unflushed_size(struct store_kv *kv)
+{
+    return store_kv_unflushed_size(cache_of(kv)->below);
+}
+
+static void cache_close(struct store_kv *kv)
+{
+    struct cache *cache = cache_of(kv);
+    TORC_ASSERT(cache->values_out == 0);
+    base_free(cache->allocator, cache->table, cache->table_size * sizeof(struct slot));
+    base_free(cache->allocator, cache->ring, cache->ring_size);
+    base_free(cache->allocator, cache, sizeof(*cache));
+}
+
+static const struct store_kv_table cache_table = {
+    .get = cache_get,
+    .get_flushed = cache_get_flushed,
+    .write = cache_write,
+    .snapshot = cache_snapshot,
+    .snapshot_release = cache_snapshot_release,
+    .iterate = cache_iterate,
+    .load = cache_load,
+    .flush = cache_flush,
+    .unflushed_size = cache_unflushed_size,
+    .close = cache_close,
+};
+
+struct store_kv *store_cache_new(const struct base_allocator *allocator, struct store_kv *below,
+                                 size_t size_max, uint64_t seed)
+{
+    TORC_ASSERT(size_max >= STORE_CACHE_SIZE_MIN);
+    struct cache *cache = base_alloc_zero(allocator, sizeof(*cache));
+    cache->kv.table = &cache_table;
+    cache->allocator = allocator;
+    cache->below = below;
+    cache->seed = seed;
+    cache->ring_size = size_max / ROW_ALIGNMENT * ROW_ALIGNMENT;
+    cache->ring = base_alloc(allocator, cache->ring_size);
+    cache->table_size = TABLE_SIZE_MIN;
+    while (cache->table_size < cache->ring_size / ROW_SIZE_USUAL)
+        cache->table_size *= 2;
+    cache->table = base_alloc_zero(allocator, cache->table_size * sizeof(struct slot));
+    return &cache->kv;
+}
+
+void store_cache_keep_written(struct store_kv *kv,
+                              bool (*should_keep)(void *context, struct base_bytes key),
+                              void *context)
+{
+    struct cache *cache = cache_of(kv);
+    TORC_ASSERT(kv->table == &cache_table);
+    cache->should_keep = should_keep;
+    cache->should_keep_context = context;
+}
+
+void store_cache_stats(const struct store_kv *kv, struct store_cache_stats *ret_stats)
+{
+    const struct cache *cache = (const struct cache *)kv;
+    TORC_ASSERT(kv->table == &cache_table);
+    *ret_stats = (struct store_cache_stats){cache->hits, cache->misses, cache->count};
+}

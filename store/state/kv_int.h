@@ -1,0 +1,47 @@
+/*
+ * store/state/kv_int -- the functions that an implementation of store/state/kv.h provides.
+ *
+ * Only store/state/kv.c and the implementations use this header. Each function must keep the guarantees
+ * of the function with that name in store/state/kv.h.
+ */
+#ifndef TORC_STORE_STATE_KV_INT_H
+#define TORC_STORE_STATE_KV_INT_H
+
+#include "store/state/kv.h"
+
+struct store_kv_table {
+    enum torc_status (*get)(struct store_kv *kv, const struct store_snapshot *snapshot,
+                            struct base_bytes key, struct store_value *ret_value);
+    enum torc_status (*get_flushed)(struct store_kv *kv, struct base_bytes key,
+                                    struct store_value *ret_value);
+    enum torc_status (*write)(struct store_kv *kv, const struct store_batch *batch);
+    struct store_snapshot *(*snapshot)(struct store_kv *kv);
+    void (*snapshot_release)(struct store_kv *kv, struct store_snapshot *snapshot);
+    struct store_iterator *(*iterate)(struct store_kv *kv, const struct store_snapshot *snapshot,
+                                      struct base_bytes first, struct base_bytes end);
+    enum torc_status (*iterator_next)(struct store_iterator *iterator, struct base_bytes *ret_key,
+                                      struct base_bytes *ret_value);
+    void (*iterator_free)(struct store_iterator *iterator);
+    struct store_load *(*load)(struct store_kv *kv);
+    enum torc_status (*load_add)(struct store_load *load, struct base_bytes rows);
+    enum torc_status (*load_finish)(struct store_load *load);
+    void (*load_free)(struct store_load *load);
+    void (*flush)(struct store_kv *kv);
+    size_t (*unflushed_size)(struct store_kv *kv);
+    void (*close)(struct store_kv *kv);
+};
+
+/* The first member of every implementation's store, iterator and load. */
+struct store_kv {
+    const struct store_kv_table *table;
+};
+
+struct store_iterator {
+    const struct store_kv_table *table;
+};
+
+struct store_load {
+    const struct store_kv_table *table;
+};
+
+#endif /* TORC_STORE_STATE_KV_INT_H */

@@ -1,0 +1,57 @@
+load("//tests:defs.bzl", "torc_purity_test", "torc_unit_test")
+
+package(default_visibility = ["//visibility:private"])
+
+torc_unit_test(
+    name = "batch_test",
+    deps = [
+        "//store/state:kv",
+        "//tests/lib:counting",
+    ],
+)
+
+torc_unit_test(
+    name = "cache_test",
+    deps = [
+        "//store/state:cache",
+        "//store/state:kv",
+        "//tests/sim/store:sim_kv",
+        "//tests/lib:counting",
+        "//tests/lib:kv_trace",
+    ],
+)
+
+torc_purity_test(
+    name = "cache_purity_test",
+    core = "//store/state:cache",
+)
+
+torc_unit_test(
+    name = "gather_test",
+    deps = [
+        "//store/state:gather",
+        "//store/state:kv",
+        "//tests/sim/store:sim_kv",
+        "//tests/lib:counting",
+        "//tests/lib:kv_trace",
+    ],
+)
+
+torc_purity_test(
+    name = "gather_purity_test",
+    core = "//store/state:gather",
+)
+
+torc_purity_test(
+    name = "kv_purity_test",
+    core = "//store/state:kv",
+)
+
+torc_unit_test(
+    name = "kv_test",
+    deps = [
+        "//store/state:kv",
+        "//store/state:kv_int",
+        "//tests/sim/store:sim_kv",
+    ],
+)

@@ -5,11 +5,9 @@
 #include "base/assert.h"
 #include "base/mutant.h"
 #include "base/hash.h"
-
-enum { CHANGES_BUCKETS_MIN = 64 };
+#include "base/hash_table.h"
 
 struct move_change {
-    struct move_change *in_bucket;       /* The next key in the same bucket. */
     struct move_change *next, *previous; /* In the list `unsent` or `sent`. */
     uint64_t hash;
     uint64_t chunk; /* If sent: the chunk that has the key. */
@@ -25,10 +23,9 @@ struct list {
 
 struct move_changes {
     const struct base_allocator *allocator;
-    size_t count, bytes, bytes_max;
+    size_t bytes, bytes_max;
     struct list unsent, sent;
-    struct move_change **buckets;
-    size_t bucket_count; /* A power of two. */
+    struct base_hash_table table; /* The changes of both lists. */
 };
 
 static void list_add(struct list *list, struct move_change *change)
@@ -54,9 +51,10 @@ static void list_remove(struct list *list, struct move_change *change)
         change->next->previous = change->previous;
 }
 
-static struct move_change **buckets_new(const struct base_allocator *allocator, size_t count)
+/* The bytes that a key counts for: its struct, itself, and its item in the table. */
+static size_t change_cost(size_t key_size)
 {
-    return base_alloc_zero(allocator, count * sizeof(struct move_change *));
+    return sizeof(struct move_change) + key_size + sizeof(union base_hash_item);
 }
 
 struct move_changes *move_changes_new(const struct base_allocator *allocator, size_t bytes_max)
@@ -64,25 +62,16 @@ struct move_changes *move_changes_new(const struct base_allocator *allocator, si
     struct move_changes *changes = base_alloc_zero(allocator, sizeof(*changes));
     changes->allocator = allocator;
     changes->bytes_max = bytes_max;
-    changes->bucket_count = CHANGES_BUCKETS_MIN;
-    changes->buckets = buckets_new(allocator, changes->bucket_count);
+    changes->table = base_hash_table_empty(allocator);
     return changes;
-}
-
-static struct move_change **bucket_of(const struct move_changes *changes, uint64_t hash)
-{
-    return &changes->buckets[hash & (changes->bucket_count - 1)];
 }
 
 static void forget(struct move_changes *changes, struct list *list, struct move_change *change)
 {
-    struct move_change **at = bucket_of(changes, change->hash);
-    while (*at != change)
-        at = &(*at)->in_bucket;
-    *at = change->in_bucket;
+    bool removed = base_hash_table_remove(&changes->table, change->hash, base_hash_pointer(change));
+    TORC_ASSERT(removed);
     list_remove(list, change);
-    changes->count--;
-    changes->bytes -= sizeof(*change) + change->size;
+    changes->bytes -= change_cost(change->size);
     base_free(changes->allocator, change, sizeof(*change) + change->size);
 }
 
@@ -94,36 +83,26 @@ void move_changes_free(struct move_changes *changes)
         forget(changes, &changes->unsent, changes->unsent.first);
     while (changes->sent.first != NULL)
         forget(changes, &changes->sent, changes->sent.first);
-    base_free(changes->allocator, changes->buckets,
-              changes->bucket_count * sizeof(struct move_change *));
+    base_hash_table_fini(&changes->table);
     base_free(changes->allocator, changes, sizeof(*changes));
 }
 
-static void grow(struct move_changes *changes)
+static struct move_change *find(const struct move_changes *changes, uint64_t hash,
+                                struct base_bytes key)
 {
-    struct move_change **old = changes->buckets;
-    size_t old_count = changes->bucket_count;
-    changes->bucket_count = 2 * old_count;
-    changes->buckets = buckets_new(changes->allocator, changes->bucket_count);
-    for (size_t i = 0; i < old_count; i++) {
-        while (old[i] != NULL) {
-            struct move_change *change = old[i];
-            old[i] = change->in_bucket;
-            struct move_change **bucket = bucket_of(changes, change->hash);
-            change->in_bucket = *bucket;
-            *bucket = change;
-        }
+    struct base_hash_search search = base_hash_table_search(&changes->table, hash);
+    while (base_hash_search_next(&search)) {
+        struct move_change *change = search.item.pointer;
+        if (base_bytes_equal(base_bytes_of(change->key, change->size), key))
+            return change;
     }
-    base_free(changes->allocator, old, old_count * sizeof(struct move_change *));
+    return NULL;
 }
 
 bool move_changes_written(struct move_changes *changes, struct base_bytes key)
 {
     uint64_t hash = base_hash(key);
-    struct move_change *change = *bucket_of(changes, hash);
-    while (change != NULL && (change->hash != hash || change->size != key.size ||
-                              memcmp(change->key, key.data, key.size) != 0))
-        change = change->in_bucket;
+    struct move_change *change = find(changes, hash, key);
     if (change != NULL) {
         if (change->sent && !TORC_MUTANT(MOVE_CHANGE_FORGOTTEN)) {
             /* The chunk has an old version now, so the key must be sent again. */
@@ -133,21 +112,15 @@ bool move_changes_written(struct move_changes *changes, struct base_bytes key)
         }
         return true;
     }
-    size_t size = sizeof(*change) + key.size;
-    if (changes->bytes + size > changes->bytes_max)
+    if (changes->bytes + change_cost(key.size) > changes->bytes_max)
         return false;
-    if (changes->count == changes->bucket_count)
-        grow(changes);
-    change = base_alloc_zero(changes->allocator, size);
+    change = base_alloc_zero(changes->allocator, sizeof(*change) + key.size);
     change->hash = hash;
     change->size = key.size;
     memcpy(change->key, key.data, key.size);
-    struct move_change **bucket = bucket_of(changes, hash);
-    change->in_bucket = *bucket;
-    *bucket = change;
+    base_hash_table_add(&changes->table, hash, base_hash_pointer(change));
     list_add(&changes->unsent, change);
-    changes->count++;
-    changes->bytes += size;
+    changes->bytes += change_cost(key.size);
     return true;
 }
 
@@ -178,7 +151,7 @@ void move_changes_taken(struct move_changes *changes, uint64_t count)
 
 size_t move_changes_count(const struct move_changes *changes)
 {
-    return changes->count;
+    return changes->table.count;
 }
 
 size_t move_changes_bytes(const struct move_changes *changes)
@@ -208,8 +181,8 @@ void move_changes_check(const struct move_changes *changes)
     while (move_changes_walk(changes, &cursor, &key)) {
         TORC_ASSERT(cursor->hash == base_hash(key));
         count++;
-        bytes += sizeof(*cursor) + key.size;
+        bytes += change_cost(key.size);
     }
-    TORC_ASSERT(count == changes->count);
+    TORC_ASSERT(count == changes->table.count);
     TORC_ASSERT(bytes == changes->bytes && bytes <= changes->bytes_max);
 }

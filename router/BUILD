@@ -29,16 +29,6 @@ cc_library(
     visibility = ["//visibility:public"],
 )
 
-# Growable bytes, for all folders. Pure.
-cc_library(
-    name = "buffer",
-    srcs = ["buffer.c"],
-    hdrs = ["buffer.h"],
-    copts = TORC_CORE_COPTS,
-    visibility = [":users"],
-    deps = ["//base"],
-)
-
 # router.h alone, for the rooms that it is carried out in.
 cc_library(
     name = "contract",
@@ -67,7 +57,6 @@ cc_library(
         "//tests:__subpackages__",
     ],
     deps = [
-        ":buffer",
         ":contract",
         "//base",
         "//router/command",

@@ -29,8 +29,8 @@ struct router *router_new(const struct base_allocator *allocator,
     router->started_us = now_us;
     router->dispatcher = &router_command_dispatcher;
     router->command_state = router_command_state_new(allocator, &router->config);
-    router->scratch = router_buffer_empty(allocator);
-    router->discarded = router_buffer_empty(allocator);
+    router->scratch = base_builder_empty(allocator);
+    router->discarded = base_builder_empty(allocator);
     router->slots = base_alloc_zero(allocator, config->clients_max * sizeof(*router->slots));
     router->slots_free = base_alloc(allocator, config->clients_max * sizeof(*router->slots_free));
     for (uint32_t i = config->clients_max; i > 0; i--)
@@ -65,8 +65,8 @@ void router_free(struct router *router)
     base_array_free(allocator, router->slow_readers, &router->slow_reader_capacity,
                     sizeof(*router->slow_readers));
     router_command_state_free(router->command_state);
-    router_buffer_fini(&router->scratch);
-    router_buffer_fini(&router->discarded);
+    base_builder_fini(&router->scratch);
+    base_builder_fini(&router->discarded);
     base_free(allocator, router, sizeof(*router));
 }
 

@@ -4,13 +4,12 @@
 
 #include "base/assert.h"
 #include "base/hash.h"
+#include "base/hash_table.h"
 
-enum { TABLE_SIZE_MIN = 16 };
-
-/* Each lock is in two lists: that of its hold, and that of its bucket in the hash table. */
+/* Each lock is in two lists: that of its hold, and that of its key. */
 struct txn_lock {
     struct txn_hold *hold;
-    struct txn_lock *next_of_hold, *next_in_bucket;
+    struct txn_lock *next_of_hold, *next_of_key;
     uint64_t hash;
     enum txn_lock_mode mode;
     size_t key_size;
@@ -19,8 +18,7 @@ struct txn_lock {
 
 struct txn_locks {
     const struct base_allocator *allocator;
-    struct txn_lock **table; /* Indexed by the hash of the key. */
-    size_t table_size;       /* A power of two, or 0. */
+    struct base_hash_table table; /* The first lock of each key. */
     size_t count;
 };
 
@@ -28,6 +26,7 @@ struct txn_locks *txn_locks_new(const struct base_allocator *allocator)
 {
     struct txn_locks *locks = base_alloc_zero(allocator, sizeof(*locks));
     locks->allocator = allocator;
+    locks->table = base_hash_table_empty(allocator);
     return locks;
 }
 
@@ -40,71 +39,64 @@ void txn_locks_free(struct txn_locks *locks)
 {
     if (locks == NULL)
         return;
-    for (size_t i = 0; i < locks->table_size; i++) {
-        for (struct txn_lock *at = locks->table[i]; at != NULL;) {
-            struct txn_lock *next = at->next_in_bucket;
+    union base_hash_item first;
+    for (size_t cursor = 0; base_hash_table_next(&locks->table, &cursor, &first);) {
+        for (struct txn_lock *at = first.pointer; at != NULL;) {
+            struct txn_lock *next = at->next_of_key;
             lock_free(locks, at);
             at = next;
         }
     }
-    base_free(locks->allocator, locks->table, locks->table_size * sizeof(struct txn_lock *));
+    base_hash_table_fini(&locks->table);
     base_free(locks->allocator, locks, sizeof(*locks));
 }
 
 /* ---- The table ---- */
 
-static struct txn_lock **bucket_of(const struct txn_locks *locks, uint64_t hash)
+static struct base_bytes key_of(const struct txn_lock *lock)
 {
-    return &locks->table[hash & (locks->table_size - 1)];
+    return base_bytes_of(lock->key, lock->key_size);
 }
 
-/* The first lock on the key in a list, starting with `at`. */
-static struct txn_lock *find_in_bucket(struct txn_lock *at, uint64_t hash, struct base_bytes key)
+static struct txn_lock *table_find(const struct txn_locks *locks, uint64_t hash,
+                                   struct base_bytes key)
 {
-    while (at != NULL &&
-           (at->hash != hash || !base_bytes_equal(base_bytes_of(at->key, at->key_size), key)))
-        at = at->next_in_bucket;
-    return at;
+    struct base_hash_search search = base_hash_table_search(&locks->table, hash);
+    while (base_hash_search_next(&search)) {
+        if (base_bytes_equal(key_of(search.item.pointer), key))
+            return search.item.pointer;
+    }
+    return NULL;
 }
 
 static struct txn_lock *find_first(const struct txn_locks *locks, struct base_bytes key)
 {
-    if (locks->count == 0)
-        return NULL;
-    uint64_t hash = base_hash(key);
-    return find_in_bucket(*bucket_of(locks, hash), hash, key);
+    return locks->count == 0 ? NULL : table_find(locks, base_hash(key), key);
 }
 
-static struct txn_lock *find_next(const struct txn_lock *lock)
+/* The new lock becomes the first one of its key. */
+static void table_add(struct txn_locks *locks, struct txn_lock *lock)
 {
-    return find_in_bucket(lock->next_in_bucket, lock->hash,
-                          base_bytes_of(lock->key, lock->key_size));
-}
-
-static void table_grow(struct txn_locks *locks)
-{
-    struct txn_lock **old = locks->table;
-    size_t old_size = locks->table_size;
-    locks->table_size = old_size == 0 ? TABLE_SIZE_MIN : 2 * old_size;
-    locks->table = base_alloc_zero(locks->allocator, locks->table_size * sizeof(struct txn_lock *));
-    for (size_t i = 0; i < old_size; i++) {
-        for (struct txn_lock *at = old[i]; at != NULL;) {
-            struct txn_lock *next = at->next_in_bucket, **bucket = bucket_of(locks, at->hash);
-            at->next_in_bucket = *bucket;
-            *bucket = at;
-            at = next;
-        }
-    }
-    base_free(locks->allocator, old, old_size * sizeof(struct txn_lock *));
+    lock->next_of_key = table_find(locks, lock->hash, key_of(lock));
+    if (lock->next_of_key != NULL)
+        base_hash_table_remove(&locks->table, lock->hash, base_hash_pointer(lock->next_of_key));
+    base_hash_table_add(&locks->table, lock->hash, base_hash_pointer(lock));
+    locks->count++;
 }
 
 static void table_remove(struct txn_locks *locks, struct txn_lock *lock)
 {
-    struct txn_lock **at = bucket_of(locks, lock->hash);
-    while (*at != lock)
-        at = &(*at)->next_in_bucket;
-    *at = lock->next_in_bucket;
     locks->count--;
+    if (base_hash_table_remove(&locks->table, lock->hash, base_hash_pointer(lock))) {
+        if (lock->next_of_key != NULL)
+            base_hash_table_add(&locks->table, lock->hash, base_hash_pointer(lock->next_of_key));
+        return;
+    }
+    struct txn_lock *before = table_find(locks, lock->hash, key_of(lock));
+    while (before != NULL && before->next_of_key != lock)
+        before = before->next_of_key;
+    TORC_ASSERT(before != NULL);
+    before->next_of_key = lock->next_of_key;
 }
 
 /* ---- Conflicts ---- */
@@ -128,7 +120,7 @@ enum txn_lock_verdict txn_locks_decide_knowing(const struct txn_locks *locks,
     enum txn_lock_verdict verdict = TXN_LOCK_FREE;
     for (size_t i = 0; i < count && locks->count > 0; i++) {
         for (const struct txn_lock *at = find_first(locks, wants[i].key); at != NULL;
-             at = find_next(at)) {
+             at = at->next_of_key) {
             if (!excludes(at->mode, wants[i].mode))
                 continue;
             if (age != NULL && txn_age_compare(&at->hold->age, age) < 0 &&
@@ -150,7 +142,7 @@ bool txn_locks_conflict(const struct txn_locks *locks, struct base_bytes key,
 bool txn_locks_since(const struct txn_locks *locks, struct base_bytes key, uint64_t *ret_since)
 {
     const struct txn_lock *first = find_first(locks, key);
-    for (const struct txn_lock *at = first; at != NULL; at = find_next(at)) {
+    for (const struct txn_lock *at = first; at != NULL; at = at->next_of_key) {
         if (at->hold->since < first->hold->since)
             first = at;
     }
@@ -168,7 +160,8 @@ const struct txn_hold *txn_locks_blocker(const struct txn_locks *locks,
                                          const struct txn_lock_want *want)
 {
     const struct txn_hold *oldest = NULL;
-    for (const struct txn_lock *at = find_first(locks, want->key); at != NULL; at = find_next(at)) {
+    for (const struct txn_lock *at = find_first(locks, want->key); at != NULL;
+         at = at->next_of_key) {
         if (excludes(at->mode, want->mode) &&
             (oldest == NULL || txn_age_compare(&at->hold->age, &oldest->age) < 0))
             oldest = at->hold;
@@ -183,7 +176,7 @@ static struct txn_lock *own_lock(const struct txn_locks *locks, const struct txn
 {
     struct txn_lock *at = find_first(locks, key);
     while (at != NULL && at->hold != hold)
-        at = find_next(at);
+        at = at->next_of_key;
     return at;
 }
 
@@ -196,8 +189,6 @@ static void take_lock(struct txn_locks *locks, struct txn_hold *hold,
             lock->mode = TXN_LOCK_EXCLUSIVE;
         return;
     }
-    if (locks->count >= locks->table_size)
-        table_grow(locks);
     lock = base_alloc(locks->allocator, sizeof(*lock) + want->key.size);
     *lock = (struct txn_lock){.hold = hold,
                               .next_of_hold = hold->first,
@@ -205,12 +196,9 @@ static void take_lock(struct txn_locks *locks, struct txn_hold *hold,
                               .mode = want->mode,
                               .key_size = want->key.size};
     memcpy(lock->key, want->key.data, want->key.size);
-    struct txn_lock **bucket = bucket_of(locks, lock->hash);
-    lock->next_in_bucket = *bucket;
-    *bucket = lock;
+    table_add(locks, lock);
     hold->first = lock;
     hold->count++;
-    locks->count++;
 }
 
 void txn_locks_take(struct txn_locks *locks, struct txn_hold *hold,
@@ -256,7 +244,7 @@ static void check_lock(const struct txn_locks *locks, const struct txn_lock *loc
 {
     TORC_ASSERT(lock->hash == base_hash(base_bytes_of(lock->key, lock->key_size)));
     TORC_ASSERT(own_lock(locks, lock->hold, base_bytes_of(lock->key, lock->key_size)) == lock);
-    for (const struct txn_lock *at = find_next(lock); at != NULL; at = find_next(at)) {
+    for (const struct txn_lock *at = lock->next_of_key; at != NULL; at = at->next_of_key) {
         TORC_ASSERT(at->hold != lock->hold);
     }
 }
@@ -264,9 +252,9 @@ static void check_lock(const struct txn_locks *locks, const struct txn_lock *loc
 void txn_locks_check(const struct txn_locks *locks)
 {
     size_t count = 0;
-    for (size_t i = 0; i < locks->table_size; i++) {
-        for (const struct txn_lock *at = locks->table[i]; at != NULL; at = at->next_in_bucket) {
-            TORC_ASSERT(bucket_of(locks, at->hash) == &locks->table[i]);
+    union base_hash_item first;
+    for (size_t cursor = 0; base_hash_table_next(&locks->table, &cursor, &first);) {
+        for (const struct txn_lock *at = first.pointer; at != NULL; at = at->next_of_key) {
             check_lock(locks, at);
             count++;
         }

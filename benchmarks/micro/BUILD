@@ -28,7 +28,6 @@ cc_library(
         "//router",
         "//router/courier",
         "//router/resp",
-        "//router:buffer",
         "//shard/machine",
         "//store/driver:rocks",
         "//store/log:device",

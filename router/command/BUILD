@@ -57,7 +57,6 @@ cc_library(
         "//router/courier",
         "//router/resp",
         "//router/script",
-        "//router:buffer",
         "//value",
         "//wire:op",
     ],

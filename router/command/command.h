@@ -23,7 +23,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
-#include "router/buffer.h"
+#include "base/builder.h"
 
 struct router;
 struct router_command;
@@ -133,7 +133,7 @@ const struct router_command *router_command_find_full(struct base_bytes name);
  * none, and Redis's error was appended to `error`, without its line end ("ERR unknown ..."). */
 const struct router_command *router_command_find_words(const struct base_bytes *args,
                                                        size_t arg_count,
-                                                       struct router_buffer *error);
+                                                       struct base_builder *error);
 
 /* How many subcommands a container has; their rows follow it. */
 size_t router_command_sub_count(const struct router_command *command);
@@ -159,6 +159,6 @@ struct base_bytes router_command_shown(struct base_bytes word, size_t max);
 /* ---- document.c ---- */
 
 /* The text of docs/commands.md. */
-void router_command_document(struct router_buffer *out);
+void router_command_document(struct base_builder *out);
 
 #endif /* TORC_ROUTER_COMMAND_COMMAND_H */

@@ -23,9 +23,9 @@ struct router_command_state {
     struct router_slowlog slowlog;
     struct router_latency latency;
     struct router_transactions *transactions;
-    struct router_buffer key; /* For router_key_in. */
-    struct base_prng prng;    /* For RANDOMKEY. */
-    bool scan_is_dense;       /* The last page of SCAN ended in the vnode in which it began. */
+    struct base_builder key; /* For router_key_in. */
+    struct base_prng prng;   /* For RANDOMKEY. */
+    bool scan_is_dense;      /* The last page of SCAN ended in the vnode in which it began. */
     /* The keys as INFO counts them: */
     struct router_key_count *key_counts[BASE_DATABASES_MAX]; /* NULL: no key of it was seen. */
     bool counting;                                           /* An INFO counts now. */
@@ -56,7 +56,7 @@ void router_replied_at_once(struct router *router, struct router_connection *con
                             const struct router_command *command);
 /* Writes the error reply of a call in which a part has failed. */
 void router_command_error(struct router *router, struct router_call *call,
-                          struct router_buffer *out);
+                          struct base_builder *out);
 
 /* The cluster's limits. Without a map they are the limits that most clusters have, and
  * request_size_max is 0. */
@@ -85,7 +85,7 @@ uint32_t router_info_sections(const struct base_bytes *args, size_t arg_count);
 /* Whether the section with the number of keys is among them. */
 bool router_info_has_keyspace(uint32_t sections);
 void router_info_reply(struct router *router, uint32_t asked, unsigned protocol,
-                       struct router_buffer *out);
+                       struct base_builder *out);
 
 /* ---- database.c ---- */
 
@@ -113,6 +113,6 @@ router_begin_function router_multi_queue;
 /* Forgets the queued commands and the watched keys. */
 void router_multi_discard(struct router_connection *connection);
 /* Appends lines for INFO. */
-void router_scripts_info(const struct router *router, struct router_buffer *text);
+void router_scripts_info(const struct router *router, struct base_builder *text);
 
 #endif /* TORC_ROUTER_COMMAND_COMMAND_INT_H */

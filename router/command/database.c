@@ -15,12 +15,12 @@ static const char out_of_range[] = "ERR DB index is out of range";
 
 struct base_bytes router_key_in(struct router *router, uint8_t database, struct base_bytes name)
 {
-    struct router_buffer *key = &router->command_state->key;
+    struct base_builder *key = &router->command_state->key;
     name = router_key_stored(name);
     if (base_key_head_size(database, name) == 0)
         return name;
-    router_buffer_clear(key);
-    return base_key_write(router_buffer_grow(key, BASE_KEY_HEAD_SIZE + name.size), database, name);
+    base_builder_clear(key);
+    return base_key_write(base_builder_grow(key, BASE_KEY_HEAD_SIZE + name.size), database, name);
 }
 
 const char *router_database_read(const struct router *router, struct base_bytes word,
@@ -70,7 +70,7 @@ static void swap_end(struct router *router, struct router_call *call,
 static void swap_send(struct router *router, struct router_call *call)
 {
     const struct ring *ring = router_courier_map(router->courier)->ring;
-    struct router_buffer ops = router_buffer_empty(router->allocator);
+    struct base_builder ops = base_builder_empty(router->allocator);
     uint8_t key[BASE_KEY_TABLE_SIZE];
     if (ring->vnode_count > WIRE_OPS_MAX) {
         swap_end(
@@ -85,14 +85,14 @@ static void swap_send(struct router *router, struct router_call *call)
                                                   .b = call->swapped[1],
                                                   .key = base_key_table_write(
                                                       key, router_vnode_token(ring, vnode))});
-    const struct router_courier_request request = {.ops = router_buffer_bytes(&ops),
+    const struct router_courier_request request = {.ops = base_builder_bytes(&ops),
                                                    .op_count = (uint16_t)ring->vnode_count,
                                                    .deadline_us = router_deadline_us(router),
                                                    .call = call,
                                                    .part = 1};
     call->pending = 1;
     router_courier_add_request(router->courier, &request);
-    router_buffer_fini(&ops);
+    base_builder_fini(&ops);
 }
 
 static void swap_done(struct router *router, struct router_call *call, uint32_t part,

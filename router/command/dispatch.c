@@ -67,7 +67,7 @@ static enum router_begun begin(struct router *router, struct router_connection *
         return router_fail_text(router, connection, command->refusal);
     if (is_kept_out(router, command)) {
         router->scratch.size = 0;
-        router_buffer_format(&router->scratch, "LOADING %s", torc_status_text(TORC_LOADING));
+        base_builder_format(&router->scratch, "LOADING %s", torc_status_text(TORC_LOADING));
         return router_fail(router, connection);
     }
     if (walks)
@@ -96,9 +96,9 @@ static void malformed(struct router *router, struct router_connection *connectio
     if (is_exec(command))
         router_multi_discard(connection);
     router->scratch.size = 0;
-    router_buffer_format(&router->scratch, "%s wrong number of arguments for '%s' command",
-                         is_exec(command) ? "EXECABORT Transaction discarded because of:" : "ERR",
-                         command->name);
+    base_builder_format(&router->scratch, "%s wrong number of arguments for '%s' command",
+                        is_exec(command) ? "EXECABORT Transaction discarded because of:" : "ERR",
+                        command->name);
     router_fail(router, connection);
 }
 
@@ -148,7 +148,7 @@ struct router_command_state *router_command_state_new(const struct base_allocato
     state->allocator = allocator;
     state->prng = base_prng_seeded(config->courier.client.high ^ config->courier.client.low);
     state->transactions = router_transactions_new(allocator, config);
-    state->key = router_buffer_empty(allocator);
+    state->key = base_builder_empty(allocator);
     router_latency_init(&state->latency, allocator);
     router_slowlog_init(&state->slowlog, allocator, config->slowlog_slower_than_us,
                         config->slowlog_entries_max);
@@ -162,6 +162,6 @@ void router_command_state_free(struct router_command_state *state)
     for (size_t i = 0; i < BASE_DATABASES_MAX; i++)
         router_key_count_free(state->key_counts[i]);
     router_transactions_free(state->allocator, state->transactions);
-    router_buffer_fini(&state->key);
+    base_builder_fini(&state->key);
     base_free(state->allocator, state, sizeof(*state));
 }

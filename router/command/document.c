@@ -41,7 +41,7 @@ static const char introduction[] =
     "  yet. Like any unknown command they answer `ERR unknown command`.\n";
 
 /* "client|id" as "CLIENT ID" */
-static void document_name(const char *name, struct router_buffer *out)
+static void document_name(const char *name, struct base_builder *out)
 {
     for (; *name != '\0'; name++) {
         char byte = *name;
@@ -49,23 +49,23 @@ static void document_name(const char *name, struct router_buffer *out)
             byte = (char)(byte - 'a' + 'A');
         else if (byte == '|')
             byte = ' ';
-        router_buffer_append(out, base_bytes_of(&byte, 1));
+        base_builder_append(out, base_bytes_of(&byte, 1));
     }
 }
 
-static void document_command(const struct router_command *command, struct router_buffer *out)
+static void document_command(const struct router_command *command, struct base_builder *out)
 {
     bool ends = command->complexity[strlen(command->complexity) - 1] == '.';
-    router_buffer_text(out, "\n### ");
+    base_builder_text(out, "\n### ");
     document_name(command->name, out);
-    router_buffer_text(out, "\n\n`");
+    base_builder_text(out, "\n\n`");
     document_name(command->name, out);
     if (command->usage != NULL)
-        router_buffer_format(out, " %s", command->usage);
-    router_buffer_format(out, "`\n\n%s %s%s As in Redis since %s.\n", command->summary,
-                         command->complexity, ends ? "" : ".", command->since);
+        base_builder_format(out, " %s", command->usage);
+    base_builder_format(out, "`\n\n%s %s%s As in Redis since %s.\n", command->summary,
+                        command->complexity, ends ? "" : ".", command->since);
     if (command->differs != NULL)
-        router_buffer_format(out, "\nDifference: %s\n", command->differs);
+        base_builder_format(out, "\nDifference: %s\n", command->differs);
 }
 
 /* Subcommands stand for their container, but COMMAND is also a command itself. */
@@ -74,7 +74,7 @@ static bool is_documented(const struct router_command *command)
     return !router_command_is_container(command) || command->arity == -1;
 }
 
-static void document_suite(struct router_buffer *out)
+static void document_suite(struct base_builder *out)
 {
     static const char *const lines[] = {
 #define REASON(text)        ("\n" text "\n\n"),
@@ -83,7 +83,7 @@ static void document_suite(struct router_buffer *out)
 #define OTHER_TYPE(unit, name)
 #include "router/command/suite.def"
     };
-    router_buffer_text(
+    base_builder_text(
         out,
         "\n## Redis's own tests\n\n"
         "`./dev compare --suite` runs these units of Redis 7.0.15's test suite against a cluster:\n"
@@ -92,17 +92,17 @@ static void document_suite(struct router_buffer *out)
         "test passes, unless it needs another data type than strings or is listed here under its\n"
         "reason. `*` and `?` are wildcards. The list is `router/command/suite.def`.\n");
     for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++)
-        router_buffer_text(out, lines[i]);
+        base_builder_text(out, lines[i]);
 }
 
-void router_command_document(struct router_buffer *out)
+void router_command_document(struct base_builder *out)
 {
     static const char *const groups[] = {"string",     "bitmap",       "generic",
                                          "connection", "server",       "cluster",
                                          "scripting",  "transactions", "pubsub"};
-    router_buffer_text(out, introduction);
+    base_builder_text(out, introduction);
     for (size_t g = 0; g < sizeof(groups) / sizeof(groups[0]); g++) {
-        router_buffer_format(out, "\n## Group %s\n", groups[g]);
+        base_builder_format(out, "\n## Group %s\n", groups[g]);
         for (size_t i = 0; i < router_command_count(); i++) {
             const struct router_command *command = router_command_at(i);
             if (strcmp(command->group, groups[g]) == 0 && is_documented(command))

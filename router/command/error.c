@@ -11,7 +11,7 @@ enum router_begun router_fail(struct router *router, struct router_connection *c
 {
     router->stats.errors++;
     router_reply_error_bytes(router_reply_begin(router, connection),
-                             router_buffer_bytes(&router->scratch));
+                             base_builder_bytes(&router->scratch));
     return ROUTER_BEGUN_REPLIED;
 }
 
@@ -25,28 +25,27 @@ enum router_begun router_fail_text(struct router *router, struct router_connecti
 
 /* " (group 3) within 5000 ms" */
 static void append_where(struct router *router, const struct router_outcome *outcome,
-                         struct router_buffer *text)
+                         struct base_builder *text)
 {
     if (outcome->group != 0)
-        router_buffer_format(text, " (group %u)", (unsigned)outcome->group);
-    router_buffer_format(text, " within %u ms",
-                         (unsigned)router->config.courier.request_timeout_ms);
+        base_builder_format(text, " (group %u)", (unsigned)outcome->group);
+    base_builder_format(text, " within %u ms", (unsigned)router->config.courier.request_timeout_ms);
 }
 
 /* For a write to several keys, when some were written or may have been. */
-static void append_partial(const struct router_call *call, struct router_buffer *text)
+static void append_partial(const struct router_call *call, struct base_builder *text)
 {
     const struct router_tally *tally = &call->tally;
-    router_buffer_format(text,
-                         "UNKNOWN outcome unknown: of %u keys %u were done, %u were not and %u are "
-                         "unknown: ",
-                         (unsigned)call->part_count, (unsigned)tally->answered,
-                         (unsigned)(tally->nothing_done + tally->refused + tally->failed),
-                         (unsigned)tally->unknown);
+    base_builder_format(text,
+                        "UNKNOWN outcome unknown: of %u keys %u were done, %u were not and %u are "
+                        "unknown: ",
+                        (unsigned)call->part_count, (unsigned)tally->answered,
+                        (unsigned)(tally->nothing_done + tally->refused + tally->failed),
+                        (unsigned)tally->unknown);
 }
 
 /* Appends the beginning of the error. Returns whether the command may have changed something. */
-static bool append_outcome(const struct router_call *call, struct router_buffer *text)
+static bool append_outcome(const struct router_call *call, struct base_builder *text)
 {
     const struct router_tally *tally = &call->tally;
     bool writes = (call->command->flags & (ROUTER_FLAG_WRITE | ROUTER_FLAG_MAY_WRITE)) != 0;
@@ -57,38 +56,37 @@ static bool append_outcome(const struct router_call *call, struct router_buffer 
     if (partial)
         append_partial(call, text);
     else if (unknown)
-        router_buffer_text(text, "UNKNOWN outcome unknown: ");
+        base_builder_text(text, "UNKNOWN outcome unknown: ");
     else if (tally->refused > 0 && tally->worst.status == TORC_FULL)
-        router_buffer_text(text, "MISCONF "); /* As Redis says when its disk is full. */
+        base_builder_text(text, "MISCONF "); /* As Redis says when its disk is full. */
     else if (tally->refused > 0 && tally->worst.status == TORC_LOADING)
-        router_buffer_text(text, "LOADING ");
+        base_builder_text(text, "LOADING ");
     else if (tally->refused > 0)
-        router_buffer_text(text, "ERR refused: ");
+        base_builder_text(text, "ERR refused: ");
     else if (tally->nothing_done > 0)
-        router_buffer_text(text, writes ? "TIMEOUT nothing was done: " : "TIMEOUT no answer: ");
+        base_builder_text(text, writes ? "TIMEOUT nothing was done: " : "TIMEOUT no answer: ");
     return unknown;
 }
 
-void router_command_error(struct router *router, struct router_call *call,
-                          struct router_buffer *out)
+void router_command_error(struct router *router, struct router_call *call, struct base_builder *out)
 {
     const struct router_outcome *worst = &call->tally.worst;
-    struct router_buffer *text = &router->scratch;
+    struct base_builder *text = &router->scratch;
     text->size = 0;
     bool unknown = append_outcome(call, text);
     if (worst->type == ROUTER_REFUSED) {
-        router_buffer_text(text,
-                           worst->reason != NULL ? worst->reason : torc_status_text(worst->status));
+        base_builder_text(text,
+                          worst->reason != NULL ? worst->reason : torc_status_text(worst->status));
         if (worst->status == TORC_FULL)
-            router_buffer_text(text, "; delete keys, or free space on that disk");
+            base_builder_text(text, "; delete keys, or free space on that disk");
     } else if (worst->type != 0) {
-        router_buffer_text(text, worst->reason);
+        base_builder_text(text, worst->reason);
         append_where(router, worst, text);
-        router_buffer_text(text, unknown ? "; read what is there before you write it again"
-                                         : "; try again, and see torc-admin status");
+        base_builder_text(text, unknown ? "; read what is there before you write it again"
+                                        : "; try again, and see torc-admin status");
     } else {
         router_key_error(call->command, call->tally.error, text);
     }
     router->stats.errors++;
-    router_reply_error_bytes(out, router_buffer_bytes(text));
+    router_reply_error_bytes(out, base_builder_bytes(text));
 }

@@ -195,37 +195,36 @@ struct base_bytes router_command_shown(struct base_bytes word, size_t max)
 }
 
 static void error_unknown(const struct base_bytes *args, size_t arg_count,
-                          struct router_buffer *error)
+                          struct base_builder *error)
 {
     enum { SHOWN_MAX = 128 };
-    router_buffer_text(error, "ERR unknown command '");
-    router_buffer_append(error, router_command_shown(args[0], SHOWN_MAX));
-    router_buffer_text(error, "', with args beginning with: ");
+    base_builder_text(error, "ERR unknown command '");
+    base_builder_append(error, router_command_shown(args[0], SHOWN_MAX));
+    base_builder_text(error, "', with args beginning with: ");
     size_t start = error->size;
     for (size_t i = 1; i < arg_count && error->size - start < SHOWN_MAX; i++) {
         struct base_bytes word = router_command_shown(args[i], SHOWN_MAX - (error->size - start));
-        router_buffer_text(error, "'");
-        router_buffer_append(error, word);
-        router_buffer_text(error, "' ");
+        base_builder_text(error, "'");
+        base_builder_append(error, word);
+        base_builder_text(error, "' ");
     }
 }
 
 static void error_unknown_sub(const struct router_command *container, struct base_bytes name,
-                              struct router_buffer *error)
+                              struct base_builder *error)
 {
-    router_buffer_text(error, "ERR unknown subcommand '");
-    router_buffer_append(error, router_command_shown(name, 128));
-    router_buffer_text(error, "'. Try ");
+    base_builder_text(error, "ERR unknown subcommand '");
+    base_builder_append(error, router_command_shown(name, 128));
+    base_builder_text(error, "'. Try ");
     for (const char *at = container->name; *at != '\0'; at++) {
         char upper = (char)(*at - 'a' + 'A');
-        router_buffer_append(error, base_bytes_of(&upper, 1));
+        base_builder_append(error, base_bytes_of(&upper, 1));
     }
-    router_buffer_text(error, " HELP.");
+    base_builder_text(error, " HELP.");
 }
 
 const struct router_command *router_command_find_words(const struct base_bytes *args,
-                                                       size_t arg_count,
-                                                       struct router_buffer *error)
+                                                       size_t arg_count, struct base_builder *error)
 {
     TORC_ASSERT(arg_count > 0);
     const struct router_command *command = router_command_find(args[0]);

@@ -17,14 +17,14 @@ struct router_call *router_command_call(struct router *router, struct router_con
 
 static void command_ended(struct router *router, const struct router_connection *connection,
                           const struct router_command *command, uint64_t took_us,
-                          const struct router_buffer *words)
+                          const struct base_builder *words)
 {
     struct router_slowlog_command ended = {
         .unix_s = router->unix_us / 1000000,
         .took_us = took_us,
-        .words = router_buffer_bytes(words),
+        .words = base_builder_bytes(words),
         .address = base_bytes_text(connection->address),
-        .name = router_buffer_bytes(&connection->name),
+        .name = base_builder_bytes(&connection->name),
     };
     router_latency_add(&router->command_state->latency, command, took_us);
     router_slowlog_add(&router->command_state->slowlog, &ended);
@@ -40,7 +40,7 @@ void router_replied_at_once(struct router *router, struct router_connection *con
 {
     const struct router_slowlog *slowlog = &router->command_state->slowlog;
     struct router_resp *resp = &connection->resp;
-    struct router_buffer *words = &router->scratch;
+    struct base_builder *words = &router->scratch;
     words->size = 0;
     if (router_slowlog_on(slowlog) && slowlog->slower_than_us == 0) {
         if (command->hide_passwords != NULL)

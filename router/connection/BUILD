@@ -21,7 +21,6 @@ cc_library(
         "//base",
         "//router/courier",
         "//router/resp",
-        "//router:buffer",
         "//router:contract",
         "//wire:op",
     ],

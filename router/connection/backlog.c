@@ -48,10 +48,10 @@ static void free_first(struct router_backlog *backlog)
     base_free(backlog->allocator, piece, sizeof(*piece));
 }
 
-void router_backlog_take(struct router_backlog *backlog, struct router_buffer *to)
+void router_backlog_take(struct router_backlog *backlog, struct base_builder *to)
 {
     TORC_ASSERT(backlog->first != NULL);
-    router_buffer_append(to, base_bytes_of(backlog->first->bytes, backlog->first->size));
+    base_builder_append(to, base_bytes_of(backlog->first->bytes, backlog->first->size));
     free_first(backlog);
 }
 

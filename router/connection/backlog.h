@@ -13,7 +13,7 @@
 
 #include "base/alloc.h"
 #include "base/bytes.h"
-#include "router/buffer.h"
+#include "base/builder.h"
 
 enum { ROUTER_BACKLOG_PIECE_SIZE = 64 * 1024 };
 
@@ -28,7 +28,7 @@ struct router_backlog {
 
 void router_backlog_append(struct router_backlog *backlog, struct base_bytes bytes);
 /* Moves the first piece to the end of `to`. The backlog must not be empty. */
-void router_backlog_take(struct router_backlog *backlog, struct router_buffer *to);
+void router_backlog_take(struct router_backlog *backlog, struct base_builder *to);
 /* Frees all pieces. The backlog may be used again. */
 void router_backlog_clear(struct router_backlog *backlog);
 

@@ -17,8 +17,8 @@ static void work_free(struct router *router, struct router_call *call)
 void router_call_free(struct router *router, struct router_call *call)
 {
     work_free(router, call);
-    router_buffer_fini(&call->out);
-    router_buffer_fini(&call->words);
+    base_builder_fini(&call->out);
+    base_builder_fini(&call->words);
     base_array_free(router->allocator, call->values, &call->value_capacity, sizeof(*call->values));
     base_free(router->allocator, call, sizeof(*call));
 }
@@ -29,13 +29,13 @@ static struct router_call *call_take(struct router *router)
     struct router_call *call = router->spare_calls;
     if (call == NULL) {
         call = base_alloc_zero(router->allocator, sizeof(*call));
-        call->out = router_buffer_empty(router->allocator);
-        call->words = router_buffer_empty(router->allocator);
+        call->out = base_builder_empty(router->allocator);
+        call->words = base_builder_empty(router->allocator);
         return call;
     }
     router->spare_calls = call->next;
     router->spare_call_count--;
-    struct router_buffer out = call->out, words = call->words;
+    struct base_builder out = call->out, words = call->words;
     struct router_value *values = call->values;
     size_t value_capacity = call->value_capacity;
     *call = (struct router_call){
@@ -92,7 +92,7 @@ void router_call_run_alone(struct router_call *call)
     call->alone = true;
 }
 
-struct router_buffer *router_call_out(struct router_call *call)
+struct base_builder *router_call_out(struct router_call *call)
 {
     struct router_connection *connection = call->connection;
     return connection->first_call == call && !call->drops_reply ? &connection->output : &call->out;
@@ -107,13 +107,13 @@ void router_call_held(struct router_call *call)
 /* ---- Replies in order ---- */
 
 /* Moves a large reply instead of copying it, when nothing is before it. */
-static void output_append(struct router_connection *connection, struct router_buffer *out)
+static void output_append(struct router_connection *connection, struct base_builder *out)
 {
-    if (connection->output.size > 0 || out->size <= ROUTER_BUFFER_KEEP_MAX) {
-        router_buffer_append(&connection->output, router_buffer_bytes(out));
+    if (connection->output.size > 0 || out->size <= BASE_BUILDER_KEEP_MAX) {
+        base_builder_append(&connection->output, base_builder_bytes(out));
         return;
     }
-    struct router_buffer empty = connection->output;
+    struct base_builder empty = connection->output;
     connection->output = *out;
     *out = empty;
 }
@@ -137,7 +137,7 @@ static void calls_flush(struct router *router, struct router_connection *connect
     if (connection->first_call == NULL && connection->wait == ROUTER_WAIT_REPLIES)
         connection->wait = ROUTER_WAIT_NOTHING;
     if (router_is_closed(connection))
-        router_buffer_clear(&connection->output); /* The client does not read it. */
+        base_builder_clear(&connection->output); /* The client does not read it. */
 }
 
 void router_call_finish(struct router *router, struct router_call *call)
@@ -156,19 +156,18 @@ void router_call_finish(struct router *router, struct router_call *call)
         connection->state = ROUTER_CONNECTION_CLOSING;
     call->finished = true;
     if (call->drops_reply)
-        router_buffer_clear(&call->out);
+        base_builder_clear(&call->out);
     router_call_held(call);
     if (connection->first_call == call)
         calls_flush(router, connection);
     router_connection_touch(router, connection);
 }
 
-struct router_buffer *router_reply_begin(struct router *router,
-                                         struct router_connection *connection)
+struct base_builder *router_reply_begin(struct router *router, struct router_connection *connection)
 {
     router_connection_touch(router, connection);
     if (connection->first_call == NULL && drops_reply(connection)) {
-        router_buffer_clear(&router->discarded);
+        base_builder_clear(&router->discarded);
         return &router->discarded;
     }
     if (connection->first_call == NULL)
@@ -185,7 +184,7 @@ void router_reply_end(struct router_connection *connection)
         return;
     TORC_ASSERT(call->finished);
     if (call->drops_reply)
-        router_buffer_clear(&call->out);
+        base_builder_clear(&call->out);
     router_call_held(call);
 }
 

@@ -13,7 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "router/buffer.h"
+#include "base/builder.h"
 #include "router/connection/connection.h"
 #include "router/courier/courier.h"
 #include "wire/op.h"
@@ -55,11 +55,11 @@ struct router_call {
     uint32_t pending, part_count; /* Parts without an outcome, and all parts. */
     uint64_t started_us;          /* When the command was read first. */
     struct router_tally tally;
-    struct router_buffer out;   /* Values that have come, and then the reply. */
-    size_t held_size;           /* The part of `out` that connection->held_size counts. */
-    struct router_buffer words; /* For SLOWLOG, while that is on. */
-    void *work;                 /* Data of its type. Freed with work_free. */
-    struct router_call *next;   /* The next command of the connection; or the next spare call. */
+    struct base_builder out;   /* Values that have come, and then the reply. */
+    size_t held_size;          /* The part of `out` that connection->held_size counts. */
+    struct base_builder words; /* For SLOWLOG, while that is on. */
+    void *work;                /* Data of its type. Freed with work_free. */
+    struct router_call *next;  /* The next command of the connection; or the next spare call. */
 
     /* For EXEC: the size of the replies to MULTI and its commands. If the output has nothing else, it
      * waits for this reply, which saves a write. */
@@ -67,7 +67,7 @@ struct router_call {
     uint8_t swapped[2]; /* For SWAPDB. */
 
     /* For commands on keys: router/command/key/run.c. */
-    void (*reply)(const struct router_key_result *result, struct router_buffer *out);
+    void (*reply)(const struct router_key_result *result, struct base_builder *out);
     const char *error;                /* For `reply`. */
     bool lists_values, adds_up;       /* As in struct router_plan. */
     size_t key_size;                  /* The size of the first key. */
@@ -85,7 +85,7 @@ struct router_call *router_call_new(struct router *router, struct router_connect
  * under way. */
 void router_call_run_alone(struct router_call *call);
 /* The buffer for the reply of a call that ends now. */
-struct router_buffer *router_call_out(struct router_call *call);
+struct base_builder *router_call_out(struct router_call *call);
 /* Ends a call whose reply is in router_call_out. The caller must not use the call afterwards. */
 void router_call_finish(struct router *router, struct router_call *call);
 /* Updates connection->held_size after call->out has changed. */
@@ -99,8 +99,8 @@ void router_call_done(void *context, void *call, uint32_t part,
 
 /* The buffer for the reply to a command that needs no node. The caller writes one reply, and then
  * calls router_reply_end. */
-struct router_buffer *router_reply_begin(struct router *router,
-                                         struct router_connection *connection);
+struct base_builder *router_reply_begin(struct router *router,
+                                        struct router_connection *connection);
 /* Ends such a reply. If it has to wait for earlier calls, it counts as unread from now on. */
 void router_reply_end(struct router_connection *connection);
 

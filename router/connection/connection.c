@@ -63,12 +63,12 @@ static struct router_connection *connection_new(struct router *router,
     address_copy(connection->local, peer->local);
     connection->opened_us = connection->heard_us = router->now_us;
     router_resp_init(&connection->resp, allocator, &resp_limits);
-    connection->input = router_buffer_empty(allocator);
+    connection->input = base_builder_empty(allocator);
     connection->backlog.allocator = allocator;
-    connection->output = router_buffer_empty(allocator);
-    connection->writing = router_buffer_empty(allocator);
-    connection->name = router_buffer_empty(allocator);
-    connection->queued = connection->watches = router_buffer_empty(allocator);
+    connection->output = base_builder_empty(allocator);
+    connection->writing = base_builder_empty(allocator);
+    connection->name = base_builder_empty(allocator);
+    connection->queued = connection->watches = base_builder_empty(allocator);
     return connection;
 }
 
@@ -107,13 +107,13 @@ void router_connection_free(struct router *router, struct router_connection *con
         connection->next->previous = connection->previous;
     router_subscriptions_end(&router->subscriptions, &connection->subscriber);
     router_resp_fini(&connection->resp);
-    router_buffer_fini(&connection->input);
+    base_builder_fini(&connection->input);
     router_backlog_clear(&connection->backlog);
-    router_buffer_fini(&connection->output);
-    router_buffer_fini(&connection->writing);
-    router_buffer_fini(&connection->name);
-    router_buffer_fini(&connection->queued);
-    router_buffer_fini(&connection->watches);
+    base_builder_fini(&connection->output);
+    base_builder_fini(&connection->writing);
+    base_builder_fini(&connection->name);
+    base_builder_fini(&connection->queued);
+    base_builder_fini(&connection->watches);
     base_free(router->allocator, connection, sizeof(*connection));
 }
 
@@ -133,10 +133,10 @@ static void connection_close(struct router *router, struct router_connection *co
     router->slots_free[router->slots_free_count++] = connection->slot;
     router->connection_count--;
     router_subscriptions_end(&router->subscriptions, &connection->subscriber);
-    router_buffer_fini(&connection->input);
+    base_builder_fini(&connection->input);
     router_backlog_clear(&connection->backlog);
-    router_buffer_fini(&connection->output);
-    router_buffer_fini(&connection->writing);
+    base_builder_fini(&connection->output);
+    base_builder_fini(&connection->writing);
     router_unread_watch(router, connection);
     router_connection_touch(router, connection);
 }
@@ -166,7 +166,7 @@ bool router_connection_written(struct router *router, uint32_t slot)
     TORC_ASSERT(connection->is_writing);
     connection->is_writing = false;
     router->stats.bytes_out += connection->writing.size;
-    router_buffer_clear(&connection->writing);
+    base_builder_clear(&connection->writing);
     connection->unread = SIZE_MAX; /* The client has read some since the last report. */
     if (connection->output.size == 0 && connection->state == ROUTER_CONNECTION_OPEN &&
         (connection->resumes || (connection->reading && !connection->watched)))
@@ -182,7 +182,7 @@ static void add_action(struct router *router, struct router_connection *connecti
 {
     struct base_bytes bytes = base_bytes_of(NULL, 0);
     if (type == ROUTER_WRITE)
-        bytes = router_buffer_bytes(&connection->writing);
+        bytes = base_builder_bytes(&connection->writing);
     else if (type == ROUTER_CLOSE && connection->close_reason != NULL)
         bytes = base_bytes_text(connection->close_reason);
     router->actions =
@@ -194,7 +194,7 @@ static void add_action(struct router *router, struct router_connection *connecti
 
 static void write_begin(struct router *router, struct router_connection *connection)
 {
-    struct router_buffer empty = connection->writing;
+    struct base_builder empty = connection->writing;
     TORC_ASSERT(empty.size == 0);
     connection->writing = connection->output;
     connection->output = empty;
@@ -230,7 +230,7 @@ static bool may_read(const struct router *router, const struct router_connection
 static void replies_drop(struct router *router, struct router_connection *connection)
 {
     bool waited = !router_input_may_run(router, connection);
-    router_buffer_clear(&connection->output);
+    base_builder_clear(&connection->output);
     if (waited && router_input_may_run(router, connection))
         router_input_resume_later(router, connection);
 }

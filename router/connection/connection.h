@@ -13,7 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "router/buffer.h"
+#include "base/builder.h"
 #include "router/connection/backlog.h"
 #include "router/connection/subscriptions.h"
 #include "router/courier/courier.h"
@@ -72,12 +72,12 @@ struct router_connection {
     bool reading;     /* The driver reads its socket. */
     bool input_ended; /* The client has closed its sending side, and may still read. */
     struct router_resp resp;
-    struct router_buffer input;    /* Begins with the next command. */
+    struct base_builder input;     /* Begins with the next command. */
     struct router_backlog backlog; /* Later input, while commands wait. */
 
     /* Output. */
-    struct router_buffer output;  /* Replies for the next write. */
-    struct router_buffer writing; /* Replies that the driver is writing, while is_writing. */
+    struct base_builder output;  /* Replies for the next write. */
+    struct base_builder writing; /* Replies that the driver is writing, while is_writing. */
     bool is_writing;
     bool
         is_gone; /* The client has closed its socket. Its commands are run, their replies dropped. */
@@ -86,7 +86,7 @@ struct router_connection {
 
     /* Settings and state that commands have changed. */
     unsigned protocol;
-    struct router_buffer name;
+    struct base_builder name;
     bool replies_off; /* CLIENT REPLY OFF. */
     /* The number of next commands without a reply: CLIENT REPLY SKIP. */
     uint8_t replies_skipped;
@@ -96,7 +96,7 @@ struct router_connection {
 
     /* Transactions: router/command/transaction. */
     struct router_multi multi;
-    struct router_buffer queued, watches;
+    struct base_builder queued, watches;
     bool watch_failed;
     uint64_t progress_us;     /* When one last succeeded, or failed for a group without a leader. */
     size_t transactions_size; /* Bytes that its transactions hold. 0: none is under way. */
@@ -183,8 +183,8 @@ struct router {
 
     struct router_call *spare_calls;
     size_t spare_call_count, call_count;
-    struct router_buffer scratch;   /* Texts of errors. */
-    struct router_buffer discarded; /* Replies that are dropped. */
+    struct base_builder scratch;   /* Texts of errors. */
+    struct base_builder discarded; /* Replies that are dropped. */
     struct router_action *actions;
     size_t action_count, action_capacity;
     struct router_stats stats;

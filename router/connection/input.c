@@ -46,9 +46,9 @@ static bool speaks_http(const struct router_resp *resp)
 static void protocol_error(struct router *router, struct router_connection *connection)
 {
     router->scratch.size = 0;
-    router_buffer_format(&router->scratch, "ERR %s", connection->resp.error);
+    base_builder_format(&router->scratch, "ERR %s", connection->resp.error);
     router_reply_error_bytes(router_reply_begin(router, connection),
-                             router_buffer_bytes(&router->scratch));
+                             base_builder_bytes(&router->scratch));
     router->stats.errors++;
     connection->state = ROUTER_CONNECTION_CLOSING;
 }
@@ -87,8 +87,8 @@ static size_t commands_run(struct router *router, struct router_connection *conn
 
 static void input_run(struct router *router, struct router_connection *connection)
 {
-    size_t used = commands_run(router, connection, router_buffer_bytes(&connection->input));
-    router_buffer_consume(&connection->input, used);
+    size_t used = commands_run(router, connection, base_builder_bytes(&connection->input));
+    base_builder_consume(&connection->input, used);
 }
 
 void router_input_resume_later(struct router *router, struct router_connection *connection)
@@ -141,19 +141,19 @@ void router_input_resume(struct router *router)
 struct router_room router_connection_room(struct router *router, uint32_t slot)
 {
     struct router_connection *connection = router_connection_at(router, slot);
-    struct router_buffer *input = &connection->input;
+    struct base_builder *input = &connection->input;
     size_t wanted = router_resp_wanted(&connection->resp);
     if (connection->state != ROUTER_CONNECTION_OPEN || connection->backlog.size > 0 ||
         input->size < ROOM_FROM || wanted <= input->size)
         return (struct router_room){NULL, 0};
-    router_buffer_reserve(input, wanted);
+    base_builder_reserve(input, wanted);
     return (struct router_room){input->data + input->size, wanted - input->size};
 }
 
 void router_connection_bytes(struct router *router, uint32_t slot, struct base_bytes bytes)
 {
     struct router_connection *connection = router_connection_at(router, slot);
-    struct router_buffer *input = &connection->input;
+    struct base_builder *input = &connection->input;
     router->stats.bytes_in += bytes.size;
     connection->heard_us = router->now_us;
     router_connection_touch(router, connection);
@@ -161,7 +161,7 @@ void router_connection_bytes(struct router *router, uint32_t slot, struct base_b
         return;
     if (input->size == 0 && connection->backlog.size == 0) {
         size_t used = commands_run(router, connection, bytes);
-        router_buffer_append(input, base_bytes_of(bytes.data + used, bytes.size - used));
+        base_builder_append(input, base_bytes_of(bytes.data + used, bytes.size - used));
     } else if (bytes.data == input->data + input->size) {
         /* The driver has read them to router_connection_room, so they are in their place. */
         TORC_ASSERT(bytes.size <= input->capacity - input->size);
@@ -171,6 +171,6 @@ void router_connection_bytes(struct router *router, uint32_t slot, struct base_b
         router_backlog_append(&connection->backlog, bytes);
     } else {
         /* router_connections_settle runs them at the end of the turn. */
-        router_buffer_append(input, bytes);
+        base_builder_append(input, bytes);
     }
 }

@@ -24,7 +24,6 @@ cc_library(
         "//base",
         "//cluster:map",
         "//ring",
-        "//router:buffer",
         "//value",
         "//wire:body",
         "//wire:envelope",

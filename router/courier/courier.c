@@ -40,8 +40,8 @@ struct router_courier *router_courier_new(const struct base_allocator *allocator
     courier->by_number = base_alloc_zero(allocator, size);
     courier->by_key = base_alloc_zero(allocator, size);
     courier->arena = wire_arena_new(allocator, ARENA_SIZE_MAX);
-    courier->bodies = router_buffer_empty(allocator);
-    courier->payloads = router_buffer_empty(allocator);
+    courier->bodies = base_builder_empty(allocator);
+    courier->payloads = base_builder_empty(allocator);
     for (size_t i = 0; i < config->seed_count; i++)
         router_courier_peer(courier, config->seeds[i]);
     courier->seed_peers = courier->peer_count; /* Fewer than seed_count if addresses repeat. */
@@ -79,8 +79,8 @@ void router_courier_free(struct router_courier *courier)
     size_t size = courier->bucket_count * sizeof(struct router_request *);
     base_free(allocator, courier->by_number, size);
     base_free(allocator, courier->by_key, size);
-    router_buffer_fini(&courier->bodies);
-    router_buffer_fini(&courier->payloads);
+    base_builder_fini(&courier->bodies);
+    base_builder_fini(&courier->payloads);
     wire_arena_free(courier->arena);
     cluster_addresses_fini(&courier->addresses);
     router_map_free(courier->first_map);
@@ -118,7 +118,7 @@ void router_courier_turn(struct router_courier *courier, uint64_t now_us)
     courier->now_us = now_us;
     courier->message_count = 0;
     courier->bodies.size = 0;
-    router_buffer_clear(&courier->payloads);
+    base_builder_clear(&courier->payloads);
     courier->turn_large = 0;
     while (courier->request_count > 0 &&
            (courier->deadlines[0]->deadline_us <= now_us || courier->choice.stopped))
@@ -462,7 +462,7 @@ struct router_message *router_courier_send(struct router_courier *courier, uint3
 {
     TORC_ASSERT(peer < courier->peer_count);
     size_t size = protobuf_c_message_get_packed_size(body);
-    size_t packed = protobuf_c_message_pack(body, router_buffer_grow(&courier->bodies, size));
+    size_t packed = protobuf_c_message_pack(body, base_builder_grow(&courier->bodies, size));
     TORC_ASSERT(packed == size);
     courier->messages =
         base_array_reserve(courier->allocator, courier->messages, &courier->message_capacity,

@@ -29,7 +29,7 @@
 
 #include "base/alloc.h"
 #include "base/bytes.h"
-#include "router/buffer.h"
+#include "base/builder.h"
 #include "router/courier/map.h"
 #include "wire/envelope.h"
 #include "wire/op.h"
@@ -144,10 +144,10 @@ void router_courier_add_walk(struct router_courier *courier, const struct wire_o
                              uint32_t part);
 
 /* Encodes an operation at the end of `ops`. */
-static inline void router_ops_append(struct router_buffer *ops, const struct wire_op *op)
+static inline void router_ops_append(struct base_builder *ops, const struct wire_op *op)
 {
     size_t size = wire_op_size(op);
-    wire_op_write(router_buffer_grow(ops, size), size, op);
+    wire_op_write(base_builder_grow(ops, size), size, op);
 }
 
 struct router_courier_request {

@@ -11,7 +11,7 @@
 
 #include "base/prng.h"
 #include "cluster/addresses.h"
-#include "router/buffer.h"
+#include "base/builder.h"
 #include "router/courier/courier.h"
 #include "value/cost.h"
 #include "router/courier/cluster_choice.h"
@@ -77,7 +77,7 @@ struct router_request {
     uint32_t pauses;           /* How often it has waited because no group owned its vnode. */
     uint64_t route_at_us;      /* UNROUTED with a map: when to ask the owner again. */
     struct router_share stuck; /* Its part of courier->stuck. */
-    struct router_buffer bytes;
+    struct base_builder bytes;
     struct router_recipient *recipients; /* One for each operation, or one for a whole request. */
     size_t recipient_count, recipient_capacity;
     struct router_request *previous, *next;        /* In the list of its state. */
@@ -190,7 +190,7 @@ struct router_courier {
 
     struct router_split_read *split_reads;
     struct wire_arena *arena;
-    struct router_buffer bodies, payloads;
+    struct base_builder bodies, payloads;
     /* Bytes of large requests and answers that were copied or sent in this turn. Copying them holds
      * up the loop. So after one of them, other large requests wait for the next turn. */
     size_t turn_large;

@@ -549,7 +549,7 @@ static void request_send(struct router_courier *courier, struct router_group *gr
         group->silent_since_us = courier->now_us;
     router_request_list_append(&group->sent, request);
     if (!is_large(request))
-        router_buffer_append(&courier->payloads, router_buffer_bytes(&request->bytes));
+        base_builder_append(&courier->payloads, base_builder_bytes(&request->bytes));
     leader->sequence++;
     courier->counters.copies++;
 }
@@ -570,7 +570,7 @@ static void message_send(struct router_courier *courier, struct router_group *gr
             (size > courier->config.message_size_max || is_large(group->waiting.first)))
             break;
         if (is_large(group->waiting.first))
-            large = router_buffer_bytes(&group->waiting.first->bytes);
+            large = base_builder_bytes(&group->waiting.first->bytes);
         request_send(courier, group, group->waiting.first);
         head.request_count++;
     }
@@ -665,7 +665,7 @@ static uint32_t stale_copy(struct router_courier *courier, const struct router_g
         if (size > at->bytes.size && size > courier->config.message_size_max)
             break;
         at->stamped = true;
-        router_buffer_append(&courier->payloads, router_buffer_bytes(&at->bytes));
+        base_builder_append(&courier->payloads, base_builder_bytes(&at->bytes));
         replica->sequence++;
         courier->counters.copies++;
         count++;

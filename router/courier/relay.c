@@ -41,9 +41,9 @@ struct router_relay {
     struct router_relay_counters counters;
 
     /* Publishing. */
-    struct router_buffer batch; /* Waits for its answer. Its bytes never change. */
-    struct router_buffer queue; /* Later messages. */
-    uint64_t number;            /* The number of the batch. */
+    struct base_builder batch; /* Waits for its answer. Its bytes never change. */
+    struct base_builder queue; /* Later messages. */
+    uint64_t number;           /* The number of the batch. */
     uint64_t deadline_us;
     uint64_t resend_at_us;
     bool unanswered; /* The last copy of the batch has had no answer. */
@@ -61,16 +61,16 @@ struct router_relay *router_relay_new(struct router_courier *courier)
 {
     struct router_relay *relay = base_alloc_zero(courier->allocator, sizeof(*relay));
     relay->courier = courier;
-    relay->batch = router_buffer_empty(courier->allocator);
-    relay->queue = router_buffer_empty(courier->allocator);
+    relay->batch = base_builder_empty(courier->allocator);
+    relay->queue = base_builder_empty(courier->allocator);
     return relay;
 }
 
 void router_relay_free(struct router_relay *relay)
 {
     const struct base_allocator *allocator = relay->courier->allocator;
-    router_buffer_fini(&relay->batch);
-    router_buffer_fini(&relay->queue);
+    base_builder_fini(&relay->batch);
+    base_builder_fini(&relay->queue);
     base_array_free(allocator, relay->publishers, &relay->publisher_capacity,
                     sizeof(*relay->publishers));
     base_free(allocator, relay, sizeof(*relay));
@@ -135,29 +135,29 @@ void router_relay_publish(struct router_relay *relay, const struct wire_publishe
     if (relay->queue.size + size > QUEUE_SIZE_MAX)
         relay->counters.messages_dropped++;
     else
-        wire_published_write(message, router_buffer_grow(&relay->queue, size));
+        wire_published_write(message, base_builder_grow(&relay->queue, size));
 }
 
-static void messages_drop(struct router_relay *relay, struct router_buffer *messages)
+static void messages_drop(struct router_relay *relay, struct base_builder *messages)
 {
     struct wire_published message;
-    struct base_bytes rest = router_buffer_bytes(messages);
+    struct base_bytes rest = base_builder_bytes(messages);
     while (wire_published_next(&rest, &message))
         relay->counters.messages_dropped++;
-    router_buffer_clear(messages);
+    base_builder_clear(messages);
 }
 
 static void batch_begin(struct router_relay *relay)
 {
     struct wire_published message;
-    struct base_bytes rest = router_buffer_bytes(&relay->queue);
+    struct base_bytes rest = base_builder_bytes(&relay->queue);
     size_t size = 0;
     while (wire_published_next(&rest, &message) &&
            (size == 0 || size + wire_published_size(&message) <= BATCH_SIZE))
         size += wire_published_size(&message);
     TORC_ASSERT(size > 0);
-    router_buffer_append(&relay->batch, base_bytes_of(relay->queue.data, size));
-    router_buffer_consume(&relay->queue, size);
+    base_builder_append(&relay->batch, base_bytes_of(relay->queue.data, size));
+    base_builder_consume(&relay->queue, size);
     relay->number++;
     relay->deadline_us = deadline_of(relay->courier);
     relay->resend_at_us = 0;
@@ -187,7 +187,7 @@ static uint64_t send_batch(struct router_relay *relay)
             relay->target++;
         relay->unanswered = true;
         link_send(relay, relay->target % relay->link_count, &body,
-                  router_buffer_bytes(&relay->batch));
+                  base_builder_bytes(&relay->batch));
         relay->resend_at_us = courier->now_us + ANSWER_US + relay->batch.size / BYTES_PER_US;
     }
     return earlier(relay->resend_at_us, relay->deadline_us);
@@ -268,7 +268,7 @@ static void batch_answered(struct router_relay *relay, const Torc__Wire__Relay *
     if (answer->number != relay->number)
         return;
     if (answer->step == TORC__WIRE__RELAY__STEP__PUBLISHED) {
-        router_buffer_clear(&relay->batch);
+        base_builder_clear(&relay->batch);
         return;
     }
     relay->unanswered = false;

@@ -152,7 +152,7 @@ static struct router_request *request_new(struct router_courier *courier, uint64
     struct router_request *request = courier->spare;
     if (request == NULL) {
         request = base_alloc_zero(courier->allocator, sizeof(*request));
-        request->bytes = router_buffer_empty(courier->allocator);
+        request->bytes = base_builder_empty(courier->allocator);
     } else {
         courier->spare = request->next;
         courier->spare_count--;
@@ -168,7 +168,7 @@ static struct router_request *request_new(struct router_courier *courier, uint64
     request->serial = ++courier->serial_last;
     insert_by_number(courier, request);
     router_deadlines_add(courier, request);
-    router_buffer_grow(&request->bytes, WIRE_REQUEST_HEADER_SIZE);
+    base_builder_grow(&request->bytes, WIRE_REQUEST_HEADER_SIZE);
     wire_request_begin(request->bytes.data, request->bytes.size, courier->config.client,
                        request->number, 0 /* last time: set when it is sent */, flags);
     courier->bytes_size += WIRE_REQUEST_HEADER_SIZE;
@@ -177,7 +177,7 @@ static struct router_request *request_new(struct router_courier *courier, uint64
 
 void router_request_destroy(struct router_courier *courier, struct router_request *request)
 {
-    router_buffer_fini(&request->bytes);
+    base_builder_fini(&request->bytes);
     base_array_free(courier->allocator, request->recipients, &request->recipient_capacity,
                     sizeof(*request->recipients));
     base_free(courier->allocator, request, sizeof(*request));
@@ -224,7 +224,7 @@ static void op_append(struct router_courier *courier, struct router_request *req
 {
     TORC_ASSERT(!request->stamped);
     size_t size = wire_op_size(op);
-    uint8_t *at = router_buffer_grow(&request->bytes, size);
+    uint8_t *at = base_builder_grow(&request->bytes, size);
     wire_op_write(at, size, op);
     courier->bytes_size += size;
     router_courier_large(courier, size);
@@ -407,7 +407,7 @@ void router_request_add_whole(struct router_courier *courier,
     request->keyed = true;
     request->stale = (added->flags & WIRE_REQUEST_STALE) != 0;
     request->op_count = added->op_count;
-    router_buffer_append(&request->bytes, added->ops);
+    base_builder_append(&request->bytes, added->ops);
     courier->bytes_size += added->ops.size;
     wire_request_end(request->bytes.data, request->bytes.size, added->op_count);
     courier->stale_count += request->stale;

@@ -18,13 +18,13 @@ enum round { ROUND_READ, ROUND_CONFIRM, ROUND_LOCK };
 struct part {
     uint32_t group;
     uint16_t op_count;
-    struct router_buffer ops, results;
+    struct base_builder ops, results;
     size_t cursor; /* The next result to merge. */
 };
 
 struct router_split_read {
     struct router_courier_request request; /* Its operations are in `ops`. */
-    struct router_buffer ops;
+    struct base_builder ops;
     uint16_t *part_of; /* For each operation. */
     struct part *parts;
     size_t part_count, part_capacity, pending;
@@ -40,8 +40,8 @@ struct router_split_read {
 static void parts_clear(struct router_split_read *read)
 {
     for (; read->part_count > 0; read->part_count--) {
-        router_buffer_fini(&read->parts[read->part_count - 1].ops);
-        router_buffer_fini(&read->parts[read->part_count - 1].results);
+        base_builder_fini(&read->parts[read->part_count - 1].ops);
+        base_builder_fini(&read->parts[read->part_count - 1].results);
     }
 }
 
@@ -51,7 +51,7 @@ void router_split_read_free(struct router_courier *courier, struct router_split_
     if (read->next != NULL)
         read->next->link = read->link;
     parts_clear(read);
-    router_buffer_fini(&read->ops);
+    base_builder_fini(&read->ops);
     base_array_free(courier->allocator, read->parts, &read->part_capacity, sizeof(*read->parts));
     base_free(courier->allocator, read->part_of, read->request.op_count * sizeof(*read->part_of));
     base_free(courier->allocator, read, sizeof(*read));
@@ -59,14 +59,14 @@ void router_split_read_free(struct router_courier *courier, struct router_split_
 
 /* ---- Rounds ---- */
 
-static bool op_next(const struct router_buffer *ops, size_t *cursor, struct wire_op *ret_op)
+static bool op_next(const struct base_builder *ops, size_t *cursor, struct wire_op *ret_op)
 {
-    return wire_op_next(&(struct wire_request){.ops = router_buffer_bytes(ops)}, cursor, ret_op);
+    return wire_op_next(&(struct wire_request){.ops = base_builder_bytes(ops)}, cursor, ret_op);
 }
 
 static bool result_next(const struct part *part, size_t *cursor, struct wire_result *ret_result)
 {
-    return wire_result_next(&(struct wire_answer){.results = router_buffer_bytes(&part->results)},
+    return wire_result_next(&(struct wire_answer){.results = base_builder_bytes(&part->results)},
                             cursor, ret_result);
 }
 
@@ -81,8 +81,8 @@ static uint16_t part_add(const struct router_courier *courier, struct router_spl
         read->parts = base_array_reserve(courier->allocator, read->parts, &read->part_capacity,
                                          ++read->part_count, sizeof(*read->parts));
         read->parts[i] = (struct part){.group = group,
-                                       .ops = router_buffer_empty(courier->allocator),
-                                       .results = router_buffer_empty(courier->allocator)};
+                                       .ops = base_builder_empty(courier->allocator),
+                                       .results = base_builder_empty(courier->allocator)};
     }
     router_ops_append(&read->parts[i].ops, op);
     read->parts[i].op_count++;
@@ -95,7 +95,7 @@ static void parts_send(struct router_courier *courier, struct router_split_read 
     size_t count = read->pending = read->part_count;
     for (uint32_t i = 0; i < count; i++) {
         const struct router_courier_request request = {
-            .ops = router_buffer_bytes(&read->parts[i].ops),
+            .ops = base_builder_bytes(&read->parts[i].ops),
             .op_count = read->parts[i].op_count,
             .flags = read->round == ROUND_LOCK ? 0 : read->request.flags,
             .deadline_us = read->request.deadline_us,
@@ -143,11 +143,11 @@ static void try_begin(struct router_courier *courier, struct router_split_read *
 static void confirm_begin(struct router_courier *courier, struct router_split_read *read)
 {
     for (struct part *part = read->parts; part < read->parts + read->part_count; part++) {
-        struct router_buffer stats = router_buffer_empty(courier->allocator);
+        struct base_builder stats = base_builder_empty(courier->allocator);
         struct wire_op op;
         for (size_t cursor = 0; op_next(&part->ops, &cursor, &op);)
             router_ops_append(&stats, &(struct wire_op){.type = WIRE_OP_STAT, .key = op.key});
-        router_buffer_fini(&part->ops);
+        base_builder_fini(&part->ops);
         part->ops = stats;
     }
     read->round = ROUND_CONFIRM;
@@ -160,7 +160,7 @@ void router_split_read_begin(struct router_courier *courier,
     struct router_split_read *read = base_alloc(courier->allocator, sizeof(*read));
     *read = (struct router_split_read){
         .request = *request,
-        .ops = router_buffer_empty(courier->allocator),
+        .ops = base_builder_empty(courier->allocator),
         .part_of = base_alloc(courier->allocator, request->op_count * sizeof(*read->part_of)),
         .failed_check = request->op_count,
         .next = courier->split_reads,
@@ -169,7 +169,7 @@ void router_split_read_begin(struct router_courier *courier,
     if (read->next != NULL)
         read->next->link = &read->next;
     courier->split_reads = read;
-    router_buffer_append(&read->ops, request->ops);
+    base_builder_append(&read->ops, request->ops);
     try_begin(courier, read);
 }
 
@@ -185,10 +185,10 @@ static void finish(struct router_courier *courier, struct router_split_read *rea
 /* Ends the read with one answer, which has the results in the order of the operations. */
 static void finish_answered(struct router_courier *courier, struct router_split_read *read)
 {
-    struct router_buffer bytes = router_buffer_empty(courier->allocator);
+    struct base_builder bytes = base_builder_empty(courier->allocator);
     bool holds = read->failed_check == read->request.op_count;
     uint16_t count = holds ? read->request.op_count : 0;
-    wire_answer_begin(router_buffer_grow(&bytes, WIRE_ANSWER_HEADER_SIZE), WIRE_ANSWER_HEADER_SIZE,
+    wire_answer_begin(base_builder_grow(&bytes, WIRE_ANSWER_HEADER_SIZE), WIRE_ANSWER_HEADER_SIZE,
                       holds ? WIRE_DONE : WIRE_CHECK_FAILED, 0 /* number */, read->clock,
                       holds ? read->swaps : read->failed_check);
     for (uint16_t i = 0; i < count; i++) {
@@ -199,16 +199,16 @@ static void finish_answered(struct router_courier *courier, struct router_split_
         if (bytes.size + result.bytes.size > INT32_MAX)
             result = (struct wire_result){.kind = WIRE_RESULT_ERROR, .error = WIRE_ERROR_TOO_LARGE};
         size_t size = wire_result_size(&result);
-        wire_result_write(router_buffer_grow(&bytes, size), size, &result);
+        wire_result_write(base_builder_grow(&bytes, size), size, &result);
     }
     wire_answer_end(bytes.data, bytes.size, count);
     struct wire_answer answer;
-    enum torc_status status = wire_answer_read(router_buffer_bytes(&bytes), &answer);
+    enum torc_status status = wire_answer_read(base_builder_bytes(&bytes), &answer);
     TORC_ASSERT(status == TORC_OK);
     finish(
         courier, read,
         &(struct router_outcome){.type = ROUTER_ANSWERED, .answer = &answer, .clock = read->clock});
-    router_buffer_fini(&bytes);
+    base_builder_fini(&bytes);
 }
 
 static bool versions_differ(const struct part *part, const struct wire_answer *answer)
@@ -237,7 +237,7 @@ static void answer_take(struct router_split_read *read, uint32_t part,
     read->changed |= read->clock != 0 && answer->detail != read->swaps;
     read->swaps = answer->detail;
     if (read->round != ROUND_CONFIRM) {
-        router_buffer_append(&read->parts[part].results, answer->results);
+        base_builder_append(&read->parts[part].results, answer->results);
         read->clock = answer->clock > read->clock ? answer->clock : read->clock;
     } else if (part == 0 || !TORC_MUTANT(READ_CONFIRMS_ONE_GROUP)) {
         read->changed |= versions_differ(&read->parts[part], answer);

@@ -85,7 +85,7 @@ bool router_sweep_ask(const struct router_sweep *sweep, const struct router_map 
 
 /* Moves `cursor` behind the keys of a vnode. Appends the keys if they are new. */
 static enum torc_status take_rows(const struct router_covered *covered, struct base_bytes rows,
-                                  size_t *cursor, bool is_new, struct router_buffer *ret_rows)
+                                  size_t *cursor, bool is_new, struct base_builder *ret_rows)
 {
     for (;;) {
         size_t at = *cursor;
@@ -100,13 +100,13 @@ static enum torc_status take_rows(const struct router_covered *covered, struct b
             return TORC_OK;
         }
         if (is_new && vnode == covered->vnode)
-            router_buffer_append(ret_rows, base_bytes_of(rows.data + at, *cursor - at));
+            base_builder_append(ret_rows, base_bytes_of(rows.data + at, *cursor - at));
     }
 }
 
 enum torc_status router_sweep_take(struct router_sweep *sweep, const struct router_map *map,
                                    uint32_t group, const struct wire_result *result,
-                                   struct router_buffer *rows, uint64_t *count)
+                                   struct base_builder *rows, uint64_t *count)
 {
     const struct ring *ring = map->ring;
     struct router_covered covered = {

@@ -14,7 +14,7 @@
 #include <stdint.h>
 
 #include "base/alloc.h"
-#include "router/buffer.h"
+#include "base/builder.h"
 #include "router/courier/map.h"
 #include "wire/op.h"
 
@@ -51,7 +51,7 @@ bool router_sweep_ask(const struct router_sweep *sweep, const struct router_map 
  * fit the operation. */
 enum torc_status router_sweep_take(struct router_sweep *sweep, const struct router_map *map,
                                    uint32_t group, const struct wire_result *result,
-                                   struct router_buffer *rows, uint64_t *count) TORC_MUST_CHECK;
+                                   struct base_builder *rows, uint64_t *count) TORC_MUST_CHECK;
 /* Finds the first token that is not covered. False: all are. */
 bool router_sweep_open(const struct router_sweep *sweep, const struct router_map *map,
                        uint64_t *ret_token);

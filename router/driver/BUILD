@@ -10,7 +10,6 @@ cc_library(
     deps = [
         "//base:settings",
         "//router/courier",
-        "//router:buffer",
     ],
 )
 
@@ -58,7 +57,6 @@ cc_library(
         "//net:address",
         "//router",
         "//router/courier",
-        "//router:buffer",
         "//wire:envelope",
     ],
 )

@@ -46,7 +46,6 @@ cc_library(
         ":status",
         "//base",
         "//router/courier",
-        "//router:buffer",
         "//router:torc_h",
         "//wire:op",
     ],

@@ -18,7 +18,7 @@
 #include "base/alloc.h"
 #include "base/bytes.h"
 #include "base/status.h"
-#include "router/buffer.h"
+#include "base/builder.h"
 #include "router/courier/sweep.h"
 #include "router/torc.h"
 #include "wire/op.h"
@@ -32,13 +32,13 @@ struct libtorc_walk {
     uint64_t timeout_us;    /* For each step. */
 
     struct router_sweep sweep;
-    uint32_t pending;          /* Groups that have not answered yet. */
-    bool bounded;              /* SCAN: the step did not come to the end of the ring. */
-    uint64_t bound;            /* If so, it is complete below this token. */
-    struct router_buffer rows; /* SCAN: the keys, for wire_key_next. */
-    uint64_t sum;              /* COUNT, CLEAR: the number of keys. */
-    enum torc_status status;   /* The first one that was not TORC_OK. */
-    bool unknown;              /* CLEAR: the outcome of a step is unknown. */
+    uint32_t pending;         /* Groups that have not answered yet. */
+    bool bounded;             /* SCAN: the step did not come to the end of the ring. */
+    uint64_t bound;           /* If so, it is complete below this token. */
+    struct base_builder rows; /* SCAN: the keys, for wire_key_next. */
+    uint64_t sum;             /* COUNT, CLEAR: the number of keys. */
+    enum torc_status status;  /* The first one that was not TORC_OK. */
+    bool unknown;             /* CLEAR: the outcome of a step is unknown. */
 };
 
 struct libtorc_call {

@@ -38,7 +38,7 @@ struct torc_request *torc_request_new(void)
 {
     const struct base_allocator *allocator = base_allocator_system();
     struct torc_request *request = base_alloc_zero(allocator, sizeof(*request));
-    request->ops = router_buffer_empty(allocator);
+    request->ops = base_builder_empty(allocator);
     return request;
 }
 
@@ -46,13 +46,13 @@ void torc_request_free(struct torc_request *request)
 {
     if (request == NULL)
         return;
-    router_buffer_fini(&request->ops);
+    base_builder_fini(&request->ops);
     base_free(base_allocator_system(), request, sizeof(*request));
 }
 
 void torc_request_clear(struct torc_request *request)
 {
-    router_buffer_clear(&request->ops);
+    base_builder_clear(&request->ops);
     request->op_count = 0;
     request->writes = false;
     request->error = TORC_OK;
@@ -92,7 +92,7 @@ static enum torc_status append(struct torc_request *request, struct torc_bytes k
         return fail(request, TORC_TOO_LARGE);
     op.key = bytes_of(key);
     size_t head_size = WIRE_OP_HEADER_SIZE + key_size, value_size = front.size + op.value.size;
-    uint8_t *at = router_buffer_grow(&request->ops, head_size + value_size);
+    uint8_t *at = base_builder_grow(&request->ops, head_size + value_size);
     if (front.size > 0)
         memcpy(at + head_size, front.data, front.size);
     if (key_size > key.size)

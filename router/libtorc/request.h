@@ -6,7 +6,7 @@
 #define TORC_ROUTER_LIBTORC_REQUEST_H
 
 #include "base/status.h"
-#include "router/buffer.h"
+#include "base/builder.h"
 #include "router/torc.h"
 #include "wire/op.h"
 
@@ -14,7 +14,7 @@ enum { LIBTORC_REQUEST_SIZE_MAX = 32 << 20 };
 
 /* Programs do not see the fields. */
 struct torc_request {
-    struct router_buffer ops;
+    struct base_builder ops;
     uint16_t op_count;
     bool writes;
     bool has_whole_keys;    /* Its keys name their databases (base/key.h). */

@@ -26,6 +26,5 @@ cc_library(
     ],
     deps = [
         "//base",
-        "//router:buffer",
     ],
 )

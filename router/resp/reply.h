@@ -10,25 +10,25 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
-#include "router/buffer.h"
+#include "base/builder.h"
 
 enum { ROUTER_PROTOCOL_2 = 2, ROUTER_PROTOCOL_3 = 3 };
 
-void router_reply_simple(struct router_buffer *out, const char *text);
+void router_reply_simple(struct base_builder *out, const char *text);
 /* `text` begins with the error's code ("ERR ..."). Line ends within it become spaces. */
-void router_reply_error(struct router_buffer *out, const char *text);
-void router_reply_error_bytes(struct router_buffer *out, struct base_bytes text);
-void router_reply_integer(struct router_buffer *out, int64_t number);
-void router_reply_bulk(struct router_buffer *out, struct base_bytes bytes);
-void router_reply_bulk_text(struct router_buffer *out, const char *text);
-void router_reply_null(struct router_buffer *out, unsigned protocol);
-void router_reply_null_array(struct router_buffer *out, unsigned protocol);
+void router_reply_error(struct base_builder *out, const char *text);
+void router_reply_error_bytes(struct base_builder *out, struct base_bytes text);
+void router_reply_integer(struct base_builder *out, int64_t number);
+void router_reply_bulk(struct base_builder *out, struct base_bytes bytes);
+void router_reply_bulk_text(struct base_builder *out, const char *text);
+void router_reply_null(struct base_builder *out, unsigned protocol);
+void router_reply_null_array(struct base_builder *out, unsigned protocol);
 /* These write the head of a list. The caller writes `count` items, or pairs of items, behind it. */
-void router_reply_array(struct router_buffer *out, size_t count);
-void router_reply_set(struct router_buffer *out, unsigned protocol, size_t count);
-void router_reply_push(struct router_buffer *out, unsigned protocol, size_t count);
-void router_reply_map(struct router_buffer *out, unsigned protocol, size_t pair_count);
+void router_reply_array(struct base_builder *out, size_t count);
+void router_reply_set(struct base_builder *out, unsigned protocol, size_t count);
+void router_reply_push(struct base_builder *out, unsigned protocol, size_t count);
+void router_reply_map(struct base_builder *out, unsigned protocol, size_t pair_count);
 /* Text for people: a verbatim string in RESP3, a bulk string in RESP2. */
-void router_reply_verbatim(struct router_buffer *out, unsigned protocol, struct base_bytes text);
+void router_reply_verbatim(struct base_builder *out, unsigned protocol, struct base_bytes text);
 
 #endif /* TORC_ROUTER_RESP_REPLY_H */

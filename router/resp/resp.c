@@ -16,7 +16,7 @@ void router_resp_init(struct router_resp *resp, const struct base_allocator *all
         .allocator = allocator,
         .limits = *limits,
         .bulk_left = -1,
-        .words = router_buffer_empty(allocator),
+        .words = base_builder_empty(allocator),
     };
 }
 
@@ -30,7 +30,7 @@ void router_resp_fini(struct router_resp *resp)
 {
     base_array_free(resp->allocator, resp->places, &resp->place_capacity, sizeof(*resp->places));
     base_array_free(resp->allocator, resp->args, &resp->args_capacity, sizeof(*resp->args));
-    router_buffer_fini(&resp->words);
+    base_builder_fini(&resp->words);
 }
 
 static enum router_resp_status fail(struct router_resp *resp, const char *text)
@@ -154,7 +154,7 @@ static bool quoted_read(struct router_resp *resp, struct base_bytes line, size_t
         } else {
             (*at)++;
         }
-        router_buffer_append(&resp->words, base_bytes_of(&byte, 1));
+        base_builder_append(&resp->words, base_bytes_of(&byte, 1));
     }
     return false;
 }
@@ -170,7 +170,7 @@ static bool word_read(struct router_resp *resp, struct base_bytes line, size_t *
                 return false;
             break;
         }
-        router_buffer_append(&resp->words, base_bytes_of(&byte, 1));
+        base_builder_append(&resp->words, base_bytes_of(&byte, 1));
         (*at)++;
     }
     place_add(resp, start, resp->words.size - start);
@@ -188,7 +188,7 @@ static enum router_resp_status inline_read(struct router_resp *resp, struct base
         return ROUTER_RESP_MORE;
     size_t size = end > 0 && input.data[end - 1] == '\r' ? end - 1 : end;
     struct base_bytes line = base_bytes_of(input.data, size);
-    router_buffer_clear(&resp->words);
+    base_builder_clear(&resp->words);
     for (size_t at = 0; at < line.size;) {
         if (is_space(line.data[at]) || line.data[at] == '\0') {
             at++; /* In Redis a zero byte ends the line. Here it separates words. */

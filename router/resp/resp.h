@@ -15,7 +15,7 @@
 
 #include "base/alloc.h"
 #include "base/bytes.h"
-#include "router/buffer.h"
+#include "base/builder.h"
 
 enum {
     ROUTER_RESP_INLINE_SIZE_MAX = 64 * 1024, /* For an inline command, and a line with a length. */
@@ -52,8 +52,8 @@ struct router_resp {
     size_t searched; /* The search for a line end goes on here. */
     /* Missing arguments of a multibulk command. 0: its head was not read yet. */
     uint32_t args_left;
-    int64_t bulk_left; /* The size of the next argument; -1: its length was not read yet. */
-    struct router_buffer words; /* The words of an inline command, without quotes. */
+    int64_t bulk_left;         /* The size of the next argument; -1: its length was not read yet. */
+    struct base_builder words; /* The words of an inline command, without quotes. */
     char error_text[128];
 };
 

@@ -32,6 +32,5 @@ cc_library(
         "//base",
         "//base:lua",
         "//base:md",
-        "//router:buffer",
     ],
 )

@@ -55,12 +55,12 @@ static void *resize(void *context, void *old, size_t old_size, size_t size)
 static int write_piece(lua_State *lua, const void *data, size_t size, void *bytecode)
 {
     (void)lua;
-    router_buffer_append(bytecode, base_bytes_of(data, size));
+    base_builder_append(bytecode, base_bytes_of(data, size));
     return 0;
 }
 
-bool router_script_compile(struct base_bytes text, struct router_buffer *bytecode,
-                           struct router_buffer *error)
+bool router_script_compile(struct base_bytes text, struct base_builder *bytecode,
+                           struct base_builder *error)
 {
     struct base_allocator allocator = *bytecode->allocator;
     lua_State *lua = lua_newstate(resize, &allocator);
@@ -68,9 +68,9 @@ bool router_script_compile(struct base_bytes text, struct router_buffer *bytecod
     if (is_compiled) {
         lua_dump(lua, write_piece, bytecode);
     } else {
-        router_buffer_text(error, "ERR Error compiling script (new function): ");
+        base_builder_text(error, "ERR Error compiling script (new function): ");
         for (const char *at = lua_tostring(lua, -1); *at != '\0'; at++)
-            *router_buffer_grow(error, 1) = *at == '\r' || *at == '\n' ? ' ' : (uint8_t)*at;
+            *base_builder_grow(error, 1) = *at == '\r' || *at == '\n' ? ' ' : (uint8_t)*at;
     }
     lua_close(lua);
     return is_compiled;

@@ -52,7 +52,7 @@ void *router_vm_resize(void *context, void *old, size_t old_size, size_t size)
 
 void router_vm_wipe(struct router_vm *vm)
 {
-    router_buffer_fini(&vm->scratch);
+    base_builder_fini(&vm->scratch);
     for (struct router_block *block = vm->blocks, *next; block != NULL; block = next) {
         next = block->next;
         if ((uint8_t *)(block + 1) != vm->out.data)

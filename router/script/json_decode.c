@@ -58,7 +58,7 @@ static int32_t code_unit_at(const char *at)
 }
 
 /* Converts one character from UTF-16 to UTF-8. */
-static bool read_unicode(struct decoder *decoder, struct router_buffer *out)
+static bool read_unicode(struct decoder *decoder, struct base_builder *out)
 {
     enum { HIGH = 0xd800, LOW = 0xdc00, LOW_END = 0xe000, ESCAPE_SIZE = 6 };
     int32_t code = code_unit_at(decoder->at);
@@ -75,7 +75,7 @@ static bool read_unicode(struct decoder *decoder, struct router_buffer *out)
 
     static const uint8_t leads[] = {0, 0xc0, 0xe0, 0xf0};
     int last = (code >= 0x80) + (code >= 0x800) + (code >= 0x10000);
-    uint8_t *bytes = router_buffer_grow(out, (size_t)last + 1);
+    uint8_t *bytes = base_builder_grow(out, (size_t)last + 1);
     for (int i = last; i > 0; i--, code >>= 6)
         bytes[i] = (uint8_t)(0x80 | (code & 0x3f));
     bytes[0] = (uint8_t)(leads[last] | code);
@@ -85,7 +85,7 @@ static bool read_unicode(struct decoder *decoder, struct router_buffer *out)
 static enum token read_string(struct decoder *decoder)
 {
     static const char bytes[] = "\"\\/\b\f\n\r\t", names[] = "\"\\/bfnrt";
-    struct router_buffer *out = router_lua_scratch(decoder->lua);
+    struct base_builder *out = router_lua_scratch(decoder->lua);
     for (decoder->at++;;) {
         size_t size = strcspn(decoder->at, "\"\\");
         router_lua_append(decoder->lua, out, base_bytes_of(decoder->at, size));
@@ -96,7 +96,7 @@ static enum token read_string(struct decoder *decoder)
             return invalid(decoder, "unexpected end of string");
         const char *name = memchr(names, decoder->at[1], sizeof(names) - 1);
         if (name != NULL) {
-            *router_buffer_grow(out, 1) = (uint8_t)bytes[name - names];
+            *base_builder_grow(out, 1) = (uint8_t)bytes[name - names];
             decoder->at += 2;
         } else if (decoder->at[1] != 'u') {
             return invalid(decoder, "invalid escape code");

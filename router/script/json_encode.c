@@ -8,7 +8,7 @@ enum { PIECE_SIZE = 1024 };
 struct encoder {
     lua_State *lua;
     const struct router_json_settings *settings;
-    struct router_buffer *out;
+    struct base_builder *out;
 };
 
 static void write_value(const struct encoder *encoder, int depth);
@@ -23,7 +23,7 @@ static bool is_plain(uint8_t byte)
     return byte >= ' ' && byte != '"' && byte != '\\' && byte != '/' && byte != 0x7f;
 }
 
-static void write_escaped(struct router_buffer *out, uint8_t byte)
+static void write_escaped(struct base_builder *out, uint8_t byte)
 {
     static const char bytes[] = "\"\\/\b\f\n\r\t", names[] = "\"\\/bfnrt",
                       hex[] = "0123456789abcdef";
@@ -31,13 +31,13 @@ static void write_escaped(struct router_buffer *out, uint8_t byte)
     char text[] = {'\\', 'u', '0', '0', hex[byte >> 4], hex[byte & 15]};
     if (named != NULL)
         text[1] = names[named - bytes];
-    router_buffer_append(out, base_bytes_of(text, named != NULL ? 2 : sizeof(text)));
+    base_builder_append(out, base_bytes_of(text, named != NULL ? 2 : sizeof(text)));
 }
 
 static void write_string(const struct encoder *encoder, int index)
 {
     struct base_bytes text = router_lua_check_bytes(encoder->lua, index);
-    router_buffer_text(encoder->out, "\"");
+    base_builder_text(encoder->out, "\"");
     for (size_t at = 0; at < text.size;) {
         struct base_bytes plain = base_bytes_of(text.data + at, 0);
         for (; at < text.size && plain.size < PIECE_SIZE && is_plain(text.data[at]); at++)
@@ -46,7 +46,7 @@ static void write_string(const struct encoder *encoder, int index)
         if (plain.size == 0)
             write_escaped(encoder->out, text.data[at++]);
     }
-    router_buffer_text(encoder->out, "\"");
+    base_builder_text(encoder->out, "\"");
 }
 
 static void write_number(const struct encoder *encoder, int index)
@@ -57,11 +57,11 @@ static void write_number(const struct encoder *encoder, int index)
     if (!isfinite(number) && invalid == ROUTER_JSON_OFF)
         refuse(encoder->lua, index, "must not be NaN or Inf");
     else if (!isfinite(number) && invalid == ROUTER_JSON_AS_NULL)
-        router_buffer_text(encoder->out, "null");
+        base_builder_text(encoder->out, "null");
     else if (isnan(number))
-        router_buffer_text(encoder->out, "nan");
+        base_builder_text(encoder->out, "nan");
     else
-        router_buffer_format(encoder->out, "%.*g", encoder->settings->precision, number);
+        base_builder_format(encoder->out, "%.*g", encoder->settings->precision, number);
 }
 
 /* 0: the table has to be written as an object. */
@@ -92,23 +92,23 @@ static int array_length(const struct encoder *encoder)
 static void write_object(const struct encoder *encoder, int depth)
 {
     lua_State *lua = encoder->lua;
-    router_buffer_text(encoder->out, "{");
+    base_builder_text(encoder->out, "{");
     lua_pushnil(lua);
     for (const char *separator = ""; lua_next(lua, -2); separator = ",") {
-        router_buffer_text(encoder->out, separator);
+        base_builder_text(encoder->out, separator);
         if (lua_type(lua, -2) == LUA_TSTRING) {
             write_string(encoder, -2);
         } else if (lua_type(lua, -2) == LUA_TNUMBER) {
-            router_buffer_text(encoder->out, "\"");
+            base_builder_text(encoder->out, "\"");
             write_number(encoder, -2);
-            router_buffer_text(encoder->out, "\"");
+            base_builder_text(encoder->out, "\"");
         } else {
             refuse(lua, -2, "table key must be a number or string");
         }
-        router_buffer_text(encoder->out, ":");
+        base_builder_text(encoder->out, ":");
         write_value(encoder, depth);
     }
-    router_buffer_text(encoder->out, "}");
+    base_builder_text(encoder->out, "}");
 }
 
 static void write_table(const struct encoder *encoder, int depth)
@@ -122,11 +122,11 @@ static void write_table(const struct encoder *encoder, int depth)
         return;
     }
     for (int i = 0; i < length; i++) {
-        router_buffer_text(encoder->out, i == 0 ? "[" : ",");
+        base_builder_text(encoder->out, i == 0 ? "[" : ",");
         lua_rawgeti(encoder->lua, -1, i + 1);
         write_value(encoder, depth);
     }
-    router_buffer_text(encoder->out, "]");
+    base_builder_text(encoder->out, "]");
 }
 
 /* Pops the value. */
@@ -142,9 +142,9 @@ static void write_value(const struct encoder *encoder, int depth)
     else if (type == LUA_TTABLE)
         write_table(encoder, depth + 1);
     else if (type == LUA_TBOOLEAN)
-        router_buffer_text(encoder->out, lua_toboolean(lua, -1) ? "true" : "false");
+        base_builder_text(encoder->out, lua_toboolean(lua, -1) ? "true" : "false");
     else if (type == LUA_TNIL || type == LUA_TLIGHTUSERDATA)
-        router_buffer_text(encoder->out, "null");
+        base_builder_text(encoder->out, "null");
     else
         refuse(lua, -1, "type not supported");
     lua_pop(lua, 1);

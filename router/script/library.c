@@ -1,24 +1,24 @@
 /* Small functions that the libraries share. */
 #include "router/script/script_int.h"
 
-struct router_buffer *router_lua_scratch(lua_State *lua)
+struct base_builder *router_lua_scratch(lua_State *lua)
 {
-    struct router_buffer *scratch = &router_vm_of(lua)->scratch;
-    router_buffer_clear(scratch);
+    struct base_builder *scratch = &router_vm_of(lua)->scratch;
+    base_builder_clear(scratch);
     return scratch;
 }
 
-void router_lua_append(lua_State *lua, struct router_buffer *out, struct base_bytes bytes)
+void router_lua_append(lua_State *lua, struct base_builder *out, struct base_bytes bytes)
 {
-    router_buffer_append(out, bytes);
+    base_builder_append(out, bytes);
     router_lua_spend(lua, 2 + bytes.size / ROUTER_LUA_BYTES_PER_UNIT);
 }
 
 void router_lua_push_scratch(lua_State *lua)
 {
-    struct router_buffer *scratch = &router_vm_of(lua)->scratch;
+    struct base_builder *scratch = &router_vm_of(lua)->scratch;
     lua_pushlstring(lua, scratch->size > 0 ? (const char *)scratch->data : "", scratch->size);
-    router_buffer_clear(scratch);
+    base_builder_clear(scratch);
 }
 
 void router_lua_push_bytes(lua_State *lua, struct base_bytes bytes)

@@ -10,7 +10,7 @@
 #include <lua5.1/lauxlib.h>
 #include <lua5.1/lua.h>
 
-#include "router/buffer.h"
+#include "base/builder.h"
 
 /* ---- slice.c ---- */
 
@@ -33,9 +33,9 @@ void router_lua_collect(lua_State *lua);
 /* ---- library.c ---- */
 
 /* Returns the run's scratch buffer, emptied. Its user must call no code of the script. */
-struct router_buffer *router_lua_scratch(lua_State *lua);
+struct base_builder *router_lua_scratch(lua_State *lua);
 /* Appends to a buffer, and counts the work. */
-void router_lua_append(lua_State *lua, struct router_buffer *out, struct base_bytes bytes);
+void router_lua_append(lua_State *lua, struct base_builder *out, struct base_bytes bytes);
 /* Pushes the scratch buffer as a string, and empties it. */
 void router_lua_push_scratch(lua_State *lua);
 void router_lua_push_bytes(lua_State *lua, struct base_bytes bytes);

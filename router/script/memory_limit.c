@@ -26,7 +26,7 @@ static void fail(struct router_vm *vm)
         TORC_ASSERT(false);
     }
     if (vm->run->step.state != ROUTER_SCRIPT_CALLS) /* Else the caller may read the arguments. */
-        router_buffer_fini(&vm->out);
+        base_builder_fini(&vm->out);
     vm->run->step = step;
     router_vm_wipe(vm);
 }

@@ -27,19 +27,19 @@ enum {
 
 /* ---- Packing ---- */
 
-static void pack_value(lua_State *lua, struct router_buffer *out, int depth);
+static void pack_value(lua_State *lua, struct base_builder *out, int depth);
 
 /* Writes a first byte, and the `size` low bytes of a number. */
-static void put(struct router_buffer *out, uint64_t type, size_t size, uint64_t number)
+static void put(struct base_builder *out, uint64_t type, size_t size, uint64_t number)
 {
-    uint8_t *at = router_buffer_grow(out, 1 + size);
+    uint8_t *at = base_builder_grow(out, 1 + size);
     at[0] = (uint8_t)type;
     for (size_t i = size; i > 0; i--, number >>= 8)
         at[i] = (uint8_t)number;
 }
 
 /* Uses the narrowest form, from `type` with `size` bytes on, in which `magnitude` fits. */
-static void put_narrowest(struct router_buffer *out, uint64_t type, size_t size, uint64_t magnitude,
+static void put_narrowest(struct base_builder *out, uint64_t type, size_t size, uint64_t magnitude,
                           uint64_t number)
 {
     for (; size < 8 && magnitude >> (8 * size) != 0; size *= 2)
@@ -47,7 +47,7 @@ static void put_narrowest(struct router_buffer *out, uint64_t type, size_t size,
     put(out, type, size, number);
 }
 
-static void pack_number(struct router_buffer *out, lua_Number number)
+static void pack_number(struct base_builder *out, lua_Number number)
 {
     int64_t integer = router_lua_integer_of(number);
     uint64_t bits = (uint64_t)integer;
@@ -63,7 +63,7 @@ static void pack_number(struct router_buffer *out, lua_Number number)
     }
 }
 
-static void pack_string(lua_State *lua, struct router_buffer *out, struct base_bytes text)
+static void pack_string(lua_State *lua, struct base_builder *out, struct base_bytes text)
 {
     if (text.size < 32)
         put(out, FIX_STRING + text.size, 0, 0);
@@ -87,7 +87,7 @@ static size_t count_entries(lua_State *lua, bool *ret_is_array)
     return count;
 }
 
-static void pack_table(lua_State *lua, struct router_buffer *out, int depth)
+static void pack_table(lua_State *lua, struct base_builder *out, int depth)
 {
     luaL_checkstack(lua, 4, "table too deep");
     bool is_array;
@@ -111,7 +111,7 @@ static void pack_table(lua_State *lua, struct router_buffer *out, int depth)
 }
 
 /* Pops the value. */
-static void pack_value(lua_State *lua, struct router_buffer *out, int depth)
+static void pack_value(lua_State *lua, struct base_builder *out, int depth)
 {
     int type = lua_type(lua, -1);
     router_lua_spend(lua, ROUTER_LUA_VALUE_UNITS);
@@ -132,7 +132,7 @@ static int pack(lua_State *lua)
 {
     int count = lua_gettop(lua);
     luaL_argcheck(lua, count > 0, 0, "MessagePack pack needs input.");
-    struct router_buffer *out = router_lua_scratch(lua);
+    struct base_builder *out = router_lua_scratch(lua);
     for (int i = 1; i <= count; i++) {
         lua_pushvalue(lua, i);
         pack_value(lua, out, 0);

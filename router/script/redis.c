@@ -19,21 +19,21 @@ static int raise_error(lua_State *lua, const char *text)
     return lua_error(lua);
 }
 
-static struct base_bytes *args_in(const struct router_buffer *out)
+static struct base_bytes *args_in(const struct base_builder *out)
 {
     return (void *)out->data;
 }
 
 /* Writes an array of the arguments to `out`, and their bytes behind it. They are copied, because
  * the memory limit may wipe Lua's heap while the caller reads them. Returns an error, or NULL. */
-static const char *copy_args(lua_State *lua, struct router_buffer *out)
+static const char *copy_args(lua_State *lua, struct base_builder *out)
 {
     int count = lua_gettop(lua);
     if (count == 0)
         return "ERR Please specify at least one argument for this redis lib call";
     size_t offset = (size_t)count * sizeof(struct base_bytes);
-    router_buffer_clear(out);
-    router_buffer_grow(out, offset);
+    base_builder_clear(out);
+    base_builder_grow(out, offset);
     for (int i = 1; i <= count; i++) {
         size_t begin = out->size;
         if (lua_type(lua, i) == LUA_TSTRING) {
@@ -73,12 +73,12 @@ static bool run_command(lua_State *lua)
     router_vm_stop(vm, step);
 
     /* The reply is borrowed for one step, and its conversion may take several. */
-    struct router_buffer *reply = router_lua_scratch(lua);
-    router_buffer_append(reply, vm->run->reply);
-    router_buffer_clear(&vm->out);
-    router_lua_push_reply(lua, router_buffer_bytes(reply));
+    struct base_builder *reply = router_lua_scratch(lua);
+    base_builder_append(reply, vm->run->reply);
+    base_builder_clear(&vm->out);
+    router_lua_push_reply(lua, base_builder_bytes(reply));
     bool is_ok = reply->data[0] != '-';
-    router_buffer_clear(reply);
+    base_builder_clear(reply);
     return is_ok;
 }
 

@@ -84,7 +84,7 @@ static void run_script(struct router_vm *vm)
         lua_createtable(lua, 0, 1);
         router_lua_set_text(lua, "err", lua_tostring(lua, -2));
     }
-    router_buffer_clear(&vm->out);
+    base_builder_clear(&vm->out);
     router_lua_write_reply(lua);
     lua_settop(lua, 1);
 }
@@ -98,7 +98,7 @@ static void serve_runs(void *context)
     for (;;) {
         run_script(vm);
         router_vm_stop(vm, (struct router_script_step){.state = ROUTER_SCRIPT_ENDED,
-                                                       .reply = router_buffer_bytes(&vm->out)});
+                                                       .reply = base_builder_bytes(&vm->out)});
     }
 }
 
@@ -143,7 +143,7 @@ struct router_script_step router_script_run_step(struct router_script_run *run,
     run->is_collected = false;
     router_vm_resume(vm);
     if (run->step.state == ROUTER_SCRIPT_FAILED)
-        router_buffer_fini(&vm->out);
+        base_builder_fini(&vm->out);
     if (is_over(run))
         router_vm_clean(vm);
     return run->step;

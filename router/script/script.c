@@ -46,10 +46,10 @@ static void drop_oldest(struct router_scripts *scripts)
 }
 
 struct router_script *router_scripts_load(struct router_scripts *scripts, struct base_bytes text,
-                                          struct router_buffer *error)
+                                          struct base_builder *error)
 {
     struct router_script made = {.scripts = scripts,
-                                 .bytecode = router_buffer_empty(scripts->allocator)};
+                                 .bytecode = base_builder_empty(scripts->allocator)};
     if (text.size == 0)
         text = base_bytes_text("");
     SHA1Data(text.data, text.size, made.sha);
@@ -110,7 +110,7 @@ void router_script_release(struct router_script *script)
 {
     if (script == NULL || --script->reference_count > 0)
         return;
-    router_buffer_fini(&script->bytecode);
+    base_builder_fini(&script->bytecode);
     base_free(script->scripts->allocator, script, sizeof(*script));
 }
 

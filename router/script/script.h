@@ -19,7 +19,7 @@
 
 #include "base/alloc.h"
 #include "base/bytes.h"
-#include "router/buffer.h"
+#include "base/builder.h"
 
 struct router_scripts;    /* Opaque: the interpreter, and the cache of compiled scripts. */
 struct router_script;     /* Opaque: one compiled script. */
@@ -49,7 +49,7 @@ void router_scripts_free(struct router_scripts *scripts);
 /* Compiles and caches a script, unless it is cached. The caller releases it. NULL: it does not
  * compile, and Redis's error was appended to `error`, without line end ("ERR ..."). */
 struct router_script *router_scripts_load(struct router_scripts *scripts, struct base_bytes text,
-                                          struct router_buffer *error);
+                                          struct base_builder *error);
 /* Finds a script by its SHA-1, in any case. The caller releases it. NULL: it is not cached. */
 struct router_script *router_scripts_find(struct router_scripts *scripts, struct base_bytes sha);
 /* Empties the cache. Scripts that are not released yet can still run. */

@@ -41,7 +41,7 @@ struct router_script {
     uint64_t serial;        /* From 1. */
     char sha[ROUTER_SCRIPT_SHA_SIZE + 1];
     enum router_script_access access;
-    struct router_buffer bytecode;
+    struct base_builder bytecode;
     struct router_script *prev, *next;
     UT_hash_handle hh;
 };
@@ -63,8 +63,8 @@ struct router_vm {
     struct base_allocator heap;
     struct router_block *blocks;
     size_t heap_size;
-    struct router_buffer out; /* The arguments or the reply of the last step. */
-    struct router_buffer scratch;
+    struct base_builder out; /* The arguments or the reply of the last step. */
+    struct base_builder scratch;
 };
 
 struct router_script_run {
@@ -141,10 +141,10 @@ void router_lua_seed(struct router_script_run *run, uint32_t seed);
 /* ---- shebang.c, compile.c. False: an error was appended. ---- */
 
 /* Removes a first line "#!..." from *text, but not its line end. */
-bool router_script_read_shebang(struct base_bytes *text, struct router_buffer *error,
+bool router_script_read_shebang(struct base_bytes *text, struct base_builder *error,
                                 enum router_script_access *ret_access);
-bool router_script_compile(struct base_bytes text, struct router_buffer *bytecode,
-                           struct router_buffer *error);
+bool router_script_compile(struct base_bytes text, struct base_builder *bytecode,
+                           struct base_builder *error);
 
 /* ---- from_resp.c, to_resp.c ---- */
 
@@ -155,6 +155,6 @@ void router_lua_push_error(lua_State *lua, const char *text);
 /* Pops a value, and appends its reply to `out`. Runs no code of the script, and raises no error. */
 void router_lua_write_reply(lua_State *lua);
 /* Appends a number as "%.17g" prints it. */
-void router_lua_write_number(struct router_buffer *out, lua_Number number);
+void router_lua_write_number(struct base_builder *out, lua_Number number);
 
 #endif /* TORC_ROUTER_SCRIPT_SCRIPT_INT_H */

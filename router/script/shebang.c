@@ -26,13 +26,13 @@ static struct base_bytes take_word(struct base_bytes *line)
     return word;
 }
 
-static bool refuse(struct router_buffer *error, const char *text, struct base_bytes word)
+static bool refuse(struct base_builder *error, const char *text, struct base_bytes word)
 {
-    router_buffer_format(error, "ERR %s%.*s", text, (int)word.size, (const char *)word.data);
+    base_builder_format(error, "ERR %s%.*s", text, (int)word.size, (const char *)word.data);
     return false;
 }
 
-static bool read_flags(struct base_bytes flags, struct router_buffer *error,
+static bool read_flags(struct base_bytes flags, struct base_builder *error,
                        enum router_script_access *access)
 {
     for (;;) {
@@ -49,7 +49,7 @@ static bool read_flags(struct base_bytes flags, struct router_buffer *error,
     }
 }
 
-bool router_script_read_shebang(struct base_bytes *text, struct router_buffer *error,
+bool router_script_read_shebang(struct base_bytes *text, struct base_builder *error,
                                 enum router_script_access *ret_access)
 {
     if (text->size < 2 || memcmp(text->data, "#!", 2) != 0) {

@@ -236,14 +236,14 @@ static int repeat(lua_State *lua)
     struct base_bytes text = router_lua_check_bytes(lua, 1);
     int count = luaL_checkint(lua, 2);
     size_t size = count > 0 ? text.size * (size_t)count : 0;
-    struct router_buffer *out = router_lua_scratch(lua);
-    router_buffer_reserve(out, size);
+    struct base_builder *out = router_lua_scratch(lua);
+    base_builder_reserve(out, size);
     while (out->size < size) {
         if (text.size > size - out->size)
             text.size = size - out->size;
         router_lua_append(lua, out, text);
         if (out->size < PIECE_SIZE)
-            text = router_buffer_bytes(out);
+            text = base_builder_bytes(out);
     }
     router_lua_push_scratch(lua);
     return 1;
@@ -253,8 +253,8 @@ static int repeat(lua_State *lua)
 static int map_bytes(lua_State *lua, int (*convert)(int byte))
 {
     struct base_bytes text = router_lua_check_bytes(lua, 1);
-    struct router_buffer *out = router_lua_scratch(lua);
-    router_buffer_reserve(out, text.size);
+    struct base_builder *out = router_lua_scratch(lua);
+    base_builder_reserve(out, text.size);
     for (size_t i = 0; i < text.size; i++) {
         out->data[i] =
             convert != NULL ? (uint8_t)convert(text.data[i]) : text.data[text.size - 1 - i];
@@ -294,7 +294,7 @@ static int metered(lua_State *lua)
 static int format_in_pieces(lua_State *lua)
 {
     struct base_bytes text = router_lua_check_bytes(lua, 1);
-    struct router_buffer *out = router_lua_scratch(lua);
+    struct base_builder *out = router_lua_scratch(lua);
     for (int index = 2; text.size > 0;) {
         const uint8_t *mark = memchr(text.data, '%', text.size);
         size_t size = mark == NULL ? text.size : (size_t)(mark - text.data);

@@ -93,7 +93,7 @@ static size_t place_of(const struct format *format, struct field field, size_t r
 }
 
 static void pack_number(const struct format *format, struct field field, lua_Number number,
-                        struct router_buffer *out)
+                        struct base_builder *out)
 {
     uint64_t bits;
     if (field.kind == FLOAT)
@@ -105,18 +105,18 @@ static void pack_number(const struct format *format, struct field field, lua_Num
     uint8_t bytes[INTEGER_SIZE_MAX];
     for (size_t rank = 0; rank < field.size; rank++, bits >>= 8)
         bytes[place_of(format, field, rank)] = (uint8_t)bits;
-    router_buffer_append(out, base_bytes_of(bytes, field.size));
+    base_builder_append(out, base_bytes_of(bytes, field.size));
 }
 
 static int pack(lua_State *lua)
 {
     struct format format = format_of(lua);
-    struct router_buffer *out = router_lua_scratch(lua);
+    struct base_builder *out = router_lua_scratch(lua);
     lua_pushnil(lua); /* Redis reports a missing value as nil. */
     for (int index = 2; *format.at != '\0';) {
         struct field field = read_field(&format);
         for (size_t gap = gap_before(&format, field, out->size); gap > 0; gap--)
-            *router_buffer_grow(out, 1) = 0;
+            *base_builder_grow(out, 1) = 0;
         if (field.kind == CHARS || field.kind == TERMINATED) {
             struct base_bytes text = router_lua_check_bytes(lua, index++);
             luaL_argcheck(lua, text.size >= field.size, index, "string too short");
@@ -127,7 +127,7 @@ static int pack(lua_State *lua)
             pack_number(&format, field, luaL_checknumber(lua, index++), out);
         }
         if (field.kind == PADDING || field.kind == TERMINATED)
-            *router_buffer_grow(out, 1) = 0;
+            *base_builder_grow(out, 1) = 0;
     }
     router_lua_push_scratch(lua);
     return 1;

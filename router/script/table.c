@@ -51,7 +51,7 @@ static int concat(lua_State *lua)
         lua_isnoneornil(lua, 2) ? base_bytes_text("") : router_lua_check_bytes(lua, 2);
     int length = length_of_first(lua);
     int64_t first = luaL_optint(lua, 3, 1), last = luaL_optint(lua, 4, length);
-    struct router_buffer *out = router_lua_scratch(lua);
+    struct base_builder *out = router_lua_scratch(lua);
     for (int64_t i = first; i <= last; i++) {
         lua_rawgeti(lua, 1, (int)i);
         if (!lua_isstring(lua, -1))

@@ -5,14 +5,14 @@
 
 struct writer {
     lua_State *lua;
-    struct router_buffer *out;
+    struct base_builder *out;
     bool is_resp3;     /* The client's protocol. */
     bool has_booleans; /* The script has called redis.setresp(3). */
 };
 
 static void write_value(const struct writer *writer);
 
-static void write_integer(struct router_buffer *out, int64_t number)
+static void write_integer(struct base_builder *out, int64_t number)
 {
     char text[20];
     size_t at = sizeof(text);
@@ -23,28 +23,28 @@ static void write_integer(struct router_buffer *out, int64_t number)
     } while (rest > 0);
     if (number < 0)
         text[--at] = '-';
-    router_buffer_append(out, base_bytes_of(text + at, sizeof(text) - at));
+    base_builder_append(out, base_bytes_of(text + at, sizeof(text) - at));
 }
 
-void router_lua_write_number(struct router_buffer *out, lua_Number number)
+void router_lua_write_number(struct base_builder *out, lua_Number number)
 {
     if (number != 0 && number > -1e17 && number < 1e17 && number == (lua_Number)(int64_t)number)
         write_integer(out, (int64_t)number);
     else
-        router_buffer_format(out, "%.17g", number);
+        base_builder_format(out, "%.17g", number);
 }
 
 static void write_head(const struct writer *writer, uint8_t type, int64_t number)
 {
-    *router_buffer_grow(writer->out, 1) = type;
+    *base_builder_grow(writer->out, 1) = type;
     write_integer(writer->out, number);
-    router_buffer_text(writer->out, "\r\n");
+    base_builder_text(writer->out, "\r\n");
 }
 
 static void write_body(const struct writer *writer, struct base_bytes bytes)
 {
     router_lua_append(writer->lua, writer->out, bytes);
-    router_buffer_text(writer->out, "\r\n");
+    base_builder_text(writer->out, "\r\n");
 }
 
 static void write_bulk(const struct writer *writer, struct base_bytes bytes)
@@ -59,7 +59,7 @@ static void write_line(const struct writer *writer, uint8_t type, struct base_by
     if (type == '$')
         write_head(writer, type, (int64_t)text.size);
     else
-        *router_buffer_grow(writer->out, 1) = type;
+        *base_builder_grow(writer->out, 1) = type;
     size_t begin = writer->out->size;
     write_body(writer, text);
     for (size_t i = 0; i < text.size; i++) {
@@ -70,13 +70,13 @@ static void write_line(const struct writer *writer, uint8_t type, struct base_by
 
 static void write_null(const struct writer *writer)
 {
-    router_buffer_text(writer->out, writer->is_resp3 ? "_\r\n" : "$-1\r\n");
+    base_builder_text(writer->out, writer->is_resp3 ? "_\r\n" : "$-1\r\n");
 }
 
 static void write_boolean(const struct writer *writer, bool value)
 {
     if (writer->has_booleans && writer->is_resp3)
-        router_buffer_text(writer->out, value ? "#t\r\n" : "#f\r\n");
+        base_builder_text(writer->out, value ? "#t\r\n" : "#f\r\n");
     else if (writer->has_booleans || value)
         write_head(writer, ':', value);
     else
@@ -128,7 +128,7 @@ static void write_verbatim(const struct writer *writer, const char *format, stru
         return;
     }
     write_head(writer, '=', (int64_t)text.size + 4);
-    router_buffer_format(writer->out, "%-3.3s:", format);
+    base_builder_format(writer->out, "%-3.3s:", format);
     write_body(writer, text);
 }
 

@@ -17,7 +17,7 @@ static struct router_vm *vm_new(struct router_scripts *scripts, void (*body)(voi
         .fiber = router_fiber_new(scripts->allocator, body, vm),
         .heap = {router_vm_resize, vm},
     };
-    vm->out = vm->scratch = router_buffer_empty(&vm->heap);
+    vm->out = vm->scratch = base_builder_empty(&vm->heap);
     if (vm->fiber != NULL)
         return vm;
     base_free(scripts->allocator, vm, sizeof(*vm));
@@ -26,7 +26,7 @@ static struct router_vm *vm_new(struct router_scripts *scripts, void (*body)(voi
 
 static void vm_free(struct router_vm *vm)
 {
-    router_buffer_fini(&vm->out);
+    base_builder_fini(&vm->out);
     router_vm_wipe(vm);
     router_fiber_free(vm->fiber);
     base_free(vm->scripts->allocator, vm, sizeof(*vm));
@@ -86,7 +86,7 @@ void router_vm_clean(struct router_vm *vm)
         lua_pushboolean(vm->lua, false);
         lua_rawseti(vm->lua, LUA_REGISTRYINDEX, ROUTER_VM_THREAD);
     }
-    router_buffer_clear(&vm->scratch);
+    base_builder_clear(&vm->scratch);
     if (vm->heap_size > ROUTER_VM_ALLOWANCE)
         collect_all(vm->lua);
     if (vm->heap_size > ROUTER_VM_ALLOWANCE)
@@ -102,7 +102,7 @@ void router_vm_give_back(struct router_vm *vm)
         return;
     }
     router_fiber_shrink(vm->fiber);
-    router_buffer_clear(&vm->out);
+    base_builder_clear(&vm->out);
     vm->run = NULL;
     LL_PREPEND(scripts->spare, vm);
     scripts->spare_count++;

@@ -3,20 +3,16 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/builder.h"
 #include "cluster/map.h"
 
 /* ---- Consensus messages ---- */
 
 enum { FIELD_MESSAGES = 1, FIELD_PULSE = 5 }; /* In the message Consensus. */
 
-struct growing_bytes {
-    uint8_t *data;
-    size_t size, capacity;
-};
-
 struct shard_codec_outbox {
     const struct base_allocator *allocator;
-    struct growing_bytes body;
+    struct base_builder body;
     struct base_buffer **values; /* The payload is these, one behind the other. */
     size_t value_count, values_capacity, payload_size;
     /* Memory for the entries of one message. Kept, so that a steady load allocates nothing. */
@@ -30,6 +26,7 @@ struct shard_codec_outbox *shard_codec_outbox_new(const struct base_allocator *a
 {
     struct shard_codec_outbox *outbox = base_alloc_zero(allocator, sizeof(*outbox));
     outbox->allocator = allocator;
+    outbox->body = base_builder_empty(allocator);
     return outbox;
 }
 
@@ -39,7 +36,7 @@ void shard_codec_outbox_free(struct shard_codec_outbox *outbox)
         return;
     const struct base_allocator *allocator = outbox->allocator;
     shard_codec_outbox_clear(outbox);
-    base_array_free(allocator, outbox->body.data, &outbox->body.capacity, 1);
+    base_builder_fini(&outbox->body);
     base_array_free(allocator, outbox->values, &outbox->values_capacity,
                     sizeof(struct base_buffer *));
     base_array_free(allocator, outbox->entries, &outbox->entries_capacity,
@@ -48,16 +45,6 @@ void shard_codec_outbox_free(struct shard_codec_outbox *outbox)
     base_array_free(allocator, outbox->generations, &outbox->generations_capacity,
                     sizeof(*outbox->generations));
     base_free(allocator, outbox, sizeof(*outbox));
-}
-
-static uint8_t *grow(const struct base_allocator *allocator, struct growing_bytes *growing,
-                     size_t size)
-{
-    growing->data =
-        base_array_reserve(allocator, growing->data, &growing->capacity, growing->size + size, 1);
-    uint8_t *at = growing->data + growing->size;
-    growing->size += size;
-    return at;
 }
 
 static Torc__Wire__Generation generation_message(struct base_generation generation)
@@ -121,8 +108,8 @@ static void outbox_append(struct shard_codec_outbox *outbox, int field,
     size_t size = protobuf_c_message_get_packed_size(message);
     uint8_t head[11] = {(uint8_t)(field << 3 | 2)};
     size_t head_size = 1 + varint_write(head + 1, size);
-    memcpy(grow(outbox->allocator, &outbox->body, head_size), head, head_size);
-    protobuf_c_message_pack(message, grow(outbox->allocator, &outbox->body, size));
+    memcpy(base_builder_grow(&outbox->body, head_size), head, head_size);
+    protobuf_c_message_pack(message, base_builder_grow(&outbox->body, size));
 }
 
 void shard_codec_outbox_add(struct shard_codec_outbox *outbox, uint32_t group,

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/hash.h"
+#include "base/hash_table.h"
 
 enum { PENDING_NONE = UINT32_MAX };
 
@@ -17,8 +18,8 @@ struct pending_slot {
 struct shard_pending {
     const struct base_allocator *allocator;
     struct pending_slot *slots;
-    uint32_t *index; /* Hash table with open addressing. Slot numbers, or PENDING_NONE. */
-    uint32_t slot_count, index_size, used, used_max;
+    struct base_hash_table index; /* Numbers of the used slots, by client and number. */
+    uint32_t slot_count, used, used_max;
     uint32_t first, last, free;
 };
 
@@ -29,6 +30,7 @@ struct shard_pending *shard_pending_new(const struct base_allocator *allocator, 
     TORC_ASSERT(count_max > 0 && count_max < PENDING_NONE / 4);
     struct shard_pending *pending = base_alloc_zero(allocator, sizeof(*pending));
     pending->allocator = allocator;
+    pending->index = base_hash_table_empty(allocator);
     pending->used_max = (uint32_t)count_max;
     pending->first = pending->last = PENDING_NONE;
     grow(pending);
@@ -41,7 +43,7 @@ void shard_pending_free(struct shard_pending *pending)
         return;
     const struct base_allocator *allocator = pending->allocator;
     base_free(allocator, pending->slots, pending->slot_count * sizeof(*pending->slots));
-    base_free(allocator, pending->index, pending->index_size * sizeof(*pending->index));
+    base_hash_table_fini(&pending->index);
     base_free(allocator, pending, sizeof(*pending));
 }
 
@@ -55,26 +57,24 @@ bool shard_pending_is_full(const struct shard_pending *pending)
     return pending->used == pending->used_max;
 }
 
-static uint32_t home(const struct shard_pending *pending, struct wire_client_id client,
-                     uint64_t number)
+static uint64_t id_hash(struct wire_client_id client, uint64_t number)
 {
     uint64_t id[3] = {client.high, client.low, number};
-    return (uint32_t)base_hash(base_bytes_of(id, sizeof(id))) & (pending->index_size - 1);
+    return base_hash(base_bytes_of(id, sizeof(id)));
 }
 
-/* Returns the position of the request in the index, or the free position for it. */
-static uint32_t find(const struct shard_pending *pending, struct wire_client_id client,
-                     uint64_t number)
+/* Returns the number of the request's slot, or PENDING_NONE. */
+static uint32_t find(const struct shard_pending *pending, uint64_t hash,
+                     struct wire_client_id client, uint64_t number)
 {
-    uint32_t at = home(pending, client, number);
-    while (pending->index[at] != PENDING_NONE) {
-        const struct pending_slot *slot = &pending->slots[pending->index[at]];
+    struct base_hash_search search = base_hash_table_search(&pending->index, hash);
+    while (base_hash_search_next(&search)) {
+        const struct pending_slot *slot = &pending->slots[search.item.number];
         if (slot->number == number && slot->client.low == client.low &&
             slot->client.high == client.high)
-            break;
-        at = (at + 1) & (pending->index_size - 1);
+            return (uint32_t)search.item.number;
     }
-    return at;
+    return PENDING_NONE;
 }
 
 /* Doubles the table, whose slots are all used. They keep their numbers. */
@@ -87,15 +87,7 @@ static void grow(struct shard_pending *pending)
     pending->free = pending->used;
     for (uint32_t i = pending->used; i < pending->slot_count; i++)
         pending->slots[i].after = i + 1 < pending->slot_count ? i + 1 : PENDING_NONE;
-
-    base_free(pending->allocator, pending->index, pending->index_size * sizeof(*pending->index));
-    pending->index_size = 2 * pending->slot_count;
-    TORC_ASSERT((pending->index_size & (pending->index_size - 1)) == 0);
-    pending->index = base_alloc(pending->allocator, pending->index_size * sizeof(*pending->index));
-    for (uint32_t i = 0; i < pending->index_size; i++)
-        pending->index[i] = PENDING_NONE;
-    for (uint32_t i = 0; i < pending->used; i++)
-        pending->index[find(pending, pending->slots[i].client, pending->slots[i].number)] = i;
+    base_hash_table_reserve(&pending->index, pending->slot_count);
 }
 
 void shard_pending_add(struct shard_pending *pending, struct wire_client_id client, uint64_t number,
@@ -104,8 +96,8 @@ void shard_pending_add(struct shard_pending *pending, struct wire_client_id clie
     TORC_ASSERT(!shard_pending_is_full(pending));
     if (pending->free == PENDING_NONE)
         grow(pending);
-    uint32_t at = find(pending, client, number);
-    TORC_ASSERT(pending->index[at] == PENDING_NONE);
+    uint64_t hash = id_hash(client, number);
+    TORC_ASSERT(find(pending, hash, client, number) == PENDING_NONE);
     uint32_t taken = pending->free;
     struct pending_slot *slot = &pending->slots[taken];
     pending->free = slot->after;
@@ -119,47 +111,24 @@ void shard_pending_add(struct shard_pending *pending, struct wire_client_id clie
     else
         pending->slots[pending->last].after = taken;
     pending->last = taken;
-    pending->index[at] = taken;
+    base_hash_table_add(&pending->index, hash, base_hash_number(taken));
     pending->used++;
 }
 
 bool shard_pending_has(const struct shard_pending *pending, struct wire_client_id client,
                        uint64_t number)
 {
-    return pending->index[find(pending, client, number)] != PENDING_NONE;
+    return find(pending, id_hash(client, number), client, number) != PENDING_NONE;
 }
 
 bool shard_pending_redirect(struct shard_pending *pending, struct wire_client_id client,
                             uint64_t number, uint64_t route)
 {
-    uint32_t at = find(pending, client, number);
-    if (pending->index[at] == PENDING_NONE)
+    uint32_t at = find(pending, id_hash(client, number), client, number);
+    if (at == PENDING_NONE)
         return false;
-    pending->slots[pending->index[at]].route = route;
+    pending->slots[at].route = route;
     return true;
-}
-
-/* Empties a position of the index. Moves later elements of the same probe sequence back, because a
- * search ends at the first empty position (Knuth 6.4, algorithm R). */
-static void index_remove(struct shard_pending *pending, uint32_t hole)
-{
-    uint32_t mask = pending->index_size - 1;
-    uint32_t at = hole;
-    for (;;) {
-        pending->index[hole] = PENDING_NONE;
-        for (;;) {
-            at = (at + 1) & mask;
-            if (pending->index[at] == PENDING_NONE)
-                return;
-            const struct pending_slot *slot = &pending->slots[pending->index[at]];
-            uint32_t wanted = home(pending, slot->client, slot->number);
-            /* The element may move into the hole unless its home is in (hole, at], cyclically. */
-            if (((at - wanted) & mask) >= ((at - hole) & mask))
-                break;
-        }
-        pending->index[hole] = pending->index[at];
-        hole = at;
-    }
 }
 
 static void slot_remove(struct shard_pending *pending, uint32_t taken)
@@ -182,12 +151,12 @@ static void slot_remove(struct shard_pending *pending, uint32_t taken)
 bool shard_pending_take(struct shard_pending *pending, struct wire_client_id client,
                         uint64_t number, uint64_t *ret_route)
 {
-    uint32_t at = find(pending, client, number);
-    uint32_t taken = pending->index[at];
+    uint64_t hash = id_hash(client, number);
+    uint32_t taken = find(pending, hash, client, number);
     if (taken == PENDING_NONE)
         return false;
     *ret_route = pending->slots[taken].route;
-    index_remove(pending, at);
+    base_hash_table_remove(&pending->index, hash, base_hash_number(taken));
     slot_remove(pending, taken);
     return true;
 }

@@ -91,8 +91,7 @@ static struct request_plan request_plan(struct shard_machine *machine,
                                         const struct wire_request *request)
 {
     size_t size = request->op_count * sizeof(uint64_t);
-    uint64_t *tokens =
-        (uint64_t *)(void *)shard_memory_reserve(machine->allocator, &machine->tokens, size);
+    uint64_t *tokens = (uint64_t *)(void *)base_builder_resize(&machine->tokens, size);
     struct request_plan plan = {.tokens = tokens, .record_vnode = SHARD_RECORD_VNODE_NONE};
     struct wire_op op;
     size_t cursor = 0;
@@ -530,12 +529,12 @@ enum torc_status shard_machine_apply(struct shard_machine *machine, const struct
 void shard_machine_applied(struct shard_machine *machine)
 {
     machine->unwritten = false;
-    shard_memory_trim(machine->allocator, &machine->key);
-    shard_memory_trim(machine->allocator, &machine->value);
-    shard_memory_trim(machine->allocator, &machine->tokens);
-    shard_memory_trim(machine->allocator, &machine->stored_ops);
-    shard_memory_trim(machine->allocator, &machine->locks);
-    shard_memory_trim(machine->allocator, &machine->prepared);
+    base_builder_trim(&machine->key, SHARD_MEMORY_KEPT_MAX);
+    base_builder_trim(&machine->value, SHARD_MEMORY_KEPT_MAX);
+    base_builder_trim(&machine->tokens, SHARD_MEMORY_KEPT_MAX);
+    base_builder_trim(&machine->stored_ops, SHARD_MEMORY_KEPT_MAX);
+    base_builder_trim(&machine->locks, SHARD_MEMORY_KEPT_MAX);
+    base_builder_trim(&machine->prepared, SHARD_MEMORY_KEPT_MAX);
 }
 
 /* ---- Answering ---- */

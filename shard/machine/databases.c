@@ -92,7 +92,7 @@ struct wire_request shard_request_stored(struct shard_machine *machine,
     if (machine->databases.count == 0)
         return stored;
     size_t size = 0, capacity = request->ops.size + (size_t)request->op_count * BASE_KEY_HEAD_SIZE;
-    uint8_t *at = shard_memory_reserve(machine->allocator, &machine->stored_ops, capacity);
+    uint8_t *at = base_builder_resize(&machine->stored_ops, capacity);
     for (size_t cursor = 0; wire_op_next(request, &cursor, &op);) {
         struct base_key key = base_key_read(op.key);
         if (key.kind == BASE_KEY_NAMED && key.name.size > 0 &&

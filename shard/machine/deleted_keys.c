@@ -1,4 +1,5 @@
 #include "base/hash.h"
+#include "base/hash_table.h"
 #include "base/mutant.h"
 #include "shard/machine/machine_int.h"
 
@@ -24,12 +25,8 @@ enum {
     PAGE_LETTER = 'w',
 };
 
-/* An element of the array has two unrelated parts: an item of the queue, and a bucket of the table.
- * Links are an index plus 1, or 0 for none. */
 struct place {
     uint64_t hash, clock;
-    uint32_t next; /* The next item in the bucket of `hash`. */
-    uint32_t bucket;
 };
 
 /* Invariants: `first` begins a page. The table has only the newest item of each hash. */
@@ -38,6 +35,7 @@ struct shard_deleted_keys {
     size_t capacity;      /* A power of two. */
     uint64_t first, end;  /* Numbers of the oldest item, and of the next one. */
     uint64_t floor;
+    struct base_hash_table table; /* Numbers of items. */
 };
 
 static uint64_t vnode_hash(uint32_t vnode)
@@ -54,34 +52,33 @@ static struct place *place_of(const struct shard_deleted_keys *keys, uint64_t nu
     return &keys->places[number & (keys->capacity - 1)];
 }
 
-/* Returns the link to the item with this hash, or the empty link at the end of its bucket. */
-static uint32_t *link_find(const struct shard_deleted_keys *keys, uint64_t hash)
+static struct shard_deleted_keys *keys_new(const struct base_allocator *allocator)
 {
-    uint32_t *link = &place_of(keys, hash)->bucket;
-    while (*link != 0 && keys->places[*link - 1].hash != hash)
-        link = &keys->places[*link - 1].next;
-    return link;
+    struct shard_deleted_keys *keys = base_alloc_zero(allocator, sizeof(*keys));
+    keys->table = base_hash_table_empty(allocator);
+    return keys;
+}
+
+/* Finds the number of the newest item with this hash. */
+static bool item_find(const struct shard_deleted_keys *keys, uint64_t hash, uint64_t *ret_number)
+{
+    struct base_hash_search search = base_hash_table_search(&keys->table, hash);
+    while (base_hash_search_next(&search)) {
+        if (place_of(keys, search.item.number)->hash == hash) {
+            *ret_number = search.item.number;
+            return true;
+        }
+    }
+    return false;
 }
 
 static uint64_t clock_find(const struct shard_deleted_keys *keys, uint64_t hash)
 {
-    uint32_t link = *link_find(keys, hash);
-    return link == 0 ? 0 : keys->places[link - 1].clock;
+    uint64_t number;
+    return item_find(keys, hash, &number) ? place_of(keys, number)->clock : 0;
 }
 
-/* Appends an item, for which there must be room. It takes over from an older one with its hash. */
-static void item_link(struct shard_deleted_keys *keys, uint64_t hash, uint64_t clock)
-{
-    TORC_ASSERT(keys->end - keys->first < keys->capacity);
-    struct place *place = place_of(keys, keys->end++);
-    uint32_t *link = link_find(keys, hash);
-    const struct place *older = *link == 0 ? NULL : &keys->places[*link - 1];
-    place->hash = hash;
-    place->clock = older != NULL && older->clock > clock ? older->clock : clock;
-    place->next = older != NULL ? older->next : 0;
-    *link = (uint32_t)(place - keys->places) + 1;
-}
-
+/* The new item takes over from an older one with its hash. */
 static void item_append(const struct base_allocator *allocator, struct shard_deleted_keys *keys,
                         uint64_t hash, uint64_t clock)
 {
@@ -89,20 +86,25 @@ static void item_append(const struct base_allocator *allocator, struct shard_del
         struct shard_deleted_keys old = *keys;
         keys->capacity = old.capacity == 0 ? PAGE_ITEMS : 2 * old.capacity;
         keys->places = base_alloc_zero(allocator, keys->capacity * sizeof(struct place));
-        for (keys->end = old.first; keys->end < old.end;)
-            item_link(keys, place_of(&old, keys->end)->hash, place_of(&old, keys->end)->clock);
+        for (uint64_t number = old.first; number < old.end; number++)
+            *place_of(keys, number) = *place_of(&old, number);
         base_free(allocator, old.places, old.capacity * sizeof(struct place));
     }
-    item_link(keys, hash, clock);
+    uint64_t older;
+    if (item_find(keys, hash, &older)) {
+        if (place_of(keys, older)->clock > clock)
+            clock = place_of(keys, older)->clock;
+        base_hash_table_remove(&keys->table, hash, base_hash_number(older));
+    }
+    *place_of(keys, keys->end) = (struct place){.hash = hash, .clock = clock};
+    base_hash_table_add(&keys->table, hash, base_hash_number(keys->end++));
 }
 
 static void oldest_drop(struct shard_deleted_keys *keys)
 {
-    const struct place *place = place_of(keys, keys->first++);
-    uint32_t *link = link_find(keys, place->hash);
-    TORC_ASSERT(*link != 0);
-    if (&keys->places[*link - 1] == place)
-        *link = place->next;
+    const struct place *place = place_of(keys, keys->first);
+    /* The table lacks the item if a newer one has taken over. */
+    base_hash_table_remove(&keys->table, place->hash, base_hash_number(keys->first++));
     if (place->clock > keys->floor)
         keys->floor = place->clock;
 }
@@ -113,6 +115,7 @@ void shard_deleted_keys_close(struct shard_machine *machine)
     if (keys == NULL)
         return;
     base_free(machine->allocator, keys->places, keys->capacity * sizeof(struct place));
+    base_hash_table_fini(&keys->table);
     base_free(machine->allocator, keys, sizeof(*keys));
 }
 
@@ -173,7 +176,7 @@ static void hash_add(struct shard_run *run, uint64_t hash, uint64_t clock)
 
 static void list_begin(struct shard_machine *machine)
 {
-    struct shard_deleted_keys *keys = base_alloc_zero(machine->allocator, sizeof(*keys));
+    struct shard_deleted_keys *keys = keys_new(machine->allocator);
     for (uint32_t vnode = 0; vnode >> machine->config.vnode_bits == 0; vnode++) {
         uint64_t deleted = shard_vnode_state(machine, vnode)->deleted;
         keys->floor = deleted > keys->floor ? deleted : keys->floor;
@@ -212,7 +215,7 @@ static enum torc_status page_load(struct shard_machine *machine, struct base_byt
         return TORC_DAMAGED;
     struct shard_deleted_keys *keys = machine->deleted_keys;
     if (keys == NULL) {
-        keys = machine->deleted_keys = base_alloc_zero(machine->allocator, sizeof(*keys));
+        keys = machine->deleted_keys = keys_new(machine->allocator);
         keys->first = keys->end = number * PAGE_ITEMS;
     }
     if (keys->end != number * PAGE_ITEMS || keys->end - keys->first == ITEMS_MAX)

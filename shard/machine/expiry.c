@@ -49,7 +49,7 @@ static struct base_bytes index_key(struct shard_machine *machine, uint64_t expir
                                    uint64_t token, struct base_bytes key)
 {
     size_t size = SHARD_KEY_INDEX_SIZE + key.size;
-    uint8_t *at = shard_memory_reserve(machine->allocator, &machine->key, size);
+    uint8_t *at = base_builder_resize(&machine->key, size);
     shard_key_index_write(at, machine->config.group, expiry_ms, token, key);
     return base_bytes_of(at, size);
 }
@@ -72,7 +72,7 @@ static void search_skip(struct shard_machine *machine, const struct removal *row
 {
     struct shard_index_search *search = &machine->search;
     size_t size = SHARD_KEY_INDEX_SIZE + row->key.size;
-    uint8_t *at = shard_memory_reserve(machine->allocator, &search->from, size + 1);
+    uint8_t *at = base_builder_resize(&search->from, size + 1);
     shard_key_index_write(at, machine->config.group, row->expiry_ms, token, row->key);
     at[size] = 0; /* Nothing sorts between a key and the same key with a zero byte appended. */
     search->from_size = size + 1;

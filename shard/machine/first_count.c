@@ -9,7 +9,7 @@ enum { STEP_ROWS_MAX = 2048, STEP_BYTES_MAX = 512 << 10 };
 struct step {
     struct shard_run *run;
     struct shard_first_count count; /* Its key is in `last`, with a zero byte behind it. */
-    struct shard_memory last;
+    struct base_builder last;
     size_t rows, bytes;
     /* The sums of the rows that were read. They go into the batch only when no merge reads it. */
     struct store_batch *sums;
@@ -17,7 +17,7 @@ struct step {
 
 static void last_key_set(struct step *step, struct base_bytes key)
 {
-    uint8_t *at = shard_memory_reserve(step->run->machine->allocator, &step->last, key.size + 1);
+    uint8_t *at = base_builder_resize(&step->last, key.size + 1);
     if (key.size > 0)
         memcpy(at, key.data, key.size);
     at[key.size] = 0; /* This makes the next higher key, where the count goes on. */
@@ -72,7 +72,9 @@ static void count_set(struct shard_run *run, const struct shard_first_count *cou
 static enum torc_status step_run(struct shard_run *run)
 {
     struct shard_machine *machine = run->machine;
-    struct step step = {.run = run, .count = *shard_sums_first_count(machine->sums)};
+    struct step step = {.run = run,
+                        .count = *shard_sums_first_count(machine->sums),
+                        .last = base_builder_empty(machine->allocator)};
     if (step.count.is_done)
         return TORC_OK;
     last_key_set(&step, step.count.last_key);
@@ -91,7 +93,7 @@ static enum torc_status step_run(struct shard_run *run)
             store_batch_put(run->batch, key, value);
     }
     store_batch_free(step.sums);
-    shard_memory_free(machine->allocator, &step.last);
+    base_builder_fini(&step.last);
     return status == TORC_NOT_FOUND ? TORC_OK : status;
 }
 

@@ -7,25 +7,6 @@
 
 /* ---- Memory ---- */
 
-uint8_t *shard_memory_reserve(const struct base_allocator *allocator, struct shard_memory *memory,
-                              size_t size)
-{
-    memory->data = base_array_reserve(allocator, memory->data, &memory->capacity, size, 1);
-    return memory->data;
-}
-
-void shard_memory_free(const struct base_allocator *allocator, struct shard_memory *memory)
-{
-    base_array_free(allocator, memory->data, &memory->capacity, 1);
-    memory->data = NULL;
-}
-
-void shard_memory_trim(const struct base_allocator *allocator, struct shard_memory *memory)
-{
-    if (memory->capacity > SHARD_MEMORY_KEPT_MAX)
-        shard_memory_free(allocator, memory);
-}
-
 /* ---- Opening ---- */
 
 /* TORC_OK, TORC_NOT_FOUND, TORC_DAMAGED, TORC_NEWER. */
@@ -130,6 +111,9 @@ enum torc_status shard_machine_open(const struct shard_machine_config *config, s
     machine->kv = kv;
     machine->allocator = allocator;
     machine->settings.limits = config->limits;
+    machine->key = machine->value = machine->tokens = base_builder_empty(allocator);
+    machine->stored_ops = machine->locks = machine->prepared = base_builder_empty(allocator);
+    machine->search.from = base_builder_empty(allocator);
     shard_vnode_pages_init(machine);
     machine->vnodes_version = 1;
     shard_records_init(&machine->records, allocator);
@@ -160,11 +144,11 @@ void shard_machine_close(struct shard_machine *machine)
     shard_deleted_keys_close(machine);
     shard_vnodes_close(machine);
     shard_sums_free(machine->sums);
-    shard_memory_free(allocator, &machine->search.from);
-    shard_memory_free(allocator, &machine->key);
-    shard_memory_free(allocator, &machine->value);
-    shard_memory_free(allocator, &machine->tokens);
-    shard_memory_free(allocator, &machine->stored_ops);
+    base_builder_fini(&machine->search.from);
+    base_builder_fini(&machine->key);
+    base_builder_fini(&machine->value);
+    base_builder_fini(&machine->tokens);
+    base_builder_fini(&machine->stored_ops);
     shard_vnode_pages_fini(machine);
     base_free(allocator, machine, sizeof(*machine));
 }

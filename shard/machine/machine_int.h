@@ -8,6 +8,7 @@
 #define TORC_SHARD_MACHINE_MACHINE_INT_H
 
 #include "base/assert.h"
+#include "base/builder.h"
 #include "base/hlc.h"
 #include "ring/token.h"
 #include "shard/machine/arrivals.h"
@@ -24,19 +25,8 @@
  * the group's clock overflow. */
 #define SHARD_CLOCK_STAMP_MAX (UINT64_MAX / 2)
 
-/* A struct shard_memory that has grown larger, in bytes, is freed after the batch was written. */
+/* A buffer of the machine that has grown larger, in bytes, is freed after the batch was written. */
 enum { SHARD_MEMORY_KEPT_MAX = 1024 * 1024 };
-
-/* A growing buffer that is reused, so that a steady load allocates nothing. */
-struct shard_memory {
-    uint8_t *data;
-    size_t capacity;
-};
-uint8_t *shard_memory_reserve(const struct base_allocator *allocator, struct shard_memory *memory,
-                              size_t size);
-void shard_memory_free(const struct base_allocator *allocator, struct shard_memory *memory);
-/* Frees the buffer if it is larger than SHARD_MEMORY_KEPT_MAX. */
-void shard_memory_trim(const struct base_allocator *allocator, struct shard_memory *memory);
 
 /* The vnodes whose writes are reported to the leader, which copies them to another group. */
 struct shard_vnodes_watch {
@@ -70,7 +60,7 @@ enum shard_blocker {
  * blocked, and the search does not look at them again. When a blocker goes away, the search goes
  * back to the earliest key that it may have blocked. */
 struct shard_index_search {
-    struct shard_memory from; /* A key of the index. */
+    struct base_builder from; /* A key of the index. */
     size_t from_size;         /* 0: the search begins at the start of the index. */
     /* For each blocker: no key that it blocks expired earlier. 0: it blocks none. */
     uint64_t blocked_ms[SHARD_BLOCKER_COUNT];
@@ -102,8 +92,8 @@ struct shard_machine {
     bool unwritten; /* Applied changes are not yet written to kv. */
     struct shard_machine_counters counters;
 
-    struct shard_memory key, value; /* Buffers for the row that is being read or written. */
-    struct shard_memory tokens;     /* uint64_t for each operation of the current request. */
+    struct base_builder key, value; /* Buffers for the row that is being read or written. */
+    struct base_builder tokens;     /* uint64_t for each operation of the current request. */
     struct shard_drafts drafts;
     /* The work since the machine was opened, and its count at the last shard_machine_take_work. */
     uint64_t work, work_taken;
@@ -116,7 +106,7 @@ struct shard_machine {
     uint64_t databases_epoch; /* and the epoch of that vnode then. 0: none. */
     uint64_t rows_walked;
     uint32_t swaps_prepared;
-    struct shard_memory stored_ops; /* For shard_request_stored. */
+    struct base_builder stored_ops; /* For shard_request_stored. */
 
     struct shard_deleted_keys *deleted_keys; /* NULL: no deletion was remembered yet. */
 
@@ -126,7 +116,7 @@ struct shard_machine {
     /* Buffers for the current PREPARE: the rows that its request would write, ... */
     struct store_batch *tentative;
     struct shard_outcomes *tentative_outcomes; /* ... its answer, ... */
-    struct shard_memory locks, prepared;       /* ... its locks, and the row that is stored. */
+    struct base_builder locks, prepared;       /* ... its locks, and the row that is stored. */
 };
 
 /* Returns true if the rules of feature level 7 hold. They change what entries do, so all replicas

@@ -152,7 +152,7 @@ static void open_put(struct shard_run *run, const struct move_entry *entry)
     uint8_t key[SHARD_KEY_VNODE_SIZE];
     size_t rows_size = TORC_MUTANT(MOVE_OPEN_UNNAMED) ? 0 : entry->rows.size;
     size_t size = SHARD_OPEN_HEAD_SIZE + rows_size;
-    uint8_t *value = shard_memory_reserve(machine->allocator, &machine->value, size);
+    uint8_t *value = base_builder_resize(&machine->value, size);
     shard_key_open_write(key, machine->config.group, entry->vnode);
     shard_open_head_write(value);
     if (rows_size > 0)
@@ -189,9 +189,7 @@ static enum torc_status gone_collect(struct shard_run *run, struct shard_merge *
             *ret_size = size;
             return status;
         }
-        uint8_t *at = shard_memory_reserve(machine->allocator, &machine->value,
-                                           size + GONE_HEAD_SIZE + key.size) +
-                      size;
+        uint8_t *at = base_builder_resize(&machine->value, size + GONE_HEAD_SIZE + key.size) + size;
         base_put_le64(at, token);
         base_put_le64(at + 8, data.expiry_ms);
         base_put_le16(at + 16, (uint16_t)key.size);

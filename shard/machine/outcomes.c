@@ -9,7 +9,7 @@ struct shard_outcomes {
     const struct base_allocator *allocator;
     struct outcome *items;
     size_t count, capacity;
-    struct shard_memory bytes; /* All answers. */
+    struct base_builder bytes; /* All answers. */
     size_t size;               /* Used part of `bytes`. */
 };
 
@@ -17,6 +17,7 @@ struct shard_outcomes *shard_outcomes_new(const struct base_allocator *allocator
 {
     struct shard_outcomes *outcomes = base_alloc_zero(allocator, sizeof(*outcomes));
     outcomes->allocator = allocator;
+    outcomes->bytes = base_builder_empty(allocator);
     return outcomes;
 }
 
@@ -24,7 +25,7 @@ void shard_outcomes_free(struct shard_outcomes *outcomes)
 {
     if (outcomes == NULL)
         return;
-    shard_memory_free(outcomes->allocator, &outcomes->bytes);
+    base_builder_fini(&outcomes->bytes);
     base_array_free(outcomes->allocator, outcomes->items, &outcomes->capacity,
                     sizeof(struct outcome));
     base_free(outcomes->allocator, outcomes, sizeof(*outcomes));
@@ -34,7 +35,7 @@ void shard_outcomes_clear(struct shard_outcomes *outcomes)
 {
     outcomes->count = 0;
     outcomes->size = 0;
-    shard_memory_trim(outcomes->allocator, &outcomes->bytes);
+    base_builder_trim(&outcomes->bytes, SHARD_MEMORY_KEPT_MAX);
 }
 
 bool shard_outcomes_next(const struct shard_outcomes *outcomes, size_t *cursor,
@@ -52,8 +53,7 @@ bool shard_outcomes_next(const struct shard_outcomes *outcomes, size_t *cursor,
 /* Returns room for `size` more bytes. The caller adds to outcomes->size what it has written. */
 static uint8_t *outcomes_reserve(struct shard_outcomes *outcomes, size_t size)
 {
-    uint8_t *bytes =
-        shard_memory_reserve(outcomes->allocator, &outcomes->bytes, outcomes->size + size);
+    uint8_t *bytes = base_builder_resize(&outcomes->bytes, outcomes->size + size);
     return bytes + outcomes->size;
 }
 

@@ -37,7 +37,7 @@ void shard_precommit_run(struct shard_run *run, struct base_bytes value)
     if (txn_participant_state(machine->participant, &entry.attempt) != TXN_PREPARED ||
         txn_participant_precommitted(machine->participant, &entry.attempt))
         return;
-    uint8_t *row = shard_memory_reserve(machine->allocator, &machine->prepared, 1 + value.size);
+    uint8_t *row = base_builder_resize(&machine->prepared, 1 + value.size);
     row[0] = SHARD_STATE_VERSION;
     memcpy(row + 1, value.data, value.size);
     shard_run_put(run, attempt_key(machine, SHARD_ATTEMPT_PRECOMMITTED, &entry.attempt, &key),

@@ -9,7 +9,6 @@ enum {
     BLOCK_HEAD_SIZE = 8,
     RECORD_HEAD_SIZE = 40,
     ID_SIZE = 24, /* Client and number, the first bytes of a record. */
-    TABLE_SIZE_MIN = 64,
 };
 
 struct shard_record_node {
@@ -33,7 +32,8 @@ struct shard_record_block {
 
 void shard_records_init(struct shard_records *records, const struct base_allocator *allocator)
 {
-    *records = (struct shard_records){.allocator = allocator};
+    *records =
+        (struct shard_records){.allocator = allocator, .table = base_hash_table_empty(allocator)};
     shard_chunks_init(&records->chunks, allocator);
 }
 
@@ -82,8 +82,7 @@ void shard_records_fini(struct shard_records *records)
         block_free(records, records->heap[i]);
     base_array_free(records->allocator, records->heap, &records->heap_capacity,
                     sizeof(struct shard_record_block *));
-    base_free(records->allocator, records->table,
-              records->table_size * sizeof(struct shard_record_slot));
+    base_hash_table_fini(&records->table);
     shard_chunks_fini(&records->chunks);
 }
 
@@ -123,87 +122,28 @@ static uint64_t id_hash(const uint8_t *id)
     return base_hash(base_bytes_of(id, TORC_MUTANT(RECORD_BY_SESSION) ? 16 : ID_SIZE));
 }
 
-static size_t table_next(const struct shard_records *records, size_t at)
+static bool table_has(const struct shard_records *records, const struct shard_record_node *node)
 {
-    return (at + 1) & (records->table_size - 1);
-}
-
-/* The place at which the search for a hash begins. */
-static size_t table_home(const struct shard_records *records, uint64_t hash)
-{
-    TORC_ASSERT(records->table_size > 0);
-    return (size_t)hash & (records->table_size - 1);
-}
-
-static void table_link(struct shard_records *records, const struct shard_record_node *node)
-{
-    size_t at = table_home(records, node->hash);
-    while (records->table[at].node != NULL)
-        at = table_next(records, at);
-    records->table[at] = (struct shard_record_slot){.hash = node->hash, .node = node};
-}
-
-static size_t table_place(const struct shard_records *records, const struct shard_record_node *node)
-{
-    size_t at = table_home(records, node->hash);
-    while (records->table[at].node != node) {
-        TORC_ASSERT(records->table[at].node != NULL);
-        at = table_next(records, at);
+    struct base_hash_search search = base_hash_table_search(&records->table, node->hash);
+    while (base_hash_search_next(&search)) {
+        if (search.item.pointer == node)
+            return true;
     }
-    return at;
-}
-
-/* Removes a node, and moves later ones into the gap if their own search still finds them there. So
- * the table needs no markers for deleted places, which would slow down searches. (Knuth, The Art of
- * Computer Programming, vol. 3, section 6.4, algorithm R.) */
-static void table_unlink(struct shard_records *records, const struct shard_record_node *node)
-{
-    size_t hole = table_place(records, node);
-    for (size_t at = table_next(records, hole); records->table[at].node != NULL;
-         at = table_next(records, at)) {
-        size_t home = table_home(records, records->table[at].hash);
-        size_t mask = records->table_size - 1;
-        if (((at - home) & mask) < ((at - hole) & mask))
-            continue;
-        records->table[hole] = records->table[at];
-        hole = at;
-    }
-    records->table[hole] = (struct shard_record_slot){0};
-}
-
-/* Makes room for one more record. Half of the table stays empty, so a search usually costs a single
- * cache miss, whether it finds the record or not. */
-static void table_reserve(struct shard_records *records)
-{
-    if (records->count < records->table_size / 2)
-        return;
-    size_t old_size = records->table_size;
-    struct shard_record_slot *old = records->table;
-    records->table_size = old_size == 0 ? TABLE_SIZE_MIN : old_size * 2;
-    records->table =
-        base_alloc_zero(records->allocator, records->table_size * sizeof(struct shard_record_slot));
-    for (size_t i = 0; i < old_size; i++) {
-        if (old[i].node != NULL)
-            table_link(records, old[i].node);
-    }
-    base_free(records->allocator, old, old_size * sizeof(struct shard_record_slot));
+    return false;
 }
 
 bool shard_records_find(const struct shard_records *records, struct wire_client_id client,
                         uint64_t number, uint64_t clock, struct shard_record *ret_record)
 {
-    if (records->table_size == 0)
+    if (records->count == 0)
         return false;
     uint8_t id[ID_SIZE];
     base_put_le64(id, client.high);
     base_put_le64(id + 8, client.low);
     base_put_le64(id + 16, number);
-    uint64_t hash = id_hash(id);
-    const struct shard_record_node *node;
-    for (size_t place = table_home(records, hash); (node = records->table[place].node) != NULL;
-         place = table_next(records, place)) {
-        if (records->table[place].hash != hash)
-            continue;
+    struct base_hash_search search = base_hash_table_search(&records->table, id_hash(id));
+    while (base_hash_search_next(&search)) {
+        const struct shard_record_node *node = search.item.pointer;
         const uint8_t *at = node->block->bytes + node->at;
         if (memcmp(at, id, TORC_MUTANT(RECORD_BY_SESSION) ? 16 : ID_SIZE) != 0)
             continue;
@@ -269,7 +209,6 @@ static void block_add(struct shard_records *records, struct shard_record_block *
                       const struct shard_record *record)
 {
     TORC_ASSERT(block->count < block->count_max);
-    table_reserve(records);
     TORC_ASSERT(block->size <= UINT32_MAX);
     struct shard_record_node *node = &block->nodes[block->count++];
     *node = (struct shard_record_node){
@@ -281,7 +220,7 @@ static void block_add(struct shard_records *records, struct shard_record_block *
     block->size += record_size(record);
     if (record->last_time > block->last_time)
         block->last_time = record->last_time;
-    table_link(records, node);
+    base_hash_table_add(&records->table, node->hash, base_hash_pointer(node));
     records->count++;
     records->bytes += record_size(record);
 }
@@ -340,8 +279,11 @@ bool shard_records_expire(struct shard_records *records, uint64_t clock, uint64_
     if (!shard_records_due(records, clock))
         return false;
     struct shard_record_block *block = heap_pop(records);
-    for (uint32_t i = 0; i < block->count; i++)
-        table_unlink(records, &block->nodes[i]);
+    for (uint32_t i = 0; i < block->count; i++) {
+        struct shard_record_node *node = &block->nodes[i];
+        bool removed = base_hash_table_remove(&records->table, node->hash, base_hash_pointer(node));
+        TORC_ASSERT(removed);
+    }
     TORC_ASSERT(records->count >= block->count && records->bytes >= block->size);
     records->count -= block->count;
     records->bytes -= block->size;
@@ -454,7 +396,7 @@ void shard_records_check(const struct shard_records *records)
         for (uint32_t k = 0; k < block->count; k++) {
             const struct shard_record_node *node = &block->nodes[k];
             TORC_ASSERT(node->hash == id_hash(block->bytes + node->at));
-            TORC_ASSERT(records->table[table_place(records, node)].hash == node->hash);
+            TORC_ASSERT(table_has(records, node));
             struct shard_record record = record_fields(block->bytes + node->at);
             last_time = record.last_time > last_time ? record.last_time : last_time;
         }

@@ -20,6 +20,7 @@
 
 #include "base/alloc.h"
 #include "base/bytes.h"
+#include "base/hash_table.h"
 #include "base/status.h"
 #include "shard/machine/chunks.h"
 #include "wire/op.h"
@@ -36,20 +37,12 @@ struct shard_record {
 };
 
 struct shard_record_block;
-struct shard_record_node;
-
-/* A place in the hash table. It has the whole hash, so that a search rarely reads other records. */
-struct shard_record_slot {
-    uint64_t hash;
-    const struct shard_record_node *node; /* NULL: empty. */
-};
 
 /* Defined here so that it can be embedded. Only records.c may change the fields. */
 struct shard_records {
     const struct base_allocator *allocator;
     struct shard_chunks chunks;
-    struct shard_record_slot *table;  /* Hash table by request id, with linear probing. */
-    size_t table_size;                /* A power of two, or 0. At most half of it is used. */
+    struct base_hash_table table;     /* The node of each record, by request id. */
     struct shard_record_block **heap; /* Closed blocks. The first one expires first. */
     size_t heap_count, heap_capacity;
     struct shard_record_block *open; /* Block of the current entry. NULL: it has no record yet. */

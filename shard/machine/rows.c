@@ -13,7 +13,7 @@ static struct base_bytes data_key(struct shard_machine *machine, uint64_t token,
                                   struct base_bytes key)
 {
     size_t size = SHARD_KEY_DATA_SIZE + key.size;
-    uint8_t *at = shard_memory_reserve(machine->allocator, &machine->key, size);
+    uint8_t *at = base_builder_resize(&machine->key, size);
     shard_key_data_write(at, machine->config.group, token, key);
     return base_bytes_of(at, size);
 }
@@ -163,8 +163,7 @@ void shard_row_release(struct shard_row *row)
 uint8_t *shard_row_value(struct shard_run *run, size_t size)
 {
     struct shard_machine *machine = run->machine;
-    return shard_memory_reserve(machine->allocator, &machine->value, SHARD_DATA_HEAD_SIZE + size) +
-           SHARD_DATA_HEAD_SIZE;
+    return base_builder_resize(&machine->value, SHARD_DATA_HEAD_SIZE + size) + SHARD_DATA_HEAD_SIZE;
 }
 
 /* Reports the key to the leader if it copies the vnode to another group. */

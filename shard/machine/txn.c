@@ -182,7 +182,7 @@ static void mark_raise(struct shard_run *run, const struct txn_attempt *mark)
  * move. */
 static uint8_t *prepared_grow(struct shard_machine *machine, size_t *size, size_t more)
 {
-    uint8_t *bytes = shard_memory_reserve(machine->allocator, &machine->prepared, *size + more);
+    uint8_t *bytes = base_builder_resize(&machine->prepared, *size + more);
     *size += more;
     return bytes + *size - more;
 }
@@ -293,8 +293,8 @@ static enum torc_status prepare_evaluate(struct shard_run *run,
         prepare_outcome(run, &entry->attempt, TXN_PREPARE_AGAIN, base_bytes_of(NULL, 0));
     } else {
         size_t size = request.op_count * sizeof(struct txn_lock_want);
-        struct txn_lock_want *wants = (struct txn_lock_want *)(void *)shard_memory_reserve(
-            machine->allocator, &machine->locks, size);
+        struct txn_lock_want *wants =
+            (struct txn_lock_want *)(void *)base_builder_resize(&machine->locks, size);
         size_t count = shard_txn_wants(&request, wants);
         txn_participant_prepare(machine->participant, &entry->attempt, &entry->age, since, wants,
                                 count);
@@ -380,8 +380,7 @@ static enum torc_status prepared_end(struct shard_run *run, const struct txn_att
     if (shard_run_get(run, row_key, &held) != TORC_OK)
         return TORC_DAMAGED;
     /* Copies the row: its bytes may be in the batch, which moves when the changes are added. */
-    uint8_t *bytes =
-        shard_memory_reserve(machine->allocator, &machine->prepared, held.bytes.size + 1);
+    uint8_t *bytes = base_builder_resize(&machine->prepared, held.bytes.size + 1);
     struct base_bytes row = base_bytes_of(bytes, held.bytes.size);
     memcpy(bytes, held.bytes.data, held.bytes.size);
     if (held.handle != NULL)
@@ -489,7 +488,7 @@ enum torc_status shard_txn_commit(struct shard_run *run, const struct txn_entry_
     if (status != TORC_OK)
         return status;
     size_t size = UNFINISHED_HEAD_SIZE + entry->groups.size;
-    uint8_t *row = shard_memory_reserve(machine->allocator, &machine->prepared, size);
+    uint8_t *row = base_builder_resize(&machine->prepared, size);
     memset(row, 0, UNFINISHED_HEAD_SIZE);
     row[0] = SHARD_STATE_VERSION;
     memcpy(row + UNFINISHED_HEAD_SIZE, entry->groups.data, entry->groups.size);

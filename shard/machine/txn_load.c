@@ -57,8 +57,8 @@ static enum torc_status prepared_load(struct shard_machine *machine, struct base
     if (status != TORC_OK)
         return status;
     size_t size = ((size_t)prepared.lock_count + 1) * sizeof(struct txn_lock_want), count = 0;
-    struct txn_lock_want *wants = (struct txn_lock_want *)(void *)shard_memory_reserve(
-        machine->allocator, &machine->locks, size);
+    struct txn_lock_want *wants =
+        (struct txn_lock_want *)(void *)base_builder_resize(&machine->locks, size);
     for (size_t at = 0; shard_prepared_lock_next(prepared.locks, &at, &wants[count]);)
         count++;
     enum txn_state state = txn_participant_state(machine->participant, &attempt);
@@ -151,6 +151,6 @@ void shard_txn_close(struct shard_machine *machine)
     txn_participant_free(machine->participant);
     store_batch_free(machine->tentative);
     shard_outcomes_free(machine->tentative_outcomes);
-    shard_memory_free(allocator, &machine->locks);
-    shard_memory_free(allocator, &machine->prepared);
+    base_builder_fini(&machine->locks);
+    base_builder_fini(&machine->prepared);
 }

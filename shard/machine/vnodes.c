@@ -141,7 +141,7 @@ enum torc_status shard_vnode_row(struct shard_machine *machine, struct base_byte
 {
     TORC_ASSERT(!machine->unwritten);
     size_t size = SHARD_KEY_DATA_SIZE + key.size;
-    uint8_t *at = shard_memory_reserve(machine->allocator, &machine->key, size);
+    uint8_t *at = base_builder_resize(&machine->key, size);
     shard_key_data_write(at, machine->config.group, ring_token(key, machine->config.vnode_bits),
                          key);
     struct store_value held;

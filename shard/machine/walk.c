@@ -97,8 +97,7 @@ static void key_append(struct shard_machine *machine, const struct wire_op *op,
 {
     struct base_key read = base_key_read(key);
     size_t size = WIRE_KEY_HEADER_SIZE + BASE_KEY_HEAD_SIZE + key.size;
-    uint8_t *at =
-        shard_memory_reserve(machine->allocator, &machine->value, found->size + size) + found->size;
+    uint8_t *at = base_builder_resize(&machine->value, found->size + size) + found->size;
     if (op->type == WIRE_OP_SCAN && (op->flags & WIRE_OP_ALL_DATABASES) == 0)
         key = read.name;
     else if (op->type == WIRE_OP_SCAN && read.name.size <= UINT16_MAX - BASE_KEY_HEAD_SIZE)
@@ -222,9 +221,8 @@ static struct base_bytes cover_write(struct shard_run *run, const struct wire_op
     uint32_t count =
         found->next == 0 ? found->vnodes : ring_vnode(found->next - 1, bits) + 1 - first;
     size_t size = found->counts == NULL ? found->size : 0, counts_size = count * sizeof(uint32_t);
-    uint8_t *at = shard_memory_reserve(machine->allocator, &machine->value,
-                                       size + sizeof(found->databases) + counts_size +
-                                           wire_cover_size(count));
+    uint8_t *at = base_builder_resize(&machine->value, size + sizeof(found->databases) +
+                                                           counts_size + wire_cover_size(count));
     if ((op->flags & WIRE_OP_LIST_DATABASES) != 0) {
         memcpy(at, found->databases, sizeof(found->databases));
         size = sizeof(found->databases);

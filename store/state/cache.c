@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/hash.h"
+#include "base/hash_table.h"
 #include "store/state/kv_int.h"
 
 enum {
@@ -13,7 +14,7 @@ enum {
     ROW_SIZE_MAX = 64 << 10,
     /* The table has room for rows of twice this size on average, so it never grows. */
     ROW_SIZE_USUAL = 128,
-    TABLE_SIZE_MIN = 64,
+    COUNT_MAX_MIN = 32,
     PREFIX_BITS = 12, /* Bits of the hash of a prefix. A collision only costs a search. */
 };
 
@@ -24,15 +25,10 @@ struct row {
     uint8_t bytes[]; /* The key, then the value. */
 };
 
-struct slot {
-    uint64_t hash;
-    uint64_t place; /* Position of the row plus 1. 0: the slot is empty. */
-};
-
 /*
  * Positions count all bytes ever written to the ring. A row is at its position modulo the ring's
- * size, in one piece. Invariant: tail <= positions of rows < head <= tail + ring_size. The row of
- * each used slot exists and has the slot's hash.
+ * size, in one piece. Invariant: tail <= positions of rows < head <= tail + ring_size. The row at
+ * each position in the table exists and has the hash under which it is there.
  */
 struct cache {
     struct store_kv kv; /* First. */
@@ -41,9 +37,9 @@ struct cache {
     uint8_t *ring;
     size_t ring_size;
     uint64_t head, tail;
-    struct slot *table; /* Open addressing with linear probing, at most half full. */
-    size_t table_size, count;
-    /* The used slots, by the prefix of their keys. The table is far larger than the processor's
+    struct base_hash_table table; /* The position of the newest row of each cached key. */
+    size_t count_max;
+    /* The rows in the table, by the prefix of their keys. The table is far larger than the processor's
      * cache, and a write need not search it if no cached key has its prefix. */
     uint32_t prefix_counts[1 << PREFIX_BITS];
     /* Values that callers still hold. While there are any, no byte of the ring may change. */
@@ -89,68 +85,39 @@ static uint32_t *prefix_count(struct cache *cache, struct base_bytes key)
     return &cache->prefix_counts[prefix * UINT64_C(0x9e3779b97f4a7c15) >> (64 - PREFIX_BITS)];
 }
 
-static size_t slot_next(const struct cache *cache, size_t at)
+/* Finds the position of the key's row. Returns false if the key is not cached. */
+static bool table_find(const struct cache *cache, uint64_t hash, struct base_bytes key,
+                       uint64_t *ret_position)
 {
-    return (at + 1) & (cache->table_size - 1);
-}
-
-static size_t slot_home(const struct cache *cache, uint64_t hash)
-{
-    return (size_t)hash & (cache->table_size - 1);
-}
-
-static void slot_put(struct cache *cache, struct slot slot)
-{
-    size_t at = slot_home(cache, slot.hash);
-    while (cache->table[at].place != 0)
-        at = slot_next(cache, at);
-    cache->table[at] = slot;
-}
-
-/* Index of the key's slot, or table_size if the key is not cached. */
-static size_t slot_find(const struct cache *cache, uint64_t hash, struct base_bytes key)
-{
-    for (size_t at = slot_home(cache, hash); cache->table[at].place != 0;
-         at = slot_next(cache, at)) {
-        const struct slot *slot = &cache->table[at];
-        if (slot->hash == hash && row_is(row_at(cache, slot->place - 1), hash, key))
-            return at;
+    struct base_hash_search search = base_hash_table_search(&cache->table, hash);
+    while (base_hash_search_next(&search)) {
+        if (row_is(row_at(cache, search.item.number), hash, key)) {
+            *ret_position = search.item.number;
+            return true;
+        }
     }
-    return cache->table_size;
+    return false;
 }
 
-/* Moves later slots up into the gap, so that no slot must be marked as deleted.
- * shard/machine/records.c does the same. */
-static void slot_remove(struct cache *cache, size_t hole)
+/* Does nothing if the table does not have the position. */
+static void table_remove(struct cache *cache, uint64_t position)
 {
-    size_t mask = cache->table_size - 1;
-    const struct row *row = row_at(cache, cache->table[hole].place - 1);
+    const struct row *row = row_at(cache, position);
+    if (!base_hash_table_remove(&cache->table, row->hash, base_hash_number(position)))
+        return;
     uint32_t *count = prefix_count(cache, base_bytes_of(row->bytes, row->key_size));
     TORC_ASSERT(*count > 0);
     --*count;
-    for (size_t at = slot_next(cache, hole); cache->table[at].place != 0;
-         at = slot_next(cache, at)) {
-        size_t home = slot_home(cache, cache->table[at].hash);
-        if (((at - home) & mask) < ((at - hole) & mask))
-            continue;
-        cache->table[hole] = cache->table[at];
-        hole = at;
-    }
-    cache->table[hole] = (struct slot){0};
-    cache->count--;
 }
 
 /* ---- Adding and evicting rows ---- */
 
-/* Evicts the oldest row. Its slot may be gone already, or belong to a newer row of the same key. */
+/* Evicts the oldest row. The table may lack its key already, or have a newer row of it. */
 static void row_pop(struct cache *cache)
 {
     const struct row *row = row_at(cache, cache->tail);
-    if (row->key_size > 0) {
-        size_t at = slot_find(cache, row->hash, base_bytes_of(row->bytes, row->key_size));
-        if (at < cache->table_size && cache->table[at].place == cache->tail + 1)
-            slot_remove(cache, at);
-    }
+    if (row->key_size > 0)
+        table_remove(cache, cache->tail);
     cache->tail += row_size(row->key_size, row->value_size);
 }
 
@@ -177,7 +144,7 @@ static void row_keep(struct cache *cache, uint64_t hash, struct base_bytes key,
     size_t size = row_size(key.size, value.size);
     if (cache->values_out > 0 || size > cache->ring_size / ROW_SHARE || size > ROW_SIZE_MAX)
         return;
-    while (cache->count >= cache->table_size / 2)
+    while (cache->table.count >= cache->count_max)
         row_pop(cache);
     struct row *row = row_push(cache, size);
     *row = (struct row){
@@ -185,8 +152,7 @@ static void row_keep(struct cache *cache, uint64_t hash, struct base_bytes key,
     memcpy(row->bytes, key.data, key.size);
     if (value.size > 0)
         memcpy(row->bytes + key.size, value.data, value.size);
-    slot_put(cache, (struct slot){.hash = hash, .place = cache->head - size + 1});
-    cache->count++;
+    base_hash_table_add(&cache->table, hash, base_hash_number(cache->head - size));
     ++*prefix_count(cache, key);
 }
 
@@ -206,9 +172,9 @@ static enum torc_status cache_get(struct store_kv *kv, const struct store_snapsh
     if (snapshot != NULL)
         return store_kv_get(cache->below, snapshot, key, ret_value);
     uint64_t hash = base_hash_seeded(key, cache->seed);
-    size_t at = slot_find(cache, hash, key);
-    if (at < cache->table_size) {
-        const struct row *row = row_at(cache, cache->table[at].place - 1);
+    uint64_t position;
+    if (table_find(cache, hash, key, &position)) {
+        const struct row *row = row_at(cache, position);
         cache->hits++;
         cache->values_out++;
         *ret_value = (struct store_value){base_bytes_of(row->bytes + key.size, row->value_size),
@@ -232,16 +198,15 @@ static enum torc_status cache_get_flushed(struct store_kv *kv, struct base_bytes
  * caller holds a value. */
 static void row_update(struct cache *cache, struct base_bytes key, struct base_bytes value)
 {
-    size_t at = cache->table_size;
-    if (*prefix_count(cache, key) > 0)
-        at = slot_find(cache, base_hash_seeded(key, cache->seed), key);
-    if (at < cache->table_size) {
-        struct row *row = row_at(cache, cache->table[at].place - 1);
+    uint64_t position;
+    if (*prefix_count(cache, key) > 0 &&
+        table_find(cache, base_hash_seeded(key, cache->seed), key, &position)) {
+        struct row *row = row_at(cache, position);
         if (value.data != NULL && value.size == row->value_size && cache->values_out == 0) {
             memcpy(row->bytes + key.size, value.data, value.size);
             return;
         }
-        slot_remove(cache, at);
+        table_remove(cache, position);
     }
     if (value.data != NULL && cache->should_keep != NULL &&
         cache->should_keep(cache->should_keep_context, key))
@@ -252,13 +217,13 @@ static enum torc_status cache_write(struct store_kv *kv, const struct store_batc
 {
     struct cache *cache = cache_of(kv);
     enum torc_status status = store_kv_write(cache->below, batch);
-    if (status != TORC_OK || (cache->count == 0 && cache->should_keep == NULL))
+    if (status != TORC_OK || (cache->table.count == 0 && cache->should_keep == NULL))
         return status;
     struct base_bytes key, value;
     /* Fetched together, the slots arrive from memory in about the time of a few. */
     for (size_t cursor = 0; store_batch_next(batch, &cursor, &key, &value);) {
         if (*prefix_count(cache, key) > 0)
-            __builtin_prefetch(&cache->table[slot_home(cache, base_hash_seeded(key, cache->seed))]);
+            base_hash_table_prefetch(&cache->table, base_hash_seeded(key, cache->seed));
     }
     for (size_t cursor = 0; store_batch_next(batch, &cursor, &key, &value);)
         row_update(cache, key, value);
@@ -303,7 +268,7 @@ static void cache_close(struct store_kv *kv)
 {
     struct cache *cache = cache_of(kv);
     TORC_ASSERT(cache->values_out == 0);
-    base_free(cache->allocator, cache->table, cache->table_size * sizeof(struct slot));
+    base_hash_table_fini(&cache->table);
     base_free(cache->allocator, cache->ring, cache->ring_size);
     base_free(cache->allocator, cache, sizeof(*cache));
 }
@@ -332,10 +297,11 @@ struct store_kv *store_cache_new(const struct base_allocator *allocator, struct 
     cache->seed = seed;
     cache->ring_size = size_max / ROW_ALIGNMENT * ROW_ALIGNMENT;
     cache->ring = base_alloc(allocator, cache->ring_size);
-    cache->table_size = TABLE_SIZE_MIN;
-    while (cache->table_size < cache->ring_size / ROW_SIZE_USUAL)
-        cache->table_size *= 2;
-    cache->table = base_alloc_zero(allocator, cache->table_size * sizeof(struct slot));
+    cache->count_max = COUNT_MAX_MIN;
+    while (2 * cache->count_max < cache->ring_size / ROW_SIZE_USUAL)
+        cache->count_max *= 2;
+    cache->table = base_hash_table_empty(allocator);
+    base_hash_table_reserve(&cache->table, cache->count_max);
     return &cache->kv;
 }
 
@@ -353,5 +319,5 @@ void store_cache_stats(const struct store_kv *kv, struct store_cache_stats *ret_
 {
     const struct cache *cache = (const struct cache *)kv;
     TORC_ASSERT(kv->table == &cache_table);
-    *ret_stats = (struct store_cache_stats){cache->hits, cache->misses, cache->count};
+    *ret_stats = (struct store_cache_stats){cache->hits, cache->misses, cache->table.count};
 }

@@ -29,7 +29,6 @@ torc_cluster_test(
     deps = [
         "//router/command",
         "//router/resp",
-        "//router:buffer",
         "//tests/cluster/lib:redis",
     ],
 )
@@ -39,7 +38,6 @@ torc_cluster_test(
     deps = [
         "//router/command",
         "//router/resp",
-        "//router:buffer",
         "//tests/cluster/lib:grammar",
         "//tests/cluster/lib:redis",
     ],

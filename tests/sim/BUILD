@@ -132,7 +132,6 @@ cc_library(
         "//router",
         "//router/courier",
         "//router/libtorc:client",
-        "//router:buffer",
         "//shard/group",
         "//shard/machine",
         "//shard/node",

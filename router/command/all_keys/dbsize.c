@@ -20,7 +20,7 @@ static bool count_begin(struct router *router, const struct base_bytes *args, si
     return true;
 }
 
-static void count_reply(struct router *router, struct router_call *call, struct router_buffer *out)
+static void count_reply(struct router *router, struct router_call *call, struct base_builder *out)
 {
     const struct router_walk *walk = call->work;
     (void)router;
@@ -38,11 +38,11 @@ static bool flush_begin(struct router *router, const struct base_bytes *args, si
     if (arg_count == 1 ||
         (arg_count == 2 && (router_word_is(args[1], "ASYNC") || router_word_is(args[1], "SYNC"))))
         return true;
-    router_buffer_text(&router->scratch, "ERR syntax error");
+    base_builder_text(&router->scratch, "ERR syntax error");
     return false;
 }
 
-void router_flush_reply(struct router *router, struct router_call *call, struct router_buffer *out)
+void router_flush_reply(struct router *router, struct router_call *call, struct base_builder *out)
 {
     (void)router;
     (void)call;

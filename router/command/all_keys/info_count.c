@@ -113,7 +113,7 @@ static void take(struct router *router, struct router_call *call, uint32_t part,
         ask_next(router, call, database, group);
 }
 
-static void reply(struct router *router, struct router_call *call, struct router_buffer *out)
+static void reply(struct router *router, struct router_call *call, struct base_builder *out)
 {
     const struct router_walk *walk = call->work;
     bool answered = call->tally.answered == call->part_count;

@@ -17,14 +17,14 @@ static bool begin(struct router *router, const struct base_bytes *args, size_t a
     walk->op = WIRE_OP_SCAN;
     walk->count = ROUTER_WALK_COUNT_MAX;
     walk->matching = true;
-    router_buffer_append(&walk->pattern, args[1]);
+    base_builder_append(&walk->pattern, args[1]);
     return true;
 }
 
 static void take_rows(const struct router *router, struct router_call *call)
 {
     struct router_walk *walk = call->work;
-    struct base_bytes rows = router_buffer_bytes(&walk->rows), key;
+    struct base_bytes rows = base_builder_bytes(&walk->rows), key;
     size_t unread = router_unread_size(call->connection);
     uint64_t token;
     for (size_t at = 0; !walk->too_large && router_walk_row(rows, &at, &token, &key);) {
@@ -47,7 +47,7 @@ static bool step_end(struct router *router, struct router_call *call)
     return false;
 }
 
-static void reply(struct router *router, struct router_call *call, struct router_buffer *out)
+static void reply(struct router *router, struct router_call *call, struct base_builder *out)
 {
     const struct router_walk *walk = call->work;
     if (walk->too_large) {
@@ -58,7 +58,7 @@ static void reply(struct router *router, struct router_call *call, struct router
         return;
     }
     router_reply_array(out, walk->found_count);
-    router_buffer_append(out, router_buffer_bytes(&walk->found));
+    base_builder_append(out, base_builder_bytes(&walk->found));
 }
 
 const struct router_walk_type router_keys = {.begin = begin, .step_end = step_end, .reply = reply};

@@ -25,12 +25,12 @@ static bool begin(struct router *router, const struct base_bytes *args, size_t a
 /* Adds the keys of this step to the candidates. */
 static void take_rows(struct router_walk *walk)
 {
-    struct base_bytes rows = router_buffer_bytes(&walk->rows), key;
+    struct base_bytes rows = base_builder_bytes(&walk->rows), key;
     uint64_t token;
     for (size_t at = 0, start = 0; router_walk_row(rows, &at, &token, &key); start = at) {
         if (!router_walk_is_wanted(walk, token, key) || (walk->wrapped && token >= walk->origin))
             continue;
-        router_buffer_append(&walk->found, base_bytes_of(rows.data + start, at - start));
+        base_builder_append(&walk->found, base_bytes_of(rows.data + start, at - start));
         walk->found_count++;
     }
 }
@@ -47,10 +47,10 @@ static bool step_end(struct router *router, struct router_call *call)
     return false;
 }
 
-static void reply(struct router *router, struct router_call *call, struct router_buffer *out)
+static void reply(struct router *router, struct router_call *call, struct base_builder *out)
 {
     const struct router_walk *walk = call->work;
-    struct base_bytes rows = router_buffer_bytes(&walk->found), key;
+    struct base_bytes rows = base_builder_bytes(&walk->found), key;
     size_t at = 0;
     if (walk->found_count == 0) {
         router_reply_null(out, call->protocol);

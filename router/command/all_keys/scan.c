@@ -14,7 +14,7 @@ enum { COUNT_PRESET = 10, COUNT_SPARSE = 1000 };
 
 static bool fail(struct router *router, const char *text)
 {
-    router_buffer_text(&router->scratch, text);
+    base_builder_text(&router->scratch, text);
     return false;
 }
 
@@ -37,7 +37,7 @@ static bool begin(struct router *router, const struct base_bytes *args, size_t a
         } else if (router_word_is(args[i], "MATCH")) {
             walk->matching = true;
             walk->pattern.size = 0;
-            router_buffer_append(&walk->pattern, args[i + 1]);
+            base_builder_append(&walk->pattern, args[i + 1]);
         } else if (router_word_is(args[i], "TYPE")) {
             walk->no_type = !router_word_is(args[i + 1], "string");
         } else {
@@ -50,7 +50,7 @@ static bool begin(struct router *router, const struct base_bytes *args, size_t a
 
 static void take_rows(struct router_walk *walk)
 {
-    struct base_bytes rows = router_buffer_bytes(&walk->rows), key;
+    struct base_bytes rows = base_builder_bytes(&walk->rows), key;
     uint64_t token;
     for (size_t at = 0; router_walk_row(rows, &at, &token, &key);) {
         if (!router_walk_is_wanted(walk, token, key))
@@ -94,7 +94,7 @@ static bool step_end(struct router *router, struct router_call *call)
     return is_over;
 }
 
-static void reply(struct router *router, struct router_call *call, struct router_buffer *out)
+static void reply(struct router *router, struct router_call *call, struct base_builder *out)
 {
     const struct router_walk *walk = call->work;
     char text[ROUTER_NUMBER_SIZE_MAX];
@@ -103,7 +103,7 @@ static void reply(struct router *router, struct router_call *call, struct router
     router_reply_array(out, 2);
     router_reply_bulk(out, base_bytes_of(text, router_number_write((int64_t)cursor, text)));
     router_reply_array(out, walk->found_count);
-    router_buffer_append(out, router_buffer_bytes(&walk->found));
+    base_builder_append(out, base_builder_bytes(&walk->found));
 }
 
 const struct router_walk_type router_scan = {.begin = begin, .step_end = step_end, .reply = reply};

@@ -16,9 +16,9 @@ static void walk_free(struct router *router, void *work)
 {
     struct router_walk *walk = work;
     router_sweep_fini(&walk->sweep);
-    router_buffer_fini(&walk->pattern);
-    router_buffer_fini(&walk->rows);
-    router_buffer_fini(&walk->found);
+    base_builder_fini(&walk->pattern);
+    base_builder_fini(&walk->rows);
+    base_builder_fini(&walk->found);
     base_free(router->allocator, walk, sizeof(*walk));
 }
 
@@ -105,7 +105,7 @@ bool router_walk_is_wanted(const struct router_walk *walk, uint64_t token, struc
 {
     if (walk->no_type || (walk->bounded && token >= walk->bound))
         return false;
-    return !walk->matching || router_glob_match(router_buffer_bytes(&walk->pattern), key);
+    return !walk->matching || router_glob_match(base_builder_bytes(&walk->pattern), key);
 }
 
 /* ---- Answers ---- */
@@ -225,7 +225,7 @@ struct router_walk *router_walk_new(struct router *router, const struct router_c
     struct router_walk *walk = base_alloc_zero(router->allocator, sizeof(*walk));
     walk->type = command->walk;
     walk->sweep.database = database;
-    walk->pattern = walk->rows = walk->found = router_buffer_empty(router->allocator);
+    walk->pattern = walk->rows = walk->found = base_builder_empty(router->allocator);
     router->scratch.size = 0;
     if (walk->type->begin(router, args, arg_count, walk))
         return walk;

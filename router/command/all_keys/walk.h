@@ -13,7 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "router/buffer.h"
+#include "base/builder.h"
 #include "router/command/command_int.h"
 #include "router/courier/sweep.h"
 #include "wire/op.h"
@@ -42,17 +42,17 @@ struct router_walk {
     bool begun;           /* There is a map, and the groups were asked. */
     bool one_group;       /* Only the group that owns the first token is asked. */
     struct router_sweep sweep;
-    bool bounded;              /* The step did not come to the end of the ring. */
-    uint64_t bound;            /* If so, it is complete below this token. */
-    uint64_t last_next;        /* Only for a bug that tests plant. */
-    uint64_t key_count;        /* COUNT, CLEAR: the number of keys so far. */
-    struct router_buffer rows; /* SCAN: the keys in the answers of this step. */
+    bool bounded;             /* The step did not come to the end of the ring. */
+    uint64_t bound;           /* If so, it is complete below this token. */
+    uint64_t last_next;       /* Only for a bug that tests plant. */
+    uint64_t key_count;       /* COUNT, CLEAR: the number of keys so far. */
+    struct base_builder rows; /* SCAN: the keys in the answers of this step. */
 
     /* For SCAN, KEYS and RANDOMKEY: */
     bool no_type;  /* The client asks for keys of another type than string. There are none. */
     bool matching; /* The client asks only for keys that match `pattern`. */
-    struct router_buffer pattern;
-    struct router_buffer found; /* Keys from all steps so far, as replies. RANDOMKEY: as rows. */
+    struct base_builder pattern;
+    struct base_builder found; /* Keys from all steps so far, as replies. RANDOMKEY: as rows. */
     size_t found_count;
     bool too_large; /* KEYS: the reply would pass client_output_max. */
     bool wrapped;   /* RANDOMKEY has passed the end of the ring. It ends at `origin`. */
@@ -69,7 +69,7 @@ struct router_walk_type {
      * next step. */
     bool (*step_end)(struct router *router, struct router_call *call);
     /* Writes the reply. */
-    void (*reply)(struct router *router, struct router_call *call, struct router_buffer *out);
+    void (*reply)(struct router *router, struct router_call *call, struct base_builder *out);
 
     /* Only for INFO: info_count.c. */
     /* Whether the command needs the walk. NULL: always. */
@@ -95,7 +95,7 @@ struct router_walk *router_walk_new(struct router *router, const struct router_c
 /* The call may have ended when this returns. */
 void router_walk_start(struct router *router, struct router_call *call);
 /* The reply of FLUSHDB and FLUSHALL. */
-void router_flush_reply(struct router *router, struct router_call *call, struct router_buffer *out);
+void router_flush_reply(struct router *router, struct router_call *call, struct base_builder *out);
 /* Whether the walk may stop early, because nobody waits for its keys any more. */
 static inline bool router_walk_is_abandoned(const struct router_call *call)
 {

@@ -121,7 +121,7 @@ static struct reading reading_of(const struct base_bytes *args, size_t arg_count
 }
 
 bool router_bitfield_check(const struct base_bytes *args, size_t arg_count, bool read_only,
-                           struct router_buffer *error)
+                           struct base_builder *error)
 {
     struct reading reading = reading_of(args, arg_count);
     struct subcommand sub;
@@ -131,7 +131,7 @@ bool router_bitfield_check(const struct base_bytes *args, size_t arg_count, bool
     if (reading.error == NULL && writes && read_only)
         reading.error = "ERR BITFIELD_RO only supports the GET subcommand";
     if (reading.error != NULL)
-        router_buffer_text(error, reading.error);
+        base_builder_text(error, reading.error);
     return reading.error == NULL;
 }
 
@@ -161,7 +161,7 @@ static uint64_t bits_get(struct base_bytes value, const struct subcommand *sub)
     return bits;
 }
 
-static bool bits_set(struct router_buffer *value, const struct subcommand *sub, uint64_t bits)
+static bool bits_set(struct base_builder *value, const struct subcommand *sub, uint64_t bits)
 {
     bool changed = false;
     TORC_ASSERT((sub->offset + sub->bits + 7) / 8 <= value->size);
@@ -212,9 +212,9 @@ static uint64_t number_to_bits(const struct subcommand *sub, int64_t number)
 
 /* Returns whether a byte has changed. */
 static bool subcommand_run(const struct subcommand *sub, unsigned protocol,
-                           struct router_buffer *value, struct router_buffer *reply)
+                           struct base_builder *value, struct base_builder *reply)
 {
-    uint64_t old_bits = bits_get(router_buffer_bytes(value), sub);
+    uint64_t old_bits = bits_get(base_builder_bytes(value), sub);
     int64_t old = bits_to_number(sub, old_bits), sum;
     if (sub->type == DO_GET) {
         router_reply_integer(reply, old);
@@ -232,7 +232,7 @@ static bool subcommand_run(const struct subcommand *sub, unsigned protocol,
 }
 
 bool router_bitfield_run(const struct base_bytes *args, size_t arg_count, unsigned protocol,
-                         struct router_buffer *value, struct router_buffer *reply)
+                         struct base_builder *value, struct base_builder *reply)
 {
     struct reading reading = reading_of(args, arg_count);
     struct subcommand sub;
@@ -269,13 +269,13 @@ static bool plan_bitfield_ro(struct router_planning *planning)
 
 static enum router_computed compute(struct router_computing *computing)
 {
-    struct router_buffer *value = &computing->value;
+    struct base_builder *value = &computing->value;
     uint64_t size = router_bitfield_size(computing->args, computing->arg_count);
     size_t had = value->size;
     if (size > computing->value_size_max)
         return ROUTER_COMPUTED_TOO_LARGE;
     if (size > had)
-        memset(router_buffer_grow(value, size - had), 0, size - had);
+        memset(base_builder_grow(value, size - had), 0, size - had);
     bool changed = router_bitfield_run(computing->args, computing->arg_count, computing->protocol,
                                        value, &computing->reply);
     return changed || value->size != had ? ROUTER_COMPUTED_WRITE : ROUTER_COMPUTED_REPLY;

@@ -15,18 +15,18 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
-#include "router/buffer.h"
+#include "base/builder.h"
 
 /* Whether the words, from the command's name on, are right. Else Redis's error was appended to
  * `error`, without its line end. */
 bool router_bitfield_check(const struct base_bytes *args, size_t arg_count, bool read_only,
-                           struct router_buffer *error);
+                           struct base_builder *error);
 /* The size that the value needs for all writes. 0: there are none. The words must be right, as for
  * the next function. */
 uint64_t router_bitfield_size(const struct base_bytes *args, size_t arg_count);
 /* Runs all subcommands on the value, which has that size at least, and appends the reply. Returns
  * whether a byte has changed. */
 bool router_bitfield_run(const struct base_bytes *args, size_t arg_count, unsigned protocol,
-                         struct router_buffer *value, struct router_buffer *reply);
+                         struct base_builder *value, struct base_builder *reply);
 
 #endif /* TORC_ROUTER_COMMAND_COMPUTED_BITFIELD_H */

@@ -19,17 +19,16 @@ static enum router_bitop bitop_read(struct base_bytes word)
     return 0;
 }
 
-bool router_bitop_check(const struct base_bytes *args, size_t arg_count,
-                        struct router_buffer *error)
+bool router_bitop_check(const struct base_bytes *args, size_t arg_count, struct base_builder *error)
 {
     enum router_bitop bitop = bitop_read(args[1]);
     if (bitop == 0)
-        router_buffer_text(error, "ERR syntax error");
+        base_builder_text(error, "ERR syntax error");
     else if (bitop == ROUTER_BITOP_NOT && arg_count != 4)
-        router_buffer_text(error, "ERR BITOP NOT must be called with a single source key.");
+        base_builder_text(error, "ERR BITOP NOT must be called with a single source key.");
     else if (arg_count - 3 >= WIRE_OPS_BASIC_MAX)
-        router_buffer_format(error, "ERR too many keys: the limit is %u sources",
-                             (unsigned)WIRE_OPS_BASIC_MAX - 1);
+        base_builder_format(error, "ERR too many keys: the limit is %u sources",
+                            (unsigned)WIRE_OPS_BASIC_MAX - 1);
     else
         return true;
     return false;
@@ -56,12 +55,12 @@ static uint64_t combine(enum router_bitop bitop, uint64_t a, uint64_t b)
 }
 
 void router_bitop_combine(enum router_bitop bitop, bool is_first, struct base_bytes value,
-                          struct router_buffer *result)
+                          struct base_builder *result)
 {
     size_t had = result->size;
     if (value.size > had) {
         size_t more = value.size - had;
-        uint8_t *at = router_buffer_grow(result, more);
+        uint8_t *at = base_builder_grow(result, more);
         memset(at, 0, more);
     }
     /* AND with ones leaves the first value as it is; OR and XOR with zeros do too. */

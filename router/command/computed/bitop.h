@@ -10,17 +10,17 @@
 #include <stddef.h>
 
 #include "base/bytes.h"
-#include "router/buffer.h"
+#include "base/builder.h"
 
 enum router_bitop { ROUTER_BITOP_AND = 1, ROUTER_BITOP_OR, ROUTER_BITOP_XOR, ROUTER_BITOP_NOT };
 
 /* Whether the words are right. Else Redis's error was appended to `error`. */
 bool router_bitop_check(const struct base_bytes *args, size_t arg_count,
-                        struct router_buffer *error);
+                        struct base_builder *error);
 /* The operation in the words, which must be right. */
 enum router_bitop router_bitop_of(const struct base_bytes *args);
 /* Combines one more value with the result. Shorter values count as if zeros followed. */
 void router_bitop_combine(enum router_bitop bitop, bool is_first, struct base_bytes value,
-                          struct router_buffer *result);
+                          struct base_builder *result);
 
 #endif /* TORC_ROUTER_COMMAND_COMPUTED_BITOP_H */

@@ -11,7 +11,7 @@
 #include <stddef.h>
 
 #include "base/bytes.h"
-#include "router/buffer.h"
+#include "base/builder.h"
 #include "router/command/command.h"
 
 /* The data of one computation. The buffers are empty when it begins, but see `take`. */
@@ -20,10 +20,10 @@ struct router_computing {
     size_t arg_count;
     unsigned protocol;
     size_t value_size_max;
-    bool any_taken;              /* A source was taken before. */
-    struct router_buffer value;  /* The value to write, if the command writes. */
-    struct router_buffer second; /* Only the command uses it. */
-    struct router_buffer reply;  /* The reply. The client gets it after the write. */
+    bool any_taken;             /* A source was taken before. */
+    struct base_builder value;  /* The value to write, if the command writes. */
+    struct base_builder second; /* Only the command uses it. */
+    struct base_builder reply;  /* The reply. The client gets it after the write. */
 };
 
 enum router_computed {

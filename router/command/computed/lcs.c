@@ -37,12 +37,12 @@ static const char *options_read(const struct base_bytes *args, size_t arg_count,
     return NULL;
 }
 
-bool router_lcs_check(const struct base_bytes *args, size_t arg_count, struct router_buffer *error)
+bool router_lcs_check(const struct base_bytes *args, size_t arg_count, struct base_builder *error)
 {
     struct options options;
     const char *text = options_read(args, arg_count, &options);
     if (text != NULL)
-        router_buffer_text(error, text);
+        base_builder_text(error, text);
     return text == NULL;
 }
 
@@ -104,8 +104,8 @@ static void table_free(struct table *table, const struct base_allocator *allocat
 
 struct trace {
     const struct options *options;
-    uint8_t *common;               /* Gets the bytes of the subsequence. NULL: not wanted. */
-    struct router_buffer *matches; /* Gets the ranges, as parts of the reply. */
+    uint8_t *common;              /* Gets the bytes of the subsequence. NULL: not wanted. */
+    struct base_builder *matches; /* Gets the ranges, as parts of the reply. */
     size_t match_count;
     size_t a_first, b_first, size; /* The range so far; size 0: none. */
 };
@@ -150,40 +150,40 @@ static void trace_back(const struct table *table, struct trace *trace)
 }
 
 static void reply_ranges(const struct table *table, const struct options *options,
-                         unsigned protocol, struct router_buffer *out)
+                         unsigned protocol, struct base_builder *out)
 {
-    struct router_buffer matches = router_buffer_empty(out->allocator);
+    struct base_builder matches = base_builder_empty(out->allocator);
     struct trace trace = {.options = options, .matches = &matches};
     trace_back(table, &trace);
     router_reply_map(out, protocol, 2);
     router_reply_bulk_text(out, "matches");
     router_reply_array(out, trace.match_count);
-    router_buffer_append(out, router_buffer_bytes(&matches));
+    base_builder_append(out, base_builder_bytes(&matches));
     router_reply_bulk_text(out, "len");
     router_reply_integer(out, table->length);
-    router_buffer_fini(&matches);
+    base_builder_fini(&matches);
 }
 
 static void reply_common(const struct table *table, const struct options *options,
-                         struct router_buffer *out)
+                         struct base_builder *out)
 {
-    struct router_buffer common = router_buffer_empty(out->allocator);
+    struct base_builder common = base_builder_empty(out->allocator);
     struct trace trace = {.options = options};
     if (table->length > 0)
-        trace.common = router_buffer_grow(&common, table->length);
+        trace.common = base_builder_grow(&common, table->length);
     trace_back(table, &trace);
-    router_reply_bulk(out, router_buffer_bytes(&common));
-    router_buffer_fini(&common);
+    router_reply_bulk(out, base_builder_bytes(&common));
+    base_builder_fini(&common);
 }
 
 void router_lcs_reply(const struct base_bytes *args, size_t arg_count, struct base_bytes a,
-                      struct base_bytes b, unsigned protocol, struct router_buffer *out)
+                      struct base_bytes b, unsigned protocol, struct base_builder *out)
 {
     struct options options;
     struct table table = {.a = a, .b = b};
     options_read(args, arg_count, &options);
     if ((uint64_t)a.size * b.size > ROUTER_LCS_PRODUCT_MAX) {
-        router_buffer_format(
+        base_builder_format(
             out,
             "-ERR the values are too long for LCS: %zu times %zu bytes, the limit of "
             "the product is %u\r\n",
@@ -212,13 +212,13 @@ static bool plan(struct router_planning *planning)
 
 static void take(struct router_computing *computing, size_t source, struct base_bytes value)
 {
-    router_buffer_append(source == 0 ? &computing->value : &computing->second, value);
+    base_builder_append(source == 0 ? &computing->value : &computing->second, value);
 }
 
 static enum router_computed compute(struct router_computing *computing)
 {
-    router_lcs_reply(computing->args, computing->arg_count, router_buffer_bytes(&computing->value),
-                     router_buffer_bytes(&computing->second), computing->protocol,
+    router_lcs_reply(computing->args, computing->arg_count, base_builder_bytes(&computing->value),
+                     base_builder_bytes(&computing->second), computing->protocol,
                      &computing->reply);
     return ROUTER_COMPUTED_REPLY;
 }

@@ -13,14 +13,14 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
-#include "router/buffer.h"
+#include "base/builder.h"
 
 enum { ROUTER_LCS_PRODUCT_MAX = 1 << 20 }; /* 1024 times 1024 bytes: a few milliseconds. */
 
 /* Whether the words are right. Else Redis's error was appended to `error`. */
-bool router_lcs_check(const struct base_bytes *args, size_t arg_count, struct router_buffer *error);
+bool router_lcs_check(const struct base_bytes *args, size_t arg_count, struct base_builder *error);
 /* Appends the reply for two values. The words must be right. */
 void router_lcs_reply(const struct base_bytes *args, size_t arg_count, struct base_bytes a,
-                      struct base_bytes b, unsigned protocol, struct router_buffer *out);
+                      struct base_bytes b, unsigned protocol, struct base_builder *out);
 
 #endif /* TORC_ROUTER_COMMAND_COMPUTED_LCS_H */

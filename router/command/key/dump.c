@@ -23,13 +23,13 @@ enum {
 enum { SIZE_6 = 0x00, SIZE_14 = 0x40, SIZE_32 = 0x80, SIZE_64 = 0x81, ENCODED = 0xc0 };
 enum { ENCODED_INT8, ENCODED_INT16, ENCODED_INT32, ENCODED_LZF };
 
-static void put_byte(struct router_buffer *out, unsigned byte)
+static void put_byte(struct base_builder *out, unsigned byte)
 {
-    *router_buffer_grow(out, 1) = (uint8_t)byte;
+    *base_builder_grow(out, 1) = (uint8_t)byte;
 }
 
 /* `size` is below 4 GiB. */
-static void put_size(struct router_buffer *out, size_t size)
+static void put_size(struct base_builder *out, size_t size)
 {
     if (size < 1 << 6) {
         put_byte(out, SIZE_6 | (unsigned)size);
@@ -38,13 +38,13 @@ static void put_size(struct router_buffer *out, size_t size)
         put_byte(out, (unsigned)size & 0xff);
     } else {
         put_byte(out, SIZE_32);
-        base_put_be32(router_buffer_grow(out, 4), (uint32_t)size);
+        base_put_be32(base_builder_grow(out, 4), (uint32_t)size);
     }
 }
 
 /* Writes the value as an integer. False: it is no integer of 32 bits, or is written differently
  * ("007"). */
-static bool write_integer(struct base_bytes value, struct router_buffer *out)
+static bool write_integer(struct base_bytes value, struct base_builder *out)
 {
     int64_t number;
     if (value.size > INTEGER_TEXT_MAX || !router_number_read(value, &number) ||
@@ -55,43 +55,43 @@ static bool write_integer(struct base_bytes value, struct router_buffer *out)
         put_byte(out, (unsigned)number & 0xff);
     } else if (number >= INT16_MIN && number <= INT16_MAX) {
         put_byte(out, ENCODED | ENCODED_INT16);
-        base_put_le16(router_buffer_grow(out, 2), (uint16_t)number);
+        base_put_le16(base_builder_grow(out, 2), (uint16_t)number);
     } else {
         put_byte(out, ENCODED | ENCODED_INT32);
-        base_put_le32(router_buffer_grow(out, 4), (uint32_t)number);
+        base_put_le32(base_builder_grow(out, 4), (uint32_t)number);
     }
     return true;
 }
 
-static bool write_compressed(struct base_bytes value, struct router_buffer *out)
+static bool write_compressed(struct base_bytes value, struct base_builder *out)
 {
     if (value.size <= COMPRESSED_MIN)
         return false;
-    struct router_buffer compressed = router_buffer_empty(out->allocator);
+    struct base_builder compressed = base_builder_empty(out->allocator);
     size_t capacity = value.size - SAVED_MIN;
-    uint8_t *at = router_buffer_grow(&compressed, capacity + 1); /* The compressor may pass it. */
+    uint8_t *at = base_builder_grow(&compressed, capacity + 1); /* The compressor may pass it. */
     size_t size = router_lzf_compress(out->allocator, value, at, capacity);
     if (size > 0) {
         put_byte(out, ENCODED | ENCODED_LZF);
         put_size(out, size);
         put_size(out, value.size);
-        router_buffer_append(out, base_bytes_of(at, size));
+        base_builder_append(out, base_bytes_of(at, size));
     }
-    router_buffer_fini(&compressed);
+    base_builder_fini(&compressed);
     return size > 0;
 }
 
-void router_dump_write(struct base_bytes value, struct router_buffer *out)
+void router_dump_write(struct base_bytes value, struct base_builder *out)
 {
     size_t begin = out->size;
     put_byte(out, TYPE_STRING);
     if (!write_integer(value, out) && !write_compressed(value, out)) {
         put_size(out, value.size);
-        router_buffer_append(out, value);
+        base_builder_append(out, value);
     }
-    base_put_le16(router_buffer_grow(out, 2), VERSION);
+    base_put_le16(base_builder_grow(out, 2), VERSION);
     uint64_t crc = router_crc64(base_bytes_of(out->data + begin, out->size - begin));
-    base_put_le64(router_buffer_grow(out, 8), crc);
+    base_put_le64(base_builder_grow(out, 8), crc);
 }
 
 /* ---- Reading ---- */
@@ -132,7 +132,7 @@ static bool take_size(struct base_bytes *rest, uint64_t *ret_size, bool *ret_enc
 }
 
 static enum router_dump_status read_integer(struct base_bytes rest, size_t bytes,
-                                            struct router_buffer *value)
+                                            struct base_builder *value)
 {
     char text[ROUTER_NUMBER_SIZE_MAX];
     uint32_t number = 0;
@@ -144,12 +144,12 @@ static enum router_dump_status read_integer(struct base_bytes rest, size_t bytes
         number = number << 8 | at[i - 1];
     unsigned unused = 32 - 8 * (unsigned)bytes;
     int32_t signed_number = (int32_t)(number << unused) >> unused;
-    router_buffer_append(value, base_bytes_of(text, router_number_write(signed_number, text)));
+    base_builder_append(value, base_bytes_of(text, router_number_write(signed_number, text)));
     return ROUTER_DUMP_OK;
 }
 
 static enum router_dump_status read_compressed(struct base_bytes rest, size_t size_max,
-                                               struct router_buffer *value)
+                                               struct base_builder *value)
 {
     uint64_t packed, size;
     bool encoded; /* Redis ignores it here too. */
@@ -159,7 +159,7 @@ static enum router_dump_status read_compressed(struct base_bytes rest, size_t si
     if (size > size_max)
         return ROUTER_DUMP_TOO_LARGE;
     size_t had = value->size;
-    uint8_t *at = router_buffer_grow(value, (size_t)size);
+    uint8_t *at = base_builder_grow(value, (size_t)size);
     if (router_lzf_expand(base_bytes_of(rest.data, (size_t)packed), at, (size_t)size) == size)
         return ROUTER_DUMP_OK;
     value->size = had;
@@ -167,7 +167,7 @@ static enum router_dump_status read_compressed(struct base_bytes rest, size_t si
 }
 
 static enum router_dump_status read_string(struct base_bytes rest, size_t size_max,
-                                           struct router_buffer *value)
+                                           struct base_builder *value)
 {
     uint64_t size;
     bool encoded;
@@ -181,7 +181,7 @@ static enum router_dump_status read_string(struct base_bytes rest, size_t size_m
         return ROUTER_DUMP_FORMAT;
     if (size > size_max)
         return ROUTER_DUMP_TOO_LARGE;
-    router_buffer_append(value, base_bytes_of(rest.data, (size_t)size));
+    base_builder_append(value, base_bytes_of(rest.data, (size_t)size));
     return ROUTER_DUMP_OK;
 }
 
@@ -192,7 +192,7 @@ static bool is_known(uint16_t version)
 }
 
 enum router_dump_status router_dump_read(struct base_bytes dump, size_t size_max,
-                                         struct router_buffer *value)
+                                         struct base_builder *value)
 {
     if (dump.size < FOOTER_SIZE)
         return ROUTER_DUMP_CHECKSUM;

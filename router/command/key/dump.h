@@ -14,7 +14,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
-#include "router/buffer.h"
+#include "base/builder.h"
 
 enum router_dump_status {
     ROUTER_DUMP_OK,
@@ -23,9 +23,9 @@ enum router_dump_status {
     ROUTER_DUMP_TOO_LARGE, /* Its value is larger than allowed. */
 };
 
-void router_dump_write(struct base_bytes value, struct router_buffer *out);
+void router_dump_write(struct base_bytes value, struct base_builder *out);
 /* Appends the value, which may have `size_max` bytes, to `value`. Appends nothing unless OK. */
 enum router_dump_status router_dump_read(struct base_bytes dump, size_t size_max,
-                                         struct router_buffer *value);
+                                         struct base_builder *value);
 
 #endif /* TORC_ROUTER_COMMAND_KEY_DUMP_H */

@@ -24,8 +24,8 @@ static bool read_condition(struct router_planning *planning, enum wire_condition
         } else if (router_word_is(word, "LT")) {
             lt = true;
         } else {
-            router_buffer_text(planning->error, "ERR Unsupported option ");
-            router_buffer_append(planning->error, router_command_shown(word, word.size));
+            base_builder_text(planning->error, "ERR Unsupported option ");
+            base_builder_append(planning->error, router_command_shown(word, word.size));
             return false;
         }
     }
@@ -115,22 +115,22 @@ static int64_t to_seconds(int64_t ms)
     return ms < 0 ? ms : (ms + 500) / 1000;
 }
 
-static void reply_ttl(const struct router_key_result *result, struct router_buffer *out)
+static void reply_ttl(const struct router_key_result *result, struct base_builder *out)
 {
     router_reply_integer(out, to_seconds(time_left_ms(result)));
 }
 
-static void reply_pttl(const struct router_key_result *result, struct router_buffer *out)
+static void reply_pttl(const struct router_key_result *result, struct base_builder *out)
 {
     router_reply_integer(out, time_left_ms(result));
 }
 
-static void reply_expiretime(const struct router_key_result *result, struct router_buffer *out)
+static void reply_expiretime(const struct router_key_result *result, struct base_builder *out)
 {
     router_reply_integer(out, to_seconds(expiry_ms(result)));
 }
 
-static void reply_pexpiretime(const struct router_key_result *result, struct router_buffer *out)
+static void reply_pexpiretime(const struct router_key_result *result, struct base_builder *out)
 {
     router_reply_integer(out, expiry_ms(result));
 }

@@ -19,7 +19,7 @@ bool router_plan_exists(struct router_planning *planning)
     return router_planning_simple(planning, WIRE_OP_STAT, router_key_reply_integer);
 }
 
-static void reply_type(const struct router_key_result *result, struct router_buffer *out)
+static void reply_type(const struct router_key_result *result, struct base_builder *out)
 {
     router_reply_simple(out, result->result->kind == WIRE_RESULT_STAT ? "string" : "none");
 }

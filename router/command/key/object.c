@@ -16,7 +16,7 @@ enum {
 };
 
 /* Replies null for an absent key. */
-static bool is_absent(const struct router_key_result *result, struct router_buffer *out)
+static bool is_absent(const struct router_key_result *result, struct base_builder *out)
 {
     bool absent = result->result->kind == WIRE_RESULT_NIL;
     if (absent)
@@ -25,7 +25,7 @@ static bool is_absent(const struct router_key_result *result, struct router_buff
 }
 
 /* Nodes return at most 45 bytes of the value. That is all of it, or more than Redis would embed. */
-static void reply_encoding(const struct router_key_result *result, struct router_buffer *out)
+static void reply_encoding(const struct router_key_result *result, struct base_builder *out)
 {
     struct base_bytes start = result->result->bytes;
     int64_t number;
@@ -43,7 +43,7 @@ bool router_plan_object_encoding(struct router_planning *planning)
     return router_planning_simple(planning, WIRE_OP_GET_RANGE, reply_encoding);
 }
 
-static void reply_freq(const struct router_key_result *result, struct router_buffer *out)
+static void reply_freq(const struct router_key_result *result, struct base_builder *out)
 {
     if (!is_absent(result, out))
         router_reply_error(out, "ERR An LFU maxmemory policy is not selected, access frequency not "
@@ -56,7 +56,7 @@ bool router_plan_object_freq(struct router_planning *planning)
     return router_planning_simple(planning, WIRE_OP_STAT, reply_freq);
 }
 
-static void reply_idletime(const struct router_key_result *result, struct router_buffer *out)
+static void reply_idletime(const struct router_key_result *result, struct base_builder *out)
 {
     if (!is_absent(result, out))
         router_reply_integer(out, 0);
@@ -67,7 +67,7 @@ bool router_plan_object_idletime(struct router_planning *planning)
     return router_planning_simple(planning, WIRE_OP_STAT, reply_idletime);
 }
 
-static void reply_refcount(const struct router_key_result *result, struct router_buffer *out)
+static void reply_refcount(const struct router_key_result *result, struct base_builder *out)
 {
     if (!is_absent(result, out))
         router_reply_integer(out, 1);
@@ -80,7 +80,7 @@ bool router_plan_object_refcount(struct router_planning *planning)
 
 /* ---- MEMORY USAGE ---- */
 
-static void reply_usage(const struct router_key_result *result, struct router_buffer *out)
+static void reply_usage(const struct router_key_result *result, struct base_builder *out)
 {
     if (is_absent(result, out))
         return;

@@ -8,21 +8,21 @@
 
 bool router_planning_fail(struct router_planning *planning, const char *text)
 {
-    router_buffer_text(planning->error, text);
+    base_builder_text(planning->error, text);
     return false;
 }
 
 bool router_planning_fail_arity(struct router_planning *planning)
 {
-    router_buffer_format(planning->error, "ERR wrong number of arguments for '%s' command",
-                         planning->command->name);
+    base_builder_format(planning->error, "ERR wrong number of arguments for '%s' command",
+                        planning->command->name);
     return false;
 }
 
 bool router_planning_fail_expiry(struct router_planning *planning)
 {
-    router_buffer_format(planning->error, "ERR invalid expire time in '%s' command",
-                         planning->command->name);
+    base_builder_format(planning->error, "ERR invalid expire time in '%s' command",
+                        planning->command->name);
     return false;
 }
 
@@ -67,16 +67,15 @@ bool router_planning_fits(struct router_planning *planning)
     for (size_t i = 0; i < planning->plan->op_count; i++) {
         struct wire_op op = router_plan_op(planning->plan, planning->args, i);
         if (op.key.size > limits->key_size_max && !may_be_too_long(planning->plan, i)) {
-            router_buffer_format(planning->error,
-                                 "ERR key is too large: %zu bytes, the limit key_size_max is %u",
-                                 op.key.size, (unsigned)limits->key_size_max);
+            base_builder_format(planning->error,
+                                "ERR key is too large: %zu bytes, the limit key_size_max is %u",
+                                op.key.size, (unsigned)limits->key_size_max);
             return false;
         }
         if (op.value.size > limits->value_size_max) {
-            router_buffer_format(
-                planning->error,
-                "ERR value is too large: %zu bytes, the limit value_size_max is %u", op.value.size,
-                (unsigned)limits->value_size_max);
+            base_builder_format(planning->error,
+                                "ERR value is too large: %zu bytes, the limit value_size_max is %u",
+                                op.value.size, (unsigned)limits->value_size_max);
             return false;
         }
     }
@@ -86,7 +85,7 @@ bool router_planning_fits(struct router_planning *planning)
 bool router_plan_make(const struct router_command *command, router_plan_function *function,
                       const struct base_bytes *args, size_t arg_count,
                       const struct wire_limits *limits, struct router_plan *ret_plan,
-                      struct router_buffer *error)
+                      struct base_builder *error)
 {
     TORC_ASSERT(router_command_arity_fits(command, arg_count));
     struct router_plan plan = {

@@ -15,7 +15,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
-#include "router/buffer.h"
+#include "base/builder.h"
 #include "router/command/command.h"
 #include "router/command/key/reply.h"
 #include "wire/op.h"
@@ -46,7 +46,7 @@ struct router_planning {
     size_t arg_count;
     const struct wire_limits *limits;
     struct router_plan *plan;
-    struct router_buffer *error;
+    struct base_builder *error;
 };
 
 /*
@@ -60,7 +60,7 @@ struct router_planning {
 bool router_plan_make(const struct router_command *command, router_plan_function *function,
                       const struct base_bytes *args, size_t arg_count,
                       const struct wire_limits *limits, struct router_plan *ret_plan,
-                      struct router_buffer *error);
+                      struct base_builder *error);
 /* Operation i of a plan. It points into `args`. */
 struct wire_op router_plan_op(const struct router_plan *plan, const struct base_bytes *args,
                               size_t i);
@@ -82,7 +82,7 @@ struct router_plan_reply {
     const struct router_command *command;
     const struct router_plan *plan;
     unsigned protocol;
-    struct router_buffer *out;
+    struct base_builder *out;
     size_t count; /* These two begin as 0. */
     int64_t sum;
 };

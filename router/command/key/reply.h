@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "router/buffer.h"
+#include "base/builder.h"
 #include "router/command/command.h"
 #include "wire/op.h"
 
@@ -21,14 +21,14 @@ struct router_key_result {
 };
 
 /* Writes the reply to a result that is no error. */
-typedef void router_key_reply(const struct router_key_result *result, struct router_buffer *out);
+typedef void router_key_reply(const struct router_key_result *result, struct base_builder *out);
 
 /* Replies OK, or null if a condition of the command did not hold. */
-void router_key_reply_ok(const struct router_key_result *result, struct router_buffer *out);
+void router_key_reply_ok(const struct router_key_result *result, struct base_builder *out);
 /* Replies the value, or null if there is none. */
-void router_key_reply_value(const struct router_key_result *result, struct router_buffer *out);
+void router_key_reply_value(const struct router_key_result *result, struct base_builder *out);
 /* Replies the number in the result. For a STAT: 1 if the key exists. For an absent key: 0. */
-void router_key_reply_integer(const struct router_key_result *result, struct router_buffer *out);
+void router_key_reply_integer(const struct router_key_result *result, struct base_builder *out);
 
 /* Returns the number that router_key_reply_integer replies. */
 int64_t router_key_number(const struct wire_result *result);
@@ -36,9 +36,9 @@ int64_t router_key_number(const struct wire_result *result);
 uint64_t router_key_value_size(const struct wire_result *result);
 /* Appends Redis's text for an operation's error to `out`: "ERR ..." without line end. */
 void router_key_error(const struct router_command *command, enum wire_error error,
-                      struct router_buffer *out);
+                      struct base_builder *out);
 /* Calls `reply`, or replies the error if the result is one. */
 void router_key_reply_write(router_key_reply *reply, const struct router_key_result *result,
-                            struct router_buffer *out);
+                            struct base_builder *out);
 
 #endif /* TORC_ROUTER_COMMAND_KEY_REPLY_H */

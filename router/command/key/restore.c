@@ -11,16 +11,16 @@
 
 #define BUSY "BUSYKEY Target key name already exists."
 
-static void reply_dump(const struct router_key_result *result, struct router_buffer *out)
+static void reply_dump(const struct router_key_result *result, struct base_builder *out)
 {
     if (result->result->kind != WIRE_RESULT_BYTES) {
         router_reply_null(out, result->protocol);
         return;
     }
-    struct router_buffer dump = router_buffer_empty(out->allocator);
+    struct base_builder dump = base_builder_empty(out->allocator);
     router_dump_write(result->result->bytes, &dump);
-    router_reply_bulk(out, router_buffer_bytes(&dump));
-    router_buffer_fini(&dump);
+    router_reply_bulk(out, base_builder_bytes(&dump));
+    base_builder_fini(&dump);
 }
 
 bool router_plan_dump(struct router_planning *planning)
@@ -92,7 +92,7 @@ static const char *read_expiry(struct router_planning *planning, bool absolute)
  * planning->error. */
 static const char *read_value(struct router_planning *planning)
 {
-    struct router_buffer *value = planning->error;
+    struct base_builder *value = planning->error;
     size_t begin = value->size;
     switch (router_dump_read(planning->args[3], planning->limits->value_size_max, value)) {
     case ROUTER_DUMP_OK:
@@ -108,7 +108,7 @@ static const char *read_value(struct router_planning *planning)
     return NULL;
 }
 
-static void reply_restored(const struct router_key_result *result, struct router_buffer *out)
+static void reply_restored(const struct router_key_result *result, struct base_builder *out)
 {
     if (result->result->kind == WIRE_RESULT_NIL)
         router_reply_error(out, BUSY);
@@ -116,7 +116,7 @@ static void reply_restored(const struct router_key_result *result, struct router
         router_reply_simple(out, "OK");
 }
 
-static void reply_not_restored(const struct router_key_result *result, struct router_buffer *out)
+static void reply_not_restored(const struct router_key_result *result, struct base_builder *out)
 {
     router_reply_error(out, result->result->kind == WIRE_RESULT_STAT ? BUSY : result->error);
 }

@@ -19,18 +19,18 @@ static void value_keep(struct router *router, struct router_call *call, uint32_t
     value->at = call->out.size;
     value->size = value->present ? result->bytes.size : 0;
     if (value->present)
-        router_buffer_append(&call->out, result->bytes);
+        base_builder_append(&call->out, result->bytes);
     router_call_held(call);
     router_connection_touch(router, call->connection);
 }
 
 /* Replies the values in the order of the keys. They are in call->out in the order of their arrival.
  * If the reply has to go there too, because earlier calls have not ended, it needs a new buffer. */
-static void values_reply(struct router_call *call, struct router_buffer *out)
+static void values_reply(struct router_call *call, struct base_builder *out)
 {
-    struct router_buffer values = call->out;
+    struct base_builder values = call->out;
     if (out == &call->out)
-        call->out = router_buffer_empty(values.allocator);
+        call->out = base_builder_empty(values.allocator);
     router_reply_array(out, call->part_count);
     for (uint32_t i = 0; i < call->part_count; i++) {
         const struct router_value *value = &call->values[i];
@@ -40,17 +40,17 @@ static void values_reply(struct router_call *call, struct router_buffer *out)
             router_reply_null(out, call->protocol);
     }
     if (out == &call->out)
-        router_buffer_fini(&values);
+        base_builder_fini(&values);
     else
-        router_buffer_clear(&call->out);
+        base_builder_clear(&call->out);
 }
 
 /* Ends a call on several keys, when all its parts have ended. */
 static void several_end(struct router *router, struct router_call *call)
 {
-    struct router_buffer *out = router_call_out(call);
+    struct base_builder *out = router_call_out(call);
     if (call->tally.answered < call->part_count) {
-        router_buffer_clear(&call->out); /* Drops the values that have arrived. */
+        base_builder_clear(&call->out); /* Drops the values that have arrived. */
         router_command_error(router, call, out);
     } else if (call->lists_values) {
         values_reply(call, out);
@@ -188,7 +188,7 @@ static bool could_fit(struct router *router, size_t op_count, size_t size)
 {
     if (!router_courier_could_fit(router->courier, op_count, size)) {
         router->scratch.size = 0;
-        router_buffer_format(
+        base_builder_format(
             &router->scratch,
             "ERR command is too large: %zu operations and %zu bytes, the limits are %u "
             "(inflight_max) and %zu (inflight_size_max); send it in parts",
@@ -204,7 +204,7 @@ enum router_begun router_key_begin(struct router *router, struct router_connecti
 {
     const struct base_bytes *args = connection->resp.args;
     struct router_plan plan;
-    router_buffer_clear(&router->scratch);
+    base_builder_clear(&router->scratch);
     if (!router_plan_make(command, router_plan_function_of(command), args,
                           connection->resp.arg_count, router_limits(router), &plan,
                           &router->scratch))

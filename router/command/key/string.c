@@ -17,7 +17,7 @@ bool router_plan_get(struct router_planning *planning)
     return router_planning_simple(planning, WIRE_OP_GET, router_key_reply_value);
 }
 
-static void reply_values(const struct router_key_result *result, struct router_buffer *out)
+static void reply_values(const struct router_key_result *result, struct base_builder *out)
 {
     router_reply_array(out, 1);
     router_key_reply_value(result, out);
@@ -29,7 +29,7 @@ bool router_plan_mget(struct router_planning *planning)
     return router_planning_simple(planning, WIRE_OP_GET, reply_values);
 }
 
-static void reply_range(const struct router_key_result *result, struct router_buffer *out)
+static void reply_range(const struct router_key_result *result, struct base_builder *out)
 {
     router_reply_bulk(out, result->result->bytes); /* Empty for an absent key. */
 }
@@ -46,7 +46,7 @@ bool router_plan_getrange(struct router_planning *planning)
     return router_planning_simple(planning, WIRE_OP_GET_RANGE, reply_range);
 }
 
-static void reply_size(const struct router_key_result *result, struct router_buffer *out)
+static void reply_size(const struct router_key_result *result, struct base_builder *out)
 {
     router_reply_integer(out, (int64_t)router_key_value_size(result->result));
 }
@@ -196,7 +196,7 @@ bool router_plan_getex(struct router_planning *planning)
 }
 
 /* Replies 1, or 0 if the condition did not hold. */
-static void reply_done(const struct router_key_result *result, struct router_buffer *out)
+static void reply_done(const struct router_key_result *result, struct base_builder *out)
 {
     router_reply_integer(out, result->result->kind == WIRE_RESULT_OK);
 }

@@ -24,8 +24,8 @@ bool router_client_set_name(struct router_local *local, struct base_bytes name)
             return false;
         }
     }
-    router_buffer_clear(&local->connection->name);
-    router_buffer_append(&local->connection->name, name);
+    base_builder_clear(&local->connection->name);
+    base_builder_append(&local->connection->name, name);
     return true;
 }
 
@@ -35,7 +35,7 @@ void router_local_client_getname(struct router_local *local)
     if (connection->name.size == 0)
         router_reply_null(local->out, connection->protocol);
     else
-        router_reply_bulk(local->out, router_buffer_bytes(&connection->name));
+        router_reply_bulk(local->out, base_builder_bytes(&connection->name));
 }
 
 void router_local_client_setname(struct router_local *local)
@@ -82,28 +82,28 @@ static bool read_type(struct router_local *local, struct base_bytes word,
 
 /* ---- LIST, INFO ---- */
 
-static void describe_flags(const struct router_connection *connection, struct router_buffer *text)
+static void describe_flags(const struct router_connection *connection, struct base_builder *text)
 {
     size_t start = text->size;
     if (has_type(connection, TYPE_PUBSUB))
-        router_buffer_text(text, "P");
+        base_builder_text(text, "P");
     if (connection->multi.open)
-        router_buffer_text(text, "x");
+        base_builder_text(text, "x");
     if (connection->wait == ROUTER_WAIT_PAUSE)
-        router_buffer_text(text, "b");
+        base_builder_text(text, "b");
     if (connection->state == ROUTER_CONNECTION_KILLED)
-        router_buffer_text(text, "A");
+        base_builder_text(text, "A");
     else if (connection->state == ROUTER_CONNECTION_CLOSING)
-        router_buffer_text(text, "c");
+        base_builder_text(text, "c");
     if (connection->no_evict)
-        router_buffer_text(text, "e");
+        base_builder_text(text, "e");
     if (text->size == start)
-        router_buffer_text(text, "N");
+        base_builder_text(text, "N");
 }
 
 /* Appends a line of CLIENT LIST. */
 static void describe(const struct router *router, const struct router_connection *connection,
-                     struct router_buffer *text)
+                     struct base_builder *text)
 {
     size_t replies = connection->writing.size + connection->held_size;
     size_t memory = sizeof(*connection) + connection->input.capacity + connection->backlog.size +
@@ -112,29 +112,28 @@ static void describe(const struct router *router, const struct router_connection
     const char *command = "NULL";
     if (connection->last_command != NULL)
         command = connection->last_command->name;
-    router_buffer_format(text,
-                         "id=%llu addr=%s laddr=%s fd=%u name=", (unsigned long long)connection->id,
-                         connection->address, connection->local, (unsigned)connection->slot);
-    router_buffer_append(text, router_buffer_bytes(&connection->name));
-    router_buffer_format(text, " age=%llu idle=%llu flags=",
-                         (unsigned long long)(router->now_us - connection->opened_us) / 1000000,
-                         (unsigned long long)(router->now_us - connection->heard_us) / 1000000);
+    base_builder_format(text,
+                        "id=%llu addr=%s laddr=%s fd=%u name=", (unsigned long long)connection->id,
+                        connection->address, connection->local, (unsigned)connection->slot);
+    base_builder_append(text, base_builder_bytes(&connection->name));
+    base_builder_format(text, " age=%llu idle=%llu flags=",
+                        (unsigned long long)(router->now_us - connection->opened_us) / 1000000,
+                        (unsigned long long)(router->now_us - connection->heard_us) / 1000000);
     describe_flags(connection, text);
-    router_buffer_format(text, " db=%u sub=%zu psub=%zu", (unsigned)connection->database,
-                         connection->subscriber.topics[ROUTER_CHANNEL].count,
-                         connection->subscriber.topics[ROUTER_PATTERN].count);
-    router_buffer_format(text,
-                         " ssub=0 multi=%d qbuf=%zu qbuf-free=%zu argv-mem=0 "
-                         "multi-mem=%zu rbs=%zu rbp=0 obl=%zu oll=%u omem=%zu tot-mem=%zu",
-                         connection->multi.open ? (int)connection->multi.count : -1,
-                         connection->input.size + connection->backlog.size,
-                         connection->input.capacity - connection->input.size,
-                         connection->queued.size, connection->output.capacity,
-                         connection->output.size, (unsigned)connection->call_count, replies,
-                         memory);
-    router_buffer_format(text, " events=%s%s cmd=%s user=default redir=-1 resp=%u\n",
-                         connection->reading ? "r" : "", connection->is_writing ? "w" : "", command,
-                         connection->protocol);
+    base_builder_format(text, " db=%u sub=%zu psub=%zu", (unsigned)connection->database,
+                        connection->subscriber.topics[ROUTER_CHANNEL].count,
+                        connection->subscriber.topics[ROUTER_PATTERN].count);
+    base_builder_format(text,
+                        " ssub=0 multi=%d qbuf=%zu qbuf-free=%zu argv-mem=0 "
+                        "multi-mem=%zu rbs=%zu rbp=0 obl=%zu oll=%u omem=%zu tot-mem=%zu",
+                        connection->multi.open ? (int)connection->multi.count : -1,
+                        connection->input.size + connection->backlog.size,
+                        connection->input.capacity - connection->input.size,
+                        connection->queued.size, connection->output.capacity,
+                        connection->output.size, (unsigned)connection->call_count, replies, memory);
+    base_builder_format(text, " events=%s%s cmd=%s user=default redir=-1 resp=%u\n",
+                        connection->reading ? "r" : "", connection->is_writing ? "w" : "", command,
+                        connection->protocol);
 }
 
 /* The connections that are not closed, by rising id. The caller frees the list, which has
@@ -171,14 +170,14 @@ static struct router_connection *find_id(struct router_connection *const *list, 
 }
 
 /* Whether the reply is already so long that the client will be closed instead of getting it. */
-static bool is_too_long(const struct router *router, const struct router_buffer *text)
+static bool is_too_long(const struct router *router, const struct base_builder *text)
 {
     return text->size > router->config.client_output_max;
 }
 
 /* Describes the clients with the ids from args[3] on. False: the error was replied. */
 static bool list_ids(struct router_local *local, struct router_connection *const *list,
-                     struct router_buffer *text)
+                     struct base_builder *text)
 {
     for (size_t i = 3; i < local->arg_count && !is_too_long(local->router, text); i++) {
         int64_t id;
@@ -196,7 +195,7 @@ static bool list_ids(struct router_local *local, struct router_connection *const
 
 /* Describes the clients that the words ask for. False: the error was replied. */
 static bool list_text(struct router_local *local, struct router_connection *const *list,
-                      struct router_buffer *text)
+                      struct base_builder *text)
 {
     const struct router *router = local->router;
     enum client_type type = TYPE_ANY;
@@ -225,17 +224,17 @@ void router_local_client_list(struct router_local *local)
     router->scratch.size = 0;
     if (list_text(local, list, &router->scratch))
         router_reply_verbatim(local->out, local->connection->protocol,
-                              router_buffer_bytes(&router->scratch));
+                              base_builder_bytes(&router->scratch));
     base_free(router->allocator, list, router->connection_count * sizeof(*list));
-    router_buffer_clear(&router->scratch);
+    base_builder_clear(&router->scratch);
 }
 
 void router_local_client_info(struct router_local *local)
 {
-    struct router_buffer *text = &local->router->scratch;
+    struct base_builder *text = &local->router->scratch;
     text->size = 0;
     describe(local->router, local->connection, text);
-    router_reply_verbatim(local->out, local->connection->protocol, router_buffer_bytes(text));
+    router_reply_verbatim(local->out, local->connection->protocol, base_builder_bytes(text));
 }
 
 /* ---- KILL ---- */
@@ -487,7 +486,7 @@ void router_local_client_tracking(struct router_local *local)
 
 void router_local_client_trackinginfo(struct router_local *local)
 {
-    struct router_buffer *out = local->out;
+    struct base_builder *out = local->out;
     unsigned protocol = local->connection->protocol;
     router_reply_map(out, protocol, 3);
     router_reply_bulk_text(out, "flags");

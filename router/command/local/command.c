@@ -31,7 +31,7 @@ void router_local_command_count(struct router_local *local)
 /* ---- COMMAND, COMMAND INFO ---- */
 
 static void reply_flags(const struct router_command *command, unsigned protocol,
-                        struct router_buffer *out)
+                        struct base_builder *out)
 {
     static const struct {
         uint32_t flag;
@@ -64,7 +64,7 @@ static void reply_flags(const struct router_command *command, unsigned protocol,
 
 /* Replies the ten fields of COMMAND INFO. The last one has the subcommands. */
 static void reply_info(const struct router_command *command, unsigned protocol,
-                       struct router_buffer *out)
+                       struct base_builder *out)
 {
     size_t subs = router_command_sub_count(command);
     router_reply_array(out, 10);
@@ -119,7 +119,7 @@ void router_local_command_info(struct router_local *local)
 
 /* Replies the name of a command, and a map with its documentation. */
 static void reply_docs(const struct router_command *command, unsigned protocol,
-                       struct router_buffer *out)
+                       struct base_builder *out)
 {
     size_t subs = router_command_sub_count(command);
     router_reply_bulk_text(out, command->name);
@@ -176,7 +176,7 @@ static const char *key_access(const struct router_command *command, const struct
 }
 
 static void reply_key(struct base_bytes key, const char *access, unsigned protocol,
-                      struct router_buffer *out)
+                      struct base_builder *out)
 {
     size_t count = 1;
     for (const char *at = access; *at != '\0'; at++)
@@ -184,14 +184,14 @@ static void reply_key(struct base_bytes key, const char *access, unsigned protoc
     router_reply_array(out, 2);
     router_reply_bulk(out, key);
     router_reply_set(out, protocol, count);
-    router_buffer_text(out, "+");
+    base_builder_text(out, "+");
     for (; *access != '\0'; access++) {
         if (*access == ' ')
-            router_buffer_text(out, "\r\n+");
+            base_builder_text(out, "\r\n+");
         else
-            router_buffer_append(out, base_bytes_of(access, 1));
+            base_builder_append(out, base_bytes_of(access, 1));
     }
-    router_buffer_text(out, "\r\n");
+    base_builder_text(out, "\r\n");
 }
 
 /* Finds the command that the words from the third on are. NULL: there is none, or it has no keys,
@@ -201,7 +201,7 @@ static const struct router_command *find_with_keys(struct router_local *local)
     const struct base_bytes *args = local->args + 2;
     size_t arg_count = local->arg_count - 2;
     /* Not replied: Redis has one error for all unknown commands. */
-    struct router_buffer *unknown = &local->router->scratch;
+    struct base_builder *unknown = &local->router->scratch;
     const struct router_command *command = router_command_find_words(args, arg_count, unknown);
     if (command == NULL)
         router_local_fail(local, "ERR Invalid command specified");

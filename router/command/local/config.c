@@ -84,7 +84,7 @@ static bool is_pattern(struct base_bytes word)
 /* Writes a parameter when the words ask for it, without `out` only counts it: returns 1. Its name
  * comes back as the client wrote it, unless that was a pattern: as in Redis. */
 static size_t config_matches(const struct router_local *local, const char *name, const char *value,
-                             struct router_buffer *out)
+                             struct base_builder *out)
 {
     for (size_t i = 2; i < local->arg_count; i++) {
         bool pattern = is_pattern(local->args[i]);
@@ -101,7 +101,7 @@ static size_t config_matches(const struct router_local *local, const char *name,
 }
 
 /* Returns how many parameters the words ask for, and with `out` writes them. */
-static size_t config_write(const struct router_local *local, struct router_buffer *out)
+static size_t config_write(const struct router_local *local, struct base_builder *out)
 {
     const struct router_config *config = &local->router->config;
     char text[ROUTER_NUMBER_SIZE_MAX + 1];

@@ -191,7 +191,7 @@ static void reply_lines(struct router_local *local, const char *container, const
     while (lines[count] != NULL)
         count++;
     router_reply_array(local->out, count + 3);
-    router_buffer_format(
+    base_builder_format(
         local->out, "+%s <subcommand> [<arg> [value] [opt] ...]. Subcommands are:\r\n", container);
     for (size_t i = 0; i < count; i++)
         router_reply_simple(local->out, lines[i]);

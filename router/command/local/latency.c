@@ -51,7 +51,7 @@ void router_latency_add(struct router_latency *latency, const struct router_comm
 
 /* Writes the histogram of a command, and returns 1. Returns 0 if the command was never run. Without
  * `out` it writes nothing. The counts are cumulative, and empty buckets are left out. */
-static size_t histogram(const struct router_local *local, size_t place, struct router_buffer *out)
+static size_t histogram(const struct router_local *local, size_t place, struct base_builder *out)
 {
     const uint64_t *counts = local->router->command_state->latency.counts[place];
     unsigned protocol = local->connection->protocol;
@@ -81,7 +81,7 @@ static size_t histogram(const struct router_local *local, size_t place, struct r
 
 /* Writes the histograms of the named commands with their subcommands, or of all commands without
  * names. Returns the number of histograms. Without `out` it only counts them. */
-static size_t histograms(const struct router_local *local, struct router_buffer *out)
+static size_t histograms(const struct router_local *local, struct base_builder *out)
 {
     size_t count = 0;
     for (size_t i = 2; i < local->arg_count; i++) {

@@ -21,13 +21,13 @@ void router_local_fail(struct router_local *local, const char *text)
 void router_local_fail_word(struct router_local *local, const char *before, struct base_bytes word,
                             const char *after)
 {
-    struct router_buffer *text = &local->router->scratch;
+    struct base_builder *text = &local->router->scratch;
     text->size = 0;
-    router_buffer_text(text, before);
-    router_buffer_append(text, router_command_shown(word, word.size));
-    router_buffer_text(text, after);
+    base_builder_text(text, before);
+    base_builder_append(text, router_command_shown(word, word.size));
+    base_builder_text(text, after);
     local->router->stats.errors++;
-    router_reply_error_bytes(local->out, router_buffer_bytes(text));
+    router_reply_error_bytes(local->out, base_builder_bytes(text));
 }
 
 void router_local_fail_arity(struct router_local *local)

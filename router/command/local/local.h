@@ -13,7 +13,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
-#include "router/buffer.h"
+#include "base/builder.h"
 #include "router/command/command_int.h"
 
 /* The version of Redis that the router claims to be. Tools choose commands by it. */
@@ -25,7 +25,7 @@ struct router_local {
     const struct router_command *command;
     const struct base_bytes *args;
     size_t arg_count;
-    struct router_buffer *out;
+    struct base_builder *out;
 };
 
 void router_local_ok(struct router_local *local);

@@ -6,7 +6,7 @@
 #include "router/command/local/local.h"
 #include "router/resp/reply.h"
 
-static void reply_pair(struct router_buffer *out, const char *name, size_t value)
+static void reply_pair(struct base_builder *out, const char *name, size_t value)
 {
     router_reply_bulk_text(out, name);
     router_reply_integer(out, (int64_t)value);

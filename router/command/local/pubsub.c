@@ -57,10 +57,10 @@ bool router_pubsub_intercepts(struct router *router, struct router_connection *c
         return false;
     if (router_pubsub_is_restricted(connection) && !is_for_subscribers(command)) {
         router->scratch.size = 0;
-        router_buffer_format(&router->scratch,
-                             "ERR Can't execute '%s': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / "
-                             "PING / QUIT / RESET are allowed in this context",
-                             command->name);
+        base_builder_format(&router->scratch,
+                            "ERR Can't execute '%s': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / "
+                            "PING / QUIT / RESET are allowed in this context",
+                            command->name);
         *ret_begun = router_fail(router, connection);
         return true;
     }
@@ -102,7 +102,7 @@ static void topic_deliver(struct router *router, const struct router_topic *topi
     for (const struct router_link *at = topic->subscribers.first; at != NULL; at = at->next) {
         const struct router_subscriber *subscriber = at->item;
         struct router_connection *connection = subscriber->connection;
-        struct router_buffer *out = &connection->output;
+        struct base_builder *out = &connection->output;
         router_connection_touch(router, connection);
         if (connection->state != ROUTER_CONNECTION_OPEN || !fits_or_close(router, connection, size))
             continue;

@@ -47,7 +47,7 @@ void router_local_reset(struct router_local *local)
     connection->database = 0;
     router_multi_discard(connection);
     connection->protocol = ROUTER_PROTOCOL_2;
-    router_buffer_clear(&connection->name);
+    base_builder_clear(&connection->name);
     router_subscriptions_end(&local->router->subscriptions, &connection->subscriber);
     router_local_begin_reply(local);
     router_reply_simple(local->out, "RESET");
@@ -98,7 +98,7 @@ void router_hello_hide_passwords(struct base_bytes *args, size_t arg_count)
 
 static void reply_hello(struct router_local *local)
 {
-    struct router_buffer *out = local->out;
+    struct base_builder *out = local->out;
     unsigned protocol = local->connection->protocol;
     router_reply_map(out, protocol, 7);
     router_reply_bulk_text(out, "server");

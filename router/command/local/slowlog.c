@@ -19,7 +19,7 @@ void router_slowlog_init(struct router_slowlog *slowlog, const struct base_alloc
         return;
     slowlog->entries = base_alloc_zero(allocator, entries_max * sizeof(*slowlog->entries));
     for (size_t i = 0; i < entries_max; i++)
-        slowlog->entries[i].text = router_buffer_empty(allocator);
+        slowlog->entries[i].text = base_builder_empty(allocator);
 }
 
 void router_slowlog_fini(struct router_slowlog *slowlog)
@@ -27,7 +27,7 @@ void router_slowlog_fini(struct router_slowlog *slowlog)
     if (slowlog->entries_max == 0)
         return;
     for (size_t i = 0; i < slowlog->entries_max; i++)
-        router_buffer_fini(&slowlog->entries[i].text);
+        base_builder_fini(&slowlog->entries[i].text);
     base_free(slowlog->allocator, slowlog->entries,
               slowlog->entries_max * sizeof(*slowlog->entries));
 }
@@ -41,7 +41,7 @@ void router_slowlog_resize(struct router_slowlog *slowlog, size_t entries_max)
     for (size_t i = old.count - kept; i < old.count; i++) {
         struct router_slowlog_entry *entry = &old.entries[(old.first + i) % old.entries_max];
         slowlog->entries[slowlog->count++] = *entry;
-        entry->text = router_buffer_empty(old.allocator);
+        entry->text = base_builder_empty(old.allocator);
     }
     router_slowlog_fini(&old);
 }
@@ -53,7 +53,7 @@ bool router_slowlog_on(const struct router_slowlog *slowlog)
 
 /* Appends a word, cut if it is too long. Runs for every command while SLOWLOG is on, so it avoids
  * printf, which would take most of the time. */
-static void append_word(struct base_bytes word, struct router_buffer *out)
+static void append_word(struct base_bytes word, struct base_builder *out)
 {
     static const char before[] = "... (", after[] = " more bytes)";
     char text[WORD_SIZE_MAX + sizeof(before) + ROUTER_NUMBER_SIZE_MAX + sizeof(after)];
@@ -71,8 +71,7 @@ static void append_word(struct base_bytes word, struct router_buffer *out)
     router_reply_bulk(out, base_bytes_of(text, size));
 }
 
-void router_slowlog_words(const struct base_bytes *args, size_t arg_count,
-                          struct router_buffer *out)
+void router_slowlog_words(const struct base_bytes *args, size_t arg_count, struct base_builder *out)
 {
     size_t shown = arg_count <= WORDS_MAX ? arg_count : WORDS_MAX - 1;
     router_reply_array(out, arg_count <= WORDS_MAX ? arg_count : WORDS_MAX);
@@ -101,8 +100,8 @@ void router_slowlog_add(struct router_slowlog *slowlog,
     entry->id = slowlog->next_id++;
     entry->unix_s = command->unix_s;
     entry->took_us = command->took_us;
-    router_buffer_clear(&entry->text);
-    router_buffer_append(&entry->text, command->words);
+    base_builder_clear(&entry->text);
+    base_builder_append(&entry->text, command->words);
     router_reply_bulk(&entry->text, command->address);
     router_reply_bulk(&entry->text, command->name);
 }
@@ -110,12 +109,12 @@ void router_slowlog_add(struct router_slowlog *slowlog,
 void router_slowlog_clear(struct router_slowlog *slowlog)
 {
     for (size_t i = 0; i < slowlog->entries_max; i++)
-        router_buffer_fini(&slowlog->entries[i].text);
+        base_builder_fini(&slowlog->entries[i].text);
     slowlog->count = 0;
 }
 
 void router_slowlog_reply(const struct router_slowlog *slowlog, size_t count,
-                          struct router_buffer *out)
+                          struct base_builder *out)
 {
     if (count > slowlog->count)
         count = slowlog->count;
@@ -127,7 +126,7 @@ void router_slowlog_reply(const struct router_slowlog *slowlog, size_t count,
         router_reply_integer(out, (int64_t)entry->id);
         router_reply_integer(out, (int64_t)entry->unix_s);
         router_reply_integer(out, (int64_t)entry->took_us);
-        router_buffer_append(out, router_buffer_bytes(&entry->text));
+        base_builder_append(out, base_builder_bytes(&entry->text));
     }
 }
 

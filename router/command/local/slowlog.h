@@ -12,11 +12,11 @@
 
 #include "base/alloc.h"
 #include "base/bytes.h"
-#include "router/buffer.h"
+#include "base/builder.h"
 
 struct router_slowlog_entry {
     uint64_t id, unix_s, took_us;
-    struct router_buffer text; /* Words, address and name, as SLOWLOG GET replies them. */
+    struct base_builder text; /* Words, address and name, as SLOWLOG GET replies them. */
 };
 
 /* Open, so that it can be embedded. */
@@ -38,7 +38,7 @@ void router_slowlog_fini(struct router_slowlog *slowlog);
 bool router_slowlog_on(const struct router_slowlog *slowlog);
 /* Appends the words of a command, cut if necessary, in the form for router_slowlog_add. */
 void router_slowlog_words(const struct base_bytes *args, size_t arg_count,
-                          struct router_buffer *out);
+                          struct base_builder *out);
 
 struct router_slowlog_command {
     uint64_t unix_s, took_us;
@@ -53,6 +53,6 @@ void router_slowlog_add(struct router_slowlog *slowlog,
 void router_slowlog_clear(struct router_slowlog *slowlog);
 /* Replies the newest `count` entries, the newest first. */
 void router_slowlog_reply(const struct router_slowlog *slowlog, size_t count,
-                          struct router_buffer *out);
+                          struct base_builder *out);
 
 #endif /* TORC_ROUTER_COMMAND_LOCAL_SLOWLOG_H */

@@ -11,7 +11,7 @@
 static void confirm(struct router_local *local, const struct base_bytes *name, size_t count)
 {
     struct router_connection *connection = local->connection;
-    struct router_buffer *out =
+    struct base_builder *out =
         local->out == &local->router->discarded ? &connection->output : local->out;
     router_reply_push(out, connection->protocol, 3);
     router_reply_bulk_text(out, local->command->name);
@@ -83,7 +83,7 @@ void router_local_pubsub_channels(struct router_local *local)
         router_local_fail_subcommand(local, "PUBSUB");
         return;
     }
-    struct router_buffer names = router_buffer_empty(local->router->allocator);
+    struct base_builder names = base_builder_empty(local->router->allocator);
     const struct router_link *at = local->router->subscriptions.topics[ROUTER_CHANNEL].first;
     size_t count = 0;
     for (; at != NULL; at = at->next) {
@@ -94,8 +94,8 @@ void router_local_pubsub_channels(struct router_local *local)
         count++;
     }
     router_reply_array(local->out, count);
-    router_buffer_append(local->out, router_buffer_bytes(&names));
-    router_buffer_fini(&names);
+    base_builder_append(local->out, base_builder_bytes(&names));
+    base_builder_fini(&names);
 }
 
 void router_local_pubsub_numsub(struct router_local *local)

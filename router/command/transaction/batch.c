@@ -28,7 +28,7 @@ void router_batch_free(struct router_batch *batch)
         router_call_free(router, batch->walk);
     router_eval_end(batch);
     router_pool_leave(batch);
-    router_buffer_fini(&batch->eval.reply);
+    base_builder_fini(&batch->eval.reply);
     router_workspace_fini(&batch->space);
     base_free(router->allocator, batch, sizeof(*batch));
 }
@@ -37,7 +37,7 @@ bool router_batch_overflows(struct router_batch *batch)
 {
     struct router_connection *connection = batch->first->call->connection;
     size_t size = batch->space.size;
-    if (size > batch->counted_size + ROUTER_BUFFER_KEEP_MAX) {
+    if (size > batch->counted_size + BASE_BUILDER_KEEP_MAX) {
         size_count(batch, size);
         router_connection_touch(batch->router, connection);
     }
@@ -58,13 +58,13 @@ bool router_batch_overflows(struct router_batch *batch)
 
 void router_batch_send(struct router_batch *batch, size_t op_count, uint32_t part)
 {
-    struct router_buffer *ops = &router_transactions_of(batch->router)->ops;
+    struct base_builder *ops = &router_transactions_of(batch->router)->ops;
     const struct router_map *map = router_courier_map(batch->router->courier);
     bool bounded = batch->phase == ROUTER_PHASE_DIRECT && map != NULL &&
                    map->feature_level >= CLUSTER_LEVEL_DATABASES &&
-                   !wire_request_writes(&(struct wire_request){.ops = router_buffer_bytes(ops)});
+                   !wire_request_writes(&(struct wire_request){.ops = base_builder_bytes(ops)});
     const struct router_courier_request request = {
-        .ops = router_buffer_bytes(ops),
+        .ops = base_builder_bytes(ops),
         .op_count = (uint16_t)op_count,
         .flags = bounded ? WIRE_REQUEST_BOUNDED : 0,
         .deadline_us = batch->deadline_us,
@@ -79,7 +79,7 @@ void router_batch_send(struct router_batch *batch, size_t op_count, uint32_t par
         batch->first->call->pending++;
         router_courier_add_request(batch->router->courier, &request);
     }
-    router_buffer_clear(ops);
+    base_builder_clear(ops);
 }
 
 void router_batch_settle(struct router_batch *batch, const struct router_outcome *failure)
@@ -139,7 +139,7 @@ static void break_up(struct router_batch *batch, struct router_outcome failure)
     for (struct router_transaction *at; (at = next) != NULL;) {
         next = at->next_in_batch;
         at->batch_count_max = count_max;
-        router_buffer_fini(&at->last_keys);
+        base_builder_fini(&at->last_keys);
         if (failure.type == ROUTER_NOTHING_DONE && at->deadline_us <= router->now_us)
             router_transaction_fail(router, at, &failure);
     }

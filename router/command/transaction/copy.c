@@ -54,9 +54,9 @@ static void copy_run(const struct router_execution *execution, const struct copy
     if (!exists && copy->renames)
         router_reply_error(execution->out, "ERR no such key");
     else if (exists && to == NULL)
-        router_buffer_format(execution->out,
-                             "-ERR key is too large: %zu bytes, the limit key_size_max is %u\r\n",
-                             copy->name.size, (unsigned)batch->limits.key_size_max);
+        base_builder_format(execution->out,
+                            "-ERR key is too large: %zu bytes, the limit key_size_max is %u\r\n",
+                            copy->name.size, (unsigned)batch->limits.key_size_max);
     else if (copy->renames && copy->replaces)
         router_reply_simple(execution->out, "OK");
     else

@@ -22,7 +22,7 @@ static bool offsets_overflow(const struct router_batch *batch)
 
 /* Returns the number of operations. */
 static size_t statement_append(struct router_batch *batch, const struct router_statement *statement,
-                               struct router_buffer *ops)
+                               struct base_builder *ops)
 {
     struct router_plan plan;
     struct wire_result miss;
@@ -60,11 +60,11 @@ static size_t watch_count(const struct router_transaction *transaction)
 
 void router_direct_send(struct router_batch *batch)
 {
-    struct router_buffer *ops = &router_transactions_of(batch->router)->ops;
+    struct base_builder *ops = &router_transactions_of(batch->router)->ops;
     size_t count = watch_count(batch->first); /* A watching transaction is alone. */
     batch->phase = ROUTER_PHASE_DIRECT;
     if (count > 0)
-        router_buffer_append(ops, router_buffer_bytes(&batch->first->watches));
+        base_builder_append(ops, base_builder_bytes(&batch->first->watches));
     for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
         /* RESTORE unpacks its value, so the operations may be far larger than the commands. */
         for (size_t i = 0; i < at->statements.count && !batch->overflows; i++) {
@@ -105,7 +105,7 @@ static void statement_reply(struct router_batch *batch, struct router_transactio
 {
     struct router_plan plan;
     if (!router_statement_plan(batch->router, statement, &batch->limits, &plan)) {
-        router_reply_error_bytes(&transaction->reply, router_buffer_bytes(&batch->router->scratch));
+        router_reply_error_bytes(&transaction->reply, base_builder_bytes(&batch->router->scratch));
         return;
     }
     struct router_plan_reply reply = {.command = statement->command,

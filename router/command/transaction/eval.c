@@ -21,7 +21,7 @@ void router_eval_end(struct router_batch *batch)
     router_transactions_of(batch->router)->run_count -= eval->run != NULL;
     router_script_run_free(eval->run);
     router_script_release(eval->script);
-    router_buffer_clear(&eval->reply);
+    base_builder_clear(&eval->reply);
     *eval = (struct router_eval){.reply = eval->reply};
 }
 
@@ -38,7 +38,7 @@ static const char *key_count_read(const struct router_statement *statement, int6
 
 static bool fail(struct router *router, const char *text)
 {
-    router_buffer_text(&router->scratch, text);
+    base_builder_text(&router->scratch, text);
     return false;
 }
 
@@ -158,7 +158,7 @@ static enum router_progress abandon(struct router_batch *batch, struct base_byte
         return ROUTER_LEAVES;
     batch->current->is_void = true;
     batch->current->reply.size = 0;
-    router_buffer_append(&batch->current->reply, reply);
+    base_builder_append(&batch->current->reply, reply);
     if (batch->eval.killed) /* It must not run again, whatever has become of its keys. */
         batch->read_count = batch->reserved_group = 0;
     router_eval_end(batch);
@@ -174,16 +174,16 @@ static enum router_progress steps_run(const struct router_execution *execution)
             eval->step.state == ROUTER_SCRIPT_CALLS ? call(batch) : ROUTER_DONE;
         if (progress != ROUTER_DONE)
             return progress;
-        eval->step = router_script_run_step(eval->run, router_buffer_bytes(&eval->reply));
+        eval->step = router_script_run_step(eval->run, base_builder_bytes(&eval->reply));
         batch->work++;
         batch->space.copied += eval->reply.size;
-        router_buffer_clear(&eval->reply);
+        base_builder_clear(&eval->reply);
     } while (eval->step.state == ROUTER_SCRIPT_CALLS && !router_optimistic_is_spent(batch));
     if (eval->step.state == ROUTER_SCRIPT_FAILED)
         return abandon(batch, eval->step.reply);
     if (eval->step.state != ROUTER_SCRIPT_ENDED)
         return ROUTER_YIELDS;
-    router_buffer_append(execution->out, eval->step.reply);
+    base_builder_append(execution->out, eval->step.reply);
     router_eval_end(batch);
     return ROUTER_DONE;
 }
@@ -236,7 +236,7 @@ enum router_progress router_eval_run(const struct router_execution *execution)
     if (eval->script == NULL && router_transactions_of(router)->run_count == RUNS_MAX)
         return ROUTER_YIELDS;
     if (eval->script == NULL && !begin(execution)) {
-        router_reply_error_bytes(execution->out, router_buffer_bytes(&router->scratch));
+        router_reply_error_bytes(execution->out, base_builder_bytes(&router->scratch));
         router_eval_end(batch);
         return ROUTER_DONE;
     }

@@ -107,7 +107,7 @@ static void computation_run(const struct router_execution *execution,
     const struct router_statement *statement = execution->statement;
     const struct router_computation *computation = statement->command->computation;
     struct router_batch *batch = execution->batch;
-    struct router_buffer empty = router_buffer_empty(batch->router->allocator);
+    struct base_builder empty = base_builder_empty(batch->router->allocator);
     struct router_computing computing = {.args = statement->args,
                                          .arg_count = statement->arg_count,
                                          .protocol = execution->protocol,
@@ -138,17 +138,17 @@ static void computation_run(const struct router_execution *execution,
     } else if (computed == ROUTER_COMPUTED_WRITE) {
         (void)router_execute_op(
             batch, plan_row(execution, plan, 0),
-            (struct wire_op){.type = WIRE_OP_PUT, .value = router_buffer_bytes(&computing.value)});
+            (struct wire_op){.type = WIRE_OP_PUT, .value = base_builder_bytes(&computing.value)});
     }
     if (computed == ROUTER_COMPUTED_TOO_LARGE)
         router_reply_error(execution->out,
                            "ERR value would be larger than the limit value_size_max");
     else
-        router_buffer_append(execution->out, router_buffer_bytes(&computing.reply));
+        base_builder_append(execution->out, base_builder_bytes(&computing.reply));
     batch->space.copied += computing.value.size * computing.second.size; /* The work of LCS. */
-    router_buffer_fini(&computing.value);
-    router_buffer_fini(&computing.second);
-    router_buffer_fini(&computing.reply);
+    base_builder_fini(&computing.value);
+    base_builder_fini(&computing.second);
+    base_builder_fini(&computing.reply);
 }
 
 /* ---- All commands ---- */
@@ -180,7 +180,7 @@ enum router_progress router_execute(const struct router_execution *execution)
         return batch->space.wanted == NULL ? ROUTER_DONE : ROUTER_WAITS;
     }
     if (!router_statement_plan(batch->router, statement, &batch->limits, &plan)) {
-        router_reply_error_bytes(execution->out, router_buffer_bytes(&batch->router->scratch));
+        router_reply_error_bytes(execution->out, base_builder_bytes(&batch->router->scratch));
         return ROUTER_DONE;
     }
     plan_want(batch, statement, &plan);

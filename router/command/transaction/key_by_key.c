@@ -44,8 +44,7 @@ void router_key_by_key_send(struct router_batch *batch)
     struct wire_result miss;
     batch->phase = ROUTER_PHASE_DIRECT;
     if (!plan_of(batch, &plan)) { /* The limits have changed since its first try. */
-        router_reply_error_bytes(&batch->first->reply,
-                                 router_buffer_bytes(&batch->router->scratch));
+        router_reply_error_bytes(&batch->first->reply, base_builder_bytes(&batch->router->scratch));
         return;
     }
     batch->keys_left = plan.op_count;

@@ -26,10 +26,10 @@ static struct base_bytes whole_key(struct router *router, const struct router_wa
     return walk->sweep.all_databases ? listed : router_key_in(router, walk->sweep.database, listed);
 }
 
-static void row_append(struct router_buffer *rows, uint64_t token, struct base_bytes key)
+static void row_append(struct base_builder *rows, uint64_t token, struct base_bytes key)
 {
     size_t size = WIRE_KEY_HEADER_SIZE + key.size;
-    wire_key_write(router_buffer_grow(rows, size), size, token, key);
+    wire_key_write(base_builder_grow(rows, size), size, token, key);
 }
 
 /* Makes the keys of a step what they will be after the commit. */
@@ -37,11 +37,11 @@ static void correct_rows(struct router *router, struct router_walk *walk)
 {
     const struct router_workspace *space = &((struct router_batch *)walk->host_context)->space;
     unsigned vnode_bits = router_courier_map(router->courier)->ring->vnode_bits;
-    struct router_buffer rows = router_buffer_empty(router->allocator);
+    struct base_builder rows = base_builder_empty(router->allocator);
     struct base_bytes key;
     uint64_t token;
     for (size_t at = 0;
-         wire_key_next(router_buffer_bytes(&walk->rows), &at, &token, &key) == TORC_OK;) {
+         wire_key_next(base_builder_bytes(&walk->rows), &at, &token, &key) == TORC_OK;) {
         const struct router_row *row = router_workspace_find(space, whole_key(router, walk, key));
         if (row == NULL || !row->written)
             row_append(&rows, token, key);
@@ -53,7 +53,7 @@ static void correct_rows(struct router *router, struct router_walk *walk)
             row_append(&rows, token,
                        walk->sweep.all_databases ? row->key : base_key_read(row->key).name);
     }
-    router_buffer_fini(&walk->rows);
+    base_builder_fini(&walk->rows);
     walk->rows = rows;
 }
 
@@ -79,7 +79,7 @@ static bool flush_step_end(struct router *router, struct router_call *call)
     struct base_bytes key;
     uint64_t token;
     for (size_t at = 0;
-         wire_key_next(router_buffer_bytes(&walk->rows), &at, &token, &key) == TORC_OK;)
+         wire_key_next(base_builder_bytes(&walk->rows), &at, &token, &key) == TORC_OK;)
         router_workspace_erase(router_workspace_row(&batch->space, whole_key(router, walk, key)));
     if (!walk->bounded || router_batch_overflows(batch))
         return true;
@@ -109,7 +109,7 @@ enum router_progress router_listing_run(const struct router_execution *execution
     struct router_batch *batch = execution->batch;
     struct router *router = batch->router;
     if (batch->walk != NULL) {
-        router_buffer_append(execution->out, router_buffer_bytes(&batch->walk->out));
+        base_builder_append(execution->out, base_builder_bytes(&batch->walk->out));
         router_call_free(router, batch->walk);
         batch->walk = NULL;
         return ROUTER_DONE;
@@ -125,7 +125,7 @@ enum router_progress router_listing_run(const struct router_execution *execution
     struct router_walk *walk = router_walk_new(router, statement->command, statement->args,
                                                statement->arg_count, statement->database);
     if (walk == NULL) {
-        router_reply_error_bytes(execution->out, router_buffer_bytes(&router->scratch));
+        router_reply_error_bytes(execution->out, base_builder_bytes(&router->scratch));
         return ROUTER_DONE;
     }
     if (walk->op == WIRE_OP_COUNT)
@@ -146,8 +146,8 @@ enum router_progress router_listing_run(const struct router_execution *execution
                                         .command = statement->command,
                                         .type = &router_walk_call,
                                         .protocol = execution->protocol,
-                                        .out = router_buffer_empty(router->allocator),
-                                        .words = router_buffer_empty(router->allocator),
+                                        .out = base_builder_empty(router->allocator),
+                                        .words = base_builder_empty(router->allocator),
                                         .work = walk};
     batch->pending++;
     router_walk_start(router, batch->walk);

@@ -11,14 +11,14 @@
 
 static void unwatch(struct router_connection *connection)
 {
-    router_buffer_fini(&connection->watches);
+    base_builder_fini(&connection->watches);
     connection->watch_failed = false;
 }
 
 void router_multi_discard(struct router_connection *connection)
 {
     connection->multi = (struct router_multi){.open = false};
-    router_buffer_fini(&connection->queued);
+    base_builder_fini(&connection->queued);
     unwatch(connection);
 }
 
@@ -123,7 +123,7 @@ static void watch_end(struct router *router, struct router_call *call)
 static void watch_done(struct router *router, struct router_call *call, uint32_t part,
                        const struct router_outcome *outcome)
 {
-    struct router_buffer *watches = &call->connection->watches;
+    struct base_builder *watches = &call->connection->watches;
     struct wire_op check;
     router_call_tally(call, outcome);
     if (outcome->type == ROUTER_ANSWERED && router_ops_next(watches, &(size_t){part}, &check)) {

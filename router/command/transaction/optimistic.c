@@ -31,7 +31,7 @@ static const struct router_outcome value_too_large = {
               "`torc-admin limits` raises the limit",
 };
 
-static struct router_buffer *ops_of(const struct router_batch *batch)
+static struct base_builder *ops_of(const struct router_batch *batch)
 {
     return &router_transactions_of(batch->router)->ops;
 }
@@ -44,7 +44,7 @@ static struct wire_op read_op(const struct router_row *row)
 
 /* ---- Before the run ---- */
 
-static void want_all(struct router_batch *batch, const struct router_buffer *ops)
+static void want_all(struct router_batch *batch, const struct base_builder *ops)
 {
     struct wire_op op;
     for (size_t cursor = 0; router_ops_next(ops, &cursor, &op);)
@@ -205,7 +205,7 @@ static enum router_progress transaction_run(struct router_batch *batch)
 
 /* A walk leaves no versions to check, so the commit checks that no databases were swapped since. That
  * CHECK takes a key that the commit has anyway. Returns the number of operations. */
-static size_t walks_check(const struct router_batch *batch, struct router_buffer *ops)
+static size_t walks_check(const struct router_batch *batch, struct base_builder *ops)
 {
     if (!batch->has_walked || !router_nodes_watch(batch->router))
         return 0;
@@ -236,7 +236,7 @@ static bool writes_too_large_value(const struct router_batch *batch)
 
 static void commit(struct router_batch *batch)
 {
-    struct router_buffer *ops = ops_of(batch);
+    struct base_builder *ops = ops_of(batch);
     size_t checks = router_workspace_checks(&batch->space, ops), writes = 0;
     checks += walks_check(batch, ops);
     batch->phase = ROUTER_PHASE_COMMITTING;
@@ -250,7 +250,7 @@ static void commit(struct router_batch *batch)
     /* A single read is of one instant by itself. */
     if (writes > 0 || (checks > 0 && batch->read_count > 1 && !TORC_MUTANT(READ_ONLY_UNCHECKED)))
         router_batch_send(batch, checks + writes, 0 /* part */);
-    router_buffer_clear(ops);
+    base_builder_clear(ops);
 }
 
 enum router_progress router_optimistic_advance(struct router_batch *batch)

@@ -43,7 +43,7 @@ struct router_transactions *router_transactions_new(const struct base_allocator 
 {
     struct router_transactions *all = base_alloc_zero(allocator, sizeof(*all));
     all->lapse_at_us = UINT64_MAX;
-    all->ops = router_buffer_empty(allocator);
+    all->ops = base_builder_empty(allocator);
     all->scripts = router_scripts_new(
         allocator, &(struct router_scripts_config){.memory_max = config->script_memory_max,
                                                    .cache_size_max = config->script_memory_max / 4,
@@ -56,7 +56,7 @@ void router_transactions_free(const struct base_allocator *allocator,
                               struct router_transactions *all)
 {
     router_scripts_free(all->scripts);
-    router_buffer_fini(&all->ops);
+    base_builder_fini(&all->ops);
     base_array_free(allocator, all->claimed, &all->claimed_capacity, sizeof(*all->claimed));
     base_free(allocator, all, sizeof(*all));
 }
@@ -212,7 +212,7 @@ static bool join(struct router *router, size_t table_size, struct router_transac
         *batch = (struct router_batch){.router = router,
                                        .count_max = count_max,
                                        .space.allocator = router->allocator,
-                                       .eval.reply = router_buffer_empty(router->allocator)};
+                                       .eval.reply = base_builder_empty(router->allocator)};
         router_pool_enter(batch, transaction);
         router_batch_list_append(&all->ready, batch);
     }

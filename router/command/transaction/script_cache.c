@@ -15,13 +15,13 @@ static struct router_scripts *scripts_of(const struct router *router)
 
 void router_local_script_load(struct router_local *local)
 {
-    struct router_buffer *error = &local->router->scratch;
+    struct base_builder *error = &local->router->scratch;
     error->size = 0;
     struct router_script *script =
         router_scripts_load(scripts_of(local->router), local->args[2], error);
     local->router->stats.errors += script == NULL;
     if (script == NULL)
-        router_reply_error_bytes(local->out, router_buffer_bytes(error));
+        router_reply_error_bytes(local->out, base_builder_bytes(error));
     else
         router_reply_bulk(local->out, router_script_sha(script));
     router_script_release(script);
@@ -66,9 +66,9 @@ void router_local_script_kill(struct router_local *local)
         router_local_fail(local, "NOTBUSY No scripts in execution right now.");
 }
 
-void router_scripts_info(const struct router *router, struct router_buffer *text)
+void router_scripts_info(const struct router *router, struct base_builder *text)
 {
-    router_buffer_format(text, "used_memory_lua:%zu\r\nnumber_of_cached_scripts:%zu\r\n",
-                         router_scripts_memory(scripts_of(router)),
-                         router_scripts_count(scripts_of(router)));
+    base_builder_format(text, "used_memory_lua:%zu\r\nnumber_of_cached_scripts:%zu\r\n",
+                        router_scripts_memory(scripts_of(router)),
+                        router_scripts_count(scripts_of(router)));
 }

@@ -4,23 +4,23 @@
  * u8 database, u32 words; and then u32 size and the bytes of each word. */
 enum { TOTALS_SIZE = 8, HEAD_SIZE = 7 };
 
-void router_statement_append(struct router_buffer *bytes, const struct router_statement *statement)
+void router_statement_append(struct base_builder *bytes, const struct router_statement *statement)
 {
     if (bytes->size == 0)
-        memset(router_buffer_grow(bytes, TOTALS_SIZE), 0, TOTALS_SIZE);
+        memset(base_builder_grow(bytes, TOTALS_SIZE), 0, TOTALS_SIZE);
     base_put_le32(bytes->data, base_get_le32(bytes->data) + 1);
     base_put_le32(bytes->data + 4, base_get_le32(bytes->data + 4) + (uint32_t)statement->arg_count);
-    uint8_t *head = router_buffer_grow(bytes, HEAD_SIZE);
+    uint8_t *head = base_builder_grow(bytes, HEAD_SIZE);
     base_put_le16(head, (uint16_t)router_command_place(statement->command));
     head[2] = statement->database;
     base_put_le32(head + 3, (uint32_t)statement->arg_count);
     for (size_t i = 0; i < statement->arg_count; i++) {
-        base_put_le32(router_buffer_grow(bytes, 4), (uint32_t)statement->args[i].size);
-        router_buffer_append(bytes, statement->args[i]);
+        base_put_le32(base_builder_grow(bytes, 4), (uint32_t)statement->args[i].size);
+        base_builder_append(bytes, statement->args[i]);
     }
 }
 
-struct router_statements router_statements_take(struct router_buffer *bytes)
+struct router_statements router_statements_take(struct base_builder *bytes)
 {
     if (bytes->size == 0)
         return (struct router_statements){.count = 0};
@@ -41,7 +41,7 @@ struct router_statements router_statements_take(struct router_buffer *bytes)
             at += 4 + arg->size;
         }
     }
-    *bytes = router_buffer_empty(bytes->allocator);
+    *bytes = base_builder_empty(bytes->allocator);
     return all;
 }
 
@@ -50,6 +50,6 @@ void router_statements_fini(struct router_statements *statements)
     if (statements->count == 0)
         return;
     base_free(statements->bytes.allocator, statements->list, statements->list_size);
-    router_buffer_fini(&statements->bytes);
+    base_builder_fini(&statements->bytes);
     statements->count = 0;
 }

@@ -21,15 +21,15 @@ struct router_statement {
 
 /* All zero: empty. */
 struct router_statements {
-    struct router_buffer bytes;
+    struct base_builder bytes;
     struct router_statement *list;
     size_t count;
     size_t list_size; /* Bytes of `list` and of all `args`. */
 };
 
-void router_statement_append(struct router_buffer *bytes, const struct router_statement *statement);
+void router_statement_append(struct base_builder *bytes, const struct router_statement *statement);
 /* Makes a list of what was appended to `bytes`, and takes its memory. `bytes` is empty afterwards. */
-struct router_statements router_statements_take(struct router_buffer *bytes);
+struct router_statements router_statements_take(struct base_builder *bytes);
 void router_statements_fini(struct router_statements *statements);
 
 #endif /* TORC_ROUTER_COMMAND_TRANSACTION_STATEMENTS_H */

@@ -17,14 +17,14 @@ enum { LOCAL_REPLIES_SIZE_MAX = 16 << 20 }; /* An EXEC makes them all in one tur
 bool router_statement_plan(struct router *router, const struct router_statement *statement,
                            const struct wire_limits *limits, struct router_plan *ret_plan)
 {
-    router_buffer_clear(&router->scratch);
+    base_builder_clear(&router->scratch);
     return router_plan_make(statement->command, router_plan_function_of(statement->command),
                             statement->args, statement->arg_count, limits, ret_plan,
                             &router->scratch);
 }
 
 void router_statement_run_local(struct router *router, struct router_connection *connection,
-                                const struct router_statement *statement, struct router_buffer *out)
+                                const struct router_statement *statement, struct base_builder *out)
 {
     struct router_local local = {router,          connection,           statement->command,
                                  statement->args, statement->arg_count, out};
@@ -91,12 +91,12 @@ static bool spans_groups(const struct router_transaction *transaction)
 static unsigned protocol_after_hello(struct router *router, const struct router_statement *hello)
 {
     struct router_connection trial = {.protocol = hello->protocol,
-                                      .name = router_buffer_empty(router->allocator)};
+                                      .name = base_builder_empty(router->allocator)};
     uint64_t errors = router->stats.errors;
-    router_buffer_clear(&router->discarded);
+    base_builder_clear(&router->discarded);
     router_statement_run_local(router, &trial, hello, &router->discarded);
     router->stats.errors = errors;
-    router_buffer_fini(&trial.name);
+    base_builder_fini(&trial.name);
     return trial.protocol;
 }
 
@@ -143,10 +143,10 @@ static void transaction_free(struct router *router, void *work)
     transaction->call->connection->transactions_size -= transaction->counted_size;
     transaction->call->work = NULL;
     router_statements_fini(&transaction->statements);
-    router_buffer_fini(&transaction->watches);
-    router_buffer_fini(&transaction->last_keys);
-    router_buffer_fini(&transaction->reply);
-    router_buffer_fini(&transaction->deferred);
+    base_builder_fini(&transaction->watches);
+    base_builder_fini(&transaction->last_keys);
+    base_builder_fini(&transaction->reply);
+    base_builder_fini(&transaction->deferred);
     base_free(router->allocator, transaction, sizeof(*transaction));
 }
 
@@ -162,7 +162,7 @@ void router_transaction_begin(struct router *router, struct router_connection *c
     static const struct router_call_type type = {router_batch_done, transaction_free,
                                                  transaction_size};
     struct router_transactions *all = router_transactions_of(router);
-    struct router_buffer empty = router_buffer_empty(router->allocator);
+    struct base_builder empty = base_builder_empty(router->allocator);
     struct router_transaction *transaction = base_alloc(router->allocator, sizeof(*transaction));
     *transaction = (struct router_transaction){
         .call = router_command_call(router, connection, command, &type),
@@ -227,12 +227,12 @@ static void finish(struct router *router, struct router_transaction *transaction
 static void exec_complete(struct router *router, struct router_transaction *transaction)
 {
     struct router_connection *connection = transaction->call->connection;
-    struct router_buffer all = router_buffer_empty(router->allocator);
+    struct base_builder all = base_builder_empty(router->allocator);
     router_reply_array(&all, transaction->statements.count);
     for (size_t i = 0, at = 0; i < transaction->statements.count; i++) {
         const struct router_statement *statement = &transaction->statements.list[i];
         if (statement->reply_end > at)
-            router_buffer_append(
+            base_builder_append(
                 &all, base_bytes_of(transaction->reply.data + at, statement->reply_end - at));
         else if (all.size - at > LOCAL_REPLIES_SIZE_MAX)
             router_reply_error(&all,
@@ -242,7 +242,7 @@ static void exec_complete(struct router *router, struct router_transaction *tran
             router_statement_run_local(router, connection, statement, &all);
         at = statement->reply_end;
     }
-    router_buffer_fini(&transaction->reply);
+    base_builder_fini(&transaction->reply);
     transaction->reply = all;
 }
 
@@ -251,7 +251,7 @@ void router_transaction_succeed(struct router *router, struct router_transaction
     struct router_connection *connection = transaction->call->connection;
     struct router_statements deferred = router_statements_take(&transaction->deferred);
     for (size_t i = 0; i < deferred.count && !transaction->is_void; i++) {
-        router_buffer_clear(&router->discarded);
+        base_builder_clear(&router->discarded);
         router_statement_run_local(router, connection, &deferred.list[i], &router->discarded);
     }
     router_statements_fini(&deferred);
@@ -260,8 +260,8 @@ void router_transaction_succeed(struct router *router, struct router_transaction
     connection->reply_size_mean = connection->reply_size_mean / 2 + transaction->reply.size / 2;
     connection->progress_us = router->now_us;
     router->stats.errors += transaction->reply.data[0] == '-';
-    router_buffer_append(router_call_out(transaction->call),
-                         router_buffer_bytes(&transaction->reply));
+    base_builder_append(router_call_out(transaction->call),
+                        base_builder_bytes(&transaction->reply));
     finish(router, transaction);
 }
 

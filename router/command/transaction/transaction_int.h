@@ -37,8 +37,8 @@ struct router_claim {
 struct router_transaction {
     struct router_call *call;
     struct router_statements statements;
-    struct router_buffer watches; /* Encoded CHECKs. */
-    bool watch_failed;            /* One of them has failed in the commit of an earlier run. */
+    struct base_builder watches; /* Encoded CHECKs. */
+    bool watch_failed;           /* One of them has failed in the commit of an earlier run. */
     bool is_exec;
     unsigned traits;
     uint64_t deadline_us;
@@ -54,13 +54,13 @@ struct router_transaction {
     bool was_displaced; /* Its script has lost its place once (eval.c). */
     uint32_t conflicts;
     /* The keys that its last batch had, as encoded reads, and how long that batch took. */
-    struct router_buffer last_keys;
+    struct base_builder last_keys;
     uint64_t last_us;
 
     /* The results of the present run. */
-    struct router_buffer reply;    /* It lacks the statements that run after the commit. */
-    struct router_buffer deferred; /* Statements of scripts that run after the commit. */
-    bool is_void;                  /* Nothing takes effect, and `reply` is all of the reply. */
+    struct base_builder reply;    /* It lacks the statements that run after the commit. */
+    struct base_builder deferred; /* Statements of scripts that run after the commit. */
+    bool is_void;                 /* Nothing takes effect, and `reply` is all of the reply. */
 
     struct router_batch *batch; /* NULL: it waits. */
     struct router_transaction *previous, *next, *next_in_batch;
@@ -79,7 +79,7 @@ struct router_eval {
     struct router_script *script; /* NULL: none. */
     struct router_script_run *run;
     struct router_script_step step; /* CALLS: that command has no reply yet. */
-    struct router_buffer reply;
+    struct base_builder reply;
     uint8_t database;
     bool read_only, killed;
     uint32_t slices;
@@ -141,7 +141,7 @@ struct router_transactions {
     uint64_t displace_at_us; /* When eval.c may look again for scripts that wait long. */
     size_t pool_size;        /* Bytes of all workspaces but that of `outside_pool`. */
     struct router_batch *outside_pool;
-    struct router_buffer ops; /* For the request that is being made. */
+    struct base_builder ops; /* For the request that is being made. */
 };
 
 static inline struct router_transactions *router_transactions_of(const struct router *router)
@@ -149,10 +149,10 @@ static inline struct router_transactions *router_transactions_of(const struct ro
     return router->command_state->transactions;
 }
 
-static inline bool router_ops_next(const struct router_buffer *ops, size_t *cursor,
+static inline bool router_ops_next(const struct base_builder *ops, size_t *cursor,
                                    struct wire_op *ret_op)
 {
-    return wire_op_next(&(struct wire_request){.ops = router_buffer_bytes(ops)}, cursor, ret_op);
+    return wire_op_next(&(struct wire_request){.ops = base_builder_bytes(ops)}, cursor, ret_op);
 }
 
 /* Whether nodes know WIRE_OP_WATCH. */
@@ -183,8 +183,7 @@ bool router_statement_plan(struct router *router, const struct router_statement 
                            const struct wire_limits *limits, struct router_plan *ret_plan);
 /* Runs a LOCAL or REFUSED statement. */
 void router_statement_run_local(struct router *router, struct router_connection *connection,
-                                const struct router_statement *statement,
-                                struct router_buffer *out);
+                                const struct router_statement *statement, struct base_builder *out);
 
 /* ---- scheduler.c ---- */
 
@@ -261,7 +260,7 @@ struct router_execution {
     struct router_batch *batch;
     const struct router_statement *statement;
     unsigned protocol;
-    struct router_buffer *out;
+    struct base_builder *out;
 };
 
 /* Wants the rows that the words of a statement name. */

@@ -10,10 +10,10 @@ void router_workspace_free_values(struct router_workspace *space)
 {
     for (size_t i = 0; i < space->count; i++) {
         space->size -= space->rows[i]->value.capacity;
-        router_buffer_fini(&space->rows[i]->value);
+        base_builder_fini(&space->rows[i]->value);
     }
     space->spare.allocator = space->allocator;
-    router_buffer_fini(&space->spare);
+    base_builder_fini(&space->spare);
 }
 
 void router_workspace_fini(struct router_workspace *space)
@@ -65,7 +65,7 @@ struct router_row *router_workspace_row(struct router_workspace *space, struct b
         buckets_grow(space);
     row = base_alloc(space->allocator, sizeof(*row) + key.size);
     *row = (struct router_row){.index = (uint32_t)space->count,
-                               .value = router_buffer_empty(space->allocator),
+                               .value = base_builder_empty(space->allocator),
                                .key = base_bytes_of(row + 1, key.size),
                                .hash = base_hash(key)};
     memcpy(row + 1, key.data, key.size);
@@ -124,8 +124,8 @@ bool router_workspace_fill(struct router_workspace *space, struct router_row *ro
         row->now.value.size = (size_t)base_get_le64(result->bytes.data);
         return true;
     }
-    router_buffer_append(&row->value, result->bytes);
-    row->now.value = router_buffer_bytes(&row->value);
+    base_builder_append(&row->value, result->bytes);
+    row->now.value = base_builder_bytes(&row->value);
     space->size += row->value.capacity;
     return true;
 }
@@ -171,17 +171,17 @@ static uint8_t *room(void *context, size_t size)
 {
     struct router_workspace *space = context;
     space->spare.allocator = space->allocator;
-    router_buffer_clear(&space->spare);
-    return router_buffer_grow(&space->spare, size + 1);
+    base_builder_clear(&space->spare);
+    return base_builder_grow(&space->spare, size + 1);
 }
 
 /* Makes the row's buffer hold the value that an operation has written or patched. */
 static void value_take(struct router_workspace *space, struct router_row *row, size_t old_size)
 {
-    struct router_buffer before = row->value;
+    struct base_builder before = row->value;
     if (space->run.change == VALUE_PATCHED) {
         row->value.size = old_size;
-        (void)router_buffer_grow(&row->value, space->run.size - old_size + 1);
+        (void)base_builder_grow(&row->value, space->run.size - old_size + 1);
         value_patch(&space->run, row->value.data, old_size);
     } else {
         row->value = space->spare;
@@ -197,9 +197,9 @@ void router_workspace_erase(struct router_row *row)
     row->now = (struct value_row){.live = false};
 }
 
-struct router_buffer router_workspace_lend(struct router_workspace *space, struct router_row *row)
+struct base_builder router_workspace_lend(struct router_workspace *space, struct router_row *row)
 {
-    struct router_buffer value = row->value;
+    struct base_builder value = row->value;
     TORC_ASSERT(row->written || row->read == ROUTER_DEPTH_VALUE);
     row->observed |= !row->written;
     space->size -= value.capacity;
@@ -208,7 +208,7 @@ struct router_buffer router_workspace_lend(struct router_workspace *space, struc
 }
 
 void router_workspace_take_back(struct router_workspace *space, struct router_row *row,
-                                struct router_buffer value, bool changed)
+                                struct base_builder value, bool changed)
 {
     space->size += value.capacity;
     if (!changed)
@@ -219,12 +219,12 @@ void router_workspace_take_back(struct router_workspace *space, struct router_ro
     row->now = (struct value_row){.live = true,
                                   .stored = true,
                                   .expiry_ms = row->now.live ? row->now.expiry_ms : 0,
-                                  .value = router_buffer_bytes(&value)};
+                                  .value = base_builder_bytes(&value)};
 }
 
 void router_workspace_move(struct router_row *from, struct router_row *to)
 {
-    struct router_buffer value = from->value;
+    struct base_builder value = from->value;
     TORC_ASSERT(to->written);
     if (to->now.live) { /* If not, its expiry has passed. */
         from->value = to->value;
@@ -248,7 +248,7 @@ const struct wire_result *router_workspace_run(struct router_workspace *space,
     row->observed |= !row->written && !value_op_is_blind(run, op);
     struct value_row old = row->now;
     if (TORC_MUTANT(OWN_WRITE_UNSEEN) && !old.live && row->was_live)
-        old = (struct value_row){.live = true, .value = router_buffer_bytes(&row->value)};
+        old = (struct value_row){.live = true, .value = base_builder_bytes(&row->value)};
     value_op_run(run, op, &old);
     space->copied += run->work;
     if (run->change == VALUE_DELETED)
@@ -261,14 +261,14 @@ const struct wire_result *router_workspace_run(struct router_workspace *space,
         row->now = (struct value_row){.live = true,
                                       .stored = true,
                                       .expiry_ms = run->expiry_ms,
-                                      .value = router_buffer_bytes(&row->value)};
+                                      .value = base_builder_bytes(&row->value)};
     }
     return &run->result;
 }
 
 /* ---- The commit ---- */
 
-size_t router_workspace_checks(const struct router_workspace *space, struct router_buffer *ops)
+size_t router_workspace_checks(const struct router_workspace *space, struct base_builder *ops)
 {
     size_t count = 0;
     for (size_t i = 0; i < space->count; i++) {
@@ -289,7 +289,7 @@ size_t router_workspace_checks(const struct router_workspace *space, struct rout
     return count;
 }
 
-size_t router_workspace_writes(const struct router_workspace *space, struct router_buffer *ops)
+size_t router_workspace_writes(const struct router_workspace *space, struct base_builder *ops)
 {
     size_t count = 0;
     for (size_t i = 0; i < space->count; i++) {

@@ -11,7 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "router/buffer.h"
+#include "base/builder.h"
 #include "value/op.h"
 
 /* How much of a key is read. Each value includes the earlier ones. */
@@ -26,7 +26,7 @@ struct router_row {
     bool written;
     bool was_put;         /* It got a value here, whether it still has one or not. */
     struct value_row now; /* If only STAT was read, the value has a size and no bytes. */
-    struct router_buffer value;
+    struct base_builder value;
     /* The encoded CHECK of a WATCH, borrowed. If there is one, it is the row's check. */
     struct base_bytes watch;
     struct base_bytes key;
@@ -41,8 +41,8 @@ struct router_workspace {
     size_t count, capacity, bucket_count;
     struct router_row *wanted, *wanted_last; /* The rows that must be read before commands go on. */
     size_t size;                             /* Bytes of all rows. */
-    size_t copied;              /* Bytes that operations have touched. The caller may reset it. */
-    struct router_buffer spare; /* Takes the new value of a write, and then keeps the old one. */
+    size_t copied;             /* Bytes that operations have touched. The caller may reset it. */
+    struct base_builder spare; /* Takes the new value of a write, and then keeps the old one. */
     struct value_run run;
 };
 
@@ -76,17 +76,17 @@ void router_workspace_watch(struct router_workspace *space, struct base_bytes wa
 const struct wire_result *router_workspace_run(struct router_workspace *space,
                                                const struct wire_op *op, uint32_t value_size_max);
 /* Lends the value of a row that was read, so that a command can change it in place. */
-struct router_buffer router_workspace_lend(struct router_workspace *space, struct router_row *row);
+struct base_builder router_workspace_lend(struct router_workspace *space, struct router_row *row);
 /* Takes the lent value back. If it has changed, the key is written, and keeps its expiry. */
 void router_workspace_take_back(struct router_workspace *space, struct router_row *row,
-                                struct router_buffer value, bool changed);
+                                struct base_builder value, bool changed);
 /* Deletes `from`, and gives its value to `to` without a copy. `to` must just have been written. */
 void router_workspace_move(struct router_row *from, struct router_row *to);
 /* Deletes a key, whatever it has. */
 void router_workspace_erase(struct router_row *row);
 
 /* Each appends operations for the commit, and returns their number. */
-size_t router_workspace_checks(const struct router_workspace *space, struct router_buffer *ops);
-size_t router_workspace_writes(const struct router_workspace *space, struct router_buffer *ops);
+size_t router_workspace_checks(const struct router_workspace *space, struct base_builder *ops);
+size_t router_workspace_writes(const struct router_workspace *space, struct base_builder *ops);
 
 #endif /* TORC_ROUTER_COMMAND_TRANSACTION_WORKSPACE_H */

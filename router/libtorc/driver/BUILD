@@ -14,7 +14,6 @@ cc_library(
         "//net",
         "//router/courier",
         "//router/libtorc:client",
-        "//router:buffer",
         "//wire:envelope",
     ],
 )
@@ -42,7 +41,6 @@ cc_library(
         "//base",
         "//router/courier",
         "//router/libtorc:client",
-        "//router:buffer",
         "//router:torc_h",
         "//wire:op",
     ],

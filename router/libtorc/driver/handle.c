@@ -366,7 +366,7 @@ static enum torc_status call_make(struct torc *torc, const struct torc_request *
     if (request->op_count == 0 || !libtorc_handle_timeout(torc, read.timeout_ms, &timeout_us) ||
         !consistency_read(&read, &flags))
         return TORC_INVALID;
-    *ret_call = libtorc_call_new(router_buffer_bytes(&request->ops), request->op_count);
+    *ret_call = libtorc_call_new(base_builder_bytes(&request->ops), request->op_count);
     (*ret_call)->deadline_us = libtorc_io_now_us() + timeout_us;
     (*ret_call)->flags = request->writes ? 0 : flags;
     (*ret_call)->staleness_ms = request->writes ? 0 : read.staleness_ms;

@@ -49,7 +49,7 @@ struct torc_scan *torc_scan_open(struct torc *torc, const struct torc_scan_optio
         .count = read.page == 0         ? PAGE_PRESET
                  : read.page > PAGE_MAX ? PAGE_MAX
                                         : read.page,
-        .rows = router_buffer_empty(base_allocator_system()),
+        .rows = base_builder_empty(base_allocator_system()),
     };
     scan->timed = fits && libtorc_handle_timeout(torc, read.timeout_ms, &scan->walk.timeout_us);
     return scan;
@@ -59,7 +59,7 @@ void torc_scan_close(struct torc_scan *scan)
 {
     if (scan == NULL)
         return;
-    router_buffer_fini(&scan->walk.rows);
+    base_builder_fini(&scan->walk.rows);
     free(scan);
 }
 
@@ -73,7 +73,7 @@ static enum torc_status step(struct torc_scan *scan)
         walk->bounded = walk->unknown = false;
         walk->bound = 0;
         walk->status = TORC_OK;
-        router_buffer_clear(&walk->rows);
+        base_builder_clear(&walk->rows);
         status = walk_wait(scan->torc, walk);
         walk->bound &= ~UINT64_C(1); /* Positions are even tokens. */
         /* If the step has not passed a position, the next one asks for more. */
@@ -83,7 +83,7 @@ static enum torc_status step(struct torc_scan *scan)
     scan->cursor = 0;
     scan->started = status == TORC_OK;
     if (status != TORC_OK)
-        router_buffer_clear(&walk->rows);
+        base_builder_clear(&walk->rows);
     return status;
 }
 
@@ -97,7 +97,7 @@ enum torc_status torc_scan_next(struct torc_scan *scan, struct torc_bytes *ret_k
         struct base_bytes key;
         enum torc_status status = TORC_NOT_FOUND;
         if (scan->started)
-            status = wire_key_next(router_buffer_bytes(&walk->rows), &scan->cursor, &token, &key);
+            status = wire_key_next(base_builder_bytes(&walk->rows), &scan->cursor, &token, &key);
         if (status == TORC_OK && (!walk->bounded || token < walk->bound)) {
             *ret_key = torc_bytes(key.data, key.size);
             return TORC_OK;

@@ -22,7 +22,7 @@ struct torc_request *libtorc_request_new_whole_keys(void)
 static void checks_append(struct torc_request *writes, const struct torc_request *reads,
                           const struct torc_reply *read)
 {
-    const struct wire_request ops = {.ops = router_buffer_bytes(&reads->ops)};
+    const struct wire_request ops = {.ops = base_builder_bytes(&reads->ops)};
     struct torc_write same = {.struct_size = sizeof(same), .condition = TORC_IF_VERSION};
     struct wire_op op;
     writes->has_whole_keys = true;

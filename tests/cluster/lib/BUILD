@@ -110,6 +110,5 @@ cc_library(
         "//base",
         "//router/command",
         "//router/resp",
-        "//router:buffer",
     ],
 )

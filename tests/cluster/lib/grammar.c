@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "router/buffer.h"
+#include "base/builder.h"
 #include "router/command/key/dump.h"
 #include "tests/cluster/lib/cluster.h"
 #include "tests/cluster/lib/grammar_table.h"
@@ -190,7 +190,7 @@ static void add_bitfield(struct maker *maker, bool offset)
 /* Adds the result of DUMP for a value, sometimes damaged. */
 static void add_dump(struct maker *maker)
 {
-    struct router_buffer dump = router_buffer_empty(base_allocator_system());
+    struct base_builder dump = base_builder_empty(base_allocator_system());
     add_value(maker);
     struct grammar_command *command = maker->command;
     struct base_bytes value = grammar_word(command, command->count - 1);
@@ -202,7 +202,7 @@ static void add_dump(struct maker *maker)
     command->used -= value.size;
     command->count--;
     grammar_add(command, base_bytes_of(dump.data, dump.size));
-    router_buffer_fini(&dump);
+    base_builder_fini(&dump);
 }
 
 static void add_key(struct maker *maker)

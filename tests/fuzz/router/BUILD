@@ -11,7 +11,6 @@ torc_fuzz_test(
     deps = [
         "//router/command",
         "//router/resp",
-        "//router:buffer",
     ],
 )
 
@@ -31,7 +30,6 @@ torc_planted_bugs_test(
     deps = [
         "//router/command",
         "//router/resp",
-        "//router:buffer",
     ],
 )
 
@@ -46,7 +44,6 @@ torc_fuzz_test(
     deps = [
         "//router/command",
         "//router/resp",
-        "//router:buffer",
     ],
 )
 
@@ -56,7 +53,6 @@ torc_fuzz_test(
     deps = [
         "//router",
         "//router/courier",
-        "//router:buffer",
         "//wire:envelope",
     ],
 )

@@ -17,19 +17,19 @@ enum { VALUE_SIZE_MAX = 4096 };
 
 static void check_dump(struct base_bytes value)
 {
-    struct router_buffer dump = router_buffer_empty(base_allocator_system());
-    struct router_buffer back = router_buffer_empty(base_allocator_system());
+    struct base_builder dump = base_builder_empty(base_allocator_system());
+    struct base_builder back = base_builder_empty(base_allocator_system());
     router_dump_write(value, &dump);
-    TORC_ASSERT(router_dump_read(router_buffer_bytes(&dump), value.size + 11, &back) ==
+    TORC_ASSERT(router_dump_read(base_builder_bytes(&dump), value.size + 11, &back) ==
                 ROUTER_DUMP_OK);
-    TORC_ASSERT(base_bytes_equal(router_buffer_bytes(&back), value));
-    router_buffer_fini(&dump);
-    router_buffer_fini(&back);
+    TORC_ASSERT(base_bytes_equal(base_builder_bytes(&back), value));
+    base_builder_fini(&dump);
+    base_builder_fini(&back);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    struct router_buffer value = router_buffer_empty(base_allocator_system());
+    struct base_builder value = base_builder_empty(base_allocator_system());
     /* A copy of the exact size, so that a sanitizer finds reads behind it. */
     uint8_t *dump = malloc(size + 10);
     if (size > 0)
@@ -42,9 +42,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     TORC_ASSERT(value.size <= VALUE_SIZE_MAX || value.size <= size);
     TORC_ASSERT(status == ROUTER_DUMP_OK || value.size == 0);
     if (status == ROUTER_DUMP_OK)
-        check_dump(router_buffer_bytes(&value));
+        check_dump(base_builder_bytes(&value));
     check_dump(base_bytes_of(data, size));
-    router_buffer_fini(&value);
+    base_builder_fini(&value);
     free(dump);
     return 0;
 }

@@ -11,7 +11,6 @@ cc_binary(
         "//ring",
         "//router",
         "//router/courier",
-        "//router:buffer",
         "//tests/lib:counting",
         "//tests/lib:simple_map",
         "//wire:body",

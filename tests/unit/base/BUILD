@@ -75,3 +75,13 @@ torc_unit_test(
     name = "hangup_test",
     deps = ["//base:log"],
 )
+
+torc_unit_test(
+    name = "builder_test",
+    deps = ["//tests/lib:counting"],
+)
+
+torc_unit_test(
+    name = "hash_table_test",
+    deps = ["//tests/lib:counting"],
+)

@@ -13,7 +13,6 @@ package(default_visibility = ["//visibility:private"])
             "//router/connection",
             "//router/courier",
             "//router/resp",
-            "//router:buffer",
             "//tests/lib:counting",
             "//tests/lib:simple_map",
             "//wire:envelope",
@@ -22,7 +21,6 @@ package(default_visibility = ["//visibility:private"])
         ],
     )
     for name in [
-        "buffer_test",
         "command/all_keys/cursor_test",
         "command/all_keys/key_count_test",
         "command/all_keys/walk_test",
@@ -61,7 +59,6 @@ cc_library(
         "//base:criterion",
         "//ring",
         "//router/courier",
-        "//router:buffer",
         "//tests/lib:counting",
         "//tests/lib:simple_map",
         "//wire:body",
@@ -213,7 +210,6 @@ cc_binary(
     deps = [
         "//base",
         "//router/command",
-        "//router:buffer",
     ],
 )
 

@@ -5,9 +5,9 @@
 
 int main(void)
 {
-    struct router_buffer out = router_buffer_empty(base_allocator_system());
+    struct base_builder out = base_builder_empty(base_allocator_system());
     router_command_document(&out);
     fwrite(out.data, 1, out.size, stdout);
-    router_buffer_fini(&out);
+    base_builder_fini(&out);
     return 0;
 }

@@ -55,7 +55,7 @@ static void verify(const struct torc_request *request, const struct wire_answer 
 {
     struct router_outcome outcome = {.type = ROUTER_ANSWERED, .answer = answer};
     struct torc_reply *reply =
-        libtorc_reply_of(router_buffer_bytes(&request->ops), request->op_count, &outcome, false);
+        libtorc_reply_of(base_builder_bytes(&request->ops), request->op_count, &outcome, false);
     struct torc_reply *copy = torc_reply_copy(reply);
     TORC_ASSERT(torc_reply_outcome(reply) != TORC_OUTCOME_UNKNOWN);
     TORC_ASSERT(torc_reply_count(copy) == torc_reply_count(reply));

@@ -51,13 +51,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct counting counting;
     struct router_scripts_config config = {.memory_max = 1024 * 1024};
     struct router_scripts *scripts = router_scripts_new(counting_init(&counting), &config);
-    struct router_buffer error = router_buffer_empty(&counting.allocator);
+    struct base_builder error = base_builder_empty(&counting.allocator);
     struct router_script *script = router_scripts_load(
         scripts, is_decoder ? base_bytes_text(decoders[choice]) : bytes, &error);
     bool is_error = script == NULL || raises(script, bytes);
     TORC_ASSERT(!is_decoder || !is_error);
     router_script_release(script);
-    router_buffer_fini(&error);
+    base_builder_fini(&error);
     router_scripts_free(scripts);
     counting_fini(&counting);
     return 0;

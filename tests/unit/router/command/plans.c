@@ -23,7 +23,7 @@ size_t plans_split(const char *text, struct base_bytes *words)
 const struct router_command *plans_command(const struct base_bytes *words, size_t count,
                                            router_plan_function **ret_function)
 {
-    struct router_buffer error = router_buffer_empty(base_allocator_system());
+    struct base_builder error = base_builder_empty(base_allocator_system());
     const struct router_command *command = router_command_find_words(words, count, &error);
     cr_assert_not_null(command, "%.*s", (int)error.size, (const char *)error.data);
     *ret_function = router_plan_function_of(command);
@@ -42,31 +42,31 @@ static const char *op_name(enum wire_op_type type)
     return "?";
 }
 
-static void describe_op(const struct wire_op *op, struct router_buffer *out)
+static void describe_op(const struct wire_op *op, struct base_builder *out)
 {
     static const char *const conditions[] = {"",        "absent",        "present", "version",
                                              "value",   "no_expiry",     "expiry",  "later",
                                              "earlier", "expiry_earlier"};
     static const char *const flags[] = {"old", "bits", "one", "no_end"};
     const char *before = " flags=";
-    router_buffer_format(out, "%s %.*s", op_name(op->type), (int)op->key.size,
-                         (const char *)op->key.data);
+    base_builder_format(out, "%s %.*s", op_name(op->type), (int)op->key.size,
+                        (const char *)op->key.data);
     if (op->value.size > 0)
-        router_buffer_format(out, "=%.*s", (int)op->value.size, (const char *)op->value.data);
+        base_builder_format(out, "=%.*s", (int)op->value.size, (const char *)op->value.data);
     if (op->condition != 0)
-        router_buffer_format(out, " if=%s", conditions[op->condition]);
+        base_builder_format(out, " if=%s", conditions[op->condition]);
     if (op->expiry_mode == WIRE_EXPIRY_KEEP)
-        router_buffer_text(out, " expiry=keep");
+        base_builder_text(out, " expiry=keep");
     else if (op->expiry_mode != WIRE_EXPIRY_NONE)
-        router_buffer_format(out, " expiry=%s%lld",
-                             op->expiry_mode == WIRE_EXPIRY_RELATIVE ? "+" : "@", (long long)op->b);
+        base_builder_format(out, " expiry=%s%lld",
+                            op->expiry_mode == WIRE_EXPIRY_RELATIVE ? "+" : "@", (long long)op->b);
     if (op->a != 0)
-        router_buffer_format(out, " a=%lld", (long long)op->a);
+        base_builder_format(out, " a=%lld", (long long)op->a);
     if (op->expiry_mode == WIRE_EXPIRY_NONE && op->b != 0)
-        router_buffer_format(out, " b=%lld", (long long)op->b);
+        base_builder_format(out, " b=%lld", (long long)op->b);
     for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++) {
         if ((op->flags >> i & 1) != 0) {
-            router_buffer_format(out, "%s%s", before, flags[i]);
+            base_builder_format(out, "%s%s", before, flags[i]);
             before = ",";
         }
     }
@@ -75,7 +75,7 @@ static void describe_op(const struct wire_op *op, struct router_buffer *out)
 void plans_expect(const char *words, const char *text)
 {
     struct counting counting;
-    struct router_buffer out = router_buffer_empty(counting_init(&counting));
+    struct base_builder out = base_builder_empty(counting_init(&counting));
     struct base_bytes args[PLANS_WORDS_MAX];
     size_t count = plans_split(words, args);
     struct router_plan plan;
@@ -86,20 +86,20 @@ void plans_expect(const char *words, const char *text)
         cr_assert_eq(plan.writes, wire_op_writes(plan.op.type));
         for (size_t i = 0; i < plan.op_count; i++) {
             struct wire_op op = router_plan_op(&plan, args, i);
-            router_buffer_text(&out, i > 0 ? "; " : "");
+            base_builder_text(&out, i > 0 ? "; " : "");
             describe_op(&op, &out);
         }
     }
-    cr_assert(base_bytes_equal(router_buffer_bytes(&out), base_bytes_text(text)), "%s: %.*s", words,
+    cr_assert(base_bytes_equal(base_builder_bytes(&out), base_bytes_text(text)), "%s: %.*s", words,
               (int)out.size, (const char *)out.data);
-    router_buffer_fini(&out);
+    base_builder_fini(&out);
     counting_fini(&counting);
 }
 
 void plans_expect_reply(const char *words, struct wire_result result, const char *text)
 {
     struct counting counting;
-    struct router_buffer out = router_buffer_empty(counting_init(&counting));
+    struct base_builder out = base_builder_empty(counting_init(&counting));
     struct base_bytes args[PLANS_WORDS_MAX];
     size_t count = plans_split(words, args);
     struct router_plan plan;
@@ -116,8 +116,8 @@ void plans_expect_reply(const char *words, struct wire_result result, const char
     };
     out.size = 0;
     router_key_reply_write(plan.reply, &answered, &out);
-    cr_assert(base_bytes_equal(router_buffer_bytes(&out), base_bytes_text(text)), "%s: %.*s", words,
+    cr_assert(base_bytes_equal(base_builder_bytes(&out), base_bytes_text(text)), "%s: %.*s", words,
               (int)out.size, (const char *)out.data);
-    router_buffer_fini(&out);
+    base_builder_fini(&out);
     counting_fini(&counting);
 }

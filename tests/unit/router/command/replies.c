@@ -6,12 +6,12 @@
 #include "tests/unit/router/command/plans.h"
 
 void replies_append(struct router_command_state *state, const char *words, unsigned protocol,
-                    struct router_buffer *out)
+                    struct base_builder *out)
 {
     struct base_bytes args[PLANS_WORDS_MAX];
     struct router router = {.allocator = out->allocator,
                             .command_state = state,
-                            .scratch = router_buffer_empty(out->allocator)};
+                            .scratch = base_builder_empty(out->allocator)};
     struct router_connection connection = {.protocol = protocol};
     size_t count = plans_split(words, args);
     const struct router_command *command = router_command_find_words(args, count, &router.scratch);
@@ -23,15 +23,15 @@ void replies_append(struct router_command_state *state, const char *words, unsig
                                           .args = args,
                                           .arg_count = count,
                                           .out = out});
-    router_buffer_fini(&router.scratch);
+    base_builder_fini(&router.scratch);
 }
 
 void replies_expect(struct router_command_state *state, const char *words, unsigned protocol,
                     const char *text)
 {
-    struct router_buffer out = router_buffer_empty(base_allocator_system());
+    struct base_builder out = base_builder_empty(base_allocator_system());
     replies_append(state, words, protocol, &out);
-    cr_assert(base_bytes_equal(router_buffer_bytes(&out), base_bytes_text(text)), "%s: %.*s", words,
+    cr_assert(base_bytes_equal(base_builder_bytes(&out), base_bytes_text(text)), "%s: %.*s", words,
               (int)out.size, (const char *)out.data);
-    router_buffer_fini(&out);
+    base_builder_fini(&out);
 }

@@ -81,11 +81,11 @@ Test(command_table, rows_are_consistent)
 static void expect_unknown(const char *words, const char *error)
 {
     struct base_bytes args[PLANS_WORDS_MAX];
-    struct router_buffer text = router_buffer_empty(base_allocator_system());
+    struct base_builder text = base_builder_empty(base_allocator_system());
     cr_assert_null(router_command_find_words(args, plans_split(words, args), &text));
-    cr_assert(base_bytes_equal(router_buffer_bytes(&text), base_bytes_text(error)), "%.*s",
+    cr_assert(base_bytes_equal(base_builder_bytes(&text), base_bytes_text(error)), "%.*s",
               (int)text.size, (const char *)text.data);
-    router_buffer_fini(&text);
+    base_builder_fini(&text);
 }
 
 /* These are the texts of redis-server 7.0.15. */
@@ -103,13 +103,13 @@ Test(command_table, long_unknown_commands_are_cut)
     char name[300] = {0};
     struct base_bytes args[3] = {base_bytes_of(name, 300), base_bytes_of(name, 100),
                                  base_bytes_of(name, 100)};
-    struct router_buffer text = router_buffer_empty(base_allocator_system());
+    struct base_builder text = base_builder_empty(base_allocator_system());
     memset(name, 'x', sizeof(name));
     cr_assert_null(router_command_find_words(args, 3, &text));
     /* The first argument takes 103 bytes, and the next one the 25 that are left. */
     cr_assert_eq(text.size,
                  strlen("ERR unknown command '', with args beginning with: ") + 128 + 103 + 28);
-    router_buffer_fini(&text);
+    base_builder_fini(&text);
 }
 
 static size_t key_count(const char *name, size_t arg_count)

@@ -15,7 +15,7 @@ Test(router_backlog, bytes_keep_their_order)
 {
     struct counting counting;
     struct router_backlog backlog = {.allocator = counting_init(&counting)};
-    struct router_buffer out = router_buffer_empty(&counting.allocator);
+    struct base_builder out = base_builder_empty(&counting.allocator);
     static uint8_t bytes[BACKLOG_SIZE];
     for (size_t i = 0; i < BACKLOG_SIZE; i++)
         bytes[i] = byte_at(i);
@@ -30,8 +30,8 @@ Test(router_backlog, bytes_keep_their_order)
         cr_assert_leq(out.size - before, ROUTER_BACKLOG_PIECE_SIZE);
         cr_assert_eq(out.size + backlog.size, BACKLOG_SIZE);
     }
-    cr_assert(base_bytes_equal(router_buffer_bytes(&out), base_bytes_of(bytes, BACKLOG_SIZE)));
-    router_buffer_fini(&out);
+    cr_assert(base_bytes_equal(base_builder_bytes(&out), base_bytes_of(bytes, BACKLOG_SIZE)));
+    base_builder_fini(&out);
     counting_fini(&counting);
 }
 

@@ -45,7 +45,7 @@ static void call_end(struct router_call *call, int64_t number)
 
 static void expect_output(const char *text)
 {
-    cr_assert(base_bytes_equal(router_buffer_bytes(&connection->output), base_bytes_text(text)),
+    cr_assert(base_bytes_equal(base_builder_bytes(&connection->output), base_bytes_text(text)),
               "%.*s", (int)connection->output.size, (const char *)connection->output.data);
 }
 
@@ -105,7 +105,7 @@ Test(call, later_calls_allocate_nothing)
         if (i == 2)
             before = counting.call_count;
         call_end(call_begin(), i);
-        router_buffer_clear(&connection->output);
+        base_builder_clear(&connection->output);
     }
     cr_assert_eq(counting.call_count, before);
     end();

@@ -99,10 +99,10 @@ static void send_message(struct world *world, uint32_t node, bool to_node, enum 
                                     .node = node,
                                     .to_node = to_node,
                                     .type = type,
-                                    .body = router_buffer_empty(&world->counting.allocator),
-                                    .payload = router_buffer_empty(&world->counting.allocator)};
-        router_buffer_append(&message->body, body);
-        router_buffer_append(&message->payload, payload);
+                                    .body = base_builder_empty(&world->counting.allocator),
+                                    .payload = base_builder_empty(&world->counting.allocator)};
+        base_builder_append(&message->body, body);
+        base_builder_append(&message->payload, payload);
     }
 }
 
@@ -321,8 +321,8 @@ static void take(struct world *world, const struct message *message)
                                      .storage = {{(uint8_t)message->node}},
                                      .node = message->node,
                                      .incarnation = 1,
-                                     .body = router_buffer_bytes(&message->body),
-                                     .payload = router_buffer_bytes(&message->payload)};
+                                     .body = base_builder_bytes(&message->body),
+                                     .payload = base_builder_bytes(&message->payload)};
     if (!message->to_node) {
         router_courier_receive(world->courier, &envelope);
         return;
@@ -360,8 +360,8 @@ void world_turn(struct world *world)
         }
         world->queue[i] = world->queue[--world->queue_count];
         take(world, &message);
-        router_buffer_fini(&message.body);
-        router_buffer_fini(&message.payload);
+        base_builder_fini(&message.body);
+        base_builder_fini(&message.payload);
     }
     size_t count = router_courier_messages(world->courier, &messages);
     router_courier_check(world->courier);
@@ -410,8 +410,8 @@ void world_init(struct world *world, uint64_t seed)
 void world_fini(struct world *world)
 {
     for (size_t i = 0; i < world->queue_count; i++) {
-        router_buffer_fini(&world->queue[i].body);
-        router_buffer_fini(&world->queue[i].payload);
+        base_builder_fini(&world->queue[i].body);
+        base_builder_fini(&world->queue[i].payload);
     }
     router_courier_free(world->courier);
     wire_arena_free(world->arena);

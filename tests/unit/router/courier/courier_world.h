@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "base/prng.h"
-#include "router/buffer.h"
+#include "base/builder.h"
 #include "router/courier/courier.h"
 #include "tests/lib/counting.h"
 #include "wire/body.h"
@@ -23,7 +23,7 @@ struct message { /* A message that has not arrived yet. */
     uint32_t node; /* The node that sends it, or gets it. */
     bool to_node;
     enum wire_type type;
-    struct router_buffer body, payload;
+    struct base_builder body, payload;
 };
 
 struct world {

@@ -7,7 +7,7 @@
 #include "base/hlc.h"
 #include "ring/ring.h"
 #include "ring/token.h"
-#include "router/buffer.h"
+#include "base/builder.h"
 #include "router/courier/courier.h"
 #include "tests/lib/counting.h"
 #include "tests/lib/simple_map.h"

@@ -34,7 +34,7 @@ struct world {
     size_t request_count;
     unsigned moves_one_in; /* One step in so many moves a vnode; 0: none does. */
     struct router_sweep sweep;
-    struct router_buffer rows;
+    struct base_builder rows;
     uint64_t count;
     unsigned answers;
 };
@@ -61,13 +61,13 @@ static void world_init(struct world *world, uint64_t seed, uint32_t level)
         token += 2 * base_prng_range(&world->prng, 1, most / 2);
         world->tokens[i] = token;
     }
-    world->rows = router_buffer_empty(allocator);
+    world->rows = base_builder_empty(allocator);
 }
 
 static void world_fini(struct world *world)
 {
     router_sweep_fini(&world->sweep);
-    router_buffer_fini(&world->rows);
+    base_builder_fini(&world->rows);
     ring_free(world->map.ring);
     counting_fini(&world->counting);
 }
@@ -206,7 +206,7 @@ static void page_take(struct world *world, uint64_t first, uint64_t bound, unsig
     uint64_t token;
     struct base_bytes key;
     enum torc_status status;
-    for (size_t cursor = 0; (status = wire_key_next(router_buffer_bytes(&world->rows), &cursor,
+    for (size_t cursor = 0; (status = wire_key_next(base_builder_bytes(&world->rows), &cursor,
                                                     &token, &key)) == TORC_OK;) {
         size_t index;
         cr_assert_geq(token, first);
@@ -229,7 +229,7 @@ Test(sweep, a_scan_returns_each_key_once)
         world_init(&world, seed, seed % 4 == 0 ? 1 : CLUSTER_LEVEL_MOVES);
         world.moves_one_in = seed % 4 == 0 ? 0 : moves_one_in[seed % 3];
         do {
-            router_buffer_clear(&world.rows);
+            base_builder_clear(&world.rows);
             router_sweep_begin(&world.sweep, &world.counting.allocator, &world.map, WIRE_OP_SCAN,
                                first, base_prng_range(&world.prng, 1, 20),
                                base_prng_range(&world.prng, 1, 20));

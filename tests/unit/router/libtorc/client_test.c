@@ -34,7 +34,7 @@ struct world {
     uint64_t sequence;
     struct { /* Messages from the node that the client has not received yet. */
         enum wire_type type;
-        struct router_buffer body, payload;
+        struct base_builder body, payload;
     } queue[MESSAGES_MAX];
     size_t queue_count;
 };
@@ -59,10 +59,10 @@ static void queue_message(struct world *world, enum wire_type type, const Protob
     cr_assert_lt(world->queue_count, MESSAGES_MAX);
     size_t at = world->queue_count++;
     world->queue[at].type = type;
-    world->queue[at].body = router_buffer_empty(&world->counting.allocator);
-    world->queue[at].payload = router_buffer_empty(&world->counting.allocator);
-    router_buffer_append(&world->queue[at].body, base_bytes_of(packed, size));
-    router_buffer_append(&world->queue[at].payload, payload);
+    world->queue[at].body = base_builder_empty(&world->counting.allocator);
+    world->queue[at].payload = base_builder_empty(&world->counting.allocator);
+    base_builder_append(&world->queue[at].body, base_bytes_of(packed, size));
+    base_builder_append(&world->queue[at].payload, payload);
 }
 
 static void queue_map(struct world *world)
@@ -211,11 +211,11 @@ static void turn(struct world *world)
                                          .storage = {{1}},
                                          .node = 1,
                                          .incarnation = 1,
-                                         .body = router_buffer_bytes(&world->queue[i].body),
-                                         .payload = router_buffer_bytes(&world->queue[i].payload)};
+                                         .body = base_builder_bytes(&world->queue[i].body),
+                                         .payload = base_builder_bytes(&world->queue[i].payload)};
         router_courier_receive(courier, &envelope);
-        router_buffer_fini(&world->queue[i].body);
-        router_buffer_fini(&world->queue[i].payload);
+        base_builder_fini(&world->queue[i].body);
+        base_builder_fini(&world->queue[i].payload);
     }
     world->queue_count = 0;
     size_t count = libtorc_client_messages(world->client, &messages);
@@ -253,8 +253,8 @@ static void world_init(struct world *world)
 static void world_fini(struct world *world)
 {
     for (size_t i = 0; i < world->queue_count; i++) {
-        router_buffer_fini(&world->queue[i].body);
-        router_buffer_fini(&world->queue[i].payload);
+        base_builder_fini(&world->queue[i].body);
+        base_builder_fini(&world->queue[i].payload);
     }
     libtorc_client_free(world->client);
     wire_arena_free(world->arena);
@@ -279,7 +279,7 @@ static struct libtorc_call *add_call(struct world *world, uint64_t deadline_us)
     struct torc_request *request = torc_request_new();
     torc_request_add(request, torc_text("k"), 5);
     struct libtorc_call *call =
-        libtorc_call_new(router_buffer_bytes(&request->ops), request->op_count);
+        libtorc_call_new(base_builder_bytes(&request->ops), request->op_count);
     torc_request_free(request);
     call->deadline_us = deadline_us;
     libtorc_client_add(world->client, call);
@@ -291,7 +291,7 @@ static struct libtorc_call *add_walk(struct world *world, struct libtorc_walk *w
 {
     struct libtorc_call *call = libtorc_call_new(base_bytes_of(NULL, 0), 0);
     walk->timeout_us = 100000;
-    walk->rows = router_buffer_empty(&world->counting.allocator);
+    walk->rows = base_builder_empty(&world->counting.allocator);
     call->walk = walk;
     call->deadline_us = deadline_us;
     libtorc_client_add(world->client, call);
@@ -403,10 +403,10 @@ Test(libtorc_client, a_scan_step_ends_where_the_first_group_ends)
     uint64_t token;
     struct base_bytes key;
     size_t cursor = 0, count = 0;
-    while (wire_key_next(router_buffer_bytes(&walk.rows), &cursor, &token, &key) == TORC_OK)
+    while (wire_key_next(base_builder_bytes(&walk.rows), &cursor, &token, &key) == TORC_OK)
         count++;
     cr_assert_eq(count, GROUPS * PAGE_MAX);
-    router_buffer_fini(&walk.rows);
+    base_builder_fini(&walk.rows);
     libtorc_call_free(call);
     world_fini(&world);
 }

@@ -17,7 +17,7 @@ static struct torc_reply *reply_to(const struct torc_request *request, size_t co
     cr_assert_eq(wire_answer_read(base_bytes_of(encoded, size), &answer), TORC_OK);
     struct router_outcome outcome = {.type = ROUTER_ANSWERED, .answer = &answer};
     struct torc_reply *reply =
-        libtorc_reply_of(router_buffer_bytes(&request->ops), request->op_count, &outcome, false);
+        libtorc_reply_of(base_builder_bytes(&request->ops), request->op_count, &outcome, false);
     memset(encoded, 0xee, sizeof(encoded)); /* The reply must not refer to the answer. */
     return reply;
 }

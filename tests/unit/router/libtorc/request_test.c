@@ -9,7 +9,7 @@ static const struct wire_limits limits = {4096, 8 << 20, 64 << 20};
 static struct wire_op op_at(const struct torc_request *request, size_t index)
 {
     struct wire_request read = {.op_count = request->op_count,
-                                .ops = router_buffer_bytes(&request->ops)};
+                                .ops = base_builder_bytes(&request->ops)};
     struct wire_op op;
     size_t cursor = 0;
     for (size_t i = 0; i <= index; i++)

@@ -6,16 +6,16 @@
 
 static struct counting counting;
 
-static void expect(struct router_buffer *out, const char *text)
+static void expect(struct base_builder *out, const char *text)
 {
-    cr_assert(base_bytes_equal(router_buffer_bytes(out), base_bytes_text(text)), "%.*s",
+    cr_assert(base_bytes_equal(base_builder_bytes(out), base_bytes_text(text)), "%.*s",
               (int)out->size, (const char *)out->data);
     out->size = 0;
 }
 
 Test(router_reply, replies_follow_the_protocol)
 {
-    struct router_buffer out = router_buffer_empty(counting_init(&counting));
+    struct base_builder out = base_builder_empty(counting_init(&counting));
     router_reply_simple(&out, "OK");
     expect(&out, "+OK\r\n");
     router_reply_error(&out, "ERR no");
@@ -28,13 +28,13 @@ Test(router_reply, replies_follow_the_protocol)
     expect(&out, "$0\r\n\r\n");
     router_reply_array(&out, 2);
     expect(&out, "*2\r\n");
-    router_buffer_fini(&out);
+    base_builder_fini(&out);
     counting_fini(&counting);
 }
 
 Test(router_reply, resp2_and_resp3_differ)
 {
-    struct router_buffer out = router_buffer_empty(counting_init(&counting));
+    struct base_builder out = base_builder_empty(counting_init(&counting));
     router_reply_null(&out, 2);
     expect(&out, "$-1\r\n");
     router_reply_null(&out, 3);
@@ -51,16 +51,16 @@ Test(router_reply, resp2_and_resp3_differ)
     expect(&out, "$1\r\nx\r\n");
     router_reply_verbatim(&out, 3, base_bytes_text("x"));
     expect(&out, "=5\r\ntxt:x\r\n");
-    router_buffer_fini(&out);
+    base_builder_fini(&out);
     counting_fini(&counting);
 }
 
 /* The text may have a word of the client, with line ends in it. */
 Test(router_reply, an_error_is_one_line)
 {
-    struct router_buffer out = router_buffer_empty(counting_init(&counting));
+    struct base_builder out = base_builder_empty(counting_init(&counting));
     router_reply_error(&out, "ERR unknown 'a\r\n+OK'");
     expect(&out, "-ERR unknown 'a  +OK'\r\n");
-    router_buffer_fini(&out);
+    base_builder_fini(&out);
     counting_fini(&counting);
 }

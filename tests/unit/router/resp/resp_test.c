@@ -12,7 +12,7 @@ static const struct router_resp_limits limits = {10, 100, 200};
 
 /* Reads `input`, which arrives in three parts: `cut` bytes, half of the rest, and the rest. Writes
  * the result as text: each command is a line of words in <>, and an error ends it. */
-static void read_all(struct base_bytes input, size_t cut, struct router_buffer *out)
+static void read_all(struct base_bytes input, size_t cut, struct base_builder *out)
 {
     struct router_resp resp;
     struct counting counting;
@@ -30,16 +30,16 @@ static void read_all(struct base_bytes input, size_t cut, struct router_buffer *
         enum router_resp_status status = router_resp_read(&resp, base_bytes_of(copy, size), &used);
         if (status == ROUTER_RESP_COMMAND) {
             for (size_t i = 0; i < resp.arg_count; i++) {
-                router_buffer_text(out, "<");
-                router_buffer_append(out, resp.args[i]);
-                router_buffer_text(out, ">");
+                base_builder_text(out, "<");
+                base_builder_append(out, resp.args[i]);
+                base_builder_text(out, ">");
             }
-            router_buffer_text(out, "\n");
+            base_builder_text(out, "\n");
             at += used;
         }
         free(copy);
         if (status == ROUTER_RESP_ERROR) {
-            router_buffer_text(out, resp.error);
+            base_builder_text(out, resp.error);
             break;
         }
         if (status == ROUTER_RESP_MORE && ++arrival == sizeof(ends) / sizeof(ends[0]))
@@ -51,15 +51,15 @@ static void read_all(struct base_bytes input, size_t cut, struct router_buffer *
 
 static void expect(const char *input, const char *output)
 {
-    struct router_buffer out = router_buffer_empty(base_allocator_system());
+    struct base_builder out = base_builder_empty(base_allocator_system());
     struct base_bytes bytes = base_bytes_text(input);
     for (size_t cut = 0; cut <= bytes.size; cut++) {
         read_all(bytes, cut, &out);
-        cr_assert(base_bytes_equal(router_buffer_bytes(&out), base_bytes_text(output)),
+        cr_assert(base_bytes_equal(base_builder_bytes(&out), base_bytes_text(output)),
                   "cut at %zu: %.*s", cut, (int)out.size, (const char *)out.data);
         out.size = 0;
     }
-    router_buffer_fini(&out);
+    base_builder_fini(&out);
 }
 
 /* `expect` cuts the input at every place. */
@@ -110,16 +110,16 @@ Test(router_resp, errors_name_the_limit)
 
 static void expect_endless(char first, const char *error)
 {
-    struct router_buffer out = router_buffer_empty(base_allocator_system());
-    struct router_buffer in = router_buffer_empty(base_allocator_system());
-    memset(router_buffer_grow(&in, ROUTER_RESP_INLINE_SIZE_MAX + 3), '1',
+    struct base_builder out = base_builder_empty(base_allocator_system());
+    struct base_builder in = base_builder_empty(base_allocator_system());
+    memset(base_builder_grow(&in, ROUTER_RESP_INLINE_SIZE_MAX + 3), '1',
            ROUTER_RESP_INLINE_SIZE_MAX + 3);
     in.data[0] = (uint8_t)first;
-    read_all(router_buffer_bytes(&in), 10, &out);
-    cr_assert(base_bytes_equal(router_buffer_bytes(&out), base_bytes_text(error)), "%.*s",
+    read_all(base_builder_bytes(&in), 10, &out);
+    cr_assert(base_bytes_equal(base_builder_bytes(&out), base_bytes_text(error)), "%.*s",
               (int)out.size, (const char *)out.data);
-    router_buffer_fini(&in);
-    router_buffer_fini(&out);
+    base_builder_fini(&in);
+    base_builder_fini(&out);
 }
 
 Test(router_resp, endless_lines_are_refused)
@@ -129,22 +129,22 @@ Test(router_resp, endless_lines_are_refused)
 }
 
 /* Appends a random command: mostly a short multibulk, else a line. */
-static void append_random(struct base_prng *prng, struct router_buffer *in)
+static void append_random(struct base_prng *prng, struct base_builder *in)
 {
     static const char *const lines[] = {
         "PING\r\n", "\r\n", "SET a 'b c'\n", "*0\r\n", "*x\r\n", "GET \"\\x00\"\r\n", "\"\r\n"};
     if (base_prng_chance(prng, 1, 4)) {
-        router_buffer_text(in, lines[base_prng_range(prng, 0, 6)]);
+        base_builder_text(in, lines[base_prng_range(prng, 0, 6)]);
         return;
     }
     size_t words = base_prng_range(prng, 1, 4);
-    router_buffer_format(in, "*%zu\r\n", words);
+    base_builder_format(in, "*%zu\r\n", words);
     for (size_t i = 0; i < words; i++) {
         size_t size = base_prng_range(prng, 0, 9);
-        router_buffer_format(in, "$%zu\r\n", size);
+        base_builder_format(in, "$%zu\r\n", size);
         for (size_t j = 0; j < size; j++)
-            *router_buffer_grow(in, 1) = (uint8_t) "ab\r\n*$"[base_prng_range(prng, 0, 5)];
-        router_buffer_text(in, "\r\n");
+            *base_builder_grow(in, 1) = (uint8_t) "ab\r\n*$"[base_prng_range(prng, 0, 5)];
+        base_builder_text(in, "\r\n");
     }
 }
 
@@ -152,24 +152,24 @@ static void append_random(struct base_prng *prng, struct router_buffer *in)
 Test(router_resp, any_split_gives_the_same_commands)
 {
     struct base_prng prng = base_prng_seeded(2);
-    struct router_buffer in = router_buffer_empty(base_allocator_system());
-    struct router_buffer whole = router_buffer_empty(base_allocator_system());
-    struct router_buffer cut = router_buffer_empty(base_allocator_system());
+    struct base_builder in = base_builder_empty(base_allocator_system());
+    struct base_builder whole = base_builder_empty(base_allocator_system());
+    struct base_builder cut = base_builder_empty(base_allocator_system());
     for (unsigned i = 0; i < 2000; i++) {
         in.size = whole.size = 0;
         for (uint64_t commands = base_prng_range(&prng, 1, 4); commands > 0; commands--)
             append_random(&prng, &in);
-        read_all(router_buffer_bytes(&in), in.size, &whole);
+        read_all(base_builder_bytes(&in), in.size, &whole);
         for (size_t at = 0; at < in.size; at++) {
             cut.size = 0;
-            read_all(router_buffer_bytes(&in), at, &cut);
-            cr_assert(base_bytes_equal(router_buffer_bytes(&cut), router_buffer_bytes(&whole)),
+            read_all(base_builder_bytes(&in), at, &cut);
+            cr_assert(base_bytes_equal(base_builder_bytes(&cut), base_builder_bytes(&whole)),
                       "round %u, cut at %zu of: %.*s", i, at, (int)in.size, (const char *)in.data);
         }
     }
-    router_buffer_fini(&in);
-    router_buffer_fini(&whole);
-    router_buffer_fini(&cut);
+    base_builder_fini(&in);
+    base_builder_fini(&whole);
+    base_builder_fini(&cut);
 }
 
 /* If the parser began again with each byte, the test would take longer than its timeout. */
@@ -235,19 +235,19 @@ Test(router_resp, tables_of_a_command_with_many_words_are_freed)
     static const struct router_resp_limits many = {2 * WORDS, 100, 1 << 20};
     struct router_resp resp;
     struct counting counting;
-    struct router_buffer in = router_buffer_empty(base_allocator_system());
+    struct base_builder in = base_builder_empty(base_allocator_system());
     router_resp_init(&resp, counting_init(&counting), &many);
-    router_buffer_format(&in, "*%d\r\n", (int)WORDS);
+    base_builder_format(&in, "*%d\r\n", (int)WORDS);
     for (int i = 0; i < WORDS; i++)
-        router_buffer_text(&in, "$1\r\nx\r\n");
+        base_builder_text(&in, "$1\r\nx\r\n");
     size_t used = 0;
-    cr_assert_eq(router_resp_read(&resp, router_buffer_bytes(&in), &used), ROUTER_RESP_COMMAND);
+    cr_assert_eq(router_resp_read(&resp, base_builder_bytes(&in), &used), ROUTER_RESP_COMMAND);
     cr_assert_eq(resp.arg_count, WORDS);
     cr_assert_gt(counting.bytes, WORDS * sizeof(struct base_bytes));
     cr_assert_eq(router_resp_read(&resp, base_bytes_text("PING\r\n"), &used), ROUTER_RESP_COMMAND);
     cr_assert_eq(resp.arg_count, 1);
     cr_assert_lt(counting.bytes, WORDS);
-    router_buffer_fini(&in);
+    base_builder_fini(&in);
     router_resp_fini(&resp);
     counting_fini(&counting);
 }

@@ -41,7 +41,7 @@ void engine_close(void)
 
 struct router_script *load(const char *text)
 {
-    struct router_buffer error = router_buffer_empty(&counting.allocator);
+    struct base_builder error = base_builder_empty(&counting.allocator);
     struct router_script *script = router_scripts_load(scripts, base_bytes_text(text), &error);
     cr_assert_not_null(script, "%s: %.*s", text, (int)error.size, error.data);
     return script;

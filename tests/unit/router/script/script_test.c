@@ -12,10 +12,10 @@ static bool is_cached(struct base_bytes sha)
 
 static void expect_refusal(const char *text, const char *expected)
 {
-    struct router_buffer error = router_buffer_empty(&counting.allocator);
+    struct base_builder error = base_builder_empty(&counting.allocator);
     cr_assert_null(router_scripts_load(scripts, base_bytes_text(text), &error));
-    expect_bytes(router_buffer_bytes(&error), expected);
-    router_buffer_fini(&error);
+    expect_bytes(base_builder_bytes(&error), expected);
+    base_builder_fini(&error);
 }
 
 static void expect_access(const char *text, enum router_script_access access)

@@ -27,25 +27,25 @@ static void expect(const char *line, const char *reply, const char *value, size_
 {
     struct words words;
     split(&words, line);
-    struct router_buffer error = router_buffer_empty(base_allocator_system());
-    struct router_buffer out = router_buffer_empty(base_allocator_system());
-    struct router_buffer bytes = router_buffer_empty(base_allocator_system());
+    struct base_builder error = base_builder_empty(base_allocator_system());
+    struct base_builder out = base_builder_empty(base_allocator_system());
+    struct base_builder bytes = base_builder_empty(base_allocator_system());
     cr_assert(router_bitfield_check(words.args, words.count, false, &error), "%s", line);
     size_t size = router_bitfield_size(words.args, words.count);
     if (size > 0)
-        memset(router_buffer_grow(&bytes, size), 0, size);
+        memset(base_builder_grow(&bytes, size), 0, size);
     bool changed = router_bitfield_run(words.args, words.count, 2, &bytes, &out);
-    router_buffer_append(&out, base_bytes_of("", 1));
+    base_builder_append(&out, base_bytes_of("", 1));
     cr_assert_str_eq((const char *)out.data, reply, "%s", line);
-    cr_assert(base_bytes_equal(router_buffer_bytes(&bytes), base_bytes_of(value, value_size)), "%s",
+    cr_assert(base_bytes_equal(base_builder_bytes(&bytes), base_bytes_of(value, value_size)), "%s",
               line);
     bool zeros = true;
     for (size_t i = 0; i < size; i++)
         zeros &= bytes.data[i] == 0;
     cr_assert(changed || zeros, "%s", line);
-    router_buffer_fini(&error);
-    router_buffer_fini(&out);
-    router_buffer_fini(&bytes);
+    base_builder_fini(&error);
+    base_builder_fini(&out);
+    base_builder_fini(&bytes);
 }
 
 /* Bit 0 is the highest of the first byte. An offset with # counts numbers and not bits. */
@@ -88,11 +88,11 @@ static void expect_error(const char *line, bool read_only, const char *text)
 {
     struct words words;
     split(&words, line);
-    struct router_buffer error = router_buffer_empty(base_allocator_system());
+    struct base_builder error = base_builder_empty(base_allocator_system());
     cr_assert_not(router_bitfield_check(words.args, words.count, read_only, &error), "%s", line);
-    router_buffer_append(&error, base_bytes_of("", 1));
+    base_builder_append(&error, base_bytes_of("", 1));
     cr_assert_not_null(strstr((const char *)error.data, text), "%s: %s", line, error.data);
-    router_buffer_fini(&error);
+    base_builder_fini(&error);
 }
 
 Test(router_bitfield, wrong_words_are_refused)

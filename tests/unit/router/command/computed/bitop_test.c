@@ -5,8 +5,8 @@
 static void expect(enum router_bitop bitop, const char *const *sources, size_t count,
                    const char *result)
 {
-    struct router_buffer forward = router_buffer_empty(base_allocator_system());
-    struct router_buffer backward = router_buffer_empty(base_allocator_system());
+    struct base_builder forward = base_builder_empty(base_allocator_system());
+    struct base_builder backward = base_builder_empty(base_allocator_system());
     for (size_t i = 0; i < count; i++) {
         router_bitop_combine(bitop, i == 0, base_bytes_text(sources[i]), &forward);
         router_bitop_combine(bitop, i == 0, base_bytes_text(sources[count - 1 - i]), &backward);
@@ -14,9 +14,9 @@ static void expect(enum router_bitop bitop, const char *const *sources, size_t c
     size_t size = forward.size;
     cr_assert_eq(backward.size, size);
     cr_assert(size == 0 || memcmp(forward.data, result, size) == 0);
-    cr_assert(base_bytes_equal(router_buffer_bytes(&forward), router_buffer_bytes(&backward)));
-    router_buffer_fini(&forward);
-    router_buffer_fini(&backward);
+    cr_assert(base_bytes_equal(base_builder_bytes(&forward), base_builder_bytes(&backward)));
+    base_builder_fini(&forward);
+    base_builder_fini(&backward);
 }
 
 /* `expect` combines the sources in both directions. Their sizes differ. */
@@ -36,10 +36,10 @@ Test(router_bitop, the_order_of_sources_does_not_matter)
 static bool checks(const char *name, size_t sources)
 {
     struct base_bytes args[8] = {base_bytes_text("BITOP"), base_bytes_text(name)};
-    struct router_buffer error = router_buffer_empty(base_allocator_system());
+    struct base_builder error = base_builder_empty(base_allocator_system());
     bool good = router_bitop_check(args, 3 + sources, &error);
     cr_assert_eq(good, error.size == 0);
-    router_buffer_fini(&error);
+    base_builder_fini(&error);
     return good;
 }
 

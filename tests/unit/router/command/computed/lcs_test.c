@@ -17,14 +17,14 @@ static void expect(const char *line, const char *a, const char *b, unsigned prot
     char *rest = text;
     for (char *word; (word = strtok_r(rest, " ", &rest)) != NULL;)
         args[count++] = base_bytes_text(word);
-    struct router_buffer out = router_buffer_empty(base_allocator_system());
+    struct base_builder out = base_builder_empty(base_allocator_system());
     if (!router_lcs_check(args, count, &out))
-        router_buffer_text(&out, " (words)");
+        base_builder_text(&out, " (words)");
     else
         router_lcs_reply(args, count, base_bytes_text(a), base_bytes_text(b), protocol, &out);
-    router_buffer_append(&out, base_bytes_of("", 1));
+    base_builder_append(&out, base_bytes_of("", 1));
     cr_assert_str_eq((const char *)out.data, reply, "%s", line);
-    router_buffer_fini(&out);
+    base_builder_fini(&out);
 }
 
 /* If several are equally long, the reply has the one that Redis finds. Ranges begin with the

@@ -5,24 +5,24 @@
 
 #include "router/command/key/crc64.h"
 
-static struct router_buffer empty(void)
+static struct base_builder empty(void)
 {
-    return router_buffer_empty(base_allocator_system());
+    return base_builder_empty(base_allocator_system());
 }
 
 /* Compares the part of a dump between its type and its version. */
 static void expect_body(const char *value, const char *body, size_t body_size)
 {
-    struct router_buffer dump = empty(), back = empty();
+    struct base_builder dump = empty(), back = empty();
     router_dump_write(base_bytes_text(value), &dump);
     cr_assert_eq(dump.size, 1 + body_size + 10, "%s", value);
     cr_assert_eq(dump.data[0], 0);
     cr_assert_eq(memcmp(dump.data + 1, body, body_size), 0, "%s", value);
     cr_assert_eq(dump.data[1 + body_size], 10);
-    cr_assert_eq(router_dump_read(router_buffer_bytes(&dump), 1000, &back), ROUTER_DUMP_OK);
-    cr_assert(base_bytes_equal(router_buffer_bytes(&back), base_bytes_text(value)));
-    router_buffer_fini(&dump);
-    router_buffer_fini(&back);
+    cr_assert_eq(router_dump_read(base_builder_bytes(&dump), 1000, &back), ROUTER_DUMP_OK);
+    cr_assert(base_bytes_equal(base_builder_bytes(&back), base_bytes_text(value)));
+    base_builder_fini(&dump);
+    base_builder_fini(&back);
 }
 
 Test(router_dump, has_the_bytes_of_redis)
@@ -46,17 +46,17 @@ Test(router_dump, has_the_bytes_of_redis)
 /* Reads a dump with this body and the right checksum. */
 static void expect_read(const char *body, size_t size, enum router_dump_status status)
 {
-    struct router_buffer dump = empty(), value = empty();
-    router_buffer_append(&dump, base_bytes_of(body, size));
-    base_put_le16(router_buffer_grow(&dump, 2), 10);
-    uint64_t crc = router_crc64(router_buffer_bytes(&dump));
-    base_put_le64(router_buffer_grow(&dump, 8), crc);
-    router_buffer_text(&value, "kept");
-    enum router_dump_status got = router_dump_read(router_buffer_bytes(&dump), 100, &value);
+    struct base_builder dump = empty(), value = empty();
+    base_builder_append(&dump, base_bytes_of(body, size));
+    base_put_le16(base_builder_grow(&dump, 2), 10);
+    uint64_t crc = router_crc64(base_builder_bytes(&dump));
+    base_put_le64(base_builder_grow(&dump, 8), crc);
+    base_builder_text(&value, "kept");
+    enum router_dump_status got = router_dump_read(base_builder_bytes(&dump), 100, &value);
     cr_assert_eq(got, status, "%zu: %d", size, got);
     cr_assert(memcmp(value.data, "kept", 4) == 0 && (got == ROUTER_DUMP_OK || value.size == 4));
-    router_buffer_fini(&dump);
-    router_buffer_fini(&value);
+    base_builder_fini(&dump);
+    base_builder_fini(&value);
 }
 
 /* The payloads have wrong sizes, unknown encodings, or other types than string. */
@@ -108,12 +108,12 @@ Test(router_dump, dumps_of_other_servers_are_read)
     };
     for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++) {
         for (size_t j = 0; j < 4; j++) {
-            struct router_buffer value = empty();
+            struct base_builder value = empty();
             struct base_bytes dump = base_bytes_of(known[i].dumps[j], known[i].size);
             cr_assert_eq(router_dump_read(dump, 100, &value), ROUTER_DUMP_OK, "%zu, %zu", i, j);
             cr_assert(
-                base_bytes_equal(router_buffer_bytes(&value), base_bytes_text(known[i].value)));
-            router_buffer_fini(&value);
+                base_bytes_equal(base_builder_bytes(&value), base_bytes_text(known[i].value)));
+            base_builder_fini(&value);
         }
     }
 }
@@ -122,33 +122,33 @@ Test(router_dump, dumps_of_other_servers_are_read)
 Test(router_dump, unknown_versions_are_refused)
 {
     for (unsigned version = 0; version < 100; version++) {
-        struct router_buffer dump = empty(), value = empty();
-        router_buffer_append(&dump, base_bytes_of("\0\5hello", 7));
-        base_put_le16(router_buffer_grow(&dump, 2), (uint16_t)version);
-        uint64_t crc = router_crc64(router_buffer_bytes(&dump));
-        base_put_le64(router_buffer_grow(&dump, 8), crc);
+        struct base_builder dump = empty(), value = empty();
+        base_builder_append(&dump, base_bytes_of("\0\5hello", 7));
+        base_put_le16(base_builder_grow(&dump, 2), (uint16_t)version);
+        uint64_t crc = router_crc64(base_builder_bytes(&dump));
+        base_put_le64(base_builder_grow(&dump, 8), crc);
         bool known = version <= 12 || version == 80 || version == 81;
-        cr_assert_eq(router_dump_read(router_buffer_bytes(&dump), 100, &value),
+        cr_assert_eq(router_dump_read(base_builder_bytes(&dump), 100, &value),
                      known ? ROUTER_DUMP_OK : ROUTER_DUMP_CHECKSUM, "%u", version);
-        router_buffer_fini(&dump);
-        router_buffer_fini(&value);
+        base_builder_fini(&dump);
+        base_builder_fini(&value);
     }
 }
 
 Test(router_dump, any_changed_byte_is_found)
 {
-    struct router_buffer dump = empty(), value = empty();
+    struct base_builder dump = empty(), value = empty();
     router_dump_write(base_bytes_text("hello"), &dump);
     for (size_t size = 0; size < dump.size; size++)
         cr_assert_eq(router_dump_read(base_bytes_of(dump.data, size), 100, &value),
                      ROUTER_DUMP_CHECKSUM);
     for (size_t i = 0; i < dump.size; i++) {
         dump.data[i] ^= 1;
-        cr_assert_eq(router_dump_read(router_buffer_bytes(&dump), 100, &value),
+        cr_assert_eq(router_dump_read(base_builder_bytes(&dump), 100, &value),
                      ROUTER_DUMP_CHECKSUM);
         dump.data[i] ^= 1;
     }
     cr_assert_eq(value.size, 0);
-    router_buffer_fini(&dump);
-    router_buffer_fini(&value);
+    base_builder_fini(&dump);
+    base_builder_fini(&value);
 }

@@ -31,7 +31,7 @@ static void expect_miss(const char *words, const char *text)
     struct base_bytes args[PLANS_WORDS_MAX];
     struct wire_result result;
     struct router_plan plan;
-    struct router_buffer error = router_buffer_empty(base_allocator_system());
+    struct base_builder error = base_builder_empty(base_allocator_system());
     router_plan_function *function;
     size_t count = plans_split(words, args);
     const struct router_command *command = plans_command(args, count, &function);
@@ -42,7 +42,7 @@ static void expect_miss(const char *words, const char *text)
         plans_expect_reply(words, result, text);
     else
         cr_assert_str_eq(text, "asked", "%s", words);
-    router_buffer_fini(&error);
+    base_builder_fini(&error);
 }
 
 /* A key above key_size_max cannot have been written, so the replies are those for absent keys. */
@@ -93,10 +93,10 @@ static bool make(const char *name, const struct base_bytes *args, size_t count,
                  struct router_plan *ret_plan)
 {
     static const struct wire_limits guess = {8, 16, 0};
-    struct router_buffer error = router_buffer_empty(base_allocator_system());
+    struct base_builder error = base_builder_empty(base_allocator_system());
     const struct router_command *command = router_command_find(base_bytes_text(name));
     bool made = router_plan_make(command, command->plan, args, count, &guess, ret_plan, &error);
-    router_buffer_fini(&error);
+    base_builder_fini(&error);
     return made;
 }
 

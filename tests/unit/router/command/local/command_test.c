@@ -49,16 +49,16 @@ Test(local_command, replies_are_whole)
         "COMMAND GETKEYS object nosuch a",
     };
     struct counting counting;
-    struct router_buffer out = router_buffer_empty(counting_init(&counting));
+    struct base_builder out = base_builder_empty(counting_init(&counting));
     for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++) {
         for (unsigned protocol = 2; protocol <= 3; protocol++) {
             out.size = 0;
             replies_append(NULL, commands[i], protocol, &out);
-            router_buffer_append(&out, base_bytes_of("", 1)); /* Ends strtol. */
-            cr_assert_eq(skip_reply(router_buffer_bytes(&out), 0), out.size - 1, "%s", commands[i]);
+            base_builder_append(&out, base_bytes_of("", 1)); /* Ends strtol. */
+            cr_assert_eq(skip_reply(base_builder_bytes(&out), 0), out.size - 1, "%s", commands[i]);
         }
     }
-    router_buffer_fini(&out);
+    base_builder_fini(&out);
     counting_fini(&counting);
 }
 
@@ -83,13 +83,13 @@ Test(local_command, getkeysandflags)
 /* Whether the reply to a COMMAND LIST has this command. */
 static bool is_listed(const char *words, const char *name)
 {
-    struct router_buffer out = router_buffer_empty(base_allocator_system());
+    struct base_builder out = base_builder_empty(base_allocator_system());
     char line[64];
     snprintf(line, sizeof(line), "\r\n%s\r\n", name);
     replies_append(NULL, words, 2, &out);
-    router_buffer_append(&out, base_bytes_of("", 1));
+    base_builder_append(&out, base_bytes_of("", 1));
     bool found = strstr((const char *)out.data, line) != NULL;
-    router_buffer_fini(&out);
+    base_builder_fini(&out);
     return found;
 }
 

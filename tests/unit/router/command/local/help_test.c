@@ -14,7 +14,7 @@ static bool ends_with_help(const char *name)
 /* The first line has the name of the container. */
 Test(help, every_help_has_as_many_lines_as_it_announces)
 {
-    struct router_buffer out = router_buffer_empty(base_allocator_system());
+    struct base_builder out = base_builder_empty(base_allocator_system());
     for (size_t i = 0; i < router_command_count(); i++) {
         const char *name = router_command_at(i)->name;
         char words[32], first[32];
@@ -27,7 +27,7 @@ Test(help, every_help_has_as_many_lines_as_it_announces)
         replies_append(NULL, words, 2, &out);
         for (size_t at = 0; at < out.size; at++)
             lines += out.data[at] == '\n';
-        router_buffer_append(&out, base_bytes_of("", 1)); /* Ends strtol. */
+        base_builder_append(&out, base_bytes_of("", 1)); /* Ends strtol. */
         cr_assert_eq(out.data[0], '*');
         cr_assert_eq(strtol((const char *)out.data + 1, NULL, 10), lines - 1, "%s", words);
         snprintf(first, sizeof(first), "+%.*s <subcommand>", (int)container, name);
@@ -35,7 +35,7 @@ Test(help, every_help_has_as_many_lines_as_it_announces)
             first[j] = (char)(first[j] - 'a' + 'A');
         cr_assert_not_null(strstr((const char *)out.data, first), "%s", words);
     }
-    router_buffer_fini(&out);
+    base_builder_fini(&out);
 }
 
 /* This is the reply of redis-server 7.0.15 without the subcommands that torc does not have. */

@@ -8,9 +8,9 @@
 
 static struct counting counting;
 
-static void expect(struct router_buffer *out, const char *text)
+static void expect(struct base_builder *out, const char *text)
 {
-    cr_assert(base_bytes_equal(router_buffer_bytes(out), base_bytes_text(text)), "%.*s",
+    cr_assert(base_bytes_equal(base_builder_bytes(out), base_bytes_text(text)), "%.*s",
               (int)out->size, (const char *)out->data);
     out->size = 0;
 }
@@ -30,7 +30,7 @@ static void add(struct router_slowlog *slowlog, uint64_t took_us)
 Test(router_slowlog, keeps_the_newest_slow_commands)
 {
     struct router_slowlog slowlog;
-    struct router_buffer out = router_buffer_empty(counting_init(&counting));
+    struct base_builder out = base_builder_empty(counting_init(&counting));
     router_slowlog_init(&slowlog, out.allocator, 10, 2);
     cr_assert(router_slowlog_on(&slowlog));
     add(&slowlog, 9);
@@ -47,7 +47,7 @@ Test(router_slowlog, keeps_the_newest_slow_commands)
     router_slowlog_reply(&slowlog, 1, &out);
     expect(&out, "*1\r\n*6\r\n:3\r\n:100\r\n:20\r\n*1\r\n$1\r\na\r\n$3\r\nh:1\r\n$2\r\nme\r\n");
     router_slowlog_fini(&slowlog);
-    router_buffer_fini(&out);
+    base_builder_fini(&out);
     counting_fini(&counting);
 }
 
@@ -85,7 +85,7 @@ Test(router_slowlog, words_are_cut_as_in_redis)
 {
     static const char long_word[129] = {'y'};
     struct base_bytes args[40];
-    struct router_buffer out = router_buffer_empty(counting_init(&counting));
+    struct base_builder out = base_builder_empty(counting_init(&counting));
     for (size_t i = 0; i < 40; i++)
         args[i] = base_bytes_text("a");
     router_slowlog_words(args, 32, &out);
@@ -104,7 +104,7 @@ Test(router_slowlog, words_are_cut_as_in_redis)
     cr_assert_eq(memcmp(out.data + 4, "$146\r\ny", 7), 0);
     cr_assert_eq(memcmp(out.data + 4 + 6 + 128, "... (1 more bytes)\r\n", 20), 0);
     cr_assert_eq(out.size, 4 + 6 + 146 + 2);
-    router_buffer_fini(&out);
+    base_builder_fini(&out);
     counting_fini(&counting);
 }
 
@@ -112,7 +112,7 @@ Test(router_slowlog, words_are_cut_as_in_redis)
 Test(router_slowlog, its_size_can_change)
 {
     struct router_slowlog slowlog;
-    struct router_buffer out = router_buffer_empty(counting_init(&counting));
+    struct base_builder out = base_builder_empty(counting_init(&counting));
     router_slowlog_init(&slowlog, &counting.allocator, 0, 3);
     for (uint64_t i = 0; i < 5; i++)
         add(&slowlog, i);
@@ -133,6 +133,6 @@ Test(router_slowlog, its_size_can_change)
     router_slowlog_resize(&slowlog, 1);
     cr_assert(router_slowlog_on(&slowlog));
     router_slowlog_fini(&slowlog);
-    router_buffer_fini(&out);
+    base_builder_fini(&out);
     counting_fini(&counting);
 }

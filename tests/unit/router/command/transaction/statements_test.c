@@ -5,7 +5,7 @@
 /* Commands come back with their words, empty ones too, and with their databases. */
 Test(statements, come_back)
 {
-    struct router_buffer bytes = router_buffer_empty(base_allocator_system());
+    struct base_builder bytes = base_builder_empty(base_allocator_system());
     const struct base_bytes args[] = {base_bytes_text("del"), base_bytes_text(""),
                                       base_bytes_text("key")};
     const struct router_command *del = router_command_find(args[0]);

@@ -21,13 +21,13 @@ static const struct wire_result *run(struct wire_op op, struct wire_result store
 static const struct wire_op *commit(void)
 {
     static struct wire_op ops[3];
-    struct router_buffer bytes = router_buffer_empty(space.allocator);
+    struct base_builder bytes = base_builder_empty(space.allocator);
     size_t count = router_workspace_checks(&space, &bytes), cursor = 0;
     count += router_workspace_writes(&space, &bytes);
     for (size_t i = 0; i < count; i++)
-        cr_assert(wire_op_next(&(struct wire_request){.ops = router_buffer_bytes(&bytes)}, &cursor,
+        cr_assert(wire_op_next(&(struct wire_request){.ops = base_builder_bytes(&bytes)}, &cursor,
                                &ops[i]));
-    router_buffer_fini(&bytes);
+    base_builder_fini(&bytes);
     router_workspace_fini(&space);
     return ops;
 }

@@ -60,10 +60,12 @@ cc_library(
     srcs = [
         "dev_file.c",
         "process.c",
+        "run_file.c",
     ],
     hdrs = [
         "dev_file.h",
         "process.h",
+        "run_file.h",
     ],
     visibility = [":users"],
     deps = [
@@ -170,6 +172,7 @@ cc_library(
         "read.c",
         "rebuilds.c",
         "renew.c",
+        "show.c",
         "status.c",
         "status_print.c",
         "survey.c",
@@ -185,6 +188,7 @@ cc_library(
         "read.h",
         "rebuilds.h",
         "renew.h",
+        "show.h",
         "status.h",
         "survey.h",
         "target.h",
@@ -291,8 +295,8 @@ cc_library(
 # Prepares a dev cluster before `dev up` starts its processes.
 cc_library(
     name = "dev_start",
-    srcs = ["dev_start.c"],
-    hdrs = ["dev_start.h"],
+    srcs = ["binaries.c", "dev_start.c"],
+    hdrs = ["binaries.h", "dev_start.h"],
     visibility = [":users"],
     deps = [
         ":dev_file",

@@ -1,11 +1,23 @@
 #include "admin/births.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 
 #include "admin/call.h"
 #include "admin/status.h"
-#include "admin/survey.h"
+
+const char *admin_birth_text(uint64_t made_ms, uint64_t birth, char buffer[ADMIN_BIRTH_TEXT_SIZE])
+{
+    struct tm utc;
+    time_t seconds = (time_t)(made_ms / 1000);
+    char time_text[32] = "at an unknown time";
+    if (made_ms != 0 && gmtime_r(&seconds, &utc) != NULL)
+        strftime(time_text, sizeof(time_text), "%Y-%m-%dT%H:%M:%SZ", &utc);
+    snprintf(buffer, ADMIN_BIRTH_TEXT_SIZE, "made %s, birth %016" PRIx64, time_text, birth);
+    return buffer;
+}
 
 struct admin_birth admin_birth_ask(struct admin_caller *caller, const char *address)
 {

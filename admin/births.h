@@ -22,6 +22,10 @@ struct admin_birth {
 
 enum { ADMIN_BIRTHS_TEXT_SIZE = 1024 };
 
+/* Writes "made 2026-01-02T03:04:05Z, birth 0123456789abcdef" into buffer, and returns buffer. */
+enum { ADMIN_BIRTH_TEXT_SIZE = 80 };
+const char *admin_birth_text(uint64_t made_ms, uint64_t birth, char buffer[ADMIN_BIRTH_TEXT_SIZE]);
+
 /* Asks the node at this address to which cluster it belongs. All fields are 0 if it does not
  * answer. */
 struct admin_birth admin_birth_ask(struct admin_caller *caller, const char *address);

@@ -13,6 +13,7 @@
 #include "admin/options.h"
 #include "admin/report.h"
 #include "admin/supervisor.h"
+#include "admin/run_file.h"
 
 enum {
     /* Time to stop the router, then the shards, and to answer. */

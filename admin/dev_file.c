@@ -3,12 +3,11 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "admin/map.h"
+#include "cluster/map.h"
 #include "admin/report.h"
 #include "base/assert.h"
 
@@ -84,8 +83,7 @@ uint32_t admin_dev_replica_count(const struct admin_dev *dev)
 
 /* ---- Files ---- */
 
-/* Writes `json` to DIR/name through a temporary file. If `synced`, it survives a power failure. */
-static int json_store(const struct admin_dev *dev, const char *name, json_t *json, bool synced)
+int admin_dev_store_json(const struct admin_dev *dev, const char *name, json_t *json, bool synced)
 {
     char path[PATH_MAX], fresh[PATH_MAX];
     admin_dev_file_path(dev, name, path);
@@ -120,7 +118,7 @@ int admin_dev_store(const struct admin_dev *dev)
                   "shards", (int)dev->shard_count, "lease_ms", (int)dev->lease_ms, "consensus",
                   admin_consensus_name(dev->protocols.consensus), "commit",
                   admin_commit_name(dev->protocols.commit), "nodes", nodes);
-    int code = json_store(dev, "cluster.json", json, true);
+    int code = admin_dev_store_json(dev, "cluster.json", json, true);
     json_decref(json);
     return code;
 }
@@ -254,57 +252,4 @@ int admin_dev_need(const char *dir, struct admin_dev *ret_dev)
         break;
     }
     return 2;
-}
-
-/* ---- Running processes ---- */
-
-static json_t *process_pack(struct admin_process process)
-{
-    return json_pack("{s:i, s:I}", "pid", (int)process.pid, "start_time",
-                     (json_int_t)process.start_time);
-}
-
-static struct admin_process process_unpack(json_t *json)
-{
-    int pid;
-    json_int_t start_time;
-    if (json_unpack(json, "{s:i, s:I}", "pid", &pid, "start_time", &start_time) != 0)
-        return (struct admin_process){0, 0};
-    return (struct admin_process){pid, (uint64_t)start_time};
-}
-
-int admin_run_store(const struct admin_dev *dev, const struct admin_run *run)
-{
-    json_t *json = json_pack("{s:o}", "supervisor", process_pack(run->supervisor));
-    for (size_t i = 0; i < admin_dev_process_count(dev); i++) {
-        char name[ADMIN_DEV_NAME_SIZE];
-        json_object_set_new(json, admin_dev_name(dev, i, name), process_pack(run->processes[i]));
-    }
-    int code = json_store(dev, "run.json", json, false);
-    json_decref(json);
-    return code;
-}
-
-void admin_run_load(const struct admin_dev *dev, struct admin_run *ret_run)
-{
-    char path[PATH_MAX];
-    json_error_t error;
-    memset(ret_run, 0, sizeof(*ret_run));
-    admin_dev_file_path(dev, "run.json", path);
-    json_t *json = json_load_file(path, 0, &error);
-    if (json == NULL)
-        return;
-    ret_run->supervisor = process_unpack(json_object_get(json, "supervisor"));
-    for (size_t i = 0; i < admin_dev_process_count(dev); i++) {
-        char name[ADMIN_DEV_NAME_SIZE];
-        ret_run->processes[i] = process_unpack(json_object_get(json, admin_dev_name(dev, i, name)));
-    }
-    json_decref(json);
-}
-
-bool admin_run_alive(const struct admin_dev *dev, const struct admin_run *run, size_t index)
-{
-    char mark[PATH_MAX];
-    admin_dev_path(dev, index, ".yaml", mark);
-    return admin_process_runs(run->processes[index], mark);
 }

@@ -1,6 +1,6 @@
 /*
- * admin/dev_file -- reads and writes the files that describe a dev cluster: cluster.json (which
- * cluster it is, synced) and run.json (which processes run, written by the supervisor).
+ * admin/dev_file -- reads and writes cluster.json, which says which cluster the directory of a dev
+ * cluster holds. Every command finds the nodes of --dir in it.
  *
  *   DIR/cluster.json  run.json  lock  control  supervisor.log  load.digest
  *   DIR/s1/           the data directory of node 1. Only torc-shard writes there.
@@ -9,12 +9,12 @@
 #ifndef TORC_ADMIN_DEV_FILE_H
 #define TORC_ADMIN_DEV_FILE_H
 
+#include <jansson.h>
 #include <limits.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#include "admin/process.h"
 #include "admin/protocols.h"
 
 enum {
@@ -45,12 +45,6 @@ struct admin_dev {
     char storage[ADMIN_DEV_NODES_MAX][ADMIN_ID_TEXT_SIZE];
     uint32_t
         new_ids[ADMIN_DEV_NODES_MAX]; /* The node's number after `dev replace`. 0: it is i + 1. */
-};
-
-/* The content of run.json. Index i < node_count is node i + 1, index node_count is the router. */
-struct admin_run {
-    struct admin_process supervisor;
-    struct admin_process processes[ADMIN_DEV_PROCESSES_MAX];
 };
 
 enum { ADMIN_DEV_NAME_SIZE = 8, ADMIN_DEV_ADDRESS_SIZE = 40 };
@@ -91,10 +85,7 @@ int admin_dev_need(const char *dir, struct admin_dev *ret_dev);
  * what is wrong. */
 int admin_dev_store(const struct admin_dev *dev);
 
-/* Reads run.json. Returns no processes if the file does not exist. */
-void admin_run_load(const struct admin_dev *dev, struct admin_run *ret_run);
-int admin_run_store(const struct admin_dev *dev, const struct admin_run *run);
-/* Returns true if process `index` runs now. */
-bool admin_run_alive(const struct admin_dev *dev, const struct admin_run *run, size_t index);
+/* Writes `json` to DIR/name through a temporary file. If `synced`, it survives a power failure. */
+int admin_dev_store_json(const struct admin_dev *dev, const char *name, json_t *json, bool synced);
 
 #endif /* TORC_ADMIN_DEV_FILE_H */

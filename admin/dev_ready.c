@@ -10,6 +10,7 @@
 #include "admin/target.h"
 #include "admin/upgrade.h"
 #include "base/assert.h"
+#include "admin/run_file.h"
 
 enum {
     VNODE_COUNT = 4096,

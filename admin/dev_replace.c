@@ -14,6 +14,7 @@
 #include "admin/nodes/view.h"
 #include "admin/report.h"
 #include "admin/supervisor.h"
+#include "admin/run_file.h"
 
 enum { ASK_MS = ADMIN_STOP_MS_MAX + 10000, READY_MS = 60000, OPEN_DIRS_MAX = 8 };
 

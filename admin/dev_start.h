@@ -1,23 +1,14 @@
 /*
- * admin/dev_start -- prepares a dev cluster before `dev up` starts any process: finds the binaries,
+ * admin/dev_start -- prepares a dev cluster before `dev up` starts any process:
  * checks the ports and --set, makes the data directories on the first start, and writes the
  * settings files.
  */
 #ifndef TORC_ADMIN_DEV_START_H
 #define TORC_ADMIN_DEV_START_H
 
-#include <limits.h>
-
+#include "admin/binaries.h"
 #include "admin/dev_file.h"
 #include "admin/options.h"
-
-struct admin_binaries {
-    char shard[PATH_MAX], router[PATH_MAX];
-};
-
-/* Finds the binaries in $TORC_BIN_DIR, beside this program, or where the build puts them relative
- * to it. Returns 0, or 2 after it has printed what is missing. */
-int admin_dev_find_binaries(struct admin_binaries *ret_binaries);
 
 /*
  * Gives each --set value to those programs that know the setting. Returns 0. Returns 2 after it has

@@ -18,6 +18,7 @@
 #include "admin/supervisor.h"
 #include "admin/target.h"
 #include "ring/token.h"
+#include "admin/run_file.h"
 
 enum {
     READY_MS_MAX = 50000,

@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "admin/map.h"
 #include "admin/rebuilds.h"
 #include "admin/report.h"
 #include "admin/target.h"

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "admin/compare.h"
-#include "admin/dev_start.h"
+#include "admin/binaries.h"
 #include "admin/limit_options.h"
 #include "admin/options.h"
 #include "admin/renew.h"
@@ -17,6 +17,7 @@
 #include "admin/survey.h"
 #include "admin/target.h"
 #include "base/assert.h"
+#include "admin/births.h"
 
 enum {
     TRY_MS = 2000,

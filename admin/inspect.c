@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "admin/json.h"
-#include "admin/map.h"
 #include "admin/read.h"
 #include "admin/report.h"
 #include "admin/status.h"

@@ -18,7 +18,7 @@
 #include "admin/ring_plan.h"
 #include "admin/settings/commands.h"
 #include "admin/shard.h"
-#include "admin/status.h"
+#include "admin/show.h"
 #include "admin/txn/commands.h"
 #include "admin/upgrade.h"
 #include "admin/verify.h"

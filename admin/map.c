@@ -110,23 +110,6 @@ const char *admin_map_make(const struct admin_map_spec *spec, Torc__Wire__Map **
     return flaw;
 }
 
-bool admin_map_is_valid(const Torc__Wire__Map *message)
-{
-    struct cluster_map map;
-    cluster_map_init(&map, base_allocator_system());
-    enum torc_status status = cluster_map_read_routes(message, &map);
-    cluster_map_fini(&map);
-    return status == TORC_OK;
-}
-
-uint32_t admin_ring_moves_left(const Torc__Wire__Ring *ring)
-{
-    uint32_t count = 0;
-    for (size_t v = 0; ring != NULL && v < ring->n_targets && v < ring->n_owners; v++)
-        count += ring->targets[v] != ring->owners[v];
-    return count;
-}
-
 void admin_map_free(Torc__Wire__Map *map)
 {
     if (map != NULL)

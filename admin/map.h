@@ -1,5 +1,5 @@
 /*
- * admin/map -- makes the first map of a cluster, which `init` sends, and examines maps that nodes send.
+ * admin/map -- makes the first map of a cluster, which `init` sends.
  */
 #ifndef TORC_ADMIN_MAP_H
 #define TORC_ADMIN_MAP_H
@@ -50,10 +50,5 @@ uint32_t admin_map_level_min(const struct admin_map_spec *spec);
  */
 const char *admin_map_make(const struct admin_map_spec *spec, Torc__Wire__Map **ret_map);
 void admin_map_free(Torc__Wire__Map *map);
-
-/* Checks a map that a node has sent, by the same rules as a router (cluster_map_read_routes). */
-bool admin_map_is_valid(const Torc__Wire__Map *message);
-/* Counts the vnodes that should move. NULL has none, and neither has a ring of feature level 1. */
-uint32_t admin_ring_moves_left(const Torc__Wire__Ring *ring);
 
 #endif /* TORC_ADMIN_MAP_H */

@@ -7,7 +7,6 @@
 #include "admin/agree.h"
 #include "admin/json.h"
 #include "admin/look.h"
-#include "admin/map.h"
 #include "admin/past_moves.h"
 #include "admin/read.h"
 #include "admin/report.h"

@@ -11,6 +11,7 @@
 #include "admin/call.h"
 #include "admin/compare.h"
 #include "admin/report.h"
+#include "admin/target.h"
 #include "base/assert.h"
 #include "wire/torc.pb-c.h"
 

@@ -1,6 +1,6 @@
 /*
- * admin/status -- asks the nodes of a cluster for their status, finds the leaders of its groups in
- * the answers, and has the command `status`.
+ * admin/status -- asks the nodes of a cluster for their status, and finds the leaders of its groups
+ * in the answers.
  */
 #ifndef TORC_ADMIN_STATUS_H
 #define TORC_ADMIN_STATUS_H
@@ -70,12 +70,5 @@ const char *admin_status_flaw(const struct admin_status *status, uint32_t shard_
 
 /* The highest group that any replica reports or the map has. */
 uint32_t admin_status_group_max(const struct admin_status *status);
-
-/* These also print the health of the cluster (admin/health.h). In status_print.c. */
-void admin_status_print(const struct admin_status *status, FILE *out);
-void admin_status_print_json(const struct admin_status *status, FILE *out);
-
-/* The command. */
-int admin_status_main(int argc, char **argv);
 
 #endif /* TORC_ADMIN_STATUS_H */

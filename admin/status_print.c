@@ -6,11 +6,10 @@
 
 #include "admin/health.h"
 #include "admin/json.h"
-#include "admin/map.h"
 #include "admin/protocols.h"
 #include "admin/rebuilds.h"
 #include "admin/report.h"
-#include "admin/status.h"
+#include "admin/show.h"
 #include "cluster/map.h"
 
 enum { ROLE_FOLLOWER = 1, ROLE_CANDIDATE, ROLE_LEADER };

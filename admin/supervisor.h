@@ -15,7 +15,7 @@
 #include <stdio.h>
 #include <sys/types.h>
 
-#include "admin/dev_file.h"
+#include "admin/run_file.h"
 #include "admin/options.h"
 
 enum { ADMIN_STOP_MS_MAX = 10000, ADMIN_CONTROL_TEXT_SIZE = 512 };

@@ -128,17 +128,6 @@ uint64_t admin_survey_made_ms(const struct admin_map_spec *spec,
     return now_ms;
 }
 
-const char *admin_birth_text(uint64_t made_ms, uint64_t birth, char buffer[ADMIN_BIRTH_TEXT_SIZE])
-{
-    struct tm utc;
-    time_t seconds = (time_t)(made_ms / 1000);
-    char time_text[32] = "at an unknown time";
-    if (made_ms != 0 && gmtime_r(&seconds, &utc) != NULL)
-        strftime(time_text, sizeof(time_text), "%Y-%m-%dT%H:%M:%SZ", &utc);
-    snprintf(buffer, ADMIN_BIRTH_TEXT_SIZE, "made %s, birth %016" PRIx64, time_text, birth);
-    return buffer;
-}
-
 /* ---- Judging ---- */
 
 static bool id_equal(const struct wire_id *a, const struct wire_id *b)

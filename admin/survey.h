@@ -63,8 +63,4 @@ bool admin_survey_has_old_node(const struct admin_map_spec *spec,
 uint64_t admin_survey_made_ms(const struct admin_map_spec *spec,
                               const struct admin_survey_answer *answers, uint64_t now_ms);
 
-/* Writes "made 2026-01-02T03:04:05Z, birth 0123456789abcdef" into buffer, and returns buffer. */
-enum { ADMIN_BIRTH_TEXT_SIZE = 80 };
-const char *admin_birth_text(uint64_t made_ms, uint64_t birth, char buffer[ADMIN_BIRTH_TEXT_SIZE]);
-
 #endif /* TORC_ADMIN_SURVEY_H */

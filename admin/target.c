@@ -5,9 +5,8 @@
 #include <string.h>
 
 #include "admin/dev_file.h"
-#include "admin/map.h"
 #include "admin/report.h"
-#include "admin/survey.h"
+#include "admin/births.h"
 #include "base/assert.h"
 #include "cluster/addresses.h"
 #include "cluster/codec.h"
@@ -85,6 +84,23 @@ struct found_map {        /* The answer of a node. */
 bool admin_address_is_lost(const char *address)
 {
     return strncmp(address, CLUSTER_MOVING_ADDRESS, strlen(CLUSTER_MOVING_ADDRESS)) == 0;
+}
+
+bool admin_map_is_valid(const Torc__Wire__Map *message)
+{
+    struct cluster_map map;
+    cluster_map_init(&map, base_allocator_system());
+    enum torc_status status = cluster_map_read_routes(message, &map);
+    cluster_map_fini(&map);
+    return status == TORC_OK;
+}
+
+uint32_t admin_ring_moves_left(const Torc__Wire__Ring *ring)
+{
+    uint32_t count = 0;
+    for (size_t v = 0; ring != NULL && v < ring->n_targets && v < ring->n_owners; v++)
+        count += ring->targets[v] != ring->owners[v];
+    return count;
 }
 
 /* Writes the addresses that nodes have announced into the map of the reply, which must be valid. So all

@@ -71,6 +71,11 @@ Torc__Wire__Map *admin_target_map_of(struct admin_caller *caller, const char *ad
  * (cluster/addresses.h). Returns true for the placeholder of a node whose address another one has taken. */
 bool admin_address_is_lost(const char *address);
 
+/* Checks a map that a node has sent, by the same rules as a router (cluster_map_read_routes). */
+bool admin_map_is_valid(const Torc__Wire__Map *message);
+/* Counts the vnodes that should move. NULL has none, and neither has a ring of feature level 1. */
+uint32_t admin_ring_moves_left(const Torc__Wire__Ring *ring);
+
 /* Convert between an id and its text, "00..ff". admin_id_read returns false if the text is not 32
  * hexadecimal digits. */
 bool admin_id_read(const char *text, size_t size, struct wire_id *ret_id);

@@ -8,7 +8,6 @@
 #include "admin/health.h"
 #include "admin/json.h"
 #include "admin/look.h"
-#include "admin/map.h"
 #include "admin/options.h"
 #include "admin/read.h"
 #include "admin/report.h"

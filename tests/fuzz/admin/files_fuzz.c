@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "admin/dev_file.h"
+#include "admin/run_file.h"
 #include "admin/digest.h"
 #include "base/assert.h"
 #include "tests/lib/scratch.h"

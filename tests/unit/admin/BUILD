@@ -195,6 +195,7 @@ torc_unit_test(
 
 torc_unit_test(
     name = "status_test",
+    srcs = ["status_test.c", "three_nodes.h"],
     deps = [
         "//admin:cluster",
         "//base:jansson",
@@ -294,3 +295,7 @@ torc_unit_test(
     name = "txn/table_test",
     deps = ["//admin/txn"],
 )
+
+torc_unit_test(name = "show_test", srcs = ["show_test.c", "three_nodes.h"], deps = ["//admin:cluster", "//base:jansson"])
+torc_unit_test(name = "binaries_test", deps = ["//admin:dev_start", "//tests/lib:scratch"])
+torc_unit_test(name = "run_file_test", deps = ["//admin:dev_file", "//tests/lib:scratch"])

@@ -1,12 +1,10 @@
 #include "admin/dev_file.h"
 
 #include <criterion/criterion.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "cluster/map.h"
@@ -101,31 +99,4 @@ TEST_BODY(dev_file, ids_are_checked, set_up, tear_down)
     dev.cluster[0] = 'X';
     cr_assert_eq(admin_dev_store(&dev), 0);
     cr_assert_eq(admin_dev_load(dir, &again), ADMIN_DEV_FOREIGN);
-}
-
-/* A pid counts only together with its start time and its command line. */
-TEST_BODY(dev_file, a_reused_pid_is_not_alive, set_up, tear_down)
-{
-    struct admin_run run, again;
-    char config[PATH_MAX], log[PATH_MAX], error[256];
-    admin_dev_path(&dev, 0, ".yaml", config);
-    admin_dev_path(&dev, 0, ".log", log);
-    char *argv[] = {"/usr/bin/tail", "-f", "/dev/null", config, NULL};
-    memset(&run, 0, sizeof(run));
-    run.processes[0] = admin_process_start(argv, log, error, sizeof(error));
-    cr_assert_neq(run.processes[0].pid, 0);
-    run.processes[1] = run.processes[0];
-    cr_assert_eq(admin_run_store(&dev, &run), 0);
-    admin_run_load(&dev, &again);
-    cr_assert(admin_run_alive(&dev, &again, 0));
-    cr_assert(!admin_run_alive(&dev, &again, 1), "its command line names another process");
-    again.processes[0].start_time++;
-    cr_assert(!admin_run_alive(&dev, &again, 0), "it started at another time");
-    again.processes[0].start_time--;
-    kill(run.processes[0].pid, SIGKILL);
-    while (!admin_process_runs(run.processes[0], NULL) &&
-           waitpid(run.processes[0].pid, NULL, 0) != run.processes[0].pid)
-        continue;
-    waitpid(run.processes[0].pid, NULL, 0);
-    cr_assert(!admin_run_alive(&dev, &again, 0));
 }

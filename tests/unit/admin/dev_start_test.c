@@ -138,11 +138,3 @@ TEST_BODY(dev_start, taken_ports_are_found, set_up, tear_down)
     cr_assert_eq(admin_dev_check_ports(&dev), 1, "the first node's");
     close(fd);
 }
-
-/* A missing program is refused. */
-TEST_BODY(dev_start, missing_binaries_are_refused, set_up, tear_down)
-{
-    snprintf(path, sizeof(path), "%s/torc-router", dir);
-    cr_assert_eq(unlink(path), 0);
-    cr_assert_eq(admin_dev_find_binaries(&binaries), 2);
-}

@@ -12,7 +12,7 @@
 #include "admin/report.h"
 #include "admin/ring_plan.h"
 #include "admin/shard.h"
-#include "admin/status.h"
+#include "admin/show.h"
 #include "admin/upgrade.h"
 #include "admin/verify.h"
 #include "tests/unit/admin/mock.h"

@@ -243,11 +243,11 @@ cc_library(
 cc_library(
     name = "jansson",
     linkopts = ["-ljansson"],
-    visibility = ["//admin:__subpackages__", "//tests:__subpackages__"],
+    visibility = ["//admin:__subpackages__", "//devcluster:__pkg__", "//tests:__subpackages__"],
 )
 
 cc_library(
     name = "hiredis",
     linkopts = ["-lhiredis"],
-    visibility = ["//admin:__subpackages__", "//tests:__subpackages__", "//benchmarks:__subpackages__"],
+    visibility = ["//devcluster:__pkg__", "//tests:__subpackages__", "//benchmarks:__subpackages__"],
 )

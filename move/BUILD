@@ -25,7 +25,7 @@ cc_library(
     copts = TORC_CORE_COPTS,
     visibility = [
         ":users",
-        "//admin:__pkg__",
+        "//admin/rebalance:__pkg__",
     ],
 )
 

@@ -8,6 +8,7 @@ package_group(
     packages = [
         "//admin/...",
         "//benchmarks/...",
+        "//devcluster/...",
         "//router/...",
         "//shard/...",
         "//tests/...",

@@ -20,6 +20,7 @@ package_group(
         "//admin/...",
         "//benchmarks/...",
         "//cluster/...",
+        "//devcluster/...",
         "//net/...",
         "//router/...",
         "//shard/...",

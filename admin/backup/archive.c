@@ -10,8 +10,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "admin/progress.h"
-#include "admin/report.h"
+#include "admin/cli/progress.h"
+#include "admin/cli/report.h"
 #include "base/alloc.h"
 #include "base/hash.h"
 

@@ -8,8 +8,8 @@
 #include "admin/backup/commands.h"
 #include "admin/backup/cut.h"
 #include "admin/backup/spread.h"
-#include "admin/json.h"
-#include "admin/report.h"
+#include "admin/cli/json.h"
+#include "admin/cli/report.h"
 
 enum { TRIES_MAX = 8, RETRY_PAUSE_MS = 500, TRY_AGAIN = -1 };
 

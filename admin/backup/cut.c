@@ -4,7 +4,7 @@
 #include <string.h>
 #include <sys/random.h>
 
-#include "admin/report.h"
+#include "admin/cli/report.h"
 #include "base/alloc.h"
 #include "base/assert.h"
 

@@ -6,7 +6,7 @@
 #define TORC_ADMIN_BACKUP_CUT_H
 
 #include "admin/backup/extract.h"
-#include "admin/nodes/view.h"
+#include "admin/client/view.h"
 
 struct admin_cut {
     uint64_t id, questions;

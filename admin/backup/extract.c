@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "admin/progress.h"
+#include "admin/cli/progress.h"
 #include "base/hlc.h"
 #include "ring/token.h"
 #include "shard/machine/database_table.h"

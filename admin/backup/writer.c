@@ -2,8 +2,8 @@
 
 #include <poll.h>
 
-#include "admin/report.h"
-#include "admin/target.h"
+#include "admin/cli/report.h"
+#include "admin/client/target.h"
 #include "ring/token.h"
 #include "router/libtorc/driver/all_databases.h"
 

@@ -4,7 +4,7 @@
 #ifndef TORC_ADMIN_NODES_GOAL_H
 #define TORC_ADMIN_NODES_GOAL_H
 
-#include "admin/nodes/view.h"
+#include "admin/client/view.h"
 
 struct admin_goal {  /* Zero in a field asks for nothing. */
     uint32_t leaver; /* This node has no replica. */

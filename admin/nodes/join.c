@@ -3,10 +3,10 @@
  */
 #include <string.h>
 
-#include "admin/agree.h"
+#include "admin/cli/agree.h"
 #include "admin/nodes/commands.h"
 #include "admin/nodes/order.h"
-#include "admin/report.h"
+#include "admin/cli/report.h"
 
 enum { ASK_TRIES = 3 }; /* The operator may have started the node a moment ago. */
 

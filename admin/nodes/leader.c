@@ -2,10 +2,10 @@
  * The commands `leader transfer` and `leader balance`. The map does not say who leads, so they ask the
  * present leaders directly, and look whether the wanted ones have taken over.
  */
-#include "admin/json.h"
+#include "admin/cli/json.h"
 #include "admin/nodes/commands.h"
-#include "admin/nodes/view.h"
-#include "admin/report.h"
+#include "admin/client/view.h"
+#include "admin/cli/report.h"
 
 enum { TRANSFER_MS_MAX = 15000, LOOK_INTERVAL_MS = 200 };
 

@@ -2,10 +2,10 @@
  * The commands `node drain` and `node remove`. They only set the node's state in the map. The leader of the
  * placement group then orders successors for its replicas.
  */
-#include "admin/agree.h"
+#include "admin/cli/agree.h"
 #include "admin/nodes/commands.h"
 #include "admin/nodes/order.h"
-#include "admin/report.h"
+#include "admin/cli/report.h"
 
 static int set_state(struct admin_order *order, uint32_t node, enum cluster_node_state state)
 {

@@ -3,10 +3,10 @@
  */
 #include <inttypes.h>
 
-#include "admin/json.h"
+#include "admin/cli/json.h"
 #include "admin/nodes/commands.h"
-#include "admin/nodes/view.h"
-#include "admin/report.h"
+#include "admin/client/view.h"
+#include "admin/cli/report.h"
 
 struct node_load {
     uint32_t replicas, leaders;

@@ -3,10 +3,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "admin/agree.h"
-#include "admin/json.h"
-#include "admin/rebuilds.h"
-#include "admin/report.h"
+#include "admin/cli/agree.h"
+#include "admin/cli/json.h"
+#include "admin/status/rebuilds.h"
+#include "admin/cli/report.h"
 
 enum {
     PATIENCE_S_DEFAULT = 30,

@@ -1,7 +1,7 @@
 #include "admin/nodes/remaining.h"
 
-#include "admin/report.h"
-#include "admin/verify_rows.h"
+#include "admin/cli/report.h"
+#include "admin/verify/rows.h"
 
 enum {
     READY_MS = 10000, /* A replica that starts, or is busy with `verify`, gets so long. */

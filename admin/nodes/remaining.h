@@ -8,7 +8,7 @@
 #ifndef TORC_ADMIN_NODES_REMAINING_H
 #define TORC_ADMIN_NODES_REMAINING_H
 
-#include "admin/nodes/view.h"
+#include "admin/client/view.h"
 
 /* Returns 0 if most voters of the group, without the one on `node`, answer and are intact. Otherwise prints what
  * is wrong, and returns the exit status. Refreshes the view, so pointers into its map become invalid. */

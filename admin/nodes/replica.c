@@ -1,11 +1,11 @@
 /*
  * The command `replica replace`.
  */
-#include "admin/agree.h"
+#include "admin/cli/agree.h"
 #include "admin/nodes/commands.h"
 #include "admin/nodes/order.h"
 #include "admin/nodes/remaining.h"
-#include "admin/report.h"
+#include "admin/cli/report.h"
 
 static int replace(struct admin_order *order)
 {

@@ -1,19 +1,20 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
 
-# Commands that change the limits of sizes and the loading mark.
+# Commands that change the limits of sizes, the loading mark and the feature level.
 cc_library(
     name = "settings",
     srcs = glob(["*.c"]),
-    hdrs = ["commands.h"],
-    visibility = ["//admin:users"],
+    hdrs = glob(["*.h"]),
+    visibility = [
+        "//admin:__pkg__",
+        "//admin/backup:__pkg__",
+        "//devcluster:__pkg__",
+        "//tests:__subpackages__",
+    ],
     deps = [
-        "//admin:cluster",
-        "//admin:json",
-        "//admin:map",
-        "//admin:options",
-        "//admin/nodes",
+        "//admin/cli",
+        "//admin/client",
         "//base:jansson",
         "//cluster:map",
-        "//wire:proto",
     ],
 )

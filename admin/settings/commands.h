@@ -7,7 +7,7 @@
 #ifndef TORC_ADMIN_SETTINGS_COMMANDS_H
 #define TORC_ADMIN_SETTINGS_COMMANDS_H
 
-#include "admin/nodes/view.h"
+#include "admin/client/view.h"
 
 int admin_limits_main(int argc, char **argv);
 int admin_loading_end_main(int argc, char **argv);

@@ -1,10 +1,10 @@
 /* The command `limits`. */
 #include <string.h>
 
-#include "admin/agree.h"
-#include "admin/json.h"
-#include "admin/limit_options.h"
-#include "admin/report.h"
+#include "admin/cli/agree.h"
+#include "admin/cli/json.h"
+#include "admin/cli/limit_options.h"
+#include "admin/cli/report.h"
 #include "admin/settings/commands.h"
 #include "cluster/codec.h"
 

@@ -1,9 +1,9 @@
 /* The loading mark, and the command `loading end`. */
 #include <string.h>
 
-#include "admin/agree.h"
-#include "admin/json.h"
-#include "admin/report.h"
+#include "admin/cli/agree.h"
+#include "admin/cli/json.h"
+#include "admin/cli/report.h"
 #include "admin/settings/commands.h"
 
 int admin_loading_set(struct admin_view *view, const char *source, bool begins)

@@ -5,12 +5,13 @@ cc_library(
     name = "txn",
     srcs = glob(["*.c"]),
     hdrs = glob(["*.h"]),
-    visibility = ["//admin:users"],
+    visibility = [
+        "//admin:__pkg__",
+        "//tests:__subpackages__",
+    ],
     deps = [
-        "//admin:cluster",
-        "//admin:json",
-        "//admin:options",
-        "//admin:ring",
+        "//admin/cli",
+        "//admin/client",
         "//base",
         "//base:jansson",
         "//wire:proto",

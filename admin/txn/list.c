@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <strings.h>
 
-#include "admin/json.h"
-#include "admin/look.h"
-#include "admin/read.h"
-#include "admin/report.h"
+#include "admin/cli/json.h"
+#include "admin/client/look.h"
+#include "admin/client/read.h"
+#include "admin/cli/report.h"
 #include "admin/txn/commands.h"
 #include "admin/txn/table.h"
 #include "base/assert.h"

@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "admin/report.h"
+#include "admin/cli/report.h"
 #include "base/assert.h"
 #include "base/bytes.h"
 

@@ -31,8 +31,9 @@ cc_library(
     hdrs = ["all_databases.h"],
     linkopts = ["-lpthread"],
     visibility = [
-        "//admin:__subpackages__",
+        "//admin/backup:__pkg__",
         "//benchmarks:__subpackages__",
+        "//devcluster/data:__pkg__",
         "//router/libtorc:__subpackages__",
         "//tests:__subpackages__",
     ],

@@ -43,8 +43,8 @@ torc_cluster_test(
     alone = False,
     deps = [
         ":operator",
-        "//admin:cluster",
-        "//admin:map",
+        "//admin/client",
+        "//admin/init",
         "//wire:proto",
     ],
 )

@@ -11,9 +11,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "admin/call.h"
-#include "admin/survey.h"
-#include "admin/target.h"
+#include "admin/client/call.h"
+#include "admin/init/survey.h"
+#include "admin/client/target.h"
 #include "tests/cluster/birth/operator.h"
 #include "tests/cluster/lib/client.h"
 

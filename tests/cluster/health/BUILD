@@ -27,7 +27,7 @@ torc_cluster_test(
     args = ["$(location :libstop_clocks.so)"],
     data = [":libstop_clocks.so"],
     deps = [
-        "//admin:cluster",
+        "//admin/client",
         "//net:call",
         "//wire:op",
     ],

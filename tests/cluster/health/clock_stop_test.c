@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "admin/target.h"
+#include "admin/client/target.h"
 #include "base/alloc.h"
 #include "net/call.h"
 #include "tests/cluster/lib/client.h"

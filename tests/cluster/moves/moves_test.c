@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "admin/target.h"
+#include "admin/client/target.h"
 #include "tests/cluster/lib/client.h"
 #include "tests/cluster/lib/cluster.h"
 #include "tests/cluster/lib/seeds.h"

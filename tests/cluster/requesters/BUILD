@@ -4,7 +4,7 @@ torc_cluster_test(
     name = "requesters_test",
     alone = False,
     deps = [
-        "//admin:cluster",
+        "//admin/client",
         "//base:descriptors",
         "//base:zmq",
         "//tests/cluster/lib:seeds",

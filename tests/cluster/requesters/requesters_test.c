@@ -6,7 +6,7 @@
 #include <string.h>
 #include <zmq.h>
 
-#include "admin/target.h"
+#include "admin/client/target.h"
 #include "base/descriptors.h"
 #include "tests/cluster/lib/client.h"
 #include "tests/cluster/lib/seeds.h"

@@ -4,7 +4,7 @@ load("//tests/cluster:defs.bzl", "torc_cluster_test")
 torc_unit_test(
     name = "place_test",
     deps = [
-        "//admin:cluster",
+        "//admin/client",
         "//tests/lib:mock_cluster",
     ],
 )
@@ -13,7 +13,7 @@ torc_cluster_test(
     name = "shard_test",
     alone = False,
     deps = [
-        "//admin:cluster",
+        "//admin/client",
         "//base:jansson",
         "//tests/cluster/lib:workload",
         "//wire:proto",

@@ -1,9 +1,9 @@
-#include "admin/call.h"
+#include "admin/client/call.h"
 
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include "admin/report.h"
+#include "admin/cli/report.h"
 #include "tests/lib/mock_cluster.h"
 
 enum { NODES = 3, PATIENCE_MS = 20000 };

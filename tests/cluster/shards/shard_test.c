@@ -7,8 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "admin/call.h"
-#include "admin/target.h"
+#include "admin/client/call.h"
+#include "admin/client/target.h"
 #include "tests/cluster/lib/client.h"
 #include "tests/cluster/lib/cluster.h"
 #include "tests/cluster/lib/workload.h"

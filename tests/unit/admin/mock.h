@@ -11,7 +11,7 @@
 #include <stdint.h>
 #include <uv.h>
 
-#include "admin/map.h"
+#include "admin/init/map.h"
 #include "move/pace.h"
 #include "net/net.h"
 #include "wire/torc.pb-c.h"

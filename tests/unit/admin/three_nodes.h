@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "admin/status.h"
+#include "admin/client/status.h"
 
 static struct admin_status status;
 static Torc__Wire__StatusReply replies[3];

@@ -1,0 +1,50 @@
+#include "admin/cli/json.h"
+
+#include <stdbool.h>
+#include <string.h>
+
+#include "admin/cli/report.h"
+#include "base/assert.h"
+
+static bool written;
+
+void admin_json_write(json_t *json, size_t flags, FILE *out)
+{
+    TORC_ASSERT(json != NULL);
+    json_dumpf(json, out, flags);
+    fputc('\n', out);
+    fflush(out);
+    json_decref(json);
+    written = true;
+}
+
+void admin_json_print(json_t *json)
+{
+    admin_json_write(json, JSON_COMPACT, stdout);
+}
+
+json_t *admin_json_error(int code)
+{
+    char text[ADMIN_SAID_SIZE];
+    if (code == 0 || admin_said()[0] == '\0')
+        return json_null();
+    json_t *error = json_string(admin_said());
+    if (error != NULL)
+        return error;
+    /* A word of the command line may have any bytes, but JSON allows only UTF-8. */
+    size_t size = strlen(admin_said());
+    for (size_t i = 0; i <= size; i++)
+        text[i] = (char)((unsigned char)admin_said()[i] < 0x80 ? admin_said()[i] : '?');
+    return json_string(text);
+}
+
+int admin_json_end(int argc, char **argv, int code)
+{
+    bool wanted = false;
+    for (int i = 1; i < argc; i++)
+        wanted = wanted || strcmp(argv[i], "--json") == 0;
+    if (wanted && !written && code != 0)
+        admin_json_print(
+            json_pack("{s:o, s:i}", "error", admin_json_error(code), "exit_status", code));
+    return code;
+}

@@ -1,0 +1,25 @@
+/*
+ * admin/cli/json -- writes the output of --json: one value on standard output, even if a command fails.
+ * Text for people goes to standard error.
+ */
+#ifndef TORC_ADMIN_CLI_JSON_H
+#define TORC_ADMIN_CLI_JSON_H
+
+#include <jansson.h>
+#include <stdio.h>
+
+/* Prints the value, then releases it. `flags`: JSON_COMPACT or JSON_INDENT(2). */
+void admin_json_write(json_t *json, size_t flags, FILE *out);
+/* Does the same on standard output, in one line. */
+void admin_json_print(json_t *json);
+
+/* Returns the last error message, for a field "error", or null if `code` is 0. */
+json_t *admin_json_error(int code);
+
+/*
+ * Call this last in the program. If --json is on the command line and the command failed without
+ * printing a value, prints {"error": TEXT, "exit_status": CODE}. Returns the code.
+ */
+int admin_json_end(int argc, char **argv, int code);
+
+#endif /* TORC_ADMIN_CLI_JSON_H */

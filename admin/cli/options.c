@@ -1,0 +1,207 @@
+#include "admin/cli/options.h"
+
+#include <inttypes.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "admin/cli/report.h"
+#include "base/assert.h"
+#include "base/program.h"
+#include "base/settings.h"
+
+enum { HELP_INDENT = 23 }; /* Column where the help of an option begins. */
+
+/* Returns `text` with the commands as the user types them. The result is valid until the next
+ * call. */
+static const char *as_typed(const char *text)
+{
+    static char typed[4096];
+    size_t size = 0, replaced;
+    while (*text != '\0' && size < sizeof(typed) - 1) {
+        const char *begin = admin_command_begin(text, &replaced);
+        if (replaced == 0) {
+            typed[size++] = *text++;
+            continue;
+        }
+        size += (size_t)snprintf(typed + size, sizeof(typed) - size, "%s", begin);
+        size = size < sizeof(typed) ? size : sizeof(typed) - 1;
+        text += replaced;
+    }
+    typed[size] = '\0';
+    return typed;
+}
+
+static bool has_option(const struct admin_option *options, size_t option_count, const char *name)
+{
+    size_t i = 0;
+    while (i < option_count && strcmp(options[i].name, name) != 0)
+        i++;
+    return i < option_count;
+}
+
+/* A script may give --json and --yes to all of its commands, also to those that never ask. */
+static bool ignores_yes(const struct admin_option *options, size_t option_count)
+{
+    return has_option(options, option_count, "--json") &&
+           !has_option(options, option_count, "--yes");
+}
+
+static void help_print(const struct admin_usage *usage, const struct admin_option *options,
+                       size_t option_count)
+{
+    printf("Usage: %s\n\n%s\nOptions:\n", as_typed(usage->synopsis), usage->description);
+    for (size_t i = 0; i < option_count; i++) {
+        char name[64];
+        snprintf(name, sizeof(name), "%s %s", options[i].name,
+                 options[i].value == NULL ? "" : options[i].value);
+        int column = printf("  %-20s ", name);
+        base_program_print_text(stdout, options[i].help, (size_t)column, HELP_INDENT);
+    }
+    if (ignores_yes(options, option_count))
+        printf("  %-20s %s\n", "--yes", "has no effect: this command does not ask");
+    printf("  %-20s %s\n", "-h, --help", "this text");
+    if (has_option(options, option_count, "--json")) {
+        if (strstr(usage->description, "Exit status") == NULL)
+            printf("\nExit status: 0, it worked; 1, something did not work; 2, the command line is "
+                   "wrong.\n");
+        printf("\nWith --json, a command that fails and has no result prints\n"
+               "{\"error\": TEXT, \"exit_status\": NUMBER} on standard output.\n"
+               "A command that Ctrl-C kills prints no JSON, and shells report the status 130.\n");
+    }
+    printf("\nExamples:\n%s", as_typed(usage->examples));
+}
+
+static bool number_read(const char *text, uint64_t *ret_number)
+{
+    uint64_t number = 0;
+    if (*text == '\0' || strlen(text) > 18)
+        return false;
+    for (; *text != '\0'; text++) {
+        if (*text < '0' || *text > '9')
+            return false;
+        number = number * 10 + (uint64_t)(*text - '0');
+    }
+    *ret_number = number;
+    return true;
+}
+
+/* Stores the value of an option. Returns 0, or 2 after it has printed why it refuses the value. */
+static int option_take(const struct admin_option *option, const char *value)
+{
+    switch (option->type) {
+    case ADMIN_OPTION_FLAG:
+        *(bool *)option->target = true;
+        return 0;
+    case ADMIN_OPTION_NUMBER: {
+        uint64_t number;
+        if (!number_read(value, &number) || number < option->min || number > option->max)
+            return admin_refuse("%s is '%s'; it must be a whole number from %" PRIu64
+                                " to %" PRIu64,
+                                option->name, value, option->min, option->max);
+        *(uint64_t *)option->target = number;
+        return 0;
+    }
+    case ADMIN_OPTION_SIZE: {
+        char min[BASE_SETTINGS_NUMBER_SIZE], max[BASE_SETTINGS_NUMBER_SIZE];
+        uint64_t size;
+        if (!base_settings_size_read(value, &size) || size < option->min || size > option->max)
+            return admin_refuse(
+                "%s is '%s'; it must be a whole number of B, KiB or MiB from %s to %s",
+                option->name, value, base_settings_size(option->min, min),
+                base_settings_size(option->max, max));
+        *(uint64_t *)option->target = size;
+        return 0;
+    }
+    case ADMIN_OPTION_CLUSTER:
+    case ADMIN_OPTION_TEXT:
+        if (*value == '\0')
+            return admin_refuse("%s is empty; it must be %s", option->name, option->value);
+        *(const char **)option->target = value;
+        if (option->type == ADMIN_OPTION_CLUSTER)
+            admin_cluster_option_add(option->name, value);
+        return 0;
+    case ADMIN_OPTION_TEXTS: {
+        struct admin_texts *texts = option->target;
+        if (texts->count == ADMIN_TEXTS_MAX)
+            return admin_refuse("%s is given more than %d times", option->name, ADMIN_TEXTS_MAX);
+        texts->items[texts->count++] = value;
+        return 0;
+    }
+    }
+    return 2;
+}
+
+/* Finds the option that argv[*i] names, and its value. Moves *i to the last word of the option.
+ * Returns NULL after it has printed what is wrong. */
+static const struct admin_option *option_find(const struct admin_usage *usage,
+                                              const struct admin_option *options,
+                                              size_t option_count, int argc, char **argv, int *i,
+                                              const char **ret_value)
+{
+    const char *word = argv[*i];
+    size_t size = strcspn(word, "=");
+    for (size_t j = 0; j < option_count; j++) {
+        if (strlen(options[j].name) != size || strncmp(options[j].name, word, size) != 0)
+            continue;
+        if (options[j].type == ADMIN_OPTION_FLAG) {
+            if (word[size] == '=') {
+                admin_refuse("%s takes no value", options[j].name);
+                return NULL;
+            }
+            *ret_value = "";
+        } else if (word[size] == '=') {
+            *ret_value = word + size + 1;
+        } else if (*i + 1 < argc) {
+            *ret_value = argv[++*i];
+        } else {
+            admin_refuse("%s needs a value: %s %s", options[j].name, options[j].name,
+                         options[j].value);
+            return NULL;
+        }
+        return &options[j];
+    }
+    char typed[BASE_NEAREST_SIZE_MAX + 1];
+    struct base_nearest nearest = {.word = typed};
+    snprintf(typed, sizeof(typed), "%.*s", (int)size, word);
+    for (size_t j = 0; j < option_count; j++)
+        base_nearest_offer(&nearest, options[j].name);
+    base_nearest_offer(&nearest, "--help");
+    if (nearest.name != NULL)
+        admin_refuse("there is no option %s; did you mean %s?", word, nearest.name);
+    else
+        admin_refuse("there is no option %s; usage: %s (--help says more)", word,
+                     as_typed(usage->synopsis));
+    return NULL;
+}
+
+int admin_options_read(const struct admin_usage *usage, const struct admin_option *options,
+                       size_t option_count, int argc, char **argv, size_t *ret_positional_count)
+{
+    size_t positional_count = 0;
+    bool ended = false;
+    for (int i = 1; i < argc; i++) {
+        if (ended || argv[i][0] != '-' || argv[i][1] == '\0') {
+            argv[1 + positional_count++] = argv[i];
+        } else if (strcmp(argv[i], "--") == 0) {
+            ended = true;
+        } else if (base_program_asks_help(argv[i])) {
+            help_print(usage, options, option_count);
+            return 0;
+        } else if (strcmp(argv[i], "--yes") != 0 || !ignores_yes(options, option_count)) {
+            const char *value;
+            const struct admin_option *option =
+                option_find(usage, options, option_count, argc, argv, &i, &value);
+            if (option == NULL || option_take(option, value) != 0)
+                return 2;
+        }
+    }
+    if (positional_count < usage->positional_min || positional_count > usage->positional_max) {
+        const char *problem =
+            positional_count == 0 ? "an argument is missing" : "the number of arguments is wrong";
+        return admin_refuse("%s; usage: %s (--help says more)", problem, as_typed(usage->synopsis));
+    }
+    *ret_positional_count = positional_count;
+    return -1;
+}

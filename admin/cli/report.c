@@ -1,0 +1,218 @@
+#include "admin/cli/report.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/assert.h"
+
+/* ---- Commands in texts ---- */
+
+enum { CLUSTER_OPTIONS_MAX = 2 }; /* --nodes and --dir. */
+
+static struct cluster_option {
+    const char *name, *value;
+} cluster_options[CLUSTER_OPTIONS_MAX];
+
+void admin_cluster_option_add(const char *name, const char *value)
+{
+    size_t i = 0;
+    while (i < CLUSTER_OPTIONS_MAX && cluster_options[i].name != NULL &&
+           strcmp(cluster_options[i].name, name) != 0)
+        i++;
+    TORC_ASSERT(i < CLUSTER_OPTIONS_MAX);
+    cluster_options[i] = (struct cluster_option){name, value}; /* The last value counts. */
+}
+
+const char *admin_command_begin(const char *text, size_t *ret_replaced)
+{
+    static const char *const names[][2] = {{"torc-admin dev ", "./dev "},
+                                           {"torc-admin status", "./dev status"},
+                                           {"torc-admin ", "./dev admin -- "}};
+    for (size_t i = 0; i < 3 && getenv("TORC_DEV") != NULL; i++) {
+        *ret_replaced = strlen(names[i][0]);
+        if (strncmp(text, names[i][0], *ret_replaced) == 0)
+            return names[i][1];
+    }
+    *ret_replaced = 0;
+    return "";
+}
+
+/* Writes a word as a shell takes it, in quotes if it needs them. */
+static void word_write(const char *word, FILE *out)
+{
+    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
+                                "/._-:,=+@%";
+    if (word[strspn(word, plain)] == '\0') {
+        fputs(word, out);
+        return;
+    }
+    fputc('\'', out);
+    for (; *word != '\0'; word++)
+        fputs(*word == '\'' ? "'\\''" : (char[]){*word, '\0'}, out);
+    fputc('\'', out);
+}
+
+/* Returns true if the option must be added to the command: the command takes it and lacks it, and
+ * its value is not the default. */
+static bool needs_option(const char *command, size_t size, const struct cluster_option *option)
+{
+    const char *present = strstr(command, option->name);
+    if (present != NULL && present < command + size)
+        return false;
+    if (strcmp(option->name, "--dir") == 0)
+        return strcmp(option->value, ".torc") != 0;
+    return strncmp(command, "torc-admin dev ", 15) != 0;
+}
+
+/* Writes a command that has `size` bytes, with the options that it needs. */
+static void command_write(const char *command, size_t size, FILE *out)
+{
+    size_t replaced;
+    fputs(admin_command_begin(command, &replaced), out);
+    fwrite(command + replaced, 1, size - replaced, out);
+    if (strncmp(command, "torc-admin init", 15) == 0) /* Its --nodes needs ids, too. */
+        return;
+    for (size_t i = 0; i < CLUSTER_OPTIONS_MAX && cluster_options[i].name != NULL; i++) {
+        if (!needs_option(command, size, &cluster_options[i]))
+            continue;
+        fprintf(out, " %s ", cluster_options[i].name);
+        word_write(cluster_options[i].value, out);
+    }
+}
+
+/* Returns the text with complete commands. The caller frees it. */
+static char *text_make(const char *format, va_list arguments)
+{
+    char *plain, *complete;
+    size_t size;
+    FILE *out = open_memstream(&plain, &size);
+    TORC_ASSERT(out != NULL);
+    vfprintf(out, format, arguments);
+    fclose(out);
+    out = open_memstream(&complete, &size);
+    TORC_ASSERT(out != NULL);
+    const char *rest = plain, *begin, *end;
+    while ((begin = strstr(rest, "`torc-admin ")) != NULL &&
+           (end = strchr(begin + 1, '`')) != NULL) {
+        fwrite(rest, 1, (size_t)(begin + 1 - rest), out);
+        command_write(begin + 1, (size_t)(end - begin - 1), out);
+        fputc('`', out);
+        rest = end + 1;
+    }
+    fputs(rest, out);
+    fclose(out);
+    free(plain);
+    return complete;
+}
+
+void admin_print(FILE *out, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    char *text = text_make(format, arguments);
+    va_end(arguments);
+    fputs(text, out);
+    free(text);
+}
+
+/* ---- Errors ---- */
+
+static char said[ADMIN_SAID_SIZE];
+
+static void say(const char *format, va_list arguments)
+{
+    char *text = text_make(format, arguments);
+    snprintf(said, sizeof(said), "%s", text);
+    fflush(stdout);
+    fprintf(stderr, "torc-admin: %s\n", text);
+    free(text);
+}
+
+const char *admin_said(void)
+{
+    return said;
+}
+
+int admin_fail(const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    say(format, arguments);
+    va_end(arguments);
+    return 1;
+}
+
+int admin_refuse(const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    say(format, arguments);
+    va_end(arguments);
+    return 2;
+}
+
+/* ---- Numbers and time ---- */
+
+const char *admin_count(uint64_t count, char buffer[ADMIN_NUMBER_SIZE])
+{
+    char digits[24];
+    int size = snprintf(digits, sizeof(digits), "%" PRIu64, count);
+    TORC_ASSERT(size > 0);
+    char *to = buffer;
+    for (int i = 0; i < size; i++) {
+        if (i > 0 && (size - i) % 3 == 0)
+            *to++ = ',';
+        *to++ = digits[i];
+    }
+    *to = '\0';
+    return buffer;
+}
+
+const char *admin_bytes(uint64_t bytes, char buffer[ADMIN_NUMBER_SIZE])
+{
+    static const char *const units[] = {"KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
+    if (bytes < 1024) {
+        snprintf(buffer, ADMIN_NUMBER_SIZE, "%" PRIu64 " B", bytes);
+        return buffer;
+    }
+    double scaled = (double)bytes / 1024;
+    size_t unit = 0;
+    for (; scaled >= 1023.95 && unit + 1 < sizeof(units) / sizeof(units[0]); unit++)
+        scaled /= 1024;
+    snprintf(buffer, ADMIN_NUMBER_SIZE, "%.1f %s", scaled, units[unit]);
+    return buffer;
+}
+
+const char *admin_duration(uint64_t ms, char buffer[ADMIN_NUMBER_SIZE])
+{
+    uint64_t seconds = ms / 1000;
+    if (seconds >= 3600)
+        snprintf(buffer, ADMIN_NUMBER_SIZE, "%" PRIu64 " h %" PRIu64 " min", seconds / 3600,
+                 seconds / 60 % 60);
+    else if (seconds >= 60)
+        snprintf(buffer, ADMIN_NUMBER_SIZE, "%" PRIu64 " min %" PRIu64 " s", seconds / 60,
+                 seconds % 60);
+    else if (seconds >= 10)
+        snprintf(buffer, ADMIN_NUMBER_SIZE, "%" PRIu64 " s", seconds);
+    else
+        snprintf(buffer, ADMIN_NUMBER_SIZE, "%" PRIu64 ".%" PRIu64 " s", seconds, ms % 1000 / 100);
+    return buffer;
+}
+
+uint64_t admin_now_ms(void)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+}
+
+void admin_sleep_ms(unsigned ms)
+{
+    struct timespec pause = {.tv_sec = ms / 1000, .tv_nsec = (long)(ms % 1000) * 1000000};
+    nanosleep(&pause, NULL);
+}

@@ -1,0 +1,59 @@
+/*
+ * admin/cli/report -- prints messages for people, with commands that they can copy, and formats numbers
+ * for them.
+ */
+#ifndef TORC_ADMIN_CLI_REPORT_H
+#define TORC_ADMIN_CLI_REPORT_H
+
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+
+/*
+ * Messages suggest commands in back quotes: "`torc-admin status` says more". An operator who copies
+ * such a command must reach the same cluster. So admin_print, admin_fail and admin_refuse add the
+ * --nodes and --dir of this command line to each command that lacks them. They also begin it as the
+ * user types it, see admin_command_begin.
+ */
+
+/* Stores one of these options. Borrows the texts. */
+void admin_cluster_option_add(const char *name, const char *value);
+
+/*
+ * ./dev sets the variable TORC_DEV, and its users type "./dev up" instead of "torc-admin dev up". If
+ * it is set and a command of torc-admin stands at the beginning of the text, returns what they type
+ * for its first words, and how many bytes of the text that replaces. Otherwise returns "" and 0.
+ */
+const char *admin_command_begin(const char *text, size_t *ret_replaced);
+
+/* Prints a text, and completes the commands in it as described above. */
+void admin_print(FILE *out, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+/*
+ * Print "torc-admin: TEXT" to standard error, and return the exit status. admin_fail returns 1:
+ * something did not work. admin_refuse returns 2: the command line or a file was wrong, and nothing
+ * was done.
+ */
+int admin_fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
+int admin_refuse(const char *format, ...) __attribute__((format(printf, 1, 2)));
+
+enum { ADMIN_SAID_SIZE = 4096 };
+/* Returns the TEXT of the last call of either function, cut if it was too long, or "" before the
+ * first call. */
+const char *admin_said(void);
+
+enum { ADMIN_NUMBER_SIZE = 32 };
+
+/* Writes 1234567 as "1,234,567" into buffer, and returns buffer. */
+const char *admin_count(uint64_t count, char buffer[ADMIN_NUMBER_SIZE]);
+/* Writes 1572864 as "1.5 MiB". */
+const char *admin_bytes(uint64_t bytes, char buffer[ADMIN_NUMBER_SIZE]);
+/* Writes 95000 as "1 min 35 s", and 1500 as "1.5 s". */
+const char *admin_duration(uint64_t ms, char buffer[ADMIN_NUMBER_SIZE]);
+
+/* Returns the time of CLOCK_MONOTONIC. */
+uint64_t admin_now_ms(void);
+/* Waits. A signal ends the wait early. */
+void admin_sleep_ms(unsigned ms);
+
+#endif /* TORC_ADMIN_CLI_REPORT_H */

@@ -1,0 +1,239 @@
+#include "admin/client/call.h"
+
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "admin/cli/report.h"
+#include "base/alloc.h"
+#include "net/call.h"
+
+enum { CALL_ADDRESS_SIZE = 128 };
+
+#define ADMIN_UNRESOLVED "has a host name that does not resolve"
+
+struct admin_caller {
+    struct wire_id cluster;
+    struct net_client *client; /* Connected to `address`, or NULL. */
+    char address[CALL_ADDRESS_SIZE];
+};
+
+struct admin_caller *admin_caller_new(const struct wire_id *cluster)
+{
+    struct admin_caller *caller = base_alloc_zero(base_allocator_system(), sizeof(*caller));
+    caller->cluster = *cluster;
+    return caller;
+}
+
+void admin_caller_free(struct admin_caller *caller)
+{
+    if (caller == NULL)
+        return;
+    net_client_close(caller->client);
+    base_free(base_allocator_system(), caller, sizeof(*caller));
+}
+
+/* Connects to the address. Keeps the connection if the address is the same as before. */
+static enum torc_status caller_connect(struct admin_caller *caller, const char *address)
+{
+    if (caller->client != NULL && strcmp(caller->address, address) == 0)
+        return TORC_OK;
+    net_client_close(caller->client);
+    caller->client = NULL;
+    snprintf(caller->address, sizeof(caller->address), "%s", address);
+    return net_client_open(address, &caller->cluster, &caller->client);
+}
+
+enum torc_status admin_caller_ask(struct admin_caller *caller,
+                                  const struct admin_question *question,
+                                  struct wire_envelope *ret_answer)
+{
+    const ProtobufCMessage *body;
+    enum torc_status status = caller_connect(caller, question->address);
+    if (status != TORC_OK)
+        return status;
+    net_client_expect(caller->client, question->node);
+    return net_client_call(caller->client, question->type, question->body, question->payload,
+                           question->answer_type, question->timeout_ms, ret_answer, &body);
+}
+
+const char *admin_caller_failure(const struct admin_caller *caller, enum torc_status status)
+{
+    static const char *const silences[] = {
+        [NET_SILENCE_NODE] = "does not answer",
+        [NET_SILENCE_WRONG_NODE] = "does not answer, but another node does at its address",
+        [NET_SILENCE_UNRESOLVED] = ADMIN_UNRESOLVED,
+        [NET_SILENCE_NAME_SERVER] = ADMIN_UNRESOLVED " in time",
+    };
+    return status == TORC_TIMEOUT && caller->client != NULL
+               ? silences[net_client_silence(caller->client)]
+               : torc_status_text(status);
+}
+
+bool admin_failure_is_of_name(const char *failure)
+{
+    return strncmp(failure, ADMIN_UNRESOLVED, strlen(ADMIN_UNRESOLVED)) == 0;
+}
+
+/* ---- Many nodes at once ---- */
+
+/* Each caller needs about ten file descriptors, and a process may have only 1,024. */
+enum { ASKERS_MAX = 48 };
+
+struct askers {
+    const struct wire_id *cluster;
+    size_t count;
+    void (*ask)(struct admin_caller *caller, size_t index, void *context);
+    void *context;
+    atomic_size_t next;
+};
+
+static void *asker_run(void *context)
+{
+    struct askers *askers = context;
+    struct admin_caller *caller = admin_caller_new(askers->cluster);
+    for (size_t index; (index = atomic_fetch_add(&askers->next, 1)) < askers->count;)
+        askers->ask(caller, index, askers->context);
+    admin_caller_free(caller);
+    return NULL;
+}
+
+void admin_ask_each(const struct wire_id *cluster, size_t count,
+                    void (*ask)(struct admin_caller *caller, size_t index, void *context),
+                    void *context)
+{
+    struct askers askers = {.cluster = cluster, .count = count, .ask = ask, .context = context};
+    pthread_t threads[ASKERS_MAX - 1];
+    size_t started = 0;
+    /* This thread asks too, so all nodes are asked even if the system has no thread to spare. */
+    while (started + 1 < count && started + 1 < ASKERS_MAX &&
+           pthread_create(&threads[started], NULL, asker_run, &askers) == 0)
+        started++;
+    (void)asker_run(&askers);
+    for (size_t i = 0; i < started; i++)
+        pthread_join(threads[i], NULL);
+}
+
+/* ---- Changing the map ---- */
+
+enum { PLACE_ASK_MS = 1000, PLACE_PAUSE_MS = 50, PLACEMENT_GROUP = 0 };
+
+struct place_answer {
+    enum torc_status status; /* TORC_TIMEOUT: no answer came. */
+    uint32_t leader_node;    /* Set with TORC_NOT_LEADER. 0: unknown. */
+    char text[ADMIN_PLACE_TEXT_SIZE / 2];
+};
+
+static struct place_answer node_ask(struct admin_caller *caller, const Torc__Wire__Node *node,
+                                    const Torc__Wire__Place *place, uint64_t rest_ms)
+{
+    struct place_answer answer = {.status = TORC_TIMEOUT};
+    struct wire_envelope envelope;
+    struct admin_question question = {.address = node->address,
+                                      .node = node->id,
+                                      .type = WIRE_TYPE_PLACE,
+                                      .body = &place->base,
+                                      .answer_type = WIRE_TYPE_RESULT,
+                                      .timeout_ms = rest_ms < PLACE_ASK_MS ? (unsigned)rest_ms
+                                                                           : PLACE_ASK_MS};
+    enum torc_status status = admin_caller_ask(caller, &question, &envelope);
+    Torc__Wire__Result *result = NULL;
+    if (status == TORC_OK)
+        result = torc__wire__result__unpack(NULL, envelope.body.size, envelope.body.data);
+    if (result == NULL) {
+        snprintf(answer.text, sizeof(answer.text), "%s",
+                 admin_caller_failure(caller, status == TORC_OK ? TORC_MALFORMED : status));
+        return answer;
+    }
+    answer.status = (enum torc_status)result->status;
+    answer.leader_node = result->leader_node;
+    snprintf(answer.text, sizeof(answer.text), "%s",
+             result->text[0] != '\0' ? result->text : torc_status_text(answer.status));
+    torc__wire__result__free_unpacked(result, NULL);
+    return answer;
+}
+
+/* Returns true if another try, at this node or another one, may have a different outcome. */
+static bool is_passing(enum torc_status status)
+{
+    return status == TORC_TIMEOUT || status == TORC_NOT_LEADER || status == TORC_BUSY ||
+           status == TORC_UNKNOWN;
+}
+
+static const Torc__Wire__Node *node_find(const Torc__Wire__Map *map, uint32_t id)
+{
+    for (size_t i = 0; i < map->n_nodes; i++) {
+        if (map->nodes[i]->id == id)
+            return map->nodes[i];
+    }
+    return NULL;
+}
+
+/* Returns the next node with a replica of the placement group, and the first one after the last. */
+static const Torc__Wire__Node *node_next(const Torc__Wire__Map *map, size_t *at)
+{
+    const Torc__Wire__Group *group = NULL;
+    for (size_t i = 0; i < map->n_groups && group == NULL; i++)
+        group = map->groups[i]->id == PLACEMENT_GROUP ? map->groups[i] : NULL;
+    if (group == NULL || group->n_replicas == 0)
+        return NULL;
+    return node_find(map, group->replicas[(*at)++ % group->n_replicas]->node);
+}
+
+/*
+ * Sends the change to one node after another, until one answers with a final outcome. If a node
+ * names the leader, asks that node next. During an election, two nodes may name each other. So
+ * after a named node, always asks the next one in the list.
+ */
+static enum torc_status leader_ask(const Torc__Wire__Map *map, struct admin_caller *caller,
+                                   const Torc__Wire__Place *place, unsigned timeout_ms,
+                                   char *ret_text, bool *ret_repeated)
+{
+    uint64_t now_ms = admin_now_ms(), deadline_ms = now_ms + timeout_ms;
+    *ret_repeated = false;
+    const Torc__Wire__Node *named = NULL;
+    size_t at = 0;
+    snprintf(ret_text, ADMIN_PLACE_TEXT_SIZE, "the map has no placement group");
+    for (; now_ms < deadline_ms; now_ms = admin_now_ms()) {
+        const Torc__Wire__Node *node = named != NULL ? named : node_next(map, &at);
+        if (node == NULL)
+            return TORC_INVALID;
+        struct place_answer answer = node_ask(caller, node, place, deadline_ms - now_ms);
+        if (!is_passing(answer.status)) {
+            snprintf(ret_text, ADMIN_PLACE_TEXT_SIZE, "%s",
+                     answer.status == TORC_OK ? "" : answer.text);
+            return answer.status;
+        }
+        *ret_repeated |= answer.status == TORC_TIMEOUT || answer.status == TORC_UNKNOWN;
+        snprintf(ret_text, ADMIN_PLACE_TEXT_SIZE,
+                 "no leader of the placement group answered within %u s (node %u at %s: %s); the "
+                 "change may be made yet, and the same command again does no harm",
+                 timeout_ms / 1000, node->id, node->address, answer.text);
+        named = named == NULL && answer.leader_node != node->id ? node_find(map, answer.leader_node)
+                                                                : NULL;
+        if (named == NULL)
+            admin_sleep_ms(PLACE_PAUSE_MS);
+    }
+    return TORC_TIMEOUT;
+}
+
+enum torc_status admin_place(const Torc__Wire__Map *map, const Torc__Wire__Place *place,
+                             unsigned timeout_ms, char ret_text[ADMIN_PLACE_TEXT_SIZE])
+{
+    bool repeated;
+    return admin_place_repeated(map, place, timeout_ms, ret_text, &repeated);
+}
+
+enum torc_status admin_place_repeated(const Torc__Wire__Map *map, const Torc__Wire__Place *place,
+                                      unsigned timeout_ms, char ret_text[ADMIN_PLACE_TEXT_SIZE],
+                                      bool *ret_repeated)
+{
+    struct wire_id cluster = {{0}};
+    if (map->cluster.len == WIRE_ID_SIZE)
+        memcpy(cluster.bytes, map->cluster.data, WIRE_ID_SIZE);
+    struct admin_caller *caller = admin_caller_new(&cluster);
+    enum torc_status status = leader_ask(map, caller, place, timeout_ms, ret_text, ret_repeated);
+    admin_caller_free(caller);
+    return status;
+}

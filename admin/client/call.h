@@ -1,0 +1,82 @@
+/*
+ * admin/client/call -- asks nodes questions, and asks the placement group to change the cluster map.
+ */
+#ifndef TORC_ADMIN_CLIENT_CALL_H
+#define TORC_ADMIN_CLIENT_CALL_H
+
+#include <protobuf-c/protobuf-c.h>
+
+#include "base/status.h"
+#include "wire/envelope.h"
+#include "wire/torc.pb-c.h"
+
+struct admin_caller;
+
+/* Copies `cluster`. All zero: the id is unknown. Nodes then answer only questions that need no id
+ * (STATUS, MAP). */
+struct admin_caller *admin_caller_new(const struct wire_id *cluster);
+void admin_caller_free(struct admin_caller *caller); /* NULL is a no-op. */
+
+struct admin_question {
+    const char *address; /* "tcp://127.0.0.1:7380" */
+    /* Only this node of the caller's cluster may act and answer. 0: any node. Not for MAP_REQUEST. */
+    uint32_t node;
+    enum wire_type type;
+    const ProtobufCMessage *body;
+    struct base_bytes payload;
+    enum wire_type answer_type; /* Type of the expected answer. */
+    unsigned timeout_ms;
+};
+
+/*
+ * Sends the question and waits for the answer. *ret_answer borrows its bytes from `caller` until
+ * the next question. TORC_TIMEOUT: no answer came. TORC_NEWER: a later version answered.
+ * TORC_MALFORMED, TORC_TOO_LARGE: the answer cannot be decoded. TORC_INVALID: the address is not
+ * valid.
+ */
+enum torc_status admin_caller_ask(struct admin_caller *caller,
+                                  const struct admin_question *question,
+                                  struct wire_envelope *ret_answer) TORC_MUST_CHECK;
+
+/* Says why the last question has failed with `status`, in words that follow "the node at ADDRESS", such as
+ * "does not answer" (static memory). */
+const char *admin_caller_failure(const struct admin_caller *caller, enum torc_status status);
+/* Whether such a text says that a host name does not resolve. The node may be well then. */
+bool admin_failure_is_of_name(const char *failure);
+#define ADMIN_NAME_HELP "check the name, and the name server of this machine"
+
+/*
+ * Calls `ask` for each index below `count`, in many threads at once, and returns when all calls have.
+ * So nodes that do not answer cost one timeout together. A call may use its caller, and write only
+ * what belongs to its index.
+ */
+void admin_ask_each(const struct wire_id *cluster, size_t count,
+                    void (*ask)(struct admin_caller *caller, size_t index, void *context),
+                    void *context);
+
+enum { ADMIN_PLACE_TIMEOUT_MS = 15000, ADMIN_PLACE_TEXT_SIZE = 512 };
+
+/*
+ * Asks the leader of the placement group for a change of the map. Finds the leader among the nodes
+ * of `map` (from admin_target_map), and repeats the request until the leader reports the outcome.
+ * So the leader may get the same change more than once. All changes in Place can be repeated
+ * safely, but the second answer to two of them looks as if somebody else had made the change. The
+ * caller must then check the new map:
+ *   AddGroup                    TORC_EXISTS
+ *   SetTargets of one version   TORC_STALE
+ *
+ * TORC_OK: the leader's map has the change, and other nodes follow.
+ * TORC_TIMEOUT: no leader answered within timeout_ms. The change may still be made.
+ * Others: the leader refused the change, and nothing has changed (cluster/change.h lists them).
+ * Unless the status is TORC_OK, ret_text gives the reason for people, without a final full stop.
+ */
+enum torc_status admin_place(const Torc__Wire__Map *map, const Torc__Wire__Place *place,
+                             unsigned timeout_ms,
+                             char ret_text[ADMIN_PLACE_TEXT_SIZE]) TORC_MUST_CHECK;
+/* Does the same. *ret_repeated: a try before the last one had no known outcome, and may have made
+ * the change. */
+enum torc_status admin_place_repeated(const Torc__Wire__Map *map, const Torc__Wire__Place *place,
+                                      unsigned timeout_ms, char ret_text[ADMIN_PLACE_TEXT_SIZE],
+                                      bool *ret_repeated) TORC_MUST_CHECK;
+
+#endif /* TORC_ADMIN_CLIENT_CALL_H */

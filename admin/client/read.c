@@ -1,0 +1,74 @@
+#include "admin/client/read.h"
+
+#include <sys/random.h>
+
+#include "base/alloc.h"
+#include "base/assert.h"
+#include "cluster/map.h"
+
+enum { READ_TIMEOUT_MS = 2000 };
+
+const char *admin_read_leader(const struct admin_status *status, const Torc__Wire__Map *map,
+                              uint32_t group, uint32_t *ret_node)
+{
+    size_t node;
+    *ret_node = 0;
+    if (admin_status_leader(status, group, &node) == NULL)
+        return NULL;
+    *ret_node = status->nodes[node].reply->node;
+    for (size_t i = 0; i < map->n_nodes; i++) {
+        if (map->nodes[i]->id == *ret_node)
+            return map->nodes[i]->address;
+    }
+    return NULL;
+}
+
+static const char *answer_read(const struct wire_envelope *envelope, struct wire_answer *ret_answer)
+{
+    if (wire_answer_read(envelope->payload, ret_answer) != TORC_OK)
+        return "the leader's answer cannot be read";
+    if (ret_answer->status == WIRE_NOT_LEADER || ret_answer->status == WIRE_NO_ANSWER)
+        return "the leader has just changed; ask again";
+    if (ret_answer->status == WIRE_MOVED)
+        return "the vnode has just moved; ask again";
+    if (ret_answer->status == WIRE_BUSY)
+        return "the leader is overloaded; ask again";
+    return ret_answer->status == WIRE_DONE ? NULL : "the leader refused the question";
+}
+
+const char *admin_read_ask(struct admin_caller *caller, const struct admin_reading *reading,
+                           struct wire_answer *ret_answer)
+{
+    struct wire_client_id client;
+    ssize_t drawn = getrandom(&client, sizeof(client), 0);
+    TORC_ASSERT(drawn == (ssize_t)sizeof(client));
+    client.high = WIRE_LOADER_HIGH; /* The operator may look at an unfinished restore. */
+    size_t capacity = WIRE_REQUEST_HEADER_SIZE;
+    for (uint16_t i = 0; i < reading->op_count; i++)
+        capacity += wire_op_size(&reading->ops[i]);
+    uint8_t *bytes = base_alloc(base_allocator_system(), capacity);
+    size_t size = wire_request_begin(bytes, capacity, client, 1 /* number */,
+                                     0 /* no last time: it writes nothing */, 0);
+    for (uint16_t i = 0; i < reading->op_count; i++)
+        size += wire_op_write(bytes + size, capacity - size, &reading->ops[i]);
+    wire_request_end(bytes, size, reading->op_count);
+    Torc__Wire__Request request = TORC__WIRE__REQUEST__INIT;
+    request.group = reading->group;
+    request.request_count = 1;
+    request.sequence = 1; /* This sender sends only one request. */
+    struct admin_question question = {.address = reading->address,
+                                      .type = WIRE_TYPE_REQUEST,
+                                      .body = &request.base,
+                                      .payload = base_bytes_of(bytes, size),
+                                      .answer_type = WIRE_TYPE_REPLY,
+                                      .timeout_ms = READ_TIMEOUT_MS};
+    struct wire_envelope envelope;
+    enum torc_status status = admin_caller_ask(caller, &question, &envelope);
+    base_free(base_allocator_system(), bytes, capacity);
+    return status == TORC_OK ? answer_read(&envelope, ret_answer) : "the leader does not answer";
+}
+
+uint8_t admin_read_all_databases(const Torc__Wire__Map *map)
+{
+    return map->feature_level >= CLUSTER_LEVEL_DATABASES ? WIRE_OP_ALL_DATABASES : 0;
+}

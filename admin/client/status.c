@@ -1,0 +1,354 @@
+#include "admin/client/status.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "cluster/map.h"
+
+enum { ROLE_LEADER = 3 };
+
+/* ---- Gathering ---- */
+
+static bool id_is_none(const struct wire_id *id)
+{
+    static const struct wire_id none;
+    return memcmp(id, &none, sizeof(none)) == 0;
+}
+
+bool admin_status_belongs(struct wire_id *cluster, const struct wire_id *said)
+{
+    if (id_is_none(cluster))
+        *cluster = *said;
+    return memcmp(cluster, said, sizeof(*said)) == 0;
+}
+
+struct asking {
+    struct admin_status_node *nodes;
+    bool by_id; /* Only the node with the id of each entry may answer. */
+    struct wire_id clusters[ADMIN_TARGET_NODES_MAX]; /* The ids in their answers. */
+};
+
+static void node_ask(struct admin_caller *caller, size_t index, void *context)
+{
+    struct asking *asking = context;
+    struct admin_status_node *node = &asking->nodes[index];
+    Torc__Wire__StatusRequest request = TORC__WIRE__STATUS_REQUEST__INIT;
+    struct wire_envelope answer;
+    if (strncmp(node->address, CLUSTER_NO_ADDRESS, strlen(CLUSTER_NO_ADDRESS)) == 0) {
+        node->reason = "was replaced";
+        return;
+    }
+    if (admin_address_is_lost(node->address)) {
+        node->reason = "has lost its address to another node";
+        return;
+    }
+    request.id = index + 1;
+    struct admin_question question = {.address = node->address,
+                                      .node = asking->by_id ? node->id : 0,
+                                      .type = WIRE_TYPE_STATUS_REQUEST,
+                                      .body = &request.base,
+                                      .answer_type = WIRE_TYPE_STATUS,
+                                      .timeout_ms = ADMIN_STATUS_TIMEOUT_MS};
+    enum torc_status status = admin_caller_ask(caller, &question, &answer);
+    if (status == TORC_OK) {
+        asking->clusters[index] = answer.cluster;
+        node->reply = torc__wire__status_reply__unpack(NULL, answer.body.size, answer.body.data);
+    }
+    if (node->reply == NULL)
+        node->reason =
+            status == TORC_OK ? "its answer cannot be read" : admin_caller_failure(caller, status);
+}
+
+/* Asks the nodes from `first` on for their status. If the cluster is unknown, it is that of the first
+ * node that answers. */
+static void nodes_ask(struct admin_status *status, size_t first, bool by_id)
+{
+    struct asking asking = {.nodes = status->nodes + first, .by_id = by_id};
+    admin_ask_each(&status->cluster, status->count - first, node_ask, &asking);
+    for (size_t i = 0; i < status->count - first; i++) {
+        struct admin_status_node *node = &asking.nodes[i];
+        if (node->reply == NULL || admin_status_belongs(&status->cluster, &asking.clusters[i]))
+            continue;
+        torc__wire__status_reply__free_unpacked(node->reply, NULL);
+        node->reply = NULL;
+        node->reason = "is of another cluster";
+    }
+}
+
+void admin_status_gather(const struct admin_target *target, struct admin_status *ret_status)
+{
+    memset(ret_status, 0, sizeof(*ret_status));
+    ret_status->cluster = target->cluster;
+    for (size_t i = 0; i < target->count; i++) {
+        ret_status->nodes[i].address = target->addresses[i];
+        ret_status->nodes[i].id = target->ids[i];
+    }
+    ret_status->count = target->count;
+    nodes_ask(ret_status, 0 /* first */, false /* by_id */);
+}
+
+/* ---- The nodes of the map ---- */
+
+/* Asks the nodes from `first` on for the births of their clusters, and marks the nodes of younger
+ * clusters. Leaves out nodes in trouble, which answer only status requests. Returns the result of
+ * admin_births_part. */
+static bool births_ask(struct admin_caller *caller, struct admin_status *status, size_t first)
+{
+    for (size_t i = first; i < status->count; i++) {
+        struct admin_status_node *node = &status->nodes[i];
+        if (node->reply != NULL && node->reply->initialised && node->reply->trouble[0] == '\0')
+            node->birth = admin_birth_ask(caller, node->address);
+    }
+    return admin_births_part(status);
+}
+
+static const Torc__Wire__Node *map_node_at(const Torc__Wire__Map *map, const char *address)
+{
+    for (size_t i = 0; map != NULL && i < map->n_nodes; i++) {
+        if (strcmp(map->nodes[i]->address, address) == 0)
+            return map->nodes[i];
+    }
+    return NULL;
+}
+
+/* Adds the nodes of the map that are not in the list yet, and asks them. Returns the result of
+ * births_ask. */
+static bool map_nodes_ask(struct admin_caller *caller, struct admin_status *status)
+{
+    size_t first = status->count;
+    for (size_t i = 0; i < status->map->n_nodes; i++) {
+        const char *address = status->map->nodes[i]->address;
+        size_t at = 0;
+        while (at < status->count && strcmp(status->nodes[at].address, address) != 0)
+            at++;
+        if (at < status->count || at == ADMIN_TARGET_NODES_MAX ||
+            strlen(address) >= ADMIN_TARGET_ADDRESS_SIZE)
+            continue;
+        snprintf(status->map_addresses[at], ADMIN_TARGET_ADDRESS_SIZE, "%s", address);
+        status->nodes[at] = (struct admin_status_node){.address = status->map_addresses[at]};
+        status->count++;
+    }
+    nodes_ask(status, first, false /* by_id */);
+    return births_ask(caller, status, first);
+}
+
+static bool answers_at_its_address(const Torc__Wire__Map *map, const struct admin_status_node *node)
+{
+    const Torc__Wire__Node *known = map_node_at(map, node->address);
+    return node->reply != NULL && known != NULL && known->id == node->reply->node;
+}
+
+/* Adds the nodes of the map at whose addresses other nodes have answered. They would be missed
+ * otherwise. Asks them by their ids, because a name may have further IP addresses. */
+static void hidden_nodes_ask(struct admin_status *status)
+{
+    size_t first = status->count;
+    for (size_t i = 0; i < first && status->count < ADMIN_TARGET_NODES_MAX; i++) {
+        const struct admin_status_node *node = &status->nodes[i];
+        const Torc__Wire__Node *known = map_node_at(status->map, node->address);
+        if (node->reply != NULL && known != NULL && known->id != node->reply->node)
+            status->nodes[status->count++] =
+                (struct admin_status_node){.address = node->address, .id = known->id};
+    }
+    nodes_ask(status, first, true /* by_id */);
+}
+
+static bool has_left(const Torc__Wire__Map *map, const struct admin_status_node *node)
+{
+    for (size_t i = 0; map != NULL && i < map->n_former_nodes; i++) {
+        if (map->former_nodes[i] == admin_status_node_id(node))
+            return map_node_at(map, node->address) == NULL;
+    }
+    return false;
+}
+
+/* Removes nodes that have left the cluster. Also removes a node that is listed twice, because it was also
+ * asked at another address than the one in the map, such as "localhost". */
+static void surplus_nodes_drop(struct admin_status *status)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < status->count; i++) {
+        struct admin_status_node *node = &status->nodes[i];
+        bool repeated = false;
+        for (size_t j = 0; node->reply != NULL && j < status->count; j++) {
+            const struct admin_status_node *other = &status->nodes[j];
+            repeated = repeated ||
+                       (j != i && other->reply != NULL && other->reply->node == node->reply->node &&
+                        answers_at_its_address(status->map, other) &&
+                        !answers_at_its_address(status->map, node));
+        }
+        if (!repeated && node->reply != NULL && has_left(status->map, node))
+            status->former_node = node->reply->node;
+        if (repeated || has_left(status->map, node)) {
+            if (node->reply != NULL)
+                torc__wire__status_reply__free_unpacked(node->reply, NULL);
+            node->reply = NULL;
+            node->address = NULL;
+        }
+    }
+    for (size_t i = 0; i < status->count; i++) {
+        if (status->nodes[i].address != NULL)
+            status->nodes[kept++] = status->nodes[i];
+    }
+    status->count = kept;
+}
+
+void admin_status_discover(const struct admin_target *target, struct admin_status *ret_status)
+{
+    admin_status_gather(target, ret_status);
+    struct admin_caller *caller = admin_caller_new(&ret_status->cluster);
+    births_ask(caller, ret_status, 0 /* first */);
+    /* The list grows in this loop. A node that was only found in a map may have a newer map. */
+    for (size_t i = 0; i < ret_status->count; i++) {
+        const Torc__Wire__StatusReply *reply = ret_status->nodes[i].reply;
+        uint64_t version = ret_status->map == NULL ? 0 : ret_status->map->version;
+        if (reply == NULL || reply->map_version <= version)
+            continue;
+        Torc__Wire__Map *map = admin_target_map_of(caller, ret_status->nodes[i].address);
+        if (map == NULL)
+            continue;
+        if (ret_status->map != NULL)
+            torc__wire__map__free_unpacked(ret_status->map, NULL);
+        ret_status->map = map;
+        if (map_nodes_ask(caller, ret_status)) { /* The map is of a younger cluster: start again. */
+            torc__wire__map__free_unpacked(ret_status->map, NULL);
+            ret_status->map = NULL;
+            i = SIZE_MAX;
+        }
+    }
+    admin_caller_free(caller);
+    hidden_nodes_ask(ret_status);
+    surplus_nodes_drop(ret_status);
+    for (size_t i = 0; i < ret_status->count; i++) {
+        struct admin_status_node *node = &ret_status->nodes[i];
+        const Torc__Wire__Node *known = map_node_at(ret_status->map, node->address);
+        if (known != NULL)
+            node->id = known->id;
+    }
+}
+
+uint32_t admin_status_node_id(const struct admin_status_node *node)
+{
+    return node->reply != NULL ? node->reply->node : node->id;
+}
+
+const char *admin_status_missing(const struct admin_status *status, uint32_t group,
+                                 const Torc__Wire__Replica *replica)
+{
+    const char *reason = "is not known";
+    for (size_t i = 0; i < status->count; i++) {
+        const struct admin_status_node *node = &status->nodes[i];
+        if (admin_status_node_id(node) != replica->node)
+            continue;
+        for (size_t j = 0; node->reply != NULL && j < node->reply->n_replicas; j++) {
+            if (node->reply->replicas[j]->group == group)
+                return NULL;
+        }
+        reason = node->reply == NULL               ? node->reason
+                 : node->reply->trouble[0] != '\0' ? "takes part in nothing"
+                                                   : "does not know it yet";
+    }
+    return reason;
+}
+
+const Torc__Wire__Group *admin_status_map_group(const struct admin_status *status, uint32_t group)
+{
+    for (size_t i = 0; status->map != NULL && i < status->map->n_groups; i++) {
+        if (status->map->groups[i]->id == group)
+            return status->map->groups[i];
+    }
+    return NULL;
+}
+
+bool admin_status_has_group(const struct admin_status *status, uint32_t group)
+{
+    return status->map == NULL || group == 0 || admin_status_map_group(status, group) != NULL;
+}
+
+void admin_status_free(struct admin_status *status)
+{
+    if (status->map != NULL)
+        torc__wire__map__free_unpacked(status->map, NULL);
+    for (size_t i = 0; i < status->count; i++) {
+        if (status->nodes[i].reply != NULL)
+            torc__wire__status_reply__free_unpacked(status->nodes[i].reply, NULL);
+    }
+    memset(status, 0, sizeof(*status));
+}
+
+/* ---- Judging ---- */
+
+const Torc__Wire__ReplicaStatus *admin_status_leader(const struct admin_status *status,
+                                                     uint32_t group, size_t *ret_node)
+{
+    const Torc__Wire__ReplicaStatus *leader = NULL;
+    for (size_t i = 0; i < status->count; i++) {
+        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
+        for (size_t j = 0; reply != NULL && j < reply->n_replicas; j++) {
+            const Torc__Wire__ReplicaStatus *replica = reply->replicas[j];
+            if (replica->group != group || replica->role != ROLE_LEADER || !replica->serving)
+                continue;
+            /* A replaced leader may not have noticed yet. The higher generation leads. */
+            if (leader == NULL || (replica->generation != NULL && leader->generation != NULL &&
+                                   replica->generation->round > leader->generation->round)) {
+                leader = replica;
+                *ret_node = i;
+            }
+        }
+    }
+    return leader;
+}
+
+uint32_t admin_status_group_max(const struct admin_status *status)
+{
+    uint32_t group_max = 0;
+    for (size_t i = 0; status->map != NULL && i < status->map->n_groups; i++) {
+        if (status->map->groups[i]->id > group_max)
+            group_max = status->map->groups[i]->id;
+    }
+    for (size_t i = 0; i < status->count; i++) {
+        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
+        for (size_t j = 0; reply != NULL && j < reply->n_replicas; j++) {
+            if (reply->replicas[j]->group > group_max)
+                group_max = reply->replicas[j]->group;
+        }
+    }
+    return group_max;
+}
+
+/* Appends the troubles of all nodes, since they may explain the flaw. */
+static void troubles_append(const struct admin_status *status, char *buffer, size_t buffer_size)
+{
+    for (size_t i = 0; i < status->count; i++) {
+        const struct admin_status_node *node = &status->nodes[i];
+        size_t used = strlen(buffer);
+        if (node->reply == NULL)
+            snprintf(buffer + used, buffer_size - used, "; the node at %s %s", node->address,
+                     node->reason);
+        else if (!node->reply->initialised)
+            snprintf(buffer + used, buffer_size - used, "; the node at %s has no map yet",
+                     node->address);
+        for (size_t j = 0; node->reply != NULL && j < node->reply->n_replicas; j++) {
+            const Torc__Wire__ReplicaStatus *replica = node->reply->replicas[j];
+            used = strlen(buffer);
+            if (replica->trouble[0] != '\0')
+                snprintf(buffer + used, buffer_size - used, "; node %u, group %u: %s",
+                         node->reply->node, replica->group, replica->trouble);
+        }
+    }
+}
+
+const char *admin_status_flaw(const struct admin_status *status, uint32_t shard_count, char *buffer,
+                              size_t buffer_size)
+{
+    for (uint32_t group = 0; group <= shard_count; group++) {
+        size_t node;
+        if (!admin_status_has_group(status, group) ||
+            admin_status_leader(status, group, &node) != NULL)
+            continue;
+        snprintf(buffer, buffer_size, "group %u has no leader that serves", group);
+        troubles_append(status, buffer, buffer_size);
+        return buffer;
+    }
+    return NULL;
+}

@@ -1,0 +1,74 @@
+/*
+ * admin/client/status -- asks the nodes of a cluster for their status, and finds the leaders of its groups
+ * in the answers.
+ */
+#ifndef TORC_ADMIN_CLIENT_STATUS_H
+#define TORC_ADMIN_CLIENT_STATUS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+
+#include "admin/client/births.h"
+#include "admin/client/target.h"
+#include "wire/torc.pb-c.h"
+
+enum { ADMIN_STATUS_TIMEOUT_MS = 1000 };
+
+struct admin_status_node {
+    const char *address;            /* Borrowed from the target or map_addresses. */
+    Torc__Wire__StatusReply *reply; /* NULL: it did not answer. */
+    const char *reason;             /* Why it did not answer (static memory). */
+    uint32_t id;                    /* From the target or the map. 0: unknown. */
+    struct admin_birth birth;       /* The birth of its cluster. */
+    bool younger;                   /* It belongs to a younger cluster with the same id. */
+};
+
+struct admin_status {
+    struct admin_status_node nodes[ADMIN_TARGET_NODES_MAX];
+    size_t count;
+    struct wire_id cluster;   /* All zero: unknown, since no node answered. */
+    struct admin_birth birth; /* The birth of the oldest cluster with this id that answered. */
+    Torc__Wire__Map *map;     /* NULL: no node that answered has one, or it was not asked for. */
+    uint32_t former_node;     /* A node that has left the cluster, and still answers. 0: none. */
+    /* The addresses of nodes that are in the map and not in the target. */
+    char map_addresses[ADMIN_TARGET_NODES_MAX][ADMIN_TARGET_ADDRESS_SIZE];
+};
+
+/* Asks every node of the target. */
+void admin_status_gather(const struct admin_target *target, struct admin_status *ret_status);
+/* Also gets the newest map of any node, and asks the nodes in it that the target does not have. So
+ * silent nodes are known with their ids and replicas. Nodes of a younger cluster with the same id
+ * count as silent (admin/client/births.h). */
+void admin_status_discover(const struct admin_target *target, struct admin_status *ret_status);
+void admin_status_free(struct admin_status *status);
+
+/* The node's id, from its answer or the map. 0: unknown. */
+uint32_t admin_status_node_id(const struct admin_status_node *node);
+/* Why the node of a replica in the map does not report it (static memory). NULL: it does. */
+const char *admin_status_missing(const struct admin_status *status, uint32_t group,
+                                 const Torc__Wire__Replica *replica);
+/* Whether the cluster has the group. Ids of removed groups are never used again. Without a map
+ * every group may exist. */
+bool admin_status_has_group(const struct admin_status *status, uint32_t group);
+/* The map's group; NULL when there is no map or no such group. */
+const Torc__Wire__Group *admin_status_map_group(const struct admin_status *status, uint32_t group);
+
+/* Whether a node with the cluster id `said` belongs to `cluster`. If that is still unknown, sets it
+ * to `said`. */
+bool admin_status_belongs(struct wire_id *cluster, const struct wire_id *said);
+
+/* The replica of `group` that leads and serves; NULL when there is none. */
+const Torc__Wire__ReplicaStatus *admin_status_leader(const struct admin_status *status,
+                                                     uint32_t group, size_t *ret_node);
+
+/* Writes to `buffer` why a group from 0 to shard_count is not served, and returns it. NULL: all
+ * groups are served, even if some nodes do not answer. */
+const char *admin_status_flaw(const struct admin_status *status, uint32_t shard_count, char *buffer,
+                              size_t buffer_size);
+
+/* The highest group that any replica reports or the map has. */
+uint32_t admin_status_group_max(const struct admin_status *status);
+
+#endif /* TORC_ADMIN_CLIENT_STATUS_H */

@@ -1,0 +1,250 @@
+#include "admin/client/target.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "admin/client/dev_file.h"
+#include "admin/cli/report.h"
+#include "admin/client/births.h"
+#include "base/assert.h"
+#include "cluster/addresses.h"
+#include "cluster/codec.h"
+
+enum { MAP_TIMEOUT_MS = 2000 };
+
+bool admin_id_read(const char *text, size_t size, struct wire_id *ret_id)
+{
+    struct wire_id id;
+    if (size != 2 * WIRE_ID_SIZE)
+        return false;
+    for (size_t i = 0; i < size; i++) {
+        const char *digit = memchr("0123456789abcdef", text[i], 16);
+        if (digit == NULL)
+            return false;
+        unsigned value = (unsigned)(*digit <= '9' ? *digit - '0' : *digit - 'a' + 10);
+        id.bytes[i / 2] = (uint8_t)(i % 2 == 0 ? value << 4 : id.bytes[i / 2] | value);
+    }
+    *ret_id = id;
+    return true;
+}
+
+const char *admin_id_text(const uint8_t *bytes, size_t size, char buffer[33])
+{
+    buffer[0] = '\0';
+    for (size_t i = 0; i < size && i < WIRE_ID_SIZE; i++)
+        snprintf(buffer + 2 * i, 3, "%02x", bytes[i]);
+    return buffer;
+}
+
+static int addresses_read(const char *text, struct admin_target *target)
+{
+    while (*text != '\0') {
+        size_t size = strcspn(text, ",");
+        if (target->count == ADMIN_TARGET_NODES_MAX || size >= ADMIN_TARGET_ADDRESS_SIZE ||
+            strncmp(text, "tcp://", 6) != 0)
+            return admin_refuse("--nodes: '%.*s' is not an address; it must be such as "
+                                "tcp://127.0.0.1:7380, several with commas between",
+                                (int)size, text);
+        memcpy(target->addresses[target->count], text, size);
+        target->addresses[target->count++][size] = '\0';
+        text += size + (text[size] == ',' ? 1 : 0);
+    }
+    return 0;
+}
+
+int admin_target_find(const struct admin_target_options *options, struct admin_target *ret_target)
+{
+    memset(ret_target, 0, sizeof(*ret_target));
+    if (options->nodes != NULL)
+        return addresses_read(options->nodes, ret_target);
+    struct admin_dev dev;
+    int code = admin_dev_need(options->dir == NULL ? ".torc" : options->dir, &dev);
+    if (code != 0)
+        return code;
+    ret_target->dev = true;
+    bool good = admin_id_read(dev.cluster, strlen(dev.cluster), &ret_target->cluster);
+    for (uint32_t i = 0; i < dev.node_count; i++) {
+        ret_target->ids[i] = admin_dev_node_id(&dev, i);
+        admin_dev_address(&dev, i, ret_target->addresses[ret_target->count++]);
+    }
+    return good ? 0
+                : admin_refuse("%s/cluster.json: the cluster's id must be 32 hexadecimal digits",
+                               dev.dir);
+}
+
+struct found_map {        /* The answer of a node. */
+    Torc__Wire__Map *map; /* NULL: the node has no valid one, or does not answer. */
+    const char *address;
+    uint64_t made_ms, birth;
+    const char *failure; /* Why the node does not answer. NULL: it does. */
+    bool damaged;        /* The node sent a map that breaks a rule. */
+};
+
+bool admin_address_is_lost(const char *address)
+{
+    return strncmp(address, CLUSTER_MOVING_ADDRESS, strlen(CLUSTER_MOVING_ADDRESS)) == 0;
+}
+
+bool admin_map_is_valid(const Torc__Wire__Map *message)
+{
+    struct cluster_map map;
+    cluster_map_init(&map, base_allocator_system());
+    enum torc_status status = cluster_map_read_routes(message, &map);
+    cluster_map_fini(&map);
+    return status == TORC_OK;
+}
+
+uint32_t admin_ring_moves_left(const Torc__Wire__Ring *ring)
+{
+    uint32_t count = 0;
+    for (size_t v = 0; ring != NULL && v < ring->n_targets && v < ring->n_owners; v++)
+        count += ring->targets[v] != ring->owners[v];
+    return count;
+}
+
+/* Writes the addresses that nodes have announced into the map of the reply, which must be valid. So all
+ * commands find these nodes before the map has their addresses. */
+static void addresses_apply(Torc__Wire__MapReply *reply)
+{
+    struct cluster_map_node nodes[CLUSTER_MAP_NODES_MAX];
+    Torc__Wire__Map *map = reply->map;
+    for (size_t i = 0; i < map->n_nodes; i++) {
+        if (i == CLUSTER_MAP_NODES_MAX || !cluster_node_read(map->nodes[i], &nodes[i]))
+            return;
+    }
+    struct cluster_addresses known = {.allocator = base_allocator_system()};
+    cluster_addresses_merge(&known, reply->addresses, reply->n_addresses, NULL /* any node */);
+    cluster_addresses_apply(&known, nodes, map->n_nodes, map->version);
+    cluster_addresses_fini(&known);
+    for (size_t i = 0; i < map->n_nodes; i++) {
+        if (map->nodes[i]->address != protobuf_c_empty_string)
+            free(map->nodes[i]->address);
+        map->nodes[i]->address = strdup(nodes[i].address);
+        TORC_ASSERT(map->nodes[i]->address != NULL);
+    }
+}
+
+static struct found_map map_ask(struct admin_caller *caller, const char *address)
+{
+    struct found_map found = {.address = address};
+    Torc__Wire__MapRequest request = TORC__WIRE__MAP_REQUEST__INIT;
+    struct wire_envelope answer;
+    struct admin_question question = {.address = address,
+                                      .type = WIRE_TYPE_MAP_REQUEST,
+                                      .body = &request.base,
+                                      .answer_type = WIRE_TYPE_MAP,
+                                      .timeout_ms = MAP_TIMEOUT_MS};
+    enum torc_status status = admin_caller_ask(caller, &question, &answer);
+    if (status != TORC_OK) {
+        found.failure = admin_caller_failure(caller, status);
+        return found;
+    }
+    Torc__Wire__MapReply *reply =
+        torc__wire__map_reply__unpack(NULL, answer.body.size, answer.body.data);
+    if (reply == NULL)
+        return found;
+    found.made_ms = reply->made_ms;
+    found.birth = reply->first_entry_hash;
+    found.damaged = reply->map != NULL && !admin_map_is_valid(reply->map);
+    if (reply->map != NULL && !found.damaged) {
+        if (reply->n_addresses > 0)
+            addresses_apply(reply);
+        found.map = reply->map;
+        reply->map = NULL;
+    }
+    torc__wire__map_reply__free_unpacked(reply, NULL);
+    return found;
+}
+
+Torc__Wire__Map *admin_target_map_of(struct admin_caller *caller, const char *address)
+{
+    return map_ask(caller, address).map;
+}
+
+/* Whether `found` is better than `best`: the newer map, or the map of the older cluster if two have
+ * the same id. Then it also warns. */
+static bool is_better(const struct found_map *found, const struct found_map *best)
+{
+    char births[2][ADMIN_BIRTH_TEXT_SIZE];
+    if (found->map == NULL || best->map == NULL)
+        return found->map != NULL;
+    if (found->birth == 0 || best->birth == 0 || found->birth == best->birth)
+        return found->map->version > best->map->version;
+    bool older = found->made_ms < best->made_ms;
+    const struct found_map *shown = older ? found : best, *other = older ? best : found;
+    admin_fail("two clusters have this id: that of the node at %s (%s), which is the older one and "
+               "is meant here, and that of the node at %s (%s)",
+               shown->address, admin_birth_text(shown->made_ms, shown->birth, births[0]),
+               other->address, admin_birth_text(other->made_ms, other->birth, births[1]));
+    return older;
+}
+
+/* Adds the map's nodes that the target does not have. */
+static void nodes_add(struct admin_target *target, const Torc__Wire__Map *map)
+{
+    for (size_t i = 0; i < map->n_nodes; i++) {
+        size_t j = 0;
+        while (j < target->count && strcmp(target->addresses[j], map->nodes[i]->address) != 0)
+            j++;
+        if (j == target->count && j < ADMIN_TARGET_NODES_MAX &&
+            strlen(map->nodes[i]->address) < ADMIN_TARGET_ADDRESS_SIZE) {
+            snprintf(target->addresses[j], ADMIN_TARGET_ADDRESS_SIZE, "%s", map->nodes[i]->address);
+            target->count++;
+        }
+    }
+}
+
+static void map_find(struct admin_caller *caller, size_t index, void *context)
+{
+    struct found_map *all = context;
+    all[index] = map_ask(caller, all[index].address);
+}
+
+int admin_target_map(struct admin_target *target, Torc__Wire__Map **ret_map)
+{
+    struct found_map best = {.map = NULL};
+    const char *mapless = NULL; /* The first node that answers and has no map. */
+    const char *damaged = NULL; /* A node that sent a damaged map. */
+    struct found_map all[ADMIN_TARGET_NODES_MAX];
+    for (size_t i = 0; i < target->count; i++)
+        all[i].address = target->addresses[i];
+    admin_ask_each(&target->cluster, target->count, map_find, all);
+    for (size_t i = 0; i < target->count; i++) {
+        struct found_map found = all[i];
+        if (found.damaged)
+            damaged = target->addresses[i];
+        else if (found.map == NULL && found.failure == NULL && mapless == NULL)
+            mapless = target->addresses[i];
+        if (is_better(&found, &best)) {
+            struct found_map before = best;
+            best = found;
+            found = before;
+        }
+        if (found.map != NULL)
+            torc__wire__map__free_unpacked(found.map, NULL);
+    }
+    Torc__Wire__Map *newest = best.map;
+    if (newest == NULL && damaged != NULL)
+        return admin_fail("the node at %s sent a damaged map; ask another one with --nodes",
+                          damaged);
+    if (newest == NULL && mapless != NULL)
+        return admin_fail("the node at %s has no map, and no other node that was asked has one. "
+                          "%s",
+                          mapless, ADMIN_MAPLESS_HELP);
+    for (size_t i = 0; newest == NULL && i < target->count; i++) {
+        if (admin_failure_is_of_name(all[i].failure))
+            return admin_fail(
+                "the node at %s %s, and no other node that was asked answers; " ADMIN_NAME_HELP,
+                all[i].address, all[i].failure);
+    }
+    if (newest == NULL)
+        return admin_fail("none of the %zu nodes asked (%s%s) answers; %s", target->count,
+                          target->addresses[0], target->count > 1 ? ", ..." : "",
+                          target->dev ? "`torc-admin dev ps` shows what runs here"
+                                      : ADMIN_SILENT_HELP);
+    nodes_add(target, newest);
+    memcpy(target->cluster.bytes, newest->cluster.data, WIRE_ID_SIZE);
+    *ret_map = newest;
+    return 0;
+}

@@ -1,0 +1,84 @@
+/*
+ * admin/client/target -- finds the cluster that a command is about: by the nodes of --nodes, or by the
+ * directory of a dev cluster.
+ */
+#ifndef TORC_ADMIN_CLIENT_TARGET_H
+#define TORC_ADMIN_CLIENT_TARGET_H
+
+#include "admin/cli/options.h"
+#include "admin/client/call.h"
+#include "base/advice.h"
+#include "wire/torc.pb-c.h"
+
+enum { ADMIN_TARGET_NODES_MAX = 256, ADMIN_TARGET_ADDRESS_SIZE = 128 };
+
+struct admin_target {
+    struct wire_id cluster; /* All zero: unknown, and any cluster may answer. */
+    char addresses[ADMIN_TARGET_NODES_MAX][ADMIN_TARGET_ADDRESS_SIZE];
+    /* Node ids. 0: unknown until the node answers or a map names it. */
+    uint32_t ids[ADMIN_TARGET_NODES_MAX];
+    size_t count;
+    bool dev; /* The nodes belong to a dev cluster. */
+};
+
+/* The values of the options that name the cluster. */
+struct admin_target_options {
+    const char *nodes; /* NULL: not on the command line. */
+    const char *dir;
+};
+#define ADMIN_TARGET_OPTIONS(options)                                                              \
+    {"--nodes",                                                                                    \
+     ADMIN_OPTION_CLUSTER,                                                                         \
+     "ADDRESSES",                                                                                  \
+     "nodes to ask, such as tcp://127.0.0.1:7380,tcp://127.0.0.1:7381",                            \
+     &(options).nodes,                                                                             \
+     0,                                                                                            \
+     0},                                                                                           \
+    {                                                                                              \
+        "--dir", ADMIN_OPTION_CLUSTER, "DIR", "a dev cluster's directory (.torc)", &(options).dir, \
+            0, 0                                                                                   \
+    }
+
+/* Returns 0, or 2 after it has printed what is wrong. */
+int admin_target_find(const struct admin_target_options *options, struct admin_target *ret_target);
+
+/* Advice if no node answers at the given addresses. */
+#define ADMIN_SILENT_HELP                                                                          \
+    "check the addresses of --nodes, and whether the nodes run: if one has ended, the last lines " \
+    "of its log say why"
+/* Advice for a node that lost its data. */
+#define ADMIN_LOST_HELP                                                                            \
+    "A shard goes on serving while it has a majority of its replicas. To rebuild "                 \
+    "them, " BASE_ADVICE_LOST
+/* Advice for a node that answers but has no map. */
+#define ADMIN_MAPLESS_HELP                                                                         \
+    "`torc-admin init` makes a new, empty cluster. If the node belonged to a cluster, its data "   \
+    "is "                                                                                          \
+    "lost: do not run `init` for it. " ADMIN_LOST_HELP
+
+/*
+ * Gets the newest map of any of the nodes. Free it with torc__wire__map__free_unpacked. Returns 0,
+ * or 1 after it has printed that no node answers or has a valid map. Afterwards, the target has the
+ * cluster's id and every node of the map.
+ */
+int admin_target_map(struct admin_target *target, Torc__Wire__Map **ret_map);
+
+/* Gets the map of the node at this address. Free it as above. Returns NULL if the node does not
+ * answer or has no valid map (admin_map_is_valid). */
+Torc__Wire__Map *admin_target_map_of(struct admin_caller *caller, const char *address);
+
+/* In the maps of these two functions, nodes have the addresses that they have announced
+ * (cluster/addresses.h). Returns true for the placeholder of a node whose address another one has taken. */
+bool admin_address_is_lost(const char *address);
+
+/* Checks a map that a node has sent, by the same rules as a router (cluster_map_read_routes). */
+bool admin_map_is_valid(const Torc__Wire__Map *message);
+/* Counts the vnodes that should move. NULL has none, and neither has a ring of feature level 1. */
+uint32_t admin_ring_moves_left(const Torc__Wire__Ring *ring);
+
+/* Convert between an id and its text, "00..ff". admin_id_read returns false if the text is not 32
+ * hexadecimal digits. */
+bool admin_id_read(const char *text, size_t size, struct wire_id *ret_id);
+const char *admin_id_text(const uint8_t *bytes, size_t size, char buffer[33]);
+
+#endif /* TORC_ADMIN_CLIENT_TARGET_H */

@@ -1,0 +1,145 @@
+#include "admin/client/view.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "admin/client/look.h"
+#include "admin/cli/report.h"
+#include "cluster/codec.h"
+
+static void take_status(struct admin_view *view)
+{
+    const Torc__Wire__Map *map = view->status.map;
+    if (map != NULL && map->version > view->map.version &&
+        cluster_map_read(map, &view->map) != TORC_OK)
+        admin_fail("the cluster's map cannot be read; use the torc-admin of the nodes' version");
+    for (uint32_t at = 0; at < view->map.node_count; at++) {
+        const Torc__Wire__StatusReply *found = NULL;
+        for (size_t i = 0; i < view->status.count; i++) {
+            const Torc__Wire__StatusReply *reply = view->status.nodes[i].reply;
+            if (reply != NULL && reply->node == view->map.nodes[at].id && reply->initialised &&
+                reply->trouble[0] == '\0')
+                found = reply;
+        }
+        view->replies[at] = found;
+        view->liveness[at] = found == NULL      ? CLUSTER_SILENT
+                             : found->disk_full ? CLUSTER_FULL
+                                                : CLUSTER_ALIVE;
+    }
+}
+
+int admin_view_open(struct admin_view *view, const struct admin_target_options *where)
+{
+    memset(view, 0, sizeof(*view));
+    cluster_map_init(&view->map, base_allocator_system());
+    int code = admin_target_find(where, &view->target);
+    if (code != 0)
+        return code;
+    admin_status_discover(&view->target, &view->status);
+    if (view->status.map ==
+        NULL) { /* This waits longer for silent nodes, and says what is wrong. */
+        admin_status_free(&view->status);
+        code = admin_look(where, &view->target, &view->status);
+    }
+    if (code != 0)
+        return code;
+    view->target.cluster = view->status.cluster;
+    take_status(view);
+    return view->map.version == 0;
+}
+
+void admin_view_refresh(struct admin_view *view)
+{
+    admin_status_free(&view->status);
+    view->target.count = view->map.node_count;
+    for (uint32_t i = 0; i < view->map.node_count; i++) {
+        view->target.ids[i] = view->map.nodes[i].id;
+        memcpy(view->target.addresses[i], view->map.nodes[i].address, CLUSTER_ADDRESS_SIZE);
+    }
+    admin_status_discover(&view->target, &view->status);
+    take_status(view);
+}
+
+void admin_view_close(struct admin_view *view)
+{
+    admin_status_free(&view->status);
+    cluster_map_fini(&view->map);
+}
+
+const Torc__Wire__StatusReply *admin_view_node(const struct admin_view *view, uint32_t node)
+{
+    const struct cluster_map_node *found = cluster_map_find_node(&view->map, node);
+    return found == NULL ? NULL : view->replies[found - view->map.nodes];
+}
+
+const Torc__Wire__ReplicaStatus *admin_view_replica(const struct admin_view *view,
+                                                    const struct cluster_map_replica *replica)
+{
+    const Torc__Wire__StatusReply *reply = admin_view_node(view, replica->node);
+    for (size_t i = 0; reply != NULL && i < reply->n_replicas; i++) {
+        if (reply->replicas[i]->replica == replica->id)
+            return reply->replicas[i];
+    }
+    return NULL;
+}
+
+bool admin_view_is_in_trouble(const struct admin_view *view, uint32_t node)
+{
+    for (size_t i = 0; i < view->status.count; i++) {
+        const Torc__Wire__StatusReply *reply = view->status.nodes[i].reply;
+        if (reply != NULL && reply->node == node && reply->trouble[0] != '\0')
+            return true;
+    }
+    return false;
+}
+
+const struct cluster_map_replica *admin_view_leader(const struct admin_view *view,
+                                                    const struct cluster_map_group *group)
+{
+    size_t at;
+    if (admin_status_leader(&view->status, group->id, &at) == NULL)
+        return NULL;
+    const struct cluster_map_replica *leader =
+        cluster_map_replica_on(group, view->status.nodes[at].reply->node);
+    return leader != NULL && admin_view_replica(view, leader) != NULL ? leader : NULL;
+}
+
+/* ---- Arguments ---- */
+
+static bool read_id(const char *text, uint32_t *ret_id)
+{
+    unsigned long long id = strtoull(text, NULL, 10);
+    *ret_id = (uint32_t)id;
+    return text[0] != '\0' && text[strspn(text, "0123456789")] == '\0' && id <= UINT32_MAX;
+}
+
+const struct cluster_map_node *admin_view_named_node(const struct admin_view *view,
+                                                     const char *text)
+{
+    uint32_t id;
+    const struct cluster_map_node *node =
+        read_id(text, &id) ? cluster_map_find_node(&view->map, id) : NULL;
+    if (node == NULL)
+        admin_refuse("the cluster has no node '%s'; `torc-admin node list` shows their numbers",
+                     text);
+    return node;
+}
+
+const struct cluster_map_group *admin_view_named_group(const struct admin_view *view,
+                                                       const char *text)
+{
+    uint32_t id;
+    const struct cluster_map_group *group =
+        read_id(text, &id) ? cluster_map_find_group(&view->map, id) : NULL;
+    if (group == NULL)
+        admin_refuse("the cluster has no group '%s'; `torc-admin replica list` shows their numbers",
+                     text);
+    return group;
+}
+
+bool admin_view_names_former_node(const struct admin_view *view, const char *text)
+{
+    uint32_t id;
+    return read_id(text, &id) && cluster_map_had_node(&view->map, id) &&
+           cluster_map_find_node(&view->map, id) == NULL;
+}

@@ -1,0 +1,47 @@
+/*
+ * admin/client/view -- the newest map of a cluster, together with what each of its nodes says.
+ */
+#ifndef TORC_ADMIN_CLIENT_VIEW_H
+#define TORC_ADMIN_CLIENT_VIEW_H
+
+#include "admin/client/status.h"
+#include "cluster/repair.h"
+
+/* The end of a sentence about a node for which admin_view_is_in_trouble holds. */
+#define ADMIN_VIEW_TROUBLE                                                                         \
+    "runs but is damaged or refused; `torc-admin status` says what it has found, and what helps"
+
+struct admin_view { /* It is large, and points into itself: keep it in static memory. */
+    struct admin_target target;
+    struct admin_status status;
+    struct cluster_map map;
+    /* In the order of the map's nodes. A reply is NULL if the node takes no part in the cluster. */
+    const Torc__Wire__StatusReply *replies[CLUSTER_MAP_NODES_MAX];
+    enum cluster_liveness liveness[CLUSTER_MAP_NODES_MAX];
+};
+
+/* Returns 0, or the exit status after it has printed what is wrong. Close the view in both cases. */
+int admin_view_open(struct admin_view *view, const struct admin_target_options *where);
+/* Asks the nodes of the map again. The map never gets older: if no node answers, it stays. */
+void admin_view_refresh(struct admin_view *view);
+void admin_view_close(struct admin_view *view);
+
+/* These return NULL if the node does not answer, or reports no such replica. */
+const Torc__Wire__StatusReply *admin_view_node(const struct admin_view *view, uint32_t node);
+const Torc__Wire__ReplicaStatus *admin_view_replica(const struct admin_view *view,
+                                                    const struct cluster_map_replica *replica);
+/* Whether the node runs but takes part in nothing, as one with a damaged state does. */
+bool admin_view_is_in_trouble(const struct admin_view *view, uint32_t node);
+/* Returns the replica that leads the group and serves, or NULL. */
+const struct cluster_map_replica *admin_view_leader(const struct admin_view *view,
+                                                    const struct cluster_map_group *group);
+
+/* These find what an argument names. They return NULL after they have printed what is wrong. */
+const struct cluster_map_node *admin_view_named_node(const struct admin_view *view,
+                                                     const char *text);
+const struct cluster_map_group *admin_view_named_group(const struct admin_view *view,
+                                                       const char *text);
+/* Whether the argument names a node that has left the cluster. */
+bool admin_view_names_former_node(const struct admin_view *view, const char *text);
+
+#endif /* TORC_ADMIN_CLIENT_VIEW_H */

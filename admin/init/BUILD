@@ -1,0 +1,22 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+
+# The commands `format` and `init`.
+cc_library(
+    name = "init",
+    srcs = glob(["*.c"]),
+    hdrs = glob(["*.h"]),
+    visibility = [
+        "//admin:__pkg__",
+        "//devcluster:__pkg__",
+        "//tests:__subpackages__",
+    ],
+    deps = [
+        "//admin/cli",
+        "//admin/client",
+        "//base",
+        "//cluster:map",
+        "//ring",
+        "//wire:envelope",
+        "//wire:proto",
+    ],
+)

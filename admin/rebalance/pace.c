@@ -1,0 +1,74 @@
+#include "admin/rebalance/pace.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+/* Within these bounds, the pause between two looks is a quarter of the time that is left. */
+enum { LOOK_MS_MAX = 500, LOOK_MS_MIN = 50, LOOKS_LEFT = 4 };
+
+void admin_pace_start(struct admin_pace *pace, const struct admin_moves *moves, uint64_t now_ms)
+{
+    *pace = (struct admin_pace){.start_ms = now_ms,
+                                .changed_ms = now_ms,
+                                .total = moves->left,
+                                .left = moves->left,
+                                .sent_bytes = moves->sent_bytes};
+}
+
+void admin_pace_take(struct admin_pace *pace, const struct admin_moves *moves, uint64_t now_ms)
+{
+    if (moves->left != pace->left || moves->sent_bytes != pace->sent_bytes)
+        pace->changed_ms = now_ms;
+    if (moves->left > pace->left)
+        pace->total += moves->left - pace->left;
+    pace->left = moves->left;
+    pace->sent_bytes = moves->sent_bytes;
+}
+
+bool admin_pace_is_still(const struct admin_pace *pace, uint64_t now_ms)
+{
+    return pace->left > 0 && now_ms - pace->changed_ms >= ADMIN_PACE_STILL_MS;
+}
+
+unsigned admin_pace_look_ms(const struct admin_pace *pace)
+{
+    uint32_t moved = pace->total - pace->left;
+    if (moved == 0)
+        return LOOK_MS_MAX;
+    uint64_t ms = (pace->changed_ms - pace->start_ms) * pace->left / moved / LOOKS_LEFT;
+    return ms < LOOK_MS_MIN ? LOOK_MS_MIN : ms > LOOK_MS_MAX ? LOOK_MS_MAX : (unsigned)ms;
+}
+
+/* Returns the bytes of a unit such as "MiB" or "mb/s". 0: the text is none. */
+static uint64_t unit_read(const char *text)
+{
+    static const struct {
+        const char *name;
+        uint64_t bytes;
+    } units[] = {{"KiB", 1 << 10}, {"MiB", 1 << 20}, {"GiB", 1 << 30},
+                 {"kB", 1000},     {"MB", 1000000},  {"GB", 1000000000}};
+    for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++) {
+        size_t size = strlen(units[i].name);
+        if (strncasecmp(text, units[i].name, size) == 0 &&
+            (text[size] == '\0' || strcmp(text + size, "/s") == 0))
+            return units[i].bytes;
+    }
+    return 0;
+}
+
+bool admin_rate_read(const char *text, uint64_t *ret_bytes_max)
+{
+    if (strcmp(text, "auto") == 0 || strcmp(text, "off") == 0) {
+        *ret_bytes_max = text[0] == 'a' ? 0 : ADMIN_RATE_OFF;
+        return true;
+    }
+    char *end;
+    double number = strtod(text, &end);
+    double bytes = number * (double)unit_read(end + (*end == ' '));
+    /* strtod also takes signs, exponents and "nan". */
+    if (end != text + strspn(text, "0123456789.") || number >= 1000000 || bytes < 1)
+        return false;
+    *ret_bytes_max = (uint64_t)bytes;
+    return true;
+}

@@ -1,0 +1,47 @@
+/*
+ * admin/shards/shard -- `shard list`, `shard add` and `shard remove`. The shards of a cluster are all of
+ * its groups except the placement group.
+ */
+#ifndef TORC_ADMIN_SHARDS_SHARD_H
+#define TORC_ADMIN_SHARDS_SHARD_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "admin/client/status.h"
+
+enum { ADMIN_SHARD_TEXT_SIZE = 1024 };
+
+/* Numbers of vnodes that the map gives a shard now, and as their target. */
+struct admin_shard_vnodes {
+    uint32_t owned, wanted;
+};
+struct admin_shard_vnodes admin_shard_vnodes_of(const Torc__Wire__Map *map, uint32_t shard);
+
+/* Returns what keeps a shard from serving: a replica does not run, or none leads. The text is in
+ * `buffer`. Returns NULL if the shard serves and all its replicas run. */
+const char *admin_shard_lack(const struct admin_status *status, uint32_t shard, char *buffer,
+                             size_t buffer_size);
+
+/*
+ * Returns why a shard cannot be removed now, with a remedy, or NULL if it can. The text is in
+ * `buffer`.
+ *
+ * From feature level 3 on, the shard itself decides whether it can go. Below that level, a leader
+ * with an old map might still send a vnode to the removed shard. So every node must have this map,
+ * and no vnode may be on its way from or to the shard.
+ */
+const char *admin_shard_needed(const struct admin_status *status, uint32_t shard, char *buffer,
+                               size_t buffer_size);
+
+/* Shards can be added and removed from a certain feature level on. Returns 0, or 1 after it has
+ * printed that the map's level is too low. */
+int admin_shard_level_check(const Torc__Wire__Map *map);
+
+/* The main functions of the commands. */
+int admin_shard_list_main(int argc, char **argv);
+int admin_shard_add_main(int argc, char **argv);
+int admin_shard_remove_main(int argc, char **argv);
+
+#endif /* TORC_ADMIN_SHARDS_SHARD_H */

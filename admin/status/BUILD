@@ -1,0 +1,25 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+
+# The commands `status`, `key` and `ring show`, and the health of a cluster.
+cc_library(
+    name = "status",
+    srcs = glob(["*.c"]),
+    hdrs = glob(["*.h"]),
+    visibility = [
+        "//admin:__pkg__",
+        "//admin/nodes:__pkg__",
+        "//admin/verify:__pkg__",
+        "//tests:__subpackages__",
+    ],
+    deps = [
+        "//admin/cli",
+        "//admin/client",
+        "//base",
+        "//base:jansson",
+        "//base:log",
+        "//cluster:map",
+        "//ring",
+        "//wire:op",
+        "//wire:proto",
+    ],
+)

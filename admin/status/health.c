@@ -1,0 +1,440 @@
+#include "admin/status/health.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "admin/status/rebuilds.h"
+#include "admin/cli/report.h"
+#include "admin/client/target.h"
+#include "cluster/map.h"
+
+enum {
+    CLOCK_OFFSET_MS_MAX = 2000,
+    STARTED_MS = 3000, /* A node has reached its peers so long after its start. */
+};
+
+#define NO_MAJORITY_HELP                                                                           \
+    "No node can be replaced or removed without a majority: if the data of most nodes is gone, "   \
+    "see docs/operations.md#a-lost-majority"
+
+const char *admin_health_name(enum admin_health_state state)
+{
+    return state == ADMIN_HEALTHY    ? "healthy"
+           : state == ADMIN_DEGRADED ? "degraded"
+                                     : "unavailable";
+}
+
+__attribute__((format(printf, 3, 4))) static void
+problem_add(struct admin_health *health, enum admin_health_state state, const char *format, ...)
+{
+    if (health->state != ADMIN_UNAVAILABLE)
+        health->state = state;
+    if (health->count == ADMIN_PROBLEMS_MAX) {
+        health->left_out++;
+        return;
+    }
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(health->problems[health->count++], ADMIN_PROBLEM_SIZE, format, arguments);
+    va_end(arguments);
+}
+
+/*
+ * Reports vnodes of which a move has lost or changed keys, as the leader says. Moves are paused
+ * then. Removes the note about the pause: it advises to resume the moves, which would delete the
+ * old copy.
+ */
+static void copies_judge(const Torc__Wire__ReplicaStatus *leader, struct admin_health *health)
+{
+    for (size_t i = 0; i < leader->n_moves; i++) {
+        const Torc__Wire__MoveStatus *move = leader->moves[i];
+        if (!move->differs)
+            continue;
+        health->note[0] = '\0';
+        problem_add(
+            health, ADMIN_DEGRADED,
+            "vnode %u has moved from shard %u to %u, and what arrived there is not what "
+            "left. The old copy is kept, and moves are paused. Do not let them go on before "
+            "you have read \"A moved vnode that differs\" in docs/repair.md",
+            move->vnode, move->from, move->to);
+    }
+}
+
+/* Counts the voters of a group of the map, which may be NULL, and those that no node reports. */
+static size_t voters_missing(const struct admin_status *status, const Torc__Wire__Group *group,
+                             size_t *ret_voters)
+{
+    size_t voters = 0, missing = 0;
+    for (size_t i = 0; group != NULL && i < group->n_replicas; i++) {
+        if (group->order > 0 && !group->replicas[i]->voter)
+            continue;
+        voters++;
+        missing += admin_status_missing(status, group->id, group->replicas[i]) != NULL;
+    }
+    *ret_voters = voters;
+    return missing;
+}
+
+/* Returns false if group 0, or a group with a replica on the node, has no majority. */
+static bool can_be_replaced(const struct admin_status *status, uint32_t node)
+{
+    for (size_t g = 0; status->map != NULL && g < status->map->n_groups; g++) {
+        const Torc__Wire__Group *group = status->map->groups[g];
+        bool is_needed = group->id == CLUSTER_PLACEMENT_GROUP;
+        size_t voters, at;
+        for (size_t i = 0; i < group->n_replicas; i++)
+            is_needed |= group->replicas[i]->node == node;
+        if (!is_needed || admin_status_leader(status, group->id, &at) != NULL)
+            continue;
+        size_t missing = voters_missing(status, group, &voters);
+        if (missing > 0 && voters - missing <= voters / 2)
+            return false;
+    }
+    return true;
+}
+
+/* A group needs a leader without trouble, and for that a majority of its replicas in the map. */
+static void group_judge(const struct admin_status *status, uint32_t id, struct admin_health *health)
+{
+    const Torc__Wire__Group *group = admin_status_map_group(status, id);
+    size_t leader_node, voters;
+    const Torc__Wire__ReplicaStatus *leader = admin_status_leader(status, id, &leader_node);
+    if (leader != NULL) {
+        if (leader->trouble[0] != '\0')
+            problem_add(health, ADMIN_UNAVAILABLE, "node %u, group %u: %s",
+                        admin_status_node_id(&status->nodes[leader_node]), id, leader->trouble);
+        copies_judge(leader, health);
+        char offset[ADMIN_NUMBER_SIZE];
+        if (leader->clock_ahead_ms > 0)
+            problem_add(health, ADMIN_DEGRADED,
+                        "the clock of shard %u is %s ahead of the nodes' clocks, so its keys "
+                        "expire late (docs/operations.md#a-wrong-clock)",
+                        id, admin_duration(leader->clock_ahead_ms, offset));
+        if (leader->clock_behind_ms > 0)
+            problem_add(
+                health, ADMIN_DEGRADED,
+                "the clock of shard %u is %s behind the nodes' clocks, so absolute expiries "
+                "come late; set all clocks, then see docs/time.md#groups-that-are-behind",
+                id, admin_duration(leader->clock_behind_ms, offset));
+        return;
+    }
+    size_t missing = voters_missing(status, group, &voters);
+    if (missing == 0)
+        problem_add(health, ADMIN_UNAVAILABLE, "group %u has no leader that serves", id);
+    else
+        problem_add(health, ADMIN_UNAVAILABLE,
+                    "group %u has no leader that serves: %zu of its %zu replicas are missing, and "
+                    "it needs %zu",
+                    id, missing, voters, voters / 2 + 1);
+}
+
+/*
+ * Reports a disk as "nearly full" when its free space is less than twice what the node needs, so
+ * that the operator has time to act. One full disk stops no writes while the other nodes have room.
+ * Leaders report when the writes of their groups stop.
+ */
+static void disk_judge(const struct admin_status_node *node, struct admin_health *health)
+{
+    const Torc__Wire__StatusReply *reply = node->reply;
+    char free[ADMIN_NUMBER_SIZE], needed[ADMIN_NUMBER_SIZE];
+    admin_bytes(reply->disk_free_bytes, free);
+    admin_bytes(reply->disk_needed_bytes, needed);
+    if (reply->disk_full)
+        problem_add(
+            health, ADMIN_DEGRADED,
+            "the disk of node %u at %s is full: %s are free and it needs %s; delete keys or "
+            "make room before other disks are full too",
+            reply->node, node->address, free, needed);
+    else if (reply->disk_free_bytes / 2 < reply->disk_needed_bytes)
+        problem_add(health, ADMIN_DEGRADED,
+                    "the disk of node %u at %s is nearly full: %s are free, and with less than %s "
+                    "it counts as full",
+                    reply->node, node->address, free, needed);
+}
+
+/* Explains why a node may have no map. `format` draws a new storage id. So a node whose id differs
+ * from the one in the map was formatted again. */
+static const char *mapless_text(const struct admin_status *status,
+                                const Torc__Wire__StatusReply *reply)
+{
+    for (size_t i = 0; status->map != NULL && i < status->map->n_nodes; i++) {
+        const Torc__Wire__Node *node = status->map->nodes[i];
+        if (node->id != reply->node)
+            continue;
+        bool same = node->storage.len == reply->storage.len &&
+                    memcmp(node->storage.data, reply->storage.data, node->storage.len) == 0;
+        if (same && node->joined)
+            return " yet: the other nodes must reach its address";
+        if (!same && !can_be_replaced(status, node->id))
+            return ": it was formatted again after its data was lost. " NO_MAJORITY_HELP;
+        return same ? ": `init` did not reach it; repeat the same `init`"
+                    : ": it was formatted again after its data was lost. " ADMIN_LOST_HELP;
+    }
+    if (!can_be_replaced(status, reply->node))
+        return ", and the cluster's map does not have this node. It can join when group 0 has a "
+               "majority again";
+    return status->map != NULL
+               ? ", and the cluster's map does not have this node: `torc-admin node add ADDRESS` "
+                 "or `torc-admin node replace ID --with ADDRESS` takes it in"
+               : ". " ADMIN_MAPLESS_HELP;
+}
+
+/* Writes since when the other nodes have not heard the node, and when they replace its replicas. */
+static const char *silence_text(const struct admin_status *status, uint32_t id,
+                                char text[ADMIN_NOTE_SIZE])
+{
+    char silent[ADMIN_NUMBER_SIZE], after[ADMIN_NUMBER_SIZE];
+    size_t at;
+    text[0] = '\0';
+    if (admin_status_leader(status, CLUSTER_PLACEMENT_GROUP, &at) == NULL)
+        return text;
+    const Torc__Wire__StatusReply *judge = status->nodes[at].reply;
+    for (size_t i = 0; i < judge->n_silent_peers && judge->replace_after_ms > 0; i++) {
+        if (judge->silent_peers[i]->node == id)
+            snprintf(text, ADMIN_NOTE_SIZE,
+                     ". It has been silent for %s; after %s, other nodes take its replicas if "
+                     "there are enough of them",
+                     admin_duration(judge->silent_peers[i]->silent_ms, silent),
+                     admin_duration(judge->replace_after_ms, after));
+    }
+    return text;
+}
+
+static uint32_t state_of(const Torc__Wire__Map *map, uint32_t id)
+{
+    for (size_t i = 0; map != NULL && i < map->n_nodes; i++) {
+        if (map->nodes[i]->id == id)
+            return map->nodes[i]->state;
+    }
+    return CLUSTER_NODE_ACTIVE;
+}
+
+static uint32_t replicas_on(const Torc__Wire__Map *map, uint32_t id)
+{
+    uint32_t count = 0;
+    for (size_t g = 0; map != NULL && g < map->n_groups; g++) {
+        for (size_t i = 0; i < map->groups[g]->n_replicas; i++)
+            count += map->groups[g]->replicas[i]->node == id;
+    }
+    return count;
+}
+
+/* Returns an address at which the node has answered with its data, or NULL. */
+static const char *other_address(const struct admin_status *status, uint32_t id)
+{
+    for (size_t i = 0; i < status->count; i++) {
+        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
+        if (reply != NULL && reply->node == id && reply->initialised)
+            return status->nodes[i].address;
+    }
+    return NULL;
+}
+
+static void silent_judge(const struct admin_status *status, const struct admin_status_node *node,
+                         struct admin_health *health)
+{
+    char silence[ADMIN_NOTE_SIZE];
+    if (state_of(status->map, node->id) == CLUSTER_NODE_REMOVED)
+        return;
+    const char *other = other_address(status, node->id);
+    if (admin_failure_is_of_name(node->reason))
+        problem_add(
+            health, ADMIN_DEGRADED,
+            "node %u at %s %s: " ADMIN_NAME_HELP
+            ". If the node has another address now, run `torc-admin node address %u ADDRESS`",
+            node->id, node->address, node->reason, node->id);
+    else if (other != NULL)
+        problem_add(health, ADMIN_DEGRADED,
+                    "node %u runs at %s, but the cluster looks for it at %s: if it has moved, run "
+                    "`torc-admin node address %u %s`",
+                    node->id, other, node->address, node->id, other);
+    else if (!can_be_replaced(status, node->id))
+        problem_add(health, ADMIN_DEGRADED,
+                    "node %u at %s %s: start it again with its data; if it ends, the last lines of "
+                    "its log say why. If it has another address now, run `torc-admin node address "
+                    "%u ADDRESS`. " NO_MAJORITY_HELP,
+                    node->id, node->address, node->reason, node->id);
+    else if (status->map != NULL && replicas_on(status->map, node->id) == 0)
+        problem_add(health, ADMIN_DEGRADED,
+                    "node %u at %s %s, and has no replicas: start it again, or run `torc-admin "
+                    "node remove %u --dead`",
+                    node->id, node->address, node->reason, node->id);
+    else
+        problem_add(
+            health, ADMIN_DEGRADED,
+            "node %u at %s %s: start it again; if it ends, the last lines of its log say why. If "
+            "it is gone for good, run `torc-admin node replace %u --with ADDRESS`%s",
+            node->id, node->address, node->reason, node->id,
+            silence_text(status, node->id, silence));
+}
+
+/* Reports what the node has measured about itself and its peers. */
+static void measures_judge(const struct admin_status *status, const Torc__Wire__StatusReply *reply,
+                           struct admin_health *health)
+{
+    char text[ADMIN_REBUILDS_TEXT_SIZE];
+    struct admin_rebuilds rebuilds = {0};
+    admin_rebuilds_add(&rebuilds, reply);
+    if (rebuilds.count > 0)
+        problem_add(health, ADMIN_DEGRADED, "node %u is %s", reply->node,
+                    admin_rebuilds_text(&rebuilds, text));
+    for (size_t i = 0; i < reply->n_replicas; i++) {
+        if (reply->replicas[i]->count_differs)
+            problem_add(health, ADMIN_DEGRADED,
+                        "shard %u has other rows on node %u than on its leader, so one of the two "
+                        "has lost keys: run `torc-admin verify` "
+                        "(docs/upgrading.md#holes-from-earlier-versions)",
+                        reply->replicas[i]->group, reply->node);
+    }
+    if (reply->refuses_requesters)
+        problem_add(health, ADMIN_DEGRADED,
+                    "node %u refuses further routers and libtorc programs: it serves %u; end some, "
+                    "or let programs share a router (docs/limits.md#the-cluster)",
+                    reply->node, reply->requesters);
+    if (reply->slow)
+        problem_add(health, ADMIN_DEGRADED,
+                    "node %u is slow, and lets others lead: a sync takes %u ms, a round trip %u ms "
+                    "(docs/operations.md#a-slow-disk-or-link)",
+                    reply->node, reply->disk_ms, reply->link_ms);
+    uint64_t offset_ms = reply->clock_ahead_ms < 0 ? -(uint64_t)reply->clock_ahead_ms
+                                                   : (uint64_t)reply->clock_ahead_ms;
+    if (offset_ms > CLOCK_OFFSET_MS_MAX)
+        problem_add(health, ADMIN_DEGRADED,
+                    "the clock of node %u is %s %s the others (docs/operations.md#a-wrong-clock)",
+                    reply->node, admin_duration(offset_ms, text),
+                    reply->clock_ahead_ms < 0 ? "behind" : "ahead of");
+    for (size_t i = 0; i < reply->n_silent_peers; i++) {
+        const Torc__Wire__SilentPeer *silent = reply->silent_peers[i];
+        for (size_t j = 0; j < status->count; j++) {
+            const Torc__Wire__StatusReply *peer = status->nodes[j].reply;
+            if (peer != NULL && peer->node == silent->node && peer->initialised &&
+                peer->trouble[0] == '\0' && peer->uptime_ms > STARTED_MS)
+                problem_add(health, ADMIN_DEGRADED,
+                            "node %u has not heard node %u for %s, though both run: check the "
+                            "network between them, and that node %u finds node %u at its address",
+                            reply->node, peer->node, admin_duration(silent->silent_ms, text),
+                            peer->node, reply->node);
+        }
+    }
+}
+
+static void node_judge(const struct admin_status *status, const struct admin_status_node *node,
+                       struct admin_health *health)
+{
+    uint32_t id = admin_status_node_id(node);
+    if (node->younger)
+        return; /* births_judge reports this node. */
+    if (state_of(status->map, id) != CLUSTER_NODE_ACTIVE && replicas_on(status->map, id) > 0)
+        problem_add(health, ADMIN_DEGRADED,
+                    "node %u%s gives its replicas up, and still has %u; `torc-admin node drain %u` "
+                    "follows that, and says what blocks it",
+                    id, node->reply == NULL ? ", which is silent," : "",
+                    replicas_on(status->map, id), id);
+    if (node->reply == NULL && id != 0) {
+        silent_judge(status, node, health);
+        return;
+    }
+    if (node->reply == NULL) {
+        problem_add(health, ADMIN_DEGRADED, "the node at %s %s", node->address, node->reason);
+        return;
+    }
+    if (!node->reply->initialised)
+        problem_add(health, ADMIN_DEGRADED, "node %u at %s has no map%s", id, node->address,
+                    mapless_text(status, node->reply));
+    if (node->reply->trouble[0] != '\0')
+        problem_add(health, ADMIN_DEGRADED, "node %u at %s: %s", id, node->address,
+                    node->reply->trouble);
+    disk_judge(node, health);
+    measures_judge(status, node->reply, health);
+    for (size_t i = 0; i < node->reply->n_replicas; i++) {
+        const Torc__Wire__ReplicaStatus *replica = node->reply->replicas[i];
+        size_t leader_node;
+        if (replica->trouble[0] != '\0' && replica->rebuild == NULL &&
+            admin_status_leader(status, replica->group, &leader_node) != replica)
+            problem_add(health, ADMIN_DEGRADED, "node %u, group %u: %s", id, replica->group,
+                        replica->trouble);
+    }
+}
+
+static void births_judge(const struct admin_status *status, struct admin_health *health)
+{
+    char text[ADMIN_BIRTHS_TEXT_SIZE];
+    if (admin_births_text(status, text))
+        problem_add(health, ADMIN_DEGRADED, "%s", text);
+}
+
+bool admin_health_is_known(const struct admin_status *status)
+{
+    for (size_t i = 0; i < status->count; i++) {
+        if (status->nodes[i].reply != NULL)
+            return true;
+    }
+    return false;
+}
+
+static void groups_judge(const struct admin_status *status, struct admin_health *health)
+{
+    uint32_t group_max = admin_status_group_max(status);
+    for (uint32_t group = 0; group <= group_max; group++) {
+        if (admin_status_has_group(status, group))
+            group_judge(status, group, health);
+    }
+}
+
+/* Reminds the operator of paused moves: the cluster stays uneven until somebody resumes them. */
+static void pause_note(const struct admin_status *status, struct admin_health *health)
+{
+    const Torc__Wire__Map *map = status->map;
+    char waiting[ADMIN_NUMBER_SIZE];
+    if (map == NULL || map->moves == NULL || !map->moves->paused)
+        return;
+    uint32_t count = admin_ring_moves_left(map->ring);
+    snprintf(health->note, sizeof(health->note),
+             "moves between shards are paused, and %s %s; `torc-admin rebalance --resume` lets "
+             "them go on",
+             count == 0 ? "no" : admin_count(count, waiting),
+             count == 1 ? "vnode waits" : "vnodes wait");
+}
+
+const char *admin_loading_text(const Torc__Wire__Map *map, char text[ADMIN_LOADING_TEXT_SIZE])
+{
+    if (map == NULL || map->settings == NULL || map->settings->loading[0] == '\0')
+        return NULL;
+    snprintf(text, ADMIN_LOADING_TEXT_SIZE,
+             "the restore of %s has not ended, so keys may be missing, and clients get LOADING. If "
+             "the restore no longer runs, repeat it with the same backup. `torc-admin loading end` "
+             "opens the cluster as it is",
+             map->settings->loading);
+    return text;
+}
+
+static void loading_judge(const struct admin_status *status, struct admin_health *health)
+{
+    char text[ADMIN_LOADING_TEXT_SIZE];
+    if (admin_loading_text(status->map, text) != NULL)
+        problem_add(health, ADMIN_UNAVAILABLE, "%s", text);
+}
+
+void admin_health_judge(const struct admin_status *status, struct admin_health *ret_health)
+{
+    ret_health->state = ADMIN_HEALTHY;
+    ret_health->count = ret_health->left_out = 0;
+    ret_health->note[0] = '\0';
+    if (status->former_node != 0) /* Paused moves matter more, and overwrite this note. */
+        snprintf(ret_health->note, sizeof(ret_health->note),
+                 "node %u was removed from the cluster, and still runs: stop it, and delete its "
+                 "data directory",
+                 status->former_node);
+    pause_note(status, ret_health);
+    births_judge(status, ret_health);
+    loading_judge(status, ret_health);
+    if (admin_health_is_known(status))
+        groups_judge(status, ret_health);
+    else
+        problem_add(ret_health, ADMIN_UNAVAILABLE,
+                    "no node answers at the addresses that were asked. The cluster may serve at "
+                    "others: check the addresses, and whether the nodes run");
+    for (size_t i = 0; i < status->count; i++)
+        node_judge(status, &status->nodes[i], ret_health);
+}

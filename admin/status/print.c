@@ -1,0 +1,350 @@
+#include <inttypes.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "admin/status/health.h"
+#include "admin/cli/json.h"
+#include "admin/cli/protocols.h"
+#include "admin/status/rebuilds.h"
+#include "admin/cli/report.h"
+#include "admin/status/show.h"
+#include "cluster/map.h"
+
+enum { ROLE_FOLLOWER = 1, ROLE_CANDIDATE, ROLE_LEADER };
+
+/* Returns the cluster's id, or NULL if it is unknown. */
+static const char *cluster_text(const struct admin_status *status, char buffer[33])
+{
+    static const struct wire_id none;
+    return memcmp(&status->cluster, &none, sizeof(none)) == 0
+               ? NULL
+               : admin_id_text(status->cluster.bytes, WIRE_ID_SIZE, buffer);
+}
+
+/* Returns what is dangerous about the way that the cluster was made, or NULL. */
+static const char *warning_of(const struct admin_status *status)
+{
+    return status->map != NULL && status->map->commit == CLUSTER_COMMIT_THREE_PHASE
+               ? ADMIN_THREE_PHASE_WARNING
+               : NULL;
+}
+
+/* ---- Printing ---- */
+
+static const char *role_name(uint32_t role)
+{
+    return role == ROLE_LEADER      ? "leader"
+           : role == ROLE_CANDIDATE ? "candidate"
+           : role == ROLE_FOLLOWER  ? "follower"
+                                    : "none";
+}
+
+static void node_print(const struct admin_status_node *node, FILE *out)
+{
+    char storage[33], log[ADMIN_NUMBER_SIZE], uptime[ADMIN_NUMBER_SIZE], free[ADMIN_NUMBER_SIZE],
+        needed[ADMIN_NUMBER_SIZE];
+    const Torc__Wire__StatusReply *reply = node->reply;
+    if (reply == NULL) {
+        char id[12] = "?";
+        if (node->id != 0)
+            snprintf(id, sizeof(id), "%u", node->id);
+        fprintf(out, "%5s  %-24s %s\n", id, node->address, node->reason);
+        return;
+    }
+    /* Nodes of earlier versions do not report their disk. */
+    bool disk_known = reply->disk_needed_bytes > 0;
+    fprintf(out, "%5u  %-24s %-14s %10s  %11u  %6" PRIu64 "  %s  %10s  %10s%s\n", reply->node,
+            node->address, admin_duration(reply->uptime_ms, uptime),
+            admin_bytes(reply->log_bytes, log), reply->incarnation, reply->map_version,
+            admin_id_text(reply->storage.data, reply->storage.len, storage),
+            disk_known ? admin_bytes(reply->disk_free_bytes, free) : "-",
+            disk_known ? admin_bytes(reply->disk_needed_bytes, needed) : "-",
+            reply->initialised ? "" : "  no map yet");
+}
+
+/* Prints how far the background read of the node's files has come. */
+static void scrub_print(const Torc__Wire__StatusReply *reply, FILE *out)
+{
+    char ended[32] = "not yet", left[ADMIN_NUMBER_SIZE];
+    struct tm utc;
+    if (reply == NULL || reply->scrub_interval_ms == 0)
+        return;
+    time_t seconds = (time_t)(reply->scrubbed_ms / 1000);
+    if (seconds != 0 && gmtime_r(&seconds, &utc) != NULL)
+        strftime(ended, sizeof(ended), "%Y-%m-%dT%H:%M:%SZ", &utc);
+    fprintf(out, "files of node %u last read in full: %s", reply->node, ended);
+    if (reply->scrub_left_bytes > 0)
+        fprintf(out, "; %s left to read now", admin_bytes(reply->scrub_left_bytes, left));
+    fputc('\n', out);
+}
+
+/* Returns " (since 2026-01-02T03:04:05Z)", or "" if the time is unknown. */
+static const char *since_text(uint64_t since_ms, char *buffer, size_t buffer_size)
+{
+    struct tm utc;
+    time_t seconds = (time_t)(since_ms / 1000);
+    buffer[0] = '\0';
+    if (since_ms != 0 && gmtime_r(&seconds, &utc) != NULL)
+        strftime(buffer, buffer_size, " (since %Y-%m-%dT%H:%M:%SZ)", &utc);
+    return buffer;
+}
+
+static void replica_print(const Torc__Wire__StatusReply *reply,
+                          const Torc__Wire__ReplicaStatus *replica,
+                          const Torc__Wire__ReplicaStatus *leader, FILE *out)
+{
+    char generation[48] = "-", since[48];
+    if (replica->generation != NULL)
+        snprintf(generation, sizeof(generation), "%" PRIu64 ".%u.%u", replica->generation->round,
+                 replica->generation->node, replica->generation->incarnation);
+    uint64_t top = leader == NULL ? replica->decided : leader->decided;
+    uint64_t lag = top > replica->applied ? top - replica->applied : 0;
+    fprintf(out, "%5u  %4u  %-9s  %-10s  %10" PRIu64 "  %10" PRIu64 "  %8" PRIu64 "%s%s%s\n",
+            replica->group, reply->node, role_name(replica->role), generation, replica->decided,
+            replica->applied, lag, replica->trouble[0] == '\0' ? "" : "  ", replica->trouble,
+            replica->trouble[0] == '\0'
+                ? ""
+                : since_text(replica->trouble_since_ms, since, sizeof(since)));
+}
+
+/* Prints the replicas that are in the map but that no node reports. */
+static void missing_print(const struct admin_status *status, uint32_t id, FILE *out)
+{
+    const Torc__Wire__Group *group = admin_status_map_group(status, id);
+    for (size_t i = 0; group != NULL && i < group->n_replicas; i++) {
+        const Torc__Wire__Replica *replica = group->replicas[i];
+        const char *reason = admin_status_missing(status, id, replica);
+        if (reason != NULL)
+            fprintf(out, "%5u  %4u  %-9s  %-10s  %10s  %10s  %8s  its node %s\n", id, replica->node,
+                    "-", "-", "-", "-", "-", reason);
+    }
+}
+
+/* Prints the protocol of the placement group, and the groups that have another one. */
+static void protocols_print(const Torc__Wire__Map *map, FILE *out)
+{
+    uint32_t usual = map->groups[0]->consensus, last = usual;
+    fprintf(out, "\nconsensus: %s", admin_consensus_name(usual));
+    for (size_t i = 1; i < map->n_groups; i++) {
+        const Torc__Wire__Group *group = map->groups[i];
+        if (group->consensus == usual)
+            continue;
+        if (group->consensus != last)
+            fprintf(out, ", but %s in group", admin_consensus_name(group->consensus));
+        fprintf(out, "%s %u", group->consensus == last ? "," : "", group->id);
+        last = group->consensus;
+    }
+    fprintf(out, "; commit: %s\n", admin_commit_name(map->commit));
+}
+
+static void moves_print(const Torc__Wire__Map *map, FILE *out)
+{
+    char text[ADMIN_NUMBER_SIZE];
+    uint32_t count = admin_ring_moves_left(map->ring);
+    if (count > 0)
+        admin_print(out, "%s %s to move; `torc-admin move list` shows the progress\n",
+                    admin_count(count, text), count == 1 ? "vnode is" : "vnodes are");
+}
+
+static void health_print(const struct admin_status *status, FILE *out)
+{
+    static struct admin_health health;
+    admin_health_judge(status, &health);
+    if (admin_health_is_known(status))
+        fprintf(out, "\nthe cluster is %s\n", admin_health_name(health.state));
+    else
+        fprintf(out, "\nthe state of the cluster is not known\n");
+    for (size_t i = 0; i < health.count; i++)
+        admin_print(out, "  %s\n", health.problems[i]);
+    if (health.left_out > 0)
+        fprintf(out, "  and %zu more\n", health.left_out);
+    if (health.note[0] != '\0')
+        admin_print(out, "  note: %s\n", health.note);
+    if (warning_of(status) != NULL)
+        fprintf(out, "  warning: %s\n", warning_of(status));
+}
+
+void admin_status_print(const struct admin_status *status, FILE *out)
+{
+    char buffer[33];
+    const char *cluster = cluster_text(status, buffer);
+    fprintf(out, "cluster %s\n\n", cluster == NULL ? "?" : cluster);
+    fprintf(out, " node  %-24s %-14s %10s  %11s  %6s  %-32s  %10s  %10s\n", "address", "up", "log",
+            "incarnation", "epoch", "storage", "disk free", "needed");
+    for (size_t i = 0; i < status->count; i++)
+        node_print(&status->nodes[i], out);
+    for (size_t i = 0; i < status->count; i++)
+        scrub_print(status->nodes[i].reply, out);
+    fprintf(out, "\ngroup  node  %-9s  %-10s  %10s  %10s  %8s\n", "role", "ballot", "chosen",
+            "applied", "lag");
+    uint32_t group_max = admin_status_group_max(status);
+    for (uint32_t group = 0; group <= group_max; group++) {
+        size_t leader_node;
+        if (!admin_status_has_group(status, group))
+            continue;
+        const Torc__Wire__ReplicaStatus *leader = admin_status_leader(status, group, &leader_node);
+        for (size_t i = 0; i < status->count; i++) {
+            const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
+            for (size_t j = 0; reply != NULL && j < reply->n_replicas; j++) {
+                if (reply->replicas[j]->group == group)
+                    replica_print(reply, reply->replicas[j], leader, out);
+            }
+        }
+        missing_print(status, group, out);
+        if (leader == NULL && admin_health_is_known(status))
+            fprintf(out, "%5u  no leader serves it\n", group);
+    }
+    if (status->map != NULL) {
+        protocols_print(status->map, out);
+        moves_print(status->map, out);
+    }
+    health_print(status, out);
+}
+
+/* ---- For programs ---- */
+
+static json_t *replica_json(const Torc__Wire__StatusReply *reply,
+                            const Torc__Wire__ReplicaStatus *replica)
+{
+    json_t *generation =
+        replica->generation == NULL
+            ? json_null()
+            : json_pack("{s:I, s:I, s:I}", "round", (json_int_t)replica->generation->round, "node",
+                        (json_int_t)replica->generation->node, "incarnation",
+                        (json_int_t)replica->generation->incarnation);
+    return json_pack(
+        "{s:I, s:I, s:I, s:s, s:b, s:I, s:o, s:I, s:I, s:I, s:I, s:I, s:o, s:s, s:I, s:I, s:I}",
+        "group", (json_int_t)replica->group, "node", (json_int_t)reply->node, "replica",
+        (json_int_t)replica->replica, "role", role_name(replica->role), "serving",
+        (int)replica->serving, "leader", (json_int_t)replica->leader, "ballot", generation,
+        "chosen", (json_int_t)replica->decided, "applied", (json_int_t)replica->applied, "durable",
+        (json_int_t)replica->durable, "floor", (json_int_t)replica->floor, "clock",
+        (json_int_t)replica->clock, "state_hash", json_sprintf("%016" PRIx64, replica->state_hash),
+        "trouble", replica->trouble, "trouble_since_ms", (json_int_t)replica->trouble_since_ms,
+        "records_bytes", (json_int_t)replica->records_bytes, "inflight",
+        (json_int_t)replica->inflight);
+}
+
+/* The text may contain a path with any bytes, but JSON allows only UTF-8. */
+static json_t *text_json(const char *text)
+{
+    json_t *json = json_string(text);
+    return json != NULL ? json : json_string("(not UTF-8)");
+}
+
+static json_t *node_json(const struct admin_status_node *node)
+{
+    char storage[33];
+    const Torc__Wire__StatusReply *reply = node->reply;
+    if (reply == NULL)
+        return json_pack("{s:s, s:b, s:s, s:o}", "address", node->address, "answers", 0, "reason",
+                         node->reason, "node",
+                         node->id == 0 ? json_null() : json_integer((json_int_t)node->id));
+    json_t *json = json_pack(
+        "{s:s, s:b, s:I, s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:s, s:b, s:I, s:I, s:b, s:o}",
+        "address", node->address, "answers", 1, "node", (json_int_t)reply->node, "storage",
+        admin_id_text(reply->storage.data, reply->storage.len, storage), "incarnation",
+        (json_int_t)reply->incarnation, "epoch", (json_int_t)reply->map_version, "map_version",
+        (json_int_t)reply->map_version, "log_bytes", (json_int_t)reply->log_bytes, "log_batches",
+        (json_int_t)reply->log_batches, "log_syncs", (json_int_t)reply->log_syncs, "uptime_ms",
+        (json_int_t)reply->uptime_ms, "version", reply->version, "initialised",
+        (int)reply->initialised, "disk_free_bytes", (json_int_t)reply->disk_free_bytes,
+        "disk_needed_bytes", (json_int_t)reply->disk_needed_bytes, "disk_full",
+        (int)reply->disk_full, "trouble", text_json(reply->trouble));
+    json_object_update_new(json, json_pack("{s:I, s:I, s:I}", "scrub_interval_ms",
+                                           (json_int_t)reply->scrub_interval_ms, "scrubbed_ms",
+                                           (json_int_t)reply->scrubbed_ms, "scrub_left_bytes",
+                                           (json_int_t)reply->scrub_left_bytes));
+    struct admin_rebuilds rebuilds = {0};
+    admin_rebuilds_add(&rebuilds, reply);
+    json_object_update_new(json, json_pack("{s:I, s:I, s:b, s:I, s:I, s:I}", "disk_ms",
+                                           (json_int_t)reply->disk_ms, "link_ms",
+                                           (json_int_t)reply->link_ms, "slow", (int)reply->slow,
+                                           "clock_ahead_ms", (json_int_t)reply->clock_ahead_ms,
+                                           "rebuilds", (json_int_t)rebuilds.count,
+                                           "rebuilds_left_ms", (json_int_t)rebuilds.left_ms));
+    return json;
+}
+
+/* Lists the replicas that no node reports. The field "replicas" does not have them. */
+static json_t *missing_json(const struct admin_status *status, uint32_t id)
+{
+    const Torc__Wire__Group *group = admin_status_map_group(status, id);
+    json_t *list = json_array();
+    for (size_t i = 0; group != NULL && i < group->n_replicas; i++) {
+        const Torc__Wire__Replica *replica = group->replicas[i];
+        const char *reason = admin_status_missing(status, id, replica);
+        if (reason != NULL)
+            json_array_append_new(list,
+                                  json_pack("{s:I, s:I, s:s}", "node", (json_int_t)replica->node,
+                                            "replica", (json_int_t)replica->id, "reason", reason));
+    }
+    return list;
+}
+
+static json_t *problems_json(const struct admin_health *health)
+{
+    json_t *list = json_array();
+    for (size_t i = 0; i < health->count; i++)
+        json_array_append_new(list, text_json(health->problems[i]));
+    return list;
+}
+
+static json_t *notes_json(const struct admin_health *health)
+{
+    json_t *list = json_array();
+    if (health->note[0] != '\0')
+        json_array_append_new(list, json_string(health->note));
+    return list;
+}
+
+static json_t *warnings_json(const struct admin_status *status)
+{
+    return warning_of(status) == NULL ? json_array() : json_pack("[s]", warning_of(status));
+}
+
+static json_t *group_json(const struct admin_status *status, uint32_t group)
+{
+    size_t leader_node = 0;
+    const Torc__Wire__ReplicaStatus *leader = admin_status_leader(status, group, &leader_node);
+    json_t *replicas = json_array();
+    for (size_t i = 0; i < status->count; i++) {
+        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
+        for (size_t j = 0; reply != NULL && j < reply->n_replicas; j++) {
+            if (reply->replicas[j]->group == group)
+                json_array_append_new(replicas, replica_json(reply, reply->replicas[j]));
+        }
+    }
+    const Torc__Wire__Group *mapped = admin_status_map_group(status, group);
+    return json_pack("{s:I, s:s?, s:o, s:o, s:o}", "group", (json_int_t)group, "consensus",
+                     mapped == NULL ? NULL : admin_consensus_name(mapped->consensus), "leader",
+                     leader == NULL
+                         ? json_null()
+                         : json_integer((json_int_t)status->nodes[leader_node].reply->node),
+                     "replicas", replicas, "missing", missing_json(status, group));
+}
+
+void admin_status_print_json(const struct admin_status *status, FILE *out)
+{
+    static struct admin_health health;
+    char buffer[33];
+    const char *cluster = cluster_text(status, buffer);
+    json_t *nodes = json_array(), *groups = json_array();
+    for (size_t i = 0; i < status->count; i++)
+        json_array_append_new(nodes, node_json(&status->nodes[i]));
+    uint32_t group_max = admin_status_group_max(status);
+    for (uint32_t group = 0; group <= group_max; group++) {
+        if (admin_status_has_group(status, group))
+            json_array_append_new(groups, group_json(status, group));
+    }
+    admin_health_judge(status, &health);
+    json_t *json = json_pack("{s:o, s:o, s:o, s:s, s:o, s:o, s:o, s:s?}", "cluster",
+                             cluster == NULL ? json_null() : json_string(cluster), "nodes", nodes,
+                             "groups", groups, "health", admin_health_name(health.state),
+                             "problems", problems_json(&health), "notes", notes_json(&health),
+                             "warnings", warnings_json(status), "commit",
+                             status->map == NULL ? NULL : admin_commit_name(status->map->commit));
+    admin_json_write(json, JSON_INDENT(2), out);
+}

@@ -1,0 +1,28 @@
+load("//tests:defs.bzl", "torc_unit_test")
+
+torc_unit_test(
+    name = "archive_test",
+    data = ["//tests/released:backups"],
+    deps = [
+        "//admin/backup:archive",
+        "//tests/lib:scratch",
+    ],
+)
+
+torc_unit_test(
+    name = "extract_test",
+    deps = [
+        "//admin/backup",
+        "//ring",
+        "//tests/lib:trio_map",
+        "//tests/lib:trio_txn",
+    ],
+)
+
+torc_unit_test(
+    name = "spread_test",
+    deps = [
+        "//admin/backup",
+        "//ring",
+    ],
+)

@@ -1,0 +1,37 @@
+load("//tests:defs.bzl", "torc_unit_test")
+
+[
+    torc_unit_test(
+        name = name,
+        deps = ["//admin/cli"],
+    )
+    for name in [
+        "agree_test",
+        "options_test",
+        "progress_test",
+        "protocols_test",
+        "report_test",
+        "speed_test",
+    ]
+]
+
+torc_unit_test(
+    name = "json_test",
+    deps = [
+        "//admin/cli",
+        "//admin/rebalance",
+        "//admin/settings",
+        "//admin/shards",
+        "//admin/status",
+        "//admin/verify",
+        "//tests/unit/admin:mock",
+    ],
+)
+
+torc_unit_test(
+    name = "limit_options_test",
+    deps = [
+        "//admin/cli",
+        "//admin/init",
+    ],
+)

@@ -1,0 +1,78 @@
+#include "admin/cli/report.h"
+
+#include <criterion/criterion.h>
+#include <stdlib.h>
+
+/* Checks what admin_print makes of a text. */
+static void expect_print(const char *text, const char *printed)
+{
+    char *output;
+    size_t size;
+    FILE *out = open_memstream(&output, &size);
+    admin_print(out, "%s", text);
+    fclose(out);
+    cr_assert_str_eq(output, printed);
+    free(output);
+}
+
+/* Commands in a text reach the cluster that this command line names. Other text stays. */
+Test(report, suggested_commands_reach_the_same_cluster)
+{
+    expect_print("`torc-admin status` says more\n", "`torc-admin status` says more\n");
+    admin_cluster_option_add("--dir", "other");
+    admin_cluster_option_add("--dir", "it's here");
+    expect_print("a ` `torc-admin shard remove 4` or `--yes` or `torc-admin status`",
+                 "a ` `torc-admin shard remove 4 --dir 'it'\\''s here'` or `--yes` or "
+                 "`torc-admin status --dir 'it'\\''s here'`");
+    expect_print("`torc-admin dev up --dir x` makes one", "`torc-admin dev up --dir x` makes one");
+    expect_print("`torc-admin not closed", "`torc-admin not closed");
+    admin_cluster_option_add("--nodes", "tcp://10.0.0.1:7380,tcp://10.0.0.2:7380");
+    admin_cluster_option_add("--dir", ".torc"); /* The default needs no option. */
+    expect_print("`torc-admin rebalance`",
+                 "`torc-admin rebalance --nodes tcp://10.0.0.1:7380,tcp://10.0.0.2:7380`");
+    expect_print("`torc-admin dev ps` or `torc-admin init`",
+                 "`torc-admin dev ps` or `torc-admin init`");
+}
+
+/* Users of ./dev read commands of ./dev, in errors too. */
+Test(report, suggested_commands_are_as_typed)
+{
+    setenv("TORC_DEV", "1", 1);
+    admin_cluster_option_add("--dir", "x");
+    expect_print("`torc-admin dev ps`, `torc-admin status`, `torc-admin rebalance`",
+                 "`./dev ps --dir x`, `./dev status --dir x`, `./dev admin -- rebalance --dir x`");
+    admin_fail("nothing leads; `torc-admin status` says more");
+    cr_assert_str_eq(admin_said(), "nothing leads; `./dev status --dir x` says more");
+}
+
+/* Numbers are formatted for people. */
+Test(report, numbers_are_readable)
+{
+    char buffer[ADMIN_NUMBER_SIZE];
+    cr_assert_str_eq(admin_count(0, buffer), "0");
+    cr_assert_str_eq(admin_count(999, buffer), "999");
+    cr_assert_str_eq(admin_count(1000, buffer), "1,000");
+    cr_assert_str_eq(admin_count(UINT64_MAX, buffer), "18,446,744,073,709,551,615");
+    cr_assert_str_eq(admin_bytes(1023, buffer), "1023 B");
+    cr_assert_str_eq(admin_bytes(1536, buffer), "1.5 KiB");
+    cr_assert_str_eq(admin_bytes(1048575, buffer), "1.0 MiB");
+    cr_assert_str_eq(admin_bytes(UINT64_MAX, buffer), "16.0 EiB");
+    cr_assert_str_eq(admin_duration(1500, buffer), "1.5 s");
+    cr_assert_str_eq(admin_duration(95000, buffer), "1 min 35 s");
+    cr_assert_str_eq(admin_duration(7260000, buffer), "2 h 1 min");
+}
+
+/* The clock does not go back, and a wait takes at least its time. */
+Test(report, waits_are_at_least_as_long)
+{
+    uint64_t before_ms = admin_now_ms();
+    admin_sleep_ms(30);
+    cr_assert_geq(admin_now_ms(), before_ms + 30);
+}
+
+/* The exit statuses of the two kinds of failure differ. */
+Test(report, failures_have_their_status)
+{
+    cr_assert_eq(admin_fail("%s", "did not work"), 1);
+    cr_assert_eq(admin_refuse("%s", "was wrong"), 2);
+}

@@ -1,0 +1,45 @@
+load("//tests:defs.bzl", "torc_unit_test")
+
+torc_unit_test(
+    name = "births_test",
+    deps = [
+        "//admin/client",
+        "//admin/status",
+    ],
+)
+
+torc_unit_test(
+    name = "dev_file_test",
+    deps = [
+        "//admin/client",
+        "//tests/lib:scratch",
+    ],
+)
+
+[
+    torc_unit_test(
+        name = name,
+        deps = [
+            "//admin/client",
+            "//tests/unit/admin:mock",
+        ],
+    )
+    for name in [
+        "look_test",
+        "read_test",
+        "size_test",
+    ]
+]
+
+torc_unit_test(
+    name = "status_test",
+    deps = [
+        "//admin/client",
+        "//tests/unit/admin:three_nodes",
+    ],
+)
+
+torc_unit_test(
+    name = "target_test",
+    deps = ["//admin/client"],
+)

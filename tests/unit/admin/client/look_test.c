@@ -1,0 +1,84 @@
+#include "admin/client/look.h"
+
+#include <criterion/criterion.h>
+#include <netinet/in.h>
+#include <stdio.h>
+#include <sys/socket.h>
+
+#include "admin/cli/report.h"
+#include "tests/unit/admin/mock.h"
+
+/* A cluster that answers gives its map and its statuses. No answer is an error. */
+Test(look, map_and_statuses_are_gathered, .timeout = 60)
+{
+    static const struct mock_options options = {.shards = 3};
+    static struct mock mock;
+    static struct admin_status status;
+    static struct admin_target target;
+    struct admin_target_options where = {"tcp://127.0.0.1:1", NULL};
+    cr_assert_eq(admin_look(&where, &target, &status), 1);
+    mock_start(&mock, &options);
+    where.nodes = mock.address;
+    cr_assert_eq(admin_look(&where, &target, &status), 0);
+    cr_assert_eq(status.map->n_groups, 4);
+    cr_assert_eq(status.count, 1);
+    cr_assert_not_null(status.nodes[0].reply);
+    admin_status_free(&status);
+    mock_stop(&mock);
+}
+
+/* Returns the port of a socket that accepts connections and never answers. */
+static unsigned silent_port(void)
+{
+    struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
+    socklen_t size = sizeof(address);
+    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    cr_assert(fd >= 0 && bind(fd, (struct sockaddr *)&address, size) == 0 && listen(fd, 8) == 0);
+    cr_assert_eq(getsockname(fd, (struct sockaddr *)&address, &size), 0);
+    return ntohs(address.sin_port);
+}
+
+/* Operators need an answer most when many nodes are down. */
+Test(look, silent_nodes_are_awaited_together, .timeout = 60)
+{
+    enum { SILENT = 12 };
+    static const struct mock_options options = {.shards = 3};
+    static struct mock mock;
+    static struct admin_status status;
+    static struct admin_target target;
+    char nodes[1024];
+    size_t size = 0;
+    mock_start(&mock, &options);
+    for (int i = 0; i < SILENT; i++)
+        size += (size_t)snprintf(nodes + size, sizeof(nodes) - size, "tcp://127.0.0.1:%u,",
+                                 silent_port());
+    snprintf(nodes + size, sizeof(nodes) - size, "%s", mock.address);
+    uint64_t began_ms = admin_now_ms();
+    cr_assert_eq(admin_look(&(struct admin_target_options){nodes, NULL}, &target, &status), 0);
+    cr_assert_lt(admin_now_ms() - began_ms, 10000);
+    cr_assert_str_eq(status.nodes[0].reason, "does not answer");
+    cr_assert_not_null(status.nodes[SILENT].reply);
+    admin_status_free(&status);
+    mock_stop(&mock);
+}
+
+/* A map with a damaged ring is refused. */
+Test(look, damaged_maps_are_refused, .timeout = 60)
+{
+    static const struct mock_options options = {.shards = 3};
+    static struct mock mock;
+    static struct admin_status status;
+    static struct admin_target target;
+    mock_start(&mock, &options);
+    struct admin_target_options where = {mock.address, NULL};
+    mock.map->ring->n_owners--;
+    cr_assert_eq(admin_look(&where, &target, &status), 1);
+    mock.map->ring->n_owners++;
+    size_t targets = mock.map->ring->n_targets;
+    mock.map->ring->n_targets = 3;
+    cr_assert_eq(admin_look(&where, &target, &status), 1);
+    mock.map->ring->n_targets = targets;
+    mock.map->ring->epochs[0] = 0; /* Only the rules of cluster/map.h forbid this. */
+    cr_assert_eq(admin_look(&where, &target, &status), 1);
+    mock_stop(&mock);
+}

@@ -1,0 +1,97 @@
+#include "admin/client/status.h"
+
+#include <criterion/criterion.h>
+#include <string.h>
+
+#include "tests/unit/admin/three_nodes.h"
+
+/* If every group has a leader that serves, there is no flaw. */
+Test(status, served_when_every_group_has_a_leader, .init = set_up)
+{
+    char flaw[1024];
+    size_t node;
+    lead(0, 0, 2);
+    lead(2, 1, 2);
+    cr_assert_null(admin_status_flaw(&status, 1, flaw, sizeof(flaw)));
+    cr_assert_eq(admin_status_leader(&status, 1, &node), &replicas[2][1]);
+    cr_assert_eq(node, 2);
+    cr_assert_eq(admin_status_group_max(&status), 1);
+}
+
+/* A group is not served if its leader does not serve yet, or if no node reports the group. */
+Test(status, a_leader_that_does_not_serve_is_none, .init = set_up)
+{
+    char flaw[1024];
+    lead(0, 0, 2);
+    lead(2, 1, 2);
+    replicas[2][1].serving = 0;
+    cr_assert_str_eq(admin_status_flaw(&status, 1, flaw, sizeof(flaw)),
+                     "group 1 has no leader that serves");
+    replicas[2][1].serving = 1;
+    cr_assert_str_eq(admin_status_flaw(&status, 2, flaw, sizeof(flaw)),
+                     "group 2 has no leader that serves");
+}
+
+/* If two replicas claim to lead, the one with the higher generation does. */
+Test(status, a_deposed_leader_does_not_count, .init = set_up)
+{
+    size_t node;
+    lead(0, 1, 2);
+    lead(1, 1, 5);
+    lead(2, 1, 3);
+    cr_assert_eq(admin_status_leader(&status, 1, &node), &replicas[1][1]);
+    cr_assert_eq(node, 1);
+}
+
+/* The flaw has the troubles that nodes report. */
+Test(status, a_flaw_names_the_troubles, .init = set_up)
+{
+    static char trouble[] = "needs rebuild";
+    char flaw[1024];
+    lead(0, 0, 2);
+    status.nodes[1].reply = NULL;
+    status.nodes[1].reason = "does not answer";
+    replies[0].initialised = 0;
+    replicas[2][1].trouble = trouble;
+    cr_assert_str_eq(
+        admin_status_flaw(&status, 1, flaw, sizeof(flaw)),
+        "group 1 has no leader that serves; the node at tcp://127.0.0.1:7380 has no map "
+        "yet; the node at tcp://127.0.0.1:7380 does not answer; node 3, group 1: needs "
+        "rebuild");
+    char small[20];
+    admin_status_flaw(&status, 1, small, sizeof(small));
+    cr_assert_eq(strlen(small), sizeof(small) - 1);
+}
+
+/* If the cluster is unknown, the first node that answers decides which one is meant. */
+Test(status, nodes_are_of_one_cluster)
+{
+    struct wire_id cluster = {{0}}, one = {{1}}, two = {{2}};
+    cr_assert(admin_status_belongs(&cluster, &one));
+    cr_assert_eq(memcmp(&cluster, &one, sizeof(one)), 0);
+    cr_assert(admin_status_belongs(&cluster, &one));
+    cr_assert_not(admin_status_belongs(&cluster, &two));
+    cr_assert_eq(memcmp(&cluster, &one, sizeof(one)), 0);
+}
+
+/* A removed group is not shown, and not reported as missing. */
+Test(status, removed_groups_are_left_out, .init = set_up)
+{
+    static Torc__Wire__Group members[2], *groups[] = {&members[0], &members[1]};
+    static Torc__Wire__Map map = TORC__WIRE__MAP__INIT;
+    char flaw[1024];
+    for (uint32_t i = 0; i < 2; i++) {
+        torc__wire__group__init(&members[i]);
+        members[i].id = 2 * i;
+    }
+    map.groups = groups;
+    map.n_groups = 2;
+    status.map = &map;
+    lead(0, 0, 2);
+    cr_assert(admin_status_has_group(&status, 2));
+    cr_assert_not(admin_status_has_group(&status, 1));
+    cr_assert_str_eq(admin_status_flaw(&status, 2, flaw, sizeof(flaw)),
+                     "group 2 has no leader that serves");
+    map.n_groups = 1;
+    cr_assert_null(admin_status_flaw(&status, 2, flaw, sizeof(flaw)));
+}

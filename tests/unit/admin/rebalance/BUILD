@@ -1,0 +1,46 @@
+load("//tests:defs.bzl", "torc_unit_test")
+
+[
+    torc_unit_test(
+        name = name,
+        deps = [
+            "//admin/rebalance",
+            "//ring",
+            "//tests/unit/admin:mock",
+        ],
+    )
+    for name in [
+        "explain_test",
+        "move_compare_test",
+    ]
+]
+
+[
+    torc_unit_test(
+        name = name,
+        deps = [
+            "//admin/rebalance",
+            "//tests/unit/admin:mock",
+        ],
+    )
+    for name in [
+        "move_list_test",
+        "rebalance_test",
+        "ring_plan_test",
+        "watch_test",
+    ]
+]
+
+[
+    torc_unit_test(
+        name = name,
+        deps = ["//admin/rebalance"],
+    )
+    for name in [
+        "moves_test",
+        "pace_test",
+        "past_moves_test",
+        "plan_test",
+        "time_left_test",
+    ]
+]

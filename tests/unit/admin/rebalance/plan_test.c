@@ -1,0 +1,211 @@
+#include "admin/rebalance/plan.h"
+
+#include <criterion/criterion.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { VNODES = 64, SHARDS_MAX = 5 };
+
+static Torc__Wire__Map map;
+static Torc__Wire__Ring ring;
+static Torc__Wire__Group groups[SHARDS_MAX + 1], *group_pointers[SHARDS_MAX + 1];
+static uint32_t owners[VNODES], targets[VNODES];
+static char text[ADMIN_PLAN_TEXT_SIZE];
+static struct admin_plan plan;
+static const struct admin_weights no_weights;
+
+/* Makes a map with shards 1 to `shards`. The vnodes belong in turn to the first `owning` of
+ * them. */
+static void map_make(uint32_t shards, uint32_t owning)
+{
+    torc__wire__map__init(&map);
+    torc__wire__ring__init(&ring);
+    for (uint32_t i = 0; i <= shards; i++) {
+        torc__wire__group__init(&groups[i]);
+        groups[i].id = i;
+        group_pointers[i] = &groups[i];
+    }
+    for (uint32_t v = 0; v < VNODES; v++)
+        owners[v] = targets[v] = 1 + v % owning;
+    map.version = 7;
+    map.n_groups = shards + 1;
+    map.groups = group_pointers;
+    map.ring = &ring;
+    ring.vnode_bits = 6;
+    ring.n_owners = ring.n_targets = VNODES;
+    ring.owners = owners;
+    ring.targets = targets;
+}
+
+static void make(const struct admin_weights *weights)
+{
+    const char *flaw = admin_plan_make(&map, weights, &plan, text);
+    cr_assert_null(flaw, "%s", flaw);
+}
+
+/* A new fourth shard gets a quarter of the vnodes, from all others. */
+Test(plan, a_new_shard_gets_its_share)
+{
+    map_make(4, 3);
+    make(&no_weights);
+    cr_assert_eq(plan.map_version, 7);
+    cr_assert_eq(plan.moves, 16);
+    cr_assert_eq(plan.changes, 16);
+    cr_assert_eq(plan.shards[3].gets, 16);
+    cr_assert_eq(plan.shards[0].owns, 22);
+    cr_assert_eq(plan.shards[0].gives, 6);
+    admin_plan_free(&plan);
+}
+
+/* Maps of the first release have no targets, so no vnode moves. */
+Test(plan, a_map_without_targets_is_at_rest)
+{
+    map_make(2, 2);
+    ring.n_targets = 0;
+    make(&no_weights);
+    cr_assert_eq(plan.moves, 0);
+    cr_assert_eq(plan.changes, 0);
+    admin_plan_free(&plan);
+}
+
+/* Vnodes that already move to the planned shard are no changes. So a repeated plan has no
+ * changes. */
+Test(plan, ordered_moves_are_not_planned_again)
+{
+    map_make(4, 3);
+    make(&no_weights);
+    memcpy(targets, plan.targets, sizeof(targets));
+    admin_plan_free(&plan);
+    make(&no_weights);
+    cr_assert_eq(plan.moves, 16);
+    cr_assert_eq(plan.changes, 0);
+    admin_plan_free(&plan);
+    admin_plan_stay(&map, &plan);
+    cr_assert_eq(plan.moves, 0);
+    cr_assert_eq(plan.changes, 16);
+    admin_plan_free(&plan);
+}
+
+/* Weights change the shares. Weight 0 empties a shard. */
+Test(plan, weights_change_the_shares)
+{
+    struct admin_weights weights = {.count = 0};
+    map_make(3, 3);
+    cr_assert(admin_weights_add(&weights, "2=2"));
+    cr_assert(admin_weights_add(&weights, "3=0"));
+    make(&weights);
+    cr_assert_eq(plan.shards[2].gives, plan.shards[2].owns);
+    cr_assert_eq(plan.shards[1].owns + plan.shards[1].gets, 42);
+    admin_plan_free(&plan);
+    cr_assert_not(admin_weights_add(&weights, "2"));
+    cr_assert_not(admin_weights_add(&weights, "2="));
+    cr_assert_not(admin_weights_add(&weights, "=2"));
+    cr_assert_not(admin_weights_add(&weights, "2=2x"));
+    cr_assert_not(admin_weights_add(&weights, "2=99999999999"));
+}
+
+/* A shard that is being emptied gets no vnodes, unless the command gives it a weight. */
+Test(plan, a_shard_that_is_emptied_gets_nothing)
+{
+    struct admin_weights weights = {.count = 0};
+    map_make(3, 3);
+    for (uint32_t v = 0; v < VNODES; v++)
+        targets[v] = owners[v] == 3 ? 1 + v % 2 : owners[v];
+    make(&no_weights);
+    cr_assert(plan.shards[2].emptied);
+    cr_assert_eq(plan.shards[2].gives, plan.shards[2].owns);
+    admin_plan_free(&plan);
+    cr_assert(admin_weights_add(&weights, "3=1"));
+    make(&weights);
+    cr_assert_not(plan.shards[2].emptied);
+    cr_assert_eq(plan.moves, 0);
+    admin_plan_free(&plan);
+}
+
+/* An impossible plan is refused with the reason. */
+Test(plan, impossible_plans_are_refused)
+{
+    struct admin_weights weights = {.count = 0};
+    map_make(2, 2);
+    cr_assert(admin_weights_add(&weights, "5=1"));
+    cr_assert_str_eq(admin_plan_make(&map, &weights, &plan, text),
+                     "there is no shard 5; the cluster has 1, 2");
+    weights.count = 0;
+    cr_assert(admin_weights_add(&weights, "1=0"));
+    cr_assert(admin_weights_add(&weights, "2=0"));
+    cr_assert_str_eq(admin_plan_make(&map, &weights, &plan, text),
+                     "every shard has the weight 0; at least one must keep the data");
+    owners[3] = 9;
+    cr_assert_str_eq(admin_plan_make(&map, &no_weights, &plan, text),
+                     "vnode 3 belongs to group 9, which does not exist");
+}
+
+static void sizes_set(uint64_t keys, uint64_t bytes)
+{
+    for (size_t i = 0; i < plan.shard_count; i++)
+        plan.shards[i].size = (struct admin_size){true, keys, bytes};
+}
+
+/* All shards send at the same time. So the shard that sends the most determines the duration. */
+Test(plan, the_forecast_follows_sizes_and_rate)
+{
+    map_make(2, 1);
+    make(&no_weights);
+    struct admin_plan_forecast forecast = admin_plan_forecast(&plan, 1000);
+    cr_assert_not(forecast.size_known);
+    cr_assert_not(forecast.time_known);
+    sizes_set(640, 64000);
+    forecast = admin_plan_forecast(&plan, 1000);
+    cr_assert(forecast.size_known && forecast.time_known);
+    cr_assert_eq(forecast.keys, 320);
+    cr_assert_eq(forecast.bytes, 32000);
+    uint64_t cost = (32000 + 320 * MOVE_PACE_ROW_COST) * 5 / 4 + 32 * MOVE_PACE_VNODE_COST;
+    cr_assert_eq(forecast.ms, cost);
+    /* Without a limit, the leader's processors set the rate, if it reports them. */
+    cr_assert_eq(admin_plan_forecast(&plan, 0).ms, cost * 1000 / MOVE_PACE_RATE_MAX);
+    plan.shards[0].load.processors.count = 1;
+    cr_assert_eq(admin_plan_forecast(&plan, 0).ms, cost * 1000 / MOVE_PACE_PROCESSOR_RATE);
+    /* Beside clients copies begin slowly. */
+    plan.shards[0].load.writing_percent = 100;
+    cr_assert_gt(admin_plan_forecast(&plan, 0).ms, cost * 1000 / MOVE_PACE_RATE_MIN);
+    admin_plan_free(&plan);
+}
+
+/* The text shows how many vnodes each shard gives and gets, and how long that takes. */
+Test(plan, text_shows_the_moves_of_each_shard)
+{
+    char *printed;
+    size_t size;
+    map_make(3, 2);
+    make(&no_weights);
+    sizes_set(6400, 1 << 20);
+    struct admin_plan_forecast forecast = admin_plan_forecast(&plan, 1 << 20);
+    FILE *out = open_memstream(&printed, &size);
+    admin_plan_print(&plan, &forecast, out);
+    fclose(out);
+    cr_assert_str_eq(printed,
+                     "shard  vnodes    then                data now\n"
+                     "    1      32      22  gives 10      about 6,400 keys, 1.0 MiB\n"
+                     "    2      32      21  gives 11      about 6,400 keys, 1.0 MiB\n"
+                     "    3       0      21  gets  21      about 6,400 keys, 1.0 MiB\n"
+                     "\n"
+                     "21 of 64 vnodes move: about 4,200 keys, 672.0 KiB, in about 0.8 s.\n",
+                     "%s", printed);
+    free(printed);
+    out = open_memstream(&printed, &size);
+    admin_plan_print_outcome(&forecast,
+                             &(struct admin_plan_forecast){.time_known = true, .ms = 900}, out);
+    fclose(out);
+    cr_assert_str_eq(printed,
+                     "about      expected      measured\n"
+                     "keys          4,200             ?\n"
+                     "data      672.0 KiB             ?\n"
+                     "time          0.8 s         0.9 s\n",
+                     "%s", printed);
+    free(printed);
+    json_t *json = admin_plan_json(&plan, &forecast);
+    cr_assert_eq(json_integer_value(json_object_get(json, "moves")), 21);
+    cr_assert_eq(json_array_size(json_object_get(json, "moving")), 21);
+    json_decref(json);
+    admin_plan_free(&plan);
+}

@@ -1,0 +1,20 @@
+load("//tests:defs.bzl", "torc_unit_test")
+
+[
+    torc_unit_test(
+        name = name,
+        deps = ["//admin/status"],
+    )
+    for name in [
+        "health_test",
+        "rebuilds_test",
+    ]
+]
+
+torc_unit_test(
+    name = "show_test",
+    deps = [
+        "//admin/status",
+        "//tests/unit/admin:three_nodes",
+    ],
+)

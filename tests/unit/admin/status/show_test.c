@@ -1,0 +1,138 @@
+#include "admin/status/show.h"
+
+#include <criterion/criterion.h>
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "tests/unit/admin/three_nodes.h"
+
+/* Programs find groups with their leaders and replicas, and nodes that do not answer. */
+Test(show, json_has_nodes_and_groups, .init = set_up)
+{
+    char *text;
+    size_t size;
+    lead(2, 1, 2);
+    status.nodes[0].reply = NULL;
+    status.nodes[0].reason = "does not answer";
+    FILE *out = open_memstream(&text, &size);
+    admin_status_print_json(&status, out);
+    fclose(out);
+    json_t *json = json_loads(text, 0, NULL), *groups = json_object_get(json, "groups");
+    cr_assert_eq(json_array_size(json_object_get(json, "nodes")), 3);
+    cr_assert(json_is_null(json_object_get(json, "cluster")));
+    cr_assert(json_is_false(
+        json_object_get(json_array_get(json_object_get(json, "nodes"), 0), "answers")));
+    cr_assert_eq(json_array_size(groups), 2);
+    cr_assert(json_is_null(json_object_get(json_array_get(groups, 0), "leader")));
+    cr_assert_eq(json_integer_value(json_object_get(json_array_get(groups, 1), "leader")), 3);
+    cr_assert_eq(json_array_size(json_object_get(json_array_get(groups, 1), "replicas")), 2);
+    json_decref(json);
+    free(text);
+}
+
+/* The map has the id and the replicas of a node that does not answer. */
+Test(show, silent_nodes_keep_id_and_replicas, .init = set_up)
+{
+    static Torc__Wire__Replica member = TORC__WIRE__REPLICA__INIT, *members[] = {&member};
+    static Torc__Wire__Group group = TORC__WIRE__GROUP__INIT, *groups[] = {&group};
+    static Torc__Wire__Map map = TORC__WIRE__MAP__INIT;
+    char *text;
+    size_t size;
+    member.id = 6;
+    member.node = 3;
+    group.id = 1;
+    group.n_replicas = 1;
+    group.replicas = members;
+    map.n_groups = 1;
+    map.groups = groups;
+    status.map = &map;
+    status.nodes[2] = (struct admin_status_node){
+        .address = "tcp://127.0.0.1:7382", .reason = "does not answer", .id = 3};
+    FILE *out = open_memstream(&text, &size);
+    admin_status_print(&status, out);
+    fclose(out);
+    cr_assert_not_null(strstr(text, "\n    3  tcp://127.0.0.1:7382     does not answer\n"), "%s",
+                       text);
+    cr_assert_not_null(strstr(text, "its node does not answer"), "%s", text);
+    free(text);
+    out = open_memstream(&text, &size);
+    admin_status_print_json(&status, out);
+    fclose(out);
+    json_t *json = json_loads(text, 0, NULL);
+    json_t *node = json_array_get(json_object_get(json, "nodes"), 2);
+    json_t *missing =
+        json_object_get(json_array_get(json_object_get(json, "groups"), 1), "missing");
+    cr_assert_eq(json_integer_value(json_object_get(node, "node")), 3);
+    cr_assert_eq(json_array_size(missing), 1);
+    cr_assert_eq(json_integer_value(json_object_get(json_array_get(missing, 0), "replica")), 6);
+    cr_assert_str_eq(json_string_value(json_object_get(json, "health")), "unavailable");
+    json_decref(json);
+    free(text);
+}
+
+/* People see how far a replica is behind the leader, and its trouble. */
+Test(show, text_shows_lag_and_trouble, .init = set_up)
+{
+    static char trouble[] = "fell behind";
+    char *text;
+    size_t size;
+    lead(0, 1, 2);
+    replicas[0][1].decided = replicas[0][1].applied = 107;
+    replicas[1][1].decided = replicas[1][1].applied = 65;
+    replicas[1][1].trouble = trouble;
+    FILE *out = open_memstream(&text, &size);
+    admin_status_print(&status, out);
+    fclose(out);
+    cr_assert_not_null(strstr(text, "65        42  fell behind"), "%s", text);
+    cr_assert_not_null(strstr(text, "0  no leader serves it"), "%s", text);
+    free(text);
+}
+
+/* Each node has its free and needed disk space, or "-" if it does not report them. */
+Test(show, disks_are_shown, .init = set_up)
+{
+    char *text;
+    size_t size;
+    replies[0].disk_free_bytes = UINT64_C(5) << 30;
+    replies[0].disk_needed_bytes = UINT64_C(2) << 30;
+    FILE *out = open_memstream(&text, &size);
+    admin_status_print(&status, out);
+    fclose(out);
+    cr_assert_not_null(strstr(text, "     5.0 GiB     2.0 GiB\n"), "%s", text);
+    cr_assert_not_null(strstr(text, "           -           -\n"), "%s", text);
+    free(text);
+    out = open_memstream(&text, &size);
+    admin_status_print_json(&status, out);
+    fclose(out);
+    json_t *json = json_loads(text, 0, NULL),
+           *node = json_array_get(json_object_get(json, "nodes"), 0);
+    cr_assert_eq(json_integer_value(json_object_get(node, "disk_free_bytes")), INT64_C(5) << 30);
+    cr_assert_eq(json_integer_value(json_object_get(node, "disk_needed_bytes")), INT64_C(2) << 30);
+    cr_assert(json_is_false(json_object_get(node, "disk_full")));
+    json_decref(json);
+    free(text);
+}
+
+/* Text and JSON both begin with the id of the cluster. */
+Test(show, the_cluster_is_named, .init = set_up)
+{
+    char *text;
+    size_t size;
+    for (size_t i = 0; i < WIRE_ID_SIZE; i++)
+        status.cluster.bytes[i] = (uint8_t)(i * 17);
+    FILE *out = open_memstream(&text, &size);
+    admin_status_print(&status, out);
+    fclose(out);
+    static const char first[] = "cluster 00112233445566778899aabbccddeeff\n\n node  address";
+    cr_assert_eq(strncmp(text, first, strlen(first)), 0, "%s", text);
+    free(text);
+    out = open_memstream(&text, &size);
+    admin_status_print_json(&status, out);
+    fclose(out);
+    json_t *json = json_loads(text, 0, NULL);
+    cr_assert_str_eq(json_string_value(json_object_get(json, "cluster")),
+                     "00112233445566778899aabbccddeeff");
+    json_decref(json);
+    free(text);
+}

@@ -1,0 +1,22 @@
+load("//tests:defs.bzl", "torc_unit_test")
+
+torc_unit_test(
+    name = "ping_test",
+    deps = ["//devcluster"],
+)
+
+[
+    torc_unit_test(
+        name = name,
+        deps = [
+            "//devcluster",
+            "//tests/lib:scratch",
+        ],
+    )
+    for name in [
+        "process_test",
+        "run_file_test",
+        "start_test",
+        "supervisor_test",
+    ]
+]

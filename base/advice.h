@@ -7,13 +7,13 @@
 /* Ends a message about a node whose data directory is lost for good. */
 #define BASE_ADVICE_LOST                                                                           \
     "start a newly formatted node with a new number, and run `torc-admin node replace ID --with "  \
-    "ADDRESS` (see docs/repair.md)"
+    "ADDRESS` (see docs/run/repair.md)"
 
 /* Ends a message about one replica that is lost for good. */
 #define BASE_ADVICE_REPLICA                                                                        \
     "`torc-admin replica replace GROUP NODE` gives it a successor now, or its node does within "   \
     "15 seconds unless replace_after is 0 "                                                        \
-    "(see docs/repair.md)"
+    "(see docs/run/repair.md)"
 
 /* Ends a message about a node that cannot listen on its address. */
 #define BASE_ADVICE_LISTEN                                                                         \

@@ -3,8 +3,8 @@
  * this order.
  *
  * A process raises and syncs its incarnation before it sends anything, so a restarted process never
- * uses an old generation again (docs/consensus.md, rule 2). Round 0 means "none", which is below
- * every real generation.
+ * uses an old generation again (docs/understand/consensus.md, rule 2). Round 0 means "none", which
+ * is below every real generation.
  */
 #ifndef TORC_BASE_GENERATION_H
 #define TORC_BASE_GENERATION_H

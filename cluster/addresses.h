@@ -5,7 +5,7 @@
  * find each other. So a node announces its new address outside the map. Only that node numbers its
  * announcements, and the highest number wins: all processes agree in the end, in whichever order they
  * hear them. An announcement says only where to connect, so a wrong one cannot harm any data.
- * docs/protocol.md has the steps. Pure.
+ * docs/understand/cluster-map.md has the steps. Pure.
  */
 #ifndef TORC_CLUSTER_ADDRESSES_H
 #define TORC_CLUSTER_ADDRESSES_H

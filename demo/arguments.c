@@ -33,7 +33,8 @@ static const char help[] =
     "  --consensus NAME     run the shards with paxos (the default) or raft\n"
     "  --all                also show the messages and syncs inside the shards\n"
     "\n"
-    "NO_COLOR=1 turns colours off. docs/protocols.md explains and compares the protocols.\n"
+    "NO_COLOR=1 turns colours off. docs/understand/protocols.md explains and compares the "
+    "protocols.\n"
     "Exit status: 0 after a run, 1 if the output cannot be written, 2 if the command line is "
     "wrong.\n";
 

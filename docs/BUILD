@@ -3,9 +3,9 @@ package(default_visibility = ["//visibility:private"])
 # Compared with what it is made from, and typed in by a test.
 exports_files(
     [
-        "commands.md",
-        "protocols.md",
-        "running.md",
+        "run/starting.md",
+        "understand/protocols.md",
+        "use/commands.md",
     ],
     visibility = ["//tests:__subpackages__"],
 )

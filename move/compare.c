@@ -70,7 +70,7 @@ static void compare(struct move_mover *mover, struct mover_copy *copy,
     copy->differs = mover->has_differed = true;
     copy->pause_seen = turn->paused;
     copy->obstacle = "rows were lost or changed on the way: the old copy is kept, moves are "
-                     "paused, and docs/repair.md says what to do";
+                     "paused, and docs/run/repair.md says what to do";
 }
 
 bool move_mover_wants_pause(const struct move_mover *mover)

@@ -241,7 +241,8 @@ struct consensus_event {
 struct consensus_apply {
     struct consensus_entry entry; /* A decided entry. */
     /* False: the entry must change nothing. That holds for no-ops, for barriers, and for values
-     * whose origin is below the newest barrier applied before them (docs/consensus.md, rule 3). */
+     * whose origin is below the newest barrier applied before them (docs/understand/consensus.md,
+     * rule 3). */
     bool effective;
     bool
         changes_members; /* The driver stores the value with the applied slot. Never `effective`. */

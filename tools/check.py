@@ -232,7 +232,7 @@ def missing_documents(tree: Tree, prose: str) -> Iterator[tuple[int, str]]:
 
 def rule_references(tree: Tree) -> Iterator[str]:
     """A document that a text names is in the tree, and has the heading that it names."""
-    # Where, in which page, under which heading: docs/time.md, "Expiry"
+    # Where, in which page, under which heading: docs/understand/time.md, "Expiry"
     page = re.compile(r'(?<![\w./$:{}-])(docs/[\w/-]*\w(?:\.\w+)?)(?:, +"([^"]+)")?')
     for path, text in tree.items():
         if path.startswith("tests/tools/"):

@@ -300,8 +300,8 @@ struct wire_answer {
 
 /* ---- Limits ---- */
 
-/* The most work of one request in one group, in bytes of values (docs/limits.md). Replicas apply entries
- * by these numbers, so other ones need a new feature level. */
+/* The most work of one request in one group, in bytes of values (docs/use/limits.md). Replicas
+ * apply entries by these numbers, so other ones need a new feature level. */
 enum {
     /* Read from the store, searched, or filled with zeros. Leaves room for the checks of a
      * transaction that has read 256 MiB. */
@@ -309,7 +309,7 @@ enum {
     WIRE_REQUEST_PATCHED_MAX = 64 << 20, /* Changed in part, and so written again as a whole. */
 };
 
-/* The cluster map has these limits (docs/limits.md). */
+/* The cluster map has these limits (docs/use/limits.md). */
 struct wire_limits {
     uint32_t key_size_max;     /* Default: 4096. */
     uint32_t value_size_max;   /* Default: 8 MiB. */

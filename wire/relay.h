@@ -1,5 +1,5 @@
 /*
- * wire/relay -- a batch of published messages, as the payload of RELAY (docs/pubsub.md).
+ * wire/relay -- a batch of published messages, as the payload of RELAY (docs/use/pubsub.md).
  *
  * Each message is: u32 size of the channel, u32 size of the text, channel, text. Little-endian.
  */

@@ -135,7 +135,7 @@ static void report(const struct backup *backup, bool json)
            manifest->cluster, manifest->taken);
     if (missing > 0)
         printf("WARNING: its keys are spread unevenly over the ring, as if about %s were missing "
-               "(docs/upgrading.md#holes-from-earlier-versions).\n",
+               "(docs/run/upgrading.md#holes-from-earlier-versions).\n",
                admin_count(missing, keys));
     if (backup->cut.held_ms > 0)
         printf("Requests waited at most %" PRIu64 " ms for the cut.\n", backup->cut.held_ms);

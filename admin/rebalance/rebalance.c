@@ -357,7 +357,7 @@ static bool may_resume(const struct rebalance *run)
         run->out,
         "Of %u moved vnodes the old copy is kept, because what arrived is not what left. It is "
         "deleted when moves go on.\n`torc-admin move compare` shows the keys, and \"A moved "
-        "vnode that differs\" in docs/repair.md says what to do first.\n",
+        "vnode that differs\" in docs/run/repair.md says what to do first.\n",
         differing);
     return admin_agree(run->options.yes, "Delete the old copies, and let moves go on?");
 }

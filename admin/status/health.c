@@ -16,7 +16,7 @@ enum {
 
 #define NO_MAJORITY_HELP                                                                           \
     "No node can be replaced or removed without a majority: if the data of most nodes is gone, "   \
-    "see docs/operations.md#a-lost-majority"
+    "see docs/run/nodes.md#a-lost-majority"
 
 const char *admin_health_name(enum admin_health_state state)
 {
@@ -56,7 +56,7 @@ static void copies_judge(const Torc__Wire__ReplicaStatus *leader, struct admin_h
             health, ADMIN_DEGRADED,
             "vnode %u has moved from shard %u to %u, and what arrived there is not what "
             "left. The old copy is kept, and moves are paused. Do not let them go on before "
-            "you have read \"A moved vnode that differs\" in docs/repair.md",
+            "you have read \"A moved vnode that differs\" in docs/run/repair.md",
             move->vnode, move->from, move->to);
     }
 }
@@ -109,13 +109,13 @@ static void group_judge(const struct admin_status *status, uint32_t id, struct a
         if (leader->clock_ahead_ms > 0)
             problem_add(health, ADMIN_DEGRADED,
                         "the clock of shard %u is %s ahead of the nodes' clocks, so its keys "
-                        "expire late (docs/operations.md#a-wrong-clock)",
+                        "expire late (docs/run/clocks.md)",
                         id, admin_duration(leader->clock_ahead_ms, offset));
         if (leader->clock_behind_ms > 0)
             problem_add(
                 health, ADMIN_DEGRADED,
                 "the clock of shard %u is %s behind the nodes' clocks, so absolute expiries "
-                "come late; set all clocks, then see docs/time.md#groups-that-are-behind",
+                "come late; set all clocks, then see docs/run/clocks.md#a-shard-that-is-behind",
                 id, admin_duration(leader->clock_behind_ms, offset));
         return;
     }
@@ -284,25 +284,25 @@ static void measures_judge(const struct admin_status *status, const Torc__Wire__
             problem_add(health, ADMIN_DEGRADED,
                         "shard %u has other rows on node %u than on its leader, so one of the two "
                         "has lost keys: run `torc-admin verify` "
-                        "(docs/upgrading.md#holes-from-earlier-versions)",
+                        "(docs/run/upgrading.md#holes-from-earlier-versions)",
                         reply->replicas[i]->group, reply->node);
     }
     if (reply->refuses_requesters)
         problem_add(health, ADMIN_DEGRADED,
                     "node %u refuses further routers and libtorc programs: it serves %u; end some, "
-                    "or let programs share a router (docs/limits.md#the-cluster)",
+                    "or let programs share a router (docs/use/limits.md#the-cluster)",
                     reply->node, reply->requesters);
     if (reply->slow)
         problem_add(health, ADMIN_DEGRADED,
                     "node %u is slow, and lets others lead: a sync takes %u ms, a round trip %u ms "
-                    "(docs/operations.md#a-slow-disk-or-link)",
+                    "(docs/run/nodes.md#a-slow-disk-or-link)",
                     reply->node, reply->disk_ms, reply->link_ms);
     uint64_t offset_ms = reply->clock_ahead_ms < 0 ? -(uint64_t)reply->clock_ahead_ms
                                                    : (uint64_t)reply->clock_ahead_ms;
     if (offset_ms > CLOCK_OFFSET_MS_MAX)
         problem_add(health, ADMIN_DEGRADED,
-                    "the clock of node %u is %s %s the others (docs/operations.md#a-wrong-clock)",
-                    reply->node, admin_duration(offset_ms, text),
+                    "the clock of node %u is %s %s the others (docs/run/clocks.md)", reply->node,
+                    admin_duration(offset_ms, text),
                     reply->clock_ahead_ms < 0 ? "behind" : "ahead of");
     for (size_t i = 0; i < reply->n_silent_peers; i++) {
         const Torc__Wire__SilentPeer *silent = reply->silent_peers[i];

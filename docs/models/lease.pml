@@ -1,5 +1,5 @@
 /*
- * lease.pml -- leases and who may be elected (docs/consensus.md, "Reading"; docs/adr/0007).
+ * lease.pml -- leases and who may be elected (docs/understand/consensus.md, "Reading"; docs/adr/0007).
  *
  * Three voters; ballot 1 leads on node 0 when it begins, node 1 may stand for ballot 2 and node THIRD for
  * ballot 3. The leaders of 1 and 2 may have leases; all may step down and hand over, and each node may restart

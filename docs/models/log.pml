@@ -1,5 +1,5 @@
 /*
- * log.pml -- the log: leader change, learning, durability, the barrier (docs/consensus.md, "Electing" to
+ * log.pml -- the log: leader change, learning, durability, the barrier (docs/understand/consensus.md, "Electing" to
  * "Reading"; docs/adr/0005).
  *
  * Three acceptors, ballots 1 to NB led by nodes 1, 0 and THIRD, slots 0 to S-1, at most NC crashes. Messages

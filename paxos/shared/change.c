@@ -1,5 +1,5 @@
 /*
- * Changes of members (docs/consensus.md, "Changing members").
+ * Changes of members (docs/understand/consensus.md, "Changing members").
  *
  * A change is proposed and stored only directly behind the decided entries. So a log has at most
  * one that is not decided, and a replica that has it has everything before it. The members after

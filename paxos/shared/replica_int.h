@@ -65,9 +65,9 @@ struct replica_read {
     bool by_lease;
 };
 
-/* A measurement of how old the applied state is, for stale reads (docs/consensus.md, "Reading").
- * Once `round` is confirmed and slot `decided` is applied, the state has every write that was
- * acknowledged before at_ms. */
+/* A measurement of how old the applied state is, for stale reads (docs/understand/consensus.md,
+ * "Reading"). Once `round` is confirmed and slot `decided` is applied, the state has every write
+ * that was acknowledged before at_ms. */
 struct replica_fresh {
     uint64_t round; /* 0: no measurement is running. */
     uint64_t at_ms;

@@ -1,4 +1,4 @@
-/* Hands the leadership over to another voter (docs/consensus.md, "Handing over"). */
+/* Hands the leadership over to another voter (docs/understand/consensus.md, "Handing over"). */
 #include "paxos/shared/replica_int.h"
 
 static bool can_take_over(const struct replica *replica, uint32_t member)

@@ -42,10 +42,7 @@ cc_library(
         "transaction/workspace.h",
     ],
     copts = TORC_CORE_COPTS,
-    textual_hdrs = [
-        "commands.def",
-        "suite.def",
-    ],
+    textual_hdrs = ["commands.def"],
     visibility = [
         "//router:__pkg__",
         "//tests:__subpackages__",

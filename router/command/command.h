@@ -108,13 +108,13 @@ struct router_command {
     /* Replaces passwords among the words, so that SLOWLOG does not show them. */
     void (*hide_passwords)(struct base_bytes *args, size_t arg_count);
 
-    /* For COMMAND DOCS and docs/commands.md. */
+    /* For COMMAND DOCS and docs/use/commands.md. */
     const char *group;
     const char *since; /* The first version of Redis with this command. */
     const char *complexity;
     const char *usage;   /* The words behind the name. NULL: there are none. */
     const char *summary; /* One sentence. */
-    const char *differs; /* The differences from Redis, for docs/commands.md. NULL: none. */
+    const char *differs; /* The differences from Redis, for docs/use/commands.md. NULL: none. */
 };
 
 /* ---- The table: table.c ---- */
@@ -158,7 +158,7 @@ struct base_bytes router_command_shown(struct base_bytes word, size_t max);
 
 /* ---- document.c ---- */
 
-/* The text of docs/commands.md. */
+/* The text of docs/use/commands.md. */
 void router_command_document(struct base_builder *out);
 
 #endif /* TORC_ROUTER_COMMAND_COMMAND_H */

@@ -1,5 +1,5 @@
 /*
- * router/command/document -- the table as the text of docs/commands.md.
+ * router/command/document -- the table as the text of docs/use/commands.md.
  */
 #include "router/command/command.h"
 
@@ -13,7 +13,7 @@ static const char introduction[] =
     "unless a difference is named. This page is made from the table in\n"
     "`router/command/commands.def`, and a test compares the two. To make it again:\n"
     "\n"
-    "    bazel run //tests/unit/router:commands_document > docs/commands.md\n"
+    "    bazel run //tests/unit/router:commands_document > docs/use/commands.md\n"
     "\n"
     "## All commands\n"
     "\n"
@@ -37,8 +37,26 @@ static const char introduction[] =
     "command\n"
     "  128 MiB and an inline command 64 KiB. Past that the client gets an error, and its\n"
     "  connection is closed.\n"
-    "* **Missing commands.** Those of other data types than strings, and FCALL, are not there\n"
-    "  yet. Like any unknown command they answer `ERR unknown command`.\n";
+    "\n"
+    "## What Redis has and torc does not\n"
+    "\n"
+    "| missing | in torc |\n"
+    "|---|---|\n"
+    "| other data types than strings, FCALL, MIGRATE | `ERR unknown command` |\n"
+    "| BUSY while a script runs | other clients go on, and the router stops the script after "
+    "`busy-reply-threshold` |\n"
+    "| `maxmemory` and eviction | data is on the disks of the nodes, and no key is evicted |\n"
+    "| RDB snapshots and the append-only file | every write is synced; `torc-admin backup` "
+    "[takes backups](../run/backups.md) |\n"
+    "| Redis replicas and the replication stream | shards replicate by consensus |\n"
+    "| users (ACL SETUSER), MONITOR, CLIENT TRACKING, DEBUG | an error |\n"
+    "| keyspace notifications | nothing is published |\n"
+    "| the Lua debugger, `lua-enable-deprecated-api` | an error |\n"
+    "| `errorstats` and `rdb_changes_since_last_save` in INFO | left out |\n"
+    "\n"
+    "Sizes and times have [other limits](limits.md) than in Redis. `./dev compare --suite` runs\n"
+    "Redis's own tests against a cluster. `tests/suite/suite.def` lists those that do not pass,\n"
+    "with their reasons.\n";
 
 /* "client|id" as "CLIENT ID" */
 static void document_name(const char *name, struct base_builder *out)
@@ -74,27 +92,6 @@ static bool is_documented(const struct router_command *command)
     return !router_command_is_container(command) || command->arity == -1;
 }
 
-static void document_suite(struct base_builder *out)
-{
-    static const char *const lines[] = {
-#define REASON(text)        ("\n" text "\n\n"),
-#define FAILS(unit, name)   ("* " unit ": `" name "`\n"),
-#define SKIPPED(unit, name) ("* " unit ": `" name "` (not run)\n"),
-#define OTHER_TYPE(unit, name)
-#include "router/command/suite.def"
-    };
-    base_builder_text(
-        out,
-        "\n## Redis's own tests\n\n"
-        "`./dev compare --suite` runs these units of Redis 7.0.15's test suite against a cluster:\n"
-        "string, incr, expire, keyspace, scan, bitops, bitfield, dump, protocol, multi,\n"
-        "scripting, pubsub and other. Checks of encodings and digests are switched off. Every\n"
-        "test passes, unless it needs another data type than strings or is listed here under its\n"
-        "reason. `*` and `?` are wildcards. The list is `router/command/suite.def`.\n");
-    for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++)
-        base_builder_text(out, lines[i]);
-}
-
 void router_command_document(struct base_builder *out)
 {
     static const char *const groups[] = {"string",     "bitmap",       "generic",
@@ -109,5 +106,4 @@ void router_command_document(struct base_builder *out)
                 document_command(command, out);
         }
     }
-    document_suite(out);
 }

@@ -192,7 +192,8 @@ const struct router_map *router_courier_map(const struct router_courier *courier
 
 /* The group that owns a key, as far as the courier knows. There must be a map. */
 uint32_t router_courier_key_group(const struct router_courier *courier, struct base_bytes key);
-/* How far the clock of that group was ahead of Unix time at its last answer (docs/time.md). */
+/* How far the clock of that group was ahead of Unix time at its last answer
+ * (docs/understand/time.md). */
 uint64_t router_courier_clock_ahead_ms(const struct router_courier *courier, struct base_bytes key);
 /* Whether the courier knows the group, but no leader of it. */
 bool router_courier_seeks_leader(const struct router_courier *courier, uint32_t id);

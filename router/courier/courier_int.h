@@ -56,8 +56,8 @@ struct router_request {
     bool is_question, has_questions;
     bool writes;            /* An operation may change something. */
     struct value_cost cost; /* The cost of its operations, if it is not whole. */
-    /* The request was sent, and contains its last time (docs/requests.md). Its bytes never change
-     * again, since all copies must be equal. */
+    /* The request was sent, and contains its last time (docs/understand/requests.md). Its bytes
+     * never change again, since all copies must be equal. */
     bool stamped;
     /* The courier gave up waiting for a copy that nobody has refused. That copy may still be
      * executed. */

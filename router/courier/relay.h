@@ -1,6 +1,6 @@
 /*
  * router/courier/relay -- exchanges published messages with other routers, by way of nodes
- * (docs/pubsub.md).
+ * (docs/use/pubsub.md).
  *
  * The first nodes of the map are the relays. A router with subscribers listens at all of them. A
  * router that publishes sends numbered batches to one of them, each after the answer to the one

@@ -1,5 +1,6 @@
 /*
- * shard/driver/format -- `torc-shard format`: makes a data directory, once (docs/identity.md).
+ * shard/driver/format -- `torc-shard format`: makes a data directory, once
+ * (docs/understand/identity.md).
  */
 #ifndef TORC_SHARD_DRIVER_FORMAT_H
 #define TORC_SHARD_DRIVER_FORMAT_H

@@ -429,7 +429,7 @@ static void log_kept_copies(struct host *host)
             BASE_LOG_ERROR, "copy_differs",
             "node=%llu vnode=%u from=%u to=%u why=\"the moved vnode differs from the original: "
             "the original is kept, and all moves are paused\" remedy=\"see A moved vnode that "
-            "differs in docs/repair.md\"",
+            "differs in docs/run/repair.md\"",
             (unsigned long long)host->config->node, copy.vnode, copy.from, copy.to);
     }
     host->kept_copies = count;
@@ -441,7 +441,7 @@ static void log_damaged(struct host *host)
     if (counters->damaged > host->damaged)
         base_log(BASE_LOG_ERROR, "rows_damaged",
                  "node=%llu group=%u why=\"the rows do not match their sums, so the replica is "
-                 "lost\" remedy=\"see docs/repair.md\"",
+                 "lost\" remedy=\"see docs/run/repair.md\"",
                  (unsigned long long)host->config->node, counters->damaged_group);
     host->damaged = counters->damaged;
 }

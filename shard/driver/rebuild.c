@@ -113,7 +113,7 @@ static void log_obstacle(struct shard_rebuild *rebuild, const char *text)
         return;
     rebuild->obstacle_hash = hash;
     base_log(BASE_LOG_WARN, "rebuild_waits",
-             "node=%" PRIu64 " why=%s remedy=\"if this lasts, see docs/repair.md\"",
+             "node=%" PRIu64 " why=%s remedy=\"if this lasts, see docs/run/repair.md\"",
              rebuild->config->node, base_log_quote(quoted, sizeof(quoted), text, strlen(text)));
 }
 

@@ -373,7 +373,7 @@ static void trouble_write(const struct shard_driver_config *config, bool is_reti
     snprintf(trouble, REFUSAL_TROUBLE_SIZE,
              "its state is damaged, so it does not vote, lead or answer; the others go on serving "
              "while they are a majority; %sput back the file that is named here, then delete "
-             "%s/" STORE_DAMAGE_FILE " and start the node again (see docs/repair.md): %s",
+             "%s/" STORE_DAMAGE_FILE " and start the node again (see docs/run/repair.md): %s",
              rebuild == NULL ? ""
                              : "it is rebuilt by itself once each of its groups has a majority "
                                "without it; if a group has none, ",

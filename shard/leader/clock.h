@@ -1,6 +1,6 @@
 /*
  * shard/leader/clock -- finds the nodes' time from their wall clocks, and computes the leader's
- * stamps for log entries (docs/time.md).
+ * stamps for log entries (docs/understand/time.md).
  *
  * Every message between nodes carries the wall clock of its sender. The receiver stores each clock,
  * and the nodes' time too, as an offset to its own monotonic clock. So the time goes on by itself,

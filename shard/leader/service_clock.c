@@ -1,6 +1,6 @@
 /*
  * shard/leader/service_clock -- the stamps of a group's leader, and expiries in Unix time while the
- * group's clock is ahead (docs/time.md).
+ * group's clock is ahead (docs/understand/time.md).
  */
 #include "base/assert.h"
 #include "base/hlc.h"

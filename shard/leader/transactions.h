@@ -72,7 +72,8 @@ enum torc_status shard_transactions_begin(struct shard_transactions *txns,
 enum torc_status shard_transactions_receive(struct shard_transactions *txns,
                                             const struct txn_message *message);
 
-/* From now on, transactions may commit in the entry of their own PREPARE (txn/README.md). */
+/* From now on, transactions may commit in the entry of their own PREPARE
+ * (docs/understand/two-phase-commit.md). */
 void shard_transactions_allow_decide(struct shard_transactions *txns);
 /* While `refuse` is set, votes NO for parts that add data (WIRE_REFUSED, TORC_FULL). */
 void shard_transactions_refuse_data(struct shard_transactions *txns, bool refuse);

@@ -70,7 +70,7 @@ struct wire_request txns_read_kept(struct base_bytes bytes)
 }
 
 /* Returns the vnode that keeps the request's record: that of the first written key
- * (docs/requests.md). */
+ * (docs/understand/requests.md). */
 static uint32_t record_vnode(const struct shard_transactions *txns,
                              const struct wire_request *request)
 {

@@ -4,7 +4,7 @@
 
 /*
  * Applies entries and answers reads. A request that writes is checked in this order, for the
- * reasons in docs/requests.md:
+ * reasons in docs/understand/requests.md:
  *
  *  1. The group owns the vnode of the first written key. The request's record is stored with it.
  *  2. The request has no record. If it has one, the recorded answer is given again.

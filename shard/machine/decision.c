@@ -3,8 +3,9 @@
 #include "shard/machine/prepared.h"
 
 /*
- * The coordinator proposes DECIDE before it knows its own group's vote (txn/README.md). So each
- * replica finds out here whether the attempt commits, and puts the group's results into the answer.
+ * The coordinator proposes DECIDE before it knows its own group's vote
+ * (docs/understand/two-phase-commit.md). So each replica finds out here whether the attempt
+ * commits, and puts the group's results into the answer.
  */
 
 static enum torc_status merge(struct shard_run *run, struct base_bytes own_bytes,

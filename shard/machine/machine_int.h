@@ -361,7 +361,7 @@ static inline bool shard_expired(uint64_t expiry_ms, uint64_t clock)
 
 /* Returns the time that decides whether the key has expired. While the key is locked, that is the
  * time of its lock: the key must not disappear before the transaction that has read it ends
- * (docs/time.md, "Expiry"). */
+ * (docs/understand/time.md, "Expiry"). */
 uint64_t shard_expiry_clock(const struct shard_run *run, struct base_bytes key, uint64_t clock);
 /* Returns the clock before the first operation of a request. From level 7 on, all operations then
  * have their ticks in one millisecond, so no key expires between two of them. */

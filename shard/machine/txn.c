@@ -3,7 +3,8 @@
 #include "shard/machine/txn_int.h"
 
 /*
- * Applies the entries of two-phase commit (txn/README.md) to this group's state.
+ * Applies the entries of two-phase commit (docs/understand/two-phase-commit.md) to this group's
+ * state.
  *
  * PREPARE runs the group's part of the transaction without changing any row. It locks the keys, and
  * stores the changes and the answer in one row, the prepared row. COMMIT or END then makes these

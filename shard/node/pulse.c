@@ -1,9 +1,10 @@
 /*
  * Watches the peers with one small message per node, however many groups they share.
  *
- * Idle groups rest: their leaders send few heartbeats (docs/consensus.md). The pulse wakes them when
- * a node falls silent, so they elect as quickly as busy groups. It also measures round trips, tells
- * each node how fast the others are (slowness.h), and tells a node that has started the time.
+ * Idle groups rest: their leaders send few heartbeats (docs/understand/consensus.md). The pulse
+ * wakes them when a node falls silent, so they elect as quickly as busy groups. It also measures
+ * round trips, tells each node how fast the others are (slowness.h), and tells a node that has
+ * started the time.
  */
 #include "base/assert.h"
 #include "shard/node/node_int.h"

@@ -1,7 +1,7 @@
 /*
  * shard/node/recovery -- gathers the records that the log reads back when it is opened, group by
  * group: the replicas of this node, their promises, and the newest entry of every slot that the
- * flushed state does not have yet (docs/consensus.md, rules 4 and 10).
+ * flushed state does not have yet (docs/understand/consensus.md, rules 4 and 10).
  */
 #ifndef TORC_SHARD_NODE_RECOVERY_H
 #define TORC_SHARD_NODE_RECOVERY_H

@@ -1,6 +1,6 @@
 /*
  * shard/node/relay -- passes the messages that one router publishes on to the routers that have
- * subscribers (docs/pubsub.md). It keeps no message, and needs no timer.
+ * subscribers (docs/use/pubsub.md). It keeps no message, and needs no timer.
  */
 #ifndef TORC_SHARD_NODE_RELAY_H
 #define TORC_SHARD_NODE_RELAY_H

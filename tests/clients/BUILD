@@ -1,7 +1,7 @@
 load("@rules_cc//cc:defs.bzl", "cc_binary")
 load("//tests/cluster:defs.bzl", "torc_cluster_test")
 
-# Each client against a cluster; docs/clients.md says what is tried.
+# Each client against a cluster; docs/use/clients.md says what is tried.
 NODE = glob([
     "node/*",
     "node/.npmrc",

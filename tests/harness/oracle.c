@@ -1,6 +1,6 @@
 /*
  * The oracle sees all nodes and true time, and checks the invariants. Their numbers (S1, S2, ...)
- * are those in docs/consensus.md.
+ * are those in docs/understand/consensus.md.
  */
 #include "tests/harness/harness.h"
 

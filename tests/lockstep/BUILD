@@ -34,7 +34,7 @@ cc_library(
 
 torc_unit_test(
     name = "costs_test",
-    data = ["//docs:protocols.md"],
+    data = ["//docs:understand/protocols.md"],
     deps = [":lockstep"],
 )
 

@@ -4,7 +4,8 @@
 
 #include "tests/lockstep/lockstep.h"
 
-/* Counts the rows of the table in docs/protocols.md, and compares them with that page. */
+/* Counts the rows of the table in docs/understand/protocols.md, and compares them with that
+ * page. */
 
 enum { COLUMNS = 4, PAGE_SIZE_MAX = 1 << 16 };
 
@@ -21,13 +22,13 @@ static void expect_row(const char *label, const struct row *row)
 {
     static char page[PAGE_SIZE_MAX];
     char line[(COLUMNS + 2) * LOCKSTEP_TEXT_SIZE];
-    FILE *file = fopen("docs/protocols.md", "r");
+    FILE *file = fopen("docs/understand/protocols.md", "r");
     cr_assert_not_null(file);
     page[fread(page, 1, sizeof(page) - 1, file)] = '\0';
     fclose(file);
     snprintf(line, sizeof(line), "\n| %s | %s | %s | %s | %s |\n", label, row->cells[0],
              row->cells[1], row->cells[2], row->cells[3]);
-    cr_expect_not_null(strstr(page, line), "docs/protocols.md lacks this row:%s", line);
+    cr_expect_not_null(strstr(page, line), "docs/understand/protocols.md lacks this row:%s", line);
 }
 
 /* Runs a plan, which must end well. The result has no events. */

@@ -44,7 +44,7 @@ static bool delays_messages(const struct sim *sim)
            sim_has(sim, SIM_FAULT_long_pauses);
 }
 
-/* If a group began by the slow clock, its stamps rightly stay behind (docs/time.md). */
+/* If a group began by the slow clock, its stamps rightly stay behind (docs/understand/time.md). */
 void check_clock_ttl(struct sim *sim, const char *key, uint64_t clock, uint64_t asked_us)
 {
     uint64_t slack_ms = delays_messages(sim) ? CLOCK_LATE_SLACK_MS : CLOCK_SLACK_MS;

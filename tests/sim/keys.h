@@ -65,7 +65,8 @@ struct sim_word {
 struct sim_key {
     char name[SIM_KEY_SIZE_MAX + 1];
     enum sim_key_kind kind;
-    /* MGET may read it. That may lock it, and a locked key does not expire (docs/time.md). */
+    /* MGET may read it. That may lock it, and a locked key does not expire
+     * (docs/understand/time.md). */
     bool may_be_locked;
     int64_t added_acked, added_unknown; /* A counter: sums by outcome. */
     struct sim_word *words;             /* A list. */

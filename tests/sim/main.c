@@ -1,4 +1,4 @@
-/* sim -- runs seeds and reports what broke. docs/simulator.md explains it. */
+/* sim -- runs seeds and reports what broke. docs/change/simulator.md explains it. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -14,7 +14,7 @@ static const char usage[] =
     "  --seeds N    tries the first N seeds, at most 4000 (4000)\n"
     "  --quick      begins with the seed that is known to show each bug\n"
     "NAME=CHECKERS: only these checkers count, with spaces between them. base/mutant.h and\n"
-    "paxos/mutant.h list the names, docs/simulator.md the checkers.\n";
+    "paxos/mutant.h list the names, docs/change/simulator.md the checkers.\n";
 
 static _Noreturn void refuse(const char *text, const char *word)
 {

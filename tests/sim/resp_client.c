@@ -1,5 +1,5 @@
-/* A Redis client: writes operations as commands, and reads replies as outcomes. docs/commands.md
- * and router/router.h say what replies promise. */
+/* A Redis client: writes operations as commands, and reads replies as outcomes.
+ * docs/use/commands.md and router/router.h say what replies promise. */
 #include <string.h>
 
 #include "base/assert.h"

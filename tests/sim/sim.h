@@ -3,7 +3,7 @@
  * the byte.
  *
  * The cores are those of the product, and they exchange the same bytes. Clocks, disks, networks and
- * clients are simulated. Read docs/simulator.md first. Each header is one part:
+ * clients are simulated. Read docs/change/simulator.md first. Each header is one part:
  *
  *   options.h  what a seed draws              faults.h    what goes wrong
  *   events.h   what happens when              operator.h  what torc-admin does meanwhile

@@ -1,7 +1,7 @@
 /*
  * tests/sim/trace -- the events of a run, for people. With --trace each is printed as it happens.
- * When a run fails, the latest events that concern the failure are printed. docs/simulator.md
- * explains the lines.
+ * When a run fails, the latest events that concern the failure are printed.
+ * docs/change/simulator.md explains the lines.
  *
  * Every traced event also enters the run's hash.
  */

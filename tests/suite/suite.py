@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Runs units of Redis's own test suite against a new cluster, and prints counts for each unit.
 
-router/command/suite.def lists the tests that do not pass, with the reasons. The exit status is 1 if
+tests/suite/suite.def lists the tests that do not pass, with the reasons. The exit status is 1 if
 another test does not pass, or if an entry of that list names a test that passes or does not exist.
 """
 
@@ -21,7 +21,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-LIST = "router/command/suite.def"
+LIST = "tests/suite/suite.def"
 UNITS = ("string", "incr", "expire", "keyspace", "scan", "bitops", "bitfield", "dump", "protocol", "multi",
          "scripting", "pubsub", "other")
 UNIT_TIME_MAX_S = 600

@@ -1,5 +1,5 @@
 /*
- * router/command/local/pubsub -- publish and subscribe (docs/pubsub.md): when its commands may
+ * router/command/local/pubsub -- publish and subscribe (docs/use/pubsub.md): when its commands may
  * begin, and how messages reach the subscribers of this router. subscribe.c has the commands that
  * change and list subscriptions.
  *

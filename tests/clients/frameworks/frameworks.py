@@ -120,7 +120,7 @@ def main() -> None:
                 raise
             print(f"{test.__name__}: needs another data type: {error}")
         else:
-            assert test not in must_fail, f"{test.__name__} works now: update docs/clients.md"
+            assert test not in must_fail, f"{test.__name__} works now: update docs/use/clients.md"
             print(f"{test.__name__}: works")
 
 

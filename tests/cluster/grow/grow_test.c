@@ -1,8 +1,8 @@
 /*
  * grow_test [long] -- while clients use a cluster, it grows from three shards to six and shrinks
- * again, with the commands of docs/operations.md. Nodes and a router are killed during the moves.
- * load.h says what the clients check. At the end, the disks must have released the space of the
- * moved data.
+ * again, with the commands of docs/run/rebalancing.md. Nodes and a router are killed during the
+ * moves. load.h says what the clients check. At the end, the disks must have released the space of
+ * the moved data.
  */
 #include <dirent.h>
 #include <signal.h>

@@ -1,17 +1,17 @@
-# The commands of docs/running.md, as a reader types them.
+# The commands of docs/run/starting.md, as a reader types them.
 sh_test(
     name = "running_test",
     size = "medium",
     srcs = ["running_test.sh"],
     args = [
-        "$(location //docs:running.md)",
+        "$(location //docs:run/starting.md)",
         "$(location //shard/driver:torc-shard)",
         "$(location //router/driver:torc-router)",
         "$(location //admin:torc-admin)",
     ],
     data = [
         "//admin:torc-admin",
-        "//docs:running.md",
+        "//docs:run/starting.md",
         "//router/driver:torc-router",
         "//shard/driver:torc-shard",
     ],

@@ -2,7 +2,7 @@
  * Sends messages to the nodes of a small cluster that runs. The input is a list of messages. Most
  * fields have the value that a real message would have, or one near it. No assertion may fail,
  * neither in the node that gets the message nor in those that it talks to. The test does not check
- * the stored data, because nodes trust their peers (docs/architecture.md).
+ * the stored data, because nodes trust their peers (docs/understand/architecture.md).
  *
  * A first byte from NEWEST_LEVEL on chooses a cluster that has snapshots and changes of members. Its
  * low bits choose Raft, and a replica that waits for a snapshot.

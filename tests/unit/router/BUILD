@@ -201,7 +201,7 @@ cc_library(
     ]
 ]
 
-# ---- docs/commands.md comes from the table of commands ----
+# ---- docs/use/commands.md comes from the table of commands ----
 
 cc_binary(
     name = "commands_document",
@@ -219,11 +219,11 @@ sh_test(
     srcs = ["commands_document_test.sh"],
     args = [
         "$(location :commands_document)",
-        "$(location //docs:commands.md)",
+        "$(location //docs:use/commands.md)",
     ],
     data = [
         ":commands_document",
-        "//docs:commands.md",
+        "//docs:use/commands.md",
     ],
     tags = ["unit"],
 )

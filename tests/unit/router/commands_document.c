@@ -1,4 +1,4 @@
-/* Prints docs/commands.md. */
+/* Prints docs/use/commands.md. */
 #include <stdio.h>
 
 #include "router/command/command.h"

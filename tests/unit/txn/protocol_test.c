@@ -891,7 +891,8 @@ static struct totals run_seeds(bool three_phases, bool with_outage)
     return totals;
 }
 
-/* Runs the steps of txn/README.md with everything that can go wrong between groups. */
+/* Runs the steps of docs/understand/two-phase-commit.md with everything that can go wrong between
+ * groups. */
 Test(protocol, transactions_are_whole)
 {
     run_seeds(false /* three_phases */, false /* with_outage */);

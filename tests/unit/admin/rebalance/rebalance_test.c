@@ -89,7 +89,7 @@ Test(rebalance, a_kept_copy_is_not_deleted_unasked, .timeout = 60)
     cr_assert_eq(RUN("--pause"), 0, "%s", text);
     cr_assert_eq(RUN("--resume"), 1);
     EXPECT_TEXT("Of 1 moved vnodes the old copy is kept");
-    EXPECT_TEXT("docs/repair.md");
+    EXPECT_TEXT("docs/run/repair.md");
     cr_assert(mock.map->moves->paused);
     cr_assert_eq(RUN("--resume", "--yes"), 0, "%s", text);
     cr_assert_not(mock.map->moves->paused);

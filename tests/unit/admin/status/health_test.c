@@ -206,7 +206,7 @@ Test(health, a_copy_that_differs_is_named, .init = set_up)
     cr_assert_eq(health.state, ADMIN_DEGRADED);
     cr_assert_eq(health.count, 1);
     cr_assert_not_null(strstr(health.problems[0], "vnode 17 has moved from shard 1 to 4"));
-    cr_assert_not_null(strstr(health.problems[0], "docs/repair.md"));
+    cr_assert_not_null(strstr(health.problems[0], "docs/run/repair.md"));
     cr_assert_str_eq(health.note, "");
 }
 

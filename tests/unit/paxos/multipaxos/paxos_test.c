@@ -1,4 +1,5 @@
-/* The rules of docs/consensus.md as only Multi-Paxos has them. Each test has its rule's number. */
+/* The rules of docs/understand/consensus.md as only Multi-Paxos has them. Each test has its rule's
+ * number. */
 #include "tests/unit/paxos/rule.h"
 
 #define RULE(name, mutant) RULE_OF(paxos, name, mutant, CONSENSUS_PAXOS, CONSENSUS_PAXOS)

@@ -1,5 +1,5 @@
-/* The rules of docs/consensus.md that both protocols keep in the same way. Each test has its rule's
- * number, and runs with both. */
+/* The rules of docs/understand/consensus.md that both protocols keep in the same way. Each test has
+ * its rule's number, and runs with both. */
 #include "tests/unit/paxos/rule.h"
 
 #define RULE(name, mutant) RULE_OF(paxos, name, mutant, CONSENSUS_PAXOS, CONSENSUS_RAFT)

@@ -198,7 +198,7 @@ static void expect_cost(uint32_t second, unsigned count, struct trio_txn_cost mo
     trio_free(trio);
 }
 
-/* These are the figures of docs/transactions.md. */
+/* These are the figures of docs/use/transactions.md. */
 Test(node_txn, costs)
 {
     expect_cost(1, 1, (struct trio_txn_cost){.entries = 1, .syncs = 3, .messages = 0});

@@ -13,7 +13,8 @@ import shutil
 import subprocess
 import sys
 from collections.abc import Callable, Iterable, Iterator
-from typing import Optional
+
+import cycles
 
 Tree = dict[str, str]  # Path: text.
 
@@ -165,6 +166,12 @@ def rule_dead_files(tree: Tree) -> Iterator[str]:
             yield f"{path}:1: not named in {folder or '.'}/BUILD"
 
 
+def rule_cycles(tree: Tree) -> Iterator[str]:
+    """Folders of the product form no cycle, and neither do the files of the node or of the router's transactions."""
+    sources = {path: text for path, text in tree.items() if is_c(path) or path.endswith(".def")}
+    return cycles.findings({path: text for path, text in sources.items() if not path.startswith("tests/")}, code_only)
+
+
 def rule_machine_paths(tree: Tree) -> Iterator[str]:
     """No text contains a path of one machine. Tests write their files under TEST_TMPDIR."""
     anywhere = re.compile(r"(?<![\w.$}/])/(work|root|home)/\w")
@@ -310,45 +317,43 @@ def rule_openings(tree: Tree) -> Iterator[str]:
                 yield f"{path}:{number}: begins without its subject: {text.splitlines()[number - 1].strip()}"
 
 
-def run_tool(command: list[str], inputs: Iterable[str]) -> Optional[list[str]]:
-    """Returns the lines that a tool prints when it fails. None: the tool is not installed."""
+def run_tool(command: list[str], inputs: Iterable[str]) -> list[str]:
+    """Returns the lines that a tool prints when it fails. A tool that is not installed is a failure too."""
     if shutil.which(command[0]) is None:
-        return None
+        return [f"build/packages.txt:1: {command[0]} is not installed; ./dev deps installs it"]
     done = subprocess.run(command + sorted(inputs), capture_output=True, text=True, check=False)
     lines = (done.stdout + done.stderr).splitlines()
     return lines if done.returncode != 0 else []
 
 
-def rule_clang_format(tree: Tree) -> Optional[list[str]]:
+def rule_clang_format(tree: Tree) -> list[str]:
     """C is formatted by .clang-format."""
     sources = [path for path in tree if is_c(path)]
     findings = run_tool(["clang-format", "--dry-run", "-Werror", "-style=file"], sources)
-    if not findings:
-        return findings
     unformatted = {line.partition(":")[0] for line in findings if ": error:" in line}
-    return [f"{path}:1: clang-format -i {path}" for path in sorted(unformatted)]
+    return [f"{path}:1: clang-format -i {path}" for path in sorted(unformatted)] or findings
 
 
-def rule_shellcheck(tree: Tree) -> Optional[list[str]]:
+def rule_shellcheck(tree: Tree) -> list[str]:
     """Scripts pass shellcheck."""
     scripts = [path for path, text in tree.items() if re.match(r"#!.*\b(ba)?sh\b", text)]
     return run_tool(["shellcheck", "--format=gcc", "--external-sources"], scripts)
 
 
-def rule_flake8(tree: Tree) -> Optional[list[str]]:
+def rule_flake8(tree: Tree) -> list[str]:
     """Python passes flake8."""
     sources = [path for path in tree if path.endswith(".py")]
     return run_tool(["flake8", "--max-line-length=120", "--extend-ignore=E203"], sources)
 
 
-def rule_mypy(tree: Tree) -> Optional[list[str]]:
+def rule_mypy(tree: Tree) -> list[str]:
     """Python has correct type annotations, except in tests."""
     sources = [path for path in tree if path.endswith(".py") and not path.startswith("tests/")]
     options = ["mypy", "--strict", "--no-warn-return-any", "--no-error-summary", "--cache-dir=/dev/null"]
     return run_tool(options, sources)
 
 
-Rule = Callable[[Tree], Optional[Iterable[str]]]
+Rule = Callable[[Tree], Iterable[str]]
 RULES: dict[str, Rule] = {
     name[5:].replace("_", "-"): rule for name, rule in globals().items() if name.startswith("rule_")
 }
@@ -385,11 +390,9 @@ def read_allowed(text: str) -> set[tuple[str, str]]:
     return allowed
 
 
-def findings_of(name: str, tree: Tree, allowed: set[tuple[str, str]]) -> Optional[list[str]]:
+def findings_of(name: str, tree: Tree, allowed: set[tuple[str, str]]) -> list[str]:
     """Returns the findings of a rule without the allowed ones. An exception that has no effect is a finding."""
     found = RULES[name](tree)
-    if found is None:
-        return None
     excepted = {path for rule, path in allowed if rule == name}
     kept, used = [], set()
     for finding in found:
@@ -415,9 +418,6 @@ def main(names: list[str]) -> int:
     failed = False
     for name in names or RULES:
         findings = findings_of(name, tree, allowed)
-        if findings is None:
-            print(f"SKIPPED {name}: its tool is not installed")
-            continue
         print(f"{'FAILED' if findings else 'PASSED'} {name}")
         for finding in findings:
             print(f"    {finding}")

@@ -3,10 +3,13 @@
 
 import importlib.util
 import os
+import sys
 import tempfile
 import unittest
+from unittest import mock
 
 HERE = os.path.dirname(os.path.abspath(__file__))
+sys.path.insert(0, os.path.join(HERE, "../../tools"))
 SPEC = importlib.util.spec_from_file_location("check", os.path.join(HERE, "../../tools/check.py"))
 check = importlib.util.module_from_spec(SPEC)
 SPEC.loader.exec_module(check)
@@ -14,6 +17,11 @@ SPEC.loader.exec_module(check)
 GUARD = "#ifndef TORC_RING_RING_H\n#define TORC_RING_RING_H\n"
 MARK = "FIX" + "ME"
 HOME, TMP = "/ro" + "ot/", "/t" + "mp/"
+
+
+def function(name, calls=""):
+    return f"void {name}(void)\n{{\n    {calls};\n}}\n"
+
 
 # Rule: (good trees, bad trees).
 SAMPLES = {
@@ -39,6 +47,20 @@ SAMPLES = {
         ],
         [{"a/x.c": f"int y;\nx = {call} (1);\n"} for call in check.BANNED_CALLS]
         + [{"tests/unit/a/x_test.c": f"{call}(1);\n"} for call in check.BANNED_CALLS_IN_TESTS],
+    ),
+    "cycles": (
+        [
+            {"a/x.c": function("a_x", "b_y()"), "b/y.c": function("b_y", "struct a_x z; /* a_x() */")},
+            {"a/x.c": function("a_x", "b_y()"), "b/y.c": "static " + function("a_x") + function("b_y", "a_x()")},
+            {"a/x.c": function("a_x", "a_y()"), "a/y.c": function("a_y", "a_x()")},
+            {"a/a.h": "", "a/a.c": '#include "a/b/b.h"\n', "a/b/b.h": '#include "a/a.h"\n'},
+        ],
+        [
+            {"a/x.h": '#include "b/y.h"\n', "b/y.h": "", "b/z.c": '#include "a/x.h"\n'},
+            {"a/x.c": function("a_x", "b_y()"), "b/y.c": function("b_y", "c_z()"), "c/z.c": function("c_z", "f(a_x)")},
+            {"a/a.c": function("a_a", "a_b()"), "a/b/b.c": function("a_b", "a_a()")},
+            {"shard/node/x.c": function("node_x", "node_y()"), "shard/node/y.c": function("node_y", "node_x()")},
+        ],
     ),
     "markers": (
         [{"a/x.c": "mkdtemp(name.XXXXXX)\n"}],
@@ -157,12 +179,15 @@ class CheckTest(unittest.TestCase):
                 found = check.RULES[name](tree)
             finally:
                 os.chdir(before)
-        if found is None:
-            self.skipTest(f"{name} is not installed")
         return list(found)
 
     def test_every_rule_has_samples(self):
         self.assertEqual(set(check.RULES), set(SAMPLES))
+
+    def test_a_linter_that_is_missing_fails(self):
+        with mock.patch.dict(os.environ, PATH=""):
+            for name in NEED_FILES:
+                self.assertIn("is not installed", self.findings(name, {})[0])
 
     def test_an_exception_hides_its_finding_and_no_other(self):
         tree = {"a/x.c": "rand();\n", "a/y.c": "rand();\n"}

@@ -1,4 +1,4 @@
-# The static analyzer of clang, which ./dev check runs on all C. It takes seconds a file.
+# The static analyzer of clang, which ./dev check runs on new C. It takes seconds a file.
 #
 # security.insecureAPI.DeprecatedOrUnsafeBufferHandling: wants the optional functions of C11's Annex K,
 #   which glibc does not have; tools/check.py refuses the unsafe ones.

@@ -1,4 +1,4 @@
-# The quick checks of clang-tidy, which ./dev check runs on all C. These checks are off, with the reason:
+# The quick checks of clang-tidy, which tools/tidy.py runs on new C. These checks are off, with the reason:
 #
 # bugprone-branch-clone: tables that are written as a switch have a line for each case.
 # bugprone-easily-swappable-parameters: finds half of all functions; call sites label such arguments.

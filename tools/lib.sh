@@ -92,12 +92,6 @@ install_packages() {
     rm -f "$log"
 }
 
-# tidy ASPECT -- runs clang-tidy on all C files that have changed since the last run (tools/tidy.bzl).
-tidy() {
-    bazel build --noshow_progress --ui_event_filters=-info --jobs="$(nproc)" --keep_going \
-        --aspects="//tools:tidy.bzl%$1" --output_groups=tidy -- //...
-}
-
 # bazel_build "PATTERN..." -- builds the targets. Prints Bazel's output only if the build fails.
 bazel_build() {
     local started=$SECONDS patterns

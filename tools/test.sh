@@ -1,18 +1,20 @@
 #!/bin/bash
-# test.sh [--long] [TARGETS] -- runs all tests, tier by tier. ./dev test calls it. The tag of a test
+# test.sh [--all | --long] [TARGETS] -- runs tests, tier by tier. ./dev test calls it. The tag of a test
 # determines its tier (tests/README.md). A test without such a tag is reported as a failure.
 set -euo pipefail
 
 # shellcheck source=tools/lib.sh
 source tools/lib.sh
 
+all=0 # 0: only the unit tests without sanitizers, and the tests with the tag `quick`.
 long=0
 targets=()
 for argument in "$@"; do
     case $argument in
-    --long) long=1 ;;
-    -*) refuse "test: there is no option $argument; there is --long, then Bazel targets such as //tests/unit/..." ;;
-    *) targets+=("$argument") ;;
+    --all) all=1 ;;
+    --long) all=1 long=1 ;;
+    -*) refuse "test: there is no option $argument; there are --all and --long, then Bazel targets such as //tests/unit/..." ;;
+    *) all=1 targets+=("$argument") ;;
     esac
 done
 whole_tree=0
@@ -29,6 +31,7 @@ failed=0
 failures=() # "TIER: name". Printed at the end.
 skips=()    # "name: reason".
 
+unit_tags=(unit golden property)
 bazel_flags=(--noshow_progress --jobs="$(nproc)")
 long_flags=()
 if ((long)); then
@@ -66,6 +69,7 @@ tagged() { # tagged TAG -- prints a query for the tests in $all that have the ta
 }
 
 # labels_of TAG... -- prints the labels of tests with one of the tags. Omits long tests without --long.
+# A test with the tag `quick` is in that tier alone.
 labels_of() {
     local expression="" tag
     for tag in "$@"; do
@@ -73,6 +77,7 @@ labels_of() {
     done
     expression="($expression)"
     ((long)) || expression+=" - $(tagged long)"
+    [[ " $* " == *" quick "* ]] || expression+=" - $(tagged quick)"
     tests_with "let all = tests(${targets[*]/%/ +} set()) in $expression"
 }
 
@@ -160,7 +165,6 @@ run_checks() {
         case $word in
         PASSED) passed=$((passed + 1)) ;;
         FAILED) fail_one checks "$rule" ;;
-        SKIPPED) skips+=("$rule") ;;
         esac
     done <"$work/said"
     ((passed > passed_before)) || fail_one checks "tools/check.py did not run"
@@ -177,10 +181,15 @@ run_checks() {
         $((failed - failed_before)) "${#skips[@]}" "$(minutes $((SECONDS - started)))"
 }
 
-# Builds everything, and reports tests that are in no tier.
+# Builds what the tiers need without sanitizers, and reports tests that are in no tier.
 run_build() {
     local started=$SECONDS failed_before=$failed stray
-    if ! bazel build "${bazel_flags[@]}" --keep_going --ui_event_filters=-info -- "${targets[@]}"; then
+    if ((all)); then
+        printf '%s\n' "${targets[@]}"
+    else
+        labels_of "${unit_tags[@]}" purity quick
+    fi >"$work/labels"
+    if ! bazel build "${bazel_flags[@]}" --keep_going --ui_event_filters=-info --target_pattern_file="$work/labels"; then
         fail_one build "${targets[*]}"
     fi
     stray=$(tests_with "let all = tests(${targets[*]/%/ +} set()) in \$all - $(
@@ -191,10 +200,10 @@ run_build() {
         "$(minutes $((SECONDS - started)))"
 }
 
-# Runs the quick checks of clang-tidy on all C. They take minutes, so `test` needs --long for them.
+# Runs the quick checks of clang-tidy on new C.
 run_tidy() {
     local started=$SECONDS
-    if tidy tidy >"$work/said" 2>&1; then
+    if tools/tidy.py >"$work/said" 2>&1; then
         passed=$((passed + 1))
     else
         cat "$work/said"
@@ -206,16 +215,21 @@ run_tidy() {
 both=$(nproc)
 ((whole_tree == 0)) || run_checks
 run_build
-((whole_tree == 0 || long == 0)) || run_tidy
 # Many unit tests wait for a mock or a clock, so run more of them at once than there are processors.
-run_tier unit plain $((2 * both)) unit golden property purity
-run_tier unit-asan asan $((2 * both)) unit golden property
-run_tier fuzz asan "$both" fuzz_replay
-run_tier harness plain "$both" harness
-((long == 0)) || run_tier threads tsan "$both" tsan
-in_base asan shutdown >/dev/null 2>&1 || true # The next tests need its memory.
-((long == 0)) || in_base tsan shutdown >/dev/null 2>&1 || true
-run_tier process plain 3 process # Most of them have the tag `exclusive`, and run alone.
+run_tier unit plain $((2 * both)) "${unit_tags[@]}" purity
+run_tier quick plain "$both" quick
+if ((all)); then
+    ((whole_tree == 0)) || run_tidy
+    run_tier unit-asan asan $((2 * both)) "${unit_tags[@]}"
+    run_tier fuzz asan "$both" fuzz_replay
+    run_tier harness plain "$both" harness
+    ((long == 0)) || run_tier threads tsan "$both" tsan
+    in_base asan shutdown >/dev/null 2>&1 || true # The next tests need its memory.
+    ((long == 0)) || in_base tsan shutdown >/dev/null 2>&1 || true
+    run_tier process plain 3 process # Most of them have the tag `exclusive`, and run alone.
+else
+    echo "These were the quick tests. ./dev test --all adds sanitizers, clang-tidy, more seeds and more processes."
+fi
 
 if ((${#failures[@]} > 0)); then
     echo

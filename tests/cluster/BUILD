@@ -15,6 +15,7 @@ torc_cluster_test(
         name = name,
         srcs = ["kill_test.c"],
         args = args,
+        tags = ["quick"] if name == "kill_test" else [],
         deps = ["//tests/cluster/lib:workload"],
     )
     for name, args in [
@@ -26,6 +27,7 @@ torc_cluster_test(
 torc_cluster_test(
     name = "compare_test",
     data = ["compare.txt"],
+    tags = ["quick"],
     deps = [
         "//router/command",
         "//router/resp",

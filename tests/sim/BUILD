@@ -226,7 +226,10 @@ torc_program_test(
         "--seeds",
         "1..200",
     ],
-    tags = ["harness"],
+    tags = [
+        "harness",
+        "quick",
+    ],
     deps = [
         ":command",
         "//paxos",

@@ -85,6 +85,7 @@ class DevTest(unittest.TestCase):
         self.script("bin/apt-get", FAKE_APT_GET)
         self.script("bin/sudo", FAKE_SUDO)
         self.script("tools/check.py", "#!/bin/bash\necho PASSED a-rule\n")
+        self.script("tools/tidy.py", "#!/bin/bash\n")
         self.script("tests/tools/a_test.py", "#!/bin/bash\necho 'Ran 2 tests in 0.1s' >&2\n")
 
     def at(self, path):
@@ -127,11 +128,26 @@ class DevTest(unittest.TestCase):
         }
         self.assertEqual(self.last_line(tests, 0), "9 passed, 0 failed")
 
-    def test_continuous_integration_runs_what_a_newcomer_runs(self):
+    def test_the_quick_tests_are_the_unit_tests_and_those_with_the_tag(self):
+        tests = {
+            "//a:x_test": {"tags": ["unit"], "log": synthesis(10, 10)},
+            "//a:smoke": {"tags": ["process", "quick"], "log": synthesis(100, 100)},
+            "//a:kill": {"tags": ["process"], "log": synthesis(1000, 1000)},
+        }
+        self.assertEqual(self.last_line(tests, 0, ()), "113 passed, 0 failed")
+        self.assertEqual(self.last_line(tests, 0, ("--all",)), "1124 passed, 0 failed")
+
+    def test_continuous_integration_runs_what_a_newcomer_runs_and_then_all(self):
         scenario = {"tests": {"//a:x_test": {"tags": ["unit"], "log": synthesis(3, 3)}}}
-        plain = self.run_in(["dev", "test"], scenario).stdout.splitlines()[-1]
-        self.assertEqual(plain, "9 passed, 0 failed")
-        self.assertEqual(self.run_in([".ci/run"], scenario, CI="true").stdout.splitlines()[-1], plain)
+        commands = (["dev", "test"], ["dev", "test", "--all"])
+        plain = [self.run_in(command, scenario).stdout.splitlines()[-1] for command in commands]
+        self.assertEqual(plain, ["6 passed, 0 failed", "10 passed, 0 failed"])
+        output = self.run_in([".ci/run"], scenario, CI="true").stdout
+        self.assertEqual(re.findall(r"(?m)^\d+ passed.*", output), plain)
+
+    def test_a_finding_of_clang_tidy_fails(self):
+        self.script("tools/tidy.py", "#!/bin/bash\nexit 1\n")
+        self.assertEqual(self.last_line({}, 1, ("--all",)), "3 passed, 1 failed")
 
     def test_a_cached_pass_is_a_pass(self):
         tests = {"//a:x": {"tags": ["process"], "state": "(cached) PASSED"}}
@@ -159,7 +175,7 @@ class DevTest(unittest.TestCase):
             self.assertEqual(self.last_line(tests, 1), "0 passed, 1 failed", state)
 
     def test_a_bazel_that_dies_without_output_fails(self):
-        tests = {"//a:x": {"tags": ["process"]}}
+        tests = {"//a:x": {"tags": ["purity"]}}
         self.assertEqual(self.last_line(tests, 1, (), dies=37), "3 passed, 1 failed")
         self.assertEqual(self.last_line(tests, 1, (), dies=0), "3 passed, 1 failed")
 
@@ -190,7 +206,7 @@ class DevTest(unittest.TestCase):
         self.assertEqual(self.last_line(tests, 0, ("--long", "//a:all")), "2 passed, 0 failed")
 
     def test_the_whole_tree_adds_the_house_rules_and_their_tests(self):
-        tests = {"//a:x": {"tags": ["process"]}}
+        tests = {"//a:x": {"tags": ["purity"]}}
         self.assertEqual(self.last_line(tests, 0, ()), "4 passed, 0 failed")
         self.script("tools/check.py", "#!/bin/bash\necho PASSED a-rule\necho FAILED b-rule\nexit 1\n")
         self.assertEqual(self.last_line(tests, 1, ()), "4 passed, 1 failed")

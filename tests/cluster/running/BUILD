@@ -18,5 +18,6 @@ sh_test(
     tags = [
         "exclusive",
         "process",
+        "quick",
     ],
 )

@@ -35,7 +35,7 @@ enum {
     CLUSTER_UNASKED_MAX = 4096, /* Groups in `unasked`. */
     /* From this one on, replicas install snapshots, and members and nodes change. */
     CLUSTER_LEVEL_MEMBERS = 4,
-    /* From this one on, requests may use databases and reservations (wire_request_is_extended). */
+    /* From this one on, requests may use databases and reservations (wire_request_fits_level). */
     CLUSTER_LEVEL_DATABASES = 5,
     /* From this one on, groups may run Raft, and clusters three-phase commit. */
     CLUSTER_LEVEL_PROTOCOLS = 6,

@@ -11,21 +11,13 @@
 
 #include "wire/op.h"
 
-/* The parts of the key's old value that an operation needs. Each use includes the earlier ones. */
-enum value_use {
-    VALUE_USE_HEAD,  /* Its version, expiry and size. */
-    VALUE_USE_BYTES, /* Its bytes. */
-    VALUE_USE_PATCH, /* Its bytes, which become those of the new value. */
-};
-enum value_use value_op_use(const struct wire_op *op);
-
 /* Begin with the sizes that the value may have, and zeros. */
 struct value_cost {
     uint64_t size_min, size_max; /* The value's size after the operations so far. */
     uint64_t scanned;            /* Bytes that they search or fill with zeros, at most. */
     uint64_t answered;           /* Bytes of values in their results, at most. */
 };
-/* Adds an operation that runs at `now_ms` or before. */
+/* Adds an operation that runs at `now_ms` or before. One that is not on a key adds nothing. */
 void value_cost_add(struct value_cost *cost, const struct wire_op *op, uint64_t now_ms,
                     uint32_t value_size_max);
 

@@ -41,6 +41,7 @@ cc_library(
         "op.h",
     ],
     copts = TORC_CORE_COPTS,
+    textual_hdrs = ["ops.def"],
     visibility = [":users"],
     deps = ["//base"],
 )

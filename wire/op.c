@@ -5,98 +5,98 @@
 #include "base/version.h"
 #include "wire/cover.h"
 
-/* ---- Valid fields of each operation ---- */
+/* ---- The table of operations ---- */
 
+/* The bits of a shape. wire/ops.def says what they mean. */
+#define FLAGS(flags)  (flags)
+#define IF(condition) (1 << 8 << (condition))
+#define MODE(mode)    (1 << 20 << (mode))
 enum {
-    BIT_ALWAYS = 1 << WIRE_IF_ALWAYS,
-    BIT_STATE =
-        1 << WIRE_IF_ABSENT | 1 << WIRE_IF_PRESENT | 1 << WIRE_IF_VERSION | 1 << WIRE_IF_VALUE,
-    BIT_EXPIRY = 1 << WIRE_IF_NO_EXPIRY | 1 << WIRE_IF_EXPIRY | 1 << WIRE_IF_LATER |
-                 1 << WIRE_IF_EARLIER | 1 << WIRE_IF_EXPIRY_EARLIER,
-    MODE_NONE = 1 << WIRE_EXPIRY_NONE,
-    MODE_TIMED = 1 << WIRE_EXPIRY_RELATIVE | 1 << WIRE_EXPIRY_ABSOLUTE,
-    MODE_ANY = MODE_NONE | MODE_TIMED | 1 << WIRE_EXPIRY_KEEP,
-    FLAGS_WALK = WIRE_OP_COVER | WIRE_OP_ALL_DATABASES,
+    IF_STATE = IF(WIRE_IF_ABSENT) | IF(WIRE_IF_PRESENT) | IF(WIRE_IF_VERSION) | IF(WIRE_IF_VALUE),
+    IF_EXPIRY = IF(WIRE_IF_NO_EXPIRY) | IF(WIRE_IF_EXPIRY) | IF(WIRE_IF_LATER) |
+                IF(WIRE_IF_EARLIER) | IF(WIRE_IF_EXPIRY_EARLIER),
+    TIMED = MODE(WIRE_EXPIRY_RELATIVE) | MODE(WIRE_EXPIRY_ABSOLUTE),
+    KEEP = MODE(WIRE_EXPIRY_KEEP),
+    KEY = 1 << 24,
+    VALUE = 1 << 25, /* It may be empty. Without this bit, only a condition may bring a value. */
+    A = 1 << 26,     /* Without this bit, only WIRE_IF_VERSION may bring a. */
+    B = 1 << 27,     /* Without this bit, only a TIMED mode may bring b. */
 };
 
-/* Each operation has exactly one valid encoding: every field that it does not use must be 0. */
-struct op_shape {
-    uint16_t conditions; /* Allowed conditions: bits of enum wire_condition. */
-    uint8_t modes;       /* Allowed expiry modes: bits of enum wire_expiry_mode. */
-    uint8_t flags;
-    bool key; /* The operation has a key. */
-    /* The operation has a value, which may be empty. Without this, only a condition may bring a
-     * value. */
-    bool value;
-    bool a, b;   /* The operation uses the number. */
-    bool leader; /* Allowed only in internal requests, which allow no others. */
-    bool alone;  /* Must be the only operation of its request, because it visits many keys. */
+struct op_row {
+    struct wire_op_info info;
+    int shape;
 };
 
-static const struct op_shape shapes[] = {
-    [WIRE_OP_GET] = {BIT_ALWAYS, MODE_NONE, .key = true},
-    [WIRE_OP_STAT] = {BIT_ALWAYS, MODE_NONE, WIRE_OP_WATCH, .key = true},
-    [WIRE_OP_PUT] = {BIT_ALWAYS | BIT_STATE, MODE_ANY, WIRE_OP_RETURN_OLD, .key = true,
-                     .value = true},
-    [WIRE_OP_DELETE] = {BIT_ALWAYS | 1 << WIRE_IF_VERSION | 1 << WIRE_IF_VALUE, MODE_NONE,
-                        WIRE_OP_RETURN_OLD, .key = true},
-    [WIRE_OP_ADD] = {BIT_ALWAYS, MODE_NONE, .key = true, .a = true},
-    [WIRE_OP_APPEND] = {BIT_ALWAYS, MODE_NONE, .key = true, .value = true},
-    [WIRE_OP_SET_RANGE] = {BIT_ALWAYS, MODE_NONE, .key = true, .value = true, .a = true},
-    [WIRE_OP_EXPIRE] = {BIT_ALWAYS | BIT_EXPIRY, MODE_TIMED, WIRE_OP_RETURN_OLD, .key = true},
-    [WIRE_OP_PERSIST] = {BIT_ALWAYS, MODE_NONE, WIRE_OP_RETURN_OLD, .key = true},
-    [WIRE_OP_CHECK] = {BIT_STATE, MODE_NONE, .key = true},
-    [WIRE_OP_SCAN] = {BIT_ALWAYS, MODE_NONE, FLAGS_WALK, .value = true, .a = true, .b = true,
-                      .alone = true},
-    [WIRE_OP_COUNT] = {BIT_ALWAYS, MODE_NONE, FLAGS_WALK | WIRE_OP_LIST_DATABASES, .value = true,
-                       .a = true, .b = true, .alone = true},
-    [WIRE_OP_CLEAR] = {BIT_ALWAYS, MODE_NONE, FLAGS_WALK, .value = true, .a = true, .b = true,
-                       .alone = true},
-    [WIRE_OP_GENESIS] = {BIT_ALWAYS, MODE_NONE, .value = true, .leader = true},
-    [WIRE_OP_TICK] = {BIT_ALWAYS, MODE_NONE, .leader = true},
-    [WIRE_OP_REMOVE_EXPIRED] = {BIT_ALWAYS, MODE_NONE, .value = true, .leader = true},
-    [WIRE_OP_SETTINGS] = {BIT_ALWAYS, MODE_NONE, .value = true, .a = true, .b = true,
-                          .leader = true},
-    [WIRE_OP_GET_RANGE] = {BIT_ALWAYS, MODE_NONE, .key = true, .a = true, .b = true},
-    [WIRE_OP_BIT_COUNT] = {BIT_ALWAYS, MODE_NONE, WIRE_OP_BITS, .key = true, .a = true, .b = true},
-    [WIRE_OP_BIT_POSITION] = {BIT_ALWAYS, MODE_NONE, WIRE_OP_BITS | WIRE_OP_ONE | WIRE_OP_NO_END,
-                              .key = true, .a = true, .b = true},
-    [WIRE_OP_ADD_DECIMAL] = {BIT_ALWAYS, MODE_NONE, .key = true, .value = true},
-    [WIRE_OP_SET_BIT] = {BIT_ALWAYS, MODE_NONE, .key = true, .a = true, .b = true},
-    [WIRE_OP_TXN_PREPARE] = {BIT_ALWAYS, MODE_NONE, .value = true, .leader = true},
-    [WIRE_OP_TXN_END] = {BIT_ALWAYS, MODE_NONE, .value = true, .leader = true},
-    [WIRE_OP_TXN_COMMIT] = {BIT_ALWAYS, MODE_NONE, .value = true, .leader = true},
-    [WIRE_OP_TXN_REFUSE] = {BIT_ALWAYS, MODE_NONE, .value = true, .leader = true},
-    [WIRE_OP_TXN_FORGET] = {BIT_ALWAYS, MODE_NONE, .value = true, .leader = true},
-    [WIRE_OP_TXN_DECIDE] = {BIT_ALWAYS, MODE_NONE, .value = true, .leader = true},
-    [WIRE_OP_TXN_PRECOMMIT] = {BIT_ALWAYS, MODE_NONE, .value = true, .leader = true},
-    [WIRE_OP_TXN_DO_COMMIT] = {BIT_ALWAYS, MODE_NONE, .value = true, .leader = true},
-    [WIRE_OP_MOVE] = {BIT_ALWAYS, MODE_NONE, .value = true, .leader = true},
-    [WIRE_OP_CLOSE] = {BIT_ALWAYS, MODE_NONE, .leader = true},
-    [WIRE_OP_COUNT_ROWS] = {BIT_ALWAYS, MODE_NONE, .leader = true},
-    [WIRE_OP_ROWS_COUNTED] = {BIT_ALWAYS, MODE_NONE, .a = true, .b = true, .leader = true},
-    [WIRE_OP_RESERVE] = {BIT_ALWAYS, MODE_NONE, .key = true, .b = true},
-    [WIRE_OP_SWAP] = {BIT_ALWAYS, MODE_NONE, .key = true, .a = true, .b = true},
+#define LEVEL(level)                       (level)
+#define ANSWERS(what)                      WIRE_ANSWERS_##what
+#define BITS_OF_SHAPE(bits, rule)          (IF(WIRE_IF_ALWAYS) | MODE(WIRE_EXPIRY_NONE) | (bits))
+#define KIND_OF_ON_KEY(use, cost, run)     WIRE_KIND_KEY
+#define KIND_OF_ON_GROUP(kind, run)        WIRE_KIND_##kind
+#define KIND_OF_BY_LEADER(kind, fits, run) WIRE_KIND_##kind
+
+static const struct op_row rows[] = {
+#define OP(name, number, level, effect, answers, shape, how)                                       \
+    [name] = {{&#name[sizeof("WIRE_OP_") - 1], level, WIRE_##effect, answers, KIND_OF_##how},      \
+              BITS_OF_##shape},
+#include "wire/ops.def"
+#undef OP
 };
 
-/* A CHECK with the flag WIRE_OP_WATCH. */
-static const struct op_shape watch_shape = {BIT_ALWAYS | 1 << WIRE_IF_ABSENT | 1 << WIRE_IF_VERSION,
-                                            MODE_NONE,
-                                            WIRE_OP_WATCH,
-                                            .key = true,
-                                            .a = true,
-                                            .b = true};
+#define OP(name, number, level, effect, answers, shape, how)                                       \
+    _Static_assert((number) > 0 && (number) <= UINT8_MAX, #name ": its number must fit a byte");   \
+    _Static_assert((level) <= TORC_LEVEL_MAX, #name ": raise TORC_LEVEL_MAX to its level");
+#include "wire/ops.def"
+#undef OP
+
+const struct wire_op_info *wire_op_info(enum wire_op_type type)
+{
+    bool exists = (unsigned)type < sizeof(rows) / sizeof(rows[0]) && rows[type].shape != 0;
+    return exists ? &rows[type].info : NULL;
+}
+
+/* The same for a type that must be one of the table. */
+static const struct wire_op_info *info_of(enum wire_op_type type)
+{
+    const struct wire_op_info *info = wire_op_info(type);
+    TORC_ASSERT(info != NULL);
+    return info;
+}
+
+static bool is_leaders(const struct wire_op *op)
+{
+    return info_of(op->type)->kind >= WIRE_KIND_UPKEEP;
+}
 
 bool wire_op_writes(enum wire_op_type type)
 {
-    switch (type) {
-#define WIRE_OP_CASE(name, number, writes)                                                         \
+    return info_of(type)->effect >= WIRE_WRITES;
+}
+
+static bool check_is_valid(const struct wire_op *op)
+{
+    if (op->flags == WIRE_OP_WATCH)
+        return op->condition != WIRE_IF_PRESENT && op->condition != WIRE_IF_VALUE;
+    return op->condition != WIRE_IF_ALWAYS && op->b == 0 &&
+           (op->a == 0 || op->condition == WIRE_IF_VERSION);
+}
+
+static bool walk_is_valid(const struct wire_op *op)
+{
+    return op->b > 0 && op->value.size <= 1;
+}
+
+/* Evaluates the rule of the operation's shape. Two rows with one number do not compile here. */
+static bool op_meets_rule(const struct wire_op *op)
+{
+    switch (op->type) {
+#define RULE_OF_SHAPE(bits, rule) (rule)
+#define OP(name, number, level, effect, answers, shape, how)                                       \
     case name:                                                                                     \
-        return writes;
-        WIRE_OP_LIST(WIRE_OP_CASE)
-#undef WIRE_OP_CASE
+        return RULE_OF_##shape;
+#include "wire/ops.def"
+#undef OP
     }
-    TORC_ASSERT(!"an operation of the list");
     return false;
 }
 
@@ -122,51 +122,33 @@ static struct wire_op op_fields(const uint8_t *at)
 /* Returns true if the fields and sizes are valid for this type. */
 static bool op_fits(const struct wire_op *op)
 {
-    if ((unsigned)op->type == 0 || (unsigned)op->type >= sizeof(shapes) / sizeof(shapes[0]))
+    if (wire_op_info(op->type) == NULL)
         return false;
-    bool watches = op->type == WIRE_OP_CHECK && op->flags == WIRE_OP_WATCH;
-    const struct op_shape *shape = watches ? &watch_shape : &shapes[op->type];
-    if ((unsigned)op->condition > WIRE_IF_EXPIRY_EARLIER ||
-        !(shape->conditions >> op->condition & 1))
+    int shape = rows[op->type].shape;
+    if ((unsigned)op->condition > WIRE_IF_EXPIRY_EARLIER || (shape & IF(op->condition)) == 0)
         return false;
-    if ((unsigned)op->expiry_mode > WIRE_EXPIRY_ABSOLUTE || !(shape->modes >> op->expiry_mode & 1))
+    if ((unsigned)op->expiry_mode > WIRE_EXPIRY_ABSOLUTE || (shape & MODE(op->expiry_mode)) == 0)
         return false;
-    if ((op->flags & ~shape->flags) != 0 || (op->key.size > 0) != shape->key)
+    if ((op->flags & ~shape) != 0 || (op->key.size > 0) != ((shape & KEY) != 0))
         return false;
-
-    bool by_value = op->condition == WIRE_IF_VALUE;
-    if (!shape->value && !by_value && op->value.size > 0)
+    if (op->value.size > 0 && (shape & VALUE) == 0 && op->condition != WIRE_IF_VALUE)
         return false;
-    if (op->type == WIRE_OP_PUT && by_value) {
-        if (op->a > op->value.size)
-            return false;
-    } else if (!shape->a && op->condition != WIRE_IF_VERSION && op->a != 0) {
+    if (op->a != 0 && (shape & A) == 0 && op->condition != WIRE_IF_VERSION)
         return false;
-    }
-    bool timed = (MODE_TIMED >> op->expiry_mode & 1) != 0;
-    if (!shape->b && !timed && op->b != 0)
+    if (op->b != 0 && (shape & B) == 0 && (MODE(op->expiry_mode) & TIMED) == 0)
         return false;
-    if (shape->alone && (op->b == 0 || op->value.size > 1))
-        return false;
-    if (op->type == WIRE_OP_SWAP && (op->a >= BASE_DATABASES_MAX || op->b >= BASE_DATABASES_MAX ||
-                                     base_key_read(op->key).kind != BASE_KEY_TABLE))
-        return false;
-    if ((op->flags & WIRE_OP_NO_END) != 0 && (op->b != 0 || (op->flags & WIRE_OP_BITS) != 0))
-        return false;
-    if ((op->type == WIRE_OP_SET_BIT || op->type == WIRE_OP_SETTINGS) && op->b > 1)
-        return false;
-    return op->type != WIRE_OP_SETTINGS || op->value.size == WIRE_LIMITS_SIZE;
+    return op_meets_rule(op);
 }
 
 static bool op_within(const struct wire_op *op, const struct wire_limits *limits)
 {
-    if (op->key.size > limits->key_size_max && op->type != WIRE_OP_SWAP &&
+    if (op->key.size > limits->key_size_max && info_of(op->type)->kind != WIRE_KIND_TABLE &&
         base_key_read(op->key).name.size > limits->key_size_max)
         return false;
     /* Only the size of the request limits these. They are not values of a client. */
-    if (shapes[op->type].leader)
+    if (is_leaders(op))
         return true;
-    if (op->type == WIRE_OP_PUT && op->condition == WIRE_IF_VALUE)
+    if (op->condition == WIRE_IF_VALUE && (rows[op->type].shape & VALUE) != 0)
         return op->a <= limits->value_size_max && op->value.size - op->a <= limits->value_size_max;
     return op->value.size <= limits->value_size_max;
 }
@@ -206,9 +188,9 @@ static enum torc_status request_ops_check(const struct wire_request *request,
         enum torc_status status = op_check(rest, limits, &op, &size);
         if (status != TORC_OK)
             return status;
-        if (shapes[op.type].leader != internal)
+        if (is_leaders(&op) != internal)
             return TORC_MALFORMED;
-        if (shapes[op.type].alone && request->op_count != 1)
+        if (info_of(op.type)->kind == WIRE_KIND_WALK && request->op_count != 1)
             return TORC_MALFORMED;
         cursor += size;
     }
@@ -290,41 +272,63 @@ bool wire_op_next(const struct wire_request *request, size_t *cursor, struct wir
     return true;
 }
 
-bool wire_request_writes(const struct wire_request *request)
+static bool request_has_effect(const struct wire_request *request, enum wire_effect effect)
 {
     struct wire_op op;
     for (size_t cursor = 0; wire_op_next(request, &cursor, &op);) {
-        if (wire_op_writes(op.type))
+        if (info_of(op.type)->effect >= effect)
             return true;
     }
     return false;
+}
+
+bool wire_request_writes(const struct wire_request *request)
+{
+    return request_has_effect(request, WIRE_WRITES);
+}
+
+bool wire_request_adds_data(const struct wire_request *request)
+{
+    return request_has_effect(request, WIRE_ADDS);
 }
 
 bool wire_op_answers_value(const struct wire_op *op)
 {
-    return op->type == WIRE_OP_GET || op->type == WIRE_OP_GET_RANGE ||
-           op->type == WIRE_OP_ADD_DECIMAL || (op->flags & WIRE_OP_RETURN_OLD) != 0;
+    return info_of(op->type)->answers == WIRE_ANSWERS_VALUE ||
+           (op->flags & WIRE_OP_RETURN_OLD) != 0;
 }
 
-bool wire_request_watches(const struct wire_request *request)
+/* ---- Feature levels ---- */
+
+enum { LEVEL_DATABASES = 5, LEVEL_WATCH = 7 };
+
+bool wire_request_ops_fit_level(const struct wire_request *request, uint32_t level)
 {
     struct wire_op op;
-    for (size_t cursor = 0; wire_op_next(request, &cursor, &op);) {
-        if ((op.flags & WIRE_OP_WATCH) != 0)
-            return true;
+    for (size_t cursor = 0; level < TORC_LEVEL_MAX && wire_op_next(request, &cursor, &op);) {
+        uint32_t needed = info_of(op.type)->level;
+        if (needed > TORC_LEVEL_MIN && needed > level) /* A node without a map has the level 0. */
+            return false;
     }
-    return false;
+    return true;
 }
 
-bool wire_request_is_extended(const struct wire_request *request)
+static bool uses_databases(const struct wire_op *op)
+{
+    return (op->flags & (WIRE_OP_ALL_DATABASES | WIRE_OP_LIST_DATABASES)) != 0 ||
+           base_key_is_marked(op->key) ||
+           (info_of(op->type)->kind == WIRE_KIND_WALK && op->value.size > 0);
+}
+
+bool wire_request_fits_level(const struct wire_request *request, uint32_t level)
 {
     struct wire_op op;
-    for (size_t cursor = 0; wire_op_next(request, &cursor, &op);) {
-        if (op.type >= WIRE_OP_RESERVE || op.flags >= WIRE_OP_ALL_DATABASES ||
-            base_key_is_marked(op.key) || (shapes[op.type].alone && op.value.size > 0))
-            return true;
+    for (size_t cursor = 0; level < LEVEL_WATCH && wire_op_next(request, &cursor, &op);) {
+        if ((op.flags & WIRE_OP_WATCH) != 0 || (level < LEVEL_DATABASES && uses_databases(&op)))
+            return false;
     }
-    return request->op_count > WIRE_OPS_BASIC_MAX;
+    return (level >= LEVEL_DATABASES || request->op_count <= WIRE_OPS_BASIC_MAX) &&
+           wire_request_ops_fit_level(request, level);
 }
 
 enum { RECORDS_MAX_BITS = 10 };

@@ -58,69 +58,59 @@ enum {
     WIRE_KEY_HEADER_SIZE = 10, /* Before each key in the answer to a SCAN: u64 token, u16 size. */
     WIRE_LIMITS_SIZE = 12, /* Size of the value of SETTINGS: the fields of struct wire_limits. */
     WIRE_OPS_MAX = 32768,  /* Limit of operations in one request. */
-    WIRE_OPS_BASIC_MAX = 4096,   /* A request with more is extended. */
+    WIRE_OPS_BASIC_MAX = 4096,   /* That limit below feature level 5. */
     WIRE_GROUPS_MAX = 256,       /* Limit of groups whose keys a request that writes may have. */
     WIRE_DATABASE_SET_SIZE = 32, /* A bit for each database, the lowest first. */
     WIRE_ENTRY_LEVEL_MIN = 7,    /* Entries of lower feature levels have 0 as their level. */
 };
 
-/*
- * Lists the operations with their numbers, and whether they may change the state. The comments give
- * the arguments, then the result. SCAN, COUNT and CLEAR walk over many keys, and must be the only
- * operation of their request. Their value is the u8 database, or empty for 0. "By the leader" marks operations that only internal requests have. A
- * request checks all its CHECKs before it runs any other operation.
- */
-#define WIRE_OP_LIST(X)                                                                            \
-    X(WIRE_OP_GET, 1, false)      /* value, version, expiry */                                     \
-    X(WIRE_OP_STAT, 2, false)     /* exists, size, version, expiry */                              \
-    X(WIRE_OP_PUT, 3, true)       /* value; condition; expiry */                                   \
-    X(WIRE_OP_DELETE, 4, true)    /* condition; 1 if the key existed */                            \
-    X(WIRE_OP_ADD, 5, true)       /* a: signed delta to a decimal integer; the new value */        \
-    X(WIRE_OP_APPEND, 6, true)    /* value; the new size */                                        \
-    X(WIRE_OP_SET_RANGE, 7, true) /* a: offset, value; the new size */                             \
-    X(WIRE_OP_EXPIRE, 8, true)    /* expiry mode and b; condition on the expiry; 1 if set */       \
-    X(WIRE_OP_PERSIST, 9, true)   /* 1 if the key had an expiry */                                 \
-    X(WIRE_OP_CHECK, 10, false)   /* condition; if it does not hold, the request does nothing */   \
-    X(WIRE_OP_SCAN, 11, false)  /* a: first token, b: keys wanted; no key; keys in token order */  \
-    X(WIRE_OP_COUNT, 12, false) /* a: first token, b: keys to look at; no key; their number */     \
-    X(WIRE_OP_CLEAR, 13, true)  /* a: first token, b: limit of keys to delete; no key */           \
-    X(WIRE_OP_GENESIS, 14,                                                                         \
-      true)                   /* the group's first entry: value = owned vnodes; by the leader */   \
-    X(WIRE_OP_TICK, 15, true) /* moves the group's clock to the stamp; by the leader */            \
-    X(WIRE_OP_REMOVE_EXPIRED, 16, true) /* value = keys with versions; by the leader */            \
-    X(WIRE_OP_SETTINGS, 17, true)   /* value: limits, a: version, b: 1 = loading; by the leader */ \
-    X(WIRE_OP_GET_RANGE, 18, false) /* a: first, b: last byte, signed; below 0: from the end */    \
-    X(WIRE_OP_BIT_COUNT, 19, false) /* a, b: as GET_RANGE; number of bits that are set */          \
-    X(WIRE_OP_BIT_POSITION, 20, false) /* a, b: as GET_RANGE; position of the first bit, or -1 */  \
-    X(WIRE_OP_SET_BIT, 21, true)       /* a: position, b: 0 or 1; the bit before */                \
-    X(WIRE_OP_ADD_DECIMAL, 22, true)   /* value: a decimal fraction as text; the sum as text */    \
-    /* Steps of transactions over several groups, by the leader. txn/entry.h has the values. */    \
-    X(WIRE_OP_TXN_PREPARE, 23, true)                                                               \
-    X(WIRE_OP_TXN_END, 24, true)                                                                   \
-    X(WIRE_OP_TXN_COMMIT, 25, true)                                                                \
-    X(WIRE_OP_TXN_REFUSE, 26, true)                                                                \
-    X(WIRE_OP_TXN_FORGET, 27, true)                                                                \
-    /* A step of a vnode that moves between groups, by the leader. move/entry.h has the value. */  \
-    X(WIRE_OP_MOVE, 28, true)                                                                      \
-    X(WIRE_OP_CLOSE, 29, true) /* the group will never own a vnode again; by the leader */         \
-    /* The first count of the rows (shard/machine/first_count.h), by the leader. */                \
-    X(WIRE_OP_COUNT_ROWS, 35, true)                                                                \
-    X(WIRE_OP_ROWS_COUNTED, 36, true) /* a, b: number and hash of the leader's rows */             \
-    /* b: milliseconds. Changes nothing, but the leader holds back writes of other clients. */     \
-    X(WIRE_OP_RESERVE, 30, true)                                                                   \
-    /* a, b: databases. A request has one for each vnode, with the key of the vnode's table. */    \
-    X(WIRE_OP_SWAP, 31, true)                                                                      \
-    /* As TXN_COMMIT, but right behind the group's own PREPARE, and only if that has succeeded. */ \
-    X(WIRE_OP_TXN_DECIDE, 32, true)                                                                \
-    /* Only in clusters with three-phase commit (txn/three_phase.h). */                            \
-    X(WIRE_OP_TXN_PRECOMMIT, 33, true)                                                             \
-    X(WIRE_OP_TXN_DO_COMMIT, 34, true)
-
+/* wire/ops.def is the table of the operations, and says what each does. */
 enum wire_op_type {
-#define WIRE_OP_ENUM(name, number, writes) name = (number),
-    WIRE_OP_LIST(WIRE_OP_ENUM)
-#undef WIRE_OP_ENUM
+#define OP(name, number, level, effect, answers, shape, how) name = (number),
+#include "wire/ops.def"
+#undef OP
 };
+
+/* Each effect includes the earlier ones. */
+enum wire_effect {
+    WIRE_READS,
+    WIRE_WRITES, /* It may change the state, so it needs a log entry. */
+    /* It may create its key or make the value larger. Deletions, and changes of expiry alone, do not:
+     * they are still allowed when the disk is nearly full. */
+    WIRE_ADDS,
+};
+
+/* The result of an operation, unless that is an error or WIRE_OP_RETURN_OLD is set. */
+enum wire_answers {
+    WIRE_ANSWERS_NOTHING, /* An internal request has no answer. */
+    WIRE_ANSWERS_OK,      /* OK; NIL if the condition did not hold. */
+    WIRE_ANSWERS_CHANGED, /* INTEGER: 1 if the key was changed, or 0; NIL as for OK. */
+    WIRE_ANSWERS_NUMBER,  /* INTEGER. */
+    WIRE_ANSWERS_VALUE,   /* BYTES; NIL if the key does not exist. */
+    WIRE_ANSWERS_STAT,    /* STAT; NIL if the key does not exist. */
+    WIRE_ANSWERS_KEYS,    /* KEYS. */
+};
+
+enum wire_op_kind {
+    WIRE_KIND_KEY = 1, /* On a client's key. */
+    WIRE_KIND_WALK,    /* Visits many keys, so it must be the only operation of its request. */
+    WIRE_KIND_TABLE,   /* On a vnode's table of databases. */
+    /* The leader's own operations. */
+    WIRE_KIND_UPKEEP, /* Also in the log of a group that was never used. */
+    WIRE_KIND_TXN,    /* A step of a transaction. */
+    WIRE_KIND_STEP,   /* Any other. */
+};
+
+/* The columns of a row of the table that all modules may read. */
+struct wire_op_info {
+    const char *name; /* Without WIRE_OP_. */
+    uint32_t level;
+    enum wire_effect effect;
+    enum wire_answers answers;
+    enum wire_op_kind kind;
+};
+/* Returns NULL if no operation has the number. */
+const struct wire_op_info *wire_op_info(enum wire_op_type type);
 
 enum wire_condition {
     WIRE_IF_ALWAYS = 0,
@@ -340,11 +330,13 @@ bool wire_request_writes(const struct wire_request *request);
 bool wire_op_writes(enum wire_op_type type);
 /* Returns true if the operation's result has a value, which takes room in the answer. */
 bool wire_op_answers_value(const struct wire_op *op);
-/* Returns true if the request uses something that nodes know only from feature level 5 on:
- * databases, reservations, or more than WIRE_OPS_BASIC_MAX operations. */
-bool wire_request_is_extended(const struct wire_request *request);
-/* Returns true if an operation has the flag WIRE_OP_WATCH. */
-bool wire_request_watches(const struct wire_request *request);
+/* Returns true if an operation's effect is WIRE_ADDS. */
+bool wire_request_adds_data(const struct wire_request *request);
+/* Returns true if all nodes of a cluster at this feature level know the request's operations. */
+bool wire_request_ops_fit_level(const struct wire_request *request, uint32_t level);
+/* Returns true if they also know all else that it uses: databases, flags, and more than
+ * WIRE_OPS_BASIC_MAX operations. */
+bool wire_request_fits_level(const struct wire_request *request, uint32_t level);
 
 /* Reads a log entry, but not the requests in it. TORC_MALFORMED: the entry is invalid. */
 struct wire_entry {

@@ -141,7 +141,7 @@ static uint64_t group_time_max_ms(const struct router_courier *courier, struct b
 static void cost_add(const struct router_courier *courier, struct value_cost *cost,
                      const struct wire_op *op)
 {
-    bool needs_time = op->type == WIRE_OP_EXPIRE && op->expiry_mode == WIRE_EXPIRY_ABSOLUTE;
+    bool needs_time = op->expiry_mode == WIRE_EXPIRY_ABSOLUTE;
     value_cost_add(cost, op, needs_time ? group_time_max_ms(courier, op->key) : 0,
                    (uint32_t)cost_begin(courier).size_max);
 }
@@ -460,8 +460,7 @@ static bool spans_groups(const struct router_courier *courier, const struct rout
 static bool fits_level(const struct router_courier *courier, const struct router_request *request)
 {
     struct wire_request ops = whole_ops(request);
-    return courier->map->feature_level >= CLUSTER_LEVEL_DATABASES ||
-           !wire_request_is_extended(&ops);
+    return wire_request_fits_level(&ops, courier->map->feature_level);
 }
 
 static void refuse_for_level(struct router_courier *courier, struct router_request *request)

@@ -108,26 +108,18 @@ static enum torc_status status_of(const struct wire_op *op, const struct wire_re
         return result->error == WIRE_ERROR_TOO_LARGE ? TORC_TOO_LARGE : TORC_INVALID;
     if ((op->flags & WIRE_OP_RETURN_OLD) != 0)
         return status_old(op, result);
-    switch (op->type) {
-    case WIRE_OP_PUT:
-        return result->kind == WIRE_RESULT_NIL ? TORC_CONDITION : TORC_OK;
-    case WIRE_OP_DELETE:
-        if (result->kind == WIRE_RESULT_NIL)
-            return TORC_CONDITION;
-        return nothing ? TORC_NOT_FOUND : TORC_OK;
-    case WIRE_OP_EXPIRE:
-    case WIRE_OP_PERSIST:
-        return nothing ? TORC_NOT_FOUND : TORC_OK;
-    default:
-        return result->kind == WIRE_RESULT_NIL ? TORC_NOT_FOUND : TORC_OK;
-    }
+    enum wire_answers answers = wire_op_info(op->type)->answers;
+    if (result->kind != WIRE_RESULT_NIL)
+        return answers == WIRE_ANSWERS_CHANGED && nothing ? TORC_NOT_FOUND : TORC_OK;
+    return answers == WIRE_ANSWERS_OK || answers == WIRE_ANSWERS_CHANGED ? TORC_CONDITION
+                                                                         : TORC_NOT_FOUND;
 }
 
 /* Whether the program gets the number. For other types it only says whether the operation changed
  * something. */
 static bool has_number(enum wire_op_type type)
 {
-    return type != WIRE_OP_DELETE && type != WIRE_OP_EXPIRE && type != WIRE_OP_PERSIST;
+    return wire_op_info(type)->answers != WIRE_ANSWERS_CHANGED;
 }
 
 /* Makes a result. Copies its bytes to *at, and moves *at behind them. */

@@ -221,10 +221,7 @@ static enum torc_status begin_transaction(struct shard_service *service,
  * soon have it too. */
 static bool fits_level(const struct shard_service *service, const struct wire_request *request)
 {
-    if (service->config.map->feature_level < CLUSTER_LEVEL_GUARDS && wire_request_watches(request))
-        return false;
-    return service->config.map->feature_level >= CLUSTER_LEVEL_DATABASES ||
-           !wire_request_is_extended(request);
+    return wire_request_fits_level(request, service->config.map->feature_level);
 }
 
 /* Takes one request that writes. Queues it, starts a transaction for it, or answers it. */
@@ -257,7 +254,7 @@ static void admit_write(struct shard_service *service, const struct wire_request
                  spans_groups(service, request);
     /* In a transaction each group decides this for its own part. */
     if (status == TORC_OK && !spans && service->shortage.node != 0 &&
-        (shard_request_adds_data(request) || TORC_MUTANT(DELETES_REFUSED))) {
+        (wire_request_adds_data(request) || TORC_MUTANT(DELETES_REFUSED))) {
         service_answer_status(service, turn, route, WIRE_REFUSED, request->number, TORC_FULL);
         return;
     }
@@ -370,6 +367,12 @@ static void sort_requests(struct shard_service *service, const struct shard_requ
         rest = base_bytes_of(rest.data + size, rest.size - size);
         if (status != TORC_OK)
             continue;
+        /* admit_write refuses a write itself, since a retry must first get its recorded answer. */
+        if (!wire_request_ops_fit_level(&request, service->config.map->feature_level) &&
+            !wire_request_writes(&request)) {
+            service_answer_status(service, turn, batch->route, WIRE_BUSY, request.number, 0);
+            continue;
+        }
         if (request.flags == WIRE_REQUEST_STALE &&
             service_reads_stale(service, &request, batch->route, turn))
             continue;

@@ -131,7 +131,7 @@ static void read_again(struct shard_service *service, uint32_t slot)
 
 static bool is_walk(const struct wire_request *request)
 {
-    return request->ops.data[0] == WIRE_OP_SCAN || request->ops.data[0] == WIRE_OP_COUNT;
+    return wire_op_info(request->ops.data[0])->kind == WIRE_KIND_WALK;
 }
 
 static bool has_time_to_walk(const struct shard_service *service, uint64_t now_ms)

@@ -247,7 +247,7 @@ static bool receive_prepare(struct shard_transactions *txns, const struct txn_me
         if (op.key.size == 0)
             return false;
     }
-    if (txns->refuses_data && shard_request_adds_data(&request)) {
+    if (txns->refuses_data && wire_request_adds_data(&request)) {
         refuse_part(txns, message, WIRE_REFUSED, TORC_FULL);
         return true;
     }

@@ -27,24 +27,6 @@ static const struct wire_limits no_limits = {UINT32_MAX, UINT32_MAX, UINT32_MAX}
 
 /* ---- Checking the whole entry before anything changes ---- */
 
-/* Returns true if the operation's value decodes. Only the leader's own operations have values that
- * wire_request_read does not check. */
-static bool leader_op_fits(const struct shard_machine *machine, const struct wire_op *op)
-{
-    switch (op->type) {
-    case WIRE_OP_GENESIS:
-        return shard_genesis_fits(machine, op->value);
-    case WIRE_OP_REMOVE_EXPIRED:
-        return shard_removal_fits(op->value);
-    case WIRE_OP_SETTINGS:
-        return shard_settings_fit(op);
-    case WIRE_OP_MOVE:
-        return shard_move_fits(machine, op->value);
-    default:
-        return !shard_op_is_txn(op->type) || shard_txn_fits(machine, op);
-    }
-}
-
 /* *ret_records: the entry adds at most that many request records. */
 static enum torc_status entry_check(const struct shard_machine *machine, struct base_bytes bytes,
                                     struct wire_entry *ret_entry, uint32_t *ret_records)
@@ -62,7 +44,7 @@ static enum torc_status entry_check(const struct shard_machine *machine, struct 
             return TORC_MALFORMED;
         struct wire_op op;
         for (size_t cursor = 0; wire_op_next(&request, &cursor, &op);) {
-            if (!leader_op_fits(machine, &op))
+            if (!shard_op_fits(machine, &op))
                 return TORC_MALFORMED;
             if (op.type == WIRE_OP_MOVE)
                 records += shard_move_records(op.value);
@@ -396,33 +378,8 @@ static enum torc_status internal_request_apply(struct shard_run *run,
     struct wire_op op;
     shard_rows_settle(run);
     for (size_t cursor = 0; wire_op_next(request, &cursor, &op);) {
-        enum torc_status status = TORC_OK;
         run->clock = ++run->machine->state.clock;
-        switch (op.type) {
-        case WIRE_OP_GENESIS:
-            shard_genesis_run(run, op.value);
-            break;
-        case WIRE_OP_REMOVE_EXPIRED:
-            status = shard_removal_run(run, op.value);
-            break;
-        case WIRE_OP_SETTINGS:
-            shard_settings_run(run, &op);
-            break;
-        case WIRE_OP_MOVE:
-            status = shard_move_run(run, op.value);
-            break;
-        case WIRE_OP_CLOSE:
-            shard_close_run(run);
-            break;
-        case WIRE_OP_COUNT_ROWS:
-        case WIRE_OP_ROWS_COUNTED:
-            status = shard_first_count_run(run, &op);
-            break;
-        case WIRE_OP_TICK: /* The entry's stamp has already moved the clock. */
-            break;
-        default:
-            status = shard_txn_run(run, &op);
-        }
+        enum torc_status status = shard_op_run(run, &op, 0 /* token */);
         if (status != TORC_OK)
             return status;
     }

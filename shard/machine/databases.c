@@ -42,7 +42,7 @@ enum torc_status shard_databases_update(struct shard_run *run)
     return status;
 }
 
-void shard_swap_run(struct shard_run *run, const struct wire_op *op, uint64_t token)
+enum torc_status shard_swap_run(struct shard_run *run, const struct wire_op *op)
 {
     struct shard_database_table table = run->machine->databases;
     shard_database_table_swap(&table, (uint8_t)op->a, (uint8_t)op->b);
@@ -51,8 +51,10 @@ void shard_swap_run(struct shard_run *run, const struct wire_op *op, uint64_t to
     size_t size =
         shard_database_table_write(&table, shard_row_value(run, SHARD_DATABASE_TABLE_SIZE_MAX));
     shard_answer_result(run, &(struct wire_result){.kind = WIRE_RESULT_OK, .version = run->clock});
+    uint64_t token = ring_token(op->key, run->machine->config.vnode_bits);
     shard_row_put(run, token, op->key, NULL, 0 /* expiry */, size);
     run->machine->databases_version = 0;
+    return TORC_OK;
 }
 
 static bool is_swap(const struct wire_request *request)

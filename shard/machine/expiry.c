@@ -174,15 +174,16 @@ static bool removal_next(struct base_bytes value, size_t *cursor, struct removal
     return true;
 }
 
-bool shard_removal_fits(struct base_bytes value)
+bool shard_removal_fits(const struct shard_machine *machine, const struct wire_op *op)
 {
+    (void)machine;
     struct removal item;
     size_t cursor = 0;
-    while (removal_next(value, &cursor, &item)) {
+    while (removal_next(op->value, &cursor, &item)) {
         if (item.key.size == 0 || item.expiry_ms == 0)
             return false;
     }
-    return cursor == value.size;
+    return cursor == op->value.size;
 }
 
 static bool is_locked(const struct shard_machine *machine, struct base_bytes key)
@@ -233,11 +234,11 @@ static enum torc_status removal_run(struct shard_run *run, const struct removal 
     return TORC_OK;
 }
 
-enum torc_status shard_removal_run(struct shard_run *run, struct base_bytes value)
+enum torc_status shard_removal_run(struct shard_run *run, const struct wire_op *op)
 {
     struct removal item;
     /* The leader finds the keys that a full entry leaves, and names them in its next one. */
-    for (size_t cursor = 0; !shard_entry_is_full(run) && removal_next(value, &cursor, &item);) {
+    for (size_t cursor = 0; !shard_entry_is_full(run) && removal_next(op->value, &cursor, &item);) {
         enum torc_status status = removal_run(run, &item);
         if (status != TORC_OK)
             return status;

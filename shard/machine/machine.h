@@ -285,8 +285,4 @@ uint64_t shard_machine_flushed(struct shard_machine *machine);
 /* Aborts if an invariant is broken. The cost is linear in the number of records. */
 void shard_machine_check(const struct shard_machine *machine);
 
-/* Returns true if a client's request may make the state larger. Deletions, and changes of expiry
- * alone, do not: they are still allowed when the disk is nearly full. */
-bool shard_request_adds_data(const struct wire_request *request);
-
 #endif /* TORC_SHARD_MACHINE_MACHINE_H */

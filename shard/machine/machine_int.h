@@ -158,6 +158,13 @@ struct shard_run {
     uint16_t result_count; /* Number of results in that answer. */
 };
 
+/* The functions that wire/ops.def names for operations that are not on a key. */
+
+/* Returns true if the value of a leader's operation decodes and fits this group. */
+typedef bool shard_fits_function(const struct shard_machine *machine, const struct wire_op *op);
+/* Applies an operation that fits, and adds its result if it is a client's. TORC_OK, TORC_DAMAGED. */
+typedef enum torc_status shard_run_function(struct shard_run *run, const struct wire_op *op);
+
 /* ---- outcomes.c ---- */
 
 /* Write an answer: begin, then its results, then end. Or drop it, which leaves no trace of it. */
@@ -217,7 +224,7 @@ void shard_row_put(struct shard_run *run, uint64_t token, struct base_bytes key,
                    const struct shard_row *old, uint64_t expiry_ms, size_t value_size);
 /* Writes the row whose value an operation has patched. A large one is only changed in its draft. */
 void shard_row_patch(struct shard_run *run, uint64_t token, struct base_bytes key,
-                     const struct shard_row *old, const struct value_run *value);
+                     const struct shard_row *old, const struct value_change *value);
 /* Writes the changed drafts, and drops all. Only clients' operations on keys see drafts, so this must
  * come before anything else reads or writes rows. */
 void shard_rows_settle(struct shard_run *run);
@@ -271,11 +278,12 @@ struct base_bytes shard_answer_moved(struct shard_run *run, struct wire_client_i
 
 /* ---- txn.c ---- */
 
-/* Returns true if the operation's value decodes and fits this group. */
-bool shard_txn_fits(const struct shard_machine *machine, const struct wire_op *op);
-/* Applies the operation. TORC_DAMAGED: also if it contradicts the state, for example commits an
- * attempt that is not prepared. */
-enum torc_status shard_txn_run(struct shard_run *run, const struct wire_op *op) TORC_MUST_CHECK;
+shard_fits_function shard_txn_prepare_fits, shard_txn_end_fits, shard_txn_commit_fits,
+    shard_txn_refuse_fits, shard_txn_attempt_fits;
+/* TORC_DAMAGED: also if the operation contradicts the state, for example commits an attempt that is
+ * not prepared. */
+shard_run_function shard_txn_prepare_run, shard_txn_end_run, shard_txn_commit_run,
+    shard_txn_refuse_run, shard_txn_forget_run;
 /* TORC_OK, TORC_DAMAGED, TORC_NEWER. */
 enum torc_status shard_txn_open(struct shard_machine *machine) TORC_MUST_CHECK;
 void shard_txn_close(struct shard_machine *machine);
@@ -318,20 +326,18 @@ enum torc_status shard_decision_complete(struct shard_run *run,
 
 /* Reads the table of databases again if it may have changed. TORC_OK, TORC_DAMAGED. */
 enum torc_status shard_databases_update(struct shard_run *run) TORC_MUST_CHECK;
-void shard_swap_run(struct shard_run *run, const struct wire_op *op, uint64_t token);
+shard_run_function shard_swap_run;
 
 /* ---- move.c ---- */
 
 /* The number of request records in the value of a MOVE, which must fit (shard_move_fits). */
 uint32_t shard_move_records(struct base_bytes value);
-/* Applies a MOVE. TORC_OK, TORC_DAMAGED. */
-enum torc_status shard_move_run(struct shard_run *run, struct base_bytes value) TORC_MUST_CHECK;
+shard_run_function shard_move_run;
 
 /* ---- first_count.c ---- */
 
-/* Applies COUNT_ROWS or ROWS_COUNTED. TORC_OK, TORC_DAMAGED. */
-enum torc_status shard_first_count_run(struct shard_run *run,
-                                       const struct wire_op *op) TORC_MUST_CHECK;
+/* Applies COUNT_ROWS or ROWS_COUNTED. */
+shard_run_function shard_first_count_run;
 /* Counts the few rows of a group that is about to apply GENESIS. */
 void shard_first_count_at_birth(struct shard_run *run);
 
@@ -346,11 +352,15 @@ void shard_vnodes_close(struct shard_machine *machine);
 
 /* Returns true if the row meets the operation's condition. Not for the conditions of EXPIRE. */
 bool shard_op_holds(const struct wire_op *op, const struct shard_row *row);
-/* Runs one operation of a client, and adds its result. TORC_OK, TORC_DAMAGED, TORC_STALE. */
+/* For an operation of any kind. Only the leader's own have values that wire_request_read does not
+ * check. */
+shard_fits_function shard_op_fits;
+/* Runs one operation, and adds its result if it is a client's. `token` is that of its key, if it is
+ * on one. TORC_OK, TORC_DAMAGED, TORC_STALE. */
 enum torc_status shard_op_run(struct shard_run *run, const struct wire_op *op,
                               uint64_t token) TORC_MUST_CHECK;
-/* SCAN, COUNT and CLEAR. TORC_OK, TORC_DAMAGED. */
-enum torc_status shard_walk_run(struct shard_run *run, const struct wire_op *op) TORC_MUST_CHECK;
+/* SCAN, COUNT and CLEAR. */
+shard_run_function shard_walk_run;
 
 /* ---- expiry.c ---- */
 
@@ -376,9 +386,9 @@ void shard_index_delete(struct shard_run *run, uint64_t expiry_ms, uint64_t toke
 void shard_index_unblock(struct shard_machine *machine, enum shard_blocker blocker);
 /* Sets next_expiry_ms from the first row of the index. TORC_OK, TORC_DAMAGED. */
 enum torc_status shard_index_open(struct shard_machine *machine) TORC_MUST_CHECK;
-/* Returns true if the value of a REMOVE_EXPIRED decodes. */
-bool shard_removal_fits(struct base_bytes value);
-enum torc_status shard_removal_run(struct shard_run *run, struct base_bytes value) TORC_MUST_CHECK;
+/* REMOVE_EXPIRED. */
+shard_fits_function shard_removal_fits;
+shard_run_function shard_removal_run;
 
 /* ---- ownership.c ---- */
 
@@ -410,16 +420,15 @@ const struct shard_vnode_state *shard_vnode_state(const struct shard_machine *ma
                                                   uint32_t vnode);
 struct shard_vnode_state *shard_vnode_to_change(struct shard_machine *machine, uint32_t vnode);
 enum torc_status shard_vnodes_open(struct shard_machine *machine) TORC_MUST_CHECK;
-bool shard_genesis_fits(const struct shard_machine *machine, struct base_bytes value);
-void shard_genesis_run(struct shard_run *run, struct base_bytes value);
-void shard_close_run(struct shard_run *run);
+shard_fits_function shard_genesis_fits;
+shard_run_function shard_genesis_run, shard_close_run;
 
 /* ---- settings.c ---- */
 
 /* TORC_OK, TORC_DAMAGED, TORC_NEWER. */
 enum torc_status shard_settings_open(struct shard_machine *machine) TORC_MUST_CHECK;
-bool shard_settings_fit(const struct wire_op *op);
-void shard_settings_run(struct shard_run *run, const struct wire_op *op);
+shard_fits_function shard_settings_fit;
+shard_run_function shard_settings_run;
 
 /* ---- machine.c ---- */
 

@@ -326,9 +326,9 @@ static enum torc_status entry_run(struct shard_run *run, const struct move_entry
     return steps ? step_finish(run, entry) : TORC_OK;
 }
 
-enum torc_status shard_move_run(struct shard_run *run, struct base_bytes value)
+enum torc_status shard_move_run(struct shard_run *run, const struct wire_op *op)
 {
-    struct move_entry entry = entry_read(value);
+    struct move_entry entry = entry_read(op->value);
     struct shard_outcome outcome = {.kind = SHARD_VNODE_MOVES, .number = entry.vnode};
     enum torc_status status = TORC_OK;
     /* A group takes no vnodes before GENESIS has given it its first ones, and none after CLOSE. */

@@ -1,17 +1,16 @@
-#include "base/mutant.h"
-#include "shard/machine/machine_int.h"
+#include "shard/machine/txn_int.h"
 #include "value/op.h"
 
 /*
- * Runs clients' operations on the group's rows. An operation reads the key's row, adds its result,
- * and only then writes, because the write may reuse the memory of the old value.
+ * Runs operations by their rows in wire/ops.def. Those on a key are in value/, and reach the group's
+ * rows through the row interface that this file implements.
  */
 
 enum { READ_SIZE_MAX = 64 << 20 }; /* For WIRE_REQUEST_BOUNDED. */
 
 static struct value_row value_of(const struct shard_row *row)
 {
-    return (struct value_row){row->live, row->stored, row->version, row->expiry_ms, row->value};
+    return (struct value_row){row->live, row->version, row->expiry_ms, row->value};
 }
 
 bool shard_op_holds(const struct wire_op *op, const struct shard_row *row)
@@ -20,10 +19,60 @@ bool shard_op_holds(const struct wire_op *op, const struct shard_row *row)
     return value_op_holds(op, &old);
 }
 
-static uint8_t *room(void *run, size_t size)
+/* ---- The row interface ---- */
+
+/* The context of one operation. It may use only the row of its own key, whose token is known. */
+struct key_run {
+    struct shard_run *run;
+    uint64_t token;
+    struct shard_row row;
+    const struct shard_row *old; /* `row` after a get. NULL: the write is blind. */
+    enum torc_status status;     /* Why the row is missing. */
+};
+
+static enum value_status row_get(void *context, struct base_bytes key, enum value_use use,
+                                 struct value_row *ret_row)
 {
-    return shard_row_value(run, size);
+    struct key_run *at = context;
+    TORC_ASSERT(at->old == NULL);
+    at->status = shard_row_read_for(at->run, at->token, key, use, &at->row);
+    if (at->status != TORC_OK)
+        return VALUE_MISSING;
+    at->old = &at->row;
+    *ret_row = value_of(&at->row);
+    return VALUE_OK;
 }
+
+static uint8_t *row_room(void *context, size_t size)
+{
+    const struct key_run *at = context;
+    return shard_row_value(at->run, size);
+}
+
+static void row_put(void *context, struct base_bytes key, const struct value_change *change)
+{
+    const struct key_run *at = context;
+    if (change->kind == VALUE_CHANGE_WHOLE)
+        shard_row_put(at->run, at->token, key, at->old, change->expiry_ms, change->size);
+    else
+        shard_row_patch(at->run, at->token, key, at->old, change);
+}
+
+static void row_delete(void *context, struct base_bytes key)
+{
+    const struct key_run *at = context;
+    shard_row_delete(at->run, at->token, key, at->old);
+}
+
+static const struct value_rows rows = {row_get, row_room, row_put, row_delete};
+
+static void answer(void *context, const struct wire_result *result)
+{
+    const struct key_run *at = context;
+    shard_answer_result(at->run, result);
+}
+
+/* ---- Operations on a key ---- */
 
 /* A read outside the log has changed nothing, so it can stop at any operation. */
 static bool read_has_passed_limit(const struct shard_run *run)
@@ -32,64 +81,75 @@ static bool read_has_passed_limit(const struct shard_run *run)
                                      (run->is_bounded ? READ_SIZE_MAX : WIRE_REQUEST_TOUCHED_MAX);
 }
 
-enum torc_status shard_op_run(struct shard_run *run, const struct wire_op *op, uint64_t token)
+static enum torc_status key_op_run(struct shard_run *run, const struct wire_op *op, uint64_t token)
 {
-    if (op->type == WIRE_OP_SCAN || op->type == WIRE_OP_COUNT || op->type == WIRE_OP_CLEAR) {
-        shard_rows_settle(run);
-        return shard_walk_run(run, op);
-    }
-    if (op->type == WIRE_OP_SWAP) {
-        shard_swap_run(run, op, token);
-        return TORC_OK;
-    }
     if (read_has_passed_limit(run) && op->type != WIRE_OP_CHECK) {
         shard_answer_result(
             run, &(struct wire_result){.kind = WIRE_RESULT_ERROR, .error = WIRE_ERROR_TOO_LARGE});
         return TORC_OK;
     }
-    struct value_run value = {.clock = run->clock,
+    struct key_run at = {.run = run, .token = token};
+    struct value_run value = {.rows = &rows,
+                              .answer = answer,
+                              .context = &at,
+                              .clock = run->clock,
                               .value_size_max = run->machine->settings.limits.value_size_max,
-                              .values_left = run->values_left,
-                              .room = room,
-                              .context = run};
-    struct shard_row row = {0};
-    bool blind = value_op_is_blind(&value, op) && !TORC_MUTANT(VALUE_OF_EXPIRING_WRONG);
-    enum value_use use = TORC_MUTANT(VALUE_OF_EXPIRING_WRONG) ? VALUE_USE_PATCH : value_op_use(op);
-    enum torc_status status = blind ? TORC_OK : shard_row_read_for(run, token, op->key, use, &row);
-    if (status != TORC_OK)
-        return status;
-    struct value_row old = value_of(&row);
-    value_op_run(&value, op, blind ? NULL : &old);
-    if ((op->flags & WIRE_OP_WATCH) != 0 && !row.live)
-        value.result.version = run->clock;
+                              .values_left = run->values_left};
+    if (value_op_run(&value, op) == VALUE_MISSING)
+        return at.status;
     run->values_left = value.values_left;
     run->machine->work += value.work;
-    shard_answer_result(run, &value.result);
-    if (value.change == VALUE_WRITTEN)
-        shard_row_put(run, token, op->key, blind ? NULL : &row, value.expiry_ms, value.size);
-    else if (value.change == VALUE_PATCHED)
-        shard_row_patch(run, token, op->key, &row, &value);
-    else if (value.change == VALUE_DELETED)
-        shard_row_delete(run, token, op->key, blind ? NULL : &row);
-    shard_row_release(&row);
+    shard_row_release(&at.row);
     return TORC_OK;
 }
 
-bool shard_request_adds_data(const struct wire_request *request)
+/* ---- All other operations ---- */
+
+static bool always_fits(const struct shard_machine *machine, const struct wire_op *op)
 {
-    struct wire_op op;
-    for (size_t cursor = 0; wire_op_next(request, &cursor, &op);) {
-        switch (op.type) {
-        case WIRE_OP_PUT:
-        case WIRE_OP_ADD:
-        case WIRE_OP_APPEND:
-        case WIRE_OP_SET_RANGE:
-        case WIRE_OP_SET_BIT:
-        case WIRE_OP_ADD_DECIMAL:
-            return true;
-        default:
-            break;
-        }
-    }
-    return false;
+    (void)machine;
+    (void)op;
+    return true;
+}
+
+static bool move_fits(const struct shard_machine *machine, const struct wire_op *op)
+{
+    return shard_move_fits(machine, op->value);
+}
+
+/* The entry's stamp has already moved the clock. */
+static enum torc_status tick_run(struct shard_run *run, const struct wire_op *op)
+{
+    (void)run;
+    (void)op;
+    return TORC_OK;
+}
+
+struct functions {
+    shard_fits_function *fits; /* NULL: wire_request_read has checked all. */
+    shard_run_function *run;   /* NULL: the operation is on a key. */
+};
+
+#define FUNCTIONS_OF_ON_KEY(use, cost, run)     NULL, NULL
+#define FUNCTIONS_OF_ON_GROUP(kind, run)        NULL, run
+#define FUNCTIONS_OF_BY_LEADER(kind, fits, run) fits, run
+
+static const struct functions functions[] = {
+#define OP(name, number, level, effect, answers, shape, how) [name] = {FUNCTIONS_OF_##how},
+#include "wire/ops.def"
+#undef OP
+};
+
+bool shard_op_fits(const struct shard_machine *machine, const struct wire_op *op)
+{
+    return functions[op->type].fits == NULL || functions[op->type].fits(machine, op);
+}
+
+enum torc_status shard_op_run(struct shard_run *run, const struct wire_op *op, uint64_t token)
+{
+    if (functions[op->type].run == NULL)
+        return key_op_run(run, op, token);
+    if (wire_op_info(op->type)->kind == WIRE_KIND_WALK)
+        shard_rows_settle(run);
+    return functions[op->type].run(run, op);
 }

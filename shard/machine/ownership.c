@@ -134,37 +134,38 @@ void shard_vnode_changed(struct shard_run *run, uint32_t vnode, enum move_state 
 
 /* ---- GENESIS ---- */
 
-bool shard_genesis_fits(const struct shard_machine *machine, struct base_bytes value)
+bool shard_genesis_fits(const struct shard_machine *machine, const struct wire_op *op)
 {
-    if (value.size % GENESIS_ITEM_SIZE != 0)
+    if (op->value.size % GENESIS_ITEM_SIZE != 0)
         return false;
     uint64_t least = 0;
-    for (size_t at = 0; at < value.size; at += GENESIS_ITEM_SIZE) {
-        uint32_t vnode = base_get_le32(value.data + at);
+    for (size_t at = 0; at < op->value.size; at += GENESIS_ITEM_SIZE) {
+        uint32_t vnode = base_get_le32(op->value.data + at);
         if (vnode < least || vnode >= vnode_count(machine) ||
-            base_get_le64(value.data + at + 4) == 0)
+            base_get_le64(op->value.data + at + 4) == 0)
             return false;
         least = (uint64_t)vnode + 1;
     }
     return true;
 }
 
-void shard_genesis_run(struct shard_run *run, struct base_bytes value)
+enum torc_status shard_genesis_run(struct shard_run *run, const struct wire_op *op)
 {
     struct shard_machine *machine = run->machine;
     if (machine->state.genesis)
-        return;
+        return TORC_OK;
     TORC_ASSERT(machine->vnodes_owned == 0);
     shard_first_count_at_birth(run);
     machine->state.genesis = true;
-    for (size_t at = 0; at < value.size; at += GENESIS_ITEM_SIZE) {
-        uint32_t vnode = base_get_le32(value.data + at);
+    for (size_t at = 0; at < op->value.size; at += GENESIS_ITEM_SIZE) {
+        uint32_t vnode = base_get_le32(op->value.data + at);
         shard_vnode_to_change(machine, vnode)->move = (struct move_vnode){
             .state = MOVE_OWNED,
-            .epoch = base_get_le64(value.data + at + 4),
+            .epoch = base_get_le64(op->value.data + at + 4),
         };
         shard_vnode_changed(run, vnode, MOVE_AWAY);
     }
+    return TORC_OK;
 }
 
 static size_t genesis_value_size(uint32_t count)
@@ -208,10 +209,12 @@ bool shard_machine_is_unused(const struct shard_machine *machine)
     return true;
 }
 
-void shard_close_run(struct shard_run *run)
+enum torc_status shard_close_run(struct shard_run *run, const struct wire_op *op)
 {
+    (void)op;
     struct shard_machine *machine = run->machine;
     machine->state.closed |= shard_machine_is_unused(machine);
+    return TORC_OK;
 }
 
 /* ---- Loading after a restart ---- */

@@ -15,6 +15,12 @@ bool shard_precommit_read(const struct shard_machine *machine, struct base_bytes
             shard_txn_record_fits(machine, ret_entry->vnode, ret_entry->answer));
 }
 
+bool shard_precommit_fits(const struct shard_machine *machine, const struct wire_op *op)
+{
+    struct txn_entry_commit entry;
+    return shard_precommit_read(machine, op->value, &entry);
+}
+
 bool shard_precommit_row_read(const struct shard_machine *machine,
                               const struct txn_attempt *attempt, struct base_bytes row,
                               struct txn_entry_commit *ret_entry)
@@ -25,35 +31,36 @@ bool shard_precommit_row_read(const struct shard_machine *machine,
 }
 
 /* Does nothing if the attempt has ended: an abort may have come while the entry was under way. */
-void shard_precommit_run(struct shard_run *run, struct base_bytes value)
+enum torc_status shard_precommit_run(struct shard_run *run, const struct wire_op *op)
 {
     struct shard_machine *machine = run->machine;
     struct txn_entry_commit entry;
     struct attempt_key key;
-    bool read = shard_precommit_read(machine, value, &entry);
+    bool read = shard_precommit_read(machine, op->value, &entry);
     TORC_ASSERT(read);
     struct shard_outcome outcome = {.kind = SHARD_TXN_PRECOMMIT, .attempt = entry.attempt};
     shard_outcomes_add(run->outcomes, &outcome);
     if (txn_participant_state(machine->participant, &entry.attempt) != TXN_PREPARED ||
         txn_participant_precommitted(machine->participant, &entry.attempt))
-        return;
-    uint8_t *row = base_builder_resize(&machine->prepared, 1 + value.size);
+        return TORC_OK;
+    uint8_t *row = base_builder_resize(&machine->prepared, 1 + op->value.size);
     row[0] = SHARD_STATE_VERSION;
-    memcpy(row + 1, value.data, value.size);
+    memcpy(row + 1, op->value.data, op->value.size);
     shard_run_put(run, attempt_key(machine, SHARD_ATTEMPT_PRECOMMITTED, &entry.attempt, &key),
-                  base_bytes_of(row, 1 + value.size));
+                  base_bytes_of(row, 1 + op->value.size));
     txn_participant_precommit(machine->participant, &entry.attempt, entry.groups);
+    return TORC_OK;
 }
 
 /* Does nothing unless the attempt is pre-committed. */
-enum torc_status shard_do_commit_run(struct shard_run *run, struct base_bytes value)
+enum torc_status shard_do_commit_run(struct shard_run *run, const struct wire_op *op)
 {
     struct shard_machine *machine = run->machine;
     struct txn_attempt attempt;
     struct txn_entry_commit entry;
     struct attempt_key key;
     struct store_value held = {0};
-    enum torc_status status = txn_entry_forget_read(value, &attempt);
+    enum torc_status status = txn_entry_forget_read(op->value, &attempt);
     TORC_ASSERT(status == TORC_OK);
     if (!txn_participant_precommitted(machine->participant, &attempt))
         return TORC_OK;

@@ -223,7 +223,7 @@ void shard_row_put(struct shard_run *run, uint64_t token, struct base_bytes key,
 }
 
 void shard_row_patch(struct shard_run *run, uint64_t token, struct base_bytes key,
-                     const struct shard_row *old, const struct value_run *value)
+                     const struct shard_row *old, const struct value_change *value)
 {
     struct shard_machine *machine = run->machine;
     size_t old_size = old->value.size;

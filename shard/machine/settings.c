@@ -40,22 +40,24 @@ static struct wire_limits limits_of(const struct wire_op *op)
     return (struct wire_limits){base_get_le32(at), base_get_le32(at + 4), base_get_le32(at + 8)};
 }
 
-bool shard_settings_fit(const struct wire_op *op)
+bool shard_settings_fit(const struct shard_machine *machine, const struct wire_op *op)
 {
+    (void)machine;
     struct wire_limits limits = limits_of(op);
     return limits.key_size_max > 0 && limits.key_size_max <= UINT16_MAX &&
            limits.value_size_max > 0 && limits.request_size_max > limits.value_size_max;
 }
 
-void shard_settings_run(struct shard_run *run, const struct wire_op *op)
+enum torc_status shard_settings_run(struct shard_run *run, const struct wire_op *op)
 {
     struct shard_machine *machine = run->machine;
     if (op->a <= machine->settings.version)
-        return;
+        return TORC_OK;
     machine->settings = (struct shard_settings){
         .version = op->a, .limits = limits_of(op), .is_loading = op->b != 0};
     uint8_t key[SHARD_KEY_STATE_SIZE], value[SHARD_SETTINGS_SIZE];
     shard_key_settings_write(key, machine->config.group);
     shard_settings_write(value, &machine->settings);
     shard_run_put(run, base_bytes_of(key, sizeof(key)), base_bytes_of(value, sizeof(value)));
+    return TORC_OK;
 }

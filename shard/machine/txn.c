@@ -13,8 +13,7 @@
 
 bool shard_op_is_txn(enum wire_op_type type)
 {
-    return (type >= WIRE_OP_TXN_PREPARE && type <= WIRE_OP_TXN_FORGET) ||
-           (type >= WIRE_OP_TXN_DECIDE && type <= WIRE_OP_TXN_DO_COMMIT);
+    return wire_op_info(type)->kind == WIRE_KIND_TXN;
 }
 
 /* Reads a request that must fill `bytes`. An entry of the log is applied whatever its size, so no
@@ -109,32 +108,41 @@ bool shard_txn_record_fits(const struct shard_machine *machine, uint32_t vnode,
     return vnode >> machine->config.vnode_bits == 0 && shard_answer_fits(bytes);
 }
 
-bool shard_txn_fits(const struct shard_machine *machine, const struct wire_op *op)
+bool shard_txn_prepare_fits(const struct shard_machine *machine, const struct wire_op *op)
 {
-    struct txn_entry_prepare prepare;
-    struct txn_entry_end end;
-    struct txn_entry_commit commit;
-    struct txn_entry_refuse refuse;
+    (void)machine;
+    struct txn_entry_prepare entry;
+    return txn_entry_prepare_read(op->value, &entry) == TORC_OK && request_fits(entry.request);
+}
+
+bool shard_txn_end_fits(const struct shard_machine *machine, const struct wire_op *op)
+{
+    (void)machine;
+    struct txn_entry_end entry;
+    return txn_entry_end_read(op->value, &entry) == TORC_OK;
+}
+
+bool shard_txn_commit_fits(const struct shard_machine *machine, const struct wire_op *op)
+{
+    struct txn_entry_commit entry;
+    return txn_entry_commit_read(op->value, &entry) == TORC_OK &&
+           entry.attempt.group == machine->config.group &&
+           shard_txn_record_fits(machine, entry.vnode, entry.answer);
+}
+
+bool shard_txn_refuse_fits(const struct shard_machine *machine, const struct wire_op *op)
+{
+    struct txn_entry_refuse entry;
+    return txn_entry_refuse_read(op->value, &entry) == TORC_OK &&
+           shard_txn_record_fits(machine, entry.vnode, entry.answer);
+}
+
+/* The value names only an attempt. */
+bool shard_txn_attempt_fits(const struct shard_machine *machine, const struct wire_op *op)
+{
+    (void)machine;
     struct txn_attempt attempt;
-    switch (op->type) {
-    case WIRE_OP_TXN_PREPARE:
-        return txn_entry_prepare_read(op->value, &prepare) == TORC_OK &&
-               request_fits(prepare.request);
-    case WIRE_OP_TXN_END:
-        return txn_entry_end_read(op->value, &end) == TORC_OK;
-    case WIRE_OP_TXN_COMMIT:
-    case WIRE_OP_TXN_DECIDE:
-        return txn_entry_commit_read(op->value, &commit) == TORC_OK &&
-               commit.attempt.group == machine->config.group &&
-               shard_txn_record_fits(machine, commit.vnode, commit.answer);
-    case WIRE_OP_TXN_PRECOMMIT:
-        return shard_precommit_read(machine, op->value, &commit);
-    case WIRE_OP_TXN_REFUSE:
-        return txn_entry_refuse_read(op->value, &refuse) == TORC_OK &&
-               shard_txn_record_fits(machine, refuse.vnode, refuse.answer);
-    default:
-        return txn_entry_forget_read(op->value, &attempt) == TORC_OK;
-    }
+    return txn_entry_forget_read(op->value, &attempt) == TORC_OK;
 }
 
 /* ---- Rows ---- */
@@ -310,10 +318,10 @@ static enum torc_status prepare_evaluate(struct shard_run *run,
     return TORC_OK;
 }
 
-static enum torc_status prepare_run(struct shard_run *run, struct base_bytes value)
+enum torc_status shard_txn_prepare_run(struct shard_run *run, const struct wire_op *op)
 {
     struct txn_entry_prepare entry;
-    enum torc_status status = txn_entry_prepare_read(value, &entry);
+    enum torc_status status = txn_entry_prepare_read(op->value, &entry);
     TORC_ASSERT(status == TORC_OK);
     mark_raise(run, &entry.mark);
     switch (txn_participant_state(run->machine->participant, &entry.attempt)) {
@@ -414,10 +422,10 @@ static void attempt_outcome(struct shard_run *run, enum shard_outcome_kind kind,
 }
 
 /* Ends this group's part of an attempt, as the coordinator has decided. */
-static enum torc_status end_run(struct shard_run *run, struct base_bytes value)
+enum torc_status shard_txn_end_run(struct shard_run *run, const struct wire_op *op)
 {
     struct txn_entry_end entry;
-    enum torc_status status = txn_entry_end_read(value, &entry);
+    enum torc_status status = txn_entry_end_read(op->value, &entry);
     TORC_ASSERT(status == TORC_OK);
     mark_raise(run, &entry.mark);
     enum txn_state state = txn_participant_state(run->machine->participant, &entry.attempt);
@@ -503,7 +511,7 @@ enum torc_status shard_txn_commit(struct shard_run *run, const struct txn_entry_
 }
 
 /* Commits an attempt that this group coordinates. */
-static enum torc_status commit_run(struct shard_run *run, const struct wire_op *op)
+enum torc_status shard_txn_commit_run(struct shard_run *run, const struct wire_op *op)
 {
     struct txn_entry_commit entry;
     enum torc_status status = txn_entry_commit_read(op->value, &entry);
@@ -528,12 +536,12 @@ static enum torc_status commit_run(struct shard_run *run, const struct wire_op *
  *    follow, and the new owner would run a retry. So the client is sent to the new owner instead.
  *  - The transaction has a record already. Then that answer counts.
  */
-static void refuse_run(struct shard_run *run, struct base_bytes value)
+enum torc_status shard_txn_refuse_run(struct shard_run *run, const struct wire_op *op)
 {
     struct shard_machine *machine = run->machine;
     struct txn_entry_refuse entry;
     struct shard_record record;
-    enum torc_status status = txn_entry_refuse_read(value, &entry);
+    enum torc_status status = txn_entry_refuse_read(op->value, &entry);
     TORC_ASSERT(status == TORC_OK);
     struct shard_outcome outcome = {
         .kind = SHARD_TXN_REFUSE,
@@ -555,14 +563,15 @@ static void refuse_run(struct shard_run *run, struct base_bytes value)
         record_add(run, &entry.age, entry.vnode, entry.answer);
     }
     shard_outcomes_add(run->outcomes, &outcome);
+    return TORC_OK;
 }
 
 /* Deletes the stored participants of a committed attempt: all of them have applied the commit. */
-static void forget_run(struct shard_run *run, struct base_bytes value)
+enum torc_status shard_txn_forget_run(struct shard_run *run, const struct wire_op *op)
 {
     struct shard_machine *machine = run->machine;
     struct txn_attempt attempt;
-    enum torc_status status = txn_entry_forget_read(value, &attempt);
+    enum torc_status status = txn_entry_forget_read(op->value, &attempt);
     TORC_ASSERT(status == TORC_OK);
     size_t at = unfinished_place(machine, &attempt);
     if (at < machine->unfinished_count &&
@@ -574,31 +583,7 @@ static void forget_run(struct shard_run *run, struct base_bytes value)
         attempt_row_delete(run, SHARD_ATTEMPT_COMMITTED, &attempt);
     }
     attempt_outcome(run, SHARD_TXN_FORGET, &attempt);
-}
-
-enum torc_status shard_txn_run(struct shard_run *run, const struct wire_op *op)
-{
-    switch (op->type) {
-    case WIRE_OP_TXN_PREPARE:
-        return prepare_run(run, op->value);
-    case WIRE_OP_TXN_END:
-        return end_run(run, op->value);
-    case WIRE_OP_TXN_COMMIT:
-    case WIRE_OP_TXN_DECIDE:
-        return commit_run(run, op);
-    case WIRE_OP_TXN_PRECOMMIT:
-        shard_precommit_run(run, op->value);
-        return TORC_OK;
-    case WIRE_OP_TXN_DO_COMMIT:
-        return shard_do_commit_run(run, op->value);
-    case WIRE_OP_TXN_REFUSE:
-        refuse_run(run, op->value);
-        return TORC_OK;
-    default:
-        TORC_ASSERT(op->type == WIRE_OP_TXN_FORGET);
-        forget_run(run, op->value);
-        return TORC_OK;
-    }
+    return TORC_OK;
 }
 
 /* ---- Queries of the leader ---- */

@@ -49,8 +49,7 @@ bool shard_precommit_row_read(const struct shard_machine *machine,
                               const struct txn_attempt *attempt, struct base_bytes row,
                               struct txn_entry_commit *ret_entry);
 /* Apply PRECOMMIT and DO_COMMIT. TORC_DAMAGED: a row of the attempt does not decode. */
-void shard_precommit_run(struct shard_run *run, struct base_bytes value);
-enum torc_status shard_do_commit_run(struct shard_run *run,
-                                     struct base_bytes value) TORC_MUST_CHECK;
+shard_run_function shard_precommit_run, shard_do_commit_run;
+shard_fits_function shard_precommit_fits;
 
 #endif /* TORC_SHARD_MACHINE_TXN_INT_H */

@@ -132,7 +132,9 @@ static uint64_t result_size(const struct shard_machine *machine, const struct wi
     if (op->key.size == 0 && (op->flags & WIRE_OP_COVER) != 0)
         return WIRE_RESULT_HEADER_SIZE + vnodes * sizeof(uint32_t) + wire_cover_size(vnodes);
     return WIRE_RESULT_HEADER_SIZE +
-           (op->key.size == 0 || op->type == WIRE_OP_STAT ? sizeof(uint64_t) : 0);
+           (op->key.size == 0 || wire_op_info(op->type)->answers == WIRE_ANSWERS_STAT
+                ? sizeof(uint64_t)
+                : 0);
 }
 
 static uint64_t answer_size(const struct shard_machine *machine, const struct request_cost *cost)
@@ -171,7 +173,7 @@ static enum torc_status request_cost_find(struct shard_run *run, const struct wi
         cost->results += result_size(machine, &op);
         if (op.key.size == 0) /* A walk reads up to its own limit. */
             cost->touched += shard_work_max(machine->config.work_max);
-        else if (op.type != WIRE_OP_SWAP &&
+        else if (wire_op_info(op.type)->kind == WIRE_KIND_KEY &&
                  (request->op_count > 1 || only_cheap || wire_op_answers_value(&op)))
             status = op_cost_add(run, &op, tokens[i], cost);
     }

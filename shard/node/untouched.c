@@ -13,8 +13,7 @@ static bool is_leaders_own(const struct wire_request *request)
     if ((request->flags & WIRE_REQUEST_INTERNAL) == 0)
         return false;
     while (wire_op_next(request, &cursor, &op)) {
-        if (op.type != WIRE_OP_GENESIS && op.type != WIRE_OP_TICK && op.type != WIRE_OP_SETTINGS &&
-            op.type != WIRE_OP_COUNT_ROWS && op.type != WIRE_OP_ROWS_COUNTED)
+        if (wire_op_info(op.type)->kind != WIRE_KIND_UPKEEP)
             return false;
     }
     return true;

@@ -31,10 +31,7 @@ void world_describe_request(struct base_bytes bytes, char *text)
 /* Returns the name of the operation without "WIRE_OP_" and "TXN_". */
 static const char *op_name(enum wire_op_type type)
 {
-#define NAME(name, number, writes) [number] = #name,
-    static const char *const names[] = {WIRE_OP_LIST(NAME)};
-#undef NAME
-    const char *name = names[type] + strlen("WIRE_OP_");
+    const char *name = wire_op_info(type)->name;
     return strncmp(name, "TXN_", 4) == 0 ? name + 4 : name;
 }
 

@@ -124,15 +124,8 @@ const char *sim_place_name(uint64_t place, char text[8])
 
 const char *sim_op_name(uint64_t type)
 {
-    switch (type) {
-#define TRACE_OP(name, number, writes)                                                             \
-    case number:                                                                                   \
-        return &#name[sizeof("WIRE_OP_") - 1];
-        WIRE_OP_LIST(TRACE_OP)
-#undef TRACE_OP
-    default:
-        return "?";
-    }
+    const struct wire_op_info *info = wire_op_info((enum wire_op_type)type);
+    return info != NULL ? info->name : "?";
 }
 
 static const char *outcome_name(uint64_t type)

@@ -4,7 +4,6 @@
 #include "base/hash.h"
 #include "base/mutant.h"
 #include "router/courier/courier.h"
-#include "value/cost.h"
 
 void router_workspace_free_values(struct router_workspace *space)
 {
@@ -119,7 +118,7 @@ bool router_workspace_fill(struct router_workspace *space, struct router_row *ro
     row->wanted = row->read = live ? row->wanted : ROUTER_DEPTH_VALUE;
     if (row->written)
         return true;
-    row->now = (struct value_row){.live = live, .stored = live, .expiry_ms = result->number};
+    row->now = (struct value_row){.live = live, .expiry_ms = result->number};
     if (result->kind == WIRE_RESULT_STAT && row->read == ROUTER_DEPTH_STAT) {
         row->now.value.size = (size_t)base_get_le64(result->bytes.data);
         return true;
@@ -167,30 +166,6 @@ void router_workspace_watch(struct router_workspace *space, struct base_bytes wa
 
 /* ---- Writing ---- */
 
-static uint8_t *room(void *context, size_t size)
-{
-    struct router_workspace *space = context;
-    space->spare.allocator = space->allocator;
-    base_builder_clear(&space->spare);
-    return base_builder_grow(&space->spare, size + 1);
-}
-
-/* Makes the row's buffer hold the value that an operation has written or patched. */
-static void value_take(struct router_workspace *space, struct router_row *row, size_t old_size)
-{
-    struct base_builder before = row->value;
-    if (space->run.change == VALUE_PATCHED) {
-        row->value.size = old_size;
-        (void)base_builder_grow(&row->value, space->run.size - old_size + 1);
-        value_patch(&space->run, row->value.data, old_size);
-    } else {
-        row->value = space->spare;
-        space->spare = before;
-    }
-    row->value.size = space->run.size;
-    space->size = space->size - before.capacity + row->value.capacity;
-}
-
 void router_workspace_erase(struct router_row *row)
 {
     row->written = true;
@@ -217,7 +192,6 @@ void router_workspace_take_back(struct router_workspace *space, struct router_ro
     row->value = value;
     row->written = row->was_put = true;
     row->now = (struct value_row){.live = true,
-                                  .stored = true,
                                   .expiry_ms = row->now.live ? row->now.expiry_ms : 0,
                                   .value = base_builder_bytes(&value)};
 }
@@ -234,35 +208,85 @@ void router_workspace_move(struct router_row *from, struct router_row *to)
     router_workspace_erase(from);
 }
 
+/* ---- The row interface ---- */
+
+/* The context of one operation. */
+struct row_run {
+    struct router_workspace *space;
+    struct router_row *row;
+    size_t old_size;
+};
+
+static enum value_status row_get(void *context, struct base_bytes key, enum value_use use,
+                                 struct value_row *ret_row)
+{
+    struct row_run *at = context;
+    struct router_row *row = at->row;
+    (void)key;
+    (void)use; /* router_workspace_want_for has asked for as much. */
+    if (row->wanted != row->read)
+        return VALUE_MISSING;
+    row->observed |= !row->written;
+    *ret_row = row->now;
+    if (TORC_MUTANT(OWN_WRITE_UNSEEN) && !row->now.live && row->was_live)
+        *ret_row = (struct value_row){.live = true, .value = base_builder_bytes(&row->value)};
+    at->old_size = ret_row->value.size;
+    return VALUE_OK;
+}
+
+static uint8_t *row_room(void *context, size_t size)
+{
+    struct router_workspace *space = ((struct row_run *)context)->space;
+    space->spare.allocator = space->allocator;
+    base_builder_clear(&space->spare);
+    return base_builder_grow(&space->spare, size + 1);
+}
+
+/* The result may point to the old value, so only a change of a range may move that. */
+static void row_put(void *context, struct base_bytes key, const struct value_change *change)
+{
+    const struct row_run *at = context;
+    struct router_workspace *space = at->space;
+    struct router_row *row = at->row;
+    struct base_builder before = row->value;
+    (void)key;
+    if (change->kind == VALUE_CHANGE_RANGE) {
+        row->value.size = at->old_size;
+        (void)base_builder_grow(&row->value, change->size - at->old_size + 1);
+        value_patch(change, row->value.data, at->old_size);
+    } else if (change->kind == VALUE_CHANGE_WHOLE) {
+        row->value = space->spare;
+        space->spare = before;
+    }
+    row->value.size = change->size;
+    space->size = space->size - before.capacity + row->value.capacity;
+    row->written = row->was_put = true;
+    row->now = (struct value_row){
+        .live = true, .expiry_ms = change->expiry_ms, .value = base_builder_bytes(&row->value)};
+}
+
+static void row_delete(void *context, struct base_bytes key)
+{
+    (void)key;
+    router_workspace_erase(((struct row_run *)context)->row);
+}
+
 const struct wire_result *router_workspace_run(struct router_workspace *space,
                                                const struct wire_op *op, uint32_t value_size_max)
 {
-    struct router_row *row = router_workspace_find(space, op->key);
+    static const struct value_rows rows = {row_get, row_room, row_put, row_delete};
+    struct row_run at = {.space = space, .row = router_workspace_find(space, op->key)};
     struct value_run *run = &space->run;
-    TORC_ASSERT(row != NULL && row->wanted == row->read);
-    *run = (struct value_run){.clock = row->clock,
+    TORC_ASSERT(at.row != NULL);
+    *run = (struct value_run){.rows = &rows,
+                              .context = &at,
+                              .clock = at.row->clock,
                               .value_size_max = value_size_max,
-                              .values_left = SIZE_MAX,
-                              .room = room,
-                              .context = space};
-    row->observed |= !row->written && !value_op_is_blind(run, op);
-    struct value_row old = row->now;
-    if (TORC_MUTANT(OWN_WRITE_UNSEEN) && !old.live && row->was_live)
-        old = (struct value_row){.live = true, .value = base_builder_bytes(&row->value)};
-    value_op_run(run, op, &old);
+                              .values_left = SIZE_MAX};
+    enum value_status status = value_op_run(run, op);
+    TORC_ASSERT(status == VALUE_OK);
+    run->context = NULL;
     space->copied += run->work;
-    if (run->change == VALUE_DELETED)
-        router_workspace_erase(row);
-    if (run->change == VALUE_WRITTEN || run->change == VALUE_PATCHED) {
-        value_take(space, row, old.value.size);
-        if (run->result.kind == WIRE_RESULT_BYTES && run->change == VALUE_PATCHED)
-            run->result.bytes.data = row->value.data; /* The buffer may have moved. */
-        row->written = row->was_put = true;
-        row->now = (struct value_row){.live = true,
-                                      .stored = true,
-                                      .expiry_ms = run->expiry_ms,
-                                      .value = base_builder_bytes(&row->value)};
-    }
     return &run->result;
 }
 

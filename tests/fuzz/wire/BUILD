@@ -76,7 +76,7 @@ torc_planted_bugs_test(
         "zero": "s/ || base_get_le16(bytes.data + 6) != 0//",
         "count": "s/return cursor == request->ops.size ?/return cursor > 0 ?/",
         "flags": "s/return !wire_request_writes(request);/return true;/",
-        "leader": "s/shapes.op.type..leader != internal/internal > op.key.size/",
+        "leader": "s/is_leaders(&op) != internal/internal > op.key.size/",
         "result": "s/base_get_le32(at + 4) > rest - WIRE_RESULT_HEADER_SIZE/rest == 0/",
         "error": "s/(unsigned)result->error != 0/false/",
         "key": "s/size > rest - WIRE_KEY_HEADER_SIZE/size > rest/",

@@ -23,15 +23,14 @@ static bool lies_in(struct base_bytes part, struct base_bytes whole)
 static void op_verify(const struct wire_request *request, const struct wire_op *op)
 {
     TORC_ASSERT(lies_in(op->key, request->encoded) && lies_in(op->value, request->encoded));
-    TORC_ASSERT(op->type >= WIRE_OP_GET && op->type <= WIRE_OP_ROWS_COUNTED);
+    const struct wire_op_info *info = wire_op_info(op->type);
+    TORC_ASSERT(info != NULL);
     TORC_ASSERT(op->type == WIRE_OP_SWAP ||
                 base_key_read(op->key).name.size <= limits.key_size_max);
     bool internal = (request->flags & WIRE_REQUEST_INTERNAL) != 0;
-    bool leaders = (op->type >= WIRE_OP_GENESIS && op->type <= WIRE_OP_SETTINGS) ||
-                   (op->type >= WIRE_OP_TXN_PREPARE && op->type <= WIRE_OP_CLOSE) ||
-                   op->type >= WIRE_OP_TXN_DECIDE;
+    bool leaders = info->kind >= WIRE_KIND_UPKEEP;
     TORC_ASSERT(leaders == internal);
-    bool walk = op->type >= WIRE_OP_SCAN && op->type <= WIRE_OP_CLEAR;
+    bool walk = info->kind == WIRE_KIND_WALK;
     TORC_ASSERT((!leaders && !walk) == (op->key.size > 0));
     if (op->type == WIRE_OP_PUT && op->condition == WIRE_IF_VALUE)
         TORC_ASSERT(op->a <= op->value.size);

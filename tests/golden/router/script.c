@@ -128,18 +128,6 @@ static void print_bytes(struct base_bytes bytes)
 
 /* ---- Printing actions ---- */
 
-static const char *op_name(enum wire_op_type type)
-{
-    switch (type) {
-#define OP_NAME(name, number, writes)                                                              \
-    case name:                                                                                     \
-        return #name + strlen("WIRE_OP_");
-        WIRE_OP_LIST(OP_NAME)
-#undef OP_NAME
-    }
-    return "?";
-}
-
 static void print_walk(const struct wire_op *op, unsigned vnode_bits)
 {
     uint32_t vnode = ring_vnode(op->a, vnode_bits);
@@ -161,7 +149,7 @@ static void print_requests(struct base_bytes rest, unsigned vnode_bits)
         printf("    #%" PRIu64 " until %" PRIu64, request.number,
                base_hlc_to_ms(request.last_time));
         for (size_t cursor = 0; wire_op_next(&request, &cursor, &op);) {
-            printf(" %s", op_name(op.type));
+            printf(" %s", wire_op_info(op.type)->name);
             if (op.key.size > 0)
                 printf(" %.*s", (int)op.key.size, (const char *)op.key.data);
             if (op.value.size > 0)

@@ -7,6 +7,8 @@
 
 static const struct wire_limits limits = {256, 4096, 65536};
 
+/* The tests below write the rows up to this number a second time, since released operations must
+ * never change. */
 enum { LAST_OP = WIRE_OP_ROWS_COUNTED };
 
 /* One request being put together. */
@@ -267,7 +269,9 @@ Test(op, conditions_and_times_fit_their_type)
         [WIRE_OP_TXN_PRECOMMIT] = {"0", "0"}, [WIRE_OP_TXN_DO_COMMIT] = {"0", "0"},
         [WIRE_OP_COUNT_ROWS] = {"0", "0"},    [WIRE_OP_ROWS_COUNTED] = {"0", "0"},
     };
-    for (int type = 0; type < 40; type++) {
+    for (int type = 0; type <= UINT8_MAX; type++) {
+        if (type > LAST_OP && wire_op_info((enum wire_op_type)type) != NULL)
+            continue;
         for (int condition = 0; condition < 12; condition++) {
             for (int mode = 0; mode < 6; mode++) {
                 struct wire_op op = op_of((enum wire_op_type)type);
@@ -369,6 +373,61 @@ Test(op, unused_fields_are_refused)
     cr_assert_eq(read_one(by_value), TORC_OK);
     by_value.a = 4;
     cr_assert_eq(read_one(by_value), TORC_MALFORMED);
+}
+
+/* Only operations that may create a key or make its value larger add data. */
+Test(op, effects_are_fixed)
+{
+    static const char effects[] = "-rrawaaawwrrrwwwwwrrraawwwwwwwwwwwwww";
+    _Static_assert(sizeof(effects) == LAST_OP + 2, "a letter for each number");
+    for (int number = 1; number <= LAST_OP; number++) {
+        static struct built built;
+        struct wire_request request;
+        struct wire_op op = op_of((enum wire_op_type)number);
+        build_begin(&built, is_leaders(op.type) ? WIRE_REQUEST_INTERNAL : 0);
+        build_op(&built, &op);
+        cr_assert_eq(build_read(&built, &request), TORC_OK);
+        cr_assert_eq(wire_request_writes(&request), effects[number] != 'r', "%d", number);
+        cr_assert_eq(wire_request_adds_data(&request), effects[number] == 'a', "%d", number);
+    }
+}
+
+/* Returns the lowest level that allows a request of a GET and this operation. */
+static uint32_t level_of(struct wire_op op)
+{
+    static struct built built;
+    struct wire_request request;
+    struct wire_op get = op_of(WIRE_OP_GET);
+    build_begin(&built, 0);
+    if (has_key(op.type))
+        build_op(&built, &get);
+    build_op(&built, &op);
+    cr_assert_eq(build_read(&built, &request), TORC_OK);
+    uint32_t level = 1;
+    while (!wire_request_fits_level(&request, level))
+        level++;
+    return level;
+}
+
+/* A request needs the level of its newest operation, flag or kind of key. */
+Test(op, requests_need_their_feature_level)
+{
+    uint8_t key[BASE_KEY_HEAD_SIZE + 1];
+    cr_assert_eq(level_of(op_of(WIRE_OP_PUT)), 1);
+    cr_assert_eq(level_of(op_of(WIRE_OP_SCAN)), 1);
+    cr_assert_eq(level_of(op_of(WIRE_OP_RESERVE)), 5);
+    cr_assert_eq(level_of(op_of(WIRE_OP_SWAP)), 5);
+    struct wire_op op = op_of(WIRE_OP_STAT);
+    op.key = base_key_write(key, 3 /* database */, base_bytes_text("k"));
+    cr_assert_eq(level_of(op), 5);
+    op.flags = WIRE_OP_WATCH;
+    cr_assert_eq(level_of(op), 7);
+    op = op_of(WIRE_OP_SCAN);
+    op.value = base_bytes_text("\3");
+    cr_assert_eq(level_of(op), 5);
+    op = op_of(WIRE_OP_SCAN);
+    op.flags = WIRE_OP_ALL_DATABASES;
+    cr_assert_eq(level_of(op), 5);
 }
 
 /* Clients cannot send what only a leader may, and the leader's requests are nobody's. */

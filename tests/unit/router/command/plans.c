@@ -30,18 +30,6 @@ const struct router_command *plans_command(const struct base_bytes *words, size_
     return command;
 }
 
-static const char *op_name(enum wire_op_type type)
-{
-    switch (type) {
-#define OP_NAME(name, number, writes)                                                              \
-    case name:                                                                                     \
-        return #name + strlen("WIRE_OP_");
-        WIRE_OP_LIST(OP_NAME)
-#undef OP_NAME
-    }
-    return "?";
-}
-
 static void describe_op(const struct wire_op *op, struct base_builder *out)
 {
     static const char *const conditions[] = {"",        "absent",        "present", "version",
@@ -49,7 +37,7 @@ static void describe_op(const struct wire_op *op, struct base_builder *out)
                                              "earlier", "expiry_earlier"};
     static const char *const flags[] = {"old", "bits", "one", "no_end"};
     const char *before = " flags=";
-    base_builder_format(out, "%s %.*s", op_name(op->type), (int)op->key.size,
+    base_builder_format(out, "%s %.*s", wire_op_info(op->type)->name, (int)op->key.size,
                         (const char *)op->key.data);
     if (op->value.size > 0)
         base_builder_format(out, "=%.*s", (int)op->value.size, (const char *)op->value.data);

@@ -1,6 +1,6 @@
 /*
  * admin/verify/rows -- compares the rows that the replicas of a shard have really stored. Each node adds up its
- * rows at the same slot of the shard's log (shard/node/verify.c), so no key or value travels.
+ * rows at the same slot of the shard's log (shard/node/backup/verify.c), so no key or value travels.
  */
 #ifndef TORC_ADMIN_VERIFY_ROWS_H
 #define TORC_ADMIN_VERIFY_ROWS_H

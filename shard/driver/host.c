@@ -11,7 +11,7 @@
 #include "base/log.h"
 #include "cluster/addresses.h"
 #include "net/net.h"
-#include "shard/node/clock_watch.h"
+#include "shard/node/health/clock_watch.h"
 #include "shard/driver/disk.h"
 #include "shard/driver/processors.h"
 #include "shard/driver/refusal.h"

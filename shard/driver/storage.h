@@ -11,7 +11,7 @@
 #include "base/buffer.h"
 #include "shard/driver/config.h"
 #include "shard/node/node.h"
-#include "shard/node/recovery.h"
+#include "shard/node/lifecycle/recovery.h"
 #include "store/driver/directory.h"
 #include "store/driver/storage_thread.h"
 #include "store/state/kv.h"

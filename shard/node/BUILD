@@ -3,25 +3,25 @@ load("//:torc.bzl", "TORC_CORE_COPTS")
 
 # For the test that plants bugs in it.
 exports_files(
-    ["untouched.c"],
+    ["lifecycle/untouched.c"],
     visibility = ["//tests:__subpackages__"],
 )
 
 # A storage node: all its replicas, its peers, its map, and one turn of its loop. Pure.
 cc_library(
     name = "node",
-    srcs = glob(["*.c"]) + [
+    srcs = glob(["*.c", "*/*.c"]) + [
         "node_int.h",
-        "replica.h",
+        "core/replica.h",
     ],
     hdrs = [
-        "clock_watch.h",
-        "member_step.h",
+        "health/clock_watch.h",
+        "repair/member_step.h",
         "node.h",
-        "recovery.h",
+        "lifecycle/recovery.h",
         "relay.h",
-        "slowness.h",
-        "untouched.h",
+        "health/slowness.h",
+        "lifecycle/untouched.h",
     ],
     copts = TORC_CORE_COPTS,
     visibility = [
@@ -55,7 +55,7 @@ cc_library(
     testonly = True,
     hdrs = [
         "node_int.h",
-        "replica.h",
+        "core/replica.h",
     ],
     visibility = ["//tests/unit/shard:__pkg__"],
     deps = [
@@ -71,6 +71,6 @@ cc_library(
 # tests/models checks that the functions named in docs/models/README.md are in these files.
 filegroup(
     name = "sources",
-    srcs = glob(["*.c"]),
+    srcs = glob(["*.c", "*/*.c"]),
     visibility = ["//tests/models:__pkg__"],
 )

@@ -20,7 +20,7 @@
 
 #include "shard/group/group.h"
 #include "cluster/map.h"
-#include "shard/node/recovery.h"
+#include "shard/node/lifecycle/recovery.h"
 #include "shard/group/turn.h"
 #include "shard/snapshot/install.h"
 #include "store/state/kv.h"

@@ -2,7 +2,7 @@
  * Checks changes of members: each follows only decided slots, every replica has the members that
  * the decided entries give, no node deletes a member, and logs keep what members need. Otherwise
  * two majorities may have no voter in common, or an entry is lost. Consensus and
- * shard/node/member_step.c keep these rules.
+ * shard/node/repair/member_step.c keep these rules.
  */
 #include "paxos/shared/messages.h"
 #include "tests/sim/checks.h"

@@ -1,6 +1,6 @@
 /* Checks that a replica's promise never falls, over all its lives (S5), and that a replica whose
  * log lost records never votes again (S10). Otherwise it helps to decide a second value for a slot.
- * In Raft the promise is the term with its vote. Consensus and shard/node/recovery.c keep this
+ * In Raft the promise is the term with its vote. Consensus and shard/node/lifecycle/recovery.c keep this
  * rule. */
 #include "paxos/shared/messages.h"
 #include "tests/sim/checks.h"

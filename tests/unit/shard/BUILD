@@ -10,7 +10,7 @@ torc_unit_test(
 )
 
 torc_unit_test(
-    name = "node/room_test",
+    name = "node/health/room_test",
     deps = [
         "//shard/node",
         "//tests/lib:trio",
@@ -18,7 +18,7 @@ torc_unit_test(
 )
 
 torc_unit_test(
-    name = "node/log_test",
+    name = "node/repair/log_test",
     deps = [
         "//shard/node",
         "//store/state:kv",
@@ -47,28 +47,28 @@ torc_unit_test(
         ],
     )
     for name in [
-        "node/addresses_test",
-        "node/answer_for_removed_test",
-        "node/births_test",
-        "node/level_test",
-        "node/map_test",
-        "node/member_step_test",
-        "node/move_test",
-        "node/backups_test",
-        "node/publish_test",
+        "node/core/addresses_test",
+        "node/groups/answer_for_removed_test",
+        "node/lifecycle/births_test",
+        "node/core/level_test",
+        "node/core/map_test",
+        "node/repair/member_step_test",
+        "node/groups/move_test",
+        "node/backup/backups_test",
+        "node/lifecycle/publish_test",
         "node/receive_test",
         "node/relay_test",
-        "node/removals_test",
-        "node/repair_test",
-        "node/replica_test",
-        "node/slowness_test",
-        "node/requesters_test",
+        "node/lifecycle/removals_test",
+        "node/repair/repair_test",
+        "node/core/replica_test",
+        "node/health/slowness_test",
+        "node/core/requesters_test",
         "node/start_test",
         "leader/stuck_locks_test",
-        "node/status_test",
-        "node/three_phase_test",
-        "node/transaction_test",
-        "node/verify_test",
+        "node/status/status_test",
+        "node/groups/three_phase_test",
+        "node/groups/transaction_test",
+        "node/backup/verify_test",
         "node/walks_test",
     ]
 ]
@@ -121,7 +121,7 @@ torc_unit_test(
 
 # The cores around the state machine, each alone.
 torc_unit_test(
-    name = "node/clock_watch_test",
+    name = "node/health/clock_watch_test",
     deps = ["//shard/node"],
 )
 
@@ -161,7 +161,7 @@ torc_unit_test(
 )
 
 torc_unit_test(
-    name = "node/untouched_test",
+    name = "node/lifecycle/untouched_test",
     deps = [
         "//paxos",
         "//shard/machine",
@@ -173,7 +173,7 @@ torc_unit_test(
 
 # Nodes give up their first map while clients write; then the same with a planted bug.
 torc_program_test(
-    name = "node/renewal_random_test",
+    name = "node/lifecycle/renewal_random_test",
     size = "small",
     args = ["sound"],
     tags = ["unit"],
@@ -187,7 +187,7 @@ torc_program_test(
 genrule(
     name = "untouched_blind",
     testonly = True,
-    srcs = ["//shard/node:untouched.c"],
+    srcs = ["//shard/node:lifecycle/untouched.c"],
     outs = ["untouched_blind.c"],
     cmd = "sed 's/if (entry->kind != CONSENSUS_VALUE)/if (entry->slot > 0)/' $< >$@ " +
           "&& test $$(diff $< $@ | grep -c '^>') -eq 1",
@@ -197,7 +197,7 @@ torc_program_test(
     name = "renewal_planted_test",
     size = "small",
     srcs = [
-        "node/renewal_random_test.c",
+        "node/lifecycle/renewal_random_test.c",
         "untouched_blind.c",
     ],
     args = ["planted"],
@@ -235,7 +235,7 @@ torc_unit_test(
 )
 
 torc_unit_test(
-    name = "node/recovery_test",
+    name = "node/lifecycle/recovery_test",
     deps = [
         "//shard/machine",
         "//shard/node",

@@ -1,5 +1,5 @@
 /*
- * shard/node/member_step -- finds the next step that takes the members of a group towards those that
+ * shard/node/repair/member_step -- finds the next step that takes the members of a group towards those that
  * the map wants. Stateless, so a new leader goes on where the last one stopped.
  *
  *     in the map ──▶ learner ──▶ has caught up ──▶ voter ──▶ its predecessor is removed
@@ -7,8 +7,8 @@
  * A voter is removed only when all replicas that stay are voters, so the group is never short of a
  * copy that it could have had.
  */
-#ifndef TORC_SHARD_NODE_MEMBER_STEP_H
-#define TORC_SHARD_NODE_MEMBER_STEP_H
+#ifndef TORC_SHARD_NODE_REPAIR_MEMBER_STEP_H
+#define TORC_SHARD_NODE_REPAIR_MEMBER_STEP_H
 
 #include "cluster/map.h"
 #include "paxos/consensus.h"
@@ -39,4 +39,4 @@ struct shard_member_step shard_member_step(const struct shard_member_facts *fact
 bool shard_members_are_news(const struct consensus_members *members,
                             const struct cluster_map_group *wanted);
 
-#endif /* TORC_SHARD_NODE_MEMBER_STEP_H */
+#endif /* TORC_SHARD_NODE_REPAIR_MEMBER_STEP_H */

@@ -1,4 +1,4 @@
-#include "shard/node/replica.h"
+#include "shard/node/core/replica.h"
 
 #include <criterion/criterion.h>
 #include <signal.h>

@@ -1,5 +1,5 @@
 /*
- * shard/node/clock_watch -- notices that this machine's monotonic clock stood still for a while.
+ * shard/node/health/clock_watch -- notices that this machine's monotonic clock stood still for a while.
  *
  * A hypervisor that pauses a machine may stop its clocks too. The monotonic clock, which measures
  * leases, then goes on as if no time had passed, and a lease would outlive its end. Other clocks
@@ -11,8 +11,8 @@
  * A message that travels longer makes its sender's clock look slower. So a clock is compared with
  * its highest lead of late, which belongs to the fastest message.
  */
-#ifndef TORC_SHARD_NODE_CLOCK_WATCH_H
-#define TORC_SHARD_NODE_CLOCK_WATCH_H
+#ifndef TORC_SHARD_NODE_HEALTH_CLOCK_WATCH_H
+#define TORC_SHARD_NODE_HEALTH_CLOCK_WATCH_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -40,4 +40,4 @@ struct shard_clock_watch {
 uint64_t shard_clock_watch(struct shard_clock_watch *watch, uint32_t node, uint64_t wall_ms,
                            uint64_t now_ms);
 
-#endif /* TORC_SHARD_NODE_CLOCK_WATCH_H */
+#endif /* TORC_SHARD_NODE_HEALTH_CLOCK_WATCH_H */

@@ -1,4 +1,4 @@
-#include "shard/node/untouched.h"
+#include "shard/node/lifecycle/untouched.h"
 
 #include <criterion/criterion.h>
 

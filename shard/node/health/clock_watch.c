@@ -1,4 +1,4 @@
-#include "shard/node/clock_watch.h"
+#include "shard/node/health/clock_watch.h"
 
 uint64_t shard_clock_watch(struct shard_clock_watch *watch, uint32_t node, uint64_t wall_ms,
                            uint64_t now_ms)

@@ -13,7 +13,7 @@
  */
 #include "cluster/codec.h"
 #include "shard/node/node_int.h"
-#include "shard/node/untouched.h"
+#include "shard/node/lifecycle/untouched.h"
 
 struct obstacle { /* Why the map is not given up; TORC_OK: nothing stands against it. */
     enum torc_status status;

@@ -1,4 +1,4 @@
-#include "shard/node/slowness.h"
+#include "shard/node/health/slowness.h"
 
 /* A node that costs this much more hardly serves at all, so even a peer that was slow is better. */
 enum { STALLED_MARGIN_MS = 1000 };

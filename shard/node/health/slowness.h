@@ -1,11 +1,11 @@
 /*
- * shard/node/slowness -- decides whether this node is much slower than a peer.
+ * shard/node/health/slowness -- decides whether this node is much slower than a peer.
  *
  * The cost of a node is what it adds to a write that it leads: a sync of its log, and a round trip
  * to its peers. Only the ratio between two nodes counts, so nothing happens when all are slow.
  */
-#ifndef TORC_SHARD_NODE_SLOWNESS_H
-#define TORC_SHARD_NODE_SLOWNESS_H
+#ifndef TORC_SHARD_NODE_HEALTH_SLOWNESS_H
+#define TORC_SHARD_NODE_HEALTH_SLOWNESS_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -38,4 +38,4 @@ struct shard_slowness { /* This node beside one peer. Starts as all zero. */
 bool shard_slowness_compare(struct shard_slowness *slowness, uint64_t own_ms, uint64_t peer_ms,
                             uint64_t now_ms);
 
-#endif /* TORC_SHARD_NODE_SLOWNESS_H */
+#endif /* TORC_SHARD_NODE_HEALTH_SLOWNESS_H */

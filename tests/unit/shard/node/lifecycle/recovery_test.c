@@ -1,4 +1,4 @@
-#include "shard/node/recovery.h"
+#include "shard/node/lifecycle/recovery.h"
 
 #include <criterion/criterion.h>
 #include <string.h>

@@ -1,10 +1,10 @@
 /*
- * shard/node/recovery -- gathers the records that the log reads back when it is opened, group by
+ * shard/node/lifecycle/recovery -- gathers the records that the log reads back when it is opened, group by
  * group: the replicas of this node, their promises, and the newest entry of every slot that the
  * flushed state does not have yet (docs/understand/consensus.md, rules 4 and 10).
  */
-#ifndef TORC_SHARD_NODE_RECOVERY_H
-#define TORC_SHARD_NODE_RECOVERY_H
+#ifndef TORC_SHARD_NODE_LIFECYCLE_RECOVERY_H
+#define TORC_SHARD_NODE_LIFECYCLE_RECOVERY_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -55,4 +55,4 @@ size_t shard_recovery_count(const struct shard_recovery *recovery);
 const struct shard_recovered *shard_recovery_at(const struct shard_recovery *recovery,
                                                 size_t index);
 
-#endif /* TORC_SHARD_NODE_RECOVERY_H */
+#endif /* TORC_SHARD_NODE_LIFECYCLE_RECOVERY_H */

@@ -1,4 +1,4 @@
-#include "shard/node/slowness.h"
+#include "shard/node/health/slowness.h"
 
 #include <criterion/criterion.h>
 

@@ -1,12 +1,12 @@
 /*
- * shard/node/untouched -- whether a data group has ever taken anything from a client.
+ * shard/node/lifecycle/untouched -- whether a data group has ever taken anything from a client.
  *
  * A cluster may get another first map only while this holds for all its groups. So a group counts
  * as touched when in doubt: by a row, a request record, or a trace of a transaction or of a deleted
  * key. Only the entries that a leader writes by itself do not count: GENESIS and TICK.
  */
-#ifndef TORC_SHARD_NODE_UNTOUCHED_H
-#define TORC_SHARD_NODE_UNTOUCHED_H
+#ifndef TORC_SHARD_NODE_LIFECYCLE_UNTOUCHED_H
+#define TORC_SHARD_NODE_LIFECYCLE_UNTOUCHED_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -21,4 +21,4 @@ bool shard_untouched_by_entry(const struct consensus_entry *entry);
  * cannot be read to its end. */
 bool shard_untouched_state(struct store_kv *kv, uint32_t group);
 
-#endif /* TORC_SHARD_NODE_UNTOUCHED_H */
+#endif /* TORC_SHARD_NODE_LIFECYCLE_UNTOUCHED_H */

@@ -1,5 +1,5 @@
 /*
- * shard/node/replica -- the replicas of a node, and the life of each.
+ * shard/node/core/replica -- the replicas of a node, and the life of each.
  *
  *     node_begin_birth          node_birth_stored      node_births_turn
  *            │                        │                       │
@@ -27,8 +27,8 @@
  * A replica has `consensus`, and votes, while it is RUNNING or INSTALLING. It has a state machine
  * only while it is RUNNING.
  */
-#ifndef TORC_SHARD_NODE_REPLICA_H
-#define TORC_SHARD_NODE_REPLICA_H
+#ifndef TORC_SHARD_NODE_CORE_REPLICA_H
+#define TORC_SHARD_NODE_CORE_REPLICA_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -37,7 +37,7 @@
 #include "cluster/codec.h"
 #include "shard/group/group.h"
 #include "shard/leader/service.h"
-#include "shard/node/recovery.h"
+#include "shard/node/lifecycle/recovery.h"
 #include "shard/placement/placement.h"
 #include "shard/snapshot/install.h"
 
@@ -140,4 +140,4 @@ uint64_t node_damaged_turn(struct shard_node *node);
  * reason stays. `text` must be static. */
 void node_set_trouble(struct shard_node *node, struct node_replica *replica, const char *text);
 
-#endif /* TORC_SHARD_NODE_REPLICA_H */
+#endif /* TORC_SHARD_NODE_CORE_REPLICA_H */

@@ -1,4 +1,4 @@
-#include "shard/node/replica.h"
+#include "shard/node/core/replica.h"
 
 #include <string.h>
 

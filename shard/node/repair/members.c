@@ -3,7 +3,7 @@
  * the placement group what their logs say.
  */
 #include "base/assert.h"
-#include "shard/node/member_step.h"
+#include "shard/node/repair/member_step.h"
 #include "shard/node/node_int.h"
 
 enum {

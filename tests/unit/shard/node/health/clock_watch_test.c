@@ -1,4 +1,4 @@
-#include "shard/node/clock_watch.h"
+#include "shard/node/health/clock_watch.h"
 
 #include <criterion/criterion.h>
 

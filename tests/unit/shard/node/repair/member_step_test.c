@@ -1,4 +1,4 @@
-#include "shard/node/member_step.h"
+#include "shard/node/repair/member_step.h"
 
 #include <criterion/criterion.h>
 #include <string.h>

@@ -1,6 +1,5 @@
 """Tests that WATCH and scripts notice swaps of their database, and do not mind their neighbours."""
 
-import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
@@ -70,17 +69,27 @@ class Watches(unittest.TestCase):
         self.expect(True, lambda: self.client.swapdb(1, 2))
 
     def copy_around_swaps(self, read):
-        """Runs a script that reads between two SWAPDBs, and returns what it has written. It waits for subscribers."""
-        script = f"""local function gate(name) repeat until redis.call('PUBSUB', 'NUMSUB', name)[2] > 0 end
+        """Runs a script that reads between two SWAPDBs, and returns what it has written. At each gate the script
+        makes an error, which INFO counts at once, and then waits for a subscriber."""
+        def errors():
+            return self.client.info("stats")["total_error_replies"]
+
+        script = f"""local function gate(name)
+                redis.pcall('PING', 'one', 'too many')
+                repeat until redis.call('PUBSUB', 'NUMSUB', name)[2] > 0
+            end
             redis.call('EXISTS', 'name')
             gate('before') local value = {read} gate('after')
             redis.call('SET', 'copy', value)"""
         self.client.mset({"name": "a", "only in a": 1})
         self.other.mset({"name": "b", "only in b": 1})
         with ThreadPoolExecutor(1) as pool, connect().pubsub() as gates:
-            done = pool.submit(connect().eval, script, 0)
-            for gate in ("before", "after"):
-                time.sleep(0.2)  # If the script is not at the gate yet, the test only proves less.
+            runner = connect()
+            runner.ping(), gates.ping()  # A client may get errors while it connects.
+            before = errors()
+            done = pool.submit(runner.eval, script, 0)
+            for reached, gate in enumerate(("before", "after"), 1):
+                wait_until(lambda: errors() >= before + reached, f"the script is at the gate '{gate}'")
                 self.client.swapdb(0, 1)
                 gates.subscribe(gate)
             done.result()

@@ -76,6 +76,17 @@ void shard_group_consensus_config(const struct shard_group_config *config,
     };
 }
 
+/* The log drops only entries that the flushed state has. But RocksDB takes a MANIFEST whose end is
+ * cut off or damaged for an unfinished write, and opens an older state. The replica would then vote
+ * as if it had never accepted the entries in between. */
+static bool has_lost_entries(const struct consensus_boot *boot)
+{
+    if (boot->installing || boot->amnesiac || boot->decided <= boot->applied)
+        return false;
+    uint64_t count = boot->decided - boot->applied;
+    return count > boot->entry_count || boot->entries[count - 1].slot != boot->decided;
+}
+
 enum torc_status shard_group_new(const struct shard_group_config *config,
                                  const struct consensus_boot *boot, struct store_kv *kv,
                                  const struct base_allocator *allocator, uint64_t now_ms,
@@ -86,6 +97,8 @@ enum torc_status shard_group_new(const struct shard_group_config *config,
     enum torc_status status = consensus_config_check(&consensus);
     if (status != TORC_OK)
         return status;
+    if (has_lost_entries(boot))
+        return TORC_DAMAGED;
     struct shard_group *group = base_alloc_zero(allocator, sizeof(*group));
     group->allocator = allocator;
     group->kv = kv;

@@ -48,7 +48,8 @@ enum consensus_protocol shard_group_protocol(uint32_t consensus);
 void shard_group_consensus_config(const struct shard_group_config *config,
                                   struct consensus_config *ret_consensus);
 /* Borrows `kv` and `allocator` for the group's life, and the entries of `boot` for the
- * call. TORC_INVALID: the configuration breaks a rule of consensus. */
+ * call. TORC_INVALID: the configuration breaks a rule of consensus. TORC_DAMAGED: neither the state nor
+ * the log has some decided entry. */
 enum torc_status shard_group_new(const struct shard_group_config *config,
                                  const struct consensus_boot *boot, struct store_kv *kv,
                                  const struct base_allocator *allocator, uint64_t now_ms,

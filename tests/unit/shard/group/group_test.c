@@ -272,3 +272,48 @@ Test(group, members_are_known)
     cr_assert_eq(shard_group_replica(rig.group), 1);
     end(&rig);
 }
+
+static enum torc_status boot_status(struct consensus_boot boot)
+{
+    struct rig rig;
+    struct notes notes;
+    struct shard_group *group = NULL;
+    begin(&rig, &notes);
+    const struct consensus_member self = {.replica = 1, .node = 1, .voter = true};
+    const struct shard_group_config config = {.id = RIG_GROUP,
+                                              .replica = 1,
+                                              .node = 1,
+                                              .incarnation = 1,
+                                              .members = &self,
+                                              .member_count = 1,
+                                              .timing = {.heartbeat_interval_ms = 50,
+                                                         .election_timeout_ms = 300,
+                                                         .retransmit_timeout_ms = 100,
+                                                         .window_entries_max = 16,
+                                                         .window_bytes_max = 1 << 20,
+                                                         .cache_bytes_max = 1 << 20,
+                                                         .message_bytes_max = 1 << 20,
+                                                         .reads_max = 16}};
+    enum torc_status status =
+        shard_group_new(&config, &boot, rig.kv, base_allocator_system(), rig.now_ms, &group);
+    shard_group_free(group);
+    end(&rig);
+    return status;
+}
+
+/* The log has dropped the entries up to slot 7, and slot 9 is decided. */
+Test(group, a_state_that_is_older_than_the_log_is_damaged)
+{
+    const struct base_generation first = {.round = 1, .node = 1};
+    const struct consensus_entry entries[] = {
+        {.slot = 8, .generation = first, .origin = first, .kind = CONSENSUS_NOOP},
+        {.slot = 9, .generation = first, .origin = first, .kind = CONSENSUS_NOOP},
+        {.slot = 10, .generation = first, .origin = first, .kind = CONSENSUS_NOOP}};
+    struct consensus_boot boot = {.applied = 7, .decided = 9, .entries = entries, .entry_count = 3};
+    cr_assert_eq(boot_status(boot), TORC_OK);
+    for (boot.applied = 5; boot.applied < 7; boot.applied++)
+        cr_assert_eq(boot_status(boot), TORC_DAMAGED);
+    boot.applied = 0;
+    boot.installing = true;
+    cr_assert_eq(boot_status(boot), TORC_OK);
+}

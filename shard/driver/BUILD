@@ -166,6 +166,7 @@ cc_binary(
         ":config",
         ":format",
         ":host",
+        ":rebuild",
         "//base:heap",
         "//base:log",
         "//base:scheduling",

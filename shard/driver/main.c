@@ -5,11 +5,11 @@
 #include "base/hangup.h"
 #include "base/log.h"
 #include "base/scheduling.h"
-#include "base/version.h"
 #include "net/address.h"
 #include "shard/driver/config.h"
 #include "shard/driver/format.h"
 #include "shard/driver/host.h"
+#include "shard/driver/rebuild.h"
 #include "store/driver/directory.h"
 
 /* Heartbeats in an election timeout. consensus_config_check refuses fewer. */
@@ -56,15 +56,21 @@ static void check_log_size(const struct base_settings *settings,
                            base_settings_size(config->flush_bytes, flush));
 }
 
+static enum torc_status inspect(const struct shard_driver_config *config,
+                                struct store_superblock *ret_superblock,
+                                char text[STORE_DIRECTORY_TEXT_SIZE])
+{
+    const struct store_directory_expectation expectation = shard_rebuild_expectation(config);
+    return store_directory_inspect(config->dir, &expectation, ret_superblock, text,
+                                   STORE_DIRECTORY_TEXT_SIZE);
+}
+
 /* Reports every reason why a start would refuse these settings. Each start and --check-config call
  * it. Reads the data directory if there is one, even while another process has it open. */
 static void check(const struct base_settings *settings, const void *target,
                   struct base_settings_error *flaws, struct base_settings_error *notes)
 {
     const struct shard_driver_config *config = target;
-    const struct store_directory_expectation expectation = {.node = (uint32_t)config->node,
-                                                            .cluster_id = config->cluster,
-                                                            .feature_level_max = TORC_LEVEL_MAX};
     struct store_superblock superblock = {.segment_size = SHARD_DRIVER_SEGMENT_SIZE};
     char text[STORE_DIRECTORY_TEXT_SIZE];
     check_timing(settings, config, flaws);
@@ -75,8 +81,7 @@ static void check(const struct base_settings *settings, const void *target,
         base_settings_flaw(settings, flaws, "dir", NULL,
                            "must be the data directory that `torc-shard format` made");
     else if (config->dir != NULL)
-        status =
-            store_directory_inspect(config->dir, &expectation, &superblock, text, sizeof(text));
+        status = inspect(config, &superblock, text);
     if (status == TORC_NOT_FOUND) /* No other setting can be the cause. */
         base_settings_flaw(settings, flaws, "dir", NULL, "is refused: %s", text);
     else if (status != TORC_OK)

@@ -9,6 +9,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "base/log.h"
+#include "base/version.h"
 #include "cluster/addresses.h"
 #include "cluster/codec.h"
 #include "cluster/repair.h"
@@ -101,6 +102,22 @@ static size_t read_peers(const char *dir, struct peers *ret_peers)
     for (size_t i = 0; i < count; i++)
         ret_peers->addresses[i][CLUSTER_ADDRESS_SIZE - 1] = '\0';
     return count;
+}
+
+bool shard_rebuild_is_possible(const struct shard_driver_config *config)
+{
+    struct peers peers;
+    return config->replace_after_ms != 0 && read_peers(config->dir, &peers) > 0;
+}
+
+struct store_directory_expectation
+shard_rebuild_expectation(const struct shard_driver_config *config)
+{
+    return (struct store_directory_expectation){.node = (uint32_t)config->node,
+                                                .cluster_id = config->cluster,
+                                                .feature_level_max = TORC_LEVEL_MAX,
+                                                .may_lack_parts =
+                                                    shard_rebuild_is_possible(config)};
 }
 
 /* ---- The thread ---- */
@@ -321,13 +338,11 @@ bool shard_rebuild_empty_directory(struct shard_rebuild *rebuild)
 struct shard_rebuild *shard_rebuild_new(const struct shard_driver_config *config,
                                         struct store_directory *directory)
 {
+    if (!shard_rebuild_is_possible(config))
+        return NULL;
     const struct store_superblock *superblock = store_directory_superblock(directory);
     struct shard_rebuild *rebuild = base_alloc_zero(base_allocator_system(), sizeof(*rebuild));
     rebuild->peer_count = read_peers(config->dir, &rebuild->peers);
-    if (config->replace_after_ms == 0 || rebuild->peer_count == 0) {
-        base_free(base_allocator_system(), rebuild, sizeof(*rebuild));
-        return NULL;
-    }
     rebuild->config = config;
     rebuild->directory = directory;
     memcpy(rebuild->cluster.bytes, superblock->cluster_id, WIRE_ID_SIZE);

@@ -28,8 +28,13 @@ struct shard_rebuild; /* Opaque. */
 bool shard_rebuild_keep_peers(const struct shard_driver_config *config,
                               const struct cluster_map *map);
 
-/* Starts the thread. Borrows both arguments until shard_rebuild_free. NULL: replace_after is 0, or
- * no peer is known. */
+/* Whether replace_after allows a rebuild, and the data directory names a peer to ask. */
+bool shard_rebuild_is_possible(const struct shard_driver_config *config);
+/* Returns what a start demands of the directory. If a rebuild is possible, parts of it may be gone. */
+struct store_directory_expectation
+shard_rebuild_expectation(const struct shard_driver_config *config);
+
+/* Starts the thread. Borrows both arguments until shard_rebuild_free. NULL: no rebuild is possible. */
 struct shard_rebuild *shard_rebuild_new(const struct shard_driver_config *config,
                                         struct store_directory *directory);
 void shard_rebuild_free(struct shard_rebuild *rebuild); /* NULL is a no-op. */

@@ -385,9 +385,7 @@ int shard_refusal_run(const struct shard_driver_config *config)
     char text[STORE_DIRECTORY_TEXT_SIZE], note[STORE_DAMAGE_TEXT_SIZE];
     char trouble[REFUSAL_TROUBLE_SIZE];
     struct store_renewal renewal = {0};
-    struct store_directory_expectation expectation = {.node = (uint32_t)config->node,
-                                                      .cluster_id = config->cluster,
-                                                      .feature_level_max = TORC_LEVEL_MAX};
+    const struct store_directory_expectation expectation = shard_rebuild_expectation(config);
     struct store_directory *directory;
     if (store_directory_open(config->dir, &expectation, base_allocator_system(), &directory, text,
                              sizeof(text)) != TORC_OK) {

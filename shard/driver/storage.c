@@ -11,7 +11,6 @@
 #include "base/assert.h"
 #include "base/descriptors.h"
 #include "base/log.h"
-#include "base/version.h"
 #include "shard/driver/rebuild.h"
 #include "shard/driver/refusal.h"
 #include "shard/machine/keys.h"
@@ -46,9 +45,7 @@ static void refuse(const struct shard_driver_config *config, const char *text)
 
 static bool open_directory(struct host_storage *storage, const struct shard_driver_config *config)
 {
-    struct store_directory_expectation expectation = {.node = (uint32_t)config->node,
-                                                      .cluster_id = config->cluster,
-                                                      .feature_level_max = TORC_LEVEL_MAX};
+    const struct store_directory_expectation expectation = shard_rebuild_expectation(config);
     char text[STORE_DIRECTORY_TEXT_SIZE];
     enum torc_status status =
         store_directory_open(config->dir, &expectation, base_allocator_system(),
@@ -168,6 +165,8 @@ static bool open_state(struct host_storage *storage, const struct shard_driver_c
     enum torc_status status = store_rocks_open(&rocks, text, sizeof(text), &storage->rocks);
     if (status == TORC_DAMAGED)
         shard_refusal_begin(config, text);
+    if (status == TORC_NOT_FOUND && shard_rebuild_is_possible(config))
+        shard_refusal_begin(config, "state/CURRENT is missing");
     storage->full = status == TORC_FULL;
     if (status != TORC_OK) {
         refuse(config, text);
@@ -220,6 +219,25 @@ static void log_recovered(const struct host_storage *storage,
              replicas, entries, storage->pool.bytes_used, storage->recovered_batch);
 }
 
+/* Returns only if no rebuild is possible. */
+static void refuse_damaged_log(const struct shard_driver_config *config,
+                               const struct store_log_damage *damage)
+{
+    char text[STORE_DIRECTORY_TEXT_SIZE];
+    snprintf(text, sizeof(text),
+             "the log is damaged: %s (log/%016" PRIx64 ", block %u, batch %" PRIu64
+             "). Never put back an older copy of a file of the log",
+             store_log_flaw_text(damage->flaw), damage->segment, damage->block, damage->batch);
+    if (shard_rebuild_is_possible(config))
+        shard_refusal_begin(config, text);
+    base_log(BASE_LOG_ERROR, "refused",
+             "node=%" PRIu64 " dir=\"%s\" why=\"the log is damaged: %s\" segment=%" PRIu64
+             " block=%u batch=%" PRIu64
+             " remedy=\"a damaged log never votes again: " BASE_ADVICE_LOST "\"",
+             config->node, config->dir, store_log_flaw_text(damage->flaw), damage->segment,
+             damage->block, damage->batch);
+}
+
 static bool open_log(struct host_storage *storage, const struct shard_driver_config *config)
 {
     struct store_log_config log = {.batch_size_max = SHARD_LOG_BATCH_SIZE_MAX,
@@ -235,12 +253,7 @@ static bool open_log(struct host_storage *storage, const struct shard_driver_con
         store_log_open(&log, store_directory_device(storage->directory), base_allocator_system(),
                        storage->superblock, &visitor, &damage, &storage->log);
     if (status == TORC_DAMAGED) {
-        base_log(BASE_LOG_ERROR, "refused",
-                 "node=%" PRIu64 " dir=\"%s\" why=\"the log is damaged: %s\" segment=%" PRIu64
-                 " block=%u batch=%" PRIu64
-                 " remedy=\"a damaged log never votes again: " BASE_ADVICE_LOST "\"",
-                 config->node, config->dir, store_log_flaw_text(damage.flaw), damage.segment,
-                 damage.block, damage.batch);
+        refuse_damaged_log(config, &damage);
         return false;
     }
     storage->full = status == TORC_FULL;

@@ -199,10 +199,11 @@ enum torc_status store_directory_format(const char *path,
 
 /* --- Open --- */
 
+static const char *const parts[] = {"log", "state"};
+
 /* Creates nothing, not even the lock, in a directory that is not a data directory. */
-static enum torc_status check_parts(const struct explainer *explainer, int fd)
+static enum torc_status check_parts(const struct explainer *explainer, int fd, bool may_lack_parts)
 {
-    static const char *const parts[] = {"log", "state"};
     char found[256];
     if (!first_entry(fd, found, sizeof found))
         return explain(explainer, TORC_IO, "cannot be read: %s", strerror(errno));
@@ -221,7 +222,7 @@ static enum torc_status check_parts(const struct explainer *explainer, int fd)
         return explain(explainer, TORC_DAMAGED,
                        "is damaged: expected superblock.0 and superblock.1, found neither");
     for (size_t i = 0; i < sizeof parts / sizeof *parts; i++)
-        if (!file_exists(fd, parts[i]))
+        if (!may_lack_parts && !file_exists(fd, parts[i]))
             return explain(explainer, TORC_DAMAGED, "is damaged: expected %s/, found none",
                            parts[i]);
     return TORC_OK;
@@ -315,13 +316,35 @@ static enum torc_status load_superblock(const struct explainer *explainer,
         store_superblock_load(&directory->device, &directory->superblock, &directory->repaired));
 }
 
+/* Changes nothing in the directory of another node. Loading the superblock makes the new names
+ * durable. */
+static enum torc_status make_missing_parts(const struct explainer *explainer, int fd,
+                                           const struct store_directory_expectation *expectation)
+{
+    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
+        struct store_superblock superblock;
+        if (file_exists(fd, parts[i]))
+            continue;
+        enum torc_status status = store_directory_inspect(explainer->path, expectation, &superblock,
+                                                          explainer->text, explainer->text_size);
+        if (status != TORC_OK)
+            return status;
+        if (mkdirat(fd, parts[i], DIRECTORY_MODE) != 0)
+            return explain(explainer, TORC_IO, "has no %s/, and none can be made: %s", parts[i],
+                           strerror(errno));
+    }
+    return TORC_OK;
+}
+
 static enum torc_status open_at(const struct explainer *explainer,
                                 struct store_directory *directory,
                                 const struct store_directory_expectation *expectation)
 {
-    enum torc_status status = check_parts(explainer, directory->fd);
+    enum torc_status status = check_parts(explainer, directory->fd, expectation->may_lack_parts);
     if (status == TORC_OK)
         status = take_lock(explainer, directory->fd, &directory->lock_fd);
+    if (status == TORC_OK)
+        status = make_missing_parts(explainer, directory->fd, expectation);
     if (status != TORC_OK)
         return status;
     status = store_file_device_open(directory->fd, directory->allocator, &directory->files);
@@ -413,7 +436,7 @@ enum torc_status store_directory_inspect(const char *path,
     int fd = open_path(&explainer, &status);
     if (fd < 0)
         return status;
-    status = check_parts(&explainer, fd);
+    status = check_parts(&explainer, fd, expectation->may_lack_parts);
     if (status == TORC_OK)
         status = explain_superblock(&explainer, read_superblock(fd, &superblock));
     if (status == TORC_OK)

@@ -3,7 +3,7 @@
  * lock, and small files such as those of damage.h and renewal.h.
  *
  * Only store_directory_format creates a data directory. A start never does: store_directory_open
- * creates nothing but the lock file.
+ * creates nothing but the lock file, and what `may_lack_parts` allows.
  *
  * On every status but TORC_OK, `text` gets one line for the operator. It names the directory, what
  * was expected, what was found, and what to do.
@@ -51,6 +51,9 @@ struct store_directory_expectation {
     uint32_t node;              /* 0: any node. */
     const uint8_t *cluster_id;  /* NULL: any cluster. */
     uint32_t feature_level_max; /* The highest feature level that this program supports. */
+    /* log/ and state/ may be missing. store_directory_open then makes them empty, so that the caller
+     * finds the log or the state damaged, and can rebuild the node. */
+    bool may_lack_parts;
 };
 
 /*

@@ -154,6 +154,8 @@ int main(int argc, char **argv)
     static struct test test;
     struct cluster_options options = {.nodes = 3, .shards = 3};
     CLUSTER_CHECK(argc == 1 || argc == 3 || argc == 4);
+    if (argc == 4) /* Otherwise nodes with a damaged log would stay up and wait for a rebuild. */
+        options.sets[0] = "replace_after=0s";
     cluster_prepare(&test.cluster, &options);
     if (argc > 1) {
         CLUSTER_CHECK(realpath(argv[1], test.library) != NULL);

@@ -13,13 +13,19 @@ torc_cluster_test(
     deps = ["//base:jansson"],
 )
 
-sh_test(
-    name = "commands_test",
-    size = "medium",
-    srcs = ["commands.py"],
-    data = CLUSTER_BINARIES + [
-        "//tests/cluster/by_hand:libnames.so",
-        "//tests/cluster/by_hand:processes.py",
-    ],
-    tags = ["process"],
-)
+[
+    sh_test(
+        name = name + "_test",
+        size = "medium",
+        srcs = [name + ".py"],
+        data = CLUSTER_BINARIES + [
+            "//tests/cluster/by_hand:libnames.so",
+            "//tests/cluster/by_hand:processes.py",
+        ],
+        tags = ["process"],
+    )
+    for name in [
+        "commands",
+        "start",
+    ]
+]

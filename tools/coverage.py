@@ -158,7 +158,7 @@ def print_table(rows: Rows) -> None:
 
 
 def print_document(rows: Rows) -> None:
-    """Prints the sums of the modules as the table in docs/change/simulator.md."""
+    """Prints the sums of the modules as a table in Markdown."""
     print("| module | lines | simulation | unit tests | both | branches, both |")
     print("|---|---|---|---|---|---|")
     sums = [(name, row) for name, row in rows if "/" not in name]

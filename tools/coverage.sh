@@ -1,7 +1,7 @@
 #!/bin/bash
 # coverage.sh [--sim-seeds N] [--json] [--document] [--missing] [MODULE...] -- reports which lines and
 # branches of the cores the unit tests and the simulator run. ./dev coverage calls it. --document
-# prints the table of docs/change/simulator.md.
+# prints the sums of the modules as a table in Markdown.
 set -euo pipefail
 
 # shellcheck source=tools/lib.sh

@@ -3,6 +3,12 @@ load("//:torc.bzl", "TORC_CORE_COPTS")
 
 package(default_visibility = ["//visibility:private"])
 
+# For counters.bzl.
+exports_files(
+    ["counters.awk"],
+    visibility = ["//visibility:public"],
+)
+
 # A test plants bugs in this file.
 exports_files(
     ["settings_value.c"],
@@ -42,6 +48,7 @@ cc_library(
         "buffer.h",
         "builder.h",
         "bytes.h",
+        "counters.h",
         "decimal.h",
         "generation.h",
         "hash.h",
@@ -50,6 +57,7 @@ cc_library(
         "key.h",
         "mutant.h",
         "prng.h",
+        "settings_list.h",
         "status.h",
         "status_list.h",
         "version.h",

@@ -32,6 +32,29 @@ void settings_error_add(struct base_settings_error *error, const char *format, .
     va_end(arguments);
 }
 
+/* Whether the field can hold every value of the setting. */
+static bool field_fits(const struct base_settings_item *item)
+{
+    switch (item->type) {
+    case BASE_SETTINGS_BOOL:
+        return item->size == sizeof(bool);
+    case BASE_SETTINGS_STRING:
+        return item->size == sizeof(char *);
+    case BASE_SETTINGS_LIST:
+        return item->size == sizeof(struct base_settings_list);
+    case BASE_SETTINGS_ENUM:
+        return item->size == sizeof(int);
+    case BASE_SETTINGS_ID:
+        return item->size == BASE_SETTINGS_ID_SIZE;
+    case BASE_SETTINGS_INTEGER:
+    case BASE_SETTINGS_SIZE:
+    case BASE_SETTINGS_DURATION:
+        break;
+    }
+    return item->size == sizeof(uint64_t) ||
+           (item->size == sizeof(uint32_t) && item->max <= UINT32_MAX);
+}
+
 struct base_settings *base_settings_new(const struct base_settings_item *items, size_t count,
                                         void *target)
 {
@@ -45,6 +68,7 @@ struct base_settings *base_settings_new(const struct base_settings_item *items, 
     for (size_t i = 0; i < count; i++) {
         char buffer[SETTINGS_TEXT_SIZE_MAX];
         void *at = settings->target + items[i].offset;
+        TORC_ASSERT(items[i].size == 0 || field_fits(&items[i]));
         if (items[i].type == BASE_SETTINGS_STRING)
             *(char **)at = NULL;
         if (items[i].type == BASE_SETTINGS_LIST)

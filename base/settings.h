@@ -1,7 +1,8 @@
 /*
  * base/settings -- handles all settings of a program from one table: it reads YAML files and --set,
  * checks values, and prints --check-config and --help. For drivers and tools only. Each call
- * reports all errors that it finds, not only the first.
+ * reports all errors that it finds, not only the first. The servers make their tables from lists
+ * (base/settings_list.h).
  *
  *   static const struct base_settings_item items[] = {
  *       {"node", BASE_SETTINGS_INTEGER, 1, 1000000, NULL, offsetof(struct config, node), ...},
@@ -64,6 +65,9 @@ struct base_settings_item {
     /* For strings and elements of lists; may be NULL. Returns NULL if the text is valid. Otherwise
      * returns what is expected, such as "an address such as tcp://127.0.0.1:7401". */
     const char *(*check)(const char *text);
+    /* Bytes of the field. 0: those of the type that enum base_settings_type names. A number may also
+     * be a uint32_t, if `max` fits. */
+    size_t size;
 };
 
 /* The errors that one call found. */
@@ -140,6 +144,8 @@ int base_settings_start(struct base_settings *settings, const struct base_settin
 
 /* Prints the settings for --help: name, type and range, default, description. */
 void base_settings_print_help(const struct base_settings *settings, FILE *out);
+/* Prints the same as a Markdown table, for the manual. */
+void base_settings_print_table(const struct base_settings *settings, FILE *out);
 /* Prints "name: value" lines that base_settings_parse can read, each with the origin of the
  * value. */
 void base_settings_print(const struct base_settings *settings, FILE *out);

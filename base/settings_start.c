@@ -6,25 +6,45 @@
 #include "base/program.h"
 #include "base/settings_int.h"
 
+/* Describes the values of a setting without the units, which the text above a list explains. */
+static const char *values_text(const struct base_settings_item *item,
+                               char buffer[SETTINGS_TEXT_SIZE_MAX])
+{
+    const char *wanted = settings_value_wanted(item, buffer, SETTINGS_TEXT_SIZE_MAX);
+    if (item->type == BASE_SETTINGS_SIZE || item->type == BASE_SETTINGS_DURATION)
+        buffer[strcspn(buffer, ",")] = '\0';
+    return wanted;
+}
+
 void base_settings_print_help(const struct base_settings *settings, FILE *out)
 {
     char buffer[SETTINGS_TEXT_SIZE_MAX], text[2 * SETTINGS_TEXT_SIZE_MAX];
     for (size_t i = 0; i < settings->count; i++) {
         const struct base_settings_item *item = &settings->items[i];
-        const char *wanted = settings_value_wanted(item, buffer, sizeof(buffer));
-        size_t size = strlen(wanted);
-        /* Leave out the units, which the text above the list explains. */
-        if (item->type == BASE_SETTINGS_SIZE || item->type == BASE_SETTINGS_DURATION)
-            size = strcspn(wanted, ",");
         fprintf(out, "  %s\n      ", item->name);
         base_program_print_text(out, item->help, 6, 6);
-        snprintf(text, sizeof(text), "%.*s; %s%s", (int)size, wanted,
+        snprintf(text, sizeof(text), "%s; %s%s", values_text(item, buffer),
                  item->preset == NULL ? "required" : "default: ",
                  item->preset == NULL      ? ""
                  : item->preset[0] == '\0' ? "empty"
                                            : item->preset);
         fputs("      ", out);
         base_program_print_text(out, text, 6, 6);
+    }
+}
+
+void base_settings_print_table(const struct base_settings *settings, FILE *out)
+{
+    char buffer[SETTINGS_TEXT_SIZE_MAX];
+    fputs("| setting | default | values | meaning |\n|---|---|---|---|\n", out);
+    for (size_t i = 0; i < settings->count; i++) {
+        const struct base_settings_item *item = &settings->items[i];
+        fprintf(out, "| `%s` | ", item->name);
+        if (item->preset == NULL || item->preset[0] == '\0')
+            fputs(item->preset == NULL ? "required" : "empty", out);
+        else
+            fprintf(out, "`%s`", item->preset);
+        fprintf(out, " | %s | %s |\n", values_text(item, buffer), item->help);
     }
 }
 

@@ -205,7 +205,10 @@ static bool number_set(const struct base_settings_item *item, void *at, const ch
                     : number_read(text, plain, 1, &value);
     if (!read || value < item->min || value > item->max)
         return false;
-    *(uint64_t *)at = value;
+    if (item->size == sizeof(uint32_t))
+        *(uint32_t *)at = (uint32_t)value;
+    else
+        *(uint64_t *)at = value;
     return true;
 }
 
@@ -315,6 +318,11 @@ const char *settings_value_set(const struct base_settings_item *item, void *at, 
     return scalar_set(item, at, text, buffer, buffer_size);
 }
 
+static uint64_t number_get(const struct base_settings_item *item, const void *at)
+{
+    return item->size == sizeof(uint32_t) ? *(const uint32_t *)at : *(const uint64_t *)at;
+}
+
 void settings_value_write(const struct base_settings_item *item, const void *at, char *buffer,
                           size_t buffer_size)
 {
@@ -324,13 +332,13 @@ void settings_value_write(const struct base_settings_item *item, const void *at,
         append(buffer, buffer_size, *(const bool *)at ? "true" : "false");
         break;
     case BASE_SETTINGS_INTEGER:
-        snprintf(buffer, buffer_size, "%" PRIu64, *(const uint64_t *)at);
+        snprintf(buffer, buffer_size, "%" PRIu64, number_get(item, at));
         break;
     case BASE_SETTINGS_SIZE:
-        number_write(*(const uint64_t *)at, size_units, SIZE_UNITS - 1, buffer, buffer_size);
+        number_write(number_get(item, at), size_units, SIZE_UNITS - 1, buffer, buffer_size);
         break;
     case BASE_SETTINGS_DURATION:
-        number_write(*(const uint64_t *)at, duration_units, DURATION_UNITS, buffer, buffer_size);
+        number_write(number_get(item, at), duration_units, DURATION_UNITS, buffer, buffer_size);
         break;
     case BASE_SETTINGS_STRING:
         append(buffer, buffer_size, *(char *const *)at);

@@ -16,3 +16,12 @@ filegroup(
     srcs = glob(["man/*.3"]),
     visibility = ["//tests:__subpackages__"],
 )
+
+# Made from the lists of settings and counters.
+exports_files(
+    [
+        "run/counters.md",
+        "run/settings.md",
+    ],
+    visibility = ["//tests/reference:__pkg__"],
+)

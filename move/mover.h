@@ -29,6 +29,7 @@
 #include <stdint.h>
 
 #include "base/alloc.h"
+#include "base/counters.h"
 #include "base/status.h"
 #include "move/entry.h"
 #include "move/message.h"
@@ -124,24 +125,34 @@ enum { MOVE_OFFERS_MAX = 32 };
 struct move_mover_config move_mover_preset(uint32_t group, uint32_t vnode_count,
                                            size_t entry_bytes_max);
 
+/* clang-format off */
+#define MOVE_MOVER_COUNTERS(X)                                                                     \
+    X(copies, NULL, TOTAL, "moves", "Moves away from this group whose copy began.")                \
+    X(sealed, NULL, TOTAL, "moves", "Moves away from this group that were sealed.")                \
+    X(activated, NULL, TOTAL, "moves", "Sealed moves that the destination took.")                  \
+    X(refused, NULL, TOTAL, "moves", "Sealed moves that the destination refused.")                 \
+    X(compared, NULL, TOTAL, "vnodes", "Moved vnodes whose old and new copies were equal.")        \
+    X(uncompared, NULL, TOTAL, "vnodes",                                                           \
+      "Moved vnodes whose copies could not be compared. The old copy was deleted all the same.")   \
+    X(differing, NULL, TOTAL, "vnodes", "Moved vnodes whose copies differed.")                     \
+    X(taken, NULL, TOTAL, "moves", "Moves to this group.")                                         \
+    X(sent_again, NULL, TOTAL, "chunks", "Chunks that were sent again.")                           \
+    X(overflows, NULL, TOTAL, "moves",                                                             \
+      "Copies that began again because too many keys were written meanwhile.")                     \
+    X(locked, NULL, TOTAL, "attempts",                                                             \
+      "Attempts to seal a vnode that failed because a transaction held a lock for too long.")      \
+    X(moved_vnodes, NULL, TOTAL, "vnodes", "Vnodes that this leader has copied and sealed.")       \
+    X(moved_keys, NULL, TOTAL, "keys", "Keys that the snapshots of these vnodes had.")             \
+    X(moved_bytes, NULL, TOTAL, "bytes", "Size of these keys and their values.")                   \
+    X(writing_ms, NULL, TOTAL, "ms", "The sum of the times given to move_mover_wrote.")
+/* clang-format on */
+
 struct move_mover_counters {
-    uint64_t copies, sealed, activated, refused; /* Moves away from this group. */
-    /* Results of comparing old and new copies. If they could not be compared, the old copy was
-     * deleted all the same. */
-    uint64_t compared, uncompared, differing;
-    uint64_t taken;      /* Moves to this group. */
-    uint64_t sent_again; /* Chunks that were sent again. */
-    uint64_t overflows;  /* Copies that began again because too many keys were written meanwhile. */
-    /* Attempts to seal a vnode that failed because a transaction held a lock for too long. */
-    uint64_t locked;
+    MOVE_MOVER_COUNTERS(BASE_COUNTER_FIELD)
     /* How long vnodes had no owner when they moved away: from the turn after SEAL was applied until
      * this leader knows that the destination owns the vnode. Vnodes that another leader had sealed
      * are missing. */
     struct move_outages outages;
-    /* Vnodes that this leader has copied and sealed, and the keys that their snapshots had. The
-     * bytes are those of keys and values. */
-    uint64_t moved_vnodes, moved_keys, moved_bytes;
-    uint64_t writing_ms; /* The sum of the times given to move_mover_wrote. */
 };
 
 /* Each mover of a replica leaves this to the next one. Starts as all zero. */

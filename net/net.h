@@ -26,6 +26,7 @@
 #include <uv.h>
 
 #include "base/bytes.h"
+#include "base/counters.h"
 #include "base/status.h"
 #include "wire/envelope.h"
 
@@ -59,13 +60,19 @@ struct net_config {
     bool insecure; /* Allows `listen` addresses that other machines can reach. */
 };
 
+/* clang-format off */
+#define NET_COUNTERS(X)                                                                            \
+    X(received, NULL, TOTAL, "messages", "Messages that were received.")                           \
+    X(sent, NULL, TOTAL, "messages", "Messages that were sent.")                                   \
+    X(dropped_full, NULL, TOTAL, "messages", "Dropped because a queue was full.")                  \
+    X(dropped_route, NULL, TOTAL, "messages", "Dropped because the requester is gone.")            \
+    X(malformed, NULL, TOTAL, "messages",                                                          \
+      "Received messages that were dropped because they had the wrong number of parts, or the "    \
+      "sender's identity was too long.")
+/* clang-format on */
+
 struct net_counters {
-    uint64_t received, sent;
-    uint64_t dropped_full;  /* Dropped because a queue was full. */
-    uint64_t dropped_route; /* Dropped because the requester is gone. */
-    /* Received messages that were dropped because they had the wrong number of parts, or the
-     * sender's identity was too long. */
-    uint64_t malformed;
+    NET_COUNTERS(BASE_COUNTER_FIELD)
 };
 
 /* Binds the ROUTER and starts to deliver messages. On every status but TORC_OK, `text` names the

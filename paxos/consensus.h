@@ -45,6 +45,7 @@
 
 #include "base/alloc.h"
 #include "base/buffer.h"
+#include "base/counters.h"
 #include "base/generation.h"
 #include "base/status.h"
 #include "paxos/members.h"
@@ -330,18 +331,36 @@ struct consensus_progress {
 };
 
 /* Counters of rare events, for coverage tables and metrics. They never influence behaviour. */
+/* clang-format off */
+#define CONSENSUS_COUNTERS(X)                                                                      \
+    X(elections_started, NULL, TOTAL, "elections", "Elections in which this replica stood.")       \
+    X(elections_won, NULL, TOTAL, "elections", "Elections that it won.")                           \
+    X(stepped_down, NULL, TOTAL, "times", "How often it ceased to lead.")                          \
+    X(adopted, NULL, TOTAL, "entries",                                                             \
+      "Undecided entries of earlier leaders that a new leader kept.")                              \
+    X(holes_filled, NULL, TOTAL, "entries", "No-ops that a new leader proposed for empty slots.")  \
+    X(generation_mismatch, NULL, TOTAL, "slots",                                                   \
+      "Slots that the leader called decided while this replica had an entry of another leader "    \
+      "there, which it could not take for the decided one.")                                       \
+    X(truncated, NULL, TOTAL, "entries",                                                           \
+      "Entries that a follower dropped because its leader had others.")                            \
+    X(caught_up, NULL, TOTAL, "entries", "Entries that were already decided when they came.")      \
+    X(loaded, NULL, TOTAL, "entries",                                                              \
+      "Entries that were read from the log and sent to another replica.")                          \
+    X(retransmitted, NULL, TOTAL, "entries", "Entries that the leader sent again.")                \
+    X(canvass_refused, NULL, TOTAL, "messages",                                                    \
+      "How often this replica told another one that it would not vote for it.")                    \
+    X(lease_waits, NULL, TOTAL, "times",                                                           \
+      "How often an election waited for a lease that this replica had granted.")                   \
+    X(voided, NULL, TOTAL, "entries", "Decided entries that had no effect.")                       \
+    X(restart_waits, NULL, TOTAL, "times",                                                         \
+      "Part of lease_waits: waits for leases granted before a restart.")                           \
+    X(stale_dropped, NULL, TOTAL, "messages",                                                      \
+      "Ignored messages of older generations, rounds or incarnations.")
+/* clang-format on */
+
 struct consensus_counters {
-    uint64_t elections_started, elections_won, stepped_down;
-    uint64_t adopted;      /* Undecided entries of earlier leaders that a new leader kept. */
-    uint64_t holes_filled; /* No-ops that a new leader proposed for empty slots. */
-    /* Slots that the leader called decided while this replica had an entry of another leader
-     * there, which it could not take for the decided one. */
-    uint64_t generation_mismatch;
-    uint64_t truncated; /* Entries that a follower dropped because its leader had others. */
-    uint64_t caught_up; /* Entries that were already decided when they came. */
-    uint64_t loaded, retransmitted, canvass_refused, lease_waits, voided;
-    uint64_t restart_waits; /* Part of lease_waits: waits for leases granted before a restart. */
-    uint64_t stale_dropped; /* Ignored messages of older generations, rounds or incarnations. */
+    CONSENSUS_COUNTERS(BASE_COUNTER_FIELD)
 };
 
 /* ---- For implementations ---- */

@@ -32,6 +32,7 @@
 #include "base/alloc.h"
 #include "base/bytes.h"
 #include "router/courier/courier.h"
+#include "router/settings/list.h"
 #include "wire/envelope.h"
 
 struct router; /* Opaque. */
@@ -42,25 +43,13 @@ struct router_setting { /* For CONFIG GET. */
 
 struct router_config {
     struct router_courier_config courier;
-    uint32_t clients_max;
-    uint32_t client_inflight_max; /* Commands of one connection that have no answer yet. */
-    /* Bytes of unread replies past which a client's next command waits. */
-    size_t client_output_pause;
-    size_t client_output_max; /* Bytes of unread replies past which the client is closed. */
-    size_t client_input_max;  /* Bytes of commands to keep for a client that reads nothing. */
-    size_t clients_size_max;  /* Bytes of all clients past which the largest one is closed. */
+    /* For atomic_keys_max, databases, script_time_max_ms, script_memory_max and transaction_size_max,
+     * 0 stands for the default. A slowlog_slower_than_us of -1 switches SLOWLOG off. */
+    ROUTER_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_FIELD, BASE_SETTING_SKIP)
     const char *version;      /* The version of torc. The router borrows all texts for its life. */
     const char *run_id;       /* 40 hexadecimal digits. */
     const char *resp_address; /* Where clients connect, for INFO. */
     uint32_t process_id;      /* For INFO. */
-    int64_t slowlog_slower_than_us; /* SLOWLOG records commands that take so long. -1: none. */
-    uint32_t slowlog_entries_max;
-    /* For these five, 0 stands for the preset. */
-    uint32_t atomic_keys_max; /* An MSET, MGET or DEL of more keys takes effect key by key. */
-    uint32_t databases;
-    uint32_t script_time_max_ms;
-    size_t script_memory_max;    /* Bytes of all running scripts. */
-    size_t transaction_size_max; /* Bytes of the commands, the values or the replies of one. */
     /* A monotonic clock that ends slices of scripts. NULL: counted work does, which is repeatable. */
     uint64_t (*script_clock_us)(void);
     const struct router_setting *settings;

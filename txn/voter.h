@@ -29,6 +29,7 @@
 
 #include "base/alloc.h"
 #include "base/bytes.h"
+#include "base/counters.h"
 #include "txn/coordinator.h"
 #include "txn/participant.h"
 
@@ -126,12 +127,21 @@ void txn_voter_turn(struct txn_voter *voter, uint64_t now_ms, struct txn_voter_r
 bool txn_voter_is_ending(const struct txn_voter *voter, const struct txn_attempt *attempt);
 
 /* They never influence behaviour. */
+/* clang-format off */
+#define TXN_VOTER_COUNTERS(X)                                                                      \
+    X(waited, NULL, TOTAL, "times", "How often an attempt waited for a lock.")                     \
+    X(gave_way, NULL, TOTAL, "times", "How often an attempt gave way to the holder of a lock.")    \
+    X(blocked, NULL, TOTAL, "entries",                                                             \
+      "PREPARE entries that were blocked when they were applied.")                                 \
+    X(asked, NULL, TOTAL, "messages", "Questions to a coordinator about the end of an attempt.")   \
+    X(contradicted, NULL, TOTAL, "messages",                                                       \
+      "Messages that contradict an earlier end. With two-phase commit no correct coordinator "     \
+      "sends them. They are ignored.")                                                             \
+    X(full, NULL, TOTAL, "attempts", "Attempts over a limit, which got the vote AGAIN.")
+/* clang-format on */
+
 struct txn_voter_counters {
-    uint64_t waited, gave_way, blocked, asked;
-    /* Messages that contradict an earlier end. With two-phase commit no correct coordinator
-     * sends them. They are ignored. */
-    uint64_t contradicted;
-    uint64_t full; /* Attempts over a limit, which got the vote AGAIN. */
+    TXN_VOTER_COUNTERS(BASE_COUNTER_FIELD)
 };
 const struct txn_voter_counters *txn_voter_counters(const struct txn_voter *voter);
 size_t txn_voter_count(const struct txn_voter *voter);

@@ -234,6 +234,17 @@ static json_t *text_json(const char *text)
     return json != NULL ? json : json_string("(not UTF-8)");
 }
 
+/* Adds the counters that are not among the fields yet. A newer node may have some that this program
+ * does not know. jansson refuses a name that is not UTF-8. */
+static void counters_add(json_t *json, const Torc__Wire__StatusReply *reply)
+{
+    for (size_t i = 0; i < reply->n_counters; i++) {
+        const Torc__Wire__Counter *counter = reply->counters[i];
+        if (json_object_get(json, counter->name) == NULL)
+            json_object_set_new(json, counter->name, json_integer((json_int_t)counter->value));
+    }
+}
+
 static json_t *node_json(const struct admin_status_node *node)
 {
     char storage[33];
@@ -265,6 +276,7 @@ static json_t *node_json(const struct admin_status_node *node)
                                            "clock_ahead_ms", (json_int_t)reply->clock_ahead_ms,
                                            "rebuilds", (json_int_t)rebuilds.count,
                                            "rebuilds_left_ms", (json_int_t)rebuilds.left_ms));
+    counters_add(json, reply);
     return json;
 }
 

@@ -58,3 +58,10 @@ cc_library(
         "//wire:op",
     ],
 )
+
+# Searched for counters.
+filegroup(
+    name = "sources",
+    srcs = glob(["**/*.c"]),
+    visibility = ["//router/connection:__pkg__"],
+)

@@ -1,5 +1,12 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
 load("//:torc.bzl", "TORC_CORE_COPTS")
+load("//base:counters.bzl", "torc_counters_from_files")
+
+# All code that has a struct router may declare counters.
+torc_counters_from_files(
+    srcs = glob(["*.c"]) + ["//router/command:sources"],
+    tag = "router_stats",
+)
 
 # Clients' connections, and their commands that wait for answers. Knows no command. Pure.
 cc_library(
@@ -9,9 +16,11 @@ cc_library(
         "backlog.h",
         "call.h",
         "connection.h",
+        "counters.h",
         "subscriptions.h",
     ],
     copts = TORC_CORE_COPTS,
+    textual_hdrs = ["router_stats.inc"],
     visibility = [
         "//router/command:__pkg__",
         "//router:__pkg__",

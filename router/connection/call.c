@@ -140,6 +140,9 @@ static void calls_flush(struct router *router, struct router_connection *connect
         base_builder_clear(&connection->output); /* The client does not read it. */
 }
 
+BASE_COUNTER(router_stats, call_us_total, NULL, TOTAL, "microseconds",
+             "The time that the key_commands took together.");
+
 void router_call_finish(struct router *router, struct router_call *call)
 {
     struct router_connection *connection = call->connection;

@@ -15,6 +15,7 @@
 
 #include "base/builder.h"
 #include "router/connection/backlog.h"
+#include "router/connection/counters.h"
 #include "router/connection/subscriptions.h"
 #include "router/courier/courier.h"
 #include "router/courier/relay.h"
@@ -123,15 +124,6 @@ struct router_connection {
 
 /* The commands that CLIENT PAUSE holds back. Each value includes the earlier ones. */
 enum router_pause { ROUTER_PAUSE_NOTHING, ROUTER_PAUSE_WRITES, ROUTER_PAUSE_EVERYTHING };
-
-struct router_stats {
-    uint64_t connections, connections_refused, connections_killed, connections_evicted;
-    uint64_t connections_http; /* Closed because they spoke HTTP. */
-    uint64_t commands, errors;
-    uint64_t transactions, batches, conflicts, reservations;
-    uint64_t bytes_in, bytes_out;
-    uint64_t calls, call_us_total, call_us_max; /* Calls that have ended. */
-};
 
 /* The interface through which connections run commands. */
 struct router_dispatcher {

@@ -1,5 +1,11 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
 load("//:torc.bzl", "TORC_CORE_COPTS")
+load("//base:counters.bzl", "torc_counters_from_files")
+
+torc_counters_from_files(
+    srcs = glob(["*.c"]),
+    tag = "router_courier_counters",
+)
 
 # Requests to the leaders of groups, and their answers: knows nothing of Redis. Pure.
 cc_library(
@@ -15,6 +21,7 @@ cc_library(
         "sweep.h",
     ],
     copts = TORC_CORE_COPTS,
+    textual_hdrs = ["router_courier_counters.inc"],
     visibility = [
         "//benchmarks:__subpackages__",
         "//router:__subpackages__",
@@ -24,6 +31,7 @@ cc_library(
         "//base",
         "//cluster:map",
         "//ring",
+        "//router/settings",
         "//value",
         "//wire:body",
         "//wire:envelope",

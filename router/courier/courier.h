@@ -29,8 +29,11 @@
 
 #include "base/alloc.h"
 #include "base/bytes.h"
+#include "base/counters.h"
 #include "base/builder.h"
 #include "router/courier/map.h"
+#include "router/courier/router_courier_counters.inc"
+#include "router/settings/list.h"
 #include "wire/envelope.h"
 #include "wire/op.h"
 
@@ -84,14 +87,13 @@ struct router_courier_config {
     uint64_t seed;                /* Only spreads the probes of several routers over time. */
     const char *const *seeds;     /* Addresses of nodes. They may repeat. */
     size_t seed_count;
-    uint32_t request_timeout_ms; /* At most ROUTER_TIMEOUT_MS_MAX. */
-    uint32_t silence_ms; /* All replicas are asked when the leader has been silent for so long. */
-    uint32_t probe_ms;   /* The first pause between two such rounds. It grows to probe_max_ms. */
+    ROUTER_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_SKIP, BASE_SETTING_FIELD)
+    /* The first pause between two rounds in which all replicas are asked for the leader. It grows to
+     * probe_max_ms. */
+    uint32_t probe_ms;
     uint32_t probe_max_ms;
     uint32_t resend_ms; /* The first pause before the same leader gets another copy. It doubles. */
-    uint32_t inflight_max;    /* Operations that wait or were sent. */
-    size_t inflight_size_max; /* Total size of these operations. */
-    size_t message_size_max;  /* Payload of a REQUEST message. A larger request is sent alone. */
+    size_t message_size_max; /* Payload of a REQUEST message. A larger request is sent alone. */
 };
 
 /* A message to send. The driver adds the head of the envelope. */
@@ -103,12 +105,32 @@ struct router_message {
     struct base_bytes body, payload;
 };
 
+/* clang-format off */
+#define ROUTER_COURIER_COUNTERS(X)                                                                 \
+    X(requests, "requests", TOTAL, "requests", "Requests to shards that have ended.")              \
+    X(copies, "request_copies", TOTAL, "requests",                                                 \
+      "Requests that were sent. A request that is sent again counts again.")                       \
+    X(answered, NULL, TOTAL, "requests", "Requests that a shard has answered.")                    \
+    X(unknown, "outcomes_unknown", TOTAL, "requests",                                              \
+      "Requests whose deadline passed, and that may have run.")                                    \
+    X(nothing_done, "outcomes_nothing_done", TOTAL, "requests",                                    \
+      "Requests whose deadline passed, and that have not run and never will.")                     \
+    X(refused, "outcomes_refused", TOTAL, "requests",                                              \
+      "Requests that did nothing, and for which a retry would not help.")                          \
+    X(busy, "answers_busy", TOTAL, "answers", "Answers that told the router to try again later.")  \
+    X(not_leader, "answers_not_leader", TOTAL, "answers",                                          \
+      "Answers of a node that does not lead the shard.")                                           \
+    X(moved, "answers_moved", TOTAL, "answers", "Answers of a shard that does not own the key.")   \
+    X(leader_changes, "leader_changes", TOTAL, "times",                                            \
+      "How often the router learned of a new leader of a shard.")                         \
+    X(messages_received, "messages_received", TOTAL, "messages", "Messages from nodes.")           \
+    X(messages_rejected, "messages_rejected", TOTAL, "messages",                                   \
+      "Messages that were malformed, of another cluster, or not asked for.")                       \
+    ROUTER_COURIER_COUNTERS_FROM_FILES(X)
+/* clang-format on */
+
 struct router_courier_counters {
-    uint64_t requests, copies; /* Requests that have ended, and copies that were sent. */
-    uint64_t answered, nothing_done, unknown, refused;
-    uint64_t messages_received;
-    uint64_t messages_rejected; /* Malformed, of another cluster, or not asked for. */
-    uint64_t not_leader, moved, busy, leader_changes, probes;
+    ROUTER_COURIER_COUNTERS(BASE_COUNTER_FIELD)
 };
 
 /* The courier borrows the allocator, `sink` and config->seeds, and copies the rest of config. */

@@ -464,6 +464,9 @@ void router_group_reply(struct router_courier *courier, struct router_group *gro
 
 /* ---- Sending ---- */
 
+BASE_COUNTER(router_courier_counters, probes, "hellos", TOTAL, "messages",
+             "Messages that ask a replica which node leads its shard.");
+
 static void hello_send(struct router_courier *courier, struct router_group *group,
                        struct router_replica *replica)
 {

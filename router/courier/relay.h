@@ -12,14 +12,22 @@
 #ifndef TORC_ROUTER_COURIER_RELAY_H
 #define TORC_ROUTER_COURIER_RELAY_H
 
+#include "base/counters.h"
 #include "router/courier/courier.h"
 #include "wire/relay.h"
 
 struct router_relay; /* Opaque. */
 
+/* clang-format off */
+#define ROUTER_RELAY_COUNTERS(X)                                                                   \
+    X(messages_dropped, "pubsub_messages_dropped", TOTAL, "messages",                              \
+      "Messages that were published here, and that no relaying node confirmed.")                   \
+    X(batches_missed, "pubsub_batches_missed", TOTAL, "batches",                                   \
+      "Batches of other routers' messages that did not arrive here.")
+/* clang-format on */
+
 struct router_relay_counters {
-    uint64_t messages_dropped; /* Published here, and confirmed by no relay. */
-    uint64_t batches_missed;   /* Gaps in the numbers of other routers. */
+    ROUTER_RELAY_COUNTERS(BASE_COUNTER_FIELD)
 };
 
 /* Borrows the courier, which must be freed later than the relay. */

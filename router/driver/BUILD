@@ -10,6 +10,7 @@ cc_library(
     deps = [
         "//base:settings",
         "//router/courier",
+        "//router/settings",
     ],
 )
 

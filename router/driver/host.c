@@ -331,7 +331,7 @@ static bool listen_allowed(const struct host *host)
 static bool open_clients(struct host *host)
 {
     struct router_clients_config config = {.listen = host->config->resp_listen,
-                                           .clients_max = (uint32_t)host->config->clients_max,
+                                           .clients_max = host->config->clients_max,
                                            .on_event = on_event,
                                            .context = host};
     char text[ROUTER_CLIENTS_TEXT_SIZE];
@@ -343,6 +343,20 @@ static bool open_clients(struct host *host)
     return false;
 }
 
+static void give_courier_settings(const struct router_driver_config *from,
+                                  struct router_courier_config *to)
+{
+    ROUTER_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_SKIP, BASE_SETTING_COPY)
+}
+
+static void give_settings(const struct router_driver_config *from, struct router_config *to)
+{
+    ROUTER_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_COPY, BASE_SETTING_SKIP)
+    give_courier_settings(from, &to->courier);
+    if (to->client_output_max < to->client_output_pause)
+        to->client_output_max = to->client_output_pause;
+}
+
 static void make_router(struct host *host)
 {
     const struct router_driver_config *config = host->config;
@@ -352,38 +366,20 @@ static void make_router(struct host *host)
                 .cluster = host->cluster,
                 .seeds = (const char *const *)config->seeds.items,
                 .seed_count = config->seeds.count,
-                .request_timeout_ms = (uint32_t)config->request_timeout_ms,
-                .silence_ms = (uint32_t)config->silence_timeout_ms,
                 .probe_ms = PROBE_MS,
                 .probe_max_ms = PROBE_MAX_MS,
                 .resend_ms = RESEND_MS,
-                .inflight_max = (uint32_t)config->inflight_max,
-                .inflight_size_max = config->inflight_size_max,
                 .message_size_max = PAYLOAD_SIZE_MAX,
             },
-        .clients_max = (uint32_t)config->clients_max,
-        .client_inflight_max = (uint32_t)config->client_inflight_max,
-        .client_output_pause = config->client_output_pause,
-        .client_output_max = config->client_output_max > config->client_output_pause
-                                 ? config->client_output_max
-                                 : config->client_output_pause,
-        .client_input_max = config->client_input_max,
-        .clients_size_max = config->clients_size_max,
         .version = TORC_VERSION,
         .run_id = host->run_id,
         .resp_address = router_clients_address(host->clients),
         .process_id = (uint32_t)getpid(),
-        .slowlog_slower_than_us = (int64_t)config->slowlog_slower_than_us,
-        .slowlog_entries_max = (uint32_t)config->slowlog_entries_max,
-        .atomic_keys_max = (uint32_t)config->atomic_keys_max,
-        .databases = (uint32_t)config->databases,
-        .script_time_max_ms = (uint32_t)config->script_time_max_ms,
         .script_clock_us = now_us,
-        .script_memory_max = config->script_memory_max,
-        .transaction_size_max = config->transaction_size_max,
         .settings = host->settings,
         .setting_count = host->setting_count,
     };
+    give_settings(config, &router);
     entropy(&router.courier.client, sizeof(router.courier.client));
     entropy(&router.courier.seed, sizeof(router.courier.seed));
     host->router = router_new(base_allocator_system(), &router, now_us());

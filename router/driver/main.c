@@ -77,7 +77,7 @@ int main(int argc, char **argv)
         base_hangup_log();
         base_scheduling_batch();
         config.clients_max =
-            base_descriptors_fit(OTHER_DESCRIPTORS, "clients_max", config.clients_max);
+            (uint32_t)base_descriptors_fit(OTHER_DESCRIPTORS, "clients_max", config.clients_max);
         code = config.clients_max > 0 ? router_host_run(&config, settings) : 1;
     }
     base_settings_free(settings);

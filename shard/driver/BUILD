@@ -13,7 +13,10 @@ cc_library(
     srcs = ["config.c"],
     hdrs = ["config.h"],
     visibility = ["//tests:__subpackages__"],
-    deps = ["//base:settings"],
+    deps = [
+        "//base:settings",
+        "//shard/settings",
+    ],
 )
 
 cc_library(

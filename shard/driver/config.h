@@ -1,5 +1,5 @@
 /*
- * shard/driver/config -- the settings of torc-shard, in one table.
+ * shard/driver/config -- the settings of torc-shard, made from shard/settings/list.h.
  */
 #ifndef TORC_SHARD_DRIVER_CONFIG_H
 #define TORC_SHARD_DRIVER_CONFIG_H
@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #include "base/settings.h"
+#include "shard/settings/list.h"
 
 enum {
     SHARD_LOG_BATCH_SIZE_MAX = 16 << 20,
@@ -19,19 +20,7 @@ enum {
 };
 
 struct shard_driver_config {
-    uint64_t node;
-    uint8_t cluster[BASE_SETTINGS_ID_SIZE];
-    char *dir;
-    char *listen;
-    bool insecure;
-    int log_level;
-    uint64_t replace_after_ms, rebuild_rate_max, scrub_interval_ms;
-    uint64_t log_size_max, flush_bytes, pool_bytes;
-    uint64_t election_timeout_ms, heartbeat_interval_ms, retransmit_timeout_ms;
-    uint64_t greeting_timeout_ms;
-    uint64_t request_time_max_ms, records_bytes_max;
-    uint64_t state_cache_bytes, state_row_cache_bytes, state_write_buffer_bytes;
-    char *state_free_size_min; /* A size, or "auto": shard_driver_free_size_min. */
+    SHARD_SETTINGS(BASE_SETTING_FIELD, BASE_SETTING_FIELD, BASE_SETTING_FIELD, BASE_SETTING_FIELD)
 };
 
 /* Returns how many bytes must be free on a disk of this size. With less the node counts as full. */

@@ -540,19 +540,25 @@ static void on_signal(uv_signal_t *signal, int number)
 
 /* ---- Life ---- */
 
-static struct shard_timing timing_of(const struct shard_driver_config *config)
+static struct shard_timing timing_of(const struct shard_driver_config *from)
 {
-    return (struct shard_timing){.heartbeat_interval_ms = (uint32_t)config->heartbeat_interval_ms,
-                                 .election_timeout_ms = (uint32_t)config->election_timeout_ms,
-                                 .retransmit_timeout_ms = (uint32_t)config->retransmit_timeout_ms,
-                                 .rest_interval_ms =
-                                     HOST_REST_TIMEOUTS * (uint32_t)config->election_timeout_ms,
-                                 .clock_drift_per_mille = 50,
-                                 .window_entries_max = 1024,
-                                 .window_bytes_max = 16 << 20,
-                                 .cache_bytes_max = 2 << 20,
-                                 .message_bytes_max = 1 << 20,
-                                 .reads_max = 4096};
+    struct shard_timing timing = {.rest_interval_ms =
+                                      HOST_REST_TIMEOUTS * from->election_timeout_ms,
+                                  .clock_drift_per_mille = 50,
+                                  .window_entries_max = 1024,
+                                  .window_bytes_max = 16 << 20,
+                                  .cache_bytes_max = 2 << 20,
+                                  .message_bytes_max = 1 << 20,
+                                  .reads_max = 4096};
+    struct shard_timing *to = &timing;
+    SHARD_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_SKIP, BASE_SETTING_SKIP, BASE_SETTING_COPY)
+    return timing;
+}
+
+static void give_settings(const struct shard_driver_config *from, struct shard_node_config *to)
+{
+    SHARD_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_COPY, BASE_SETTING_COPY, BASE_SETTING_SKIP)
+    to->timing = timing_of(from);
 }
 
 static bool serves_row(void *context, struct base_bytes state_key)
@@ -573,22 +579,15 @@ static bool open_node(struct host *host)
                                      .recovered_batch = host->storage.recovered_batch,
                                      .lease_max_ms = superblock->lease_max_ms,
                                      .level = superblock->feature_level,
-                                     .timing = timing_of(config),
                                      .apply_bytes_max = 256 << 10,
-                                     .request_time_max_ms = config->request_time_max_ms,
-                                     .records_bytes_max = config->records_bytes_max,
                                      .credit = 4096,
                                      .pending_max = 16384,
                                      .read_batches_max = 2048,
                                      .entries_max = 1,
                                      .entry_bytes_max =
                                          SHARD_LOG_BATCH_SIZE_MAX - STORE_RECORD_HEADER_SIZE,
-                                     .log_size_max = config->log_size_max,
-                                     .flush_bytes = config->flush_bytes,
-                                     .rebuild_rate_max = config->rebuild_rate_max,
-                                     .replace_after_ms = config->replace_after_ms,
-                                     .restless_groups_max = 32,
-                                     .greeting_timeout_ms = (uint32_t)config->greeting_timeout_ms};
+                                     .restless_groups_max = 32};
+    give_settings(config, &node);
     memcpy(node.cluster.bytes, superblock->cluster_id, WIRE_ID_SIZE);
     memcpy(node.storage.bytes, superblock->storage_id, WIRE_ID_SIZE);
     /* The seed spreads elections. Storage ids are random, and each start has a new incarnation. */

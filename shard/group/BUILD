@@ -30,6 +30,7 @@ cc_library(
         "//move:pace",
         "//paxos",
         "//shard/machine",
+        "//shard/settings",
         "//store/state:kv",
         "//store/log:record",
         "//txn",

@@ -16,12 +16,13 @@
 #include "paxos/protocols.h"
 #include "shard/machine/machine.h"
 #include "shard/group/turn.h"
+#include "shard/settings/list.h"
 #include "store/state/kv.h"
 
 struct shard_group; /* Opaque. */
 
 struct shard_timing { /* As in struct consensus_config. */
-    uint32_t heartbeat_interval_ms, election_timeout_ms, retransmit_timeout_ms;
+    SHARD_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_SKIP, BASE_SETTING_SKIP, BASE_SETTING_FIELD)
     uint32_t rest_interval_ms;
     uint32_t lease_ms, clock_drift_per_mille;
     uint32_t window_entries_max;

@@ -35,6 +35,7 @@ cc_library(
         "//base",
         "//move",
         "//ring",
+        "//shard/settings",
         "//store/state:kv",
         "//txn",
         "//value",

@@ -35,9 +35,11 @@
 
 #include "base/alloc.h"
 #include "base/bytes.h"
+#include "base/counters.h"
 #include "base/generation.h"
 #include "base/status.h"
 #include "shard/machine/settings.h"
+#include "shard/settings/list.h"
 #include "store/state/kv.h"
 #include "txn/entry.h"
 #include "txn/participant.h"
@@ -48,12 +50,12 @@ struct shard_machine; /* Opaque. */
 
 struct shard_machine_config {
     uint32_t group;
-    uint32_t vnode_bits;          /* Q = 2^vnode_bits. */
-    struct wire_limits limits;    /* In force until a SETTINGS entry replaces them. */
-    uint64_t request_time_max_ms; /* How far ahead of the clock a request's last time may be. */
-    /* Limit of the request records. When it is reached, writes are answered BUSY until old records
-     * expire. Replicas go by the leader's limit, which its entries name. */
-    uint64_t records_bytes_max;
+    uint32_t vnode_bits;       /* Q = 2^vnode_bits. */
+    struct wire_limits limits; /* In force until a SETTINGS entry replaces them. */
+    /* request_time_max_ms says how far ahead of the clock a request's last time may be. When the
+     * request records reach records_bytes_max, writes are answered BUSY until old records expire.
+     * Replicas go by the leader's limit, which its entries name. */
+    SHARD_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_SKIP, BASE_SETTING_FIELD, BASE_SETTING_SKIP)
     /* The work after which an entry is full. It must be the same on all replicas, so only tests set
      * it. 0: SHARD_WORK_MAX. */
     uint64_t work_max;
@@ -253,12 +255,20 @@ bool shard_machine_is_unused(const struct shard_machine *machine);
 /* ---- Status ---- */
 
 /* Count from shard_machine_open on. They never influence behaviour. */
+/* clang-format off */
+#define SHARD_MACHINE_COUNTERS(X)                                                                  \
+    X(from_records, NULL, TOTAL, "requests",                                                       \
+      "Retries that were answered from the record of the first execution.")                        \
+    X(too_late, NULL, TOTAL, "requests",                                                           \
+      "Requests that were refused because their last time had passed.")                            \
+    X(deferred, NULL, TOTAL, "requests", "Requests that a full entry has left for a later one.")   \
+    X(entry_work_most, NULL, GAUGE, "bytes",                                                       \
+      "For the simulator: the most work that an entry had done before a request that it still "    \
+      "ran.")
+/* clang-format on */
+
 struct shard_machine_counters {
-    uint64_t from_records; /* Retries that were answered from the record of the first execution. */
-    uint64_t too_late;     /* Requests that were refused because their last time had passed. */
-    uint64_t deferred;     /* Requests that a full entry has left for a later one. */
-    /* For the simulator: the most work that an entry had done before a request that it still ran. */
-    uint64_t entry_work_most;
+    SHARD_MACHINE_COUNTERS(BASE_COUNTER_FIELD)
 };
 
 struct shard_machine_info {

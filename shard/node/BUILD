@@ -1,5 +1,11 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
 load("//:torc.bzl", "TORC_CORE_COPTS")
+load("//base:counters.bzl", "torc_counters_from_files")
+
+torc_counters_from_files(
+    srcs = glob(["**/*.c"]),
+    tag = "shard_node_counters",
+)
 
 # For the test that plants bugs in it.
 exports_files(
@@ -19,11 +25,13 @@ cc_library(
         "repair/member_step.h",
         "node.h",
         "lifecycle/recovery.h",
+        "core/counters.h",
         "relay.h",
         "health/slowness.h",
         "lifecycle/untouched.h",
     ],
     copts = TORC_CORE_COPTS,
+    textual_hdrs = ["shard_node_counters.inc"],
     visibility = [
         "//benchmarks:__subpackages__",
         "//shard:__subpackages__",
@@ -38,6 +46,7 @@ cc_library(
         "//shard/leader",
         "//shard/machine",
         "//shard/placement",
+        "//shard/settings",
         "//shard/snapshot",
         "//store/state:kv",
         "//store/log:record",

@@ -21,7 +21,9 @@
 #include "shard/group/group.h"
 #include "cluster/map.h"
 #include "shard/node/lifecycle/recovery.h"
+#include "shard/node/core/counters.h"
 #include "shard/group/turn.h"
+#include "shard/settings/list.h"
 #include "shard/snapshot/install.h"
 #include "store/state/kv.h"
 #include "wire/envelope.h"
@@ -34,21 +36,16 @@ struct shard_node_config {
     uint64_t recovered_batch; /* The last batch that the log read back. */
     uint64_t lease_max_ms;    /* The longest lease that an earlier process may have granted. */
     uint32_t level;           /* Feature level of the stored data; 0: the lowest. */
+    SHARD_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_FIELD, BASE_SETTING_FIELD, BASE_SETTING_SKIP)
     struct shard_timing timing;
     size_t apply_bytes_max;
     uint64_t work_max; /* The work of a full entry, and of a full turn. 0: SHARD_WORK_MAX. */
-    uint64_t request_time_max_ms, records_bytes_max; /* See struct shard_machine_config. */
-    uint32_t credit, pending_max, read_batches_max;  /* See struct shard_service_config. */
-    uint32_t entries_max;                            /* The same, for each group. */
-    size_t entry_bytes_max, waiting_bytes_max;       /* The same. */
-    size_t move_chunk_bytes;                         /* The same. */
-    uint64_t log_size_max;       /* Above it the log drops entries that a minority lacks. */
-    uint64_t flush_bytes;        /* Log bytes between two flushes of the state. */
-    size_t snapshot_chunk_bytes; /* 0: the default. */
-    uint64_t rebuild_rate_max; /* Bytes of snapshots that the node sends a second. 0: automatic. */
-    uint64_t replace_after_ms; /* Dead nodes and lost replicas get successors then. 0: never. */
+    uint32_t credit, pending_max, read_batches_max; /* See struct shard_service_config. */
+    uint32_t entries_max;                           /* The same, for each group. */
+    size_t entry_bytes_max, waiting_bytes_max;      /* The same. */
+    size_t move_chunk_bytes;                        /* The same. */
+    size_t snapshot_chunk_bytes;                    /* 0: the default. */
     uint32_t restless_groups_max; /* With more groups than this, the node lets idle ones rest. */
-    uint32_t greeting_timeout_ms;
     uint64_t seed;
 };
 
@@ -201,20 +198,6 @@ struct shard_kept_copy {
 };
 bool shard_node_kept_copy(const struct shard_node *node, size_t i,
                           struct shard_kept_copy *ret_copy);
-struct shard_node_counters {
-    uint64_t refused_foreign;  /* From another cluster, or a storage id that is not in the map. */
-    uint64_t refused_repeated; /* Seen before, or for an earlier incarnation. */
-    uint64_t refused_malformed;
-    uint64_t refused_replica; /* For a replica that is not here. */
-    uint64_t dropped_full;    /* No room in the pool. */
-    /* Transactions that a group here has aborted and another one has committed, which only
-     * three-phase commit lets happen. Then the two groups of the newest one. */
-    uint64_t splits;
-    uint32_t split_aborted_in, split_committed_in;
-    /* Replicas whose rows were found not to match their sums, and the group of the newest one. */
-    uint64_t damaged;
-    uint32_t damaged_group;
-};
 const struct shard_node_counters *shard_node_counters(const struct shard_node *node);
 /* Aborts on the first broken invariant. */
 void shard_node_check(const struct shard_node *node);

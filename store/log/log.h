@@ -27,6 +27,7 @@
 #include <stdint.h>
 
 #include "base/alloc.h"
+#include "base/counters.h"
 #include "base/status.h"
 #include "store/log/device.h"
 #include "store/log/record.h"
@@ -79,18 +80,23 @@ struct store_log_damage {
     uint64_t batch; /* The batch that was expected there. */
 };
 
+/* clang-format off */
+#define STORE_LOG_STATS(X)                                                                         \
+    X(segments, NULL, GAUGE, "segments", "Live segments.")                                         \
+    X(spares, NULL, GAUGE, "segments", "Unused segments that are ready.")                          \
+    X(bytes, NULL, GAUGE, "bytes", "Total size of live and spare segments.")                       \
+    X(needed_bytes, NULL, GAUGE, "bytes", "Size of the records above the trimmed slots.")          \
+    X(oldest, NULL, GAUGE, "number", "The oldest live segment.")                                   \
+    X(entries, NULL, GAUGE, "slots", "Slots in the index.")                                        \
+    X(appends, NULL, TOTAL, "batches", "Batches written since open, including copied ones.")       \
+    X(syncs, NULL, TOTAL, "syncs", "Syncs of segments since open.")                                \
+    X(copied_records, NULL, TOTAL, "records", "Records copied to the end of the log since open.")  \
+    X(torn_batches, NULL, TOTAL, "batches",                                                        \
+      "Incomplete batches that open dropped, because they were never synced: 0 or 1.")
+/* clang-format on */
+
 struct store_log_stats {
-    uint64_t segments;       /* Live segments. */
-    uint64_t spares;         /* Unused segments that are ready. */
-    uint64_t bytes;          /* Total size of live and spare segments. */
-    uint64_t needed_bytes;   /* Size of the records above the trimmed slots. */
-    uint64_t oldest;         /* The oldest live segment. */
-    uint64_t entries;        /* Slots in the index. */
-    uint64_t appends;        /* Batches written since open, including copied ones. */
-    uint64_t syncs;          /* Syncs of segments since open. */
-    uint64_t copied_records; /* Records copied to the end of the log since open. */
-    /* Incomplete batches that open dropped, because they were never synced: 0 or 1. */
-    uint64_t torn_batches;
+    STORE_LOG_STATS(BASE_COUNTER_FIELD)
     struct store_position position;
 };
 

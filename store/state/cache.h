@@ -17,6 +17,7 @@
 #ifndef TORC_STORE_STATE_CACHE_H
 #define TORC_STORE_STATE_CACHE_H
 
+#include "base/counters.h"
 #include "store/state/kv.h"
 
 /* Makes a cache in front of `below`. Close the cache before `below`, and write to `below` only
@@ -45,9 +46,15 @@ void store_cache_keep_written(struct store_kv *kv,
                               bool (*should_keep)(void *context, struct base_bytes key),
                               void *context);
 
+/* clang-format off */
+#define STORE_CACHE_STATS(X)                                                                       \
+    X(hits, NULL, TOTAL, "reads", "Reads of the newest state that the cache answered.")            \
+    X(misses, NULL, TOTAL, "reads", "Reads of the newest state that it did not answer.")           \
+    X(rows, NULL, GAUGE, "rows", "Rows in the cache.")
+/* clang-format on */
+
 struct store_cache_stats {
-    uint64_t hits, misses; /* Counts of reads of the newest state. */
-    size_t rows;
+    STORE_CACHE_STATS(BASE_COUNTER_FIELD)
 };
 void store_cache_stats(const struct store_kv *kv, struct store_cache_stats *ret_stats);
 

@@ -25,24 +25,32 @@ enum {
     CONFIG_COUNT,
 };
 
+/* The range of each setting that the router's core reads. */
+struct range {
+    int64_t min, max;
+};
+#define RANGE_FIELD(type, field, ...)                 struct range field;
+#define RANGE(type, field, name, kind, min, max, ...) .field = {(min), (max)},
+static const struct {
+    ROUTER_SETTINGS(BASE_SETTING_SKIP, RANGE_FIELD, BASE_SETTING_SKIP)
+} ranges = {ROUTER_SETTINGS(BASE_SETTING_SKIP, RANGE, BASE_SETTING_SKIP)};
+
 static const struct {
     const char *name;
     /* Only for parameters of Redis that tools ask for. They can be set to this value alone. Any
      * other value is an error that ends with `why`. */
     const char *fixed, *why;
-    /* Only for the others: the same limits as in router/driver/config.c, except that -1 switches
-     * SLOWLOG off. */
-    int64_t min, max;
+    const struct range *range; /* Only for the others. */
 } changeable[CONFIG_COUNT] = {
-    {"save", "", "') - every write is on disk before its answer", 0, 0},
-    {"appendonly", "yes", "') - every write is on disk before its answer", 0, 0},
-    {"databases", NULL, NULL, 1, BASE_DATABASES_MAX},
-    {"maxmemory", "0", "') - data lies on the disks of the nodes", 0, 0},
-    {"maxmemory-policy", "noeviction", "') - no key is evicted", 0, 0},
-    {"slowlog-log-slower-than", NULL, NULL, -1, 1000000000},
-    {"slowlog-max-len", NULL, NULL, 0, 65536},
-    {"busy-reply-threshold", NULL, NULL, 1, 3600000},
-    {"lua-time-limit", NULL, NULL, 1, 3600000},
+    {"save", "", "') - every write is on disk before its answer", NULL},
+    {"appendonly", "yes", "') - every write is on disk before its answer", NULL},
+    {"databases", NULL, NULL, &ranges.databases},
+    {"maxmemory", "0", "') - data lies on the disks of the nodes", NULL},
+    {"maxmemory-policy", "noeviction", "') - no key is evicted", NULL},
+    {"slowlog-log-slower-than", NULL, NULL, &ranges.slowlog_slower_than_us},
+    {"slowlog-max-len", NULL, NULL, &ranges.slowlog_entries_max},
+    {"busy-reply-threshold", NULL, NULL, &ranges.script_time_max_ms},
+    {"lua-time-limit", NULL, NULL, &ranges.script_time_max_ms},
 };
 
 /* Returns the index in `changeable`. CONFIG_COUNT: there is no such parameter. */
@@ -177,10 +185,13 @@ static bool check_value(struct router_local *local, const struct base_bytes *pai
         set_fail(local, name, "') - argument couldn't be parsed into an integer");
         return false;
     }
-    if (*value < changeable[which].min || *value > changeable[which].max) {
+    struct range range = *changeable[which].range;
+    if (which == CONFIG_SLOWLOG_SLOWER)
+        range.min = -1; /* It switches SLOWLOG off, as in Redis. */
+    if (*value < range.min || *value > range.max) {
         char why[96];
         (void)snprintf(why, sizeof(why), "') - argument must be between %lld and %lld inclusive",
-                       (long long)changeable[which].min, (long long)changeable[which].max);
+                       (long long)range.min, (long long)range.max);
         set_fail(local, name, why);
         return false;
     }

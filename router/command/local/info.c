@@ -8,6 +8,103 @@
 #include "router/resp/reply.h"
 #include "router/resp/word.h"
 
+/* Amounts that INFO measures when it writes their section. */
+/* clang-format off */
+#define INFO_GAUGES(X)                                                                             \
+    X(clients, "connected_clients", GAUGE, "connections", "Open connections of clients.")          \
+    X(clients_max, "maxclients", GAUGE, "connections",                                             \
+      "The setting clients_max, or less if the limit on open files is lower.")                     \
+    X(paused, "blocked_clients", GAUGE, "connections", "Clients that CLIENT PAUSE holds back.")    \
+    X(clients_size, "clients_size", GAUGE, "bytes", "Commands and unread replies of all clients.") \
+    X(clients_size_max, "clients_size_max", GAUGE, "bytes", "The setting of this name.")           \
+    X(memory, "used_memory", GAUGE, "bytes",                                                       \
+      "Memory of all connections, and of the operations that wait for an answer.")                 \
+    X(channels, "pubsub_channels", GAUGE, "channels",                                              \
+      "Channels to which clients of this router subscribe.")                                       \
+    X(patterns, "pubsub_patterns", GAUGE, "patterns", "Patterns to which they subscribe.")         \
+    X(call_us_average, "key_command_us_average", GAUGE, "microseconds",                            \
+      "The average time that the key_commands took.")                                              \
+    X(map_version, "map_version", GAUGE, "version",                                                \
+      "The version of the router's copy of the cluster map. 0: it has none yet.")                  \
+    X(nodes, "nodes", GAUGE, "nodes", "Nodes in that map.")                                        \
+    X(groups, "groups", GAUGE, "groups", "Groups in that map.")                                    \
+    X(vnodes, "vnodes", GAUGE, "vnodes", "Vnodes in that map.")                                    \
+    X(inflight, "inflight", GAUGE, "operations", "Operations that wait for an answer.")
+/* clang-format on */
+
+struct gauges {
+    INFO_GAUGES(BASE_COUNTER_FIELD)
+};
+
+static const struct base_counter gauge_rows[] = {INFO_GAUGES(BASE_COUNTER_ROW)};
+static const struct base_counter stats_rows[] = {ROUTER_STATS(BASE_COUNTER_ROW)};
+static const struct base_counter relay_rows[] = {ROUTER_RELAY_COUNTERS(BASE_COUNTER_ROW)};
+static const struct base_counter courier_rows[] = {ROUTER_COURIER_COUNTERS(BASE_COUNTER_ROW)};
+
+#define GAUGE_AT(field) BASE_COUNTER_INDEX(gauges, field)
+#define STAT_AT(field)  BASE_COUNTER_INDEX(router_stats, field)
+#define END_OF(rows)    (sizeof(rows) / sizeof((rows)[0]))
+
+/* The order of the lines: each part is the rows of one table from `first` to before `end`. */
+static const struct part {
+    const char *section;
+    const struct base_counter *rows;
+    size_t first, end;
+} parts[] = {
+    {"Clients", gauge_rows, 0, GAUGE_AT(memory)},
+    {"Memory", gauge_rows, GAUGE_AT(memory), GAUGE_AT(channels)},
+    {"Stats", stats_rows, 0, STAT_AT(errors)},
+    {"Stats", gauge_rows, GAUGE_AT(channels), GAUGE_AT(call_us_average)},
+    {"Stats", relay_rows, 0, END_OF(relay_rows)},
+    {"Stats", stats_rows, STAT_AT(errors), STAT_AT(call_us_max)},
+    {"Stats", gauge_rows, GAUGE_AT(call_us_average), GAUGE_AT(map_version)},
+    {"Stats", stats_rows, STAT_AT(call_us_max), STAT_AT(transactions)},
+    {"Torc", gauge_rows, GAUGE_AT(map_version), END_OF(gauge_rows)},
+    {"Torc", courier_rows, 0, END_OF(courier_rows)},
+    {"Torc", stats_rows, STAT_AT(transactions), END_OF(stats_rows)},
+};
+
+const struct base_counter *router_info_counter(size_t index, const char **ret_section)
+{
+    for (const struct part *part = parts; part < parts + END_OF(parts); part++) {
+        if (index < part->end - part->first) {
+            *ret_section = part->section;
+            return &part->rows[part->first + index];
+        }
+        index -= part->end - part->first;
+    }
+    return NULL;
+}
+
+static const void *values_of(const struct router *router, const struct gauges *gauges,
+                             const struct base_counter *rows)
+{
+    if (rows == relay_rows)
+        return router_relay_counters(router->relay);
+    if (rows == courier_rows)
+        return router_courier_counters(router->courier);
+    if (rows == stats_rows)
+        return &router->stats;
+    return gauges;
+}
+
+/* Writes the heading of a section, and its counters. */
+static void write_counters(const struct router *router, const char *section,
+                           const struct gauges *gauges, struct base_builder *text)
+{
+    base_builder_format(text, "# %s\r\n", section);
+    for (const struct part *part = parts; part < parts + END_OF(parts); part++) {
+        if (strcmp(part->section, section) != 0)
+            continue;
+        const void *values = values_of(router, gauges, part->rows);
+        for (size_t i = part->first; i < part->end; i++) {
+            if (part->rows[i].name != NULL)
+                base_builder_format(text, "%s:%llu\r\n", part->rows[i].name,
+                                    (unsigned long long)base_counter_value(values, i));
+        }
+    }
+}
+
 /* "7379" of "127.0.0.1:7379" */
 static const char *port_of(const char *address)
 {
@@ -34,50 +131,33 @@ static void info_server(const struct router *router, struct base_builder *text)
 
 static void info_clients(const struct router *router, struct base_builder *text)
 {
-    uint32_t paused = 0;
+    struct gauges gauges = {.clients = router->connection_count,
+                            .clients_max = router->config.clients_max,
+                            .clients_size = router->clients_size,
+                            .clients_size_max = router->config.clients_size_max};
     for (const struct router_connection *at = router->connections; at != NULL; at = at->next)
-        paused += !router_is_closed(at) && at->wait == ROUTER_WAIT_PAUSE;
-    base_builder_format(
-        text, "# Clients\r\nconnected_clients:%u\r\nmaxclients:%u\r\nblocked_clients:%u\r\n",
-        (unsigned)router->connection_count, (unsigned)router->config.clients_max, (unsigned)paused);
-    base_builder_format(text, "clients_size:%zu\r\nclients_size_max:%zu\r\n", router->clients_size,
-                        router->config.clients_size_max);
+        gauges.paused += !router_is_closed(at) && at->wait == ROUTER_WAIT_PAUSE;
+    write_counters(router, "Clients", &gauges, text);
 }
 
 static void info_stats(const struct router *router, struct base_builder *text)
 {
     const struct router_stats *stats = &router->stats;
-    base_builder_format(
-        text, "# Stats\r\ntotal_connections_received:%llu\r\ntotal_commands_processed:%llu\r\n",
-        (unsigned long long)stats->connections, (unsigned long long)stats->commands);
-    base_builder_format(text, "total_net_input_bytes:%llu\r\ntotal_net_output_bytes:%llu\r\n",
-                        (unsigned long long)stats->bytes_in, (unsigned long long)stats->bytes_out);
-    base_builder_format(text, "rejected_connections:%llu\r\nclients_closed_for_output:%llu\r\n",
-                        (unsigned long long)stats->connections_refused,
-                        (unsigned long long)stats->connections_killed);
-    base_builder_format(text, "evicted_clients:%llu\r\nclients_closed_for_http:%llu\r\n",
-                        (unsigned long long)stats->connections_evicted,
-                        (unsigned long long)stats->connections_http);
-    const struct router_relay_counters *relayed = router_relay_counters(router->relay);
-    base_builder_format(text, "pubsub_channels:%zu\r\npubsub_patterns:%zu\r\n",
-                        router->subscriptions.topics[ROUTER_CHANNEL].count,
-                        router->subscriptions.topics[ROUTER_PATTERN].count);
-    base_builder_format(text, "pubsub_messages_dropped:%llu\r\npubsub_batches_missed:%llu\r\n",
-                        (unsigned long long)relayed->messages_dropped,
-                        (unsigned long long)relayed->batches_missed);
-    base_builder_format(text, "total_error_replies:%llu\r\n", (unsigned long long)stats->errors);
-    base_builder_format(
-        text, "key_commands:%llu\r\nkey_command_us_average:%llu\r\nkey_command_us_max:%llu\r\n",
-        (unsigned long long)stats->calls,
-        (unsigned long long)(stats->calls == 0 ? 0 : stats->call_us_total / stats->calls),
-        (unsigned long long)stats->call_us_max);
+    struct gauges gauges = {
+        .channels = router->subscriptions.topics[ROUTER_CHANNEL].count,
+        .patterns = router->subscriptions.topics[ROUTER_PATTERN].count,
+        .call_us_average = stats->calls == 0 ? 0 : stats->call_us_total / stats->calls,
+    };
+    write_counters(router, "Stats", &gauges, text);
 }
 
 static void info_memory(const struct router *router, struct base_builder *text)
 {
-    base_builder_format(
-        text, "# Memory\r\nused_memory:%zu\r\nmaxmemory:0\r\nmaxmemory_policy:noeviction\r\n",
-        router_memory_clients(router) + router_courier_inflight_size(router->courier));
+    struct gauges gauges = {
+        .memory = router_memory_clients(router) + router_courier_inflight_size(router->courier),
+    };
+    write_counters(router, "Memory", &gauges, text);
+    base_builder_text(text, "maxmemory:0\r\nmaxmemory_policy:noeviction\r\n");
     router_scripts_info(router, text);
 }
 
@@ -109,35 +189,14 @@ static void info_modules(const struct router *router, struct base_builder *text)
 static void info_torc(const struct router *router, struct base_builder *text)
 {
     const struct router_map *map = router_courier_map(router->courier);
-    const struct router_courier_counters *counters = router_courier_counters(router->courier);
-    base_builder_format(text, "# Torc\r\nmap_version:%llu\r\nnodes:%zu\r\ngroups:%zu\r\n",
-                        (unsigned long long)(map == NULL ? 0 : map->version),
-                        map == NULL ? 0 : map->node_count, map == NULL ? 0 : map->group_count);
-    base_builder_format(text, "vnodes:%u\r\ninflight:%zu\r\n",
-                        map == NULL ? 0 : (unsigned)map->ring->vnode_count,
-                        router_courier_inflight(router->courier));
-    base_builder_format(text, "requests:%llu\r\nrequest_copies:%llu\r\noutcomes_unknown:%llu\r\n",
-                        (unsigned long long)counters->requests,
-                        (unsigned long long)counters->copies,
-                        (unsigned long long)counters->unknown);
-    base_builder_format(
-        text, "outcomes_nothing_done:%llu\r\noutcomes_refused:%llu\r\nanswers_busy:%llu\r\n",
-        (unsigned long long)counters->nothing_done, (unsigned long long)counters->refused,
-        (unsigned long long)counters->busy);
-    base_builder_format(
-        text, "answers_not_leader:%llu\r\nanswers_moved:%llu\r\nleader_changes:%llu\r\n",
-        (unsigned long long)counters->not_leader, (unsigned long long)counters->moved,
-        (unsigned long long)counters->leader_changes);
-    base_builder_format(text, "messages_received:%llu\r\nmessages_rejected:%llu\r\nhellos:%llu\r\n",
-                        (unsigned long long)counters->messages_received,
-                        (unsigned long long)counters->messages_rejected,
-                        (unsigned long long)counters->probes);
-    base_builder_format(text, "transactions:%llu\r\ntransaction_batches:%llu\r\n",
-                        (unsigned long long)router->stats.transactions,
-                        (unsigned long long)router->stats.batches);
-    base_builder_format(text, "transaction_conflicts:%llu\r\ntransaction_reservations:%llu\r\n",
-                        (unsigned long long)router->stats.conflicts,
-                        (unsigned long long)router->stats.reservations);
+    struct gauges gauges = {.inflight = router_courier_inflight(router->courier)};
+    if (map != NULL) {
+        gauges.map_version = map->version;
+        gauges.nodes = map->node_count;
+        gauges.groups = map->group_count;
+        gauges.vnodes = map->ring->vnode_count;
+    }
+    write_counters(router, "Torc", &gauges, text);
     struct router_group_info group;
     for (size_t i = 0; router_courier_group_info(router->courier, i, &group); i++)
         base_builder_format(text, "group%u:leader=%u,waiting=%zu,sent=%zu\r\n",

@@ -137,6 +137,11 @@ static struct shard_group_config group_config(const struct shard_node *node,
         .seed = node->config.seed ^ replica->replica * UINT64_C(0x9E3779B97F4A7C15)};
 }
 
+static void give_settings(const struct shard_node_config *from, struct shard_machine_config *to)
+{
+    SHARD_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_SKIP, BASE_SETTING_COPY, BASE_SETTING_SKIP)
+}
+
 static enum torc_status open_state(struct shard_node *node, struct node_replica *replica)
 {
     if (replica->group == CLUSTER_PLACEMENT_GROUP) {
@@ -150,8 +155,6 @@ static enum torc_status open_state(struct shard_node *node, struct node_replica 
         .machine = {.group = replica->group,
                     .vnode_bits = replica->birth.vnode_bits,
                     .limits = replica->birth.limits,
-                    .request_time_max_ms = node->config.request_time_max_ms,
-                    .records_bytes_max = node->config.records_bytes_max,
                     .work_max = node->config.work_max},
         .credit = node->config.credit,
         .pending_max = node->config.pending_max,
@@ -163,6 +166,7 @@ static enum torc_status open_state(struct shard_node *node, struct node_replica 
         .move_chunk_bytes = node->config.move_chunk_bytes,
         .map = &node->map,
         .seed = node->config.seed ^ replica->replica};
+    give_settings(&node->config, &config.machine);
     enum torc_status status = shard_service_new(&config, &replica->birth, node->kv, node->pool,
                                                 node->allocator, &replica->service);
     if (status == TORC_OK)

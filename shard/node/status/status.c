@@ -311,6 +311,55 @@ static struct status_rows *rows_new(const struct shard_node *node,
     return NULL;
 }
 
+/* ---- Counters ---- */
+
+/* These have fields in StatusReply too. Only the copy in list_counters gets their values. */
+BASE_COUNTER(shard_node_counters, log_bytes, "log_bytes", GAUGE, "bytes", "Size of the log.");
+BASE_COUNTER(shard_node_counters, log_batches, "log_batches", TOTAL, "batches",
+             "Batches that were written to the log.");
+BASE_COUNTER(shard_node_counters, log_syncs, "log_syncs", TOTAL, "syncs", "Syncs of the log.");
+BASE_COUNTER(shard_node_counters, uptime_ms, "uptime_ms", TOTAL, "ms",
+             "Time since the node started.");
+BASE_COUNTER(shard_node_counters, disk_free_bytes, "disk_free_bytes", GAUGE, "bytes",
+             "Free on the disk with the data directory, less what is about to be written.");
+BASE_COUNTER(shard_node_counters, disk_needed_bytes, "disk_needed_bytes", GAUGE, "bytes",
+             "With less free space the disk counts as full. 0: this is not checked.");
+BASE_COUNTER(shard_node_counters, scrub_left_bytes, "scrub_left_bytes", GAUGE, "bytes",
+             "Bytes of the state's files that the present background pass has not read yet.");
+
+static const struct base_counter counter_rows[] = {SHARD_NODE_COUNTERS(BASE_COUNTER_ROW)};
+enum { COUNTER_COUNT = sizeof(counter_rows) / sizeof(counter_rows[0]) };
+
+struct status_counters {
+    Torc__Wire__Counter *pointers[COUNTER_COUNT], list[COUNTER_COUNT];
+};
+
+/* Adds all counters that have a name to a reply whose fields are filled. */
+static void list_counters(const struct shard_node *node, struct status_counters *memory,
+                          Torc__Wire__StatusReply *reply)
+{
+    struct shard_node_counters counters = node->counters;
+    counters.log_bytes = reply->log_bytes;
+    counters.log_batches = reply->log_batches;
+    counters.log_syncs = reply->log_syncs;
+    counters.uptime_ms = reply->uptime_ms;
+    counters.disk_free_bytes = reply->disk_free_bytes;
+    counters.disk_needed_bytes = reply->disk_needed_bytes;
+    counters.scrub_left_bytes = reply->scrub_left_bytes;
+    reply->counters = memory->pointers;
+    for (size_t i = 0; i < COUNTER_COUNT; i++) {
+        if (counter_rows[i].name == NULL)
+            continue;
+        Torc__Wire__Counter *counter = &memory->list[i];
+        torc__wire__counter__init(counter);
+        counter->name = (char *)(uintptr_t)counter_rows[i].name;
+        counter->value = base_counter_value(&counters, i);
+        reply->counters[reply->n_counters++] = counter;
+    }
+}
+
+/* ---- The reply ---- */
+
 void shard_node_scrub_facts(struct shard_node *node, struct shard_scrub_facts facts)
 {
     node->scrub = facts;
@@ -365,6 +414,8 @@ void node_handle_status(struct shard_node *node, uint64_t route,
     reply.requesters = (uint32_t)node->requesters.count;
     reply.refuses_requesters = node->requesters.refused_ms != 0 &&
                                node->now_ms - node->requesters.refused_ms < REFUSAL_SHOWN_MS;
+    struct status_counters counters;
+    list_counters(node, &counters, &reply);
     struct node_peers_status peers;
     node_status_of_peers(node, &peers, &reply);
     struct status_rows *rows = rows_new(node, request->vnode_rows);

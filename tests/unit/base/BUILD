@@ -1,3 +1,5 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+load("//base:counters.bzl", "torc_counters_from_files")
 load("//tests:defs.bzl", "torc_unit_test")
 
 torc_unit_test(
@@ -13,6 +15,22 @@ torc_unit_test(
 )
 
 torc_unit_test(name = "bytes_test")
+
+torc_counters_from_files(
+    srcs = ["counters_test.c"],
+    tag = "sample",
+)
+
+cc_library(
+    name = "sample_counters",
+    testonly = True,
+    textual_hdrs = ["sample.inc"],
+)
+
+torc_unit_test(
+    name = "counters_test",
+    deps = [":sample_counters"],
+)
 
 torc_unit_test(name = "decimal_test")
 
@@ -52,6 +70,11 @@ torc_unit_test(
 )
 
 torc_unit_test(name = "status_test")
+
+torc_unit_test(
+    name = "settings_list_test",
+    deps = ["//base:settings"],
+)
 
 torc_unit_test(
     name = "settings_test",

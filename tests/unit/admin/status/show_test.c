@@ -136,3 +136,29 @@ Test(show, the_cluster_is_named, .init = set_up)
     json_decref(json);
     free(text);
 }
+
+/* A counter of a newer node appears. It replaces no field, and a bad name does not spoil the output. */
+Test(show, json_has_counters_that_the_program_does_not_know, .init = set_up)
+{
+    char *names[] = {"new_things", "address", "\xff"}, *text = NULL;
+    Torc__Wire__Counter counters[3], *list[3];
+    size_t size;
+    for (size_t i = 0; i < 3; i++) {
+        torc__wire__counter__init(&counters[i]);
+        counters[i].name = names[i];
+        counters[i].value = 7;
+        list[i] = &counters[i];
+    }
+    replies[0].counters = list;
+    replies[0].n_counters = 3;
+    FILE *out = open_memstream(&text, &size);
+    admin_status_print_json(&status, out);
+    cr_assert_eq(fclose(out), 0);
+    json_t *json = json_loads(text, 0, NULL), *nodes = json_object_get(json, "nodes");
+    json_t *first = json_array_get(nodes, 0), *second = json_array_get(nodes, 1);
+    cr_assert_eq(json_integer_value(json_object_get(first, "new_things")), 7);
+    cr_assert(json_is_string(json_object_get(first, "address")));
+    cr_assert_eq(json_object_size(first), json_object_size(second) + 1);
+    json_decref(json);
+    free(text);
+}

@@ -183,3 +183,28 @@ Test(status, outages_of_moved_vnodes)
     cr_assert_eq(outages_count(trio, 2), 0u);
     trio_free(trio);
 }
+
+static const Torc__Wire__Counter *counter_named(const Torc__Wire__StatusReply *status,
+                                                const char *name)
+{
+    for (size_t i = 0; i < status->n_counters; i++) {
+        if (strcmp(status->counters[i]->name, name) == 0)
+            return status->counters[i];
+    }
+    return NULL;
+}
+
+/* Earlier tools read the fields, and later ones may read the list. */
+Test(status, lists_the_named_counters_beside_their_fields)
+{
+    struct trio *trio = serving(1);
+    shard_node_log_facts(trio_node(trio, 1), 1000, 20, 3);
+    const Torc__Wire__StatusReply *status = trio_status(trio, 1);
+    cr_assert_gt(status->log_batches, 0);
+    cr_assert_eq(counter_named(status, "log_bytes")->value, status->log_bytes);
+    cr_assert_eq(counter_named(status, "log_batches")->value, status->log_batches);
+    cr_assert_eq(counter_named(status, "log_syncs")->value, status->log_syncs);
+    cr_assert_eq(counter_named(status, "uptime_ms")->value, status->uptime_ms);
+    cr_assert_null(counter_named(status, ""));
+    trio_free(trio);
+}

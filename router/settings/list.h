@@ -1,0 +1,99 @@
+/*
+ * router/settings/list -- every setting of torc-router, in the order of --help. The columns of a row are
+ * described in base/settings_list.h.
+ *
+ * The first word of a row says which code reads the setting. All of them are fields of struct
+ * router_driver_config, and the driver hands each core its own.
+ *
+ *   DRIVER   only router/driver
+ *   ROUTER   connections, commands, transactions and scripts: a field of struct router_config
+ *   COURIER  router/courier: a field of struct router_courier_config
+ */
+#ifndef TORC_ROUTER_SETTINGS_LIST_H
+#define TORC_ROUTER_SETTINGS_LIST_H
+
+#include "base/settings_list.h"
+
+/* clang-format off */
+#define ROUTER_SETTINGS(DRIVER, ROUTER, COURIER)                                                   \
+    DRIVER(char *, id, "id", STRING, 0, 0, "r1",                                                   \
+        "The name of this router in its own log.")                                                 \
+    DRIVER(uint8_t[BASE_SETTINGS_ID_SIZE], cluster, "cluster", ID, 0, 0, NULL,                     \
+        "The cluster's id. `torc-admin status` shows it.")                                         \
+    DRIVER(struct base_settings_list, seeds, "seeds", LIST, 1, 0, NULL,                            \
+        "Addresses of some nodes of the cluster, at least one. The router learns the other "       \
+        "nodes from them. With several seeds it can start while one of them is down.",             \
+        .check = check_seed)                                                                       \
+    DRIVER(char *, resp_listen, "resp.listen", STRING, 0, 0, "127.0.0.1:7379",                     \
+        "The address to which Redis clients connect. If the port is *, the system chooses one.",   \
+        .check = check_listen)                                                                     \
+    DRIVER(bool, insecure, "insecure", BOOL, 0, 0, "false",                                        \
+        "Allow addresses that other machines can reach. Everyone who reaches them can read and "   \
+        "write all data.")                                                                         \
+    DRIVER(int, log_level, "log.level", ENUM, 0, 0, "info",                                        \
+        "The lowest level of lines in the log. The log goes to standard error.",                   \
+        .names = levels)                                                                           \
+    COURIER(uint32_t, request_timeout_ms, "request_timeout_ms",                                    \
+        DURATION, 10, ROUTER_TIMEOUT_MS_MAX, "5s",                                                 \
+        "How long a command may take. Then the client gets an error that says whether a write "    \
+        "was done, was not done, or may have been done. At most 7/8 of the nodes' "                \
+        "request_time_max_ms.")                                                                    \
+    COURIER(uint32_t, silence_ms, "silence_timeout_ms", DURATION, 10, 60000, "150ms",              \
+        "When a leader has not answered for so long, the router asks it and the other replicas "   \
+        "which node leads now.")                                                                   \
+    DRIVER(uint64_t, drain_timeout_ms, "drain_timeout_ms", DURATION, 0, 600000, "5s",              \
+        "How long the router waits for commands under way before it stops.")                       \
+    ROUTER(uint32_t, clients_max, "clients_max", INTEGER, 1, 1000000, "10000",                     \
+        "The highest number of client connections. Further clients get an error. If the limit "    \
+        "on open files (ulimit -n) allows fewer, the router starts with a lower number and a "     \
+        "line in the log.")                                                                        \
+    ROUTER(uint32_t, client_inflight_max, "client_inflight_max", INTEGER, 1, 1000000, "1024",      \
+        "How many commands of one client may wait for an answer. While there are so many, the "    \
+        "router reads nothing more from the client.")                                              \
+    ROUTER(size_t, client_output_pause, "client_output_pause", SIZE, 1024, 1 << 30, "1MiB",        \
+        "Unread replies of one client. Past it, the client's next commands wait, and the router "  \
+        "does not read more of them as long as the client reads replies.")                         \
+    ROUTER(size_t, client_output_max, "client_output_max", SIZE, 1024, 1 << 30, "256MiB",          \
+        "Unread replies of one client. Past it, the router closes the client. Not below "          \
+        "client_output_pause.")                                                                    \
+    ROUTER(size_t, client_input_max, "client_input_max", SIZE, 1024, 1 << 30, "128MiB",            \
+        "Commands that the router keeps for a client that sends them and reads no replies, as "    \
+        "programs do that write a whole pipeline first. Past it, and after 10 seconds in which "   \
+        "the client has read nothing, the client gets an error and is closed. The default is "     \
+        "enough for 1,000,000 GETs of 100 bytes.")                                                 \
+    ROUTER(size_t, clients_size_max, "clients_size_max",                                           \
+        SIZE, 1 << 20, UINT64_C(1) << 40, "1GiB",                                                  \
+        "Memory for commands and unread replies of all clients. Past it, the router closes the "   \
+        "client that has the most, except clients with CLIENT NO-EVICT.")                          \
+    COURIER(uint32_t, inflight_max, "inflight_max", INTEGER, 1, 16000000, "65536",                 \
+        "How many operations of all clients may wait for an answer, and how many keys one "        \
+        "command may have. Past it, clients wait.")                                                \
+    COURIER(size_t, inflight_size_max, "inflight_size_max",                                        \
+        SIZE, 16 << 20, UINT64_C(1) << 40, "256MiB",                                               \
+        "The same in bytes of keys and values.")                                                   \
+    ROUTER(uint32_t, atomic_keys_max, "atomic_keys_max", INTEGER, 1, WIRE_OPS_MAX - 1, "32767",    \
+        "MSET, MGET, DEL, UNLINK, EXISTS and TOUCH with more keys are not atomic, except in "      \
+        "MULTI and scripts. They take effect key by key, which is faster over several shards.")    \
+    ROUTER(size_t, transaction_size_max, "transaction_size_max",                                   \
+        SIZE, 16 << 20, 1 << 30, "256MiB",                                                         \
+        "Memory for the queued commands of a MULTI, for the values that a transaction or script "  \
+        "reads, and for its replies. Past it, the transaction ends with an error and does "        \
+        "nothing. The values of all transactions together may take twice as much; further "        \
+        "transactions wait.")                                                                      \
+    ROUTER(size_t, script_memory_max, "script_memory_max",                                         \
+        SIZE, 16 << 20, UINT64_C(1) << 40, "256MiB",                                               \
+        "Memory for all Lua scripts that run. Past it, a script ends with an error and does "      \
+        "nothing. Cached scripts may take a quarter as much.")                                     \
+    /* These have the names of Redis, since tools ask for them with CONFIG GET. */                 \
+    ROUTER(uint32_t, databases, "databases", INTEGER, 1, BASE_DATABASES_MAX, "16",                 \
+        "How many databases clients can SELECT. Keys of further databases stay stored.")           \
+    ROUTER(uint32_t, script_time_max_ms, "busy-reply-threshold", INTEGER, 1, 3600000, "5000",      \
+        "A script is stopped after so many milliseconds, and then has done nothing.")              \
+    ROUTER(int64_t, slowlog_slower_than_us, "slowlog-log-slower-than",                             \
+        INTEGER, 0, 1000000000, "10000",                                                           \
+        "SLOWLOG keeps commands that took so many microseconds or more. 0: all commands.")         \
+    ROUTER(uint32_t, slowlog_entries_max, "slowlog-max-len", INTEGER, 0, 65536, "128",             \
+        "How many commands SLOWLOG keeps, the newest ones. Each takes up to 5 KB. 0: none.")
+/* clang-format on */
+
+#endif /* TORC_ROUTER_SETTINGS_LIST_H */

@@ -1,0 +1,95 @@
+/*
+ * shard/settings/list -- every setting of torc-shard, in the order of --help. The columns of a row are
+ * described in base/settings_list.h.
+ *
+ * The first word of a row says which code reads the setting. All of them are fields of struct
+ * shard_driver_config, and the driver hands each core its own.
+ *
+ *   DRIVER  only shard/driver
+ *   NODE    shard/node: a field of struct shard_node_config
+ *   SHARD   shard/leader and shard/machine too: also a field of struct shard_machine_config. Nodes may
+ *           have different values, so the outcome of an entry must not depend on such a setting.
+ *   TIMING  shard/group: a field of struct shard_timing
+ */
+#ifndef TORC_SHARD_SETTINGS_LIST_H
+#define TORC_SHARD_SETTINGS_LIST_H
+
+#include "base/settings_list.h"
+
+/* clang-format off */
+#define SHARD_SETTINGS(DRIVER, NODE, SHARD, TIMING)                                                \
+    DRIVER(uint64_t, node, "node", INTEGER, 1, UINT32_MAX, NULL,                                   \
+        "This node's number in the cluster; the data directory was formatted for it.")             \
+    DRIVER(uint8_t[BASE_SETTINGS_ID_SIZE], cluster, "cluster", ID, 0, 0, NULL,                     \
+        "The cluster's id; the data directory was formatted for it.")                              \
+    DRIVER(char *, dir, "dir", STRING, 0, 0, NULL,                                                 \
+        "The data directory, made by `torc-shard format`.")                                        \
+    DRIVER(char *, listen, "listen", STRING, 0, 0, "tcp://127.0.0.1:7401",                         \
+        "The IP address and port on which this node listens. Other nodes, routers and tools may "  \
+        "reach it by a host name.",                                                                \
+        .check = check_address)                                                                    \
+    DRIVER(bool, insecure, "insecure", BOOL, 0, 0, "false",                                        \
+        "Allow addresses that other machines can reach. Whoever reaches them can read and write "  \
+        "everything.")                                                                             \
+    DRIVER(int, log_level, "log.level", ENUM, 0, 0, "info",                                        \
+        "Log lines below this level are left out. The log goes to standard error.",                \
+        .names = levels)                                                                           \
+    NODE(uint64_t, log_size_max, "log_size_max", SIZE, 128 << 20, UINT64_C(1) << 50, "4GiB",       \
+        "Size of the log past which it drops entries that a replica still lacks; that replica "    \
+        "then gets a snapshot. At least 8 log segments and 4 times flush_bytes: 1GiB, unless "     \
+        "these are changed.")                                                                      \
+    NODE(uint64_t, replace_after_ms, "replace_after", DURATION, 0, UINT32_MAX, "600s",             \
+        "When a node has been silent for so long, its groups get new replicas on the nodes that "  \
+        "are left. Lost and damaged replicas are rebuilt after this time too, but after 15s at "   \
+        "most. 0: only when an operator says so. Give all nodes the same value.")                  \
+    DRIVER(uint64_t, scrub_interval_ms, "scrub_interval",                                          \
+        DURATION, 0, UINT64_C(365) * 24 * 3600 * 1000, "168h",                                     \
+        "The node reads all its files once in this time, slowly and in the background, to find "   \
+        "damage before a rebuild needs them. 0: never.")                                           \
+    NODE(uint64_t, rebuild_rate_max, "rebuild_rate_max", SIZE, 0, UINT64_C(1) << 40, "0",          \
+        "Bytes a second that this node sends to replicas that are being rebuilt. 0: no limit "     \
+        "while it serves no client, else 8MiB for each processor.")                                \
+    NODE(uint64_t, flush_bytes, "flush_bytes", SIZE, 1 << 20, UINT64_C(1) << 40, "128MiB",         \
+        "The state is written to disk after so many bytes of log, so that a start has no more "    \
+        "than about twice as many to replay.")                                                     \
+    DRIVER(uint64_t, pool_bytes, "pool_bytes", SIZE, 64 << 20, UINT64_C(1) << 40, "512MiB",        \
+        "Memory for entries that are under way, and for what a start replays. Should be at "       \
+        "least 4 times flush_bytes.")                                                              \
+    TIMING(uint32_t, election_timeout_ms, "election_timeout_ms", DURATION, 50, 60000, "300ms",     \
+        "How long a replica waits without hearing from its leader before it stands for "           \
+        "election. After each change of leader, it draws a time of up to a third more.")           \
+    TIMING(uint32_t, heartbeat_interval_ms, "heartbeat_interval_ms", DURATION, 10, 10000, "50ms",  \
+        "Time between two heartbeats of a leader. At most a third of election_timeout_ms.")        \
+    TIMING(uint32_t, retransmit_timeout_ms, "retransmit_timeout_ms",                               \
+        DURATION, 10, 60000, "200ms",                                                              \
+        "A leader sends entries again that a replica has not acknowledged for so long.")           \
+    NODE(uint32_t, greeting_timeout_ms, "greeting_timeout_ms", DURATION, 0, 60000, "1s",           \
+        "How long a start waits for the other nodes to say how much of this node's log they "      \
+        "know of. It finds out this way whether its disk is an older copy.")                       \
+    SHARD(uint64_t, request_time_max_ms, "request_time_max_ms", DURATION, 1000, 3600000, "60s",    \
+        "Longest deadline of a request. The node remembers a request as long, so that a retry "    \
+        "is not done twice.")                                                                      \
+    SHARD(uint64_t, records_bytes_max, "records_bytes_max",                                        \
+        SIZE, 1 << 20, UINT64_C(1) << 40, "256MiB",                                                \
+        "Memory for what is remembered of the requests of one group; past it, the node refuses "   \
+        "requests as busy.")                                                                       \
+    DRIVER(uint64_t, state_cache_bytes, "state.cache_size",                                        \
+        SIZE, 1 << 20, UINT64_C(1) << 40, "128MiB",                                                \
+        "Memory for blocks of the state that were read from disk.")                                \
+    DRIVER(uint64_t, state_row_cache_bytes, "state.row_cache_size",                                \
+        SIZE, 4096, UINT64_C(1) << 40, "384MiB",                                                   \
+        "Memory for the keys and values that clients read or wrote last. A quarter more goes "     \
+        "into its index.")                                                                         \
+    DRIVER(uint64_t, state_write_buffer_bytes, "state.write_buffer_size",                          \
+        SIZE, 1 << 20, UINT64_C(1) << 40, "64MiB",                                                 \
+        "Memory for changes of the state before they are written to disk; up to twice as much "    \
+        "is in use. Nodes add up to 7/16, by their number, so that replicas do not write at the "  \
+        "same time.")                                                                              \
+    DRIVER(char *, state_free_size_min, "state.free_size_min", STRING, 0, 0, "auto",               \
+        "With less free on its disk the node counts as full, and leads no shard while another "    \
+        "node has room. With too many full nodes a shard takes no writes that add data. A size "   \
+        "such as 2GiB; 0: never full; auto: a tenth of the disk, at most 2GiB.",                   \
+        .check = check_free_size)
+/* clang-format on */
+
+#endif /* TORC_SHARD_SETTINGS_LIST_H */

@@ -1,0 +1,152 @@
+/* reference PAGE -- prints the manual's page `settings` or `counters`, from the product's lists. */
+#include <stdio.h>
+#include <string.h>
+
+#include "admin/cli/limit_options.h"
+#include "base/counters.h"
+#include "move/mover.h"
+#include "net/net.h"
+#include "paxos/consensus.h"
+#include "router/command/command_int.h"
+#include "router/driver/config.h"
+#include "shard/driver/config.h"
+#include "shard/machine/machine.h"
+#include "shard/node/node.h"
+#include "store/log/log.h"
+#include "store/state/cache.h"
+#include "txn/voter.h"
+
+#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
+
+static void print_title(const char *title)
+{
+    printf("# %s\n\n"
+           "<!-- Made from the lists in the code. Do not edit; run: "
+           "bazel run //tests/reference:write -->\n\n",
+           title);
+}
+
+/* ---- Settings ---- */
+
+static void print_program(const char *name, struct base_settings *settings)
+{
+    printf("\n## %s\n\n", name);
+    base_settings_print_table(settings, stdout);
+    base_settings_free(settings);
+}
+
+static void print_limits(void)
+{
+    struct admin_limit_options given = {0};
+    const struct admin_option options[] = {ADMIN_LIMIT_OPTIONS(given)};
+    puts("\n## Limits of the cluster\n\n"
+         "These belong to the cluster map, and not to a process. `torc-admin init` takes them as "
+         "options, and\n`torc-admin limits` shows or changes them.\n\n"
+         "| option | values | meaning |\n|---|---|---|");
+    for (size_t i = 0; i < COUNT(options); i++) {
+        char min[BASE_SETTINGS_NUMBER_SIZE], max[BASE_SETTINGS_NUMBER_SIZE];
+        printf("| `%s` | a size from %s to %s | %s |\n", options[i].name,
+               base_settings_size(options[i].min, min), base_settings_size(options[i].max, max),
+               options[i].help);
+    }
+}
+
+static void print_settings(void)
+{
+    struct shard_driver_config shard = {0};
+    struct router_driver_config router = {0};
+    print_title("Settings");
+    puts("A server reads its settings when it starts: from the YAML file of `--config FILE`, and "
+         "then from each `--set NAME=VALUE`.\n"
+         "`--check-config` says whether a start would take them, and prints their effective "
+         "values. A router also shows them in\nCONFIG GET.\n\n"
+         "Sizes have a unit (B, KiB, MiB, GiB, TiB), and so have durations (ms, s, m, h). In a "
+         "file `log.level: warn` may also be\nwritten as `log: {level: warn}`.");
+    print_program("torc-shard", shard_driver_settings(&shard));
+    print_program("torc-router", router_driver_settings(&router));
+    print_limits();
+}
+
+/* ---- Counters ---- */
+
+static void print_head(const char *level, const char *heading)
+{
+    printf("\n%s %s\n\n| counter | kind | unit | meaning |\n|---|---|---|---|\n", level, heading);
+}
+
+static void print_row(const struct base_counter *row)
+{
+    printf("| `%s` | %s | %s | %s |\n", row->name != NULL ? row->name : row->field,
+           row->kind == BASE_COUNTER_TOTAL ? "total" : "gauge", row->unit, row->help);
+}
+
+/* Prints the rows that have a name, or those that have none. */
+static void print_rows(const struct base_counter *rows, size_t count, bool named)
+{
+    for (size_t i = 0; i < count; i++) {
+        if ((rows[i].name != NULL) == named)
+            print_row(&rows[i]);
+    }
+}
+
+static void print_router(bool named)
+{
+    const struct base_counter *row;
+    const char *section, *last = "";
+    for (size_t i = 0; (row = router_info_counter(i, &section)) != NULL; i++) {
+        if ((row->name != NULL) != named)
+            continue;
+        if (named && strcmp(section, last) != 0)
+            print_head("###", section);
+        last = section;
+        print_row(row);
+    }
+}
+
+#define PRINT_HIDDEN(heading, LIST)                                                                \
+    do {                                                                                           \
+        static const struct base_counter rows[] = {LIST(BASE_COUNTER_ROW)};                        \
+        print_head("###", heading);                                                                \
+        print_rows(rows, COUNT(rows), false);                                                      \
+    } while (0)
+
+static void print_counters(void)
+{
+    static const struct base_counter node[] = {SHARD_NODE_COUNTERS(BASE_COUNTER_ROW)};
+    print_title("Counters");
+    puts("A *total* only rises, from 0 when its process starts. A *gauge* tells a present amount, "
+         "or the largest one so far.\n\n"
+         "## A router: INFO\n\n"
+         "CONFIG RESETSTAT sets the counters of connections, commands and transactions to 0.");
+    print_router(true);
+    print_head("##", "A node: torc-admin status --json");
+    print_rows(node, COUNT(node), true);
+    puts("\nThese are fields of each element of `nodes`. `torc-admin status --help` describes the "
+         "other fields.\n\n"
+         "## Counters that no command lists\n\n"
+         "Tests, log lines and the reports of moves read these. They stand here under their names "
+         "in the code.");
+    print_head("###", "A router");
+    print_router(false);
+    PRINT_HIDDEN("A node", SHARD_NODE_COUNTERS);
+    PRINT_HIDDEN("The connections of a process", NET_COUNTERS);
+    PRINT_HIDDEN("The log of a node", STORE_LOG_STATS);
+    PRINT_HIDDEN("The row cache of a node", STORE_CACHE_STATS);
+    PRINT_HIDDEN("The consensus of a replica", CONSENSUS_COUNTERS);
+    PRINT_HIDDEN("The state machine of a replica", SHARD_MACHINE_COUNTERS);
+    PRINT_HIDDEN("The votes of a leader in transactions", TXN_VOTER_COUNTERS);
+    PRINT_HIDDEN("The moves of a leader", MOVE_MOVER_COUNTERS);
+}
+
+int main(int argc, char **argv)
+{
+    if (argc == 2 && strcmp(argv[1], "settings") == 0) {
+        print_settings();
+    } else if (argc == 2 && strcmp(argv[1], "counters") == 0) {
+        print_counters();
+    } else {
+        (void)fputs("usage: reference settings|counters\n", stderr);
+        return 2;
+    }
+    return 0;
+}

@@ -35,8 +35,8 @@ cc_library(
     hdrs = ["router.h"],
     copts = TORC_CORE_COPTS,
     visibility = [
-        "//router/command:__pkg__",
         "//router/connection:__pkg__",
+        "//router/dispatch:__pkg__",
     ],
     deps = [
         "//base",
@@ -48,7 +48,6 @@ cc_library(
 # The whole core: what clients and nodes send in, what they get out. Pure.
 cc_library(
     name = "router",
-    srcs = ["router.c"],
     hdrs = ["router.h"],
     copts = TORC_CORE_COPTS,
     visibility = [
@@ -58,10 +57,6 @@ cc_library(
     ],
     deps = [
         ":contract",
-        "//base",
-        "//router/command",
-        "//router/connection",
-        "//router/courier",
-        "//wire:envelope",
+        "//router/dispatch",
     ],
 )

@@ -4,16 +4,17 @@
  * Only the table has the names of commands. A row also says how its command is carried out, and so
  * which file to open:
  *
- *     KEY(function)        operations on the keys that it names     key/plan.h
- *     ATOMIC(function)     reads and writes in a transaction        transaction/copy.c
- *     SCRIPT(how)          a script, by its text or its SHA-1       transaction/eval.c
- *     OWN(function)        a call of its own kind                   transaction/multi.c
- *     COMPUTED(struct)     values are read, and the router makes    computed/computation.h
- *                          something of them
- *     ALL_KEYS(struct)     a walk over the keys of all groups       all_keys/walk.h
- *     LOCAL(function)      a reply that needs no node               local/local.h
- *     REFUSED(text)        always this error
- *     CONTAINER            nothing: its subcommands are rows of their own
+ *     OPERATION(type, reply)   one operation on each key that it names; the    key/plan.h
+ *                              row says which words it takes
+ *     KEY(function)            the same, but a function reads the words        key/plan.h
+ *     ATOMIC(function)         reads and writes in a transaction               transaction/copy.c
+ *     SCRIPT(how)              a script, by its text or its SHA-1              transaction/eval.c
+ *     OWN(function)            a call of its own kind                          transaction/multi.c
+ *     COMPUTED(struct)         the router computes something of whole values   computation.h
+ *     ALL_KEYS(struct)         a walk over the keys of all groups              all_keys/walk.h
+ *     LOCAL(function)          a reply that needs no node                      local/local.h
+ *     REFUSED(text)            always this error
+ *     CONTAINER                nothing: its subcommands are rows of their own
  */
 #ifndef TORC_ROUTER_COMMAND_COMMAND_H
 #define TORC_ROUTER_COMMAND_COMMAND_H
@@ -22,13 +23,15 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/bytes.h"
 #include "base/builder.h"
+#include "base/bytes.h"
+#include "wire/op.h"
 
 struct router;
 struct router_command;
 struct router_connection;
 struct router_execution;
+struct router_key_result;
 struct router_planning;
 struct router_local;
 struct router_computation;
@@ -37,6 +40,8 @@ struct router_walk_type;
 /* Makes operations of a command's words. False: the words are wrong, and Redis's error was appended
  * to planning->error. */
 typedef bool router_plan_function(struct router_planning *planning);
+/* Writes the reply to a result that is no error. */
+typedef void router_key_reply(const struct router_key_result *result, struct base_builder *out);
 /* Writes the reply. */
 typedef void router_local_function(struct router_local *local);
 
@@ -97,6 +102,14 @@ struct router_command {
     router_local_function *local;
     const char *refusal;
 
+    /* Only for OPERATION. */
+    struct wire_op op; /* The type, and the fields that no word changes. */
+    /* The indexes of the words that give op.a, op.b and op.value. 0: none. The words for a and b must
+     * be signed integers. */
+    uint8_t a_word, b_word, value_word;
+    bool lists_values, adds_up; /* The reply for several keys, as in struct router_plan. */
+    router_key_reply *reply;
+
     int16_t arity; /* Words, the name included; negative: at least so many. */
     uint32_t flags;
     int8_t first_key, last_key, key_step; /* As in COMMAND INFO; 0: no keys; last -1: to the end. */
@@ -117,21 +130,33 @@ struct router_command {
     const char *differs; /* The differences from Redis, for docs/use/commands.md. NULL: none. */
 };
 
-/* ---- The table: table.c ---- */
+/* router/dispatch/commands.h has the one table. */
+struct router_command_table {
+    /* In the order of their names, so subcommands follow their container. A row with an empty name
+     * follows the last one. */
+    const struct router_command *rows;
+    size_t count;
+};
 
-size_t router_command_count(void);
-/* The rows in the order of their names; subcommands follow their container. */
-const struct router_command *router_command_at(size_t place);
-size_t router_command_place(const struct router_command *command);
+static inline size_t router_command_place(const struct router_command_table *table,
+                                          const struct router_command *command)
+{
+    return (size_t)(command - table->rows);
+}
+
+/* ---- table.c ---- */
 
 /* Finds a command by its name, in any case. NULL: there is none. Does not find subcommands
  * ("client|id"). */
-const struct router_command *router_command_find(struct base_bytes name);
+const struct router_command *router_command_find(const struct router_command_table *table,
+                                                 struct base_bytes name);
 /* The same with subcommands, by their full name. Reads the whole table. */
-const struct router_command *router_command_find_full(struct base_bytes name);
+const struct router_command *router_command_find_full(const struct router_command_table *table,
+                                                      struct base_bytes name);
 /* Finds the command or subcommand that the words name. Does not check their number. NULL: there is
  * none, and Redis's error was appended to `error`, without its line end ("ERR unknown ..."). */
-const struct router_command *router_command_find_words(const struct base_bytes *args,
+const struct router_command *router_command_find_words(const struct router_command_table *table,
+                                                       const struct base_bytes *args,
                                                        size_t arg_count,
                                                        struct base_builder *error);
 
@@ -159,6 +184,6 @@ struct base_bytes router_command_shown(struct base_bytes word, size_t max);
 /* ---- document.c ---- */
 
 /* The text of docs/use/commands.md. */
-void router_command_document(struct base_builder *out);
+void router_command_document(const struct router_command_table *table, struct base_builder *out);
 
 #endif /* TORC_ROUTER_COMMAND_COMMAND_H */

@@ -1,5 +1,6 @@
 /*
- * router/command/command_int -- state and functions that the files of router/command share.
+ * router/command/command_int -- state and functions that commands of all kinds share, also those in
+ * router/transaction and router/dispatch.
  */
 #ifndef TORC_ROUTER_COMMAND_COMMAND_INT_H
 #define TORC_ROUTER_COMMAND_COMMAND_INT_H
@@ -10,22 +11,23 @@
 
 #include "base/key.h"
 #include "base/prng.h"
-#include "router/command/all_keys/key_count.h"
 #include "router/command/command.h"
-#include "router/command/local/latency.h"
-#include "router/command/local/slowlog.h"
+#include "router/command/latency.h"
+#include "router/command/slowlog.h"
 #include "router/connection/call.h"
 #include "router/connection/connection.h"
 
 /* State of a router that outlives a command. */
 struct router_command_state {
     const struct base_allocator *allocator;
+    const struct router_command_table *table;
     struct router_slowlog slowlog;
     struct router_latency latency;
-    struct router_transactions *transactions;
-    struct base_builder key; /* For router_key_in. */
-    struct base_prng prng;   /* For RANDOMKEY. */
-    bool scan_is_dense;      /* The last page of SCAN ended in the vnode in which it began. */
+    struct router_scripts *scripts;
+    struct router_transactions *transactions; /* Only router/transaction looks into it. */
+    struct base_builder key;                  /* For router_key_in. */
+    struct base_prng prng;                    /* For RANDOMKEY. */
+    bool scan_is_dense; /* The last page of SCAN ended in the vnode in which it began. */
     /* The keys as INFO counts them: */
     struct router_key_count *key_counts[BASE_DATABASES_MAX]; /* NULL: no key of it was seen. */
     bool counting;                                           /* An INFO counts now. */
@@ -33,13 +35,10 @@ struct router_command_state {
     uint64_t count_failed_us; /* When nodes did not answer one; 0: they did. */
 };
 
-/* Each begins a command of one kind. connection->resp has its words. */
-enum router_begun router_key_begin(struct router *router, struct router_connection *connection,
-                                   const struct router_command *command);
-enum router_begun router_walk_begin(struct router *router, struct router_connection *connection,
-                                    const struct router_command *command);
-enum router_begun router_local_begin(struct router *router, struct router_connection *connection,
-                                     const struct router_command *command);
+static inline const struct router_command_table *router_table(const struct router *router)
+{
+    return router->command_state->table;
+}
 
 /* Replies with the error in router->scratch, or with `text`. */
 enum router_begun router_fail(struct router *router, struct router_connection *connection);
@@ -54,13 +53,21 @@ struct router_call *router_command_call(struct router *router, struct router_con
 void router_call_ended(struct router *router, const struct router_call *call, uint64_t took_us);
 void router_replied_at_once(struct router *router, struct router_connection *connection,
                             const struct router_command *command);
+/* Appends Redis's text for an operation's error to `out`: "ERR ..." without line end. */
+void router_key_error(const struct router_command *command, enum wire_error error,
+                      struct base_builder *out);
 /* Writes the error reply of a call in which a part has failed. */
 void router_command_error(struct router *router, struct router_call *call,
                           struct base_builder *out);
 
 /* The cluster's limits. Without a map they are the limits that most clusters have, and
  * request_size_max is 0. */
-const struct wire_limits *router_limits(const struct router *router);
+static inline const struct wire_limits *router_limits(const struct router *router)
+{
+    static const struct wire_limits guess = {4096, 8 << 20, 0};
+    const struct router_map *map = router_courier_map(router->courier);
+    return map == NULL ? &guess : &map->limits;
+}
 /* Whether the router's map has the loading mark. */
 static inline bool router_is_loading(const struct router *router)
 {
@@ -78,43 +85,19 @@ static inline bool router_is_too_large(const struct router_outcome *outcome)
     return outcome->type == ROUTER_REFUSED && outcome->status == TORC_TOO_LARGE;
 }
 
-/* ---- INFO: local/info.c ---- */
+/* ---- local/info.c ---- */
 
 /* Lists the router's counters in the order of INFO, for the manual. NULL: there are no more. */
 const struct base_counter *router_info_counter(size_t index, const char **ret_section);
-/* The sections that the words ask for, as bits. */
-uint32_t router_info_sections(const struct base_bytes *args, size_t arg_count);
-/* Whether the section with the number of keys is among them. */
-bool router_info_has_keyspace(uint32_t sections);
-void router_info_reply(struct router *router, uint32_t asked, unsigned protocol,
-                       struct base_builder *out);
 
 /* ---- database.c ---- */
 
 /* A client's key as nodes know it. Valid as long as `name`, and until the next call. */
 struct base_bytes router_key_in(struct router *router, uint8_t database, struct base_bytes name);
+/* The error of router_database_read for an integer that is no database. */
+extern const char router_database_out_of_range[];
 /* Reads the number of a database. Returns NULL, or Redis's error. */
 const char *router_database_read(const struct router *router, struct base_bytes word,
                                  uint8_t *ret_database);
-
-/* ---- order.c ---- */
-
-/* Whether the command may begin beside the connection's calls. False: the connection waits. */
-bool router_order_admit(struct router_connection *connection, const struct router_command *command,
-                        bool is_transaction);
-
-/* ---- transaction/ ---- */
-
-struct router_transactions *router_transactions_new(const struct base_allocator *allocator,
-                                                    const struct router_config *config);
-void router_transactions_free(const struct base_allocator *allocator,
-                              struct router_transactions *all);
-/* Begins a transaction of one command, which has been admitted. */
-router_begin_function router_transaction_of_command;
-router_begin_function router_multi_queue;
-/* Forgets the queued commands and the watched keys. */
-void router_multi_discard(struct router_connection *connection);
-/* Appends lines for INFO. */
-void router_scripts_info(const struct router *router, struct base_builder *text);
 
 #endif /* TORC_ROUTER_COMMAND_COMMAND_INT_H */

@@ -92,7 +92,7 @@ static bool is_documented(const struct router_command *command)
     return !router_command_is_container(command) || command->arity == -1;
 }
 
-void router_command_document(struct base_builder *out)
+void router_command_document(const struct router_command_table *table, struct base_builder *out)
 {
     static const char *const groups[] = {"string",     "bitmap",       "generic",
                                          "connection", "server",       "cluster",
@@ -100,8 +100,8 @@ void router_command_document(struct base_builder *out)
     base_builder_text(out, introduction);
     for (size_t g = 0; g < sizeof(groups) / sizeof(groups[0]); g++) {
         base_builder_format(out, "\n## Group %s\n", groups[g]);
-        for (size_t i = 0; i < router_command_count(); i++) {
-            const struct router_command *command = router_command_at(i);
+        for (size_t i = 0; i < table->count; i++) {
+            const struct router_command *command = &table->rows[i];
             if (strcmp(command->group, groups[g]) == 0 && is_documented(command))
                 document_command(command, out);
         }

@@ -4,7 +4,6 @@
  */
 #include "router/command/command_int.h"
 
-#include "router/command/key/reply.h"
 #include "router/resp/reply.h"
 
 enum router_begun router_fail(struct router *router, struct router_connection *connection)
@@ -21,6 +20,34 @@ enum router_begun router_fail_text(struct router *router, struct router_connecti
     router->stats.errors++;
     router_reply_error(router_reply_begin(router, connection), text);
     return ROUTER_BEGUN_REPLIED;
+}
+
+void router_key_error(const struct router_command *command, enum wire_error error,
+                      struct base_builder *out)
+{
+    switch (error) {
+    case WIRE_ERROR_NOT_INTEGER:
+        base_builder_text(out, "ERR value is not an integer or out of range");
+        return;
+    case WIRE_ERROR_OVERFLOW:
+        base_builder_text(out, "ERR increment or decrement would overflow");
+        return;
+    case WIRE_ERROR_TOO_LARGE:
+        base_builder_text(out, "ERR value would be larger than the limit value_size_max");
+        return;
+    case WIRE_ERROR_NOT_DECIMAL:
+        base_builder_text(out, "ERR value is not a valid float");
+        return;
+    case WIRE_ERROR_INFINITE:
+        base_builder_text(out, "ERR increment would produce NaN or Infinity");
+        return;
+    case WIRE_ERROR_INVALID_EXPIRY:
+        base_builder_format(out, "ERR invalid expire time in '%s' command", command->name);
+        return;
+    }
+    base_builder_format(
+        out, "ERR a node reports error %u, which this router does not know: update the router",
+        (unsigned)error);
 }
 
 /* " (group 3) within 5000 ms" */

@@ -8,6 +8,7 @@
 #include "router/command/command.h"
 
 #define KEY(function)               router_plan_function function
+#define OPERATION(which, function)  router_key_reply function
 #define ATOMIC(function)            router_atomic_function function
 #define SCRIPT(how)                 struct router_command
 #define OWN(function)               router_begin_function function
@@ -19,6 +20,7 @@
 #define COMMAND(name, handler, ...) handler;
 #include "router/command/commands.def"
 #undef KEY
+#undef OPERATION
 #undef ATOMIC
 #undef SCRIPT
 #undef OWN

@@ -1,76 +1,14 @@
 /*
- * router/command/table -- the table of commands, and the search for the row that the words of a
- * client name.
+ * router/command/table -- finds the row that the words of a client name, and the keys among
+ * these words.
  */
 #include "router/command/command.h"
 
 #include <string.h>
 
 #include "base/assert.h"
-#include "router/command/handlers.h"
 #include "router/resp/number.h"
 #include "router/resp/word.h"
-
-enum {
-    WRITE = ROUTER_FLAG_WRITE,
-    READONLY = ROUTER_FLAG_READONLY,
-    DENYOOM = ROUTER_FLAG_DENYOOM,
-    ADMIN = ROUTER_FLAG_ADMIN,
-    PUBSUB = ROUTER_FLAG_PUBSUB,
-    LOADING = ROUTER_FLAG_LOADING,
-    STALE = ROUTER_FLAG_STALE,
-    FAST = ROUTER_FLAG_FAST,
-    NO_AUTH = ROUTER_FLAG_NO_AUTH,
-    NOSCRIPT = ROUTER_FLAG_NOSCRIPT,
-    NO_ASYNC_LOADING = ROUTER_FLAG_NO_ASYNC_LOADING,
-    NO_MULTI = ROUTER_FLAG_NO_MULTI,
-    ALLOW_BUSY = ROUTER_FLAG_ALLOW_BUSY,
-    NOT_QUEUED = ROUTER_FLAG_NOT_QUEUED,
-    AFTER_COMMIT = ROUTER_FLAG_AFTER_COMMIT,
-    REPEATABLE = ROUTER_FLAG_REPEATABLE,
-    MAY_WRITE = ROUTER_FLAG_MAY_WRITE,
-    WHILE_PAUSED = ROUTER_FLAG_WHILE_PAUSED,
-    SETS_REPLIES = ROUTER_FLAG_SETS_REPLIES,
-    NO_KEYSPACE = ROUTER_FLAG_NO_KEYSPACE,
-};
-
-/* NOLINTBEGIN(bugprone-macro-parentheses): initializers cannot stand in parentheses. */
-#define KEY(function)                .plan = function
-#define ATOMIC(function)             .atomic = function
-#define SCRIPT(how)                  .script = how
-#define OWN(function)                .begin = function
-#define COMPUTED(name)               .computation = &name
-#define ALL_KEYS(name)               .walk = &name
-#define LOCAL(function)              .local = function
-#define REFUSED(text)                .refusal = text
-#define CONTAINER                    .refusal = NULL
-#define KEYS(first, last, step)      .first_key = first, .last_key = last, .key_step = step
-#define COMMAND(title, handler, ...) {.name = title, handler, __VA_ARGS__},
-/* NOLINTEND(bugprone-macro-parentheses) */
-
-/* Sorted by name, for binary search, with subcommands behind their container. A test checks the
- * order. */
-static const struct router_command commands[] = {
-#include "router/command/commands.def"
-};
-
-enum { COMMAND_COUNT = sizeof(commands) / sizeof(commands[0]) };
-
-size_t router_command_count(void)
-{
-    return COMMAND_COUNT;
-}
-
-const struct router_command *router_command_at(size_t place)
-{
-    TORC_ASSERT(place < COMMAND_COUNT);
-    return &commands[place];
-}
-
-size_t router_command_place(const struct router_command *command)
-{
-    return (size_t)(command - commands);
-}
 
 /* ---- By name ---- */
 
@@ -92,14 +30,15 @@ static int name_compare(struct base_bytes name, const char *row)
     return row[name.size] == '\0' ? 0 : -1;
 }
 
-const struct router_command *router_command_find(struct base_bytes name)
+const struct router_command *router_command_find(const struct router_command_table *table,
+                                                 struct base_bytes name)
 {
-    size_t low = 0, high = COMMAND_COUNT;
+    size_t low = 0, high = table->count;
     while (low < high) {
         size_t middle = (low + high) / 2;
-        int order = name_compare(name, commands[middle].name);
+        int order = name_compare(name, table->rows[middle].name);
         if (order == 0)
-            return memchr(name.data, '|', name.size) == NULL ? &commands[middle] : NULL;
+            return memchr(name.data, '|', name.size) == NULL ? &table->rows[middle] : NULL;
         if (order < 0)
             high = middle;
         else
@@ -108,22 +47,23 @@ const struct router_command *router_command_find(struct base_bytes name)
     return NULL;
 }
 
-const struct router_command *router_command_find_full(struct base_bytes name)
+const struct router_command *router_command_find_full(const struct router_command_table *table,
+                                                      struct base_bytes name)
 {
-    for (size_t i = 0; i < COMMAND_COUNT; i++) {
-        if (router_word_is(name, commands[i].name))
-            return &commands[i];
+    for (size_t i = 0; i < table->count; i++) {
+        if (router_word_is(name, table->rows[i].name))
+            return &table->rows[i];
     }
     return NULL;
 }
 
 /* ---- Subcommands ---- */
 
-/* "id" of "client|id"; NULL: the row at `place` is no subcommand of the container. */
-static const char *sub_name(const struct router_command *container, size_t place)
+/* "id" of "client|id"; NULL: `row` is no subcommand of the container. */
+static const char *sub_name(const struct router_command *container,
+                            const struct router_command *row)
 {
-    const char *name = container->name;
-    const char *other = place < COMMAND_COUNT ? commands[place].name : "";
+    const char *name = container->name, *other = row->name;
     for (; *name != '\0' && *name == *other; name++)
         other++;
     return *name == '\0' && *other == '|' ? other + 1 : NULL;
@@ -131,25 +71,25 @@ static const char *sub_name(const struct router_command *container, size_t place
 
 size_t router_command_sub_count(const struct router_command *command)
 {
-    size_t first = router_command_place(command) + 1, count = 0;
-    while (sub_name(command, first + count) != NULL)
+    size_t count = 0;
+    while (sub_name(command, command + 1 + count) != NULL)
         count++;
     return count;
 }
 
 bool router_command_is_container(const struct router_command *command)
 {
-    return sub_name(command, router_command_place(command) + 1) != NULL;
+    return sub_name(command, command + 1) != NULL;
 }
 
 static const struct router_command *find_sub(const struct router_command *container,
                                              struct base_bytes name)
 {
     const char *sub;
-    for (size_t i = router_command_place(container) + 1; (sub = sub_name(container, i)) != NULL;
-         i++) {
+    for (const struct router_command *row = container + 1; (sub = sub_name(container, row)) != NULL;
+         row++) {
         if (router_word_is(name, sub))
-            return &commands[i];
+            return row;
     }
     return NULL;
 }
@@ -223,11 +163,12 @@ static void error_unknown_sub(const struct router_command *container, struct bas
     base_builder_text(error, " HELP.");
 }
 
-const struct router_command *router_command_find_words(const struct base_bytes *args,
+const struct router_command *router_command_find_words(const struct router_command_table *table,
+                                                       const struct base_bytes *args,
                                                        size_t arg_count, struct base_builder *error)
 {
     TORC_ASSERT(arg_count > 0);
-    const struct router_command *command = router_command_find(args[0]);
+    const struct router_command *command = router_command_find(table, args[0]);
     if (command == NULL) {
         error_unknown(args, arg_count, error);
         return NULL;

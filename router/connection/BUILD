@@ -23,7 +23,8 @@ cc_library(
     textual_hdrs = ["router_stats.inc"],
     visibility = [
         "//router/command:__pkg__",
-        "//router:__pkg__",
+        "//router/dispatch:__pkg__",
+        "//router/transaction:__pkg__",
         "//tests:__subpackages__",
     ],
     deps = [

@@ -19,7 +19,7 @@ void router_call_free(struct router *router, struct router_call *call)
     work_free(router, call);
     base_builder_fini(&call->out);
     base_builder_fini(&call->words);
-    base_array_free(router->allocator, call->values, &call->value_capacity, sizeof(*call->values));
+    base_builder_fini(&call->state);
     base_free(router->allocator, call, sizeof(*call));
 }
 
@@ -31,15 +31,13 @@ static struct router_call *call_take(struct router *router)
         call = base_alloc_zero(router->allocator, sizeof(*call));
         call->out = base_builder_empty(router->allocator);
         call->words = base_builder_empty(router->allocator);
+        call->state = base_builder_empty(router->allocator);
         return call;
     }
     router->spare_calls = call->next;
     router->spare_call_count--;
-    struct base_builder out = call->out, words = call->words;
-    struct router_value *values = call->values;
-    size_t value_capacity = call->value_capacity;
-    *call = (struct router_call){
-        .out = out, .words = words, .values = values, .value_capacity = value_capacity};
+    struct base_builder out = call->out, words = call->words, state = call->state;
+    *call = (struct router_call){.out = out, .words = words, .state = state};
     return call;
 }
 
@@ -47,8 +45,7 @@ static void call_spare(struct router *router, struct router_call *call)
 {
     work_free(router, call);
     if (router->spare_call_count >= SPARE_MAX || call->out.capacity > SPARE_BYTES_MAX ||
-        call->words.capacity > SPARE_BYTES_MAX ||
-        call->value_capacity * sizeof(*call->values) > SPARE_BYTES_MAX) {
+        call->words.capacity > SPARE_BYTES_MAX || call->state.capacity > SPARE_BYTES_MAX) {
         router_call_free(router, call);
         return;
     }

@@ -36,14 +36,6 @@ struct router_call_type {
     size_t (*work_size)(const void *work); /* Bytes that it holds. */
 };
 
-/* The place of one key's value in call->out. */
-struct router_value {
-    size_t at, size;
-    bool present;
-};
-
-struct router_key_result;
-
 struct router_call {
     struct router_connection *connection;
     const struct router_command *command; /* NULL: a reply that waits for its turn. */
@@ -59,22 +51,14 @@ struct router_call {
     size_t held_size;          /* The part of `out` that connection->held_size counts. */
     struct base_builder words; /* For SLOWLOG, while that is on. */
     void *work;                /* Data of its type. Freed with work_free. */
-    struct router_call *next;  /* The next command of the connection; or the next spare call. */
+    /* Memory for a type whose calls must allocate nothing: a spare call keeps it. */
+    struct base_builder state;
+    struct router_call *next; /* The next command of the connection; or the next spare call. */
 
     /* For EXEC: the size of the replies to MULTI and its commands. If the output has nothing else, it
      * waits for this reply, which saves a write. */
     size_t delayed_size;
     uint8_t swapped[2]; /* For SWAPDB. */
-
-    /* For commands on keys: router/command/key/run.c. */
-    void (*reply)(const struct router_key_result *result, struct base_builder *out);
-    const char *error;                /* For `reply`. */
-    bool lists_values, adds_up;       /* As in struct router_plan. */
-    size_t key_size;                  /* The size of the first key. */
-    int64_t sum;                      /* The sum of the numbers in the answers. */
-    const struct wire_result *absent; /* The result of a key that nodes refuse as too long. */
-    struct router_value *values;      /* One for each key, when the reply is an array of values. */
-    size_t value_capacity;
 };
 
 /* Adds a call behind all others of the connection. */

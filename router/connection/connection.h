@@ -3,7 +3,7 @@
  * they share.
  *
  * This folder does not know the commands. A connection reads the words of the next command and
- * hands them to router->dispatcher (router/command/dispatch.h). The dispatcher replies at once,
+ * hands them to router->dispatcher (router/dispatch/dispatch.h). The dispatcher replies at once,
  * begins a call that nodes have to answer (router/connection/call.h), or makes the connection wait.
  */
 #ifndef TORC_ROUTER_CONNECTION_CONNECTION_H
@@ -53,7 +53,7 @@ struct router_multi {
     uint32_t count;
 };
 
-/* The keys that calls of a connection may have: router/command/order.c. */
+/* The keys that calls of a connection may have: router/dispatch/order.c. */
 struct router_key_set {
     bool has_some, has_all;
     uint8_t bits[128];
@@ -95,7 +95,7 @@ struct router_connection {
     uint8_t database;
     const struct router_command *last_command; /* The last well-formed one; NULL: none yet. */
 
-    /* Transactions: router/command/transaction. */
+    /* Transactions: router/transaction. */
     struct router_multi multi;
     struct base_builder queued, watches;
     bool watch_failed;

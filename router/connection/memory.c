@@ -64,8 +64,7 @@ static size_t connection_size(const struct router_connection *connection)
                   connection->output.capacity + connection->writing.capacity +
                   connection->name.capacity;
     for (const struct router_call *call = connection->first_call; call != NULL; call = call->next)
-        size += sizeof(*call) + call->out.capacity + call->words.capacity +
-                call->value_capacity * sizeof(*call->values);
+        size += sizeof(*call) + call->out.capacity + call->words.capacity + call->state.capacity;
     return size + connection->subscriber.size;
 }
 

@@ -22,6 +22,7 @@ cc_library(
         "//benchmarks:__subpackages__",
         "//router/command:__pkg__",
         "//router/connection:__pkg__",
+        "//router/transaction:__pkg__",
         "//tests:__subpackages__",
     ],
     deps = [

@@ -30,6 +30,7 @@ torc_cluster_test(
     tags = ["quick"],
     deps = [
         "//router/command",
+        "//router/dispatch",
         "//router/resp",
         "//tests/cluster/lib:redis",
     ],
@@ -39,6 +40,7 @@ torc_cluster_test(
     name = "differential_test",
     deps = [
         "//router/command",
+        "//router/dispatch",
         "//router/resp",
         "//tests/cluster/lib:grammar",
         "//tests/cluster/lib:redis",

@@ -11,7 +11,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "router/command/command.h"
+#include "router/dispatch/commands.h"
 #include "tests/cluster/lib/cluster.h"
 #include "tests/cluster/lib/redis.h"
 
@@ -88,8 +88,8 @@ static void compare_file(struct peer *torc, struct peer *redis)
 /* Both servers must name the same keys of every command, and what the command does with them. */
 static void compare_keys(struct peer *torc, struct peer *redis)
 {
-    for (size_t i = 0; i < router_command_count(); i++) {
-        const struct router_command *command = router_command_at(i);
+    for (size_t i = 0; i < router_commands.count; i++) {
+        const struct router_command *command = &router_commands.rows[i];
         char line[256];
         int size = snprintf(line, sizeof(line), "COMMAND GETKEYSANDFLAGS %s", command->name);
         char *bar = strchr(line, '|');

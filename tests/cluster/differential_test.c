@@ -15,7 +15,7 @@
 #include <string.h>
 
 #include "base/prng.h"
-#include "router/command/command.h"
+#include "router/dispatch/commands.h"
 #include "tests/cluster/lib/cluster.h"
 #include "tests/cluster/lib/grammar.h"
 #include "tests/cluster/lib/known.h"
@@ -462,8 +462,10 @@ static bool is_reported_enough(const struct entry *entry)
     static unsigned *seen;
     struct base_bytes name = base_bytes_text(entry->command.grammar->name);
     if (seen == NULL)
-        seen = base_alloc_zero(base_allocator_system(), router_command_count() * sizeof(*seen));
-    return ++seen[router_command_place(router_command_find_full(name))] > SHOWN_OF_COMMAND_MAX;
+        seen = base_alloc_zero(base_allocator_system(), router_commands.count * sizeof(*seen));
+    return ++seen[router_command_place(&router_commands,
+                                       router_command_find_full(&router_commands, name))] >
+           SHOWN_OF_COMMAND_MAX;
 }
 
 static void compare_sent(struct lane *lane, uint64_t epoch, bool alone)

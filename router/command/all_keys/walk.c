@@ -4,7 +4,7 @@
 #include "base/mutant.h"
 #include "ring/ring.h"
 #include "router/command/glob.h"
-#include "router/command/key/empty_key.h"
+#include "router/command/empty_key.h"
 
 enum {
     /* If a client asks for so few keys, the owner of the first token is asked for all of them. */

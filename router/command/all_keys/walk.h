@@ -71,7 +71,7 @@ struct router_walk_type {
     /* Writes the reply. */
     void (*reply)(struct router *router, struct router_call *call, struct base_builder *out);
 
-    /* Only for INFO: info_count.c. */
+    /* Only for INFO: local/info_count.c. */
     /* Whether the command needs the walk. NULL: always. */
     bool (*is_needed)(const struct router *router, const struct base_bytes *args, size_t arg_count);
     /* Whether it replies even if nodes did not answer. */
@@ -85,6 +85,9 @@ struct router_walk_type {
 /* Whether the command with these words needs a walk. */
 bool router_walk_is_needed(const struct router *router, const struct router_command *command,
                            const struct base_bytes *args, size_t arg_count);
+
+/* Begins such a command. connection->resp has its words. */
+router_begin_function router_walk_begin;
 
 /* The type of a call whose work is a walk. */
 extern const struct router_call_type router_walk_call;

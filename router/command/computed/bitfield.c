@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "router/command/computed/computation.h"
+#include "router/command/computation.h"
 #include "router/command/handlers.h"
 #include "router/command/key/plan.h"
 #include "router/resp/number.h"

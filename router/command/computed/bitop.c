@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "router/command/computed/computation.h"
+#include "router/command/computation.h"
 #include "router/command/handlers.h"
 #include "router/command/key/plan.h"
 #include "router/resp/reply.h"

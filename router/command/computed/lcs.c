@@ -1,6 +1,6 @@
 #include "router/command/computed/lcs.h"
 
-#include "router/command/computed/computation.h"
+#include "router/command/computation.h"
 #include "router/command/handlers.h"
 #include "router/command/key/plan.h"
 #include "router/resp/number.h"

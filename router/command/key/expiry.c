@@ -84,11 +84,6 @@ bool router_plan_pexpireat(struct router_planning *planning)
     return plan_expire(planning, WIRE_EXPIRY_ABSOLUTE, false /* milliseconds */);
 }
 
-bool router_plan_persist(struct router_planning *planning)
-{
-    return router_planning_simple(planning, WIRE_OP_PERSIST, router_key_reply_integer);
-}
-
 /* ---- TTL and the like ---- */
 
 enum { NO_KEY = -2, NO_EXPIRY = -1 }; /* Redis's replies in place of a time. */
@@ -115,42 +110,22 @@ static int64_t to_seconds(int64_t ms)
     return ms < 0 ? ms : (ms + 500) / 1000;
 }
 
-static void reply_ttl(const struct router_key_result *result, struct base_builder *out)
+void router_key_reply_ttl(const struct router_key_result *result, struct base_builder *out)
 {
     router_reply_integer(out, to_seconds(time_left_ms(result)));
 }
 
-static void reply_pttl(const struct router_key_result *result, struct base_builder *out)
+void router_key_reply_pttl(const struct router_key_result *result, struct base_builder *out)
 {
     router_reply_integer(out, time_left_ms(result));
 }
 
-static void reply_expiretime(const struct router_key_result *result, struct base_builder *out)
+void router_key_reply_expiretime(const struct router_key_result *result, struct base_builder *out)
 {
     router_reply_integer(out, to_seconds(expiry_ms(result)));
 }
 
-static void reply_pexpiretime(const struct router_key_result *result, struct base_builder *out)
+void router_key_reply_pexpiretime(const struct router_key_result *result, struct base_builder *out)
 {
     router_reply_integer(out, expiry_ms(result));
-}
-
-bool router_plan_ttl(struct router_planning *planning)
-{
-    return router_planning_simple(planning, WIRE_OP_STAT, reply_ttl);
-}
-
-bool router_plan_pttl(struct router_planning *planning)
-{
-    return router_planning_simple(planning, WIRE_OP_STAT, reply_pttl);
-}
-
-bool router_plan_expiretime(struct router_planning *planning)
-{
-    return router_planning_simple(planning, WIRE_OP_STAT, reply_expiretime);
-}
-
-bool router_plan_pexpiretime(struct router_planning *planning)
-{
-    return router_planning_simple(planning, WIRE_OP_STAT, reply_pexpiretime);
 }

@@ -1,33 +1,10 @@
 /*
- * router/command/key/number -- INCR and the other commands that add to a value.
+ * router/command/key/number -- DECRBY and INCRBYFLOAT. INCR and the like need only their rows.
  */
 #include "base/decimal.h"
 #include "router/command/handlers.h"
 #include "router/command/key/plan.h"
 #include "router/resp/word.h"
-
-static bool plan_add(struct router_planning *planning, int64_t delta)
-{
-    planning->plan->op.a = (uint64_t)delta;
-    return router_planning_simple(planning, WIRE_OP_ADD, router_key_reply_integer);
-}
-
-bool router_plan_incr(struct router_planning *planning)
-{
-    return plan_add(planning, 1);
-}
-
-bool router_plan_decr(struct router_planning *planning)
-{
-    return plan_add(planning, -1);
-}
-
-bool router_plan_incrby(struct router_planning *planning)
-{
-    int64_t delta;
-    return router_planning_integer(planning, planning->args[2], &delta) &&
-           plan_add(planning, delta);
-}
 
 bool router_plan_decrby(struct router_planning *planning)
 {
@@ -36,7 +13,8 @@ bool router_plan_decrby(struct router_planning *planning)
         return false;
     if (delta == INT64_MIN)
         return router_planning_fail(planning, "ERR decrement would overflow");
-    return plan_add(planning, -delta);
+    planning->plan->op.a = (uint64_t)-delta;
+    return router_planning_simple(planning, WIRE_OP_ADD, router_key_reply_integer);
 }
 
 /* Whether the word is "inf", "-Infinity" or the like. Redis accepts these as numbers, so they have

@@ -43,7 +43,7 @@ bool router_plan_object_encoding(struct router_planning *planning)
     return router_planning_simple(planning, WIRE_OP_GET_RANGE, reply_encoding);
 }
 
-static void reply_freq(const struct router_key_result *result, struct base_builder *out)
+void router_key_reply_freq(const struct router_key_result *result, struct base_builder *out)
 {
     if (!is_absent(result, out))
         router_reply_error(out, "ERR An LFU maxmemory policy is not selected, access frequency not "
@@ -51,31 +51,16 @@ static void reply_freq(const struct router_key_result *result, struct base_build
                                 "runtime LRU and LFU data will take some time to adjust.");
 }
 
-bool router_plan_object_freq(struct router_planning *planning)
-{
-    return router_planning_simple(planning, WIRE_OP_STAT, reply_freq);
-}
-
-static void reply_idletime(const struct router_key_result *result, struct base_builder *out)
+void router_key_reply_idletime(const struct router_key_result *result, struct base_builder *out)
 {
     if (!is_absent(result, out))
         router_reply_integer(out, 0);
 }
 
-bool router_plan_object_idletime(struct router_planning *planning)
-{
-    return router_planning_simple(planning, WIRE_OP_STAT, reply_idletime);
-}
-
-static void reply_refcount(const struct router_key_result *result, struct base_builder *out)
+void router_key_reply_refcount(const struct router_key_result *result, struct base_builder *out)
 {
     if (!is_absent(result, out))
         router_reply_integer(out, 1);
-}
-
-bool router_plan_object_refcount(struct router_planning *planning)
-{
-    return router_planning_simple(planning, WIRE_OP_STAT, reply_refcount);
 }
 
 /* ---- MEMORY USAGE ---- */

@@ -1,10 +1,9 @@
 #include "router/command/key/plan.h"
 
 #include "base/assert.h"
-#include "router/command/computed/computation.h"
-#include "router/command/key/empty_key.h"
+#include "router/command/computation.h"
+#include "router/command/empty_key.h"
 #include "router/resp/number.h"
-#include "router/resp/reply.h"
 
 bool router_planning_fail(struct router_planning *planning, const char *text)
 {
@@ -41,9 +40,36 @@ bool router_planning_simple(struct router_planning *planning, enum wire_op_type 
     return true;
 }
 
-/* Whether key i may be longer than key_size_max. Such a key cannot exist, so operations that only
- * read or delete treat it as absent. Operations that could create it are refused. */
-static bool may_be_too_long(const struct router_plan *plan, size_t i)
+static bool integer_word_read(struct router_planning *planning, size_t word, uint64_t *ret_field)
+{
+    int64_t number;
+    if (word == 0)
+        return true;
+    TORC_ASSERT(word < planning->arg_count);
+    if (!router_planning_integer(planning, planning->args[word], &number))
+        return false;
+    *ret_field = (uint64_t)number;
+    return true;
+}
+
+bool router_plan_of_row(struct router_planning *planning)
+{
+    const struct router_command *command = planning->command;
+    struct router_plan *plan = planning->plan;
+    struct base_bytes key = plan->op.key;
+    TORC_ASSERT(command->value_word < planning->arg_count);
+    plan->op = command->op;
+    plan->op.key = key;
+    if (command->value_word != 0)
+        plan->op.value = planning->args[command->value_word];
+    plan->reply = command->reply;
+    plan->lists_values = command->lists_values;
+    plan->adds_up = command->adds_up;
+    return integer_word_read(planning, command->a_word, &plan->op.a) &&
+           integer_word_read(planning, command->b_word, &plan->op.b);
+}
+
+bool router_plan_takes_long_key(const struct router_plan *plan, size_t i)
 {
     switch (plan->op.type) {
     case WIRE_OP_GET:
@@ -64,9 +90,10 @@ static bool may_be_too_long(const struct router_plan *plan, size_t i)
 bool router_planning_fits(struct router_planning *planning)
 {
     const struct wire_limits *limits = planning->limits;
+    size_t size = 0;
     for (size_t i = 0; i < planning->plan->op_count; i++) {
         struct wire_op op = router_plan_op(planning->plan, planning->args, i);
-        if (op.key.size > limits->key_size_max && !may_be_too_long(planning->plan, i)) {
+        if (op.key.size > limits->key_size_max && !router_plan_takes_long_key(planning->plan, i)) {
             base_builder_format(planning->error,
                                 "ERR key is too large: %zu bytes, the limit key_size_max is %u",
                                 op.key.size, (unsigned)limits->key_size_max);
@@ -78,7 +105,10 @@ bool router_planning_fits(struct router_planning *planning)
                                 op.value.size, (unsigned)limits->value_size_max);
             return false;
         }
+        if (op.key.size <= planning->plan->key_size_max)
+            size += op.key.size + op.value.size;
     }
+    planning->plan->size = size;
     return true;
 }
 
@@ -115,29 +145,6 @@ struct wire_op router_plan_op(const struct router_plan *plan, const struct base_
     return op;
 }
 
-/* The result of an operation on an absent key, for operations that do not create the key. */
-static const struct wire_result *absent_result(const struct wire_op *op)
-{
-    static const struct wire_result nothing = {.kind = WIRE_RESULT_NIL},
-                                    nowhere = {.kind = WIRE_RESULT_INTEGER, .number = (uint64_t)-1};
-    bool seeks_one = op->type == WIRE_OP_BIT_POSITION && (op->flags & WIRE_OP_ONE) != 0;
-    return seeks_one ? &nowhere : &nothing;
-}
-
-bool router_plan_misses(const struct router_plan *plan, const struct wire_op *op,
-                        struct wire_result *ret_result)
-{
-    if (op->key.size <= plan->key_size_max)
-        return false;
-    *ret_result = *absent_result(op);
-    return true;
-}
-
-const struct wire_result *router_plan_absent(const struct router_plan *plan)
-{
-    return may_be_too_long(plan, 0) ? absent_result(&plan->op) : NULL;
-}
-
 router_plan_function *router_plan_function_of(const struct router_command *command)
 {
     return command->computation != NULL ? command->computation->plan : command->plan;
@@ -148,25 +155,4 @@ size_t router_key_size_max(const struct wire_limits *limits)
     return limits->request_size_max > 0 && limits->key_size_max < ROUTER_KEY_SIZE_MOST
                ? limits->key_size_max
                : ROUTER_KEY_SIZE_MOST;
-}
-
-void router_plan_reply_add(struct router_plan_reply *reply, const struct wire_result *result,
-                           uint64_t clock)
-{
-    const struct router_plan *plan = reply->plan;
-    const struct router_key_result each = {reply->command,    result,     clock, reply->protocol,
-                                           plan->op.key.size, plan->error};
-    bool is_last = ++reply->count == plan->op_count;
-    reply->sum = (int64_t)((uint64_t)reply->sum + (uint64_t)router_key_number(result));
-    if (plan->op_count == 1 && !plan->if_all_absent) {
-        router_key_reply_write(plan->reply, &each, reply->out);
-    } else if (plan->lists_values) {
-        if (reply->count == 1)
-            router_reply_array(reply->out, plan->op_count);
-        router_key_reply_write(router_key_reply_value, &each, reply->out);
-    } else if (is_last && (plan->adds_up || plan->if_all_absent)) {
-        router_reply_integer(reply->out, plan->adds_up ? reply->sum : 1);
-    } else if (is_last) {
-        router_reply_simple(reply->out, "OK");
-    }
 }

@@ -2,10 +2,10 @@
  * router/command/key/plan -- makes operations on keys of the words of a command. It depends only on
  * the words and the limits, and not on groups, time or connections.
  *
- * Each command has a function (router_plan_function). It gets a router_planning, and fills in
- * planning->plan: the operation, and the function that makes the reply of its result. These
- * functions are in string.c, number.c, bitmap.c, expiry.c, generic.c, object.c and
- * restore.c.
+ * The row of an OPERATION command says all that its plan needs. A KEY command has a function
+ * (router_plan_function). That gets a router_planning, and fills in planning->plan: the operation,
+ * and the function that makes the reply of its result. These functions are in string.c, number.c,
+ * bitmap.c, expiry.c, object.c and restore.c. executor.h carries a plan out.
  */
 #ifndef TORC_ROUTER_COMMAND_KEY_PLAN_H
 #define TORC_ROUTER_COMMAND_KEY_PLAN_H
@@ -36,6 +36,7 @@ struct router_plan {
     size_t op_count;     /* One for each key. */
     size_t first_key;    /* The index of its word. */
     size_t key_step;     /* Words from key to key; with 2 a value follows each key. */
+    size_t size;         /* Bytes of the keys and values that are sent to nodes. */
     size_t key_size_max; /* Longer keys cannot exist. */
 };
 
@@ -64,31 +65,16 @@ bool router_plan_make(const struct router_command *command, router_plan_function
 /* Operation i of a plan. It points into `args`. */
 struct wire_op router_plan_op(const struct router_plan *plan, const struct base_bytes *args,
                               size_t i);
-/* Whether an operation reads or deletes a key that is too long to exist. Nodes would refuse it, so
- * they are not asked. *ret_result is their result for an absent key. */
-bool router_plan_misses(const struct router_plan *plan, const struct wire_op *op,
-                        struct wire_result *ret_result);
-/* The result of the plan's operations for an absent key. NULL: they could create the key, so a key
- * that is too long is an error. */
-const struct wire_result *router_plan_absent(const struct router_plan *plan);
+/* Whether the plan's operation on key i cannot create that key. Only then may the key be longer than
+ * key_size_max: it cannot exist, so the operation treats it as absent. */
+bool router_plan_takes_long_key(const struct router_plan *plan, size_t i);
 
-/* The function of a KEY or COMPUTED command. NULL: it is of another kind. */
+/* The function of all OPERATION commands. It makes the plan from the command's row. */
+router_plan_function router_plan_of_row;
+/* The function of an OPERATION, KEY or COMPUTED command. NULL: it is of another kind. */
 router_plan_function *router_plan_function_of(const struct router_command *command);
 /* Longer keys cannot exist. */
 size_t router_key_size_max(const struct wire_limits *limits);
-
-/* Makes the reply of a command whose results come in the order of its keys. */
-struct router_plan_reply {
-    const struct router_command *command;
-    const struct router_plan *plan;
-    unsigned protocol;
-    struct base_builder *out;
-    size_t count; /* These two begin as 0. */
-    int64_t sum;
-};
-/* Takes the next result. After the last one the reply is complete. */
-void router_plan_reply_add(struct router_plan_reply *reply, const struct wire_result *result,
-                           uint64_t clock);
 
 /* ---- Helpers for the functions of commands ---- */
 

@@ -1,5 +1,6 @@
 #include "router/command/key/reply.h"
 
+#include "router/command/command_int.h"
 #include "router/resp/reply.h"
 
 int64_t router_key_number(const struct wire_result *result)
@@ -41,32 +42,30 @@ void router_key_reply_integer(const struct router_key_result *result, struct bas
     router_reply_integer(out, router_key_number(result->result));
 }
 
-void router_key_error(const struct router_command *command, enum wire_error error,
-                      struct base_builder *out)
+void router_key_reply_values(const struct router_key_result *result, struct base_builder *out)
 {
-    switch (error) {
-    case WIRE_ERROR_NOT_INTEGER:
-        base_builder_text(out, "ERR value is not an integer or out of range");
-        return;
-    case WIRE_ERROR_OVERFLOW:
-        base_builder_text(out, "ERR increment or decrement would overflow");
-        return;
-    case WIRE_ERROR_TOO_LARGE:
-        base_builder_text(out, "ERR value would be larger than the limit value_size_max");
-        return;
-    case WIRE_ERROR_NOT_DECIMAL:
-        base_builder_text(out, "ERR value is not a valid float");
-        return;
-    case WIRE_ERROR_INFINITE:
-        base_builder_text(out, "ERR increment would produce NaN or Infinity");
-        return;
-    case WIRE_ERROR_INVALID_EXPIRY:
-        base_builder_format(out, "ERR invalid expire time in '%s' command", command->name);
-        return;
-    }
-    base_builder_format(
-        out, "ERR a node reports error %u, which this router does not know: update the router",
-        (unsigned)error);
+    router_reply_array(out, 1);
+    router_key_reply_value(result, out);
+}
+
+void router_key_reply_range(const struct router_key_result *result, struct base_builder *out)
+{
+    router_reply_bulk(out, result->result->bytes); /* Empty for an absent key. */
+}
+
+void router_key_reply_size(const struct router_key_result *result, struct base_builder *out)
+{
+    router_reply_integer(out, (int64_t)router_key_value_size(result->result));
+}
+
+void router_key_reply_done(const struct router_key_result *result, struct base_builder *out)
+{
+    router_reply_integer(out, result->result->kind == WIRE_RESULT_OK);
+}
+
+void router_key_reply_type(const struct router_key_result *result, struct base_builder *out)
+{
+    router_reply_simple(out, result->result->kind == WIRE_RESULT_STAT ? "string" : "none");
 }
 
 void router_key_reply_write(router_key_reply *reply, const struct router_key_result *result,

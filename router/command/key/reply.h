@@ -20,23 +20,27 @@ struct router_key_result {
     const char *error; /* plan->error. */
 };
 
-/* Writes the reply to a result that is no error. */
-typedef void router_key_reply(const struct router_key_result *result, struct base_builder *out);
-
 /* Replies OK, or null if a condition of the command did not hold. */
 void router_key_reply_ok(const struct router_key_result *result, struct base_builder *out);
 /* Replies the value, or null if there is none. */
 void router_key_reply_value(const struct router_key_result *result, struct base_builder *out);
 /* Replies the number in the result. For a STAT: 1 if the key exists. For an absent key: 0. */
 void router_key_reply_integer(const struct router_key_result *result, struct base_builder *out);
+/* Replies an array of one value, or of null. */
+void router_key_reply_values(const struct router_key_result *result, struct base_builder *out);
+/* Replies the bytes in the result, which are empty for an absent key. */
+void router_key_reply_range(const struct router_key_result *result, struct base_builder *out);
+/* Replies the size of the value that a STAT found, or 0. */
+void router_key_reply_size(const struct router_key_result *result, struct base_builder *out);
+/* Replies 1, or 0 if the condition did not hold. */
+void router_key_reply_done(const struct router_key_result *result, struct base_builder *out);
+/* Replies the type of the key that a STAT found. */
+void router_key_reply_type(const struct router_key_result *result, struct base_builder *out);
 
 /* Returns the number that router_key_reply_integer replies. */
 int64_t router_key_number(const struct wire_result *result);
 /* Returns the size of the value that a STAT found. 0: there is none. */
 uint64_t router_key_value_size(const struct wire_result *result);
-/* Appends Redis's text for an operation's error to `out`: "ERR ..." without line end. */
-void router_key_error(const struct router_command *command, enum wire_error error,
-                      struct base_builder *out);
 /* Calls `reply`, or replies the error if the result is one. */
 void router_key_reply_write(router_key_reply *reply, const struct router_key_result *result,
                             struct base_builder *out);

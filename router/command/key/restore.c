@@ -11,7 +11,7 @@
 
 #define BUSY "BUSYKEY Target key name already exists."
 
-static void reply_dump(const struct router_key_result *result, struct base_builder *out)
+void router_key_reply_dump(const struct router_key_result *result, struct base_builder *out)
 {
     if (result->result->kind != WIRE_RESULT_BYTES) {
         router_reply_null(out, result->protocol);
@@ -21,11 +21,6 @@ static void reply_dump(const struct router_key_result *result, struct base_build
     router_dump_write(result->result->bytes, &dump);
     router_reply_bulk(out, base_builder_bytes(&dump));
     base_builder_fini(&dump);
-}
-
-bool router_plan_dump(struct router_planning *planning)
-{
-    return router_planning_simple(planning, WIRE_OP_GET, reply_dump);
 }
 
 /* ---- RESTORE ---- */

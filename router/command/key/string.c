@@ -1,60 +1,13 @@
 /*
- * router/command/key/string -- GET, SET and the other commands that read or write a value or a part
- * of it.
+ * router/command/key/string -- SET, GETEX and the other commands on a value whose words need more
+ * checks than a row of the table can describe.
  */
 #include "base/hlc.h"
 #include "router/command/handlers.h"
 #include "router/command/key/plan.h"
-#include "router/resp/reply.h"
 #include "router/resp/word.h"
 
 enum { REDIS_VALUE_SIZE_MAX = 512 * 1024 * 1024 };
-
-/* ---- Reading ---- */
-
-bool router_plan_get(struct router_planning *planning)
-{
-    return router_planning_simple(planning, WIRE_OP_GET, router_key_reply_value);
-}
-
-static void reply_values(const struct router_key_result *result, struct base_builder *out)
-{
-    router_reply_array(out, 1);
-    router_key_reply_value(result, out);
-}
-
-bool router_plan_mget(struct router_planning *planning)
-{
-    planning->plan->lists_values = true;
-    return router_planning_simple(planning, WIRE_OP_GET, reply_values);
-}
-
-static void reply_range(const struct router_key_result *result, struct base_builder *out)
-{
-    router_reply_bulk(out, result->result->bytes); /* Empty for an absent key. */
-}
-
-/* The node sends only this part of the value. */
-bool router_plan_getrange(struct router_planning *planning)
-{
-    int64_t start, end;
-    if (!router_planning_integer(planning, planning->args[2], &start) ||
-        !router_planning_integer(planning, planning->args[3], &end))
-        return false;
-    planning->plan->op.a = (uint64_t)start;
-    planning->plan->op.b = (uint64_t)end;
-    return router_planning_simple(planning, WIRE_OP_GET_RANGE, reply_range);
-}
-
-static void reply_size(const struct router_key_result *result, struct base_builder *out)
-{
-    router_reply_integer(out, (int64_t)router_key_value_size(result->result));
-}
-
-bool router_plan_strlen(struct router_planning *planning)
-{
-    return router_planning_simple(planning, WIRE_OP_STAT, reply_size);
-}
 
 /* ---- Options of SET and GETEX ---- */
 
@@ -188,24 +141,11 @@ bool router_plan_getex(struct router_planning *planning)
     if (!read_options(planning, 2, getex_option, &options))
         return false;
     if (options.expiry == NULL && !options.persists)
-        return router_plan_get(planning);
+        return router_planning_simple(planning, WIRE_OP_GET, router_key_reply_value);
     planning->plan->op.flags = WIRE_OP_RETURN_OLD;
     router_planning_simple(planning, options.persists ? WIRE_OP_PERSIST : WIRE_OP_EXPIRE,
                            router_key_reply_value);
     return options.persists || plan_expiry(planning, &options);
-}
-
-/* Replies 1, or 0 if the condition did not hold. */
-static void reply_done(const struct router_key_result *result, struct base_builder *out)
-{
-    router_reply_integer(out, result->result->kind == WIRE_RESULT_OK);
-}
-
-bool router_plan_setnx(struct router_planning *planning)
-{
-    planning->plan->op.condition = WIRE_IF_ABSENT;
-    planning->plan->op.value = planning->args[2];
-    return router_planning_simple(planning, WIRE_OP_PUT, reply_done);
 }
 
 static bool set_with_expiry(struct router_planning *planning, bool seconds)
@@ -227,19 +167,6 @@ bool router_plan_psetex(struct router_planning *planning)
     return set_with_expiry(planning, false /* milliseconds */);
 }
 
-bool router_plan_getset(struct router_planning *planning)
-{
-    planning->plan->op.value = planning->args[2];
-    planning->plan->op.flags = WIRE_OP_RETURN_OLD;
-    return router_planning_simple(planning, WIRE_OP_PUT, router_key_reply_value);
-}
-
-bool router_plan_getdel(struct router_planning *planning)
-{
-    planning->plan->op.flags = WIRE_OP_RETURN_OLD;
-    return router_planning_simple(planning, WIRE_OP_DELETE, router_key_reply_value);
-}
-
 bool router_plan_mset(struct router_planning *planning)
 {
     if (planning->arg_count % 2 == 0)
@@ -252,12 +179,6 @@ bool router_plan_msetnx(struct router_planning *planning)
 {
     planning->plan->if_all_absent = true;
     return router_plan_mset(planning);
-}
-
-bool router_plan_append(struct router_planning *planning)
-{
-    planning->plan->op.value = planning->args[2];
-    return router_planning_simple(planning, WIRE_OP_APPEND, router_key_reply_integer);
 }
 
 bool router_plan_setrange(struct router_planning *planning)

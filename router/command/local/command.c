@@ -15,17 +15,18 @@ static bool is_sub(const struct router_command *command)
 }
 
 /* The number of commands, subcommands not counted. */
-static size_t top_count(void)
+static size_t top_count(const struct router_command_table *table)
 {
     size_t count = 0;
-    for (size_t i = 0; i < router_command_count(); i++)
-        count += !is_sub(router_command_at(i));
+    for (size_t i = 0; i < table->count; i++)
+        count += !is_sub(&table->rows[i]);
     return count;
 }
 
 void router_local_command_count(struct router_local *local)
 {
-    router_reply_integer(local->out, (int64_t)top_count());
+    const struct router_command_table *table = router_table(local->router);
+    router_reply_integer(local->out, (int64_t)top_count(table));
 }
 
 /* ---- COMMAND, COMMAND INFO ---- */
@@ -84,10 +85,11 @@ static void reply_info(const struct router_command *command, unsigned protocol,
 
 static void reply_all_infos(struct router_local *local)
 {
-    router_reply_array(local->out, top_count());
-    for (size_t i = 0; i < router_command_count(); i++) {
-        if (!is_sub(router_command_at(i)))
-            reply_info(router_command_at(i), local->connection->protocol, local->out);
+    const struct router_command_table *table = router_table(local->router);
+    router_reply_array(local->out, top_count(table));
+    for (size_t i = 0; i < table->count; i++) {
+        if (!is_sub(&table->rows[i]))
+            reply_info(&table->rows[i], local->connection->protocol, local->out);
     }
 }
 
@@ -98,6 +100,7 @@ void router_local_command(struct router_local *local)
 
 void router_local_command_info(struct router_local *local)
 {
+    const struct router_command_table *table = router_table(local->router);
     unsigned protocol = local->connection->protocol;
     if (!router_local_names(local))
         return;
@@ -107,7 +110,7 @@ void router_local_command_info(struct router_local *local)
     }
     router_reply_array(local->out, local->arg_count - 2);
     for (size_t i = 2; i < local->arg_count; i++) {
-        const struct router_command *command = router_command_find_full(local->args[i]);
+        const struct router_command *command = router_command_find_full(table, local->args[i]);
         if (command != NULL)
             reply_info(command, protocol, local->out);
         else
@@ -142,21 +145,22 @@ static void reply_docs(const struct router_command *command, unsigned protocol,
 
 void router_local_command_docs(struct router_local *local)
 {
+    const struct router_command_table *table = router_table(local->router);
     unsigned protocol = local->connection->protocol;
     size_t found = 0;
     if (!router_local_names(local))
         return;
     for (size_t i = 2; i < local->arg_count; i++)
-        found += router_command_find_full(local->args[i]) != NULL;
-    router_reply_map(local->out, protocol, local->arg_count > 2 ? found : top_count());
+        found += router_command_find_full(table, local->args[i]) != NULL;
+    router_reply_map(local->out, protocol, local->arg_count > 2 ? found : top_count(table));
     for (size_t i = 2; i < local->arg_count; i++) {
-        const struct router_command *command = router_command_find_full(local->args[i]);
+        const struct router_command *command = router_command_find_full(table, local->args[i]);
         if (command != NULL)
             reply_docs(command, protocol, local->out);
     }
-    for (size_t i = 0; local->arg_count == 2 && i < router_command_count(); i++) {
-        if (!is_sub(router_command_at(i)))
-            reply_docs(router_command_at(i), protocol, local->out);
+    for (size_t i = 0; local->arg_count == 2 && i < table->count; i++) {
+        if (!is_sub(&table->rows[i]))
+            reply_docs(&table->rows[i], protocol, local->out);
     }
 }
 
@@ -198,11 +202,13 @@ static void reply_key(struct base_bytes key, const char *access, unsigned protoc
  * and the error was replied. */
 static const struct router_command *find_with_keys(struct router_local *local)
 {
+    const struct router_command_table *table = router_table(local->router);
     const struct base_bytes *args = local->args + 2;
     size_t arg_count = local->arg_count - 2;
     /* Not replied: Redis has one error for all unknown commands. */
     struct base_builder *unknown = &local->router->scratch;
-    const struct router_command *command = router_command_find_words(args, arg_count, unknown);
+    const struct router_command *command =
+        router_command_find_words(table, args, arg_count, unknown);
     if (command == NULL)
         router_local_fail(local, "ERR Invalid command specified");
     else if (command->first_key == 0 && command->script == ROUTER_NO_SCRIPT)
@@ -295,6 +301,7 @@ static bool is_listed(const struct router_command *command, enum list_filter fil
 
 void router_local_command_list(struct router_local *local)
 {
+    const struct router_command_table *table = router_table(local->router);
     static const char *const names[LIST_FILTERS] = {"", "module", "aclcat", "pattern"};
     enum list_filter filter = LIST_ALL;
     if (local->arg_count == 5 && router_word_is(local->args[2], "filterby")) {
@@ -308,11 +315,11 @@ void router_local_command_list(struct router_local *local)
     }
     struct base_bytes word = filter == LIST_ALL ? base_bytes_text("") : local->args[4];
     size_t count = 0;
-    for (size_t i = 0; i < router_command_count(); i++)
-        count += is_listed(router_command_at(i), filter, word);
+    for (size_t i = 0; i < table->count; i++)
+        count += is_listed(&table->rows[i], filter, word);
     router_reply_array(local->out, count);
-    for (size_t i = 0; i < router_command_count(); i++) {
-        if (is_listed(router_command_at(i), filter, word))
-            router_reply_bulk_text(local->out, router_command_at(i)->name);
+    for (size_t i = 0; i < table->count; i++) {
+        if (is_listed(&table->rows[i], filter, word))
+            router_reply_bulk_text(local->out, table->rows[i].name);
     }
 }

@@ -12,9 +12,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/bytes.h"
 #include "base/builder.h"
+#include "base/bytes.h"
 #include "router/command/command_int.h"
+#include "router/command/local/key_count.h"
 
 /* The version of Redis that the router claims to be. Tools choose commands by it. */
 #define ROUTER_REDIS_VERSION "7.0.15"
@@ -27,6 +28,9 @@ struct router_local {
     size_t arg_count;
     struct base_builder *out;
 };
+
+/* Runs a LOCAL command. connection->resp has its words. */
+router_begin_function router_local_begin;
 
 void router_local_ok(struct router_local *local);
 void router_local_fail(struct router_local *local, const char *text);
@@ -47,5 +51,19 @@ void router_local_begin_reply(struct router_local *local);
 /* Sets the connection's name. An empty name removes it. False: the error was replied. In
  * client.c. */
 bool router_client_set_name(struct router_local *local, struct base_bytes name);
+
+/* Forgets the queued commands and the watched keys. In multi.c. */
+void router_multi_discard(struct router_connection *connection);
+
+/* ---- INFO: info.c ---- */
+
+/* The sections that the words ask for, as bits. */
+uint32_t router_info_sections(const struct base_bytes *args, size_t arg_count);
+/* Whether the section with the number of keys is among them. */
+bool router_info_has_keyspace(uint32_t sections);
+void router_info_reply(struct router *router, uint32_t asked, unsigned protocol,
+                       struct base_builder *out);
+/* Appends the lines on scripts. In script_cache.c. */
+void router_scripts_info(const struct router *router, struct base_builder *text);
 
 #endif /* TORC_ROUTER_COMMAND_LOCAL_LOCAL_H */

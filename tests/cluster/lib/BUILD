@@ -109,6 +109,7 @@ cc_library(
         ":cluster",
         "//base",
         "//router/command",
+        "//router/dispatch",
         "//router/resp",
     ],
 )

@@ -7,6 +7,7 @@
 #include "router/command/key/dump.h"
 #include "tests/cluster/lib/cluster.h"
 #include "tests/cluster/lib/grammar_table.h"
+#include "router/dispatch/commands.h"
 
 enum { LONG_SIZE = 1300, HUNDREDTHS = 100 };
 
@@ -395,13 +396,13 @@ const char *grammar_missing(void)
 {
     size_t count;
     const struct grammar *table = grammar_table(&count);
-    for (size_t i = 0; i < router_command_count(); i++) {
-        const char *name = router_command_at(i)->name;
+    for (size_t i = 0; i < router_commands.count; i++) {
+        const char *name = router_commands.rows[i].name;
         if (grammar_of(name) == NULL)
             return name;
     }
     for (size_t i = 0; i < count; i++) {
-        if (router_command_find_full(base_bytes_text(table[i].name)) == NULL)
+        if (router_command_find_full(&router_commands, base_bytes_text(table[i].name)) == NULL)
             return table[i].name;
     }
     return NULL;

@@ -22,17 +22,17 @@ package(default_visibility = ["//visibility:private"])
     )
     for name in [
         "command/all_keys/cursor_test",
-        "command/all_keys/key_count_test",
         "command/all_keys/walk_test",
         "command/computed/bitfield_test",
         "command/computed/bitop_test",
         "command/computed/lcs_test",
+        "command/empty_key_test",
         "command/glob_test",
         "command/key/crc64_test",
         "command/key/dump_test",
-        "command/key/empty_key_test",
         "command/key/lzf_test",
-        "command/local/slowlog_test",
+        "command/local/key_count_test",
+        "command/slowlog_test",
         "connection/backlog_test",
         "connection/subscriptions_test",
         "courier/cluster_choice_test",
@@ -102,6 +102,7 @@ cc_library(
     deps = [
         "//base:criterion",
         "//router/command",
+        "//router/dispatch",
         "//tests/lib:counting",
     ],
 )
@@ -116,6 +117,7 @@ cc_library(
     )
     for name in [
         "command/key/bitmap_test",
+        "command/key/executor_test",
         "command/key/expiry_test",
         "command/key/generic_test",
         "command/key/msetnx_test",
@@ -124,10 +126,10 @@ cc_library(
         "command/key/plan_test",
         "command/key/reply_test",
         "command/key/string_test",
+        "command/latency_test",
         "command/local/command_test",
         "command/local/help_test",
-        "command/local/latency_test",
-        "command/table_test",
+        "dispatch/commands_test",
     ]
 ]
 
@@ -152,12 +154,12 @@ cc_library(
             ":small_router",
             "//router/command",
             "//router/connection",
+            "//router/dispatch",
             "//router/resp",
+            "//router/transaction",
         ],
     )
     for name in [
-        "command/transaction/eval_test",
-        "command/transaction/pool_test",
         "connection/admission_test",
         "connection/call_test",
         "connection/connection_test",
@@ -165,6 +167,14 @@ cc_library(
         "connection/memory_test",
         "connection/unread_replies_test",
         "router_test",
+        "transaction/batch_test",
+        "transaction/eval_test",
+        "transaction/execute_test",
+        "transaction/pool_test",
+        "transaction/scheduler_test",
+        "transaction/statements_test",
+        "transaction/transaction_test",
+        "transaction/workspace_test",
     ]
 ]
 
@@ -190,7 +200,6 @@ cc_library(
     )
     for name in [
         "command/computed/compute_test",
-        "command/dispatch_test",
         "command/local/client_test",
         "command/local/config_test",
         "command/local/info_test",
@@ -198,6 +207,8 @@ cc_library(
         "command/local/pubsub_test",
         "command/local/server_test",
         "command/local/session_test",
+        "dispatch/dispatch_test",
+        "transaction/multi_test",
     ]
 ]
 
@@ -209,7 +220,7 @@ cc_binary(
     srcs = ["commands_document.c"],
     deps = [
         "//base",
-        "//router/command",
+        "//router/dispatch",
     ],
 )
 
@@ -239,21 +250,8 @@ sh_test(
         "command",
         "connection",
         "courier",
+        "dispatch",
         "resp",
+        "transaction",
     ]
 ]
-
-torc_purity_test(
-    name = "router_purity_test",
-    core = "//router",
-)
-
-torc_unit_test(
-    name = "command/transaction/statements_test",
-    deps = ["//router/command"],
-)
-
-torc_unit_test(
-    name = "command/transaction/workspace_test",
-    deps = ["//router/command"],
-)

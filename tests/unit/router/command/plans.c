@@ -4,8 +4,9 @@
 #include <string.h>
 
 #include "base/hlc.h"
-#include "router/command/computed/computation.h"
+#include "router/command/key/executor.h"
 #include "tests/lib/counting.h"
+#include "router/dispatch/commands.h"
 
 static const struct wire_limits limits = {8, 16, 4096};
 
@@ -24,7 +25,8 @@ const struct router_command *plans_command(const struct base_bytes *words, size_
                                            router_plan_function **ret_function)
 {
     struct base_builder error = base_builder_empty(base_allocator_system());
-    const struct router_command *command = router_command_find_words(words, count, &error);
+    const struct router_command *command =
+        router_command_find_words(&router_commands, words, count, &error);
     cr_assert_not_null(command, "%.*s", (int)error.size, (const char *)error.data);
     *ret_function = router_plan_function_of(command);
     return command;
@@ -94,16 +96,11 @@ void plans_expect_reply(const char *words, struct wire_result result, const char
     router_plan_function *function;
     const struct router_command *command = plans_command(args, count, &function);
     cr_assert(router_plan_make(command, function, args, count, &limits, &plan, &out), "%s", words);
-    struct router_key_result answered = {
-        .command = command,
-        .result = &result,
-        .clock = base_hlc_from_ms(PLANS_CLOCK_MS) + 5,
-        .protocol = 2,
-        .key_size = plan.op.key.size,
-        .error = plan.error,
-    };
+    struct router_results results;
+    router_results_init(&results, command, &plan, 2 /* protocol */);
     out.size = 0;
-    router_key_reply_write(plan.reply, &answered, &out);
+    while (!router_results_are_complete(&results))
+        router_results_add(&results, &result, base_hlc_from_ms(PLANS_CLOCK_MS) + 5, &out);
     cr_assert(base_bytes_equal(base_builder_bytes(&out), base_bytes_text(text)), "%s: %.*s", words,
               (int)out.size, (const char *)out.data);
     base_builder_fini(&out);

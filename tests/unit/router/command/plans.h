@@ -27,7 +27,7 @@ const struct router_command *plans_command(const struct base_bytes *words, size_
  * EXPIRY is keep, +MS from now, or @MS in Unix time.
  */
 void plans_expect(const char *words, const char *text);
-/* Fails unless this is the reply in RESP2 when a node answers `result`. The node's clock is at
+/* Fails unless this is the reply in RESP2 when nodes answer `result` for each key. The node's clock is at
  * PLANS_CLOCK_MS. */
 void plans_expect_reply(const char *words, struct wire_result result, const char *text);
 

@@ -3,7 +3,7 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include "router/command/command.h"
+#include "router/dispatch/commands.h"
 #include "router/resp/reply.h"
 #include "tests/unit/router/small_router.h"
 
@@ -31,7 +31,7 @@ static void end(void)
 
 static struct router_call *call_begin(void)
 {
-    struct router_call *call = router_call_new(router, connection, router_command_at(0), &type);
+    struct router_call *call = router_call_new(router, connection, &router_commands.rows[0], &type);
     call->pending = 1;
     return call;
 }

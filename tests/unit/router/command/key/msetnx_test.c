@@ -2,7 +2,7 @@
 
 #include "tests/unit/router/command/plans.h"
 
-/* The plan is that of MSET. The checks are added when the request is made. */
+/* The plan is that of MSET. The executor adds the checks. */
 Test(msetnx, is_planned_like_mset)
 {
     plans_expect("msetnx a 1 b 2", "PUT a=1; PUT b=2");

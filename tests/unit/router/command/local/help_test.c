@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "tests/unit/router/command/replies.h"
+#include "router/dispatch/commands.h"
 
 static bool ends_with_help(const char *name)
 {
@@ -15,8 +16,8 @@ static bool ends_with_help(const char *name)
 Test(help, every_help_has_as_many_lines_as_it_announces)
 {
     struct base_builder out = base_builder_empty(base_allocator_system());
-    for (size_t i = 0; i < router_command_count(); i++) {
-        const char *name = router_command_at(i)->name;
+    for (size_t i = 0; i < router_commands.count; i++) {
+        const char *name = router_commands.rows[i].name;
         char words[32], first[32];
         long lines = 0;
         if (!ends_with_help(name))

@@ -1,0 +1,49 @@
+/*
+ * router/command/computation -- the interface of commands for which the router reads whole
+ * values, and computes a reply or a new value.
+ *
+ * transaction/execute.c gives them the values, and writes the result. The commands only compute: bitfield.c, bitop.c, lcs.c.
+ */
+#ifndef TORC_ROUTER_COMMAND_COMPUTATION_H
+#define TORC_ROUTER_COMMAND_COMPUTATION_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "base/bytes.h"
+#include "base/builder.h"
+#include "router/command/command.h"
+
+/* The data of one computation. The buffers are empty when it begins, but see `take`. */
+struct router_computing {
+    const struct base_bytes *args;
+    size_t arg_count;
+    unsigned protocol;
+    size_t value_size_max;
+    bool any_taken;             /* A source was taken before. */
+    struct base_builder value;  /* The value to write, if the command writes. */
+    struct base_builder second; /* Only the command uses it. */
+    struct base_builder reply;  /* The reply. The client gets it after the write. */
+};
+
+enum router_computed {
+    ROUTER_COMPUTED_REPLY, /* There is nothing to write. */
+    ROUTER_COMPUTED_WRITE,
+    ROUTER_COMPUTED_TOO_LARGE, /* The new value would pass value_size_max. */
+};
+
+struct router_computation {
+    /* Checks the words, and plans to GET each key. */
+    router_plan_function *plan;
+    bool only_writes_first; /* The first key is not among the sources. */
+    /* Takes the value of a source, which is empty for an absent key. Called in any order of
+     * sources. The written key loses its expiry, and an empty value deletes it.
+     *
+     * NULL: the command has one key, which keeps its expiry. `compute` finds the key's own value in
+     * `value`, and may change or lengthen it only if it returns WRITE. */
+    void (*take)(struct router_computing *computing, size_t source, struct base_bytes value);
+    /* Called when all sources were taken. Makes the reply, and the value to write. */
+    enum router_computed (*compute)(struct router_computing *computing);
+};
+
+#endif /* TORC_ROUTER_COMMAND_COMPUTATION_H */

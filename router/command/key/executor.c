@@ -1,0 +1,110 @@
+#include "router/command/key/executor.h"
+
+#include "base/assert.h"
+#include "router/command/command_int.h"
+#include "router/resp/reply.h"
+
+static size_t check_count(const struct router_plan *plan)
+{
+    return plan->if_all_absent ? plan->op_count : 0;
+}
+
+/* ---- From the plan to operations ---- */
+
+/* The result of an operation on an absent key, for operations that do not create the key. */
+static const struct wire_result *absent_result(const struct wire_op *op)
+{
+    static const struct wire_result nothing = {.kind = WIRE_RESULT_NIL},
+                                    nowhere = {.kind = WIRE_RESULT_INTEGER, .number = (uint64_t)-1};
+    bool seeks_one = op->type == WIRE_OP_BIT_POSITION && (op->flags & WIRE_OP_ONE) != 0;
+    return seeks_one ? &nowhere : &nothing;
+}
+
+const struct wire_result *router_steps_absent(const struct router_plan *plan)
+{
+    return router_plan_takes_long_key(plan, 0) ? absent_result(&plan->op) : NULL;
+}
+
+bool router_steps_next(struct router_steps *steps, struct router_step *ret_step)
+{
+    const struct router_plan *plan = steps->plan;
+    size_t checks = check_count(plan);
+    if (steps->next == checks + plan->op_count)
+        return false;
+    bool is_check = steps->next < checks;
+    size_t index = is_check ? steps->next : steps->next - checks;
+    struct wire_op *op = &ret_step->op;
+    steps->next++;
+    *op = router_plan_op(plan, steps->args, index);
+    if (is_check)
+        *op = (struct wire_op){.type = WIRE_OP_CHECK, .condition = WIRE_IF_ABSENT, .key = op->key};
+    ret_step->key_index = (uint32_t)index;
+    ret_step->known = op->key.size > plan->key_size_max ? absent_result(op) : NULL;
+    if (ret_step->known == NULL)
+        op->key = router_key_in(steps->router, steps->database, op->key);
+    return true;
+}
+
+/* ---- From results to the reply ---- */
+
+static enum router_reply_form form_of(const struct router_plan *plan)
+{
+    if (plan->if_all_absent)
+        return ROUTER_FORM_CONDITION;
+    if (plan->op_count == 1)
+        return ROUTER_FORM_ONE_KEY;
+    if (plan->lists_values)
+        return ROUTER_FORM_VALUES;
+    return plan->adds_up ? ROUTER_FORM_SUM : ROUTER_FORM_OK;
+}
+
+void router_results_init(struct router_results *results, const struct router_command *command,
+                         const struct router_plan *plan, unsigned protocol)
+{
+    *results = (struct router_results){
+        .form = form_of(plan),
+        .step_count = (uint32_t)(check_count(plan) + plan->op_count),
+        .reply = plan->reply,
+        .context = {.command = command,
+                    .protocol = protocol,
+                    .key_size = plan->op.key.size,
+                    .error = plan->error},
+    };
+}
+
+void router_results_add(struct router_results *results, const struct wire_result *result,
+                        uint64_t clock, struct base_builder *out)
+{
+    TORC_ASSERT(!router_results_are_complete(results));
+    bool is_last = ++results->count == results->step_count;
+    results->context.result = result;
+    results->context.clock = clock;
+    switch (results->form) {
+    case ROUTER_FORM_ONE_KEY:
+        router_key_reply_write(results->reply, &results->context, out);
+        break;
+    case ROUTER_FORM_VALUES:
+        if (results->count == 1)
+            router_reply_array(out, results->step_count);
+        router_key_reply_write(router_key_reply_value, &results->context, out);
+        break;
+    case ROUTER_FORM_SUM:
+        results->sum = (int64_t)((uint64_t)results->sum + (uint64_t)router_key_number(result));
+        if (is_last)
+            router_reply_integer(out, results->sum);
+        break;
+    case ROUTER_FORM_OK:
+        if (is_last)
+            router_reply_simple(out, "OK");
+        break;
+    case ROUTER_FORM_CONDITION:
+        if (is_last)
+            router_reply_integer(out, 1);
+        break;
+    }
+}
+
+void router_results_decline(struct base_builder *out)
+{
+    router_reply_integer(out, 0);
+}

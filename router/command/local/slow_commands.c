@@ -1,0 +1,123 @@
+/*
+ * router/command/local/slow_commands -- SLOWLOG and LATENCY show how long commands have taken.
+ */
+#include "router/command/handlers.h"
+#include "router/command/local/local.h"
+#include "router/resp/number.h"
+#include "router/resp/reply.h"
+
+enum { GET_COUNT_PRESET = 10 };
+
+/* ---- SLOWLOG ---- */
+
+void router_local_slowlog_get(struct router_local *local)
+{
+    int64_t count = GET_COUNT_PRESET;
+    if (local->arg_count > 3)
+        router_local_fail_subcommand(local, "SLOWLOG");
+    else if (local->arg_count == 3 && (!router_number_read(local->args[2], &count) || count < -1))
+        router_local_fail(local, "ERR count should be greater than or equal to -1");
+    else
+        router_slowlog_reply(&local->router->command_state->slowlog,
+                             count == -1 ? SIZE_MAX : (size_t)count, local->out);
+}
+
+void router_local_slowlog_len(struct router_local *local)
+{
+    router_reply_integer(local->out, (int64_t)local->router->command_state->slowlog.count);
+}
+
+void router_local_slowlog_reset(struct router_local *local)
+{
+    router_slowlog_clear(&local->router->command_state->slowlog);
+    router_local_ok(local);
+}
+
+/* ---- LATENCY HISTOGRAM ---- */
+
+/* Writes the histogram of a command, and returns 1. Returns 0 if the command was never run. Without
+ * `out` it writes nothing. The counts are cumulative, and empty buckets are left out. */
+static size_t histogram(const struct router_local *local, size_t place, struct base_builder *out)
+{
+    const uint64_t *counts = local->router->command_state->latency.counts[place];
+    unsigned protocol = local->connection->protocol;
+    uint64_t calls = 0, sum = 0;
+    size_t used = 0;
+    for (size_t i = 0; i < ROUTER_LATENCY_BUCKETS; i++) {
+        used += counts[i] > 0;
+        calls += counts[i];
+    }
+    if (used == 0 || out == NULL)
+        return used > 0;
+    router_reply_bulk_text(out, router_table(local->router)->rows[place].name);
+    router_reply_map(out, protocol, 2);
+    router_reply_bulk_text(out, "calls");
+    router_reply_integer(out, (int64_t)calls);
+    router_reply_bulk_text(out, "histogram_usec");
+    router_reply_map(out, protocol, used);
+    for (size_t i = 0; i < ROUTER_LATENCY_BUCKETS; i++) {
+        sum += counts[i];
+        if (counts[i] == 0)
+            continue;
+        router_reply_integer(out, (int64_t)router_latency_bucket_us(i));
+        router_reply_integer(out, (int64_t)sum);
+    }
+    return 1;
+}
+
+/* Writes the histograms of the named commands with their subcommands, or of all commands without
+ * names. Returns the number of histograms. Without `out` it only counts them. */
+static size_t histograms(const struct router_local *local, struct base_builder *out)
+{
+    const struct router_command_table *table = router_table(local->router);
+    size_t count = 0;
+    for (size_t i = 2; i < local->arg_count; i++) {
+        const struct router_command *command = router_command_find_full(table, local->args[i]);
+        if (command == NULL)
+            continue;
+        size_t place = router_command_place(table, command),
+               subs = router_command_sub_count(command);
+        for (size_t j = 0; j <= subs; j++)
+            count += histogram(local, place + j, out);
+    }
+    for (size_t i = 0; local->arg_count == 2 && i < table->count; i++)
+        count += histogram(local, i, out);
+    return count;
+}
+
+void router_local_latency_histogram(struct router_local *local)
+{
+    if (!router_local_names(local))
+        return;
+    router_reply_map(local->out, local->connection->protocol, histograms(local, NULL));
+    histograms(local, local->out);
+}
+
+/* ---- The latency monitor of Redis: the router has none ---- */
+
+/* LATENCY LATEST and LATENCY HISTORY. */
+void router_local_latency_latest(struct router_local *local)
+{
+    router_reply_array(local->out, 0);
+}
+
+void router_local_latency_reset(struct router_local *local)
+{
+    router_reply_integer(local->out, 0);
+}
+
+void router_local_latency_graph(struct router_local *local)
+{
+    router_local_fail_word(local, "ERR No samples available for event '", local->args[2], "'");
+}
+
+void router_local_latency_doctor(struct router_local *local)
+{
+    router_reply_verbatim(
+        local->out, local->connection->protocol,
+        base_bytes_text("I'm sorry, Dave, I can't do that. Latency monitoring is disabled in "
+                        "this Redis instance. You may use \"CONFIG SET "
+                        "latency-monitor-threshold <milliseconds>.\" in order to enable it. If "
+                        "we weren't in a deep space mission I'd suggest to take a look at "
+                        "https://redis.io/topics/latency-monitor.\n"));
+}

@@ -1,0 +1,58 @@
+/*
+ * router/command/slowlog -- SLOWLOG: a ring with the newest slow commands.
+ *
+ * Long commands are cut as in Redis, to 32 words of 128 bytes. That limits the size of an entry.
+ */
+#ifndef TORC_ROUTER_COMMAND_SLOWLOG_H
+#define TORC_ROUTER_COMMAND_SLOWLOG_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/alloc.h"
+#include "base/bytes.h"
+#include "base/builder.h"
+
+struct router_slowlog_entry {
+    uint64_t id, unix_s, took_us;
+    struct base_builder text; /* Words, address and name, as SLOWLOG GET replies them. */
+};
+
+/* Open, so that it can be embedded. */
+struct router_slowlog {
+    const struct base_allocator *allocator;
+    int64_t slower_than_us; /* Commands that take so long are kept; below 0: none. */
+    size_t entries_max;     /* 0: none. */
+    struct router_slowlog_entry *entries;
+    size_t first, count; /* The index of the oldest entry, and the number of entries. */
+    uint64_t next_id;
+};
+
+void router_slowlog_init(struct router_slowlog *slowlog, const struct base_allocator *allocator,
+                         int64_t slower_than_us, size_t entries_max);
+/* Changes the number of entries that fit. Keeps the newest. */
+void router_slowlog_resize(struct router_slowlog *slowlog, size_t entries_max);
+void router_slowlog_fini(struct router_slowlog *slowlog);
+/* Whether SLOWLOG is on. Only then the words of commands are needed. */
+bool router_slowlog_on(const struct router_slowlog *slowlog);
+/* Appends the words of a command, cut if necessary, in the form for router_slowlog_add. */
+void router_slowlog_words(const struct base_bytes *args, size_t arg_count,
+                          struct base_builder *out);
+
+struct router_slowlog_command {
+    uint64_t unix_s, took_us;
+    struct base_bytes words;   /* From router_slowlog_words. Empty: the command is not recorded. */
+    struct base_bytes address; /* The address of the client, and its CLIENT SETNAME. */
+    struct base_bytes name;
+};
+/* Records the command if it was slow enough. Replaces the oldest entry if there is no room. */
+void router_slowlog_add(struct router_slowlog *slowlog,
+                        const struct router_slowlog_command *command);
+/* Removes all entries. Their ids are not used again. */
+void router_slowlog_clear(struct router_slowlog *slowlog);
+/* Replies the newest `count` entries, the newest first. */
+void router_slowlog_reply(const struct router_slowlog *slowlog, size_t count,
+                          struct base_builder *out);
+
+#endif /* TORC_ROUTER_COMMAND_SLOWLOG_H */

@@ -1,0 +1,36 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+load("//:torc.bzl", "TORC_CORE_COPTS")
+
+# The turns of a router, its table of commands, and the choice of what carries a command out. Pure.
+#
+# Connections and commands do not know it: they have pointers to the dispatcher and to the table.
+cc_library(
+    name = "dispatch",
+    srcs = glob(["*.c"]) + ["dispatch_int.h"],
+    hdrs = [
+        "commands.h",
+        "dispatch.h",
+    ],
+    copts = TORC_CORE_COPTS,
+    visibility = [
+        "//router:__pkg__",
+        "//tests:__subpackages__",
+    ],
+    deps = [
+        "//base",
+        "//router/command",
+        "//router/connection",
+        "//router/courier",
+        "//router/script",
+        "//router/transaction",
+        "//router:contract",
+        "//wire:envelope",
+    ],
+)
+
+# Searched for counters.
+filegroup(
+    name = "sources",
+    srcs = glob(["*.c"]),
+    visibility = ["//router/connection:__pkg__"],
+)

@@ -1,0 +1,184 @@
+#include "router/dispatch/dispatch.h"
+
+#include "router/command/all_keys/walk.h"
+#include "router/command/handlers.h"
+#include "router/command/local/local.h"
+#include "router/command/local/pubsub.h"
+#include "router/dispatch/commands.h"
+#include "router/dispatch/dispatch_int.h"
+#include "router/script/script.h"
+#include "router/transaction/multi.h"
+#include "router/transaction/scheduler.h"
+
+/* ---- Whether a command may begin ---- */
+
+static bool is_exec(const struct router_command *command)
+{
+    return command->begin == router_exec_begin;
+}
+
+static bool is_paused(const struct router *router, const struct router_connection *connection,
+                      const struct router_command *command)
+{
+    if (router->pause == ROUTER_PAUSE_WRITES)
+        return is_exec(command)
+                   ? connection->multi.writes
+                   : (command->flags & (ROUTER_FLAG_WRITE | ROUTER_FLAG_MAY_WRITE)) != 0;
+    return router->pause == ROUTER_PAUSE_EVERYTHING &&
+           (command->flags & ROUTER_FLAG_WHILE_PAUSED) == 0;
+}
+
+/* Whether the router itself answers LOADING. Shards decide that for the commands that reach them:
+ * a shard knows the slot at which the mark begins and ends, and the router's map may be old. */
+static bool is_kept_out(const struct router *router, const struct router_command *command)
+{
+    return command->local != NULL && (command->flags & ROUTER_FLAG_LOADING) == 0 &&
+           router_is_loading(router);
+}
+
+/* Whether the command waits for all earlier ones of the connection. A LOCAL command must not overtake
+ * an EXEC or a script: SCRIPT EXISTS would miss the script of an earlier EVAL. */
+static bool waits_for_all(const struct router_connection *connection,
+                          const struct router_command *command, bool walks)
+{
+    if (is_exec(command))
+        return connection->multi.runs_alone;
+    return walks || command->begin != NULL ||
+           (command->local != NULL && command->local != router_local_multi &&
+            connection->key_sets[1].has_all && connection->transactions_size > 0);
+}
+
+static enum router_begun wait_for(struct router_connection *connection, enum router_wait wait)
+{
+    connection->wait = wait;
+    return ROUTER_BEGUN_LATER;
+}
+
+static enum router_begun begin(struct router *router, struct router_connection *connection,
+                               const struct router_command *command)
+{
+    const struct router_resp *resp = &connection->resp;
+    bool walks = router_walk_is_needed(router, command, resp->args, resp->arg_count);
+    if (is_paused(router, connection, command))
+        return wait_for(connection, ROUTER_WAIT_PAUSE);
+    if (connection->multi.open && (command->flags & ROUTER_FLAG_NOT_QUEUED) == 0)
+        return router_multi_queue(router, connection, command);
+    enum router_begun begun;
+    if (router_pubsub_intercepts(router, connection, command, &begun))
+        return begun;
+    if (connection->first_call != NULL && waits_for_all(connection, command, walks))
+        return wait_for(connection, ROUTER_WAIT_REPLIES);
+    if (command->refusal != NULL)
+        return router_fail_text(router, connection, command->refusal);
+    if (is_kept_out(router, command)) {
+        router->scratch.size = 0;
+        base_builder_format(&router->scratch, "LOADING %s", torc_status_text(TORC_LOADING));
+        return router_fail(router, connection);
+    }
+    if (walks)
+        return router_walk_begin(router, connection, command);
+    if (command->local != NULL)
+        return router_local_begin(router, connection, command);
+    if (command->plan != NULL || command->computation != NULL)
+        return router_key_begin(router, connection, command);
+    if ((command->begin == NULL || is_exec(command)) &&
+        !router_order_admit(connection, command, true /* is_transaction */))
+        return ROUTER_BEGUN_LATER;
+    if (command->begin != NULL)
+        return command->begin(router, connection, command);
+    if (!router_admit(router, connection, 1 /* operation */, 0 /* bytes */))
+        return ROUTER_BEGUN_LATER;
+    return router_transaction_of_command(router, connection, command);
+}
+
+/* ---- Commands ---- */
+
+/* Replies the error of a command with a wrong number of words. */
+static void malformed(struct router *router, struct router_connection *connection,
+                      const struct router_command *command)
+{
+    connection->multi.failed = true;
+    if (is_exec(command))
+        router_multi_discard(connection);
+    router->scratch.size = 0;
+    base_builder_format(&router->scratch, "%s wrong number of arguments for '%s' command",
+                        is_exec(command) ? "EXECABORT Transaction discarded because of:" : "ERR",
+                        command->name);
+    router_fail(router, connection);
+}
+
+/* Counts a command that has its reply or is under way. */
+static void count_command(struct router *router, struct router_connection *connection)
+{
+    if (connection->replies_skipped > 0)
+        connection->replies_skipped--;
+    router->stats.commands++;
+}
+
+static bool run(struct router *router, struct router_connection *connection)
+{
+    const struct router_resp *resp = &connection->resp;
+    router->scratch.size = 0;
+    const struct router_command *command =
+        router_command_find_words(&router_commands, resp->args, resp->arg_count, &router->scratch);
+    if (command == NULL) {
+        connection->multi.failed = true;
+        router_fail(router, connection);
+        router_reply_end(connection);
+    } else if (!router_command_arity_fits(command, resp->arg_count)) {
+        malformed(router, connection, command);
+        router_reply_end(connection);
+    } else {
+        enum router_begun begun = begin(router, connection, command);
+        if (begun == ROUTER_BEGUN_LATER)
+            return false;
+        connection->last_command = command;
+        if (begun == ROUTER_BEGUN_REPLIED) {
+            router_reply_end(connection);
+            router_replied_at_once(router, connection, command);
+        }
+    }
+    count_command(router, connection);
+    return true;
+}
+
+const struct router_dispatcher router_command_dispatcher = {run, router_call_ended};
+
+/* ---- State ---- */
+
+static bool is_command(const struct base_bytes *args, size_t arg_count)
+{
+    return arg_count > 0 && router_command_find(&router_commands, args[0]) != NULL;
+}
+
+struct router_command_state *router_command_state_new(const struct base_allocator *allocator,
+                                                      const struct router_config *config)
+{
+    struct router_command_state *state = base_alloc_zero(allocator, sizeof(*state));
+    state->allocator = allocator;
+    state->prng = base_prng_seeded(config->courier.client.high ^ config->courier.client.low);
+    state->table = &router_commands;
+    state->scripts = router_scripts_new(
+        allocator, &(struct router_scripts_config){.memory_max = config->script_memory_max,
+                                                   .cache_size_max = config->script_memory_max / 4,
+                                                   .is_command = is_command,
+                                                   .now_us = config->script_clock_us});
+    state->transactions = router_transactions_new(allocator);
+    state->key = base_builder_empty(allocator);
+    router_latency_init(&state->latency, allocator, state->table);
+    router_slowlog_init(&state->slowlog, allocator, config->slowlog_slower_than_us,
+                        config->slowlog_entries_max);
+    return state;
+}
+
+void router_command_state_free(struct router_command_state *state)
+{
+    router_slowlog_fini(&state->slowlog);
+    router_latency_fini(&state->latency);
+    for (size_t i = 0; i < BASE_DATABASES_MAX; i++)
+        router_key_count_free(state->key_counts[i]);
+    router_transactions_free(state->allocator, state->transactions);
+    router_scripts_free(state->scripts);
+    base_builder_fini(&state->key);
+    base_free(state->allocator, state, sizeof(*state));
+}

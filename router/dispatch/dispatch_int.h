@@ -1,0 +1,16 @@
+/*
+ * router/dispatch/dispatch_int -- what dispatch.c uses of the other files of this folder.
+ */
+#ifndef TORC_ROUTER_DISPATCH_DISPATCH_INT_H
+#define TORC_ROUTER_DISPATCH_DISPATCH_INT_H
+
+#include "router/command/command_int.h"
+
+/* keys.c: begins an OPERATION, KEY or COMPUTED command. */
+router_begin_function router_key_begin;
+
+/* order.c: whether the command may begin beside the connection's calls. False: the connection waits. */
+bool router_order_admit(struct router_connection *connection, const struct router_command *command,
+                        bool is_transaction);
+
+#endif /* TORC_ROUTER_DISPATCH_DISPATCH_INT_H */

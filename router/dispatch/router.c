@@ -1,0 +1,160 @@
+/*
+ * router/dispatch/router -- a router's life and its turns. router/router.h is the contract; the functions
+ * for single clients are in router/connection.
+ */
+#include "router/router.h"
+
+#include "base/assert.h"
+#include "router/command/local/pubsub.h"
+#include "router/connection/call.h"
+#include "router/connection/connection.h"
+#include "router/dispatch/dispatch.h"
+#include "router/transaction/scheduler.h"
+
+static struct router_config with_presets(struct router_config config)
+{
+    config.atomic_keys_max = config.atomic_keys_max > 0 ? config.atomic_keys_max : WIRE_OPS_MAX - 1;
+    config.databases = config.databases > 0 ? config.databases : 16;
+    config.script_time_max_ms = config.script_time_max_ms > 0 ? config.script_time_max_ms : 5000;
+    config.script_memory_max = config.script_memory_max > 0 ? config.script_memory_max : 256 << 20;
+    config.transaction_size_max =
+        config.transaction_size_max > 0 ? config.transaction_size_max : 256 << 20;
+    return config;
+}
+
+struct router *router_new(const struct base_allocator *allocator,
+                          const struct router_config *config, uint64_t now_us)
+{
+    TORC_ASSERT(config->clients_max > 0 && config->client_inflight_max > 0);
+    TORC_ASSERT(config->client_output_pause <= config->client_output_max);
+    struct router *router = base_alloc_zero(allocator, sizeof(*router));
+    router->allocator = allocator;
+    router->config = with_presets(*config);
+    router->now_us = now_us;
+    router->started_us = now_us;
+    router->dispatcher = &router_command_dispatcher;
+    router->command_state = router_command_state_new(allocator, &router->config);
+    router->scratch = base_builder_empty(allocator);
+    router->discarded = base_builder_empty(allocator);
+    router->slots = base_alloc_zero(allocator, config->clients_max * sizeof(*router->slots));
+    router->slots_free = base_alloc(allocator, config->clients_max * sizeof(*router->slots_free));
+    for (uint32_t i = config->clients_max; i > 0; i--)
+        router->slots_free[router->slots_free_count++] = i - 1;
+    struct router_courier_sink sink = {router_call_done, router};
+    router->courier = router_courier_new(allocator, &config->courier, sink);
+    router_courier_turn(router->courier, now_us);
+    router->relay = router_relay_new(router->courier);
+    router->subscriptions =
+        (struct router_subscriptions){.allocator = allocator, .seed = config->courier.seed};
+    return router;
+}
+
+void router_free(struct router *router)
+{
+    if (router == NULL)
+        return;
+    const struct base_allocator *allocator = router->allocator;
+    router_relay_free(router->relay);
+    router_courier_free(router->courier);
+    while (router->connections != NULL)
+        router_connection_free(router, router->connections);
+    while (router->spare_calls != NULL) {
+        struct router_call *call = router->spare_calls;
+        router->spare_calls = call->next;
+        router_call_free(router, call);
+    }
+    base_free(allocator, router->slots, router->config.clients_max * sizeof(*router->slots));
+    base_free(allocator, router->slots_free,
+              router->config.clients_max * sizeof(*router->slots_free));
+    base_array_free(allocator, router->actions, &router->action_capacity, sizeof(*router->actions));
+    base_array_free(allocator, router->slow_readers, &router->slow_reader_capacity,
+                    sizeof(*router->slow_readers));
+    router_command_state_free(router->command_state);
+    base_builder_fini(&router->scratch);
+    base_builder_fini(&router->discarded);
+    base_free(allocator, router, sizeof(*router));
+}
+
+/* ---- A turn ---- */
+
+void router_turn(struct router *router, uint64_t now_us, uint64_t unix_us)
+{
+    TORC_ASSERT(now_us >= router->now_us);
+    router->now_us = now_us;
+    router->unix_us = unix_us;
+    router->turn_large = 0;
+    router->turn_large_delayed = false;
+    router_courier_turn(router->courier, now_us);
+    if (router->pause != ROUTER_PAUSE_NOTHING && now_us >= router->pause_until_us)
+        router_pause_end(router);
+    router_input_resume(router);
+}
+
+void router_ready(struct router *router, struct router_ready *ret_ready)
+{
+    router->action_count = 0;
+    router_transactions_resume(router);
+    router_connections_settle(router);
+    router_admit_waiting(router);
+    uint64_t transactions_at_us = router_transactions_start(router);
+    router_memory_evict(router);
+    uint64_t pubsub_at_us = router_pubsub_send(router);
+    ret_ready->message_count = router_courier_messages(router->courier, &ret_ready->messages);
+    ret_ready->actions = router->actions;
+    ret_ready->action_count = router->action_count;
+    ret_ready->wake_at_us = router_courier_wake_at_us(router->courier);
+    if (transactions_at_us < ret_ready->wake_at_us)
+        ret_ready->wake_at_us = transactions_at_us;
+    if (pubsub_at_us < ret_ready->wake_at_us)
+        ret_ready->wake_at_us = pubsub_at_us;
+    ret_ready->warning = router_courier_warning(router->courier);
+    router_unread_ask(router, ret_ready);
+    if (router->turn_large_delayed || router->resumes_first != NULL)
+        ret_ready->wake_at_us = router->now_us;
+    if (router->pause != ROUTER_PAUSE_NOTHING && router->pause_until_us < ret_ready->wake_at_us)
+        ret_ready->wake_at_us = router->pause_until_us;
+}
+
+void router_drain(struct router *router)
+{
+    router->draining = true;
+    for (struct router_connection *at = router->connections; at != NULL; at = at->next)
+        router_connection_touch(router, at);
+}
+
+bool router_drained(const struct router *router)
+{
+    for (const struct router_connection *at = router->connections; at != NULL; at = at->next) {
+        if (at->first_call != NULL || at->output.size > 0 || at->is_writing)
+            return false;
+    }
+    return router->draining && router_relay_is_drained(router->relay);
+}
+
+/* ---- Nodes ---- */
+
+void router_receive(struct router *router, const struct wire_envelope *envelope)
+{
+    if (envelope->type == WIRE_TYPE_RELAY)
+        router_pubsub_receive(router, envelope);
+    else
+        router_courier_receive(router->courier, envelope);
+}
+
+void router_peer_lost(struct router *router, uint32_t peer)
+{
+    router_courier_peer_lost(router->courier, peer);
+}
+
+/* ---- Looking ---- */
+
+const struct router_courier *router_courier(const struct router *router)
+{
+    return router->courier;
+}
+
+void router_check(const struct router *router)
+{
+    router_connections_check(router);
+    router_courier_check(router->courier);
+}

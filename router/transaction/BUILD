@@ -1,0 +1,44 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+load("//:torc.bzl", "TORC_CORE_COPTS")
+
+# EXEC, scripts, and commands on several keys. Pure.
+cc_library(
+    name = "transaction",
+    srcs = glob(["*.c"]) + [
+        "batch.h",
+        "eval.h",
+        "execute.h",
+        "pool.h",
+        "statements.h",
+        "transaction.h",
+        "transaction_int.h",
+        "workspace.h",
+    ],
+    hdrs = [
+        "multi.h",
+        "scheduler.h",
+    ],
+    copts = TORC_CORE_COPTS,
+    visibility = [
+        "//router/dispatch:__pkg__",
+        "//tests:__subpackages__",
+    ],
+    deps = [
+        "//base",
+        "//ring",
+        "//router/command",
+        "//router/connection",
+        "//router/courier",
+        "//router/resp",
+        "//router/script",
+        "//value",
+        "//wire:op",
+    ],
+)
+
+# Searched for counters.
+filegroup(
+    name = "sources",
+    srcs = glob(["*.c"]),
+    visibility = ["//router/connection:__pkg__"],
+)

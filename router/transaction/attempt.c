@@ -1,0 +1,222 @@
+/*
+ * router/transaction/attempt -- one attempt of a batch: chooses how it runs, goes on with it, and decides
+ * what becomes of its transactions. Outcomes only make a batch ready. It goes on at the end of the
+ * turn, so no transaction begins or ends inside the courier.
+ */
+#include "router/transaction/transaction_int.h"
+
+#include "base/assert.h"
+#include "base/mutant.h"
+#include "router/transaction/eval.h"
+#include "router/transaction/pool.h"
+
+void router_attempt_free(struct router_batch *batch)
+{
+    struct router *router = batch->router;
+    if (batch->first != NULL) {
+        router_batch_count_size(batch, 0);
+        router_transactions_of(router)->changed = true;
+    }
+    for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch)
+        at->batch = NULL;
+    if (batch->walk != NULL)
+        router_call_free(router, batch->walk);
+    router_eval_end(batch);
+    router_pool_leave(batch);
+    base_builder_fini(&batch->eval.reply);
+    router_workspace_fini(&batch->space);
+    base_free(router->allocator, batch, sizeof(*batch));
+}
+
+void router_attempt_done(struct router *router, struct router_call *call, uint32_t part,
+                         const struct router_outcome *outcome)
+{
+    struct router_batch *batch = ((struct router_transaction *)call->work)->batch;
+    bool answered = outcome->type == ROUTER_ANSWERED;
+    (void)router;
+    if ((batch->traits & ROUTER_KEY_BY_KEY) != 0) {
+        router_key_by_key_done(batch, outcome);
+        return;
+    }
+    if (answered && batch->phase == ROUTER_PHASE_DIRECT)
+        router_direct_answered(batch, outcome->answer);
+    else if (answered)
+        router_optimistic_answered(batch, part, outcome->answer);
+    router_batch_settle(batch, answered ? NULL : outcome);
+}
+
+/* ---- The end ---- */
+
+/* Frees the batch and ends all its transactions. `failure` NULL: they have taken effect. */
+static void end(struct router_batch *batch, const struct router_outcome *failure)
+{
+    struct router *router = batch->router;
+    struct router_transaction *next = batch->first;
+    router_attempt_free(batch);
+    for (struct router_transaction *at; (at = next) != NULL;) {
+        next = at->next_in_batch;
+        if (failure == NULL)
+            router_transaction_succeed(router, at);
+        else
+            router_transaction_fail(router, at, failure);
+    }
+}
+
+/* Nothing was done, and one transaction may be the cause. So they run again in smaller batches, as far
+ * as they have time left. */
+static void break_up(struct router_batch *batch, struct router_outcome failure)
+{
+    struct router *router = batch->router;
+    struct router_transaction *next = batch->first;
+    size_t count_max = batch->count / 2;
+    router_attempt_free(batch);
+    for (struct router_transaction *at; (at = next) != NULL;) {
+        next = at->next_in_batch;
+        at->batch_count_max = count_max;
+        base_builder_fini(&at->last_keys);
+        if (failure.type == ROUTER_NOTHING_DONE && at->deadline_us <= router->now_us)
+            router_transaction_fail(router, at, &failure);
+    }
+}
+
+static void fail(struct router_batch *batch)
+{
+    static const struct router_outcome too_large = {
+        .type = ROUTER_REFUSED,
+        .status = TORC_TOO_LARGE,
+        .reason = "the transaction is too large, and nothing was done: it may have 32767 reads and "
+                  "writes of keys in 256 shards, write request_size_max bytes, and read "
+                  "transaction_size_max; in one shard it may touch 288 MiB of values, and change "
+                  "values of 64 MiB (32 MiB if it has keys in other shards too). "
+                  "A key that a script deletes counts twice. Split the work "
+                  "over several transactions",
+    };
+    struct router_outcome failure = batch->failure;
+    uint64_t timeout_us = (uint64_t)batch->router->config.courier.request_timeout_ms * 1000;
+    if (failure.type == ROUTER_NOTHING_DONE && batch->first->room > 0 &&
+        batch->began_us + timeout_us / 2 >= batch->deadline_us)
+        failure.reason = "it waited for memory, of which all transactions together have twice "
+                         "transaction_size_max, and did not end";
+    else if (failure.type == ROUTER_NOTHING_DONE && failure.group == 0 &&
+             batch->first->conflicts > 0)
+        failure.reason = "other clients kept changing its keys";
+    else if (failure.type == ROUTER_NOTHING_DONE && batch->began_us >= batch->deadline_us)
+        failure.reason = "earlier transactions of this connection or on its keys did not end";
+    else if (failure.type == ROUTER_NOTHING_DONE && router_eval_keeps_going(batch))
+        failure = (struct router_outcome){.type = ROUTER_NOTHING_DONE,
+                                          .reason = "the script had too many reads to end"};
+    if (failure.type == ROUTER_UNKNOWN && TORC_MUTANT(RERUN_AFTER_UNKNOWN)) {
+        batch->first->deadline_us = router_deadline_us(batch->router);
+        router_attempt_free(batch);
+    } else if (failure.type != ROUTER_UNKNOWN && batch->count > 1) {
+        break_up(batch, failure);
+    } else if (failure.type != 0) {
+        end(batch, &failure);
+    } else if (batch->lacked_room > 0) {
+        router_pool_wait(batch);
+        router_attempt_free(batch);
+    } else if (batch->limits.request_size_max != router_limits(batch->router)->request_size_max) {
+        router_attempt_free(batch); /* It began before the router knew the limits. */
+    } else if (router_key_by_key_takes(batch)) {
+        batch->first->traits |= ROUTER_KEY_BY_KEY;
+        batch->first->batch_count_max = 1;
+        router_attempt_free(batch);
+    } else if (batch->phase == ROUTER_PHASE_DIRECT) {
+        /* The router reads values one by one, and writes each key once. That may fit. */
+        batch->first->traits |= ROUTER_COMPUTES;
+        router_attempt_free(batch);
+    } else {
+        end(batch, &too_large);
+    }
+}
+
+/* ---- Going on ---- */
+
+/* Whether the operations of all transactions can simply go into one request. A failed CHECK would stop
+ * all of them. And a request that writes cannot be repeated if its answer lacks room for a value. */
+static bool is_direct(const struct router_batch *batch)
+{
+    const unsigned both = ROUTER_WRITES | ROUTER_RETURNS_VALUES;
+    return (batch->traits & ROUTER_COMPUTES) == 0 &&
+           (batch->count == 1 ||
+            ((batch->traits & ROUTER_IS_CONDITIONAL) == 0 && (batch->traits & both) != both));
+}
+
+/* The time for which a transaction has waited in its own pipeline does not count, while that gets on. */
+static void deadline_renew(const struct router *router, struct router_transaction *transaction)
+{
+    uint64_t deadline_us = transaction->call->connection->progress_us +
+                           (uint64_t)router->config.courier.request_timeout_ms * 1000;
+    if (deadline_us > transaction->deadline_us &&
+        !router_transaction_lacks_leader(router, transaction))
+        transaction->deadline_us = deadline_us;
+}
+
+static void begin(struct router_batch *batch)
+{
+    batch->began_us = batch->router->now_us;
+    batch->limits = *router_limits(batch->router);
+    batch->deadline_us = UINT64_MAX;
+    batch->router->stats.batches++;
+    for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
+        deadline_renew(batch->router, at);
+        at->batch = batch;
+        at->is_void = false;
+        at->reply.size = TORC_MUTANT(RERUN_KEEPS_REPLY) ? at->reply.size : 0;
+        at->deferred.size = 0;
+        batch->traits |= at->traits;
+        batch->deadline_us =
+            at->deadline_us < batch->deadline_us ? at->deadline_us : batch->deadline_us;
+    }
+    if (batch->first->room > 0 && batch->began_us >= batch->deadline_us)
+        batch->failure = (struct router_outcome){.type = ROUTER_NOTHING_DONE};
+    else if ((batch->traits & ROUTER_KEY_BY_KEY) != 0)
+        router_key_by_key_send(batch);
+    else if (is_direct(batch))
+        router_direct_send(batch);
+    else
+        router_optimistic_begin(batch);
+}
+
+/* The time in which a script computes does not count towards its deadline, but only in its first run. */
+static void resume(struct router_batch *batch)
+{
+    if (batch->yielded_us != 0 && batch->count == 1 && batch->eval.run != NULL &&
+        batch->first->conflicts == 0)
+        batch->deadline_us = batch->first->deadline_us += batch->router->now_us - batch->yielded_us;
+    batch->yielded_us = 0;
+}
+
+void router_attempt_advance(struct router_batch *batch)
+{
+    TORC_ASSERT(batch->pending == 0);
+    if (batch->failure.type != 0 || batch->overflows) {
+        fail(batch);
+        return;
+    }
+    if (batch->conflicts)
+        router_optimistic_remember(batch);
+    if (batch->conflicts || batch->is_displaced || batch->merged_into != NULL) {
+        router_attempt_free(batch);
+        return;
+    }
+    if (batch->phase == ROUTER_PHASE_DIRECT || batch->phase == ROUTER_PHASE_COMMITTING) {
+        end(batch, NULL);
+        return;
+    }
+    batch->pending = 1; /* An outcome may come at once, and must not make the batch ready yet. */
+    if (batch->phase == ROUTER_PHASE_FORMING)
+        begin(batch);
+    resume(batch);
+    bool only_settles = batch->phase == ROUTER_PHASE_DIRECT || batch->phase == ROUTER_PHASE_FORMING;
+    enum router_progress progress = only_settles ? ROUTER_DONE : router_optimistic_advance(batch);
+    if (progress == ROUTER_LEAVES) {
+        router_attempt_free(batch);
+    } else if (progress == ROUTER_YIELDS) {
+        batch->pending = 0;
+        batch->yielded_us = batch->router->now_us;
+        router_batch_list_append(&router_transactions_of(batch->router)->yielded, batch);
+    } else {
+        router_batch_settle(batch, NULL);
+    }
+}

@@ -1,0 +1,120 @@
+#include "router/transaction/batch.h"
+
+enum {
+    /* A batch yields after so many commands, or bytes of values. */
+    WORK_MAX = 512,
+    COPIED_MAX = 1 << 20,
+};
+
+void router_batch_list_append(struct router_batch_list *list, struct router_batch *batch)
+{
+    batch->next = NULL;
+    *(list->first != NULL ? &list->last->next : &list->first) = batch;
+    list->last = batch;
+}
+
+/* ---- Limits ---- */
+
+void router_batch_count_size(struct router_batch *batch, size_t size)
+{
+    struct router_connection *connection = batch->first->call->connection;
+    connection->transactions_size = connection->transactions_size - batch->counted_size + size;
+    batch->counted_size = size;
+}
+
+bool router_batch_overflows(struct router_batch *batch)
+{
+    struct router_connection *connection = batch->first->call->connection;
+    size_t size = batch->space.size;
+    if (size > batch->counted_size + BASE_BUILDER_KEEP_MAX) {
+        router_batch_count_size(batch, size);
+        router_connection_touch(batch->router, connection);
+    }
+    size_t replies =
+        batch->current == NULL
+            ? 0
+            : batch->current->reply.size + batch->current->deferred.size + batch->eval.reply.size;
+    size_t most = batch->router->config.transaction_size_max;
+    /* The memory of a closed connection is not counted, and nothing else would limit it. */
+    if (router_is_closed(connection))
+        most = batch->limits.value_size_max;
+    batch->overflows |=
+        batch->space.count > ROUTER_TRANSACTION_KEYS_MAX || size > most || replies > most;
+    return batch->overflows;
+}
+
+bool router_batch_is_spent(const struct router_batch *batch)
+{
+    return batch->work >= WORK_MAX || batch->space.copied >= COPIED_MAX;
+}
+
+bool router_batch_go_alone(struct router_batch *batch)
+{
+    router_transactions_of(batch->router)->changed |= !batch->current->is_slow;
+    batch->current->is_slow = true;
+    return batch->count == 1;
+}
+
+/* ---- Requests ---- */
+
+void router_batch_send(struct router_batch *batch, size_t op_count, uint32_t part)
+{
+    struct base_builder *ops = &router_transactions_of(batch->router)->ops;
+    const struct router_map *map = router_courier_map(batch->router->courier);
+    bool bounded = batch->phase == ROUTER_PHASE_DIRECT && map != NULL &&
+                   map->feature_level >= CLUSTER_LEVEL_DATABASES &&
+                   !wire_request_writes(&(struct wire_request){.ops = base_builder_bytes(ops)});
+    const struct router_courier_request request = {
+        .ops = base_builder_bytes(ops),
+        .op_count = (uint16_t)op_count,
+        .flags = bounded ? WIRE_REQUEST_BOUNDED : 0,
+        .deadline_us = batch->deadline_us,
+        .call = batch->first->call,
+        .part = part,
+    };
+    batch->overflows |= op_count > WIRE_OPS_MAX ||
+                        (batch->limits.request_size_max > 0 &&
+                         WIRE_REQUEST_HEADER_SIZE + ops->size > batch->limits.request_size_max);
+    if (!batch->overflows) {
+        batch->pending++;
+        batch->first->call->pending++;
+        router_courier_add_request(batch->router->courier, &request);
+    }
+    base_builder_clear(ops);
+}
+
+void router_batch_settle(struct router_batch *batch, const struct router_outcome *failure)
+{
+    if (failure != NULL && router_is_too_large(failure))
+        batch->overflows = true;
+    else if (failure != NULL && batch->failure.type == 0)
+        batch->failure = *failure;
+    if (batch->failure.type == ROUTER_UNKNOWN && batch->phase == ROUTER_PHASE_RESERVING)
+        batch->failure.type = ROUTER_NOTHING_DONE;
+    if (--batch->pending == 0)
+        router_batch_list_append(&router_transactions_of(batch->router)->ready, batch);
+}
+
+/* ---- Rows ---- */
+
+struct router_row *router_batch_row(struct router_batch *batch, uint8_t database,
+                                    struct base_bytes name, enum router_depth depth)
+{
+    if (name.size > router_key_size_max(&batch->limits))
+        return NULL;
+    struct router_row *row =
+        router_workspace_row(&batch->space, router_key_in(batch->router, database, name));
+    router_workspace_want(&batch->space, row,
+                          row->written && depth == ROUTER_DEPTH_VALUE ? ROUTER_DEPTH_NONE : depth);
+    return row;
+}
+
+const struct wire_result *router_batch_run(struct router_batch *batch, const struct router_row *row,
+                                           struct wire_op op)
+{
+    static const struct wire_result absent = {.kind = WIRE_RESULT_NIL};
+    if (row == NULL)
+        return &absent;
+    op.key = row->key;
+    return router_workspace_run(&batch->space, &op, batch->limits.value_size_max);
+}

@@ -1,0 +1,115 @@
+/*
+ * router/transaction/batch -- a batch, and what all ways of running it share: its requests, its limits
+ * and the rows of its workspace. attempt.c decides how it runs.
+ */
+#ifndef TORC_ROUTER_TRANSACTION_BATCH_H
+#define TORC_ROUTER_TRANSACTION_BATCH_H
+
+#include "router/command/key/executor.h"
+#include "router/script/script.h"
+#include "router/transaction/transaction.h"
+#include "router/transaction/workspace.h"
+
+enum router_phase {
+    ROUTER_PHASE_FORMING, /* Transactions may still join. */
+    ROUTER_PHASE_DIRECT,  /* Nodes run its operations. The later phases are for other batches. */
+    ROUTER_PHASE_RESERVING,
+    ROUTER_PHASE_RUNNING,
+    ROUTER_PHASE_COMMITTING,
+};
+
+/* The script that a batch runs now. */
+struct router_eval {
+    struct router_script *script; /* NULL: none. */
+    struct router_script_run *run;
+    struct router_script_step step; /* CALLS: that command has no reply yet. */
+    struct base_builder reply;
+    uint8_t database;
+    bool read_only, killed;
+    uint32_t slices;
+    uint64_t began_us, resumed_us, computed_us;
+};
+
+/* Transactions that run one after the other, and take effect by one request. */
+struct router_batch {
+    struct router *router;
+    struct router_transaction *first, *last;
+    size_t count, count_max, size;
+    struct router_batch *merged_into; /* While it is FORMING. */
+    enum router_phase phase;
+    unsigned traits;
+    struct wire_limits limits; /* As they were when it began. */
+    uint64_t began_us, deadline_us;
+    uint64_t yielded_us; /* Since when it lets others run. 0: it does not. */
+
+    size_t pending;                /* Requests and walks without an outcome. */
+    struct router_outcome failure; /* Type 0: none. */
+    bool conflicts;                /* Keys that it has read have changed. */
+    bool overflows;                /* It has too many keys or bytes. */
+    size_t
+        lacked_room; /* Not 0: it overflows only because the pool had no room for so many bytes. */
+    bool is_displaced; /* Its script has lost its place, so it must run again. */
+    uint64_t offsets;  /* DIRECT: the sum of the offsets at which it writes into values. */
+    struct router_results results; /* KEY_BY_KEY. */
+
+    struct router_workspace space;
+    size_t counted_size; /* Its part of transactions_size of the first transaction's connection. */
+    size_t pooled_size;  /* Its part of the pool. */
+    size_t read_count;
+    uint32_t reserve_ms, reserved_group; /* Groups up to that one were asked. */
+    struct router_transaction *current;
+    size_t statement; /* The next one of `current`. */
+    size_t work;      /* Commands that it has run since it last stopped. */
+    struct router_eval eval;
+    struct router_call *walk;
+    bool has_walked;
+    uint64_t walked_swaps; /* How often databases were swapped before its walks. */
+
+    struct router_batch *next; /* In the list of ready or of yielded batches. */
+};
+
+enum router_progress {
+    ROUTER_DONE,
+    ROUTER_WAITS,  /* For rows or a walk. Nothing has changed, and the same call comes again. */
+    ROUTER_YIELDS, /* Other clients come first, then the same call comes again. */
+    ROUTER_LEAVES, /* The present transaction must run alone, so the batch breaks up. */
+};
+
+/* One command that runs on the workspace of a batch. */
+struct router_execution {
+    struct router_batch *batch;
+    const struct router_statement *statement;
+    unsigned protocol;
+    struct base_builder *out;
+};
+
+void router_batch_list_append(struct router_batch_list *list, struct router_batch *batch);
+
+/* ---- Limits ---- */
+
+/* Counts so many bytes for the batch in the memory of its first transaction's connection. */
+void router_batch_count_size(struct router_batch *batch, size_t size);
+/* Sets `overflows` if the workspace or the replies have passed a limit, and returns it. */
+bool router_batch_overflows(struct router_batch *batch);
+/* Whether the batch has run for so long that it must yield. */
+bool router_batch_is_spent(const struct router_batch *batch);
+/* Marks the present transaction as slow. False: it must leave its batch. */
+bool router_batch_go_alone(struct router_batch *batch);
+
+/* ---- Requests ---- */
+
+/* Sends transactions->ops as one request, and empties it. Sets `overflows` if it is too large. */
+void router_batch_send(struct router_batch *batch, size_t op_count, uint32_t part);
+/* Counts a request or walk as ended. The last one makes the batch ready. `failure` may be NULL. */
+void router_batch_settle(struct router_batch *batch, const struct router_outcome *failure);
+
+/* ---- Rows ---- */
+
+/* Returns the wanted row of a client's key. NULL: the key is too long to exist. */
+struct router_row *router_batch_row(struct router_batch *batch, uint8_t database,
+                                    struct base_bytes name, enum router_depth depth);
+/* Runs an operation on such a row. */
+const struct wire_result *router_batch_run(struct router_batch *batch, const struct router_row *row,
+                                           struct wire_op op);
+
+#endif /* TORC_ROUTER_TRANSACTION_BATCH_H */

@@ -1,0 +1,263 @@
+#include "router/transaction/eval.h"
+
+#include "router/command/handlers.h"
+#include "router/command/local/local.h"
+#include "router/resp/number.h"
+#include "router/resp/reply.h"
+#include "router/transaction/execute.h"
+
+enum {
+    /* A script that stops more often, for a slice or for keys, leaves its batch. */
+    SLOW_FROM_SLICES = 32,
+    FIRST_KEY = 3,
+    RUNS_MAX = 1024, /* Each has an interpreter and a stack. Further scripts wait. */
+    LONG_WAIT_US = 100000,
+};
+
+void router_eval_end(struct router_batch *batch)
+{
+    struct router_eval *eval = &batch->eval;
+    router_transactions_of(batch->router)->run_count -= eval->run != NULL;
+    router_script_run_free(eval->run);
+    router_script_release(eval->script);
+    base_builder_clear(&eval->reply);
+    *eval = (struct router_eval){.reply = eval->reply};
+}
+
+/* ---- Beginning ---- */
+
+static const char *key_count_read(const struct router_statement *statement, int64_t *ret_count)
+{
+    if (!router_number_read(statement->args[2], ret_count))
+        return "ERR value is not an integer or out of range";
+    if (*ret_count > (int64_t)statement->arg_count - FIRST_KEY)
+        return "ERR Number of keys can't be greater than number of args";
+    return *ret_count < 0 ? "ERR Number of keys can't be negative" : NULL;
+}
+
+static bool fail(struct router *router, const char *text)
+{
+    base_builder_text(&router->scratch, text);
+    return false;
+}
+
+/* False: the error is in router->scratch. */
+static bool begin(const struct router_execution *execution)
+{
+    static const char missing[] = "NOSCRIPT No matching script. Please use EVAL.";
+    const struct router_statement *statement = execution->statement;
+    struct router *router = execution->batch->router;
+    struct router_scripts *scripts = router->command_state->scripts;
+    struct router_eval *eval = &execution->batch->eval;
+    bool by_sha = statement->command->script == ROUTER_SCRIPT_BY_SHA;
+    int64_t key_count;
+    const char *error = by_sha && statement->args[1].size != ROUTER_SCRIPT_SHA_SIZE
+                            ? missing
+                            : key_count_read(statement, &key_count);
+    router->scratch.size = 0;
+    if (error != NULL)
+        return fail(router, error);
+    eval->script = by_sha ? router_scripts_find(scripts, statement->args[1])
+                          : router_scripts_load(scripts, statement->args[1], &router->scratch);
+    if (eval->script == NULL)
+        return fail(router, by_sha ? missing : "");
+    eval->read_only = (statement->command->flags & ROUTER_FLAG_READONLY) != 0;
+    if (eval->read_only && router_script_access(eval->script) == ROUTER_SCRIPT_WRITES)
+        return fail(router, "ERR Can not execute a script with write flag using *_ro command.");
+    eval->read_only |= router_script_access(eval->script) == ROUTER_SCRIPT_NO_WRITES;
+    eval->database = statement->database;
+    eval->began_us = router->now_us;
+    eval->run = router_script_run_new(
+        eval->script, &(struct router_script_input){
+                          .words = statement->args + FIRST_KEY,
+                          .key_count = (size_t)key_count,
+                          .word_count = statement->arg_count - FIRST_KEY,
+                          .protocol = execution->protocol,
+                          .seed = (uint32_t)base_prng_next(&router->command_state->prng)});
+    router_transactions_of(router)->run_count++;
+    return true;
+}
+
+/* ---- The script's commands ---- */
+
+static const char *refusal_of(const struct router_eval *eval, const struct router_command *command)
+{
+    if (command == NULL)
+        return "ERR Unknown Redis command called from script";
+    if (!router_command_arity_fits(command, eval->step.arg_count))
+        return "ERR Wrong number of args calling Redis command from script";
+    if ((command->flags & ROUTER_FLAG_NOSCRIPT) != 0 || command->begin != NULL)
+        return "ERR This Redis command is not allowed from script";
+    if (eval->read_only && (command->flags & (ROUTER_FLAG_WRITE | ROUTER_FLAG_AFTER_COMMIT)) != 0)
+        return "ERR Write commands are not allowed from read-only scripts.";
+    return NULL;
+}
+
+/* The command sees the script's protocol and database, and SELECT changes only the script's. */
+static void call_local(struct router_batch *batch, const struct router_statement *statement)
+{
+    struct router_connection *connection = batch->current->call->connection;
+    unsigned protocol = connection->protocol;
+    uint8_t database = connection->database;
+    connection->protocol = batch->eval.step.protocol;
+    connection->database = batch->eval.database;
+    router_statement_run_local(batch->router, connection, statement, &batch->eval.reply);
+    batch->eval.database = connection->database;
+    connection->protocol = protocol;
+    connection->database = database;
+}
+
+static enum router_progress call(struct router_batch *batch)
+{
+    struct router_eval *eval = &batch->eval;
+    batch->router->scratch.size = 0;
+    const struct router_statement statement = {
+        .command = router_command_find_words(router_table(batch->router), eval->step.args,
+                                             eval->step.arg_count, &batch->router->scratch),
+        .args = eval->step.args,
+        .arg_count = eval->step.arg_count,
+        .database = eval->database,
+    };
+    const char *refusal = refusal_of(eval, statement.command);
+    if (refusal != NULL) {
+        router_reply_error(&eval->reply, refusal);
+    } else if ((statement.command->flags & ROUTER_FLAG_AFTER_COMMIT) != 0) {
+        router_execute_later(
+            &(struct router_execution){batch, &statement, eval->step.protocol, &eval->reply});
+    } else if (router_command_is_local(statement.command)) {
+        call_local(batch, &statement);
+    } else {
+        return router_execute(
+            &(struct router_execution){batch, &statement, eval->step.protocol, &eval->reply});
+    }
+    return ROUTER_DONE;
+}
+
+/* ---- Running ---- */
+
+/* Ends the whole transaction with an error, and without effect. The workspace cannot take back the
+ * writes of one transaction, so that needs a batch of its own. */
+static enum router_progress abandon(struct router_batch *batch, struct base_bytes reply)
+{
+    if (!router_batch_go_alone(batch))
+        return ROUTER_LEAVES;
+    batch->current->is_void = true;
+    batch->current->reply.size = 0;
+    base_builder_append(&batch->current->reply, reply);
+    if (batch->eval.killed) /* It must not run again, whatever has become of its keys. */
+        batch->read_count = batch->reserved_group = 0;
+    router_eval_end(batch);
+    return ROUTER_DONE;
+}
+
+static enum router_progress steps_run(const struct router_execution *execution)
+{
+    struct router_batch *batch = execution->batch;
+    struct router_eval *eval = &batch->eval;
+    do {
+        enum router_progress progress =
+            eval->step.state == ROUTER_SCRIPT_CALLS ? call(batch) : ROUTER_DONE;
+        if (progress != ROUTER_DONE)
+            return progress;
+        eval->step = router_script_run_step(eval->run, base_builder_bytes(&eval->reply));
+        batch->work++;
+        batch->space.copied += eval->reply.size;
+        base_builder_clear(&eval->reply);
+    } while (eval->step.state == ROUTER_SCRIPT_CALLS && !router_batch_is_spent(batch));
+    if (eval->step.state == ROUTER_SCRIPT_FAILED)
+        return abandon(batch, eval->step.reply);
+    if (eval->step.state != ROUTER_SCRIPT_ENDED)
+        return ROUTER_YIELDS;
+    base_builder_append(execution->out, eval->step.reply);
+    router_eval_end(batch);
+    return ROUTER_DONE;
+}
+
+/* Scripts share the processor, so RUNS_MAX endless ones would keep all others out for RUNS_MAX times the
+ * limit. While no place is free, the time since a script's beginning counts instead. */
+static bool is_out_of_time(const struct router *router, const struct router_eval *eval)
+{
+    bool by_age = router->config.script_clock_us == NULL ||
+                  router_transactions_of(router)->run_count == RUNS_MAX;
+    return (by_age ? router->now_us - eval->began_us : eval->computed_us) >
+           (uint64_t)router->config.script_time_max_ms * 1000;
+}
+
+bool router_eval_keeps_going(const struct router_batch *batch)
+{
+    const struct router *router = batch->router;
+    return batch->eval.slices > SLOW_FROM_SLICES &&
+           router->now_us - batch->eval.resumed_us <
+               (uint64_t)router->config.courier.request_timeout_ms * 1000 / 2;
+}
+
+/* Scripts that wait for a key that stays locked, or for a shard that is down, would take all places. So
+ * those that have waited long give up their places, and run again if their reads succeed. That happens to
+ * a transaction only once, so that scripts also end when all reads are slow. */
+static void waiters_displace(struct router *router)
+{
+    struct router_transactions *all = router_transactions_of(router);
+    if (router->now_us < all->displace_at_us)
+        return;
+    all->displace_at_us = router->now_us + LONG_WAIT_US / 4;
+    for (struct router_transaction *at = all->first; at != NULL; at = at->next) {
+        struct router_batch *batch = at->batch;
+        if (batch == NULL || batch->current != at || batch->eval.run == NULL ||
+            batch->eval.killed || batch->pending == 0 || batch->walk != NULL || at->was_displaced ||
+            router->now_us - batch->eval.resumed_us < LONG_WAIT_US)
+            continue;
+        batch->is_displaced = at->was_displaced = true;
+        router_eval_end(batch);
+    }
+}
+
+enum router_progress router_eval_run(const struct router_execution *execution)
+{
+    struct router_batch *batch = execution->batch;
+    struct router *router = batch->router;
+    struct router_eval *eval = &batch->eval;
+    if (eval->script == NULL && router_transactions_of(router)->run_count == RUNS_MAX)
+        waiters_displace(router);
+    if (eval->script == NULL && router_transactions_of(router)->run_count == RUNS_MAX)
+        return ROUTER_YIELDS;
+    if (eval->script == NULL && !begin(execution)) {
+        router_reply_error_bytes(execution->out, base_builder_bytes(&router->scratch));
+        router_eval_end(batch);
+        return ROUTER_DONE;
+    }
+    if (eval->killed)
+        return abandon(batch,
+                       base_bytes_text("-ERR Script killed by user with SCRIPT KILL...\r\n"));
+    if (is_out_of_time(router, eval))
+        return abandon(
+            batch, base_bytes_text("-BUSY Script ran for longer than the limit "
+                                   "busy-reply-threshold and was stopped: nothing was done\r\n"));
+    if (++eval->slices > SLOW_FROM_SLICES && !router_batch_go_alone(batch))
+        return ROUTER_LEAVES;
+    eval->resumed_us = router->now_us;
+    uint64_t (*clock_us)(void) = router->config.script_clock_us;
+    uint64_t from_us = clock_us != NULL ? clock_us() : 0;
+    enum router_progress progress = steps_run(execution);
+    if (clock_us != NULL && progress != ROUTER_DONE)
+        eval->computed_us += clock_us() - from_us;
+    return progress;
+}
+
+/* ---- SCRIPT KILL ---- */
+
+/* Many scripts are under way at any time. Only those that have been slow for a while are meant. */
+void router_local_script_kill(struct router_local *local)
+{
+    enum { AGE_MIN_US = 1000000 };
+    bool any = false;
+    for (struct router_transaction *at = router_transactions_of(local->router)->first; at != NULL;
+         at = at->next) {
+        if (at->is_slow && at->batch != NULL && at->batch->eval.script != NULL &&
+            local->router->now_us - at->batch->eval.began_us >= AGE_MIN_US)
+            any = at->batch->eval.killed = true;
+    }
+    if (any)
+        router_local_ok(local);
+    else
+        router_local_fail(local, "NOTBUSY No scripts in execution right now.");
+}

@@ -1,0 +1,200 @@
+#include "router/transaction/execute.h"
+
+#include "router/command/computation.h"
+#include "router/command/local/pubsub.h"
+#include "router/resp/reply.h"
+#include "router/transaction/transaction_int.h"
+
+/* ---- Commands with an operation for each key ---- */
+
+/* An expiry needs the clock of the key's group. One of the last rows may have it, which saves a read. */
+static void clock_borrow(struct router_batch *batch, struct base_bytes key)
+{
+    enum { ROWS_MAX = 64 };
+    const struct router_courier *courier = batch->router->courier;
+    struct router_row *row = router_workspace_row(&batch->space, key);
+    for (size_t i = 1;
+         i <= ROWS_MAX && i <= row->index && row->clock == 0 && router_courier_map(courier) != NULL;
+         i++) {
+        const struct router_row *other = batch->space.rows[row->index - i];
+        if (other->clock != 0 &&
+            router_courier_key_group(courier, other->key) == router_courier_key_group(courier, key))
+            row->clock = other->clock;
+    }
+}
+
+static struct router_steps steps_of(const struct router_batch *batch,
+                                    const struct router_statement *statement,
+                                    const struct router_plan *plan)
+{
+    return (struct router_steps){batch->router, plan, statement->args, statement->database, 0};
+}
+
+/* Whether the step is about a key that a COMPUTED command writes without reading it. */
+static bool is_only_written(const struct router_statement *statement,
+                            const struct router_step *step)
+{
+    const struct router_computation *computation = statement->command->computation;
+    return step->key_index == 0 && computation != NULL && computation->only_writes_first;
+}
+
+static void plan_want(struct router_batch *batch, const struct router_statement *statement,
+                      const struct router_plan *plan)
+{
+    struct router_steps steps = steps_of(batch, statement, plan);
+    struct router_step step;
+    while (router_steps_next(&steps, &step) && !router_batch_overflows(batch)) {
+        if (step.known != NULL || is_only_written(statement, &step))
+            continue;
+        if (step.op.expiry_mode >= WIRE_EXPIRY_RELATIVE)
+            clock_borrow(batch, step.op.key);
+        router_workspace_want_for(&batch->space, &step.op);
+    }
+}
+
+static const struct wire_result *step_run(struct router_batch *batch,
+                                          const struct router_step *step)
+{
+    return step->known != NULL
+               ? step->known
+               : router_workspace_run(&batch->space, &step->op, batch->limits.value_size_max);
+}
+
+static void plan_run(const struct router_execution *execution, const struct router_plan *plan)
+{
+    struct router_batch *batch = execution->batch;
+    struct router_steps steps = steps_of(batch, execution->statement, plan);
+    struct router_results results;
+    struct router_step step;
+    router_results_init(&results, execution->statement->command, plan, execution->protocol);
+    while (router_steps_next(&steps, &step) && !router_batch_overflows(batch)) {
+        if (step.known == NULL && step.op.type == WIRE_OP_CHECK &&
+            !router_workspace_holds(&batch->space, &step.op)) {
+            router_results_decline(execution->out);
+            return;
+        }
+        const struct wire_result *result = step_run(batch, &step);
+        router_results_add(&results, result, step.known != NULL ? 0 : batch->space.run.clock,
+                           execution->out);
+    }
+}
+
+/* ---- Commands that compute something of whole values ---- */
+
+static struct router_row *first_row(const struct router_execution *execution,
+                                    const struct router_plan *plan)
+{
+    const struct router_statement *statement = execution->statement;
+    return router_batch_row(execution->batch, statement->database,
+                            router_plan_op(plan, statement->args, 0).key, ROUTER_DEPTH_NONE);
+}
+
+static void computation_run(const struct router_execution *execution,
+                            const struct router_plan *plan)
+{
+    const struct router_statement *statement = execution->statement;
+    const struct router_computation *computation = statement->command->computation;
+    struct router_batch *batch = execution->batch;
+    struct base_builder empty = base_builder_empty(batch->router->allocator);
+    struct router_computing computing = {.args = statement->args,
+                                         .arg_count = statement->arg_count,
+                                         .protocol = execution->protocol,
+                                         .value_size_max = batch->limits.value_size_max,
+                                         .value = empty,
+                                         .second = empty,
+                                         .reply = empty};
+    bool in_place = computation->take == NULL;
+    struct router_row *lender = in_place ? first_row(execution, plan) : NULL;
+    if (lender != NULL)
+        computing.value = router_workspace_lend(&batch->space, lender);
+    struct router_steps steps = steps_of(batch, statement, plan);
+    for (struct router_step step; !in_place && router_steps_next(&steps, &step);) {
+        if (is_only_written(statement, &step))
+            continue;
+        const struct wire_result *source = step_run(batch, &step);
+        batch->overflows |= batch->space.copied > batch->router->config.transaction_size_max;
+        if (batch->overflows) /* A source counts each time that it is named. */
+            break;
+        computation->take(&computing, step.key_index - computation->only_writes_first,
+                          source->bytes);
+        computing.any_taken = true;
+    }
+    enum router_computed computed = computation->compute(&computing);
+    if (lender != NULL) {
+        router_workspace_take_back(&batch->space, lender, computing.value,
+                                   computed == ROUTER_COMPUTED_WRITE);
+        computing.value = empty;
+    } else if (computed == ROUTER_COMPUTED_WRITE && computing.value.size == 0) {
+        router_workspace_erase(first_row(execution, plan));
+    } else if (computed == ROUTER_COMPUTED_WRITE) {
+        (void)router_batch_run(
+            batch, first_row(execution, plan),
+            (struct wire_op){.type = WIRE_OP_PUT, .value = base_builder_bytes(&computing.value)});
+    }
+    if (computed == ROUTER_COMPUTED_TOO_LARGE)
+        router_reply_error(execution->out,
+                           "ERR value would be larger than the limit value_size_max");
+    else
+        base_builder_append(execution->out, base_builder_bytes(&computing.reply));
+    batch->space.copied += computing.value.size * computing.second.size; /* The work of LCS. */
+    base_builder_fini(&computing.value);
+    base_builder_fini(&computing.second);
+    base_builder_fini(&computing.reply);
+}
+
+/* ---- All commands ---- */
+
+void router_execute_want(struct router_batch *batch, const struct router_statement *statement)
+{
+    struct router_plan plan;
+    if (statement->command->script != ROUTER_NO_SCRIPT) {
+        struct router_key_words keys =
+            router_command_keys(statement->command, statement->args, statement->arg_count);
+        for (size_t i = 0; i < keys.count && !router_batch_overflows(batch); i++)
+            (void)router_batch_row(batch, statement->database, statement->args[keys.first + i],
+                                   ROUTER_DEPTH_VALUE);
+    } else if (router_plan_function_of(statement->command) != NULL &&
+               router_statement_plan(batch->router, statement, &batch->limits, &plan)) {
+        plan_want(batch, statement, &plan);
+    }
+}
+
+enum router_progress router_execute(const struct router_execution *execution)
+{
+    const struct router_statement *statement = execution->statement;
+    struct router_batch *batch = execution->batch;
+    struct router_plan plan;
+    if (statement->command->walk != NULL)
+        return router_listing_run(execution);
+    if (statement->command->atomic != NULL) {
+        statement->command->atomic(execution);
+        return batch->space.wanted == NULL ? ROUTER_DONE : ROUTER_WAITS;
+    }
+    if (!router_statement_plan(batch->router, statement, &batch->limits, &plan)) {
+        router_reply_error_bytes(execution->out, base_builder_bytes(&batch->router->scratch));
+        return ROUTER_DONE;
+    }
+    plan_want(batch, statement, &plan);
+    if (batch->space.wanted != NULL || batch->overflows)
+        return ROUTER_WAITS;
+    if (statement->command->computation != NULL)
+        computation_run(execution, &plan);
+    else
+        plan_run(execution, &plan);
+    batch->work += plan.op_count - 1;
+    return batch->overflows ? ROUTER_WAITS : ROUTER_DONE;
+}
+
+void router_execute_later(const struct router_execution *execution)
+{
+    const struct router_statement *statement = execution->statement;
+    struct router_batch *batch = execution->batch;
+    if (!router_pubsub_fits(statement->args[1], statement->args[2])) { /* It only fails. */
+        router_statement_run_local(batch->router, batch->current->call->connection, statement,
+                                   execution->out);
+        return;
+    }
+    router_statement_append(router_table(batch->router), &batch->current->deferred, statement);
+    router_reply_integer(execution->out,
+                         (int64_t)router_pubsub_receivers(batch->router, statement->args[1]));
+}

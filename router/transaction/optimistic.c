@@ -1,0 +1,335 @@
+/*
+ * router/transaction/optimistic -- runs a batch on the router, and commits it on condition that
+ * what it has read is unchanged (Kung and Robinson, On Optimistic Methods for Concurrency Control, 1981).
+ *
+ *     (reserve) ──▶ read ──▶ run commands ──▶ CHECKs and writes ──▶ replies
+ *         ▲          ▲──── a key is missing ┘        │
+ *         └────────────── a check has failed ────────┘
+ *
+ * The reads are of different instants, so a run may see a state that never was. But nothing of a run
+ * leaves the router before the checks have held, not even its error.
+ */
+#include "router/transaction/transaction_int.h"
+
+#include "base/hlc.h"
+#include "base/mutant.h"
+#include "router/transaction/eval.h"
+#include "router/transaction/execute.h"
+#include "router/transaction/pool.h"
+
+enum {
+    READS_MAX = 1024, /* Under way at once. */
+    RESERVE_MS_MAX = 1000,
+    RESERVE_MS_MIN = 50,
+};
+
+/* Only a value from before the limits were lowered can be so large. */
+static const struct router_outcome value_too_large = {
+    .type = ROUTER_REFUSED,
+    .status = TORC_TOO_LARGE,
+    .reason = "a stored value is larger than the limit value_size_max, and nothing was done; "
+              "`torc-admin limits` raises the limit",
+};
+
+static struct base_builder *ops_of(const struct router_batch *batch)
+{
+    return &router_transactions_of(batch->router)->ops;
+}
+
+static struct wire_op read_op(const struct router_row *row)
+{
+    return (struct wire_op){.type = row->wanted == ROUTER_DEPTH_VALUE ? WIRE_OP_GET : WIRE_OP_STAT,
+                            .key = row->key};
+}
+
+/* ---- Before the run ---- */
+
+static void want_all(struct router_batch *batch, const struct base_builder *ops)
+{
+    struct wire_op op;
+    for (size_t cursor = 0; router_ops_next(ops, &cursor, &op);)
+        router_workspace_want(&batch->space, router_workspace_row(&batch->space, op.key),
+                              op.type == WIRE_OP_GET ? ROUTER_DEPTH_VALUE : ROUTER_DEPTH_STAT);
+}
+
+void router_optimistic_begin(struct router_batch *batch)
+{
+    batch->current = batch->first;
+    for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
+        want_all(batch, &at->watches);
+        want_all(batch, &at->last_keys);
+        for (size_t i = 0; i < at->statements.count && !router_batch_overflows(batch); i++)
+            router_execute_want(batch, &at->statements.list[i]);
+        uint32_t ms = RESERVE_MS_MIN + (uint32_t)(2 * at->last_us / 1000);
+        if (at->conflicts >= ROUTER_RESERVE_FROM_CONFLICTS && ms > batch->reserve_ms)
+            batch->reserve_ms = ms < RESERVE_MS_MAX ? ms : RESERVE_MS_MAX;
+    }
+    batch->phase = batch->reserve_ms > 0 ? ROUTER_PHASE_RESERVING : ROUTER_PHASE_RUNNING;
+}
+
+/* Reserves the wanted keys of the next group. All routers go by ascending groups, so they do not wait
+ * for each other in a circle. False: there is no further group. */
+static bool reserve_next(struct router_batch *batch)
+{
+    const struct router_courier *courier = batch->router->courier;
+    const struct router_map *map = router_courier_map(courier);
+    uint32_t next = UINT32_MAX;
+    size_t count = 0;
+    if (map == NULL || map->feature_level < CLUSTER_LEVEL_DATABASES)
+        return false;
+    for (struct router_row *row = batch->space.wanted; row != NULL; row = row->next_wanted) {
+        uint32_t group = router_courier_key_group(courier, row->key);
+        if (group <= batch->reserved_group || group > next)
+            continue;
+        if (group < next)
+            ops_of(batch)->size = count = 0;
+        next = group;
+        row->observed = true; /* Its check ends the reservation. */
+        router_ops_append(
+            ops_of(batch),
+            &(struct wire_op){.type = WIRE_OP_RESERVE, .b = batch->reserve_ms, .key = row->key});
+        count++;
+    }
+    if (count == 0)
+        return false;
+    batch->reserved_group = next;
+    batch->router->stats.reservations++;
+    router_batch_send(batch, count, 0 /* part */);
+    return true;
+}
+
+static void read_wanted(struct router_batch *batch)
+{
+    for (int i = 0; i++ < READS_MAX && batch->space.wanted != NULL;
+         batch->space.wanted = batch->space.wanted->next_wanted) {
+        struct wire_op op = read_op(batch->space.wanted);
+        router_ops_append(ops_of(batch), &op);
+        batch->read_count++;
+        router_batch_send(batch, 1 /* operation */, batch->space.wanted->index);
+    }
+}
+
+static bool wants_group_without_leader(const struct router_batch *batch)
+{
+    const struct router_courier *courier = batch->router->courier;
+    const struct router_row *row = router_courier_map(courier) == NULL ? NULL : batch->space.wanted;
+    while (row != NULL &&
+           !router_courier_seeks_leader(courier, router_courier_key_group(courier, row->key)))
+        row = row->next_wanted;
+    return row != NULL;
+}
+
+/* ---- The run ---- */
+
+/* Gets the next encoded CHECK of a transaction's watches. False: there is none. */
+static bool watch_next(const struct router_transaction *transaction, size_t *cursor,
+                       struct base_bytes *ret_watch)
+{
+    size_t at = *cursor;
+    if (!router_ops_next(&transaction->watches, cursor, &(struct wire_op){0}))
+        return false;
+    *ret_watch = base_bytes_of(transaction->watches.data + at, *cursor - at);
+    return true;
+}
+
+static bool watches_hold(struct router_batch *batch)
+{
+    struct base_bytes watch;
+    if (batch->current->watch_failed)
+        return false;
+    for (size_t cursor = 0; watch_next(batch->current, &cursor, &watch);) {
+        if (!router_workspace_is_as_watched(&batch->space, watch))
+            return false;
+    }
+    for (size_t cursor = 0;
+         watch_next(batch->current, &cursor, &watch) && !TORC_MUTANT(WATCH_NOT_COMMITTED);) {
+        router_workspace_watch(&batch->space, watch);
+        batch->read_count++; /* WATCH has read the key, too. */
+    }
+    return true;
+}
+
+static enum router_progress statement_run(struct router_batch *batch,
+                                          const struct router_statement *statement)
+{
+    struct router_transaction *transaction = batch->current;
+    const struct router_command *command = statement->command;
+    const struct router_execution execution = {batch, statement, statement->protocol,
+                                               &transaction->reply};
+    if (command->script != ROUTER_NO_SCRIPT)
+        return router_eval_run(&execution);
+    if ((command->flags & ROUTER_FLAG_AFTER_COMMIT) != 0) /* In order with those of scripts. */
+        router_execute_later(&execution);
+    if (!router_command_is_local(command))
+        return router_execute(&execution);
+    if ((command->flags & ROUTER_FLAG_REPEATABLE) != 0)
+        router_statement_run_local(batch->router, transaction->call->connection, statement,
+                                   execution.out);
+    return ROUTER_DONE;
+}
+
+static enum router_progress transaction_run(struct router_batch *batch)
+{
+    struct router_transaction *transaction = batch->current;
+    if (batch->statement == 0 && batch->eval.script == NULL && batch->walk == NULL &&
+        !watches_hold(batch))
+        router_transaction_decline(transaction);
+    for (; !transaction->is_void && batch->statement < transaction->statements.count;
+         batch->statement++) {
+        struct router_statement *statement = &transaction->statements.list[batch->statement];
+        if (router_batch_overflows(batch))
+            return ROUTER_WAITS;
+        enum router_progress progress =
+            router_batch_is_spent(batch) ? ROUTER_YIELDS : statement_run(batch, statement);
+        if (progress != ROUTER_DONE)
+            return progress;
+        statement->reply_end = transaction->reply.size;
+        batch->work++;
+    }
+    return ROUTER_DONE;
+}
+
+/* ---- The commit ---- */
+
+/* A walk leaves no versions to check, so the commit checks that no databases were swapped since. That
+ * CHECK takes a key that the commit has anyway. Returns the number of operations. */
+static size_t walks_check(const struct router_batch *batch, struct base_builder *ops)
+{
+    if (!batch->has_walked || !router_nodes_watch(batch->router))
+        return 0;
+    for (size_t i = 0; i < batch->space.count; i++) {
+        const struct router_row *row = batch->space.rows[i];
+        if (!row->observed && !row->written)
+            continue;
+        router_ops_append(ops, &(struct wire_op){.type = WIRE_OP_CHECK,
+                                                 .flags = WIRE_OP_WATCH,
+                                                 .b = batch->walked_swaps,
+                                                 .key = row->key});
+        return 1;
+    }
+    return 0;
+}
+
+static bool writes_too_large_value(const struct router_batch *batch)
+{
+    if (batch->limits.request_size_max == 0 || (batch->count == 1 && batch->first->is_void))
+        return false;
+    for (size_t i = 0; i < batch->space.count; i++) {
+        const struct router_row *row = batch->space.rows[i];
+        if (row->written && row->now.value.size > batch->limits.value_size_max)
+            return true;
+    }
+    return false;
+}
+
+static void commit(struct router_batch *batch)
+{
+    struct base_builder *ops = ops_of(batch);
+    size_t checks = router_workspace_checks(&batch->space, ops), writes = 0;
+    checks += walks_check(batch, ops);
+    batch->phase = ROUTER_PHASE_COMMITTING;
+    if (batch->count > 1 || !batch->first->is_void)
+        writes = router_workspace_writes(&batch->space, ops);
+    if (writes == 0 && batch->reserved_group != 0) { /* Only a write ends reservations. */
+        struct wire_op op = wire_op_empty_write(batch->space.rows[0]->key);
+        router_ops_append(ops, &op);
+        writes++;
+    }
+    /* A single read is of one instant by itself. */
+    if (writes > 0 || (checks > 0 && batch->read_count > 1 && !TORC_MUTANT(READ_ONLY_UNCHECKED)))
+        router_batch_send(batch, checks + writes, 0 /* part */);
+    base_builder_clear(ops);
+}
+
+enum router_progress router_optimistic_advance(struct router_batch *batch)
+{
+    if (batch->phase == ROUTER_PHASE_RESERVING && reserve_next(batch))
+        return ROUTER_WAITS;
+    enum router_progress progress = batch->space.wanted == NULL ? ROUTER_DONE : ROUTER_WAITS;
+    batch->phase = ROUTER_PHASE_RUNNING;
+    batch->work = batch->space.copied = 0;
+    while (progress == ROUTER_DONE && batch->current != NULL &&
+           (progress = transaction_run(batch)) == ROUTER_DONE) {
+        batch->space.size += batch->count > 1 ? batch->current->reply.size : 0;
+        batch->current = batch->current->next_in_batch;
+        batch->statement = 0;
+    }
+    if (progress == ROUTER_WAITS && batch->count > 1 && wants_group_without_leader(batch) &&
+        !router_batch_go_alone(batch))
+        return ROUTER_LEAVES;
+    if (progress != ROUTER_LEAVES && !router_pool_holds(batch))
+        return ROUTER_WAITS;
+    if (progress == ROUTER_DONE && writes_too_large_value(batch))
+        batch->failure = value_too_large;
+    else if (progress == ROUTER_DONE)
+        commit(batch);
+    else if (progress == ROUTER_WAITS && !router_batch_overflows(batch))
+        read_wanted(batch);
+    return progress;
+}
+
+/* Has all transactions claim the key whose check has failed. They may not have declared it. If that was
+ * the check of a WATCH, the next run of its transaction must decline: the row may look unchanged. */
+static void conflict_take(struct router_batch *batch, uint64_t check)
+{
+    batch->conflicts = true;
+    for (size_t i = 0; i < batch->space.count; i++) {
+        const struct router_row *row = batch->space.rows[i];
+        struct base_bytes watch;
+        if (!row->observed || check-- != 0)
+            continue;
+        for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
+            router_transaction_claim(batch->router, at, row->key);
+            for (size_t cursor = 0; watch_next(at, &cursor, &watch);)
+                at->watch_failed |= base_bytes_equal(watch, row->watch);
+        }
+    }
+}
+
+/* Commands and the commit give expiries in Unix time. So the times of a group whose clock is ahead
+ * become Unix time before a command sees them. Returns what router_workspace_fill does. */
+static bool row_fill(struct router_batch *batch, struct router_row *row, struct wire_result result,
+                     uint64_t clock)
+{
+    uint64_t ahead_ms = router_courier_clock_ahead_ms(batch->router->courier, row->key);
+    uint64_t ahead = base_hlc_from_ms(ahead_ms);
+    result.number = base_hlc_expiry_to_unix(result.number, ahead_ms);
+    return router_workspace_fill(&batch->space, row, &result,
+                                 ahead < clock ? clock - ahead : clock);
+}
+
+void router_optimistic_answered(struct router_batch *batch, uint32_t part,
+                                const struct wire_answer *answer)
+{
+    struct wire_result result;
+    if (batch->phase == ROUTER_PHASE_COMMITTING && answer->status == WIRE_CHECK_FAILED)
+        conflict_take(batch, answer->detail);
+    if (batch->phase != ROUTER_PHASE_RUNNING || router_batch_overflows(batch))
+        return;
+    bool has_result = wire_result_next(answer, &(size_t){0}, &result);
+    if (has_result && result.kind != WIRE_RESULT_ERROR)
+        batch->conflicts |= !row_fill(batch, batch->space.rows[part], result, answer->clock);
+    else if (has_result && result.error == WIRE_ERROR_TOO_LARGE)
+        batch->failure = value_too_large;
+    else
+        batch->failure = (struct router_outcome){.type = ROUTER_REFUSED, .status = TORC_MALFORMED};
+    (void)router_pool_holds(batch);
+}
+
+void router_optimistic_remember(struct router_batch *batch)
+{
+    batch->router->stats.conflicts++;
+    for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
+        at->takes_turns = true;
+        at->conflicts++;
+        at->last_us = batch->router->now_us - batch->began_us;
+        at->last_keys.size = 0;
+    }
+    for (size_t i = 0; i < batch->space.count; i++) {
+        const struct router_row *row = batch->space.rows[i];
+        struct wire_op op = read_op(row);
+        if (row->observed ||
+            (row->written && batch->first->conflicts >= ROUTER_RESERVE_FROM_CONFLICTS))
+            router_ops_append(&batch->first->last_keys, &op);
+    }
+}

@@ -1,0 +1,308 @@
+#include "router/transaction/scheduler.h"
+
+#include "base/assert.h"
+#include "base/hash.h"
+#include "base/mutant.h"
+#include "router/transaction/pool.h"
+#include "router/transaction/transaction_int.h"
+
+enum {
+    CLAIM_US = 100000,
+    COMPANY_BATCHES_MAX = 2,
+    YIELDED_PER_TURN = 2, /* However many scripts never end, a turn runs only so many slices. */
+};
+
+/* A place in the table of claims, which each pass builds anew. */
+struct router_claimed {
+    uint64_t hash;              /* 0: the place is free. */
+    bool blocked;               /* By a batch that runs, or by a transaction that waits. */
+    struct router_batch *batch; /* It is forming. */
+    uint32_t running; /* For a set of groups: batches of plain writes to it that are under way. */
+};
+
+struct places {
+    struct router_claimed *at[ROUTER_CLAIMS_MAX + 1];
+    size_t count;
+};
+
+struct router_transactions *router_transactions_new(const struct base_allocator *allocator)
+{
+    struct router_transactions *all = base_alloc_zero(allocator, sizeof(*all));
+    all->lapse_at_us = UINT64_MAX;
+    all->ops = base_builder_empty(allocator);
+    return all;
+}
+
+void router_transactions_free(const struct base_allocator *allocator,
+                              struct router_transactions *all)
+{
+    base_builder_fini(&all->ops);
+    base_array_free(allocator, all->claimed, &all->claimed_capacity, sizeof(*all->claimed));
+    base_free(allocator, all, sizeof(*all));
+}
+
+static struct router_batch *list_take(struct router_batch_list *list)
+{
+    struct router_batch *batch = list->first;
+    list->first = batch->next;
+    return batch;
+}
+
+/* ---- New transactions ---- */
+
+static void transaction_free(struct router *router, void *work)
+{
+    struct router_transaction *transaction = work;
+    if (transaction->batch != NULL) /* The router is being freed. */
+        router_attempt_free(transaction->batch);
+    router_transaction_free(router, transaction);
+}
+
+static size_t transaction_size(const void *work)
+{
+    const struct router_transaction *transaction = work;
+    return transaction->reply.capacity + transaction->deferred.capacity;
+}
+
+void router_transaction_begin(struct router *router, struct router_connection *connection,
+                              const struct router_command *command, bool is_exec)
+{
+    static const struct router_call_type type = {router_attempt_done, transaction_free,
+                                                 transaction_size};
+    router_transaction_new(router, connection, command, is_exec, &type);
+}
+
+enum router_begun router_transaction_of_command(struct router *router,
+                                                struct router_connection *connection,
+                                                const struct router_command *command)
+{
+    const struct router_resp *resp = &connection->resp;
+    TORC_ASSERT(connection->queued.size == 0);
+    router_statement_append(router_table(router), &connection->queued,
+                            &(struct router_statement){.command = command,
+                                                       .args = resp->args,
+                                                       .arg_count = resp->arg_count,
+                                                       .database = connection->database});
+    router_transaction_begin(router, connection, command, false /* is_exec */);
+    return ROUTER_BEGUN_CALL;
+}
+
+/* ---- Claims ---- */
+
+static struct router_claimed *place_of(struct router_claimed *table, size_t size, uint64_t hash)
+{
+    size_t at = (size_t)(hash >> 32) & (size - 1);
+    while (table[at].hash != 0 && table[at].hash != (hash | 1))
+        at = (at + 1) & (size - 1);
+    table[at].hash = hash | 1;
+    return &table[at];
+}
+
+static void places_find(struct router_transactions *all, size_t table_size,
+                        const struct router_transaction *transaction, bool with_keys,
+                        struct places *places)
+{
+    uint64_t id = transaction->call->connection->id;
+    places->count = 0;
+    if (!TORC_MUTANT(CONNECTION_UNCLAIMED))
+        places->at[places->count++] =
+            place_of(all->claimed, table_size, id * UINT64_C(0x9e3779b97f4a7c15));
+    for (size_t i = 0; with_keys && i < transaction->claim_count; i++)
+        places->at[places->count++] =
+            place_of(all->claimed, table_size, transaction->claims[i].hash);
+}
+
+static void places_block(const struct places *places)
+{
+    for (size_t i = 0; i < places->count; i++)
+        places->at[i]->blocked = true;
+}
+
+/* A slow transaction holds up no other, until its conflicts show that it would starve. */
+static bool claims_keys(const struct router *router, const struct router_transaction *transaction)
+{
+    return transaction->takes_turns &&
+           (!transaction->is_slow || transaction->conflicts >= ROUTER_RESERVE_FROM_CONFLICTS) &&
+           !router_transaction_lacks_leader(router, transaction);
+}
+
+/* ---- Batches ---- */
+
+/* Moves the transactions of `from` behind those of `to`. */
+static void merge(struct router_batch *to, struct router_batch *from)
+{
+    to->last->next_in_batch = from->first;
+    to->last = from->last;
+    to->count += from->count;
+    to->size += from->size;
+    to->count_max = from->count_max < to->count_max ? from->count_max : to->count_max;
+    from->first = NULL;
+    from->merged_into = to;
+}
+
+static bool has_room(const struct router_batch *batch, size_t count, size_t count_max, size_t size)
+{
+    return batch->count + count <= batch->count_max && batch->count + count <= count_max &&
+           batch->size + size <= ROUTER_BATCH_SIZE_MAX;
+}
+
+/* Finds the batch that has the earlier claims, and merges several into one. False: the transaction
+ * has to wait. */
+static bool batch_find(const struct places *places, struct router_batch **ret_batch)
+{
+    struct router_batch *found = NULL;
+    for (size_t i = 0; i < places->count; i++) {
+        if (places->at[i]->blocked)
+            return false;
+    }
+    for (size_t i = 0; i < places->count; i++) {
+        struct router_batch *batch = places->at[i]->batch;
+        while (batch != NULL && batch->merged_into != NULL)
+            batch = batch->merged_into;
+        if (found == NULL)
+            found = batch;
+        if (batch == NULL || batch == found)
+            continue;
+        if (!has_room(found, batch->count, batch->count_max, batch->size))
+            return false;
+        merge(found, batch);
+    }
+    *ret_batch = found;
+    return true;
+}
+
+/* Two-phase commit costs much more than the writes in it. So plain writes to the same groups share a
+ * batch, and wait for each other while COMPANY_BATCHES_MAX are under way. NULL: it is no such transaction. */
+static struct router_claimed *company_of(struct router_transactions *all, size_t table_size,
+                                         const struct router_transaction *transaction)
+{
+    uint64_t hash = 0;
+    if (transaction->traits != ROUTER_WRITES || !transaction->takes_turns ||
+        transaction->claim_count == ROUTER_CLAIMS_MAX)
+        return NULL;
+    for (size_t i = 0; i < transaction->claim_count; i++) {
+        const uint32_t *group = &transaction->claims[i].group;
+        size_t first = 0;
+        while (transaction->claims[first].group != *group)
+            first++;
+        hash += first == i ? base_hash(base_bytes_of(group, sizeof(*group))) : 0;
+    }
+    return place_of(all->claimed, table_size, hash);
+}
+
+/* Puts a waiting transaction into a batch. False: it goes on waiting. */
+static bool join(struct router *router, size_t table_size, struct router_transaction *transaction)
+{
+    struct router_transactions *all = router_transactions_of(router);
+    bool alone = transaction->is_slow || transaction->room > 0 ||
+                 router_transaction_lacks_leader(router, transaction);
+    size_t count_max = alone ? 1 : transaction->batch_count_max,
+           size = transaction->statements.bytes.size;
+    struct router_batch *batch;
+    struct places places;
+    bool is_admitted = router_pool_admits(router, transaction);
+    places_find(all, table_size, transaction, is_admitted && claims_keys(router, transaction),
+                &places);
+    if (!is_admitted || !batch_find(&places, &batch) ||
+        (batch != NULL && !has_room(batch, 1, count_max, size))) {
+        /* A transaction may wait long for its own pipeline, so then it holds up no other client. */
+        if (!places.at[0]->blocked)
+            places_block(&places);
+        return false;
+    }
+    struct router_claimed *company =
+        batch == NULL && !alone ? company_of(all, table_size, transaction) : NULL;
+    if (company != NULL && company->running >= COMPANY_BATCHES_MAX) {
+        places_block(&places);
+        return false;
+    }
+    if (company != NULL && company->batch != NULL && company->batch->merged_into == NULL &&
+        has_room(company->batch, 1, count_max, size))
+        batch = company->batch;
+    if (batch == NULL) {
+        batch = base_alloc(router->allocator, sizeof(*batch));
+        *batch = (struct router_batch){.router = router,
+                                       .count_max = count_max,
+                                       .space.allocator = router->allocator,
+                                       .eval.reply = base_builder_empty(router->allocator)};
+        router_pool_enter(batch, transaction);
+        router_batch_list_append(&all->ready, batch);
+    }
+    if (company != NULL)
+        company->batch = batch;
+    *(batch->first != NULL ? &batch->last->next_in_batch : &batch->first) = transaction;
+    batch->last = transaction;
+    batch->count++;
+    batch->size += size;
+    batch->count_max = count_max < batch->count_max ? count_max : batch->count_max;
+    transaction->next_in_batch = NULL;
+    for (size_t i = 0; i < places.count; i++)
+        places.at[i]->batch = batch;
+    return true;
+}
+
+static void form_batches(struct router *router)
+{
+    struct router_transactions *all = router_transactions_of(router);
+    size_t claims = 0, table_size = 4, waiting = 0;
+    uint64_t lapse_at_us = router->now_us + CLAIM_US;
+    struct router_transaction *at;
+    all->changed = false;
+    all->lapse_at_us = UINT64_MAX;
+    for (at = all->first; at != NULL; at = at->next) {
+        claims += at->claim_count + 2;
+        waiting += at->batch == NULL;
+    }
+    if (waiting == 0)
+        return;
+    while (table_size < 2 * claims)
+        table_size *= 2;
+    all->claimed = base_array_reserve(router->allocator, all->claimed, &all->claimed_capacity,
+                                      table_size, sizeof(*all->claimed));
+    memset(all->claimed, 0, table_size * sizeof(*all->claimed));
+    for (at = all->first; at != NULL; at = at->next) {
+        struct places places;
+        if (at->batch == NULL)
+            continue;
+        uint64_t until_us = at->batch->began_us + CLAIM_US + (uint64_t)at->batch->reserve_ms * 1000;
+        bool holds = router->now_us < until_us && claims_keys(router, at);
+        lapse_at_us = holds && until_us < lapse_at_us ? until_us : lapse_at_us;
+        struct router_claimed *company =
+            holds && at == at->batch->first ? company_of(all, table_size, at) : NULL;
+        if (company != NULL)
+            company->running++;
+        places_find(all, table_size, at, holds, &places);
+        places_block(&places);
+    }
+    for (at = all->first; at != NULL; at = at->next) {
+        if (at->batch == NULL && !join(router, table_size, at))
+            all->lapse_at_us = lapse_at_us;
+    }
+}
+
+/* ---- The turn ---- */
+
+static void advance_ready(struct router_transactions *all)
+{
+    while (all->ready.first != NULL)
+        router_attempt_advance(list_take(&all->ready));
+}
+
+void router_transactions_resume(struct router *router)
+{
+    struct router_transactions *all = router_transactions_of(router);
+    for (int i = 0; i < YIELDED_PER_TURN && all->yielded.first != NULL; i++)
+        router_batch_list_append(&all->ready, list_take(&all->yielded));
+    advance_ready(all);
+}
+
+uint64_t router_transactions_start(struct router *router)
+{
+    struct router_transactions *all = router_transactions_of(router);
+    if (all->changed || router->now_us >= all->lapse_at_us)
+        form_batches(router);
+    advance_ready(all);
+    router_connections_settle(router);
+    return (all->changed && all->first != NULL) || all->yielded.first != NULL ? router->now_us
+                                                                              : all->lapse_at_us;
+}

@@ -1,0 +1,31 @@
+/*
+ * router/transaction/scheduler -- decides which transactions begin, and which of them together.
+ *
+ * Transactions on a common key would only make each other run again, or wait for locks. So each one
+ * claims its keys, and waits while an earlier one has claimed any of them. All that have waited for the
+ * same keys then begin as one batch. The more clients want a key, the more each commit carries.
+ *
+ * Each transaction also claims its connection, which keeps the order of a pipeline. Claims on keys are
+ * not needed for correctness, so they lapse when a batch takes long.
+ */
+#ifndef TORC_ROUTER_TRANSACTION_SCHEDULER_H
+#define TORC_ROUTER_TRANSACTION_SCHEDULER_H
+
+#include "router/command/command_int.h"
+
+struct router_transactions *router_transactions_new(const struct base_allocator *allocator);
+void router_transactions_free(const struct base_allocator *allocator,
+                              struct router_transactions *all);
+
+/* Begins a transaction of connection->queued. For an EXEC it takes connection->watches too. */
+void router_transaction_begin(struct router *router, struct router_connection *connection,
+                              const struct router_command *command, bool is_exec);
+/* Begins a transaction of one command, which has been admitted. */
+router_begin_function router_transaction_of_command;
+
+/* Goes on with the transactions that have their answers, and with long scripts. Once in a turn. */
+void router_transactions_resume(struct router *router);
+/* Begins the transactions that need not wait any more. Returns when the next turn is due. */
+uint64_t router_transactions_start(struct router *router);
+
+#endif /* TORC_ROUTER_TRANSACTION_SCHEDULER_H */

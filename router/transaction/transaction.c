@@ -1,0 +1,254 @@
+#include "router/transaction/transaction.h"
+
+#include "base/assert.h"
+#include "base/hash.h"
+#include "base/mutant.h"
+#include "router/command/handlers.h"
+#include "router/command/key/executor.h"
+#include "router/command/local/local.h"
+#include "router/resp/reply.h"
+
+enum { LOCAL_REPLIES_SIZE_MAX = 16 << 20 }; /* An EXEC makes them all in one turn. */
+
+/* ---- Statements ---- */
+
+bool router_statement_plan(struct router *router, const struct router_statement *statement,
+                           const struct wire_limits *limits, struct router_plan *ret_plan)
+{
+    base_builder_clear(&router->scratch);
+    return router_plan_make(statement->command, router_plan_function_of(statement->command),
+                            statement->args, statement->arg_count, limits, ret_plan,
+                            &router->scratch);
+}
+
+void router_statement_run_local(struct router *router, struct router_connection *connection,
+                                const struct router_statement *statement, struct base_builder *out)
+{
+    struct router_local local = {router,          connection,           statement->command,
+                                 statement->args, statement->arg_count, out};
+    if (statement->command->refusal != NULL)
+        router_local_fail(&local, statement->command->refusal);
+    else
+        statement->command->local(&local);
+}
+
+/* ---- What a transaction needs ---- */
+
+void router_transaction_claim(struct router *router, struct router_transaction *transaction,
+                              struct base_bytes key)
+{
+    struct router_claim claim = {.hash = base_hash(key)};
+    for (size_t i = 0; i < transaction->claim_count; i++) {
+        if (transaction->claims[i].hash == claim.hash)
+            return;
+    }
+    if (router_courier_map(router->courier) != NULL)
+        claim.group = router_courier_key_group(router->courier, key);
+    transaction->claim_count += transaction->claim_count < ROUTER_CLAIMS_MAX;
+    transaction->claims[transaction->claim_count - 1] = claim;
+}
+
+bool router_transaction_lacks_leader(const struct router *router,
+                                     const struct router_transaction *transaction)
+{
+    for (size_t i = 0; i < transaction->claim_count; i++) {
+        if (router_courier_seeks_leader(router->courier, transaction->claims[i].group))
+            return true;
+    }
+    return false;
+}
+
+static unsigned traits_of(struct router *router, const struct router_statement *statement,
+                          bool in_exec)
+{
+    struct router_plan plan;
+    if (router_command_is_local(statement->command))
+        return 0;
+    if (statement->command->plan == NULL)
+        return ROUTER_COMPUTES |
+               ((statement->command->flags & ROUTER_FLAG_READONLY) != 0 ? 0 : ROUTER_WRITES);
+    if (!router_statement_plan(router, statement, router_limits(router), &plan))
+        return 0;
+    if (plan.if_all_absent) /* A failed CHECK would stop the other commands too. */
+        return ROUTER_WRITES | (in_exec ? ROUTER_COMPUTES : ROUTER_IS_CONDITIONAL);
+    return (plan.writes ? ROUTER_WRITES : 0U) |
+           (wire_op_answers_value(&plan.op) ? ROUTER_RETURNS_VALUES : 0U);
+}
+
+static bool spans_groups(const struct router_transaction *transaction)
+{
+    for (size_t i = 1; i < transaction->claim_count; i++) {
+        if (transaction->claims[i].group != transaction->claims[0].group)
+            return true;
+    }
+    return false;
+}
+
+/* A queued HELLO runs after the commit, but later statements make their replies before. So it is
+ * tried on a throwaway connection. */
+static unsigned protocol_after_hello(struct router *router, const struct router_statement *hello)
+{
+    struct router_connection trial = {.protocol = hello->protocol,
+                                      .name = base_builder_empty(router->allocator)};
+    uint64_t errors = router->stats.errors;
+    base_builder_clear(&router->discarded);
+    router_statement_run_local(router, &trial, hello, &router->discarded);
+    router->stats.errors = errors;
+    base_builder_fini(&trial.name);
+    return trial.protocol;
+}
+
+static void analyse(struct router *router, struct router_transaction *transaction)
+{
+    unsigned protocol = transaction->call->protocol;
+    struct wire_op watch;
+    for (size_t cursor = 0; router_ops_next(&transaction->watches, &cursor, &watch);) {
+        transaction->traits |= ROUTER_IS_CONDITIONAL;
+        router_transaction_claim(router, transaction, watch.key);
+    }
+    for (size_t i = 0; i < transaction->statements.count; i++) {
+        struct router_statement *statement = &transaction->statements.list[i];
+        struct router_key_words keys =
+            router_command_keys(statement->command, statement->args, statement->arg_count);
+        if (TORC_MUTANT(DATABASE_IGNORED))
+            statement->database = 0;
+        statement->protocol = (uint8_t)protocol;
+        if (statement->command->local == router_local_hello)
+            protocol = protocol_after_hello(router, statement);
+        transaction->traits |= traits_of(router, statement, transaction->is_exec);
+        for (size_t k = 0; k < keys.count && transaction->claim_count < ROUTER_CLAIMS_MAX; k++)
+            router_transaction_claim(router, transaction,
+                                     router_key_in(router, statement->database,
+                                                   statement->args[keys.first + k * keys.step]));
+    }
+    /* Any other transaction neither takes locks nor runs again, so it need not wait for its turn. */
+    bool takes_locks = (transaction->traits & ROUTER_WRITES) != 0 && spans_groups(transaction);
+    transaction->takes_turns = takes_locks || (transaction->traits & ROUTER_COMPUTES) != 0;
+}
+
+/* ---- Beginning and end ---- */
+
+void router_transaction_free(struct router *router, struct router_transaction *transaction)
+{
+    struct router_transactions *all = router_transactions_of(router);
+    TORC_ASSERT(transaction->batch == NULL);
+    *(transaction->previous != NULL ? &transaction->previous->next : &all->first) =
+        transaction->next;
+    *(transaction->next != NULL ? &transaction->next->previous : &all->last) =
+        transaction->previous;
+    transaction->call->connection->transactions_size -= transaction->counted_size;
+    transaction->call->work = NULL;
+    router_statements_fini(&transaction->statements);
+    base_builder_fini(&transaction->watches);
+    base_builder_fini(&transaction->last_keys);
+    base_builder_fini(&transaction->reply);
+    base_builder_fini(&transaction->deferred);
+    base_free(router->allocator, transaction, sizeof(*transaction));
+}
+
+void router_transaction_new(struct router *router, struct router_connection *connection,
+                            const struct router_command *command, bool is_exec,
+                            const struct router_call_type *type)
+{
+    struct router_transactions *all = router_transactions_of(router);
+    struct base_builder empty = base_builder_empty(router->allocator);
+    struct router_transaction *transaction = base_alloc(router->allocator, sizeof(*transaction));
+    *transaction = (struct router_transaction){
+        .call = router_command_call(router, connection, command, type),
+        .statements = router_statements_take(router_table(router), &connection->queued),
+        .watches = is_exec ? connection->watches : empty,
+        .is_exec = is_exec,
+        .deadline_us = router_deadline_us(router),
+        .batch_count_max = ROUTER_BATCH_COUNT_MAX,
+        .last_keys = empty,
+        .reply = empty,
+        .deferred = empty,
+        .previous = all->last,
+    };
+    if (is_exec)
+        connection->watches = empty;
+    *(all->last != NULL ? &all->last->next : &all->first) = transaction;
+    all->last = transaction;
+    all->changed = true;
+    transaction->call->work = transaction;
+    transaction->call->pending = transaction->call->part_count = 1;
+    transaction->counted_size = sizeof(*transaction) + transaction->statements.bytes.capacity +
+                                transaction->statements.list_size + transaction->watches.capacity;
+    connection->transactions_size += transaction->counted_size;
+    router->stats.transactions++;
+    analyse(router, transaction);
+}
+
+void router_transaction_decline(struct router_transaction *transaction)
+{
+    transaction->is_void = true;
+    if (transaction->is_exec)
+        router_reply_null_array(&transaction->reply, transaction->call->protocol);
+    else
+        router_results_decline(&transaction->reply);
+}
+
+static void finish(struct router *router, struct router_transaction *transaction)
+{
+    struct router_call *call = transaction->call;
+    router_transaction_free(router, transaction);
+    call->pending = 0;
+    router_call_finish(router, call);
+}
+
+/* Runs the LOCAL commands of an EXEC, and puts their replies between the others. They run only now,
+ * since the transaction might have run several times, or failed. */
+static void exec_complete(struct router *router, struct router_transaction *transaction)
+{
+    struct router_connection *connection = transaction->call->connection;
+    struct base_builder all = base_builder_empty(router->allocator);
+    router_reply_array(&all, transaction->statements.count);
+    for (size_t i = 0, at = 0; i < transaction->statements.count; i++) {
+        const struct router_statement *statement = &transaction->statements.list[i];
+        if (statement->reply_end > at)
+            base_builder_append(
+                &all, base_bytes_of(transaction->reply.data + at, statement->reply_end - at));
+        else if (all.size - at > LOCAL_REPLIES_SIZE_MAX)
+            router_reply_error(&all,
+                               "ERR not run: replies to commands without keys have passed 16 MiB");
+        else if (!router_is_closed(connection) ||
+                 (statement->command->flags & ROUTER_FLAG_AFTER_COMMIT) != 0)
+            router_statement_run_local(router, connection, statement, &all);
+        at = statement->reply_end;
+    }
+    base_builder_fini(&transaction->reply);
+    transaction->reply = all;
+}
+
+void router_transaction_succeed(struct router *router, struct router_transaction *transaction)
+{
+    struct router_connection *connection = transaction->call->connection;
+    struct router_statements deferred =
+        router_statements_take(router_table(router), &transaction->deferred);
+    for (size_t i = 0; i < deferred.count && !transaction->is_void; i++) {
+        base_builder_clear(&router->discarded);
+        router_statement_run_local(router, connection, &deferred.list[i], &router->discarded);
+    }
+    router_statements_fini(&deferred);
+    if (transaction->is_exec && !transaction->is_void)
+        exec_complete(router, transaction);
+    connection->reply_size_mean = connection->reply_size_mean / 2 + transaction->reply.size / 2;
+    connection->progress_us = router->now_us;
+    router->stats.errors += transaction->reply.data[0] == '-';
+    base_builder_append(router_call_out(transaction->call),
+                        base_builder_bytes(&transaction->reply));
+    finish(router, transaction);
+}
+
+void router_transaction_fail(struct router *router, struct router_transaction *transaction,
+                             const struct router_outcome *outcome)
+{
+    struct router_outcome own = *outcome;
+    if (own.type == ROUTER_UNKNOWN && (transaction->traits & ROUTER_WRITES) == 0)
+        own.type = ROUTER_NOTHING_DONE;
+    if (router_transaction_lacks_leader(router, transaction))
+        transaction->call->connection->progress_us = router->now_us;
+    router_call_tally(transaction->call, &own);
+    router_command_error(router, transaction->call, router_call_out(transaction->call));
+    finish(router, transaction);
+}

@@ -1,0 +1,47 @@
+/*
+ * router/transaction/transaction_int -- the files that have one caller each, from the bottom up. README.md has the order
+ * of all files.
+ */
+#ifndef TORC_ROUTER_TRANSACTION_TRANSACTION_INT_H
+#define TORC_ROUTER_TRANSACTION_TRANSACTION_INT_H
+
+#include "router/transaction/batch.h"
+
+/* ---- listing.c ---- */
+
+enum router_progress router_listing_run(const struct router_execution *execution);
+
+/* ---- direct.c ---- */
+
+void router_direct_send(struct router_batch *batch);
+/* Makes the replies of all transactions. */
+void router_direct_answered(struct router_batch *batch, const struct wire_answer *answer);
+
+/* ---- key_by_key.c ---- */
+
+/* Whether a batch that has overflown is one command that may take effect key by key. */
+bool router_key_by_key_takes(const struct router_batch *batch);
+void router_key_by_key_send(struct router_batch *batch);
+/* Takes the outcome for one key. The last one makes the reply. */
+void router_key_by_key_done(struct router_batch *batch, const struct router_outcome *outcome);
+
+/* ---- optimistic.c ---- */
+
+void router_optimistic_begin(struct router_batch *batch);
+/* DONE: the commit is under way, or none is needed. */
+enum router_progress router_optimistic_advance(struct router_batch *batch);
+void router_optimistic_answered(struct router_batch *batch, uint32_t part,
+                                const struct wire_answer *answer);
+/* Prepares the next run of the transactions after a conflict. */
+void router_optimistic_remember(struct router_batch *batch);
+/* ---- attempt.c ---- */
+
+/* Goes on with a batch that is ready, or has yielded. May free it. */
+void router_attempt_advance(struct router_batch *batch);
+/* Takes the outcome of a batch's request. The courier calls it, through the type of the call. */
+void router_attempt_done(struct router *router, struct router_call *call, uint32_t part,
+                         const struct router_outcome *outcome);
+/* Frees the batch. Its transactions wait again. */
+void router_attempt_free(struct router_batch *batch);
+
+#endif /* TORC_ROUTER_TRANSACTION_TRANSACTION_INT_H */

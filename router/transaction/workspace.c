@@ -1,0 +1,346 @@
+#include "router/transaction/workspace.h"
+
+#include "base/assert.h"
+#include "base/hash.h"
+#include "base/mutant.h"
+#include "router/courier/courier.h"
+
+void router_workspace_free_values(struct router_workspace *space)
+{
+    for (size_t i = 0; i < space->count; i++) {
+        space->size -= space->rows[i]->value.capacity;
+        base_builder_fini(&space->rows[i]->value);
+    }
+    space->spare.allocator = space->allocator;
+    base_builder_fini(&space->spare);
+}
+
+void router_workspace_fini(struct router_workspace *space)
+{
+    router_workspace_free_values(space);
+    for (size_t i = 0; i < space->count; i++) {
+        struct router_row *row = space->rows[i];
+        base_free(space->allocator, row, sizeof(*row) + row->key.size);
+    }
+    base_array_free(space->allocator, space->rows, &space->capacity, sizeof(struct router_row *));
+    base_free(space->allocator, space->buckets, space->bucket_count * sizeof(struct router_row *));
+}
+
+/* ---- Rows ---- */
+
+struct router_row *router_workspace_find(const struct router_workspace *space,
+                                         struct base_bytes key)
+{
+    struct router_row *row =
+        space->count == 0 ? NULL : space->buckets[base_hash(key) & (space->bucket_count - 1)];
+    while (row != NULL && !base_bytes_equal(row->key, key))
+        row = row->next_in_bucket;
+    return row;
+}
+
+static void bucket_add(struct router_workspace *space, struct router_row *row)
+{
+    struct router_row **bucket = &space->buckets[row->hash & (space->bucket_count - 1)];
+    row->next_in_bucket = *bucket;
+    *bucket = row;
+}
+
+static void buckets_grow(struct router_workspace *space)
+{
+    base_free(space->allocator, space->buckets, space->bucket_count * sizeof(struct router_row *));
+    space->bucket_count = space->count == 0 ? 4 : 4 * space->bucket_count;
+    space->buckets =
+        base_alloc_zero(space->allocator, space->bucket_count * sizeof(struct router_row *));
+    for (size_t i = 0; i < space->count; i++)
+        bucket_add(space, space->rows[i]);
+}
+
+struct router_row *router_workspace_row(struct router_workspace *space, struct base_bytes key)
+{
+    struct router_row *row = router_workspace_find(space, key);
+    if (row != NULL)
+        return row;
+    if (space->count == space->bucket_count)
+        buckets_grow(space);
+    row = base_alloc(space->allocator, sizeof(*row) + key.size);
+    *row = (struct router_row){.index = (uint32_t)space->count,
+                               .value = base_builder_empty(space->allocator),
+                               .key = base_bytes_of(row + 1, key.size),
+                               .hash = base_hash(key)};
+    memcpy(row + 1, key.data, key.size);
+    bucket_add(space, row);
+    space->rows = base_array_reserve(space->allocator, space->rows, &space->capacity,
+                                     space->count + 1, sizeof(struct router_row *));
+    space->rows[space->count++] = row;
+    space->size += sizeof(*row) + key.size;
+    return row;
+}
+
+/* ---- Reading ---- */
+
+void router_workspace_want(struct router_workspace *space, struct router_row *row,
+                           enum router_depth depth)
+{
+    if (depth <= row->wanted)
+        return;
+    if (row->wanted == row->read) {
+        row->next_wanted = NULL;
+        *(space->wanted != NULL ? &space->wanted_last->next_wanted : &space->wanted) = row;
+        space->wanted_last = row;
+    }
+    row->wanted = depth;
+}
+
+void router_workspace_want_for(struct router_workspace *space, const struct wire_op *op)
+{
+    struct router_row *row = router_workspace_row(space, op->key);
+    bool ignores_bytes = value_op_use(op) == VALUE_USE_HEAD;
+    /* Only a read brings the clock of the key's group. */
+    if (row->clock == 0 && op->expiry_mode >= WIRE_EXPIRY_RELATIVE)
+        router_workspace_want(space, row, ROUTER_DEPTH_STAT);
+    if (!row->written && !value_op_is_blind(&space->run, op))
+        router_workspace_want(space, row, ignores_bytes ? ROUTER_DEPTH_STAT : ROUTER_DEPTH_VALUE);
+}
+
+bool router_workspace_fill(struct router_workspace *space, struct router_row *row,
+                           const struct wire_result *result, uint64_t clock)
+{
+    bool live = result->kind != WIRE_RESULT_NIL;
+    /* The commit checks only the first version, and a SWAPDB may bring that one back. */
+    if (row->read != ROUTER_DEPTH_NONE && (!live || result->version != row->version) &&
+        !TORC_MUTANT(SECOND_READ_TRUSTED))
+        return false;
+    if (row->read == ROUTER_DEPTH_NONE) {
+        row->was_live = live;
+        row->version = result->version;
+        row->clock = row->written && row->clock != 0 ? row->clock : clock;
+    }
+    row->wanted = row->read = live ? row->wanted : ROUTER_DEPTH_VALUE;
+    if (row->written)
+        return true;
+    row->now = (struct value_row){.live = live, .expiry_ms = result->number};
+    if (result->kind == WIRE_RESULT_STAT && row->read == ROUTER_DEPTH_STAT) {
+        row->now.value.size = (size_t)base_get_le64(result->bytes.data);
+        return true;
+    }
+    base_builder_append(&row->value, result->bytes);
+    row->now.value = base_builder_bytes(&row->value);
+    space->size += row->value.capacity;
+    return true;
+}
+
+/* ---- WATCH ---- */
+
+static struct wire_op check_of(struct base_bytes watch)
+{
+    struct wire_op check;
+    bool more = wire_op_next(&(struct wire_request){.ops = watch}, &(size_t){0}, &check);
+    TORC_ASSERT(more);
+    return check;
+}
+
+bool router_workspace_is_as_watched(const struct router_workspace *space, struct base_bytes watch)
+{
+    struct wire_op check = check_of(watch);
+    const struct router_row *row = router_workspace_find(space, check.key);
+    if (row->written && !TORC_MUTANT(WATCH_IGNORES_BATCH))
+        return false;
+    return check.condition == WIRE_IF_ABSENT ? !row->was_live : row->version == check.a;
+}
+
+/* Returns true if `a` cannot hold unless `b` does. The row must be as both want it. */
+static bool implies(struct wire_op a, struct wire_op b)
+{
+    if (a.flags != b.flags) /* The one without the flag is from before an upgrade. */
+        return a.flags == WIRE_OP_WATCH;
+    return a.b != b.b ? a.b < b.b : a.a <= b.a;
+}
+
+void router_workspace_watch(struct router_workspace *space, struct base_bytes watch)
+{
+    struct router_row *row = router_workspace_find(space, check_of(watch).key);
+    row->observed = true;
+    if (row->watch.size == 0 || implies(check_of(watch), check_of(row->watch)))
+        row->watch = watch;
+}
+
+/* ---- Writing ---- */
+
+void router_workspace_erase(struct router_row *row)
+{
+    row->written = true;
+    row->now = (struct value_row){.live = false};
+}
+
+struct base_builder router_workspace_lend(struct router_workspace *space, struct router_row *row)
+{
+    struct base_builder value = row->value;
+    TORC_ASSERT(row->written || row->read == ROUTER_DEPTH_VALUE);
+    row->observed |= !row->written;
+    space->size -= value.capacity;
+    value.size = row->now.value.size; /* A deleted key keeps its buffer. */
+    return value;
+}
+
+void router_workspace_take_back(struct router_workspace *space, struct router_row *row,
+                                struct base_builder value, bool changed)
+{
+    space->size += value.capacity;
+    if (!changed)
+        return;
+    space->copied += value.size - row->now.value.size;
+    row->value = value;
+    row->written = row->was_put = true;
+    row->now = (struct value_row){.live = true,
+                                  .expiry_ms = row->now.live ? row->now.expiry_ms : 0,
+                                  .value = base_builder_bytes(&value)};
+}
+
+void router_workspace_move(struct router_row *from, struct router_row *to)
+{
+    struct base_builder value = from->value;
+    TORC_ASSERT(to->written);
+    if (to->now.live) { /* If not, its expiry has passed. */
+        from->value = to->value;
+        to->value = value;
+        to->now.value = from->now.value;
+    }
+    router_workspace_erase(from);
+}
+
+/* ---- The row interface ---- */
+
+/* The context of one operation. */
+struct row_run {
+    struct router_workspace *space;
+    struct router_row *row;
+    size_t old_size;
+};
+
+static enum value_status row_get(void *context, struct base_bytes key, enum value_use use,
+                                 struct value_row *ret_row)
+{
+    struct row_run *at = context;
+    struct router_row *row = at->row;
+    (void)key;
+    (void)use; /* router_workspace_want_for has asked for as much. */
+    if (row->wanted != row->read)
+        return VALUE_MISSING;
+    row->observed |= !row->written;
+    *ret_row = row->now;
+    if (TORC_MUTANT(OWN_WRITE_UNSEEN) && !row->now.live && row->was_live)
+        *ret_row = (struct value_row){.live = true, .value = base_builder_bytes(&row->value)};
+    at->old_size = ret_row->value.size;
+    return VALUE_OK;
+}
+
+static uint8_t *row_room(void *context, size_t size)
+{
+    struct router_workspace *space = ((struct row_run *)context)->space;
+    space->spare.allocator = space->allocator;
+    base_builder_clear(&space->spare);
+    return base_builder_grow(&space->spare, size + 1);
+}
+
+/* The result may point to the old value, so only a change of a range may move that. */
+static void row_put(void *context, struct base_bytes key, const struct value_change *change)
+{
+    const struct row_run *at = context;
+    struct router_workspace *space = at->space;
+    struct router_row *row = at->row;
+    struct base_builder before = row->value;
+    (void)key;
+    if (change->kind == VALUE_CHANGE_RANGE) {
+        row->value.size = at->old_size;
+        (void)base_builder_grow(&row->value, change->size - at->old_size + 1);
+        value_patch(change, row->value.data, at->old_size);
+    } else if (change->kind == VALUE_CHANGE_WHOLE) {
+        row->value = space->spare;
+        space->spare = before;
+    }
+    row->value.size = change->size;
+    space->size = space->size - before.capacity + row->value.capacity;
+    row->written = row->was_put = true;
+    row->now = (struct value_row){
+        .live = true, .expiry_ms = change->expiry_ms, .value = base_builder_bytes(&row->value)};
+}
+
+static void row_delete(void *context, struct base_bytes key)
+{
+    (void)key;
+    router_workspace_erase(((struct row_run *)context)->row);
+}
+
+const struct wire_result *router_workspace_run(struct router_workspace *space,
+                                               const struct wire_op *op, uint32_t value_size_max)
+{
+    static const struct value_rows rows = {row_get, row_room, row_put, row_delete};
+    struct row_run at = {.space = space, .row = router_workspace_find(space, op->key)};
+    struct value_run *run = &space->run;
+    TORC_ASSERT(at.row != NULL);
+    *run = (struct value_run){.rows = &rows,
+                              .context = &at,
+                              .clock = at.row->clock,
+                              .value_size_max = value_size_max,
+                              .values_left = SIZE_MAX};
+    enum value_status status = value_op_run(run, op);
+    TORC_ASSERT(status == VALUE_OK);
+    run->context = NULL;
+    space->copied += run->work;
+    return &run->result;
+}
+
+bool router_workspace_holds(struct router_workspace *space, const struct wire_op *check)
+{
+    struct router_row *row = router_workspace_find(space, check->key);
+    TORC_ASSERT(row->written || row->read != ROUTER_DEPTH_NONE);
+    row->observed |= !row->written;
+    return value_op_holds(check, &row->now);
+}
+
+/* ---- The commit ---- */
+
+size_t router_workspace_checks(const struct router_workspace *space, struct base_builder *ops)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < space->count; i++) {
+        const struct router_row *row = space->rows[i];
+        /* The version of an absent key also changes with deletions of other keys. */
+        struct wire_op check = {.type = WIRE_OP_CHECK,
+                                .condition = row->was_live ? WIRE_IF_VERSION : WIRE_IF_ABSENT,
+                                .a = row->was_live ? row->version : 0,
+                                .key = row->key};
+        if (!row->observed || (TORC_MUTANT(COMMIT_CHECKS_WRITTEN_ONLY) && !row->written) ||
+            (TORC_MUTANT(COMMIT_SKIPS_ABSENT) && !row->was_live && row->watch.size == 0))
+            continue;
+        if (row->watch.size > 0)
+            check = check_of(row->watch);
+        router_ops_append(ops, &check);
+        count++;
+    }
+    return count;
+}
+
+size_t router_workspace_writes(const struct router_workspace *space, struct base_builder *ops)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < space->count; i++) {
+        const struct router_row *row = space->rows[i];
+        struct wire_op op = {.type = WIRE_OP_PUT, .key = row->key, .value = row->now.value};
+        if (!row->written || (TORC_MUTANT(COMMIT_SKIPS_DELETES) && !row->now.live))
+            continue;
+        if (!row->now.live && (!row->was_put || (row->observed && row->was_live))) {
+            op.type = WIRE_OP_DELETE;
+        } else if (!row->now.live) {
+            /* The key may have been created and deleted here, which WATCH must notice. A DELETE of an
+             * absent key would leave no trace, but a PUT that has expired does. */
+            op.expiry_mode = WIRE_EXPIRY_ABSOLUTE;
+        } else if (row->now.expiry_ms != 0 && !TORC_MUTANT(COMMIT_LOSES_EXPIRY)) {
+            op.expiry_mode = WIRE_EXPIRY_ABSOLUTE;
+            op.b = row->now.expiry_ms;
+        }
+        router_ops_append(ops, &op);
+        count++;
+    }
+    return count;
+}

@@ -1,0 +1,94 @@
+/*
+ * router/transaction/workspace -- the keys that transactions have read, and what they have
+ * written to them so far. Nodes know nothing of these writes until the commit.
+ *
+ * Keys are as nodes know them (base/key.h), and are copied. A row stays where it is until the end.
+ */
+#ifndef TORC_ROUTER_TRANSACTION_WORKSPACE_H
+#define TORC_ROUTER_TRANSACTION_WORKSPACE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/builder.h"
+#include "value/op.h"
+
+/* How much of a key is read. Each value includes the earlier ones. */
+enum router_depth { ROUTER_DEPTH_NONE, ROUTER_DEPTH_STAT, ROUTER_DEPTH_VALUE };
+
+struct router_row {
+    uint32_t index;
+    enum router_depth wanted, read;
+    bool was_live; /* These three are from the first read. */
+    uint64_t version, clock;
+    bool observed; /* A command depends on what was read, so the commit checks it. */
+    bool written;
+    bool was_put;         /* It got a value here, whether it still has one or not. */
+    struct value_row now; /* If only STAT was read, the value has a size and no bytes. */
+    struct base_builder value;
+    /* The encoded CHECK of a WATCH, borrowed. If there is one, it is the row's check. */
+    struct base_bytes watch;
+    struct base_bytes key;
+    uint64_t hash;
+    struct router_row *next_in_bucket, *next_wanted;
+};
+
+/* All zero but the allocator: empty. */
+struct router_workspace {
+    const struct base_allocator *allocator;
+    struct router_row **rows, **buckets;
+    size_t count, capacity, bucket_count;
+    struct router_row *wanted, *wanted_last; /* The rows that must be read before commands go on. */
+    size_t size;                             /* Bytes of all rows. */
+    size_t copied;             /* Bytes that operations have touched. The caller may reset it. */
+    struct base_builder spare; /* Takes the new value of a write, and then keeps the old one. */
+    struct value_run run;
+};
+
+void router_workspace_fini(struct router_workspace *space);
+/* Frees most of the memory. Afterwards only router_workspace_fini may use the rows. */
+void router_workspace_free_values(struct router_workspace *space);
+
+/* NULL: no command has named the key. */
+struct router_row *router_workspace_find(const struct router_workspace *space,
+                                         struct base_bytes key);
+/* Adds the row if there is none. */
+struct router_row *router_workspace_row(struct router_workspace *space, struct base_bytes key);
+
+/* Adds the row to space->wanted, unless so much of it was read. */
+void router_workspace_want(struct router_workspace *space, struct router_row *row,
+                           enum router_depth depth);
+/* The same for as much as an operation needs, which may be nothing. */
+void router_workspace_want_for(struct router_workspace *space, const struct wire_op *op);
+/* Takes the result of the GET or STAT that row->wanted asks for, and the clock of its answer. False:
+ * an earlier read found another version, so the workspace must not be used any more. */
+bool router_workspace_fill(struct router_workspace *space, struct router_row *row,
+                           const struct wire_result *result, uint64_t clock);
+/* Returns true if the row is as the encoded CHECK of a WATCH wants it. Only the commit can tell whether
+ * it always was. */
+bool router_workspace_is_as_watched(const struct router_workspace *space, struct base_bytes watch);
+/* Has the commit check that CHECK, unless it has one for the key that goes further back. */
+void router_workspace_watch(struct router_workspace *space, struct base_bytes watch);
+
+/* Runs an operation whose row has what it needs, at the time at which the row was read. The result
+ * is valid until the next operation. */
+const struct wire_result *router_workspace_run(struct router_workspace *space,
+                                               const struct wire_op *op, uint32_t value_size_max);
+/* Whether the condition of a CHECK holds now. Its row must have been read or written. */
+bool router_workspace_holds(struct router_workspace *space, const struct wire_op *check);
+/* Lends the value of a row that was read, so that a command can change it in place. */
+struct base_builder router_workspace_lend(struct router_workspace *space, struct router_row *row);
+/* Takes the lent value back. If it has changed, the key is written, and keeps its expiry. */
+void router_workspace_take_back(struct router_workspace *space, struct router_row *row,
+                                struct base_builder value, bool changed);
+/* Deletes `from`, and gives its value to `to` without a copy. `to` must just have been written. */
+void router_workspace_move(struct router_row *from, struct router_row *to);
+/* Deletes a key, whatever it has. */
+void router_workspace_erase(struct router_row *row);
+
+/* Each appends operations for the commit, and returns their number. */
+size_t router_workspace_checks(const struct router_workspace *space, struct base_builder *ops);
+size_t router_workspace_writes(const struct router_workspace *space, struct base_builder *ops);
+
+#endif /* TORC_ROUTER_TRANSACTION_WORKSPACE_H */

@@ -1,6 +1,19 @@
 """External repositories, all of them local folders (build/README.md says why)."""
 
+# Debian's shared liblzf leaves its hash table uninitialised, so its output may depend on what was on
+# the stack before. A core must be deterministic. So torc compiles the sources from Debian's package.
+_LIBLZF_BUILD = """
+cc_library(
+    name = "lzf",
+    srcs = ["lzf_c.c", "lzf_d.c", "lzfP.h"],
+    copts = ["-w"],
+    local_defines = ["INIT_HTAB=1", "AVOID_ERRNO=1", "STRICT_ALIGN=1"],
+    visibility = ["@//router/command:__pkg__"],
+)
+"""
+
 def torc_deps():
     native.local_repository(name = "rules_cc", path = "build/rules_cc")
     native.local_repository(name = "rules_java", path = "build/rules_java")
     native.local_repository(name = "remote_coverage_tools", path = "build/remote_coverage_tools")
+    native.new_local_repository(name = "liblzf", path = "/usr/src/liblzf", build_file_content = _LIBLZF_BUILD)

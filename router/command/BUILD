@@ -27,6 +27,7 @@ cc_library(
         "//router/resp",
         "//router/script",
         "//wire:op",
+        "@liblzf//:lzf",
     ],
 )
 

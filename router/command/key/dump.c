@@ -1,10 +1,11 @@
 #include "router/command/key/dump.h"
 
+#include <liblzf/lzf.h>
+#include <limits.h>
 #include <stdbool.h>
 
 #include "base/assert.h"
 #include "router/command/key/crc64.h"
-#include "router/command/key/lzf.h"
 #include "router/resp/number.h"
 
 enum {
@@ -70,7 +71,7 @@ static bool write_compressed(struct base_bytes value, struct base_builder *out)
     struct base_builder compressed = base_builder_empty(out->allocator);
     size_t capacity = value.size - SAVED_MIN;
     uint8_t *at = base_builder_grow(&compressed, capacity + 1); /* The compressor may pass it. */
-    size_t size = router_lzf_compress(out->allocator, value, at, capacity);
+    size_t size = lzf_compress(value.data, (unsigned)value.size, at, (unsigned)capacity);
     if (size > 0) {
         put_byte(out, ENCODED | ENCODED_LZF);
         put_size(out, size);
@@ -148,6 +149,15 @@ static enum router_dump_status read_integer(struct base_bytes rest, size_t bytes
     return ROUTER_DUMP_OK;
 }
 
+/* Returns the size of the original. 0: that is larger than `capacity`, or the input is damaged. */
+static size_t expand(struct base_bytes input, uint8_t *at, size_t capacity)
+{
+    TORC_ASSERT(input.size <= UINT_MAX && capacity <= UINT_MAX);
+    if (input.size == 0 || capacity == 0) /* liblzf reads a byte before it looks at the size. */
+        return 0;
+    return lzf_decompress(input.data, (unsigned)input.size, at, (unsigned)capacity);
+}
+
 static enum router_dump_status read_compressed(struct base_bytes rest, size_t size_max,
                                                struct base_builder *value)
 {
@@ -160,7 +170,7 @@ static enum router_dump_status read_compressed(struct base_bytes rest, size_t si
         return ROUTER_DUMP_TOO_LARGE;
     size_t had = value->size;
     uint8_t *at = base_builder_grow(value, (size_t)size);
-    if (router_lzf_expand(base_bytes_of(rest.data, (size_t)packed), at, (size_t)size) == size)
+    if (expand(base_bytes_of(rest.data, (size_t)packed), at, (size_t)size) == size)
         return ROUTER_DUMP_OK;
     value->size = had;
     return ROUTER_DUMP_FORMAT;

@@ -3,12 +3,10 @@
 #include "base/assert.h"
 #include "base/hash.h"
 
-enum { BUCKETS_MIN = 16, NO_SUBSCRIBER = 0 };
+enum { NO_SUBSCRIBER = 0 };
 
 /* One hash table has both topics and subscriptions. Each begins with this. */
 struct router_subscription_entry {
-    struct router_subscription_entry *next;
-    uint64_t hash;
     uint64_t subscriber_id; /* NO_SUBSCRIBER: the entry is the topic itself. */
     struct topic_entry *topic;
 };
@@ -52,72 +50,40 @@ static uint64_t hash_of(const struct router_subscriptions *all, uint64_t subscri
     return base_hash_seeded(name, all->seed + subscriber_id);
 }
 
-static struct router_subscription_entry **bucket_of(const struct router_subscriptions *all,
-                                                    uint64_t hash)
-{
-    return &all->buckets[hash & (all->bucket_count - 1)];
-}
-
 static struct router_subscription_entry *table_find(const struct router_subscriptions *all,
                                                     uint64_t subscriber_id,
                                                     enum router_topic_kind kind,
                                                     struct base_bytes name)
 {
-    if (all->entry_count == 0)
+    if (all->entries.count == 0)
         return NULL;
-    uint64_t hash = hash_of(all, subscriber_id, name);
-    struct router_subscription_entry *at = *bucket_of(all, hash);
-    while (at != NULL &&
-           (at->hash != hash || at->subscriber_id != subscriber_id || at->topic->kind != kind ||
-            !base_bytes_equal(at->topic->shown.name, name)))
-        at = at->next;
-    return at;
-}
-
-static void bucket_push(struct router_subscriptions *all, struct router_subscription_entry *entry)
-{
-    entry->next = *bucket_of(all, entry->hash);
-    *bucket_of(all, entry->hash) = entry;
-}
-
-static void table_grow(struct router_subscriptions *all)
-{
-    struct router_subscription_entry **old = all->buckets;
-    size_t old_count = all->bucket_count;
-    all->bucket_count = old_count == 0 ? BUCKETS_MIN : 2 * old_count;
-    all->buckets = base_alloc_zero(all->allocator, all->bucket_count * sizeof(*old));
-    for (size_t i = 0; i < old_count; i++) {
-        while (old[i] != NULL) {
-            struct router_subscription_entry *entry = old[i];
-            old[i] = entry->next;
-            bucket_push(all, entry);
-        }
+    struct base_hash_search search =
+        base_hash_table_search(&all->entries, hash_of(all, subscriber_id, name));
+    while (base_hash_search_next(&search)) {
+        struct router_subscription_entry *entry = search.item.pointer;
+        if (entry->subscriber_id == subscriber_id && entry->topic->kind == kind &&
+            base_bytes_equal(entry->topic->shown.name, name))
+            return entry;
     }
-    base_free(all->allocator, old, old_count * sizeof(*old));
+    return NULL;
 }
 
 static void table_add(struct router_subscriptions *all, struct router_subscription_entry *entry,
                       uint64_t subscriber_id, struct topic_entry *topic)
 {
-    if (all->entry_count++ == all->bucket_count)
-        table_grow(all);
-    entry->hash = hash_of(all, subscriber_id, topic->shown.name);
     entry->subscriber_id = subscriber_id;
     entry->topic = topic;
-    bucket_push(all, entry);
+    base_hash_table_add(&all->entries, hash_of(all, subscriber_id, topic->shown.name),
+                        base_hash_pointer(entry));
 }
 
-static void table_remove(struct router_subscriptions *all,
-                         const struct router_subscription_entry *entry)
+static void table_remove(struct router_subscriptions *all, struct router_subscription_entry *entry)
 {
-    struct router_subscription_entry **at = bucket_of(all, entry->hash);
-    while (*at != entry)
-        at = &(*at)->next;
-    *at = entry->next;
-    if (--all->entry_count > 0)
-        return;
-    base_array_free(all->allocator, all->buckets, &all->bucket_count, sizeof(*all->buckets));
-    all->buckets = NULL;
+    uint64_t hash = hash_of(all, entry->subscriber_id, entry->topic->shown.name);
+    bool removed = base_hash_table_remove(&all->entries, hash, base_hash_pointer(entry));
+    TORC_ASSERT(removed);
+    if (all->entries.count == 0)
+        base_hash_table_fini(&all->entries);
 }
 
 /* ---- Subscriptions ---- */
@@ -140,7 +106,8 @@ static struct topic_entry *topic_of(struct router_subscriptions *all, enum route
 
 static size_t subscription_size(struct base_bytes name)
 {
-    return sizeof(struct subscription) + sizeof(struct topic_entry) + name.size;
+    return sizeof(struct subscription) + sizeof(struct topic_entry) + name.size +
+           2 * sizeof(struct base_hash_slot);
 }
 
 void router_subscriptions_add(struct router_subscriptions *all,

@@ -10,6 +10,7 @@
 
 #include "base/alloc.h"
 #include "base/bytes.h"
+#include "base/hash_table.h"
 
 struct router_connection;
 
@@ -38,14 +39,20 @@ struct router_topic {
     struct router_list subscribers; /* Items: struct router_subscriber. */
 };
 
-/* With all but `allocator` and `seed` zero, it is empty. An empty one holds no memory. */
+/* An empty one holds no memory. */
 struct router_subscriptions {
     const struct base_allocator *allocator;
     uint64_t seed; /* Seeds the hash, so that clients cannot choose names that collide. */
     struct router_list topics[ROUTER_TOPIC_KINDS]; /* Items: struct router_topic. */
-    struct router_subscription_entry **buckets;
-    size_t bucket_count, entry_count;
+    struct base_hash_table entries;
 };
+
+static inline struct router_subscriptions
+router_subscriptions_empty(const struct base_allocator *allocator, uint64_t seed)
+{
+    return (struct router_subscriptions){
+        .allocator = allocator, .seed = seed, .entries = base_hash_table_empty(allocator)};
+}
 
 static inline size_t router_subscriber_count(const struct router_subscriber *subscriber)
 {

@@ -44,8 +44,7 @@ struct router *router_new(const struct base_allocator *allocator,
     router->courier = router_courier_new(allocator, &config->courier, sink);
     router_courier_turn(router->courier, now_us);
     router->relay = router_relay_new(router->courier);
-    router->subscriptions =
-        (struct router_subscriptions){.allocator = allocator, .seed = config->courier.seed};
+    router->subscriptions = router_subscriptions_empty(allocator, config->courier.seed);
     return router;
 }
 

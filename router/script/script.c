@@ -5,17 +5,16 @@
 #include <sha1.h>
 #include <utlist.h>
 
-#define uthash_malloc(size)       base_alloc(scripts->allocator, size)
-#define uthash_free(memory, size) base_free(scripts->allocator, memory, size)
-
 #include "base/assert.h"
+#include "base/hash.h"
 #include "router/script/script_int.h"
 
 struct router_scripts *router_scripts_new(const struct base_allocator *allocator,
                                           const struct router_scripts_config *config)
 {
     struct router_scripts *scripts = base_alloc(allocator, sizeof(*scripts));
-    *scripts = (struct router_scripts){.allocator = allocator, .config = *config};
+    *scripts = (struct router_scripts){
+        .allocator = allocator, .config = *config, .by_sha = base_hash_table_empty(allocator)};
     return scripts;
 }
 
@@ -38,8 +37,9 @@ static size_t size_of(const struct router_script *script)
 static void drop_oldest(struct router_scripts *scripts)
 {
     struct router_script *script = scripts->by_use;
-    TORC_ASSERT(scripts->by_sha != NULL);
-    HASH_DEL(scripts->by_sha, script);
+    bool removed = base_hash_table_remove(&scripts->by_sha, base_hash(router_script_sha(script)),
+                                          base_hash_pointer(script));
+    TORC_ASSERT(removed);
     DL_DELETE(scripts->by_use, script);
     scripts->cache_size -= size_of(script);
     router_script_release(script);
@@ -67,9 +67,20 @@ struct router_script *router_scripts_load(struct router_scripts *scripts, struct
     *script = made;
     script->reference_count = 2;
     script->serial = ++scripts->serial_last;
-    HASH_ADD(hh, scripts->by_sha, sha, ROUTER_SCRIPT_SHA_SIZE, script);
+    base_hash_table_add(&scripts->by_sha, base_hash(router_script_sha(script)),
+                        base_hash_pointer(script));
     DL_APPEND(scripts->by_use, script);
     return script;
+}
+
+static struct router_script *by_sha(const struct router_scripts *scripts, struct base_bytes sha)
+{
+    struct base_hash_search search = base_hash_table_search(&scripts->by_sha, base_hash(sha));
+    while (base_hash_search_next(&search)) {
+        if (base_bytes_equal(router_script_sha(search.item.pointer), sha))
+            return search.item.pointer;
+    }
+    return NULL;
 }
 
 struct router_script *router_scripts_find(struct router_scripts *scripts, struct base_bytes sha)
@@ -79,8 +90,7 @@ struct router_script *router_scripts_find(struct router_scripts *scripts, struct
         return NULL;
     for (size_t i = 0; i < sizeof(lower); i++)
         lower[i] = (char)tolower(sha.data[i]);
-    struct router_script *script;
-    HASH_FIND(hh, scripts->by_sha, lower, sizeof(lower), script);
+    struct router_script *script = by_sha(scripts, base_bytes_of(lower, sizeof(lower)));
     if (script == NULL)
         return NULL;
     DL_DELETE(scripts->by_use, script);
@@ -93,12 +103,13 @@ void router_scripts_flush(struct router_scripts *scripts)
 {
     while (scripts->by_use != NULL)
         drop_oldest(scripts);
+    base_hash_table_fini(&scripts->by_sha);
     router_vm_free_spares(scripts);
 }
 
 size_t router_scripts_count(const struct router_scripts *scripts)
 {
-    return HASH_COUNT(scripts->by_sha);
+    return scripts->by_sha.count;
 }
 
 size_t router_scripts_memory(const struct router_scripts *scripts)

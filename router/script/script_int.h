@@ -4,8 +4,7 @@
 #ifndef TORC_ROUTER_SCRIPT_SCRIPT_INT_H
 #define TORC_ROUTER_SCRIPT_SCRIPT_INT_H
 
-#include <uthash.h>
-
+#include "base/hash_table.h"
 #include "router/script/fiber.h"
 #include "router/script/library_int.h"
 #include "router/script/script.h"
@@ -26,7 +25,8 @@ enum {
 struct router_scripts {
     const struct base_allocator *allocator;
     struct router_scripts_config config;
-    struct router_script *by_sha, *by_use; /* The least recently used script is first. */
+    struct base_hash_table by_sha;
+    struct router_script *by_use; /* The least recently used script is first. */
     size_t cache_size;
     uint64_t serial_last;
     struct router_vm *busy, *spare;
@@ -43,7 +43,6 @@ struct router_script {
     enum router_script_access access;
     struct base_builder bytecode;
     struct router_script *prev, *next;
-    UT_hash_handle hh;
 };
 
 /* An interpreter with its heap and its C stack. It serves one run at a time. */

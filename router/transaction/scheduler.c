@@ -14,7 +14,6 @@ enum {
 
 /* A place in the table of claims, which each pass builds anew. */
 struct router_claimed {
-    uint64_t hash;              /* 0: the place is free. */
     bool blocked;               /* By a batch that runs, or by a transaction that waits. */
     struct router_batch *batch; /* It is forming. */
     uint32_t running; /* For a set of groups: batches of plain writes to it that are under way. */
@@ -30,6 +29,7 @@ struct router_transactions *router_transactions_new(const struct base_allocator 
     struct router_transactions *all = base_alloc_zero(allocator, sizeof(*all));
     all->lapse_at_us = UINT64_MAX;
     all->ops = base_builder_empty(allocator);
+    all->claimed_by_hash = base_hash_table_empty(allocator);
     return all;
 }
 
@@ -37,6 +37,7 @@ void router_transactions_free(const struct base_allocator *allocator,
                               struct router_transactions *all)
 {
     base_builder_fini(&all->ops);
+    base_hash_table_fini(&all->claimed_by_hash);
     base_array_free(allocator, all->claimed, &all->claimed_capacity, sizeof(*all->claimed));
     base_free(allocator, all, sizeof(*all));
 }
@@ -89,27 +90,29 @@ enum router_begun router_transaction_of_command(struct router *router,
 
 /* ---- Claims ---- */
 
-static struct router_claimed *place_of(struct router_claimed *table, size_t size, uint64_t hash)
+/* Claims with equal hashes share a place. A pass has reserved all its places, so none moves. */
+static struct router_claimed *place_of(struct router_transactions *all, uint64_t hash)
 {
-    size_t at = (size_t)(hash >> 32) & (size - 1);
-    while (table[at].hash != 0 && table[at].hash != (hash | 1))
-        at = (at + 1) & (size - 1);
-    table[at].hash = hash | 1;
-    return &table[at];
+    struct base_hash_search search = base_hash_table_search(&all->claimed_by_hash, hash);
+    if (base_hash_search_next(&search))
+        return search.item.pointer;
+    TORC_ASSERT(all->claimed_by_hash.count < all->claimed_capacity);
+    struct router_claimed *place = &all->claimed[all->claimed_by_hash.count];
+    *place = (struct router_claimed){.blocked = false};
+    base_hash_table_add(&all->claimed_by_hash, hash, base_hash_pointer(place));
+    return place;
 }
 
-static void places_find(struct router_transactions *all, size_t table_size,
+static void places_find(struct router_transactions *all,
                         const struct router_transaction *transaction, bool with_keys,
                         struct places *places)
 {
     uint64_t id = transaction->call->connection->id;
     places->count = 0;
     if (!TORC_MUTANT(CONNECTION_UNCLAIMED))
-        places->at[places->count++] =
-            place_of(all->claimed, table_size, id * UINT64_C(0x9e3779b97f4a7c15));
+        places->at[places->count++] = place_of(all, id * UINT64_C(0x9e3779b97f4a7c15));
     for (size_t i = 0; with_keys && i < transaction->claim_count; i++)
-        places->at[places->count++] =
-            place_of(all->claimed, table_size, transaction->claims[i].hash);
+        places->at[places->count++] = place_of(all, transaction->claims[i].hash);
 }
 
 static void places_block(const struct places *places)
@@ -173,7 +176,7 @@ static bool batch_find(const struct places *places, struct router_batch **ret_ba
 
 /* Two-phase commit costs much more than the writes in it. So plain writes to the same groups share a
  * batch, and wait for each other while COMPANY_BATCHES_MAX are under way. NULL: it is no such transaction. */
-static struct router_claimed *company_of(struct router_transactions *all, size_t table_size,
+static struct router_claimed *company_of(struct router_transactions *all,
                                          const struct router_transaction *transaction)
 {
     uint64_t hash = 0;
@@ -187,11 +190,11 @@ static struct router_claimed *company_of(struct router_transactions *all, size_t
             first++;
         hash += first == i ? base_hash(base_bytes_of(group, sizeof(*group))) : 0;
     }
-    return place_of(all->claimed, table_size, hash);
+    return place_of(all, hash);
 }
 
 /* Puts a waiting transaction into a batch. False: it goes on waiting. */
-static bool join(struct router *router, size_t table_size, struct router_transaction *transaction)
+static bool join(struct router *router, struct router_transaction *transaction)
 {
     struct router_transactions *all = router_transactions_of(router);
     bool alone = transaction->is_slow || transaction->room > 0 ||
@@ -201,8 +204,7 @@ static bool join(struct router *router, size_t table_size, struct router_transac
     struct router_batch *batch;
     struct places places;
     bool is_admitted = router_pool_admits(router, transaction);
-    places_find(all, table_size, transaction, is_admitted && claims_keys(router, transaction),
-                &places);
+    places_find(all, transaction, is_admitted && claims_keys(router, transaction), &places);
     if (!is_admitted || !batch_find(&places, &batch) ||
         (batch != NULL && !has_room(batch, 1, count_max, size))) {
         /* A transaction may wait long for its own pipeline, so then it holds up no other client. */
@@ -210,8 +212,7 @@ static bool join(struct router *router, size_t table_size, struct router_transac
             places_block(&places);
         return false;
     }
-    struct router_claimed *company =
-        batch == NULL && !alone ? company_of(all, table_size, transaction) : NULL;
+    struct router_claimed *company = batch == NULL && !alone ? company_of(all, transaction) : NULL;
     if (company != NULL && company->running >= COMPANY_BATCHES_MAX) {
         places_block(&places);
         return false;
@@ -223,7 +224,7 @@ static bool join(struct router *router, size_t table_size, struct router_transac
         batch = base_alloc(router->allocator, sizeof(*batch));
         *batch = (struct router_batch){.router = router,
                                        .count_max = count_max,
-                                       .space.allocator = router->allocator,
+                                       .space = router_workspace_empty(router->allocator),
                                        .eval.reply = base_builder_empty(router->allocator)};
         router_pool_enter(batch, transaction);
         router_batch_list_append(&all->ready, batch);
@@ -244,7 +245,7 @@ static bool join(struct router *router, size_t table_size, struct router_transac
 static void form_batches(struct router *router)
 {
     struct router_transactions *all = router_transactions_of(router);
-    size_t claims = 0, table_size = 4, waiting = 0;
+    size_t claims = 0, waiting = 0;
     uint64_t lapse_at_us = router->now_us + CLAIM_US;
     struct router_transaction *at;
     all->changed = false;
@@ -255,11 +256,9 @@ static void form_batches(struct router *router)
     }
     if (waiting == 0)
         return;
-    while (table_size < 2 * claims)
-        table_size *= 2;
     all->claimed = base_array_reserve(router->allocator, all->claimed, &all->claimed_capacity,
-                                      table_size, sizeof(*all->claimed));
-    memset(all->claimed, 0, table_size * sizeof(*all->claimed));
+                                      claims, sizeof(*all->claimed));
+    base_hash_table_clear(&all->claimed_by_hash);
     for (at = all->first; at != NULL; at = at->next) {
         struct places places;
         if (at->batch == NULL)
@@ -268,14 +267,14 @@ static void form_batches(struct router *router)
         bool holds = router->now_us < until_us && claims_keys(router, at);
         lapse_at_us = holds && until_us < lapse_at_us ? until_us : lapse_at_us;
         struct router_claimed *company =
-            holds && at == at->batch->first ? company_of(all, table_size, at) : NULL;
+            holds && at == at->batch->first ? company_of(all, at) : NULL;
         if (company != NULL)
             company->running++;
-        places_find(all, table_size, at, holds, &places);
+        places_find(all, at, holds, &places);
         places_block(&places);
     }
     for (at = all->first; at != NULL; at = at->next) {
-        if (at->batch == NULL && !join(router, table_size, at))
+        if (at->batch == NULL && !join(router, at))
             all->lapse_at_us = lapse_at_us;
     }
 }

@@ -5,6 +5,7 @@
 #ifndef TORC_ROUTER_TRANSACTION_TRANSACTION_H
 #define TORC_ROUTER_TRANSACTION_TRANSACTION_H
 
+#include "base/hash_table.h"
 #include "router/command/command_int.h"
 #include "router/command/key/plan.h"
 #include "router/transaction/statements.h"
@@ -75,6 +76,7 @@ struct router_transactions {
     struct router_batch_list ready, yielded;
     struct router_claimed *claimed; /* scheduler.c */
     size_t claimed_capacity;
+    struct base_hash_table claimed_by_hash;
     size_t run_count;        /* Scripts that have begun and not ended. */
     uint64_t displace_at_us; /* When eval.c may look again for scripts that wait long. */
     size_t pool_size;        /* Bytes of all workspaces but that of `outside_pool`. */

@@ -5,13 +5,19 @@
 #include "base/mutant.h"
 #include "router/courier/courier.h"
 
+struct router_workspace router_workspace_empty(const struct base_allocator *allocator)
+{
+    return (struct router_workspace){.allocator = allocator,
+                                     .by_key = base_hash_table_empty(allocator),
+                                     .spare = base_builder_empty(allocator)};
+}
+
 void router_workspace_free_values(struct router_workspace *space)
 {
     for (size_t i = 0; i < space->count; i++) {
         space->size -= space->rows[i]->value.capacity;
         base_builder_fini(&space->rows[i]->value);
     }
-    space->spare.allocator = space->allocator;
     base_builder_fini(&space->spare);
 }
 
@@ -23,7 +29,7 @@ void router_workspace_fini(struct router_workspace *space)
         base_free(space->allocator, row, sizeof(*row) + row->key.size);
     }
     base_array_free(space->allocator, space->rows, &space->capacity, sizeof(struct router_row *));
-    base_free(space->allocator, space->buckets, space->bucket_count * sizeof(struct router_row *));
+    base_hash_table_fini(&space->by_key);
 }
 
 /* ---- Rows ---- */
@@ -31,28 +37,13 @@ void router_workspace_fini(struct router_workspace *space)
 struct router_row *router_workspace_find(const struct router_workspace *space,
                                          struct base_bytes key)
 {
-    struct router_row *row =
-        space->count == 0 ? NULL : space->buckets[base_hash(key) & (space->bucket_count - 1)];
-    while (row != NULL && !base_bytes_equal(row->key, key))
-        row = row->next_in_bucket;
-    return row;
-}
-
-static void bucket_add(struct router_workspace *space, struct router_row *row)
-{
-    struct router_row **bucket = &space->buckets[row->hash & (space->bucket_count - 1)];
-    row->next_in_bucket = *bucket;
-    *bucket = row;
-}
-
-static void buckets_grow(struct router_workspace *space)
-{
-    base_free(space->allocator, space->buckets, space->bucket_count * sizeof(struct router_row *));
-    space->bucket_count = space->count == 0 ? 4 : 4 * space->bucket_count;
-    space->buckets =
-        base_alloc_zero(space->allocator, space->bucket_count * sizeof(struct router_row *));
-    for (size_t i = 0; i < space->count; i++)
-        bucket_add(space, space->rows[i]);
+    struct base_hash_search search = base_hash_table_search(&space->by_key, base_hash(key));
+    while (base_hash_search_next(&search)) {
+        struct router_row *row = search.item.pointer;
+        if (base_bytes_equal(row->key, key))
+            return row;
+    }
+    return NULL;
 }
 
 struct router_row *router_workspace_row(struct router_workspace *space, struct base_bytes key)
@@ -60,15 +51,12 @@ struct router_row *router_workspace_row(struct router_workspace *space, struct b
     struct router_row *row = router_workspace_find(space, key);
     if (row != NULL)
         return row;
-    if (space->count == space->bucket_count)
-        buckets_grow(space);
     row = base_alloc(space->allocator, sizeof(*row) + key.size);
     *row = (struct router_row){.index = (uint32_t)space->count,
                                .value = base_builder_empty(space->allocator),
-                               .key = base_bytes_of(row + 1, key.size),
-                               .hash = base_hash(key)};
+                               .key = base_bytes_of(row + 1, key.size)};
     memcpy(row + 1, key.data, key.size);
-    bucket_add(space, row);
+    base_hash_table_add(&space->by_key, base_hash(key), base_hash_pointer(row));
     space->rows = base_array_reserve(space->allocator, space->rows, &space->capacity,
                                      space->count + 1, sizeof(struct router_row *));
     space->rows[space->count++] = row;
@@ -237,7 +225,6 @@ static enum value_status row_get(void *context, struct base_bytes key, enum valu
 static uint8_t *row_room(void *context, size_t size)
 {
     struct router_workspace *space = ((struct row_run *)context)->space;
-    space->spare.allocator = space->allocator;
     base_builder_clear(&space->spare);
     return base_builder_grow(&space->spare, size + 1);
 }

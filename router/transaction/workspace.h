@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "base/builder.h"
+#include "base/hash_table.h"
 #include "value/op.h"
 
 /* How much of a key is read. Each value includes the earlier ones. */
@@ -30,15 +31,14 @@ struct router_row {
     /* The encoded CHECK of a WATCH, borrowed. If there is one, it is the row's check. */
     struct base_bytes watch;
     struct base_bytes key;
-    uint64_t hash;
-    struct router_row *next_in_bucket, *next_wanted;
+    struct router_row *next_wanted;
 };
 
-/* All zero but the allocator: empty. */
 struct router_workspace {
     const struct base_allocator *allocator;
-    struct router_row **rows, **buckets;
-    size_t count, capacity, bucket_count;
+    struct router_row **rows;
+    size_t count, capacity;
+    struct base_hash_table by_key;
     struct router_row *wanted, *wanted_last; /* The rows that must be read before commands go on. */
     size_t size;                             /* Bytes of all rows. */
     size_t copied;             /* Bytes that operations have touched. The caller may reset it. */
@@ -46,6 +46,7 @@ struct router_workspace {
     struct value_run run;
 };
 
+struct router_workspace router_workspace_empty(const struct base_allocator *allocator);
 void router_workspace_fini(struct router_workspace *space);
 /* Frees most of the memory. Afterwards only router_workspace_fini may use the rows. */
 void router_workspace_free_values(struct router_workspace *space);

@@ -199,7 +199,7 @@ static void waiting_resume(struct router *router)
 
 uint64_t router_pubsub_send(struct router *router)
 {
-    if (router->subscribers_wait || router->subscriptions.entry_count > 0)
+    if (router->subscribers_wait || router->subscriptions.entries.count > 0)
         router_relay_listen(router->relay);
     uint64_t at_us = router_relay_send(router->relay);
     if ((router->subscribers_wait && router_relay_is_listening(router->relay)) ||

@@ -13,7 +13,8 @@ Test(subscriptions, agree_with_an_array)
     static const char letters[NAMES];
     static bool has[SUBSCRIBERS][ROUTER_TOPIC_KINDS][NAMES];
     struct counting counting;
-    struct router_subscriptions all = {.allocator = counting_init(&counting)};
+    struct router_subscriptions all =
+        router_subscriptions_empty(counting_init(&counting), 0 /* seed */);
     struct router_subscriber subscribers[SUBSCRIBERS];
     struct base_prng prng = base_prng_seeded(1);
     for (size_t i = 0; i < SUBSCRIBERS; i++)

@@ -8,7 +8,8 @@ static struct router_workspace space;
 /* Runs an operation on "k". If it needs the key, a node answers `stored` at the time 1000 ms. */
 static const struct wire_result *run(struct wire_op op, struct wire_result stored)
 {
-    space.allocator = base_allocator_system();
+    if (space.allocator == NULL)
+        space = router_workspace_empty(base_allocator_system());
     op.key = base_bytes_text("k");
     router_workspace_want_for(&space, &op);
     if (space.wanted != NULL)

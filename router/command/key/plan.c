@@ -71,20 +71,7 @@ bool router_plan_of_row(struct router_planning *planning)
 
 bool router_plan_takes_long_key(const struct router_plan *plan, size_t i)
 {
-    switch (plan->op.type) {
-    case WIRE_OP_GET:
-        return i > 0 || !plan->writes_first;
-    case WIRE_OP_STAT:
-    case WIRE_OP_GET_RANGE:
-    case WIRE_OP_BIT_COUNT:
-    case WIRE_OP_BIT_POSITION:
-    case WIRE_OP_DELETE:
-    case WIRE_OP_EXPIRE:
-    case WIRE_OP_PERSIST:
-        return true;
-    default:
-        return false;
-    }
+    return wire_op_info(plan->op.type)->effect != WIRE_ADDS && (i > 0 || !plan->writes_first);
 }
 
 bool router_planning_fits(struct router_planning *planning)

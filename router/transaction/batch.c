@@ -1,5 +1,7 @@
 #include "router/transaction/batch.h"
 
+#include "base/assert.h"
+
 enum {
     /* A batch yields after so many commands, or bytes of values. */
     WORK_MAX = 512,
@@ -116,5 +118,8 @@ const struct wire_result *router_batch_run(struct router_batch *batch, const str
     if (row == NULL)
         return &absent;
     op.key = row->key;
-    return router_workspace_run(&batch->space, &op, batch->limits.value_size_max);
+    const struct wire_result *result =
+        router_workspace_run(&batch->space, &op, batch->limits.value_size_max);
+    TORC_ASSERT(result != NULL);
+    return result;
 }

@@ -108,7 +108,7 @@ void router_batch_settle(struct router_batch *batch, const struct router_outcome
 /* Returns the wanted row of a client's key. NULL: the key is too long to exist. */
 struct router_row *router_batch_row(struct router_batch *batch, uint8_t database,
                                     struct base_bytes name, enum router_depth depth);
-/* Runs an operation on such a row. */
+/* Runs an operation on such a row, of which enough must have been read. */
 const struct wire_result *router_batch_run(struct router_batch *batch, const struct router_row *row,
                                            struct wire_op op);
 

@@ -1,5 +1,6 @@
 #include "router/transaction/execute.h"
 
+#include "base/assert.h"
 #include "router/command/computation.h"
 #include "router/command/local/pubsub.h"
 #include "router/resp/reply.h"
@@ -52,12 +53,16 @@ static void plan_want(struct router_batch *batch, const struct router_statement 
     }
 }
 
+/* plan_want has got the rows of all steps, so that a command never stops with half of its changes. */
 static const struct wire_result *step_run(struct router_batch *batch,
                                           const struct router_step *step)
 {
-    return step->known != NULL
-               ? step->known
-               : router_workspace_run(&batch->space, &step->op, batch->limits.value_size_max);
+    if (step->known != NULL)
+        return step->known;
+    const struct wire_result *result =
+        router_workspace_run(&batch->space, &step->op, batch->limits.value_size_max);
+    TORC_ASSERT(result != NULL);
+    return result;
 }
 
 static void plan_run(const struct router_execution *execution, const struct router_plan *plan)

@@ -79,15 +79,19 @@ void router_workspace_want(struct router_workspace *space, struct router_row *ro
     row->wanted = depth;
 }
 
+static enum router_depth depth_for(enum value_use use)
+{
+    return use == VALUE_USE_HEAD ? ROUTER_DEPTH_STAT : ROUTER_DEPTH_VALUE;
+}
+
 void router_workspace_want_for(struct router_workspace *space, const struct wire_op *op)
 {
     struct router_row *row = router_workspace_row(space, op->key);
-    bool ignores_bytes = value_op_use(op) == VALUE_USE_HEAD;
     /* Only a read brings the clock of the key's group. */
     if (row->clock == 0 && op->expiry_mode >= WIRE_EXPIRY_RELATIVE)
         router_workspace_want(space, row, ROUTER_DEPTH_STAT);
     if (!row->written && !value_op_is_blind(&space->run, op))
-        router_workspace_want(space, row, ignores_bytes ? ROUTER_DEPTH_STAT : ROUTER_DEPTH_VALUE);
+        router_workspace_want(space, row, depth_for(value_op_use(op)));
 }
 
 bool router_workspace_fill(struct router_workspace *space, struct router_row *row,
@@ -211,7 +215,8 @@ static enum value_status row_get(void *context, struct base_bytes key, enum valu
     struct row_run *at = context;
     struct router_row *row = at->row;
     (void)key;
-    (void)use; /* router_workspace_want_for has asked for as much. */
+    if (!row->written)
+        router_workspace_want(at->space, row, depth_for(use));
     if (row->wanted != row->read)
         return VALUE_MISSING;
     row->observed |= !row->written;
@@ -262,17 +267,17 @@ const struct wire_result *router_workspace_run(struct router_workspace *space,
                                                const struct wire_op *op, uint32_t value_size_max)
 {
     static const struct value_rows rows = {row_get, row_room, row_put, row_delete};
-    struct row_run at = {.space = space, .row = router_workspace_find(space, op->key)};
+    struct row_run at = {.space = space, .row = router_workspace_row(space, op->key)};
     struct value_run *run = &space->run;
-    TORC_ASSERT(at.row != NULL);
     *run = (struct value_run){.rows = &rows,
                               .context = &at,
                               .clock = at.row->clock,
                               .value_size_max = value_size_max,
                               .values_left = SIZE_MAX};
     enum value_status status = value_op_run(run, op);
-    TORC_ASSERT(status == VALUE_OK);
     run->context = NULL;
+    if (status == VALUE_MISSING)
+        return NULL;
     space->copied += run->work;
     return &run->result;
 }

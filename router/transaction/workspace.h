@@ -72,8 +72,10 @@ bool router_workspace_is_as_watched(const struct router_workspace *space, struct
 /* Has the commit check that CHECK, unless it has one for the key that goes further back. */
 void router_workspace_watch(struct router_workspace *space, struct base_bytes watch);
 
-/* Runs an operation whose row has what it needs, at the time at which the row was read. The result
- * is valid until the next operation. */
+/* Runs an operation through the row interface (value/rows.h), at the time at which its row was read.
+ * The result is valid until the next operation. NULL: too little of the row was read. Then nothing has
+ * changed, and the row is in space->wanted. An expiry needs router_workspace_want_for before, since
+ * only a read brings the time. */
 const struct wire_result *router_workspace_run(struct router_workspace *space,
                                                const struct wire_op *op, uint32_t value_size_max);
 /* Whether the condition of a CHECK holds now. Its row must have been read or written. */

@@ -76,3 +76,21 @@ Test(workspace, a_passing_key_leaves_a_trace)
     cr_assert(ops[0].condition == WIRE_IF_ABSENT && ops[1].type == WIRE_OP_PUT &&
               ops[1].expiry_mode == WIRE_EXPIRY_ABSOLUTE && ops[1].b == 0);
 }
+
+/* After a read of its head, the value of a key is still missing. */
+Test(workspace, an_operation_that_misses_its_row_wants_it_and_changes_nothing)
+{
+    const struct wire_op append = {
+        .type = WIRE_OP_APPEND, .key = base_bytes_text("k"), .value = base_bytes_text("w")};
+    run((struct wire_op){.type = WIRE_OP_STAT},
+        (struct wire_result){.kind = WIRE_RESULT_STAT,
+                             .bytes = base_bytes_of("\1\0\0\0\0\0\0", 8)});
+    cr_assert_null(router_workspace_run(&space, &append, 100));
+    struct router_row *row = space.wanted;
+    cr_assert(row != NULL && row->wanted == ROUTER_DEPTH_VALUE && !row->written);
+    const struct wire_result value = {.kind = WIRE_RESULT_BYTES, .bytes = base_bytes_text("v")};
+    cr_assert(router_workspace_fill(&space, row, &value, 1 /* clock */));
+    cr_assert_eq(router_workspace_run(&space, &append, 100)->number, 2);
+    cr_assert(base_bytes_equal(row->now.value, base_bytes_text("vw")));
+    router_workspace_fini(&space);
+}

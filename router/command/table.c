@@ -34,9 +34,14 @@ const struct router_command *router_command_find(const struct router_command_tab
                                                  struct base_bytes name)
 {
     size_t low = 0, high = table->count;
+    if (name.size == 0)
+        return NULL;
+    int initial = lower(name.data[0]); /* It decides most comparisons. */
     while (low < high) {
         size_t middle = (low + high) / 2;
-        int order = name_compare(name, table->rows[middle].name);
+        const char *row = table->rows[middle].name;
+        int order =
+            initial != (uint8_t)row[0] ? initial - (uint8_t)row[0] : name_compare(name, row);
         if (order == 0)
             return memchr(name.data, '|', name.size) == NULL ? &table->rows[middle] : NULL;
         if (order < 0)
@@ -173,7 +178,8 @@ const struct router_command *router_command_find_words(const struct router_comma
         error_unknown(args, arg_count, error);
         return NULL;
     }
-    if (arg_count == 1 || !router_command_is_container(command))
+    /* Commands on keys are the most frequent, and have no subcommands. */
+    if (command->plan != NULL || arg_count == 1 || !router_command_is_container(command))
         return command;
     const struct router_command *sub = find_sub(command, args[1]);
     if (sub == NULL)

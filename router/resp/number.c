@@ -4,6 +4,8 @@
 
 #include "base/assert.h"
 
+enum { DIGITS_SAFE = 19 }; /* So many digits always fit in 64 bits. */
+
 /* False: the text is empty, has other bytes than digits, or stands for more than 2^64 - 1. */
 static bool read_digits(struct base_bytes text, uint64_t *ret_number)
 {
@@ -14,7 +16,7 @@ static bool read_digits(struct base_bytes text, uint64_t *ret_number)
         if (text.data[i] < '0' || text.data[i] > '9')
             return false;
         uint64_t digit = (uint64_t)(text.data[i] - '0');
-        if (number > (UINT64_MAX - digit) / 10)
+        if (i >= DIGITS_SAFE && number > (UINT64_MAX - digit) / 10)
             return false;
         number = number * 10 + digit;
     }

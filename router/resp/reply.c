@@ -24,9 +24,12 @@ static void head(struct base_builder *out, char type, int64_t number)
 
 void router_reply_simple(struct base_builder *out, const char *text)
 {
-    base_builder_text(out, "+");
-    base_builder_text(out, text);
-    line_end(out);
+    struct base_bytes line = base_bytes_text(text);
+    uint8_t *at = base_builder_grow(out, 1 + line.size + 2);
+    at[0] = '+';
+    memcpy(at + 1, line.data, line.size);
+    at[1 + line.size] = '\r';
+    at[2 + line.size] = '\n';
 }
 
 void router_reply_error_bytes(struct base_builder *out, struct base_bytes text)
@@ -55,8 +58,11 @@ void router_reply_integer(struct base_builder *out, int64_t number)
 void router_reply_bulk(struct base_builder *out, struct base_bytes bytes)
 {
     head(out, '$', (int64_t)bytes.size);
-    base_builder_append(out, bytes);
-    line_end(out);
+    uint8_t *at = base_builder_grow(out, bytes.size + 2);
+    if (bytes.size > 0)
+        memcpy(at, bytes.data, bytes.size);
+    at[bytes.size] = '\r';
+    at[bytes.size + 1] = '\n';
 }
 
 void router_reply_bulk_text(struct base_builder *out, const char *text)

@@ -120,18 +120,6 @@ bool router_plan_make(const struct router_command *command, router_plan_function
     return true;
 }
 
-struct wire_op router_plan_op(const struct router_plan *plan, const struct base_bytes *args,
-                              size_t i)
-{
-    TORC_ASSERT(i < plan->op_count);
-    struct wire_op op = plan->op;
-    size_t word = plan->first_key + i * plan->key_step;
-    op.key = router_key_stored(args[word]);
-    if (plan->key_step == 2)
-        op.value = args[word + 1];
-    return op;
-}
-
 router_plan_function *router_plan_function_of(const struct router_command *command)
 {
     return command->computation != NULL ? command->computation->plan : command->plan;

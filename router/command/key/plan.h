@@ -14,9 +14,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/bytes.h"
+#include "base/assert.h"
 #include "base/builder.h"
+#include "base/bytes.h"
 #include "router/command/command.h"
+#include "router/command/empty_key.h"
 #include "router/command/key/reply.h"
 #include "wire/op.h"
 
@@ -63,8 +65,18 @@ bool router_plan_make(const struct router_command *command, router_plan_function
                       const struct wire_limits *limits, struct router_plan *ret_plan,
                       struct base_builder *error);
 /* Operation i of a plan. It points into `args`. */
-struct wire_op router_plan_op(const struct router_plan *plan, const struct base_bytes *args,
-                              size_t i);
+static inline struct wire_op router_plan_op(const struct router_plan *plan,
+                                            const struct base_bytes *args, size_t i)
+{
+    TORC_ASSERT(i < plan->op_count);
+    struct wire_op op = plan->op;
+    size_t word = plan->first_key + i * plan->key_step;
+    op.key = router_key_stored(args[word]);
+    if (plan->key_step == 2)
+        op.value = args[word + 1];
+    return op;
+}
+
 /* Whether the plan's operation on key i cannot create that key. Only then may the key be longer than
  * key_size_max: it cannot exist, so the operation treats it as absent. */
 bool router_plan_takes_long_key(const struct router_plan *plan, size_t i);

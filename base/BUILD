@@ -49,6 +49,7 @@ cc_library(
         "builder.h",
         "bytes.h",
         "counters.h",
+        "deadline.h",
         "decimal.h",
         "generation.h",
         "hash.h",

@@ -46,12 +46,12 @@ def torc_fuzz_test(name, srcs = None, corpus = [], deps = []):
         deps = deps + ["//base"],
     )
 
-def torc_purity_test(name, core, allowed = "//tests/purity:allowed.txt"):
-    """The archive of a pure core refers only to the symbols listed in `allowed` and has no variables."""
+def torc_purity_test(name, core, parts = [], allowed = "//tests/purity:allowed.txt"):
+    """The archives of a pure core and its `parts` refer only to the symbols listed in `allowed` and have no variables."""
     native.filegroup(
         name = name + "_archive",
         testonly = True,
-        srcs = [core],
+        srcs = [core] + parts,
         output_group = "archive",
     )
     native.sh_test(

@@ -19,7 +19,7 @@ cc_library(
     copts = TORC_CORE_COPTS,
     visibility = [
         "//shard/leader:__pkg__",
-        "//shard/node:__pkg__",
+        "//shard/node:__subpackages__",
         "//shard/placement:__pkg__",
         "//tests:__subpackages__",
     ],

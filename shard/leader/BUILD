@@ -33,7 +33,7 @@ cc_library(
     ],
     copts = TORC_CORE_COPTS,
     visibility = [
-        "//shard/node:__pkg__",
+        "//shard/node:__subpackages__",
         "//tests:__subpackages__",
     ],
     deps = [

@@ -2,58 +2,37 @@ load("@rules_cc//cc:defs.bzl", "cc_library")
 load("//:torc.bzl", "TORC_CORE_COPTS")
 load("//base:counters.bzl", "torc_counters_from_files")
 
-torc_counters_from_files(
-    srcs = glob(["**/*.c"]),
-    tag = "shard_node_counters",
-)
-
-# For the test that plants bugs in it.
-exports_files(
-    ["lifecycle/untouched.c"],
-    visibility = ["//tests:__subpackages__"],
-)
-
-# A storage node: all its replicas, its peers, its map, and one turn of its loop. Pure.
+# A storage node: hands messages, news and turns to its parts (README.md has their order). Pure.
 cc_library(
     name = "node",
-    srcs = glob(["*.c", "*/*.c"]) + [
-        "node_int.h",
-        "core/replica.h",
-    ],
+    srcs = glob(["*.c"]) + ["node_int.h"],
     hdrs = [
-        "health/clock_watch.h",
-        "repair/member_step.h",
         "node.h",
-        "lifecycle/recovery.h",
-        "core/counters.h",
         "relay.h",
-        "health/slowness.h",
-        "lifecycle/untouched.h",
     ],
     copts = TORC_CORE_COPTS,
-    textual_hdrs = ["shard_node_counters.inc"],
     visibility = [
         "//benchmarks:__subpackages__",
-        "//shard:__subpackages__",
+        "//shard/driver:__pkg__",
         "//tests:__subpackages__",
     ],
     deps = [
         "//base",
         "//cluster",
-        "//paxos",
         "//ring",
         "//shard/group",
-        "//shard/leader",
         "//shard/machine",
-        "//shard/placement",
-        "//shard/settings",
+        "//shard/node/backup",
+        "//shard/node/core",
+        "//shard/node/groups",
+        "//shard/node/health",
+        "//shard/node/lifecycle",
+        "//shard/node/repair",
+        "//shard/node/status",
         "//shard/snapshot",
         "//store/state:kv",
-        "//store/log:record",
-        "//txn",
         "//wire:body",
         "//wire:envelope",
-        "//wire:op",
         "//wire:relay",
     ],
 )
@@ -62,24 +41,34 @@ cc_library(
 cc_library(
     name = "node_int",
     testonly = True,
-    hdrs = [
-        "node_int.h",
-        "core/replica.h",
-    ],
+    hdrs = ["node_int.h"],
     visibility = ["//tests/unit/shard:__pkg__"],
-    deps = [
-        ":node",
-        "//cluster",
-        "//shard/group",
-        "//shard/leader",
-        "//shard/placement",
-        "//wire:body",
-    ],
+    deps = [":node"],
 )
 
 # tests/models checks that the functions named in docs/models/README.md are in these files.
 filegroup(
     name = "sources",
-    srcs = glob(["*.c", "*/*.c"]),
+    srcs = glob(["*.c"]) + [
+        "//shard/node/backup:sources",
+        "//shard/node/core:sources",
+        "//shard/node/groups:sources",
+        "//shard/node/health:sources",
+        "//shard/node/lifecycle:sources",
+        "//shard/node/repair:sources",
+        "//shard/node/status:sources",
+    ],
     visibility = ["//tests/models:__pkg__"],
+)
+
+# The counters that the files of all parts declare. The core has their values.
+torc_counters_from_files(
+    srcs = [":sources"],
+    tag = "shard_node_counters",
+)
+
+cc_library(
+    name = "counter_list",
+    textual_hdrs = ["shard_node_counters.inc"],
+    visibility = ["//shard/node/core:__pkg__"],
 )

@@ -20,55 +20,15 @@
 
 #include "shard/group/group.h"
 #include "cluster/map.h"
-#include "shard/node/lifecycle/recovery.h"
 #include "shard/node/core/counters.h"
+#include "shard/node/core/types.h"
+#include "shard/node/lifecycle/recovery.h"
 #include "shard/group/turn.h"
-#include "shard/settings/list.h"
 #include "shard/snapshot/install.h"
 #include "store/state/kv.h"
 #include "wire/envelope.h"
 
 struct shard_node; /* Opaque. */
-
-struct shard_node_config {
-    struct wire_id cluster, storage;
-    uint32_t id, incarnation;
-    uint64_t recovered_batch; /* The last batch that the log read back. */
-    uint64_t lease_max_ms;    /* The longest lease that an earlier process may have granted. */
-    uint32_t level;           /* Feature level of the stored data; 0: the lowest. */
-    SHARD_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_FIELD, BASE_SETTING_FIELD, BASE_SETTING_SKIP)
-    struct shard_timing timing;
-    size_t apply_bytes_max;
-    uint64_t work_max; /* The work of a full entry, and of a full turn. 0: SHARD_WORK_MAX. */
-    uint32_t credit, pending_max, read_batches_max; /* See struct shard_service_config. */
-    uint32_t entries_max;                           /* The same, for each group. */
-    size_t entry_bytes_max, waiting_bytes_max;      /* The same. */
-    size_t move_chunk_bytes;                        /* The same. */
-    size_t snapshot_chunk_bytes;                    /* 0: the default. */
-    uint32_t restless_groups_max; /* With more groups than this, the node lets idle ones rest. */
-    uint64_t seed;
-};
-
-enum { SHARD_SEND_LARGE_SIZE = 64 << 10 }; /* See shard_node_take_message. */
-
-struct shard_send { /* A whole message (wire/envelope.h). */
-    uint32_t node;  /* To this peer; or 0: */
-    uint64_t route; /* back to where a message came from. */
-    struct base_bytes message;
-};
-
-struct shard_trim {
-    uint32_t group;
-    uint64_t slot;
-};
-
-/* The node has given up its cluster's first map, for an `init` with another one. */
-struct shard_renewal {
-    uint64_t token;        /* The `init` that asked for it. */
-    uint64_t birth;        /* Hash of the first map that was given up. */
-    uint64_t made_ms;      /* Unix time of the `init` that made the cluster with it. */
-    struct base_bytes map; /* The newest map, encoded. */
-};
 
 struct shard_node_ready {
     const struct shard_send *sends;
@@ -123,9 +83,6 @@ void shard_node_log_facts(struct shard_node *node, uint64_t bytes, uint64_t batc
 void shard_node_disk_room(struct shard_node *node, uint64_t free_bytes, uint64_t needed_bytes);
 bool shard_node_disk_is_full(const struct shard_node *node);
 /* Tells how far the background read of the state's files has come, for the status. */
-struct shard_scrub_facts {
-    uint64_t interval_ms, ended_ms, left_bytes; /* As in StatusReply. */
-};
 void shard_node_scrub_facts(struct shard_node *node, struct shard_scrub_facts facts);
 /* Tells how busy the machine is, for the pace of moves. The driver tells this about once a second. */
 void shard_node_processors(struct shard_node *node, struct move_processors processors);
@@ -138,8 +95,6 @@ void *shard_node_take_message(struct shard_node *node, size_t index);
 /* Does everything that is due. `wall_ms` is Unix time. */
 void shard_node_turn(struct shard_node *node, uint64_t now_ms, uint64_t wall_ms,
                      struct shard_node_ready *ret_ready);
-
-enum { SHARD_NODE_REQUESTERS_MAX = 4096 }; /* Routers and libtorc programs that a node serves. */
 
 /* Tells that a message could not be sent along the route, because its connection has ended. The
  * messages of the last turn stay valid. */
@@ -192,10 +147,6 @@ bool shard_node_is_held_up(const struct shard_node *node);
 bool shard_node_is_full(const struct shard_node *node);
 /* Lists vnodes that have moved, and whose old copy the leader here keeps because the new one
  * differs from it. `i` counts from 0; false: there are no more. */
-struct shard_kept_copy {
-    uint32_t from, to; /* Groups. */
-    uint32_t vnode;
-};
 bool shard_node_kept_copy(const struct shard_node *node, size_t i,
                           struct shard_kept_copy *ret_copy);
 const struct shard_node_counters *shard_node_counters(const struct shard_node *node);

@@ -8,7 +8,7 @@ cc_library(
     hdrs = glob(["*.h"]),
     copts = TORC_CORE_COPTS,
     visibility = [
-        "//shard/node:__pkg__",
+        "//shard/node:__subpackages__",
         "//tests:__subpackages__",
     ],
     deps = [

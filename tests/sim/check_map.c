@@ -1,7 +1,7 @@
 /*
  * Checks that each version of the cluster map has one content on all nodes, and that no node or
  * router goes back to an older version, or to an older epoch of a vnode. With an old map a router
- * sends requests to a former owner. shard/node/core/map.c and router/courier/map.c keep this rule.
+ * sends requests to a former owner. shard/node/core/map_exchange.c and router/courier/map.c keep this rule.
  *
  * Also checks that a node takes no map of a higher feature level than its data is marked with. The
  * mark keeps older versions of torc from misreading what the node stores from then on.

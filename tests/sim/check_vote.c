@@ -1,6 +1,6 @@
 /* Checks that a node which was wiped, or runs on an old copy of its disk, takes no part in
  * consensus (S10): it has forgotten promises. Its peers tell it what they remember of it
- * (docs/adr/0003-greeting.md). shard/node/node.c keeps this rule. */
+ * (docs/adr/0003-greeting.md). shard/node/core/greeting.c keeps this rule. */
 #include "tests/sim/checks.h"
 #include "tests/sim/sim.h"
 

@@ -1,7 +1,7 @@
 /*
  * Checks that a node which lost its data does not become a second cluster with the same id. It
  * happens when an operator formats the node again and runs `init` for it alone. The other nodes
- * talk to it, so it can notice. shard/node/core/map.c keeps this rule.
+ * talk to it, so it can notice. shard/node/lifecycle/init.c keeps this rule.
  *
  * This runs after everything else was judged, so it cannot change the run.
  */

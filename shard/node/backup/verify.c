@@ -1,76 +1,15 @@
 /*
- * Takes replicas whose rows do not match their sums out of service, and reads a replica's rows for `torc-admin verify`.
+ * Reads a replica's rows for `torc-admin verify`.
  *
  * Rows of replicas can be compared only at the same slot. So the tool pauses all replicas of one group, and
  * learns their applied slots. Each replica then applies up to the highest of these, takes a view, and goes on.
  * The tool has the view read step by step (shard/snapshot/audit.h). Nothing is written to a log, so this works
  * at every feature level, and a tool that dies leaves nothing behind.
  */
-#include "base/advice.h"
-#include "shard/machine/first_count.h"
-#include "shard/node/node_int.h"
+#include "shard/node/backup/backups_int.h"
 #include "shard/snapshot/audit.h"
 
-enum { PAUSE_MS_MAX = 500, HAND_OVER_MS_MAX = 2000, DAMAGED_INTERVAL_MS = 20 };
-
-/* ---- Damaged replicas ---- */
-
-void node_mark_damaged(struct shard_node *node, uint32_t group)
-{
-    struct node_replica *replica = node_find_replica(node, group);
-    if (replica == NULL || replica->state != NODE_REPLICA_RUNNING || replica->trouble_stays)
-        return;
-    node_set_trouble(node, replica,
-                     "its rows are damaged: they do not read back as they were written, and it "
-                     "serves no client; " BASE_ADVICE_REPLICA);
-    replica->is_damaged = true;
-    node->repair_at_ms = node->now_ms;
-    node->counters.damaged++;
-    node->counters.damaged_group = group;
-}
-
-/* A damaged replica goes on as a follower, because its log is whole and its group may need its vote: a leader
- * finds its damage while it sends a snapshot, and so while another replica is missing. But it must not lead, or
- * it would prepare transactions on wrong rows. */
-static void give_up_leading(struct shard_node *node, struct node_replica *replica)
-{
-    struct consensus_info info;
-    shard_group_info(replica->consensus, &info);
-    if (info.role != CONSENSUS_LEADER) {
-        replica->stop_at_ms = 0;
-        return;
-    }
-    if (replica->stop_at_ms == 0)
-        replica->stop_at_ms = node->now_ms + HAND_OVER_MS_MAX;
-    if (node->now_ms >= replica->stop_at_ms) {
-        shard_group_end(replica->consensus);
-        replica->dirty = true;
-    } else if (!info.transferring) {
-        (void)node_hand_over_to(node, replica, 0 /* any voter */);
-    }
-}
-
-uint64_t node_damaged_turn(struct shard_node *node)
-{
-    uint64_t at_ms = UINT64_MAX;
-    for (size_t i = 0; node->counters.damaged > 0 && i < node->replica_count; i++) {
-        struct node_replica *replica = node->replicas[i];
-        if (!replica->is_damaged)
-            continue;
-        give_up_leading(node, replica);
-        at_ms = node->now_ms + DAMAGED_INTERVAL_MS;
-    }
-    return at_ms;
-}
-
-void node_mark_if_sums_differ(struct shard_node *node, struct node_replica *replica)
-{
-    if (replica->service != NULL &&
-        shard_sums_have_mismatch(shard_machine_sums(shard_service_machine(replica->service))))
-        node_mark_damaged(node, replica->group);
-}
-
-/* ---- The steps of the tool ---- */
+enum { PAUSE_MS_MAX = 500 };
 
 struct answer {
     enum torc_status status;
@@ -86,14 +25,14 @@ static void refuse(struct answer *answer, enum torc_status status, const char *r
 }
 
 /* Finds the audit with this id, or else a free place. NULL: there is neither. */
-static struct node_audit *find_place(struct shard_node *node, uint64_t id)
+static struct node_audit *find_place(struct node_backups *backups, uint64_t id)
 {
     struct node_audit *unused = NULL;
     for (size_t i = 0; i < NODE_BACKUPS_MAX; i++) {
-        if (node->audits[i].audit == NULL)
-            unused = &node->audits[i];
-        else if (node->audits[i].id == id)
-            return &node->audits[i];
+        if (backups->audits[i].audit == NULL)
+            unused = &backups->audits[i];
+        else if (backups->audits[i].id == id)
+            return &backups->audits[i];
     }
     return unused;
 }
@@ -111,7 +50,7 @@ static void pause_after(struct node_replica *replica, uint64_t slot, uint64_t un
 }
 
 /* Takes the steps PAUSE and VIEW. */
-static void approach(struct shard_node *node, struct node_audit *place,
+static void approach(struct node_core *node, struct node_audit *place,
                      const Torc__Wire__Backup *request, struct answer *answer)
 {
     struct node_replica *replica = node_find_replica(node, request->group);
@@ -143,7 +82,7 @@ static void approach(struct shard_node *node, struct node_audit *place,
     }
 }
 
-static void read_on(struct shard_node *node, struct node_audit *place, struct answer *answer)
+static void read_on(struct node_core *node, struct node_audit *place, struct answer *answer)
 {
     if (place->audit == NULL) {
         refuse(answer, TORC_NOT_FOUND, "has restarted, or has waited too long for the next step");
@@ -158,10 +97,12 @@ static void read_on(struct shard_node *node, struct node_audit *place, struct an
     drop(place);
 }
 
-void node_handle_verify(struct shard_node *node, uint64_t route, const Torc__Wire__Backup *request)
+void node_handle_verify(struct node_backups *backups, uint64_t route,
+                        const Torc__Wire__Backup *request)
 {
+    struct node_core *node = backups->node;
     struct answer answer = {.status = TORC_OK};
-    struct node_audit *place = find_place(node, request->cut);
+    struct node_audit *place = find_place(backups, request->cut);
     if (place == NULL)
         refuse(&answer, TORC_FULL, "is busy with other runs of verify");
     else if (request->step == TORC__WIRE__BACKUP__STEP__SUM)
@@ -178,10 +119,11 @@ void node_handle_verify(struct shard_node *node, uint64_t route, const Torc__Wir
     node_send(node, 0, route, WIRE_TYPE_BACKUP_REPLY, &result.base, answer.payload);
 }
 
-void node_audits_drop(struct shard_node *node, uint64_t unused_ms)
+void node_audits_drop(struct node_backups *backups, uint64_t unused_ms)
 {
     for (size_t i = 0; i < NODE_BACKUPS_MAX; i++) {
-        if (node->audits[i].audit != NULL && node->now_ms - node->audits[i].used_ms >= unused_ms)
-            drop(&node->audits[i]);
+        if (backups->audits[i].audit != NULL &&
+            backups->node->now_ms - backups->audits[i].used_ms >= unused_ms)
+            drop(&backups->audits[i]);
     }
 }

@@ -7,17 +7,17 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "shard/node/node_int.h"
+#include "shard/node/core/core.h"
 
 /* The value is an AnnounceAddresses. Earlier versions ignore the row. */
 static const uint8_t addresses_key[] = {'m', 'a', 'd', 'd', 'r'};
 
-static struct cluster_nodes map_nodes(const struct shard_node *node)
+static struct cluster_nodes map_nodes(const struct node_core *node)
 {
     return (struct cluster_nodes){node->map.nodes, node->map.node_count};
 }
 
-static Torc__Wire__AnnounceAddresses announcement(const struct shard_node *node,
+static Torc__Wire__AnnounceAddresses announcement(const struct node_core *node,
                                                   struct cluster_addresses_message *memory)
 {
     Torc__Wire__AnnounceAddresses message = TORC__WIRE__ANNOUNCE_ADDRESSES__INIT;
@@ -30,7 +30,7 @@ static Torc__Wire__AnnounceAddresses announcement(const struct shard_node *node,
 /* ---- Storing ---- */
 
 /* Returns true if a crash would keep the addresses. Otherwise writes them, and begins a flush. */
-static bool store(struct shard_node *node)
+static bool store(struct node_core *node)
 {
     if (node->addresses.stored_version == node->addresses.version)
         return true;
@@ -59,7 +59,7 @@ static bool store(struct shard_node *node)
     return stored;
 }
 
-void node_addresses_init(struct shard_node *node)
+void node_addresses_init(struct node_core *node)
 {
     struct store_value row;
     node->addresses.known.allocator = node->allocator;
@@ -76,16 +76,17 @@ void node_addresses_init(struct shard_node *node)
     store_value_release(&row);
 }
 
-static void note_change(struct shard_node *node)
+static void note_change(struct node_core *node)
 {
     node->addresses.version++;
-    node->addresses.at_ms = node->map_at_ms = node->now_ms;
+    node->addresses.at_ms = node->now_ms;
+    node_ask_for_map_now(node);
     node_greet_new_peers(node);
 }
 
 /* ---- This node's own address ---- */
 
-static void announce(struct shard_node *node, struct cluster_address own)
+static void announce(struct node_core *node, struct cluster_address own)
 {
     const struct cluster_address *before =
         cluster_addresses_find(&node->addresses.known, node->config.id);
@@ -98,7 +99,7 @@ static void announce(struct shard_node *node, struct cluster_address own)
 }
 
 /* Returns NULL if the node takes the address as its own; else the reason, for people. */
-static const char *take_own(struct shard_node *node, const Torc__Wire__AnnounceAddresses *message)
+static const char *take_own(struct node_core *node, const Torc__Wire__AnnounceAddresses *message)
 {
     const struct cluster_map_node *self = cluster_map_find_node(&node->map, node->config.id);
     const struct cluster_address *before =
@@ -109,7 +110,7 @@ static const char *take_own(struct shard_node *node, const Torc__Wire__AnnounceA
         return "this node was removed from the cluster";
     if (before != NULL && strcmp(before->address, message->own) == 0 &&
         before->map_version >= message->map_version &&
-        strcmp(shard_node_address_of(node, self), message->own) == 0)
+        strcmp(node_address_of(node, self), message->own) == 0)
         return NULL; /* The tool repeats its question until the address is stored. */
     struct cluster_address own = {.map_version = message->map_version};
     memcpy(own.address, message->own, strlen(message->own));
@@ -137,7 +138,7 @@ static bool is_announced(const struct cluster_addresses *known, const char *addr
 
 /* Asks group 0 for the address. A map never has one address twice, so nodes that have exchanged theirs
  * would wait for each other: such a node first gives its old address up. */
-static void place_own(struct shard_node *node, const struct cluster_map_node *self,
+static void place_own(struct node_core *node, const struct cluster_map_node *self,
                       const struct cluster_address *own)
 {
     char address[CLUSTER_ADDRESS_SIZE];
@@ -156,7 +157,7 @@ static void place_own(struct shard_node *node, const struct cluster_map_node *se
     node_place(node, node_place_target(node), &place);
 }
 
-static void follow_own(struct shard_node *node)
+static void follow_own(struct node_core *node)
 {
     const struct cluster_map_node *self = cluster_map_find_node(&node->map, node->config.id);
     const struct cluster_address *own =
@@ -176,14 +177,14 @@ static void follow_own(struct shard_node *node)
 
 /* ---- Messages ---- */
 
-static void merge(struct shard_node *node, Torc__Wire__NodeAddress *const *list, size_t count)
+static void merge(struct node_core *node, Torc__Wire__NodeAddress *const *list, size_t count)
 {
     const struct cluster_nodes nodes = map_nodes(node);
     if (cluster_addresses_merge(&node->addresses.known, list, count, &nodes))
         note_change(node);
 }
 
-void node_handle_addresses(struct shard_node *node, uint64_t route, const Torc__Wire__Place *place)
+void node_handle_addresses(struct node_core *node, uint64_t route, const Torc__Wire__Place *place)
 {
     const Torc__Wire__AnnounceAddresses *message = place->announce_addresses;
     const char *flaw = node->map.version == 0 ? "this node has no map" : NULL;
@@ -201,7 +202,7 @@ void node_handle_addresses(struct shard_node *node, uint64_t route, const Torc__
                          "this node has not stored the addresses yet", 0);
 }
 
-void node_addresses_exchange(struct shard_node *node, uint32_t peer,
+void node_addresses_exchange(struct node_core *node, uint32_t peer,
                              const Torc__Wire__MapReply *reply)
 {
     merge(node, reply->addresses, reply->n_addresses);
@@ -219,7 +220,7 @@ void node_addresses_exchange(struct shard_node *node, uint32_t peer,
 
 /* ---- The turn ---- */
 
-void node_addresses_turn(struct shard_node *node)
+void node_addresses_turn(struct node_core *node)
 {
     TORC_ASSERT(node->map.version > 0);
     if (node->addresses.known.count == 0 || node->now_ms < node->addresses.at_ms)
@@ -231,12 +232,7 @@ void node_addresses_turn(struct shard_node *node)
     node->addresses.at_ms = node->now_ms + NODE_PLACE_INTERVAL_MS;
 }
 
-const char *shard_node_address_of(const struct shard_node *node, const struct cluster_map_node *of)
+const char *node_address_of(const struct node_core *node, const struct cluster_map_node *of)
 {
     return cluster_addresses_of(&node->addresses.known, of, node->map.version);
-}
-
-uint64_t shard_node_addresses_version(const struct shard_node *node)
-{
-    return node->addresses.version;
 }

@@ -8,32 +8,31 @@
  */
 #include <stdio.h>
 
-#include "base/assert.h"
 #include "base/version.h"
-#include "shard/node/node_int.h"
+#include "shard/node/core/core.h"
 
 _Static_assert((int)TORC_LEVEL_MAX >= (int)CLUSTER_LEVEL_MOVES, "this version moves vnodes");
 
-void node_level_init(struct shard_node *node)
+void node_level_init(struct node_core *node)
 {
     node->level.stored = node->config.level < TORC_LEVEL_MIN ? TORC_LEVEL_MIN : node->config.level;
     node->level.wanted = node->level.asked = node->level.stored;
     cluster_map_init(&node->level.held, node->allocator);
 }
 
-void node_level_free(struct shard_node *node)
+void node_level_free(struct node_core *node)
 {
     cluster_map_fini(&node->level.held);
 }
 
-bool node_level_raise(struct shard_node *node, uint32_t level)
+bool node_level_raise(struct node_core *node, uint32_t level)
 {
     if (level > node->level.wanted)
         node->level.wanted = level;
     return level <= node->level.stored;
 }
 
-uint32_t node_level_ask(struct shard_node *node)
+uint32_t node_level_ask(struct node_core *node)
 {
     if (node->level.asked == node->level.wanted)
         return 0;
@@ -41,7 +40,7 @@ uint32_t node_level_ask(struct shard_node *node)
     return node->level.wanted;
 }
 
-bool node_level_is_known(struct shard_node *node, uint32_t level)
+bool node_level_is_known(struct node_core *node, uint32_t level)
 {
     if (level <= TORC_LEVEL_MAX)
         return true;
@@ -53,7 +52,7 @@ bool node_level_is_known(struct shard_node *node, uint32_t level)
     return false;
 }
 
-bool node_level_admits(struct shard_node *node, const struct cluster_map *map)
+bool node_level_admits(struct node_core *node, const struct cluster_map *map)
 {
     if (!node_level_is_known(node, map->feature_level))
         return false;
@@ -64,7 +63,7 @@ bool node_level_admits(struct shard_node *node, const struct cluster_map *map)
     return false;
 }
 
-bool node_level_answer(struct shard_node *node, uint64_t route, const Torc__Wire__Place *place)
+bool node_level_answer(struct node_core *node, uint64_t route, const Torc__Wire__Place *place)
 {
     const Torc__Wire__RaiseLevel *raise = place->raise_level;
     if (raise->level > TORC_LEVEL_MAX) {
@@ -78,19 +77,4 @@ bool node_level_answer(struct shard_node *node, uint64_t route, const Torc__Wire
     node_send_result(node, route, place->id, stored ? TORC_OK : TORC_BUSY,
                      stored ? "" : "this node marks its stored data first; ask again", 0);
     return true;
-}
-
-void shard_node_level_stored(struct shard_node *node, uint32_t level, uint64_t now_ms)
-{
-    struct cluster_map *held = &node->level.held;
-    TORC_ASSERT(now_ms >= node->now_ms && level <= node->level.wanted);
-    node->now_ms = node->turn.now_ms = now_ms;
-    if (level > node->level.stored)
-        node->level.stored = level;
-    if (held->feature_level > node->level.stored)
-        return; /* A higher mark is being written. */
-    if (held->version > node->map.version)
-        node_take_map(node, held);
-    cluster_map_fini(held);
-    cluster_map_init(held, node->allocator);
 }

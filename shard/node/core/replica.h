@@ -37,11 +37,9 @@
 #include "cluster/codec.h"
 #include "shard/group/group.h"
 #include "shard/leader/service.h"
-#include "shard/node/lifecycle/recovery.h"
 #include "shard/placement/placement.h"
-#include "shard/snapshot/install.h"
 
-struct shard_node;
+struct node_core;
 
 enum { NODE_FIRST_ROUND = 1 }; /* The placement group's first entry has this round. */
 
@@ -55,18 +53,6 @@ enum node_replica_state {
     NODE_REPLICA_ENDED,
 };
 
-struct node_remote { /* A replica on another node. */
-    uint32_t node;
-    uint64_t replica;
-};
-
-struct node_rebuild { /* The snapshot that a replica needs. */
-    bool is_needed;
-    struct node_remote sender;        /* The replica that was asked. */
-    uint64_t asked_until_ms;          /* It may make an offer until then. */
-    struct snapshot_install *install; /* NULL: there is no offer yet. */
-};
-
 struct node_replica {
     enum node_replica_state state; /* Changed by node_replica_enter alone. */
     uint32_t group;
@@ -77,67 +63,52 @@ struct node_replica {
     struct shard_placement *placement; /* NULL until the placement group's replica runs. */
     bool dirty;                        /* It has work for the next turn. */
     uint64_t trimmed;                  /* The log was told to drop entries up to this slot. */
-    uint64_t published; /* Version of its vnodes that the map was last told; 0: none. */
-
-    struct node_rebuild rebuild;
-    const char *change_obstacle; /* Static text, or NULL. */
-    uint64_t handover_at_ms;     /* It tries no hand-over before then. */
-    bool may_rest;               /* As consensus was last told. */
-    /* While it rests: when its next turn is due, so that no turn of the node has to ask. Else 0. */
+    bool may_rest;                     /* As consensus was last told. */
+    /* While it rests: when its next turn is due, so that no turn of the node has to ask. */
+    bool rests;
     uint64_t rests_until_ms;
 
     const char *trouble;       /* Why it does not vote or apply; static text; NULL: it does. */
     uint64_t trouble_since_ms; /* Unix time. */
     bool trouble_stays;        /* Until the process ends. */
     bool is_damaged;           /* Its rows do not match their sums. It votes, but serves nobody. */
-    uint64_t stop_at_ms;       /* Not 0: it is damaged and leads. It stops if it still does then. */
 
-    /* Only of the placement group, and only while it is BORN: */
-    struct base_buffer *first_entry; /* Entry 1 of its log: the first map. */
-    uint64_t init_route;             /* Where the answer to `torc-admin init` goes. */
+    /* The state that the parts keep of it. Only the part knows the type. It allocates its state when it
+     * first needs it, and frees it before the core frees the replica. */
+    struct node_replica_health *health;
+    struct node_replica_lifecycle *lifecycle;
+    struct node_replica_repair *repair;
 };
 
-struct node_replica *node_find_replica(const struct shard_node *node, uint32_t group);
+struct node_replica *node_find_replica(const struct node_core *node, uint32_t group);
 /* Adds a replica in the state NEW. The node must have none of that group. */
-struct node_replica *node_add_replica(struct shard_node *node, uint32_t group, uint64_t replica);
+struct node_replica *node_add_replica(struct node_core *node, uint32_t group, uint64_t replica);
 /* Changes the state. Aborts if the diagram above has no such arrow. */
 void node_replica_enter(struct node_replica *replica, enum node_replica_state state);
 
-/* Adds a replica that the log of an earlier process has. TORC_DAMAGED: its REPLICA record or its
- * state does not decode; also the statuses of shard_group_new. */
-enum torc_status node_recover_replica(struct shard_node *node,
-                                      const struct shard_recovered *recovered) TORC_MUST_CHECK;
-/* Opens the state and starts consensus with what the log has. Statuses as above; after a failure
- * the replica must be freed with the node. */
-enum torc_status node_start_replica(struct shard_node *node, struct node_replica *replica,
-                                    const struct consensus_boot *boot) TORC_MUST_CHECK;
-/* Closes the state, so that a snapshot may overwrite it. False: not now. */
-bool node_give_up_state(struct shard_node *node, struct node_replica *replica);
-/* Opens the state that an installation has written and flushed. */
-void node_take_installed_state(struct shard_node *node, struct node_replica *replica,
-                               const struct snapshot_start *start);
-
-/* Ends the replica, and answers all clients that still wait for it. */
-void node_end_replica(struct shard_node *node, struct node_replica *replica);
 /* Frees the replicas that have ended. Not before their last answers have been sent. */
-void node_free_ended_replicas(struct shard_node *node);
-void node_free_replicas(struct shard_node *node);
+void node_free_ended_replicas(struct node_core *node);
+void node_free_replicas(struct node_core *node);
 
 /* Passes an event that cannot fail to consensus, with the node's time. */
-void node_tell_replica(struct shard_node *node, struct node_replica *replica,
+void node_tell_replica(struct node_core *node, struct node_replica *replica,
                        struct consensus_event event);
-/* When the replica's next turn is due. */
-uint64_t node_replica_wake_at(const struct shard_node *node, const struct node_replica *replica);
-/* Runs one turn of a replica with consensus: its timers, its requests and its decided entries. */
-void node_run_replica(struct shard_node *node, struct node_replica *replica);
+/* Hands the group over to a voter on that node (0: any). Statuses of CONSENSUS_TRANSFER. */
+enum torc_status node_hand_over_to(struct node_core *node, struct node_replica *replica,
+                                   uint32_t to_node);
+/* Describes the consensus of a group's replica; false: no replica of it runs here. */
+bool node_replica_info(const struct node_core *node, uint32_t group,
+                       struct consensus_info *ret_info);
 /* Slot up to which the flushed state has the replica's entries. */
 uint64_t node_replica_flushed(const struct node_replica *replica);
 
-/* Has damaged replicas give up leading (verify.c). Returns when it is due again. */
-uint64_t node_damaged_turn(struct shard_node *node);
-
 /* Notes for the status why the replica does not vote or apply until the process ends. The first
  * reason stays. `text` must be static. */
-void node_set_trouble(struct shard_node *node, struct node_replica *replica, const char *text);
+void node_set_trouble(struct node_core *node, struct node_replica *replica, const char *text);
+/* The same for a reason that may end by itself. NULL: there is none now. */
+void node_set_passing_trouble(struct node_core *node, struct node_replica *replica,
+                              const char *text);
+/* Takes the replica of the group out of service, because its rows do not match their sums. */
+void node_mark_damaged(struct node_core *node, uint32_t group);
 
 #endif /* TORC_SHARD_NODE_CORE_REPLICA_H */

@@ -7,7 +7,7 @@
  */
 #include <string.h>
 
-#include "shard/node/node_int.h"
+#include "shard/node/core/core.h"
 
 enum {
     FEW = 64, /* Places that are not worth a look. */
@@ -20,8 +20,6 @@ enum {
 
 _Static_assert((int)SHARD_SERVICE_ROUTES_MAX >= (int)SHARD_NODE_REQUESTERS_MAX,
                "each requester has credit");
-_Static_assert((int)SHARD_RELAY_LISTENERS_MAX >= (int)SHARD_NODE_REQUESTERS_MAX,
-               "each router may listen");
 
 /* Returns the position of the route, or the position at which it belongs. */
 static size_t position_of(const struct node_requesters *requesters, uint64_t route)
@@ -42,7 +40,7 @@ static bool is_at(const struct node_requesters *requesters, size_t at, uint64_t 
     return at < requesters->count && requesters->list[at].route == route;
 }
 
-void shard_node_route_closed(struct shard_node *node, uint64_t route)
+void node_route_closed(struct node_core *node, uint64_t route)
 {
     struct node_requesters *requesters = &node->requesters;
     size_t at = position_of(requesters, route);
@@ -59,7 +57,7 @@ void shard_node_route_closed(struct shard_node *node, uint64_t route)
 
 /* A silent requester may also be frozen, with its connection open. A full node takes its place once
  * the last times of its requests have passed: a duplicate of them can no longer run. */
-static void look_for_departed(struct shard_node *node)
+static void look_for_departed(struct node_core *node)
 {
     struct node_requesters *requesters = &node->requesters;
     bool is_full = requesters->count == SHARD_NODE_REQUESTERS_MAX;
@@ -68,13 +66,13 @@ static void look_for_departed(struct shard_node *node)
         uint64_t route = requesters->list[i].route;
         uint64_t silent_ms = node->now_ms - requesters->list[i].heard_ms;
         if (is_full && silent_ms > SILENT_MS_MIN && silent_ms > node->config.request_time_max_ms)
-            shard_node_route_closed(node, route);
+            node_route_closed(node, route);
         else if (silent_ms >= LOOK_INTERVAL_MS)
             node_send_map(node, route, UINT64_MAX /* known version */);
     }
 }
 
-struct node_requester *node_requester_heard(struct shard_node *node, uint64_t route)
+struct node_requester *node_requester_heard(struct node_core *node, uint64_t route)
 {
     struct node_requesters *requesters = &node->requesters;
     size_t at = position_of(requesters, route);
@@ -98,7 +96,7 @@ struct node_requester *node_requester_heard(struct shard_node *node, uint64_t ro
     return &requesters->list[at];
 }
 
-void node_requesters_push_map(struct shard_node *node)
+void node_requesters_push_map(struct node_core *node)
 {
     struct node_requesters *requesters = &node->requesters;
     uint32_t pushes = 0;
@@ -111,10 +109,10 @@ void node_requesters_push_map(struct shard_node *node)
         requester->map_version = node->map.version;
         pushes++;
     }
-    requesters->push_at_ms = pushes == PUSHES_MAX ? node->now_ms + PUSH_INTERVAL_MS : 0;
+    requesters->push_at_ms = pushes == PUSHES_MAX ? node->now_ms + PUSH_INTERVAL_MS : BASE_NEVER;
 }
 
-void node_requesters_free(struct shard_node *node)
+void node_requesters_free(struct node_core *node)
 {
     struct node_requesters *requesters = &node->requesters;
     base_array_free(node->allocator, requesters->list, &requesters->capacity,

@@ -2,8 +2,15 @@
  * Messages that the node sends. Small ones lie one behind the other in one buffer until the turn ends.
  * A large one to a peer has its own memory, which the driver can hand to the network without a copy.
  */
+#include <string.h>
+
 #include "base/assert.h"
-#include "shard/node/node_int.h"
+#include "shard/node/core/core.h"
+
+enum {
+    NODE_MESSAGE_SIZE = 4 << 20,    /* A peer's outbox of this size is sent within the turn. */
+    NODE_SENDS_KEPT_MAX = 16 << 20, /* Memory for messages that is kept for the next turn. */
+};
 
 /* ---- One message ---- */
 
@@ -14,7 +21,7 @@ static bool has_own_memory(uint32_t to, size_t size)
 
 /* Reserves exactly `size` bytes for a message. The caller may write body and payload to their places;
  * end_message writes the rest. */
-static uint8_t *begin_message(struct shard_node *node, uint32_t to, size_t size)
+static uint8_t *begin_message(struct node_core *node, uint32_t to, size_t size)
 {
     struct node_sends *sends = &node->sends;
     if (has_own_memory(to, size))
@@ -24,7 +31,7 @@ static uint8_t *begin_message(struct shard_node *node, uint32_t to, size_t size)
     return sends->bytes + sends->size;
 }
 
-static void end_message(struct shard_node *node, uint8_t *at, uint32_t to, uint64_t route,
+static void end_message(struct node_core *node, uint8_t *at, uint32_t to, uint64_t route,
                         enum wire_type type, struct base_bytes body, struct base_bytes payload)
 {
     struct node_sends *sends = &node->sends;
@@ -39,8 +46,8 @@ static void end_message(struct shard_node *node, uint8_t *at, uint32_t to, uint6
                                      .incarnation = node->config.incarnation,
                                      .to_node = to,
                                      .to_incarnation = peer == NULL ? 0 : peer->incarnation,
-                                     .number = ++node->number,
-                                     .durable_batch = node->durable_batch,
+                                     .number = ++sends->number,
+                                     .durable_batch = node->log.durable_batch,
                                      .wall_ms = node->wall_ms,
                                      .body = body,
                                      .payload = payload};
@@ -55,14 +62,14 @@ static void end_message(struct shard_node *node, uint8_t *at, uint32_t to, uint6
     sends->size += is_large ? 0 : size;
 }
 
-void node_send_packed(struct shard_node *node, uint32_t to, uint64_t route, enum wire_type type,
+void node_send_packed(struct node_core *node, uint32_t to, uint64_t route, enum wire_type type,
                       struct base_bytes body, struct base_bytes payload)
 {
     uint8_t *at = begin_message(node, to, WIRE_ENVELOPE_SIZE + body.size + payload.size);
     end_message(node, at, to, route, type, body, payload);
 }
 
-void node_send(struct shard_node *node, uint32_t to, uint64_t route, enum wire_type type,
+void node_send(struct node_core *node, uint32_t to, uint64_t route, enum wire_type type,
                const ProtobufCMessage *body, struct base_bytes payload)
 {
     size_t body_size = protobuf_c_message_get_packed_size(body);
@@ -72,20 +79,55 @@ void node_send(struct shard_node *node, uint32_t to, uint64_t route, enum wire_t
                 payload);
 }
 
-void node_send_relayed(void *context, uint64_t route, const Torc__Wire__Relay *body,
-                       struct base_bytes payload)
+/* ---- Messages of consensus ---- */
+
+void node_queue_pulse(struct node_peer *peer, const Torc__Wire__Pulse *pulse)
 {
-    node_send(context, 0, route, WIRE_TYPE_RELAY, &body->base, payload);
+    peer->queued_pulse = *pulse;
+    peer->has_queued_pulse = true;
+}
+
+static void add_queued_pulse(struct node_core *node, struct node_peer *peer)
+{
+    if (!peer->has_queued_pulse)
+        return;
+    peer->has_queued_pulse = false;
+    struct shard_times times = shard_clocks_tell(&node->clocks, node->now_ms);
+    peer->queued_pulse.time_ms = times.time_ms;
+    peer->queued_pulse.held_ms = times.held_ms;
+    shard_codec_outbox_add_pulse(peer->outbox, &peer->queued_pulse);
+}
+
+void node_set_trailer(struct node_core *node, const Torc__Wire__Consensus *fields)
+{
+    struct node_sends *sends = &node->sends;
+    sends->trailer_size = protobuf_c_message_get_packed_size(&fields->base);
+    TORC_ASSERT(sends->trailer_size <= sizeof(sends->trailer));
+    protobuf_c_message_pack(&fields->base, sends->trailer);
+}
+
+/* Returns the body with the trailer behind it; borrowed until the next call. Two packed protobuf
+ * messages, one behind the other, decode as one with the fields of both. */
+static struct base_bytes add_trailer(struct node_core *node, struct base_bytes body)
+{
+    struct node_sends *sends = &node->sends;
+    if (sends->trailer_size == 0)
+        return body;
+    size_t size = body.size + sends->trailer_size;
+    sends->body = base_array_reserve(node->allocator, sends->body, &sends->body_capacity, size, 1);
+    memcpy(sends->body, body.data, body.size);
+    memcpy(sends->body + body.size, sends->trailer, sends->trailer_size);
+    return base_bytes_of(sends->body, size);
 }
 
 /* Sends what the groups of this node have for the peer, as one message. */
-static void send_outbox(struct shard_node *node, struct node_peer *peer)
+static void send_outbox(struct node_core *node, struct node_peer *peer)
 {
-    node_pulse_send(node, peer);
+    add_queued_pulse(node, peer);
     struct base_bytes body = shard_codec_outbox_body(peer->outbox);
     if (body.size == 0)
         return;
-    body = node_room_tell(node, body);
+    body = add_trailer(node, body);
     size_t size = shard_codec_outbox_payload_size(peer->outbox);
     uint8_t *at = begin_message(node, peer->id, WIRE_ENVELOPE_SIZE + body.size + size);
     struct base_bytes payload =
@@ -94,9 +136,8 @@ static void send_outbox(struct shard_node *node, struct node_peer *peer)
     shard_codec_outbox_clear(peer->outbox);
 }
 
-struct shard_codec_outbox *node_turn_outbox(void *context, uint32_t peer_id)
+struct shard_codec_outbox *node_outbox(struct node_core *node, uint32_t peer_id)
 {
-    struct shard_node *node = context;
     struct node_peer *peer = node_find_peer(node, peer_id);
     if (peer == NULL)
         return NULL;
@@ -107,53 +148,16 @@ struct shard_codec_outbox *node_turn_outbox(void *context, uint32_t peer_id)
     return peer->outbox;
 }
 
-/* ---- The end of a turn ---- */
-
-/* Sends the answers of the turn to the requesters. */
-static void send_replies(struct shard_node *node)
-{
-    Torc__Wire__VnodeOwner owners[NODE_MOVED_MAX];
-    Torc__Wire__VnodeOwner *moved[NODE_MOVED_MAX];
-    for (size_t i = 0; i < NODE_MOVED_MAX; i++)
-        moved[i] = &owners[i];
-
-    for (size_t i = 0; i < node->turn.replies.count; i++) {
-        const struct shard_reply *reply = &node->turn.replies.list[i];
-        const struct node_replica *replica = node_find_replica(node, reply->group);
-        TORC_ASSERT(replica != NULL && replica->service != NULL);
-        Torc__Wire__Reply body = TORC__WIRE__REPLY__INIT;
-        body.group = reply->group;
-        body.answer_count = reply->answer_count;
-        struct shard_machine_info info;
-        shard_machine_info(shard_service_machine(replica->service), &info);
-        body.clock = info.clock;
-        body.stamp = shard_service_stamp(replica->service, &node->clocks, node->now_ms);
-        body.clock_ahead_ms =
-            shard_service_clock_ahead_ms(replica->service, &node->clocks, node->now_ms);
-        body.credit = shard_service_credit(replica->service, reply->route);
-        body.map_version = node->map.version;
-        body.leader_node = shard_service_leader_node(replica->service);
-        const struct shard_shortage *shortage = shard_service_shortage(replica->service);
-        body.disk_node = shortage->node;
-        body.disk_free_bytes = shortage->free_bytes;
-        body.disk_needed_bytes = shortage->needed_bytes;
-        body.moved = moved;
-        body.n_moved = node_find_moved(node, reply, owners);
-        node_send(node, 0, reply->route, WIRE_TYPE_REPLY, &body.base,
-                  base_bytes_of(reply->answers, reply->answers_size));
-    }
-    shard_replies_clear(&node->turn.replies, node->allocator);
-}
-
-void node_send_collected(struct shard_node *node)
+void node_send_outboxes(struct node_core *node)
 {
     for (size_t i = 0; i < node->peer_count; i++)
         send_outbox(node, &node->peers[i]);
-    send_replies(node);
 }
 
+/* ---- The end of a turn ---- */
+
 /* Frees the large messages of the last turn that the driver has not taken. */
-static void free_handed(struct shard_node *node)
+static void free_handed(struct node_core *node)
 {
     struct node_sends *sends = &node->sends;
     for (size_t i = 0; i < sends->handed_count; i++)
@@ -161,7 +165,7 @@ static void free_handed(struct shard_node *node)
     sends->handed_count = 0;
 }
 
-void node_finish_sends(struct shard_node *node, struct shard_node_ready *ready)
+size_t node_finish_sends(struct node_core *node)
 {
     struct node_sends *sends = &node->sends;
     const uint8_t *small = sends->bytes;
@@ -176,13 +180,12 @@ void node_finish_sends(struct shard_node *node, struct shard_node_ready *ready)
         message->data = small;
         small += message->size;
     }
-    ready->sends = sends->list;
-    ready->send_count = sends->count;
     sends->count = 0;
     sends->size = 0;
+    return sends->handed_count;
 }
 
-void *shard_node_take_message(struct shard_node *node, size_t index)
+void *node_take_message(struct node_core *node, size_t index)
 {
     TORC_ASSERT(index < node->sends.handed_count);
     void *memory = (void *)(uintptr_t)node->sends.handed[index].data;
@@ -190,7 +193,7 @@ void *shard_node_take_message(struct shard_node *node, size_t index)
     return memory;
 }
 
-void node_shrink_sends(struct shard_node *node)
+void node_shrink_sends(struct node_core *node)
 {
     struct node_sends *sends = &node->sends;
     if (sends->size > 0 || sends->bytes_capacity <= NODE_SENDS_KEPT_MAX)
@@ -199,14 +202,14 @@ void node_shrink_sends(struct shard_node *node)
     sends->bytes = NULL;
 }
 
-void node_free_sends(struct shard_node *node)
+void node_free_sends(struct node_core *node)
 {
     struct node_sends *sends = &node->sends;
-    struct shard_node_ready unsent;
-    node_finish_sends(node, &unsent);
+    (void)node_finish_sends(node);
     free_handed(node);
     base_array_free(node->allocator, sends->list, &sends->capacity, sizeof(*sends->list));
     base_array_free(node->allocator, sends->bytes, &sends->bytes_capacity, 1);
+    base_array_free(node->allocator, sends->body, &sends->body_capacity, 1);
     base_array_free(node->allocator, sends->handed, &sends->handed_capacity,
                     sizeof(*sends->handed));
 }

@@ -20,7 +20,7 @@
  */
 #include "base/assert.h"
 #include "ring/token.h"
-#include "shard/node/node_int.h"
+#include "shard/node/groups/groups_int.h"
 
 enum { ANSWERS_MAX = 1024 }; /* In one turn. A leader that gets none asks again. */
 
@@ -32,14 +32,14 @@ struct node_removed_answer {
 };
 
 /* Returns NULL if the turn has as many as it may. */
-static struct node_removed_answer *add_answer(struct shard_node *node)
+static struct node_removed_answer *add_answer(struct node_groups *groups)
 {
-    if (node->removed_answer_count == ANSWERS_MAX)
+    if (groups->removed_answer_count == ANSWERS_MAX)
         return NULL;
-    node->removed_answers =
-        base_array_reserve(node->allocator, node->removed_answers, &node->removed_answers_capacity,
-                           node->removed_answer_count + 1, sizeof(*node->removed_answers));
-    struct node_removed_answer *answer = &node->removed_answers[node->removed_answer_count++];
+    groups->removed_answers = base_array_reserve(
+        groups->node->allocator, groups->removed_answers, &groups->removed_answers_capacity,
+        groups->removed_answer_count + 1, sizeof(*groups->removed_answers));
+    struct node_removed_answer *answer = &groups->removed_answers[groups->removed_answer_count++];
     *answer = (struct node_removed_answer){0};
     return answer;
 }
@@ -47,7 +47,7 @@ static struct node_removed_answer *add_answer(struct shard_node *node)
 /* ---- Transactions ---- */
 
 /* Returns the present owner of the first key in the part, encoded as the detail of WIRE_MOVED. */
-static uint64_t owner_of_part(const struct shard_node *node, struct base_bytes part)
+static uint64_t owner_of_part(const struct node_core *node, struct base_bytes part)
 {
     static const struct wire_limits no_limits = {UINT32_MAX, UINT32_MAX, UINT32_MAX};
     struct wire_request request;
@@ -60,14 +60,14 @@ static uint64_t owner_of_part(const struct shard_node *node, struct base_bytes p
     return (uint64_t)vnode << 32 | node->map.owners[vnode];
 }
 
-static void answer_transaction(struct shard_node *node, const struct txn_message *question)
+static void answer_transaction(struct node_groups *groups, const struct txn_message *question)
 {
     enum txn_message_type type = question->type == TXN_SAYS_PREPARE  ? TXN_SAYS_VOTE
                                  : question->type == TXN_SAYS_COMMIT ? TXN_SAYS_ACKNOWLEDGE
                                                                      : TXN_SAYS_ABORT;
     bool wants_answer = question->type == TXN_SAYS_PREPARE || question->type == TXN_SAYS_COMMIT ||
                         question->type == TXN_SAYS_ASK;
-    struct node_removed_answer *answer = wants_answer ? add_answer(node) : NULL;
+    struct node_removed_answer *answer = wants_answer ? add_answer(groups) : NULL;
     if (answer == NULL)
         return;
     answer->transaction = (struct txn_message){.type = type,
@@ -80,18 +80,18 @@ static void answer_transaction(struct shard_node *node, const struct txn_message
     answer->transaction.vote = TXN_VOTE_NO;
     size_t size =
         wire_answer_begin(answer->vote, sizeof(answer->vote), WIRE_MOVED, question->age.number, 0,
-                          owner_of_part(node, question->payload));
+                          owner_of_part(groups->node, question->payload));
     wire_answer_end(answer->vote, size, 0 /* results */);
 }
 
 /* ---- Vnodes that move ---- */
 
-static void answer_move(struct shard_node *node, const struct move_message *question)
+static void answer_move(struct node_groups *groups, const struct move_message *question)
 {
-    struct node_removed_answer *answer = question->is_answer ? NULL : add_answer(node);
+    struct node_removed_answer *answer = question->is_answer ? NULL : add_answer(groups);
     if (answer == NULL)
         return;
-    bool activated = node->map.epochs[question->vnode] >= question->copy.order;
+    bool activated = groups->node->map.epochs[question->vnode] >= question->copy.order;
     answer->is_move = true;
     answer->move = (struct move_message){
         .from = question->to,
@@ -105,32 +105,30 @@ static void answer_move(struct shard_node *node, const struct move_message *ques
 
 /* ---- Both ---- */
 
-void node_answer_for_removed(struct shard_node *node, const struct shard_leader_message *question)
+void node_answer_for_removed(struct node_groups *groups,
+                             const struct shard_leader_message *question)
 {
-    TORC_ASSERT(cluster_map_has_closed(&node->map, question->to));
+    TORC_ASSERT(cluster_map_has_closed(&groups->node->map, question->to));
     if (question->move != NULL)
-        answer_move(node, question->move);
+        answer_move(groups, question->move);
     else
-        answer_transaction(node, question->transaction);
+        answer_transaction(groups, question->transaction);
 }
 
-void node_removed_answers_turn(struct shard_node *node)
+struct shard_leader_message node_removed_answer_at(struct node_groups *groups, size_t index)
 {
-    for (size_t i = 0; i < node->removed_answer_count; i++) {
-        struct node_removed_answer *answer = &node->removed_answers[i];
-        struct shard_leader_message message = {.to = answer->transaction.to,
-                                               .transaction = &answer->transaction};
-        if (answer->is_move)
-            message = (struct shard_leader_message){.to = answer->move.to, .move = &answer->move};
-        else if (answer->transaction.type == TXN_SAYS_VOTE)
-            answer->transaction.payload = base_bytes_of(answer->vote, sizeof(answer->vote));
-        node_leader_hears(node, &message);
-    }
-    node->removed_answer_count = 0;
+    TORC_ASSERT(index < groups->removed_answer_count);
+    struct node_removed_answer *answer = &groups->removed_answers[index];
+    if (answer->is_move)
+        return (struct shard_leader_message){.to = answer->move.to, .move = &answer->move};
+    if (answer->transaction.type == TXN_SAYS_VOTE)
+        answer->transaction.payload = base_bytes_of(answer->vote, sizeof(answer->vote));
+    return (struct shard_leader_message){.to = answer->transaction.to,
+                                         .transaction = &answer->transaction};
 }
 
-void node_removed_answers_free(struct shard_node *node)
+void node_removed_answers_free(struct node_groups *groups)
 {
-    base_array_free(node->allocator, node->removed_answers, &node->removed_answers_capacity,
-                    sizeof(*node->removed_answers));
+    base_array_free(groups->node->allocator, groups->removed_answers,
+                    &groups->removed_answers_capacity, sizeof(*groups->removed_answers));
 }

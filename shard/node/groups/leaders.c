@@ -3,45 +3,45 @@
  * goes to another node, or straight to a replica here.
  */
 #include "base/assert.h"
-#include "shard/node/node_int.h"
+#include "shard/node/groups/groups_int.h"
 
 enum { LEADERS_TRUSTED_MS = 1000 };
 
 /* ---- Who leads ---- */
 
 /* Notes which node spoke for a group as its leader. */
-static void note_leader(struct shard_node *node, uint32_t group, uint32_t from)
+static void note_leader(struct node_groups *groups, uint32_t group, uint32_t from)
 {
-    struct node_leader *leader = node->leaders;
-    struct node_leader *end = leader + node->leader_count;
+    struct node_leader *leader = groups->leaders;
+    struct node_leader *end = leader + groups->leader_count;
     while (leader < end && leader->group != group)
         leader++;
     if (leader == end) { /* A full table drops the oldest. */
-        leader = &node->leaders[node->leader_next];
-        node->leader_next = (node->leader_next + 1) % NODE_LEADERS_MAX;
-        if (node->leader_count < NODE_LEADERS_MAX)
-            node->leader_count++;
+        leader = &groups->leaders[groups->leader_next];
+        groups->leader_next = (groups->leader_next + 1) % NODE_LEADERS_MAX;
+        if (groups->leader_count < NODE_LEADERS_MAX)
+            groups->leader_count++;
     }
-    *leader = (struct node_leader){.group = group, .node = from, .heard_ms = node->now_ms};
+    *leader = (struct node_leader){.group = group, .node = from, .heard_ms = groups->node->now_ms};
 }
 
 /* Returns the node that leads the group: the one that the replica here follows, or without a
  * replica the one that last spoke for the group; 0: unknown. */
-static uint32_t leader_of(const struct shard_node *node, const struct node_replica *replica,
+static uint32_t leader_of(const struct node_groups *groups, const struct node_replica *replica,
                           uint32_t group)
 {
     if (replica != NULL)
         return shard_service_leader_node(replica->service);
-    for (uint32_t i = 0; i < node->leader_count; i++) {
-        const struct node_leader *leader = &node->leaders[i];
-        if (leader->group == group && node->now_ms - leader->heard_ms < LEADERS_TRUSTED_MS)
+    for (uint32_t i = 0; i < groups->leader_count; i++) {
+        const struct node_leader *leader = &groups->leaders[i];
+        if (leader->group == group && groups->node->now_ms - leader->heard_ms < LEADERS_TRUSTED_MS)
             return leader->node;
     }
     return 0;
 }
 
 /* Returns the replica of a data group if it runs here, else NULL. */
-static struct node_replica *find_running(const struct shard_node *node, uint32_t group)
+static struct node_replica *find_running(const struct node_core *node, uint32_t group)
 {
     struct node_replica *replica = node_find_replica(node, group);
     return replica == NULL || replica->service == NULL || replica->consensus == NULL ? NULL
@@ -49,7 +49,7 @@ static struct node_replica *find_running(const struct shard_node *node, uint32_t
 }
 
 /* Gives a message to the replica, and counts the split that it may show. */
-static enum torc_status take_transaction(struct shard_node *node, struct node_replica *replica,
+static enum torc_status take_transaction(struct node_core *node, struct node_replica *replica,
                                          const struct txn_message *message)
 {
     const struct shard_transactions *txns = shard_service_transactions(replica->service);
@@ -65,7 +65,7 @@ static enum torc_status take_transaction(struct shard_node *node, struct node_re
 
 /* ---- Sending ---- */
 
-static void deliver_here(struct shard_node *node, struct node_replica *replica,
+static void deliver_here(struct node_core *node, struct node_replica *replica,
                          const struct shard_leader_message *message)
 {
     enum torc_status status = message->move != NULL
@@ -75,16 +75,21 @@ static void deliver_here(struct shard_node *node, struct node_replica *replica,
     replica->dirty = true;
 }
 
-void node_leader_hears(struct shard_node *node, const struct shard_leader_message *message)
+void node_removed_answers_turn(struct node_groups *groups)
 {
-    struct node_replica *replica = find_running(node, message->to);
-    if (replica != NULL)
-        deliver_here(node, replica, message);
+    struct node_core *node = groups->node;
+    for (size_t i = 0; i < groups->removed_answer_count; i++) {
+        const struct shard_leader_message message = node_removed_answer_at(groups, i);
+        struct node_replica *replica = find_running(node, message.to);
+        if (replica != NULL)
+            deliver_here(node, replica, &message);
+    }
+    groups->removed_answer_count = 0;
 }
 
 /* Sends a message to the node that leads the group. If that is unknown (0), all nodes with a
  * replica get it, and those that do not lead ignore it. */
-static void send_to_leader(struct shard_node *node, uint32_t group_id, uint32_t leader,
+static void send_to_leader(struct node_core *node, uint32_t group_id, uint32_t leader,
                            enum wire_type type, const ProtobufCMessage *body,
                            struct base_bytes payload)
 {
@@ -96,13 +101,13 @@ static void send_to_leader(struct shard_node *node, uint32_t group_id, uint32_t 
     }
 }
 
-void node_leader_says(void *context, const struct shard_leader_message *message)
+void node_leader_says(struct node_groups *groups, const struct shard_leader_message *message)
 {
-    struct shard_node *node = context;
+    struct node_core *node = groups->node;
     struct node_replica *replica = find_running(node, message->to);
-    uint32_t leader = leader_of(node, replica, message->to);
+    uint32_t leader = leader_of(groups, replica, message->to);
     if (cluster_map_has_closed(&node->map, message->to)) {
-        node_answer_for_removed(node, message);
+        node_answer_for_removed(groups, message);
     } else if (replica != NULL && leader == node->config.id) {
         deliver_here(node, replica, message);
     } else if (message->move != NULL) {
@@ -121,7 +126,7 @@ void node_leader_says(void *context, const struct shard_leader_message *message)
 /* ---- Receiving ---- */
 
 /* Counts a message that was malformed; any other gives the replica work. */
-static void note_received(struct shard_node *node, struct node_replica *replica,
+static void note_received(struct node_core *node, struct node_replica *replica,
                           enum torc_status status)
 {
     if (status != TORC_OK)
@@ -130,7 +135,7 @@ static void note_received(struct shard_node *node, struct node_replica *replica,
         replica->dirty = true;
 }
 
-void node_receive_transaction(struct shard_node *node, const Torc__Wire__Transaction *body,
+void node_receive_transaction(struct node_core *node, const Torc__Wire__Transaction *body,
                               struct base_bytes payload)
 {
     struct txn_message message;
@@ -145,9 +150,10 @@ void node_receive_transaction(struct shard_node *node, const Torc__Wire__Transac
     note_received(node, replica, status);
 }
 
-void node_receive_move(struct shard_node *node, const struct node_peer *peer,
+void node_receive_move(struct node_groups *groups, const struct node_peer *peer,
                        const Torc__Wire__Move *body, struct base_bytes payload)
 {
+    struct node_core *node = groups->node;
     struct move_message message;
     struct node_replica *replica = find_running(node, body->to);
     if (replica == NULL || node->greeting) {
@@ -158,6 +164,6 @@ void node_receive_move(struct shard_node *node, const struct node_peer *peer,
     if (status == TORC_OK)
         status = shard_service_move(replica->service, &message);
     if (status == TORC_OK)
-        note_leader(node, message.from, peer->id);
+        note_leader(groups, message.from, peer->id);
     note_received(node, replica, status);
 }

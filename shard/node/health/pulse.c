@@ -7,12 +7,12 @@
  * started the time.
  */
 #include "base/assert.h"
-#include "shard/node/node_int.h"
+#include "shard/node/health/health_int.h"
 
 enum { STRANGER_INTERVAL_MS = 1000 }; /* For peers that share no group with this node. */
 
 /* A multiple of the heartbeat interval, so that a pulse travels with the heartbeats. */
-static uint32_t interval_ms(const struct shard_node *node)
+static uint32_t interval_ms(const struct node_core *node)
 {
     const struct shard_timing *timing = &node->config.timing;
     return timing->heartbeat_interval_ms *
@@ -22,7 +22,7 @@ static uint32_t interval_ms(const struct shard_node *node)
 /* ---- Resting groups ---- */
 
 /* Wakes the groups that rest and depend on the peer. */
-static void wake_groups(struct shard_node *node, const struct node_peer *peer)
+static void wake_groups(struct node_core *node, const struct node_peer *peer)
 {
     for (size_t i = 0; i < node->replica_count; i++) {
         struct node_replica *replica = node->replicas[i];
@@ -40,29 +40,31 @@ static void wake_groups(struct shard_node *node, const struct node_peer *peer)
     }
 }
 
-void node_peer_heard(struct shard_node *node, struct node_peer *peer)
+void node_pulse_peer_heard(struct node_health *health, const struct node_peer *peer)
 {
-    if (peer->pulse.is_silent || peer->pulse.incarnation != peer->incarnation) {
-        wake_groups(node, peer);
-        peer->pulse.is_silent = false;
-        peer->pulse.incarnation = peer->incarnation;
-        peer->pulse.sent_ms = 0;
+    struct node_peer_pulse *known = &node_peer_health(health, peer)->pulse;
+    if (known->is_silent || known->incarnation != peer->incarnation) {
+        wake_groups(health->node, peer);
+        known->is_silent = false;
+        known->incarnation = peer->incarnation;
+        known->sent_ms = 0;
     }
-    peer->heard_ms = node->now_ms;
 }
 
 /* ---- Measurements ---- */
 
-void node_pulse_submitted(struct shard_node *node, struct shard_log_batch *batch)
+void node_pulse_submitted(struct node_health *health, struct shard_log_batch *batch)
 {
+    struct node_core *node = health->node;
     batch->submitted_ms = node->now_ms;
-    if (node->pulse.unstored++ == 0)
-        node->pulse.waits_since_ms = node->now_ms;
+    if (health->pulse.unstored++ == 0)
+        health->pulse.waits_since_ms = node->now_ms;
 }
 
-void node_pulse_stored(struct shard_node *node, const struct shard_log_batch *batch)
+void node_pulse_stored(struct node_health *health, const struct shard_log_batch *batch)
 {
-    struct node_pulse *pulse = &node->pulse;
+    struct node_core *node = health->node;
+    struct node_pulse *pulse = &health->pulse;
     TORC_ASSERT(pulse->unstored > 0);
     pulse->unstored--;
     pulse->waits_since_ms = node->now_ms;
@@ -70,22 +72,25 @@ void node_pulse_stored(struct shard_node *node, const struct shard_log_batch *ba
     pulse->stored_ms += node->now_ms - batch->submitted_ms;
 }
 
-void node_pulse_heard(struct shard_node *node, struct node_peer *peer,
+void node_pulse_heard(struct node_health *health, const struct node_peer *peer,
                       const Torc__Wire__Pulse *pulse)
 {
-    peer->pulse.sent_ms = pulse->sent_ms;
-    peer->pulse.arrived_ms = node->now_ms;
-    peer->pulse.cost_ms = (uint64_t)pulse->disk_ms + pulse->link_ms;
+    struct node_core *node = health->node;
+    struct node_peer_pulse *known = &node_peer_health(health, peer)->pulse;
+    known->sent_ms = pulse->sent_ms;
+    known->arrived_ms = node->now_ms;
+    known->cost_ms = (uint64_t)pulse->disk_ms + pulse->link_ms;
     shard_clocks_told(&node->clocks, (struct shard_times){pulse->time_ms, pulse->held_ms},
                       node->now_ms);
     if (pulse->echo_ms != 0)
-        shard_delays_add(&peer->pulse.trips,
+        shard_delays_add(&known->trips,
                          node->now_ms > pulse->echo_ms ? node->now_ms - pulse->echo_ms : 0);
 }
 
-static void measure(struct shard_node *node)
+static void measure(struct node_health *health)
 {
-    struct node_pulse *pulse = &node->pulse;
+    struct node_core *node = health->node;
+    struct node_pulse *pulse = &health->pulse;
     uint64_t waited_ms = pulse->unstored == 0 ? 0 : node->now_ms - pulse->waits_since_ms;
     if (pulse->stored > 0)
         shard_delays_add(&pulse->syncs, pulse->stored_ms / pulse->stored);
@@ -96,49 +101,47 @@ static void measure(struct shard_node *node)
 
     uint32_t trips[CLUSTER_MAP_NODES_MAX], count = 0;
     for (size_t i = 0; i < node->peer_count; i++) {
-        const struct node_peer *peer = &node->peers[i];
-        if (peer->shares_group && !peer->pulse.is_silent)
-            trips[count++] = shard_median(peer->pulse.trips.ms, SHARD_DELAYS_KEPT);
+        const struct node_peer_pulse *known = &health->peers[i].pulse;
+        if (node->peers[i].shares_group && !known->is_silent)
+            trips[count++] = shard_median(known->trips.ms, SHARD_DELAYS_KEPT);
     }
     pulse->link_ms = shard_median(trips, count);
 }
 
 /* ---- The turn ---- */
 
-static void watch(struct shard_node *node, struct node_peer *peer)
+static void watch(struct node_health *health, const struct node_peer *peer)
 {
-    struct node_peer_pulse *pulse = &peer->pulse;
+    struct node_core *node = health->node;
+    struct node_peer_pulse *pulse = &node_peer_health(health, peer)->pulse;
     uint32_t silence_ms = node->config.timing.election_timeout_ms - interval_ms(node) / 2;
     if (!pulse->is_silent && peer->shares_group && node->now_ms - peer->heard_ms >= silence_ms) {
         pulse->is_silent = true;
         wake_groups(node, peer);
     }
-    uint64_t own_ms = (uint64_t)node->pulse.disk_ms + node->pulse.link_ms;
+    uint64_t own_ms = (uint64_t)health->pulse.disk_ms + health->pulse.link_ms;
     bool compares = peer->shares_group && !pulse->is_silent && pulse->sent_ms != 0;
     pulse->is_faster = shard_slowness_compare(&pulse->slowness, own_ms,
                                               compares ? pulse->cost_ms : own_ms, node->now_ms);
 }
 
-void node_pulse_send(struct shard_node *node, struct node_peer *peer)
+static void send_pulse(struct node_health *health, struct node_peer *peer)
 {
-    if (!peer->pulse.is_due)
-        return;
-    peer->pulse.is_due = false;
+    struct node_core *node = health->node;
+    const struct node_peer_pulse *known = &node_peer_health(health, peer)->pulse;
     Torc__Wire__Pulse pulse = TORC__WIRE__PULSE__INIT;
     pulse.sent_ms = node->now_ms;
-    if (peer->pulse.sent_ms != 0)
-        pulse.echo_ms = peer->pulse.sent_ms + (node->now_ms - peer->pulse.arrived_ms);
-    pulse.disk_ms = node->pulse.disk_ms;
-    pulse.link_ms = node->pulse.link_ms;
-    struct shard_times times = shard_clocks_tell(&node->clocks, node->now_ms);
-    pulse.time_ms = times.time_ms;
-    pulse.held_ms = times.held_ms;
-    shard_codec_outbox_add_pulse(peer->outbox, &pulse);
+    if (known->sent_ms != 0)
+        pulse.echo_ms = known->sent_ms + (node->now_ms - known->arrived_ms);
+    pulse.disk_ms = health->pulse.disk_ms;
+    pulse.link_ms = health->pulse.link_ms;
+    node_queue_pulse(peer, &pulse);
 }
 
-uint64_t node_pulse_turn(struct shard_node *node)
+uint64_t node_pulse_turn(struct node_health *health)
 {
-    struct node_pulse *pulse = &node->pulse;
+    struct node_core *node = health->node;
+    struct node_pulse *pulse = &health->pulse;
     if (node->now_ms >= pulse->at_ms) {
         pulse->at_ms =
             node_next_tick(node, interval_ms(node) < STRANGER_INTERVAL_MS ? interval_ms(node)
@@ -146,19 +149,22 @@ uint64_t node_pulse_turn(struct shard_node *node)
         bool to_all = node->now_ms >= pulse->to_all_at_ms;
         if (to_all)
             pulse->to_all_at_ms = node_next_tick(node, STRANGER_INTERVAL_MS);
-        measure(node);
+        measure(health);
         pulse->is_slow = false;
         for (size_t i = 0; i < node->peer_count; i++) {
             struct node_peer *peer = &node->peers[i];
-            watch(node, peer);
-            pulse->is_slow |= peer->pulse.is_faster;
-            peer->pulse.is_due = to_all || peer->shares_group;
+            watch(health, peer);
+            pulse->is_slow |= health->peers[i].pulse.is_faster;
+            if (to_all || peer->shares_group)
+                send_pulse(health, peer);
         }
     }
     return pulse->at_ms;
 }
 
-bool shard_node_is_slow(const struct shard_node *node)
+struct node_speed node_speed(const struct node_health *health)
 {
-    return node->pulse.is_slow;
+    const struct node_pulse *pulse = &health->pulse;
+    return (struct node_speed){
+        .disk_ms = pulse->disk_ms, .link_ms = pulse->link_ms, .is_slow = pulse->is_slow};
 }

@@ -15,9 +15,7 @@
  * A node that was not heard for a while does not count as full, so writes go on after a node with a
  * full disk is stopped.
  */
-#include <string.h>
-
-#include "shard/node/node_int.h"
+#include "shard/node/health/health_int.h"
 
 enum {
     /* A full disk has room again only when an eighth more than needed is free. Otherwise writes
@@ -35,51 +33,19 @@ static bool is_below(uint64_t free_bytes, uint64_t limit, bool was_below)
     return free_bytes < limit + (was_below ? limit / ROOM_MARGIN_SHARE : 0);
 }
 
-/* ---- Messages about disks ---- */
-
-struct base_bytes node_room_tell(struct shard_node *node, struct base_bytes body)
-{
-    if (!node->room.full)
-        return body;
-    Torc__Wire__Consensus room = TORC__WIRE__CONSENSUS__INIT;
-    room.disk_free_bytes = node->room.free_bytes;
-    room.disk_needed_bytes = node->room.needed_bytes;
-    room.disk_spent = node->room.spent;
-    /* Two packed protobuf messages, one behind the other, decode as one with the fields of both. */
-    size_t size = body.size + protobuf_c_message_get_packed_size(&room.base);
-    node->room_body =
-        base_array_reserve(node->allocator, node->room_body, &node->room_body_capacity, size, 1);
-    memcpy(node->room_body, body.data, body.size);
-    protobuf_c_message_pack(&room.base, node->room_body + body.size);
-    return base_bytes_of(node->room_body, size);
-}
-
-void node_room_heard(struct shard_node *node, uint32_t peer_id, const Torc__Wire__Consensus *body)
-{
-    struct node_peer *peer = node_find_peer(node, peer_id);
-    bool full = body->disk_needed_bytes > 0;
-    bool changed =
-        peer->room.heard_ms == 0 || peer->room.full != full || peer->room.spent != body->disk_spent;
-    peer->room = (struct node_room){.free_bytes = body->disk_free_bytes,
-                                    .needed_bytes = body->disk_needed_bytes,
-                                    .full = full,
-                                    .spent = body->disk_spent,
-                                    .heard_ms = node->now_ms};
-    if (changed)
-        node_room_judge(node);
-}
-
 /* ---- Decisions of leaders ---- */
 
 /* Returns the state of a node's disk; NULL: the node was not heard lately. */
-static const struct node_room *room_of(struct shard_node *node, uint32_t id)
+static const struct node_room *room_of(struct node_health *health, uint32_t id)
 {
+    struct node_core *node = health->node;
     if (id == node->config.id)
-        return &node->room;
+        return &health->room;
     const struct node_peer *peer = node_find_peer(node, id);
-    bool heard = peer != NULL && peer->room.heard_ms != 0 &&
-                 peer->room.heard_ms + ROOM_SILENCE_MS >= node->now_ms;
-    return heard ? &peer->room : NULL;
+    if (peer == NULL)
+        return NULL;
+    const struct node_room *room = &node_peer_health(health, peer)->room;
+    return room->heard_ms != 0 && room->heard_ms + ROOM_SILENCE_MS >= node->now_ms ? room : NULL;
 }
 
 /* Whether a disk is worse than another one, or the first to be compared (`than` is NULL). A used-up
@@ -93,7 +59,7 @@ static bool is_worse(const struct node_room *room, const struct node_room *than)
 
 /* Returns the disk because of which the group refuses writes that add data; its node is 0 if the
  * group takes them. *ret_roomy: a voter with room; 0: none. */
-static struct shard_shortage judge(struct shard_node *node, const struct node_replica *replica,
+static struct shard_shortage judge(struct node_health *health, const struct node_replica *replica,
                                    uint32_t *ret_roomy)
 {
     uint32_t voters[CONSENSUS_MEMBERS_MAX], full_count = 0, full_node = 0;
@@ -101,7 +67,7 @@ static struct shard_shortage judge(struct shard_node *node, const struct node_re
     const struct node_room *full = NULL;
     *ret_roomy = 0;
     for (uint32_t i = 0; i < count; i++) {
-        const struct node_room *room = room_of(node, voters[i]);
+        const struct node_room *room = room_of(health, voters[i]);
         if (room != NULL && !room->full)
             *ret_roomy = voters[i];
         if (room == NULL || !room->full)
@@ -113,45 +79,83 @@ static struct shard_shortage judge(struct shard_node *node, const struct node_re
         }
     }
     /* This leader has no room and knows no voter to hand the group over to. */
-    bool alone = node->room.full && *ret_roomy == 0;
+    bool alone = health->room.full && *ret_roomy == 0;
     if (full == NULL || (count - full_count > count / 2 && !full->spent && !alone))
         return (struct shard_shortage){.any_full = full != NULL};
     return (struct shard_shortage){full_node, full->free_bytes, full->needed_bytes,
                                    .any_full = true};
 }
 
-void node_room_judge(struct shard_node *node)
+/* Decides for every group that is led here whether it takes writes that add data. */
+static void judge_groups(struct node_health *health)
 {
+    struct node_core *node = health->node;
     for (size_t i = 0; i < node->replica_count; i++) {
         struct node_replica *replica = node->replicas[i];
         uint32_t roomy;
         if (replica->state != NODE_REPLICA_RUNNING || replica->service == NULL)
             continue;
-        struct shard_shortage shortage = judge(node, replica, &roomy);
+        struct shard_shortage shortage = judge(health, replica, &roomy);
         shard_service_set_shortage(replica->service, &shortage);
-        if (node->room.full && shortage.node == 0 && shard_service_leads(replica->service))
+        if (health->room.full && shortage.node == 0 && shard_service_leads(replica->service))
             node_hand_over_to(node, replica, roomy);
     }
 }
 
-void shard_node_disk_room(struct shard_node *node, uint64_t free_bytes, uint64_t needed_bytes)
+/* ---- Messages about disks ---- */
+
+/* Has every message of consensus tell the state of this node's disk while that is nearly full. */
+static void tell_peers(struct node_health *health)
 {
+    Torc__Wire__Consensus fields = TORC__WIRE__CONSENSUS__INIT;
+    if (health->room.full) {
+        fields.disk_free_bytes = health->room.free_bytes;
+        fields.disk_needed_bytes = health->room.needed_bytes;
+        fields.disk_spent = health->room.spent;
+    }
+    node_set_trailer(health->node, &fields);
+}
+
+void node_room_heard(struct node_health *health, const struct node_peer *peer,
+                     const Torc__Wire__Consensus *body)
+{
+    struct node_room *room = &node_peer_health(health, peer)->room;
+    bool full = body->disk_needed_bytes > 0;
+    bool changed = room->heard_ms == 0 || room->full != full || room->spent != body->disk_spent;
+    *room = (struct node_room){.free_bytes = body->disk_free_bytes,
+                               .needed_bytes = body->disk_needed_bytes,
+                               .full = full,
+                               .spent = body->disk_spent,
+                               .heard_ms = health->node->now_ms};
+    if (changed)
+        judge_groups(health);
+}
+
+void node_disk_room(struct node_health *health, uint64_t free_bytes, uint64_t needed_bytes)
+{
+    struct node_core *node = health->node;
     uint64_t reserve = needed_bytes / ROOM_RESERVE_SHARE;
     if (reserve > ROOM_RESERVE_MAX)
         reserve = ROOM_RESERVE_MAX;
-    node->room = (struct node_room){
+    health->room = (struct node_room){
         .free_bytes = free_bytes,
         .needed_bytes = needed_bytes,
-        .full = is_below(free_bytes, needed_bytes, node->room.full),
-        .spent = is_below(free_bytes, reserve, node->room.spent),
+        .full = is_below(free_bytes, needed_bytes, health->room.full),
+        .spent = is_below(free_bytes, reserve, health->room.spent),
     };
-    node_room_judge(node);
+    tell_peers(health);
+    judge_groups(health);
     /* A flush lets the log drop entries, which frees space. */
-    if (node->room.full && node->unflushed_bytes >= node->config.flush_bytes / ROOM_FLUSH_SHARE)
-        node->unflushed_bytes = node->config.flush_bytes;
+    if (health->room.full)
+        node_flush_early(node, node->config.flush_bytes / ROOM_FLUSH_SHARE);
 }
 
-bool shard_node_disk_is_full(const struct shard_node *node)
+const struct node_room *node_room(const struct node_health *health)
 {
-    return node->room.full;
+    return &health->room;
+}
+
+bool node_peer_is_full(const struct node_health *health, const struct node_peer *peer)
+{
+    return node_peer_health(health, peer)->room.full;
 }

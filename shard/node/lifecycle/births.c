@@ -14,35 +14,32 @@
  * No birth begins before the disk has a copy of the map: a restarted node with replicas and without
  * a map would know no node to ask.
  */
-#include "base/advice.h"
 #include "base/assert.h"
 #include "base/hash.h"
 #include "base/mutant.h"
 #include "cluster/codec.h"
-#include "shard/node/node_int.h"
+#include "shard/node/lifecycle/lifecycle_int.h"
 
-const char *node_lost_text(void)
+/* Returns whether the node would find a map after a crash. Without one it would know no other node
+ * that it could ask for the map. */
+static bool map_is_kept(const struct node_core *node)
 {
-    return "it was built once and has no data here: it never votes again under this replica "
-           "id; " BASE_ADVICE_REPLICA;
-}
-
-bool node_is_made_by_init(const struct cluster_map_group *group)
-{
-    return group->id == CLUSTER_PLACEMENT_GROUP && group->order == 0;
+    const struct node_replica *placement = node_find_replica(node, CLUSTER_PLACEMENT_GROUP);
+    return (placement != NULL && node_is_made_by_init(&placement->birth.group)) ||
+           node_map_is_flushed(node);
 }
 
 /* ---- The record ---- */
 
 /* Finds this node's replica in the members that the REPLICA record lists. NULL: it is not there. */
-static const struct cluster_map_replica *recorded_replica(const struct shard_node *node,
+static const struct cluster_map_replica *recorded_replica(const struct node_core *node,
                                                           const struct node_replica *replica)
 {
     return cluster_map_replica_on(&replica->birth.group, node->config.id);
 }
 
 /* Writes into the record which incarnation of the node builds the replica. */
-static void set_incarnation(const struct shard_node *node, struct cluster_map_group *group)
+static void set_incarnation(const struct node_core *node, struct cluster_map_group *group)
 {
     for (uint32_t i = 0; i < group->replica_count; i++) {
         if (group->replicas[i].node == node->config.id)
@@ -52,10 +49,10 @@ static void set_incarnation(const struct shard_node *node, struct cluster_map_gr
 
 /* Writes the placement group's entry 1, and that it is decided. Both must be in the log batch of
  * the REPLICA record: without them the group would begin with an empty map. */
-static void write_first_entry(struct shard_node *node, struct node_replica *replica,
+static void write_first_entry(struct node_core *node, struct node_replica *replica,
                               struct base_buffer *first_entry)
 {
-    replica->first_entry = base_buffer_ref(first_entry);
+    node_replica_lifecycle(node, replica)->first_entry = base_buffer_ref(first_entry);
     struct store_record first = {.kind = STORE_RECORD_LEARNED,
                                  .tag = CONSENSUS_VALUE,
                                  .group = replica->group,
@@ -70,7 +67,7 @@ static void write_first_entry(struct shard_node *node, struct node_replica *repl
     shard_log_batch_add(node->turn.log, node->allocator, &mark, NULL);
 }
 
-struct node_replica *node_begin_birth(struct shard_node *node, const struct cluster_map *map,
+struct node_replica *node_begin_birth(struct node_core *node, const struct cluster_map *map,
                                       const struct cluster_map_group *group,
                                       struct base_buffer *first_entry)
 {
@@ -110,41 +107,46 @@ struct node_replica *node_begin_birth(struct shard_node *node, const struct clus
 
 /* ---- The start ---- */
 
-static void start_empty(struct shard_node *node, struct node_replica *replica,
+static void start_empty(struct node_lifecycle *lifecycle, struct node_replica *replica,
                         const struct consensus_boot *boot)
 {
-    enum torc_status status = node_start_replica(node, replica, boot);
+    enum torc_status status = node_start_replica(lifecycle->groups, replica, boot);
     TORC_ASSERT(status == TORC_OK); /* Nothing of it was stored by anybody else. */
 }
 
 /* Starts a first replica of the placement group. Its id needs no mark: only `torc-admin init` makes such
  * replicas, together with the first map. */
-static void start_placement(struct shard_node *node, struct node_replica *replica)
+static void start_placement(struct node_lifecycle *lifecycle, struct node_replica *replica)
 {
+    struct node_core *node = lifecycle->node;
+    struct node_replica_lifecycle *state = node_replica_lifecycle(node, replica);
     struct consensus_entry first = {.slot = 1,
                                     .generation = {.round = NODE_FIRST_ROUND},
                                     .origin = {.round = NODE_FIRST_ROUND},
                                     .kind = CONSENSUS_VALUE,
-                                    .value = replica->first_entry};
+                                    .value = state->first_entry};
     struct consensus_boot boot = {.decided = 1, .entries = &first, .entry_count = 1};
-    start_empty(node, replica, &boot);
-    base_buffer_unref(replica->first_entry);
-    replica->first_entry = NULL;
-    node_send_result(node, replica->init_route, 0, TORC_OK, "", 0);
+    start_empty(lifecycle, replica, &boot);
+    base_buffer_unref(state->first_entry);
+    state->first_entry = NULL;
+    node_send_result(node, state->init_route, 0, TORC_OK, "", 0);
 }
 
-void node_birth_stored(struct shard_node *node, struct node_replica *replica)
+void node_birth_stored(struct node_lifecycle *lifecycle, struct node_replica *replica)
 {
-    if (replica->first_entry != NULL) {
-        start_placement(node, replica);
+    struct node_core *node = lifecycle->node;
+    if (node_replica_lifecycle(node, replica)->first_entry != NULL) {
+        start_placement(lifecycle, replica);
         return;
     }
     node_replica_enter(replica, NODE_REPLICA_UNMARKED);
-    node->place_at_ms = node->now_ms;
+    lifecycle->births_at_ms = node->now_ms;
 }
 
-bool node_birth_was_marked(const struct shard_node *node, const struct node_replica *replica,
-                           const struct shard_recovered *recovered)
+/* Returns whether the log proves that the replica's id was marked as used. Then the replica may
+ * have voted, and continues. Otherwise only the map can tell. */
+static bool was_marked(const struct node_core *node, const struct node_replica *replica,
+                       const struct shard_recovered *recovered)
 {
     const struct cluster_map_replica *record = recorded_replica(node, replica);
     /* Earlier versions had the id marked first, and wrote that into the record. Otherwise anything
@@ -152,6 +154,38 @@ bool node_birth_was_marked(const struct shard_node *node, const struct node_repl
     return node_is_made_by_init(&replica->birth.group) || record == NULL || record->used ||
            recovered->damaged || !base_generation_is_none(recovered->promised) ||
            recovered->decided > 0 || recovered->flushed > 0 || recovered->entry_count > 0;
+}
+
+enum torc_status node_recover_replica(struct node_lifecycle *lifecycle,
+                                      const struct shard_recovered *recovered)
+{
+    struct node_core *node = lifecycle->node;
+    struct node_replica *replica = node_add_replica(node, recovered->group, recovered->replica);
+    enum torc_status status =
+        cluster_birth_decode(recovered->birth, node->allocator, &replica->birth);
+    if (status != TORC_OK)
+        return TORC_DAMAGED;
+    struct consensus_boot boot = {.generation = recovered->promised,
+                                  .decided = recovered->decided,
+                                  .compacted = recovered->compacted,
+                                  .entries = recovered->entries,
+                                  .entry_count = (uint32_t)recovered->entry_count,
+                                  .amnesiac = recovered->damaged,
+                                  .lease_wait_ms = replica->birth.lease_ms};
+    if (boot.lease_wait_ms < node->config.lease_max_ms)
+        boot.lease_wait_ms = (uint32_t)node->config.lease_max_ms;
+    if (!was_marked(node, replica, recovered)) {
+        node_replica_enter(replica, NODE_REPLICA_UNMARKED);
+        return TORC_OK;
+    }
+    replica->trimmed = recovered->compacted;
+    /* Entries that this start replays count towards the next flush. Otherwise a process that dies
+     * early again and again would never flush, and would replay more at each start. */
+    for (size_t i = 0; i < recovered->entry_count; i++) {
+        const struct base_buffer *value = recovered->entries[i].value;
+        node_count_replayed(node, STORE_RECORD_HEADER_SIZE + (value == NULL ? 0 : value->size));
+    }
+    return node_start_replica(lifecycle->groups, replica, &boot);
 }
 
 /* ---- The mark ---- */
@@ -163,7 +197,7 @@ struct marks {
     size_t count;
 };
 
-static void add_mark(struct shard_node *node, struct marks *marks,
+static void add_mark(struct node_core *node, struct marks *marks,
                      const struct node_replica *replica)
 {
     const struct cluster_map_replica *record = recorded_replica(node, replica);
@@ -179,7 +213,7 @@ static void add_mark(struct shard_node *node, struct marks *marks,
 }
 
 /* Asks the placement group to mark the ids. The answer is the next map. */
-static void ask_to_mark(struct shard_node *node, struct marks *marks)
+static void ask_to_mark(struct node_core *node, struct marks *marks)
 {
     Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
     uint32_t to = node_place_target(node);
@@ -202,23 +236,26 @@ static void ask_to_mark(struct shard_node *node, struct marks *marks)
 
 /* Starts the replica if the map marked its id for this record, and gives it up if the mark is for
  * another one. */
-static void take_mark(struct shard_node *node, struct node_replica *replica,
+static void take_mark(struct node_lifecycle *lifecycle, struct node_replica *replica,
                       const struct cluster_map_replica *wanted)
 {
+    struct node_core *node = lifecycle->node;
     const struct consensus_boot nothing = {0};
     if (replica->state != NODE_REPLICA_UNMARKED)
         return;
     if (wanted->used_by == recorded_replica(node, replica)->used_by ||
         TORC_MUTANT(USED_REPLICA_BUILT)) {
-        start_empty(node, replica, &nothing);
+        start_empty(lifecycle, replica, &nothing);
         return;
     }
     node_replica_enter(replica, NODE_REPLICA_LOST);
     node_set_trouble(node, replica, node_lost_text());
 }
 
-bool node_births_turn(struct shard_node *node)
+/* Begins and continues births of replicas that the map wants here. Returns whether one waits. */
+static bool advance_births(struct node_lifecycle *lifecycle)
 {
+    struct node_core *node = lifecycle->node;
     bool waiting = false;
     struct marks marks;
     marks.count = 0;
@@ -229,17 +266,31 @@ bool node_births_turn(struct shard_node *node)
             continue;
         struct node_replica *replica = node_find_replica(node, group->id);
         if (replica == NULL && (!wanted->used || TORC_MUTANT(USED_REPLICA_BUILT)))
-            waiting |= node_has_remains(node, group->id) || !node_map_is_kept(node) ||
+            waiting |= node_has_remains(lifecycle, group->id) || !map_is_kept(node) ||
                        node_begin_birth(node, &node->map, group, NULL) == NULL;
         if (replica == NULL || replica->replica != wanted->id ||
             replica->state == NODE_REPLICA_BORN)
             continue;
         if (wanted->used)
-            take_mark(node, replica, wanted);
+            take_mark(lifecycle, replica, wanted);
         else
             add_mark(node, &marks, replica);
     }
     if (marks.count > 0)
         ask_to_mark(node, &marks);
     return waiting || marks.count > 0;
+}
+
+void node_births_turn(struct node_lifecycle *lifecycle)
+{
+    struct node_core *node = lifecycle->node;
+    if (node->now_ms >= lifecycle->births_at_ms)
+        lifecycle->births_at_ms =
+            advance_births(lifecycle) ? node->now_ms + NODE_PLACE_INTERVAL_MS : BASE_NEVER;
+}
+
+void node_births_retry_by(struct node_lifecycle *lifecycle, uint64_t at_ms)
+{
+    if (lifecycle->births_at_ms != BASE_NEVER)
+        lifecycle->births_at_ms = base_earlier(lifecycle->births_at_ms, at_ms);
 }

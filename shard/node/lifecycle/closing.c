@@ -12,13 +12,13 @@
  * older map.
  */
 #include "shard/machine/vnodes.h"
-#include "shard/node/node_int.h"
+#include "shard/node/lifecycle/lifecycle_int.h"
 
 enum { CLOSING_INTERVAL_MS = 300 };
 
 /* Whether the map knows all epochs at which the group owned a vnode. Afterwards the map has to say
  * what became of copies that were sent to the group (answer_for_removed.c). */
-static bool map_knows_epochs(const struct shard_node *node, const struct node_replica *replica)
+static bool map_knows_epochs(const struct node_core *node, const struct node_replica *replica)
 {
     const struct shard_machine *machine = shard_service_machine(replica->service);
     if (replica->birth.vnode_bits != node->map.vnode_bits)
@@ -31,7 +31,7 @@ static bool map_knows_epochs(const struct shard_node *node, const struct node_re
 }
 
 /* Asks the placement group to remove the group, if it has closed. */
-static void ask_to_remove(struct shard_node *node, const struct node_replica *replica)
+static void ask_to_remove(struct node_core *node, const struct node_replica *replica)
 {
     struct shard_machine_info info;
     shard_machine_info(shard_service_machine(replica->service), &info);
@@ -47,7 +47,7 @@ static void ask_to_remove(struct shard_node *node, const struct node_replica *re
 
 /* Asks the placement group to put the group back into the map. Below feature level 3, a group could
  * be removed while it still owned vnodes, and only a group in the map can give them away. */
-static void ask_to_return(struct shard_node *node, const struct node_replica *replica)
+static void ask_to_return(struct node_core *node, const struct node_replica *replica)
 {
     Torc__Wire__Replica replicas[CONSENSUS_MEMBERS_MAX], *list[CONSENSUS_MEMBERS_MAX];
     Torc__Wire__Group group;
@@ -62,7 +62,7 @@ static void ask_to_return(struct shard_node *node, const struct node_replica *re
 
 /* Takes the next step towards the removal of the replica's group, if this node leads the group.
  * Returns whether the group is to be removed. */
-static bool advance(struct shard_node *node, const struct node_replica *replica)
+static bool advance(struct node_core *node, const struct node_replica *replica)
 {
     const struct cluster_map_group *group = cluster_map_find_group(&node->map, replica->group);
     bool removed_unclosed = group == NULL && replica->group < node->map.next_group &&
@@ -78,17 +78,18 @@ static bool advance(struct shard_node *node, const struct node_replica *replica)
     return true;
 }
 
-void node_closing_turn(struct shard_node *node)
+void node_closing_turn(struct node_lifecycle *lifecycle)
 {
-    bool due = node->closing_at_ms != 0 && node->now_ms >= node->closing_at_ms;
+    struct node_core *node = lifecycle->node;
+    bool due = node->now_ms >= lifecycle->closing_at_ms;
     if (node->map.feature_level < CLUSTER_LEVEL_CLOSES ||
-        (!due && node->closing_map == node->map.version))
+        (!due && lifecycle->closing_map == node->map.version))
         return;
     bool any = false;
     for (size_t i = 0; i < node->replica_count; i++) {
         if (node->replicas[i]->group != CLUSTER_PLACEMENT_GROUP)
             any |= advance(node, node->replicas[i]);
     }
-    node->closing_map = node->map.version;
-    node->closing_at_ms = any ? node->now_ms + CLOSING_INTERVAL_MS : 0;
+    lifecycle->closing_map = node->map.version;
+    lifecycle->closing_at_ms = any ? node->now_ms + CLOSING_INTERVAL_MS : BASE_NEVER;
 }

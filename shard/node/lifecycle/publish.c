@@ -1,63 +1,21 @@
 /*
- * Tells which group owns a vnode, as the groups of this node know it: to requesters that asked the
- * wrong group, and to the placement group, whose map lags behind the groups' logs. Also has the map
- * pause all moves when the copy of a moved vnode differs from the original.
+ * Tells the placement group which vnodes the groups of this node own, because the map lags behind the
+ * groups' logs. Also has the map pause all moves when the copy of a moved vnode differs from the
+ * original.
  */
-#include "base/assert.h"
 #include "shard/leader/moves.h"
-#include "shard/node/node_int.h"
+#include "shard/node/lifecycle/lifecycle_int.h"
 #include "shard/machine/vnodes.h"
+
+enum {
+    NODE_PUBLISH_INTERVAL_MS = 300,
+    NODE_PUBLISH_MAX = 4096, /* Vnodes in one message to the placement group. */
+};
 
 static const struct move_vnode *vnode_of(const struct node_replica *replica, uint32_t vnode)
 {
     return shard_vnode_at(shard_service_machine(replica->service), vnode);
 }
-
-/* ---- To requesters ---- */
-
-/* Finds the present owner of a vnode that the group gave away. The group's log and the map may both
- * name one; the higher epoch is right. False: neither names another group. */
-static bool find_owner(const struct shard_node *node, uint32_t group, uint32_t vnode,
-                       Torc__Wire__VnodeOwner *owner)
-{
-    const struct node_replica *replica = node_find_replica(node, group);
-    torc__wire__vnode_owner__init(owner);
-    owner->vnode = vnode;
-    if (node->map.version > 0 && vnode < UINT32_C(1) << node->map.vnode_bits) {
-        owner->group = node->map.owners[vnode];
-        owner->epoch = node->map.epochs[vnode];
-    }
-    if (vnode < UINT32_C(1) << replica->birth.vnode_bits) {
-        const struct move_vnode *log = vnode_of(replica, vnode);
-        if (log->to != 0 && log->to_epoch > owner->epoch) {
-            owner->group = log->to;
-            owner->epoch = log->to_epoch;
-        }
-    }
-    return owner->group != 0 && owner->group != group;
-}
-
-size_t node_find_moved(const struct shard_node *node, const struct shard_reply *reply,
-                       Torc__Wire__VnodeOwner owners[NODE_MOVED_MAX])
-{
-    struct base_bytes rest = base_bytes_of(reply->answers, reply->answers_size);
-    size_t count = 0;
-    while (reply->has_moved && rest.size > 0 && count < NODE_MOVED_MAX) {
-        struct wire_answer answer;
-        enum torc_status status = wire_answer_read(rest, &answer);
-        TORC_ASSERT(status == TORC_OK);
-        rest = base_bytes_of(rest.data + answer.encoded.size, rest.size - answer.encoded.size);
-        uint32_t vnode = (uint32_t)(answer.detail >> 32);
-        size_t i = 0;
-        while (i < count && owners[i].vnode != vnode)
-            i++;
-        if (answer.status == WIRE_MOVED && i == count)
-            count += find_owner(node, reply->group, vnode, &owners[count]);
-    }
-    return count;
-}
-
-/* ---- To the placement group ---- */
 
 struct unpublished { /* Vnodes whose owner the map does not know yet. */
     Torc__Wire__VnodeOwner *owners;
@@ -66,7 +24,7 @@ struct unpublished { /* Vnodes whose owner the map does not know yet. */
     bool is_news;   /* A group's vnodes have changed since the last message. */
 };
 
-static void compare_group(const struct shard_node *node, const struct node_replica *replica,
+static void compare_group(const struct node_core *node, const struct node_replica *replica,
                           struct unpublished *unpublished)
 {
     uint32_t vnode_count = UINT32_C(1) << node->map.vnode_bits;
@@ -88,7 +46,7 @@ static void compare_group(const struct shard_node *node, const struct node_repli
 
 /* Whether the map has the group. The placement group refuses a whole message if it names a group
  * that the map does not have. */
-static bool is_placed(const struct shard_node *node, const struct node_replica *replica)
+static bool is_placed(const struct node_core *node, const struct node_replica *replica)
 {
     return replica->birth.vnode_bits == node->map.vnode_bits &&
            cluster_map_find_group(&node->map, replica->group) != NULL;
@@ -96,28 +54,31 @@ static bool is_placed(const struct shard_node *node, const struct node_replica *
 
 /* Compares the map with what the groups own. A group is compared again only when its vnodes or the
  * map have changed. */
-static void compare(struct shard_node *node, struct unpublished *unpublished)
+static void compare(struct node_lifecycle *lifecycle, struct unpublished *unpublished)
 {
-    bool again = node->published_map != node->map.version || node->publish_at_ms != 0;
+    struct node_core *node = lifecycle->node;
+    bool again =
+        lifecycle->published_map != node->map.version || lifecycle->publish_at_ms != BASE_NEVER;
     for (size_t i = 0; i < node->replica_count; i++) {
         struct node_replica *replica = node->replicas[i];
         if (replica->state != NODE_REPLICA_RUNNING || replica->service == NULL ||
             !is_placed(node, replica))
             continue;
+        struct node_replica_lifecycle *state = node_replica_lifecycle(node, replica);
         bool leads = shard_service_leads(replica->service);
         uint64_t version = 1 + shard_vnodes_version(shard_service_machine(replica->service));
         if (!leads)
-            replica->published = 0;
-        if (leads && (again || replica->published != version)) {
-            unpublished->is_news |= replica->published != version;
-            replica->published = version;
+            state->published = 0;
+        if (leads && (again || state->published != version)) {
+            unpublished->is_news |= state->published != version;
+            state->published = version;
             compare_group(node, replica, unpublished);
         }
     }
-    node->published_map = node->map.version;
+    lifecycle->published_map = node->map.version;
 }
 
-static void publish(struct shard_node *node, const struct unpublished *unpublished)
+static void publish(struct node_core *node, const struct unpublished *unpublished)
 {
     Torc__Wire__VnodeOwner **owners =
         base_alloc(node->allocator, unpublished->count * sizeof(Torc__Wire__VnodeOwner *));
@@ -138,7 +99,7 @@ static void publish(struct shard_node *node, const struct unpublished *unpublish
     base_free(node->allocator, owners, unpublished->count * sizeof(Torc__Wire__VnodeOwner *));
 }
 
-static bool pause_is_wanted(const struct shard_node *node)
+static bool pause_is_wanted(const struct node_core *node)
 {
     bool wanted = false;
     for (size_t i = 0; i < node->replica_count && !node->map.moves.paused; i++) {
@@ -149,7 +110,7 @@ static bool pause_is_wanted(const struct shard_node *node)
     return wanted;
 }
 
-static void pause(struct shard_node *node)
+static void pause(struct node_core *node)
 {
     Torc__Wire__MoveSettings settings = TORC__WIRE__MOVE_SETTINGS__INIT;
     settings.paused = true;
@@ -172,20 +133,28 @@ static uint64_t wait_ms(const struct unpublished *unpublished, uint64_t last_wai
     return ms < NODE_PUBLISH_INTERVAL_MS ? ms : NODE_PUBLISH_INTERVAL_MS;
 }
 
-void node_publish_turn(struct shard_node *node)
+void node_publish_turn(struct node_lifecycle *lifecycle)
 {
+    struct node_core *node = lifecycle->node;
     struct unpublished unpublished = {0};
-    if (node->map.feature_level < CLUSTER_LEVEL_MOVES || node->now_ms < node->publish_at_ms)
+    bool waits = lifecycle->publish_at_ms != BASE_NEVER && node->now_ms < lifecycle->publish_at_ms;
+    if (node->map.feature_level < CLUSTER_LEVEL_MOVES || waits)
         return;
-    compare(node, &unpublished);
+    compare(lifecycle, &unpublished);
     bool pauses = pause_is_wanted(node);
     bool again = unpublished.count > 0 || pauses;
     if (again)
-        node->publish_wait_ms = wait_ms(&unpublished, node->publish_wait_ms);
-    node->publish_at_ms = again ? node->now_ms + node->publish_wait_ms : 0;
+        lifecycle->publish_wait_ms = wait_ms(&unpublished, lifecycle->publish_wait_ms);
+    lifecycle->publish_at_ms = again ? node->now_ms + lifecycle->publish_wait_ms : BASE_NEVER;
     if (unpublished.count > 0)
         publish(node, &unpublished);
     if (pauses)
         pause(node);
     base_free(node->allocator, unpublished.owners, NODE_PUBLISH_MAX * sizeof(*unpublished.owners));
+}
+
+void node_publish_forget(struct node_replica *replica)
+{
+    if (replica->lifecycle != NULL)
+        replica->lifecycle->published = 0;
 }

@@ -16,7 +16,11 @@
 #include "base/assert.h"
 #include "base/mutant.h"
 #include "shard/machine/keys.h"
-#include "shard/node/node_int.h"
+#include "shard/node/lifecycle/lifecycle_int.h"
+
+/* The persist_seq of the DROP record of a removed group. When that is durable, the log has dropped
+ * the replica. */
+#define NODE_DROPPED UINT64_MAX
 
 enum { REMOVALS_INTERVAL_MS = 5, REMOVALS_WAIT_MS = 100 };
 
@@ -24,24 +28,25 @@ enum { REMOVALS_INTERVAL_MS = 5, REMOVALS_WAIT_MS = 100 };
  * so the deletions are flushed once this row is. */
 static const uint8_t fence_key[] = {'m', 'f', 'e', 'n', 'c', 'e'};
 
-static struct node_removal *find_removal(const struct shard_node *node, uint32_t group)
+static struct node_removal *find_removal(const struct node_lifecycle *lifecycle, uint32_t group)
 {
-    for (size_t i = 0; i < node->removals.count; i++) {
-        if (node->removals.list[i].rows.group == group)
-            return &node->removals.list[i];
+    for (size_t i = 0; i < lifecycle->removals.count; i++) {
+        if (lifecycle->removals.list[i].rows.group == group)
+            return &lifecycle->removals.list[i];
     }
     return NULL;
 }
 
-bool node_has_remains(const struct shard_node *node, uint32_t group)
+bool node_has_remains(const struct node_lifecycle *lifecycle, uint32_t group)
 {
-    return find_removal(node, group) != NULL;
+    return find_removal(lifecycle, group) != NULL;
 }
 
-void node_add_removal(struct shard_node *node, uint32_t group, uint64_t replica)
+void node_add_removal(struct node_lifecycle *lifecycle, uint32_t group, uint64_t replica)
 {
-    struct node_removals *removals = &node->removals;
-    TORC_ASSERT(find_removal(node, group) == NULL);
+    struct node_core *node = lifecycle->node;
+    struct node_removals *removals = &lifecycle->removals;
+    TORC_ASSERT(find_removal(lifecycle, group) == NULL);
     removals->list = base_array_reserve(node->allocator, removals->list, &removals->capacity,
                                         removals->count + 1, sizeof(*removals->list));
     removals->list[removals->count++] = (struct node_removal){
@@ -51,7 +56,7 @@ void node_add_removal(struct shard_node *node, uint32_t group, uint64_t replica)
 /* ---- After a start ---- */
 
 /* Finds the next group, from `group` on, that has a row in the space that is deleted last. */
-static bool next_group(const struct shard_node *node, uint32_t group, uint32_t *ret_group)
+static bool next_group(const struct node_core *node, uint32_t group, uint32_t *ret_group)
 {
     uint8_t first[SHARD_KEY_SPACE_SIZE], end[SHARD_KEY_SPACE_SIZE];
     struct base_bytes key, value;
@@ -66,24 +71,26 @@ static bool next_group(const struct shard_node *node, uint32_t group, uint32_t *
     return found;
 }
 
-void node_removals_init(struct shard_node *node)
+void node_removals_init(struct node_lifecycle *lifecycle)
 {
+    struct node_core *node = lifecycle->node;
     uint32_t group = CLUSTER_PLACEMENT_GROUP;
-    node->removals.fence = (uint64_t)node->config.incarnation << 32;
+    lifecycle->removals.fence = (uint64_t)node->config.incarnation << 32;
     while (next_group(node, group, &group)) {
-        if (node_find_replica(node, group) == NULL && find_removal(node, group) == NULL)
-            node_add_removal(node, group, 0 /* no log */);
+        if (node_find_replica(node, group) == NULL && find_removal(lifecycle, group) == NULL)
+            node_add_removal(lifecycle, group, 0 /* no log */);
         if (group++ == UINT32_MAX)
             return;
     }
 }
 
-void node_removals_free(struct shard_node *node)
+void node_removals_free(struct node_lifecycle *lifecycle)
 {
-    struct node_removals *removals = &node->removals;
+    struct node_removals *removals = &lifecycle->removals;
     for (size_t i = 0; i < removals->count; i++)
         snapshot_walk_fini(&removals->list[i].rows);
-    base_array_free(node->allocator, removals->list, &removals->capacity, sizeof(*removals->list));
+    base_array_free(lifecycle->node->allocator, removals->list, &removals->capacity,
+                    sizeof(*removals->list));
 }
 
 /* ---- The log ---- */
@@ -102,7 +109,7 @@ static bool is_removed(const struct cluster_map *map, uint32_t node, uint32_t gr
 }
 
 /* Whether the remains may go. Those of a lost replica stay until the map has replaced it. */
-static bool may_remove(const struct shard_node *node, const struct node_removal *removal)
+static bool may_remove(const struct node_core *node, const struct node_removal *removal)
 {
     const struct cluster_map_group *group = cluster_map_find_group(&node->map, removal->rows.group);
     const struct cluster_map_replica *here =
@@ -112,7 +119,7 @@ static bool may_remove(const struct shard_node *node, const struct node_removal 
     return is_removed(&node->map, node->config.id, removal->rows.group, removal->replica);
 }
 
-static void drop_log(struct shard_node *node, struct node_removal *removal)
+static void drop_log(struct node_core *node, struct node_removal *removal)
 {
     const struct store_record record = {
         .kind = STORE_RECORD_DROP, .group = removal->rows.group, .replica = removal->replica};
@@ -124,21 +131,23 @@ static void drop_log(struct shard_node *node, struct node_removal *removal)
                          (struct shard_batch_part){record.group, record.replica, NODE_DROPPED});
 }
 
-void node_removal_stored(struct shard_node *node, const struct shard_batch_part *part)
+void node_removal_stored(struct node_lifecycle *lifecycle, const struct shard_batch_part *part)
 {
-    struct node_removal *removal = find_removal(node, part->group);
+    struct node_core *node = lifecycle->node;
+    struct node_removal *removal = find_removal(lifecycle, part->group);
     TORC_ASSERT(removal != NULL && removal->replica == part->replica);
     if (part->persist_seq != NODE_DROPPED)
         return; /* Records that the replica wrote before it ended. */
     removal->stage = NODE_REMOVAL_DELETES;
-    node->removals.at_ms = node->now_ms;
+    lifecycle->removals.at_ms = node->now_ms;
     /* The log frees segments only when it trims, so it is told to trim nothing. */
     node_trim(node, part->group, 0);
 }
 
-static void follow_map(struct shard_node *node)
+static void follow_map(struct node_lifecycle *lifecycle)
 {
-    struct node_removals *removals = &node->removals;
+    struct node_core *node = lifecycle->node;
+    struct node_removals *removals = &lifecycle->removals;
     removals->map_version = node->map.version;
     removals->at_ms = node->now_ms;
     for (size_t i = 0; i < removals->count; i++) {
@@ -153,18 +162,19 @@ static void follow_map(struct shard_node *node)
             removals->map_version = 0; /* A crash would leave the node without a map: look again. */
             continue;
         }
-        node_add_removal(node, replica->group, replica->replica);
-        drop_log(node, find_removal(node, replica->group));
-        node_end_replica(node, replica);
+        node_add_removal(lifecycle, replica->group, replica->replica);
+        drop_log(node, find_removal(lifecycle, replica->group));
+        node_end_replica(lifecycle->groups, replica);
     }
 }
 
 /* ---- Rows ---- */
 
-static bool write_fence(struct shard_node *node)
+static bool write_fence(struct node_lifecycle *lifecycle)
 {
-    uint8_t value[sizeof(node->removals.fence)];
-    base_put_le64(value, ++node->removals.fence);
+    struct node_core *node = lifecycle->node;
+    uint8_t value[sizeof(lifecycle->removals.fence)];
+    base_put_le64(value, ++lifecycle->removals.fence);
     struct store_batch *batch = store_batch_new(node->allocator);
     store_batch_put(batch, base_bytes_of(fence_key, sizeof(fence_key)),
                     base_bytes_of(value, sizeof(value)));
@@ -173,7 +183,7 @@ static bool write_fence(struct shard_node *node)
     return status == TORC_OK;
 }
 
-static uint64_t flushed_fence(const struct shard_node *node)
+static uint64_t flushed_fence(const struct node_core *node)
 {
     struct store_value value;
     if (store_kv_get_flushed(node->kv, base_bytes_of(fence_key, sizeof(fence_key)), &value) !=
@@ -184,22 +194,23 @@ static uint64_t flushed_fence(const struct shard_node *node)
     return fence;
 }
 
-static void delete_rows(struct shard_node *node, struct node_removal *removal)
+static void delete_rows(struct node_lifecycle *lifecycle, struct node_removal *removal)
 {
     enum torc_status status = snapshot_walk_delete(&removal->rows, false /* keep_start */);
     if (status == TORC_DAMAGED)
         removal->stage = NODE_REMOVAL_FAILED;
-    if (status == TORC_NOT_FOUND && write_fence(node)) {
+    if (status == TORC_NOT_FOUND && write_fence(lifecycle)) {
         removal->stage = NODE_REMOVAL_FLUSHES;
-        removal->fence = node->removals.fence;
+        removal->fence = lifecycle->removals.fence;
     }
 }
 
 /* Forgets the removals that are flushed. Until then a crash brings rows back, which a successor
  * would take for its own. Returns whether others still wait. */
-static bool finish_flushed(struct shard_node *node)
+static bool finish_flushed(struct node_lifecycle *lifecycle)
 {
-    struct node_removals *removals = &node->removals;
+    struct node_core *node = lifecycle->node;
+    struct node_removals *removals = &lifecycle->removals;
     uint64_t flushed = flushed_fence(node);
     bool waits = false;
     for (size_t i = removals->count; i-- > 0;) {
@@ -212,25 +223,26 @@ static bool finish_flushed(struct shard_node *node)
         }
         snapshot_walk_fini(&removal->rows);
         *removal = removals->list[--removals->count];
-        node->place_at_ms = node->now_ms;
+        lifecycle->births_at_ms = node->now_ms;
     }
     return waits;
 }
 
-void node_removals_turn(struct shard_node *node)
+void node_removals_turn(struct node_lifecycle *lifecycle)
 {
-    struct node_removals *removals = &node->removals;
+    struct node_core *node = lifecycle->node;
+    struct node_removals *removals = &lifecycle->removals;
     if (removals->map_version != node->map.version)
-        follow_map(node);
-    if (removals->at_ms == 0 || node->now_ms < removals->at_ms)
+        follow_map(lifecycle);
+    if (node->now_ms < removals->at_ms)
         return;
-    removals->at_ms = 0;
+    removals->at_ms = BASE_NEVER;
     if (removals->count == 0)
         return;
-    bool waits = finish_flushed(node);
+    bool waits = finish_flushed(lifecycle);
     for (size_t i = 0; i < removals->count; i++) {
         if (removals->list[i].stage == NODE_REMOVAL_DELETES) {
-            delete_rows(node, &removals->list[i]);
+            delete_rows(lifecycle, &removals->list[i]);
             removals->at_ms = node->now_ms + REMOVALS_INTERVAL_MS;
             return;
         }

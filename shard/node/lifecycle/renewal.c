@@ -12,7 +12,7 @@
  * answered.
  */
 #include "cluster/codec.h"
-#include "shard/node/node_int.h"
+#include "shard/node/lifecycle/lifecycle_int.h"
 #include "shard/node/lifecycle/untouched.h"
 
 struct obstacle { /* Why the map is not given up; TORC_OK: nothing stands against it. */
@@ -37,7 +37,7 @@ static bool has_client_entries(const struct shard_group *consensus)
     return false;
 }
 
-static struct obstacle check_replica(const struct shard_node *node,
+static struct obstacle check_replica(const struct node_core *node,
                                      const struct node_replica *replica)
 {
     /* Before its id is marked, a replica takes part in nothing, so it has no data. If only some of
@@ -59,7 +59,7 @@ static struct obstacle check_replica(const struct shard_node *node,
 
 /* Looks for replicas that the map has on this node and whose data is lost. Clients may have written
  * to them. */
-static struct obstacle check_lost_replicas(const struct shard_node *node)
+static struct obstacle check_lost_replicas(const struct node_core *node)
 {
     for (uint32_t g = 0; g < node->map.group_count; g++) {
         const struct cluster_map_group *group = &node->map.groups[g];
@@ -73,7 +73,7 @@ static struct obstacle check_lost_replicas(const struct shard_node *node)
     return none;
 }
 
-static struct obstacle find_obstacle(const struct shard_node *node)
+static struct obstacle find_obstacle(const struct node_core *node)
 {
     if (node->greeting)
         return (struct obstacle){TORC_BUSY, 0, "it has only just started"};
@@ -89,16 +89,7 @@ static struct obstacle find_obstacle(const struct shard_node *node)
     return check_lost_replicas(node);
 }
 
-static struct cluster_map_birth birth_of(const struct shard_node *node)
-{
-    const struct node_replica *placement = node_find_replica(node, CLUSTER_PLACEMENT_GROUP);
-    if (placement == NULL)
-        return node->map.birth;
-    return (struct cluster_map_birth){.made_ms = placement->birth.made_ms,
-                                      .hash = placement->birth.first_entry_hash};
-}
-
-static void answer(struct shard_node *node, uint64_t route, const struct obstacle *found)
+static void answer(struct node_core *node, uint64_t route, const struct obstacle *found)
 {
     Torc__Wire__Result result = TORC__WIRE__RESULT__INIT;
     Torc__Wire__Renewal renewal = TORC__WIRE__RENEWAL__INIT;
@@ -106,8 +97,8 @@ static void answer(struct shard_node *node, uint64_t route, const struct obstacl
     bool mapless = node->map.version == 0;
     renewal.state =
         mapless ? TORC__WIRE__RENEWAL_STATE__MAPLESS : TORC__WIRE__RENEWAL_STATE__IN_CLUSTER;
-    renewal.birth = birth_of(node).hash;
-    renewal.made_ms = birth_of(node).made_ms;
+    renewal.birth = node_cluster_birth(node).hash;
+    renewal.made_ms = node_cluster_birth(node).made_ms;
     renewal.group = found->group;
     if (!mapless) {
         cluster_map_encode(&node->map, node->allocator, &encoded);
@@ -121,17 +112,18 @@ static void answer(struct shard_node *node, uint64_t route, const struct obstacl
     base_free(node->allocator, (void *)(uintptr_t)encoded.data, encoded.size);
 }
 
-void node_handle_renewal(struct shard_node *node, uint64_t route,
+void node_handle_renewal(struct node_lifecycle *lifecycle, uint64_t route,
                          const Torc__Wire__Renewal *renewal)
 {
+    struct node_core *node = lifecycle->node;
     struct obstacle found = find_obstacle(node);
     bool retire = renewal->step == TORC__WIRE__RENEWAL_STEP__RETIRE;
-    if (retire && node->map.version > 0 && renewal->birth != birth_of(node).hash)
+    if (retire && node->map.version > 0 && renewal->birth != node_cluster_birth(node).hash)
         found = (struct obstacle){TORC_STALE, 0, "it has another first map by now"};
     if (retire && found.status == TORC_OK && node->map.version > 0) {
-        node->renewal.wanted = true;
-        node->renewal.route = route;
-        node->renewal.given_up.token = renewal->token;
+        lifecycle->renewal.wanted = true;
+        lifecycle->renewal.route = route;
+        lifecycle->renewal.given_up.token = renewal->token;
         return; /* The next turn refuses, or the process that runs after it answers. */
     }
     /* Only a node that has given up its map may be reset, and such a node runs
@@ -145,26 +137,27 @@ void node_handle_renewal(struct shard_node *node, uint64_t route,
     answer(node, route, &found);
 }
 
-bool node_renewal_turn(struct shard_node *node)
+const struct shard_renewal *node_renewal_turn(struct node_lifecycle *lifecycle)
 {
-    struct node_renewal *renewal = &node->renewal;
+    struct node_core *node = lifecycle->node;
+    struct node_renewal *renewal = &lifecycle->renewal;
     if (renewal->done || !renewal->wanted)
-        return renewal->done;
+        return renewal->done ? &renewal->given_up : NULL;
     renewal->wanted = false;
     struct obstacle found = find_obstacle(node);
     if (found.status != TORC_OK) {
         answer(node, renewal->route, &found);
-        return false;
+        return NULL;
     }
-    renewal->given_up.birth = birth_of(node).hash;
-    renewal->given_up.made_ms = birth_of(node).made_ms;
+    renewal->given_up.birth = node_cluster_birth(node).hash;
+    renewal->given_up.made_ms = node_cluster_birth(node).made_ms;
     cluster_map_encode(&node->map, node->allocator, &renewal->given_up.map);
     renewal->done = true;
-    return true;
+    return &renewal->given_up;
 }
 
-void node_renewal_free(struct shard_node *node)
+void node_renewal_free(struct node_lifecycle *lifecycle)
 {
-    struct base_bytes map = node->renewal.given_up.map;
-    base_free(node->allocator, (void *)(uintptr_t)map.data, map.size);
+    struct base_bytes map = lifecycle->renewal.given_up.map;
+    base_free(lifecycle->node->allocator, (void *)(uintptr_t)map.data, map.size);
 }

@@ -4,7 +4,7 @@
  */
 #include "base/assert.h"
 #include "shard/node/repair/member_step.h"
-#include "shard/node/node_int.h"
+#include "shard/node/repair/repair_int.h"
 
 enum {
     BUSY_INTERVAL_MS_MIN = 20,
@@ -49,7 +49,7 @@ static void add_report(struct reports *reports, const struct node_replica *repli
     group->n_replicas = members->count;
 }
 
-static void send_reports(struct shard_node *node, struct reports *reports)
+static void send_reports(struct node_core *node, struct reports *reports)
 {
     Torc__Wire__ReportMembers report = TORC__WIRE__REPORT_MEMBERS__INIT;
     report.groups = reports->pointers;
@@ -61,10 +61,11 @@ static void send_reports(struct shard_node *node, struct reports *reports)
 }
 
 /* Takes the next step. Returns what the group waits for, or NULL. */
-static const char *advance(struct shard_node *node, struct node_replica *replica,
+static const char *advance(struct node_repair *repair, struct node_replica *replica,
                            const struct cluster_map_group *wanted,
                            const struct consensus_info *info)
 {
+    struct node_core *node = repair->node;
     struct consensus_progress progress[CONSENSUS_MEMBERS_MAX];
     shard_group_progress(replica->consensus, progress);
     uint64_t lag_max = node->config.timing.window_entries_max / LAG_WINDOW_SHARE + 1;
@@ -77,7 +78,7 @@ static const char *advance(struct shard_node *node, struct node_replica *replica
     if (step.action == SHARD_MEMBERS_STAY)
         return step.obstacle;
     if (step.action == SHARD_MEMBERS_HAND_OVER)
-        return node_hand_over(node, replica, NODE_REPLICA_LEAVES)
+        return node_hand_over(repair->health, replica, NODE_REPLICA_LEAVES)
                    ? NULL
                    : "no other voter can take over from the leader";
     enum torc_status status =
@@ -97,7 +98,7 @@ static bool is_changing(const struct cluster_map_group *group)
 }
 
 /* Each step of a change waits for the next look, and a look costs more with more groups. */
-static uint32_t busy_interval_ms(const struct shard_node *node)
+static uint32_t busy_interval_ms(const struct node_core *node)
 {
     uint32_t interval_ms = BUSY_INTERVAL_MS_MIN + node->map.group_count;
     if (interval_ms > BUSY_INTERVAL_MS_MAX)
@@ -107,26 +108,28 @@ static uint32_t busy_interval_ms(const struct shard_node *node)
     return interval_ms < awake_ms ? interval_ms : awake_ms;
 }
 
-uint64_t node_members_turn(struct shard_node *node)
+uint64_t node_members_turn(struct node_repair *repair)
 {
-    if (node->now_ms < node->members_at_ms)
-        return node->members_at_ms;
+    struct node_core *node = repair->node;
+    if (node->now_ms < repair->members_at_ms)
+        return repair->members_at_ms;
     struct reports *reports = NULL;
-    bool changed_before = node->members_change;
-    node->members_change = false;
+    bool changed_before = repair->members_change;
+    repair->members_change = false;
     for (uint32_t g = 0; g < node->map.group_count; g++) {
         const struct cluster_map_group *wanted = &node->map.groups[g];
         struct node_replica *replica =
             wanted->order == 0 ? NULL : node_find_replica(node, wanted->id);
         struct consensus_info info;
-        node->members_change |= is_changing(wanted);
+        repair->members_change |= is_changing(wanted);
         if (replica == NULL || replica->state != NODE_REPLICA_RUNNING)
             continue;
         shard_group_info(replica->consensus, &info);
-        replica->change_obstacle = NULL;
+        struct node_replica_repair *state = node_replica_repair(node, replica);
+        state->change_obstacle = NULL;
         if (!info.serving || info.changing)
             continue;
-        replica->change_obstacle = advance(node, replica, wanted, &info);
+        state->change_obstacle = advance(repair, replica, wanted, &info);
         if (!shard_members_are_news(shard_group_applied_members(replica->consensus), wanted))
             continue;
         if (reports == NULL) {
@@ -136,15 +139,25 @@ uint64_t node_members_turn(struct shard_node *node)
         if (reports->count < REPORTS_MAX)
             add_report(reports, replica, info.applied);
     }
-    if (node->members_change && !changed_before)
-        node->map_at_ms = node->now_ms;
+    if (repair->members_change && !changed_before)
+        node_ask_for_map_now(node);
     if (reports != NULL)
         send_reports(node, reports);
     base_free(node->allocator, reports, sizeof(*reports));
-    node->members_at_ms =
-        node_next_tick(node, node->members_change ? busy_interval_ms(node) : IDLE_INTERVAL_MS);
+    repair->members_at_ms =
+        node_next_tick(node, repair->members_change ? busy_interval_ms(node) : IDLE_INTERVAL_MS);
     /* The birth of a successor is a step of the change too, and is tried again as often. */
-    if (node->members_change && node->place_at_ms > node->members_at_ms)
-        node->place_at_ms = node->members_at_ms;
-    return node->members_at_ms;
+    if (repair->members_change)
+        node_births_retry_by(repair->lifecycle, repair->members_at_ms);
+    return repair->members_at_ms;
+}
+
+bool node_members_change(const struct node_repair *repair)
+{
+    return repair->members_change;
+}
+
+const char *node_change_obstacle(const struct node_replica *replica)
+{
+    return replica->repair == NULL ? NULL : replica->repair->change_obstacle;
 }

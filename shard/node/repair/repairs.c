@@ -6,79 +6,69 @@
  *   - Every node does so for its own replicas that are lost, after a shorter wait.
  */
 #include "cluster/repair.h"
-#include "shard/node/node_int.h"
+#include "shard/node/repair/repair_int.h"
 
 enum { REPAIRS_INTERVAL_MS = 500, REPAIRS_MAX = 256 };
 
-static bool is_overdue(const struct shard_node *node, uint64_t since_ms, uint64_t wait_ms)
+static bool is_overdue(const struct node_core *node, uint64_t since_ms, uint64_t wait_ms)
 {
     return wait_ms != 0 && node->now_ms - since_ms >= wait_ms;
 }
 
-static enum cluster_liveness liveness_of(struct shard_node *node, uint32_t id)
+static enum cluster_liveness liveness_of(struct node_repair *repair, uint32_t id)
 {
+    struct node_core *node = repair->node;
     const struct node_peer *peer = node_find_peer(node, id);
     if (peer == NULL)
-        return node->room.full ? CLUSTER_FULL : CLUSTER_ALIVE;
+        return node_room(repair->health)->full ? CLUSTER_FULL : CLUSTER_ALIVE;
     if (node->now_ms - peer->heard_ms < NODE_SILENT_MS)
-        return peer->incarnation == 0 ? CLUSTER_SILENT
-               : peer->room.full      ? CLUSTER_FULL
-                                      : CLUSTER_ALIVE;
+        return peer->incarnation == 0                    ? CLUSTER_SILENT
+               : node_peer_is_full(repair->health, peer) ? CLUSTER_FULL
+                                                         : CLUSTER_ALIVE;
     /* A new leader may have been cut off itself until now. */
-    bool has_listened = node->now_ms - node->repairs.followed_ms >= NODE_SILENT_MS;
+    bool has_listened = node->now_ms - repair->repairs.followed_ms >= NODE_SILENT_MS;
     return has_listened && is_overdue(node, peer->heard_ms, node->config.replace_after_ms)
                ? CLUSTER_DEAD
                : CLUSTER_SILENT;
 }
 
-static size_t plan_for_cluster(struct shard_node *node, struct cluster_replacement *list)
+static size_t plan_for_cluster(struct node_repair *repair, struct cluster_replacement *list)
 {
+    struct node_core *node = repair->node;
     struct consensus_info info;
-    if (!shard_node_replica_info(node, CLUSTER_PLACEMENT_GROUP, &info) || !info.serving) {
-        node->repairs.followed_ms = node->now_ms;
+    if (!node_replica_info(node, CLUSTER_PLACEMENT_GROUP, &info) || !info.serving) {
+        repair->repairs.followed_ms = node->now_ms;
         return 0;
     }
     enum cluster_liveness liveness[CLUSTER_MAP_NODES_MAX];
     bool any = false;
     for (uint32_t i = 0; i < node->map.node_count; i++) {
-        liveness[i] = liveness_of(node, node->map.nodes[i].id);
+        liveness[i] = liveness_of(repair, node->map.nodes[i].id);
         any |= liveness[i] == CLUSTER_DEAD || node->map.nodes[i].state != CLUSTER_NODE_ACTIVE;
     }
     return any ? cluster_repair_plan(&node->map, liveness, list, REPAIRS_MAX) : 0;
 }
 
-bool node_replica_is_lost(const struct shard_node *node, const struct cluster_map_group *group)
-{
-    const struct cluster_map_replica *here = cluster_map_replica_on(group, node->config.id);
-    if (here == NULL)
-        return false;
-    const struct node_replica *replica = node_find_replica(node, group->id);
-    if (replica != NULL && replica->replica >= here->id)
-        return replica->replica == here->id && replica->trouble_stays;
-    /* `init` builds the first replicas of the placement group, and gives the node its map at the
-     * same time. So a node that has a map had the replica, too. */
-    return here->used || node_is_made_by_init(group);
-}
-
 /* Finds one lost replica, a different one each time: the map may refuse a successor for some. */
-static size_t plan_for_lost(struct shard_node *node, struct cluster_replacement *list)
+static size_t plan_for_lost(struct node_repair *repair, struct cluster_replacement *list)
 {
+    struct node_core *node = repair->node;
     for (uint32_t i = 1; i <= node->map.group_count; i++) {
-        uint32_t at = (node->repairs.last + i) % node->map.group_count;
+        uint32_t at = (repair->repairs.last + i) % node->map.group_count;
         const struct cluster_map_group *group = &node->map.groups[at];
         const struct cluster_map_replica *here = cluster_map_replica_on(group, node->config.id);
         if (!node_replica_is_lost(node, group) || here->fate != CLUSTER_STAYS)
             continue;
-        node->repairs.last = at;
+        repair->repairs.last = at;
         list[0] = (struct cluster_replacement){here->id, here->node};
         uint64_t wait_ms = cluster_repair_lost_wait_ms(node->config.replace_after_ms);
-        return is_overdue(node, node->repairs.whole_ms, wait_ms) ? 1 : 0;
+        return is_overdue(node, repair->repairs.whole_ms, wait_ms) ? 1 : 0;
     }
-    node->repairs.whole_ms = node->now_ms;
+    repair->repairs.whole_ms = node->now_ms;
     return 0;
 }
 
-static void order(struct shard_node *node, uint32_t to, const struct cluster_replacement *list,
+static void order(struct node_core *node, uint32_t to, const struct cluster_replacement *list,
                   size_t count)
 {
     uint64_t replicas[REPAIRS_MAX];
@@ -97,17 +87,18 @@ static void order(struct shard_node *node, uint32_t to, const struct cluster_rep
     node_place(node, to, &place);
 }
 
-uint64_t node_repairs_turn(struct shard_node *node)
+uint64_t node_repairs_turn(struct node_repair *repair)
 {
+    struct node_core *node = repair->node;
     struct cluster_replacement list[REPAIRS_MAX];
-    if (node->now_ms < node->repairs.at_ms)
-        return node->repairs.at_ms;
-    node->repairs.at_ms = node_next_tick(node, REPAIRS_INTERVAL_MS);
-    size_t count = plan_for_cluster(node, list);
+    if (node->now_ms < repair->repairs.at_ms)
+        return repair->repairs.at_ms;
+    repair->repairs.at_ms = node_next_tick(node, REPAIRS_INTERVAL_MS);
+    size_t count = plan_for_cluster(repair, list);
     if (count > 0)
         order(node, node->config.id, list, count);
-    count = plan_for_lost(node, list);
+    count = plan_for_lost(repair, list);
     if (count > 0)
         order(node, node_place_target(node), list, count);
-    return node->repairs.at_ms;
+    return repair->repairs.at_ms;
 }

@@ -5,7 +5,7 @@
  * receive at once: so the first ones vote early, and memory for chunks stays bounded.
  */
 #include "base/assert.h"
-#include "shard/node/node_int.h"
+#include "shard/node/repair/repair_int.h"
 
 enum {
     RECEIVERS_MAX = 2,
@@ -14,7 +14,18 @@ enum {
     FLUSH_INTERVAL_MS = 250, /* Small groups that end at about the same time share a flush. */
 };
 
-bool node_needs_snapshot(const struct shard_node *node, const struct node_replica *replica)
+static struct node_rebuild *rebuild_of(const struct node_core *node, struct node_replica *replica)
+{
+    return &node_replica_repair(node, replica)->rebuild;
+}
+
+const struct node_rebuild *node_rebuild(const struct node_replica *replica)
+{
+    static const struct node_rebuild none = {.is_needed = false};
+    return replica->repair == NULL ? &none : &replica->repair->rebuild;
+}
+
+static bool needs_snapshot(const struct node_core *node, const struct node_replica *replica)
 {
     struct consensus_info info;
     if (replica->consensus == NULL || replica->trouble_stays ||
@@ -24,17 +35,46 @@ bool node_needs_snapshot(const struct shard_node *node, const struct node_replic
     return info.installing || info.behind_compaction;
 }
 
+/* Returns what keeps the replica from voting or applying now, and may end by itself; or NULL. */
+static const char *passing_trouble(const struct node_repair *repair,
+                                   const struct node_replica *replica,
+                                   const struct consensus_info *info)
+{
+    if (node_rebuild(replica)->is_needed && node_room(repair->health)->full)
+        return "it needs a snapshot, and waits until its disk has room";
+    if (node_rebuild(replica)->is_needed)
+        return "it is being rebuilt from a snapshot";
+    if (info->behind_compaction)
+        return "the entries that it lacks are no longer in the leader's log: it needs a rebuild, "
+               "which begins when `torc-admin upgrade` has raised the feature level";
+    if (shard_group_stall(replica->consensus) == TORC_FULL)
+        return "the disk has no room for its state: it applies nothing until there is some";
+    return NULL;
+}
+
+void node_repair_replica_ran(struct node_repair *repair, struct node_replica *replica,
+                             const struct consensus_info *info)
+{
+    struct node_core *node = repair->node;
+    struct node_rebuild *rebuild = rebuild_of(node, replica);
+    bool needed = (info->installing || info->behind_compaction) && needs_snapshot(node, replica);
+    if (needed && !rebuild->is_needed)
+        repair->in.at_ms = node->now_ms;
+    rebuild->is_needed = needed;
+    node_set_passing_trouble(node, replica, passing_trouble(repair, replica, info));
+}
+
 /* A load costs a flush and a file, too much for a small group. Simulated nodes have smaller chunks
  * so that small groups behave like large ones, and load from the second chunk on. */
-static size_t load_after_bytes(const struct shard_node *node)
+static size_t load_after_bytes(const struct node_core *node)
 {
     return node->config.snapshot_chunk_bytes < NODE_SNAPSHOT_CHUNK_BYTES ? 0 : LOAD_AFTER_BYTES;
 }
 
-static enum torc_status take_offer(struct shard_node *node, struct node_replica *replica,
+static enum torc_status take_offer(struct node_core *node, struct node_replica *replica,
                                    struct node_remote sender, const struct snapshot_message *offer)
 {
-    struct node_rebuild *rebuild = &replica->rebuild;
+    struct node_rebuild *rebuild = rebuild_of(node, replica);
     struct consensus_info info;
     shard_group_info(replica->consensus, &info);
     const struct snapshot_install_config config = {
@@ -53,18 +93,20 @@ static enum torc_status take_offer(struct shard_node *node, struct node_replica 
         snapshot_install_free(install);
         return TORC_BUSY;
     }
+    node_publish_forget(replica);
     *rebuild = (struct node_rebuild){.is_needed = true, .install = install, .sender = sender};
     return TORC_OK;
 }
 
-enum torc_status node_snapshots_in_receive(struct shard_node *node, struct node_replica *replica,
+enum torc_status node_snapshots_in_receive(struct node_repair *repair, struct node_replica *replica,
                                            struct node_remote sender,
                                            const struct snapshot_message *message)
 {
-    struct node_rebuild *rebuild = &replica->rebuild;
-    if (sender.replica != rebuild->sender.replica || !node_needs_snapshot(node, replica))
+    struct node_core *node = repair->node;
+    struct node_rebuild *rebuild = rebuild_of(node, replica);
+    if (sender.replica != rebuild->sender.replica || !needs_snapshot(node, replica))
         return TORC_STALE;
-    node->in.at_ms = node->now_ms;
+    repair->in.at_ms = node->now_ms;
     if (rebuild->install != NULL)
         return snapshot_install_receive(rebuild->install, message, node->now_ms);
     return message->type == SNAPSHOT_OFFER ? take_offer(node, replica, sender, message)
@@ -74,30 +116,32 @@ enum torc_status node_snapshots_in_receive(struct shard_node *node, struct node_
 /* ---- The turn ---- */
 
 /* Asks the leader for an offer. False: this replica cannot take one now. */
-static bool ask_leader(struct shard_node *node, struct node_replica *replica)
+static bool ask_leader(struct node_repair *repair, struct node_replica *replica)
 {
+    struct node_core *node = repair->node;
     struct consensus_info info;
     shard_group_info(replica->consensus, &info);
     /* Without the placement group's state, only the stored copy of the map names the peers. */
-    bool has_to_wait =
-        replica->group == CLUSTER_PLACEMENT_GROUP ? !node_map_is_flushed(node) : node->room.full;
+    bool has_to_wait = replica->group == CLUSTER_PLACEMENT_GROUP ? !node_map_is_flushed(node)
+                                                                 : node_room(repair->health)->full;
     /* Snapshots of one node share its rate, so a second one would only make the first last longer. */
-    has_to_wait |= info.leader_node == node->in.busy_sender;
+    has_to_wait |= info.leader_node == repair->in.busy_sender;
     if (info.leader_node == 0 || info.leader_node == node->config.id || has_to_wait)
         return false;
-    replica->rebuild.sender = (struct node_remote){info.leader_node, info.leader};
-    node->in.busy_sender = info.leader_node;
-    replica->rebuild.asked_until_ms = node->now_ms + node->config.timing.election_timeout_ms;
-    node_send_snapshot(node, replica, replica->rebuild.sender,
+    struct node_rebuild *rebuild = rebuild_of(node, replica);
+    rebuild->sender = (struct node_remote){info.leader_node, info.leader};
+    repair->in.busy_sender = info.leader_node;
+    rebuild->asked_until_ms = node->now_ms + node->config.timing.election_timeout_ms;
+    node_send_snapshot(node, replica, rebuild->sender,
                        &(struct snapshot_message){
                            .type = SNAPSHOT_WANT, .slot = info.applied + 1, .takes_pieces = true});
     return true;
 }
 
-static bool all_rows_are_written(const struct shard_node *node)
+static bool all_rows_are_written(const struct node_core *node)
 {
     for (size_t i = 0; i < node->replica_count; i++) {
-        const struct node_rebuild *rebuild = &node->replicas[i]->rebuild;
+        const struct node_rebuild *rebuild = node_rebuild(node->replicas[i]);
         if (rebuild->is_needed &&
             (rebuild->install == NULL ||
              snapshot_install_progress(rebuild->install)->stage < SNAPSHOT_FLUSHING))
@@ -107,15 +151,16 @@ static bool all_rows_are_written(const struct shard_node *node)
 }
 
 /* Runs an installation, and frees it when it has ended. Returns the stage that it has reached. */
-static enum snapshot_stage advance(struct shard_node *node, struct node_replica *replica)
+static enum snapshot_stage advance(struct node_repair *repair, struct node_replica *replica)
 {
-    struct node_rebuild *rebuild = &replica->rebuild;
+    struct node_core *node = repair->node;
+    struct node_rebuild *rebuild = rebuild_of(node, replica);
     const struct snapshot_progress *progress = snapshot_install_progress(rebuild->install);
     struct snapshot_message message;
     if (snapshot_install_turn(rebuild->install, node->now_ms, &message)) {
         node_send_snapshot(node, replica, rebuild->sender, &message);
         if (message.type == SNAPSHOT_DONE && all_rows_are_written(node))
-            node->in.flush_at_ms = node->now_ms; /* No other group could share the flush. */
+            repair->in.flush_at_ms = node->now_ms; /* No other group could share the flush. */
     }
     enum snapshot_stage stage = progress->stage;
     if (stage == SNAPSHOT_INSTALLED)
@@ -123,65 +168,60 @@ static enum snapshot_stage advance(struct shard_node *node, struct node_replica 
     if (stage == SNAPSHOT_INSTALLED || stage == SNAPSHOT_FAILED) {
         snapshot_install_free(rebuild->install);
         *rebuild = (struct node_rebuild){.is_needed = stage == SNAPSHOT_FAILED};
-    } else if (progress->wake_at_ms < node->in.at_ms) {
-        node->in.at_ms = progress->wake_at_ms;
+    } else if (progress->wake_at_ms < repair->in.at_ms) {
+        repair->in.at_ms = progress->wake_at_ms;
     }
     return stage;
 }
 
 /* Lets up to `count` replicas ask. They take turns, so one without an answer blocks no other. */
-static void ask_in_turn(struct shard_node *node, size_t count)
+static void ask_in_turn(struct node_repair *repair, size_t count)
 {
-    size_t first = node->in.next;
+    struct node_core *node = repair->node;
+    size_t first = repair->in.next;
     for (size_t i = 0; i < node->replica_count && count > 0; i++) {
         size_t at = (first + i) % node->replica_count;
-        const struct node_rebuild *rebuild = &node->replicas[at]->rebuild;
+        const struct node_rebuild *rebuild = node_rebuild(node->replicas[at]);
         if (rebuild->is_needed && rebuild->install == NULL &&
-            node->now_ms >= rebuild->asked_until_ms && ask_leader(node, node->replicas[at])) {
-            node->in.next = at + 1;
+            node->now_ms >= rebuild->asked_until_ms && ask_leader(repair, node->replicas[at])) {
+            repair->in.next = at + 1;
             count--;
         }
     }
 }
 
-uint64_t node_snapshots_in_turn(struct shard_node *node)
+uint64_t node_snapshots_in_turn(struct node_repair *repair)
 {
-    if (node->now_ms < node->in.at_ms)
-        return node->in.at_ms;
-    node->in.at_ms = node->now_ms + node->config.timing.heartbeat_interval_ms;
-    node->in.busy_sender = 0;
+    struct node_core *node = repair->node;
+    if (node->now_ms < repair->in.at_ms)
+        return repair->in.at_ms;
+    repair->in.at_ms = node->now_ms + node->config.timing.heartbeat_interval_ms;
+    repair->in.busy_sender = 0;
     size_t needing = 0, receiving = 0, flushing = 0;
     for (size_t i = 0; i < node->replica_count; i++) {
         struct node_replica *replica = node->replicas[i];
-        needing += replica->rebuild.is_needed;
-        if (replica->rebuild.install != NULL) {
-            enum snapshot_stage stage = advance(node, replica);
+        struct node_rebuild *rebuild = rebuild_of(node, replica);
+        needing += rebuild->is_needed;
+        if (rebuild->install != NULL) {
+            enum snapshot_stage stage = advance(repair, replica);
             receiving += stage < SNAPSHOT_FLUSHING;
             if (stage < SNAPSHOT_FLUSHING)
-                node->in.busy_sender = replica->rebuild.sender.node;
+                repair->in.busy_sender = rebuild->sender.node;
             flushing += stage == SNAPSHOT_FLUSHING;
-        } else if (node->now_ms < replica->rebuild.asked_until_ms) {
+        } else if (node->now_ms < rebuild->asked_until_ms) {
             receiving++;
-            node->in.busy_sender = replica->rebuild.sender.node;
+            repair->in.busy_sender = rebuild->sender.node;
         } else {
-            replica->rebuild.sender.replica = 0; /* A late offer would exceed RECEIVERS_MAX. */
+            rebuild->sender.replica = 0; /* A late offer would exceed RECEIVERS_MAX. */
         }
     }
     if (receiving < RECEIVERS_MAX)
-        ask_in_turn(node, RECEIVERS_MAX - receiving);
-    if (flushing > 0 && node->now_ms >= node->in.flush_at_ms) {
-        node->in.flush_at_ms = node->now_ms + FLUSH_INTERVAL_MS;
+        ask_in_turn(repair, RECEIVERS_MAX - receiving);
+    if (flushing > 0 && node->now_ms >= repair->in.flush_at_ms) {
+        repair->in.flush_at_ms = node->now_ms + FLUSH_INTERVAL_MS;
         store_kv_flush(node->kv);
     }
     if (needing == 0)
-        node->in.at_ms = UINT64_MAX;
-    return node->in.at_ms;
-}
-
-enum snapshot_stage shard_node_install_stage(const struct shard_node *node, uint32_t group)
-{
-    const struct node_replica *replica = node_find_replica(node, group);
-    if (replica == NULL || replica->rebuild.install == NULL)
-        return SNAPSHOT_NO_STAGE;
-    return snapshot_install_progress(replica->rebuild.install)->stage;
+        repair->in.at_ms = BASE_NEVER;
+    return repair->in.at_ms;
 }

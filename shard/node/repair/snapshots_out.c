@@ -5,7 +5,7 @@
  * at a rate that follows its processors, because a client's request may wait behind each chunk.
  */
 #include "base/assert.h"
-#include "shard/node/node_int.h"
+#include "shard/node/repair/repair_int.h"
 
 enum {
     CLIENTS_RECENT_MS = 1000,
@@ -15,7 +15,7 @@ enum {
     BURST_US = 2000, /* The sender may make up for so much time in which it sent nothing. */
 };
 
-void node_send_snapshot(struct shard_node *node, const struct node_replica *from,
+void node_send_snapshot(struct node_core *node, const struct node_replica *from,
                         struct node_remote to, const struct snapshot_message *message)
 {
     Torc__Wire__Snapshot body = TORC__WIRE__SNAPSHOT__INIT;
@@ -34,48 +34,35 @@ void node_send_snapshot(struct shard_node *node, const struct node_replica *from
     node_send(node, to.node, 0, WIRE_TYPE_SNAPSHOT, &body.base, message->bytes);
 }
 
-struct snapshot_message node_snapshot_message(const Torc__Wire__Snapshot *body,
-                                              struct base_bytes payload)
-{
-    return (struct snapshot_message){.type = (enum snapshot_message_type)body->type,
-                                     .slot = body->slot,
-                                     .offset = body->offset,
-                                     .limit = body->limit,
-                                     .bytes = payload,
-                                     .takes_pieces = body->takes_pieces,
-                                     .row_size = body->row_size,
-                                     .row_offset = body->row_offset,
-                                     .sum = {body->rows, body->hash}};
-}
-
 static uint64_t slot_of(const struct node_sending *sending)
 {
     return snapshot_sender_offer(sending->sender).slot;
 }
 
-static void end_sending(struct shard_node *node, struct node_sending *sending)
+static void end_sending(struct node_repair *repair, struct node_sending *sending)
 {
     snapshot_sender_free(sending->sender);
-    *sending = node->out.list[--node->out.count];
+    *sending = repair->out.list[--repair->out.count];
 }
 
-static struct node_sending *find_sending(struct shard_node *node, const struct node_replica *from,
-                                         uint64_t to)
+static struct node_sending *find_sending(struct node_repair *repair,
+                                         const struct node_replica *from, uint64_t to)
 {
-    for (size_t i = 0; i < node->out.count; i++) {
-        if (node->out.list[i].from == from && node->out.list[i].to.replica == to)
-            return &node->out.list[i];
+    for (size_t i = 0; i < repair->out.count; i++) {
+        if (repair->out.list[i].from == from && repair->out.list[i].to.replica == to)
+            return &repair->out.list[i];
     }
     return NULL;
 }
 
 /* Takes a snapshot of the wanted slot or a later one. NULL: not now, and the receiver asks again. */
-static struct node_sending *begin_sending(struct shard_node *node, struct node_replica *from,
+static struct node_sending *begin_sending(struct node_repair *repair, struct node_replica *from,
                                           struct node_remote to,
                                           const struct snapshot_message *want)
 {
+    struct node_core *node = repair->node;
     struct snapshot_start start;
-    if (node->out.count == NODE_SENDINGS_MAX || from->state != NODE_REPLICA_RUNNING ||
+    if (repair->out.count == NODE_SENDINGS_MAX || from->state != NODE_REPLICA_RUNNING ||
         from->is_damaged || shard_group_trouble(from->consensus) != TORC_OK ||
         snapshot_start_read(node->kv, from->group, &start) != TORC_OK ||
         start.state.slot < want->slot)
@@ -88,22 +75,23 @@ static struct node_sending *begin_sending(struct shard_node *node, struct node_r
         node_mark_damaged(node, from->group);
         return NULL;
     }
-    struct node_sending *sending = &node->out.list[node->out.count++];
+    struct node_sending *sending = &repair->out.list[repair->out.count++];
     *sending = (struct node_sending){
-        .from = from, .to = to, .logged_bytes = node->logged_bytes, .sender = sender};
+        .from = from, .to = to, .logged_bytes = node->log.logged_bytes, .sender = sender};
     return sending;
 }
 
-static void answer_want(struct shard_node *node, struct node_replica *replica,
+static void answer_want(struct node_repair *repair, struct node_replica *replica,
                         struct node_remote asker, const struct snapshot_message *want)
 {
-    struct node_sending *sending = find_sending(node, replica, asker.replica);
+    struct node_core *node = repair->node;
+    struct node_sending *sending = find_sending(repair, replica, asker.replica);
     if (sending != NULL && (slot_of(sending) < want->slot || slot_of(sending) < replica->trimmed)) {
-        end_sending(node, sending);
+        end_sending(repair, sending);
         sending = NULL;
     }
     if (sending == NULL)
-        sending = begin_sending(node, replica, asker, want);
+        sending = begin_sending(repair, replica, asker, want);
     if (sending == NULL)
         return;
     sending->heard_ms = node->now_ms;
@@ -111,15 +99,16 @@ static void answer_want(struct shard_node *node, struct node_replica *replica,
     node_send_snapshot(node, replica, asker, &offer);
 }
 
-enum torc_status node_snapshots_out_receive(struct shard_node *node, struct node_replica *replica,
-                                            struct node_remote asker,
+enum torc_status node_snapshots_out_receive(struct node_repair *repair,
+                                            struct node_replica *replica, struct node_remote asker,
                                             const struct snapshot_message *message)
 {
+    struct node_core *node = repair->node;
     if (message->type == SNAPSHOT_WANT) {
-        answer_want(node, replica, asker, message);
+        answer_want(repair, replica, asker, message);
         return TORC_OK;
     }
-    struct node_sending *sending = find_sending(node, replica, asker.replica);
+    struct node_sending *sending = find_sending(repair, replica, asker.replica);
     bool holds = sending != NULL && slot_of(sending) == message->slot;
     if (message->type == SNAPSHOT_RESEND) {
         struct snapshot_message answer = {.type = SNAPSHOT_GONE, .slot = message->slot};
@@ -132,50 +121,55 @@ enum torc_status node_snapshots_out_receive(struct shard_node *node, struct node
     sending->heard_ms = node->now_ms;
     if (message->type != SNAPSHOT_DONE)
         return snapshot_sender_receive(sending->sender, message);
-    end_sending(node, sending);
+    end_sending(repair, sending);
     return TORC_OK;
 }
 
 /* ---- The turn ---- */
 
 /* A snapshot that the log outgrows would begin again for ever. So one that comes near that no longer gives way. */
-static bool gives_way(const struct shard_node *node)
+static bool gives_way(const struct node_repair *repair)
 {
-    for (size_t i = 0; i < node->out.count; i++) {
-        if (node->logged_bytes - node->out.list[i].logged_bytes > node->config.log_size_max / 2)
+    const struct node_core *node = repair->node;
+    for (size_t i = 0; i < repair->out.count; i++) {
+        if (node->log.logged_bytes - repair->out.list[i].logged_bytes >
+            node->config.log_size_max / 2)
             return false;
     }
-    return node->request_ms != 0 && node->now_ms - node->request_ms < CLIENTS_RECENT_MS;
+    return node->requesters.request_ms != 0 &&
+           node->now_ms - node->requesters.request_ms < CLIENTS_RECENT_MS;
 }
 
 /* Bytes a second. 0: no limit. */
-static uint64_t rate(const struct shard_node *node)
+static uint64_t rate(const struct node_repair *repair)
 {
-    if (node->config.rebuild_rate_max != 0 || !gives_way(node))
+    const struct node_core *node = repair->node;
+    if (node->config.rebuild_rate_max != 0 || !gives_way(repair))
         return node->config.rebuild_rate_max;
     uint64_t processors = node->turn.processors.count;
     return RATE_BESIDE_CLIENTS * (processors == 0 ? 1 : processors);
 }
 
-static void send_chunk(struct shard_node *node, struct node_sending *sending)
+static void send_chunk(struct node_repair *repair, struct node_sending *sending)
 {
+    struct node_core *node = repair->node;
     struct snapshot_message chunk;
     size_t size = node->config.snapshot_chunk_bytes;
-    if (gives_way(node))
+    if (gives_way(repair))
         size = size / CLIENTS_CHUNK_DIVISOR + 1;
     enum torc_status status = snapshot_sender_chunk(sending->sender, size, &chunk);
     if (status == TORC_DAMAGED)
         node_mark_damaged(node, sending->from->group);
     if (status != TORC_OK) {
-        end_sending(node, sending);
+        end_sending(repair, sending);
         return;
     }
     node_send_snapshot(node, sending->from, sending->to, &chunk);
-    uint64_t now_us = node->now_ms * 1000, bytes_per_second = rate(node);
-    if (node->out.next_us + BURST_US < now_us)
-        node->out.next_us = now_us - BURST_US;
+    uint64_t now_us = node->now_ms * 1000, bytes_per_second = rate(repair);
+    if (repair->out.next_us + BURST_US < now_us)
+        repair->out.next_us = now_us - BURST_US;
     if (bytes_per_second != 0)
-        node->out.next_us += chunk.bytes.size * UINT64_C(1000000) / bytes_per_second;
+        repair->out.next_us += chunk.bytes.size * UINT64_C(1000000) / bytes_per_second;
 }
 
 /* Returns the position of the next sender with a chunk, taking them in turn; `count` if none has. */
@@ -189,37 +183,39 @@ static size_t next_sending(const struct node_sendings *out)
     return out->count;
 }
 
-uint64_t node_snapshots_out_turn(struct shard_node *node)
+uint64_t node_snapshots_out_turn(struct node_repair *repair)
 {
-    struct node_sendings *out = &node->out;
+    struct node_core *node = repair->node;
+    struct node_sendings *out = &repair->out;
     for (size_t i = out->count; i-- > 0;) {
         if (node->now_ms - out->list[i].heard_ms >= SNAPSHOT_SILENCE_MS)
-            end_sending(node, &out->list[i]);
+            end_sending(repair, &out->list[i]);
     }
     size_t at = next_sending(out);
     if (at < out->count && out->next_us / 1000 <= node->now_ms) {
         out->last = at;
-        send_chunk(node, &out->list[at]);
+        send_chunk(repair, &out->list[at]);
     }
     if (next_sending(out) == out->count)
-        return UINT64_MAX;
+        return BASE_NEVER;
     return out->next_us / 1000 > node->now_ms ? out->next_us / 1000 : node->now_ms;
 }
 
-uint64_t node_snapshots_out_slot(const struct shard_node *node, const struct node_replica *replica)
+uint64_t node_snapshots_out_slot(const struct node_repair *repair,
+                                 const struct node_replica *replica)
 {
     uint64_t slot = UINT64_MAX;
-    for (size_t i = 0; i < node->out.count; i++) {
-        if (node->out.list[i].from == replica && slot_of(&node->out.list[i]) < slot)
-            slot = slot_of(&node->out.list[i]);
+    for (size_t i = 0; i < repair->out.count; i++) {
+        if (repair->out.list[i].from == replica && slot_of(&repair->out.list[i]) < slot)
+            slot = slot_of(&repair->out.list[i]);
     }
     return slot;
 }
 
-void node_snapshots_out_end(struct shard_node *node, const struct node_replica *replica)
+void node_snapshots_out_end(struct node_repair *repair, const struct node_replica *replica)
 {
-    for (size_t i = node->out.count; i-- > 0;) {
-        if (node->out.list[i].from == replica)
-            end_sending(node, &node->out.list[i]);
+    for (size_t i = repair->out.count; i-- > 0;) {
+        if (repair->out.list[i].from == replica)
+            end_sending(repair, &repair->out.list[i]);
     }
 }

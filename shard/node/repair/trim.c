@@ -1,17 +1,17 @@
 /*
- * Keeps the log short: flushes the state when enough was logged since the last flush, and lets the
- * log drop entries that are in the flushed state.
+ * Keeps the log short: lets it drop entries that are in the flushed state. A member that lacks such
+ * entries needs a snapshot.
  */
 #include "base/assert.h"
 #include "base/mutant.h"
-#include "shard/node/node_int.h"
+#include "shard/node/repair/repair_int.h"
 
-void shard_node_log_facts(struct shard_node *node, uint64_t bytes, uint64_t batches, uint64_t syncs)
+enum { NODE_TRIM_INTERVAL_MS = 500 };
+
+void node_trim_log_size(struct node_repair *repair, uint64_t bytes)
 {
-    node->log_bytes = bytes;
-    node->log_batches = batches;
-    node->log_syncs = syncs;
-    node->log_is_large = bytes > node->config.log_size_max;
+    repair->log_bytes = bytes;
+    repair->log_is_large = bytes > repair->node->config.log_size_max;
 }
 
 static uint64_t lower(uint64_t a, uint64_t b)
@@ -21,14 +21,15 @@ static uint64_t lower(uint64_t a, uint64_t b)
 
 /* Returns the last slot that a log which is too large may drop. A replica that lacks it will write a
  * snapshot over its state, so a majority must have it without that one. */
-static uint64_t droppable_slot(const struct shard_node *node, const struct node_replica *replica,
+static uint64_t droppable_slot(const struct node_repair *repair, const struct node_replica *replica,
                                const struct consensus_info *info)
 {
+    const struct node_core *node = repair->node;
     if (node->map.feature_level < CLUSTER_LEVEL_MEMBERS || TORC_MUTANT(TRIM_BY_OWN_STATE))
         return UINT64_MAX; /* No replica gives up its state. */
     /* A snapshot is of no use without the entries after it. They may double the log. */
-    if (node->log_bytes / 2 < node->config.log_size_max)
-        return lower(info->majority_floor, node_snapshots_out_slot(node, replica));
+    if (repair->log_bytes / 2 < node->config.log_size_max)
+        return lower(info->majority_floor, node_snapshots_out_slot(repair, replica));
     return info->majority_floor;
 }
 
@@ -36,43 +37,33 @@ static uint64_t droppable_slot(const struct shard_node *node, const struct node_
  * state, and every member must have them. While the log is too large, a quarter of the other
  * entries goes too, oldest first: a member that lags only a little finds what it still needs, and
  * one that lags more gets a snapshot. */
-static uint64_t trim_slot(const struct shard_node *node, const struct node_replica *replica)
+static uint64_t trim_slot(const struct node_repair *repair, const struct node_replica *replica)
 {
     struct consensus_info info;
     shard_group_info(replica->consensus, &info);
-    if (info.floor <= replica->trimmed && !node->log_is_large)
+    if (info.floor <= replica->trimmed && !repair->log_is_large)
         return replica->trimmed;
     uint64_t flushed = node_replica_flushed(replica);
     uint64_t slot = flushed < info.floor && !TORC_MUTANT(TRIM_BEFORE_FLUSH) ? flushed : info.floor;
     if (slot < replica->trimmed)
         slot = replica->trimmed;
-    uint64_t last = lower(flushed, droppable_slot(node, replica, &info));
-    if (node->log_is_large && last > slot)
+    uint64_t last = lower(flushed, droppable_slot(repair, replica, &info));
+    if (repair->log_is_large && last > slot)
         slot += (last - slot) / 4;
     return slot;
 }
 
-void node_trim(struct shard_node *node, uint32_t group, uint64_t slot)
+uint64_t node_trim_turn(struct node_repair *repair)
 {
-    node->trims = base_array_reserve(node->allocator, node->trims, &node->trims_capacity,
-                                     node->trim_count + 1, sizeof(*node->trims));
-    node->trims[node->trim_count++] = (struct shard_trim){.group = group, .slot = slot};
-}
-
-void node_trim_turn(struct shard_node *node)
-{
-    if (node->unflushed_bytes >= node->config.flush_bytes) {
-        node->unflushed_bytes = 0;
-        store_kv_flush(node->kv);
-    }
-    if (node->now_ms < node->trim_at_ms)
-        return;
-    node->trim_at_ms = node_next_tick(node, NODE_TRIM_INTERVAL_MS);
+    struct node_core *node = repair->node;
+    if (node->now_ms < repair->trim_at_ms)
+        return repair->trim_at_ms;
+    repair->trim_at_ms = node_next_tick(node, NODE_TRIM_INTERVAL_MS);
     for (size_t i = 0; i < node->replica_count; i++) {
         struct node_replica *replica = node->replicas[i];
         if (replica->state != NODE_REPLICA_RUNNING)
             continue;
-        uint64_t slot = trim_slot(node, replica);
+        uint64_t slot = trim_slot(repair, replica);
         if (slot <= replica->trimmed)
             continue;
         replica->trimmed = slot;
@@ -82,5 +73,6 @@ void node_trim_turn(struct shard_node *node)
         TORC_ASSERT(status == TORC_OK || status == TORC_DAMAGED);
         node_trim(node, replica->group, slot);
     }
-    node->log_is_large = false; /* Until shard_node_log_facts says so again. */
+    repair->log_is_large = false; /* Until shard_node_log_facts says so again. */
+    return repair->trim_at_ms;
 }

@@ -3,9 +3,9 @@
  * copies, and the process logs them.
  */
 #include "shard/leader/moves.h"
-#include "shard/node/node_int.h"
+#include "shard/node/status/status_int.h"
 
-bool shard_node_kept_copy(const struct shard_node *node, size_t i, struct shard_kept_copy *ret_copy)
+bool node_kept_copy(const struct node_core *node, size_t i, struct shard_kept_copy *ret_copy)
 {
     for (size_t r = 0; r < node->replica_count; r++) {
         const struct node_replica *replica = node->replicas[r];

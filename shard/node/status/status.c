@@ -1,3 +1,5 @@
+#include "shard/node/status/status.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -6,7 +8,7 @@
 #include "ring/token.h"
 #include "shard/leader/moves.h"
 #include "shard/machine/vnodes.h"
-#include "shard/node/node_int.h"
+#include "shard/node/status/status_int.h"
 
 enum {
     STATUS_REPLICAS_MAX = 4096,
@@ -36,7 +38,7 @@ static void fill_consensus(const struct node_replica *replica, Torc__Wire__Repli
     status->inflight = info.inflight;
 }
 
-static void fill_state(const struct shard_node *node, const struct node_replica *replica,
+static void fill_state(const struct node_core *node, const struct node_replica *replica,
                        Torc__Wire__ReplicaStatus *status)
 {
     if (replica->service == NULL) {
@@ -72,7 +74,7 @@ struct status_moves { /* The parts of a replica's status that are about moves. *
     size_t outage_count;
 };
 
-static void fill_move(const struct shard_node *node, const struct shard_moves *moves,
+static void fill_move(const struct node_core *node, const struct shard_moves *moves,
                       const struct move_status *from, struct status_move *to)
 {
     struct txn_age age;
@@ -99,7 +101,7 @@ static void fill_move(const struct shard_node *node, const struct shard_moves *m
 }
 
 /* Adds what the replica has counted while it led. It may not lead any more. */
-static void fill_counters(const struct shard_node *node, const struct move_mover_counters *counters,
+static void fill_counters(const struct node_core *node, const struct move_mover_counters *counters,
                           struct status_moves *moves, Torc__Wire__ReplicaStatus *status)
 {
     uint64_t ms, vnodes;
@@ -126,7 +128,7 @@ static void fill_counters(const struct shard_node *node, const struct move_mover
     status->outages = moves->outage_pointers;
 }
 
-static void fill_moves(const struct shard_node *node, const struct node_replica *replica,
+static void fill_moves(const struct node_core *node, const struct node_replica *replica,
                        struct status_moves *moves, Torc__Wire__ReplicaStatus *status)
 {
     struct move_status move;
@@ -149,7 +151,7 @@ static void fill_moves(const struct shard_node *node, const struct node_replica 
     status->moves = moves->pointers;
 }
 
-static void free_moves(const struct shard_node *node, const struct status_moves *moves)
+static void free_moves(const struct node_core *node, const struct status_moves *moves)
 {
     base_free(node->allocator, moves->list, moves->count * sizeof(*moves->list));
     base_free(node->allocator, moves->pointers, moves->count * sizeof(Torc__Wire__MoveStatus *));
@@ -176,7 +178,7 @@ static const char *leader_trouble(const struct node_replica *replica)
  * data is lost, or it is being built. Returns NULL if the replica is there, or belongs to other
  * nodes.
  */
-static const char *lost_replica(const struct shard_node *node, uint32_t at,
+static const char *lost_replica(const struct node_core *node, uint32_t at,
                                 Torc__Wire__ReplicaStatus *status)
 {
     const struct cluster_map_group *group = &node->map.groups[at];
@@ -199,7 +201,7 @@ struct status_message {
     size_t count, capacity;
 };
 
-static void fill_replicas(const struct shard_node *node, struct status_message *message)
+static void fill_replicas(const struct node_core *node, struct status_message *message)
 {
     for (size_t i = 0; i < node->replica_count && message->count < message->capacity; i++) {
         const struct node_replica *replica = node->replicas[i];
@@ -271,7 +273,7 @@ static bool row_add(struct status_rows *rows, const struct move_row *row)
 
 /* Starts to read at the first row that was asked for. Returns NULL if that is not possible: there
  * is no such replica or vnode, or the store still refuses the last changes. */
-static struct shard_vnode_scan *rows_begin(const struct shard_node *node,
+static struct shard_vnode_scan *rows_begin(const struct node_core *node,
                                            const Torc__Wire__VnodeRowsRequest *request)
 {
     const struct node_replica *replica = node_find_replica(node, request->group);
@@ -289,7 +291,7 @@ static struct shard_vnode_scan *rows_begin(const struct shard_node *node,
 }
 
 /* Returns NULL if the rows were not asked for or cannot be read. */
-static struct status_rows *rows_new(const struct shard_node *node,
+static struct status_rows *rows_new(const struct node_core *node,
                                     const Torc__Wire__VnodeRowsRequest *request)
 {
     struct shard_vnode_scan *scan = request == NULL ? NULL : rows_begin(node, request);
@@ -335,7 +337,7 @@ struct status_counters {
 };
 
 /* Adds all counters that have a name to a reply whose fields are filled. */
-static void list_counters(const struct shard_node *node, struct status_counters *memory,
+static void list_counters(const struct node_core *node, struct status_counters *memory,
                           Torc__Wire__StatusReply *reply)
 {
     struct shard_node_counters counters = node->counters;
@@ -360,16 +362,12 @@ static void list_counters(const struct shard_node *node, struct status_counters 
 
 /* ---- The reply ---- */
 
-void shard_node_scrub_facts(struct shard_node *node, struct shard_scrub_facts facts)
-{
-    node->scrub = facts;
-}
-
 enum { REFUSAL_SHOWN_MS = 10000 }; /* Refused requesters try again every few seconds. */
 
-void node_handle_status(struct shard_node *node, uint64_t route,
+void node_handle_status(const struct node_status *facts, uint64_t route,
                         const Torc__Wire__StatusRequest *request)
 {
+    struct node_core *node = facts->node;
     size_t capacity = node->replica_count + node->map.group_count;
     if (capacity > STATUS_REPLICAS_MAX)
         capacity = STATUS_REPLICAS_MAX;
@@ -394,18 +392,18 @@ void node_handle_status(struct shard_node *node, uint64_t route,
     reply.map_version = node->map.version;
     reply.n_replicas = message.count;
     reply.replicas = message.pointers;
-    reply.log_bytes = node->log_bytes;
-    reply.log_batches = node->log_batches;
-    reply.log_syncs = node->log_syncs;
-    reply.scrub_interval_ms = node->scrub.interval_ms;
-    reply.scrubbed_ms = node->scrub.ended_ms;
-    reply.scrub_left_bytes = node->scrub.left_bytes;
-    reply.uptime_ms = node->now_ms - node->started_ms;
+    reply.log_bytes = facts->log_bytes;
+    reply.log_batches = facts->log_batches;
+    reply.log_syncs = facts->log_syncs;
+    reply.scrub_interval_ms = facts->scrub.interval_ms;
+    reply.scrubbed_ms = facts->scrub.ended_ms;
+    reply.scrub_left_bytes = facts->scrub.left_bytes;
+    reply.uptime_ms = node->now_ms - facts->started_ms;
     reply.version = (char *)(uintptr_t)TORC_VERSION;
     reply.initialised = node->map.version > 0;
-    reply.disk_free_bytes = node->room.free_bytes;
-    reply.disk_needed_bytes = node->room.needed_bytes;
-    reply.disk_full = node->room.full;
+    reply.disk_free_bytes = node_room(facts->health)->free_bytes;
+    reply.disk_needed_bytes = node_room(facts->health)->needed_bytes;
+    reply.disk_full = node_room(facts->health)->full;
     reply.processors = node->turn.processors.count;
     reply.processors_busy_percent = node->turn.processors.busy_percent;
     reply.level_min = TORC_LEVEL_MIN;
@@ -417,7 +415,7 @@ void node_handle_status(struct shard_node *node, uint64_t route,
     struct status_counters counters;
     list_counters(node, &counters, &reply);
     struct node_peers_status peers;
-    node_status_of_peers(node, &peers, &reply);
+    node_status_of_peers(facts, &peers, &reply);
     struct status_rows *rows = rows_new(node, request->vnode_rows);
     reply.vnode_rows = rows == NULL ? NULL : &rows->message;
     reply.txns = node_status_txns_new(node, request->txns);

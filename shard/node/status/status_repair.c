@@ -3,7 +3,7 @@
  */
 #include "ring/token.h"
 #include "shard/machine/first_count.h"
-#include "shard/node/node_int.h"
+#include "shard/node/status/status_int.h"
 
 /* Rows arrive in the order of their tokens, and vnodes are about equal in size. */
 static uint32_t written_per_mille(const struct cluster_map *map, uint32_t group,
@@ -24,38 +24,40 @@ static uint32_t written_per_mille(const struct cluster_map *map, uint32_t group,
     return owned == 0 ? 0 : 1000 * written / owned;
 }
 
-void node_status_of_repair(const struct shard_node *node, const struct node_replica *replica,
+void node_status_of_repair(const struct node_core *node, const struct node_replica *replica,
                            struct node_repair_status *memory, Torc__Wire__ReplicaStatus *status)
 {
+    const struct node_rebuild *own = node_rebuild(replica);
     if (status->role == CONSENSUS_LEADER) {
         node_members_message(shard_group_members(replica->consensus), &memory->members);
         status->members = memory->members.pointers;
         status->n_members = memory->members.count;
-        if (replica->change_obstacle != NULL)
-            status->change_obstacle = (char *)(uintptr_t)replica->change_obstacle;
+        if (node_change_obstacle(replica) != NULL)
+            status->change_obstacle = (char *)(uintptr_t)node_change_obstacle(replica);
     }
     if (replica->service != NULL && node->map.feature_level >= CLUSTER_LEVEL_GUARDS) {
         const struct shard_machine *machine = shard_service_machine(replica->service);
         status->counting = !shard_first_count_is_settled(machine);
         status->count_differs = shard_first_count_differs(machine);
     }
-    if (!replica->rebuild.is_needed)
+    if (!own->is_needed)
         return;
     Torc__Wire__Rebuild *rebuild = status->rebuild = &memory->rebuild;
     torc__wire__rebuild__init(rebuild);
-    if (replica->rebuild.install == NULL)
+    if (own->install == NULL)
         return;
-    const struct snapshot_progress *progress = snapshot_install_progress(replica->rebuild.install);
-    rebuild->from_node = replica->rebuild.sender.node;
+    const struct snapshot_progress *progress = snapshot_install_progress(own->install);
+    rebuild->from_node = own->sender.node;
     rebuild->bytes = progress->bytes;
     rebuild->per_mille = written_per_mille(&node->map, replica->group, progress);
     rebuild->running_ms = node->now_ms - progress->began_ms;
     rebuild->stalled_ms = node->now_ms - progress->advanced_ms;
 }
 
-void node_status_of_peers(const struct shard_node *node, struct node_peers_status *memory,
+void node_status_of_peers(const struct node_status *facts, struct node_peers_status *memory,
                           Torc__Wire__StatusReply *reply)
 {
+    const struct node_core *node = facts->node;
     static const char removed[] =
         "it was removed from the cluster: stop it, and delete its data directory";
     reply->replace_after_ms = node->config.replace_after_ms;
@@ -65,9 +67,10 @@ void node_status_of_peers(const struct shard_node *node, struct node_peers_statu
         reply->trouble = (char *)(uintptr_t)removed;
         return;
     }
-    reply->disk_ms = node->pulse.disk_ms;
-    reply->link_ms = node->pulse.link_ms;
-    reply->slow = node->pulse.is_slow;
+    const struct node_speed speed = node_speed(facts->health);
+    reply->disk_ms = speed.disk_ms;
+    reply->link_ms = speed.link_ms;
+    reply->slow = speed.is_slow;
     reply->silent_peers = memory->pointers;
     for (size_t i = 0; i < node->peer_count; i++) {
         Torc__Wire__SilentPeer *silent = &memory->list[i];

@@ -5,7 +5,7 @@
 #include "base/hash.h"
 #include "base/hlc.h"
 #include "shard/leader/transactions.h"
-#include "shard/node/node_int.h"
+#include "shard/node/status/status_int.h"
 #include "txn/entry.h"
 #include "txn/view.h"
 
@@ -114,7 +114,7 @@ static void add_part(struct txns_message *all, const struct txn_part_view *view,
         status->locks[status->n_locks++] = lock_fill(&all->locks[all->lock_count++], &want);
 }
 
-Torc__Wire__Txns *node_status_txns_new(const struct shard_node *node,
+Torc__Wire__Txns *node_status_txns_new(const struct node_core *node,
                                        const Torc__Wire__TxnsRequest *request)
 {
     const struct node_replica *replica =
@@ -143,7 +143,7 @@ Torc__Wire__Txns *node_status_txns_new(const struct shard_node *node,
     return &all->message;
 }
 
-void node_status_txns_free(const struct shard_node *node, Torc__Wire__Txns *txns)
+void node_status_txns_free(const struct node_core *node, Torc__Wire__Txns *txns)
 {
     base_free(node->allocator, txns, sizeof(struct txns_message));
 }

@@ -1,6 +1,5 @@
 load("//tests:defs.bzl", "torc_program_test", "torc_purity_test", "torc_unit_test")
 
-
 torc_unit_test(
     name = "node/node_test",
     deps = [
@@ -187,7 +186,7 @@ torc_program_test(
 genrule(
     name = "untouched_blind",
     testonly = True,
-    srcs = ["//shard/node:lifecycle/untouched.c"],
+    srcs = ["//shard/node/lifecycle:untouched.c"],
     outs = ["untouched_blind.c"],
     cmd = "sed 's/if (entry->kind != CONSENSUS_VALUE)/if (entry->slot > 0)/' $< >$@ " +
           "&& test $$(diff $< $@ | grep -c '^>') -eq 1",
@@ -281,10 +280,23 @@ torc_unit_test(
         "group",
         "leader",
         "machine",
-        "node",
         "placement",
     ]
 ]
+
+torc_purity_test(
+    name = "node/purity_test",
+    core = "//shard/node",
+    parts = [
+        "//shard/node/backup",
+        "//shard/node/core",
+        "//shard/node/groups",
+        "//shard/node/health",
+        "//shard/node/lifecycle",
+        "//shard/node/repair",
+        "//shard/node/status",
+    ],
+)
 
 # The state machine, file by file, and as a whole against a dictionary.
 [

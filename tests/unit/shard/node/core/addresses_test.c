@@ -118,7 +118,7 @@ static bool bring(uint32_t sender, uint8_t storage, uint64_t birth_error)
     struct base_bytes encoded;
     uint8_t body[8192];
     cluster_map_init(&map, base_allocator_system());
-    cluster_map_copy(&map, &node->map);
+    cluster_map_copy(&map, &node->core.map);
     uint64_t version = ++map.version;
     cluster_map_add_node(&map,
                          &(struct cluster_map_node){
@@ -126,7 +126,7 @@ static bool bring(uint32_t sender, uint8_t storage, uint64_t birth_error)
     cluster_map_encode(&map, base_allocator_system(), &encoded);
     Torc__Wire__Init init = TORC__WIRE__INIT__INIT;
     init.map = torc__wire__map__unpack(NULL, encoded.size, encoded.data);
-    init.running_hash = node->map.birth.hash + birth_error;
+    init.running_hash = node->core.map.birth.hash + birth_error;
     cr_assert_leq(torc__wire__init__get_packed_size(&init), sizeof(body));
     (void)trio_receive(
         trio, 1, false,
@@ -139,7 +139,7 @@ static bool bring(uint32_t sender, uint8_t storage, uint64_t birth_error)
     torc__wire__map__free_unpacked(init.map, NULL);
     base_free(base_allocator_system(), (void *)(uintptr_t)encoded.data, encoded.size);
     cluster_map_fini(&map);
-    return node->map.version == version;
+    return node->core.map.version == version;
 }
 
 /* Only a node of the cluster brings a map. It may have joined while the receiver was away. */

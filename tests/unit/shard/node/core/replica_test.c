@@ -12,7 +12,7 @@ enum { NODE = 1, DATA_GROUP = 1 };
 
 static enum node_replica_state state_of(struct trio *trio, uint32_t group)
 {
-    const struct node_replica *replica = node_find_replica(trio_node(trio, NODE), group);
+    const struct node_replica *replica = node_find_replica(&trio_node(trio, NODE)->core, group);
     return replica == NULL ? NODE_REPLICA_NEW : replica->state;
 }
 
@@ -34,7 +34,7 @@ Test(node_replica, a_replica_runs_once_its_id_is_marked)
     trio_init(trio);
     trio_run(trio, 5);
     cr_assert_eq(state_of(trio, CLUSTER_PLACEMENT_GROUP), NODE_REPLICA_BORN);
-    cr_assert_null(node_find_replica(trio_node(trio, NODE), DATA_GROUP));
+    cr_assert_null(node_find_replica(&trio_node(trio, NODE)->core, DATA_GROUP));
     store_once(trio);
     cr_assert_eq(state_of(trio, CLUSTER_PLACEMENT_GROUP), NODE_REPLICA_RUNNING);
 
@@ -49,10 +49,10 @@ Test(node_replica, a_replica_runs_once_its_id_is_marked)
     cr_assert_eq(state_of(trio, DATA_GROUP), NODE_REPLICA_RUNNING);
 
     struct shard_node *node = trio_node(trio, NODE);
-    node_end_replica(node, node_find_replica(node, DATA_GROUP));
+    node_end_replica(node->groups, node_find_replica(&node->core, DATA_GROUP));
     cr_assert_eq(state_of(trio, DATA_GROUP), NODE_REPLICA_ENDED);
-    node_free_ended_replicas(node);
-    cr_assert_null(node_find_replica(node, DATA_GROUP));
+    node_sweep_replicas(node);
+    cr_assert_null(node_find_replica(&node->core, DATA_GROUP));
     cr_assert_eq(state_of(trio, CLUSTER_PLACEMENT_GROUP), NODE_REPLICA_RUNNING);
     trio_free(trio);
 }

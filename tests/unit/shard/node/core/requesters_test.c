@@ -17,7 +17,7 @@ static void start(void)
     trio_init(trio);
     cr_assert(trio_run_until_serving(trio, 5000));
     node = trio_node(trio, 1);
-    now_ms = node->now_ms;
+    now_ms = node->core.now_ms;
 }
 
 static enum torc_status receive(uint64_t route, enum wire_type type, const ProtobufCMessage *body)
@@ -44,9 +44,9 @@ static size_t turn(enum wire_type type)
 {
     struct shard_node_ready ready;
     size_t count = 0;
-    shard_node_turn(node, now_ms, node->wall_ms, &ready);
+    shard_node_turn(node, now_ms, node->core.wall_ms, &ready);
     if (ready.log != NULL)
-        shard_node_stored(node, ready.log, node->durable_batch + 1, now_ms);
+        shard_node_stored(node, ready.log, node->core.log.durable_batch + 1, now_ms);
     for (size_t i = 0; i < ready.send_count; i++) {
         struct wire_envelope envelope;
         const ProtobufCMessage *body;
@@ -121,15 +121,16 @@ Test(requesters, all_subscribers_get_a_new_map_in_several_turns)
     start();
     Torc__Wire__MapRequest subscription = TORC__WIRE__MAP_REQUEST__INIT;
     subscription.subscribe = true;
-    subscription.known_version = node->map.version;
+    subscription.known_version = node->core.map.version;
     for (uint64_t route = FIRST; route < END; route++)
         cr_assert_eq(receive(route, WIRE_TYPE_MAP_REQUEST, &subscription.base), TORC_OK);
     cr_assert_eq(turn(WIRE_TYPE_MAP), SHARD_NODE_REQUESTERS_MAX);
     struct cluster_map map;
     cluster_map_init(&map, base_allocator_system());
-    cluster_map_copy(&map, &node->map);
+    cluster_map_copy(&map, &node->core.map);
     map.version++;
-    node_take_map(node, &map);
+    node_take_map(&node->core, &map);
+    node_hand_on_map(node);
     cluster_map_fini(&map);
     size_t all = 0;
     for (unsigned ms = 0; ms < 1000; ms++, now_ms++) {

@@ -8,6 +8,7 @@
 #include "ring/token.h"
 #include "shard/machine/keys.h"
 #include "shard/node/node_int.h"
+#include "shard/node/status/status_int.h"
 #include "tests/lib/trio_map.h"
 #include "tests/lib/trio_txn.h"
 
@@ -359,11 +360,11 @@ Test(node_three_phase, the_status_names_the_group_that_is_awaited)
     cut_off_after_the_votes(THREE_PHASE);
     trio_run(trio, 100);
     struct shard_node *node = trio_node(trio, 1);
-    Torc__Wire__Txns *txns = node_status_txns_new(node, &request);
+    Torc__Wire__Txns *txns = node_status_txns_new(&node->core, &request);
     cr_assert(txns->n_coordinated == 1 && txns->n_parts == 1);
     cr_assert_str_eq(txns->coordinated[0]->state, "precommit");
     cr_assert(txns->coordinated[0]->n_awaited == 1 && txns->coordinated[0]->awaited[0] == 3);
     cr_assert_str_eq(txns->parts[0]->state, "precommitted");
-    node_status_txns_free(node, txns);
+    node_status_txns_free(&node->core, txns);
     trio_free(trio);
 }

@@ -1,0 +1,21 @@
+/*
+ * shard/node/backup/backups -- keeps views of the store for `torc-admin backup` and `torc-admin
+ * verify`, and reads them for these tools.
+ */
+#ifndef TORC_SHARD_NODE_BACKUP_BACKUPS_H
+#define TORC_SHARD_NODE_BACKUP_BACKUPS_H
+
+#include "shard/node/core/core.h"
+
+struct node_backups; /* Opaque. */
+
+/* The core is borrowed. */
+struct node_backups *node_backups_new(struct node_core *node);
+void node_backups_free(struct node_backups *backups);
+/* Takes a step of either tool, and answers it. */
+void node_handle_backup(struct node_backups *backups, uint64_t route,
+                        const Torc__Wire__Backup *request);
+/* Drops the views that no tool uses any more. Returns when it is due again. */
+uint64_t node_backups_turn(struct node_backups *backups);
+
+#endif /* TORC_SHARD_NODE_BACKUP_BACKUPS_H */

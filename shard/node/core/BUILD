@@ -1,0 +1,38 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+load("//:torc.bzl", "TORC_CORE_COPTS")
+
+# The replicas, peers and map of a node, and its outputs. It uses no other part. Pure.
+cc_library(
+    name = "core",
+    srcs = glob(["*.c"]),
+    hdrs = glob(["*.h"]),
+    copts = TORC_CORE_COPTS,
+    visibility = [
+        "//shard/node:__pkg__",
+        "//shard/node/backup:__pkg__",
+        "//shard/node/groups:__pkg__",
+        "//shard/node/health:__pkg__",
+        "//shard/node/lifecycle:__pkg__",
+        "//shard/node/repair:__pkg__",
+        "//shard/node/status:__pkg__",
+        "//tests/unit/shard:__pkg__",
+    ],
+    deps = [
+        "//base",
+        "//cluster",
+        "//shard/group",
+        "//shard/leader",
+        "//shard/machine",
+        "//shard/node:counter_list",
+        "//shard/placement",
+        "//shard/settings",
+        "//wire:body",
+        "//wire:envelope",
+    ],
+)
+
+filegroup(
+    name = "sources",
+    srcs = glob(["*.c"]),
+    visibility = ["//shard/node:__pkg__"],
+)

@@ -1,0 +1,315 @@
+/*
+ * shard/node/core/core -- the state that all parts of a node use: its replicas, its peers, its map, and
+ * the outputs of the current turn. The core calls no part (shard/node/README.md).
+ *
+ * The files stand below in their order: each calls only those before it, and replica.c.
+ */
+#ifndef TORC_SHARD_NODE_CORE_CORE_H
+#define TORC_SHARD_NODE_CORE_CORE_H
+
+#include "base/deadline.h"
+#include "cluster/addresses.h"
+#include "cluster/map.h"
+#include "shard/group/turn.h"
+#include "shard/leader/clock.h"
+#include "shard/node/core/counters.h"
+#include "shard/node/core/replica.h"
+#include "shard/node/core/types.h"
+#include "wire/body.h"
+#include "wire/dedup.h"
+
+enum {
+    NODE_PLACE_INTERVAL_MS = 300, /* A node repeats a request to the placement group after this. */
+    NODE_BATCHES_MAX = 64,
+    NODE_SNAPSHOT_CHUNK_BYTES = 256 << 10,
+    NODE_SILENT_MS = 3000, /* A peer that sends nothing for so long gets no new replicas. */
+    NODE_TRAILER_SIZE_MAX = 32,
+};
+
+struct node_peer {
+    uint32_t id;
+    struct wire_id storage;
+    uint32_t incarnation; /* The newest in any of its messages; 0: there was none. */
+    /* The last batch of its own log that the peer has called durable, in any incarnation. */
+    uint64_t durable_batch;
+    bool welcomed;                               /* The peer has answered this node's greeting. */
+    struct wire_window from_dealer, from_router; /* One window per socket. */
+    struct shard_codec_outbox *outbox;
+    uint64_t heard_ms; /* Its last message; before the first, when it became a peer. */
+    /* The same for the connection that the peer has opened. A peer that connects to a wrong address
+     * still answers on this node's connection, but none of its replicas is heard. */
+    uint64_t reached_ms;
+    bool shares_group; /* The map has a group with replicas on both nodes. */
+    bool has_queued_pulse;
+    Torc__Wire__Pulse queued_pulse; /* It leaves with the outbox. */
+};
+
+/* A router or client, and which of its messages have arrived. The node handles a message once: a
+ * second copy would get an answer of its own, which may say "not proposed" although the request was
+ * proposed for the first copy. */
+struct node_requester {
+    uint64_t route;
+    uint64_t heard_ms;
+    bool subscribes;
+    uint64_t map_version; /* The newest map that a subscriber was sent. */
+    struct wire_window window;
+};
+
+struct node_requesters {
+    struct node_requester *list; /* Ascending by route. */
+    size_t count, capacity;
+    size_t next;         /* The subscriber at this position gets a new map next. */
+    uint64_t push_at_ms; /* More subscribers get the map then. BASE_NEVER: all have it. */
+    uint64_t look_at_ms; /* The node may look for requesters that have left again then. */
+    uint64_t refused_ms; /* When the node last had no place for one. 0: not yet. */
+    uint64_t request_ms; /* When a request last came. 0: not yet. */
+};
+
+struct node_level {          /* Feature levels of the stored data. */
+    uint32_t stored;         /* The data is durably marked with this level. */
+    uint32_t wanted;         /* The data should get this mark. */
+    uint32_t asked;          /* The last mark that the driver was asked to write. */
+    struct cluster_map held; /* The newest map that waits for the mark; version 0: none. */
+    char text[256];          /* Why the node cannot run the cluster's level. */
+};
+
+struct node_addresses {
+    struct cluster_addresses known;
+    uint64_t version,
+        stored_version; /* Counts the changes of `known`; the count that is flushed. */
+    uint64_t at_ms;     /* The next step is due then. */
+};
+
+struct node_sends {
+    struct shard_send *list;
+    size_t count, capacity;
+    uint8_t *bytes; /* The messages of `list` without own memory, one behind the other. */
+    size_t size, bytes_capacity;
+    /* For each message of the last turn: its own memory, until the driver takes it; else NULL. */
+    struct base_bytes *handed;
+    size_t handed_count, handed_capacity;
+    uint64_t number;                        /* The last message sent had this number. */
+    uint8_t trailer[NODE_TRAILER_SIZE_MAX]; /* See node_set_trailer. */
+    size_t trailer_size;
+    uint8_t *body; /* Scratch: a body with the trailer. */
+    size_t body_capacity;
+};
+
+struct node_log {
+    struct shard_log_batch *batches[NODE_BATCHES_MAX]; /* Free, with their memory. */
+    size_t batch_count;
+    struct shard_trim *trims;
+    size_t trim_count, trims_capacity;
+    uint64_t durable_batch;
+    uint64_t logged_bytes;    /* Handed to the log since the start. */
+    uint64_t unflushed_bytes; /* Handed to the log since the last flush was asked for. */
+};
+
+struct node_core {
+    const struct base_allocator *allocator;
+    struct base_pool *pool;
+    struct store_kv *kv;
+    struct shard_node_config config;
+    struct shard_node_counters counters;
+    const char *fatal;
+    uint64_t fatal_expected, fatal_found;
+
+    uint64_t now_ms, wall_ms;
+    struct shard_clocks clocks;
+
+    struct node_replica **replicas; /* Ascending by group; each has an allocation of its own. */
+    size_t replica_count, replicas_capacity;
+
+    struct node_peer *peers; /* The nodes of the map except this one, ascending by id. */
+    size_t peer_count;
+    struct node_addresses addresses;
+    bool greeting;
+    /* A replica has heard a peer. A greeting would come too late, and only stop it. */
+    bool has_taken_part;
+    uint64_t greeting_until_ms, greet_at_ms;
+    struct node_requesters requesters;
+
+    struct cluster_map map;
+    bool has_new_map;       /* See node_take_map_event. */
+    uint64_t map_at_ms;     /* The node asks a peer for a newer map then. */
+    uint64_t nodes_version; /* Older maps may have other nodes or addresses. */
+    struct node_level level;
+    uint32_t place_node;   /* The leader of group 0 that the last answer named; 0: none. */
+    uint32_t place_rounds; /* How often this node has asked for a change of the map. */
+
+    struct shard_turn turn;
+    struct node_log log;
+    struct node_sends sends;
+};
+
+/* log.c */
+struct shard_log_batch *node_take_batch(struct node_core *node);
+void node_give_batch(struct node_core *node, struct shard_log_batch *batch);
+/* Returns the records of the turn, and begins a new batch. NULL: there are none. */
+struct shard_log_batch *node_finish_batch(struct node_core *node);
+/* Tells the log that it may drop the group's entries up to the slot. */
+void node_trim(struct node_core *node, uint32_t group, uint64_t slot);
+/* Counts records that a start has read from the log towards the next flush. */
+void node_count_replayed(struct node_core *node, uint64_t bytes);
+/* Has the next turn flush the state, if at least so much was logged since the last flush. */
+void node_flush_early(struct node_core *node, uint64_t unflushed_bytes_min);
+/* Flushes the state if flush_bytes were logged since the last flush. */
+void node_flush_turn(struct node_core *node);
+void node_free_log(struct node_core *node);
+
+/* peers.c */
+struct node_peer *node_find_peer(struct node_core *node, uint32_t id);
+/* Makes the list of peers from the map. Keeps what is known of a peer, unless its storage id has
+ * changed. */
+void node_rebuild_peers(struct node_core *node);
+void node_free_peers(struct node_core *node);
+/* Accepts a message of a peer only if it comes from the storage that the map names, not from an
+ * earlier incarnation, and for the first time. */
+enum torc_status node_check_peer(struct node_core *node, struct node_peer *peer, bool on_dealer,
+                                 const struct wire_envelope *envelope);
+/* Call it for every accepted message of a peer, with the sender's Unix time. */
+void node_peer_heard(struct node_core *node, struct node_peer *peer, uint64_t wall_ms);
+/* Call it for every message of this cluster. */
+void node_note_witness(struct node_core *node, const struct wire_envelope *envelope);
+/* Call it for a message that is not for this incarnation of the node. */
+void node_note_incarnation(struct node_core *node, const struct wire_envelope *envelope);
+
+/* send.c */
+/* Queues a message to the node `to`, or to the route if `to` is 0. */
+void node_send(struct node_core *node, uint32_t to, uint64_t route, enum wire_type type,
+               const ProtobufCMessage *body, struct base_bytes payload);
+/* The same with a body that is packed already. */
+void node_send_packed(struct node_core *node, uint32_t to, uint64_t route, enum wire_type type,
+                      struct base_bytes body, struct base_bytes payload);
+/* Returns the outbox in which groups collect their messages to a peer. NULL: there is no such peer. */
+struct shard_codec_outbox *node_outbox(struct node_core *node, uint32_t peer_id);
+/* Adds the pulse to the next message of consensus to the peer, with this node's times of then. */
+void node_queue_pulse(struct node_peer *peer, const Torc__Wire__Pulse *pulse);
+/* Adds these fields to every further message of consensus, in place of those of the last call. */
+void node_set_trailer(struct node_core *node, const Torc__Wire__Consensus *fields);
+void node_send_outboxes(struct node_core *node);
+/* Empties the queue, and returns how many messages it had. They stay valid in `sends.list` until the
+ * next message is queued. */
+size_t node_finish_sends(struct node_core *node);
+/* See shard_node_take_message. */
+void *node_take_message(struct node_core *node, size_t index);
+/* Gives back the memory that a burst of messages took. */
+void node_shrink_sends(struct node_core *node);
+void node_free_sends(struct node_core *node);
+
+/* replies.c */
+/* Queues what the groups collected for peers and requesters in this turn. */
+void node_send_collected(struct node_core *node);
+
+/* greeting.c */
+/* Keeps the node from taking part in anything until its peers have said how much of its log they
+ * saw durable, or greeting_timeout_ms has passed. */
+void node_greet(struct node_core *node);
+/* Greets again after peers or their addresses have changed, unless a peer has answered a greeting or
+ * the node has taken part. */
+void node_greet_new_peers(struct node_core *node);
+/* Greets peers that have not answered. Ends the greeting when all have, or after the timeout. */
+void node_greeting_turn(struct node_core *node);
+uint64_t node_greeting_wake_at(const struct node_core *node);
+void node_handle_welcome(struct node_core *node, struct node_peer *peer,
+                         const Torc__Wire__Welcome *welcome);
+
+/* place.c */
+/* Has the next turn ask a peer for a newer map. */
+void node_ask_for_map_now(struct node_core *node);
+void node_handle_result(struct node_core *node, const Torc__Wire__Result *result);
+void node_send_result(struct node_core *node, uint64_t route, uint64_t id, enum torc_status status,
+                      const char *text, uint32_t leader_node);
+/* Hands a change to this node's replica of the placement group, or refuses it. */
+void node_change_map(struct node_core *node, uint64_t route, const Torc__Wire__Place *place);
+/* Returns the node that leads the placement group, as far as this one knows; or 0. */
+uint32_t node_place_leader(const struct node_core *node);
+/* Returns the node to ask for a change of the map: the known leader of the placement group, and
+ * every second time the next of its replicas, in case the leader is another by now. */
+uint32_t node_place_target(struct node_core *node);
+/* Asks a node for a change of the map; it may be this one. */
+void node_place(struct node_core *node, uint32_t to, const Torc__Wire__Place *place);
+
+/* level.c */
+void node_level_init(struct node_core *node);
+void node_level_free(struct node_core *node);
+/* Makes the driver mark the stored data with at least this level. Returns true if the data has such
+ * a mark already. */
+bool node_level_raise(struct node_core *node, uint32_t level);
+/* Returns the level with which the driver must mark the data now. 0: nothing is to be marked. */
+uint32_t node_level_ask(struct node_core *node);
+/* Returns whether this version supports the level. If not, the node ends with a message that asks
+ * for a newer version. */
+bool node_level_is_known(struct node_core *node, uint32_t level);
+/* Returns whether the node may take this map now. If not, the node takes it as soon as its data is
+ * marked with the map's level, or ends because it does not know that level. */
+bool node_level_admits(struct node_core *node, const struct cluster_map *map);
+/* Answers a request to raise the level. False: the placement group has to decide it. */
+bool node_level_answer(struct node_core *node, uint64_t route, const Torc__Wire__Place *place);
+
+/* addresses.c */
+/* Reads the announced addresses that an earlier process stored. */
+void node_addresses_init(struct node_core *node);
+void node_handle_addresses(struct node_core *node, uint64_t route, const Torc__Wire__Place *place);
+/* Takes the addresses of a peer's MAP, and sends the peer those that it lacks. */
+void node_addresses_exchange(struct node_core *node, uint32_t peer,
+                             const Torc__Wire__MapReply *reply);
+/* Needs no timer of its own: other timers wake the node twice a second. */
+void node_addresses_turn(struct node_core *node);
+/* See shard_node_address_of. */
+const char *node_address_of(const struct node_core *node, const struct cluster_map_node *of);
+
+/* map_message.c */
+struct cluster_map_birth node_cluster_birth(const struct node_core *node);
+Torc__Wire__Map *node_map_message(const struct node_core *node);
+/* Sends a MAP along the route. It has the map only if that is newer than `known_version`. */
+void node_send_map(struct node_core *node, uint64_t route, uint64_t known_version);
+
+/* requesters.c */
+/* Finds or adds the sender of a message. NULL: the node has no place for it. The result is valid until
+ * the next call. */
+struct node_requester *node_requester_heard(struct node_core *node, uint64_t route);
+/* Gives up the place of a requester whose connection has ended. */
+void node_route_closed(struct node_core *node, uint64_t route);
+/* Sends the map to some of the subscribers that lack it, and sets push_at_ms for the others. */
+void node_requesters_push_map(struct node_core *node);
+void node_requesters_free(struct node_core *node);
+
+/* map.c */
+/* Replaces the map by a newer one: connects to its nodes, stores it as a hint for the next start,
+ * and tells subscribers. */
+void node_take_map(struct node_core *node, const struct cluster_map *map);
+/* Reads the map that an earlier process stored. It serves only to find peers. */
+void node_read_map_hint(struct node_core *node);
+/* Returns whether the map was replaced since the last call. The top of the node tells the parts. */
+bool node_take_map_event(struct node_core *node);
+/* Takes the map that waited for this mark of the stored data. */
+void node_level_stored(struct node_core *node, uint32_t level);
+/* Returns whether the node would find its stored copy of the map after a crash. */
+bool node_map_is_flushed(const struct node_core *node);
+/* Stores the map again if the store was too busy to take it. */
+void node_flush_map(struct node_core *node);
+/* See shard_node_map_put. */
+void node_map_put(struct store_batch *batch, const struct cluster_map *map);
+
+/* map_exchange.c */
+void node_handle_map(struct node_core *node, uint32_t from, const Torc__Wire__MapReply *reply);
+/* Takes a map that a node has brought, if it names this node with its data directory. */
+void node_take_brought_map(struct node_core *node, const struct wire_envelope *envelope,
+                           const Torc__Wire__Init *init);
+/* Asks a peer for a newer map if that is due. The node must have a map. */
+void node_map_turn(struct node_core *node, bool members_change);
+
+/* setup.c */
+/* Reads the stored map, and begins the greeting. The caller sets the callbacks of `turn`. */
+void node_core_init(struct node_core *node, const struct shard_node_config *config,
+                    struct store_kv *kv, struct base_pool *pool,
+                    const struct base_allocator *allocator, uint64_t now_ms, uint64_t wall_ms);
+void node_core_fini(struct node_core *node);
+void node_set_time(struct node_core *node, uint64_t now_ms);
+/* The next multiple of the interval. Timers that are due together share a turn. */
+uint64_t node_next_tick(const struct node_core *node, uint32_t interval_ms);
+/* When the core next asks for a map, or sends one to subscribers. */
+uint64_t node_core_wake_at(const struct node_core *node);
+
+#endif /* TORC_SHARD_NODE_CORE_CORE_H */

@@ -1,0 +1,126 @@
+/*
+ * The other nodes of the map, and which of their messages have arrived.
+ */
+#include <string.h>
+
+#include "shard/node/core/core.h"
+
+struct node_peer *node_find_peer(struct node_core *node, uint32_t id)
+{
+    for (size_t i = 0; i < node->peer_count; i++) {
+        if (node->peers[i].id == id)
+            return &node->peers[i];
+    }
+    return NULL;
+}
+
+static void find_shared_groups(struct node_core *node)
+{
+    for (uint32_t g = 0; g < node->map.group_count; g++) {
+        const struct cluster_map_group *group = &node->map.groups[g];
+        if (cluster_map_replica_on(group, node->config.id) == NULL)
+            continue;
+        for (uint32_t i = 0; i < group->replica_count; i++) {
+            struct node_peer *peer = node_find_peer(node, group->replicas[i].node);
+            if (peer != NULL)
+                peer->shares_group = true;
+        }
+    }
+}
+
+void node_rebuild_peers(struct node_core *node)
+{
+    size_t count = 0;
+    for (uint32_t i = 0; i < node->map.node_count; i++)
+        count += node->map.nodes[i].id != node->config.id;
+    struct node_peer *peers =
+        count == 0 ? NULL : base_alloc_zero(node->allocator, count * sizeof(*peers));
+    size_t at = 0;
+    for (uint32_t i = 0; i < node->map.node_count; i++) {
+        const struct cluster_map_node *from = &node->map.nodes[i];
+        if (from->id == node->config.id)
+            continue;
+        struct node_peer *known = node_find_peer(node, from->id);
+        if (known != NULL && memcmp(&known->storage, &from->storage, sizeof(from->storage)) == 0) {
+            peers[at] = *known;
+            peers[at].shares_group = false;
+            known->outbox = NULL;
+        } else {
+            peers[at].id = from->id;
+            peers[at].heard_ms = peers[at].reached_ms = node->now_ms;
+            peers[at].storage = from->storage;
+            peers[at].outbox = shard_codec_outbox_new(node->allocator);
+        }
+        at++;
+    }
+    node_free_peers(node);
+    node->peers = peers;
+    node->peer_count = count;
+    find_shared_groups(node);
+}
+
+void node_free_peers(struct node_core *node)
+{
+    for (size_t i = 0; i < node->peer_count; i++)
+        shard_codec_outbox_free(node->peers[i].outbox);
+    base_free(node->allocator, node->peers, node->peer_count * sizeof(*node->peers));
+}
+
+/* ---- The sender of a message ---- */
+
+enum torc_status node_check_peer(struct node_core *node, struct node_peer *peer, bool on_dealer,
+                                 const struct wire_envelope *envelope)
+{
+    if (memcmp(&peer->storage, &envelope->storage, sizeof(peer->storage)) != 0) {
+        node->counters.refused_foreign++;
+        return TORC_FOREIGN;
+    }
+    if (envelope->incarnation < peer->incarnation) {
+        node->counters.refused_repeated++;
+        return TORC_STALE;
+    }
+    struct wire_window *window = on_dealer ? &peer->from_router : &peer->from_dealer;
+    if (!wire_window_take(window, envelope->incarnation, envelope->number)) {
+        node->counters.refused_repeated++;
+        return TORC_STALE;
+    }
+    if (envelope->incarnation > peer->incarnation)
+        peer->incarnation = envelope->incarnation;
+    if (envelope->durable_batch > peer->durable_batch)
+        peer->durable_batch = envelope->durable_batch;
+    if (!on_dealer)
+        peer->reached_ms = node->now_ms;
+    return TORC_OK;
+}
+
+void node_peer_heard(struct node_core *node, struct node_peer *peer, uint64_t wall_ms)
+{
+    peer->heard_ms = node->now_ms;
+    shard_clocks_heard(&node->clocks, peer->id, wall_ms, node->now_ms);
+}
+
+/* A node without a map notes that another node spoke to it. That node must have a map, or it would
+ * not know this address: so the cluster exists. If it even names a higher incarnation of this node,
+ * the data of this node was lost. */
+void node_note_witness(struct node_core *node, const struct wire_envelope *envelope)
+{
+    struct cluster_map_witness *witness = &node->map.witness;
+    if (node->map.version > 0 || envelope->node == 0 || envelope->node == node->config.id ||
+        envelope->to_node != node->config.id)
+        return;
+    witness->node = envelope->node;
+    witness->storage = envelope->storage;
+    witness->knew_earlier_life |= envelope->to_incarnation > node->config.incarnation;
+}
+
+/* Takes the peer's new incarnation from a message that is refused because it is for an earlier
+ * incarnation of this node. Otherwise two nodes that restarted at the same time would address each
+ * other's old incarnations, and refuse each other's messages for ever. */
+void node_note_incarnation(struct node_core *node, const struct wire_envelope *envelope)
+{
+    struct node_peer *peer = envelope->node == 0 ? NULL : node_find_peer(node, envelope->node);
+    if (peer != NULL && envelope->to_node == node->config.id &&
+        memcmp(&peer->storage, &envelope->storage, sizeof(peer->storage)) == 0 &&
+        envelope->incarnation > peer->incarnation)
+        peer->incarnation = envelope->incarnation;
+}

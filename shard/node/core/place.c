@@ -1,0 +1,78 @@
+/*
+ * Asks the placement group for changes of the map, and hands such requests to its replica here.
+ */
+#include "shard/node/core/core.h"
+
+enum { PLACE_SELF = 0 }; /* The route of changes that this node itself asks for. */
+
+void node_ask_for_map_now(struct node_core *node)
+{
+    node->map_at_ms = node->now_ms;
+}
+
+void node_handle_result(struct node_core *node, const Torc__Wire__Result *result)
+{
+    if (result->status == TORC_NOT_LEADER)
+        node->place_node = result->leader_node;
+    else if (result->status == TORC_OK)
+        node_ask_for_map_now(node); /* There is a newer map. */
+    /* After other errors the node asks again later. The status shows changes that are impossible. */
+}
+
+void node_send_result(struct node_core *node, uint64_t route, uint64_t id, enum torc_status status,
+                      const char *text, uint32_t leader_node)
+{
+    Torc__Wire__Result result = TORC__WIRE__RESULT__INIT;
+    result.id = id;
+    result.status = (uint32_t)status;
+    result.text = (char *)(uintptr_t)text;
+    result.leader_node = leader_node;
+    if (route == PLACE_SELF)
+        node_handle_result(node, &result);
+    else
+        node_send(node, 0, route, WIRE_TYPE_RESULT, &result.base, base_bytes_of(NULL, 0));
+}
+
+void node_change_map(struct node_core *node, uint64_t route, const Torc__Wire__Place *place)
+{
+    struct node_replica *replica = node_find_replica(node, CLUSTER_PLACEMENT_GROUP);
+    if (replica == NULL || replica->state != NODE_REPLICA_RUNNING) {
+        node_send_result(node, route, place->id, TORC_NOT_LEADER,
+                         "this node has no replica of the placement group", 0);
+        return;
+    }
+    size_t size = torc__wire__place__get_packed_size(place);
+    uint8_t *packed = base_alloc(node->allocator, size + 1);
+    torc__wire__place__pack(place, packed);
+    enum torc_status status = shard_placement_change(replica->placement, route, place->id,
+                                                     base_bytes_of(packed, size), node->now_ms);
+    base_free(node->allocator, packed, size + 1);
+    replica->dirty = true;
+    if (status != TORC_OK)
+        node_send_result(node, route, place->id, status, torc_status_text(status),
+                         shard_placement_leader_node(replica->placement));
+}
+
+uint32_t node_place_leader(const struct node_core *node)
+{
+    const struct node_replica *placement = node_find_replica(node, CLUSTER_PLACEMENT_GROUP);
+    if (placement != NULL && placement->state == NODE_REPLICA_RUNNING)
+        return shard_placement_leader_node(placement->placement);
+    return node->place_node;
+}
+
+uint32_t node_place_target(struct node_core *node)
+{
+    uint32_t to = node_place_leader(node);
+    const struct cluster_map_group *group = &node->map.groups[0];
+    uint32_t round = node->place_rounds++;
+    return to != 0 && round % 2 == 0 ? to : group->replicas[round / 2 % group->replica_count].node;
+}
+
+void node_place(struct node_core *node, uint32_t to, const Torc__Wire__Place *place)
+{
+    if (to == node->config.id)
+        node_change_map(node, PLACE_SELF, place);
+    else
+        node_send(node, to, 0, WIRE_TYPE_PLACE, &place->base, base_bytes_of(NULL, 0));
+}

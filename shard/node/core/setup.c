@@ -1,0 +1,59 @@
+/*
+ * Starts and ends the core, and keeps its time.
+ */
+#include "shard/node/core/core.h"
+
+void node_core_init(struct node_core *node, const struct shard_node_config *config,
+                    struct store_kv *kv, struct base_pool *pool,
+                    const struct base_allocator *allocator, uint64_t now_ms, uint64_t wall_ms)
+{
+    *node = (struct node_core){.allocator = allocator,
+                               .pool = pool,
+                               .kv = kv,
+                               .config = *config,
+                               .now_ms = now_ms,
+                               .wall_ms = wall_ms,
+                               .map_at_ms = BASE_NEVER,
+                               .requesters.push_at_ms = BASE_NEVER,
+                               .log.durable_batch = config->recovered_batch};
+    if (config->snapshot_chunk_bytes == 0)
+        node->config.snapshot_chunk_bytes = NODE_SNAPSHOT_CHUNK_BYTES;
+    node->turn = (struct shard_turn){
+        .allocator = allocator, .pool = pool, .now_ms = now_ms, .work_max = config->work_max};
+    node->turn.log = node_take_batch(node);
+    cluster_map_init(&node->map, allocator);
+    node_level_init(node);
+    node_read_map_hint(node);
+    node_addresses_init(node);
+    node_greet(node);
+}
+
+void node_core_fini(struct node_core *node)
+{
+    node_free_replicas(node);
+    node_free_peers(node);
+    node_free_log(node);
+    shard_replies_free(&node->turn.replies, node->allocator);
+    base_array_free(node->allocator, node->turn.loads, &node->turn.loads_capacity,
+                    sizeof(*node->turn.loads));
+    node_free_sends(node);
+    node_level_free(node);
+    cluster_addresses_fini(&node->addresses.known);
+    cluster_map_fini(&node->map);
+    node_requesters_free(node);
+}
+
+void node_set_time(struct node_core *node, uint64_t now_ms)
+{
+    node->now_ms = node->turn.now_ms = now_ms;
+}
+
+uint64_t node_next_tick(const struct node_core *node, uint32_t interval_ms)
+{
+    return (node->now_ms / interval_ms + 1) * interval_ms;
+}
+
+uint64_t node_core_wake_at(const struct node_core *node)
+{
+    return base_earlier(node->map_at_ms, node->requesters.push_at_ms);
+}

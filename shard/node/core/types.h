@@ -1,0 +1,67 @@
+/*
+ * shard/node/core/types -- the plain data of shard/node/node.h that the parts of the node use too.
+ */
+#ifndef TORC_SHARD_NODE_CORE_TYPES_H
+#define TORC_SHARD_NODE_CORE_TYPES_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "shard/group/group.h"
+#include "shard/settings/list.h"
+#include "wire/envelope.h"
+
+struct shard_node_config {
+    struct wire_id cluster, storage;
+    uint32_t id, incarnation;
+    uint64_t recovered_batch; /* The last batch that the log read back. */
+    uint64_t lease_max_ms;    /* The longest lease that an earlier process may have granted. */
+    uint32_t level;           /* Feature level of the stored data; 0: the lowest. */
+    SHARD_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_FIELD, BASE_SETTING_FIELD, BASE_SETTING_SKIP)
+    struct shard_timing timing;
+    size_t apply_bytes_max;
+    uint64_t work_max; /* The work of a full entry, and of a full turn. 0: SHARD_WORK_MAX. */
+    uint32_t credit, pending_max, read_batches_max; /* See struct shard_service_config. */
+    uint32_t entries_max;                           /* The same, for each group. */
+    size_t entry_bytes_max, waiting_bytes_max;      /* The same. */
+    size_t move_chunk_bytes;                        /* The same. */
+    size_t snapshot_chunk_bytes;                    /* 0: the default. */
+    uint32_t restless_groups_max; /* With more groups than this, the node lets idle ones rest. */
+    uint64_t seed;
+};
+
+enum { SHARD_SEND_LARGE_SIZE = 64 << 10 }; /* See shard_node_take_message. */
+
+struct shard_send { /* A whole message (wire/envelope.h). */
+    uint32_t node;  /* To this peer; or 0: */
+    uint64_t route; /* back to where a message came from. */
+    struct base_bytes message;
+};
+
+struct shard_trim {
+    uint32_t group;
+    uint64_t slot;
+};
+
+/* The node has given up its cluster's first map, for an `init` with another one. */
+struct shard_renewal {
+    uint64_t token;        /* The `init` that asked for it. */
+    uint64_t birth;        /* Hash of the first map that was given up. */
+    uint64_t made_ms;      /* Unix time of the `init` that made the cluster with it. */
+    struct base_bytes map; /* The newest map, encoded. */
+};
+
+enum { SHARD_NODE_REQUESTERS_MAX = 4096 }; /* Routers and libtorc programs that a node serves. */
+
+struct shard_scrub_facts {
+    uint64_t interval_ms, ended_ms, left_bytes; /* As in StatusReply. */
+};
+
+struct shard_kept_copy {
+    uint32_t from, to; /* Groups. */
+    uint32_t vnode;
+};
+
+#endif /* TORC_SHARD_NODE_CORE_TYPES_H */

@@ -1,0 +1,47 @@
+/*
+ * shard/node/groups/groups -- runs the replicas of a node, and carries the messages between the
+ * leaders of their groups.
+ */
+#ifndef TORC_SHARD_NODE_GROUPS_GROUPS_H
+#define TORC_SHARD_NODE_GROUPS_GROUPS_H
+
+#include "shard/node/core/core.h"
+#include "shard/snapshot/start.h"
+
+struct node_groups; /* Opaque. */
+
+/* Has the outputs of all groups in the core's turn come here. The core is borrowed. */
+struct node_groups *node_groups_new(struct node_core *node);
+void node_groups_free(struct node_groups *groups);
+/* When the next replica is due. */
+uint64_t node_groups_wake_at(const struct node_groups *groups);
+
+/* run.c */
+/* Opens the state and starts consensus with what the log has. TORC_DAMAGED: the state does not
+ * decode; also the statuses of shard_group_new. After a failure the replica must be freed with the node. */
+enum torc_status node_start_replica(struct node_groups *groups, struct node_replica *replica,
+                                    const struct consensus_boot *boot) TORC_MUST_CHECK;
+/* Closes the state, so that a snapshot may overwrite it. False: not now. */
+bool node_give_up_state(struct node_core *node, struct node_replica *replica);
+/* Opens the state that an installation has written and flushed. */
+void node_take_installed_state(struct node_core *node, struct node_replica *replica,
+                               const struct snapshot_start *start);
+/* Ends the replica, and answers all clients that still wait for it. */
+void node_end_replica(struct node_groups *groups, struct node_replica *replica);
+/* When the replica's next turn is due. */
+uint64_t node_replica_wake_at(const struct node_core *node, const struct node_replica *replica);
+/* Runs one turn of a replica with consensus: its timers, its requests and its decided entries. The
+ * replica may find that it is damaged, and that of the placement group may bring a new map. */
+void node_run_replica(struct node_core *node, struct node_replica *replica,
+                      struct consensus_info *ret_info);
+
+/* leaders.c */
+void node_receive_transaction(struct node_core *node, const Torc__Wire__Transaction *body,
+                              struct base_bytes payload);
+void node_receive_move(struct node_groups *groups, const struct node_peer *peer,
+                       const Torc__Wire__Move *body, struct base_bytes payload);
+/* Delivers the answers for removed groups to the leaders that asked. These must have finished their
+ * turns. */
+void node_removed_answers_turn(struct node_groups *groups);
+
+#endif /* TORC_SHARD_NODE_GROUPS_GROUPS_H */

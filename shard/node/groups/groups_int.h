@@ -1,0 +1,38 @@
+/*
+ * shard/node/groups/groups_int -- the state of this part, and the functions that its files share.
+ */
+#ifndef TORC_SHARD_NODE_GROUPS_GROUPS_INT_H
+#define TORC_SHARD_NODE_GROUPS_GROUPS_INT_H
+
+#include "shard/node/groups/groups.h"
+
+enum { NODE_LEADERS_MAX = 64 };
+
+struct node_leader { /* The leader of a group that has no replica here. */
+    uint32_t group, node;
+    uint64_t heard_ms;
+};
+
+struct node_groups {
+    struct node_core *node;
+    uint64_t round_min; /* The highest round that a replica which has ended here promised. */
+    struct node_leader leaders[NODE_LEADERS_MAX];
+    uint32_t leader_count, leader_next;
+    struct node_removed_answer *removed_answers; /* Delivered to leaders here in the next turn. */
+    size_t removed_answer_count, removed_answers_capacity;
+};
+
+/* answer_for_removed.c */
+/* Answers a question of a leader here to a group that was removed. */
+void node_answer_for_removed(struct node_groups *groups,
+                             const struct shard_leader_message *question);
+/* The result is valid until the next answer is added. */
+struct shard_leader_message node_removed_answer_at(struct node_groups *groups, size_t index);
+void node_removed_answers_free(struct node_groups *groups);
+
+/* leaders.c */
+/* Sends a message from the leader of a group here to the leader of another group. Called as
+ * `message` of shard_turn. */
+void node_leader_says(struct node_groups *groups, const struct shard_leader_message *message);
+
+#endif /* TORC_SHARD_NODE_GROUPS_GROUPS_INT_H */

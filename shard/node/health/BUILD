@@ -1,0 +1,30 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+load("//:torc.bzl", "TORC_CORE_COPTS")
+
+# Watches peers and disks, and hands groups over. Pure.
+cc_library(
+    name = "health",
+    srcs = glob(["*.c"]) + ["health_int.h"],
+    hdrs = [
+        "clock_watch.h",
+        "health.h",
+        "slowness.h",
+    ],
+    copts = TORC_CORE_COPTS,
+    visibility = [
+        "//shard/node:__pkg__",
+        "//shard/node/repair:__pkg__",
+        "//shard/node/status:__pkg__",
+        "//tests/unit/shard:__pkg__",
+    ],
+    deps = [
+        "//base",
+        "//shard/node/core",
+    ],
+)
+
+filegroup(
+    name = "sources",
+    srcs = glob(["*.c"]),
+    visibility = ["//shard/node:__pkg__"],
+)

@@ -1,0 +1,62 @@
+/*
+ * shard/node/health/health -- watches the peers, the disks and the speed of this node, and hands
+ * groups over to other nodes when this one should not lead them.
+ */
+#ifndef TORC_SHARD_NODE_HEALTH_HEALTH_H
+#define TORC_SHARD_NODE_HEALTH_HEALTH_H
+
+#include "shard/node/core/core.h"
+
+struct node_health; /* Opaque. */
+
+struct node_room { /* The free space of a node's disk. */
+    uint64_t free_bytes, needed_bytes;
+    bool full;         /* Less is free than needed. */
+    bool spent;        /* The reserve for deletes, reads and elections is used up. */
+    uint64_t heard_ms; /* When the peer told this; 0: not yet. Unused for the node's own disk. */
+};
+
+struct node_speed {
+    uint32_t disk_ms, link_ms; /* A sync of the log, and a round trip to a peer. */
+    bool is_slow;              /* A peer should lead instead of this node. */
+};
+
+/* The core is borrowed. */
+struct node_health *node_health_new(struct node_core *node);
+void node_health_free(struct node_health *health);
+/* Call it for each new map, before any other function of this part. */
+void node_health_map_changed(struct node_health *health);
+/* Call it before the core frees a replica. */
+void node_health_forget(struct node_health *health, struct node_replica *replica);
+/* Returns when it is due again. */
+uint64_t node_health_turn(struct node_health *health);
+
+/* pulse.c */
+/* Call it for every accepted message of a peer, before node_peer_heard. */
+void node_pulse_peer_heard(struct node_health *health, const struct node_peer *peer);
+void node_pulse_heard(struct node_health *health, const struct node_peer *peer,
+                      const Torc__Wire__Pulse *pulse);
+/* Call these when a log batch goes to the driver, and when it comes back. */
+void node_pulse_submitted(struct node_health *health, struct shard_log_batch *batch);
+void node_pulse_stored(struct node_health *health, const struct shard_log_batch *batch);
+struct node_speed node_speed(const struct node_health *health);
+
+/* room.c */
+/* See shard_node_disk_room. */
+void node_disk_room(struct node_health *health, uint64_t free_bytes, uint64_t needed_bytes);
+/* Notes the state of a peer's disk, which the peer adds to its messages of consensus. */
+void node_room_heard(struct node_health *health, const struct node_peer *peer,
+                     const Torc__Wire__Consensus *body);
+/* The state of this node's disk. */
+const struct node_room *node_room(const struct node_health *health);
+/* Whether the peer's last message said that its disk is nearly full. */
+bool node_peer_is_full(const struct node_health *health, const struct node_peer *peer);
+
+/* handover.c */
+enum node_handover_reason { NODE_IS_SLOW = 1, NODE_DRAINS, NODE_REPLICA_LEAVES };
+/* Hands the group over to a voter that suits the reason. False: there is none. */
+bool node_hand_over(struct node_health *health, struct node_replica *replica,
+                    enum node_handover_reason reason);
+void node_handle_transfer(struct node_core *node, uint64_t route, const Torc__Wire__Place *place);
+
+#endif /* TORC_SHARD_NODE_HEALTH_HEALTH_H */

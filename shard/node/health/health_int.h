@@ -1,0 +1,81 @@
+/*
+ * shard/node/health/health_int -- the state of this part, and the functions that its files share.
+ */
+#ifndef TORC_SHARD_NODE_HEALTH_HEALTH_INT_H
+#define TORC_SHARD_NODE_HEALTH_HEALTH_INT_H
+
+#include "base/assert.h"
+#include "shard/node/health/health.h"
+#include "shard/node/health/slowness.h"
+
+struct node_peer_pulse {
+    uint64_t sent_ms, arrived_ms; /* The peer's newest pulse, by its clock and by this node's. */
+    uint64_t cost_ms;
+    struct shard_delays trips;
+    struct shard_slowness slowness;
+    bool is_faster;       /* The peer should lead instead of this node. */
+    bool is_silent;       /* Resting groups were woken because the peer sends nothing. */
+    uint32_t incarnation; /* They were last woken for this one. */
+};
+
+struct node_pulse {
+    uint64_t at_ms, to_all_at_ms;
+    uint64_t unstored;          /* Log batches that the driver has. */
+    uint64_t waits_since_ms;    /* None of them has come back since then. */
+    uint64_t stored, stored_ms; /* Batches since the last pulse, and the sum of their times. */
+    struct shard_delays syncs;
+    uint32_t disk_ms, link_ms;
+    bool is_slow;
+};
+
+struct node_peer_health {
+    uint32_t id;
+    struct wire_id storage;
+    struct node_room room;
+    struct node_peer_pulse pulse;
+};
+
+struct node_replica_health {
+    uint64_t handover_at_ms; /* It tries no hand-over before then. */
+    uint64_t
+        stop_at_ms; /* It is damaged and leads, and stops if it still does then. Else BASE_NEVER. */
+};
+
+struct node_health {
+    struct node_core *node;
+    struct node_peer_health *peers; /* In the order of the core's peers. */
+    size_t peer_count;
+    struct node_room room; /* This node's disk. */
+    struct node_pulse pulse;
+    uint64_t handover_at_ms;
+    uint32_t handover_count;
+};
+
+static inline struct node_peer_health *node_peer_health(const struct node_health *health,
+                                                        const struct node_peer *peer)
+{
+    size_t at = (size_t)(peer - health->node->peers);
+    TORC_ASSERT(at < health->peer_count && health->peers[at].id == peer->id);
+    return &health->peers[at];
+}
+
+static inline struct node_replica_health *node_replica_health(const struct node_core *node,
+                                                              struct node_replica *replica)
+{
+    if (replica->health == NULL) {
+        replica->health = base_alloc(node->allocator, sizeof(*replica->health));
+        *replica->health = (struct node_replica_health){.stop_at_ms = BASE_NEVER};
+    }
+    return replica->health;
+}
+
+/* damage.c: returns when it is due again. */
+uint64_t node_damaged_turn(struct node_core *node);
+
+/* pulse.c: returns when it is due again. */
+uint64_t node_pulse_turn(struct node_health *health);
+
+/* handover.c: needs no timer of its own, because the pulse wakes the node. */
+void node_handover_turn(struct node_health *health);
+
+#endif /* TORC_SHARD_NODE_HEALTH_HEALTH_INT_H */

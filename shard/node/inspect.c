@@ -1,0 +1,176 @@
+/*
+ * Answers the questions of the driver and of tests about a node. Nothing here changes the node.
+ */
+#include "base/assert.h"
+#include "ring/token.h"
+#include "shard/machine/keys.h"
+#include "shard/machine/vnodes.h"
+#include "shard/node/node_int.h"
+
+bool shard_node_disk_is_full(const struct shard_node *node)
+{
+    return node_room(node->health)->full;
+}
+
+bool shard_node_is_slow(const struct shard_node *node)
+{
+    return node_speed(node->health).is_slow;
+}
+
+const char *shard_node_address_of(const struct shard_node *node, const struct cluster_map_node *of)
+{
+    return node_address_of(&node->core, of);
+}
+
+uint64_t shard_node_addresses_version(const struct shard_node *node)
+{
+    return node->core.addresses.version;
+}
+
+bool shard_node_replica_info(const struct shard_node *node, uint32_t group,
+                             struct consensus_info *ret_info)
+{
+    return node_replica_info(&node->core, group, ret_info);
+}
+
+enum snapshot_stage shard_node_install_stage(const struct shard_node *node, uint32_t group)
+{
+    const struct node_replica *replica = node_find_replica(&node->core, group);
+    if (replica == NULL || node_rebuild(replica)->install == NULL)
+        return SNAPSHOT_NO_STAGE;
+    return snapshot_install_progress(node_rebuild(replica)->install)->stage;
+}
+
+bool shard_node_kept_copy(const struct shard_node *node, size_t i, struct shard_kept_copy *ret_copy)
+{
+    return node_kept_copy(&node->core, i, ret_copy);
+}
+
+bool shard_node_is_drained(const struct shard_node *node)
+{
+    for (size_t i = 0; i < node->core.replica_count; i++) {
+        const struct node_replica *replica = node->core.replicas[i];
+        if (replica->state != NODE_REPLICA_RUNNING)
+            continue;
+        struct consensus_info info;
+        shard_group_info(replica->consensus, &info);
+        if (info.transferring)
+            return false;
+    }
+    return true;
+}
+
+const struct cluster_map *shard_node_map(const struct shard_node *node)
+{
+    return &node->core.map;
+}
+
+const struct consensus_counters *shard_node_replica_counters(const struct shard_node *node,
+                                                             uint32_t group)
+{
+    const struct node_replica *replica = node_find_replica(&node->core, group);
+    return replica == NULL || replica->consensus == NULL ? NULL
+                                                         : shard_group_counters(replica->consensus);
+}
+
+const struct consensus_members *shard_node_members(const struct shard_node *node, uint32_t group)
+{
+    const struct node_replica *replica = node_find_replica(&node->core, group);
+    return replica == NULL || replica->consensus == NULL ? NULL
+                                                         : shard_group_members(replica->consensus);
+}
+
+bool shard_node_machine_info(const struct shard_node *node, uint32_t group,
+                             struct shard_machine_info *ret_info)
+{
+    const struct node_replica *replica = node_find_replica(&node->core, group);
+    if (replica == NULL || replica->service == NULL)
+        return false;
+    shard_machine_info(shard_service_machine(replica->service), ret_info);
+    return true;
+}
+
+bool shard_node_lease_holds(const struct shard_node *node, uint32_t group, uint64_t now_ms)
+{
+    const struct node_replica *replica = node_find_replica(&node->core, group);
+    return replica != NULL && replica->state == NODE_REPLICA_RUNNING &&
+           shard_group_lease_holds(replica->consensus, now_ms);
+}
+
+bool shard_node_takes_bulk(const struct shard_node *node)
+{
+    const struct cluster_map *map = &node->core.map;
+    for (uint32_t g = 1; g < map->group_count && !shard_node_disk_is_full(node); g++) {
+        const struct cluster_map_replica *here =
+            cluster_map_replica_on(&map->groups[g], node->core.config.id);
+        if (here != NULL && !here->voter)
+            return true;
+    }
+    if (map->moves.paused || map->moves.bytes_max != MOVE_PACE_UNLIMITED ||
+        shard_node_disk_is_full(node))
+        return false;
+    for (uint32_t v = 0; v < UINT32_C(1) << map->vnode_bits; v++) {
+        if (map->targets[v] != map->owners[v] &&
+            node_find_replica(&node->core, map->targets[v]) != NULL)
+            return true;
+    }
+    return false;
+}
+
+bool shard_node_serves_row(const struct shard_node *node, struct base_bytes state_key)
+{
+    uint32_t group;
+    if (!shard_key_is_data(state_key, &group))
+        return false;
+    const struct node_replica *replica = node_find_replica(&node->core, group);
+    uint64_t token;
+    struct base_bytes key;
+    if (replica == NULL || replica->service == NULL || !shard_service_leads(replica->service) ||
+        shard_key_data_read(state_key, &token, &key) != TORC_OK)
+        return false;
+    /* Rows of a vnode that is still arriving would push those that clients read out of the cache. */
+    uint32_t vnode = ring_vnode(token, replica->birth.vnode_bits);
+    return shard_vnode_at(shard_service_machine(replica->service), vnode)->state != MOVE_RECEIVING;
+}
+
+bool shard_node_is_held_up(const struct shard_node *node)
+{
+    for (size_t i = 0; i < node->core.replica_count; i++) {
+        const struct node_replica *replica = node->core.replicas[i];
+        if (replica->state == NODE_REPLICA_RUNNING && replica->service != NULL && !replica->dirty &&
+            shard_service_is_held_up(replica->service))
+            return true;
+    }
+    return false;
+}
+
+bool shard_node_is_full(const struct shard_node *node)
+{
+    for (size_t i = 0; i < node->core.replica_count; i++) {
+        const struct node_replica *replica = node->core.replicas[i];
+        if (replica->state == NODE_REPLICA_RUNNING &&
+            shard_group_stall(replica->consensus) == TORC_FULL)
+            return true;
+    }
+    return false;
+}
+
+const struct shard_node_counters *shard_node_counters(const struct shard_node *node)
+{
+    return &node->core.counters;
+}
+
+void shard_node_check(const struct shard_node *node)
+{
+    for (size_t i = 0; i < node->core.replica_count; i++) {
+        const struct node_replica *replica = node->core.replicas[i];
+        TORC_ASSERT(i == 0 || node->core.replicas[i - 1]->group < replica->group);
+        bool runs = replica->state == NODE_REPLICA_RUNNING,
+             installs = replica->state == NODE_REPLICA_INSTALLING;
+        TORC_ASSERT((replica->consensus != NULL) == (runs || installs));
+        TORC_ASSERT((replica->service != NULL || replica->placement != NULL) == runs);
+        TORC_ASSERT(node_rebuild(replica)->install == NULL || installs);
+        if (replica->service != NULL && replica->consensus != NULL)
+            shard_service_check(replica->service);
+    }
+}

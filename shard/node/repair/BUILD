@@ -1,0 +1,34 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+load("//:torc.bzl", "TORC_CORE_COPTS")
+
+# Successors, changes of members, snapshots, and the entries that the log keeps. Pure.
+cc_library(
+    name = "repair",
+    srcs = glob(["*.c"]) + ["repair_int.h"],
+    hdrs = [
+        "member_step.h",
+        "repair.h",
+    ],
+    copts = TORC_CORE_COPTS,
+    visibility = [
+        "//shard/node:__pkg__",
+        "//shard/node/status:__pkg__",
+        "//tests/unit/shard:__pkg__",
+    ],
+    deps = [
+        "//base",
+        "//cluster",
+        "//paxos",
+        "//shard/node/core",
+        "//shard/node/groups",
+        "//shard/node/health",
+        "//shard/node/lifecycle",
+        "//shard/snapshot",
+    ],
+)
+
+filegroup(
+    name = "sources",
+    srcs = glob(["*.c"]),
+    visibility = ["//shard/node:__pkg__"],
+)

@@ -1,0 +1,95 @@
+/*
+ * shard/node/repair/repair_int -- the state of this part, and the functions that its files share.
+ * The functions *_turn return when they are due again.
+ */
+#ifndef TORC_SHARD_NODE_REPAIR_REPAIR_INT_H
+#define TORC_SHARD_NODE_REPAIR_REPAIR_INT_H
+
+#include "shard/node/repair/repair.h"
+#include "shard/snapshot/sender.h"
+
+enum { NODE_SENDINGS_MAX = 8 }; /* Snapshots that the node sends at once. */
+
+struct node_sending { /* A snapshot that a replica here sends. */
+    struct node_replica *from;
+    struct node_remote to;
+    struct snapshot_sender *sender;
+    uint64_t heard_ms;
+    uint64_t logged_bytes; /* The node had logged so much when the snapshot was taken. */
+};
+
+struct node_sendings {
+    struct node_sending list[NODE_SENDINGS_MAX];
+    size_t count, last; /* `last` sent the last chunk. */
+    uint64_t next_us;   /* The rate allows the next chunk then. */
+};
+
+struct node_receivings { /* Snapshots that replicas here need. */
+    uint64_t at_ms, flush_at_ms;
+    uint32_t busy_sender; /* A node that sends a snapshot here, or was asked to. 0: none. */
+    size_t next;          /* Position of the replica whose turn it is to ask. */
+};
+
+struct node_repairs {
+    uint64_t at_ms;
+    uint64_t followed_ms; /* The node last did not lead the placement group then. */
+    uint64_t whole_ms;    /* The node last had no lost replica then. */
+    uint32_t last;        /* Position in the map of the last group with a lost replica. */
+};
+
+struct node_replica_repair {
+    struct node_rebuild rebuild;
+    const char *change_obstacle; /* Static text, or NULL. */
+};
+
+struct node_repair {
+    struct node_core *node;
+    struct node_groups *groups;
+    struct node_health *health;
+    struct node_lifecycle *lifecycle;
+    struct node_sendings out;
+    struct node_receivings in;
+    struct node_repairs repairs;
+    uint64_t members_at_ms;
+    bool members_change; /* The map waits for a change of members in some group. */
+    uint64_t trim_at_ms;
+    uint64_t log_bytes;
+    /* The log was above log_size_max at the last measurement, and was not trimmed since. */
+    bool log_is_large;
+};
+
+static inline struct node_replica_repair *node_replica_repair(const struct node_core *node,
+                                                              struct node_replica *replica)
+{
+    if (replica->repair == NULL)
+        replica->repair = base_alloc_zero(node->allocator, sizeof(*replica->repair));
+    return replica->repair;
+}
+
+/* snapshots_out.c */
+void node_send_snapshot(struct node_core *node, const struct node_replica *from,
+                        struct node_remote to, const struct snapshot_message *message);
+/* Takes a message of a receiver. TORC_MALFORMED. */
+enum torc_status node_snapshots_out_receive(struct node_repair *repair,
+                                            struct node_replica *replica, struct node_remote asker,
+                                            const struct snapshot_message *message);
+uint64_t node_snapshots_out_turn(struct node_repair *repair);
+/* The slot of the oldest snapshot that the replica sends. UINT64_MAX: it sends none. */
+uint64_t node_snapshots_out_slot(const struct node_repair *repair,
+                                 const struct node_replica *replica);
+void node_snapshots_out_end(struct node_repair *repair, const struct node_replica *replica);
+
+/* snapshots_in.c */
+/* Takes a message of a sender. TORC_MALFORMED; other statuses say why it was ignored. */
+enum torc_status node_snapshots_in_receive(struct node_repair *repair, struct node_replica *replica,
+                                           struct node_remote sender,
+                                           const struct snapshot_message *message);
+uint64_t node_snapshots_in_turn(struct node_repair *repair);
+
+/* members.c */
+uint64_t node_members_turn(struct node_repair *repair);
+
+/* repairs.c */
+uint64_t node_repairs_turn(struct node_repair *repair);
+
+#endif /* TORC_SHARD_NODE_REPAIR_REPAIR_INT_H */

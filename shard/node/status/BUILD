@@ -1,0 +1,31 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+load("//:torc.bzl", "TORC_CORE_COPTS")
+
+# Answers STATUS_REQUEST. Pure.
+cc_library(
+    name = "status",
+    srcs = glob(["*.c"]) + ["status_int.h"],
+    hdrs = ["status.h"],
+    copts = TORC_CORE_COPTS,
+    visibility = [
+        "//shard/node:__pkg__",
+        "//tests/unit/shard:__pkg__",
+    ],
+    deps = [
+        "//base",
+        "//ring",
+        "//shard/leader",
+        "//shard/machine",
+        "//shard/node/core",
+        "//shard/node/health",
+        "//shard/node/lifecycle",
+        "//shard/node/repair",
+        "//txn",
+    ],
+)
+
+filegroup(
+    name = "sources",
+    srcs = glob(["*.c"]),
+    visibility = ["//shard/node:__pkg__"],
+)

@@ -4,6 +4,9 @@
  *
  * In the product, TORC_MUTANT(name) is the constant false. In test builds that define TORC_MUTANTS
  * (tests/mutants.bzl), it is true for the bug that torc_mutant selects.
+ *
+ * A bug skips, inverts or overrides a step of the product, and has no field, parameter or function of
+ * its own there. The simulator has whatever else a bug needs, such as the one node that it is on.
  */
 #ifndef TORC_BASE_MUTANT_H
 #define TORC_BASE_MUTANT_H
@@ -39,7 +42,7 @@
     X(REFUSED_BATCH_FORGOTTEN,                                                                     \
       "a batch counts as written although the state was too busy to take it")                      \
     X(APPLIED_APART, "batches are written without the applied slot that belongs to them")          \
-    X(LOCAL_CLOCK, "a node applies an entry with its own clock instead of the entry's stamp")      \
+    X(LOCAL_CLOCK, "one node counts on from its own clock instead of the entry's stamp")           \
     X(VERSION_SHARED, "all operations of a request get the same version")                          \
     X(EXPIRED_SEEN, "reads find expired keys until they are removed")                              \
     X(EXPIRED_SEEN_HERE, "one node finds expired keys when it applies entries")                    \
@@ -68,7 +71,7 @@
     X(ABSENT_BUT_STORED, "a key that has expired but is still stored counts as present")           \
     X(TTL_LOST, "every fifth PUT stores its value without the time to live")                       \
     X(EXPIRING_PUT_SKIPPED, "every fifth PUT with a time to live is not done")                     \
-    X(VALUE_OF_EXPIRING_WRONG, "every fifth PUT to a key that expires keeps the old value")        \
+    X(VALUE_OF_EXPIRING_WRONG, "every fifth PUT that finds an expiring key keeps its value")       \
     X(TTL_TOO_LONG, "keys live twice as long as their time to live")                               \
     X(FASTEST_CLOCK, "a group follows the fastest clock of its nodes instead of the median")       \
     X(SLOWER_OF_TWO_CLOCKS, "a node that hears only two clocks follows the slower one")            \
@@ -80,7 +83,7 @@
     X(LAST_TIME_EARLY, "the last time of a request leaves it a fiftieth of its time")              \
     X(DEADLINE_EARLY, "a router gives a request up after a fiftieth of its time")                  \
     X(RESTAMPED, "each copy of a request has a last time of its own")                              \
-    X(SCAN_BOUND_OF_LAST, "SCAN goes on from the position of the group that answered last")        \
+    X(SCAN_BOUND_OF_LAST, "SCAN goes on from the position of the group with the last vnode")       \
     X(STALLED_NOT_READ, "a router stops reading from a client that does not read its replies")     \
     X(WINDOW_OF_FORMER_LIFE, "messages of a restarted sender are checked against its old numbers") \
     X(TXN_ABORT_SAID_EARLY, "a leader reports an attempt as aborted while its commit is proposed") \
@@ -179,21 +182,8 @@ enum torc_mutant {
 #ifdef TORC_MUTANTS
 extern enum torc_mutant torc_mutant;
 #define TORC_MUTANT(name) (torc_mutant == TORC_MUTANT_##name)
-
-/* The node that runs now, and its wall clock: for bugs that only some nodes or times have. */
-struct torc_mutant_place {
-    uint32_t node;
-    uint64_t wall_ms;
-};
-extern struct torc_mutant_place torc_mutant_place;
-#define TORC_MUTANT_PLACE torc_mutant_place
 #else
 #define TORC_MUTANT(name) false
-#define TORC_MUTANT_PLACE ((struct torc_mutant_place){0})
-struct torc_mutant_place {
-    uint32_t node;
-    uint64_t wall_ms;
-};
 #endif
 
 #endif /* TORC_BASE_MUTANT_H */

@@ -1,6 +1,7 @@
 #include "value/op.h"
 
 #include "base/assert.h"
+#include "base/mutant.h"
 #include "value/op_int.h"
 
 /* The columns of an operation on a key that this file needs. */
@@ -35,7 +36,8 @@ static const struct key_op *key_op_of(const struct wire_op *op)
 enum value_use value_op_use(const struct wire_op *op)
 {
     enum value_use use = key_op_of(op)->use;
-    bool needs_bytes = (op->flags & WIRE_OP_RETURN_OLD) != 0 || op->condition == WIRE_IF_VALUE;
+    bool needs_bytes = (op->flags & WIRE_OP_RETURN_OLD) != 0 || op->condition == WIRE_IF_VALUE ||
+                       (TORC_MUTANT(VALUE_OF_EXPIRING_WRONG) && key_op_of(op)->is_blind);
     return needs_bytes && use == VALUE_USE_HEAD ? VALUE_USE_BYTES : use;
 }
 
@@ -45,7 +47,8 @@ bool value_op_is_blind(const struct value_run *run, const struct wire_op *op)
     int64_t expiry_ms;
     return key_op_of(op)->is_blind && op->condition == WIRE_IF_ALWAYS &&
            (op->flags & WIRE_OP_RETURN_OLD) == 0 && op->expiry_mode != WIRE_EXPIRY_KEEP &&
-           (op->expiry_mode != WIRE_EXPIRY_RELATIVE || value_op_expiry(run, op, &expiry_ms));
+           (op->expiry_mode != WIRE_EXPIRY_RELATIVE || value_op_expiry(run, op, &expiry_ms)) &&
+           !TORC_MUTANT(VALUE_OF_EXPIRING_WRONG);
 }
 
 enum value_status value_op_run(struct value_run *run, const struct wire_op *op)

@@ -110,9 +110,6 @@ void value_put_run(struct value_run *run, const struct wire_op *op, const struct
         value_answer_simple(run, holds ? WIRE_RESULT_OK : WIRE_RESULT_NIL, 0, version);
     if (!holds || (TORC_MUTANT(EXPIRING_PUT_SKIPPED) && timed && run->clock % 5 == 0))
         return;
-    if (TORC_MUTANT(VALUE_OF_EXPIRING_WRONG) && row != NULL && row->live && row->expiry_ms != 0 &&
-        run->clock % 5 == 0)
-        return;
     if (timed && value_is_past(run, expiry_ms)) {
         value_delete(run, op->key);
         return;
@@ -122,6 +119,9 @@ void value_put_run(struct value_run *run, const struct wire_op *op, const struct
     if (TORC_MUTANT(TTL_LOST) && run->clock % 5 == 0)
         expiry_ms = 0;
     struct base_bytes value = op_value(op);
+    if (TORC_MUTANT(VALUE_OF_EXPIRING_WRONG) && row != NULL && row->live && row->expiry_ms != 0 &&
+        run->clock % 5 == 0)
+        value = row->value;
     uint8_t *at = value_room(run, value.size);
     if (value.size > 0)
         memcpy(at, value.data, value.size);

@@ -57,9 +57,8 @@ static enum torc_status read_bytes(void *context, uint64_t segment, uint64_t off
 }
 
 static enum torc_status write_bytes(void *context, uint64_t segment, uint64_t offset,
-                                    const void *data, size_t size, bool durable)
+                                    const void *data, size_t size)
 {
-    (void)durable;
     memcpy(bytes_at(context, segment, offset), data, size);
     return TORC_OK;
 }

@@ -4,18 +4,12 @@
 /* Raises the chosen index over the slots that a majority has accepted, in slot order. */
 static void count_accepts(struct replica *replica)
 {
-    if (PAXOS_MUTANT(APPLY_OUT_OF_ORDER)) {
-        for (uint64_t s = replica->window.last; s > replica->decided; s--) {
-            if (replica_quorum_reached(replica_window_get(&replica->window, s)->acks,
-                                       replica->voters)) {
-                while (replica->decided < s)
-                    replica_decided_advance(replica);
-            }
-        }
-    }
     for (;;) {
         const struct replica_slot *slot =
             replica_window_get(&replica->window, replica->decided + 1);
+        if (PAXOS_MUTANT(APPLY_OUT_OF_ORDER) && slot != NULL &&
+            !replica_quorum_reached(slot->acks, replica->voters))
+            slot = replica_window_get(&replica->window, replica->window.last);
         if (slot == NULL || !replica_quorum_reached(slot->acks, replica->voters))
             break;
         replica_decided_advance(replica);

@@ -95,11 +95,6 @@ void service_answer_status(struct shard_service *service, struct shard_turn *tur
                              status, number, service_machine_clock(service), detail);
 }
 
-bool service_reads_unasked(const struct shard_service *service)
-{
-    return TORC_MUTANT(FOLLOWER_READS) && !shard_service_leads(service);
-}
-
 void service_show_answers(struct shard_service *service, struct shard_turn *turn, uint64_t route)
 {
     size_t cursor = 0;

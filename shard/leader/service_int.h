@@ -128,10 +128,6 @@ void service_answer_pending(struct shard_service *service, struct wire_client_id
 bool service_follow_leadership(struct shard_service *service, const struct consensus_info *info,
                                struct shard_turn *turn);
 
-/* For a planted bug: answers reads on a follower, without a consensus read. It is in service.c
- * because tests/cluster/follower_reads.sed turns the bug on there. */
-bool service_reads_unasked(const struct shard_service *service);
-
 /* service_clock.c */
 uint64_t service_machine_clock(const struct shard_service *service);
 /* Whether the group's stamps are more than SHARD_CLOCK_ERROR_MS ahead of those that other groups get

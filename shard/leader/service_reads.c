@@ -65,7 +65,7 @@ static void evaluate_reads(struct shard_service *service, uint32_t slot, struct 
 
 static void begin_reads(struct shard_service *service, uint32_t slot, struct shard_turn *turn)
 {
-    if (service_reads_unasked(service)) {
+    if (TORC_MUTANT(FOLLOWER_READS) && !shard_service_leads(service)) {
         evaluate_reads(service, slot, turn);
         return;
     }

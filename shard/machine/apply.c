@@ -230,17 +230,6 @@ static enum torc_status request_run(struct shard_run *run, const struct wire_req
     return TORC_OK;
 }
 
-/* Only for a planted bug. Returns true if the answer says that its request changed nothing. */
-static bool changed_nothing(struct base_bytes bytes)
-{
-    struct wire_answer answer;
-    struct wire_result result;
-    size_t cursor = 0;
-    if (wire_answer_read(bytes, &answer) != TORC_OK || answer.status != WIRE_DONE)
-        return true;
-    return wire_result_next(&answer, &cursor, &result) && result.kind == WIRE_RESULT_NIL;
-}
-
 /* ---- Applying ---- */
 
 /* Answers a retry with the recorded answer. */
@@ -358,7 +347,9 @@ static enum torc_status client_request_apply(struct shard_run *run,
         shard_outcomes_add(run->outcomes, &outcome);
     }
     if (status != TORC_OK || fate != SHARD_REQUEST_RAN || !plan.writes ||
-        (TORC_MUTANT(REFUSAL_UNRECORDED) && changed_nothing(answer)))
+        (TORC_MUTANT(REFUSAL_UNRECORDED) &&
+         (wire_answer_status_of(answer) != WIRE_DONE ||
+          answer.data[WIRE_ANSWER_HEADER_SIZE] == WIRE_RESULT_NIL)))
         return status;
     struct shard_record record = {
         .client = request->client,
@@ -418,10 +409,8 @@ static enum torc_status entry_apply(struct shard_run *run, const struct wire_ent
 {
     struct shard_machine *machine = run->machine;
     uint64_t stamp = entry->clock < SHARD_CLOCK_STAMP_MAX ? entry->clock : SHARD_CLOCK_STAMP_MAX;
-    if (TORC_MUTANT(LOCAL_CLOCK))
-        stamp = base_hlc_from_ms(TORC_MUTANT_PLACE.wall_ms);
     uint64_t least = machine->state.clock + 1;
-    machine->state.clock = stamp > least ? stamp : least;
+    machine->state.clock = stamp > least && !TORC_MUTANT(LOCAL_CLOCK) ? stamp : least;
     run->entry_clock = machine->state.clock;
     if (entry->level > machine->state.level)
         machine->state.level = entry->level;

@@ -128,8 +128,7 @@ enum torc_status shard_row_read_for(struct shard_run *run, uint64_t token, struc
     row.stored = true;
     row.stored_version = data.version;
     row.expiry_ms = data.expiry_ms;
-    bool seen = TORC_MUTANT(EXPIRED_SEEN) || (TORC_MUTANT(EXPIRED_SEEN_HERE) &&
-                                              run->batch != NULL && TORC_MUTANT_PLACE.node == 2);
+    bool seen = TORC_MUTANT(EXPIRED_SEEN) || (TORC_MUTANT(EXPIRED_SEEN_HERE) && run->batch != NULL);
     if (shard_expired(data.expiry_ms, shard_expiry_clock(run, key, run->clock)) && !seen) {
         row_set_absent(run, token, &row);
     } else {

@@ -37,7 +37,7 @@ void shard_run_put(struct shard_run *run, struct base_bytes key, struct base_byt
     *hash = base_hash_seeded(value, base_hash_seeded(key, *hash + 1));
     sums_update(run, key, &value);
     run->machine->work += value.size;
-    if (TORC_MUTANT(INDEX_ROW_MISSING) && key.data[0] == 'e' && TORC_MUTANT_PLACE.node == 3)
+    if (TORC_MUTANT(INDEX_ROW_MISSING) && key.data[0] == 'e')
         return;
     store_batch_put(run->batch, key, value);
 }

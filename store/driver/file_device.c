@@ -330,9 +330,10 @@ static ssize_t write_some(struct store_file_device *device, int fd, const struct
 /* Writes directly to the disk if the file system supports it. Otherwise the first open or write
  * fails with EINVAL (so does a write to a disk with larger blocks), and the write is repeated
  * through the page cache. */
-static void write_durably(struct store_file_device *device, uint64_t segment, uint64_t offset,
-                          const void *data, size_t size)
+static enum torc_status file_write(void *context, uint64_t segment, uint64_t offset,
+                                   const void *data, size_t size)
 {
+    struct store_file_device *device = context;
     char name[NAME_SIZE];
     int cached_fd = segment_fd_or_die(device, segment, name);
     struct segment_file *file = segment_find(device, segment);
@@ -354,16 +355,6 @@ static void write_durably(struct store_file_device *device, uint64_t segment, ui
     }
     if (!device->dsync && fdatasync(cached_fd) != 0)
         die("fdatasync", name);
-}
-
-static enum torc_status file_write(void *context, uint64_t segment, uint64_t offset,
-                                   const void *data, size_t size, bool durable)
-{
-    char name[NAME_SIZE];
-    if (durable)
-        write_durably(context, segment, offset, data, size);
-    else
-        write_all(segment_fd_or_die(context, segment, name), offset, data, size, name);
     return TORC_OK;
 }
 

@@ -47,10 +47,9 @@ struct store_device {
     enum torc_status (*read)(void *context, uint64_t segment, uint64_t offset, void *buffer,
                              size_t size);
     /* Writes within the segment's size, durably. A crash can leave only some of the blocks if the
-     * call had not returned yet. Buffers aligned to STORE_DEVICE_ALIGNMENT are written fastest.
-     * `durable` is false only in tests and planted bugs: the write is then never synced. */
+     * call had not returned yet. Buffers aligned to STORE_DEVICE_ALIGNMENT are written fastest. */
     enum torc_status (*write)(void *context, uint64_t segment, uint64_t offset, const void *data,
-                              size_t size, bool durable);
+                              size_t size);
     /* Renames a segment and keeps its content. `to` must not exist. */
     enum torc_status (*rename)(void *context, uint64_t from, uint64_t to);
     enum torc_status (*remove)(void *context, uint64_t segment);

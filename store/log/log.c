@@ -121,8 +121,8 @@ static enum torc_status start_segment(struct store_log *log)
         .previous = log->position.segment, .oldest = oldest, .previous_end = log->position.block};
     store_log_segment_header_seal(&log->geometry, log->blocks, segment, log->position.batch,
                                   &header);
-    status = log->device->write(log->device->context, segment, 0, log->blocks,
-                                log->geometry.block_size, true);
+    status =
+        log->device->write(log->device->context, segment, 0, log->blocks, log->geometry.block_size);
     if (status != TORC_OK)
         return store_log_note_failure(log, TORC_IO);
     log->syncs++;
@@ -171,10 +171,9 @@ enum torc_status store_log_write_batch(struct store_log *log, const struct store
     store_log_writer_seal(&writer, log->position.segment, log->position.block,
                           log->position.batch + 1);
     const struct store_device *device = log->device;
-    enum torc_status status =
-        device->write(device->context, log->position.segment,
-                      (uint64_t)log->position.block * geometry->block_size, log->blocks,
-                      (size_t)blocks * geometry->block_size, !TORC_MUTANT(SYNC_SKIPPED));
+    enum torc_status status = device->write(device->context, log->position.segment,
+                                            (uint64_t)log->position.block * geometry->block_size,
+                                            log->blocks, (size_t)blocks * geometry->block_size);
     if (status != TORC_OK)
         return store_log_note_failure(log, TORC_IO);
     log->syncs++;

@@ -410,8 +410,7 @@ static enum torc_status finish_fresh(struct recovery *r)
     if (r->fresh == NULL)
         return TORC_OK;
     enum torc_status status = device->write(device->context, r->fresh_segment, 0, r->fresh,
-                                            (size_t)r->fresh_block * r->geometry->block_size,
-                                            !TORC_MUTANT(RECOVERY_UNSYNCED));
+                                            (size_t)r->fresh_block * r->geometry->block_size);
     if (status != TORC_OK)
         return store_log_note_failure(log, TORC_IO);
     log->syncs++;

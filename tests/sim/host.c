@@ -401,12 +401,28 @@ static bool take_turn(struct sim *sim, struct sim_host *host, uint64_t now_ms,
     return true;
 }
 
-void host_turn(struct sim *sim, struct sim_host *host)
+/* Some planted bugs make one replica differ from the others. Turns these off on all other nodes. */
+static void place_mutant(const struct sim_host *host)
 {
 #ifdef TORC_MUTANTS
-    torc_mutant_place =
-        (struct torc_mutant_place){.node = host->id, .wall_ms = host_wall_ms(sim, host)};
+    static const uint32_t only_node[TORC_MUTANT_COUNT] = {
+        [TORC_MUTANT_LOCAL_CLOCK] = 2,
+        [TORC_MUTANT_EXPIRED_SEEN_HERE] = 2,
+        [TORC_MUTANT_INDEX_ROW_MISSING] = 3,
+    };
+    static enum torc_mutant planted; /* A process has one bug at most. */
+    if (torc_mutant != TORC_MUTANT_NONE)
+        planted = torc_mutant;
+    if (only_node[planted] != 0)
+        torc_mutant = host->id == only_node[planted] ? planted : TORC_MUTANT_NONE;
+#else
+    (void)host;
 #endif
+}
+
+void host_turn(struct sim *sim, struct sim_host *host)
+{
+    place_mutant(host);
     host->turn_us = UINT64_MAX;
     end_expired_faults(sim, host);
     set_faults(sim, host);

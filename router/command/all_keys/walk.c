@@ -1,7 +1,6 @@
 #include "router/command/all_keys/walk.h"
 
 #include "base/assert.h"
-#include "base/mutant.h"
 #include "ring/ring.h"
 #include "router/command/glob.h"
 #include "router/command/empty_key.h"
@@ -127,7 +126,6 @@ static void answer_take(struct router *router, struct router_call *call, uint32_
         router_call_tally(call, &outcome);
         return;
     }
-    walk->last_next = result->number;
     if (walk->op != WIRE_OP_SCAN)
         ask_next(router, call, group);
 }
@@ -140,10 +138,6 @@ static bool step_end(struct router *router, struct router_call *call)
         return true;
     walk->bounded =
         router_sweep_open(&walk->sweep, router_courier_map(router->courier), &walk->bound);
-    if (walk->op == WIRE_OP_SCAN && TORC_MUTANT(SCAN_BOUND_OF_LAST)) {
-        walk->bounded = walk->last_next != 0;
-        walk->bound = walk->last_next;
-    }
     if (walk->host != NULL && walk->op == WIRE_OP_SCAN)
         walk->host->correct_rows(router, walk);
     return walk->type->step_end(router, call);

@@ -44,7 +44,6 @@ struct router_walk {
     struct router_sweep sweep;
     bool bounded;             /* The step did not come to the end of the ring. */
     uint64_t bound;           /* If so, it is complete below this token. */
-    uint64_t last_next;       /* Only for a bug that tests plant. */
     uint64_t key_count;       /* COUNT, CLEAR: the number of keys so far. */
     struct base_builder rows; /* SCAN: the keys in the answers of this step. */
 

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/mutant.h"
 
 /* The contents of one sector, shared by all clones that have it. Tables use NULL for zeroes. */
 struct sector {
@@ -44,6 +45,7 @@ struct store_sim_device {
     uint64_t fault_at; /* The fault happens when counters.operations has this value. */
     bool fault_set;
     bool ignores_syncs;
+    bool has_crashed; /* No segment was written since the last crash or power loss. */
 };
 
 /* --- Sectors and files --- */
@@ -344,14 +346,19 @@ static enum torc_status sim_read(void *context, uint64_t segment, uint64_t offse
 }
 
 static enum torc_status sim_write(void *context, uint64_t segment, uint64_t offset,
-                                  const void *data, size_t size, bool durable)
+                                  const void *data, size_t size)
 {
     struct store_sim_device *device = context;
     struct file *file = file_find(device, segment);
     struct range range;
     TORC_ASSERT(file != NULL && offset + size <= file->size);
     enum torc_status status = do_write(device, file, offset, data, size, &range);
-    if (status != TORC_OK || !durable)
+    /* Batches lie behind the header of their segment. The first write after a crash is the copy that
+     * recovery makes of the last batches. */
+    bool is_unsynced = offset > 0 ? TORC_MUTANT(SYNC_SKIPPED)
+                                  : TORC_MUTANT(RECOVERY_UNSYNCED) && device->has_crashed;
+    device->has_crashed = false;
+    if (status != TORC_OK || is_unsynced)
         return status;
     return do_sync(device, file, range);
 }
@@ -518,11 +525,13 @@ void store_sim_device_power_loss(struct store_sim_device *device,
     }
     remove_unnamed(device);
     device->fault_set = false;
+    device->has_crashed = true;
 }
 
 void store_sim_device_process_crash(struct store_sim_device *device)
 {
     device->fault_set = false;
+    device->has_crashed = true;
 }
 
 enum store_sim_fate store_sim_fate_random(void *prng)

@@ -29,22 +29,24 @@ static void tear_down(void)
     counting_fini(&counting);
 }
 
-static enum torc_status try_write(uint64_t first, size_t count, uint8_t value, bool durable)
+static enum torc_status try_write(uint64_t first, size_t count, uint8_t value)
 {
     uint8_t bytes[SEGMENT];
     memset(bytes, value, sizeof bytes);
-    return device.write(sim, 1, first * SECTOR, bytes, count * SECTOR, durable);
+    return device.write(sim, 1, first * SECTOR, bytes, count * SECTOR);
 }
 
-/* False: the write is not durable. */
+/* The write is not durable. */
 static void write_sectors(uint64_t first, size_t count, uint8_t value)
 {
-    cr_assert_eq(try_write(first, count, value, false), TORC_OK);
+    store_sim_device_ignore_syncs(sim, true);
+    cr_assert_eq(try_write(first, count, value), TORC_OK);
+    store_sim_device_ignore_syncs(sim, false);
 }
 
 static void write_durable(uint64_t first, size_t count, uint8_t value)
 {
-    cr_assert_eq(try_write(first, count, value, true), TORC_OK);
+    cr_assert_eq(try_write(first, count, value), TORC_OK);
 }
 
 static uint8_t byte_at(struct store_sim_device *from, uint64_t segment, uint64_t offset)
@@ -110,7 +112,7 @@ TEST_BODY(sim_device, durable_write_syncs_only_its_own_sectors, set_up, tear_dow
     write_durable(1, 2, 5);
     cr_assert_eq(store_sim_device_pending(sim), 1);
     store_sim_device_inject(sim, STORE_SIM_STOP, 1);
-    cr_assert_eq(try_write(3, 2, 6, true), TORC_IO);
+    cr_assert_eq(try_write(3, 2, 6), TORC_IO);
     cr_assert_eq(store_sim_device_pending(sim), 3);
     store_sim_device_power_loss(sim, every_other, &asked);
     cr_assert_eq(asked, 3);
@@ -162,7 +164,7 @@ TEST_BODY(sim_device, clones_do_not_see_each_other, set_up, tear_down)
 TEST_BODY(sim_device, faults_affect_the_planned_operation, set_up, tear_down)
 {
     store_sim_device_inject(sim, STORE_SIM_ERROR, 1);
-    cr_assert_eq(try_write(0, 1, 3, true), TORC_IO);
+    cr_assert_eq(try_write(0, 1, 3), TORC_IO);
     cr_assert_eq(store_sim_device_pending(sim), 1, "written, not synced");
     write_durable(0, 1, 3);
     store_sim_device_inject(sim, STORE_SIM_MISDIRECTED, 0);
@@ -174,8 +176,8 @@ TEST_BODY(sim_device, faults_affect_the_planned_operation, set_up, tear_down)
     write_durable(4, 1, 3);
     cr_assert_eq(byte_at(sim, 1, 4 * SECTOR), 0);
     store_sim_device_inject(sim, STORE_SIM_STOP, 0);
-    cr_assert_eq(try_write(5, 1, 3, true), TORC_IO);
-    cr_assert_eq(try_write(6, 1, 3, true), TORC_IO);
+    cr_assert_eq(try_write(5, 1, 3), TORC_IO);
+    cr_assert_eq(try_write(6, 1, 3), TORC_IO);
     cr_assert_eq(byte_at(sim, 1, 5 * SECTOR), 3);
     cr_assert_eq(byte_at(sim, 1, 6 * SECTOR), 0);
 }
@@ -198,7 +200,7 @@ TEST_BODY(sim_device, full_disk_refuses_to_prepare, set_up, tear_down)
 TEST_BODY(sim_device, failed_sync_loses_its_sectors, set_up, tear_down)
 {
     store_sim_device_inject(sim, STORE_SIM_SYNC_ERROR, 0);
-    cr_assert_eq(try_write(0, 2, 7, true), TORC_IO);
+    cr_assert_eq(try_write(0, 2, 7), TORC_IO);
     write_durable(2, 1, 8);
     store_sim_device_process_crash(sim);
     cr_assert_eq(byte_at(sim, 1, 0), 7);

@@ -107,7 +107,7 @@ TEST_BODY(file_device, segments_keep_what_is_written, set_up, tear_down)
     cr_assert_eq(device.read(files, 5, SEGMENT_SIZE - 512, bytes, 512), TORC_OK);
     cr_assert_eq(bytes[0], 0);
     snprintf(bytes, sizeof bytes, "written");
-    cr_assert_eq(device.write(files, 5, 1024, bytes, 512, true), TORC_OK);
+    cr_assert_eq(device.write(files, 5, 1024, bytes, 512), TORC_OK);
     cr_assert_eq(device.rename(files, 5, 9), TORC_OK);
     cr_assert_eq(device.sync_directory(files), TORC_OK);
     store_file_device_close(files);
@@ -185,7 +185,7 @@ static _Alignas(STORE_DEVICE_ALIGNMENT) uint8_t aligned[8 * BLOCK + 8];
 static void write_blocks(uint64_t first, size_t count, uint8_t value)
 {
     memset(aligned, value, count * BLOCK);
-    cr_assert_eq(device.write(files, 5, first * BLOCK, aligned, count * BLOCK, true), TORC_OK);
+    cr_assert_eq(device.write(files, 5, first * BLOCK, aligned, count * BLOCK), TORC_OK);
 }
 
 static void expect_blocks(uint64_t first, size_t count, uint8_t value)
@@ -216,8 +216,7 @@ TEST_BODY(file_device, reads_see_direct_writes, set_up, tear_down)
         write_blocks(round, 3, round);
         expect_blocks(round, 3, round); /* Now the blocks are in the page cache. */
         memset(aligned, round + 100, 2 * BLOCK + 8);
-        cr_assert_eq(device.write(files, 5, (round + 1ull) * BLOCK, aligned + 8, BLOCK, true),
-                     TORC_OK);
+        cr_assert_eq(device.write(files, 5, (round + 1ull) * BLOCK, aligned + 8, BLOCK), TORC_OK);
         expect_blocks(round, 1, round);
         expect_blocks(round + 1ull, 1, (uint8_t)(round + 100));
         write_blocks(round + 1ull, 2, (uint8_t)(round + 1));
@@ -320,7 +319,7 @@ Test(file_device, failed_write_ends_the_process, .init = set_up, .exit_code = ST
     prepare(5);
     signal(SIGXFSZ, SIG_IGN);
     cr_assert_eq(setrlimit(RLIMIT_FSIZE, &limit), 0);
-    (void)device.write(files, 5, 8192, bytes, 512, true);
+    (void)device.write(files, 5, 8192, bytes, 512);
     exit(0);
 }
 
@@ -368,7 +367,7 @@ Test(file_device, full_disk_leaves_nothing_behind, .init = set_up)
     prepare(5);
     cr_assert_eq(try_prepare(6), TORC_FULL);
     cr_assert_eq(faccessat(directory_fd, "log/filling", F_OK, 0), -1);
-    cr_assert_eq(device.write(files, 5, 0, bytes, 512, true), TORC_OK);
+    cr_assert_eq(device.write(files, 5, 0, bytes, 512), TORC_OK);
     cr_assert_eq(device.remove(files, 5), TORC_OK);
     prepare(6);
     store_file_device_close(files);

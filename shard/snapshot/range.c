@@ -2,6 +2,7 @@
 
 #include "shard/machine/keys.h"
 #include "shard/machine/sums.h"
+#include "shard/snapshot/old_tables.h"
 #include "shard/snapshot/rows.h"
 
 struct snapshot_range {
@@ -130,6 +131,8 @@ enum torc_status snapshot_range_read(struct snapshot_range *range,
                               : range->size == 0 && is_stored(range, request->first);
         status = lacks_rows ? TORC_DAMAGED : TORC_OK;
     }
+    if (status == TORC_OK && request->wants_old_tables && range->size > 0)
+        range->size = snapshot_old_tables_convert(range->rows, range->size);
     if (status == TORC_OK)
         *ret_rows = base_bytes_of(range->rows, range->size);
     return status;

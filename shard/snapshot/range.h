@@ -21,6 +21,9 @@ struct snapshot_range_request {
     size_t size;       /* The answer ends with the row that reaches this size. */
     size_t piece_size; /* A larger row comes alone, in pieces of this size. */
     size_t row_offset; /* The reader has so many bytes of the first row. */
+    /* The reader gets the rows as shard/snapshot/old_tables.h converts them. Needs `piece_size` SIZE_MAX and
+     * `row_offset` 0. */
+    bool wants_old_tables;
 };
 
 /* Gets the next packed rows (store/state/kv.h), which are valid until the next call. They are empty only at the end.

@@ -65,7 +65,9 @@ static const char *read_rows(struct node_core *node, struct node_backup *backup,
         .end = base_bytes_of(request->end.data, request->end.len),
         .size = ROWS_SIZE,
         .piece_size = request->takes_pieces ? PIECE_SIZE : SIZE_MAX,
-        .row_offset = request->row_offset};
+        .row_offset = request->takes_pieces ? request->row_offset : 0,
+        /* Tools that take pieces are younger than the tables of level 7. */
+        .wants_old_tables = !request->takes_pieces};
     if (reading.first.size == 0 || base_bytes_compare(reading.first, reading.end) >= 0)
         return "was asked for an empty range";
     if (backup->range == NULL)

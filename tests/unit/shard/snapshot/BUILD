@@ -16,6 +16,7 @@ load("//tests:defs.bzl", "torc_purity_test", "torc_unit_test")
     for name in [
         "audit_test",
         "install_test",
+        "old_tables_test",
         "range_test",
         "rows_test",
         "sender_test",

@@ -59,8 +59,8 @@ Test(snapshot_range, a_piece_beyond_its_row_is_refused)
     struct base_bytes answer;
     open_stores();
     struct snapshot_range *range = snapshot_range_new(allocator, source, NULL);
-    const struct snapshot_range_request request = {base_bytes_text("d"), base_bytes_text("e"), 50,
-                                                   PIECE_SIZE, 999 /* row offset */};
+    const struct snapshot_range_request request = {
+        base_bytes_text("d"), base_bytes_text("e"), 50, PIECE_SIZE, 999 /* row offset */, false};
     cr_assert_eq(snapshot_range_read(range, &request, &answer), TORC_MALFORMED);
     snapshot_range_free(range);
     close_stores();

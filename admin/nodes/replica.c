@@ -74,7 +74,9 @@ int admin_replica_replace_main(int argc, char **argv)
         "That repairs a damaged replica, or moves one. A shard's group has the shard's "
         "number.\n"
         "Before an intact replica is replaced on its own node, the others read all their rows.\n"
-        "If too few of them answer and are intact, nothing is changed.\n" ADMIN_ORDER_HELP,
+        "If they find damage and too few are intact, nothing is changed. If too few of them "
+        "answer,\n"
+        "the order waits for them.\n" ADMIN_ORDER_HELP,
         "  torc-admin replica replace 3 2\n"
         "  torc-admin replica replace 3 2 --to 5 --nodes tcp://10.0.0.1:7380\n",
         2, 2};

@@ -1,5 +1,5 @@
 load("@rules_cc//cc:defs.bzl", "cc_binary", "cc_library")
-load("//tests/cluster:defs.bzl", "torc_cluster_test")
+load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES", "torc_cluster_test")
 
 cc_library(
     name = "support",
@@ -84,4 +84,15 @@ torc_cluster_test(
         ":support",
         "//tests/cluster/lib:seeds",
     ],
+)
+
+sh_test(
+    name = "silent_voter_test",
+    size = "medium",
+    srcs = ["silent_voter.py"],
+    data = CLUSTER_BINARIES + [
+        "//tests/cluster/by_hand:libnames.so",
+        "//tests/cluster/by_hand:processes.py",
+    ],
+    tags = ["process"],
 )

@@ -73,7 +73,9 @@ static bool is_unused(const char *dir)
 
 bool admin_archive_create(struct admin_archive *archive, const char *dir)
 {
-    *archive = (struct admin_archive){.dir = dir, .dir_fd = -1, .size = BLOCK_HEAD_SIZE};
+    *archive = (struct admin_archive){
+        .dir = dir, .dir_fd = -1, .block = base_builder_empty(base_allocator_system())};
+    base_builder_resize(&archive->block, BLOCK_HEAD_SIZE);
     if (mkdir(dir, 0700) == 0 || errno == EEXIST)
         archive->dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (archive->dir_fd < 0)
@@ -91,34 +93,31 @@ bool admin_archive_create(struct admin_archive *archive, const char *dir)
 
 static bool write_block(struct admin_archive *archive)
 {
-    size_t size = archive->size;
+    size_t size = archive->block.size;
     if (archive->manifest.bytes == 0)
         archive->manifest.checksum = chain_start(&archive->manifest);
     if (size == BLOCK_HEAD_SIZE)
         return true;
-    base_put_le32(archive->block + 8, (uint32_t)size);
-    archive->manifest.checksum = chain(archive->block, size, archive->manifest.checksum);
-    base_put_le64(archive->block, archive->manifest.checksum);
+    base_put_le32(archive->block.data + 8, (uint32_t)size);
+    archive->manifest.checksum = chain(archive->block.data, size, archive->manifest.checksum);
+    base_put_le64(archive->block.data, archive->manifest.checksum);
     archive->manifest.bytes += size;
-    archive->size = BLOCK_HEAD_SIZE;
-    return fwrite(archive->block, size, 1, archive->file) == 1 || fail_write(archive);
+    archive->block.size = BLOCK_HEAD_SIZE;
+    return fwrite(archive->block.data, size, 1, archive->file) == 1 || fail_write(archive);
 }
 
 bool admin_archive_add(struct admin_archive *archive, const struct admin_record *record)
 {
     size_t size = RECORD_HEAD_SIZE + record->key.size + record->value.size;
-    archive->block = base_array_reserve(base_allocator_system(), archive->block, &archive->capacity,
-                                        archive->size + size, 1);
-    uint8_t *at = archive->block + archive->size;
+    uint8_t *at = base_builder_grow(&archive->block, size);
     base_put_le32(at, (uint32_t)record->key.size);
     base_put_le32(at + 4, (uint32_t)record->value.size);
     base_put_le64(at + 8, record->expiry_ms);
     memcpy(at + RECORD_HEAD_SIZE, record->key.data, record->key.size);
     if (record->value.size > 0)
         memcpy(at + RECORD_HEAD_SIZE + record->key.size, record->value.data, record->value.size);
-    archive->size += size;
     archive->manifest.keys++;
-    return archive->size < BLOCK_SIZE_WANTED || write_block(archive);
+    return archive->block.size < BLOCK_SIZE_WANTED || write_block(archive);
 }
 
 static bool write_manifest(const struct admin_archive *archive)
@@ -163,7 +162,7 @@ void admin_archive_close(struct admin_archive *archive)
         fclose(archive->file);
     if (archive->dir_fd >= 0)
         close(archive->dir_fd);
-    base_array_free(base_allocator_system(), archive->block, &archive->capacity, 1);
+    base_builder_fini(&archive->block);
 }
 
 /* ---- Reading ---- */
@@ -199,8 +198,8 @@ bool admin_archive_manifest(const char *dir, struct admin_manifest *ret_manifest
 
 struct reader {
     FILE *file;
-    uint8_t *block;
-    size_t at, size, capacity;
+    struct base_builder block;
+    size_t at;
     struct admin_manifest seen;
 };
 
@@ -213,28 +212,26 @@ static const char *read_block(struct reader *reader)
     size_t size = base_get_le32(head + 8);
     if (size <= BLOCK_HEAD_SIZE || size > BLOCK_SIZE_MAX)
         return "a block has a wrong size";
-    reader->block =
-        base_array_reserve(base_allocator_system(), reader->block, &reader->capacity, size, 1);
-    memcpy(reader->block, head, sizeof(head));
-    if (fread(reader->block + sizeof(head), size - sizeof(head), 1, reader->file) != 1)
+    uint8_t *block = base_builder_resize(&reader->block, size);
+    memcpy(block, head, sizeof(head));
+    if (fread(block + sizeof(head), size - sizeof(head), 1, reader->file) != 1)
         return ferror(reader->file) ? strerror(errno) : "the file ends too early";
-    reader->seen.checksum = chain(reader->block, size, reader->seen.checksum);
+    reader->seen.checksum = chain(block, size, reader->seen.checksum);
     if (reader->seen.checksum != base_get_le64(head))
         return reader->seen.bytes == 0 ? "the first block, or " MANIFEST ", has a wrong checksum"
                                        : "a block has a wrong checksum";
     reader->seen.bytes += size;
     reader->at = BLOCK_HEAD_SIZE;
-    reader->size = size;
     return NULL;
 }
 
 static const char *read_record(struct reader *reader, struct admin_record *ret_record)
 {
-    const char *flaw = reader->at == reader->size ? read_block(reader) : NULL;
+    const char *flaw = reader->at == reader->block.size ? read_block(reader) : NULL;
     if (flaw != NULL)
         return flaw;
-    const uint8_t *at = reader->block + reader->at;
-    size_t rest = reader->size - reader->at;
+    const uint8_t *at = reader->block.data + reader->at;
+    size_t rest = reader->block.size - reader->at;
     if (rest < RECORD_HEAD_SIZE)
         return "a record is cut off";
     size_t key_size = base_get_le32(at), value_size = base_get_le32(at + 4);
@@ -254,7 +251,9 @@ bool admin_archive_read(const char *dir, const struct admin_manifest *manifest, 
     char path[PATH_MAX];
     struct admin_progress progress;
     snprintf(path, sizeof(path), "%s/" KEYS, dir);
-    struct reader reader = {.file = fopen(path, "re"), .seen.checksum = chain_start(manifest)};
+    struct reader reader = {.file = fopen(path, "re"),
+                            .block = base_builder_empty(base_allocator_system()),
+                            .seen.checksum = chain_start(manifest)};
     if (reader.file == NULL) {
         admin_fail("%s cannot be read: %s", path, strerror(errno));
         return false;
@@ -270,13 +269,13 @@ bool admin_archive_read(const char *dir, const struct admin_manifest *manifest, 
     }
     admin_progress_end(&progress, reader.seen.keys);
     if (good &&
-        (reader.at != reader.size || fgetc(reader.file) != EOF ||
+        (reader.at != reader.block.size || fgetc(reader.file) != EOF ||
          reader.seen.bytes != manifest->bytes || reader.seen.checksum != manifest->checksum))
         flaw = "it is not the file that " MANIFEST " describes";
     if (flaw != NULL)
         admin_fail("%s is damaged after byte %" PRIu64 ": %s; use another copy of the backup", path,
                    reader.seen.bytes, flaw);
     fclose(reader.file);
-    base_array_free(base_allocator_system(), reader.block, &reader.capacity, 1);
+    base_builder_fini(&reader.block);
     return good && flaw == NULL;
 }

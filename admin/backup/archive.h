@@ -9,6 +9,7 @@
 #include <jansson.h>
 #include <stdbool.h>
 
+#include "base/builder.h"
 #include "base/bytes.h"
 
 struct admin_record {
@@ -32,8 +33,7 @@ struct admin_archive {
     const char *dir;
     int dir_fd;
     FILE *file;
-    uint8_t *block;
-    size_t size, capacity;
+    struct base_builder block;
     struct admin_manifest manifest; /* The caller sets `cluster` and `taken`. */
     bool is_finished;
 };

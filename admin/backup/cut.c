@@ -143,6 +143,7 @@ static bool has_led_throughout(const struct admin_view *view, uint32_t shard,
 bool admin_cut_take(struct admin_cut *cut, struct admin_view *view)
 {
     memset(cut, 0, sizeof(*cut));
+    cut->row = base_builder_empty(base_allocator_system());
     TORC_ASSERT(getrandom(&cut->id, sizeof(cut->id), 0) == sizeof(cut->id));
     /* END does nothing here but open the connections, so that clients do not wait for that. */
     if (!note_leaders(cut, view) || !ask_all(cut, TORC__WIRE__BACKUP__STEP__END))
@@ -174,8 +175,7 @@ void admin_cut_end(struct admin_cut *cut)
     for (size_t i = 0; i < cut->node_count; i++)
         admin_caller_free(cut->nodes[i].caller);
     cut->node_count = 0;
-    base_array_free(base_allocator_system(), cut->row, &cut->row_capacity, 1);
-    cut->row = NULL;
+    base_builder_fini(&cut->row);
 }
 
 /* ---- Reading it ---- */
@@ -209,23 +209,20 @@ static bool is_whole_row(struct base_bytes bytes)
 static bool ask_rows(struct admin_cut *cut, const struct admin_cut_node *node,
                      Torc__Wire__Backup *request, struct base_bytes *ret_rows)
 {
-    cut->row_size = 0;
+    cut->row.size = 0;
     do {
         struct base_bytes piece;
-        request->row_offset = cut->row_size;
+        request->row_offset = cut->row.size;
         if (!ask(cut, node, request, &piece))
             return false;
-        if (cut->row_size == 0 && (piece.size == 0 || is_whole_row(piece))) {
+        if (cut->row.size == 0 && (piece.size == 0 || is_whole_row(piece))) {
             *ret_rows = piece;
             return true;
         }
         if (piece.size == 0)
             return fail(cut, "node %u has sent only a part of a row", node->node.id);
-        cut->row = base_array_reserve(base_allocator_system(), cut->row, &cut->row_capacity,
-                                      cut->row_size + piece.size, 1);
-        memcpy(cut->row + cut->row_size, piece.data, piece.size);
-        cut->row_size += piece.size;
-        *ret_rows = base_bytes_of(cut->row, cut->row_size);
+        base_builder_append(&cut->row, piece);
+        *ret_rows = base_builder_bytes(&cut->row);
     } while (!is_whole_row(*ret_rows));
     return true;
 }

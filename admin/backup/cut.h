@@ -7,6 +7,7 @@
 
 #include "admin/backup/extract.h"
 #include "admin/client/view.h"
+#include "base/builder.h"
 
 struct admin_cut {
     uint64_t id, questions;
@@ -23,9 +24,8 @@ struct admin_cut {
     struct admin_cut_node *leaders[CLUSTER_GROUPS_MAX];
     struct base_generation generations[CLUSTER_GROUPS_MAX];
     size_t shard_count;
-    bool lacks_sums; /* A leader could not compare all its rows with sums. */
-    uint8_t *row;    /* The pieces of a large row that have arrived. */
-    size_t row_size, row_capacity;
+    bool lacks_sums;         /* A leader could not compare all its rows with sums. */
+    struct base_builder row; /* The pieces of a large row that have arrived. */
     char failure
         [256]; /* Why a function has returned false. "": the taker of the rows has ended it. */
 };

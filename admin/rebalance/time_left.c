@@ -1,10 +1,7 @@
 #include "admin/rebalance/time_left.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "admin/cli/speed.h"
-#include "base/assert.h"
+#include "base/alloc.h"
 
 struct admin_source {
     uint32_t left, left_before; /* Vnodes to give, now and at the last look. */
@@ -14,13 +11,11 @@ struct admin_source {
 
 static struct admin_source *source_of(struct admin_time_left *time_left, uint32_t shard)
 {
-    if (shard >= time_left->count) {
-        size_t count = (size_t)shard + 1;
-        struct admin_source *sources = realloc(time_left->sources, count * sizeof(*sources));
-        TORC_ASSERT(sources != NULL);
-        memset(sources + time_left->count, 0, (count - time_left->count) * sizeof(*sources));
-        *time_left = (struct admin_time_left){sources, count};
-    }
+    time_left->sources =
+        base_array_reserve(base_allocator_system(), time_left->sources, &time_left->capacity,
+                           (size_t)shard + 1, sizeof(*time_left->sources));
+    while (time_left->count <= shard)
+        time_left->sources[time_left->count++] = (struct admin_source){0};
     return &time_left->sources[shard];
 }
 
@@ -58,6 +53,7 @@ uint64_t admin_time_left_take(struct admin_time_left *time_left, const struct ad
 
 void admin_time_left_free(struct admin_time_left *time_left)
 {
-    free(time_left->sources);
+    base_array_free(base_allocator_system(), time_left->sources, &time_left->capacity,
+                    sizeof(*time_left->sources));
     *time_left = (struct admin_time_left){0};
 }

@@ -11,7 +11,7 @@
 
 struct admin_time_left {          /* All zero at first. */
     struct admin_source *sources; /* By the id of the shard. */
-    size_t count;
+    size_t count, capacity;
 };
 
 /* Takes the present state of the moves, and returns the milliseconds that are left. UINT64_MAX: a shard

@@ -9,18 +9,21 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/builder.h"
 #include "devcluster/data/encoding.h"
 #include "admin/cli/report.h"
 #include "devcluster/data/tsv.h"
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/hash.h"
+#include "base/hash_table.h"
 
 static const char words_path[] = "/usr/share/dict/words";
 static const char manuals_path[] = "/usr/share/man";
 
 /* The cluster's limit. Checked here too, so that the error can name the line. */
 enum { KEY_SIZE_MAX = 4096 };
+enum { READ_SIZE = 64 << 10 };
 
 /* ---- Pairs ---- */
 
@@ -37,29 +40,35 @@ static void pairs_free(struct admin_dataset *dataset)
                     sizeof(*dataset->pairs));
 }
 
+/* `index` has the positions of pairs. Returns NULL if none of them has the key. */
+static struct admin_pair *pair_find(struct admin_dataset *dataset,
+                                    const struct base_hash_table *index, struct base_bytes key)
+{
+    struct base_hash_search search = base_hash_table_search(index, base_hash(key));
+    while (base_hash_search_next(&search)) {
+        if (base_bytes_equal(dataset->pairs[search.item.number].key, key))
+            return &dataset->pairs[search.item.number];
+    }
+    return NULL;
+}
+
 /* Keeps one pair for each key: the last value, at the position of the first. Counts the bytes. */
 static void pairs_unite(struct admin_dataset *dataset)
 {
-    size_t slot_count = 16;
-    while (slot_count < 2 * dataset->count)
-        slot_count *= 2;
-    const struct base_allocator *system = base_allocator_system();
-    /* Index of a pair + 1. 0: free. */
-    uint32_t *slots = base_alloc_zero(system, slot_count * sizeof(*slots));
+    struct base_hash_table index = base_hash_table_empty(base_allocator_system());
     size_t kept = 0;
+    base_hash_table_reserve(&index, dataset->count);
     for (size_t i = 0; i < dataset->count; i++) {
         struct admin_pair pair = dataset->pairs[i];
-        size_t slot = base_hash(pair.key) & (slot_count - 1);
-        while (slots[slot] != 0 && !base_bytes_equal(dataset->pairs[slots[slot] - 1].key, pair.key))
-            slot = (slot + 1) & (slot_count - 1);
-        if (slots[slot] == 0) {
+        struct admin_pair *first = pair_find(dataset, &index, pair.key);
+        if (first == NULL) {
+            base_hash_table_add(&index, base_hash(pair.key), base_hash_number(kept));
             dataset->pairs[kept++] = pair;
-            slots[slot] = (uint32_t)kept;
         } else {
-            dataset->pairs[slots[slot] - 1].value = pair.value;
+            first->value = pair.value;
         }
     }
-    base_free(system, slots, slot_count * sizeof(*slots));
+    base_hash_table_fini(&index);
     dataset->count = kept;
     dataset->bytes = 0;
     for (size_t i = 0; i < kept; i++)
@@ -319,26 +328,18 @@ const char *admin_dataset_parse(uint8_t *text, size_t size, bool verbatim,
 /* Reads a whole stream into memory from malloc. Returns NULL and sets errno if that fails. */
 static uint8_t *stream_read(FILE *in, size_t *ret_size)
 {
-    size_t size = 0, capacity = 1 << 20;
-    uint8_t *text = malloc(capacity);
-    while (text != NULL) {
-        size_t got = fread(text + size, 1, capacity - size, in);
+    struct base_builder text = base_builder_empty(base_allocator_system());
+    size_t size = 0, got;
+    do {
+        got = fread(base_builder_resize(&text, size + READ_SIZE) + size, 1, READ_SIZE, in);
         size += got;
-        if (got == 0)
-            break;
-        if (size == capacity) {
-            uint8_t *larger = realloc(text, capacity *= 2);
-            if (larger == NULL)
-                free(text);
-            text = larger;
-        }
-    }
-    if (text != NULL && ferror(in)) {
-        free(text);
+    } while (got > 0);
+    if (ferror(in)) {
+        base_builder_fini(&text);
         return NULL;
     }
     *ret_size = size;
-    return text;
+    return text.data;
 }
 
 /* Says where the file could have been read in another way. */

@@ -17,7 +17,7 @@ torc_planted_bugs_test(
         "empty": "s/key.size == 0/false/",
         "end": "s/(stop == NULL ? end : stop) - at/(stop == NULL ? end + 1 : stop) - at/",
         "length": "s/(colon + 2 - first.data)/(colon - first.data)/",
-        "twice": "s/slots\\[slot\\] = (uint32_t)kept;//",
+        "twice": "s/base_hash_table_add(.*;//",
     },
     core = "//devcluster/data:dataset.c",
     corpus = ":dataset_corpus",

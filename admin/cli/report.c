@@ -158,6 +158,15 @@ int admin_refuse(const char *format, ...)
 
 /* ---- Numbers and time ---- */
 
+void admin_text_add(char *text, size_t text_size, const char *format, ...)
+{
+    size_t used = strlen(text);
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(text + used, text_size - used, format, arguments);
+    va_end(arguments);
+}
+
 const char *admin_count(uint64_t count, char buffer[ADMIN_NUMBER_SIZE])
 {
     char digits[24];
@@ -201,6 +210,16 @@ const char *admin_duration(uint64_t ms, char buffer[ADMIN_NUMBER_SIZE])
         snprintf(buffer, ADMIN_NUMBER_SIZE, "%" PRIu64 " s", seconds);
     else
         snprintf(buffer, ADMIN_NUMBER_SIZE, "%" PRIu64 ".%" PRIu64 " s", seconds, ms % 1000 / 100);
+    return buffer;
+}
+
+const char *admin_date(uint64_t unix_ms, const char *unknown, char buffer[ADMIN_NUMBER_SIZE])
+{
+    time_t seconds = (time_t)(unix_ms / 1000);
+    struct tm utc;
+    if (unix_ms == 0 || gmtime_r(&seconds, &utc) == NULL ||
+        strftime(buffer, ADMIN_NUMBER_SIZE, "%Y-%m-%dT%H:%M:%SZ", &utc) == 0)
+        return unknown;
     return buffer;
 }
 

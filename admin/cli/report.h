@@ -42,6 +42,10 @@ enum { ADMIN_SAID_SIZE = 4096 };
  * first call. */
 const char *admin_said(void);
 
+/* Appends to the string in a buffer of `text_size` bytes. What does not fit is cut off. */
+void admin_text_add(char *text, size_t text_size, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+
 enum { ADMIN_NUMBER_SIZE = 32 };
 
 /* Writes 1234567 as "1,234,567" into buffer, and returns buffer. */
@@ -50,6 +54,8 @@ const char *admin_count(uint64_t count, char buffer[ADMIN_NUMBER_SIZE]);
 const char *admin_bytes(uint64_t bytes, char buffer[ADMIN_NUMBER_SIZE]);
 /* Writes 95000 as "1 min 35 s", and 1500 as "1.5 s". */
 const char *admin_duration(uint64_t ms, char buffer[ADMIN_NUMBER_SIZE]);
+/* Writes a Unix time as "2026-01-02T03:04:05Z". Returns `unknown` instead if the time is 0, or no date. */
+const char *admin_date(uint64_t unix_ms, const char *unknown, char buffer[ADMIN_NUMBER_SIZE]);
 
 /* Returns the time of CLOCK_MONOTONIC. */
 uint64_t admin_now_ms(void);

@@ -3,19 +3,16 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
+#include "admin/cli/report.h"
 #include "admin/client/call.h"
 #include "admin/client/status.h"
 
 const char *admin_birth_text(uint64_t made_ms, uint64_t birth, char buffer[ADMIN_BIRTH_TEXT_SIZE])
 {
-    struct tm utc;
-    time_t seconds = (time_t)(made_ms / 1000);
-    char time_text[32] = "at an unknown time";
-    if (made_ms != 0 && gmtime_r(&seconds, &utc) != NULL)
-        strftime(time_text, sizeof(time_text), "%Y-%m-%dT%H:%M:%SZ", &utc);
-    snprintf(buffer, ADMIN_BIRTH_TEXT_SIZE, "made %s, birth %016" PRIx64, time_text, birth);
+    char date[ADMIN_NUMBER_SIZE];
+    snprintf(buffer, ADMIN_BIRTH_TEXT_SIZE, "made %s, birth %016" PRIx64,
+             admin_date(made_ms, "at an unknown time", date), birth);
     return buffer;
 }
 
@@ -77,18 +74,15 @@ static void cluster_text(const struct admin_status *status, const struct admin_b
                          char *text, size_t text_size)
 {
     char born[ADMIN_BIRTH_TEXT_SIZE];
-    size_t used = (size_t)snprintf(text, text_size, "%s (",
-                                   admin_birth_text(birth->made_ms, birth->hash, born));
+    snprintf(text, text_size, "%s (", admin_birth_text(birth->made_ms, birth->hash, born));
     const char *before = "node ";
-    for (size_t i = 0; i < status->count && used < text_size; i++) {
+    for (size_t i = 0; i < status->count; i++) {
         if (!is_of(&status->nodes[i], birth))
             continue;
-        used += (size_t)snprintf(text + used, text_size - used, "%s%u", before,
-                                 admin_status_node_id(&status->nodes[i]));
+        admin_text_add(text, text_size, "%s%u", before, admin_status_node_id(&status->nodes[i]));
         before = ", node ";
     }
-    if (used < text_size)
-        snprintf(text + used, text_size - used, ")");
+    admin_text_add(text, text_size, ")");
 }
 
 bool admin_births_text(const struct admin_status *status, char ret_text[ADMIN_BIRTHS_TEXT_SIZE])

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/cli/report.h"
 #include "cluster/map.h"
 
 enum { ROLE_LEADER = 3 };
@@ -321,19 +322,15 @@ static void troubles_append(const struct admin_status *status, char *buffer, siz
 {
     for (size_t i = 0; i < status->count; i++) {
         const struct admin_status_node *node = &status->nodes[i];
-        size_t used = strlen(buffer);
         if (node->reply == NULL)
-            snprintf(buffer + used, buffer_size - used, "; the node at %s %s", node->address,
-                     node->reason);
+            admin_text_add(buffer, buffer_size, "; the node at %s %s", node->address, node->reason);
         else if (!node->reply->initialised)
-            snprintf(buffer + used, buffer_size - used, "; the node at %s has no map yet",
-                     node->address);
+            admin_text_add(buffer, buffer_size, "; the node at %s has no map yet", node->address);
         for (size_t j = 0; node->reply != NULL && j < node->reply->n_replicas; j++) {
             const Torc__Wire__ReplicaStatus *replica = node->reply->replicas[j];
-            used = strlen(buffer);
             if (replica->trouble[0] != '\0')
-                snprintf(buffer + used, buffer_size - used, "; node %u, group %u: %s",
-                         node->reply->node, replica->group, replica->trouble);
+                admin_text_add(buffer, buffer_size, "; node %u, group %u: %s", node->reply->node,
+                               replica->group, replica->trouble);
         }
     }
 }

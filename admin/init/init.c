@@ -1,7 +1,6 @@
 #include "admin/init/init.h"
 
 #include <errno.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -107,25 +106,23 @@ static void explain_existing(struct admin_caller *caller, const struct admin_map
         admin_map_compare(existing, first->map, differences, sizeof(differences));
         torc__wire__map__free_unpacked(existing, NULL);
     }
-    size_t used = strlen(reason);
-    snprintf(reason + used, reason_size - used,
-             ". No node has changed.\n  It is part of a cluster (%s)%s%s.",
-             admin_birth_text(answers[at].made_ms, answers[at].birth, birth),
-             differences[0] == '\0' ? "" : " that is not the one given: ", differences);
+    admin_text_add(reason, reason_size,
+                   ". No node has changed.\n  It is part of a cluster (%s)%s%s.",
+                   admin_birth_text(answers[at].made_ms, answers[at].birth, birth),
+                   differences[0] == '\0' ? "" : " that is not the one given: ", differences);
     uint32_t lost = 0;
     for (uint32_t i = 0; i < spec->node_count; i++) {
-        used = strlen(reason);
         lost += !answers[i].initialised;
         if (!answers[i].initialised)
-            snprintf(reason + used, reason_size - used,
-                     "\n  node %u at %s has no map: if it belonged to that cluster, its data was "
-                     "lost. " ADMIN_LOST_HELP ".",
-                     spec->nodes[i].id, spec->nodes[i].address);
+            admin_text_add(
+                reason, reason_size,
+                "\n  node %u at %s has no map: if it belonged to that cluster, its data was "
+                "lost. " ADMIN_LOST_HELP ".",
+                spec->nodes[i].id, spec->nodes[i].address);
     }
-    used = strlen(reason);
     if (lost == 0)
-        snprintf(
-            reason + used, reason_size - used,
+        admin_text_add(
+            reason, reason_size,
             "\n  A cluster with data keeps what it was made with. If nothing in it is needed, make "
             "it anew: end its nodes, remove their data directories, `format` them again, and "
             "run `init` with the new storage ids");
@@ -240,17 +237,6 @@ static int nodes_read(const char *text, struct admin_map_spec *spec)
     return 0;
 }
 
-static void warning_add(char *text, size_t text_size, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
-static void warning_add(char *text, size_t text_size, const char *format, ...)
-{
-    size_t used = strlen(text);
-    va_list arguments;
-    va_start(arguments, format);
-    vsnprintf(text + used, text_size - used, format, arguments);
-    va_end(arguments);
-}
-
 /*
  * Warns if a number is missing among the nodes, which are numbered from 1 on. The operator may then
  * want to bring back a node of an existing cluster. While the other nodes of that cluster are down,
@@ -263,11 +249,12 @@ static void left_out_warn(const struct admin_map_spec *spec, char *text, size_t 
         first++;
     if (last == spec->node_count)
         return;
-    warning_add(text, text_size,
-                "warning: node %u is not among the nodes given. If it has data of a cluster with "
-                "this id, there are two clusters now, and this one is empty: stop the nodes given "
-                "here for good before clients write to them\n",
-                first);
+    admin_text_add(
+        text, text_size,
+        "warning: node %u is not among the nodes given. If it has data of a cluster with "
+        "this id, there are two clusters now, and this one is empty: stop the nodes given "
+        "here for good before clients write to them\n",
+        first);
 }
 
 void admin_init_warnings(const struct admin_map_spec *spec, char *ret_text, size_t text_size)
@@ -275,19 +262,20 @@ void admin_init_warnings(const struct admin_map_spec *spec, char *ret_text, size
     ret_text[0] = '\0';
     left_out_warn(spec, ret_text, text_size);
     if (spec->protocols.commit == CLUSTER_COMMIT_THREE_PHASE)
-        warning_add(ret_text, text_size, "warning: " ADMIN_THREE_PHASE_WARNING "\n");
+        admin_text_add(ret_text, text_size, "warning: " ADMIN_THREE_PHASE_WARNING "\n");
     if (spec->replica_count == 1)
-        warning_add(ret_text, text_size,
-                    "warning: each shard has one replica, so the loss of one node loses data");
+        admin_text_add(ret_text, text_size,
+                       "warning: each shard has one replica, so the loss of one node loses data");
     else if (spec->replica_count == 2)
-        warning_add(ret_text, text_size,
-                    "warning: each shard has two replicas and needs both, so it does not serve "
-                    "while one of their nodes is down");
+        admin_text_add(ret_text, text_size,
+                       "warning: each shard has two replicas and needs both, so it does not serve "
+                       "while one of their nodes is down");
     else
         return;
-    warning_add(ret_text, text_size,
-                ". With three nodes or more a shard has three, unless --replicas says otherwise: "
-                "until a client writes, `init` with other options makes the cluster anew\n");
+    admin_text_add(
+        ret_text, text_size,
+        ". With three nodes or more a shard has three, unless --replicas says otherwise: "
+        "until a client writes, `init` with other options makes the cluster anew\n");
 }
 
 /* Makes the cluster, or makes it anew. Returns the exit status. */

@@ -1,11 +1,11 @@
 #include "admin/init/survey.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
 
+#include "admin/cli/report.h"
 #include "admin/client/call.h"
 #include "admin/client/target.h"
 #include "base/version.h"
@@ -180,17 +180,6 @@ static bool node_flaw(const struct admin_map_spec *spec, uint32_t at,
     return true;
 }
 
-static void text_add(char *text, size_t text_size, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
-static void text_add(char *text, size_t text_size, const char *format, ...)
-{
-    size_t used = strlen(text);
-    va_list arguments;
-    va_start(arguments, format);
-    vsnprintf(text + used, text_size - used, format, arguments);
-    va_end(arguments);
-}
-
 enum admin_survey_verdict admin_survey_judge(const struct admin_map_spec *spec,
                                              const struct admin_survey_answer *answers,
                                              char *ret_text, size_t text_size)
@@ -205,16 +194,16 @@ enum admin_survey_verdict admin_survey_judge(const struct admin_map_spec *spec,
         flaw_count += node_flaw(spec, i, answers, line, sizeof(line));
     }
     if (flaw_count == 0 && young_count > 0)
-        text_add(ret_text, text_size, "%u nodes have only just started", young_count);
+        admin_text_add(ret_text, text_size, "%u nodes have only just started", young_count);
     if (flaw_count == 0)
         return young_count > 0 ? ADMIN_SURVEY_YOUNG : ADMIN_SURVEY_FITS;
     if (flaw_count > 1)
-        text_add(ret_text, text_size,
-                 "%u nodes are not as given, and no node was sent the map:", flaw_count);
+        admin_text_add(ret_text, text_size,
+                       "%u nodes are not as given, and no node was sent the map:", flaw_count);
     for (uint32_t i = 0; i < spec->node_count; i++) {
         if (node_flaw(spec, i, answers, line, sizeof(line)))
-            text_add(ret_text, text_size, "%snode %u at %s: %s", flaw_count > 1 ? "\n  " : "",
-                     spec->nodes[i].id, spec->nodes[i].address, line);
+            admin_text_add(ret_text, text_size, "%snode %u at %s: %s", flaw_count > 1 ? "\n  " : "",
+                           spec->nodes[i].id, spec->nodes[i].address, line);
     }
     return flaw_count == silent_count ? ADMIN_SURVEY_SILENT : ADMIN_SURVEY_FLAWED;
 }

@@ -2,7 +2,6 @@
 
 #include <inttypes.h>
 #include <jansson.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -32,17 +31,6 @@ struct admin_upgrade_levels admin_upgrade_levels_of(const Torc__Wire__StatusRepl
     return (struct admin_upgrade_levels){.min = level_of(reply->level_min),
                                          .max = level_of(reply->level_max),
                                          .stored = level_of(reply->level)};
-}
-
-static void text_add(char *text, size_t text_size, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
-static void text_add(char *text, size_t text_size, const char *format, ...)
-{
-    size_t used = strlen(text);
-    va_list arguments;
-    va_start(arguments, format);
-    vsnprintf(text + used, text_size - used, format, arguments);
-    va_end(arguments);
 }
 
 static bool is_left_out(const struct admin_upgrade_options *options, uint32_t node)
@@ -84,25 +72,27 @@ static uint32_t node_judge(const struct admin_status *status, const Torc__Wire__
     const char *line = text[0] == '\0' ? "" : "\n";
     uint32_t from = level_of(status->map->feature_level);
     if (node == NULL || node->reply == NULL) {
-        text_add(text, text_size,
-                 "%snode %u at %s %s: start it, with a torc of this version. If its data is lost, "
-                 "--without %u goes on without it",
-                 line, named->id, named->address, node == NULL ? "does not answer" : node->reason,
-                 named->id);
+        admin_text_add(
+            text, text_size,
+            "%snode %u at %s %s: start it, with a torc of this version. If its data is lost, "
+            "--without %u goes on without it",
+            line, named->id, named->address, node == NULL ? "does not answer" : node->reason,
+            named->id);
         return from;
     }
     if (node->reply->trouble[0] != '\0') {
-        text_add(text, text_size,
-                 "%snode %u at %s takes part in nothing: %s. --without %u goes on without it", line,
-                 named->id, named->address, node->reply->trouble, named->id);
+        admin_text_add(text, text_size,
+                       "%snode %u at %s takes part in nothing: %s. --without %u goes on without it",
+                       line, named->id, named->address, node->reply->trouble, named->id);
         return from;
     }
     struct admin_upgrade_levels levels = admin_upgrade_levels_of(node->reply);
     if (levels.max < highest)
-        text_add(text, text_size,
-                 "%snode %u at %s runs torc %s, which knows feature levels up to %u, and others "
-                 "run level %u: stop it, install the newer torc there, and start it again",
-                 line, named->id, named->address, node->reply->version, levels.max, highest);
+        admin_text_add(
+            text, text_size,
+            "%snode %u at %s runs torc %s, which knows feature levels up to %u, and others "
+            "run level %u: stop it, install the newer torc there, and start it again",
+            line, named->id, named->address, node->reply->version, levels.max, highest);
     return levels.max;
 }
 

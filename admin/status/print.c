@@ -2,7 +2,6 @@
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "admin/status/health.h"
 #include "admin/cli/json.h"
@@ -67,14 +66,11 @@ static void node_print(const struct admin_status_node *node, FILE *out)
 /* Prints how far the background read of the node's files has come. */
 static void scrub_print(const Torc__Wire__StatusReply *reply, FILE *out)
 {
-    char ended[32] = "not yet", left[ADMIN_NUMBER_SIZE];
-    struct tm utc;
+    char ended[ADMIN_NUMBER_SIZE], left[ADMIN_NUMBER_SIZE];
     if (reply == NULL || reply->scrub_interval_ms == 0)
         return;
-    time_t seconds = (time_t)(reply->scrubbed_ms / 1000);
-    if (seconds != 0 && gmtime_r(&seconds, &utc) != NULL)
-        strftime(ended, sizeof(ended), "%Y-%m-%dT%H:%M:%SZ", &utc);
-    fprintf(out, "files of node %u last read in full: %s", reply->node, ended);
+    fprintf(out, "files of node %u last read in full: %s", reply->node,
+            admin_date(reply->scrubbed_ms, "not yet", ended));
     if (reply->scrub_left_bytes > 0)
         fprintf(out, "; %s left to read now", admin_bytes(reply->scrub_left_bytes, left));
     fputc('\n', out);
@@ -83,11 +79,10 @@ static void scrub_print(const Torc__Wire__StatusReply *reply, FILE *out)
 /* Returns " (since 2026-01-02T03:04:05Z)", or "" if the time is unknown. */
 static const char *since_text(uint64_t since_ms, char *buffer, size_t buffer_size)
 {
-    struct tm utc;
-    time_t seconds = (time_t)(since_ms / 1000);
+    char date[ADMIN_NUMBER_SIZE];
     buffer[0] = '\0';
-    if (since_ms != 0 && gmtime_r(&seconds, &utc) != NULL)
-        strftime(buffer, buffer_size, " (since %Y-%m-%dT%H:%M:%SZ)", &utc);
+    if (admin_date(since_ms, NULL, date) != NULL)
+        snprintf(buffer, buffer_size, " (since %s)", date);
     return buffer;
 }
 

@@ -62,6 +62,23 @@ Test(report, numbers_are_readable)
     cr_assert_str_eq(admin_duration(7260000, buffer), "2 h 1 min");
 }
 
+Test(report, dates_are_in_utc)
+{
+    char buffer[ADMIN_NUMBER_SIZE];
+    cr_assert_str_eq(admin_date(UINT64_C(1700000000999), "never", buffer), "2023-11-14T22:13:20Z");
+    cr_assert_str_eq(admin_date(0, "never", buffer), "never");
+}
+
+Test(report, added_text_is_cut_at_the_end_of_its_buffer)
+{
+    char text[8] = "ab";
+    admin_text_add(text, sizeof(text), "%d", 12);
+    cr_assert_str_eq(text, "ab12");
+    admin_text_add(text, sizeof(text), "cdefg");
+    admin_text_add(text, sizeof(text), "h");
+    cr_assert_str_eq(text, "ab12cde");
+}
+
 /* The clock does not go back, and a wait takes at least its time. */
 Test(report, waits_are_at_least_as_long)
 {

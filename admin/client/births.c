@@ -99,7 +99,7 @@ bool admin_births_text(const struct admin_status *status, char ret_text[ADMIN_BI
         ret_text, ADMIN_BIRTHS_TEXT_SIZE,
         "two clusters have the same id: the one shown here, %s, and a younger one, %s. Clients "
         "may have written to the younger one: copy what is needed from it, then stop its "
-        "nodes for good, and start routers again that refuse to serve",
+        "nodes for good, and start routers again that refuse to serve. " ADMIN_BIRTH_HELP,
         older, younger);
     return true;
 }

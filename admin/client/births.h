@@ -20,6 +20,9 @@ struct admin_birth {
     uint64_t hash; /* 0 if unknown. Earlier versions do not report it. */
 };
 
+/* A sentence for each message that shows a birth. */
+#define ADMIN_BIRTH_HELP "A birth is a fingerprint that a cluster gets when it is made"
+
 enum { ADMIN_BIRTHS_TEXT_SIZE = 1024 };
 
 /* Writes "made 2026-01-02T03:04:05Z, birth 0123456789abcdef" into buffer, and returns buffer. */

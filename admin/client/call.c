@@ -207,7 +207,8 @@ static enum torc_status leader_ask(const Torc__Wire__Map *map, struct admin_call
         }
         *ret_repeated |= answer.status == TORC_TIMEOUT || answer.status == TORC_UNKNOWN;
         snprintf(ret_text, ADMIN_PLACE_TEXT_SIZE,
-                 "no leader of the placement group answered within %u s (node %u at %s: %s); the "
+                 "no leader of the placement group (group 0, which keeps the cluster map) answered "
+                 "within %u s (node %u at %s: %s); the "
                  "change may be made yet, and the same command again does no harm",
                  timeout_ms / 1000, node->id, node->address, answer.text);
         named = named == NULL && answer.leader_node != node->id ? node_find(map, answer.leader_node)

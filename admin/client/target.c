@@ -174,7 +174,7 @@ static bool is_better(const struct found_map *found, const struct found_map *bes
     bool older = found->made_ms < best->made_ms;
     const struct found_map *shown = older ? found : best, *other = older ? best : found;
     admin_fail("two clusters have this id: that of the node at %s (%s), which is the older one and "
-               "is meant here, and that of the node at %s (%s)",
+               "is meant here, and that of the node at %s (%s). " ADMIN_BIRTH_HELP,
                shown->address, admin_birth_text(shown->made_ms, shown->birth, births[0]),
                other->address, admin_birth_text(other->made_ms, other->birth, births[1]));
     return older;

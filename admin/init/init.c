@@ -106,10 +106,11 @@ static void explain_existing(struct admin_caller *caller, const struct admin_map
         admin_map_compare(existing, first->map, differences, sizeof(differences));
         torc__wire__map__free_unpacked(existing, NULL);
     }
-    admin_text_add(reason, reason_size,
-                   ". No node has changed.\n  It is part of a cluster (%s)%s%s.",
-                   admin_birth_text(answers[at].made_ms, answers[at].birth, birth),
-                   differences[0] == '\0' ? "" : " that is not the one given: ", differences);
+    admin_text_add(
+        reason, reason_size,
+        ". No node has changed.\n  It is part of a cluster (%s)%s%s.\n  " ADMIN_BIRTH_HELP ".",
+        admin_birth_text(answers[at].made_ms, answers[at].birth, birth),
+        differences[0] == '\0' ? "" : " that is not the one given: ", differences);
     uint32_t lost = 0;
     for (uint32_t i = 0; i < spec->node_count; i++) {
         lost += !answers[i].initialised;
@@ -336,9 +337,12 @@ int admin_init_main(int argc, char **argv)
     static const struct admin_usage usage = {
         "torc-admin init --cluster HEX --nodes ID=ADDRESS=STORAGE,... [OPTIONS]",
         "Makes a new, empty cluster of formatted nodes: checks that each node is as given, then\n"
-        "sends all of them the first map. When something is wrong, it says all that is, and no\n"
-        "node has changed. The same command again changes nothing. With another map it makes the\n"
-        "cluster anew, as long as no client has ever written to it.\n"
+        "sends all of them the first map. That map lists the nodes, the shards with their "
+        "replicas,\n"
+        "and the vnodes of each shard. When something is wrong, it says all that is, and no node "
+        "has\n"
+        "changed. The same command again changes nothing. With another map it makes the cluster\n"
+        "anew, as long as no client has ever written to it.\n"
         "It brings no data back: do not run it for a node that lost its data directory.\n",
         "  torc-admin init --cluster 00112233445566778899aabbccddeeff --shards 3 \\\n"
         "      --nodes 1=tcp://10.0.0.1:7380=6d1f...,2=tcp://10.0.0.2:7380=90ab...,"

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "admin/cli/agree.h"
+#include "admin/client/births.h"
 #include "admin/client/call.h"
 #include "admin/init/compare.h"
 #include "admin/cli/report.h"
@@ -274,7 +275,7 @@ static bool is_agreed(const struct renewal *renewal)
     admin_map_free(given);
     fprintf(stderr,
             "These nodes are a cluster already (birth %016" PRIx64 "), and no client ever wrote to "
-            "it.\nIt is not the one given: %s.\n",
+            "it.\nIt is not the one given: %s.\n" ADMIN_BIRTH_HELP ".\n",
             renewal->birth, differences[0] == '\0' ? "it was being replaced" : differences);
     if (renewal->options->agreed)
         return true;

@@ -214,7 +214,8 @@ int admin_leader_transfer_main(int argc, char **argv)
 {
     static const struct admin_usage usage = {
         "torc-admin leader transfer GROUP NODE [OPTIONS]",
-        "Lets NODE lead GROUP, until the next election.\n" LEADER_HELP,
+        "Lets NODE lead GROUP, until the next election. GROUP is the number of a shard, or 0 for\n"
+        "the group that keeps the cluster map.\n" LEADER_HELP,
         "  torc-admin leader transfer 3 2\n", 2, 2};
     return run(&usage, argc, argv);
 }

@@ -152,7 +152,7 @@ int admin_key_main(int argc, char **argv)
     };
     static const struct admin_usage usage = {
         "torc-admin key NAME [--nodes ADDRESSES | --dir DIR] [--json]",
-        "Shows where a key lives (token, vnode, group, leader, replicas) and its value's size,\n"
+        "Shows where a key lives (token, vnode, shard, leader, replicas) and its value's size,\n"
         "version and expiry, read from the leader.\n"
         "\n"
         "Fields of --json:\n"
@@ -245,7 +245,7 @@ int admin_ring_main(int argc, char **argv)
     };
     static const struct admin_usage usage = {
         "torc-admin ring show [--nodes ADDRESSES | --dir DIR] [--json]",
-        "Shows how many vnodes each group owns, its share, its nodes, and the map's version.\n"
+        "Shows how many vnodes each shard owns, its share, its nodes, and the map's version.\n"
         "\n"
         "Fields of --json:\n"
         "  map_version, vnodes  version of the cluster map; how many vnodes there are\n"

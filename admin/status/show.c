@@ -39,6 +39,7 @@ int admin_status_main(int argc, char **argv)
         "what is chosen and applied, how far a replica is behind the leader, and what keeps one\n"
         "from voting or serving. The epoch is the version of the map, with the ring, that a node\n"
         "has. The last lines say whether the cluster is healthy, what is wrong and what to do.\n"
+        "Group N is the replicas of shard N. Group 0 has no keys: it keeps the cluster map.\n"
         "\n"
         "Exit status:\n"
         "  0  every group has a leader that serves; with --check: and nothing is wrong\n"

@@ -4,25 +4,25 @@
 #include <string.h>
 
 #include "admin/backup/commands.h"
-#include "devcluster/dev.h"
-#include "admin/rebalance/explain.h"
-#include "admin/init/init.h"
-#include "admin/status/inspect.h"
 #include "admin/cli/json.h"
+#include "admin/cli/options.h"
+#include "admin/cli/report.h"
+#include "admin/init/init.h"
+#include "admin/nodes/commands.h"
+#include "admin/rebalance/explain.h"
 #include "admin/rebalance/move_compare.h"
 #include "admin/rebalance/move_list.h"
-#include "admin/nodes/commands.h"
-#include "admin/cli/options.h"
 #include "admin/rebalance/rebalance.h"
-#include "admin/cli/report.h"
 #include "admin/rebalance/ring_plan.h"
 #include "admin/settings/commands.h"
+#include "admin/settings/upgrade.h"
 #include "admin/shards/shard.h"
+#include "admin/status/inspect.h"
 #include "admin/status/show.h"
 #include "admin/txn/commands.h"
-#include "admin/settings/upgrade.h"
 #include "admin/verify/verify.h"
 #include "base/program.h"
+#include "devcluster/dev.h"
 
 static int dev_admin_main(int argc, char **argv);
 

@@ -8,12 +8,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "admin/client/dev_file.h"
-#include "devcluster/ready.h"
 #include "admin/cli/options.h"
 #include "admin/cli/report.h"
-#include "devcluster/supervisor.h"
+#include "admin/client/dev_file.h"
+#include "devcluster/ready.h"
 #include "devcluster/run_file.h"
+#include "devcluster/supervisor.h"
 
 enum {
     /* Time to stop the router, then the shards, and to answer. */

@@ -3,13 +3,13 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "admin/init/init.h"
-#include "devcluster/ping.h"
 #include "admin/cli/report.h"
 #include "admin/client/status.h"
 #include "admin/client/target.h"
+#include "admin/init/init.h"
 #include "admin/settings/upgrade.h"
 #include "base/assert.h"
+#include "devcluster/ping.h"
 #include "devcluster/run_file.h"
 
 enum {

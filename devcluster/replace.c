@@ -7,14 +7,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/cli/report.h"
+#include "admin/client/view.h"
+#include "admin/nodes/commands.h"
 #include "devcluster/dev.h"
 #include "devcluster/ready.h"
-#include "devcluster/start.h"
-#include "admin/nodes/commands.h"
-#include "admin/client/view.h"
-#include "admin/cli/report.h"
-#include "devcluster/supervisor.h"
 #include "devcluster/run_file.h"
+#include "devcluster/start.h"
+#include "devcluster/supervisor.h"
 
 enum { ASK_MS = ADMIN_STOP_MS_MAX + 10000, READY_MS = 60000, OPEN_DIRS_MAX = 8 };
 

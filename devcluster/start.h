@@ -6,9 +6,9 @@
 #ifndef TORC_DEVCLUSTER_START_H
 #define TORC_DEVCLUSTER_START_H
 
-#include "admin/init/binaries.h"
-#include "admin/client/dev_file.h"
 #include "admin/cli/options.h"
+#include "admin/client/dev_file.h"
+#include "admin/init/binaries.h"
 
 /*
  * Gives each --set value to those programs that know the setting. Returns 0. Returns 2 after it has

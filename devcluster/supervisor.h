@@ -15,8 +15,8 @@
 #include <stdio.h>
 #include <sys/types.h>
 
-#include "devcluster/run_file.h"
 #include "admin/cli/options.h"
+#include "devcluster/run_file.h"
 
 enum { ADMIN_STOP_MS_MAX = 10000, ADMIN_CONTROL_TEXT_SIZE = 512 };
 

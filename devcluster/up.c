@@ -7,18 +7,18 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "admin/cli/report.h"
+#include "admin/client/target.h"
+#include "admin/init/map.h"
 #include "devcluster/data/dataset.h"
-#include "devcluster/dev.h"
-#include "devcluster/ready.h"
-#include "devcluster/start.h"
 #include "devcluster/data/digest.h"
 #include "devcluster/data/load.h"
-#include "admin/init/map.h"
-#include "admin/cli/report.h"
-#include "devcluster/supervisor.h"
-#include "admin/client/target.h"
-#include "ring/token.h"
+#include "devcluster/dev.h"
+#include "devcluster/ready.h"
 #include "devcluster/run_file.h"
+#include "devcluster/start.h"
+#include "devcluster/supervisor.h"
+#include "ring/token.h"
 
 enum {
     READY_MS_MAX = 50000,

@@ -4,12 +4,12 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "admin/cli/agree.h"
 #include "admin/backup/commands.h"
 #include "admin/backup/writer.h"
+#include "admin/cli/agree.h"
 #include "admin/cli/json.h"
-#include "admin/client/view.h"
 #include "admin/cli/report.h"
+#include "admin/client/view.h"
 #include "admin/settings/commands.h"
 #include "base/key.h"
 

@@ -7,9 +7,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cluster/map.h"
 #include "admin/cli/report.h"
 #include "base/assert.h"
+#include "cluster/map.h"
 
 enum { DEV_FILE_VERSION = 1 };
 

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "admin/client/dev_file.h"
 #include "admin/cli/report.h"
 #include "admin/client/births.h"
+#include "admin/client/dev_file.h"
 #include "base/assert.h"
 #include "cluster/addresses.h"
 #include "cluster/codec.h"

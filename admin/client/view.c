@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "admin/client/look.h"
 #include "admin/cli/report.h"
+#include "admin/client/look.h"
 #include "cluster/codec.h"
 
 static void take_status(struct admin_view *view)

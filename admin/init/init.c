@@ -7,16 +7,16 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "admin/init/compare.h"
-#include "admin/init/binaries.h"
 #include "admin/cli/limit_options.h"
 #include "admin/cli/options.h"
-#include "admin/init/renew.h"
 #include "admin/cli/report.h"
-#include "admin/init/survey.h"
-#include "admin/client/target.h"
-#include "base/assert.h"
 #include "admin/client/births.h"
+#include "admin/client/target.h"
+#include "admin/init/binaries.h"
+#include "admin/init/compare.h"
+#include "admin/init/renew.h"
+#include "admin/init/survey.h"
+#include "base/assert.h"
 
 enum {
     TRY_MS = 2000,

@@ -8,11 +8,11 @@
 #include <unistd.h>
 
 #include "admin/cli/agree.h"
+#include "admin/cli/report.h"
 #include "admin/client/births.h"
 #include "admin/client/call.h"
-#include "admin/init/compare.h"
-#include "admin/cli/report.h"
 #include "admin/client/target.h"
+#include "admin/init/compare.h"
 #include "base/assert.h"
 #include "wire/torc.pb-c.h"
 

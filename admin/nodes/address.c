@@ -4,8 +4,8 @@
  */
 #include <string.h>
 
-#include "admin/nodes/order.h"
 #include "admin/cli/report.h"
+#include "admin/nodes/order.h"
 #include "cluster/addresses.h"
 
 enum { ASK_MS = 1000, ASK_TRIES = 3, STORE_MS = 15000, PAUSE_MS = 100 };

@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "admin/cli/agree.h"
+#include "admin/cli/report.h"
 #include "admin/nodes/commands.h"
 #include "admin/nodes/order.h"
-#include "admin/cli/report.h"
 
 enum { ASK_TRIES = 3 }; /* The operator may have started the node a moment ago. */
 

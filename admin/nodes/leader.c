@@ -3,9 +3,9 @@
  * present leaders directly, and look whether the wanted ones have taken over.
  */
 #include "admin/cli/json.h"
-#include "admin/nodes/commands.h"
-#include "admin/client/view.h"
 #include "admin/cli/report.h"
+#include "admin/client/view.h"
+#include "admin/nodes/commands.h"
 
 enum { TRANSFER_MS_MAX = 15000, LOOK_INTERVAL_MS = 200 };
 

@@ -3,9 +3,9 @@
  * placement group then orders successors for its replicas.
  */
 #include "admin/cli/agree.h"
+#include "admin/cli/report.h"
 #include "admin/nodes/commands.h"
 #include "admin/nodes/order.h"
-#include "admin/cli/report.h"
 
 static int set_state(struct admin_order *order, uint32_t node, enum cluster_node_state state)
 {

@@ -4,9 +4,9 @@
 #include <inttypes.h>
 
 #include "admin/cli/json.h"
-#include "admin/nodes/commands.h"
-#include "admin/client/view.h"
 #include "admin/cli/report.h"
+#include "admin/client/view.h"
+#include "admin/nodes/commands.h"
 
 struct node_load {
     uint32_t replicas, leaders;

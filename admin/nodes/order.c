@@ -5,8 +5,8 @@
 
 #include "admin/cli/agree.h"
 #include "admin/cli/json.h"
-#include "admin/status/rebuilds.h"
 #include "admin/cli/report.h"
+#include "admin/status/rebuilds.h"
 
 enum {
     PATIENCE_S_DEFAULT = 30,

@@ -2,10 +2,10 @@
  * The command `replica replace`.
  */
 #include "admin/cli/agree.h"
+#include "admin/cli/report.h"
 #include "admin/nodes/commands.h"
 #include "admin/nodes/order.h"
 #include "admin/nodes/remaining.h"
-#include "admin/cli/report.h"
 
 static int replace(struct admin_order *order)
 {

@@ -4,10 +4,10 @@
 #include <string.h>
 
 #include "admin/cli/json.h"
-#include "admin/client/look.h"
-#include "admin/rebalance/move_list.h"
-#include "admin/client/read.h"
 #include "admin/cli/report.h"
+#include "admin/client/look.h"
+#include "admin/client/read.h"
+#include "admin/rebalance/move_list.h"
 #include "base/log.h"
 #include "ring/token.h"
 

@@ -5,11 +5,11 @@
 #include <time.h>
 
 #include "admin/cli/json.h"
-#include "admin/client/look.h"
-#include "admin/rebalance/moves.h"
 #include "admin/cli/options.h"
-#include "admin/client/read.h"
 #include "admin/cli/report.h"
+#include "admin/client/look.h"
+#include "admin/client/read.h"
+#include "admin/rebalance/moves.h"
 #include "base/log.h"
 #include "ring/token.h"
 

@@ -4,11 +4,11 @@
 #include <time.h>
 
 #include "admin/cli/json.h"
-#include "admin/client/look.h"
 #include "admin/cli/options.h"
+#include "admin/cli/report.h"
+#include "admin/client/look.h"
 #include "admin/rebalance/pace.h"
 #include "admin/rebalance/past_moves.h"
-#include "admin/cli/report.h"
 
 /* ---- For people ---- */
 

@@ -1,8 +1,8 @@
 #include <inttypes.h>
 #include <jansson.h>
 
-#include "admin/rebalance/plan.h"
 #include "admin/cli/report.h"
+#include "admin/rebalance/plan.h"
 
 /* ---- For people ---- */
 

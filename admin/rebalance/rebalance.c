@@ -6,10 +6,10 @@
 
 #include "admin/cli/agree.h"
 #include "admin/cli/json.h"
-#include "admin/client/look.h"
-#include "admin/rebalance/past_moves.h"
-#include "admin/client/read.h"
 #include "admin/cli/report.h"
+#include "admin/client/look.h"
+#include "admin/client/read.h"
+#include "admin/rebalance/past_moves.h"
 #include "admin/rebalance/ring_plan.h"
 #include "admin/rebalance/watch.h"
 #include "base/assert.h"

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 
 #include "admin/cli/json.h"
+#include "admin/cli/report.h"
 #include "admin/client/look.h"
 #include "admin/rebalance/pace.h"
-#include "admin/cli/report.h"
 #include "base/assert.h"
 
 enum { LOAD_LOOK_MS = 500, BUSY_ENTRIES = 25 };

@@ -6,8 +6,8 @@
 #define TORC_ADMIN_REBALANCE_RING_PLAN_H
 
 #include "admin/cli/options.h"
-#include "admin/rebalance/plan.h"
 #include "admin/client/status.h"
+#include "admin/rebalance/plan.h"
 
 #define ADMIN_WEIGHT_OPTION(texts)                                                                 \
     {                                                                                              \

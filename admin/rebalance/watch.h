@@ -8,8 +8,8 @@
 
 #include <stdio.h>
 
-#include "admin/rebalance/pace.h"
 #include "admin/client/target.h"
+#include "admin/rebalance/pace.h"
 
 /* Exit status of commands that watch, if a signal ended them before the moves were done. */
 enum { ADMIN_EXIT_MOVING = 3 };

@@ -3,9 +3,9 @@
 #include <stdio.h>
 
 #include "admin/cli/json.h"
-#include "admin/client/look.h"
 #include "admin/cli/protocols.h"
 #include "admin/cli/report.h"
+#include "admin/client/look.h"
 #include "admin/client/size.h"
 
 /* Returns the id of the node that leads the shard and serves, or 0 if there is none. */

@@ -4,10 +4,10 @@
 #include <string.h>
 
 #include "admin/cli/agree.h"
-#include "admin/client/call.h"
 #include "admin/cli/json.h"
-#include "admin/client/look.h"
 #include "admin/cli/report.h"
+#include "admin/client/call.h"
+#include "admin/client/look.h"
 #include "admin/shards/shard.h"
 
 enum {

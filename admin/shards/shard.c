@@ -6,11 +6,11 @@
 #include <sys/random.h>
 
 #include "admin/cli/agree.h"
-#include "admin/client/call.h"
 #include "admin/cli/json.h"
-#include "admin/client/look.h"
 #include "admin/cli/protocols.h"
 #include "admin/cli/report.h"
+#include "admin/client/call.h"
+#include "admin/client/look.h"
 #include "admin/shards/shard_nodes.h"
 #include "base/assert.h"
 #include "cluster/map.h"

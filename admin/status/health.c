@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "admin/status/rebuilds.h"
 #include "admin/cli/report.h"
 #include "admin/client/target.h"
+#include "admin/status/rebuilds.h"
 #include "cluster/map.h"
 
 enum {

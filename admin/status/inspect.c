@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "admin/cli/json.h"
-#include "admin/client/read.h"
 #include "admin/cli/report.h"
+#include "admin/client/read.h"
 #include "admin/client/status.h"
 #include "admin/client/target.h"
 #include "base/assert.h"

@@ -3,11 +3,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "admin/status/health.h"
 #include "admin/cli/json.h"
 #include "admin/cli/protocols.h"
-#include "admin/status/rebuilds.h"
 #include "admin/cli/report.h"
+#include "admin/status/health.h"
+#include "admin/status/rebuilds.h"
 #include "admin/status/show.h"
 #include "cluster/map.h"
 

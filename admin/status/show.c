@@ -2,8 +2,8 @@
 
 #include <unistd.h>
 
-#include "admin/status/health.h"
 #include "admin/cli/report.h"
+#include "admin/status/health.h"
 
 enum { WATCH_MS = 1000 };
 

@@ -5,9 +5,9 @@
 #include <strings.h>
 
 #include "admin/cli/json.h"
+#include "admin/cli/report.h"
 #include "admin/client/look.h"
 #include "admin/client/read.h"
-#include "admin/cli/report.h"
 #include "admin/txn/commands.h"
 #include "admin/txn/table.h"
 #include "base/assert.h"

@@ -4,8 +4,8 @@
 #include <string.h>
 #include <sys/random.h>
 
-#include "admin/client/call.h"
 #include "admin/cli/report.h"
+#include "admin/client/call.h"
 #include "base/assert.h"
 
 enum {

@@ -5,12 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "admin/status/health.h"
 #include "admin/cli/json.h"
-#include "admin/client/look.h"
 #include "admin/cli/options.h"
-#include "admin/client/read.h"
 #include "admin/cli/report.h"
+#include "admin/client/look.h"
+#include "admin/client/read.h"
+#include "admin/status/health.h"
 #include "admin/verify/rows.h"
 #include "base/assert.h"
 #include "ring/token.h"

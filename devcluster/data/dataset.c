@@ -9,14 +9,14 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "base/builder.h"
-#include "devcluster/data/encoding.h"
 #include "admin/cli/report.h"
-#include "devcluster/data/tsv.h"
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/builder.h"
 #include "base/hash.h"
 #include "base/hash_table.h"
+#include "devcluster/data/encoding.h"
+#include "devcluster/data/tsv.h"
 
 static const char words_path[] = "/usr/share/dict/words";
 static const char manuals_path[] = "/usr/share/man";

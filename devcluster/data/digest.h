@@ -17,8 +17,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "devcluster/data/dataset.h"
 #include "base/bytes.h"
+#include "devcluster/data/dataset.h"
 
 enum admin_digest_state { ADMIN_DIGEST_NONE, ADMIN_DIGEST_LOADING, ADMIN_DIGEST_LOADED };
 

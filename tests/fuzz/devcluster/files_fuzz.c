@@ -9,9 +9,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "devcluster/run_file.h"
-#include "devcluster/data/digest.h"
 #include "base/assert.h"
+#include "devcluster/data/digest.h"
+#include "devcluster/run_file.h"
 #include "tests/lib/scratch.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

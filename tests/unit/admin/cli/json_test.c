@@ -4,16 +4,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/cli/report.h"
 #include "admin/rebalance/explain.h"
-#include "admin/status/inspect.h"
 #include "admin/rebalance/move_compare.h"
 #include "admin/rebalance/move_list.h"
 #include "admin/rebalance/rebalance.h"
-#include "admin/cli/report.h"
 #include "admin/rebalance/ring_plan.h"
-#include "admin/shards/shard.h"
-#include "admin/status/show.h"
 #include "admin/settings/upgrade.h"
+#include "admin/shards/shard.h"
+#include "admin/status/inspect.h"
+#include "admin/status/show.h"
 #include "admin/verify/verify.h"
 #include "tests/unit/admin/mock.h"
 

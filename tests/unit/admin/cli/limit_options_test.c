@@ -3,8 +3,8 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include "admin/init/map.h"
 #include "admin/cli/report.h"
+#include "admin/init/map.h"
 
 enum { MIB = 1 << 20 };
 

@@ -3,8 +3,8 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include "admin/status/health.h"
 #include "admin/client/status.h"
+#include "admin/status/health.h"
 
 enum { NODES = 3 };
 

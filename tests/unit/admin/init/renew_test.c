@@ -10,9 +10,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "admin/init/init.h"
 #include "admin/cli/report.h"
 #include "admin/client/target.h"
+#include "admin/init/init.h"
 #include "base/log.h"
 #include "base/settings.h"
 #include "base/version.h"

@@ -6,7 +6,7 @@
  * - Stanzas: blocks of lines, separated by blank lines. The key is the text after ": " on the first
  *   line, and the value is the whole block. `apt-cache dumpavail` prints this form.
  *
- * If a key occurs several times, its last value counts. admin/README.md has the rules for comments,
+ * If a key occurs several times, its last value counts. devcluster/README.md has the rules for comments,
  * titles and quotes. They do not apply to a file that is read `verbatim`.
  */
 #ifndef TORC_DEVCLUSTER_DATA_DATASET_H

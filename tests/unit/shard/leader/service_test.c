@@ -30,6 +30,7 @@ struct bench {
     struct rig rig;
     struct shard_service *service;
     struct cluster_birth birth;
+    struct cluster_map map; /* Empty, as on a node that has none yet. */
     uint32_t vnodes[1 << VNODE_BITS];
     uint64_t number, sequence;
     uint8_t *message;
@@ -57,7 +58,6 @@ static void run(struct rig *rig)
 static void bench_init(struct bench *bench, size_t pool_size, size_t entry_bytes_max,
                        uint32_t lease_ms)
 {
-    static const struct cluster_map no_map;
     memset(bench, 0, sizeof(*bench));
     rig_init(&bench->rig, pool_size, lease_ms);
     bench->birth = (struct cluster_birth){.vnode_bits = VNODE_BITS,
@@ -78,7 +78,7 @@ static void bench_init(struct bench *bench, size_t pool_size, size_t entry_bytes
                                                                     : CONSENSUS_READ_QUORUM,
                                           .entries_max = 1,
                                           .entry_bytes_max = entry_bytes_max,
-                                          .map = &no_map};
+                                          .map = &bench->map};
     cr_assert_eq(shard_service_new(&config, &bench->birth, bench->rig.kv, &bench->rig.pool,
                                    bench->rig.allocator, &bench->service),
                  TORC_OK);
@@ -241,6 +241,35 @@ Test(service, too_many_reads_are_busy)
             cr_assert_eq(status_of(bench, first + i), WIRE_DONE);
         cr_assert_eq(status_of(bench, first + READ_BATCHES_MAX), WIRE_BUSY);
     }
+    bench_end(bench);
+}
+
+/* A leader runs no operation of the table below its feature level, since other replicas may not know
+ * it. BUSY has the sender try again: its map is newer, and the leader will soon have that too. */
+Test(service, an_operation_waits_for_its_feature_level)
+{
+    struct bench *bench = bench_begin();
+    unsigned refused = 0;
+    for (int type = 1; type <= UINT8_MAX; type++) {
+        const struct wire_op_info *info = wire_op_info((enum wire_op_type)type);
+        if (info == NULL || info->kind != WIRE_KIND_KEY || info->level == 1)
+            continue;
+        struct wire_op op = {.type = (enum wire_op_type)type, .key = base_bytes_text("a")};
+        bench->map.feature_level = info->level - 1;
+        uint64_t early = add(bench, op);
+        send(bench);
+        rig_run(&bench->rig, 20);
+        if (status_of(bench, early) == WIRE_REFUSED) /* The operation needs more than a key. */
+            continue;
+        cr_assert_eq(status_of(bench, early), WIRE_BUSY, "%s", info->name);
+        refused++;
+        bench->map.feature_level = info->level;
+        uint64_t in_time = add(bench, op);
+        send(bench);
+        rig_run(&bench->rig, 20);
+        cr_assert_eq(status_of(bench, in_time), WIRE_DONE, "%s", info->name);
+    }
+    cr_assert_gt(refused, 0);
     bench_end(bench);
 }
 

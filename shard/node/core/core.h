@@ -178,9 +178,6 @@ void node_note_incarnation(struct node_core *node, const struct wire_envelope *e
 /* Queues a message to the node `to`, or to the route if `to` is 0. */
 void node_send(struct node_core *node, uint32_t to, uint64_t route, enum wire_type type,
                const ProtobufCMessage *body, struct base_bytes payload);
-/* The same with a body that is packed already. */
-void node_send_packed(struct node_core *node, uint32_t to, uint64_t route, enum wire_type type,
-                      struct base_bytes body, struct base_bytes payload);
 /* Returns the outbox in which groups collect their messages to a peer. NULL: there is no such peer. */
 struct shard_codec_outbox *node_outbox(struct node_core *node, uint32_t peer_id);
 /* Adds the pulse to the next message of consensus to the peer, with this node's times of then. */
@@ -301,7 +298,7 @@ void node_take_brought_map(struct node_core *node, const struct wire_envelope *e
 void node_map_turn(struct node_core *node, bool members_change);
 
 /* setup.c */
-/* Reads the stored map, and begins the greeting. The caller sets the callbacks of `turn`. */
+/* Reads the stored map, and begins the greeting. node_groups_new sets the callbacks of `turn`. */
 void node_core_init(struct node_core *node, const struct shard_node_config *config,
                     struct store_kv *kv, struct base_pool *pool,
                     const struct base_allocator *allocator, uint64_t now_ms, uint64_t wall_ms);

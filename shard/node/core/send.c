@@ -62,13 +62,6 @@ static void end_message(struct node_core *node, uint8_t *at, uint32_t to, uint64
     sends->size += is_large ? 0 : size;
 }
 
-void node_send_packed(struct node_core *node, uint32_t to, uint64_t route, enum wire_type type,
-                      struct base_bytes body, struct base_bytes payload)
-{
-    uint8_t *at = begin_message(node, to, WIRE_ENVELOPE_SIZE + body.size + payload.size);
-    end_message(node, at, to, route, type, body, payload);
-}
-
 void node_send(struct node_core *node, uint32_t to, uint64_t route, enum wire_type type,
                const ProtobufCMessage *body, struct base_bytes payload)
 {

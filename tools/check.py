@@ -168,8 +168,8 @@ def rule_dead_files(tree: Tree) -> Iterator[str]:
 
 def rule_cycles(tree: Tree) -> Iterator[str]:
     """Folders of the product form no cycle, and neither do the files of the node or of the router's transactions."""
-    sources = {path: text for path, text in tree.items() if is_c(path) or path.endswith(".def")}
-    return cycles.findings({path: text for path, text in sources.items() if not path.startswith("tests/")}, code_only)
+    sources = {path: text for path, text in tree.items() if is_c(path) and not path.startswith("tests/")}
+    return cycles.findings(sources, code_only)
 
 
 def rule_machine_paths(tree: Tree) -> Iterator[str]:

@@ -3,6 +3,7 @@
 A file depends on the headers that it includes, and on the files that define the functions that it
 names. Bazel refuses a cycle between libraries. But it sees neither folders inside one library, nor a
 call of a function whose declaration is in a lower header. So this module reads the sources.
+It leaves out the tables in .def files: each layer expands only the columns that it may use.
 """
 
 import os

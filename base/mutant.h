@@ -71,7 +71,7 @@
     X(ABSENT_BUT_STORED, "a key that has expired but is still stored counts as present")           \
     X(TTL_LOST, "every fifth PUT stores its value without the time to live")                       \
     X(EXPIRING_PUT_SKIPPED, "every fifth PUT with a time to live is not done")                     \
-    X(VALUE_OF_EXPIRING_WRONG, "every fifth PUT that finds an expiring key keeps its value")       \
+    X(VALUE_OF_EXPIRING_WRONG, "every fifth PUT to a key that expires keeps the old value")        \
     X(TTL_TOO_LONG, "keys live twice as long as their time to live")                               \
     X(FASTEST_CLOCK, "a group follows the fastest clock of its nodes instead of the median")       \
     X(SLOWER_OF_TWO_CLOCKS, "a node that hears only two clocks follows the slower one")            \

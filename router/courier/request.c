@@ -465,8 +465,11 @@ static bool fits_level(const struct router_courier *courier, const struct router
 
 static void refuse_for_level(struct router_courier *courier, struct router_request *request)
 {
+    struct wire_request ops = whole_ops(request);
     struct router_outcome outcome = {
         .type = ROUTER_REFUSED, .status = TORC_UNSUPPORTED, .reason = ROUTER_NEEDS_UPGRADE};
+    if (!wire_request_fits_level(&ops, CLUSTER_LEVEL_DATABASES))
+        outcome.reason = "this needs a higher feature level: run `torc-admin upgrade`";
     courier->counters.refused++;
     request->state = ROUTER_REQUEST_UNROUTED;
     router_request_list_append(&courier->unrouted, request);

@@ -346,7 +346,7 @@ static void pass_over_postponed(struct move_mover *mover)
 
 void move_mover_turn(struct move_mover *mover, const struct move_turn *turn)
 {
-    mover->wake_at_ms = UINT64_MAX;
+    mover->wake_at_ms = BASE_NEVER;
     mover->wants_quiet = false;
     mover->begins_no_more = false;
     move_pace_turn(&mover->pace, turn->now_ms, turn->bytes_max, turn->processors);

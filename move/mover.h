@@ -29,6 +29,7 @@
 #include <stdint.h>
 
 #include "base/alloc.h"
+#include "base/deadline.h"
 #include "base/counters.h"
 #include "base/status.h"
 #include "move/entry.h"
@@ -200,7 +201,7 @@ void move_mover_wrote(struct move_mover *mover, uint64_t ms);
 
 /* Does everything that is due. Call it after the applied changes are written to the store. */
 void move_mover_turn(struct move_mover *mover, const struct move_turn *turn);
-/* Returns when the next turn is due. 0: at once. UINT64_MAX: only after another event. */
+/* Returns when the next turn is due. 0: at once. BASE_NEVER: only after another event. */
 uint64_t move_mover_wake_at(const struct move_mover *mover);
 
 /* ---- Requests to the leader ---- */

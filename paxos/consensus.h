@@ -44,6 +44,7 @@
 #include <stdint.h>
 
 #include "base/alloc.h"
+#include "base/deadline.h"
 #include "base/buffer.h"
 #include "base/counters.h"
 #include "base/generation.h"
@@ -281,7 +282,7 @@ struct consensus_ready {
     /* Entries to load from the log, for a replica that lags behind. 0: none. */
     uint64_t load_first, load_last;
 
-    /* Time of the next CONSENSUS_TICK. Replaces earlier requests. UINT64_MAX: no timer is
+    /* Time of the next CONSENSUS_TICK. Replaces earlier requests. BASE_NEVER: no timer is
      * running. */
     uint64_t wake_at_ms;
 };

@@ -17,7 +17,7 @@ LAYERED = ("router/transaction/", "shard/node/")
 
 # Shared functions have the prefix of their module, so their names have an underscore.
 DEFINITION = re.compile(r"^(static\s)?(?:\w[\w \*]*?[\s\*])?([a-z]\w*_\w+)\([^;{}]*\)\n\{", flags=re.M)
-NAME = re.compile(r"(?<![.>\w])(?<!struct )(?<!enum )\w+")
+NAME = re.compile(r"(?<![.>\w])(?<!struct )(?<!enum )(?<!BASE_COUNTER\()\w+")
 
 
 def file_graph(sources: dict[str, str], code_only: Callable[[str], str]) -> Graph:

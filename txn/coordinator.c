@@ -27,6 +27,7 @@ static void answer_drop(const struct txn_coordinator *coordinator, struct part *
 static struct txn *txn_new(struct txn_coordinator *coordinator, uint32_t part_count)
 {
     struct txn *txn = base_alloc_zero(coordinator->allocator, sizeof(*txn));
+    txn->votes_due_ms = BASE_NEVER;
     txn->parts = base_alloc_zero(coordinator->allocator, part_count * sizeof(*txn->parts));
     txn->part_count = part_count;
     coordinator->txns =
@@ -169,7 +170,7 @@ static bool has_window(const struct txn_coordinator *coordinator)
 static void attempt_begin(struct txn_coordinator *coordinator, struct txn *txn)
 {
     txn->state = TXN_VOTING;
-    txn->votes_due_ms = 0;
+    txn->votes_due_ms = BASE_NEVER;
     txn->may_decide = txn->own_part_last;
     txn->attempt = (struct txn_attempt){coordinator->config.group, coordinator->generation,
                                         ++coordinator->counter};
@@ -426,9 +427,9 @@ static bool is_silent(const struct txn_coordinator *coordinator, const struct pa
  * and later ones ask that group first. */
 static void watch_votes(struct txn_coordinator *coordinator, struct txn *txn, uint64_t now_ms)
 {
-    for (uint32_t i = 0; i < txn->part_count && txn->votes_due_ms == 0; i++)
-        txn->votes_due_ms = txn->parts[i].settled ? now_ms + txn->vote_ms : 0;
-    if (txn->votes_due_ms == 0 || now_ms < txn->votes_due_ms)
+    for (uint32_t i = 0; i < txn->part_count && txn->votes_due_ms == BASE_NEVER; i++)
+        txn->votes_due_ms = txn->parts[i].settled ? now_ms + txn->vote_ms : BASE_NEVER;
+    if (now_ms < txn->votes_due_ms)
         return;
     for (const struct part *part = txn->parts; part < txn->parts + txn->part_count; part++) {
         if (part->asked && !part->settled && part->group != coordinator->config.group)
@@ -531,22 +532,17 @@ static bool open_turn(struct txn_coordinator *coordinator, struct txn *txn, uint
     return false;
 }
 
-static uint64_t earlier(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 /* The next time at which this transaction needs a turn. */
 static uint64_t wake_at(const struct txn *txn)
 {
-    uint64_t at_ms = is_open(txn) ? txn->deadline_ms : UINT64_MAX;
+    uint64_t at_ms = is_open(txn) ? txn->deadline_ms : BASE_NEVER;
     if (txn->state == TXN_PAUSED)
-        at_ms = earlier(at_ms, txn->resume_at_ms);
+        at_ms = base_earlier(at_ms, txn->resume_at_ms);
     if (txn->state != TXN_VOTING && txn->state != TXN_FINISHING)
         return at_ms;
     for (uint32_t i = 0; i < txn->part_count; i++) {
         if (!txn->parts[i].settled && (txn->parts[i].asked || txn->state == TXN_FINISHING))
-            at_ms = earlier(at_ms, txn->parts[i].send_at_ms);
+            at_ms = base_earlier(at_ms, txn->parts[i].send_at_ms);
     }
     return at_ms;
 }
@@ -554,7 +550,7 @@ static uint64_t wake_at(const struct txn *txn)
 void txn_coordinator_turn(struct txn_coordinator *coordinator, uint64_t now_ms,
                           struct txn_ready *ret_ready)
 {
-    uint64_t wake_at_ms = UINT64_MAX;
+    uint64_t wake_at_ms = BASE_NEVER;
     removed_free(coordinator);
     coordinator->action_count = 0;
     asks_answer(coordinator);
@@ -572,7 +568,7 @@ void txn_coordinator_turn(struct txn_coordinator *coordinator, uint64_t now_ms,
             send_commit(coordinator, txn, now_ms);
         else if (txn->state == TXN_FORGETTING)
             add_action(coordinator, txn, TXN_PROPOSE_FORGET, 0, base_bytes_of(NULL, 0));
-        wake_at_ms = earlier(wake_at_ms, wake_at(txn));
+        wake_at_ms = base_earlier(wake_at_ms, wake_at(txn));
         i++;
     }
     *ret_ready = (struct txn_ready){coordinator->actions, coordinator->action_count, wake_at_ms};

@@ -39,7 +39,7 @@ struct txn {
     uint32_t tries;
     bool own_part_last;
     bool may_decide;                /* See txn_coordinator_may_decide. */
-    uint64_t vote_ms, votes_due_ms; /* Due 0: no group has voted YES in this attempt. */
+    uint64_t vote_ms, votes_due_ms; /* BASE_NEVER until a group votes YES in this attempt. */
     uint32_t refused_by; /* In REFUSED: the group that voted NO. 0: a group voted AGAIN. */
     struct part *parts;
     uint32_t part_count;

@@ -369,7 +369,7 @@ static bool may_time_out(const struct txn_three_phase *phases, const struct item
             !has_two_phases(NULL, txn_participant_hold(phases->participant, &item->attempt)));
 }
 
-/* Returns the time of the item's next message, or UINT64_MAX. */
+/* Returns the time of the item's next message, or BASE_NEVER. */
 static uint64_t item_turn(struct txn_three_phase *phases, struct item *item)
 {
     bool is_due = phases->clock_ms >= item->due_ms;
@@ -401,7 +401,7 @@ static uint64_t item_turn(struct txn_three_phase *phases, struct item *item)
         propose(phases, item, TXN_THREE_PHASE_PROPOSE_FORGET);
         break;
     }
-    return UINT64_MAX;
+    return BASE_NEVER;
 }
 
 void txn_three_phase_turn(struct txn_three_phase *phases, uint64_t now_ms,
@@ -426,7 +426,7 @@ void txn_three_phase_turn(struct txn_three_phase *phases, uint64_t now_ms,
     }
     *ret_ready = (struct txn_three_phase_ready){
         phases->actions.list, phases->actions.count,
-        phases->item_count == 0 ? UINT64_MAX : now_ms + (next_ms - phases->clock_ms)};
+        phases->item_count == 0 ? BASE_NEVER : now_ms + (next_ms - phases->clock_ms)};
 }
 
 /* ---- Queries ---- */

@@ -26,6 +26,7 @@
 #include <stdint.h>
 
 #include "base/alloc.h"
+#include "base/deadline.h"
 #include "txn/message.h"
 #include "txn/participant.h"
 #include "txn/voter.h"
@@ -88,7 +89,7 @@ struct txn_three_phase_action {
 struct txn_three_phase_ready {
     const struct txn_three_phase_action *actions;
     size_t action_count;
-    /* Call the next turn at this time at the latest. UINT64_MAX: no timer is running. */
+    /* Call the next turn at this time at the latest. BASE_NEVER: no timer is running. */
     uint64_t wake_at_ms;
 };
 

@@ -447,7 +447,7 @@ static void item_turn(struct txn_voter *voter, struct item *item, uint64_t now_m
 
 void txn_voter_turn(struct txn_voter *voter, uint64_t now_ms, struct txn_voter_ready *ret_ready)
 {
-    uint64_t wake_at_ms = UINT64_MAX;
+    uint64_t wake_at_ms = BASE_NEVER;
     removed_free(voter);
     voter->action_count = 0;
     waiting_turns(voter);

@@ -28,6 +28,7 @@
 #include <stdint.h>
 
 #include "base/alloc.h"
+#include "base/deadline.h"
 #include "base/bytes.h"
 #include "base/counters.h"
 #include "txn/coordinator.h"
@@ -116,7 +117,7 @@ struct txn_voter_action {
 struct txn_voter_ready {
     const struct txn_voter_action *actions;
     size_t action_count;
-    /* Call the next turn at this time at the latest. UINT64_MAX: no timer is running. */
+    /* Call the next turn at this time at the latest. BASE_NEVER: no timer is running. */
     uint64_t wake_at_ms;
 };
 

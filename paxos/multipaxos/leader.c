@@ -64,7 +64,7 @@ void paxos_become_leader(struct replica *replica)
 {
     replica_lead(replica);
     paxos_of(replica)->sent = paxos_of(replica)->own_acked = replica->decided;
-    paxos_of(replica)->resend_at_ms = 0;
+    paxos_of(replica)->resend_at_ms = BASE_NEVER;
     uint64_t last = replica->window.last;
     if (paxos_of(replica)->reported.last > last)
         last = paxos_of(replica)->reported.last;
@@ -121,7 +121,7 @@ void paxos_leader_flush(struct replica *replica)
         }
         for (uint64_t s = first; s <= paxos_of(replica)->sent; s++)
             replica_window_get(&replica->window, s)->sent_ms = replica->now_ms;
-        if (paxos_of(replica)->resend_at_ms == 0)
+        if (paxos_of(replica)->resend_at_ms == BASE_NEVER)
             paxos_of(replica)->resend_at_ms =
                 replica->now_ms + replica->config.retransmit_timeout_ms;
     }
@@ -154,7 +154,7 @@ static void resend_to(struct replica *replica, uint32_t member)
 
 void paxos_resend(struct replica *replica)
 {
-    paxos_of(replica)->resend_at_ms = 0;
+    paxos_of(replica)->resend_at_ms = BASE_NEVER;
     if (paxos_of(replica)->sent <= replica->decided)
         return;
     for (uint32_t i = 0; i < replica->peer_count; i++) {

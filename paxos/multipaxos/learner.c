@@ -53,12 +53,13 @@ static void request_missing(struct replica *replica)
 {
     if (replica->role != CONSENSUS_FOLLOWER || replica->leader == 0 || replica->installing ||
         replica->leader_decided <= replica->decided) {
-        paxos_of(replica)->learn_at_ms = 0;
+        paxos_of(replica)->learn_at_ms = BASE_NEVER;
         return;
     }
-    if (paxos_of(replica)->learn_at_ms != 0 && replica->now_ms < paxos_of(replica)->learn_at_ms)
+    if (paxos_of(replica)->learn_at_ms != BASE_NEVER &&
+        replica->now_ms < paxos_of(replica)->learn_at_ms)
         return;
-    paxos_of(replica)->learn_at_ms = 0;
+    paxos_of(replica)->learn_at_ms = BASE_NEVER;
     uint64_t end = replica_slot_max(replica);
     if (end > replica->leader_decided)
         end = replica->leader_decided;
@@ -114,7 +115,7 @@ enum torc_status paxos_on_learned(struct replica *replica, uint32_t from,
         /* Ask for more only when the first requested slot arrives. Otherwise each duplicate answer
          * would trigger another request, and the number of requests would double every time. */
         if (entry.slot == paxos_of(replica)->learn_first)
-            paxos_of(replica)->learn_at_ms = 0;
+            paxos_of(replica)->learn_at_ms = BASE_NEVER;
     }
     paxos_learn(replica);
     return TORC_OK;

@@ -5,6 +5,7 @@
 static void start(struct replica *replica)
 {
     replica_window_init(&paxos_of(replica)->reported, replica->allocator, 1);
+    paxos_of(replica)->resend_at_ms = paxos_of(replica)->learn_at_ms = BASE_NEVER;
 }
 
 static void stop(struct replica *replica)
@@ -35,7 +36,7 @@ static void received(struct replica *replica, const struct consensus_message *me
 static void tick(struct replica *replica)
 {
     uint64_t resend_at_ms = paxos_of(replica)->resend_at_ms;
-    if (replica->role == CONSENSUS_LEADER && resend_at_ms != 0 && replica->now_ms >= resend_at_ms)
+    if (replica->role == CONSENSUS_LEADER && replica->now_ms >= resend_at_ms)
         paxos_resend(replica);
     paxos_learn(replica);
 }
@@ -43,9 +44,8 @@ static void tick(struct replica *replica)
 static uint64_t wake_at(const struct replica *replica)
 {
     const struct paxos *paxos = paxos_of_const(replica);
-    uint64_t at = paxos->learn_at_ms != 0 ? paxos->learn_at_ms : UINT64_MAX;
-    bool resends = replica->role == CONSENSUS_LEADER && paxos->resend_at_ms != 0 &&
-                   paxos->sent > replica->decided;
+    uint64_t at = paxos->learn_at_ms;
+    bool resends = replica->role == CONSENSUS_LEADER && paxos->sent > replica->decided;
     return resends && paxos->resend_at_ms < at ? paxos->resend_at_ms : at;
 }
 
@@ -82,7 +82,7 @@ static void stepped_down(struct replica *replica)
 
 static void learn_cancel(struct replica *replica)
 {
-    paxos_of(replica)->learn_at_ms = 0;
+    paxos_of(replica)->learn_at_ms = BASE_NEVER;
 }
 
 static const struct replica_protocol protocol = {

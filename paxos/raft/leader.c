@@ -12,7 +12,7 @@ void raft_become_leader(struct replica *replica)
     raft->own_match = replica->decided;
     raft->full = false;
     for (uint32_t i = 0; i < replica->peer_count; i++) {
-        raft->progress[i] = (struct raft_progress){.match = 0};
+        raft->progress[i] = (struct raft_progress){.retry_at_ms = BASE_NEVER};
         if ((replica->member_mask & replica_mask_of(i)) != 0)
             raft_rewind(&raft->progress[i], replica->barrier_slot, RAFT_STREAMING);
     }
@@ -66,7 +66,7 @@ static void match_raise(const struct replica *replica, struct raft_progress *pro
     progress->retry_at_ms = replica->now_ms + replica->config.retransmit_timeout_ms;
     if (progress->next <= progress->base) {
         progress->next = progress->base;
-        progress->retry_at_ms = 0;
+        progress->retry_at_ms = BASE_NEVER;
     }
 }
 

@@ -12,7 +12,7 @@ static void start(struct replica *replica)
 
 static void peer_added(struct replica *replica, uint32_t member)
 {
-    raft_of(replica)->progress[member] = (struct raft_progress){.match = 0};
+    raft_of(replica)->progress[member] = (struct raft_progress){.retry_at_ms = BASE_NEVER};
 }
 
 static void flush(struct replica *replica)

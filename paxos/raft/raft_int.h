@@ -21,7 +21,7 @@ struct raft_progress {
     uint64_t match;       /* The paper's matchIndex. */
     uint64_t base;        /* The slots [base, next) are sent and not acknowledged. */
     uint64_t next;        /* The paper's nextIndex. */
-    uint64_t retry_at_ms; /* When to go back to `base`. 0: no answer is expected. */
+    uint64_t retry_at_ms; /* When to go back to `base`. BASE_NEVER: no answer is expected. */
     uint64_t sent_round;  /* Heartbeats of later rounds were sent after slot `base`. */
     uint32_t timeouts;    /* Timeouts since the member's last answer of any kind. */
     /* A stream is cut into bursts, and at most two are under way. */

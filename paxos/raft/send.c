@@ -14,12 +14,12 @@ void raft_rewind(struct raft_progress *progress, uint64_t slot, enum raft_flow f
     progress->flow = flow;
     progress->base = progress->next = progress->burst_first = slot;
     progress->burst_bytes = 0;
-    progress->retry_at_ms = 0;
+    progress->retry_at_ms = BASE_NEVER;
 }
 
 static void await_answer(const struct replica *replica, struct raft_progress *progress)
 {
-    if (progress->retry_at_ms != 0)
+    if (progress->retry_at_ms != BASE_NEVER)
         return;
     progress->retry_at_ms = replica->now_ms + replica->config.retransmit_timeout_ms;
     progress->sent_round = replica->round;
@@ -30,7 +30,7 @@ static void await_answer(const struct replica *replica, struct raft_progress *pr
 static bool may_send(const struct replica *replica, struct raft_progress *progress)
 {
     if (progress->flow != RAFT_STREAMING)
-        return progress->retry_at_ms == 0 && progress->timeouts < TIMEOUTS_MAX;
+        return progress->retry_at_ms == BASE_NEVER && progress->timeouts < TIMEOUTS_MAX;
     size_t bytes_max = progress->next <= replica->decided
                            ? LAGGING_BURST_MESSAGES * replica->config.message_bytes_max
                            : replica->config.window_bytes_max;
@@ -153,7 +153,7 @@ void raft_retry(struct replica *replica)
 {
     for (uint32_t i = 0; replica->role == CONSENSUS_LEADER && i < replica->peer_count; i++) {
         struct raft_progress *progress = &raft_of(replica)->progress[i];
-        if (progress->retry_at_ms == 0 || replica->now_ms < progress->retry_at_ms)
+        if (replica->now_ms < progress->retry_at_ms)
             continue;
         replica->counters.retransmitted += progress->next - progress->base;
         progress->timeouts++;
@@ -164,10 +164,10 @@ void raft_retry(struct replica *replica)
 
 uint64_t raft_retry_at(const struct replica *replica)
 {
-    uint64_t at = UINT64_MAX;
+    uint64_t at = BASE_NEVER;
     for (uint32_t i = 0; replica->role == CONSENSUS_LEADER && i < replica->peer_count; i++) {
         uint64_t retry_at_ms = raft_of_const(replica)->progress[i].retry_at_ms;
-        if (retry_at_ms != 0 && retry_at_ms < at)
+        if (retry_at_ms < at)
             at = retry_at_ms;
     }
     return at;

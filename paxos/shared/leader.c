@@ -13,7 +13,7 @@ void replica_lead(struct replica *replica)
     replica->leader = replica->config.replica;
     replica->counters.elections_won++;
     replica->round = replica->confirmed = 0;
-    replica->widen_at_ms = 0;
+    replica->widen_at_ms = BASE_NEVER;
     replica->lease_until_ms = 0;
     replica->lease_dropped = false;
     replica->lease_round_void = 0;

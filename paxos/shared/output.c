@@ -179,24 +179,19 @@ void replica_output_free(struct replica *replica)
     base_array_free(allocator, out->reads, &out->read_capacity, sizeof(*out->reads));
 }
 
-static uint64_t earliest(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 static uint64_t wake_at(const struct replica *replica)
 {
     uint64_t at = replica->protocol->wake_at(replica);
     if (replica->role == CONSENSUS_LEADER) {
-        at = earliest(at, replica->heartbeat_at_ms);
-        if (replica->widen_at_ms != 0 && replica->confirmed < replica->round)
-            at = earliest(at, replica->widen_at_ms);
+        at = base_earlier(at, replica->heartbeat_at_ms);
+        if (replica->confirmed < replica->round)
+            at = base_earlier(at, replica->widen_at_ms);
         if (replica->transfer_to != 0)
-            at = earliest(at, replica->transfer_until_ms);
+            at = base_earlier(at, replica->transfer_until_ms);
     } else if (replica_stands(replica)) {
-        at = earliest(at, replica->election_at_ms);
+        at = base_earlier(at, replica->election_at_ms);
         if (replica->role == CONSENSUS_CANDIDATE)
-            at = earliest(at, replica->resend_at_ms);
+            at = base_earlier(at, replica->resend_at_ms);
     }
     return at;
 }

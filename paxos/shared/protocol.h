@@ -35,7 +35,7 @@ struct replica_protocol {
     /* A message of any type has been handled, and was not malformed. */
     void (*received)(struct replica *replica, const struct consensus_message *message);
     void (*tick)(struct replica *replica);
-    uint64_t (*wake_at)(const struct replica *replica); /* UINT64_MAX: no own timer runs. */
+    uint64_t (*wake_at)(const struct replica *replica); /* BASE_NEVER: no own timer runs. */
     /* Sends what the steps of this turn have made due, right before the ready. */
     void (*flush)(struct replica *replica);
     void (*check)(const struct replica *replica);

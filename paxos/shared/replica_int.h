@@ -188,7 +188,7 @@ struct replica {
     uint64_t round, confirmed;
     /* Members that were asked in the newest round, including this replica. */
     uint32_t round_asked;
-    /* When the round is also sent to the members that were not asked. 0: all were. */
+    /* When the round is also sent to the members that were not asked. BASE_NEVER: all were. */
     uint64_t widen_at_ms;
     /* round_ms[r % REPLICA_ROUNDS_KEPT] is the send time of round r. */
     uint64_t round_ms[REPLICA_ROUNDS_KEPT];

@@ -120,7 +120,7 @@ static void heartbeat_send_rest(struct replica *replica)
         if ((replica->member_mask & ~replica->round_asked & replica_mask_of(i)) != 0)
             heartbeat_send(replica, i);
     }
-    replica->widen_at_ms = 0;
+    replica->widen_at_ms = BASE_NEVER;
 }
 
 void replica_round_send(struct replica *replica)
@@ -164,9 +164,9 @@ void replica_round_for_reads(struct replica *replica)
 
 void replica_round_widen(struct replica *replica)
 {
-    if (replica->widen_at_ms == 0 || replica->now_ms < replica->widen_at_ms)
+    if (replica->now_ms < replica->widen_at_ms)
         return;
-    replica->widen_at_ms = 0;
+    replica->widen_at_ms = BASE_NEVER;
     if (replica->confirmed < replica->round)
         heartbeat_send_rest(replica);
 }

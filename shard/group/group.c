@@ -403,7 +403,7 @@ enum shard_group_event shard_group_turn(struct shard_group *group, struct shard_
 
 uint64_t shard_group_wake_at(const struct shard_group *group)
 {
-    return group->trouble == TORC_OK ? group->wake_at : UINT64_MAX;
+    return group->trouble == TORC_OK ? group->wake_at : BASE_NEVER;
 }
 
 /* Consensus does not know that the group has stopped, and may still report that it leads. */

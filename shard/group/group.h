@@ -12,6 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/deadline.h"
 #include "paxos/consensus.h"
 #include "paxos/protocols.h"
 #include "shard/machine/machine.h"
@@ -100,7 +101,7 @@ enum shard_group_event shard_group_turn(struct shard_group *group, struct shard_
  * good, and the batch is never written. */
 void shard_group_applied(struct shard_group *group, enum torc_status status);
 
-/* Latest time for the next turn, on the monotonic clock. UINT64_MAX: the group has stopped. */
+/* Latest time for the next turn, on the monotonic clock. BASE_NEVER: the group has stopped. */
 uint64_t shard_group_wake_at(const struct shard_group *group);
 /* As consensus_info. A group that has stopped is a follower without a leader. */
 void shard_group_info(const struct shard_group *group, struct consensus_info *ret_info);

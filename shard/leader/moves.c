@@ -297,7 +297,7 @@ void shard_moves_turn(struct shard_moves *moves, const struct shard_moves_turn *
 uint64_t shard_moves_wake_at(const struct shard_moves *moves)
 {
     if (moves->mover == NULL)
-        return UINT64_MAX;
+        return BASE_NEVER;
     return wishes_have_changed(moves) ? 0 : move_mover_wake_at(moves->mover);
 }
 

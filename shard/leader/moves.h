@@ -57,7 +57,7 @@ struct shard_moves_turn {
  * are written. */
 void shard_moves_turn(struct shard_moves *moves, const struct shard_moves_turn *turn,
                       const struct shard_leader_sink *sink);
-/* Latest time for the next turn. 0: at once. UINT64_MAX: no timer is running. */
+/* Latest time for the next turn. 0: at once. BASE_NEVER: no timer is running. */
 uint64_t shard_moves_wake_at(const struct shard_moves *moves);
 
 /* Whether a copy has lost or changed data. Then the operator must allow further moves

@@ -27,7 +27,7 @@ struct shard_reservations *shard_reservations_new(const struct base_allocator *a
 
 void shard_reservations_free(struct shard_reservations *reservations)
 {
-    (void)shard_reservations_expire(reservations, UINT64_MAX);
+    (void)shard_reservations_expire(reservations, BASE_NEVER);
     txn_locks_free(reservations->keys);
     base_free(reservations->allocator, reservations, sizeof(*reservations));
 }
@@ -60,7 +60,7 @@ static void begin(struct shard_reservations *reservations, const struct wire_req
         .size = request->ops.size,
     };
     if (TORC_MUTANT(RESERVED_FOR_EVER))
-        reservation->until_ms = UINT64_MAX;
+        reservation->until_ms = BASE_NEVER;
     txn_locks_take(reservations->keys, &reservation->hold, wants, count);
     base_free(reservations->allocator, wants, size);
     struct reservation **at = &reservations->first;
@@ -121,5 +121,5 @@ bool shard_reservations_expire(struct shard_reservations *reservations, uint64_t
 
 uint64_t shard_reservations_wake_at(const struct shard_reservations *reservations)
 {
-    return reservations->first == NULL ? UINT64_MAX : reservations->first->until_ms;
+    return reservations->first == NULL ? BASE_NEVER : reservations->first->until_ms;
 }

@@ -15,6 +15,7 @@
 #include <stdint.h>
 
 #include "base/alloc.h"
+#include "base/deadline.h"
 #include "wire/op.h"
 
 struct shard_reservations; /* Opaque. */
@@ -38,7 +39,7 @@ bool shard_reservations_queued(struct shard_reservations *reservations,
                                const struct wire_request *request, uint64_t now_ms);
 /* Ends the reservations whose time is over. True: there was one. */
 bool shard_reservations_expire(struct shard_reservations *reservations, uint64_t now_ms);
-/* When the next one ends. UINT64_MAX: there is none. */
+/* When the next one ends. BASE_NEVER: there is none. */
 uint64_t shard_reservations_wake_at(const struct shard_reservations *reservations);
 
 #endif /* TORC_SHARD_LEADER_RESERVATIONS_H */

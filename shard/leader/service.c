@@ -24,6 +24,7 @@ enum torc_status shard_service_new(const struct shard_service_config *config,
     struct shard_service *service = base_alloc_zero(allocator, sizeof(*service));
     service->allocator = allocator;
     service->pool = pool;
+    service->finish_at_ms = service->waiters.pass_at_ms = BASE_NEVER;
     service->config = *config;
     service->machine = machine;
     service->pending = shard_pending_new(allocator, config->pending_max);
@@ -283,7 +284,7 @@ static void stop_leading(struct shard_service *service, struct shard_turn *turn)
     uint64_t number, route;
     service->leadership.stage = SHARD_FOLLOWS;
     shard_transactions_retire(service->txns);
-    (void)shard_reservations_expire(service->reservations, UINT64_MAX);
+    (void)shard_reservations_expire(service->reservations, BASE_NEVER);
     shard_moves_retire(service->moves);
     service->timed_slot = 0;
     service_waiting_refuse(service, &service->waiting, turn);
@@ -293,7 +294,7 @@ static void stop_leading(struct shard_service *service, struct shard_turn *turn)
             service, turn, route,
             TORC_MUTANT(DEPOSED_SAYS_NOT_LEADER) ? WIRE_NOT_LEADER : WIRE_NO_ANSWER, number, 0);
     service_reads_refuse_all(service, turn);
-    service->waiters = (struct service_all_waiters){0};
+    service->waiters = (struct service_all_waiters){.pass_at_ms = BASE_NEVER};
     shard_upkeep_reset(&service->upkeep);
 }
 

@@ -108,7 +108,7 @@ void shard_service_forget(struct shard_service *service, uint64_t route);
 /* Returns the position up to which this requester may send. Since it is a total, lost messages with
  * credit do no harm. */
 uint64_t shard_service_credit(const struct shard_service *service, uint64_t route);
-/* Latest time for the next call of shard_service_lead, on the monotonic clock. UINT64_MAX: no timer
+/* Latest time for the next call of shard_service_lead, on the monotonic clock. BASE_NEVER: no timer
  * is running. */
 uint64_t shard_service_wake_at(const struct shard_service *service,
                                const struct shard_clocks *clocks, uint64_t now_ms);

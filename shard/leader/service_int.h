@@ -45,8 +45,9 @@ struct service_waiters {
 struct service_all_waiters {
     struct service_waiters writes, reads;
     uint32_t read_slots;
-    size_t read_bytes;   /* Size of the buffers of these slots. */
-    uint64_t pass_at_ms; /* When service_unblock looks at them at the latest. 0: there are none. */
+    size_t read_bytes; /* Size of the buffers of these slots. */
+    uint64_t
+        pass_at_ms; /* When service_unblock looks at them at the latest. BASE_NEVER: none wait. */
 };
 
 /* Reads of the message that shard_service_request is taking. */

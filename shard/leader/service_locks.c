@@ -46,7 +46,7 @@ static bool count_waiter(struct shard_service *service, struct service_waiters *
     }
     waiters->count++;
     waiters->stuck_count += is_stuck;
-    if (service->waiters.pass_at_ms == 0)
+    if (service->waiters.pass_at_ms == BASE_NEVER)
         service->waiters.pass_at_ms = now_ms + PASS_INTERVAL_MS;
     return true;
 }
@@ -119,10 +119,10 @@ void service_unblock(struct shard_service *service, struct shard_turn *turn)
 {
     service->unlocked |= shard_reservations_expire(service->reservations, turn->now_ms);
     uint64_t detail, pass_at_ms = service->waiters.pass_at_ms;
-    if (!service->unlocked && (pass_at_ms == 0 || turn->now_ms < pass_at_ms))
+    if (!service->unlocked && turn->now_ms < pass_at_ms)
         return;
     service->unlocked = false;
-    service->waiters = (struct service_all_waiters){0};
+    service->waiters = (struct service_all_waiters){.pass_at_ms = BASE_NEVER};
     service_reads_unlock(service, turn);
     struct base_bytes rest = shard_waiting_bytes(&service->blocked);
     struct shard_waiting kept = shard_waiting_empty(service->allocator, service->blocked.size_max);

@@ -220,8 +220,9 @@ static void evaluate_reads(struct shard_service *service, uint32_t slot, struct 
     reads->first -= kept;
     memmove(bytes + reads->first, bytes, kept);
     service->upkeep.tick_wanted |= status == TORC_STALE;
-    if (reads->locked && service->finish_at_ms != 0) { /* The next turn proposes the delayed END. */
-        service->finish_at_ms = 0;
+    if (reads->locked &&
+        service->finish_at_ms != BASE_NEVER) { /* The next turn proposes the delayed END. */
+        service->finish_at_ms = BASE_NEVER;
         service->unlocked = true;
     }
     if (status == TORC_STALE || status == TORC_FULL) {

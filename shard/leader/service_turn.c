@@ -137,7 +137,7 @@ static uint32_t entries_max(const struct shard_service *service)
 static bool delays_finishing(const struct shard_service *service)
 {
     return service->finishing_size == shard_waiting_bytes(&service->waiting).size &&
-           service->finish_at_ms != 0 && !service_locks_are_awaited(service) &&
+           service->finish_at_ms != BASE_NEVER && !service_locks_are_awaited(service) &&
            !shard_transactions_wants_room(service->txns);
 }
 
@@ -154,7 +154,8 @@ static void propose_waiting(struct shard_service *service, struct shard_clocks *
         bool hold = shard_moves_wants_quiet(service->moves) && may_act(service, &info);
         if (hold || info.inflight >= entries_max(service) || delays_finishing(service))
             return;
-        service->finishing_size = service->finish_at_ms = 0;
+        service->finishing_size = 0;
+        service->finish_at_ms = BASE_NEVER;
         uint64_t stamp = service_next_stamp(service, clocks, turn->now_ms);
         shard_clocks_rely_on(clocks, stamp, turn->now_ms);
         enum torc_status status = propose_entry(service, stamp, turn);
@@ -187,7 +188,7 @@ static bool sink_propose(void *context, struct base_bytes request)
     bool finishes = type == WIRE_OP_TXN_END || type == WIRE_OP_TXN_FORGET;
     if (service->waiting.end == 0) {
         service->finishing_size = 0;
-        service->finish_at_ms = finishes ? at->turn->now_ms + FINISH_DELAY_MS : 0;
+        service->finish_at_ms = finishes ? at->turn->now_ms + FINISH_DELAY_MS : BASE_NEVER;
     }
     if (!shard_waiting_add(&service->waiting, request))
         return false;
@@ -316,7 +317,7 @@ void shard_service_lead(struct shard_service *service, struct shard_clocks *cloc
     shard_group_info(service->group, &info);
     shard_clocks_passed(clocks, service_machine_clock(service), turn->now_ms);
     if (service->finish_at_ms <= turn->now_ms)
-        service->finish_at_ms = 0;
+        service->finish_at_ms = BASE_NEVER;
     if (!service_follow_leadership(service, &info, turn))
         return;
     service->pool_full = service->window_full = service->requeued = false;
@@ -356,11 +357,10 @@ uint64_t shard_service_wake_at(const struct shard_service *service,
     shard_machine_info(service->machine, &machine);
     struct consensus_info info;
     shard_group_info(service->group, &info);
-    uint64_t wake_at = UINT64_MAX;
+    uint64_t wake_at = BASE_NEVER;
     if (shard_service_leads(service) && service->pool_full)
         wake_at = now_ms + SERVICE_POOL_RETRY_MS;
-    if (shard_service_leads(service) && service->finish_at_ms != 0 &&
-        service->finish_at_ms < wake_at)
+    if (shard_service_leads(service) && service->finish_at_ms < wake_at)
         wake_at = service->finish_at_ms;
     /* While the parts may not act, their timers would wake the leader again and again for nothing.
      * The event that lets them act causes a turn anyway. */
@@ -370,7 +370,7 @@ uint64_t shard_service_wake_at(const struct shard_service *service,
         wake_at = service->walks.at_ms + 1;
     if (shard_transactions_wake_at(service->txns) < wake_at)
         wake_at = shard_transactions_wake_at(service->txns);
-    if (service->waiters.pass_at_ms != 0 && service->waiters.pass_at_ms < wake_at)
+    if (service->waiters.pass_at_ms < wake_at)
         wake_at = service->waiters.pass_at_ms;
     if (shard_reservations_wake_at(service->reservations) < wake_at)
         wake_at = shard_reservations_wake_at(service->reservations);

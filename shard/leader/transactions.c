@@ -60,7 +60,7 @@ struct shard_transactions *shard_transactions_new(const struct shard_transaction
     txns->moves = moves;
     txns->leadership = leadership;
     txns->prng = base_prng_seeded(config->seed);
-    txns->wake_at_ms = UINT64_MAX;
+    txns->wake_at_ms = BASE_NEVER;
     return txns;
 }
 
@@ -79,7 +79,7 @@ void shard_transactions_retire(struct shard_transactions *txns)
     txns->voter = NULL;
     txns_refusals_free(txns);
     txns->wants_room = false;
-    txns->wake_at_ms = UINT64_MAX;
+    txns->wake_at_ms = BASE_NEVER;
 }
 
 void shard_transactions_free(struct shard_transactions *txns)
@@ -543,7 +543,7 @@ void shard_transactions_turn(struct shard_transactions *txns, uint64_t now_ms,
     struct txn_ready ready;
     struct txn_voter_ready votes;
     size_t acted = 1;
-    uint64_t wake_at_ms = UINT64_MAX;
+    uint64_t wake_at_ms = BASE_NEVER;
     const struct txn_voter_counters *counters = txn_voter_counters(txns->voter);
     uint64_t met = counters->waited + counters->gave_way;
     txns->wants_room = false;

@@ -91,7 +91,7 @@ bool shard_transactions_wants_room(const struct shard_transactions *txns);
  * written. */
 void shard_transactions_turn(struct shard_transactions *txns, uint64_t now_ms,
                              const struct shard_leader_sink *sink);
-/* Latest time for the next turn. 0: at once. UINT64_MAX: no timer is running. */
+/* Latest time for the next turn. 0: at once. BASE_NEVER: no timer is running. */
 uint64_t shard_transactions_wake_at(const struct shard_transactions *txns);
 
 /* For txn/view.h. Both are NULL while the replica does not lead. */

@@ -101,7 +101,7 @@ static void propose_count(struct shard_upkeep *upkeep, const struct shard_leader
 uint64_t shard_upkeep_wake_at(const struct shard_upkeep *upkeep, uint64_t now_ms)
 {
     if (!has_to_count(upkeep))
-        return UINT64_MAX;
+        return BASE_NEVER;
     return upkeep->count_at_ms > now_ms ? upkeep->count_at_ms : now_ms + COUNT_INTERVAL_MS;
 }
 

@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "base/alloc.h"
+#include "base/deadline.h"
 #include "cluster/codec.h"
 #include "shard/leader/leader.h"
 #include "shard/machine/machine.h"
@@ -38,7 +39,7 @@ bool shard_upkeep_is_waiting(const struct shard_upkeep *upkeep);
 /* Proposes an entry if one is due. `stamp` is the clock that an entry would get now. */
 void shard_upkeep_turn(struct shard_upkeep *upkeep, uint64_t stamp,
                        const struct shard_leader_sink *sink);
-/* Returns when the next step of the first count needs a turn, always after `now_ms`. UINT64_MAX: never. */
+/* Returns when the next step of the first count needs a turn, always after `now_ms`. BASE_NEVER: none does. */
 uint64_t shard_upkeep_wake_at(const struct shard_upkeep *upkeep, uint64_t now_ms);
 
 #endif /* TORC_SHARD_LEADER_UPKEEP_H */

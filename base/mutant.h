@@ -37,6 +37,8 @@
     X(GREETING_REFUSED, "a node does not answer a greeting of an earlier incarnation")             \
     X(REQUEST_TWICE, "a leader accepts the same message with requests twice")                      \
     X(DRAFT_ALWAYS_GROWS, "each change of a value in place multiplies the memory for it")          \
+    X(PIECES_OUTLIVE_HEAD, "a small value that replaces a split one leaves its pieces behind")     \
+    X(PIECE_NOT_COMMITTED, "a commit leaves out the last changed piece of a split value")          \
     X(ENTRY_NEVER_FULL, "an entry runs all its requests, whatever they cost")                      \
     X(TURN_NEVER_FULL, "a turn applies and reads all that is there, whatever that costs")          \
     X(REFUSED_BATCH_FORGOTTEN,                                                                     \

@@ -42,6 +42,8 @@ enum {
     /* From this one on, entries name their level, and the state machine follows the rules that
      * shard_is_guarded stands for. */
     CLUSTER_LEVEL_GUARDS = 7,
+    /* From this one on, large values are stored in pieces (shard/machine/pieces.h). */
+    CLUSTER_LEVEL_PIECES = 8,
     CLUSTER_FORMER_NODES_MAX = 65536,
 };
 

@@ -23,11 +23,22 @@ static struct value_range op_bits(const struct wire_op *op, const struct value_r
     return (struct value_range){range.first * 8, range.count * 8};
 }
 
+/* The value from row->value_at on, and a range of its bits as counted from there. */
+static struct base_bytes bytes_at_hand(const struct value_row *row)
+{
+    return base_bytes_of(row->value.data, row->value.size - row->value_at);
+}
+
+static struct value_range bits_at_hand(const struct value_row *row, struct value_range range)
+{
+    return (struct value_range){range.first - (uint64_t)row->value_at * 8, range.count};
+}
+
 void value_bit_count_run(struct value_run *run, const struct wire_op *op,
                          const struct value_row *row)
 {
     struct value_range range = op_bits(op, row);
-    uint64_t count = value_bits_count(row->value, range);
+    uint64_t count = value_bits_count(bytes_at_hand(row), bits_at_hand(row, range));
     run->work += (size_t)(range.count / 8);
     value_answer_simple(run, WIRE_RESULT_INTEGER, count, row->version);
 }
@@ -40,7 +51,8 @@ void value_bit_position_run(struct value_run *run, const struct wire_op *op,
     bool one = (op->flags & WIRE_OP_ONE) != 0;
     bool endless = (op->flags & WIRE_OP_NO_END) != 0;
     struct value_range range = op_bits(op, row);
-    int64_t position = value_bits_find(row->value, range, one);
+    int64_t position = value_bits_find(bytes_at_hand(row), bits_at_hand(row, range), one);
+    position += position < 0 ? 0 : (int64_t)row->value_at * 8;
     run->work += (size_t)((position < 0 ? range.count : (uint64_t)position - range.first) / 8);
     if (position < 0 && !one && !row->live)
         position = 0;
@@ -62,7 +74,7 @@ void value_set_bit_run(struct value_run *run, const struct wire_op *op, const st
     }
     size_t byte = (size_t)(op->a / 8);
     uint8_t mask = (uint8_t)(0x80 >> op->a % 8);
-    uint8_t before = byte < row->value.size ? row->value.data[byte] : 0;
+    uint8_t before = byte < row->value.size ? row->value.data[byte - row->value_at] : 0;
     value_answer_simple(run, WIRE_RESULT_INTEGER, (before & mask) != 0, run->clock);
     uint8_t after = (uint8_t)(op->b == 1 ? before | mask : before & ~mask);
     value_put_range(run, op->key, row, row->live ? row->expiry_ms : 0, byte,

@@ -28,6 +28,9 @@ struct value_row {
     /* Empty if the key does not exist. After a get of the head it may have only a size. Borrowed
      * until the row is put or deleted. */
     struct base_bytes value;
+    /* value.data points to this byte of the value. For an operation on a range or a bit, a shard may
+     * give only a part of a large value, which covers them (shard/machine/split_rows.c). */
+    size_t value_at;
 };
 
 enum value_status {

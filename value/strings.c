@@ -40,7 +40,7 @@ void value_get_range_run(struct value_run *run, const struct wire_op *op,
     }
     struct base_bytes bytes = base_bytes_of(NULL, 0);
     if (range.count > 0)
-        bytes = base_bytes_of(row->value.data + range.first, (size_t)range.count);
+        bytes = base_bytes_of(row->value.data + (range.first - row->value_at), (size_t)range.count);
     value_answer_bytes(run, row, row->version, bytes);
 }
 

@@ -229,7 +229,8 @@ static bool ask_rows(struct admin_cut *cut, const struct admin_cut_node *node,
 
 bool admin_cut_read(void *context, const struct admin_row_range *range)
 {
-    static uint8_t next[2 * UINT16_MAX]; /* Has room for every key of the state. */
+    /* Has room for every key of the state. It is in use only while no `take` runs. */
+    static uint8_t next[2 * UINT16_MAX];
     struct admin_cut *cut = context;
     Torc__Wire__Backup request = TORC__WIRE__BACKUP__INIT;
     request.step = TORC__WIRE__BACKUP__STEP__READ;
@@ -239,17 +240,24 @@ bool admin_cut_read(void *context, const struct admin_row_range *range)
     request.end = (ProtobufCBinaryData){range->end.size, (uint8_t *)(uintptr_t)range->end.data};
     for (;;) {
         struct base_bytes rows = {0}, last = {0};
+        const struct base_allocator *allocator = base_allocator_system();
         if (admin_now_ms() - cut->kept_ms >= KEEP_INTERVAL_MS &&
             !ask_all(cut, TORC__WIRE__BACKUP__STEP__KEEP))
             return false;
-        if (!ask_rows(cut, cut->leaders[range->shard_at], &request, &rows) ||
-            !take_rows(cut, range, rows, &last))
+        if (!ask_rows(cut, cut->leaders[range->shard_at], &request, &rows))
             return false;
-        if (last.size == 0)
+        if (rows.size == 0)
             return true;
+        /* A `take` may read another range, whose answers replace this one. */
+        uint8_t *copy = memcpy(base_alloc(allocator, rows.size), rows.data, rows.size);
+        bool taken = take_rows(cut, range, base_bytes_of(copy, rows.size), &last);
+        if (taken && last.size < sizeof(next))
+            memcpy(next, last.data, last.size);
+        base_free(allocator, copy, rows.size);
+        if (!taken)
+            return false;
         if (last.size >= sizeof(next))
             return fail(cut, "shard %u has a key that is too long", cut->shards[range->shard_at]);
-        memcpy(next, last.data, last.size);
         next[last.size] = 0; /* This makes the next higher key. */
         request.first = (ProtobufCBinaryData){last.size + 1, next};
     }

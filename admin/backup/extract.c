@@ -7,12 +7,32 @@
 #include "ring/token.h"
 #include "shard/machine/database_table.h"
 #include "shard/machine/keys.h"
+#include "shard/machine/pieces.h"
 #include "shard/machine/prepared.h"
+#include "shard/machine/sums.h"
 #include "store/state/kv.h"
 
 struct owner {
     uint32_t shard; /* 0: none so far. */
     uint64_t epoch;
+};
+
+/* Heads wait until they take so many bytes. Then one range brings the pieces of all of them. */
+enum { HEADS_SIZE_MAX = 256 << 10 };
+
+/* Split values whose heads were read, and whose pieces were not yet. */
+struct joining {
+    /* For each key: the struct shard_data of its head, with the expiry for the backup; then the pieces
+     * that a committed attempt has still to change. */
+    struct store_batch *heads;
+    uint64_t first_token, last_token;
+    size_t joined; /* Number of heads that have all their pieces. */
+    /* The value whose pieces are arriving. `key` points into `name`, `changes` into `heads`. */
+    struct base_bytes key, changes; /* Key empty: none. */
+    struct shard_data head;
+    uint64_t hash;
+    uint8_t *value, name[UINT16_MAX];
+    size_t size, capacity;
 };
 
 struct extraction {
@@ -21,6 +41,8 @@ struct extraction {
     void *context;
     const char *flaw;
     uint32_t shard; /* Its rows are being read. */
+    size_t shard_at;
+    struct joining joining;
     struct admin_shard_clock clock;
     struct owner *owners; /* One for each vnode. */
     /* Attempts that a shard has decided to commit. Sorted when all are read. */
@@ -112,6 +134,130 @@ static bool take_record(struct extraction *run, struct admin_record record)
     return run->take(run->context, &record);
 }
 
+/* ---- Split values ---- */
+
+static const char incomplete[] =
+    "the pieces of a large value are damaged or missing; run `torc-admin verify`";
+
+/* Puts a piece into the value. False: it would leave a gap, or pass the end. */
+static bool piece_place(struct joining *joining, uint32_t index, struct base_bytes piece)
+{
+    size_t at = (size_t)index * joining->head.piece_size;
+    if (at > joining->size || piece.size > joining->head.value.size - at)
+        return false;
+    if (piece.size > 0)
+        memcpy(joining->value + at, piece.data, piece.size);
+    joining->size = at + piece.size > joining->size ? at + piece.size : joining->size;
+    return true;
+}
+
+/* All stored pieces of the current value have come, if there is such a value. */
+static bool value_finish(struct extraction *run)
+{
+    struct joining *joining = &run->joining;
+    struct base_bytes key = joining->key, piece;
+    uint32_t index;
+    if (key.size == 0)
+        return true;
+    joining->key.size = 0;
+    bool fits = joining->hash == joining->head.pieces_hash;
+    for (size_t at = 0;
+         fits && shard_changed_piece_next(&joining->head, joining->changes, &at, &index, &piece);)
+        fits = piece_place(joining, index, piece);
+    if (!fits || joining->size != joining->head.value.size)
+        return fail(run, incomplete);
+    joining->joined++;
+    return take_record(run, (struct admin_record){key, base_bytes_of(joining->value, joining->size),
+                                                  joining->head.expiry_ms});
+}
+
+static void value_begin(struct joining *joining, struct base_bytes key, struct base_bytes waiting)
+{
+    memcpy(joining->name, key.data, key.size);
+    memcpy(&joining->head, waiting.data, sizeof(joining->head));
+    joining->key = base_bytes_of(joining->name, key.size);
+    joining->changes =
+        base_bytes_of(waiting.data + sizeof(joining->head), waiting.size - sizeof(joining->head));
+    joining->hash = joining->size = 0;
+    joining->value = base_array_reserve(base_allocator_system(), joining->value, &joining->capacity,
+                                        joining->head.value.size, 1);
+}
+
+static bool take_piece(void *context, struct base_bytes state_key, struct base_bytes piece)
+{
+    struct extraction *run = context;
+    struct joining *joining = &run->joining;
+    struct shard_piece_name name;
+    struct base_bytes waiting;
+    if (shard_piece_key_read(state_key, &name) != TORC_OK)
+        return fail(run, undecodable);
+    if (!base_bytes_equal(name.key, joining->key)) {
+        if (!value_finish(run))
+            return false;
+        if (store_batch_find(joining->heads, name.key, &waiting) != TORC_OK)
+            return true;
+        value_begin(joining, name.key, waiting);
+    }
+    joining->hash += shard_sum_of_row(state_key, piece).hash;
+    return piece_place(joining, name.index, piece) || fail(run, incomplete);
+}
+
+/* Reads the pieces of the waiting heads, and takes their values. */
+static bool heads_join(struct extraction *run)
+{
+    struct joining *joining = &run->joining;
+    uint8_t first[SHARD_KEY_DATA_SIZE], end[SHARD_KEY_DATA_SIZE];
+    size_t count = store_batch_count(joining->heads), end_size = sizeof(end);
+    if (count == 0)
+        return true;
+    shard_key_space_write(first, SHARD_PIECE_SPACE, run->shard);
+    base_put_be64(first + SHARD_KEY_SPACE_SIZE, joining->first_token);
+    shard_key_space_write(end, SHARD_PIECE_SPACE, run->shard);
+    base_put_be64(end + SHARD_KEY_SPACE_SIZE, joining->last_token + 1);
+    if (joining->last_token == UINT64_MAX) {
+        shard_key_space_end_write(end, SHARD_PIECE_SPACE, run->shard);
+        end_size = SHARD_KEY_SPACE_SIZE;
+    }
+    const struct admin_row_range range = {run->shard_at, base_bytes_of(first, sizeof(first)),
+                                          base_bytes_of(end, end_size), take_piece, run};
+    joining->joined = 0;
+    if (!run->states->read(run->states->context, &range) || !value_finish(run))
+        return false;
+    store_batch_clear(joining->heads);
+    return joining->joined == count || fail(run, incomplete);
+}
+
+/* Heads must come in the order of their tokens, until heads_join. */
+static void head_add(struct extraction *run, struct base_bytes key, const struct shard_data *head,
+                     struct base_bytes changes)
+{
+    struct joining *joining = &run->joining;
+    joining->last_token = ring_token(key, run->states->vnode_bits);
+    if (store_batch_count(joining->heads) == 0)
+        joining->first_token = joining->last_token;
+    size_t size = sizeof(*head) + changes.size;
+    joining->value =
+        base_array_reserve(base_allocator_system(), joining->value, &joining->capacity, size, 1);
+    memcpy(joining->value, head, sizeof(*head));
+    if (changes.size > 0)
+        memcpy(joining->value + sizeof(*head), changes.data, changes.size);
+    store_batch_put(joining->heads, key, base_bytes_of(joining->value, size));
+}
+
+/* ---- Rows ---- */
+
+static bool take_change(struct extraction *run, struct shard_change *change)
+{
+    change->data.expiry_ms = to_unix(&run->clock, change->data.expiry_ms);
+    if (change->data.piece_size == 0)
+        return take_record(
+            run, (struct admin_record){change->key, change->data.value, change->data.expiry_ms});
+    if (!run->has_databases) /* A table is never split. */
+        return true;
+    head_add(run, change->key, &change->data, change->pieces);
+    return heads_join(run);
+}
+
 static bool take_prepared(void *context, struct base_bytes key, struct base_bytes value)
 {
     struct extraction *run = context;
@@ -126,9 +272,7 @@ static bool take_prepared(void *context, struct base_bytes key, struct base_byte
         return true;
     for (size_t at = 0; shard_prepared_change_next(prepared.changes, &at, &change);) {
         store_batch_put(run->changed, change.key, base_bytes_of("", 0));
-        uint64_t expiry_ms = to_unix(&run->clock, change.expiry_ms);
-        if (!change.deleted &&
-            !take_record(run, (struct admin_record){change.key, change.value, expiry_ms}))
+        if (!change.deleted && !take_change(run, &change))
             return false;
     }
     return true;
@@ -150,8 +294,11 @@ static bool take_data(void *context, struct base_bytes state_key, struct base_by
     run->vnodes_done += vnode != run->vnode;
     run->vnode = vnode;
     admin_progress_show(&run->progress, run->vnodes_done);
-    uint64_t expiry_ms = unix_expiry_ms(run, data.expiry_ms, data.version);
-    return take_record(run, (struct admin_record){key, data.value, expiry_ms});
+    data.expiry_ms = unix_expiry_ms(run, data.expiry_ms, data.version);
+    if (data.piece_size == 0)
+        return take_record(run, (struct admin_record){key, data.value, data.expiry_ms});
+    head_add(run, key, &data, base_bytes_of(NULL, 0));
+    return store_batch_size(run->joining.heads) < HEADS_SIZE_MAX || heads_join(run);
 }
 
 /* Reads the rows of one kind: 'd' for the clients' keys, else a letter of the group's own rows. */
@@ -161,6 +308,7 @@ static bool read_rows(struct extraction *run, size_t shard_at, char letter,
     uint8_t first[SHARD_KEY_STATE_SIZE], end[SHARD_KEY_STATE_SIZE];
     size_t size = letter == 'd' ? SHARD_KEY_SPACE_SIZE : SHARD_KEY_STATE_SIZE;
     run->shard = run->states->shards[shard_at];
+    run->shard_at = shard_at;
     run->clock = run->states->clocks[shard_at];
     if (letter == 'd') {
         shard_key_space_write(first, letter, run->shard);
@@ -210,7 +358,7 @@ static bool extract(struct extraction *run, size_t vnode_count)
     for (size_t i = 0; i < run->states->shard_count; i++) {
         store_batch_clear(run->changed);
         if (!read_rows(run, i, SHARD_ATTEMPT_PREPARED, take_prepared) ||
-            !read_rows(run, i, 'd', take_data))
+            !read_rows(run, i, 'd', take_data) || !heads_join(run))
             return false;
     }
     return true;
@@ -226,11 +374,14 @@ bool admin_extract(const struct admin_states *states, admin_record_taker take, v
                              .context = context,
                              .owners =
                                  base_alloc_zero(allocator, vnode_count * sizeof(struct owner)),
+                             .joining.heads = store_batch_new(allocator),
                              .changed = store_batch_new(allocator)};
     admin_progress_start(&run.progress, stderr, "copying", "vnodes", vnode_count);
     bool good = extract(&run, vnode_count);
     admin_progress_end(&run.progress, good ? vnode_count : run.vnodes_done);
     store_batch_free(run.changed);
+    store_batch_free(run.joining.heads);
+    base_array_free(allocator, run.joining.value, &run.joining.capacity, 1);
     base_array_free(allocator, run.committed, &run.committed_capacity, sizeof(*run.committed));
     base_free(allocator, run.owners, vnode_count * sizeof(struct owner));
     *ret_flaw = run.flaw;

@@ -22,7 +22,8 @@ struct admin_states {
     const uint32_t *shards; /* Ascending. */
     size_t shard_count;
     uint32_t vnode_bits;
-    /* Gives each row of the range to its `take`, in order. False if that or the reading fails. */
+    /* Gives each row of the range to its `take`, in order. False if that or the reading fails.
+     * A `take` may itself read a range of pieces. */
     bool (*read)(void *context, const struct admin_row_range *range);
     void *context;
     const struct admin_shard_clock *clocks; /* One for each shard. */

@@ -6,6 +6,7 @@ cc_library(
     name = "machine",
     srcs = glob(["*.c"]) + [
         "machine_int.h",
+        "split_rows.h",
         "txn_int.h",
     ],
     hdrs = [
@@ -18,6 +19,7 @@ cc_library(
         "keys.h",
         "machine.h",
         "merge.h",
+        "pieces.h",
         "prepared.h",
         "records.h",
         "settings.h",

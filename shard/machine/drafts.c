@@ -83,9 +83,26 @@ uint8_t *shard_draft_resize(struct shard_drafts *drafts, struct shard_draft *dra
     return draft->row + SHARD_DATA_HEAD_SIZE;
 }
 
+struct shard_draft_piece *shard_draft_piece(struct shard_drafts *drafts, struct shard_draft *draft,
+                                            uint32_t index, size_t size)
+{
+    TORC_ASSERT(size > 0 && size <= draft->data.piece_size);
+    size_t count = draft->piece_count;
+    draft->pieces = base_array_reserve(drafts->allocator, draft->pieces, &draft->piece_count,
+                                       (size_t)index + 1, sizeof(*draft->pieces));
+    memset(draft->pieces + count, 0, (draft->piece_count - count) * sizeof(*draft->pieces));
+    struct shard_draft_piece *piece = &draft->pieces[index];
+    piece->bytes = base_array_reserve(drafts->allocator, piece->bytes, &piece->capacity, size, 1);
+    return piece;
+}
+
 void shard_draft_drop(struct shard_drafts *drafts, struct shard_draft *draft)
 {
-    TORC_ASSERT((draft->row != NULL) == (draft->state >= SHARD_DRAFT_KEPT));
+    TORC_ASSERT(draft->data.piece_size != 0 ||
+                (draft->row != NULL) == (draft->state >= SHARD_DRAFT_KEPT));
+    for (size_t i = 0; i < draft->piece_count; i++)
+        base_array_free(drafts->allocator, draft->pieces[i].bytes, &draft->pieces[i].capacity, 1);
+    base_array_free(drafts->allocator, draft->pieces, &draft->piece_count, sizeof(*draft->pieces));
     base_free(drafts->allocator, draft->row, draft->capacity);
     *draft = (struct shard_draft){.state = SHARD_DRAFT_VOID};
 }

@@ -1,10 +1,10 @@
 /*
  * shard/machine/drafts -- keeps large rows in memory while the requests of an entry use them.
  *
- * The store reads and writes a row only as a whole. Without a draft, each SETBIT on a value of 8 MiB
- * would read, copy and hash all of it. With one, operations change the bytes in place, and the row is
- * written once. rows.c makes and writes the drafts. None outlives its entry, or its read request, so
- * all replicas have the same ones.
+ * The store reads and writes a row only as a whole. Without a draft, each SETBIT would read, copy and
+ * hash all of its value, or of its piece if the value is split. With one, operations change the bytes
+ * in place, and the row is written once. rows.c and split_rows.c make and write the drafts. None
+ * outlives its entry, or its read request, so all replicas have the same ones.
  */
 #ifndef TORC_SHARD_MACHINE_DRAFTS_H
 #define TORC_SHARD_MACHINE_DRAFTS_H
@@ -22,15 +22,30 @@ enum shard_draft_state {
     SHARD_DRAFT_CHANGED, /* It has a newer row, which must be written. */
 };
 
+/* A request keeps so many bytes of values that it only reads. Further ones it reads each time. */
+enum { SHARD_DRAFTS_KEPT_SIZE_MAX = 32 << 20 };
+
+struct shard_draft_piece {
+    uint8_t *bytes; /* NULL: the draft does not have this piece. */
+    size_t capacity;
+    bool is_changed;
+    uint64_t judged; /* The number of the last request whose cost includes a write of the piece. */
+};
+
+/* The draft of a split value is HEAD or CHANGED. Its changes are in `pieces`. Its `row` is NULL, or a
+ * copy of the whole value for operations that read most of it. */
 struct shard_draft {
     enum shard_draft_state state;
     struct shard_data data; /* The value's bytes are in `row`, behind room for the row's head. */
     uint8_t *row;
     size_t capacity;
+    struct shard_draft_piece *pieces; /* By index. Those from piece_count on are not there. */
+    size_t piece_count;
 };
 
-/* Defined here so that it can be embedded. Only drafts.c uses the fields. */
+/* Defined here so that it can be embedded. Only drafts.c uses the fields after the first. */
 struct shard_drafts {
+    uint64_t judged;                        /* The number of the request that is being judged. */
     const struct base_allocator *allocator; /* Borrowed for its life. */
     struct store_batch *index;              /* For each key of the state: its place in `list`. */
     struct shard_draft *list;
@@ -59,6 +74,9 @@ static inline struct base_bytes shard_draft_row(const struct shard_draft *draft)
 /* Gives the draft's value this size, and returns its bytes. Those that it had stay, and further ones
  * are uninitialised. */
 uint8_t *shard_draft_resize(struct shard_drafts *drafts, struct shard_draft *draft, size_t size);
+/* Returns a piece of the draft, with room for `size` bytes. Those that it had stay. */
+struct shard_draft_piece *shard_draft_piece(struct shard_drafts *drafts, struct shard_draft *draft,
+                                            uint32_t index, size_t size);
 /* Makes the draft void, and frees its bytes. */
 void shard_draft_drop(struct shard_drafts *drafts, struct shard_draft *draft);
 

@@ -207,8 +207,50 @@ void shard_data_head_write(uint8_t at[SHARD_DATA_HEAD_SIZE], uint64_t version, u
     base_put_le64(at + 8, expiry_ms);
 }
 
+/*
+ * The head of a split value: u64 version, u64 SPLIT_MARK, u64 expiry, u64 hash of the pieces, u32 size,
+ * u32 size of a piece. The mark stands where other rows have their expiry. It is no valid one, so older
+ * versions of torc refuse the row instead of taking the rest for the value.
+ */
+#define SPLIT_MARK (UINT64_MAX - 1)
+
+void shard_split_head_write(uint8_t at[SHARD_SPLIT_HEAD_SIZE], const struct shard_data *head)
+{
+    TORC_ASSERT(head->version > 0 && head->expiry_ms <= INT64_MAX);
+    TORC_ASSERT(head->piece_size > 0 && head->value.size > 0 && head->value.size <= UINT32_MAX);
+    base_put_le64(at, head->version);
+    base_put_le64(at + 8, SPLIT_MARK);
+    base_put_le64(at + 16, head->expiry_ms);
+    base_put_le64(at + 24, head->pieces_hash);
+    base_put_le32(at + 32, (uint32_t)head->value.size);
+    base_put_le32(at + 36, head->piece_size);
+}
+
+bool shard_data_is_split(struct base_bytes bytes)
+{
+    return bytes.size >= SHARD_SPLIT_HEAD_SIZE && base_get_le64(bytes.data + 8) == SPLIT_MARK;
+}
+
+static enum torc_status split_head_read(struct base_bytes bytes, struct shard_data *ret_data)
+{
+    struct shard_data head = {
+        .version = base_get_le64(bytes.data),
+        .expiry_ms = base_get_le64(bytes.data + 16),
+        .pieces_hash = base_get_le64(bytes.data + 24),
+        .value = {NULL, base_get_le32(bytes.data + 32)},
+        .piece_size = base_get_le32(bytes.data + 36),
+    };
+    if (bytes.size != SHARD_SPLIT_HEAD_SIZE || head.version == 0 || head.expiry_ms > INT64_MAX ||
+        head.value.size == 0 || head.piece_size == 0)
+        return TORC_DAMAGED;
+    *ret_data = head;
+    return TORC_OK;
+}
+
 enum torc_status shard_data_read(struct base_bytes bytes, struct shard_data *ret_data)
 {
+    if (shard_data_is_split(bytes))
+        return split_head_read(bytes, ret_data);
     if (bytes.size < SHARD_DATA_HEAD_SIZE)
         return TORC_DAMAGED;
     struct shard_data data = {

@@ -29,6 +29,7 @@ enum {
 
     SHARD_STATE_VERSION = 1, /* First byte of all values but those of DATA and INDEX. */
     SHARD_DATA_HEAD_SIZE = 16,
+    SHARD_SPLIT_HEAD_SIZE = 40, /* The whole row of a key whose value is split. */
     SHARD_INDEX_SIZE = 8,
     SHARD_STATE_SIZE = 48,
     SHARD_SETTINGS_SIZE = 24,
@@ -39,6 +40,10 @@ enum {
 };
 
 /* ---- Keys ---- */
+
+/* The first bytes of a group's keys, ascending: pieces, clients' keys, expiry index, the group's own
+ * rows. All that copies, checks or deletes a whole group goes by this list. */
+#define SHARD_KEY_SPACES "bdeg"
 
 /* Each function writes exactly the size above, and then the client's key if there is one. */
 
@@ -98,8 +103,14 @@ struct shard_data { /* A client's key. */
     uint64_t version;
     uint64_t expiry_ms; /* 0: the key does not expire. At most INT64_MAX. */
     struct base_bytes value;
+    /* Not 0: the value is split into pieces of this size (pieces.h), and `value` has only a size. */
+    uint32_t piece_size;
+    uint64_t pieces_hash;
 };
 void shard_data_head_write(uint8_t at[SHARD_DATA_HEAD_SIZE], uint64_t version, uint64_t expiry_ms);
+void shard_split_head_write(uint8_t at[SHARD_SPLIT_HEAD_SIZE], const struct shard_data *head);
+/* Returns true if a key's row, or a change in a prepared row, begins with the head of a split value. */
+bool shard_data_is_split(struct base_bytes bytes);
 enum torc_status shard_data_read(struct base_bytes bytes,
                                  struct shard_data *ret_data) TORC_MUST_CHECK;
 

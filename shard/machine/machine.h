@@ -8,7 +8,8 @@
  *
  * Keys of the state (first byte, then big-endian numbers, so that byte order is their order):
  *
- *     'd' group32 token64 key            u64 version, u64 expiry ms (0 none), value
+ *     'b' group32 token64 ...            a piece of a split value: see shard/machine/pieces.h
+ *     'd' group32 token64 key            u64 version, u64 expiry ms (0 none), value; or a head
  *     'e' group32 expiry64 token64 key   u64 version                          the expiry index
  *     'g' group32 'a'                    applied slot, barrier, clock, state hash (one value)
  *     'g' group32 'r' slot64             the request records of one entry

@@ -184,9 +184,14 @@ void shard_outcomes_add(struct shard_outcomes *outcomes, const struct shard_outc
  * Release the value only if it has a handle: a value from the batch has none. */
 enum torc_status shard_run_get(struct shard_run *run, struct base_bytes key,
                                struct store_value *ret_value) TORC_MUST_CHECK;
-/* Every write of an apply must go through these two, because they update the running hash. */
+/* Every write of an apply must go through these three, because they update the running hash. If the
+ * first two replace or delete the head of a split value, they delete its pieces. */
 void shard_run_put(struct shard_run *run, struct base_bytes key, struct base_bytes value);
 void shard_run_delete(struct shard_run *run, struct base_bytes key);
+/* Writes a piece, or the head of pieces that stay. `is_new`: no row has the key. Returns the change of
+ * the rows' hash (sums.h). */
+uint64_t shard_run_put_split(struct shard_run *run, struct base_bytes key, struct base_bytes value,
+                             bool is_new);
 
 /* ---- rows.c ---- */
 
@@ -199,6 +204,10 @@ struct shard_row {
     uint64_t stored_version, expiry_ms; /* As stored, even if the row has expired. */
     /* Empty if the key does not exist. Borrowed until the row is released or the batch changes. */
     struct base_bytes value;
+    /* The stored head if the value is split, even if it has expired. Otherwise all zero. Of such a
+     * value `value` has only the size, until shard_row_load gives it bytes from value_at on. */
+    struct shard_data split;
+    size_t value_at;
     struct store_value held;
     enum shard_draft_state
         draft; /* The state of the row's draft. HEAD: `value` may have only a size. */
@@ -210,6 +219,9 @@ enum torc_status shard_row_read(struct shard_run *run, uint64_t token, struct ba
 /* The same, but reads the row again only if its draft lacks what `use` needs. */
 enum torc_status shard_row_read_for(struct shard_run *run, uint64_t token, struct base_bytes key,
                                     enum value_use use, struct shard_row *ret_row) TORC_MUST_CHECK;
+/* If the value is split, gets the pieces that the operation needs. TORC_DAMAGED: the row is released. */
+enum torc_status shard_row_load(struct shard_run *run, uint64_t token, const struct wire_op *op,
+                                struct shard_row *row) TORC_MUST_CHECK;
 void shard_row_release(struct shard_row *row);
 /* Number of rows that were deleted in the last one to two minutes of the group's clock. */
 uint64_t shard_rows_deleted_lately(const struct shard_machine *machine);

@@ -1,6 +1,7 @@
 #include "base/mutant.h"
 #include "shard/machine/machine_int.h"
 #include "shard/machine/merge.h"
+#include "shard/machine/pieces.h"
 #include "shard/machine/sums.h"
 
 /*
@@ -195,7 +196,8 @@ static enum torc_status gone_collect(struct shard_run *run, struct shard_merge *
         base_put_le16(at + 16, (uint16_t)key.size);
         memcpy(at + GONE_HEAD_SIZE, key.data, key.size);
         size += GONE_HEAD_SIZE + key.size;
-        bytes += state_key.size + state_value.size;
+        bytes +=
+            state_key.size + state_value.size + shard_pieces_deletion_work(&data, state_key.size);
     }
     *ret_size = size;
     return TORC_OK;

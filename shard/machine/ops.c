@@ -10,7 +10,7 @@ enum { READ_SIZE_MAX = 64 << 20 }; /* For WIRE_REQUEST_BOUNDED. */
 
 static struct value_row value_of(const struct shard_row *row)
 {
-    return (struct value_row){row->live, row->version, row->expiry_ms, row->value};
+    return (struct value_row){row->live, row->version, row->expiry_ms, row->value, row->value_at};
 }
 
 bool shard_op_holds(const struct wire_op *op, const struct shard_row *row)
@@ -24,6 +24,7 @@ bool shard_op_holds(const struct wire_op *op, const struct shard_row *row)
 /* The context of one operation. It may use only the row of its own key, whose token is known. */
 struct key_run {
     struct shard_run *run;
+    const struct wire_op *op;
     uint64_t token;
     struct shard_row row;
     const struct shard_row *old; /* `row` after a get. NULL: the write is blind. */
@@ -36,6 +37,8 @@ static enum value_status row_get(void *context, struct base_bytes key, enum valu
     struct key_run *at = context;
     TORC_ASSERT(at->old == NULL);
     at->status = shard_row_read_for(at->run, at->token, key, use, &at->row);
+    if (at->status == TORC_OK)
+        at->status = shard_row_load(at->run, at->token, at->op, &at->row);
     if (at->status != TORC_OK)
         return VALUE_MISSING;
     at->old = &at->row;
@@ -88,7 +91,7 @@ static enum torc_status key_op_run(struct shard_run *run, const struct wire_op *
             run, &(struct wire_result){.kind = WIRE_RESULT_ERROR, .error = WIRE_ERROR_TOO_LARGE});
         return TORC_OK;
     }
-    struct key_run at = {.run = run, .token = token};
+    struct key_run at = {.run = run, .op = op, .token = token};
     struct value_run value = {.rows = &rows,
                               .answer = answer,
                               .context = &at,

@@ -1,6 +1,7 @@
 #include "shard/machine/prepared.h"
 
 #include "shard/machine/machine_int.h"
+#include "shard/machine/pieces.h"
 
 bool shard_prepared_lock_next(struct base_bytes locks, size_t *cursor,
                               struct txn_lock_want *ret_lock)
@@ -19,6 +20,20 @@ bool shard_prepared_lock_next(struct base_bytes locks, size_t *cursor,
     return true;
 }
 
+static bool split_change_read(struct base_bytes row, struct shard_change *change)
+{
+    struct base_bytes piece;
+    uint32_t index;
+    size_t at = 0;
+    if (shard_data_read(base_bytes_of(row.data, SHARD_SPLIT_HEAD_SIZE), &change->data) != TORC_OK)
+        return false;
+    change->pieces =
+        base_bytes_of(row.data + SHARD_SPLIT_HEAD_SIZE, row.size - SHARD_SPLIT_HEAD_SIZE);
+    while (shard_changed_piece_next(&change->data, change->pieces, &at, &index, &piece))
+        continue;
+    return at == change->pieces.size;
+}
+
 bool shard_prepared_change_next(struct base_bytes changes, size_t *cursor,
                                 struct shard_change *ret_change)
 {
@@ -34,13 +49,16 @@ bool shard_prepared_change_next(struct base_bytes changes, size_t *cursor,
     const uint8_t *row = at + SHARD_PREPARED_CHANGE_SIZE + key_size;
     *ret_change = (struct shard_change){
         .key = base_bytes_of(at + SHARD_PREPARED_CHANGE_SIZE, key_size),
-        .version = base_get_le64(row),
-        .expiry_ms = base_get_le64(row + 8),
         .deleted = base_get_le64(row + 8) == SHARD_ROW_DELETED_MS,
-        .value = base_bytes_of(row + SHARD_DATA_HEAD_SIZE, row_size - SHARD_DATA_HEAD_SIZE),
+        .data = {.version = base_get_le64(row),
+                 .expiry_ms = base_get_le64(row + 8),
+                 .value =
+                     base_bytes_of(row + SHARD_DATA_HEAD_SIZE, row_size - SHARD_DATA_HEAD_SIZE)},
     };
     *cursor += SHARD_PREPARED_CHANGE_SIZE + key_size + row_size;
-    return ret_change->expiry_ms <= SHARD_ROW_DELETED_MS;
+    if (shard_data_is_split(base_bytes_of(row, row_size)))
+        return split_change_read(base_bytes_of(row, row_size), ret_change);
+    return ret_change->data.expiry_ms <= SHARD_ROW_DELETED_MS;
 }
 
 enum torc_status shard_prepared_read(struct base_bytes bytes, struct shard_prepared *ret_prepared)

@@ -4,10 +4,15 @@
  * A prepared row: u8 version, 3 zero, u32 locks, u32 changes, u32 answer size, age, u64 since; for
  * each lock u8 mode, u8 zero, u16 key size, key; for each change u16 key size, u16 zero, u32 row
  * size, key, the new row of data (expiry SHARD_ROW_DELETED_MS: the key is deleted); the answer.
+ *
+ * A value that is written as a whole is there as a whole, whatever its size. If a split value is
+ * changed in part, the row is its new head with the hash of the stored pieces, then the changed pieces
+ * (shard_changed_piece_next). The key's lock keeps the stored pieces as they are.
  */
 #ifndef TORC_SHARD_MACHINE_PREPARED_H
 #define TORC_SHARD_MACHINE_PREPARED_H
 
+#include "shard/machine/keys.h"
 #include "txn/entry.h"
 #include "txn/locks.h"
 
@@ -26,9 +31,9 @@ struct shard_prepared {
 
 struct shard_change {
     struct base_bytes key;
-    uint64_t version, expiry_ms;
     bool deleted;
-    struct base_bytes value;
+    struct shard_data data;
+    struct base_bytes pieces; /* The changed ones, if data.piece_size is not 0. */
 };
 
 /* Checks a row, and splits it into its parts. TORC_DAMAGED, TORC_NEWER. */

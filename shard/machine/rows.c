@@ -1,12 +1,10 @@
 #include "base/mutant.h"
-#include "shard/machine/machine_int.h"
+#include "shard/machine/split_rows.h"
 
 enum {
     /* A value gets a draft if it has this share of an entry's work: 4 KiB. A smaller one costs little
      * to read and write for each operation. */
     DRAFT_SHARE = 8192,
-    /* A request keeps so many bytes of values that it only reads. Further ones it reads each time. */
-    DRAFTS_KEPT_SIZE_MAX = 32 << 20,
 };
 
 static struct base_bytes data_key(struct shard_machine *machine, uint64_t token,
@@ -40,6 +38,8 @@ static bool row_read_tentative(struct shard_run *run, uint64_t token, struct bas
         return false;
     struct base_bytes bytes, state_key = data_key(run->machine, token, key);
     const struct shard_draft *draft = shard_drafts_find(&run->machine->drafts, state_key);
+    if (draft != NULL && draft->data.piece_size != 0) /* It is read like a stored row. */
+        return false;
     bool is_draft = draft != NULL && draft->state == SHARD_DRAFT_CHANGED;
     if (is_draft)
         bytes = shard_draft_row(draft);
@@ -75,7 +75,8 @@ static enum shard_draft_state draft_make(struct shard_run *run, struct base_byte
     draft->data = *data;
     draft->data.value.data = NULL;
     draft->state = SHARD_DRAFT_HEAD;
-    if (use == VALUE_USE_HEAD || (use == VALUE_USE_BYTES && run->kept_size >= DRAFTS_KEPT_SIZE_MAX))
+    if (use == VALUE_USE_HEAD || data->piece_size != 0 ||
+        (use == VALUE_USE_BYTES && run->kept_size >= SHARD_DRAFTS_KEPT_SIZE_MAX))
         return draft->state;
     run->kept_size += use == VALUE_USE_BYTES ? size : 0;
     memcpy(shard_draft_resize(drafts, draft, size), data->value.data, size);
@@ -90,16 +91,20 @@ static enum torc_status data_get(struct shard_run *run, struct base_bytes state_
 {
     const struct shard_draft *draft =
         run->has_drafts ? shard_drafts_find(&run->machine->drafts, state_key) : NULL;
-    if (draft != NULL && (draft->state != SHARD_DRAFT_HEAD || use == VALUE_USE_HEAD)) {
+    if (draft != NULL && (draft->state != SHARD_DRAFT_HEAD || use == VALUE_USE_HEAD ||
+                          draft->data.piece_size != 0)) {
         row->draft = draft->state;
         *ret_data = draft->data;
+        if (draft->data.piece_size != 0)
+            ret_data->value.data = NULL;
         return TORC_OK;
     }
     enum torc_status status = shard_run_get(run, state_key, &row->held);
     TORC_ASSERT(status == TORC_OK || status == TORC_NOT_FOUND);
     if (status == TORC_OK)
         status = shard_data_read(row->held.bytes, ret_data);
-    if (status == TORC_OK && needs_draft(run, ret_data->value.size))
+    if (status == TORC_OK &&
+        (ret_data->piece_size != 0 ? run->has_drafts : needs_draft(run, ret_data->value.size)))
         row->draft = draft_make(run, state_key, ret_data, use);
     return status;
 }
@@ -128,6 +133,8 @@ enum torc_status shard_row_read_for(struct shard_run *run, uint64_t token, struc
     row.stored = true;
     row.stored_version = data.version;
     row.expiry_ms = data.expiry_ms;
+    if (data.piece_size != 0)
+        row.split = data;
     bool seen = TORC_MUTANT(EXPIRED_SEEN) || (TORC_MUTANT(EXPIRED_SEEN_HERE) && run->batch != NULL);
     if (shard_expired(data.expiry_ms, shard_expiry_clock(run, key, run->clock)) && !seen) {
         row_set_absent(run, token, &row);
@@ -150,6 +157,24 @@ enum torc_status shard_row_read_for(struct shard_run *run, uint64_t token, struc
 fail_decode:
     shard_row_release(&row);
     return status;
+}
+
+enum torc_status shard_row_load(struct shard_run *run, uint64_t token, const struct wire_op *op,
+                                struct shard_row *row)
+{
+    if (!shard_row_is_split(row))
+        return TORC_OK;
+    enum torc_status status =
+        shard_split_load(run, data_key(run->machine, token, op->key), op, row);
+    if (status != TORC_OK)
+        shard_row_release(row);
+    return status;
+}
+
+enum torc_status shard_row_cost(struct shard_run *run, uint64_t token, const struct wire_op *op,
+                                struct shard_split_cost *ret_cost)
+{
+    return shard_split_cost(run, data_key(run->machine, token, op->key), op, ret_cost);
 }
 
 void shard_row_release(struct shard_row *row)
@@ -185,7 +210,7 @@ static void row_store(struct shard_run *run, struct base_bytes state_key, struct
     if (run->tentative != NULL)
         store_batch_put(run->tentative, state_key, row);
     else
-        shard_run_put(run, state_key, row);
+        shard_split_put(run, state_key, row);
 }
 
 /* Does all that goes with a write of a row, except to store it. */
@@ -226,6 +251,13 @@ void shard_row_patch(struct shard_run *run, uint64_t token, struct base_bytes ke
 {
     struct shard_machine *machine = run->machine;
     size_t old_size = old->value.size;
+    if (shard_row_is_split(old)) {
+        shard_split_patch(run, data_key(machine, token, key), value);
+        row_written(run, token, key, old, value->expiry_ms);
+        return;
+    }
+    if (old->split.piece_size != 0) /* The value has expired, and a new one begins. */
+        draft_drop(run, data_key(machine, token, key));
     if (!needs_draft(run, value->size) || shard_expired(value->expiry_ms, run->clock)) {
         uint8_t *at = shard_row_value(run, value->size);
         if (old_size > 0)
@@ -248,13 +280,28 @@ void shard_row_patch(struct shard_run *run, uint64_t token, struct base_bytes ke
     row_written(run, token, key, old, value->expiry_ms);
 }
 
+enum torc_status shard_row_commit_pieces(struct shard_run *run, uint64_t token,
+                                         const struct shard_change *change,
+                                         const struct shard_row *old)
+{
+    if (old->split.piece_size != change->data.piece_size ||
+        old->split.pieces_hash != change->data.pieces_hash)
+        return TORC_DAMAGED;
+    shard_split_commit(run, data_key(run->machine, token, change->key), change->data,
+                       change->pieces);
+    row_written(run, token, change->key, old, change->data.expiry_ms);
+    return TORC_OK;
+}
+
 void shard_rows_settle(struct shard_run *run)
 {
     struct shard_drafts *drafts = &run->machine->drafts;
     struct shard_draft *draft;
     struct base_bytes state_key;
     for (size_t cursor = 0; (draft = shard_drafts_next(drafts, &cursor, &state_key)) != NULL;) {
-        if (draft->state == SHARD_DRAFT_CHANGED)
+        if (draft->state == SHARD_DRAFT_CHANGED && draft->data.piece_size != 0)
+            shard_split_settle(run, state_key, draft);
+        else if (draft->state == SHARD_DRAFT_CHANGED)
             row_store(run, state_key, shard_draft_row(draft));
         shard_draft_drop(drafts, draft);
     }

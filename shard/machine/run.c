@@ -2,10 +2,32 @@
 #include "base/hash.h"
 #include "base/mutant.h"
 #include "shard/machine/machine_int.h"
+#include "shard/machine/pieces.h"
 #include "shard/machine/sums.h"
 
-/* Returns the sum of the row that a write is about to replace or delete. */
-static struct shard_sum replaced_sum(struct shard_run *run, struct base_bytes key, bool deletes)
+static void batch_put(struct shard_run *run, struct base_bytes key, struct base_bytes value)
+{
+    TORC_ASSERT(run->batch != NULL);
+    uint64_t *hash = &run->machine->state.hash;
+    *hash = base_hash_seeded(value, base_hash_seeded(key, *hash + 1));
+    run->machine->work += value.size;
+    if (TORC_MUTANT(INDEX_ROW_MISSING) && key.data[0] == 'e')
+        return;
+    store_batch_put(run->batch, key, value);
+}
+
+static void batch_delete(struct shard_run *run, struct base_bytes key)
+{
+    TORC_ASSERT(run->batch != NULL);
+    uint64_t *hash = &run->machine->state.hash;
+    *hash = base_hash_seeded(key, *hash);
+    store_batch_delete(run->batch, key);
+}
+
+/* Returns the sum of the row that a write is about to replace or delete. If that row is the head of a
+ * split value, also sets *ret_head. */
+static struct shard_sum replaced_sum(struct shard_run *run, struct base_bytes key, bool deletes,
+                                     struct shard_data *ret_head)
 {
     struct store_value old;
     /* A row of request records is written once and deleted once. So the store need not be asked. */
@@ -14,41 +36,74 @@ static struct shard_sum replaced_sum(struct shard_run *run, struct base_bytes ke
     if ((TORC_MUTANT(SUM_KEEPS_OLD_ROW) && !deletes) || shard_run_get(run, key, &old) != TORC_OK)
         return (struct shard_sum){0};
     struct shard_sum sum = shard_sum_of_row(key, old.bytes);
+    if (key.data[0] == 'd' && shard_data_is_split(old.bytes) &&
+        shard_data_read(old.bytes, ret_head) != TORC_OK)
+        shard_sums_note_mismatch(run->machine->sums);
     if (old.handle != NULL)
         store_value_release(&old);
     return sum;
 }
 
-/* Call it before the batch gets the write. `value` NULL: the row is deleted. */
-static void sums_update(struct shard_run *run, struct base_bytes key,
-                        const struct base_bytes *value)
+/* Call it before the batch gets the write. `value` NULL: the row is deleted. Returns the change of the
+ * sums' hash. */
+static uint64_t sums_update(struct shard_run *run, struct base_bytes key,
+                            const struct base_bytes *value, struct shard_data *ret_head)
 {
     if (!shard_sums_cover(run->machine->sums, key))
-        return;
+        return 0;
     struct shard_sum change = value == NULL ? (struct shard_sum){0} : shard_sum_of_row(key, *value);
-    shard_sum_subtract(&change, replaced_sum(run, key, value == NULL));
+    shard_sum_subtract(&change, replaced_sum(run, key, value == NULL, ret_head));
     shard_sums_change(run->machine->sums, run->batch, key, change);
+    return change.hash;
+}
+
+/* Deletes the pieces without reading them: their head has their sum. */
+static void pieces_delete(struct shard_run *run, struct base_bytes head_key,
+                          const struct shard_data *head)
+{
+    struct shard_machine *machine = run->machine;
+    struct shard_piece_keys keys = shard_piece_keys_new(machine->allocator, head_key);
+    struct shard_sum change = {0};
+    for (uint32_t i = 0; i < shard_piece_count(head); i++)
+        batch_delete(run, shard_piece_key(&keys, i));
+    shard_sum_subtract(&change, (struct shard_sum){shard_piece_count(head), head->pieces_hash});
+    shard_sums_change(machine->sums, run->batch, shard_piece_key(&keys, 0), change);
+    shard_piece_keys_free(&keys);
+    machine->work += shard_pieces_deletion_work(head, head_key.size);
 }
 
 void shard_run_put(struct shard_run *run, struct base_bytes key, struct base_bytes value)
 {
-    TORC_ASSERT(run->batch != NULL);
-    uint64_t *hash = &run->machine->state.hash;
-    *hash = base_hash_seeded(value, base_hash_seeded(key, *hash + 1));
-    sums_update(run, key, &value);
-    run->machine->work += value.size;
-    if (TORC_MUTANT(INDEX_ROW_MISSING) && key.data[0] == 'e')
-        return;
-    store_batch_put(run->batch, key, value);
+    struct shard_data replaced = {0};
+    (void)sums_update(run, key, &value, &replaced);
+    batch_put(run, key, value);
+    if (replaced.piece_size != 0 && !TORC_MUTANT(PIECES_OUTLIVE_HEAD))
+        pieces_delete(run, key, &replaced);
 }
 
 void shard_run_delete(struct shard_run *run, struct base_bytes key)
 {
-    TORC_ASSERT(run->batch != NULL);
-    uint64_t *hash = &run->machine->state.hash;
-    *hash = base_hash_seeded(key, *hash);
-    sums_update(run, key, NULL);
-    store_batch_delete(run->batch, key);
+    struct shard_data replaced = {0};
+    (void)sums_update(run, key, NULL, &replaced);
+    batch_delete(run, key);
+    if (replaced.piece_size != 0)
+        pieces_delete(run, key, &replaced);
+}
+
+uint64_t shard_run_put_split(struct shard_run *run, struct base_bytes key, struct base_bytes value,
+                             bool is_new)
+{
+    struct shard_data replaced;
+    struct shard_sum change = {0};
+    TORC_ASSERT(shard_sums_cover(run->machine->sums, key));
+    if (is_new) {
+        change = shard_sum_of_row(key, value);
+        shard_sums_change(run->machine->sums, run->batch, key, change);
+    } else {
+        change.hash = sums_update(run, key, &value, &replaced);
+    }
+    batch_put(run, key, value);
+    return change.hash;
 }
 
 static enum torc_status state_get(struct shard_run *run, struct base_bytes key,

@@ -5,7 +5,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "ring/token.h"
-#include "shard/machine/keys.h"
+#include "shard/machine/pieces.h"
 
 /*
  * If each write changed the stored sum of its vnode, RocksDB would get twice as many rows. So a change goes
@@ -29,7 +29,7 @@ enum {
     PART_OTHER_LETTERS = 'z' - 'a' + 1,
 };
 
-_Static_assert((int)PART_OTHER_LETTERS < (int)SHARD_PART_INDEX, "each letter has a part");
+_Static_assert((int)PART_OTHER_LETTERS < (int)SHARD_PART_PIECES, "each letter has a part");
 
 struct page {
     uint8_t sums[PAGE_SIZE]; /* With the changes of the journal. */
@@ -76,6 +76,8 @@ uint32_t shard_part_of(struct base_bytes key, unsigned vnode_bits)
                ring_vnode(base_get_be64(key.data + SHARD_KEY_SPACE_SIZE), vnode_bits);
     if (key.data[0] == 'e')
         return SHARD_PART_INDEX;
+    if (key.data[0] == SHARD_PIECE_SPACE)
+        return SHARD_PART_PIECES;
     uint8_t letter = key.size > SHARD_KEY_SPACE_SIZE ? key.data[SHARD_KEY_SPACE_SIZE] : 0;
     if (key.data[0] != 'g' || letter < 'a' || letter > 'z')
         return PART_OTHER_LETTERS;

@@ -4,7 +4,8 @@
  * (docs/adr/0017-sums-of-rows.md).
  *
  * The rows are divided into parts, and each part has a sum: one part for each letter of the group's own
- * rows, one for the expiry index, and one for the keys of each vnode. The sums are rows too:
+ * rows, one for the pieces of split values, one for the expiry index, and one for the keys of each vnode.
+ * The sums are rows too:
  *
  *     'g' group32 's'          u8 format, u8 flags, u8 vnode bits, 5 zero, struct shard_first_count's two
  *                              sums, then the key of the last row that is counted
@@ -51,12 +52,13 @@ static inline bool shard_sum_equal(struct shard_sum a, struct shard_sum b)
 /* ---- Parts ---- */
 
 enum {
-    SHARD_PART_INDEX = 31,  /* Lower parts are those of letters. */
+    SHARD_PART_PIECES = 30, /* Lower parts are those of letters. */
+    SHARD_PART_INDEX = 31,
     SHARD_PART_VNODES = 32, /* The part of vnode 0. The other vnodes follow. */
 };
 #define SHARD_PART_NONE UINT32_MAX
 
-/* Returns the part of a key of the spaces 'd', 'e' and 'g'. SHARD_PART_NONE: the row is one of the sums, or
+/* Returns the part of a key of SHARD_KEY_SPACES. SHARD_PART_NONE: the row is one of the sums, or
  * one of those from which consensus starts (shard/snapshot/start.h). */
 uint32_t shard_part_of(struct base_bytes key, unsigned vnode_bits);
 uint32_t shard_part_count(unsigned vnode_bits);

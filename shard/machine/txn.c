@@ -1,5 +1,5 @@
 #include "base/mutant.h"
-#include "shard/machine/prepared.h"
+#include "shard/machine/split_rows.h"
 #include "shard/machine/txn_int.h"
 
 /*
@@ -350,17 +350,20 @@ static enum torc_status change_run(struct shard_run *run, const struct shard_cha
     enum torc_status status = shard_row_read(run, token, change->key, &old);
     if (status != TORC_OK)
         return status;
-    run->clock = change->version;
+    run->clock = change->data.version;
     if (change->deleted) {
         shard_row_delete(run, token, change->key, &old);
+    } else if (change->data.piece_size != 0) {
+        status = shard_row_commit_pieces(run, token, change, &old);
     } else {
-        uint8_t *value = shard_row_value(run, change->value.size);
-        if (change->value.size > 0)
-            memcpy(value, change->value.data, change->value.size);
-        shard_row_put(run, token, change->key, &old, change->expiry_ms, change->value.size);
+        struct base_bytes value = change->data.value;
+        uint8_t *at = shard_row_value(run, value.size);
+        if (value.size > 0)
+            memcpy(at, value.data, value.size);
+        shard_row_put(run, token, change->key, &old, change->data.expiry_ms, value.size);
     }
     shard_row_release(&old);
-    return TORC_OK;
+    return status;
 }
 
 static enum torc_status changes_run(struct shard_run *run, const struct shard_prepared *prepared)

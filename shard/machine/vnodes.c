@@ -2,6 +2,7 @@
 
 #include "base/mutant.h"
 #include "shard/machine/machine_int.h"
+#include "shard/machine/pieces.h"
 #include "shard/machine/sums.h"
 
 const struct move_vnode *shard_vnode_at(const struct shard_machine *machine, uint32_t vnode)
@@ -46,7 +47,8 @@ struct shard_vnode_scan {
      * leader may hold hundreds of scans that it reads later. */
     struct store_iterator *iterator;
     bool is_checked;
-    struct shard_sum unread; /* The vnode's sum, minus the rows that were returned. */
+    struct shard_sum unread;   /* The vnode's sum, minus the rows that were returned. */
+    struct store_value joined; /* The value of the last row, if that was split. */
 };
 
 static void scan_seek(struct shard_vnode_scan *scan, struct base_bytes first)
@@ -83,13 +85,27 @@ struct shard_vnode_scan *shard_vnode_scan_after(const struct shard_machine *mach
     return scan;
 }
 
-static enum torc_status row_fill(struct base_bytes key, struct base_bytes value,
-                                 struct move_row *ret_row)
+/* Groups give each other whole values, and each splits them by its own feature level. So a split value
+ * is joined here, and *ret_joined then holds it. */
+static enum torc_status row_fill(const struct shard_machine *machine,
+                                 const struct store_snapshot *view, struct base_bytes state_key,
+                                 struct base_bytes value, struct move_row *ret_row,
+                                 struct store_value *ret_joined)
 {
     struct shard_data data;
-    enum torc_status status = shard_data_read(value, &data);
-    if (status != TORC_OK)
-        return status;
+    struct base_bytes key;
+    uint64_t token;
+    if (shard_key_data_read(state_key, &token, &key) != TORC_OK ||
+        shard_data_read(value, &data) != TORC_OK)
+        return TORC_DAMAGED;
+    if (data.piece_size != 0) {
+        if (shard_pieces_join(machine->allocator, machine->kv, view, state_key, &data,
+                              ret_joined) != TORC_OK) {
+            shard_sums_note_mismatch(machine->sums);
+            return TORC_DAMAGED;
+        }
+        data.value = ret_joined->bytes;
+    }
     *ret_row = (struct move_row){
         .key = key,
         .present = true,
@@ -100,10 +116,17 @@ static enum torc_status row_fill(struct base_bytes key, struct base_bytes value,
     return TORC_OK;
 }
 
+static void joined_release(struct shard_vnode_scan *scan)
+{
+    if (scan->joined.handle != NULL)
+        store_value_release(&scan->joined);
+    scan->joined = (struct store_value){0};
+}
+
 enum torc_status shard_vnode_scan_next(struct shard_vnode_scan *scan, struct move_row *ret_row)
 {
-    struct base_bytes state_key, value, key;
-    uint64_t token;
+    struct base_bytes state_key, value;
+    joined_release(scan);
     if (scan->iterator == NULL)
         scan_seek(scan, base_bytes_of(scan->range.first, sizeof(scan->range.first)));
     enum torc_status status = store_iterator_next(scan->iterator, &state_key, &value);
@@ -116,15 +139,16 @@ enum torc_status shard_vnode_scan_next(struct shard_vnode_scan *scan, struct mov
         shard_sums_note_mismatch(scan->machine->sums);
         return TORC_DAMAGED;
     }
-    if (status == TORC_OK)
-        status = shard_key_data_read(state_key, &token, &key);
-    return status == TORC_OK ? row_fill(key, value, ret_row) : status;
+    if (status != TORC_OK)
+        return status;
+    return row_fill(scan->machine, scan->snapshot, state_key, value, ret_row, &scan->joined);
 }
 
 void shard_vnode_scan_free(struct shard_vnode_scan *scan)
 {
     if (scan == NULL)
         return;
+    joined_release(scan);
     store_iterator_free(scan->iterator);
     store_snapshot_release(scan->machine->kv, scan->snapshot);
     base_free(scan->machine->allocator, scan, sizeof(*scan));
@@ -144,19 +168,21 @@ enum torc_status shard_vnode_row(struct shard_machine *machine, struct base_byte
     uint8_t *at = base_builder_resize(&machine->key, size);
     shard_key_data_write(at, machine->config.group, ring_token(key, machine->config.vnode_bits),
                          key);
-    struct store_value held;
+    struct store_value held, joined = {0};
     enum torc_status status = store_kv_get(machine->kv, NULL, base_bytes_of(at, size), &held);
     if (status == TORC_NOT_FOUND) {
         *ret_row = (struct move_row){.key = key};
         *ret_held = (struct store_value){.release = nothing_release};
         return TORC_OK;
     }
-    status = row_fill(key, held.bytes, ret_row);
-    if (status == TORC_OK)
-        *ret_held = held;
-    else
+    status = row_fill(machine, NULL, base_bytes_of(at, size), held.bytes, ret_row, &joined);
+    if (status != TORC_OK || joined.handle != NULL)
         store_value_release(&held);
-    return status;
+    if (status != TORC_OK)
+        return status;
+    ret_row->key = key;
+    *ret_held = joined.handle != NULL ? joined : held;
+    return TORC_OK;
 }
 
 enum torc_status shard_vnode_open_keys(struct shard_machine *machine, uint32_t vnode,

@@ -1,5 +1,6 @@
 #include "shard/machine/machine_int.h"
 #include "shard/machine/merge.h"
+#include "shard/machine/pieces.h"
 #include "wire/cover.h"
 
 /*
@@ -176,6 +177,8 @@ static enum torc_status walk_collect(struct walk *walk, const struct wire_op *op
         status = shard_data_read(state_value, &data);
         if (status != TORC_OK)
             return status;
+        if (op->type == WIRE_OP_CLEAR)
+            values_size += shard_pieces_deletion_work(&data, state_key.size);
         uint64_t clock = walk->run->clock;
         if (shard_expired(data.expiry_ms, clock))
             clock = shard_expiry_clock(walk->run, key, clock);

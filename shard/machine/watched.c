@@ -62,12 +62,24 @@ static enum torc_status swaps_check(struct shard_run *run, const struct wire_op 
     return status;
 }
 
+/* A condition on the value may need the pieces of a split one. */
+static enum torc_status condition_check(struct shard_run *run, const struct wire_op *op,
+                                        uint64_t token, struct shard_row row)
+{
+    row.held = (struct store_value){0}; /* The caller releases what it has read. */
+    enum torc_status status = shard_row_load(run, token, op, &row);
+    if (status == TORC_OK && !shard_op_holds(op, &row))
+        status = TORC_CONDITION;
+    shard_row_release(&row);
+    return status;
+}
+
 enum torc_status shard_check_run(struct shard_run *run, const struct wire_op *op, uint64_t token,
                                  const struct shard_row *row)
 {
     TORC_ASSERT(op->type == WIRE_OP_CHECK);
     if ((op->flags & WIRE_OP_WATCH) == 0)
-        return shard_op_holds(op, row) ? TORC_OK : TORC_CONDITION;
+        return condition_check(run, op, token, *row);
     if (op->condition == WIRE_IF_ALWAYS)
         return op->b == run->machine->databases.swaps ? TORC_OK : TORC_CONDITION;
     bool holds = op->condition == WIRE_IF_ABSENT

@@ -1,5 +1,5 @@
 #include "base/mutant.h"
-#include "shard/machine/machine_int.h"
+#include "shard/machine/split_rows.h"
 #include "wire/cover.h"
 
 /*
@@ -63,6 +63,12 @@ struct key_cost {
     uint64_t written; /* Size of the value if operations patch it, or 0. */
     uint64_t changed; /* Size of the draft that earlier requests of the entry have changed, or 0. */
     bool patched;
+    struct shard_data split; /* The stored head, if the value is split. It may have expired. */
+    bool is_split;           /* The value is split, and has not expired. */
+    bool may_be_replaced;    /* An operation may have deleted or replaced the stored value. */
+    struct value_cost fresh; /* If is_split: the cost of a value that has taken its place. */
+    uint64_t pieces;         /* If is_split: size of the stored pieces that operations patch. */
+    uint64_t unforeseen;     /* If is_split: size of those that they may read since it has grown. */
 };
 
 /* Upper bounds, in bytes, for the operations so far. */
@@ -87,13 +93,52 @@ static enum torc_status row_cost_add(struct shard_run *run, const struct wire_op
     if (status != TORC_OK)
         return status;
     /* If no draft has kept the bytes, the operation will read them again. */
-    bool again = use != VALUE_USE_HEAD && row.draft < SHARD_DRAFT_KEPT;
+    bool again = use != VALUE_USE_HEAD && row.draft < SHARD_DRAFT_KEPT && !shard_row_is_split(&row);
     cost->touched += (run->machine->work - work) * (again ? 2 : 1);
     if (is_first) {
         key->value.size_min = key->value.size_max = row.value.size;
         key->changed = row.draft == SHARD_DRAFT_CHANGED ? row.value.size : 0;
+        key->split = row.split;
+        key->is_split = shard_row_is_split(&row);
     }
     shard_row_release(&row);
+    return TORC_OK;
+}
+
+static uint64_t smaller(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+/* Adds what an operation reads and writes of a split value, after value_cost_add. Pieces that stay in
+ * the draft count twice, because they take memory too. */
+static enum torc_status split_cost_add(struct shard_run *run, const struct wire_op *op,
+                                       uint64_t token, struct key_cost *key,
+                                       struct request_cost *cost)
+{
+    struct shard_split_cost split;
+    uint64_t size = key->split.value.size, unforeseen = 0;
+    if (shard_row_cost(run, token, op, &split) != TORC_OK)
+        return TORC_DAMAGED;
+    if (split.depends_on_size && key->value.size_max > size)
+        unforeseen = smaller(UINT64_C(2) * key->split.piece_size, size - key->unforeseen);
+    key->unforeseen += unforeseen;
+    cost->touched += 2 * (split.kept + unforeseen);
+    /* Bytes that are read and searched count once. */
+    cost->touched += split.streamed - smaller(split.streamed, key->value.scanned);
+    if (key->may_be_replaced)
+        value_cost_add(&key->fresh, op, base_hlc_to_ms(run->clock),
+                       run->machine->settings.limits.value_size_max);
+    if (value_op_use(op) != VALUE_USE_PATCH)
+        return TORC_OK;
+    key->pieces += split.written;
+    uint64_t grown = key->value.size_max - size + key->fresh.size_max;
+    uint64_t written = smaller(key->pieces + grown, key->value.size_max);
+    cost->written += written - key->written;
+    /* Pieces that the entry has changed already add nothing to it. */
+    cost->added +=
+        written - key->written - smaller(split.written - split.added, written - key->written);
+    key->written = written;
     return TORC_OK;
 }
 
@@ -115,14 +160,22 @@ static enum torc_status op_cost_add(struct shard_run *run, const struct wire_op 
                    machine->settings.limits.value_size_max);
     cost->touched += key.value.scanned;
     cost->values += key.value.answered;
-    if (value_op_use(op) == VALUE_USE_PATCH) {
+    /* Any write replaces a value that has expired. */
+    if (wire_op_writes(op->type) && (key.value.size_min == 0 || !key.is_split) &&
+        !key.may_be_replaced) {
+        key.may_be_replaced = true;
+        cost->touched += shard_pieces_deletion_work(&key.split, SHARD_KEY_DATA_SIZE + op->key.size);
+    }
+    if (key.is_split) {
+        status = split_cost_add(run, op, token, &key, cost);
+    } else if (value_op_use(op) == VALUE_USE_PATCH) {
         cost->written += key.value.size_max - key.written;
         cost->added += key.value.size_max - (key.patched ? key.written : key.changed);
         key.written = key.value.size_max;
         key.patched = true;
     }
     store_batch_put(machine->costs, op->key, base_bytes_of(&key, sizeof(key)));
-    return TORC_OK;
+    return status;
 }
 
 /* The size of the operation's result, without a value. */
@@ -167,6 +220,7 @@ static enum torc_status request_cost_find(struct shard_run *run, const struct wi
     struct shard_machine *machine = run->machine;
     enum torc_status status = TORC_OK;
     struct wire_op op;
+    machine->drafts.judged++;
     for (size_t cursor = 0, i = 0; status == TORC_OK && wire_op_next(request, &cursor, &op) &&
                                    verdict_of(run, cost, only_cheap) == SHARD_VERDICT_RUNS;
          i++) {

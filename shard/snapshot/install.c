@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "base/mutant.h"
 #include "shard/machine/flushed.h"
+#include "shard/machine/pieces.h"
 #include "shard/snapshot/rows.h"
 
 enum {
@@ -176,6 +177,8 @@ static enum torc_status take_rows(struct snapshot_install *install, struct base_
     install->store_is_busy = status != TORC_OK;
     if (install->store_is_busy)
         return TORC_BUSY;
+    if (rows.size > 0 && progress->last_key.size == 0)
+        progress->has_pieces = rows.data[STORE_ROW_HEAD_SIZE] == SHARD_PIECE_SPACE;
     if (rows.size > 0)
         snapshot_key_set(&install->last_key, install->allocator, last_key);
     progress->last_key = base_bytes_of(install->last_key.data, install->last_key.size);

@@ -45,6 +45,7 @@ struct snapshot_progress {
     uint64_t advanced_ms; /* Rows were last deleted or taken then. */
     uint64_t bytes;       /* Size of the rows that are written, and of the pieces of the next. */
     struct base_bytes last_key; /* Empty: no row is written. */
+    bool has_pieces;            /* The rows began with pieces of split values. */
     uint64_t wake_at_ms;
 };
 

@@ -47,8 +47,11 @@ static void convert_changes(struct rewrite *rewrite, struct base_bytes changes)
     copy_until(rewrite, changes.data);
     for (size_t at = 0; shard_prepared_change_next(changes, &at, &change);) {
         uint8_t *head = rewrite->to;
-        convert_table(rewrite, change.key, change.value);
-        end_part(rewrite, head, SHARD_PREPARED_CHANGE_SIZE + change.key.size, change.value);
+        bool is_split = change.data.piece_size != 0;
+        if (!is_split)
+            convert_table(rewrite, change.key, change.data.value);
+        end_part(rewrite, head, SHARD_PREPARED_CHANGE_SIZE + change.key.size,
+                 is_split ? change.pieces : change.data.value);
     }
 }
 
@@ -70,7 +73,7 @@ static void convert_row(struct rewrite *rewrite, struct base_bytes state_key,
         convert_changes(rewrite, prepared.changes);
     else if (shard_key_is_data(state_key, &group) &&
              shard_key_data_read(state_key, &token, &key) == TORC_OK &&
-             shard_data_read(value, &data) == TORC_OK)
+             shard_data_read(value, &data) == TORC_OK && data.piece_size == 0)
         convert_table(rewrite, key, data.value);
 }
 

@@ -1,6 +1,6 @@
 #include "shard/snapshot/range.h"
 
-#include "shard/machine/keys.h"
+#include "shard/machine/pieces.h"
 #include "shard/machine/sums.h"
 #include "shard/snapshot/old_tables.h"
 #include "shard/snapshot/rows.h"
@@ -74,6 +74,13 @@ static enum torc_status begin(struct snapshot_range *range,
     return TORC_OK;
 }
 
+/* A backup reads pieces in the middle of the range of their heads, which must go on afterwards. The
+ * reader checks pieces against their heads, so no sum is needed for them. */
+static bool is_of_pieces(const struct snapshot_range_request *request)
+{
+    return request->first.data[0] == SHARD_PIECE_SPACE;
+}
+
 /* Adds the rest of a row to the answer, or its next piece. False: the answer takes no further row. */
 static bool add_row(struct snapshot_range *range, const struct snapshot_range_request *request,
                     struct base_bytes key, struct base_bytes value)
@@ -89,10 +96,12 @@ static bool add_row(struct snapshot_range *range, const struct snapshot_range_re
     range->size += size;
     if (size < rest)
         return false;
-    if (range->sums != NULL && shard_sums_cover(range->sums, key))
-        shard_sum_subtract(&range->unread, shard_sum_of_row(key, value));
-    snapshot_key_set(&range->next, range->allocator, key);
-    range->next.size++; /* Includes the zero byte behind the key. */
+    if (!is_of_pieces(request)) {
+        if (range->sums != NULL && shard_sums_cover(range->sums, key))
+            shard_sum_subtract(&range->unread, shard_sum_of_row(key, value));
+        snapshot_key_set(&range->next, range->allocator, key);
+        range->next.size++; /* Includes the zero byte behind the key. */
+    }
     return offset == 0 && range->size < request->size;
 }
 
@@ -113,7 +122,7 @@ enum torc_status snapshot_range_read(struct snapshot_range *range,
     bool goes_on =
         base_bytes_equal(request->first, base_bytes_of(range->next.data, range->next.size)) &&
         base_bytes_equal(request->end, base_bytes_of(range->end.data, range->end.size));
-    if (!goes_on && begin(range, request) != TORC_OK)
+    if (!goes_on && !is_of_pieces(request) && begin(range, request) != TORC_OK)
         return TORC_DAMAGED;
     struct base_bytes key, value;
     struct store_iterator *iterator =
@@ -126,7 +135,7 @@ enum torc_status snapshot_range_read(struct snapshot_range *range,
         status = store_iterator_next(iterator, &key, &value);
     store_iterator_free(iterator);
     if (status == TORC_NOT_FOUND) {
-        bool lacks_rows = range->sums != NULL
+        bool lacks_rows = range->sums != NULL && !is_of_pieces(request)
                               ? !shard_sum_equal(range->unread, (struct shard_sum){0})
                               : range->size == 0 && is_stored(range, request->first);
         status = lacks_rows ? TORC_DAMAGED : TORC_OK;

@@ -16,7 +16,8 @@ void snapshot_range_free(struct snapshot_range *range); /* NULL is a no-op. */
 
 struct snapshot_range_request {
     /* `first` is below `end`. To go on with a range, give the same `end`, and as `first` the last key that
-     * came whole, with a zero byte behind it. Any other `first` begins another range. */
+     * came whole, with a zero byte behind it. Any other `first` begins another range, unless it
+     * is in the space of pieces. */
     struct base_bytes first, end;
     size_t size;       /* The answer ends with the row that reaches this size. */
     size_t piece_size; /* A larger row comes alone, in pieces of this size. */

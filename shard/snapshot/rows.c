@@ -9,11 +9,12 @@
 enum { DELETE_ROWS_MAX = 256, DELETE_BYTES_MAX = 1 << 20 };
 
 /* A node that starts looks for leftover rows only in the last space, so that one is emptied last. */
-static const char spaces[] = {'d', 'e', 'g'};
+static const char spaces[] = SHARD_KEY_SPACES;
+enum { SPACE_COUNT = sizeof(spaces) - 1 };
 
 bool snapshot_key_is_of(struct base_bytes key, uint32_t group)
 {
-    return key.size > SHARD_KEY_SPACE_SIZE && memchr(spaces, key.data[0], sizeof(spaces)) != NULL &&
+    return key.size > SHARD_KEY_SPACE_SIZE && memchr(spaces, key.data[0], SPACE_COUNT) != NULL &&
            base_get_be32(key.data + 1) == group;
 }
 
@@ -77,7 +78,7 @@ static struct store_iterator *open_space(const struct snapshot_walk *walk)
 enum torc_status snapshot_walk_next(struct snapshot_walk *walk, struct base_bytes *ret_key,
                                     struct base_bytes *ret_value)
 {
-    for (; walk->space < sizeof(spaces); walk->space++) {
+    for (; walk->space < SPACE_COUNT; walk->space++) {
         if (walk->iterator == NULL)
             walk->iterator = open_space(walk);
         enum torc_status status = store_iterator_next(walk->iterator, ret_key, ret_value);

@@ -224,7 +224,7 @@ static struct store_iterator *rocks_iterate(struct store_kv *store,
     if (snapshot != NULL)
         rocksdb_readoptions_set_snapshot(iterator->options, snapshot->snapshot);
     /* A walk reads each block once, and would push the blocks of clients' reads out of the cache. */
-    if (first.size > 0 && first.data[0] == kv->bulk_key)
+    if (first.size > 0 && first.data[0] <= kv->bulk_key)
         rocksdb_readoptions_set_fill_cache(iterator->options, 0);
     if (end.size > 0)
         rocksdb_readoptions_set_iterate_upper_bound(

@@ -31,7 +31,8 @@ struct store_rocks_config {
      * the data in memory does not fit beside them, the store does not flush. Writes then return
      * TORC_FULL once half a write buffer is in memory. */
     uint64_t free_size_min;
-    /* First byte of the keys that walks iterate over. Walks have to skip their tombstones. */
+    /* First byte of the keys that walks iterate over. Walks have to skip their tombstones. Iterations
+     * over these keys, and over lower ones, do not fill the block cache. */
     uint8_t bulk_key;
     /* Compaction backlog in bytes above which writes are slowed down: they return TORC_BUSY. */
     uint64_t compaction_debt_max;

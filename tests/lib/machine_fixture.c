@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "base/hlc.h"
+#include "shard/machine/first_count.h"
 #include "shard/machine/keys.h"
 #include "shard/machine/vnodes.h"
 
@@ -55,6 +56,17 @@ void fixture_init_large(struct fixture *fixture)
     fixture->config.limits = (struct wire_limits){4096, FIXTURE_LARGE_SIZE, 9 << 20};
     fixture->config.records_bytes_max = 256 << 20;
     fixture_reopen(fixture);
+}
+
+void fixture_count_rows(struct fixture *fixture)
+{
+    uint8_t request[256];
+    while (!shard_first_count_is_settled(fixture->machine)) {
+        size_t size = shard_first_count_write(fixture->machine, request, sizeof(request));
+        fixture_request_encoded(fixture, base_bytes_of(request, size));
+        fixture_apply(fixture);
+        fixture_write(fixture);
+    }
 }
 
 void fixture_fini(struct fixture *fixture)

@@ -39,6 +39,8 @@ void fixture_init_bare(struct fixture *fixture);
 void fixture_init(struct fixture *fixture);
 /* The same with the limits of a real cluster, and entries of feature level 7. */
 void fixture_init_large(struct fixture *fixture);
+/* Applies the entries of the first count. The level must be 7 or higher. */
+void fixture_count_rows(struct fixture *fixture);
 /* Closes everything and asserts that no memory is left. */
 void fixture_fini(struct fixture *fixture);
 

@@ -128,6 +128,21 @@ class Load:
             sys.exit(f"a write failed before the cluster was killed: {self.flaw!r}")
 
 
+def write_large_values(writer: Writer) -> None:
+    """Leaves values that are split into pieces: written whole, changed in part, made smaller, and deleted."""
+    for i, size in enumerate([16383, 16384, 65536, 65537, 200000, 1 << 20] * 2):
+        key, value = b"large:%d" % i, (b"%d " % i * size)[:size]
+        writer.set(key, value)
+        if i >= 6:
+            changes = [[b"SETRANGE", key, b"16000", b"changed"], [b"APPEND", key, b"tail"]]
+            assert writer.client.run([*changes, [b"PEXPIREAT", key, b"%d" % EXPIRY_MS]]) == [size, size + 4, 1]
+            value = value[:16000] + b"changed" + value[16007:] + b"tail"
+            writer.rows[key] = [hashlib.sha256(value).hexdigest(), EXPIRY_MS]
+    for size in (300000, 70000, 10):
+        writer.set(b"large:shrunk", b"s" * size)
+    assert writer.client.run([[b"SET", b"large:gone", b"g" * 300000], [b"DEL", b"large:gone"]]) == [b"OK", 1]
+
+
 def write_keys(port):
     writer = Writer(port)
     names = [b"key:%d", b"user:{%d}:name", "ключ-%d".encode(), b"bin\x00%d\r\n"]
@@ -135,6 +150,7 @@ def write_keys(port):
     for i in range(KEYS):
         size = 100000 if i % 300 == 0 else sizes[i % len(sizes)]
         writer.set(names[i % len(names)] % i, (b"%d " % i * size)[:size], EXPIRY_MS + i if i % 5 == 0 else None)
+    write_large_values(writer)
     gone = [b"gone:%d" % i for i in range(500)]
     writer.client.run([[b"SET", key, key] for key in gone])
     assert writer.client.ask(b"DEL", gone) == [1] * len(gone)

@@ -39,6 +39,7 @@ cc_library(
         "check_scan.c",
         "check_snapshots.c",
         "check_state.c",
+        "check_pieces.c",
         "check_sums.c",
         "check_vote.c",
         "check_work.c",

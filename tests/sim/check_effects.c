@@ -267,15 +267,18 @@ static int64_t stored_value(const struct sim *sim, const struct sim_key *key)
     uint32_t group = check_moves_owner(sim, name);
     uint8_t at[SHARD_KEY_DATA_SIZE + SIM_KEY_SIZE_MAX];
     shard_key_data_write(at, group, token, name);
-    struct store_value row;
+    const struct sim_host *leader = &sim->hosts[sim->leaders[group] - 1];
+    struct base_bytes state_key = base_bytes_of(at, SHARD_KEY_DATA_SIZE + name.size);
+    struct store_value row, value;
     struct shard_data data;
-    if (store_kv_get(sim->hosts[sim->leaders[group] - 1].gather, NULL,
-                     base_bytes_of(at, SHARD_KEY_DATA_SIZE + name.size), &row) != TORC_OK)
+    if (store_kv_get(leader->gather, NULL, state_key, &row) != TORC_OK)
         return 0;
     char text[32] = "";
-    if (shard_data_read(row.bytes, &data) != TORC_OK || data.value.size >= sizeof(text))
+    check_row_read(sim, leader, state_key, row.bytes, &data, &value);
+    if (value.bytes.size >= sizeof(text))
         sim_fail(sim, "effects", "the row of counter %s does not decode", key->name);
-    memcpy(text, data.value.data, data.value.size);
+    memcpy(text, value.bytes.data, value.bytes.size);
+    store_value_release(&value);
     store_value_release(&row);
     return strtoll(text, NULL, 10);
 }

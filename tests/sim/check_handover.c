@@ -61,6 +61,25 @@ static int compare_keys(const struct row *one, const struct row *other)
                       : (one->key.size > other->key.size) - (one->key.size < other->key.size);
 }
 
+/* Compares two rows of one key. Each group splits values by its own feature level. */
+static bool are_equal(struct sim *sim, const struct sim_host *const hosts[2],
+                      const struct row *const rows[2])
+{
+    struct shard_data data[2];
+    struct store_value values[2];
+    for (int i = 0; i < 2; i++) {
+        struct base_bytes state_key = base_bytes_of(rows[i]->key.data - SHARD_KEY_SPACE_SIZE,
+                                                    rows[i]->key.size + SHARD_KEY_SPACE_SIZE);
+        check_row_read(sim, hosts[i], state_key, rows[i]->value, &data[i], &values[i]);
+    }
+    bool equal = data[0].version == data[1].version && data[0].expiry_ms == data[1].expiry_ms &&
+                 base_bytes_equal(values[0].bytes, values[1].bytes);
+    sim->coverage->split_values_moved += data[0].piece_size != 0;
+    store_value_release(&values[0]);
+    store_value_release(&values[1]);
+    return equal;
+}
+
 static void compare_rows(struct sim *sim, const struct sim_host *source,
                          const struct sim_host *destination, const struct sim_move *move)
 {
@@ -73,7 +92,9 @@ static void compare_rows(struct sim *sim, const struct sim_host *source,
         int order = compare_keys(&one, &other);
         const struct row *named = order <= 0 ? &one : &other;
         const size_t head = SHARD_KEY_DATA_SIZE - SHARD_KEY_SPACE_SIZE;
-        if (order != 0 || (one.any && !base_bytes_equal(one.value, other.value)))
+        if (order != 0 ||
+            (one.any && !are_equal(sim, (const struct sim_host *[]){source, destination},
+                                   (const struct row *[]){&one, &other})))
             sim_fail(sim, "handover", "group %u gets vnode %u from group %u %s key %.*s", move->to,
                      move->vnode, move->from,
                      order < 0   ? "without"

@@ -85,7 +85,7 @@ void check_outcome_not_early(struct sim *sim, const struct sim_task *task,
 
 static bool has_rows(const struct sim_host *host, uint32_t group)
 {
-    static const char spaces[] = "deg";
+    static const char spaces[] = SHARD_KEY_SPACES;
     bool any = false;
     for (const char *space = spaces; *space != '\0' && !any; space++) {
         uint8_t first[SHARD_KEY_SPACE_SIZE], end[SHARD_KEY_SPACE_SIZE];

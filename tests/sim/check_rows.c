@@ -7,7 +7,7 @@
 #include "tests/sim/checks.h"
 #include "tests/sim/sim.h"
 
-static const char spaces[] = "deg";
+static const char spaces[] = SHARD_KEY_SPACES;
 enum { ROWS_OVERDUE_MS = 3000 };
 
 static struct store_iterator *iterate(const struct sim_host *host, char letter, uint32_t group)
@@ -151,6 +151,7 @@ void check_rows(struct sim *sim)
             if (!must_agree(sim, host, g))
                 continue;
             check_index(sim, host, g);
+            check_pieces(sim, host, g);
             check_sums(sim, host, g);
             check_index_rows(sim, host, g);
             for (const char *letter = spaces; first != NULL && *letter != '\0'; letter++)

@@ -16,7 +16,7 @@ bool check_row_is_local(struct base_bytes key)
 static uint64_t hash_rows(struct store_kv *kv, uint32_t group)
 {
     uint64_t hash = 1;
-    for (const char *space = "deg"; *space != '\0'; space++) {
+    for (const char *space = SHARD_KEY_SPACES; *space != '\0'; space++) {
         uint8_t first[SHARD_KEY_SPACE_SIZE], end[SHARD_KEY_SPACE_SIZE];
         struct base_bytes key, value;
         shard_key_space_write(first, *space, group);

@@ -11,7 +11,7 @@
 static void subtract_rows(struct store_kv *kv, uint32_t group, unsigned vnode_bits,
                           const struct shard_sums *sums, struct shard_sum *parts)
 {
-    for (const char *space = "deg"; *space != '\0'; space++) {
+    for (const char *space = SHARD_KEY_SPACES; *space != '\0'; space++) {
         uint8_t first[SHARD_KEY_SPACE_SIZE], end[SHARD_KEY_SPACE_SIZE];
         struct base_bytes key, value;
         shard_key_space_write(first, *space, group);

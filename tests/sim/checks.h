@@ -12,6 +12,7 @@
 #include "tests/sim/sim.h"
 
 struct ledger_proposal;
+struct shard_data;
 struct resp_out;
 struct resp_reply;
 struct shard_state;
@@ -184,6 +185,14 @@ void check_work(struct sim *sim, const struct sim_host *host, const struct shard
 
 /* check_rows.c: at rest. */
 void check_rows(struct sim *sim);
+
+/* check_pieces.c */
+/* Each head of a group on the host has its pieces, and there are no others. */
+void check_pieces(struct sim *sim, const struct sim_host *host, uint32_t group);
+/* Decodes the row of a key, and gets its whole value, which the caller releases. */
+void check_row_read(const struct sim *sim, const struct sim_host *host, struct base_bytes state_key,
+                    struct base_bytes row, struct shard_data *ret_data,
+                    struct store_value *ret_value);
 
 /* check_sums.c */
 /* Compares the sums of a group on the host with its rows. */

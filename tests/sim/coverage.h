@@ -209,6 +209,8 @@ enum sim_need {
     X(read_together, true)    /* MGET. */                                                          \
     X(written_together, true) /* MSET. */                                                          \
     X(clocks_judged, true)                                                                         \
+    X(split_values_checked, true)                                                                  \
+    X(split_values_moved, false)                                                                   \
     X(rows_compared, true)                                                                         \
     X(scans, true)                                                                                 \
     X(histories, true)                                                                             \

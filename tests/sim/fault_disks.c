@@ -194,7 +194,7 @@ void fault_rot(struct sim *sim)
 static bool is_of_group(struct base_bytes key)
 {
     return key.size > SHARD_KEY_SPACE_SIZE &&
-           (key.data[0] == 'd' || key.data[0] == 'e' || key.data[0] == 'g');
+           memchr(SHARD_KEY_SPACES, key.data[0], sizeof(SHARD_KEY_SPACES) - 1) != NULL;
 }
 
 /* Makes some neighbouring rows of one group unreadable, as a damaged block of a file would. */

@@ -153,6 +153,8 @@
 {"SNAPSHOT_WITHOUT_LOCKS", "snapshots agreement sums", 8},
 {"SNAPSHOT_WITHOUT_EXPIRY", "snapshots agreement sums", 1},
 {"SUM_KEEPS_OLD_ROW", "sums", 1},
+{"PIECES_OUTLIVE_HEAD", "pieces sums", 1},
+{"PIECE_NOT_COMMITTED", "pieces sums " EFFECTS, 4},
 {"COPY_ITERATION_SKIPS", "sums", 7},
 {"SNAPSHOT_ITERATION_SKIPS", "sums", 1},
 {"SNAPSHOT_UNMARKED", "snapshots agreement", 7},

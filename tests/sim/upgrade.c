@@ -32,6 +32,9 @@ uint32_t upgrade_first_level(const struct sim *sim)
                        sim->options.seed % OLDER_SEEDS == 0;
     if (!upgrade_is_wanted(sim) && !stays_older)
         return TORC_LEVEL_MAX;
+    /* Values that were stored whole are split from the middle of the run on. */
+    if (upgrade_is_wanted(sim) && !lower && sim->options.node.work_max != 0)
+        return CLUSTER_LEVEL_GUARDS;
     if (repairs_are_wanted(sim))
         return upgrade_is_wanted(sim) && lower ? CLUSTER_LEVEL_CLOSES : CLUSTER_LEVEL_MEMBERS;
     if (!sim_has(sim, SIM_FAULT_moves))

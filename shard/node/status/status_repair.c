@@ -3,9 +3,11 @@
  */
 #include "ring/token.h"
 #include "shard/machine/first_count.h"
+#include "shard/machine/pieces.h"
 #include "shard/node/status/status_int.h"
 
-/* Rows arrive in the order of their tokens, and vnodes are about equal in size. */
+/* Rows arrive in the order of their tokens, and vnodes are about equal in size. If there are pieces of
+ * split values, they come before the keys, and count as the first half. */
 static uint32_t written_per_mille(const struct cluster_map *map, uint32_t group,
                                   const struct snapshot_progress *progress)
 {
@@ -13,15 +15,20 @@ static uint32_t written_per_mille(const struct cluster_map *map, uint32_t group,
     struct base_bytes key;
     if (progress->last_key.size == 0)
         return 0;
-    if (!shard_key_is_data(progress->last_key, &group) ||
-        shard_key_data_read(progress->last_key, &token, &key) != TORC_OK)
+    struct shard_piece_name piece;
+    bool is_piece = shard_piece_key_read(progress->last_key, &piece) == TORC_OK;
+    if (is_piece)
+        token = piece.token;
+    else if (!shard_key_is_data(progress->last_key, &group) ||
+             shard_key_data_read(progress->last_key, &token, &key) != TORC_OK)
         return 1000;
     uint32_t current = ring_vnode(token, map->vnode_bits), owned = 0, written = 0;
     for (uint32_t vnode = 0; vnode < UINT32_C(1) << map->vnode_bits; vnode++) {
         owned += map->owners[vnode] == group;
         written += map->owners[vnode] == group && vnode < current;
     }
-    return owned == 0 ? 0 : 1000 * written / owned;
+    uint32_t per_mille = owned == 0 ? 0 : 1000 * written / owned;
+    return progress->has_pieces ? per_mille / 2 + (is_piece ? 0 : 500) : per_mille;
 }
 
 void node_status_of_repair(const struct node_core *node, const struct node_replica *replica,

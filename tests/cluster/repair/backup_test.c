@@ -103,6 +103,11 @@ static void take_backups(struct cluster *cluster, long acknowledged[BACKUPS])
           "r='redis-cli -p %u'; $r mset $(seq 4000) empty ''; $r set later x pxat 4102444800123; "
           "$r setrange large %d x",
           cluster->port, LARGE_SIZE - 1);
+    /* The heads of these split values are so many bytes that the tool reads pieces between them. */
+    shell(0,
+          "redis-cli -p %u eval \"for i = 1, 80 do "
+          "redis.call('SETRANGE', '{split}' .. string.rep('k', 4000) .. i, 16384, i) end\" 0",
+          cluster->port);
     for (size_t i = 0; i <= PAYERS; i++)
         CLUSTER_CHECK(pthread_create(&threads[i], NULL, i == 0 ? write_chain : pay, NULL) == 0);
     for (int i = 0; i < 4;
@@ -117,7 +122,7 @@ static void take_backups(struct cluster *cluster, long acknowledged[BACKUPS])
         if (i == BACKUPS - 1)
             cluster_signal(cluster, "s1", SIGKILL);
         acknowledged[i] = links_written;
-        SHELL_SAYS(shell_admin(0, "backup '%s/%d'", cluster->scratch, i), "verified: 2,219 keys");
+        SHELL_SAYS(shell_admin(0, "backup '%s/%d'", cluster->scratch, i), "verified: 2,299 keys");
     }
     is_over = true;
     for (size_t i = 0; i <= PAYERS; i++)
@@ -138,7 +143,7 @@ int main(void)
     SHELL_SAYS(shell_admin(2, "backup '%s/0'", dir), "is not empty");
     for (int i = 0; i < BACKUPS; i++) {
         SHELL_SAYS(shell_admin(0, "restore '%s/%d' --yes%s", dir, i, i == 0 ? "" : " --overwrite"),
-                   "has 2,219 keys");
+                   "has 2,299 keys");
         expect_one_instant(restored, acknowledged[i]);
     }
     SHELL_SAYS(shell_admin(1, "restore '%s/0' --yes", dir), "nothing was restored");
@@ -147,6 +152,12 @@ int main(void)
                      "$r get 3999",
                      second.port),
                "4102444800123\n1048576\n1\n4000\n");
+    SHELL_SAYS(
+        shell(0,
+              "redis-cli -p %u eval \"local n = 0 for i = 1, 80 do n = n + redis.call('GETRANGE', "
+              "'{split}' .. string.rep('k', 4000) .. i, 16384, -1) end return n\" 0",
+              second.port),
+        "3240\n");
     torc_close(restored);
     cluster_stop(&second);
     cluster_stop(&first);

@@ -7,12 +7,15 @@
 #include <stdio.h>
 
 #include "base/assert.h"
+#include "shard/machine/pieces.h"
 #include "tests/fuzz/input.h"
 #include "tests/lib/machine_fixture.h"
 
 enum {
     MIB = 1 << 20,
-    LARGE_KEYS = 10, /* The first keys have the largest values. */
+    /* The first keys have the largest values. Some are still whole, as from below feature level 8. */
+    LARGE_KEYS = 16,
+    WHOLE_KEYS = 9,
     KEYS = 4096,
     OPS_MAX = 8192,
     RUNS_MAX = 4,
@@ -43,8 +46,11 @@ static void start(void)
     fixture_init_large(&fixture);
     for (unsigned i = 0; i < KEYS; i++)
         snprintf(names[i], sizeof(names[i]), "k%u", i);
-    for (unsigned i = 0; i < LARGE_KEYS; i++)
+    fixture_count_rows(&fixture);
+    for (unsigned i = 0; i < LARGE_KEYS; i++) {
+        fixture.level = i < WHOLE_KEYS ? WIRE_ENTRY_LEVEL_MIN : SHARD_LEVEL_PIECES;
         fixture_do_op(&fixture, op_set_range(names[i], FIXTURE_LARGE_SIZE - 1, "x"));
+    }
     store_kv_flush(fixture.kv);
 }
 

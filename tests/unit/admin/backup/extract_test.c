@@ -130,3 +130,39 @@ Test(admin_extract, a_moving_key_comes_once, .init = start)
     cr_assert_eq(trio_newest_map(trio)->owners[vnode], target);
     trio_free(trio);
 }
+
+/* Values of this size are split. Each transaction appends to all of them, so its prepared rows have
+ * pieces that a backup must put on top of the stored ones. */
+Test(admin_extract, a_change_of_split_values_is_whole_or_absent)
+{
+    enum { STEP = 3000, STEPS = 20 };
+    static const uint8_t bytes[STEP] = {1};
+    struct wire_op ops[KEYS];
+    struct trio_answer answer;
+    start();
+    trio_raise_level(trio, CLUSTER_LEVEL_PIECES);
+    trio_run(trio, 1000);
+    for (size_t step = 0; step < STEPS; step++) {
+        for (size_t i = 0; i < KEYS; i++)
+            ops[i] = (struct wire_op){.type = WIRE_OP_APPEND,
+                                      .key = base_bytes_of(&letters[i], 1),
+                                      .value = base_bytes_of(bytes, STEP)};
+        uint64_t done = trio_done(trio);
+        size_t before = KEYS * (1 + step * STEP);
+        cr_assert_not(trio_request_ops(trio, trio_leader(trio, trio_group_of(trio, "a")), done + 1,
+                                       ops, KEYS, 0, &answer));
+        for (int ms = 0; ms < 30; ms++) {
+            trio_run(trio, 1);
+            size_t now = size_of_values();
+            cr_assert(now == before + (size_t)KEYS * STEP ||
+                      (now == before && trio_done(trio) == done));
+        }
+        cr_assert_eq(trio_done(trio), done + 1);
+    }
+    struct base_bytes key, value;
+    struct store_iterator *pieces =
+        store_kv_iterate(trio_kv(trio, 1), NULL, base_bytes_text("b"), base_bytes_text("c"));
+    cr_assert_eq(store_iterator_next(pieces, &key, &value), TORC_OK);
+    store_iterator_free(pieces);
+    trio_free(trio);
+}

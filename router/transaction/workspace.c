@@ -79,9 +79,12 @@ void router_workspace_want(struct router_workspace *space, struct router_row *ro
     row->wanted = depth;
 }
 
-static enum router_depth depth_for(enum value_use use)
+static enum router_depth depth_for(const struct wire_op *op)
 {
-    return use == VALUE_USE_HEAD ? ROUTER_DEPTH_STAT : ROUTER_DEPTH_VALUE;
+    bool sets_expiry = op->type == WIRE_OP_EXPIRE || op->type == WIRE_OP_PERSIST;
+    return value_op_use(op) == VALUE_USE_HEAD || (sets_expiry && !wire_op_answers_value(op))
+               ? ROUTER_DEPTH_STAT
+               : ROUTER_DEPTH_VALUE;
 }
 
 void router_workspace_want_for(struct router_workspace *space, const struct wire_op *op)
@@ -90,8 +93,8 @@ void router_workspace_want_for(struct router_workspace *space, const struct wire
     /* Only a read brings the clock of the key's group. */
     if (row->clock == 0 && op->expiry_mode >= WIRE_EXPIRY_RELATIVE)
         router_workspace_want(space, row, ROUTER_DEPTH_STAT);
-    if (!row->written && !value_op_is_blind(&space->run, op))
-        router_workspace_want(space, row, depth_for(value_op_use(op)));
+    if (!router_row_is_replaced(row) && !value_op_is_blind(&space->run, op))
+        router_workspace_want(space, row, depth_for(op));
 }
 
 bool router_workspace_fill(struct router_workspace *space, struct router_row *row,
@@ -104,13 +107,15 @@ bool router_workspace_fill(struct router_workspace *space, struct router_row *ro
         return false;
     if (row->read == ROUTER_DEPTH_NONE) {
         row->was_live = live;
+        row->had_expiry = live && result->number != 0;
         row->version = result->version;
         row->clock = row->written && row->clock != 0 ? row->clock : clock;
     }
     row->wanted = row->read = live ? row->wanted : ROUTER_DEPTH_VALUE;
-    if (row->written)
+    if (router_row_is_replaced(row))
         return true;
-    row->now = (struct value_row){.live = live, .expiry_ms = result->number};
+    row->now = (struct value_row){
+        .live = live, .expiry_ms = row->keeps_value ? row->now.expiry_ms : result->number};
     if (result->kind == WIRE_RESULT_STAT && row->read == ROUTER_DEPTH_STAT) {
         row->now.value.size = (size_t)base_get_le64(result->bytes.data);
         return true;
@@ -161,13 +166,14 @@ void router_workspace_watch(struct router_workspace *space, struct base_bytes wa
 void router_workspace_erase(struct router_row *row)
 {
     row->written = true;
+    row->keeps_value = false;
     row->now = (struct value_row){.live = false};
 }
 
 struct base_builder router_workspace_lend(struct router_workspace *space, struct router_row *row)
 {
     struct base_builder value = row->value;
-    TORC_ASSERT(row->written || row->read == ROUTER_DEPTH_VALUE);
+    TORC_ASSERT(router_row_is_replaced(row) || row->read == ROUTER_DEPTH_VALUE);
     row->observed |= !row->written;
     space->size -= value.capacity;
     value.size = row->now.value.size; /* A deleted key keeps its buffer. */
@@ -183,6 +189,7 @@ void router_workspace_take_back(struct router_workspace *space, struct router_ro
     space->copied += value.size - row->now.value.size;
     row->value = value;
     row->written = row->was_put = true;
+    row->keeps_value = false;
     row->now = (struct value_row){.live = true,
                                   .expiry_ms = row->now.live ? row->now.expiry_ms : 0,
                                   .value = base_builder_bytes(&value)};
@@ -205,6 +212,7 @@ void router_workspace_move(struct router_row *from, struct router_row *to)
 /* The context of one operation. */
 struct row_run {
     struct router_workspace *space;
+    const struct wire_op *op;
     struct router_row *row;
     size_t old_size;
 };
@@ -215,8 +223,9 @@ static enum value_status row_get(void *context, struct base_bytes key, enum valu
     struct row_run *at = context;
     struct router_row *row = at->row;
     (void)key;
-    if (!row->written)
-        router_workspace_want(at->space, row, depth_for(use));
+    (void)use; /* A change of the expiry needs less here than in a shard. */
+    if (!router_row_is_replaced(row))
+        router_workspace_want(at->space, row, depth_for(at->op));
     if (row->wanted != row->read)
         return VALUE_MISSING;
     row->observed |= !row->written;
@@ -242,6 +251,12 @@ static void row_put(void *context, struct base_bytes key, const struct value_cha
     struct router_row *row = at->row;
     struct base_builder before = row->value;
     (void)key;
+    row->keeps_value = change->kind == VALUE_CHANGE_EXPIRY && !router_row_is_replaced(row);
+    if (row->keeps_value) {
+        row->written = true;
+        row->now.expiry_ms = change->expiry_ms;
+        return;
+    }
     if (change->kind == VALUE_CHANGE_RANGE) {
         row->value.size = at->old_size;
         (void)base_builder_grow(&row->value, change->size - at->old_size + 1);
@@ -267,7 +282,7 @@ const struct wire_result *router_workspace_run(struct router_workspace *space,
                                                const struct wire_op *op, uint32_t value_size_max)
 {
     static const struct value_rows rows = {row_get, row_room, row_put, row_delete};
-    struct row_run at = {.space = space, .row = router_workspace_row(space, op->key)};
+    struct row_run at = {.space = space, .op = op, .row = router_workspace_row(space, op->key)};
     struct value_run *run = &space->run;
     *run = (struct value_run){.rows = &rows,
                               .context = &at,
@@ -313,6 +328,20 @@ size_t router_workspace_checks(const struct router_workspace *space, struct base
     return count;
 }
 
+/* Writes only the expiry of a row. The commit checks its version, so the stored value is the one that
+ * commands have seen. If an expiry came and went here, WATCH must still notice. A PERSIST would then
+ * do nothing, but an APPEND of no bytes gives the key a new version. */
+static struct wire_op expiry_op(const struct router_row *row)
+{
+    if (row->now.expiry_ms == 0 || TORC_MUTANT(COMMIT_LOSES_EXPIRY))
+        return (struct wire_op){.type = row->had_expiry ? WIRE_OP_PERSIST : WIRE_OP_APPEND,
+                                .key = row->key};
+    return (struct wire_op){.type = WIRE_OP_EXPIRE,
+                            .expiry_mode = WIRE_EXPIRY_ABSOLUTE,
+                            .b = row->now.expiry_ms,
+                            .key = row->key};
+}
+
 size_t router_workspace_writes(const struct router_workspace *space, struct base_builder *ops)
 {
     size_t count = 0;
@@ -321,7 +350,9 @@ size_t router_workspace_writes(const struct router_workspace *space, struct base
         struct wire_op op = {.type = WIRE_OP_PUT, .key = row->key, .value = row->now.value};
         if (!row->written || (TORC_MUTANT(COMMIT_SKIPS_DELETES) && !row->now.live))
             continue;
-        if (!row->now.live && (!row->was_put || (row->observed && row->was_live))) {
+        if (row->keeps_value) {
+            op = expiry_op(row);
+        } else if (!row->now.live && (!row->was_put || (row->observed && row->was_live))) {
             op.type = WIRE_OP_DELETE;
         } else if (!row->now.live) {
             /* The key may have been created and deleted here, which WATCH must notice. A DELETE of an

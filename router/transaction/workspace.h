@@ -25,6 +25,9 @@ struct router_row {
     uint64_t version, clock;
     bool observed; /* A command depends on what was read, so the commit checks it. */
     bool written;
+    /* Only its expiry was written. The value is still the stored one, and may not have been read. */
+    bool keeps_value;
+    bool had_expiry;      /* By the first read. */
     bool was_put;         /* It got a value here, whether it still has one or not. */
     struct value_row now; /* If only STAT was read, the value has a size and no bytes. */
     struct base_builder value;
@@ -50,6 +53,12 @@ struct router_workspace router_workspace_empty(const struct base_allocator *allo
 void router_workspace_fini(struct router_workspace *space);
 /* Frees most of the memory. Afterwards only router_workspace_fini may use the rows. */
 void router_workspace_free_values(struct router_workspace *space);
+
+/* Returns true if commands see a value that was written here, or no key, whatever is stored. */
+static inline bool router_row_is_replaced(const struct router_row *row)
+{
+    return row->written && !row->keeps_value;
+}
 
 /* NULL: no command has named the key. */
 struct router_row *router_workspace_find(const struct router_workspace *space,

@@ -164,6 +164,70 @@ static void costly_pipelines(struct connection *connection)
     CLUSTER_CHECK(replies_expect(connection, 1) == KEYS);
 }
 
+/* Sends a command for each of the keys PREFIX0, PREFIX1 and so on. */
+static void each_key(struct connection *connection, const char *before, const char *prefix,
+                     unsigned keys, const char *after)
+{
+    for (unsigned i = 0; i < keys; i++)
+        fprintf(connection->out, "%s %s%u%s", before, prefix, i, after);
+}
+
+/* Runs such commands in one transaction, and returns the last integer. */
+static long long exec_for_each_key(struct connection *connection, const char *command,
+                                   const char *prefix, unsigned keys, const char *arguments)
+{
+    fprintf(connection->out, "MULTI\r\n");
+    each_key(connection, command, prefix, keys, arguments);
+    fprintf(connection->out, "EXEC\r\n");
+    connection->integer = -100;
+    return replies_expect(connection, keys + 2);
+}
+
+/* Small changes of many values of 1 MiB, which have more together than a request may write. */
+static void changes_of_many_values(struct connection *connection, const char *prefix, unsigned keys)
+{
+    each_key(connection, "SETRANGE", prefix, keys, " 1048575 x\r\n");
+    replies_expect(connection, keys);
+    CLUSTER_CHECK(exec_for_each_key(connection, "EXPIRE", prefix, keys, " 3600\r\n") == 1);
+    CLUSTER_CHECK(exec_for_each_key(connection, "PERSIST", prefix, keys, "\r\n") == 1);
+    CLUSTER_CHECK(exec_for_each_key(connection, "SETBIT", prefix, keys, " 4000000 1\r\n") == 0);
+    CLUSTER_CHECK(exec_for_each_key(connection, "APPEND", prefix, keys, " y\r\n") == 1048577);
+    CLUSTER_CHECK(exec_for_each_key(connection, "GETBIT", prefix, keys, " 4000000\r\n") == 1);
+    CLUSTER_CHECK(exec_for_each_key(connection, "DEL", prefix, keys, "\r\n") == 1);
+}
+
+/* Commands that need no bytes of their values, on more values in one shard than a request may read. */
+static void heads_of_many_values(struct connection *connection)
+{
+    enum { KEYS = 50 };
+    each_key(connection, "SETRANGE", "{h}", KEYS, " 8388607 x\r\n");
+    replies_expect(connection, KEYS);
+    each_key(connection, "WATCH", "{h}", KEYS, "\r\n");
+    replies_expect(connection, KEYS);
+    CLUSTER_CHECK(exec_for_each_key(connection, "EXPIRE", "{h}", KEYS, " 3600\r\n") == 1);
+    CLUSTER_CHECK(exec_for_each_key(connection, "TTL", "{h}", KEYS, "\r\n") > 0);
+    CLUSTER_CHECK(exec_for_each_key(connection, "STRLEN", "{h}", KEYS, "\r\n") == 8388608);
+    exec_for_each_key(connection, "TYPE", "{h}", KEYS, "\r\n");
+    fprintf(connection->out,
+            "EVAL \"local n = 0 for i = 0, %d do local key = '{h}' .. i "
+            "if redis.call('TTL', key) > 0 and redis.call('TYPE', key).ok == 'string' then "
+            "n = n + redis.call('STRLEN', key) * redis.call('PERSIST', key) * "
+            "redis.call('EXPIRE', key, 9999) end end return n\" 0\r\n",
+            KEYS - 1);
+    CLUSTER_CHECK(replies_expect(connection, 1) == KEYS * 8388608LL);
+    fprintf(connection->out, "EXISTS");
+    each_key(connection, "", "{h}", KEYS, "");
+    fprintf(connection->out, "\r\n");
+    CLUSTER_CHECK(replies_expect(connection, 1) == KEYS);
+    /* In a transaction, these two cannot fall back to one request for each key. */
+    fprintf(connection->out, "MULTI\r\nMSET");
+    each_key(connection, "", "{h}", KEYS - 10, " small");
+    fprintf(connection->out, "\r\nDEL");
+    each_key(connection, "", "{h}", KEYS, "");
+    fprintf(connection->out, "\r\nEXEC\r\n");
+    CLUSTER_CHECK(replies_expect(connection, 4) == KEYS);
+}
+
 static double router_cpu_s(const struct cluster *cluster)
 {
     clockid_t clock;
@@ -264,6 +328,9 @@ int main(void)
     changes_of_few_values(&connection, "bitmap1", "bitmap2");
     transaction_past_the_limit(&connection);
     costly_pipelines(&connection);
+    changes_of_many_values(&connection, "{m}", 70);
+    changes_of_many_values(&connection, "m", 120);
+    heads_of_many_values(&connection);
     changes_on_the_router(&cluster, &connection);
     large_scripts_at_once(&cluster);
     connection_close(&connection);

@@ -94,3 +94,35 @@ Test(workspace, an_operation_that_misses_its_row_wants_it_and_changes_nothing)
     cr_assert(base_bytes_equal(row->now.value, base_bytes_text("vw")));
     router_workspace_fini(&space);
 }
+
+static const struct wire_op expire = {
+    .type = WIRE_OP_EXPIRE, .expiry_mode = WIRE_EXPIRY_RELATIVE, .b = 50};
+static const struct wire_result head = {
+    .kind = WIRE_RESULT_STAT, .version = 5, .bytes = {(const uint8_t *)"\1\0\0\0\0\0\0", 8}};
+
+/* A new expiry needs neither a read nor a write of the value. */
+Test(workspace, an_expiry_is_committed_alone)
+{
+    cr_assert_eq(run(expire, head)->number, 1);
+    cr_assert_eq(space.rows[0]->read, ROUTER_DEPTH_STAT);
+    const struct wire_op *ops = commit();
+    cr_assert(ops[0].condition == WIRE_IF_VERSION && ops[1].type == WIRE_OP_EXPIRE &&
+              ops[1].b == 1050);
+}
+
+Test(workspace, a_passing_expiry_leaves_a_trace)
+{
+    run(expire, head);
+    cr_assert_eq(run((struct wire_op){.type = WIRE_OP_PERSIST}, head)->number, 1);
+    cr_assert_eq(commit()[1].type, WIRE_OP_APPEND);
+}
+
+Test(workspace, a_value_that_is_read_later_has_the_new_expiry)
+{
+    const struct wire_result value = {
+        .kind = WIRE_RESULT_BYTES, .version = 5, .bytes = base_bytes_text("7")};
+    run(expire, head);
+    cr_assert_eq(run((struct wire_op){.type = WIRE_OP_ADD, .a = 1}, value)->number, 8);
+    const struct wire_op *ops = commit();
+    cr_assert(ops[1].type == WIRE_OP_PUT && ops[1].b == 1050);
+}

@@ -2,21 +2,20 @@
 
 #include <string.h>
 
-#include <uthash.h>
-
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/hash.h"
+#include "base/hash_table.h"
 
 struct net_route {
     uint64_t number;
     uint64_t heard; /* Value of the `heard` counter when the sender was last heard. */
-    UT_hash_handle by_identity, by_number;
     uint8_t identity_size;
     uint8_t identity[NET_IDENTITY_SIZE_MAX];
 };
 
 struct net_routes {
-    struct net_route *by_identity, *by_number;
+    struct base_hash_table by_identity, by_number;
     size_t count_max;
     uint64_t last_number, heard;
 };
@@ -26,48 +25,71 @@ struct net_routes *net_routes_new(size_t count_max)
     TORC_ASSERT(count_max > 0);
     struct net_routes *routes = base_alloc_zero(base_allocator_system(), sizeof(*routes));
     routes->count_max = count_max;
+    routes->by_identity = routes->by_number = base_hash_table_empty(base_allocator_system());
     return routes;
 }
 
-static void drop(struct net_routes *routes, struct net_route *route)
+static struct base_bytes identity_of(const struct net_route *route)
 {
-    HASH_DELETE(by_identity, routes->by_identity, route);
-    HASH_DELETE(by_number, routes->by_number, route);
-    base_free(base_allocator_system(), route, sizeof(*route));
+    return base_bytes_of(route->identity, route->identity_size);
+}
+
+static uint64_t number_hash(uint64_t number)
+{
+    return base_hash(base_bytes_of(&number, sizeof(number)));
 }
 
 void net_routes_free(struct net_routes *routes)
 {
     if (routes == NULL)
         return;
-    while (routes->by_number != NULL)
-        drop(routes, routes->by_number);
+    union base_hash_item item;
+    for (size_t cursor = 0; base_hash_table_next(&routes->by_number, &cursor, &item);)
+        base_free(base_allocator_system(), item.pointer, sizeof(struct net_route));
+    base_hash_table_fini(&routes->by_identity);
+    base_hash_table_fini(&routes->by_number);
     base_free(base_allocator_system(), routes, sizeof(*routes));
 }
 
 size_t net_routes_count(const struct net_routes *routes)
 {
-    return HASH_CNT(by_number, routes->by_number);
+    return routes->by_number.count;
 }
 
 /* Linear, but only needed when the limit is reached. */
 static void drop_oldest(struct net_routes *routes)
 {
-    struct net_route *oldest = routes->by_number, *route, *next;
-    HASH_ITER(by_number, routes->by_number, route, next)
-    {
-        if (route->heard < oldest->heard)
+    struct net_route *oldest = NULL;
+    union base_hash_item item;
+    for (size_t cursor = 0; base_hash_table_next(&routes->by_number, &cursor, &item);) {
+        struct net_route *route = item.pointer;
+        if (oldest == NULL || route->heard < oldest->heard)
             oldest = route;
     }
-    drop(routes, oldest);
+    TORC_ASSERT(oldest != NULL);
+    base_hash_table_remove(&routes->by_identity, base_hash(identity_of(oldest)),
+                           base_hash_pointer(oldest));
+    base_hash_table_remove(&routes->by_number, number_hash(oldest->number),
+                           base_hash_pointer(oldest));
+    base_free(base_allocator_system(), oldest, sizeof(*oldest));
+}
+
+static struct net_route *find(const struct net_routes *routes, struct base_bytes identity)
+{
+    struct base_hash_search search =
+        base_hash_table_search(&routes->by_identity, base_hash(identity));
+    while (base_hash_search_next(&search)) {
+        if (base_bytes_equal(identity_of(search.item.pointer), identity))
+            return search.item.pointer;
+    }
+    return NULL;
 }
 
 uint64_t net_routes_of(struct net_routes *routes, struct base_bytes identity)
 {
     if (identity.size > NET_IDENTITY_SIZE_MAX)
         return 0;
-    struct net_route *route;
-    HASH_FIND(by_identity, routes->by_identity, identity.data, (unsigned)identity.size, route);
+    struct net_route *route = find(routes, identity);
     if (route == NULL) {
         if (net_routes_count(routes) >= routes->count_max)
             drop_oldest(routes);
@@ -75,9 +97,9 @@ uint64_t net_routes_of(struct net_routes *routes, struct base_bytes identity)
         route->number = ++routes->last_number;
         route->identity_size = (uint8_t)identity.size;
         memcpy(route->identity, identity.data, identity.size);
-        HASH_ADD_KEYPTR(by_identity, routes->by_identity, route->identity, (unsigned)identity.size,
-                        route);
-        HASH_ADD(by_number, routes->by_number, number, sizeof(route->number), route);
+        base_hash_table_add(&routes->by_identity, base_hash(identity), base_hash_pointer(route));
+        base_hash_table_add(&routes->by_number, number_hash(route->number),
+                            base_hash_pointer(route));
     }
     route->heard = ++routes->heard;
     return route->number;
@@ -85,8 +107,12 @@ uint64_t net_routes_of(struct net_routes *routes, struct base_bytes identity)
 
 struct base_bytes net_routes_identity(const struct net_routes *routes, uint64_t number)
 {
-    struct net_route *route;
-    HASH_FIND(by_number, routes->by_number, &number, sizeof(number), route);
-    return route == NULL ? base_bytes_of(NULL, 0)
-                         : base_bytes_of(route->identity, route->identity_size);
+    struct base_hash_search search =
+        base_hash_table_search(&routes->by_number, number_hash(number));
+    while (base_hash_search_next(&search)) {
+        const struct net_route *route = search.item.pointer;
+        if (route->number == number)
+            return identity_of(route);
+    }
+    return base_bytes_of(NULL, 0);
 }

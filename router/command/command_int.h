@@ -85,11 +85,6 @@ static inline bool router_is_too_large(const struct router_outcome *outcome)
     return outcome->type == ROUTER_REFUSED && outcome->status == TORC_TOO_LARGE;
 }
 
-/* ---- local/info.c ---- */
-
-/* Lists the router's counters in the order of INFO, for the manual. NULL: there are no more. */
-const struct base_counter *router_info_counter(size_t index, const char **ret_section);
-
 /* ---- database.c ---- */
 
 /* A client's key as nodes know it. Valid as long as `name`, and until the next call. */

@@ -4,7 +4,11 @@ load("//base:counters.bzl", "torc_counters_from_files")
 
 # All code that has a struct router may declare counters.
 torc_counters_from_files(
-    srcs = glob(["*.c"]) + ["//router/command:sources"],
+    srcs = glob(["*.c"]) + [
+        "//router/command:sources",
+        "//router/dispatch:sources",
+        "//router/transaction:sources",
+    ],
     tag = "router_stats",
 )
 

@@ -7,7 +7,7 @@
 #include "move/mover.h"
 #include "net/net.h"
 #include "paxos/consensus.h"
-#include "router/command/command_int.h"
+#include "router/command/local/local.h"
 #include "router/driver/config.h"
 #include "shard/driver/config.h"
 #include "shard/machine/machine.h"

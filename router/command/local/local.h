@@ -57,6 +57,8 @@ void router_multi_discard(struct router_connection *connection);
 
 /* ---- INFO: info.c ---- */
 
+/* Lists the router's counters in the order of INFO, for the manual. NULL: there are no more. */
+const struct base_counter *router_info_counter(size_t index, const char **ret_section);
 /* The sections that the words ask for, as bits. */
 uint32_t router_info_sections(const struct base_bytes *args, size_t arg_count);
 /* Whether the section with the number of keys is among them. */

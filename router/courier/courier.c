@@ -6,8 +6,6 @@
 #include "router/courier/courier_int.h"
 
 enum {
-    BUCKETS_MIN = 64,
-    BUCKETS_MAX = 65536,
     ARENA_SIZE_MAX = 64 << 20, /* For one decoded message. A map of 65,536 vnodes fits. */
     MAP_RETRY_US = 200 * 1000, /* Between two requests for the first map. */
     /* Between two subscriptions to new maps. Each goes to the next node. */
@@ -33,12 +31,8 @@ struct router_courier *router_courier_new(const struct base_allocator *allocator
     courier->sink = sink;
     courier->prng = base_prng_seeded(config->seed);
     router_cluster_choice_init(&courier->choice, &config->cluster);
-    courier->bucket_count = BUCKETS_MIN;
-    while (courier->bucket_count < config->inflight_max && courier->bucket_count < BUCKETS_MAX)
-        courier->bucket_count *= 2;
-    size_t size = courier->bucket_count * sizeof(struct router_request *);
-    courier->by_number = base_alloc_zero(allocator, size);
-    courier->by_key = base_alloc_zero(allocator, size);
+    courier->by_number = base_hash_table_empty(allocator);
+    courier->by_key = base_hash_table_empty(allocator);
     courier->arena = wire_arena_new(allocator, ARENA_SIZE_MAX);
     courier->bodies = base_builder_empty(allocator);
     courier->payloads = base_builder_empty(allocator);
@@ -76,9 +70,8 @@ void router_courier_free(struct router_courier *courier)
     base_array_free(allocator, courier->peers, &courier->peer_capacity, sizeof(*courier->peers));
     base_array_free(allocator, courier->messages, &courier->message_capacity,
                     sizeof(*courier->messages));
-    size_t size = courier->bucket_count * sizeof(struct router_request *);
-    base_free(allocator, courier->by_number, size);
-    base_free(allocator, courier->by_key, size);
+    base_hash_table_fini(&courier->by_number);
+    base_hash_table_fini(&courier->by_key);
     base_builder_fini(&courier->bodies);
     base_builder_fini(&courier->payloads);
     wire_arena_free(courier->arena);

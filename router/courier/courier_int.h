@@ -9,6 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/hash_table.h"
 #include "base/prng.h"
 #include "cluster/addresses.h"
 #include "base/builder.h"
@@ -80,8 +81,7 @@ struct router_request {
     struct base_builder bytes;
     struct router_recipient *recipients; /* One for each operation, or one for a whole request. */
     size_t recipient_count, recipient_capacity;
-    struct router_request *previous, *next;        /* In the list of its state. */
-    struct router_request *number_next, *key_next; /* In the buckets of the two hash tables. */
+    struct router_request *previous, *next; /* In the list of its state. */
     /* The next request of its owner on its key. It waits until this one has ended. */
     struct router_request *held;
 };
@@ -183,8 +183,7 @@ struct router_courier {
     struct router_share stuck; /* Waits for keys that stay locked (locked_keys.c). */
     struct router_request_list unrouted;
     uint64_t unrouted_at_us; /* The lowest route_at_us of these, or an earlier time. */
-    size_t bucket_count;     /* A power of two. */
-    struct router_request **by_number, **by_key;
+    struct base_hash_table by_number, by_key;
     struct router_request *spare; /* Chained by next. */
     size_t spare_count;
 

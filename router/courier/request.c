@@ -53,66 +53,62 @@ void router_request_list_remove(struct router_request_list *list, struct router_
 
 /* ---- Tables ---- */
 
-static struct router_request **number_bucket(const struct router_courier *courier, uint64_t number)
+/* Request numbers and owners count up. Without this they would fill one run of slots, and each removal
+ * would walk over all of that run. */
+static uint64_t spread(uint64_t number)
 {
-    return &courier->by_number[number & (courier->bucket_count - 1)];
-}
-
-static struct router_request **key_bucket(const struct router_courier *courier, uint64_t owner,
-                                          uint64_t key_hash)
-{
-    return &courier->by_key[(key_hash ^ owner) & (courier->bucket_count - 1)];
+    return number * UINT64_C(0x9e3779b97f4a7c15) >> 32;
 }
 
 struct router_request *router_request_by_number(const struct router_courier *courier,
                                                 uint64_t number)
 {
-    struct router_request *request = *number_bucket(courier, number);
-    while (request != NULL && request->number != number)
-        request = request->number_next;
-    return request;
+    struct base_hash_search search = base_hash_table_search(&courier->by_number, spread(number));
+    while (base_hash_search_next(&search)) {
+        struct router_request *request = search.item.pointer;
+        if (request->number == number)
+            return request;
+    }
+    return NULL;
 }
 
 /* The first unfinished request of an owner on a key. The later ones wait for it. */
 static struct router_request *find_by_key(const struct router_courier *courier, uint64_t owner,
                                           uint64_t key_hash)
 {
-    struct router_request *request = *key_bucket(courier, owner, key_hash);
-    while (request != NULL && (request->owner != owner || request->key_hash != key_hash))
-        request = request->key_next;
-    return request;
+    struct base_hash_search search =
+        base_hash_table_search(&courier->by_key, key_hash ^ spread(owner));
+    while (base_hash_search_next(&search)) {
+        struct router_request *request = search.item.pointer;
+        if (request->owner == owner && request->key_hash == key_hash)
+            return request;
+    }
+    return NULL;
 }
 
 static void insert_by_key(struct router_courier *courier, struct router_request *request)
 {
-    struct router_request **bucket = key_bucket(courier, request->owner, request->key_hash);
-    request->key_next = *bucket;
-    *bucket = request;
+    base_hash_table_add(&courier->by_key, request->key_hash ^ spread(request->owner),
+                        base_hash_pointer(request));
 }
 
 static void remove_by_key(struct router_courier *courier, struct router_request *request)
 {
-    struct router_request **at = key_bucket(courier, request->owner, request->key_hash);
-    while (*at != request)
-        at = &(*at)->key_next;
-    *at = request->key_next;
-    request->key_next = NULL;
+    bool removed = base_hash_table_remove(
+        &courier->by_key, request->key_hash ^ spread(request->owner), base_hash_pointer(request));
+    TORC_ASSERT(removed);
 }
 
 static void insert_by_number(struct router_courier *courier, struct router_request *request)
 {
-    struct router_request **bucket = number_bucket(courier, request->number);
-    request->number_next = *bucket;
-    *bucket = request;
+    base_hash_table_add(&courier->by_number, spread(request->number), base_hash_pointer(request));
 }
 
 static void remove_by_number(struct router_courier *courier, struct router_request *request)
 {
-    struct router_request **at = number_bucket(courier, request->number);
-    while (*at != request)
-        at = &(*at)->number_next;
-    *at = request->number_next;
-    request->number_next = NULL;
+    bool removed = base_hash_table_remove(&courier->by_number, spread(request->number),
+                                          base_hash_pointer(request));
+    TORC_ASSERT(removed);
 }
 
 /* ---- Requests ---- */

@@ -50,16 +50,17 @@ static inline void base_put_le16(uint8_t *at, uint16_t value)
     at[1] = (uint8_t)(value >> 8);
 }
 
+/* Without a loop, because gcc then merges the bytes into one store. */
 static inline void base_put_le32(uint8_t *at, uint32_t value)
 {
-    for (unsigned i = 0; i < 4; i++)
-        at[i] = (uint8_t)(value >> (8 * i));
+    base_put_le16(at, (uint16_t)value);
+    base_put_le16(at + 2, (uint16_t)(value >> 16));
 }
 
 static inline void base_put_le64(uint8_t *at, uint64_t value)
 {
-    for (unsigned i = 0; i < 8; i++)
-        at[i] = (uint8_t)(value >> (8 * i));
+    base_put_le32(at, (uint32_t)value);
+    base_put_le32(at + 4, (uint32_t)(value >> 32));
 }
 
 static inline uint16_t base_get_le16(const uint8_t *at)

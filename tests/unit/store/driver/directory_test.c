@@ -134,6 +134,21 @@ Test(directory, a_changed_place_is_noticed, .init = set_up)
     store_directory_close(directory);
 }
 
+/* Missing parts are made only if the caller allows it, and only in the node's own directory. */
+Test(directory, missing_parts_may_be_made, .init = set_up)
+{
+    format();
+    cr_assert(rmdir(part("log")) == 0 && rmdir(part("state")) == 0);
+    cr_assert_eq(open_again(), TORC_DAMAGED);
+    expectation.may_lack_parts = true;
+    expectation.node = 4;
+    cr_assert_eq(open_again(), TORC_FOREIGN);
+    cr_assert_neq(access(part("log"), F_OK), 0);
+    expectation.node = 3;
+    cr_assert_eq(open_again(), TORC_OK, "%s", text);
+    store_directory_close(directory);
+}
+
 /* Two formats never draw the same storage id. */
 Test(directory, storage_ids_differ, .init = set_up)
 {

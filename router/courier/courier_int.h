@@ -60,6 +60,9 @@ struct router_request {
     /* The request was sent, and contains its last time (docs/understand/requests.md). Its bytes
      * never change again, since all copies must be equal. */
     bool stamped;
+    int64_t clock_lead_ms; /* The group's clock minus the courier's, as that last time assumes. */
+    /* If the request is whole, the router may have computed this expiry from the group's clock. */
+    bool has_absolute_expiry;
     /* The courier gave up waiting for a copy that nobody has refused. That copy may still be
      * executed. */
     bool in_doubt;
@@ -159,6 +162,9 @@ struct router_courier {
     struct base_prng prng;
     uint64_t arrived_us; /* When the client sent the operations that are added now; 0: unknown. */
     uint64_t now_us, wake_at_us;
+    /* The newest jump forward of any group's clock, and when the last stamp from before it came. */
+    int64_t jump_ms;
+    uint64_t before_jump_us;
 
     struct router_cluster_choice choice;
     struct router_seed_answers seed_answers;
@@ -244,6 +250,8 @@ bool router_request_full(struct router_courier *courier, struct router_request *
 /* The text about a full disk, of a group whose keys the request writes. */
 const char *router_request_shortage(const struct router_courier *courier,
                                     const struct router_request *request);
+/* Sends a request anew, with another number and last time. All its copies must have been refused. */
+void router_request_renew(struct router_courier *courier, struct router_request *request);
 /* Ends a request whose deadline has passed, or that came too late. */
 void router_request_fail(struct router_courier *courier, struct router_request *request);
 void router_request_destroy(struct router_courier *courier, struct router_request *request);

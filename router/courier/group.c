@@ -14,6 +14,7 @@ enum {
     BUSY_ROUNDS_MAX = 6,
     RESEND_GROWTH_MAX = 8,
     MOVE_PAUSE_US = 1000, /* The first pause while no group owns a vnode. It doubles. */
+    CLOCK_JUMP_MS = 1000, /* A group's clock that differs by more from the estimate has jumped. */
 };
 
 struct router_group *router_group_new(struct router_courier *courier, uint32_t id)
@@ -122,17 +123,34 @@ static bool incarnation_note(struct router_courier *courier, struct router_group
     return true;
 }
 
+/* Returns how far the group's clock is ahead of the courier's, by the newest message. */
+static int64_t clock_lead_ms(const struct router_courier *courier, const struct router_group *group)
+{
+    uint64_t now_ms = base_hlc_to_ms(group->stamp) + (courier->now_us - group->stamp_at_us) / 1000;
+    /* The clock of a new leader may be behind an earlier answer. */
+    if (now_ms < base_hlc_to_ms(group->clock))
+        now_ms = base_hlc_to_ms(group->clock);
+    return (int64_t)now_ms - (int64_t)(courier->now_us / 1000);
+}
+
 /* Notes the clock of a message, and the stamp of a leader (else 0). Of several stamps the last one
  * counts and not the highest, since the clocks of two leaders may differ. */
 static void clock_note(struct router_courier *courier, struct router_group *group, uint64_t clock,
                        uint64_t stamp)
 {
+    int64_t lead_ms = clock_lead_ms(courier, group);
+    uint64_t before_us = group->stamp_at_us;
     if (clock > group->clock)
         group->clock = clock;
-    if (stamp == 0)
-        return;
-    group->stamp = stamp;
-    group->stamp_at_us = courier->now_us;
+    if (stamp != 0) {
+        group->stamp = stamp;
+        group->stamp_at_us = courier->now_us;
+    }
+    int64_t jump_ms = clock_lead_ms(courier, group) - lead_ms;
+    if (jump_ms > CLOCK_JUMP_MS && before_us != 0 && before_us >= courier->before_jump_us) {
+        courier->jump_ms = jump_ms;
+        courier->before_jump_us = before_us;
+    }
 }
 
 void router_group_update(struct router_courier *courier, struct router_group *group,
@@ -353,6 +371,35 @@ static void request_answered(struct router_courier *courier, struct router_group
         router_request_finish(courier, request, &outcome, answer);
 }
 
+static bool may_have_computed_expiry(const struct router_request *request)
+{
+    return request->whole && request->has_absolute_expiry;
+}
+
+/* Whether an expiry may be computed from a clock that has jumped since. The key would end early. The
+ * deadline tells when the transaction began, unless a long script has put it off. */
+static bool counts_from_before_jump(const struct router_courier *courier,
+                                    const struct router_request *request)
+{
+    uint64_t timeout_us = (uint64_t)courier->config.request_timeout_ms * 1000;
+    return may_have_computed_expiry(request) && courier->before_jump_us != 0 &&
+           request->deadline_us <= courier->before_jump_us + timeout_us;
+}
+
+/* Sends a request anew if the leader refused its last time only because the estimate of the group's
+ * clock was wrong. */
+static bool renew_after_jump(struct router_courier *courier, struct router_request *request,
+                             enum wire_answer_status status)
+{
+    int64_t jump_ms = clock_lead_ms(courier, request->group) - request->clock_lead_ms;
+    bool has_jumped = status == WIRE_TOO_LATE ? jump_ms > CLOCK_JUMP_MS : jump_ms < -CLOCK_JUMP_MS;
+    if (!has_jumped || request->in_doubt || request->stale ||
+        (jump_ms > 0 && may_have_computed_expiry(request)))
+        return false;
+    router_request_renew(courier, request);
+    return true;
+}
+
 static void answer_take(struct router_courier *courier, struct router_group *group,
                         const struct wire_envelope *envelope, const struct wire_answer *answer)
 {
@@ -390,10 +437,9 @@ static void answer_take(struct router_courier *courier, struct router_group *gro
         else
             leader_busy(courier, group, request, "the leader is overloaded");
         break;
-    /* The last time is too far ahead of the leader's clock. It cannot be changed, since an earlier
-     * copy may still arrive. */
-    case WIRE_TOO_EARLY:
-        leader_busy(courier, group, request, "the leader's clock did not catch up");
+    case WIRE_TOO_EARLY: /* The leader's clock is not far enough for this request yet. */
+        if (!renew_after_jump(courier, request, answer->status))
+            leader_busy(courier, group, request, "the leader's clock did not catch up");
         break;
     case WIRE_MOVED:
         request_moved(courier, request, envelope->node);
@@ -403,6 +449,8 @@ static void answer_take(struct router_courier *courier, struct router_group *gro
         request->in_doubt = true;
         break;
     case WIRE_TOO_LATE: /* This copy has done nothing. */
+        if (renew_after_jump(courier, request, answer->status))
+            break;
         copy_refused(courier, request, "the request arrived too late");
         router_request_fail(courier, request);
         break;
@@ -510,18 +558,14 @@ static uint64_t last_time(const struct router_courier *courier, const struct rou
 {
     /* Otherwise the request would have ended. */
     TORC_ASSERT(request->deadline_us > courier->now_us);
-    uint64_t elapsed_ms = (courier->now_us - group->stamp_at_us) / 1000;
     uint64_t left_ms = (request->deadline_us - courier->now_us) / 1000;
     left_ms /= TORC_MUTANT(LAST_TIME_EARLY) ? 50 : 1;
     /* An eighth is left for the difference between the two clocks. */
     uint64_t most_ms = group->request_time_max_ms - group->request_time_max_ms / 8;
     if (group->request_time_max_ms != 0 && left_ms > most_ms)
         left_ms = most_ms;
-    uint64_t now_ms = base_hlc_to_ms(group->stamp) + elapsed_ms;
-    /* The clock of a new leader may be behind an earlier answer. */
-    if (now_ms < base_hlc_to_ms(group->clock))
-        now_ms = base_hlc_to_ms(group->clock);
-    return base_hlc_from_ms(now_ms + left_ms);
+    int64_t now_ms = (int64_t)(courier->now_us / 1000) + request->clock_lead_ms;
+    return base_hlc_from_ms((now_ms > 0 ? (uint64_t)now_ms : 0) + left_ms);
 }
 
 /* A large request has a message of its own, and its payload is not copied. */
@@ -535,6 +579,10 @@ static void request_send(struct router_courier *courier, struct router_group *gr
 {
     struct router_replica *leader = &group->replicas[group->leader];
     if (!request->stamped || TORC_MUTANT(RESTAMPED)) {
+        request->clock_lead_ms = clock_lead_ms(courier, group);
+        /* By the clock from before the jump, so that the request comes too late after a large one. */
+        if (counts_from_before_jump(courier, request))
+            request->clock_lead_ms -= courier->jump_ms;
         if (!request->stale)
             base_put_le64(request->bytes.data + ROUTER_LAST_TIME_AT,
                           last_time(courier, group, request));
@@ -566,12 +614,19 @@ static void message_send(struct router_courier *courier, struct router_group *gr
     head.group = group->id;
     head.sequence = leader->sequence + 1;
     struct base_bytes large = {NULL, 0};
+    bool has_other_expiries = false;
     while (large.data == NULL && group->waiting.first != NULL &&
            leader->sequence < leader->credit + (TORC_MUTANT(CREDIT_IGNORED) ? 1000 : 0)) {
         size_t size = courier->payloads.size - start + group->waiting.first->bytes.size;
         if (head.request_count > 0 &&
             (size > courier->config.message_size_max || is_large(group->waiting.first)))
             break;
+        bool is_unix = group->waiting.first->has_absolute_expiry && !group->waiting.first->whole;
+        bool is_other = may_have_computed_expiry(group->waiting.first);
+        if ((is_unix && has_other_expiries) || (is_other && head.has_unix_expiries))
+            break;
+        head.has_unix_expiries |= is_unix;
+        has_other_expiries |= is_other;
         if (is_large(group->waiting.first))
             large = base_builder_bytes(&group->waiting.first->bytes);
         request_send(courier, group, group->waiting.first);

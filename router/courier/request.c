@@ -215,6 +215,12 @@ static void recipient_append(struct router_courier *courier, struct router_reque
     request->writes |= recipient.writes;
 }
 
+/* An expiry of 0 only deletes the key. */
+static bool sets_absolute_expiry(const struct wire_op *op)
+{
+    return op->expiry_mode == WIRE_EXPIRY_ABSOLUTE && op->b != 0;
+}
+
 static void op_append(struct router_courier *courier, struct router_request *request,
                       const struct wire_op *op, struct router_recipient recipient)
 {
@@ -227,6 +233,7 @@ static void op_append(struct router_courier *courier, struct router_request *req
     recipient_append(courier, request, recipient);
     wire_request_end(request->bytes.data, request->bytes.size, (uint16_t)request->recipient_count);
     cost_add(courier, &request->cost, op);
+    request->has_absolute_expiry |= sets_absolute_expiry(op);
 }
 
 /* Returns false if another operation may make the request too costly for a node, or its answer may lack
@@ -371,6 +378,17 @@ static size_t find_route(const struct router_request *request)
     return WIRE_REQUEST_HEADER_SIZE;
 }
 
+static bool has_absolute_expiry(const struct router_request *request)
+{
+    struct wire_request ops = whole_ops(request);
+    struct wire_op op;
+    for (size_t cursor = 0; wire_op_next(&ops, &cursor, &op);) {
+        if (sets_absolute_expiry(&op))
+            return true;
+    }
+    return false;
+}
+
 /* Ends a request that came after its deadline. */
 static void refuse_late(struct router_courier *courier, const struct router_courier_request *added)
 {
@@ -410,6 +428,7 @@ void router_request_add_whole(struct router_courier *courier,
     if (request->stale)
         base_put_le64(request->bytes.data + ROUTER_LAST_TIME_AT, added->staleness_ms);
     request->route_at = find_route(request);
+    request->has_absolute_expiry = has_absolute_expiry(request);
     enum wire_op_type type = (enum wire_op_type)request->bytes.data[request->route_at];
     recipient_append(courier, request,
                      (struct router_recipient){added->call, added->part, wire_op_writes(type)});
@@ -690,6 +709,14 @@ static void renumber(struct router_courier *courier, struct router_request *requ
     insert_by_number(courier, request);
     request->stamped = false;
     request->in_doubt = false;
+}
+
+void router_request_renew(struct router_courier *courier, struct router_request *request)
+{
+    TORC_ASSERT(!request->in_doubt);
+    router_request_unlist(courier, request);
+    renumber(courier, request);
+    router_request_route(courier, request);
 }
 
 void router_request_shorten(struct router_courier *courier, struct router_request *request,

@@ -13,7 +13,10 @@ enum {
     SLOW_DOWN_MS = 10, /* In each interval, while the time is a little ahead of most clocks. */
     /* In each interval, while stamps are behind the time. Times to live are shorter by this share. */
     CATCH_UP_MS = 1,
-    LISTEN_MS = 10000, /* Once it knows the time, a node follows the stamps of peers for so long. */
+    /* Stamps are held this much longer than the last expiry. A time to live counts from the group's
+     * clock, which a move may have put ahead of the stamp. */
+    HOLD_MARGIN_MS = SHARD_CLOCK_ERROR_MS,
+    QUEUE_MS = 1000, /* After a pause, a node needs at most so long for the messages that waited. */
 };
 
 /* The limit keeps the offset far from an overflow, whatever a clock shows. */
@@ -58,12 +61,6 @@ static void store_sample(struct shard_clocks *clocks, struct shard_clock_sample 
 
 /* ---- The nodes' time. `heard` has the offsets of the recent samples, ascending. ---- */
 
-static void know(struct shard_clocks *clocks, uint64_t now_ms)
-{
-    clocks->is_known = true;
-    clocks->known_at_ms = now_ms;
-}
-
 static bool is_too_slow(const struct shard_clocks *clocks, int64_t offset_ms)
 {
     return clocks->has_floor && offset_ms < clocks->floor_offset_ms - SHARD_CLOCK_ERROR_MS;
@@ -71,15 +68,14 @@ static bool is_too_slow(const struct shard_clocks *clocks, int64_t offset_ms)
 
 /* Finds the time after a start. Of two clocks that disagree the slower one counts, unless it is
  * provably wrong: a group cannot take back a clock that is too far ahead. */
-static void guess(struct shard_clocks *clocks, const int64_t *heard, uint64_t now_ms)
+static void guess(struct shard_clocks *clocks, const int64_t *heard)
 {
     uint32_t count = clocks->heard_count;
     clocks->offset_ms = heard[(count - 1) / 2];
     if (count == 2 && is_too_slow(clocks, heard[0]) && !is_too_slow(clocks, heard[1]))
         clocks->offset_ms = heard[1];
     bool agree = count == 2 && heard[1] - heard[0] <= AGREE_MS;
-    if (clocks->node_count == 1 || (clocks->node_count > 1 && (count >= 3 || agree)))
-        know(clocks, now_ms);
+    clocks->is_known = clocks->node_count == 1 || (clocks->node_count > 1 && (count >= 3 || agree));
 }
 
 /* Corrects the time only if the clocks of most nodes say that it is too low, or too high. So one
@@ -111,9 +107,29 @@ static void correct(struct shard_clocks *clocks, const int64_t *heard, bool adju
         clocks->offset_ms = heard[count - 1];
 }
 
+static void note_pause(struct shard_clocks *clocks, uint64_t now_ms)
+{
+    uint64_t pause_ms = clocks->updated_ms == 0 ? 0 : now_ms - clocks->updated_ms;
+    clocks->updated_ms = now_ms;
+    if (pause_ms >= clocks->pause_ms || now_ms - clocks->pause_ended_ms > QUEUE_MS) {
+        clocks->pause_ms = pause_ms;
+        clocks->pause_ended_ms = now_ms;
+    }
+}
+
+static void catch_up(struct shard_clocks *clocks, bool adjusts, uint64_t now_ms)
+{
+    if (adjusts && clocks->held_offset_ms < clocks->offset_ms)
+        clocks->held_offset_ms += CATCH_UP_MS;
+    if ((clocks->is_known && clocks->held_offset_ms >= clocks->offset_ms) ||
+        time_of(clocks->held_offset_ms, now_ms) > clocks->held_until_ms + HOLD_MARGIN_MS)
+        clocks->held_until_ms = 0;
+}
+
 static void update(struct shard_clocks *clocks, uint64_t now_ms)
 {
     int64_t heard[SHARD_CLOCK_NODES_MAX];
+    note_pause(clocks, now_ms);
     clocks->heard_count = 0;
     for (uint32_t i = 0; i < clocks->count; i++) {
         if (is_recent(&clocks->samples[i], now_ms))
@@ -127,11 +143,9 @@ static void update(struct shard_clocks *clocks, uint64_t now_ms)
     if (clocks->is_known)
         correct(clocks, heard, adjusts, now_ms);
     else
-        guess(clocks, heard, now_ms);
-    if (adjusts && clocks->held_offset_ms < clocks->offset_ms)
-        clocks->held_offset_ms += CATCH_UP_MS;
-    if (clocks->is_known && clocks->held_offset_ms >= clocks->offset_ms)
-        clocks->is_held = false;
+        guess(clocks, heard);
+    if (shard_clocks_are_held(clocks))
+        catch_up(clocks, adjusts, now_ms);
 }
 
 void shard_clocks_heard(struct shard_clocks *clocks, uint32_t node, uint64_t wall_ms,
@@ -151,18 +165,54 @@ void shard_clocks_passed(struct shard_clocks *clocks, uint64_t group_clock, uint
     update(clocks, now_ms);
 }
 
-static void hold(struct shard_clocks *clocks, uint64_t unix_ms, uint64_t now_ms)
+/* ---- Held stamps ---- */
+
+bool shard_clocks_are_held(const struct shard_clocks *clocks)
 {
-    if (clocks->is_held)
-        return;
-    clocks->held_offset_ms = offset_of(unix_ms, now_ms);
-    clocks->is_held = true;
+    return clocks->held_until_ms != 0;
 }
 
-void shard_clocks_rely_on(struct shard_clocks *clocks, uint64_t stamp, uint64_t now_ms)
+static void hold_until(struct shard_clocks *clocks, uint64_t expiry_ms)
 {
-    if (!clocks->is_known && clocks->node_count > 0)
-        hold(clocks, base_hlc_to_ms(stamp), now_ms);
+    if (expiry_ms > clocks->held_until_ms)
+        clocks->held_until_ms = expiry_ms < BASE_HLC_MS_MAX ? expiry_ms : BASE_HLC_MS_MAX;
+}
+
+/* One node may set another expiry just when the others let their groups jump to the nodes' time. All
+ * nodes then hold the stamps again, but only for the groups that have not jumped. */
+static bool is_held_back(const struct shard_clocks *clocks, uint64_t group_clock, uint64_t now_ms)
+{
+    int64_t middle_ms = clocks->held_offset_ms + (clocks->offset_ms - clocks->held_offset_ms) / 2;
+    return shard_clocks_are_held(clocks) &&
+           (!clocks->is_known || offset_of(base_hlc_to_ms(group_clock), now_ms) <= middle_ms);
+}
+
+bool shard_clocks_may_jump(const struct shard_clocks *clocks, uint64_t stamp, uint64_t now_ms)
+{
+    return clocks->is_known ? is_held_back(clocks, stamp, now_ms) : clocks->node_count > 0;
+}
+
+void shard_clocks_rely_on(struct shard_clocks *clocks, uint64_t stamp, uint64_t expiry_ms,
+                          uint64_t now_ms)
+{
+    TORC_ASSERT(shard_clocks_may_jump(clocks, stamp, now_ms));
+    if (expiry_ms <= base_hlc_to_ms(stamp))
+        return;
+    if (!shard_clocks_are_held(clocks))
+        clocks->held_offset_ms = offset_of(base_hlc_to_ms(stamp), now_ms);
+    hold_until(clocks, expiry_ms);
+}
+
+uint64_t shard_clocks_held_at_ms(const struct shard_clocks *clocks, uint64_t unix_ms,
+                                 uint64_t now_ms)
+{
+    TORC_ASSERT(clocks->is_known && shard_clocks_are_held(clocks));
+    uint64_t time_ms = time_of(clocks->offset_ms, now_ms);
+    uint64_t lag_ms = time_ms - time_of(clocks->held_offset_ms, now_ms);
+    uint64_t gained_ms =
+        unix_ms > time_ms ? (unix_ms - time_ms) / ADJUST_INTERVAL_MS * CATCH_UP_MS : 0;
+    lag_ms -= gained_ms < lag_ms ? gained_ms : lag_ms;
+    return unix_ms > lag_ms ? unix_ms - lag_ms : 1;
 }
 
 /* ---- Peers ---- */
@@ -171,19 +221,41 @@ struct shard_times shard_clocks_tell(const struct shard_clocks *clocks, uint64_t
 {
     return (struct shard_times){
         .time_ms = clocks->is_known ? time_of(clocks->offset_ms, now_ms) : 0,
-        .held_ms = clocks->is_held ? time_of(clocks->held_offset_ms, now_ms) : 0};
+        .held_ms = shard_clocks_are_held(clocks) ? time_of(clocks->held_offset_ms, now_ms) : 0,
+        .held_until_ms = clocks->held_until_ms};
 }
 
-/* A node takes each time only once. Every message makes a time a little late, and nodes that took
- * it from each other again and again would add these delays up. */
-void shard_clocks_told(struct shard_clocks *clocks, struct shard_times times, uint64_t now_ms)
+/* The peer's stamps are now between `held_ms` and `held_ms + age_ms`. Of two different times the lower
+ * one counts, since it ends no key early. But the delay of a message must not pass for such a
+ * difference: nodes that took the time from each other again and again would add the delays up. */
+static void follow_held(struct shard_clocks *clocks, struct shard_times times, uint64_t age_ms,
+                        uint64_t now_ms)
 {
-    if (times.time_ms != 0 && !clocks->is_known) {
+    uint64_t until_ms = times.held_until_ms != 0 ? times.held_until_ms : BASE_HLC_MS_MAX;
+    bool is_held = shard_clocks_are_held(clocks), has_own = is_held || clocks->is_known;
+    int64_t own_ms = is_held ? clocks->held_offset_ms : clocks->offset_ms;
+    int64_t told_ms = offset_of(times.held_ms, now_ms);
+    bool is_lower = told_ms + (int64_t)age_ms + AGREE_MS < own_ms;
+    if (times.held_ms > until_ms || (!is_held && has_own && !is_lower))
+        return;
+    clocks->held_offset_ms = is_lower || (!has_own && told_ms > own_ms) ? told_ms : own_ms;
+    hold_until(clocks, until_ms);
+}
+
+void shard_clocks_told(struct shard_clocks *clocks, struct shard_times times,
+                       uint64_t sent_after_ms, uint64_t now_ms)
+{
+    update(clocks, now_ms);
+    /* The message may have waited for seconds, in the network or while this process was paused. */
+    uint64_t age_ms = sent_after_ms == 0       ? clocks->pause_ms
+                      : sent_after_ms < now_ms ? now_ms - sent_after_ms
+                                               : 0;
+    if (times.time_ms != 0 && !clocks->is_known && age_ms <= SHARD_CLOCK_ERROR_MS) {
         clocks->offset_ms = offset_of(times.time_ms, now_ms);
-        know(clocks, now_ms);
+        clocks->is_known = true;
     }
-    if (times.held_ms != 0 && (!clocks->is_known || now_ms - clocks->known_at_ms < LISTEN_MS))
-        hold(clocks, times.held_ms, now_ms);
+    if (times.held_ms != 0)
+        follow_held(clocks, times, age_ms, now_ms);
     update(clocks, now_ms);
 }
 
@@ -194,15 +266,24 @@ bool shard_clocks_in_doubt(const struct shard_clocks *clocks)
     return !clocks->is_known && clocks->heard_count == 2;
 }
 
+bool shard_clocks_lack_time(const struct shard_clocks *clocks)
+{
+    return !clocks->is_known && clocks->heard_count < 2 && clocks->node_count >= 3 &&
+           !shard_clocks_are_held(clocks);
+}
+
 uint64_t shard_clocks_time_ms(const struct shard_clocks *clocks, uint64_t now_ms)
 {
     return clocks->count == 0 ? 0 : time_of(clocks->offset_ms, now_ms);
 }
 
-uint64_t shard_clocks_stamp_ms(const struct shard_clocks *clocks, uint64_t now_ms)
+uint64_t shard_clocks_stamp_ms(const struct shard_clocks *clocks, uint64_t group_clock,
+                               uint64_t now_ms)
 {
-    return clocks->is_held ? time_of(clocks->held_offset_ms, now_ms)
-                           : shard_clocks_time_ms(clocks, now_ms);
+    if (shard_clocks_lack_time(clocks))
+        return clocks->has_floor ? time_of(clocks->floor_offset_ms, now_ms) : 0;
+    return is_held_back(clocks, group_clock, now_ms) ? time_of(clocks->held_offset_ms, now_ms)
+                                                     : shard_clocks_time_ms(clocks, now_ms);
 }
 
 int64_t shard_clocks_error_ms(const struct shard_clocks *clocks, uint32_t node)

@@ -32,16 +32,19 @@ struct shard_clocks {
 
     int64_t offset_ms; /* The nodes' time. A guess until `is_known`. */
     bool is_known;
-    uint64_t known_at_ms;
     uint64_t ahead_since_ms; /* Since then the time is far ahead of most clocks. 0: it is not. */
 
     int64_t floor_offset_ms; /* The clocks of groups show that the time is at least this. */
     bool has_floor;
 
-    /* Stamps were made from a guess. They go on from there until they have reached the time. */
+    /* Expiries count from stamps that were made from a guess. So the stamps go on from there, until
+     * they have reached the time or the last of these expiries. */
     int64_t held_offset_ms;
-    bool is_held;
-    uint64_t adjusted_ms; /* When the offsets were last moved a little. */
+    uint64_t held_until_ms; /* That expiry. 0: no stamps are held. */
+    uint64_t adjusted_ms;   /* When the offsets were last moved a little. */
+
+    uint64_t updated_ms;               /* When the node last heard any clock, even its own. */
+    uint64_t pause_ms, pause_ended_ms; /* The longest recent time in which it heard none. */
 };
 
 /* Stores the wall clock of a node, from a message that has just arrived. The caller passes its own
@@ -53,24 +56,40 @@ void shard_clocks_heard(struct shard_clocks *clocks, uint32_t node, uint64_t wal
  * wrong. */
 void shard_clocks_passed(struct shard_clocks *clocks, uint64_t group_clock, uint64_t now_ms);
 
-/* A node sends these times for the sake of peers that have just started. Both are Unix time. */
+/* Nodes send these times to each other. All are Unix time. */
 struct shard_times {
-    uint64_t time_ms; /* The nodes' time. 0: the node only guesses it. */
-    uint64_t held_ms; /* The time of its stamps while they go on from a guess. Otherwise 0. */
+    uint64_t time_ms;       /* The nodes' time. 0: the node only guesses it. */
+    uint64_t held_ms;       /* The time of its stamps while they go on from a guess. Otherwise 0. */
+    uint64_t held_until_ms; /* As in struct shard_clocks. Nodes of earlier versions send 0. */
 };
 struct shard_times shard_clocks_tell(const struct shard_clocks *clocks, uint64_t now_ms);
-void shard_clocks_told(struct shard_clocks *clocks, struct shard_times times, uint64_t now_ms);
+/* The peer sent the times after `sent_after_ms` of this node's monotonic clock. 0: it cannot say. */
+void shard_clocks_told(struct shard_clocks *clocks, struct shard_times times,
+                       uint64_t sent_after_ms, uint64_t now_ms);
 
 /* Whether the node has started lately, and has heard just two clocks, which disagree. */
 bool shard_clocks_in_doubt(const struct shard_clocks *clocks);
-/* Call it when a time to live may count from this stamp. If the stamp is from a guess that turns
- * out too low, later stamps do not jump to the true time: that would end the time to live. */
-void shard_clocks_rely_on(struct shard_clocks *clocks, uint64_t stamp, uint64_t now_ms);
+/* Whether the node is one of three or more, has started lately, and hears no other clock. Its own may
+ * be the wrong one. So its stamps go on from the clocks of its groups, and no expiry may count from
+ * them. */
+bool shard_clocks_lack_time(const struct shard_clocks *clocks);
+bool shard_clocks_are_held(const struct shard_clocks *clocks);
+/* Whether later stamps may jump forward from this one, because it is from a guess or lags. */
+bool shard_clocks_may_jump(const struct shard_clocks *clocks, uint64_t stamp, uint64_t now_ms);
+/* Call it when an entry with such a stamp sets an expiry. The stamps of all nodes then do not jump
+ * before `expiry_ms`: that would end the key early. */
+void shard_clocks_rely_on(struct shard_clocks *clocks, uint64_t stamp, uint64_t expiry_ms,
+                          uint64_t now_ms);
 
 /* Returns the nodes' time in Unix milliseconds. 0: no clock was heard. */
 uint64_t shard_clocks_time_ms(const struct shard_clocks *clocks, uint64_t now_ms);
-/* Returns the time for stamps: the nodes' time, unless stamps go on from a guess. */
-uint64_t shard_clocks_stamp_ms(const struct shard_clocks *clocks, uint64_t now_ms);
+/* Returns the time for the stamps of a group with this clock: the nodes' time, unless the stamps are
+ * held or the node lacks the time. */
+uint64_t shard_clocks_stamp_ms(const struct shard_clocks *clocks, uint64_t group_clock,
+                               uint64_t now_ms);
+/* Returns what held stamps will show when the nodes' time is `unix_ms`. */
+uint64_t shard_clocks_held_at_ms(const struct shard_clocks *clocks, uint64_t unix_ms,
+                                 uint64_t now_ms);
 /* Returns the wall clock of a node minus the nodes' time. 0: the node was not heard. */
 int64_t shard_clocks_error_ms(const struct shard_clocks *clocks, uint32_t node);
 

@@ -236,6 +236,8 @@ static void admit_write(struct shard_service *service, const struct wire_request
     }
     enum torc_status status =
         shard_machine_admit(service->machine, request, stamp, service->answers);
+    if (status == TORC_OK && service_lacks_time_for(service, request))
+        status = TORC_INVALID;
     if (status == TORC_EXISTS) {
         service_show_answers(service, turn, route);
         return;
@@ -381,7 +383,7 @@ static void sort_requests(struct shard_service *service, const struct shard_requ
 }
 
 void shard_service_request(struct shard_service *service, const struct shard_request_batch *batch,
-                           const struct shard_clocks *clocks, struct shard_turn *turn)
+                           struct shard_clocks *clocks, struct shard_turn *turn)
 {
     if (batch->request_count > 0 && batch->sequence <= UINT64_MAX - batch->request_count)
         shard_service_heard(service, batch->route, batch->sequence + batch->request_count - 1);
@@ -392,13 +394,17 @@ void shard_service_request(struct shard_service *service, const struct shard_req
     bool leads = service_follow_leadership(service, &info, turn) && machine.genesis;
     uint64_t stamp = leads ? service_next_stamp(service, clocks, turn->now_ms) : 0;
     service->usual_reads.count = service->quorum_reads.count = 0;
-    sort_requests(service, batch, leads, stamp, turn);
+    struct shard_request_batch converted = *batch;
+    uint8_t *copy = leads ? service_convert_batch(service, &converted, clocks, turn->now_ms) : NULL;
+    sort_requests(service, &converted, leads, stamp, turn);
     if (service->usual_reads.count > 0)
         service_reads_take(service, &service->usual_reads, service->config.read_mode, batch->route,
                            turn);
     if (service->quorum_reads.count > 0)
         service_reads_take(service, &service->quorum_reads, CONSENSUS_READ_QUORUM, batch->route,
                            turn);
+    if (copy != NULL)
+        base_free(service->allocator, copy, batch->requests.size);
 }
 
 /* ---- The turn of the group ---- */

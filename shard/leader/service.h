@@ -58,6 +58,7 @@ struct shard_request_batch { /* One REQUEST message. */
     uint64_t sequence;       /* Position of the first request in all requests from this route. */
     uint32_t request_count;
     struct base_bytes requests;
+    bool has_unix_expiries; /* As in the message. */
 };
 
 /* Takes the requests of a message. Each gets exactly one answer, now or later: its outcome, a
@@ -65,7 +66,7 @@ struct shard_request_batch { /* One REQUEST message. */
  * of the batch is ignored. Copies of a request that is under way get one answer, at the route of
  * the last copy. */
 void shard_service_request(struct shard_service *service, const struct shard_request_batch *batch,
-                           const struct shard_clocks *clocks, struct shard_turn *turn);
+                           struct shard_clocks *clocks, struct shard_turn *turn);
 
 /* A nearly full disk, because of which the group takes no writes that add data. */
 struct shard_shortage {

@@ -106,6 +106,7 @@ struct shard_service {
     struct shard_leadership leadership;
     struct shard_stamp stamp;
     uint64_t clock_ahead_ms; /* See shard_service_clock_ahead_ms. As of the last stamp. */
+    bool lacks_time;         /* See shard_clocks_lack_time. As of the last stamp. */
     struct shard_upkeep upkeep;
     struct shard_shortage shortage;
     bool pool_full;   /* The last turn got no buffer for an entry. */
@@ -140,6 +141,17 @@ uint64_t service_next_stamp(struct shard_service *service, const struct shard_cl
                             uint64_t now_ms);
 uint64_t service_peek_stamp(const struct shard_service *service, const struct shard_clocks *clocks,
                             uint64_t now_ms);
+/* Whether the request sets an expiry, and has to wait until the node has heard another clock. */
+bool service_lacks_time_for(const struct shard_service *service,
+                            const struct wire_request *request);
+/* Call it before these requests are proposed with this stamp. See shard_clocks_rely_on. */
+void service_rely_on(struct shard_clocks *clocks, struct base_bytes requests, uint64_t stamp,
+                     uint64_t now_ms);
+/* If the group's clock lags, points the batch to a copy of its requests whose expiries are converted
+ * from Unix time. Returns that copy, which the caller frees, or NULL. */
+uint8_t *service_convert_batch(const struct shard_service *service,
+                               struct shard_request_batch *batch, struct shard_clocks *clocks,
+                               uint64_t now_ms);
 /* Converts the absolute expiries in the last request of the queue, which has this size, from Unix
  * time to the group's clock. Call it once for each request. */
 void service_convert_expiries(const struct shard_service *service, struct shard_waiting *queue,

@@ -51,9 +51,10 @@ static struct base_buffer *entry_new(struct shard_service *service, size_t reque
 
 /* Proposes one entry with as many waiting writes as fit. TORC_FULL: the pool or the window of
  * consensus is full. */
-static enum torc_status propose_entry(struct shard_service *service, uint64_t stamp,
+static enum torc_status propose_entry(struct shard_service *service, struct shard_clocks *clocks,
                                       struct shard_turn *turn)
 {
+    uint64_t stamp = service_next_stamp(service, clocks, turn->now_ms);
     struct base_bytes waiting = shard_waiting_bytes(&service->waiting);
     size_t size = 0, next = wire_request_size(waiting);
     uint32_t count = 0;
@@ -72,6 +73,7 @@ static enum torc_status propose_entry(struct shard_service *service, uint64_t st
     wire_entry_set_level(entry->data, service->config.map->feature_level);
     wire_entry_set_records_max(entry->data, service->config.machine.records_bytes_max);
     memcpy(entry->data + at, waiting.data, size);
+    service_rely_on(clocks, base_bytes_of(waiting.data, size), stamp, turn->now_ms);
     enum torc_status status = shard_group_propose(service->group, entry, turn->now_ms);
     base_buffer_unref(entry);
     if (status != TORC_OK)
@@ -156,9 +158,7 @@ static void propose_waiting(struct shard_service *service, struct shard_clocks *
             return;
         service->finishing_size = 0;
         service->finish_at_ms = BASE_NEVER;
-        uint64_t stamp = service_next_stamp(service, clocks, turn->now_ms);
-        shard_clocks_rely_on(clocks, stamp, turn->now_ms);
-        enum torc_status status = propose_entry(service, stamp, turn);
+        enum torc_status status = propose_entry(service, clocks, turn);
         if (status == TORC_FULL)
             return;
         if (status != TORC_OK) {

@@ -141,7 +141,8 @@ static enum torc_status receive_request(struct node_core *core, uint64_t route,
     struct shard_request_batch batch = {.route = route,
                                         .sequence = body->sequence,
                                         .request_count = body->request_count,
-                                        .requests = envelope->payload};
+                                        .requests = envelope->payload,
+                                        .has_unix_expiries = body->has_unix_expiries};
     shard_service_request(replica->service, &batch, &core->clocks, &core->turn);
     replica->dirty = true;
     return TORC_OK;

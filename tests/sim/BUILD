@@ -260,7 +260,8 @@ torc_program_test(
     ]
 ]
 
-# Seeds that once failed with Raft. In 1950 a read that took locks outgrew request_size_max. In 7957 a
+# Seeds that once failed with Raft. In 226 a node took the time from a message that had waited for
+# seconds. In 1950 a read that took locks outgrew request_size_max. In 7957 a
 # candidate's request left in the turn in which the winner of its term truncated its log.
 [
     sh_test(
@@ -270,7 +271,7 @@ torc_program_test(
         args = ["--consensus raft --seed %d" % seed],
         tags = ["harness"],
     )
-    for seed in (1950, 3572, 7957)
+    for seed in (226, 1950, 3572, 7957)
 ]
 
 # Groups with one replica: a leader needs no other vote.

@@ -223,6 +223,18 @@ static uint64_t earliest_expiry_ms(const struct sim_expiry *expiry, const struct
     return first_ms;
 }
 
+/* The same by the true time: a time to live begins no earlier than its client asked for the write. */
+static uint64_t earliest_end_us(const struct sim_expiry *expiry, const struct sim_task *task)
+{
+    uint64_t first_us = UINT64_MAX;
+    for (size_t i = 0; i < expiry->count; i++) {
+        const struct sim_put *put = &expiry->puts[i];
+        if (may_be_seen(put, task) && put->asked_us + 1000 * put->ttl_ms < first_us)
+            first_us = put->asked_us + 1000 * put->ttl_ms;
+    }
+    return first_us;
+}
+
 static void check_absence(struct sim *sim, struct sim_key *key, const struct sim_task *task,
                           const struct router_outcome *outcome)
 {
@@ -239,6 +251,7 @@ static void check_absence(struct sim *sim, struct sim_key *key, const struct sim
     if (outcome->clock != 0 && base_hlc_to_ms(outcome->clock) < end_ms)
         sim_fail(sim, "expiry", "key %s is gone at %llu, and expires at %llu", key->name,
                  (unsigned long long)base_hlc_to_ms(outcome->clock), (unsigned long long)end_ms);
+    check_clock_gone(sim, key->name, earliest_end_us(&key->expiry, task));
 }
 
 /* ---- A write has ended ---- */

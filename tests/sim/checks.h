@@ -117,6 +117,8 @@ void check_read(struct sim *sim, const struct sim_host *host, uint32_t group, ui
 void check_clock(struct sim *sim, uint32_t group, uint64_t clock);
 /* The time to live of a key counts from `clock`. The client asked for the write at `asked_us`. */
 void check_clock_ttl(struct sim *sim, const char *key, uint64_t clock, uint64_t asked_us);
+/* A read has found a key gone that should live until `end_us` of the true time. */
+void check_clock_gone(struct sim *sim, const char *key, uint64_t end_us);
 
 /* ---- What clients see ---- */
 

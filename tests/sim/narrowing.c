@@ -38,10 +38,6 @@ void sim_narrowing_apply(const struct sim_narrowing *narrowing, struct sim_optio
     options->narrowing = *narrowing;
     set(&options->nodes, narrowing->nodes);
     set(&options->replicas, narrowing->replicas);
-    /* A single replica that starts alone goes by its node's clock (docs/understand/time.md). If
-     * that were hours ahead, the group's vnodes would rightly not move before the run ends. */
-    if (options->replicas == 1)
-        options->wrong_clock_node = 0;
     set(&options->groups, narrowing->groups);
     set(&options->routers, narrowing->routers);
     set(&options->clients, narrowing->clients);

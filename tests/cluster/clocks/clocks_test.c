@@ -1,7 +1,7 @@
 /*
  * clocks_test LIBRARY -- runs nodes with wrong wall clocks. One wrong clock must end no time to live
  * early. After all clocks were ahead, absolute expiries and a backup must keep the times to live,
- * and so must moves. A backup must also keep them while the stamps lag.
+ * and so must moves. While the stamps lag, they must keep them too, and the lag must end.
  */
 #include <fcntl.h>
 #include <signal.h>
@@ -69,7 +69,13 @@ static void expect_ttl(const char *key, int64_t ttl_s)
                      (long long)answer.integer, (long long)ttl_s);
 }
 
-#define DO(...) CLUSTER_CHECK(client_command(client, __VA_ARGS__, NULL).outcome == CLIENT_OK)
+static void expect_ok(struct client_answer answer, const char *command)
+{
+    if (answer.outcome != CLIENT_OK)
+        cluster_fail("%s has failed: %.*s", command, (int)answer.bytes.size,
+                     (const char *)answer.bytes.data);
+}
+#define DO(...) expect_ok(client_command(client, __VA_ARGS__, NULL), #__VA_ARGS__)
 
 static uint64_t locked_ms; /* When the client asked for the newest lock. */
 
@@ -132,7 +138,7 @@ static void all_clocks_were_ahead(void)
     for (uint32_t node = 1; node <= 3; node++)
         set_clock(node, 30 * DAY_S);
     cluster_wait(early_key_has_aged, NULL, WAIT_MS, "the nodes follow their clocks");
-    cluster_wait(sets_lock, "a", WAIT_MS, "a write has the new time");
+    DO("SET", "a", "1");
     DO("MSET", "a", "1", "b", "1", "c", "1", "d", "1", "e", "1");
     for (uint32_t node = 1; node <= 3; node++)
         set_clock(node, 0);
@@ -209,30 +215,74 @@ static bool sets_without_ttl(void *key)
 }
 
 /* The cluster was down for two hours. So nothing proves that node 1's clock is an hour slow. */
-static void stamps_lag_after_a_wrong_guess(void)
+static void start_two_and_guess_wrong(int64_t error_s)
 {
     static const char *const nodes[] = {"s1", "s2", "s3"};
     for (uint32_t i = 0; i < 3; i++)
         cluster_signal(&cluster, nodes[i], SIGKILL);
-    set_clock(1, -HOUR_S);
-    set_clock(2, 0);
-    set_clock(3, 0);
+    set_clock(1, error_s - HOUR_S);
+    set_clock(2, error_s);
+    set_clock(3, error_s);
     cluster_restart(&cluster, "s1");
     cluster_restart(&cluster, "s2");
     cluster_wait_served(&cluster, WAIT_MS);
+    /* The router sends its first request for a shard to the former process, so that one may fail. */
+    for (char key[] = "a"; key[0] <= 'h'; key[0]++)
+        cluster_wait(sets_without_ttl, key, WAIT_MS, "two nodes take a write");
+}
+
+static bool is_gone(void *key)
+{
+    struct client_answer answer = client_command(client, "EXISTS", key, NULL);
+    return answer.outcome == CLIENT_OK && answer.integer == 0;
+}
+
+static bool no_shard_lags(void *context)
+{
+    (void)context;
+    return status_says("behind the others") && !status_says("the clock of shard");
+}
+
+static void lag_ends_after_the_last_lock(void)
+{
+    enum { LOCK_MS = 3000 };
+    DO("SET", "old", "v", "EX", "36000");
+    start_two_and_guess_wrong(-2 * HOUR_S);
+    uint64_t asked_ms = cluster_now_ms();
+    DO("SET", "short", "held", "PX", "3000");
+    cluster_restart(&cluster, "s3");
+    cluster_wait(is_gone, "short", WAIT_MS, "the lock ends");
+    CLUSTER_CHECK(cluster_now_ms() - asked_ms >= LOCK_MS - EARLY_MS_MAX);
+    cluster_wait(no_shard_lags, NULL, WAIT_MS, "the stamps jump to the nodes' time");
+    /* The router has not heard of the jump, so the first copies of these come too late. */
+    for (char key[] = "a"; key[0] <= 'h'; key[0]++)
+        DO("SET", key, "v");
+    expect_ttl("old", 8 * HOUR_S);
+}
+
+static void stamps_lag_while_a_lock_lives(void)
+{
+    char at[32];
+    start_two_and_guess_wrong(0);
     cluster_wait(sets_lock, "lock", WAIT_MS, "two nodes take a write");
     cluster_restart(&cluster, "s3");
     cluster_wait_converged(&cluster, WAIT_MS);
     cluster_wait(status_says, "the clock of shard 1 is", WAIT_MS, "status names shard 1");
     cluster_wait(status_says, "the clock of shard 2 is", WAIT_MS, "status names shard 2");
     CLUSTER_CHECK(status_says("behind the nodes' clocks"));
-    /* The router's first request to a shard may have a deadline from before the downtime. */
-    cluster_wait(sets_without_ttl, "forever", WAIT_MS, "three nodes take a write");
+    struct timespec now;
+    clock_gettime(CLOCK_REALTIME, &now);
+    snprintf(at, sizeof(at), "%lld", (long long)now.tv_sec + 590);
+    DO("SET", "absolute", "v", "EXAT", at);
+    DO("EVAL", "redis.call('SET', KEYS[1], 'v', 'EX', 600)", "1", "script");
+    expect_ttl("absolute", 600);
+    expect_ttl("script", 600);
 
     struct cluster second;
     restore_into(&second);
     expect_ttl("lock", 600);
-    CLUSTER_CHECK(client_command(client, "TTL", "forever", NULL).integer == -1);
+    expect_ttl("absolute", 600);
+    CLUSTER_CHECK(client_command(client, "TTL", "a", NULL).integer == -1);
     client_close(client);
     cluster_stop(&second);
 }
@@ -249,7 +299,8 @@ int main(int argc, char **argv)
     all_clocks_were_ahead();
     no_vnode_leaves_a_shard_that_is_ahead();
     restore_keeps_ttls();
-    start(argv[1], -2 * HOUR_S);
-    stamps_lag_after_a_wrong_guess();
+    start(argv[1], -4 * HOUR_S);
+    lag_ends_after_the_last_lock();
+    stamps_lag_while_a_lock_lives();
     return 0;
 }

@@ -27,7 +27,7 @@ static void run(uint64_t ms, const int32_t *errors_ms, uint32_t count)
 
 static int64_t stamp_error_ms(void)
 {
-    return (int64_t)shard_clocks_stamp_ms(&clocks, now_ms) - (int64_t)(now_ms + UNIX_MS);
+    return (int64_t)shard_clocks_stamp_ms(&clocks, 0, now_ms) - (int64_t)(now_ms + UNIX_MS);
 }
 
 /* The time stays right with a slow or a fast clock, whichever nodes are away. */
@@ -77,7 +77,7 @@ Test(clock, a_node_that_starts_takes_the_time_of_a_peer)
     RUN(1000, -MINUTE_MS, 0, AWAY);
     cr_assert(shard_clocks_in_doubt(&clocks));
     cr_assert_eq(shard_clocks_tell(&clocks, now_ms).time_ms, 0);
-    shard_clocks_told(&clocks, (struct shard_times){.time_ms = now_ms + UNIX_MS}, now_ms);
+    shard_clocks_told(&clocks, (struct shard_times){.time_ms = now_ms + UNIX_MS}, now_ms, now_ms);
     RUN(30000, -MINUTE_MS, 0, AWAY);
     cr_assert_eq(stamp_error_ms(), 0);
     cr_assert_eq(shard_clocks_tell(&clocks, now_ms).time_ms, now_ms + UNIX_MS);
@@ -94,11 +94,17 @@ Test(clock, two_nodes_that_start_ask_the_clocks_of_groups)
     }
 }
 
-/* Stamps that were made from a low guess catch up slowly, on every node. */
+static void set_expiry(uint64_t ttl_ms)
+{
+    uint64_t stamp_ms = shard_clocks_stamp_ms(&clocks, 0, now_ms);
+    shard_clocks_rely_on(&clocks, base_hlc_from_ms(stamp_ms), stamp_ms + ttl_ms, now_ms);
+}
+
+/* While a key lives whose expiry counts from a low guess, stamps catch up slowly, on every node. */
 Test(clock, stamps_do_not_jump_from_a_guess)
 {
     RUN(1000, -3000, 0, AWAY);
-    shard_clocks_rely_on(&clocks, base_hlc_from_ms(shard_clocks_stamp_ms(&clocks, now_ms)), now_ms);
+    set_expiry(100 * MINUTE_MS);
     RUN(STEP_MS, -3000, 0, 0);
     RUN(15000, -3000, 0, 0);
     cr_assert_eq(stamp_error_ms(), -3000 + 15);
@@ -106,11 +112,89 @@ Test(clock, stamps_do_not_jump_from_a_guess)
 
     struct shard_times told = shard_clocks_tell(&clocks, now_ms);
     clocks = (struct shard_clocks){.node_count = 3};
-    shard_clocks_told(&clocks, told, now_ms);
+    shard_clocks_told(&clocks, told, now_ms, now_ms);
     cr_assert_eq(stamp_error_ms(), -3000 + 15);
     RUN(3000000, -3000, 0, 0);
     cr_assert_eq(stamp_error_ms(), 0);
     cr_assert_eq(shard_clocks_tell(&clocks, now_ms).held_ms, 0);
+}
+
+/* Each further expiry puts the jump off. */
+Test(clock, stamps_jump_when_the_last_expiry_has_passed)
+{
+    RUN(1000, -MINUTE_MS, 0, AWAY);
+    set_expiry(15000);
+    RUN(14000, -MINUTE_MS, 0, 0);
+    set_expiry(15000);
+    RUN(15000, -MINUTE_MS, 0, 0);
+    cr_assert_lt(stamp_error_ms(), -MINUTE_MS + 100);
+    RUN(SHARD_CLOCK_ERROR_MS + STEP_MS, -MINUTE_MS, 0, 0);
+    cr_assert_eq(stamp_error_ms(), 0);
+}
+
+static struct shard_times lagging(uint64_t lag_ms, uint64_t ttl_ms)
+{
+    uint64_t held_ms = now_ms + UNIX_MS - lag_ms;
+    return (struct shard_times){.held_ms = held_ms,
+                                .held_until_ms = ttl_ms == 0 ? 0 : held_ms + ttl_ms};
+}
+
+/* A node follows held stamps whenever it hears of them, but not with a group that has jumped. */
+Test(clock, a_peer_holds_the_stamps_of_groups_that_lag)
+{
+    RUN(MINUTE_MS, 0, 0, 0);
+    shard_clocks_told(&clocks, lagging(MINUTE_MS, 5000), now_ms, now_ms);
+    cr_assert_eq(stamp_error_ms(), -MINUTE_MS);
+    uint64_t jumped = base_hlc_from_ms(now_ms + UNIX_MS - 1000);
+    cr_assert_eq(shard_clocks_stamp_ms(&clocks, jumped, now_ms), now_ms + UNIX_MS);
+    cr_assert_not(shard_clocks_may_jump(&clocks, jumped, now_ms));
+    RUN(10000, 0, 0, 0);
+    cr_assert_eq(stamp_error_ms(), 0);
+    /* A node of an earlier version does not say until when. */
+    shard_clocks_told(&clocks, lagging(MINUTE_MS, 0), now_ms, now_ms);
+    RUN(10 * MINUTE_MS, 0, 0, 0);
+    cr_assert_eq(stamp_error_ms(), -MINUTE_MS + 600);
+}
+
+/* The peer's times were right when it sent them. Its echo, or the pause of this node, shows that. */
+Test(clock, a_message_that_has_waited_sets_no_time)
+{
+    RUN(1000, 0, 0, 0);
+    shard_clocks_told(&clocks, lagging(1500, MINUTE_MS), now_ms - 1500, now_ms);
+    cr_assert_eq(stamp_error_ms(), 0);
+    now_ms += 5000;
+    shard_clocks_told(&clocks, lagging(3000, MINUTE_MS), 0 /* no echo */, now_ms);
+    cr_assert_eq(stamp_error_ms(), 0);
+
+    clocks = (struct shard_clocks){0};
+    RUN(5000, 0, MINUTE_MS, AWAY);
+    shard_clocks_told(&clocks, (struct shard_times){.time_ms = now_ms + UNIX_MS - 3000},
+                      now_ms - 3000, now_ms);
+    cr_assert_eq(stamp_error_ms(), 0);
+}
+
+/* A far expiry is converted by the lag that will be left then. */
+Test(clock, unix_time_is_converted_to_held_stamps)
+{
+    RUN(1000, 0, 0, 0);
+    shard_clocks_told(&clocks, lagging(MINUTE_MS, 5000), now_ms, now_ms);
+    uint64_t time_ms = now_ms + UNIX_MS;
+    cr_assert_eq(shard_clocks_held_at_ms(&clocks, time_ms + 5000, now_ms),
+                 time_ms + 5000 - MINUTE_MS + 5);
+    cr_assert_eq(shard_clocks_held_at_ms(&clocks, time_ms + UNIX_MS, now_ms), time_ms + UNIX_MS);
+    cr_assert_eq(shard_clocks_held_at_ms(&clocks, 5, now_ms), 1);
+}
+
+/* Until the node hears a second clock, its stamps go on from the clocks of its groups. */
+Test(clock, a_node_that_starts_alone_does_not_trust_its_clock)
+{
+    shard_clocks_passed(&clocks, base_hlc_from_ms(now_ms + UNIX_MS - 5000), now_ms);
+    RUN(MINUTE_MS, MINUTE_MS, AWAY, AWAY);
+    cr_assert(shard_clocks_lack_time(&clocks));
+    cr_assert_eq(stamp_error_ms(), -5000);
+    RUN(STEP_MS, MINUTE_MS, 0, AWAY);
+    cr_assert_not(shard_clocks_lack_time(&clocks));
+    cr_assert_eq(stamp_error_ms(), 0);
 }
 
 Test(clock, an_unused_guess_is_dropped)
@@ -160,7 +244,7 @@ Test(clock, the_last_millisecond_holds)
 {
     shard_clocks_heard(&clocks, 1, UINT64_MAX, 100);
     struct shard_stamp stamp = {0};
-    uint64_t median = shard_clocks_stamp_ms(&clocks, 5000);
+    uint64_t median = shard_clocks_stamp_ms(&clocks, 0, 5000);
     cr_assert_eq(shard_stamp_next(&stamp, 0, median, 5000), base_hlc_from_ms(BASE_HLC_MS_MAX));
     /* The peers' clocks are right again and time goes on. Without a limit the stamp would wrap to
      * 0. */

@@ -16,6 +16,9 @@ enum {
     /* Stamps are held this much longer than the last expiry. A time to live counts from the group's
      * clock, which a move may have put ahead of the stamp. */
     HOLD_MARGIN_MS = SHARD_CLOCK_ERROR_MS,
+    /* A transaction that reads before a jump is refused after it only because it comes too late. So
+     * held stamps never jump by less than this, which is twice a router's default timeout. */
+    JUMP_MIN_MS = 10000,
     QUEUE_MS = 1000, /* After a pause, a node needs at most so long for the messages that waited. */
 };
 
@@ -121,8 +124,13 @@ static void catch_up(struct shard_clocks *clocks, bool adjusts, uint64_t now_ms)
 {
     if (adjusts && clocks->held_offset_ms < clocks->offset_ms)
         clocks->held_offset_ms += CATCH_UP_MS;
+    int64_t lag_ms = clocks->offset_ms - clocks->held_offset_ms;
+    uint64_t held_ms = time_of(clocks->held_offset_ms, now_ms);
+    if (clocks->is_known && lag_ms > SHARD_CLOCK_ERROR_MS && lag_ms < JUMP_MIN_MS &&
+        clocks->held_until_ms < held_ms + ADJUST_INTERVAL_MS)
+        clocks->held_until_ms = held_ms + ADJUST_INTERVAL_MS;
     if ((clocks->is_known && clocks->held_offset_ms >= clocks->offset_ms) ||
-        time_of(clocks->held_offset_ms, now_ms) > clocks->held_until_ms + HOLD_MARGIN_MS)
+        held_ms > clocks->held_until_ms + HOLD_MARGIN_MS)
         clocks->held_until_ms = 0;
 }
 

@@ -132,6 +132,18 @@ Test(clock, stamps_jump_when_the_last_expiry_has_passed)
     cr_assert_eq(stamp_error_ms(), 0);
 }
 
+/* A script could commit across so small a jump, and its key would end early. */
+Test(clock, stamps_do_not_jump_by_a_few_seconds)
+{
+    RUN(1000, -4000, 0, AWAY);
+    set_expiry(1000);
+    RUN(STEP_MS, -4000, 0, 0);
+    RUN(15000, -4000, 0, 0);
+    cr_assert_eq(stamp_error_ms(), -4000 + 15);
+    RUN(2000000, -4000, 0, 0);
+    cr_assert_eq(stamp_error_ms(), 0);
+}
+
 static struct shard_times lagging(uint64_t lag_ms, uint64_t ttl_ms)
 {
     uint64_t held_ms = now_ms + UNIX_MS - lag_ms;

@@ -23,6 +23,7 @@ load("//tests/cluster:defs.bzl", "torc_cluster_test")
         "80db925",
         "5e8edb1",
         "3047073",
+        "81d0bf0",
     ]
 ]
 

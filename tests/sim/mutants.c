@@ -69,7 +69,7 @@ static const char all_checkers[] =
     "agreement amnesiac answers assertion ballots birth bounds chosen clock codec copies counters "
     "coverage credit deadline delivery durable effects expiry handover idle lease library "
     "linearizability liveness log map members order own ownership promises reads recovery resp "
-    "room routes scan snapshots sums trimming words work "
+    "room routes scan snapshots pieces sums trimming words work "
     "bank expiring hot model progress serial skew swaps watch";
 
 static const struct known_bug *find(const struct known_bug *bugs, size_t count, const char *name)

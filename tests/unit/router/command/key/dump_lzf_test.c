@@ -60,7 +60,8 @@ Test(dump_lzf, payloads_are_those_of_earlier_releases)
 /* Whether RESTORE takes a payload with these compressed bytes, fewer than 64, for a value of `size`. */
 static bool expands(struct base_bytes packed, size_t size)
 {
-    const uint8_t head[] = {0, 0xc3, (uint8_t)packed.size, (uint8_t)(0x40 | size >> 8), (uint8_t)size};
+    const uint8_t head[] = {0, 0xc3, (uint8_t)packed.size, (uint8_t)(0x40 | size >> 8),
+                            (uint8_t)size};
     struct base_builder dump = base_builder_empty(base_allocator_system()), value = dump;
     base_builder_append(&dump, base_bytes_of(head, sizeof(head)));
     base_builder_append(&dump, packed);

@@ -45,7 +45,7 @@ struct host {
     struct shard_node *node;
     struct net *net;
     uv_loop_t loop;
-    uv_poll_t disk_poll;
+    uv_poll_t disk_poll, readers_poll;
     uv_timer_t wake, facts, drain;
     uv_prepare_t prepare;
     uv_signal_t terminate, interrupt;
@@ -403,6 +403,15 @@ static void on_disk(uv_poll_t *poll, int status, int events)
         stop(host, HOST_EXIT_DAMAGED);
 }
 
+static void on_readers(uv_poll_t *poll, int status, int events)
+{
+    struct host *host = poll->data;
+    TORC_ASSERT(status == 0);
+    (void)events;
+    store_readers_collect(store_rocks_readers(host->storage.rocks));
+    host->turn_wanted = true;
+}
+
 /* Flushes the state on a full disk once clients have stopped writing. Deletes free space only when
  * they are flushed, and nothing else would flush the last of them. */
 static void flush_last_deletes(struct host *host)
@@ -642,16 +651,19 @@ static void open_handles(struct host *host)
 {
     uv_loop_t *loop = &host->loop;
     uv_poll_init(loop, &host->disk_poll, store_thread_fd(host->storage.thread));
+    uv_poll_init(loop, &host->readers_poll,
+                 store_readers_fd(store_rocks_readers(host->storage.rocks)));
     uv_timer_init(loop, &host->wake);
     uv_timer_init(loop, &host->facts);
     uv_timer_init(loop, &host->drain);
     uv_prepare_init(loop, &host->prepare);
     uv_signal_init(loop, &host->terminate);
     uv_signal_init(loop, &host->interrupt);
-    host->disk_poll.data = host->wake.data = host->facts.data = host;
+    host->disk_poll.data = host->readers_poll.data = host->wake.data = host->facts.data = host;
     host->drain.data = host->prepare.data = host;
     host->terminate.data = host->interrupt.data = host;
     uv_poll_start(&host->disk_poll, UV_READABLE, on_disk);
+    uv_poll_start(&host->readers_poll, UV_READABLE, on_readers);
     /* libuv runs the prepare handle that was started last first. So net's own one runs after the
      * turn, and sends what the turn has queued. */
     uv_prepare_start(&host->prepare, on_prepare);

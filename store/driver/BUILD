@@ -112,6 +112,18 @@ cc_library(
     ],
 )
 
+# Threads that read the state's files for the loop.
+cc_library(
+    name = "readers",
+    srcs = ["readers.c"],
+    hdrs = ["readers.h"],
+    visibility = [":users"],
+    deps = [
+        ":background",
+        "//base",
+    ],
+)
+
 # Reads a table file of RocksDB block by block.
 cc_library(
     name = "table",
@@ -211,13 +223,17 @@ cc_library(
 # The store_kv of a node, on RocksDB.
 cc_library(
     name = "rocks",
-    srcs = ["rocks.c"],
+    srcs = glob([
+        "rocks*.c",
+        "rocks_*.h",
+    ]),
     hdrs = ["rocks.h"],
     visibility = [":users"],
     deps = [
         ":compactor",
         ":loader",
         ":read_options",
+        ":readers",
         ":scrubber",
         ":table",
         "//base",

@@ -14,174 +14,36 @@
 #include "store/driver/compactor.h"
 #include "store/driver/loader.h"
 #include "store/driver/read_options.h"
+#include "store/driver/rocks_int.h"
 #include "store/driver/table.h"
 #include "store/state/kv_int.h"
 
 enum {
-    /* The number of memtables that form the write buffer. They are flushed into one file. Finding a
-     * key's place is faster in a small memtable, because more of it is in the processor's cache. */
-    MEMTABLES_MERGED = 32,
-    /* Two write buffers: the store fills one while RocksDB flushes the other. */
-    MEMTABLES_MAX = 2 * MEMTABLES_MERGED,
     MEMTABLES_WAITING_MAX = MEMTABLES_MAX - 3, /* With one more, RocksDB would slow writes down. */
     /* RocksDB counts memtables, but one large write makes a memtable of any size. So the store takes
      * no writes while they have three write buffers, and at least this size. At half of that it asks
      * for a flush. */
     CROWDED_SIZE_MIN = 192 << 20,
     BATCH_KEPT_MAX = 16 << 20, /* The memory of a larger batch is freed after its write. */
-    /* A compaction of level 0 rewrites all of level 1, so level 1 should be no larger than the new
-     * files. */
-    LEVEL0_COMPACTION_FILES = 8,
-    LEVEL1_SIZE = 512 << 20,
-    /* Leaves room for the files that come during the compaction after a bulk load. RocksDB stops
-     * writes at 36. */
-    LEVEL0_SLOWDOWN_FILES = STORE_BULK_FILES_MAX + 12,
     LEVEL0_FLUSH_FILES_MAX = LEVEL0_SLOWDOWN_FILES - 2,
     LEVEL0_LOAD_FILES_MAX = STORE_BULK_FILES_MAX + 4,
     /* After a flush without space, RocksDB looks for space every 5 s and then resumes. If it does
      * not resume in this time although there is space, only a new start helps. */
     RESUME_SECONDS_MAX = 60,
     READ_TIER_PERSISTED = 2,
-    LOG_LEVEL_WARN = 2,
-    LEVELS = 7,
-    FILE_SYNC_SIZE = 256 << 10, /* Bytes between two syncs of a file that is being written. */
-    CHECK_SIZE = 256 << 10,     /* Bytes written between two checks of disk and compactions. */
+    CHECK_SIZE = 256 << 10, /* Bytes written between two checks of disk and compactions. */
     /* Bytes per second when the compaction backlog just exceeds its bound. A larger backlog lowers
      * the rate. */
     PACE_RATE = 16 << 20,
     ROOMY_GIB = 8, /* With this much free space, every compaction fits. */
-    /* Instead of the 4 MiB that RocksDB reserves for its list of files. */
-    MANIFEST_STEP = 64 << 10,
-    LONG_WALK_SIZE = 4 << 20, /* See read_in_large_steps. */
-    LONG_WALK_READ_SIZE = 256 << 10,
 };
-
-#define MEMTABLE_FILTER_SHARE 0.02 /* As a fraction of the write buffer. */
-
-struct store_snapshot {
-    const rocksdb_snapshot_t *snapshot;
-    rocksdb_readoptions_t *options;
-};
-
-struct rocks_kv {
-    struct store_kv kv; /* First. */
-    rocksdb_t *db;
-    rocksdb_options_t *options;
-    pthread_mutex_t write_lock; /* See struct store_loader_config. The loop never waits for it. */
-    uint64_t load_count;
-    size_t load_file_size;
-    rocksdb_readoptions_t *read, *read_flushed;
-    rocksdb_writeoptions_t *write;
-    rocksdb_flushoptions_t *flush;
-    rocksdb_writebatch_t *batch; /* Reused for every write. */
-    bool flush_wanted;           /* A flush was requested when RocksDB would have had to wait. */
-    size_t unchecked_size; /* Bytes written since the last check of the disk and the compactions. */
-    bool full;             /* The data in memory does not fit on the disk. */
-    bool crowded;          /* The memtables have reached crowded_size. */
-    uint64_t crowded_size;
-    uint64_t room_since_ns; /* RocksDB refuses writes since then despite free space; 0: no. */
-    uint64_t free_size_min;
-    size_t memory_size_max; /* The most that may be in memory while the disk is full. */
-    struct store_compactor *compactor;
-    struct store_scrubber *scrubber;
-    uint8_t bulk_key;
-    uint64_t debt_max;
-    bool behind;          /* The compaction backlog exceeds debt_max. */
-    uint64_t write_at_ns; /* While `behind` is true, no write starts before this time. */
-    char *path;
-    size_t snapshots_out, iterators_out, loads_out;
-    void (*damaged)(void *context, const char *error); /* See struct store_rocks_config. */
-    void *damaged_context;
-};
-
-struct rocks_iterator {
-    struct store_iterator iterator; /* First. */
-    struct rocks_kv *kv;
-    rocksdb_readoptions_t *options;
-    rocksdb_iterator_t *position;
-    bool started;
-    bool may_reopen; /* It has a snapshot, and still reads block by block. */
-    size_t read_size;
-    size_t first_size, end_size;
-    /* The first key, then the end key, which RocksDB reads during the iteration. */
-    uint8_t bounds[];
-};
-
-static struct rocks_kv *rocks_of(struct store_kv *kv)
-{
-    return (struct rocks_kv *)kv;
-}
-
-/* True if the error means that a file is damaged, unreadable or missing. RocksDB reports this only
- * as text. */
-static bool is_damage(const char *error)
-{
-    return strstr(error, "Corruption") != NULL || strstr(error, "Input/output error") != NULL ||
-           strstr(error, "No such file or directory") != NULL;
-}
 
 static bool is_lack_of_space(const char *error)
 {
     return error != NULL && strstr(error, "No space left on device") != NULL;
 }
 
-/* Ends the process after an error, since the state of the store is unknown. */
-static void die_on_error(const struct rocks_kv *kv, const char *operation, const char *error)
-{
-    if (error == NULL)
-        return;
-    if (kv->damaged != NULL && is_damage(error))
-        kv->damaged(kv->damaged_context, error);
-    char path[512], text[1024];
-    base_log(BASE_LOG_ERROR, "state_failed",
-             "operation=%s path=%s error=%s "
-             "remedy=\"check the disk and its free space, then start the node again\"",
-             operation, base_log_quote(path, sizeof(path), kv->path, strlen(kv->path)),
-             base_log_quote(text, sizeof(text), error, strlen(error)));
-    base_log_flush();
-    _exit(STORE_ROCKS_FAILED_EXIT);
-}
-
-/* ---- Reading ---- */
-
-static void rocks_value_release(void *handle)
-{
-    rocksdb_pinnableslice_destroy(handle);
-}
-
-static enum torc_status get_with(struct rocks_kv *kv, const rocksdb_readoptions_t *options,
-                                 struct base_bytes key, struct store_value *ret_value)
-{
-    char *error = NULL;
-    rocksdb_pinnableslice_t *pinned =
-        rocksdb_get_pinned(kv->db, options, (const char *)key.data, key.size, &error);
-    die_on_error(kv, "get", error);
-    if (pinned == NULL)
-        return TORC_NOT_FOUND;
-    size_t size;
-    const char *data = rocksdb_pinnableslice_value(pinned, &size);
-    *ret_value = (struct store_value){base_bytes_of(data, size), rocks_value_release, pinned};
-    return TORC_OK;
-}
-
-static enum torc_status rocks_get(struct store_kv *kv, const struct store_snapshot *snapshot,
-                                  struct base_bytes key, struct store_value *ret_value)
-{
-    return get_with(rocks_of(kv), snapshot == NULL ? rocks_of(kv)->read : snapshot->options, key,
-                    ret_value);
-}
-
-static enum torc_status rocks_get_flushed(struct store_kv *kv, struct base_bytes key,
-                                          struct store_value *ret_value)
-{
-    return get_with(rocks_of(kv), rocks_of(kv)->read_flushed, key, ret_value);
-}
-
-static void *assert_allocated(void *memory)
-{
-    TORC_ASSERT(memory != NULL);
-    return memory;
-}
+/* ---- Snapshots ---- */
 
 static struct store_snapshot *rocks_snapshot(struct store_kv *store)
 {
@@ -202,100 +64,6 @@ static void rocks_snapshot_release(struct store_kv *store, struct store_snapshot
     rocksdb_readoptions_destroy(snapshot->options);
     rocksdb_release_snapshot(kv->db, snapshot->snapshot);
     free(snapshot);
-}
-
-static struct store_iterator *rocks_iterate(struct store_kv *store,
-                                            const struct store_snapshot *snapshot,
-                                            struct base_bytes first, struct base_bytes end)
-{
-    struct rocks_kv *kv = rocks_of(store);
-    struct rocks_iterator *iterator =
-        assert_allocated(calloc(1, sizeof(*iterator) + first.size + end.size));
-    iterator->iterator.table = store->table;
-    iterator->kv = kv;
-    iterator->may_reopen = snapshot != NULL;
-    iterator->first_size = first.size;
-    iterator->end_size = end.size;
-    if (first.size > 0)
-        memcpy(iterator->bounds, first.data, first.size);
-    if (end.size > 0)
-        memcpy(iterator->bounds + first.size, end.data, end.size);
-    iterator->options = store_read_options_new();
-    if (snapshot != NULL)
-        rocksdb_readoptions_set_snapshot(iterator->options, snapshot->snapshot);
-    /* A walk reads each block once, and would push the blocks of clients' reads out of the cache. */
-    if (first.size > 0 && first.data[0] <= kv->bulk_key)
-        rocksdb_readoptions_set_fill_cache(iterator->options, 0);
-    if (end.size > 0)
-        rocksdb_readoptions_set_iterate_upper_bound(
-            iterator->options, (const char *)iterator->bounds + first.size, end.size);
-    iterator->position = rocksdb_create_iterator(kv->db, iterator->options);
-    kv->iterators_out++;
-    return &iterator->iterator;
-}
-
-/* An iterator becomes invalid both at the end and after an error, so ask RocksDB which it was. */
-static enum torc_status iterator_end(const struct rocks_iterator *iterator)
-{
-    char *error = NULL;
-    rocksdb_iter_get_error(iterator->position, &error);
-    if (error == NULL)
-        return TORC_NOT_FOUND;
-    const struct rocks_kv *kv = iterator->kv;
-    if (kv->damaged != NULL && is_damage(error))
-        kv->damaged(kv->damaged_context, error);
-    char text[1024];
-    base_log(BASE_LOG_ERROR, "state_iteration_damaged", "error=%s",
-             base_log_quote(text, sizeof(text), error, strlen(error)));
-    rocksdb_free(error);
-    return TORC_DAMAGED;
-}
-
-/* RocksDB makes a system call for each block, unless it is told a size to read. A short walk would
- * read that much of every level in vain, so only a walk that has proved long is opened again. */
-static void read_in_large_steps(struct rocks_iterator *iterator)
-{
-    size_t size;
-    rocksdb_iterator_t *old = iterator->position;
-    const char *key = rocksdb_iter_key(old, &size);
-    rocksdb_readoptions_set_readahead_size(iterator->options, LONG_WALK_READ_SIZE);
-    iterator->position = rocksdb_create_iterator(iterator->kv->db, iterator->options);
-    rocksdb_iter_seek(iterator->position, key, size);
-    rocksdb_iter_destroy(old);
-    iterator->may_reopen = false;
-}
-
-static enum torc_status rocks_iterator_next(struct store_iterator *handle,
-                                            struct base_bytes *ret_key,
-                                            struct base_bytes *ret_value)
-{
-    struct rocks_iterator *iterator = (struct rocks_iterator *)handle;
-    if (iterator->may_reopen && iterator->read_size >= LONG_WALK_SIZE)
-        read_in_large_steps(iterator);
-    if (!iterator->started)
-        rocksdb_iter_seek(iterator->position, (const char *)iterator->bounds, iterator->first_size);
-    else if (rocksdb_iter_valid(iterator->position))
-        rocksdb_iter_next(iterator->position);
-    iterator->started = true;
-    if (!rocksdb_iter_valid(iterator->position))
-        return iterator_end(iterator);
-    size_t size;
-    const char *key = rocksdb_iter_key(iterator->position, &size);
-    *ret_key = base_bytes_of(key, size);
-    const char *value = rocksdb_iter_value(iterator->position, &size);
-    *ret_value = base_bytes_of(value, size);
-    iterator->read_size += ret_key->size + size;
-    return TORC_OK;
-}
-
-static void rocks_iterator_free(struct store_iterator *handle)
-{
-    struct rocks_iterator *iterator = (struct rocks_iterator *)handle;
-    TORC_ASSERT(iterator->kv->iterators_out > 0);
-    iterator->kv->iterators_out--;
-    rocksdb_iter_destroy(iterator->position);
-    rocksdb_readoptions_destroy(iterator->options);
-    free(iterator);
 }
 
 /* ---- Writing ---- */
@@ -366,7 +134,7 @@ static void flush_if_wanted(struct rocks_kv *kv)
     if (waits_for_space(kv, error))
         kv->flush_wanted = true;
     else
-        die_on_error(kv, "flush", error);
+        rocks_die_on_error(kv, "flush", error);
 }
 
 static void rocks_flush(struct store_kv *store)
@@ -486,7 +254,7 @@ static enum torc_status rocks_write(struct store_kv *store, const struct store_b
     }
     if (waits_for_space(kv, error))
         return TORC_FULL;
-    die_on_error(kv, "write", error);
+    rocks_die_on_error(kv, "write", error);
     kv->room_since_ns = 0;
     store_compactor_written(kv->compactor, batch);
     return TORC_OK;
@@ -502,7 +270,7 @@ uint64_t store_rocks_upcoming_size(struct store_kv *store)
 struct store_scrub_progress store_rocks_check(struct store_kv *store)
 {
     struct rocks_kv *kv = rocks_of(store);
-    die_on_error(kv, "scrub", store_scrubber_damage(kv->scrubber));
+    rocks_die_on_error(kv, "scrub", store_scrubber_damage(kv->scrubber));
     /* RocksDB reports the error of a compaction only to the next write, and none may come. */
     if (property(kv, "rocksdb.background-errors") > 0 &&
         pthread_mutex_trylock(&kv->write_lock) == 0) {
@@ -510,11 +278,16 @@ struct store_scrub_progress store_rocks_check(struct store_kv *store)
         rocksdb_writebatch_clear(kv->batch);
         rocksdb_write(kv->db, kv->write, kv->batch, &error);
         pthread_mutex_unlock(&kv->write_lock);
-        if (error != NULL && is_damage(error))
-            die_on_error(kv, "compaction", error);
+        if (error != NULL && rocks_is_damage(error))
+            rocks_die_on_error(kv, "compaction", error);
         rocksdb_free(error);
     }
     return store_scrubber_progress(kv->scrubber);
+}
+
+struct store_readers *store_rocks_readers(struct store_kv *store)
+{
+    return rocks_of(store)->readers;
 }
 
 void store_rocks_expect_bulk(struct store_kv *store, bool bulk)
@@ -572,7 +345,7 @@ static enum torc_status check_loader(struct rocks_load *load)
     const char *error = store_loader_error(load->loader);
     if (is_lack_of_space(error))
         return TORC_IO;
-    die_on_error(load->kv, "load", error);
+    rocks_die_on_error(load->kv, "load", error);
     if (load->kv->full)
         check_disk(load->kv);
     flush_if_wanted(load->kv);
@@ -623,6 +396,7 @@ static void rocks_load_free(struct store_load *handle)
 static void rocks_close(struct store_kv *store)
 {
     struct rocks_kv *kv = rocks_of(store);
+    store_readers_free(kv->readers);
     TORC_ASSERT(kv->snapshots_out == 0);
     TORC_ASSERT(kv->iterators_out == 0);
     TORC_ASSERT(kv->loads_out == 0);
@@ -646,6 +420,7 @@ static const struct store_kv_table rocks_table = {.get = rocks_get,
                                                   .snapshot = rocks_snapshot,
                                                   .snapshot_release = rocks_snapshot_release,
                                                   .iterate = rocks_iterate,
+                                                  .iterator_is_ready = rocks_iterator_is_ready,
                                                   .iterator_next = rocks_iterator_next,
                                                   .iterator_free = rocks_iterator_free,
                                                   .load = rocks_load,
@@ -666,76 +441,6 @@ struct store_rocks_config store_rocks_config_default(const char *path)
                                        .free_size_min = 128 << 20,
                                        .bulk_key = 'd',
                                        .compaction_debt_max = UINT64_C(32) << 30};
-}
-
-/* The upper levels are written and read often and replaced soon, so compressing them does not
- * pay. */
-static void set_compression(rocksdb_options_t *options)
-{
-    int levels[LEVELS];
-    for (int i = 0; i < LEVELS; i++)
-        levels[i] = i < 2 ? rocksdb_no_compression : rocksdb_lz4_compression;
-    rocksdb_options_set_compression_per_level(options, levels, LEVELS);
-}
-
-/* Adds the options for which the C interface has no functions. Takes ownership of `options`. */
-static rocksdb_options_t *with_text_options(rocksdb_options_t *options)
-{
-    static const char text[] =
-        /* A large file must not reach the disk all at once, and delay the syncs of the log. */
-        "strict_bytes_per_sync=true;"
-        /* A walk waits for the disk in the loop's thread. The kernel reads ahead in the background,
-         * also from one walk to the next. RocksDB would wait for each step, and begin anew. */
-        "advise_random_on_open=false;"
-        "block_based_table_factory={max_auto_readahead_size=0;"
-        /* The format that store/driver/table.c reads. */
-        "format_version=5;checksum=kXXH3}";
-    char *error = NULL;
-    rocksdb_options_t *all = rocksdb_options_create();
-    rocksdb_get_options_from_string(options, text, all, &error);
-    TORC_ASSERT(error == NULL);
-    rocksdb_options_destroy(options);
-    return all;
-}
-
-static rocksdb_options_t *options_new(const struct store_rocks_config *config)
-{
-    rocksdb_options_t *options = rocksdb_options_create();
-    rocksdb_options_set_create_if_missing(options, config->create);
-    rocksdb_options_set_error_if_exists(options, config->create);
-    rocksdb_options_set_paranoid_checks(options, 1);
-    rocksdb_options_set_write_buffer_size(options, config->write_buffer_size / MEMTABLES_MERGED);
-    rocksdb_options_set_min_write_buffer_number_to_merge(options, MEMTABLES_MERGED);
-    rocksdb_options_set_max_write_buffer_number(options, MEMTABLES_MAX);
-    rocksdb_options_set_level0_file_num_compaction_trigger(options, LEVEL0_COMPACTION_FILES);
-    rocksdb_options_set_level0_slowdown_writes_trigger(options, LEVEL0_SLOWDOWN_FILES);
-    rocksdb_options_set_max_bytes_for_level_base(options, LEVEL1_SIZE);
-    /* check_compactions replaces these limits. */
-    rocksdb_options_set_soft_pending_compaction_bytes_limit(options, 0);
-    rocksdb_options_set_hard_pending_compaction_bytes_limit(options, 0);
-    rocksdb_options_set_manifest_preallocation_size(options, MANIFEST_STEP);
-    rocksdb_options_set_max_compaction_bytes(options, STORE_COMPACTION_SIZE_MAX);
-    rocksdb_options_set_max_open_files(options, config->open_files_max);
-    rocksdb_options_set_max_background_jobs(options, config->background_jobs_max);
-    rocksdb_options_set_bytes_per_sync(options, FILE_SYNC_SIZE);
-    set_compression(options);
-    rocksdb_options_set_info_log_level(options, LOG_LEVEL_WARN);
-    rocksdb_options_set_max_log_file_size(options, 1 << 20);
-    rocksdb_options_set_keep_log_file_num(options, 4);
-    rocksdb_options_set_stats_dump_period_sec(options, 0);
-    /* With this filter, most reads of keys that are not in a memtable skip its search. */
-    rocksdb_options_set_memtable_prefix_bloom_size_ratio(options, MEMTABLE_FILTER_SHARE);
-    rocksdb_options_set_memtable_whole_key_filtering(options, 1);
-
-    rocksdb_block_based_table_options_t *table = rocksdb_block_based_options_create();
-    rocksdb_cache_t *cache = rocksdb_cache_create_lru(config->block_cache_size);
-    rocksdb_block_based_options_set_block_cache(table, cache);
-    rocksdb_block_based_options_set_filter_policy(table,
-                                                  rocksdb_filterpolicy_create_bloom_full(10));
-    rocksdb_options_set_block_based_table_factory(options, table);
-    rocksdb_cache_destroy(cache); /* The options keep a reference. */
-    rocksdb_block_based_options_destroy(table);
-    return with_text_options(options);
 }
 
 /* RocksDB reports the reason only as text. */
@@ -823,7 +528,7 @@ enum torc_status store_rocks_open(const struct store_rocks_config *config, char 
         return TORC_FULL;
     if (!has_whole_footers(config->path, error, error_size))
         return TORC_DAMAGED;
-    rocksdb_options_t *options = options_new(config);
+    rocksdb_options_t *options = rocks_options_new(config);
     /* With little free space, a compaction may not fit, so the compactor decides. */
     bool roomy = free_size(config->path) >> 30 >= ROOMY_GIB;
     rocksdb_options_set_disable_auto_compactions(options, !roomy);
@@ -863,6 +568,7 @@ enum torc_status store_rocks_open(const struct store_rocks_config *config, char 
     kv->flush = rocksdb_flushoptions_create();
     rocksdb_flushoptions_set_wait(kv->flush, 0);
     kv->batch = rocksdb_writebatch_create();
+    kv->readers = store_readers_new();
     kv->bulk_key = config->bulk_key;
     kv->compactor =
         store_compactor_new(&(struct store_compactor_config){.db = db,

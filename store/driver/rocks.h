@@ -10,6 +10,7 @@
 #ifndef TORC_STORE_DRIVER_ROCKS_H
 #define TORC_STORE_DRIVER_ROCKS_H
 
+#include "store/driver/readers.h"
 #include "store/driver/scrubber.h"
 #include "store/state/kv.h"
 
@@ -65,6 +66,9 @@ uint64_t store_rocks_upcoming_size(struct store_kv *kv);
 /* Takes what the scrubber and RocksDB's compactions have found. Damage has the same effect as in a
  * failed read. Call it about once a second. */
 struct store_scrub_progress store_rocks_check(struct store_kv *kv);
+
+/* The store's reader threads. The loop polls their descriptor, and collects what they have read. */
+struct store_readers *store_rocks_readers(struct store_kv *kv);
 
 /* Tells whether rows are arriving in bulk. Meanwhile the store compacts less often (compactor.h). */
 void store_rocks_expect_bulk(struct store_kv *kv, bool bulk);

@@ -195,16 +195,39 @@ static bool next_is_gathered(struct gather_iterator *iterator)
     return order <= 0;
 }
 
+static void advance_below(struct gather_iterator *iterator)
+{
+    if (iterator->below_advance && iterator->below_status == TORC_OK)
+        iterator->below_status =
+            store_iterator_next(iterator->below, &iterator->below_key, &iterator->below_value);
+    iterator->below_advance = false;
+}
+
+/* A collected delete hides a row of the store below, so one step here may take many steps there. This
+ * function takes the steps over hidden rows, as far as the store below is ready. */
+static bool gather_iterator_is_ready(struct store_iterator *handle)
+{
+    struct gather_iterator *iterator = (struct gather_iterator *)handle;
+    for (;;) {
+        if (iterator->below_advance && iterator->below_status == TORC_OK &&
+            !store_iterator_is_ready(iterator->below))
+            return false;
+        advance_below(iterator);
+        if (iterator->below_status == TORC_DAMAGED || iterator->value.data != NULL ||
+            !next_is_gathered(iterator))
+            return true;
+        if (!store_batch_next(iterator->batch, &iterator->cursor, &iterator->key, &iterator->value))
+            iterator->key = base_bytes_of(NULL, 0);
+    }
+}
+
 static enum torc_status gather_iterator_next(struct store_iterator *handle,
                                              struct base_bytes *ret_key,
                                              struct base_bytes *ret_value)
 {
     struct gather_iterator *iterator = (struct gather_iterator *)handle;
     for (;;) {
-        if (iterator->below_advance && iterator->below_status == TORC_OK)
-            iterator->below_status =
-                store_iterator_next(iterator->below, &iterator->below_key, &iterator->below_value);
-        iterator->below_advance = false;
+        advance_below(iterator);
         if (iterator->below_status == TORC_DAMAGED)
             return TORC_DAMAGED;
         if (!next_is_gathered(iterator)) {
@@ -323,6 +346,7 @@ static const struct store_kv_table gather_table = {
     .snapshot = gather_snapshot,
     .snapshot_release = gather_snapshot_release,
     .iterate = gather_iterate,
+    .iterator_is_ready = gather_iterator_is_ready,
     .iterator_next = gather_iterator_next,
     .iterator_free = gather_iterator_free,
     .load = gather_load,

@@ -52,6 +52,11 @@ struct store_iterator *store_kv_iterate(struct store_kv *kv, const struct store_
     return kv->table->iterate(kv, snapshot, first, end);
 }
 
+bool store_iterator_is_ready(struct store_iterator *iterator)
+{
+    return iterator->table->iterator_is_ready(iterator);
+}
+
 enum torc_status store_iterator_next(struct store_iterator *iterator, struct base_bytes *ret_key,
                                      struct base_bytes *ret_value)
 {

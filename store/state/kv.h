@@ -86,6 +86,10 @@ void store_snapshot_release(struct store_kv *kv, struct store_snapshot *snapshot
  * snapshot is released and the store is closed. */
 struct store_iterator *store_kv_iterate(struct store_kv *kv, const struct store_snapshot *snapshot,
                                         struct base_bytes first, struct base_bytes end);
+/* True: the next store_iterator_next will not wait for the disk. False: a thread reads ahead, and the
+ * loop gets a turn when the thread has rows. The call ends the life of the last key and value.
+ * A caller that may wait need not ask. */
+bool store_iterator_is_ready(struct store_iterator *iterator);
 /* Returns the next key and value, which are valid until the next call. TORC_NOT_FOUND: the end; all
  * keys were returned. TORC_DAMAGED: the iteration stopped early because of damage. */
 enum torc_status store_iterator_next(struct store_iterator *iterator, struct base_bytes *ret_key,

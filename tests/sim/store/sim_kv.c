@@ -351,6 +351,12 @@ static struct store_iterator *sim_iterate(struct store_kv *store,
     return &iterator->iterator;
 }
 
+static bool sim_iterator_is_ready(struct store_iterator *handle)
+{
+    (void)handle;
+    return true;
+}
+
 static enum torc_status sim_iterator_next(struct store_iterator *handle, struct base_bytes *ret_key,
                                           struct base_bytes *ret_value)
 {
@@ -544,6 +550,7 @@ static const struct store_kv_table sim_table = {.get = sim_get,
                                                 .snapshot = sim_snapshot,
                                                 .snapshot_release = sim_snapshot_release,
                                                 .iterate = sim_iterate,
+                                                .iterator_is_ready = sim_iterator_is_ready,
                                                 .iterator_next = sim_iterator_next,
                                                 .iterator_free = sim_iterator_free,
                                                 .load = sim_load,

@@ -155,3 +155,10 @@ torc_unit_test(
         "//store/driver:background",
     ],
 )
+
+torc_unit_test(
+    name = "readers_test",
+    deps = [
+        "//store/driver:readers",
+    ],
+)

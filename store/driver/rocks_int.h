@@ -1,0 +1,98 @@
+/*
+ * store/driver/rocks_int -- what the files of store/driver/rocks.h share. rocks.c opens the store
+ * and writes, rocks_options.c configures RocksDB, rocks_get.c reads single rows, rocks_iterator.c
+ * reads ranges, and rocks_error.c handles RocksDB's errors.
+ */
+#ifndef TORC_STORE_DRIVER_ROCKS_INT_H
+#define TORC_STORE_DRIVER_ROCKS_INT_H
+
+#include <pthread.h>
+#include <rocksdb/c.h>
+
+#include "base/assert.h"
+#include "store/driver/compactor.h"
+#include "store/driver/readers.h"
+#include "store/driver/rocks.h"
+#include "store/state/kv_int.h"
+
+enum {
+    /* The number of memtables that form the write buffer. They are flushed into one file. Finding a
+     * key's place is faster in a small memtable, because more of it is in the processor's cache. */
+    MEMTABLES_MERGED = 32,
+    /* Two write buffers: the store fills one while RocksDB flushes the other. */
+    MEMTABLES_MAX = 2 * MEMTABLES_MERGED,
+    /* Leaves room for the files that come during the compaction after a bulk load. RocksDB stops
+     * writes at 36. */
+    LEVEL0_SLOWDOWN_FILES = STORE_BULK_FILES_MAX + 12,
+};
+
+struct store_snapshot {
+    const rocksdb_snapshot_t *snapshot;
+    rocksdb_readoptions_t *options;
+};
+
+struct rocks_kv {
+    struct store_kv kv; /* First. */
+    rocksdb_t *db;
+    rocksdb_options_t *options;
+    pthread_mutex_t write_lock; /* See struct store_loader_config. The loop never waits for it. */
+    uint64_t load_count;
+    size_t load_file_size;
+    rocksdb_readoptions_t *read, *read_flushed;
+    rocksdb_writeoptions_t *write;
+    rocksdb_flushoptions_t *flush;
+    rocksdb_writebatch_t *batch; /* Reused for every write. */
+    bool flush_wanted;           /* A flush was requested when RocksDB would have had to wait. */
+    size_t unchecked_size; /* Bytes written since the last check of the disk and the compactions. */
+    bool full;             /* The data in memory does not fit on the disk. */
+    bool crowded;          /* The memtables have reached crowded_size. */
+    uint64_t crowded_size;
+    uint64_t room_since_ns; /* RocksDB refuses writes since then despite free space; 0: no. */
+    uint64_t free_size_min;
+    size_t memory_size_max; /* The most that may be in memory while the disk is full. */
+    struct store_compactor *compactor;
+    struct store_scrubber *scrubber;
+    struct store_readers *readers;
+    uint8_t bulk_key;
+    uint64_t debt_max;
+    bool behind;          /* The compaction backlog exceeds debt_max. */
+    uint64_t write_at_ns; /* While `behind` is true, no write starts before this time. */
+    char *path;
+    size_t snapshots_out, iterators_out, loads_out;
+    void (*damaged)(void *context, const char *error); /* See struct store_rocks_config. */
+    void *damaged_context;
+};
+
+static inline struct rocks_kv *rocks_of(struct store_kv *kv)
+{
+    return (struct rocks_kv *)kv;
+}
+
+static inline void *assert_allocated(void *memory)
+{
+    TORC_ASSERT(memory != NULL);
+    return memory;
+}
+
+/* True if the error means that a file is damaged, unreadable or missing. RocksDB reports this only
+ * as text. */
+bool rocks_is_damage(const char *error);
+/* Ends the process after an error, since the state of the store is unknown. NULL is a no-op. */
+void rocks_die_on_error(const struct rocks_kv *kv, const char *operation, const char *error);
+
+/* The caller destroys the options. */
+rocksdb_options_t *rocks_options_new(const struct store_rocks_config *config);
+
+/* Functions of struct store_kv_table. */
+enum torc_status rocks_get(struct store_kv *kv, const struct store_snapshot *snapshot,
+                           struct base_bytes key, struct store_value *ret_value);
+enum torc_status rocks_get_flushed(struct store_kv *kv, struct base_bytes key,
+                                   struct store_value *ret_value);
+struct store_iterator *rocks_iterate(struct store_kv *store, const struct store_snapshot *snapshot,
+                                     struct base_bytes first, struct base_bytes end);
+bool rocks_iterator_is_ready(struct store_iterator *handle);
+enum torc_status rocks_iterator_next(struct store_iterator *handle, struct base_bytes *ret_key,
+                                     struct base_bytes *ret_value);
+void rocks_iterator_free(struct store_iterator *handle);
+
+#endif /* TORC_STORE_DRIVER_ROCKS_INT_H */

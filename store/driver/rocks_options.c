@@ -1,0 +1,86 @@
+/* The options with which a node opens RocksDB. */
+#include "store/driver/rocks_int.h"
+
+enum {
+    /* A compaction of level 0 rewrites all of level 1, so level 1 should be no larger than the new
+     * files. */
+    LEVEL0_COMPACTION_FILES = 8,
+    LEVEL1_SIZE = 512 << 20,
+    LOG_LEVEL_WARN = 2,
+    LEVELS = 7,
+    FILE_SYNC_SIZE = 256 << 10, /* Bytes between two syncs of a file that is being written. */
+    /* Instead of the 4 MiB that RocksDB reserves for its list of files. */
+    MANIFEST_STEP = 64 << 10,
+};
+
+#define MEMTABLE_FILTER_SHARE 0.02 /* As a fraction of the write buffer. */
+
+/* The upper levels are written and read often and replaced soon, so compressing them does not
+ * pay. */
+static void set_compression(rocksdb_options_t *options)
+{
+    int levels[LEVELS];
+    for (int i = 0; i < LEVELS; i++)
+        levels[i] = i < 2 ? rocksdb_no_compression : rocksdb_lz4_compression;
+    rocksdb_options_set_compression_per_level(options, levels, LEVELS);
+}
+
+/* Adds the options for which the C interface has no functions. Takes ownership of `options`. */
+static rocksdb_options_t *with_text_options(rocksdb_options_t *options)
+{
+    static const char text[] =
+        /* A large file must not reach the disk all at once, and delay the syncs of the log. */
+        "strict_bytes_per_sync=true;"
+        /* A walk waits for the disk in the loop's thread. The kernel reads ahead in the background,
+         * also from one walk to the next. RocksDB would wait for each step, and begin anew. */
+        "advise_random_on_open=false;"
+        "block_based_table_factory={max_auto_readahead_size=0;"
+        /* The format that store/driver/table.c reads. */
+        "format_version=5;checksum=kXXH3}";
+    char *error = NULL;
+    rocksdb_options_t *all = rocksdb_options_create();
+    rocksdb_get_options_from_string(options, text, all, &error);
+    TORC_ASSERT(error == NULL);
+    rocksdb_options_destroy(options);
+    return all;
+}
+
+rocksdb_options_t *rocks_options_new(const struct store_rocks_config *config)
+{
+    rocksdb_options_t *options = rocksdb_options_create();
+    rocksdb_options_set_create_if_missing(options, config->create);
+    rocksdb_options_set_error_if_exists(options, config->create);
+    rocksdb_options_set_paranoid_checks(options, 1);
+    rocksdb_options_set_write_buffer_size(options, config->write_buffer_size / MEMTABLES_MERGED);
+    rocksdb_options_set_min_write_buffer_number_to_merge(options, MEMTABLES_MERGED);
+    rocksdb_options_set_max_write_buffer_number(options, MEMTABLES_MAX);
+    rocksdb_options_set_level0_file_num_compaction_trigger(options, LEVEL0_COMPACTION_FILES);
+    rocksdb_options_set_level0_slowdown_writes_trigger(options, LEVEL0_SLOWDOWN_FILES);
+    rocksdb_options_set_max_bytes_for_level_base(options, LEVEL1_SIZE);
+    /* check_compactions replaces these limits. */
+    rocksdb_options_set_soft_pending_compaction_bytes_limit(options, 0);
+    rocksdb_options_set_hard_pending_compaction_bytes_limit(options, 0);
+    rocksdb_options_set_manifest_preallocation_size(options, MANIFEST_STEP);
+    rocksdb_options_set_max_compaction_bytes(options, STORE_COMPACTION_SIZE_MAX);
+    rocksdb_options_set_max_open_files(options, config->open_files_max);
+    rocksdb_options_set_max_background_jobs(options, config->background_jobs_max);
+    rocksdb_options_set_bytes_per_sync(options, FILE_SYNC_SIZE);
+    set_compression(options);
+    rocksdb_options_set_info_log_level(options, LOG_LEVEL_WARN);
+    rocksdb_options_set_max_log_file_size(options, 1 << 20);
+    rocksdb_options_set_keep_log_file_num(options, 4);
+    rocksdb_options_set_stats_dump_period_sec(options, 0);
+    /* With this filter, most reads of keys that are not in a memtable skip its search. */
+    rocksdb_options_set_memtable_prefix_bloom_size_ratio(options, MEMTABLE_FILTER_SHARE);
+    rocksdb_options_set_memtable_whole_key_filtering(options, 1);
+
+    rocksdb_block_based_table_options_t *table = rocksdb_block_based_options_create();
+    rocksdb_cache_t *cache = rocksdb_cache_create_lru(config->block_cache_size);
+    rocksdb_block_based_options_set_block_cache(table, cache);
+    rocksdb_block_based_options_set_filter_policy(table,
+                                                  rocksdb_filterpolicy_create_bloom_full(10));
+    rocksdb_options_set_block_based_table_factory(options, table);
+    rocksdb_cache_destroy(cache); /* The options keep a reference. */
+    rocksdb_block_based_options_destroy(table);
+    return with_text_options(options);
+}

@@ -28,6 +28,21 @@ static const char dir_default[] = ".torc";
         "--dir", ADMIN_OPTION_CLUSTER, "DIR", "the cluster's directory (.torc)", &(dir), 0, 0      \
     }
 
+/* Reads a command line whose only option is --dir, and loads that cluster's file. Returns -1 if the
+ * command should run, otherwise the exit status. */
+static int dev_open(const struct admin_usage *usage, int argc, char **argv,
+                    struct admin_dev *ret_dev)
+{
+    const char *dir = dir_default;
+    const struct admin_option options[] = {DIR_OPTION(dir)};
+    size_t count;
+    int code = admin_options_read(usage, options, 1, argc, argv, &count);
+    if (code >= 0)
+        return code;
+    code = admin_dev_need(dir, ret_dev);
+    return code == 0 ? -1 : code;
+}
+
 /* ---- ps ---- */
 
 static json_t *process_json(const struct admin_dev *dev, const struct admin_run *run, size_t index)
@@ -111,21 +126,15 @@ int admin_dev_ps_main(int argc, char **argv)
 
 int admin_dev_restart_main(int argc, char **argv)
 {
-    const char *dir = dir_default;
-    const struct admin_option options[] = {DIR_OPTION(dir)};
     static const struct admin_usage usage = {
         "torc-admin dev restart ID [--dir DIR]",
         "Ends process ID (s1, s2, ..., r1) if it runs, starts it, and waits until it answers.\n",
         "  torc-admin dev restart s2\n"
         "  torc-admin dev restart r1 --dir ../cluster\n",
         1, 1};
-    size_t count;
-    int code = admin_options_read(&usage, options, 1, argc, argv, &count);
     struct admin_dev dev;
+    int code = dev_open(&usage, argc, argv, &dev);
     if (code >= 0)
-        return code;
-    code = admin_dev_need(dir, &dev);
-    if (code != 0)
         return code;
     char request[64], reason[ADMIN_CONTROL_TEXT_SIZE];
     size_t index = admin_dev_find(&dev, argv[1]);
@@ -172,21 +181,15 @@ static bool orphans_end(const struct admin_dev *dev)
 
 int admin_dev_down_main(int argc, char **argv)
 {
-    const char *dir = dir_default;
-    const struct admin_option options[] = {DIR_OPTION(dir)};
     static const struct admin_usage usage = {"torc-admin dev down [--dir DIR]",
                                              "Ends all processes of a dev cluster, also those "
                                              "whose supervisor has died. The data stays.\n",
                                              "  torc-admin dev down\n"
                                              "  torc-admin dev down --dir ../cluster\n",
                                              0, 0};
-    size_t none;
-    int code = admin_options_read(&usage, options, 1, argc, argv, &none);
     struct admin_dev dev;
+    int code = dev_open(&usage, argc, argv, &dev);
     if (code >= 0)
-        return code;
-    code = admin_dev_need(dir, &dev);
-    if (code != 0)
         return code;
     char reason[ADMIN_CONTROL_TEXT_SIZE];
     bool asked = admin_supervisor_ask(&dev, "down", ASK_DOWN_MS, reason) == 0;

@@ -19,19 +19,9 @@ const char *admin_birth_text(uint64_t made_ms, uint64_t birth, char buffer[ADMIN
 struct admin_birth admin_birth_ask(struct admin_caller *caller, const char *address)
 {
     struct admin_birth birth = {0};
-    Torc__Wire__MapRequest request = TORC__WIRE__MAP_REQUEST__INIT;
-    struct wire_envelope answer;
-    struct admin_question question = {.address = address,
-                                      .type = WIRE_TYPE_MAP_REQUEST,
-                                      .body = &request.base,
-                                      .answer_type = WIRE_TYPE_MAP,
-                                      .timeout_ms = ADMIN_STATUS_TIMEOUT_MS};
-    request.known_version = UINT64_MAX; /* Leaves the map itself out of the answer. */
-    if (admin_caller_ask(caller, &question, &answer) != TORC_OK)
-        return birth;
-    Torc__Wire__MapReply *reply =
-        torc__wire__map_reply__unpack(NULL, answer.body.size, answer.body.data);
-    if (reply == NULL)
+    Torc__Wire__MapReply *reply;
+    if (admin_caller_ask_map(caller, address, ADMIN_WITHOUT_MAP, ADMIN_STATUS_TIMEOUT_MS, &reply) !=
+        TORC_OK)
         return birth;
     birth = (struct admin_birth){.made_ms = reply->made_ms, .hash = reply->first_entry_hash};
     torc__wire__map_reply__free_unpacked(reply, NULL);

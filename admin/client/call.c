@@ -58,6 +58,29 @@ enum torc_status admin_caller_ask(struct admin_caller *caller,
                            question->answer_type, question->timeout_ms, ret_answer, &body);
 }
 
+enum torc_status admin_caller_ask_map(struct admin_caller *caller, const char *address,
+                                      uint64_t known_version, unsigned timeout_ms,
+                                      Torc__Wire__MapReply **ret_reply)
+{
+    Torc__Wire__MapRequest request = TORC__WIRE__MAP_REQUEST__INIT;
+    request.known_version = known_version;
+    const struct admin_question question = {.address = address,
+                                            .type = WIRE_TYPE_MAP_REQUEST,
+                                            .body = &request.base,
+                                            .answer_type = WIRE_TYPE_MAP,
+                                            .timeout_ms = timeout_ms};
+    struct wire_envelope answer;
+    enum torc_status status = admin_caller_ask(caller, &question, &answer);
+    if (status != TORC_OK)
+        return status;
+    Torc__Wire__MapReply *reply =
+        torc__wire__map_reply__unpack(NULL, answer.body.size, answer.body.data);
+    if (reply == NULL)
+        return TORC_MALFORMED;
+    *ret_reply = reply;
+    return TORC_OK;
+}
+
 const char *admin_caller_failure(const struct admin_caller *caller, enum torc_status status)
 {
     static const char *const silences[] = {

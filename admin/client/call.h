@@ -38,6 +38,16 @@ enum torc_status admin_caller_ask(struct admin_caller *caller,
                                   const struct admin_question *question,
                                   struct wire_envelope *ret_answer) TORC_MUST_CHECK;
 
+/*
+ * Asks the node at the address for its map, and for what the node knows beside it. The reply lacks
+ * the map unless that is newer than `known_version`: 0 asks for any map, ADMIN_WITHOUT_MAP for none.
+ * Returns as admin_caller_ask does. Free the reply with torc__wire__map_reply__free_unpacked.
+ */
+#define ADMIN_WITHOUT_MAP UINT64_MAX
+enum torc_status admin_caller_ask_map(struct admin_caller *caller, const char *address,
+                                      uint64_t known_version, unsigned timeout_ms,
+                                      Torc__Wire__MapReply **ret_reply) TORC_MUST_CHECK;
+
 /* Says why the last question has failed with `status`, in words that follow "the node at ADDRESS", such as
  * "does not answer" (static memory). */
 const char *admin_caller_failure(const struct admin_caller *caller, enum torc_status status);

@@ -13,6 +13,19 @@
 
 enum { MAP_TIMEOUT_MS = 2000 };
 
+int admin_command_line_read(const struct admin_usage *usage, const char *json_help, int argc,
+                            char **argv, struct admin_command_line *ret_line)
+{
+    *ret_line = (struct admin_command_line){.json = false};
+    const struct admin_option options[] = {
+        ADMIN_TARGET_OPTIONS(ret_line->where),
+        {"--json", ADMIN_OPTION_FLAG, NULL, json_help == NULL ? "for programs" : json_help,
+         &ret_line->json, 0, 0},
+    };
+    return admin_options_read(usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                              &ret_line->positional_count);
+}
+
 bool admin_id_read(const char *text, size_t size, struct wire_id *ret_id)
 {
     struct wire_id id;
@@ -128,22 +141,13 @@ static void addresses_apply(Torc__Wire__MapReply *reply)
 static struct found_map map_ask(struct admin_caller *caller, const char *address)
 {
     struct found_map found = {.address = address};
-    Torc__Wire__MapRequest request = TORC__WIRE__MAP_REQUEST__INIT;
-    struct wire_envelope answer;
-    struct admin_question question = {.address = address,
-                                      .type = WIRE_TYPE_MAP_REQUEST,
-                                      .body = &request.base,
-                                      .answer_type = WIRE_TYPE_MAP,
-                                      .timeout_ms = MAP_TIMEOUT_MS};
-    enum torc_status status = admin_caller_ask(caller, &question, &answer);
+    Torc__Wire__MapReply *reply;
+    enum torc_status status =
+        admin_caller_ask_map(caller, address, 0 /* known_version */, MAP_TIMEOUT_MS, &reply);
     if (status != TORC_OK) {
         found.failure = admin_caller_failure(caller, status);
         return found;
     }
-    Torc__Wire__MapReply *reply =
-        torc__wire__map_reply__unpack(NULL, answer.body.size, answer.body.data);
-    if (reply == NULL)
-        return found;
     found.made_ms = reply->made_ms;
     found.birth = reply->first_entry_hash;
     found.damaged = reply->map != NULL && !admin_map_is_valid(reply->map);

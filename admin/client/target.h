@@ -39,6 +39,17 @@ struct admin_target_options {
             0, 0                                                                                   \
     }
 
+/* The command line of a command whose only options are --nodes, --dir and --json. */
+struct admin_command_line {
+    struct admin_target_options where;
+    bool json;
+    size_t positional_count;
+};
+/* Reads such a command line, and returns what admin_options_read returns. `json_help` is the help
+ * of --json; NULL: the usual one. */
+int admin_command_line_read(const struct admin_usage *usage, const char *json_help, int argc,
+                            char **argv, struct admin_command_line *ret_line);
+
 /* Returns 0, or 2 after it has printed what is wrong. */
 int admin_target_find(const struct admin_target_options *options, struct admin_target *ret_target);
 

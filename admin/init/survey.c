@@ -53,23 +53,11 @@ static void node_ask(struct admin_caller *caller, const struct cluster_map_node 
 static void birth_ask(struct admin_caller *caller, const struct cluster_map_node *node,
                       struct admin_survey_answer *answer)
 {
-    Torc__Wire__MapRequest request = TORC__WIRE__MAP_REQUEST__INIT;
-    struct wire_envelope envelope;
-    struct admin_question question = {.address = node->address,
-                                      .type = WIRE_TYPE_MAP_REQUEST,
-                                      .body = &request.base,
-                                      .answer_type = WIRE_TYPE_MAP,
-                                      .timeout_ms = SURVEY_TIMEOUT_MS};
-    request.known_version = UINT64_MAX; /* Leaves the map itself out of the answer. */
-    answer->status = admin_caller_ask(caller, &question, &envelope);
+    Torc__Wire__MapReply *reply;
+    answer->status =
+        admin_caller_ask_map(caller, node->address, ADMIN_WITHOUT_MAP, SURVEY_TIMEOUT_MS, &reply);
     if (answer->status != TORC_OK)
         return;
-    Torc__Wire__MapReply *reply =
-        torc__wire__map_reply__unpack(NULL, envelope.body.size, envelope.body.data);
-    if (reply == NULL) {
-        answer->status = TORC_MALFORMED;
-        return;
-    }
     answer->made_ms = reply->made_ms;
     answer->birth = reply->first_entry_hash;
     answer->heard_node = reply->heard_node;

@@ -42,20 +42,11 @@ static enum torc_status tell(struct admin_caller *caller, const char *address, u
 static void collect(struct admin_caller *caller, const char *address,
                     struct cluster_addresses *known)
 {
-    struct wire_envelope answer;
-    Torc__Wire__MapRequest request = TORC__WIRE__MAP_REQUEST__INIT;
-    request.known_version = UINT64_MAX; /* Leaves the map out of the answer. */
-    const struct admin_question question = {.address = address,
-                                            .type = WIRE_TYPE_MAP_REQUEST,
-                                            .body = &request.base,
-                                            .answer_type = WIRE_TYPE_MAP,
-                                            .timeout_ms = ASK_TRIES * ASK_MS};
-    if (admin_caller_ask(caller, &question, &answer) != TORC_OK)
+    Torc__Wire__MapReply *reply;
+    if (admin_caller_ask_map(caller, address, ADMIN_WITHOUT_MAP, ASK_TRIES * ASK_MS, &reply) !=
+        TORC_OK)
         return;
-    Torc__Wire__MapReply *reply =
-        torc__wire__map_reply__unpack(NULL, answer.body.size, answer.body.data);
-    if (reply != NULL)
-        cluster_addresses_merge(known, reply->addresses, reply->n_addresses, NULL /* any node */);
+    cluster_addresses_merge(known, reply->addresses, reply->n_addresses, NULL /* any node */);
     torc__wire__map_reply__free_unpacked(reply, NULL);
 }
 

@@ -181,27 +181,20 @@ static int run(const struct admin_usage *usage, int argc, char **argv)
 {
     static struct admin_view view;
     static struct transfers plan;
-    struct admin_target_options where = {NULL, NULL};
-    bool json = false;
-    const struct admin_option options[] = {
-        ADMIN_TARGET_OPTIONS(where),
-        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
-    };
-    size_t count;
-    int code = admin_options_read(usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &count);
+    struct admin_command_line line;
+    int code = admin_command_line_read(usage, NULL /* json_help */, argc, argv, &line);
     if (code >= 0)
         return code;
-    code = admin_view_open(&view, &where);
-    if (code == 0 && count == 0)
+    code = admin_view_open(&view, &line.where);
+    if (code == 0 && line.positional_count == 0)
         plan_balance(&view, &plan);
     else if (code == 0)
         code = plan_transfer(&view, argv + 1, &plan);
     if (code == 0)
         code = carry_out(&view, &plan);
-    if (code == 0 && count == 0)
+    if (code == 0 && line.positional_count == 0)
         code = check_all_are_led(&view);
-    if (code == 0 && json)
+    if (code == 0 && line.json)
         admin_json_print(json_pack("{s:I}", "moved", (json_int_t)plan.count));
     else if (code == 0)
         printf("Done: %zu %s another leader.\n", plan.count,

@@ -123,22 +123,15 @@ static int run(const struct admin_usage *usage, const char *field,
                void (*list)(const struct admin_view *view, json_t *rows), int argc, char **argv)
 {
     static struct admin_view view;
-    struct admin_target_options where = {NULL, NULL};
-    bool json = false;
-    const struct admin_option options[] = {
-        ADMIN_TARGET_OPTIONS(where),
-        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
-    };
-    size_t none;
-    int code =
-        admin_options_read(usage, options, sizeof(options) / sizeof(options[0]), argc, argv, &none);
+    struct admin_command_line line;
+    int code = admin_command_line_read(usage, NULL /* json_help */, argc, argv, &line);
     if (code >= 0)
         return code;
-    code = admin_view_open(&view, &where);
+    code = admin_view_open(&view, &line.where);
     if (code == 0) {
-        json_t *rows = json ? json_array() : NULL;
+        json_t *rows = line.json ? json_array() : NULL;
         list(&view, rows);
-        if (json)
+        if (line.json)
             admin_json_print(json_pack("{s:o}", field, rows));
     }
     admin_view_close(&view);

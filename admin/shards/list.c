@@ -97,12 +97,6 @@ int admin_shard_list_main(int argc, char **argv)
 {
     static struct admin_target target;
     static struct admin_status status;
-    struct admin_target_options where = {NULL, NULL};
-    bool json = false;
-    const struct admin_option options[] = {
-        ADMIN_TARGET_OPTIONS(where),
-        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
-    };
     static const struct admin_usage usage = {
         "torc-admin shard list [--nodes ADDRESSES | --dir DIR] [--json]",
         "Shows the shards: how many vnodes each owns, and how many it should own by the cluster\n"
@@ -128,15 +122,14 @@ int admin_shard_list_main(int argc, char **argv)
         "  torc-admin shard list\n"
         "  torc-admin shard list --json | jq '.shards[] | select(.vnodes == 0)'\n",
         0, 0};
-    size_t none;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &none);
+    struct admin_command_line line;
+    int code = admin_command_line_read(&usage, NULL /* json_help */, argc, argv, &line);
     if (code >= 0)
         return code;
-    code = admin_look(&where, &target, &status);
+    code = admin_look(&line.where, &target, &status);
     if (code != 0)
         return code;
-    if (json)
+    if (line.json)
         list_print_json(&status);
     else
         list_print(&status);

@@ -144,12 +144,6 @@ static int map_find(const struct admin_target_options *where, struct admin_targe
 
 int admin_key_main(int argc, char **argv)
 {
-    bool json = false;
-    struct admin_target_options where = {NULL, NULL};
-    const struct admin_option options[] = {
-        ADMIN_TARGET_OPTIONS(where),
-        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
-    };
     static const struct admin_usage usage = {
         "torc-admin key NAME [--nodes ADDRESSES | --dir DIR] [--json]",
         "Shows where a key lives (token, vnode, shard, leader, replicas) and its value's size,\n"
@@ -167,9 +161,8 @@ int admin_key_main(int argc, char **argv)
         "  torc-admin key user:1000 --json\n"
         "  torc-admin key --nodes tcp://10.0.0.1:7380 -- --odd-name\n",
         1, 1};
-    size_t count;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &count);
+    struct admin_command_line line;
+    int code = admin_command_line_read(&usage, NULL /* json_help */, argc, argv, &line);
     if (code >= 0)
         return code;
     static struct admin_target target;
@@ -177,11 +170,11 @@ int admin_key_main(int argc, char **argv)
     struct key_facts facts = {.key = base_bytes_text(argv[1])};
     if (facts.key.size == 0 || facts.key.size > 4096)
         return admin_refuse("the key has %zu bytes; it must have 1 to 4096", facts.key.size);
-    code = map_find(&where, &target, &map);
+    code = map_find(&line.where, &target, &map);
     if (code != 0)
         return code;
     facts_gather(&target, map, &facts);
-    if (json)
+    if (line.json)
         code = facts_print_json(&facts);
     else
         facts_print(&facts);
@@ -236,13 +229,6 @@ static void ring_print_json(const Torc__Wire__Map *map, const uint32_t *counts, 
 
 int admin_ring_main(int argc, char **argv)
 {
-    bool json = false;
-    struct admin_target_options where = {NULL, NULL};
-    const struct admin_option options[] = {
-        ADMIN_TARGET_OPTIONS(where),
-        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs, with the owner of every vnode", &json, 0,
-         0},
-    };
     static const struct admin_usage usage = {
         "torc-admin ring show [--nodes ADDRESSES | --dir DIR] [--json]",
         "Shows how many vnodes each shard owns, its share, its nodes, and the map's version.\n"
@@ -255,14 +241,14 @@ int admin_ring_main(int argc, char **argv)
         "  torc-admin ring show\n"
         "  torc-admin ring show --json | jq '.groups'\n",
         0, 0};
-    size_t none;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &none);
+    struct admin_command_line line;
+    int code = admin_command_line_read(&usage, "for programs, with the owner of every vnode", argc,
+                                       argv, &line);
     if (code >= 0)
         return code;
     static struct admin_target target;
     Torc__Wire__Map *map;
-    code = map_find(&where, &target, &map);
+    code = map_find(&line.where, &target, &map);
     if (code != 0)
         return code;
     uint32_t *counts = calloc(map->n_groups + 1, sizeof(*counts));
@@ -271,7 +257,7 @@ int admin_ring_main(int argc, char **argv)
         for (size_t i = 0; i < map->n_groups; i++)
             counts[i] += map->groups[i]->id == map->ring->owners[vnode];
     }
-    if (json)
+    if (line.json)
         ring_print_json(map, counts, stdout);
     else
         ring_print(map, counts, stdout);

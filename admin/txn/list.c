@@ -219,23 +219,16 @@ static json_t *txn_find(const json_t *txns, const char *id)
 
 int admin_txn_show_main(int argc, char **argv)
 {
-    bool json = false;
-    struct admin_target_options where = {NULL, NULL};
-    const struct admin_option options[] = {
-        ADMIN_TARGET_OPTIONS(where),
-        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
-    };
     struct findings findings;
-    size_t one;
-    int code = admin_options_read(&show_usage, options, sizeof(options) / sizeof(options[0]), argc,
-                                  argv, &one);
+    struct admin_command_line line;
+    int code = admin_command_line_read(&show_usage, NULL /* json_help */, argc, argv, &line);
     if (code >= 0)
         return code;
     const char *id = argv[1];
     if (strlen(id) != ADMIN_TXN_ID_DIGITS || strspn(id, "0123456789abcdefABCDEF") != strlen(id))
         return admin_refuse("'%s' is not 16 hexadecimal digits; `torc-admin txn list` has the ids",
                             id);
-    code = gather(&where, strtoull(id, NULL, 16), &findings);
+    code = gather(&line.where, strtoull(id, NULL, 16), &findings);
     if (code != 0)
         return code;
     json_t *txn = txn_find(findings.txns, id);
@@ -243,7 +236,7 @@ int admin_txn_show_main(int argc, char **argv)
         conclude(&findings);
         return admin_fail("transaction %s is not under way; ended ones are not kept", id);
     }
-    if (json)
+    if (line.json)
         admin_json_print(json_pack("{s:O?, s:O}", "transaction", txn, "missing", findings.missing));
     else if (txn == NULL)
         printf("the shards that answer do not have transaction %s\n", id);

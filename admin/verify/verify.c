@@ -270,12 +270,6 @@ static void result_print(const struct verify *run)
 
 int admin_verify_main(int argc, char **argv)
 {
-    bool json = false;
-    struct admin_target_options where = {NULL, NULL};
-    const struct admin_option options[] = {
-        ADMIN_TARGET_OPTIONS(where),
-        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
-    };
     static const struct admin_usage usage = {
         "torc-admin verify [--nodes ADDRESSES | --dir DIR] [--json]",
         "Walks over the names of all keys and checks that each is in one shard alone, the one "
@@ -295,20 +289,19 @@ int admin_verify_main(int argc, char **argv)
         "  torc-admin verify --json | jq .flaws\n",
         0, 0};
     static struct verify run;
-    size_t none;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &none);
+    struct admin_command_line line;
+    int code = admin_command_line_read(&usage, NULL /* json_help */, argc, argv, &line);
     if (code >= 0)
         return code;
     memset(&run, 0, sizeof(run));
     run.status = &run.statuses[0];
-    code = admin_look(&where, &run.target, run.status);
+    code = admin_look(&line.where, &run.target, run.status);
     if (code != 0)
         return code;
     verify_begin(&run);
     cluster_verify(&run);
     code = json_array_size(run.flaws) > 0;
-    if (json)
+    if (line.json)
         admin_json_print(json_pack("{s:I, s:O, s:O}", "keys", (json_int_t)run.keys, "flaws",
                                    run.flaws, "uncompared", run.uncompared));
     else

@@ -100,6 +100,13 @@ cc_library(
     deps = [":base"],
 )
 
+# The list of log events, for the manual.
+cc_library(
+    name = "events",
+    textual_hdrs = ["events.def"],
+    visibility = ["//tests/reference:__pkg__"],
+)
+
 # The limit on open files and sockets. For the servers' main programs.
 cc_library(
     name = "descriptors",

@@ -17,10 +17,11 @@ filegroup(
     visibility = ["//tests:__subpackages__"],
 )
 
-# Made from the lists of settings and counters.
+# Made from the lists of settings, counters and log events.
 exports_files(
     [
         "run/counters.md",
+        "run/events.md",
         "run/settings.md",
     ],
     visibility = ["//tests/reference:__pkg__"],

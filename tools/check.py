@@ -15,6 +15,7 @@ import sys
 from collections.abc import Callable, Iterable, Iterator
 
 import cycles
+import events
 
 Tree = dict[str, str]  # Path: text.
 
@@ -170,6 +171,12 @@ def rule_cycles(tree: Tree) -> Iterator[str]:
     """Folders of the product form no cycle, and neither do the files of the node or of the router's transactions."""
     sources = {path: text for path, text in tree.items() if is_c(path) and not path.startswith("tests/")}
     return cycles.findings(sources, code_only)
+
+
+def rule_events(tree: Tree) -> Iterator[str]:
+    """The product logs the events of base/events.def, at their levels, and no others."""
+    sources = {path: text for path, text in tree.items() if is_c(path) and not path.startswith("tests/")}
+    return events.findings(tree.get(events.LIST, ""), sources)
 
 
 def rule_machine_paths(tree: Tree) -> Iterator[str]:

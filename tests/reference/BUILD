@@ -1,6 +1,6 @@
 load("@rules_cc//cc:defs.bzl", "cc_binary")
 
-# The manual's pages of settings and counters come from the lists in the code.
+# The manual's pages of settings, counters and log events come from the lists in the code.
 
 cc_binary(
     name = "reference",
@@ -9,6 +9,7 @@ cc_binary(
     deps = [
         "//admin/cli",
         "//base",
+        "//base:events",
         "//move",
         "//net",
         "//paxos:interface",
@@ -39,6 +40,7 @@ sh_test(
     data = [
         ":reference",
         "//docs:run/counters.md",
+        "//docs:run/events.md",
         "//docs:run/settings.md",
     ],
     tags = ["unit"],

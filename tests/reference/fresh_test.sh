@@ -1,8 +1,8 @@
 #!/bin/bash
-# fresh_test.sh PROGRAM -- compares the manual's pages of settings and counters with the lists, and checks
+# fresh_test.sh PROGRAM -- compares the manual's generated pages with the lists, and checks
 # that no two counters of one command have the same name.
 set -euo pipefail
-for page in settings counters; do
+for page in settings counters events; do
     diff -u "docs/run/$page.md" <("$1" "$page") || {
         echo "Run: bazel run //tests/reference:write"
         exit 1

@@ -1,4 +1,4 @@
-/* reference PAGE -- prints the manual's page `settings` or `counters`, from the product's lists. */
+/* reference PAGE -- prints the manual's page `settings`, `counters` or `events`, from the product's lists. */
 #include <stdio.h>
 #include <string.h>
 
@@ -138,14 +138,57 @@ static void print_counters(void)
     PRINT_HIDDEN("The moves of a leader", MOVE_MOVER_COUNTERS);
 }
 
+/* ---- Events ---- */
+
+enum { DEBUG = 1, INFO = 2, WARN = 4, ERROR = 8 };
+enum { NODE = 1, ROUTER = 2 };
+
+/* Prints a cell with the names of the bits that are set. */
+static void print_set(unsigned set, const char *const names[])
+{
+    for (unsigned bit = 0; set >> bit != 0; bit++) {
+        if ((set >> bit & 1) != 0)
+            printf("%s%s", names[bit], set >> bit == 1 ? " | " : ", ");
+    }
+}
+
+static void print_events(void)
+{
+    static const char *const level_names[] = {"debug", "info", "warn", "error"};
+    static const char *const program_names[] = {"node", "router"};
+    static const struct {
+        const char *name;
+        unsigned levels, programs;
+        const char *help;
+    } events[] = {
+#define EVENT(name, levels, programs, help) {#name, (levels), (programs), (help)},
+#include "base/events.def"
+#undef EVENT
+    };
+    print_title("Log events");
+    puts("Nodes and routers write one line for each event to their [log](processes.md#logs):\n\n"
+         "```\nts=2026-01-02T03:04:05.678Z level=info event=leads node=1 group=2\n```\n\n"
+         "Most warnings and errors have the field `why`, and many say in `remedy` what to do. The "
+         "[setting](settings.md) `log.level`\nchooses the lowest level that is written.\n\n"
+         "| event | level | logged by | meaning |\n|---|---|---|---|");
+    for (size_t i = 0; i < COUNT(events); i++) {
+        printf("| `%s` | ", events[i].name);
+        print_set(events[i].levels, level_names);
+        print_set(events[i].programs, program_names);
+        printf("%s |\n", events[i].help);
+    }
+}
+
 int main(int argc, char **argv)
 {
     if (argc == 2 && strcmp(argv[1], "settings") == 0) {
         print_settings();
     } else if (argc == 2 && strcmp(argv[1], "counters") == 0) {
         print_counters();
+    } else if (argc == 2 && strcmp(argv[1], "events") == 0) {
+        print_events();
     } else {
-        (void)fputs("usage: reference settings|counters\n", stderr);
+        (void)fputs("usage: reference settings|counters|events\n", stderr);
         return 2;
     }
     return 0;

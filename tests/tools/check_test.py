@@ -23,6 +23,10 @@ def function(name, calls=""):
     return f"void {name}(void)\n{{\n    {calls};\n}}\n"
 
 
+def logs(call, *rows):
+    return {"a/x.c": call + ";\n", "base/events.def": "".join(f'EVENT({row}, NODE, "")\n' for row in rows)}
+
+
 # Rule: (good trees, bad trees).
 SAMPLES = {
     "guards": (
@@ -32,6 +36,27 @@ SAMPLES = {
             {"ring/ring.h": GUARD.replace("RING_RING", "RING") + "#endif\n"},
             {"ring/ring.h": GUARD.replace("define TORC_RING", "define TORC_RINGS") + "#endif\n"},
             {"ring/ring.h": f"{GUARD}#endif\nint x;\n"},
+        ],
+    ),
+    "events": (
+        [
+            logs('base_log(\n    BASE_LOG_INFO, "up", "a=%d, b", 1)', "up, INFO"),
+            logs('base_log(f(x) ? BASE_LOG_INFO : BASE_LOG_WARN, "up", "")', "up, INFO | WARN"),
+            logs('base_log(BASE_LOG_INFO, x ? "up" : "down", "")', "down, INFO", "up, INFO"),
+            logs('/* base_log(BASE_LOG_INFO, "up", "") */ void base_log(enum level level, char *event, ...)'),
+            {"tests/unit/a/x_test.c": 'base_log(BASE_LOG_INFO, "up", "");\n'},
+        ],
+        [
+            logs('base_log(BASE_LOG_INFO, "up", "")'),
+            logs('c = \'"\'; base_log(BASE_LOG_INFO, "up", "")'),
+            logs('base_log(BASE_LOG_WARN, "up", "")', "up, INFO"),
+            logs('base_log(BASE_LOG_INFO, "up", "")', "up, INFO | WARN"),
+            logs('base_log(BASE_LOG_INFO, x ? "down" : "up", "")', "up, INFO"),
+            logs('base_log(BASE_LOG_INFO, name, "")'),
+            logs('base_log(level, event, "")'),
+            logs('base_log(BASE_LOG_INFO, "up", "")', "up, INFO", "up, INFO"),
+            logs('base_log(BASE_LOG_INFO, x ? "up" : "down", "")', "up, INFO", "down, INFO"),
+            logs("", "up, INFO"),
         ],
     ),
     "own-header-first": (

@@ -125,6 +125,9 @@ static void fail(struct router_batch *batch)
         /* The router reads values one by one, and writes each key once. That may fit. */
         batch->first->traits |= ROUTER_COMPUTES;
         router_attempt_free(batch);
+    } else if (batch->has_fetched_ahead && batch->has_too_many_bytes) {
+        batch->first->traits |= ROUTER_FETCHES_ON_DEMAND;
+        router_attempt_free(batch);
     } else {
         end(batch, &too_large);
     }

@@ -37,6 +37,7 @@ bool router_batch_overflows(struct router_batch *batch)
             ? 0
             : batch->current->reply.size + batch->current->deferred.size + batch->eval.reply.size;
     size_t most = batch->router->config.transaction_size_max;
+    batch->has_too_many_bytes |= size > most;
     /* The memory of a closed connection is not counted, and nothing else would limit it. */
     if (router_is_closed(connection))
         most = batch->limits.value_size_max;

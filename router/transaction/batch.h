@@ -46,6 +46,7 @@ struct router_batch {
     struct router_outcome failure; /* Type 0: none. */
     bool conflicts;                /* Keys that it has read have changed. */
     bool overflows;                /* It has too many keys or bytes. */
+    bool has_too_many_bytes;       /* Its workspace has passed transaction_size_max. */
     size_t
         lacked_room; /* Not 0: it overflows only because the pool had no room for so many bytes. */
     bool is_displaced; /* Its script has lost its place, so it must run again. */
@@ -56,6 +57,7 @@ struct router_batch {
     size_t counted_size; /* Its part of transactions_size of the first transaction's connection. */
     size_t pooled_size;  /* Its part of the pool. */
     size_t read_count;
+    bool has_fetched_ahead; /* It has asked for values that its scripts may not need. */
     uint32_t reserve_ms, reserved_group; /* Groups up to that one were asked. */
     struct router_transaction *current;
     size_t statement; /* The next one of `current`. */

@@ -155,9 +155,11 @@ void router_execute_want(struct router_batch *batch, const struct router_stateme
     if (statement->command->script != ROUTER_NO_SCRIPT) {
         struct router_key_words keys =
             router_command_keys(statement->command, statement->args, statement->arg_count);
+        bool ahead = (batch->traits & ROUTER_FETCHES_ON_DEMAND) == 0;
+        batch->has_fetched_ahead |= ahead && keys.count > 0;
         for (size_t i = 0; i < keys.count && !router_batch_overflows(batch); i++)
             (void)router_batch_row(batch, statement->database, statement->args[keys.first + i],
-                                   ROUTER_DEPTH_VALUE);
+                                   ahead ? ROUTER_DEPTH_VALUE : ROUTER_DEPTH_STAT);
     } else if (router_plan_function_of(statement->command) != NULL &&
                router_statement_plan(batch->router, statement, &batch->limits, &plan)) {
         plan_want(batch, statement, &plan);

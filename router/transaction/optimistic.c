@@ -216,7 +216,7 @@ static bool writes_too_large_value(const struct router_batch *batch)
         return false;
     for (size_t i = 0; i < batch->space.count; i++) {
         const struct router_row *row = batch->space.rows[i];
-        if (row->written && row->now.value.size > batch->limits.value_size_max)
+        if (router_row_is_replaced(row) && row->now.value.size > batch->limits.value_size_max)
             return true;
     }
     return false;

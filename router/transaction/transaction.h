@@ -25,6 +25,8 @@ enum router_traits {
     ROUTER_IS_CONDITIONAL = 4, /* It watches keys, or is an MSETNX. */
     ROUTER_COMPUTES = 8,       /* Nodes cannot run it by themselves. */
     ROUTER_KEY_BY_KEY = 16,    /* It costs too much for one request, and need not be one. */
+    /* The values of its scripts' KEYS are too large to be fetched ahead, so only their sizes are. */
+    ROUTER_FETCHES_ON_DEMAND = 32,
 };
 
 struct router_claim {

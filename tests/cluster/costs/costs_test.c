@@ -215,6 +215,14 @@ static void heads_of_many_values(struct connection *connection)
             "redis.call('EXPIRE', key, 9999) end end return n\" 0\r\n",
             KEYS - 1);
     CLUSTER_CHECK(replies_expect(connection, 1) == KEYS * 8388608LL);
+    /* A router fetches the values of declared keys ahead, which must not make the script fail. */
+    fprintf(connection->out,
+            "EVAL \"local n = 0 for _, key in ipairs(KEYS) do "
+            "n = n + redis.call('EXPIRE', key, 8888) end return n\" %d",
+            KEYS);
+    each_key(connection, "", "{h}", KEYS, "");
+    fprintf(connection->out, "\r\n");
+    CLUSTER_CHECK(replies_expect(connection, 1) == KEYS);
     fprintf(connection->out, "EXISTS");
     each_key(connection, "", "{h}", KEYS, "");
     fprintf(connection->out, "\r\n");

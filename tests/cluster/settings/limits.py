@@ -59,6 +59,7 @@ for large in ("small1", "grown"):  # An answer has room for the first one only.
     for command in ("RENAME", "COPY"):
         assert "value_size_max" in error_of(lambda: client.execute_command(command, large, "other"))
 assert client.exists("small1", "grown", "other") == 2
+assert client.eval("return redis.call('EXPIRE', ARGV[1], 3600)", 0, "grown") == 1  # It writes no value.
 client.swapdb(1, 2)
 admin("limits", "--value-size-max", "14MiB", "--key-size-max", "32KiB", "--yes")
 wait_until(lambda: client.get(key) == value, "the long key is back")

@@ -133,8 +133,6 @@ struct move_mover_config move_mover_preset(uint32_t group, uint32_t vnode_count,
     X(activated, NULL, TOTAL, "moves", "Sealed moves that the destination took.")                  \
     X(refused, NULL, TOTAL, "moves", "Sealed moves that the destination refused.")                 \
     X(compared, NULL, TOTAL, "vnodes", "Moved vnodes whose old and new copies were equal.")        \
-    X(uncompared, NULL, TOTAL, "vnodes",                                                           \
-      "Moved vnodes whose copies could not be compared. The old copy was deleted all the same.")   \
     X(differing, NULL, TOTAL, "vnodes", "Moved vnodes whose copies differed.")                     \
     X(taken, NULL, TOTAL, "moves", "Moves to this group.")                                         \
     X(sent_again, NULL, TOTAL, "chunks", "Chunks that were sent again.")                           \
@@ -142,6 +140,12 @@ struct move_mover_config move_mover_preset(uint32_t group, uint32_t vnode_count,
       "Copies that began again because too many keys were written meanwhile.")                     \
     X(locked, NULL, TOTAL, "attempts",                                                             \
       "Attempts to seal a vnode that failed because a transaction held a lock for too long.")      \
+    MOVE_MOVER_REPORTED_COUNTERS(X)
+
+/* STATUS sends these in the fields of ReplicaStatus that have the same names. */
+#define MOVE_MOVER_REPORTED_COUNTERS(X)                                                            \
+    X(uncompared, NULL, TOTAL, "vnodes",                                                           \
+      "Moved vnodes whose copies could not be compared. The old copy was deleted all the same.")   \
     X(moved_vnodes, NULL, TOTAL, "vnodes", "Vnodes that this leader has copied and sealed.")       \
     X(moved_keys, NULL, TOTAL, "keys", "Keys that the snapshots of these vnodes had.")             \
     X(moved_bytes, NULL, TOTAL, "bytes", "Size of these keys and their values.")                   \

@@ -86,6 +86,13 @@ cc_library(
     ],
 )
 
+# The counters that have fields in the messages of STATUS.
+cc_library(
+    name = "status_counters",
+    hdrs = ["status_counters.h"],
+    visibility = [":users"],
+)
+
 genrule(
     name = "proto_generate",
     srcs = ["torc.proto"],

@@ -21,5 +21,6 @@ cc_library(
         "//ring",
         "//wire:op",
         "//wire:proto",
+        "//wire:status_counters",
     ],
 )

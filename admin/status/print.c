@@ -10,6 +10,7 @@
 #include "admin/status/rebuilds.h"
 #include "admin/status/show.h"
 #include "cluster/map.h"
+#include "wire/status_counters.h"
 
 enum { ROLE_FOLLOWER = 1, ROLE_CANDIDATE, ROLE_LEADER };
 
@@ -200,6 +201,20 @@ void admin_status_print(const struct admin_status *status, FILE *out)
 
 /* ---- For programs ---- */
 
+/* For a list of counters: sets each in `json` to its field of `from`. */
+#define COUNTER_SET(field, name, ...)                                                              \
+    json_object_set_new(json, (name), json_integer((json_int_t)from->field));
+
+static void replica_counters_add(json_t *json, const Torc__Wire__ReplicaStatus *from)
+{
+    WIRE_REPLICA_COUNTERS(COUNTER_SET)
+}
+
+static void rebuilds_add(json_t *json, const struct admin_rebuilds *from)
+{
+    ADMIN_REBUILDS_COUNTERS(COUNTER_SET)
+}
+
 static json_t *replica_json(const Torc__Wire__StatusReply *reply,
                             const Torc__Wire__ReplicaStatus *replica)
 {
@@ -209,17 +224,15 @@ static json_t *replica_json(const Torc__Wire__StatusReply *reply,
             : json_pack("{s:I, s:I, s:I}", "round", (json_int_t)replica->generation->round, "node",
                         (json_int_t)replica->generation->node, "incarnation",
                         (json_int_t)replica->generation->incarnation);
-    return json_pack(
-        "{s:I, s:I, s:I, s:s, s:b, s:I, s:o, s:I, s:I, s:I, s:I, s:I, s:o, s:s, s:I, s:I, s:I}",
-        "group", (json_int_t)replica->group, "node", (json_int_t)reply->node, "replica",
+    json_t *json = json_pack(
+        "{s:I, s:I, s:I, s:s, s:b, s:I, s:o, s:I, s:o, s:s, s:I}", "group",
+        (json_int_t)replica->group, "node", (json_int_t)reply->node, "replica",
         (json_int_t)replica->replica, "role", role_name(replica->role), "serving",
-        (int)replica->serving, "leader", (json_int_t)replica->leader, "ballot", generation,
-        "chosen", (json_int_t)replica->decided, "applied", (json_int_t)replica->applied, "durable",
-        (json_int_t)replica->durable, "floor", (json_int_t)replica->floor, "clock",
+        (int)replica->serving, "leader", (json_int_t)replica->leader, "ballot", generation, "clock",
         (json_int_t)replica->clock, "state_hash", json_sprintf("%016" PRIx64, replica->state_hash),
-        "trouble", replica->trouble, "trouble_since_ms", (json_int_t)replica->trouble_since_ms,
-        "records_bytes", (json_int_t)replica->records_bytes, "inflight",
-        (json_int_t)replica->inflight);
+        "trouble", replica->trouble, "trouble_since_ms", (json_int_t)replica->trouble_since_ms);
+    replica_counters_add(json, replica);
+    return json;
 }
 
 /* The text may contain a path with any bytes, but JSON allows only UTF-8. */
@@ -229,12 +242,16 @@ static json_t *text_json(const char *text)
     return json != NULL ? json : json_string("(not UTF-8)");
 }
 
-/* Adds the counters that are not among the fields yet. A newer node may have some that this program
- * does not know. jansson refuses a name that is not UTF-8. */
-static void counters_add(json_t *json, const Torc__Wire__StatusReply *reply)
+/* Adds the counters that have fields, and then those that the node sends only by name. A newer node may
+ * have some that this program does not know. jansson refuses a name that is not UTF-8. */
+static void node_counters_add(json_t *json, const Torc__Wire__StatusReply *from)
 {
-    for (size_t i = 0; i < reply->n_counters; i++) {
-        const Torc__Wire__Counter *counter = reply->counters[i];
+    struct admin_rebuilds rebuilds = {0};
+    admin_rebuilds_add(&rebuilds, from);
+    WIRE_NODE_COUNTERS(COUNTER_SET)
+    rebuilds_add(json, &rebuilds);
+    for (size_t i = 0; i < from->n_counters; i++) {
+        const Torc__Wire__Counter *counter = from->counters[i];
         if (json_object_get(json, counter->name) == NULL)
             json_object_set_new(json, counter->name, json_integer((json_int_t)counter->value));
     }
@@ -249,29 +266,15 @@ static json_t *node_json(const struct admin_status_node *node)
                          node->reason, "node",
                          node->id == 0 ? json_null() : json_integer((json_int_t)node->id));
     json_t *json = json_pack(
-        "{s:s, s:b, s:I, s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:s, s:b, s:I, s:I, s:b, s:o}",
-        "address", node->address, "answers", 1, "node", (json_int_t)reply->node, "storage",
+        "{s:s, s:b, s:I, s:s, s:I, s:I, s:I, s:s, s:b, s:b, s:o, s:I, s:I, s:b}", "address",
+        node->address, "answers", 1, "node", (json_int_t)reply->node, "storage",
         admin_id_text(reply->storage.data, reply->storage.len, storage), "incarnation",
         (json_int_t)reply->incarnation, "epoch", (json_int_t)reply->map_version, "map_version",
-        (json_int_t)reply->map_version, "log_bytes", (json_int_t)reply->log_bytes, "log_batches",
-        (json_int_t)reply->log_batches, "log_syncs", (json_int_t)reply->log_syncs, "uptime_ms",
-        (json_int_t)reply->uptime_ms, "version", reply->version, "initialised",
-        (int)reply->initialised, "disk_free_bytes", (json_int_t)reply->disk_free_bytes,
-        "disk_needed_bytes", (json_int_t)reply->disk_needed_bytes, "disk_full",
-        (int)reply->disk_full, "trouble", text_json(reply->trouble));
-    json_object_update_new(json, json_pack("{s:I, s:I, s:I}", "scrub_interval_ms",
-                                           (json_int_t)reply->scrub_interval_ms, "scrubbed_ms",
-                                           (json_int_t)reply->scrubbed_ms, "scrub_left_bytes",
-                                           (json_int_t)reply->scrub_left_bytes));
-    struct admin_rebuilds rebuilds = {0};
-    admin_rebuilds_add(&rebuilds, reply);
-    json_object_update_new(json, json_pack("{s:I, s:I, s:b, s:I, s:I, s:I}", "disk_ms",
-                                           (json_int_t)reply->disk_ms, "link_ms",
-                                           (json_int_t)reply->link_ms, "slow", (int)reply->slow,
-                                           "clock_ahead_ms", (json_int_t)reply->clock_ahead_ms,
-                                           "rebuilds", (json_int_t)rebuilds.count,
-                                           "rebuilds_left_ms", (json_int_t)rebuilds.left_ms));
-    counters_add(json, reply);
+        (json_int_t)reply->map_version, "version", reply->version, "initialised",
+        (int)reply->initialised, "disk_full", (int)reply->disk_full, "trouble",
+        text_json(reply->trouble), "scrub_interval_ms", (json_int_t)reply->scrub_interval_ms,
+        "scrubbed_ms", (json_int_t)reply->scrubbed_ms, "slow", (int)reply->slow);
+    node_counters_add(json, reply);
     return json;
 }
 

@@ -1,5 +1,7 @@
 #include "admin/status/rebuilds.h"
 
+#include <inttypes.h>
+
 #include "admin/cli/report.h"
 
 enum { STALLED_MS_MIN = 3000 }; /* A shorter pause may be that of a slow disk, or of a low rate. */
@@ -40,12 +42,13 @@ const char *admin_rebuilds_text(const struct admin_rebuilds *rebuilds,
         text[0] = '\0';
     else if (rebuilds->stalled_ms != 0)
         snprintf(text, ADMIN_REBUILDS_TEXT_SIZE,
-                 "copying %u %s, but a snapshot has not advanced for %s", rebuilds->count, noun,
-                 admin_duration(rebuilds->stalled_ms, left));
+                 "copying %" PRIu64 " %s, but a snapshot has not advanced for %s", rebuilds->count,
+                 noun, admin_duration(rebuilds->stalled_ms, left));
     else if (rebuilds->left_ms == 0)
-        snprintf(text, ADMIN_REBUILDS_TEXT_SIZE, "about to copy %u %s", rebuilds->count, noun);
+        snprintf(text, ADMIN_REBUILDS_TEXT_SIZE, "about to copy %" PRIu64 " %s", rebuilds->count,
+                 noun);
     else
-        snprintf(text, ADMIN_REBUILDS_TEXT_SIZE, "copying %u %s at %s/s, about %s left",
+        snprintf(text, ADMIN_REBUILDS_TEXT_SIZE, "copying %" PRIu64 " %s at %s/s, about %s left",
                  rebuilds->count, noun, admin_bytes(rebuilds->bytes_per_second, rate),
                  admin_duration(rebuilds->left_ms, left));
     return text;

@@ -4,12 +4,18 @@
 #ifndef TORC_ADMIN_STATUS_REBUILDS_H
 #define TORC_ADMIN_STATUS_REBUILDS_H
 
+#include "base/counters.h"
 #include "wire/torc.pb-c.h"
 
+/* clang-format off */
+#define ADMIN_REBUILDS_COUNTERS(X)                                                                 \
+    X(count, "rebuilds", GAUGE, "replicas", "Replicas that receive a snapshot, or wait for one.")  \
+    X(left_ms, "rebuilds_left_ms", GAUGE, "ms", "An estimate of when they end. 0: not known.")
+/* clang-format on */
+
 struct admin_rebuilds {
-    uint32_t count; /* Replicas that receive a snapshot, or wait for one. */
+    ADMIN_REBUILDS_COUNTERS(BASE_COUNTER_FIELD)
     uint64_t bytes, bytes_per_second;
-    uint64_t left_ms;    /* 0: not known. */
     uint64_t stalled_ms; /* A snapshot has not advanced for so long. 0: all advance. */
 };
 

@@ -4,6 +4,12 @@
 
 #include "admin/cli/report.h"
 #include "admin/status/health.h"
+#include "admin/status/rebuilds.h"
+#include "wire/status_counters.h"
+
+#define COUNTER_HELP(field, name, kind, unit, help) "    " name ": " help "\n"
+#define NODE_COUNTERS_HELP                          WIRE_NODE_COUNTERS(COUNTER_HELP) ADMIN_REBUILDS_COUNTERS(COUNTER_HELP)
+#define REPLICA_COUNTERS_HELP                       WIRE_REPLICA_COUNTERS(COUNTER_HELP)
 
 enum { WATCH_MS = 1000 };
 
@@ -56,23 +62,19 @@ int admin_status_main(int argc, char **argv)
         "  warnings[]  what is dangerous, and leaves the health as it is: three-phase commit\n"
         "  commit      2pc or 3pc, or null\n"
         "  nodes[]     address, node (its id), answers; reason, when it does not. Else storage,\n"
-        "              incarnation, epoch and map_version (both: of its map), version, uptime_ms,\n"
+        "              incarnation, epoch and map_version (both: of its map), version,\n"
         "              initialised (it has a map), trouble (what keeps it from taking part),\n"
         "              scrub_interval_ms, scrubbed_ms (when it last had read all its files; 0:\n"
-        "              never), scrub_left_bytes (still to read in the present pass),\n"
-        "              log_bytes, log_batches, log_syncs, disk_free_bytes, disk_needed_bytes,\n"
-        "              disk_full, disk_ms, link_ms, slow, clock_ahead_ms, rebuilds (replicas that "
-        "it\n"
-        "              copies), rebuilds_left_ms (0: not known)\n"
+        "              never), disk_full, slow, and the counters of docs/run/counters.md, such "
+        "as\n" NODE_COUNTERS_HELP
         "  groups[]    group (0: the cluster map; others: shards), leader (a node, or null),\n"
         "              consensus (paxos, raft or null), missing[] (node, replica, reason) and "
         "replicas[]:\n"
         "    group, node, replica, role, serving, leader, ballot (round, node, incarnation)\n"
-        "    chosen, applied, durable, floor  entries of its log; floor: the oldest that it keeps\n"
         "    state_hash                       equal where the same entries are applied\n"
         "    clock                            the group's time of its newest entry\n"
-        "    trouble, trouble_since_ms        why it does not vote or serve; \"\": it does\n"
-        "    records_bytes, inflight          memory of answered requests; requests under way\n",
+        "    trouble, trouble_since_ms        why it does not vote or serve; \"\": it "
+        "does\n" REPLICA_COUNTERS_HELP,
         "  torc-admin status\n"
         "  torc-admin status --nodes tcp://10.0.0.1:7380 --json\n"
         "  torc-admin status --check > /dev/null || echo 'look at the cluster'\n"

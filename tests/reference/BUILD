@@ -8,6 +8,7 @@ cc_binary(
     srcs = ["reference.c"],
     deps = [
         "//admin/cli",
+        "//admin/status",
         "//base",
         "//base:events",
         "//move",
@@ -21,6 +22,7 @@ cc_binary(
         "//store/log",
         "//store/state:cache",
         "//txn",
+        "//wire:status_counters",
     ],
 )
 

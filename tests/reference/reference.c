@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "admin/cli/limit_options.h"
+#include "admin/status/rebuilds.h"
 #include "base/counters.h"
 #include "move/mover.h"
 #include "net/net.h"
@@ -15,6 +16,7 @@
 #include "store/log/log.h"
 #include "store/state/cache.h"
 #include "txn/voter.h"
+#include "wire/status_counters.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
@@ -103,16 +105,20 @@ static void print_router(bool named)
     }
 }
 
-#define PRINT_HIDDEN(heading, LIST)                                                                \
+#define PRINT_LIST(LIST, named)                                                                    \
     do {                                                                                           \
         static const struct base_counter rows[] = {LIST(BASE_COUNTER_ROW)};                        \
+        print_rows(rows, COUNT(rows), named);                                                      \
+    } while (0)
+
+#define PRINT_HIDDEN(heading, LIST)                                                                \
+    do {                                                                                           \
         print_head("###", heading);                                                                \
-        print_rows(rows, COUNT(rows), false);                                                      \
+        PRINT_LIST(LIST, false);                                                                   \
     } while (0)
 
 static void print_counters(void)
 {
-    static const struct base_counter node[] = {SHARD_NODE_COUNTERS(BASE_COUNTER_ROW)};
     print_title("Counters");
     puts("A *total* only rises, from 0 when its process starts. A *gauge* tells a present amount, "
          "or the largest one so far.\n\n"
@@ -120,15 +126,23 @@ static void print_counters(void)
          "CONFIG RESETSTAT sets the counters of connections, commands and transactions to 0.");
     print_router(true);
     print_head("##", "A node: torc-admin status --json");
-    print_rows(node, COUNT(node), true);
-    puts("\nThese are fields of each element of `nodes`. `torc-admin status --help` describes the "
-         "other fields.\n\n"
+    PRINT_LIST(WIRE_NODE_COUNTERS, true);
+    PRINT_LIST(ADMIN_REBUILDS_COUNTERS, true);
+    PRINT_LIST(SHARD_NODE_COUNTERS, true);
+    puts("\nThese are fields of each element of `nodes`.");
+    print_head("##", "A replica: torc-admin status --json");
+    PRINT_LIST(WIRE_REPLICA_COUNTERS, true);
+    puts("\nThese are fields of each element of `replicas`. `torc-admin status --help` describes "
+         "the "
+         "fields that are no counters.\n\n"
          "## Counters that no command lists\n\n"
-         "Tests, log lines and the reports of moves read these. They stand here under their names "
+         "Tests, log lines and the reports of `torc-admin` read these. They stand here under their "
+         "names "
          "in the code.");
     print_head("###", "A router");
     print_router(false);
     PRINT_HIDDEN("A node", SHARD_NODE_COUNTERS);
+    PRINT_LIST(WIRE_NODE_UNNAMED_COUNTERS, false);
     PRINT_HIDDEN("The connections of a process", NET_COUNTERS);
     PRINT_HIDDEN("The log of a node", STORE_LOG_STATS);
     PRINT_HIDDEN("The row cache of a node", STORE_CACHE_STATS);

@@ -7,10 +7,13 @@
 #include "router/command/local/local.h"
 #include "router/resp/reply.h"
 #include "router/resp/word.h"
+#include "router/script/script.h"
 
 /* Amounts that INFO measures when it writes their section. */
 /* clang-format off */
 #define INFO_GAUGES(X)                                                                             \
+    X(uptime_s, "uptime_in_seconds", TOTAL, "seconds", "Time since the router started.")           \
+    X(uptime_days, "uptime_in_days", TOTAL, "days", "The same in whole days.")                     \
     X(clients, "connected_clients", GAUGE, "connections", "Open connections of clients.")          \
     X(clients_max, "maxclients", GAUGE, "connections",                                             \
       "The setting clients_max, or less if the limit on open files is lower.")                     \
@@ -19,6 +22,8 @@
     X(clients_size_max, "clients_size_max", GAUGE, "bytes", "The setting of this name.")           \
     X(memory, "used_memory", GAUGE, "bytes",                                                       \
       "Memory of all connections, and of the operations that wait for an answer.")                 \
+    X(scripts_memory, "used_memory_lua", GAUGE, "bytes", "Memory of Lua.")                         \
+    X(scripts, "number_of_cached_scripts", GAUGE, "scripts", "Scripts in the router's cache.")     \
     X(channels, "pubsub_channels", GAUGE, "channels",                                              \
       "Channels to which clients of this router subscribe.")                                       \
     X(patterns, "pubsub_patterns", GAUGE, "patterns", "Patterns to which they subscribe.")         \
@@ -51,7 +56,8 @@ static const struct part {
     const struct base_counter *rows;
     size_t first, end;
 } parts[] = {
-    {"Clients", gauge_rows, 0, GAUGE_AT(memory)},
+    {"Server", gauge_rows, 0, GAUGE_AT(clients)},
+    {"Clients", gauge_rows, GAUGE_AT(clients), GAUGE_AT(memory)},
     {"Memory", gauge_rows, GAUGE_AT(memory), GAUGE_AT(channels)},
     {"Stats", stats_rows, 0, STAT_AT(errors)},
     {"Stats", gauge_rows, GAUGE_AT(channels), GAUGE_AT(call_us_average)},
@@ -88,20 +94,25 @@ static const void *values_of(const struct router *router, const struct gauges *g
     return gauges;
 }
 
+static void write_rows(const struct base_counter *rows, size_t first, size_t end,
+                       const void *values, struct base_builder *text)
+{
+    for (size_t i = first; i < end; i++) {
+        if (rows[i].name != NULL)
+            base_builder_format(text, "%s:%llu\r\n", rows[i].name,
+                                (unsigned long long)base_counter_value(values, i));
+    }
+}
+
 /* Writes the heading of a section, and its counters. */
 static void write_counters(const struct router *router, const char *section,
                            const struct gauges *gauges, struct base_builder *text)
 {
     base_builder_format(text, "# %s\r\n", section);
     for (const struct part *part = parts; part < parts + END_OF(parts); part++) {
-        if (strcmp(part->section, section) != 0)
-            continue;
-        const void *values = values_of(router, gauges, part->rows);
-        for (size_t i = part->first; i < part->end; i++) {
-            if (part->rows[i].name != NULL)
-                base_builder_format(text, "%s:%llu\r\n", part->rows[i].name,
-                                    (unsigned long long)base_counter_value(values, i));
-        }
+        if (strcmp(part->section, section) == 0)
+            write_rows(part->rows, part->first, part->end, values_of(router, gauges, part->rows),
+                       text);
     }
 }
 
@@ -118,6 +129,7 @@ static void info_server(const struct router *router, struct base_builder *text)
 {
     const struct router_config *config = &router->config;
     uint64_t uptime_s = (router->now_us - router->started_us) / 1000000;
+    struct gauges gauges = {.uptime_s = uptime_s, .uptime_days = uptime_s / 86400};
     base_builder_text(text, "# Server\r\nredis_version:" ROUTER_REDIS_VERSION "\r\n");
     base_builder_format(text, "torc_version:%s\r\nredis_mode:standalone\r\n", config->version);
     base_builder_format(text, "process_id:%u\r\nrun_id:%s\r\n", (unsigned)config->process_id,
@@ -125,8 +137,7 @@ static void info_server(const struct router *router, struct base_builder *text)
     base_builder_format(text, "resp_address:%s\r\ntcp_port:%s\r\nserver_time_usec:%llu\r\n",
                         config->resp_address, port_of(config->resp_address),
                         (unsigned long long)router->unix_us);
-    base_builder_format(text, "uptime_in_seconds:%llu\r\nuptime_in_days:%llu\r\n",
-                        (unsigned long long)uptime_s, (unsigned long long)(uptime_s / 86400));
+    write_rows(gauge_rows, 0, GAUGE_AT(clients), &gauges, text);
 }
 
 static void info_clients(const struct router *router, struct base_builder *text)
@@ -155,10 +166,13 @@ static void info_memory(const struct router *router, struct base_builder *text)
 {
     struct gauges gauges = {
         .memory = router_memory_clients(router) + router_courier_inflight_size(router->courier),
+        .scripts_memory = router_scripts_memory(router->command_state->scripts),
+        .scripts = router_scripts_count(router->command_state->scripts),
     };
-    write_counters(router, "Memory", &gauges, text);
+    base_builder_text(text, "# Memory\r\n");
+    write_rows(gauge_rows, GAUGE_AT(memory), GAUGE_AT(scripts_memory), &gauges, text);
     base_builder_text(text, "maxmemory:0\r\nmaxmemory_policy:noeviction\r\n");
-    router_scripts_info(router, text);
+    write_rows(gauge_rows, GAUGE_AT(scripts_memory), GAUGE_AT(channels), &gauges, text);
 }
 
 static void info_persistence(const struct router *router, struct base_builder *text)

@@ -65,7 +65,5 @@ uint32_t router_info_sections(const struct base_bytes *args, size_t arg_count);
 bool router_info_has_keyspace(uint32_t sections);
 void router_info_reply(struct router *router, uint32_t asked, unsigned protocol,
                        struct base_builder *out);
-/* Appends the lines on scripts. In script_cache.c. */
-void router_scripts_info(const struct router *router, struct base_builder *text);
 
 #endif /* TORC_ROUTER_COMMAND_LOCAL_LOCAL_H */

@@ -47,10 +47,3 @@ void router_local_script_flush(struct router_local *local)
     router_scripts_flush(scripts_of(local->router));
     router_local_ok(local);
 }
-
-void router_scripts_info(const struct router *router, struct base_builder *text)
-{
-    base_builder_format(text, "used_memory_lua:%zu\r\nnumber_of_cached_scripts:%zu\r\n",
-                        router_scripts_memory(scripts_of(router)),
-                        router_scripts_count(scripts_of(router)));
-}

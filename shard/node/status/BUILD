@@ -21,6 +21,7 @@ cc_library(
         "//shard/node/lifecycle",
         "//shard/node/repair",
         "//txn",
+        "//wire:status_counters",
     ],
 )
 

@@ -9,6 +9,7 @@
 #include "shard/leader/moves.h"
 #include "shard/machine/vnodes.h"
 #include "shard/node/status/status_int.h"
+#include "wire/status_counters.h"
 
 enum {
     STATUS_REPLICAS_MAX = 4096,
@@ -106,11 +107,9 @@ static void fill_counters(const struct node_core *node, const struct move_mover_
 {
     uint64_t ms, vnodes;
     size_t cursor = 0, i = 0;
-    status->uncompared = counters->uncompared;
-    status->moved_vnodes = counters->moved_vnodes;
-    status->moved_keys = counters->moved_keys;
-    status->moved_bytes = counters->moved_bytes;
-    status->writing_ms = counters->writing_ms;
+#define COPY(field, ...) status->field = counters->field;
+    MOVE_MOVER_REPORTED_COUNTERS(COPY)
+#undef COPY
     while (move_outages_next(&counters->outages, &cursor, &ms, &vnodes))
         moves->outage_count++;
     if (moves->outage_count == 0)
@@ -315,49 +314,45 @@ static struct status_rows *rows_new(const struct node_core *node,
 
 /* ---- Counters ---- */
 
-/* These have fields in StatusReply too. Only the copy in list_counters gets their values. */
-BASE_COUNTER(shard_node_counters, log_bytes, "log_bytes", GAUGE, "bytes", "Size of the log.");
-BASE_COUNTER(shard_node_counters, log_batches, "log_batches", TOTAL, "batches",
-             "Batches that were written to the log.");
-BASE_COUNTER(shard_node_counters, log_syncs, "log_syncs", TOTAL, "syncs", "Syncs of the log.");
-BASE_COUNTER(shard_node_counters, uptime_ms, "uptime_ms", TOTAL, "ms",
-             "Time since the node started.");
-BASE_COUNTER(shard_node_counters, disk_free_bytes, "disk_free_bytes", GAUGE, "bytes",
-             "Free on the disk with the data directory, less what is about to be written.");
-BASE_COUNTER(shard_node_counters, disk_needed_bytes, "disk_needed_bytes", GAUGE, "bytes",
-             "With less free space the disk counts as full. 0: this is not checked.");
-BASE_COUNTER(shard_node_counters, scrub_left_bytes, "scrub_left_bytes", GAUGE, "bytes",
-             "Bytes of the state's files that the present background pass has not read yet.");
-
 static const struct base_counter counter_rows[] = {SHARD_NODE_COUNTERS(BASE_COUNTER_ROW)};
-enum { COUNTER_COUNT = sizeof(counter_rows) / sizeof(counter_rows[0]) };
+static const struct base_counter field_rows[] = {WIRE_NODE_LISTED_COUNTERS(BASE_COUNTER_ROW)};
+enum {
+    COUNTER_COUNT = sizeof(counter_rows) / sizeof(counter_rows[0]),
+    FIELD_COUNT = sizeof(field_rows) / sizeof(field_rows[0]),
+};
 
 struct status_counters {
-    Torc__Wire__Counter *pointers[COUNTER_COUNT], list[COUNTER_COUNT];
+    Torc__Wire__Counter *pointers[COUNTER_COUNT + FIELD_COUNT], list[COUNTER_COUNT + FIELD_COUNT];
+    size_t count;
 };
+
+/* Adds the rows that have a name. `values` has a uint64_t for each row. */
+static void counters_add(struct status_counters *counters, const struct base_counter *rows,
+                         size_t row_count, const void *values)
+{
+    for (size_t i = 0; i < row_count; i++) {
+        if (rows[i].name == NULL)
+            continue;
+        Torc__Wire__Counter *counter = &counters->list[counters->count];
+        torc__wire__counter__init(counter);
+        counter->name = (char *)(uintptr_t)rows[i].name;
+        counter->value = base_counter_value(values, i);
+        counters->pointers[counters->count++] = counter;
+    }
+}
 
 /* Adds all counters that have a name to a reply whose fields are filled. */
 static void list_counters(const struct node_core *node, struct status_counters *memory,
                           Torc__Wire__StatusReply *reply)
 {
-    struct shard_node_counters counters = node->counters;
-    counters.log_bytes = reply->log_bytes;
-    counters.log_batches = reply->log_batches;
-    counters.log_syncs = reply->log_syncs;
-    counters.uptime_ms = reply->uptime_ms;
-    counters.disk_free_bytes = reply->disk_free_bytes;
-    counters.disk_needed_bytes = reply->disk_needed_bytes;
-    counters.scrub_left_bytes = reply->scrub_left_bytes;
+#define VALUE(field, ...) reply->field,
+    const uint64_t fields[] = {WIRE_NODE_LISTED_COUNTERS(VALUE)};
+#undef VALUE
+    memory->count = 0;
+    counters_add(memory, field_rows, FIELD_COUNT, fields);
+    counters_add(memory, counter_rows, COUNTER_COUNT, &node->counters);
     reply->counters = memory->pointers;
-    for (size_t i = 0; i < COUNTER_COUNT; i++) {
-        if (counter_rows[i].name == NULL)
-            continue;
-        Torc__Wire__Counter *counter = &memory->list[i];
-        torc__wire__counter__init(counter);
-        counter->name = (char *)(uintptr_t)counter_rows[i].name;
-        counter->value = base_counter_value(&counters, i);
-        reply->counters[reply->n_counters++] = counter;
-    }
+    reply->n_counters = memory->count;
 }
 
 /* ---- The reply ---- */

@@ -137,6 +137,50 @@ Test(show, the_cluster_is_named, .init = set_up)
     free(text);
 }
 
+static void expect_number(const json_t *object, const char *name, json_int_t value)
+{
+    cr_expect(json_is_integer(json_object_get(object, name)), "%s", name);
+    cr_expect_eq(json_integer_value(json_object_get(object, name)), value, "%s", name);
+}
+
+/* Scripts rely on these names, and earlier nodes send the values only in fields. */
+Test(show, json_has_the_released_counters, .init = set_up)
+{
+    char *text;
+    size_t size;
+    Torc__Wire__StatusReply *reply = &replies[0];
+    Torc__Wire__ReplicaStatus *replica = &replicas[0][0];
+    reply->log_bytes = 1, reply->log_batches = 2, reply->log_syncs = 3, reply->uptime_ms = 4;
+    reply->scrub_left_bytes = 5, reply->disk_ms = 6, reply->link_ms = 7, reply->clock_ahead_ms = -8;
+    replica->decided = 9, replica->applied = 10, replica->durable = 11, replica->floor = 12;
+    replica->records_bytes = 13, replica->inflight = 14;
+    FILE *out = open_memstream(&text, &size);
+    admin_status_print_json(&status, out);
+    cr_assert_eq(fclose(out), 0);
+    json_t *json = json_loads(text, 0, NULL);
+    const json_t *node = json_array_get(json_object_get(json, "nodes"), 0);
+    expect_number(node, "log_bytes", 1);
+    expect_number(node, "log_batches", 2);
+    expect_number(node, "log_syncs", 3);
+    expect_number(node, "uptime_ms", 4);
+    expect_number(node, "scrub_left_bytes", 5);
+    expect_number(node, "disk_ms", 6);
+    expect_number(node, "link_ms", 7);
+    expect_number(node, "clock_ahead_ms", -8);
+    expect_number(node, "rebuilds", 0);
+    expect_number(node, "rebuilds_left_ms", 0);
+    const json_t *group = json_array_get(json_object_get(json, "groups"), 0);
+    const json_t *first = json_array_get(json_object_get(group, "replicas"), 0);
+    expect_number(first, "chosen", 9);
+    expect_number(first, "applied", 10);
+    expect_number(first, "durable", 11);
+    expect_number(first, "floor", 12);
+    expect_number(first, "records_bytes", 13);
+    expect_number(first, "inflight", 14);
+    json_decref(json);
+    free(text);
+}
+
 /* A counter of a newer node appears. It replaces no field, and a bad name does not spoil the output. */
 Test(show, json_has_counters_that_the_program_does_not_know, .init = set_up)
 {

@@ -43,8 +43,7 @@ struct router_setting { /* For CONFIG GET. */
 
 struct router_config {
     struct router_courier_config courier;
-    /* For atomic_keys_max, databases, script_time_max_ms, script_memory_max and transaction_size_max,
-     * 0 stands for the default. A slowlog_slower_than_us of -1 switches SLOWLOG off. */
+    /* A slowlog_slower_than_us of -1 switches SLOWLOG off. */
     ROUTER_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_FIELD, BASE_SETTING_SKIP)
     const char *version;      /* The version of torc. The router borrows all texts for its life. */
     const char *run_id;       /* 40 hexadecimal digits. */
@@ -86,7 +85,7 @@ struct router_ready {
     size_t action_count;
     const uint32_t *slow_readers; /* Call router_connection_unread for each of these connections. */
     size_t slow_reader_count;
-    uint64_t wake_at_us; /* Call router_turn at this time or earlier. UINT64_MAX: no time is due. */
+    uint64_t wake_at_us; /* Call router_turn at this time or earlier. BASE_NEVER: no time is due. */
     /* For the log: a second cluster has the same id. NULL: nothing new. Valid until the next
      * call. */
     const char *warning;

@@ -11,25 +11,17 @@
 #include "router/dispatch/dispatch.h"
 #include "router/transaction/scheduler.h"
 
-static struct router_config with_presets(struct router_config config)
-{
-    config.atomic_keys_max = config.atomic_keys_max > 0 ? config.atomic_keys_max : WIRE_OPS_MAX - 1;
-    config.databases = config.databases > 0 ? config.databases : 16;
-    config.script_time_max_ms = config.script_time_max_ms > 0 ? config.script_time_max_ms : 5000;
-    config.script_memory_max = config.script_memory_max > 0 ? config.script_memory_max : 256 << 20;
-    config.transaction_size_max =
-        config.transaction_size_max > 0 ? config.transaction_size_max : 256 << 20;
-    return config;
-}
-
 struct router *router_new(const struct base_allocator *allocator,
                           const struct router_config *config, uint64_t now_us)
 {
     TORC_ASSERT(config->clients_max > 0 && config->client_inflight_max > 0);
     TORC_ASSERT(config->client_output_pause <= config->client_output_max);
+    TORC_ASSERT(config->atomic_keys_max > 0 && config->databases > 0);
+    TORC_ASSERT(config->transaction_size_max > 0);
+    TORC_ASSERT(config->script_time_max_ms > 0 && config->script_memory_max > 0);
     struct router *router = base_alloc_zero(allocator, sizeof(*router));
     router->allocator = allocator;
-    router->config = with_presets(*config);
+    router->config = *config;
     router->now_us = now_us;
     router->started_us = now_us;
     router->dispatcher = &router_command_dispatcher;

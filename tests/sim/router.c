@@ -58,6 +58,9 @@ static struct router *whole_new(struct sim *sim, const struct sim_router *router
         .client_output_max = 1 << 20,
         .client_input_max = 1 << 20, /* More than a client ever has under way. */
         .clients_size_max = 32 << 20,
+        .atomic_keys_max = WIRE_OPS_MAX - 1,
+        .transaction_size_max = 256 << 20,
+        .script_memory_max = 256 << 20,
         .databases = JOBS_DATABASES,
         /* Without a clock for scripts, the time that one waits for shards counts as its own. */
         .script_time_max_ms = UINT32_MAX,
@@ -101,7 +104,7 @@ void sim_router_start(struct sim *sim, uint32_t index)
     router->index = index;
     router->life++;
     router->message_number = 0;
-    router->wake_us = UINT64_MAX;
+    router->wake_us = BASE_NEVER;
     router->turn_wanted = false;
     router->request_count = 0;
     memset(router->windows, 0, sizeof(router->windows));
@@ -254,7 +257,7 @@ static void turn_at(struct sim *sim, struct sim_router *router, uint64_t at_us)
 /* The driver's timer counts whole milliseconds, rounded up. */
 static void wake_at(struct sim *sim, struct sim_router *router, uint64_t at_us)
 {
-    if (at_us == UINT64_MAX)
+    if (at_us == BASE_NEVER)
         return;
     at_us = at_us > sim->now_us ? sim->now_us + (at_us - sim->now_us + 999) / 1000 * 1000
                                 : sim->now_us + 1;

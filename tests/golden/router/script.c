@@ -624,12 +624,16 @@ static void play_router(struct player *player, const char *line)
         .client_output_pause = number_option(line, "output_pause", 1000),
         .client_output_max = number_option(line, "output_max", 4000),
         .clients_size_max = number_option(line, "clients_size_max", 1 << 20),
+        .transaction_size_max = 256 << 20,
+        .script_memory_max = 256 << 20,
+        .databases = 16,
+        .script_time_max_ms = 5000,
         .version = "1.2.3",
         .run_id = "0123456789012345678901234567890123456789",
         .resp_address = "127.0.0.1:7379",
         .process_id = 42,
         .slowlog_slower_than_us = (int64_t)number_option(line, "slowlog", 10000),
-        .atomic_keys_max = (uint32_t)number_option(line, "atomic_keys", 0),
+        .atomic_keys_max = (uint32_t)number_option(line, "atomic_keys", WIRE_OPS_MAX - 1),
         .slowlog_entries_max = (uint32_t)number_option(line, "slowlog_entries", 3),
     };
     router_free(player->router);

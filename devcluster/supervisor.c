@@ -17,6 +17,7 @@
 
 #include "admin/cli/report.h"
 #include "base/assert.h"
+#include "base/deadline.h"
 
 enum { RESPAWN_PAUSE_MS = 1000, TAIL_LINES = 8, REQUEST_MS_MAX = 1000 };
 
@@ -24,7 +25,7 @@ struct supervisor {
     const struct admin_supervisor_plan *plan;
     const struct admin_dev *dev;
     struct admin_run run;
-    /* Time of the next start. 0: none is planned. */
+    /* Time of the next start. BASE_NEVER: none is planned. */
     uint64_t respawn_at_ms[ADMIN_DEV_PROCESSES_MAX];
     int signal_fd, control_fd;
     int front_fd; /* Closes when the caller ends. -1 if detached. */
@@ -142,7 +143,7 @@ static bool process_start(struct supervisor *supervisor, size_t index, char *ret
         argv[argc++] = (char *)(uintptr_t)sets->items[i];
     }
     argv[argc] = NULL;
-    supervisor->respawn_at_ms[index] = 0;
+    supervisor->respawn_at_ms[index] = BASE_NEVER;
     supervisor->run.processes[index] = admin_process_start(argv, log, ret_error, error_size);
     admin_run_store(supervisor->dev, &supervisor->run);
     return supervisor->run.processes[index].pid != 0;
@@ -182,8 +183,7 @@ static void respawn_due(struct supervisor *supervisor)
 {
     char error[PATH_MAX + 128];
     for (size_t i = 0; i < admin_dev_process_count(supervisor->dev); i++) {
-        uint64_t at_ms = supervisor->respawn_at_ms[i];
-        if (at_ms != 0 && at_ms <= admin_now_ms() &&
+        if (supervisor->respawn_at_ms[i] <= admin_now_ms() &&
             !process_start(supervisor, i, error, sizeof(error)))
             say("%s", error);
     }
@@ -200,7 +200,7 @@ static size_t stop(struct supervisor *supervisor, const char *name, char *answer
         return index;
     }
     admin_supervisor_stop(supervisor->dev, &supervisor->run, index, stderr);
-    supervisor->respawn_at_ms[index] = 0;
+    supervisor->respawn_at_ms[index] = BASE_NEVER;
     snprintf(answer, answer_size, "ok");
     return index;
 }
@@ -307,6 +307,8 @@ static _Noreturn void supervisor_main(const struct admin_supervisor_plan *plan, 
     setsid(); /* Ctrl-C reaches only the caller, which then ends everything in order. */
     supervisor.plan = plan;
     supervisor.dev = plan->dev;
+    for (size_t i = 0; i < ADMIN_DEV_PROCESSES_MAX; i++)
+        supervisor.respawn_at_ms[i] = BASE_NEVER;
     supervisor.signal_fd = signalfd(-1, &signals, SFD_CLOEXEC);
     supervisor.control_fd = control_fd;
     supervisor.front_fd = plan->detached ? -1 : report_fd;

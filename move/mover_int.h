@@ -58,8 +58,9 @@ struct mover_copy {
     bool overflowed;    /* Too many keys were written, so `changes` lacks some. */
     uint32_t rounds;    /* How often the keys written meanwhile were sent. */
     size_t round_bytes; /* Size of the last of these rounds. */
-    /* Until then transactions take no locks in the vnode. 0: they may. */
-    uint64_t locks_off_until_ms;
+    /* When the attempt to seal gives up. During an attempt, transactions take no locks in the vnode.
+     * BASE_NEVER: there is no attempt. */
+    uint64_t seal_deadline_ms;
     uint64_t locks_on_until_ms; /* Until then transactions may take locks again. */
     bool is_locked;
 

@@ -134,6 +134,7 @@ static struct mover_copy *copy_add(struct move_mover *mover, uint32_t vnode, uin
     copy->to = to;
     copy->name = *name;
     copy->since_ms = now_ms;
+    copy->seal_deadline_ms = BASE_NEVER;
     struct mover_copy **at = mover_copies_at_work_link(mover);
     while (*at != NULL)
         at = &(*at)->next;
@@ -240,6 +241,7 @@ void mover_source_offer_again(struct move_mover *mover, struct mover_copy *copy)
                                 .name = copy->name,
                                 .stage = MOVER_OFFER,
                                 .since_ms = copy->since_ms,
+                                .seal_deadline_ms = BASE_NEVER,
                                 .repeats = copy->repeats};
     copy->name.number = ++mover->copy_number;
 }
@@ -511,11 +513,11 @@ static void try_to_seal(struct move_mover *mover, struct mover_copy *copy,
         mover_wake(mover, copy->locks_on_until_ms);
         return;
     }
-    if (copy->locks_off_until_ms == 0)
-        copy->locks_off_until_ms = turn->now_ms + mover->config.lock_wait_ms;
+    if (copy->seal_deadline_ms == BASE_NEVER)
+        copy->seal_deadline_ms = turn->now_ms + mover->config.lock_wait_ms;
     copy->is_locked = mover->group.is_locked(mover->group.context, copy->vnode);
     /* The mover has an earlier turn as soon as locks are released, or the log is quiet. */
-    mover_wake(mover, copy->locks_off_until_ms);
+    mover_wake(mover, copy->seal_deadline_ms);
     if (copy->is_locked)
         return;
     mover->wants_quiet = true;
@@ -579,9 +581,9 @@ static void copy_turn(struct move_mover *mover, struct mover_copy *copy,
     }
     if (!copy_rows(mover, copy, turn))
         return;
-    if (copy->locks_off_until_ms > 0 && turn->now_ms >= copy->locks_off_until_ms) {
+    if (turn->now_ms >= copy->seal_deadline_ms) {
         mover->history->counters.locked += copy->is_locked;
-        copy->locks_off_until_ms = 0;
+        copy->seal_deadline_ms = BASE_NEVER;
         copy->locks_on_until_ms = turn->now_ms + mover->config.lock_wait_ms;
     }
     if (copy->scan == NULL && copy->first == NULL && is_nearly_done(mover, copy))
@@ -890,5 +892,5 @@ void mover_source_turn(struct move_mover *mover, const struct move_turn *turn)
 bool move_mover_keeps_locks_off(const struct move_mover *mover, uint32_t vnode)
 {
     const struct mover_copy *copy = mover_copy_of(mover, vnode);
-    return copy != NULL && copy->stage == MOVER_COPY && copy->locks_off_until_ms > 0;
+    return copy != NULL && copy->stage == MOVER_COPY && copy->seal_deadline_ms != BASE_NEVER;
 }

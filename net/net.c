@@ -9,6 +9,7 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/deadline.h"
 #include "net/address.h"
 #include "net/dial.h"
 #include "net/probe.h"
@@ -401,7 +402,7 @@ static void report_trouble(struct net *net, struct net_peer *peer, bool connecte
 static void on_dial(uv_timer_t *timer)
 {
     struct net *net = timer->data;
-    uint64_t now_ms = uv_now(net->loop), next_ms = UINT64_MAX;
+    uint64_t now_ms = uv_now(net->loop), next_ms = BASE_NEVER;
     for (struct net_peer *peer = net->peers; peer != NULL; peer = peer->next) {
         if (peer->closing)
             continue;
@@ -412,7 +413,7 @@ static void on_dial(uv_timer_t *timer)
         next_ms = peer_next_ms < next_ms ? peer_next_ms : next_ms;
         peer->watch.may_have_messages = true; /* As in net_send. */
     }
-    if (next_ms != UINT64_MAX)
+    if (next_ms != BASE_NEVER)
         uv_timer_start(&net->dial, on_dial, next_ms - now_ms, 0);
 }
 

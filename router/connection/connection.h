@@ -144,7 +144,7 @@ struct router {
     uint64_t unix_us; /* The wall clock of this turn; 0 before the first. */
     bool draining;    /* No further command is run. */
     enum router_pause pause;
-    uint64_t pause_until_us; /* UINT64_MAX: until CLIENT UNPAUSE. */
+    uint64_t pause_until_us; /* BASE_NEVER: until CLIENT UNPAUSE. */
 
     struct router_connection **slots; /* By number; NULL: free. clients_max of them. */
     uint32_t *slots_free;             /* A stack. */

@@ -551,7 +551,7 @@ size_t router_courier_messages(struct router_courier *courier,
                                const struct router_message **ret_messages)
 {
     courier->wake_at_us =
-        courier->request_count == 0 ? UINT64_MAX : courier->deadlines[0]->deadline_us;
+        courier->request_count == 0 ? BASE_NEVER : courier->deadlines[0]->deadline_us;
     if (courier->choice.stopped) { /* It never starts again. The next turn refuses all requests. */
         if (courier->request_count > 0)
             courier->wake_at_us = courier->now_us;

@@ -31,6 +31,7 @@
 #include "base/bytes.h"
 #include "base/counters.h"
 #include "base/builder.h"
+#include "base/deadline.h"
 #include "router/courier/map.h"
 #include "router/courier/router_courier_counters.inc"
 #include "router/settings/list.h"
@@ -236,7 +237,7 @@ const char *router_courier_peer_address(const struct router_courier *courier, ui
 /* The messages to send now. Valid until the next call that changes the courier. */
 size_t router_courier_messages(struct router_courier *courier,
                                const struct router_message **ret_messages);
-/* When to call router_courier_turn at the latest; UINT64_MAX: no time is due. */
+/* When to call router_courier_turn at the latest; BASE_NEVER: no time is due. */
 uint64_t router_courier_wake_at_us(const struct router_courier *courier);
 
 /* ---- Looking ---- */

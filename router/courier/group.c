@@ -736,7 +736,7 @@ static uint32_t stale_copy(struct router_courier *courier, const struct router_g
 static uint64_t first_stale_copy_at_us(const struct router_courier *courier,
                                        const struct router_group *group)
 {
-    uint64_t at_us = UINT64_MAX;
+    uint64_t at_us = BASE_NEVER;
     if (courier->stale_count == 0)
         return at_us;
     if (group->waiting.first != NULL)

@@ -50,9 +50,9 @@ struct router_relay {
     size_t target;   /* Modulo link_count: the relay that gets batches. */
 
     /* Listening. */
-    uint64_t period;          /* How often the router has begun to listen. */
-    uint64_t listen_until_us; /* 0: it does not listen. */
-    uint64_t ready_at_us;     /* From then on subscriptions do not wait. */
+    uint64_t period;      /* How often the router has begun to listen. */
+    uint64_t leave_at_us; /* When it stops listening. BASE_NEVER: it does not listen. */
+    uint64_t ready_at_us; /* From then on subscriptions do not wait. */
     struct publisher *publishers;
     size_t publisher_count, publisher_capacity;
 };
@@ -61,6 +61,7 @@ struct router_relay *router_relay_new(struct router_courier *courier)
 {
     struct router_relay *relay = base_alloc_zero(courier->allocator, sizeof(*relay));
     relay->courier = courier;
+    relay->leave_at_us = BASE_NEVER;
     relay->batch = base_builder_empty(courier->allocator);
     relay->queue = base_builder_empty(courier->allocator);
     return relay;
@@ -79,11 +80,6 @@ void router_relay_free(struct router_relay *relay)
 const struct router_relay_counters *router_relay_counters(const struct router_relay *relay)
 {
     return &relay->counters;
-}
-
-static uint64_t earlier(uint64_t a_us, uint64_t b_us)
-{
-    return a_us < b_us ? a_us : b_us;
 }
 
 static uint64_t deadline_of(const struct router_courier *courier)
@@ -172,7 +168,7 @@ static uint64_t send_batch(struct router_relay *relay)
         messages_drop(relay, &relay->queue);
     }
     if (router_relay_is_drained(relay))
-        return UINT64_MAX;
+        return BASE_NEVER;
     if (relay->batch.size == 0)
         batch_begin(relay);
     if (relay->link_count == 0)
@@ -190,14 +186,14 @@ static uint64_t send_batch(struct router_relay *relay)
                   base_builder_bytes(&relay->batch));
         relay->resend_at_us = courier->now_us + ANSWER_US + relay->batch.size / BYTES_PER_US;
     }
-    return earlier(relay->resend_at_us, relay->deadline_us);
+    return base_earlier(relay->resend_at_us, relay->deadline_us);
 }
 
 /* ---- Listening ---- */
 
 static bool listens(const struct router_relay *relay)
 {
-    return relay->courier->now_us < relay->listen_until_us;
+    return relay->leave_at_us != BASE_NEVER && relay->courier->now_us < relay->leave_at_us;
 }
 
 void router_relay_listen(struct router_relay *relay)
@@ -210,7 +206,7 @@ void router_relay_listen(struct router_relay *relay)
             relay->links[i].listen_at_us = 0;
         }
     }
-    relay->listen_until_us = relay->courier->now_us + LINGER_US;
+    relay->leave_at_us = relay->courier->now_us + LINGER_US;
 }
 
 bool router_relay_is_listening(const struct router_relay *relay)
@@ -224,14 +220,14 @@ static void send_leaves(struct router_relay *relay)
     body.step = TORC__WIRE__RELAY__STEP__LEAVE;
     for (size_t i = 0; i < relay->link_count; i++)
         link_send(relay, i, &body, base_bytes_of(NULL, 0));
-    relay->listen_until_us = 0;
+    relay->leave_at_us = BASE_NEVER;
 }
 
 static uint64_t send_listens(struct router_relay *relay)
 {
     const uint64_t now_us = relay->courier->now_us, renew_us = WIRE_RELAY_RENEW_MS * UINT64_C(1000);
     bool ready = router_relay_is_listening(relay);
-    uint64_t at_us = earlier(now_us + renew_us, ready ? UINT64_MAX : relay->ready_at_us);
+    uint64_t at_us = base_earlier(now_us + renew_us, ready ? BASE_NEVER : relay->ready_at_us);
     for (size_t i = 0; i < relay->link_count; i++) {
         struct link *link = &relay->links[i];
         if (now_us >= link->listen_at_us || link->position - link->told_position >= CONFIRM_SIZE) {
@@ -242,22 +238,22 @@ static uint64_t send_listens(struct router_relay *relay)
             link_send(relay, i, &body, base_bytes_of(NULL, 0));
             link->listen_at_us = now_us + (ready || link->confirmed ? renew_us : LISTEN_RETRY_US);
         }
-        at_us = earlier(at_us, link->listen_at_us);
+        at_us = base_earlier(at_us, link->listen_at_us);
     }
     return at_us;
 }
 
 uint64_t router_relay_send(struct router_relay *relay)
 {
-    if (relay->listen_until_us == 0 && router_relay_is_drained(relay))
-        return UINT64_MAX;
+    if (relay->leave_at_us == BASE_NEVER && router_relay_is_drained(relay))
+        return BASE_NEVER;
     links_update(relay);
-    uint64_t at_us = UINT64_MAX;
+    uint64_t at_us = BASE_NEVER;
     if (listens(relay))
         at_us = send_listens(relay);
-    else if (relay->listen_until_us != 0)
+    else if (relay->leave_at_us != BASE_NEVER)
         send_leaves(relay);
-    return earlier(at_us, send_batch(relay));
+    return base_earlier(at_us, send_batch(relay));
 }
 
 /* ---- Receiving ---- */
@@ -283,7 +279,7 @@ static void link_confirm(struct router_relay *relay, struct link *link)
     for (size_t i = 0; i < relay->link_count; i++)
         all = all && relay->links[i].confirmed;
     relay->ready_at_us =
-        earlier(relay->ready_at_us, relay->courier->now_us + (all ? 0 : LISTEN_GRACE_US));
+        base_earlier(relay->ready_at_us, relay->courier->now_us + (all ? 0 : LISTEN_GRACE_US));
 }
 
 /* In a full table, a new publisher replaces the one that has been silent for longest. */

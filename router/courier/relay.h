@@ -51,7 +51,7 @@ bool router_relay_is_listening(const struct router_relay *relay);
 struct base_bytes router_relay_receive(struct router_relay *relay,
                                        const struct wire_envelope *envelope);
 /* Sends what is due. Call it before router_courier_messages. Returns when it is due again;
- * UINT64_MAX: never. */
+ * BASE_NEVER: no time is due. */
 uint64_t router_relay_send(struct router_relay *relay);
 
 const struct router_relay_counters *router_relay_counters(const struct router_relay *relay);

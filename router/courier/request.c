@@ -555,7 +555,7 @@ void router_request_route(struct router_courier *courier, struct router_request 
 
 void router_requests_reroute(struct router_courier *courier, bool all)
 {
-    courier->unrouted_at_us = UINT64_MAX;
+    courier->unrouted_at_us = BASE_NEVER;
     for (size_t left = courier->unrouted.count; left > 0; left--) {
         struct router_request *request = courier->unrouted.first;
         router_request_list_remove(&courier->unrouted, request);

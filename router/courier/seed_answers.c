@@ -6,7 +6,7 @@ void router_seed_answers_init(struct router_seed_answers *answers, size_t seed_c
 {
     *answers = (struct router_seed_answers){
         .seed_count = seed_count < ROUTER_SEED_ANSWERS_MAX ? seed_count : ROUTER_SEED_ANSWERS_MAX,
-        .end_us = UINT64_MAX,
+        .end_us = BASE_NEVER,
     };
 }
 
@@ -26,7 +26,7 @@ void router_seed_answers_add(struct router_seed_answers *answers, uint32_t node,
 
 void router_seed_answers_map_arrived(struct router_seed_answers *answers, uint64_t now_us)
 {
-    if (answers->end_us == UINT64_MAX)
+    if (answers->end_us == BASE_NEVER)
         answers->end_us = now_us + ROUTER_SEED_ANSWERS_WAIT_US;
 }
 

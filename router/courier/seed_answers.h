@@ -12,6 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/deadline.h"
 #include "wire/envelope.h"
 
 enum {
@@ -28,7 +29,7 @@ struct router_seed_answers {
         struct wire_id storage;
     } seen[ROUTER_SEED_ANSWERS_MAX];
     size_t seen_count;
-    uint64_t end_us; /* The courier waits for no seed after this; UINT64_MAX: no map has arrived. */
+    uint64_t end_us; /* The courier waits for no seed after this; BASE_NEVER: no map has arrived. */
 };
 
 void router_seed_answers_init(struct router_seed_answers *answers, size_t seed_count);

@@ -7,7 +7,7 @@ struct libtorc_client {
     const struct base_allocator *allocator;
     struct router_courier *courier;
     struct libtorc_list unbegun; /* Walks that wait for the map, which names the groups. */
-    uint64_t unbegun_at_us;      /* Their first deadline; UINT64_MAX: there are none. */
+    uint64_t unbegun_at_us;      /* Their first deadline; BASE_NEVER: there are none. */
     struct libtorc_list done;
     size_t count; /* Calls that libtorc_client_done has not returned yet. */
     bool closing;
@@ -139,7 +139,7 @@ static void unbegun_turn(struct libtorc_client *client)
     bool has_map = router_courier_map(client->courier) != NULL;
     uint64_t now_us = router_courier_now_us(client->courier);
     client->unbegun = (struct libtorc_list){NULL, NULL};
-    client->unbegun_at_us = UINT64_MAX;
+    client->unbegun_at_us = BASE_NEVER;
     for (struct libtorc_call *call; (call = libtorc_list_take(&waiting)) != NULL;) {
         if (client->closing || call->deadline_us <= now_us) {
             call->walk->status = client->closing ? TORC_CLOSED : TORC_TIMEOUT;
@@ -224,7 +224,7 @@ struct libtorc_client *libtorc_client_new(const struct base_allocator *allocator
 {
     struct libtorc_client *client = base_alloc_zero(allocator, sizeof(*client));
     client->allocator = allocator;
-    client->unbegun_at_us = UINT64_MAX;
+    client->unbegun_at_us = BASE_NEVER;
     client->courier =
         router_courier_new(allocator, config, (struct router_courier_sink){on_outcome, client});
     return client;

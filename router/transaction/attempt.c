@@ -159,7 +159,7 @@ static void begin(struct router_batch *batch)
 {
     batch->began_us = batch->router->now_us;
     batch->limits = *router_limits(batch->router);
-    batch->deadline_us = UINT64_MAX;
+    batch->deadline_us = BASE_NEVER;
     batch->router->stats.batches++;
     for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
         deadline_renew(batch->router, at);

@@ -27,7 +27,7 @@ struct places {
 struct router_transactions *router_transactions_new(const struct base_allocator *allocator)
 {
     struct router_transactions *all = base_alloc_zero(allocator, sizeof(*all));
-    all->lapse_at_us = UINT64_MAX;
+    all->lapse_at_us = BASE_NEVER;
     all->ops = base_builder_empty(allocator);
     all->claimed_by_hash = base_hash_table_empty(allocator);
     return all;
@@ -249,7 +249,7 @@ static void form_batches(struct router *router)
     uint64_t lapse_at_us = router->now_us + CLAIM_US;
     struct router_transaction *at;
     all->changed = false;
-    all->lapse_at_us = UINT64_MAX;
+    all->lapse_at_us = BASE_NEVER;
     for (at = all->first; at != NULL; at = at->next) {
         claims += at->claim_count + 2;
         waiting += at->batch == NULL;

@@ -38,9 +38,9 @@ struct shard_group {
     enum stage stage; /* STAGE_CONSENSUS between turns. */
     /* The caller has reads in the memory of consensus. A step would invalidate them. */
     bool reads_lent;
-    bool entry_lent;                     /* The caller is applying the first entry of the queue. */
-    uint64_t marked;                     /* Last decided mark that was given to the log. */
-    uint64_t pause_slot, pause_until_ms; /* See shard_group_pause_after. Time 0: no pause. */
+    bool entry_lent;                   /* The caller is applying the first entry of the queue. */
+    uint64_t marked;                   /* Last decided mark that was given to the log. */
+    uint64_t pause_slot, resume_at_ms; /* See shard_group_pause_after. BASE_NEVER: no pause. */
     uint64_t wake_at;
     enum torc_status trouble; /* Why the group has stopped. TORC_OK: it has not. */
 };
@@ -100,6 +100,7 @@ enum torc_status shard_group_new(const struct shard_group_config *config,
     if (has_lost_entries(boot))
         return TORC_DAMAGED;
     struct shard_group *group = base_alloc_zero(allocator, sizeof(*group));
+    group->resume_at_ms = BASE_NEVER;
     group->allocator = allocator;
     group->kv = kv;
     group->config = *config;
@@ -256,13 +257,13 @@ static void queue_applies(struct shard_group *group, const struct consensus_read
 void shard_group_pause_after(struct shard_group *group, uint64_t slot, uint64_t until_ms)
 {
     group->pause_slot = slot;
-    group->pause_until_ms = until_ms;
+    group->resume_at_ms = until_ms;
 }
 
 static bool has_entry_due(const struct shard_group *group)
 {
     return group->queue_count > 0 &&
-           (group->pause_until_ms == 0 ||
+           (group->resume_at_ms == BASE_NEVER ||
             group->queue[group->queue_first].entry.slot <= group->pause_slot);
 }
 
@@ -362,8 +363,8 @@ enum shard_group_event shard_group_turn(struct shard_group *group, struct shard_
 {
     TORC_ASSERT(!group->entry_lent);
     group->reads_lent = false;
-    if (group->pause_until_ms <= turn->now_ms)
-        group->pause_until_ms = 0;
+    if (group->resume_at_ms <= turn->now_ms)
+        group->resume_at_ms = BASE_NEVER;
     while (group->stage != STAGE_END && group->trouble == TORC_OK) {
         if (group->stage == STAGE_CONSENSUS) {
             struct consensus_ready ready;
@@ -396,8 +397,8 @@ enum shard_group_event shard_group_turn(struct shard_group *group, struct shard_
     uint64_t retry_at = turn->now_ms + GROUP_STALL_RETRY_MS;
     if (shard_group_is_stalled(group) && group->wake_at > retry_at)
         group->wake_at = retry_at;
-    if (group->pause_until_ms != 0 && group->wake_at > group->pause_until_ms)
-        group->wake_at = group->pause_until_ms;
+    if (group->wake_at > group->resume_at_ms)
+        group->wake_at = group->resume_at_ms;
     return SHARD_GROUP_IDLE;
 }
 

@@ -124,7 +124,8 @@ uint32_t shard_group_voters(const struct shard_group *group,
 /* Says why the group has stopped for good: its state or an entry did not decode, or shard_group_end
  * was called. TORC_OK: it has not stopped. */
 enum torc_status shard_group_trouble(const struct shard_group *group);
-/* Lets the group apply no entry after `slot` before the time `until_ms`. Consensus goes on. */
+/* Lets the group apply no entry after `slot` before the time `until_ms`, which is not BASE_NEVER.
+ * Consensus goes on. */
 void shard_group_pause_after(struct shard_group *group, uint64_t slot, uint64_t until_ms);
 /* Stops the group for good, because its replica is removed or damaged. */
 void shard_group_end(struct shard_group *group);

@@ -12,6 +12,7 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/deadline.h"
 
 enum {
     US_PER_MS = 1000,
@@ -209,10 +210,10 @@ static struct timespec timespec_of(uint64_t us)
                              .tv_nsec = (long)(us % 1000000) * 1000};
 }
 
-/* When the thread has work to do even without a request. UINT64_MAX: never. */
+/* When the thread has work to do even without a request. BASE_NEVER: it has none. */
 static uint64_t next_work_us(const struct store_thread *thread)
 {
-    uint64_t due = UINT64_MAX;
+    uint64_t due = BASE_NEVER;
     if (!store_log_position_is_saved(thread->log))
         due = thread->written_at_us + STORE_THREAD_IDLE_MS * US_PER_MS;
     if (!thread->prepared && thread->prepare_at_us < due)
@@ -228,7 +229,7 @@ static bool wait_for_work(struct store_thread *thread, uint64_t until_us, struct
     int waited = 0;
     pthread_mutex_lock(&thread->mutex);
     while (thread->submitted.head == NULL && !thread->stopping && waited != ETIMEDOUT) {
-        if (until_us == UINT64_MAX)
+        if (until_us == BASE_NEVER)
             pthread_cond_wait(&thread->wake, &thread->mutex);
         else
             waited = pthread_cond_timedwait(&thread->wake, &thread->mutex, &until);

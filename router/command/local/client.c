@@ -358,8 +358,8 @@ void router_local_client_pause(struct router_local *local)
     }
     if (!router_local_timeout(local, local->args[2], &timeout_ms))
         return;
-    bool for_ever = timeout_ms > (UINT64_MAX - router->now_us) / 1000;
-    router_pause(router, pause, for_ever ? UINT64_MAX : router->now_us + timeout_ms * 1000);
+    bool for_ever = timeout_ms > (BASE_NEVER - router->now_us) / 1000;
+    router_pause(router, pause, for_ever ? BASE_NEVER : router->now_us + timeout_ms * 1000);
     router_local_ok(local);
 }
 

@@ -49,6 +49,12 @@
       "Memory for the outcomes of requests that may be sent again.")                               \
     X(inflight, "inflight", GAUGE, "entries", "Entries that are proposed and not yet decided.")
 
+/* Fields of ReplicaStatus from which tools only draw conclusions. Only leaders set them. */
+#define WIRE_REPLICA_UNNAMED_COUNTERS(X)                                                           \
+    X(clock_ahead_ms, NULL, GAUGE, "ms",                                                           \
+      "How far the shard's clock is ahead of the nodes' common time. 0: at most 2 seconds.")       \
+    X(clock_behind_ms, NULL, GAUGE, "ms", "How far the leader's stamps are behind that time.")
+
 /* clang-format on */
 
 #endif /* TORC_WIRE_STATUS_COUNTERS_H */

@@ -146,6 +146,7 @@ static void print_counters(void)
     PRINT_HIDDEN("The connections of a process", NET_COUNTERS);
     PRINT_HIDDEN("The log of a node", STORE_LOG_STATS);
     PRINT_HIDDEN("The row cache of a node", STORE_CACHE_STATS);
+    PRINT_HIDDEN("The clock of a leader", WIRE_REPLICA_UNNAMED_COUNTERS);
     PRINT_HIDDEN("The consensus of a replica", CONSENSUS_COUNTERS);
     PRINT_HIDDEN("The state machine of a replica", SHARD_MACHINE_COUNTERS);
     PRINT_HIDDEN("The votes of a leader in transactions", TXN_VOTER_COUNTERS);

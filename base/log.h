@@ -2,7 +2,7 @@
  * base/log -- writes one logfmt line per event. For drivers and tools only: cores return actions
  * and never log.
  *
- *   ts=2026-01-02T03:04:05.678Z level=info event=leader node=1 group=2 ballot=7.1.3
+ *   ts=2026-01-02T03:04:05.678Z level=info event=leads node=1 group=2
  *
  * The format string has the fields ("node=%u group=%u"). Pass a value that may have spaces, quotes
  * or bytes from outside through base_log_quote first. Thread-safe: each line is one write(2).
@@ -26,8 +26,8 @@ void base_log_flush(void);
 /* The level with this name ("debug", "info", "warn" or "error"), or -1. */
 int base_log_level_of(const char *name);
 
-/* Logs a line. `event` is one word. `format` makes the other fields and may be "". Lines longer
- * than 4 KiB are cut. */
+/* Logs a line. `event` needs a row in base/events.def. `format` makes the other fields and may be
+ * "". Lines longer than 4 KiB are cut. */
 void base_log(enum base_log_level level, const char *event, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 

@@ -239,7 +239,7 @@ static void take_ready(struct harness *harness, struct harness_node *node)
                                                      .life = node->life,
                                                      .a = ready.load_first,
                                                      .b = ready.load_last});
-    if (ready.wake_at_ms != UINT64_MAX) {
+    if (ready.wake_at_ms != BASE_NEVER) {
         uint64_t at_us = node_true_us(node, ready.wake_at_ms);
         node->wake_us = at_us > harness->now_us ? at_us : harness->now_us;
         schedule(harness, node, node->wake_us, HARNESS_WAKE);

@@ -258,7 +258,7 @@ static bool run_all(const struct sim_arguments *arguments, struct sim_tally *ret
     struct shared *shared = share();
     uint64_t began_us = now_us(CLOCK_MONOTONIC);
     shared->deadline_us =
-        arguments->minutes == 0 ? UINT64_MAX : began_us + arguments->minutes * UINT64_C(60000000);
+        arguments->minutes == 0 ? BASE_NEVER : began_us + arguments->minutes * UINT64_C(60000000);
     atomic_store(&shared->next, arguments->first);
     atomic_store(&shared->end, arguments->last + 1);
     for (uint32_t i = 0; i < arguments->jobs; i++)

@@ -127,7 +127,7 @@ static void handle(struct sim *sim, const struct sim_event *event)
     case SIM_ROUTER: {
         struct sim_router *router = &sim->routers[event->place];
         if (event->life == router->life && event->at_us == router->wake_us) {
-            router->wake_us = UINT64_MAX;
+            router->wake_us = BASE_NEVER;
             sim_router_turn(sim, router);
         }
         return;

@@ -209,7 +209,7 @@ Test(coordinator, a_proposed_commit_has_no_deadline)
     cr_assert_eq(bench.ready.actions[0].attempt.counter, 1);
     cr_assert_eq(bench.ready.action_count, 3);
     cr_assert_eq(decision_of(&bench, second), TXN_DECISION_NONE);
-    cr_assert_eq(bench.ready.wake_at_ms, UINT64_MAX);
+    cr_assert_eq(bench.ready.wake_at_ms, BASE_NEVER);
     bench_end(&bench);
 }
 

@@ -154,7 +154,7 @@ Test(three_phase, the_coordinator_commits_when_all_have_precommitted)
     apply_end(TXN_COMMITTED);
     txn_three_phase_committed(phases, &attempt);
     EXPECT("");
-    cr_assert_eq(wake_at_ms, UINT64_MAX);
+    cr_assert_eq(wake_at_ms, BASE_NEVER);
 }
 
 Test(three_phase, the_coordinator_commits_without_a_silent_group)
@@ -293,7 +293,7 @@ Test(three_phase, it_tells_all_groups_of_its_commit)
     hear(TXN_SAYS_ACKNOWLEDGE, 1);
     EXPECT("[FORGET]");
     EXPECT("");
-    cr_assert_eq(wake_at_ms, UINT64_MAX);
+    cr_assert_eq(wake_at_ms, BASE_NEVER);
 }
 
 Test(three_phase, a_pause_of_the_process_is_no_timeout)

@@ -29,7 +29,7 @@ static void add_random_batch(struct world *world, struct batch *batch)
     if (router_courier_has_room(world->courier, 1, 0))
         world_add_batch(world, batch);
     else
-        batch->deadline_us = UINT64_MAX; /* The batch was not added. */
+        batch->deadline_us = BASE_NEVER; /* The batch was not added. */
 }
 
 static void move_random_vnode(struct world *world)

@@ -194,7 +194,7 @@ Test(group, an_entry_that_does_not_decode_stops_it)
     cr_assert_eq(shard_group_trouble(rig.group), TORC_MALFORMED);
     cr_assert_eq(propose(&rig, "more"), TORC_DAMAGED);
     cr_assert_eq(shard_group_read(rig.group, 1, CONSENSUS_READ_QUORUM, rig.now_ms), TORC_DAMAGED);
-    cr_assert_eq(shard_group_wake_at(rig.group), UINT64_MAX);
+    cr_assert_eq(shard_group_wake_at(rig.group), BASE_NEVER);
     struct consensus_info info;
     shard_group_info(rig.group, &info);
     cr_assert_neq(info.role, CONSENSUS_LEADER);

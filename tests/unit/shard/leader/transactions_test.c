@@ -301,7 +301,7 @@ Test(txns, a_request_of_two_groups)
     world_begin(&world);
     struct wire_op ops[] = {put(A, 1, "1"), put(B, 1, "2"), check_absent(B, 2), put(A, 2, "3")};
     run(&world, 1);
-    cr_assert_eq(shard_transactions_wake_at(group_of(&world, A)->txns), UINT64_MAX);
+    cr_assert_eq(shard_transactions_wake_at(group_of(&world, A)->txns), BASE_NEVER);
     ask(&world, ops, 4);
     cr_assert_eq(shard_transactions_wake_at(group_of(&world, A)->txns), 0);
     run(&world, 20);
@@ -320,7 +320,7 @@ Test(txns, a_request_of_two_groups)
     struct txn_attempt attempt;
     struct base_bytes groups;
     cr_assert_not(shard_machine_unfinished(home->fixture.machine, 0, &attempt, &groups));
-    cr_assert_eq(shard_transactions_wake_at(home->txns), UINT64_MAX);
+    cr_assert_eq(shard_transactions_wake_at(home->txns), BASE_NEVER);
     world_end(&world);
 }
 
@@ -375,7 +375,7 @@ Test(txns, room_in_the_log_wakes)
     cr_assert_eq(home->answered, 1);
     cr_assert_eq(home->status, WIRE_DONE);
     shard_transactions_room(home->txns); /* No request waits for it. */
-    cr_assert_eq(shard_transactions_wake_at(home->txns), UINT64_MAX);
+    cr_assert_eq(shard_transactions_wake_at(home->txns), BASE_NEVER);
     world_end(&world);
 }
 
@@ -618,6 +618,6 @@ Test(txns, malformed_messages_are_refused)
                                    .attempt = {A, {1, 1, 1}, 1},
                                    .mark = {A, {1, 1, 1}, 1}};
     cr_assert_eq(shard_transactions_receive(group->txns, &message), TORC_OK);
-    cr_assert_eq(shard_transactions_wake_at(group->txns), UINT64_MAX);
+    cr_assert_eq(shard_transactions_wake_at(group->txns), BASE_NEVER);
     world_end(&world);
 }

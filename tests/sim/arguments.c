@@ -45,7 +45,7 @@ static _Noreturn void usage(void)
 {
     fputs(help, stdout);
     sim_faults_print(SIM_FAULTS_ALL, stdout);
-    fputs("\n\ndocs/simulator.md explains how to find the cause of a failure.\n", stdout);
+    fputs("\n\ndocs/change/simulator.md explains how to find the cause of a failure.\n", stdout);
     exit(0);
 }
 

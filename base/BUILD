@@ -133,6 +133,15 @@ cc_library(
     deps = [":log"],
 )
 
+# The words that operators read.
+cc_library(
+    name = "wording",
+    srcs = ["wording.c"],
+    hdrs = ["wording.h"],
+    visibility = [":shells"],
+    deps = [":base"],
+)
+
 # The options that all programs have in common.
 cc_library(
     name = "program",

@@ -78,7 +78,7 @@ static void ps_print(const struct admin_dev *dev, const struct admin_run *run)
         snprintf(pid, sizeof(pid), alive ? "%d" : "-", (int)run->processes[i].pid);
         admin_dev_path(dev, i, ".log", log);
         printf("%-4s %-7s %-8s %8s  %-24s %s\n", admin_dev_name(dev, i, name),
-               router ? "router" : "shard", alive ? "running" : "down", pid, address, log);
+               router ? "router" : "node", alive ? "running" : "down", pid, address, log);
     }
     if (!admin_process_runs(run->supervisor, NULL))
         printf("no supervisor runs\n");
@@ -139,7 +139,7 @@ int admin_dev_restart_main(int argc, char **argv)
     char request[64], reason[ADMIN_CONTROL_TEXT_SIZE];
     size_t index = admin_dev_find(&dev, argv[1]);
     if (index == SIZE_MAX)
-        return admin_refuse("there is no process '%s' in %s; the shards are s1 to s%u, the router "
+        return admin_refuse("there is no process '%s' in %s; the nodes are s1 to s%u, the router "
                             "is r1",
                             argv[1], dev.dir, dev.node_count);
     snprintf(request, sizeof(request), "restart %s", argv[1]);

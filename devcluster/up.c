@@ -330,7 +330,7 @@ static void hints_print(const struct up *up)
         printf("reads are answered under leases of %u ms: they trust the clocks\n",
                up->dev.lease_ms);
     if (up->dev.protocols.consensus == CLUSTER_CONSENSUS_RAFT)
-        printf("its groups run Raft, unless they were added with --consensus paxos\n");
+        printf("its shards run Raft, unless they were added with --consensus paxos\n");
     if (up->dev.protocols.commit == CLUSTER_COMMIT_THREE_PHASE)
         printf("warning: " ADMIN_THREE_PHASE_WARNING "\n");
     printf("\nto try:\n");
@@ -445,7 +445,7 @@ int admin_dev_up_main(int argc, char **argv)
         {"--detach", ADMIN_OPTION_FLAG, NULL, "return when the cluster serves", &up.detach, 0, 0},
         {"--port", ADMIN_OPTION_NUMBER, "P", "RESP port (7379); node i has port P + i", &up.port,
          1024, 65535 - ADMIN_DEV_NODES_MAX},
-        {"--nodes", ADMIN_OPTION_NUMBER, "N", "torc-shard processes (3)", &up.nodes, 1,
+        {"--nodes", ADMIN_OPTION_NUMBER, "N", "nodes: torc-shard processes (3)", &up.nodes, 1,
          ADMIN_DEV_NODES_MAX},
         {"--shards", ADMIN_OPTION_NUMBER, "S", "shards, of 3 replicas each (3)", &up.shards, 1,
          ADMIN_DEV_SHARDS_MAX},

@@ -128,13 +128,13 @@ struct move_mover_config move_mover_preset(uint32_t group, uint32_t vnode_count,
 
 /* clang-format off */
 #define MOVE_MOVER_COUNTERS(X)                                                                     \
-    X(copies, NULL, TOTAL, "moves", "Moves away from this group whose copy began.")                \
-    X(sealed, NULL, TOTAL, "moves", "Moves away from this group that were sealed.")                \
+    X(copies, NULL, TOTAL, "moves", "Moves away from this shard whose copy began.")                \
+    X(sealed, NULL, TOTAL, "moves", "Moves away from this shard that were sealed.")                \
     X(activated, NULL, TOTAL, "moves", "Sealed moves that the destination took.")                  \
     X(refused, NULL, TOTAL, "moves", "Sealed moves that the destination refused.")                 \
     X(compared, NULL, TOTAL, "vnodes", "Moved vnodes whose old and new copies were equal.")        \
     X(differing, NULL, TOTAL, "vnodes", "Moved vnodes whose copies differed.")                     \
-    X(taken, NULL, TOTAL, "moves", "Moves to this group.")                                         \
+    X(taken, NULL, TOTAL, "moves", "Moves to this shard.")                                         \
     X(sent_again, NULL, TOTAL, "chunks", "Chunks that were sent again.")                           \
     X(overflows, NULL, TOTAL, "moves",                                                             \
       "Copies that began again because too many keys were written meanwhile.")                     \

@@ -26,6 +26,7 @@ cc_library(
         "//base:jansson",
         "//base:program",
         "//base:settings",
+        "//base:wording",
         "//cluster",
         "//cluster:map",
     ],

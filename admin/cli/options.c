@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "base/program.h"
 #include "base/settings.h"
+#include "base/wording.h"
 
 enum { HELP_INDENT = 23 }; /* Column where the help of an option begins. */
 
@@ -51,7 +52,10 @@ static bool ignores_yes(const struct admin_option *options, size_t option_count)
 static void help_print(const struct admin_usage *usage, const struct admin_option *options,
                        size_t option_count)
 {
-    printf("Usage: %s\n\n%s\nOptions:\n", as_typed(usage->synopsis), usage->description);
+    /* Errors quote the synopsis, and --json has those. So it is written in the programs' words. */
+    char *synopsis = base_wording_for_operators(as_typed(usage->synopsis));
+    printf("Usage: %s\n\n%s\nOptions:\n", synopsis, usage->description);
+    free(synopsis);
     for (size_t i = 0; i < option_count; i++) {
         char name[64];
         snprintf(name, sizeof(name), "%s %s", options[i].name,

@@ -24,7 +24,7 @@ struct admin_protocol_options {
 /* clang-format off */
 #define ADMIN_PROTOCOL_OPTIONS(given)                                                              \
     {"--consensus", ADMIN_OPTION_TEXT, "NAME",                                                     \
-     "paxos or raft: how the replicas of each group agree, for ever (paxos)",                      \
+     "paxos or raft: how the replicas of each shard agree, for ever (paxos)",                      \
      &(given).consensus, 0, 0},                                                                    \
     {"--commit", ADMIN_OPTION_TEXT, "NAME",                                                        \
      "2pc or 3pc: how transactions over several shards commit, for ever (2pc)",                    \

@@ -9,6 +9,7 @@
 #include <time.h>
 
 #include "base/assert.h"
+#include "base/wording.h"
 
 /* ---- Commands in texts ---- */
 
@@ -85,16 +86,21 @@ static void command_write(const char *command, size_t size, FILE *out)
     }
 }
 
-/* Returns the text with complete commands. The caller frees it. */
-static char *text_make(const char *format, va_list arguments)
+/* The caller frees the text. */
+static char *text_format(const char *format, va_list arguments)
 {
-    char *plain, *complete;
+    char *text;
+    int size = vasprintf(&text, format, arguments);
+    TORC_ASSERT(size >= 0);
+    return text;
+}
+
+/* Returns the text with complete commands. The caller frees it. */
+static char *text_complete(const char *plain)
+{
+    char *complete;
     size_t size;
-    FILE *out = open_memstream(&plain, &size);
-    TORC_ASSERT(out != NULL);
-    vfprintf(out, format, arguments);
-    fclose(out);
-    out = open_memstream(&complete, &size);
+    FILE *out = open_memstream(&complete, &size);
     TORC_ASSERT(out != NULL);
     const char *rest = plain, *begin, *end;
     while ((begin = strstr(rest, "`torc-admin ")) != NULL &&
@@ -106,17 +112,25 @@ static char *text_make(const char *format, va_list arguments)
     }
     fputs(rest, out);
     fclose(out);
-    free(plain);
     return complete;
+}
+
+/* Rewords the text before it completes the commands, so that the values of their options stay. */
+static void text_show(FILE *out, const char *before, const char *text, const char *after)
+{
+    char *worded = base_wording_for_operators(text), *complete = text_complete(worded);
+    fprintf(out, "%s%s%s", before, complete, after);
+    free(complete);
+    free(worded);
 }
 
 void admin_print(FILE *out, const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
-    char *text = text_make(format, arguments);
+    char *text = text_format(format, arguments);
     va_end(arguments);
-    fputs(text, out);
+    text_show(out, "", text, "");
     free(text);
 }
 
@@ -126,10 +140,11 @@ static char said[ADMIN_SAID_SIZE];
 
 static void say(const char *format, va_list arguments)
 {
-    char *text = text_make(format, arguments);
-    snprintf(said, sizeof(said), "%s", text);
+    char *text = text_format(format, arguments), *complete = text_complete(text);
+    snprintf(said, sizeof(said), "%s", complete);
     fflush(stdout);
-    fprintf(stderr, "torc-admin: %s\n", text);
+    text_show(stderr, "torc-admin: ", text, "\n");
+    free(complete);
     free(text);
 }
 

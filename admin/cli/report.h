@@ -14,6 +14,9 @@
  * such a command must reach the same cluster. So admin_print, admin_fail and admin_refuse add the
  * --nodes and --dir of this command line to each command that lacks them. They also begin it as the
  * user types it, see admin_command_begin.
+ *
+ * These three functions print in the operator's words (base/wording.h). So use them for each text
+ * that comes from a node, or that --json has too.
  */
 
 /* Stores one of these options. Borrows the texts. */
@@ -39,7 +42,7 @@ int admin_refuse(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 enum { ADMIN_SAID_SIZE = 4096 };
 /* Returns the TEXT of the last call of either function, cut if it was too long, or "" before the
- * first call. */
+ * first call. The text is for --json, so it is not reworded. */
 const char *admin_said(void);
 
 /* Appends to the string in a buffer of `text_size` bytes. What does not fit is cut off. */

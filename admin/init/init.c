@@ -299,8 +299,9 @@ static int init(struct admin_map_spec *spec, uint64_t timeout_ms, bool agreed)
             admin_init_send(spec, admin_now_ms() + timeout_ms, NULL, NULL, reason, sizeof(reason));
     if (code != 0)
         return admin_fail("init: %s", reason);
-    printf("%u nodes have the first map: %u shards of %u replicas, %u vnodes\n", spec->node_count,
-           spec->shard_count, spec->replica_count, spec->vnode_count);
+    printf("%u nodes have the first map: %u shards of %u replicas, %u vnodes\n"
+           "The first map is version 1 of the cluster map, which lists the nodes and shards.\n",
+           spec->node_count, spec->shard_count, spec->replica_count, spec->vnode_count);
     admin_init_warnings(spec, reason, sizeof(reason));
     fflush(stdout); /* Print the warnings after the line that they are about. */
     fputs(reason, stderr);

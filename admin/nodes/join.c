@@ -201,7 +201,7 @@ static void describe_replacement(const struct admin_order *order, uint32_t old,
     if (leaderless > 0)
         fprintf(
             admin_order_out(order),
-            "WARNING: %u of these groups have no majority, and nothing is rebuilt without one\n",
+            "WARNING: %u of these shards have no majority, and nothing is rebuilt without one\n",
             leaderless);
 }
 
@@ -273,7 +273,7 @@ int admin_node_replace_main(int argc, char **argv)
         "Puts a new node in the place of node ID, which is dead or has lost its data. The new "
         "node\n"
         "must run, newly formatted with the cluster's id and an unused number. It gets a copy of\n"
-        "each of the old node's replicas from their groups, which go on "
+        "each of the old node's replicas from their shards, which go on "
         "serving.\n" ADMIN_ORDER_HELP,
         "  torc-admin node replace 2 --with tcp://10.0.0.4:7380 --nodes tcp://10.0.0.1:7380\n", 1,
         1};

@@ -10,10 +10,10 @@
 enum { TRANSFER_MS_MAX = 15000, LOOK_INTERVAL_MS = 200 };
 
 #define LEADER_HELP                                                                                \
-    "Requests of a group wait for a moment while its leader changes, and none fails.\n"            \
+    "Requests of a shard wait for a moment while its leader changes, and none fails.\n"            \
     "\n"                                                                                           \
     "Exit status: 0, the wanted nodes lead; 1, some do not; 2, the command line is wrong.\n"       \
-    "Field of --json: moved, the number of groups that got another leader.\n"
+    "Field of --json: moved, the number of shards that got another leader.\n"
 
 struct transfers {
     uint32_t groups[CLUSTER_GROUPS_MAX], nodes[CLUSTER_GROUPS_MAX];
@@ -198,18 +198,17 @@ static int run(const struct admin_usage *usage, int argc, char **argv)
         admin_json_print(json_pack("{s:I}", "moved", (json_int_t)plan.count));
     else if (code == 0)
         printf("Done: %zu %s another leader.\n", plan.count,
-               plan.count == 1 ? "group has" : "groups have");
+               plan.count == 1 ? "shard has" : "shards have");
     admin_view_close(&view);
     return code;
 }
 
 int admin_leader_transfer_main(int argc, char **argv)
 {
-    static const struct admin_usage usage = {
-        "torc-admin leader transfer GROUP NODE [OPTIONS]",
-        "Lets NODE lead GROUP, until the next election. GROUP is the number of a shard, or 0 for\n"
-        "the group that keeps the cluster map.\n" LEADER_HELP,
-        "  torc-admin leader transfer 3 2\n", 2, 2};
+    static const struct admin_usage usage = {"torc-admin leader transfer GROUP NODE [OPTIONS]",
+                                             "Lets NODE lead SHARD, until the next election. Shard "
+                                             "0 keeps the cluster map.\n" LEADER_HELP,
+                                             "  torc-admin leader transfer 3 2\n", 2, 2};
     return run(&usage, argc, argv);
 }
 

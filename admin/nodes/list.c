@@ -112,7 +112,7 @@ static void replica_row(const struct admin_view *view, const struct cluster_map_
 static void list_replicas(const struct admin_view *view, json_t *rows)
 {
     if (rows == NULL)
-        printf("group  node  replica  role     state\n");
+        printf("shard  node  replica  role     state\n");
     for (uint32_t g = 0; g < view->map.group_count; g++) {
         for (uint32_t i = 0; i < view->map.groups[g].replica_count; i++)
             replica_row(view, &view->map.groups[g], &view->map.groups[g].replicas[i], rows);
@@ -158,9 +158,9 @@ int admin_replica_list_main(int argc, char **argv)
 {
     static const struct admin_usage usage = {
         "torc-admin replica list [OPTIONS]",
-        "Lists the replicas of all groups. Group 0 keeps the cluster map; the others are "
-        "shards.\n" LIST_EXIT_HELP "\n"
-        "Fields of --json, in replicas[]: group, node, replica (its id), and\n"
+        "Lists the replicas of all shards. Shard 0 has no keys: it keeps the cluster "
+        "map.\n" LIST_EXIT_HELP "\n"
+        "Fields of --json, in replicas[]: group (the shard), node, replica (its id), and\n"
         "  role    leader, voter or learner\n"
         "  state   up, starting, queued (for a copy), copying (with copied_percent), lost or "
         "silent\n"

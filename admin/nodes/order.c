@@ -130,7 +130,7 @@ static void show(struct watch *watch, const struct admin_view *view,
     if (!isatty(STDERR_FILENO) && now_ms - watch->line_ms < LINE_INTERVAL_MS)
         return;
     watch->line_ms = now_ms;
-    fprintf(stderr, "groups left: %u%s%s%s", rest->groups, rebuilds.count == 0 ? "" : "; ",
+    fprintf(stderr, "shards left: %u%s%s%s", rest->groups, rebuilds.count == 0 ? "" : "; ",
             admin_rebuilds_text(&rebuilds, text), isatty(STDERR_FILENO) ? "" : "\n");
 }
 

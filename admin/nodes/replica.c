@@ -42,11 +42,11 @@ static int replace(struct admin_order *order)
             "node %u does not answer, or its disk is full; choose another one with --to", to->id);
     if (to == from)
         fprintf(admin_order_out(order),
-                "Node %u deletes its replica of group %u, and copies it again. The group has one "
+                "Node %u deletes its replica of shard %u, and copies it again. The shard has one "
                 "voter less until then.\n",
                 from->id, group->id);
     else
-        fprintf(admin_order_out(order), "The replica of group %u moves from node %u to node %u.\n",
+        fprintf(admin_order_out(order), "The replica of shard %u moves from node %u to node %u.\n",
                 group->id, from->id, to->id);
     const struct cluster_replacement step = {old->id, to->id};
     goal.steps = &step;
@@ -69,10 +69,9 @@ int admin_replica_replace_main(int argc, char **argv)
         0};
     static const struct admin_usage usage = {
         "torc-admin replica replace GROUP NODE [--to NODE] [OPTIONS]",
-        "Gives the replica of GROUP on NODE a successor, which gets a copy from the group's "
+        "Gives the replica of SHARD on NODE a successor, which gets a copy from the shard's "
         "leader.\n"
-        "That repairs a damaged replica, or moves one. A shard's group has the shard's "
-        "number.\n"
+        "That repairs a damaged replica, or moves one. Shard 0 keeps the cluster map.\n"
         "Before an intact replica is replaced on its own node, the others read all their rows.\n"
         "If they find damage and too few are intact, nothing is changed. If too few of them "
         "answer,\n"

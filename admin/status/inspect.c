@@ -80,7 +80,7 @@ static void facts_print(const struct key_facts *facts)
 {
     char key[512], size[ADMIN_NUMBER_SIZE], left[ADMIN_NUMBER_SIZE];
     base_log_quote(key, sizeof(key), (const char *)facts->key.data, facts->key.size);
-    printf("key      %s\ntoken    %016" PRIx64 "\nvnode    %u (epoch %" PRIu64 ")\ngroup    %u\n",
+    printf("key      %s\ntoken    %016" PRIx64 "\nvnode    %u (epoch %" PRIu64 ")\nshard    %u\n",
            key, facts->token, facts->vnode, facts->epoch, facts->group);
     if (facts->leader == 0)
         printf("leader   none\n");
@@ -91,7 +91,7 @@ static void facts_print(const struct key_facts *facts)
         printf("%s node %u", i == 0 ? "" : ",", facts->replicas->replicas[i]->node);
     printf("\n");
     if (facts->problem != NULL) {
-        printf("value    not known: %s\n", facts->problem);
+        admin_print(stdout, "value    not known: %s\n", facts->problem);
     } else if (!facts->exists) {
         printf("value    absent (version %" PRIu64 ")\n", facts->version);
     } else {
@@ -186,7 +186,7 @@ int admin_key_main(int argc, char **argv)
 
 static void ring_print(const Torc__Wire__Map *map, const uint32_t *counts, FILE *out)
 {
-    fprintf(out, "map version %" PRIu64 ", %zu vnodes\n\ngroup  vnodes   share  nodes\n",
+    fprintf(out, "map version %" PRIu64 ", %zu vnodes\n\nshard  vnodes   share  nodes\n",
             map->version, map->ring->n_owners);
     for (size_t i = 0; i < map->n_groups; i++) {
         const Torc__Wire__Group *group = map->groups[i];

@@ -97,12 +97,12 @@ static void replica_print(const Torc__Wire__StatusReply *reply,
                  replica->generation->node, replica->generation->incarnation);
     uint64_t top = leader == NULL ? replica->decided : leader->decided;
     uint64_t lag = top > replica->applied ? top - replica->applied : 0;
-    fprintf(out, "%5u  %4u  %-9s  %-10s  %10" PRIu64 "  %10" PRIu64 "  %8" PRIu64 "%s%s%s\n",
-            replica->group, reply->node, role_name(replica->role), generation, replica->decided,
-            replica->applied, lag, replica->trouble[0] == '\0' ? "" : "  ", replica->trouble,
-            replica->trouble[0] == '\0'
-                ? ""
-                : since_text(replica->trouble_since_ms, since, sizeof(since)));
+    admin_print(out, "%5u  %4u  %-9s  %-10s  %10" PRIu64 "  %10" PRIu64 "  %8" PRIu64 "%s%s%s\n",
+                replica->group, reply->node, role_name(replica->role), generation, replica->decided,
+                replica->applied, lag, replica->trouble[0] == '\0' ? "" : "  ", replica->trouble,
+                replica->trouble[0] == '\0'
+                    ? ""
+                    : since_text(replica->trouble_since_ms, since, sizeof(since)));
 }
 
 /* Prints the replicas that are in the map but that no node reports. */
@@ -128,7 +128,7 @@ static void protocols_print(const Torc__Wire__Map *map, FILE *out)
         if (group->consensus == usual)
             continue;
         if (group->consensus != last)
-            fprintf(out, ", but %s in group", admin_consensus_name(group->consensus));
+            fprintf(out, ", but %s in shard", admin_consensus_name(group->consensus));
         fprintf(out, "%s %u", group->consensus == last ? "," : "", group->id);
         last = group->consensus;
     }
@@ -173,7 +173,7 @@ void admin_status_print(const struct admin_status *status, FILE *out)
         node_print(&status->nodes[i], out);
     for (size_t i = 0; i < status->count; i++)
         scrub_print(status->nodes[i].reply, out);
-    fprintf(out, "\ngroup  node  %-9s  %-10s  %10s  %10s  %8s\n", "role", "ballot", "chosen",
+    fprintf(out, "\nshard  node  %-9s  %-10s  %10s  %10s  %8s\n", "role", "ballot", "chosen",
             "applied", "lag");
     uint32_t group_max = admin_status_group_max(status);
     for (uint32_t group = 0; group <= group_max; group++) {

@@ -40,18 +40,18 @@ int admin_status_main(int argc, char **argv)
     };
     static const struct admin_usage usage = {
         "torc-admin status [--nodes ADDRESSES | --dir DIR] [--json] [--check] [--watch]",
-        "Shows the cluster's id, which clients of libtorc need, its nodes and its groups: "
+        "Shows the cluster's id, which clients of libtorc need, its nodes and its shards: "
         "leaders,\n"
         "what is chosen and applied, how far a replica is behind the leader, and what keeps one\n"
         "from voting or serving. The epoch is the version of the map, with the ring, that a node\n"
         "has. The last lines say whether the cluster is healthy, what is wrong and what to do.\n"
-        "Group N is the replicas of shard N. Group 0 has no keys: it keeps the cluster map.\n"
+        "Shard 0 has no keys: it keeps the cluster map.\n"
         "\n"
         "Exit status:\n"
-        "  0  every group has a leader that serves; with --check: and nothing is wrong\n"
-        "  1  some group has none; with --check: or refuses writes (unavailable)\n"
+        "  0  every shard has a leader that serves; with --check: and nothing is wrong\n"
+        "  1  some shard has none; with --check: or refuses writes (unavailable)\n"
         "  2  the command line or a file is wrong, and nothing was asked\n"
-        "  3  only with --check: all groups are served, but something is wrong (degraded)\n"
+        "  3  only with --check: all shards are served, but something is wrong (degraded)\n"
         "\n"
         "Fields of --json:\n"
         "  cluster     its id, or null\n"
@@ -67,12 +67,12 @@ int admin_status_main(int argc, char **argv)
         "              scrub_interval_ms, scrubbed_ms (when it last had read all its files; 0:\n"
         "              never), disk_full, slow, and the counters of docs/run/counters.md, such "
         "as\n" NODE_COUNTERS_HELP
-        "  groups[]    group (0: the cluster map; others: shards), leader (a node, or null),\n"
+        "  groups[]    the shards: group (its number), leader (a node, or null),\n"
         "              consensus (paxos, raft or null), missing[] (node, replica, reason) and "
         "replicas[]:\n"
         "    group, node, replica, role, serving, leader, ballot (round, node, incarnation)\n"
         "    state_hash                       equal where the same entries are applied\n"
-        "    clock                            the group's time of its newest entry\n"
+        "    clock                            the shard's time of its newest entry\n"
         "    trouble, trouble_since_ms        why it does not vote or serve; \"\": it "
         "does\n" REPLICA_COUNTERS_HELP,
         "  torc-admin status\n"

@@ -102,9 +102,9 @@ static int conclude(const struct findings *findings)
     fflush(stdout);
     for (size_t i = 0; i < count && i < MISSING_SHOWN_MAX; i++) {
         const json_t *shard = json_array_get(findings->missing, i);
-        fprintf(stderr, "transactions of shard %lld may be missing: %s\n",
-                json_integer_value(json_object_get(shard, "shard")),
-                json_string_value(json_object_get(shard, "why")));
+        admin_print(stderr, "transactions of shard %lld may be missing: %s\n",
+                    json_integer_value(json_object_get(shard, "shard")),
+                    json_string_value(json_object_get(shard, "why")));
     }
     if (count > MISSING_SHOWN_MAX)
         fprintf(stderr, "and those of %zu more shards\n", count - MISSING_SHOWN_MAX);

@@ -85,6 +85,7 @@ cc_library(
         "//base",
         "//base:log",
         "//base:uv",
+        "//base:wording",
         "//net",
         ":rebuild",
         "//store/driver:damage",

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
@@ -14,6 +15,7 @@
 #include "base/alloc.h"
 #include "base/log.h"
 #include "base/version.h"
+#include "base/wording.h"
 #include "net/net.h"
 #include "shard/driver/rebuild.h"
 #include "store/driver/damage.h"
@@ -309,7 +311,9 @@ static void serve(struct refusal *refusal)
         uv_timer_start(&refusal->look, on_look, REFUSAL_LOOK_MS, REFUSAL_LOOK_MS);
     signal_open(refusal, &refusal->terminate, SIGTERM);
     signal_open(refusal, &refusal->interrupt, SIGINT);
-    refuse(refusal->config, refusal->trouble);
+    char *why = base_wording_for_operators(refusal->trouble);
+    refuse(refusal->config, why);
+    free(why);
     base_log(BASE_LOG_INFO, "started", "node=%u incarnation=%u listen=%s state=refused",
              refusal->superblock->node, refusal->superblock->incarnation,
              net_address(refusal->net));

@@ -81,8 +81,9 @@ bool shard_renewal_finish(const struct shard_driver_config *config)
     struct store_renewal note;
     enum torc_status status = store_renewal_read(config->dir, &note);
     if (status == TORC_DAMAGED || status == TORC_IO) {
-        refuse(config, "the file " STORE_RENEWAL_FILE " does not read back, so it is not known "
-                       "whether the cluster was given another first map: format a new directory");
+        refuse(config,
+               "the file " STORE_RENEWAL_FILE " does not read back, so it is not known "
+               "whether `torc-admin init` has made the cluster anew: format a new directory");
         return false;
     }
     if (status != TORC_OK)

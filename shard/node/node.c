@@ -64,8 +64,8 @@ enum torc_status shard_node_new(const struct shard_node_config *config,
     node->entries = base_alloc(allocator, SHARD_CODEC_ENTRIES_MAX * sizeof(struct consensus_entry));
     node_hand_on_map(node);
     if (node_lifecycle_recover(node->lifecycle, recovery) != TORC_OK) {
-        *ret_text =
-            "a replica's birth record or state does not decode, or the state is older than the log";
+        *ret_text = "the first record in a replica's log, or its state, does not decode, or the "
+                    "state is older than the log";
         shard_node_free(node);
         return TORC_DAMAGED;
     }

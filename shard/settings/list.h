@@ -39,7 +39,7 @@
         "then gets a snapshot. At least 8 log segments and 4 times flush_bytes: 1GiB, unless "     \
         "these are changed.")                                                                      \
     NODE(uint64_t, replace_after_ms, "replace_after", DURATION, 0, UINT32_MAX, "600s",             \
-        "When a node has been silent for so long, its groups get new replicas on the nodes that "  \
+        "When a node has been silent for so long, its shards get new replicas on the nodes that "  \
         "are left. Lost and damaged replicas are rebuilt after this time too, but after 15s at "   \
         "most. 0: only when an operator says so. Give all nodes the same value.")                  \
     DRIVER(uint64_t, scrub_interval_ms, "scrub_interval",                                          \
@@ -71,7 +71,7 @@
         "is not done twice.")                                                                      \
     SHARD(uint64_t, records_bytes_max, "records_bytes_max",                                        \
         SIZE, 1 << 20, UINT64_C(1) << 40, "256MiB",                                                \
-        "Memory for what is remembered of the requests of one group; past it, the node refuses "   \
+        "Memory for what is remembered of the requests of one shard; past it, the node refuses "   \
         "requests as busy.")                                                                       \
     DRIVER(uint64_t, state_cache_bytes, "state.cache_size",                                        \
         SIZE, 1 << 20, UINT64_C(1) << 40, "128MiB",                                                \

@@ -32,7 +32,7 @@
     X(map_version, "map_version", GAUGE, "version",                                                \
       "The version of the router's copy of the cluster map. 0: it has none yet.")                  \
     X(nodes, "nodes", GAUGE, "nodes", "Nodes in that map.")                                        \
-    X(groups, "groups", GAUGE, "groups", "Groups in that map.")                                    \
+    X(groups, "groups", GAUGE, "shards", "Shards in that map, with shard 0.")                      \
     X(vnodes, "vnodes", GAUGE, "vnodes", "Vnodes in that map.")                                    \
     X(inflight, "inflight", GAUGE, "operations", "Operations that wait for an answer.")
 /* clang-format on */

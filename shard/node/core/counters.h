@@ -20,7 +20,7 @@
     X(refused_replica, NULL, TOTAL, "messages", "For a replica that is not here.")                 \
     X(dropped_full, NULL, TOTAL, "messages", "Dropped because the pool had no room.")              \
     X(splits, NULL, TOTAL, "transactions",                                                         \
-      "Transactions that a group here has aborted and another one has committed, which only "      \
+      "Transactions that a shard here has aborted and another one has committed, which only "      \
       "three-phase commit lets happen.")                                                           \
     X(damaged, NULL, TOTAL, "replicas", "Replicas whose rows were found not to match their sums.") \
     SHARD_NODE_COUNTERS_FROM_FILES(X)

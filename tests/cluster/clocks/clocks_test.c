@@ -180,7 +180,7 @@ static void no_vnode_leaves_a_shard_that_is_ahead(void)
     char output[OUTPUT_SIZE];
     CLUSTER_CHECK(ADMIN(output, "shard", "add", "--yes") == 0);
     CLUSTER_CHECK(ADMIN(output, "rebalance", "--yes", "--detach") == 0);
-    cluster_wait(moves_say, "the clock of its group is ahead", WAIT_MS, "the moves wait");
+    cluster_wait(moves_say, "the clock of its shard is ahead", WAIT_MS, "the moves wait");
     CLUSTER_CHECK(!status_says("the clock of shard 3"));
 }
 

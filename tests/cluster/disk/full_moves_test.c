@@ -23,7 +23,7 @@ int main(int argc, char **argv)
     SHELL_SAYS(shell_admin(0, "rebalance --weight 1=0 --throttle off --yes --detach"),
                "shard 2 gets nothing until node 2 has room");
     uint64_t ordered_ms = cluster_now_ms();
-    shell_await("move list", "a disk of the group that is to get it is nearly full");
+    shell_await("move list", "a disk of the shard that is to get it is nearly full");
     SHELL_SAYS(shell_admin(0, "move list"), disk);
     /* The source has not offered this vnode yet. It waits behind those that were offered. */
     const char *explained = shell_admin(0, "explain vim");

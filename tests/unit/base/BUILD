@@ -65,6 +65,11 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "wording_test",
+    deps = ["//base:wording"],
+)
+
+torc_unit_test(
     name = "scheduling_test",
     deps = ["//base:scheduling"],
 )

@@ -239,10 +239,10 @@ Test(rebalance, a_map_without_a_leader_proves_nothing, .timeout = 60)
     mock_start(&mock, &options);
     for (size_t i = 0; i < 2; i++) {
         cr_assert_eq(mock_run(&mock, admin_rebalance_main, text, sizeof(text), words[i], NULL), 1);
-        cr_assert_not_null(strstr(text, "(group 0) has no leader"), "%s", text);
+        cr_assert_not_null(strstr(text, "cluster map) has no leader"), "%s", text);
     }
     cr_assert_eq(mock_run(&mock, admin_move_list_main, text, sizeof(text), NULL), 0);
-    cr_assert_not_null(strstr(text, "(group 0) has no leader"), "%s", text);
+    cr_assert_not_null(strstr(text, "cluster map) has no leader"), "%s", text);
     cr_assert_null(strstr(text, "where it should be"), "%s", text);
     mock_stop(&mock);
 }

@@ -23,6 +23,7 @@ static const struct phrase {
     {"# groups", "# shards"},
     {"a group", "a shard"},
     {"the group", "the shard"},
+    {"The group", "The shard"},
     {"the groups", "the shards"},
     {"its group", "its shard"},
     {"its groups", "its shards"},

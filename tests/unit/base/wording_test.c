@@ -16,6 +16,7 @@ Test(wording, groups_become_shards)
     expect("group 12 has no leader that serves; node 3, group 1: the group's id was given out",
            "shard 12 has no leader that serves; node 3, shard 1: the shard's id was given out");
     expect("more than 4096 groups were removed", "more than 4096 shards were removed");
+    expect("group 3 has not confirmed it. The group", "shard 3 has not confirmed it. The shard");
     expect("the clock of its group is ahead, and would end keys of the other group.",
            "the clock of its shard is ahead, and would end keys of the other shard.");
     expect("`torc-admin replica replace GROUP NODE` gives",

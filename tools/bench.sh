@@ -33,4 +33,4 @@ redis) install_packages redis-server ;;
         go build -o "$dir/etcd-load" benchmarks/etcd_load/main.go || fail "etcd-load was not built; the errors of the Go compiler are above"
     ;;
 esac
-bazel_build "//benchmarks/load:all //admin:all //shard/driver:all //router/driver:all"
+bazel_build "//benchmarks/load:all //admin:all //shard/driver:all //router/driver:all //tests/cluster/slow_reads:libslow_reads.so"

@@ -109,7 +109,7 @@ def make_parser() -> Parser:
     parser.add_argument("--rounds", type=positive, help="number of rounds (3)")
     parser.add_argument("--seconds", type=positive, help="duration of a measurement (5)")
     parser.add_argument("--keys", type=positive, help="number of keys (1000000)")
-    parser.add_argument("--value", type=positive, help="size of a value in bytes (256; --move, --repair: 1000)")
+    parser.add_argument("--value", type=positive, help="size of a value in bytes (256; some modes: 1000)")
     parser.add_argument("--cpu", type=int, default=0, metavar="N", help="shared CPU in pinned cases (0)")
     parser.add_argument("--micro", action="store_true", help="only measure the parts of torc, without servers")
     soak = "only run torc under load, to find resources that grow"
@@ -122,6 +122,8 @@ def make_parser() -> Parser:
     parser.add_argument("--transactions", action="store_true", help="only measure writes over two shards, and scripts")
     protocols = "only compare Multi-Paxos with Raft, and two-phase with three-phase commit"
     parser.add_argument("--protocols", action="store_true", help=protocols)
+    cold = "only measure keys that are in no cache, on a slow disk, with Kvrocks as a peer"
+    parser.add_argument("--cold", action="store_true", help=cold)
     parser.add_argument("--size", type=positive, metavar="MIB", help="--move, --repair: size of the data (2048)")
     return parser
 
@@ -144,7 +146,7 @@ def read_options(arguments: list[str]) -> argparse.Namespace:
     options.change = "move" if options.move else "repair" if options.repair else None
     if options.size and not options.change:
         parser.error("--size goes with --move or --repair; the others take --keys")
-    options.value = options.value or (1000 if options.change else 256)
+    options.value = options.value or (1000 if options.change or options.cold else 256)
     options.size = options.size or 2048
     if options.transactions and (options.change or any(others)):
         parser.error("--transactions runs alone: beside it there are --value, --json, --keep, --dir and --port")
@@ -152,6 +154,10 @@ def read_options(arguments: list[str]) -> argparse.Namespace:
     if options.protocols and (options.change or options.seconds or any(others)):
         parser.error("--protocols runs alone: beside it there are --value, --json, --keep, --dir and --port")
     options.change = "protocols" if options.protocols else options.change
+    if options.cold and any((options.change, options.soak, options.micro, options.only, options.rounds)):
+        parser.error("--cold runs alone: beside it there are --quick, --keys, --seconds, --value, --json, --keep,"
+                     " --dir and --port")
+    options.change = "cold" if options.cold else options.change
     if not 24 <= options.value <= 8192:
         parser.error(f"--value is {options.value}; it must be a number of bytes from 24 to 8192")
     if options.cpu not in os.sched_getaffinity(0):
@@ -481,6 +487,10 @@ def work(options: argparse.Namespace) -> bool:
             from protocols import run_protocols
 
             return run_protocols(options, folder, machine(options))
+        if options.cold:
+            from cold import run_cold
+
+            return run_cold(options, folder, machine(options))
         return compare(options, folder)
     finally:
         if options.keep:

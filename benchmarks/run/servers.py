@@ -1,12 +1,13 @@
-"""Runs the measured servers on loopback: torc, etcd and Redis Cluster. Each has its own folder.
+"""Runs the measured servers on loopback: torc, etcd, Redis Cluster and Kvrocks. Each has its own folder.
 
-All classes have the same methods. start() and stop() run and end the servers. fill() writes the keys, and
+The first three have the same methods. start() and stop() run and end the servers. fill() writes the keys, and
 settle() waits until work in the background has ended. pids(), syncs() (by node) and clients() serve to measure.
 """
 
 import functools
 import json
 import os
+import socket
 import struct
 import time
 import urllib.request
@@ -73,13 +74,16 @@ class Torc:
         self.folder, self.port, self.lease_ms = folder, port, lease_ms
         self.name = "torc-lease" if lease_ms else "torc"
         self.started = False
+        self.settings: list[str] = []  # NAME=VALUE, for the next start.
+        self.env: dict[str, str] = {}  # If set, the nodes run with it, and do not count their syncs.
 
     def start(self) -> None:
         command = [ADMIN, "dev", "up", "--detach", "--no-load", "--dir", self.folder, "--port", str(self.port)]
         self.started = True
         lease = ["--lease", str(self.lease_ms)] if self.lease_ms else []
         protocols = ["--consensus", self.consensus, "--commit", self.commit, "--experimental"]
-        run(command + lease + protocols, 120, counting(f"{self.folder}-syncs"))
+        settings = [word for setting in self.settings for word in ("--set", setting)]
+        run(command + lease + protocols + settings, 120, self.env or counting(f"{self.folder}-syncs"))
         with open(os.path.join(self.folder, "cluster.json"), encoding="utf-8") as stream:
             self.cluster = json.load(stream)["cluster"]
 
@@ -284,6 +288,36 @@ class Redis:
         for node in self.nodes:
             node.end()
         self.nodes = []
+
+
+class Kvrocks:
+    """One server that keeps its keys in RocksDB, and reads them in its worker threads."""
+
+    WORKERS, PORT_OFFSET = 8, 38
+
+    def __init__(self, program: str, folder: str, port: int) -> None:
+        self.program, self.folder, self.port = program, folder, port
+        self.server: Optional[Process] = None
+
+    def start(self, env: dict[str, str], cache_mib: int, write_buffer_mib: int) -> None:
+        os.makedirs(self.folder)
+        command = [self.program, "--bind", "127.0.0.1", "--port", str(self.port), "--dir", self.folder]
+        command += ["--workers", str(self.WORKERS), "--rocksdb.block_cache_size", str(cache_mib)]
+        command += ["--rocksdb.write_buffer_size", str(write_buffer_mib)]
+        self.server = Process(command, f"{self.folder}/log", env)
+        wait_until(self.listens, "Kvrocks answers")
+
+    def listens(self) -> bool:
+        with socket.socket() as probe:
+            return probe.connect_ex(("127.0.0.1", self.port)) == 0
+
+    def settle(self) -> None:
+        assert self.server is not None
+        wait_until_quiet([self.server.pid])
+
+    def stop(self) -> None:
+        if self.server is not None:
+            self.server.end()
 
 
 Server = Union[Torc, Etcd, Redis]

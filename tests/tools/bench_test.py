@@ -60,6 +60,7 @@ class BenchTest(unittest.TestCase):
             (["--move", "--soak", "1"], "--move runs alone"),
             (["--protocols", "--transactions"], "--protocols runs alone"),
             (["--size", "100"], "--size goes with --move"),
+            (["--cold", "--move"], "--cold runs alone"),
         ):
             done = self.bench("--dir", self.folder, *options)
             self.assertEqual((done.returncode, done.stdout), (2, ""), done.stderr)

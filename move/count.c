@@ -12,6 +12,7 @@ enum {
     COUNTS_KEPT_MAX = 256,
     /* Finding a vnode's first row takes time too, so one turn counts no more vnodes than this. */
     COUNTS_IN_TURN_MAX = 64,
+    COUNTS_READING_MAX = 8, /* Counts that wait for the disk at once. Each has rows in memory. */
 };
 
 struct mover_count *mover_count_of(const struct move_mover *mover, uint32_t vnode,
@@ -89,8 +90,9 @@ void mover_count_begin(struct move_mover *mover, uint32_t vnode, const struct mo
 }
 
 /* Counts further rows, up to the end of the vnode or about `bytes_max` bytes. Returns the bytes
- * that were read. */
-static size_t count_rows(struct move_mover *mover, struct mover_count *count, size_t bytes_max)
+ * that were read. Sets *ret_waits if the next row is on its way from the disk. */
+static size_t count_rows(struct move_mover *mover, struct mover_count *count, size_t bytes_max,
+                         bool *ret_waits)
 {
     size_t bytes = 0;
     if (count->scan == NULL)
@@ -103,6 +105,9 @@ static size_t count_rows(struct move_mover *mover, struct mover_count *count, si
             bytes += move_row_size(&row);
             continue;
         }
+        *ret_waits = status == TORC_IO;
+        if (*ret_waits)
+            break;
         if (status != TORC_NOT_FOUND)
             move_tally_spoil(&count->tally);
         count->done = true;
@@ -116,7 +121,7 @@ static size_t count_rows(struct move_mover *mover, struct mover_count *count, si
 
 void mover_counts_turn(struct move_mover *mover, const struct move_turn *turn)
 {
-    size_t left = mover->config.chunk_bytes;
+    size_t left = mover->config.chunk_bytes, waiting = 0;
     if (mover->postpones)
         return;
     for (struct mover_count *count = mover->counts; count != NULL; count = count->next) {
@@ -126,15 +131,18 @@ void mover_counts_turn(struct move_mover *mover, const struct move_turn *turn)
             mover_wake(mover, left == 0 ? turn->now_ms : move_pace_wake_at(&mover->pace));
             return;
         }
-        size_t bytes = count_rows(mover, count, left);
+        bool waits = false;
+        size_t bytes = count_rows(mover, count, left, &waits);
         move_pace_spend(&mover->pace, bytes / MOVE_PACE_COUNT_SHARE);
         bytes += mover->config.chunk_bytes / COUNTS_IN_TURN_MAX;
         left -= bytes < left ? bytes : left;
         if (count->done && count->source != 0)
             mover_sink_answer(mover, count->vnode, count->source, &count->name, MOVE_OBSTACLE_NONE,
                               turn);
-        else if (!count->done)
+        else if (!count->done && !waits)
             mover_wake(mover, turn->now_ms);
+        if (waits && ++waiting == COUNTS_READING_MAX)
+            return;
     }
 }
 

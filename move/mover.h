@@ -53,7 +53,8 @@ struct move_group {
     const struct move_vnode *(*vnode)(void *context, uint32_t vnode);
     struct move_wish (*wish)(void *context, uint32_t vnode);
     /* Iterates over a vnode's rows as they are now, even if entries are applied meanwhile.
-     * scan_next returns TORC_NOT_FOUND after the last row, or TORC_DAMAGED. */
+     * scan_next returns TORC_NOT_FOUND after the last row, or TORC_DAMAGED. TORC_IO: the row is on
+     * its way from the disk, and the mover gets a turn when it has come. */
     void *(*scan)(void *context, uint32_t vnode);
     enum torc_status (*scan_next)(void *scan, struct move_row *ret_row);
     void (*scan_end)(void *scan);

@@ -559,7 +559,7 @@ static bool copy_rows(struct move_mover *mover, struct mover_copy *copy,
                move_changes_next(copy->changes, &key))
             status = follow_chunk(mover, copy);
     }
-    if (status != TORC_OK) {
+    if (status != TORC_OK && status != TORC_IO) {
         copy_fail(mover, copy, turn->now_ms,
                   status == TORC_TOO_LARGE ? "a value is larger than an entry of the log"
                                            : "its rows are damaged");

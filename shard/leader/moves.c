@@ -7,6 +7,13 @@
 #include "shard/machine/first_count.h"
 #include "shard/machine/vnodes.h"
 
+struct moves_scan {
+    struct shard_moves *moves;
+    struct shard_vnode_scan *rows;
+    bool waits; /* It is in the list `waiting`. */
+    struct moves_scan *next;
+};
+
 struct shard_moves {
     const struct base_allocator *allocator;
     struct shard_machine *machine;
@@ -17,6 +24,7 @@ struct shard_moves {
     struct move_mover_history history;
     struct move_mover *mover;     /* Exists from shard_moves_lead to shard_moves_retire. */
     struct store_value row, open; /* Values that the mover borrows until its next call. */
+    struct moves_scan *waiting;   /* The scans that lacked a row in the mover's last turn. */
     uint8_t *request;
     size_t request_capacity;
 };
@@ -54,18 +62,43 @@ static struct move_wish group_wish(void *context, uint32_t vnode)
 
 static void *group_scan(void *context, uint32_t vnode)
 {
-    const struct shard_moves *moves = context;
-    return shard_vnode_scan_new(moves->machine, vnode);
+    struct shard_moves *moves = context;
+    struct moves_scan *scan = base_alloc(moves->allocator, sizeof(*scan));
+    *scan =
+        (struct moves_scan){.moves = moves, .rows = shard_vnode_scan_new(moves->machine, vnode)};
+    return scan;
 }
 
-static enum torc_status group_scan_next(void *scan, struct move_row *ret_row)
+static void end_waiting(struct moves_scan *scan)
 {
-    return shard_vnode_scan_next(scan, ret_row);
+    if (!scan->waits)
+        return;
+    struct moves_scan **at = &scan->moves->waiting;
+    while (*at != scan)
+        at = &(*at)->next;
+    *at = scan->next;
+    scan->waits = false;
 }
 
-static void group_scan_end(void *scan)
+static enum torc_status group_scan_next(void *context, struct move_row *ret_row)
 {
-    shard_vnode_scan_free(scan);
+    struct moves_scan *scan = context;
+    end_waiting(scan);
+    enum torc_status status = shard_vnode_scan_try(scan->rows, ret_row);
+    if (status == TORC_IO) {
+        scan->waits = true;
+        scan->next = scan->moves->waiting;
+        scan->moves->waiting = scan;
+    }
+    return status;
+}
+
+static void group_scan_end(void *context)
+{
+    struct moves_scan *scan = context;
+    end_waiting(scan);
+    shard_vnode_scan_free(scan->rows);
+    base_free(scan->moves->allocator, scan, sizeof(*scan));
 }
 
 /* The mover borrows a value only until it asks for the next one. */
@@ -291,6 +324,8 @@ void shard_moves_turn(struct shard_moves *moves, const struct shard_moves_turn *
         move_mover_mapped(moves->mover);
     moves->map_version = moves->map->version;
     moves->awaited_sums = awaits_sums(moves);
+    while (moves->waiting != NULL)
+        end_waiting(moves->waiting);
     move_mover_turn(moves->mover, &calls);
 }
 
@@ -298,6 +333,10 @@ uint64_t shard_moves_wake_at(const struct shard_moves *moves)
 {
     if (moves->mover == NULL)
         return BASE_NEVER;
+    for (const struct moves_scan *scan = moves->waiting; scan != NULL; scan = scan->next) {
+        if (shard_vnode_scan_is_ready(scan->rows))
+            return 0;
+    }
     return wishes_have_changed(moves) ? 0 : move_mover_wake_at(moves->mover);
 }
 

@@ -100,31 +100,49 @@ uint8_t *shard_pieces_room(const struct base_allocator *allocator, size_t size,
     return room->bytes;
 }
 
+struct shard_join shard_join_begin(const struct base_allocator *allocator,
+                                   const struct shard_data *head)
+{
+    struct shard_join join = {.head = *head};
+    join.at = shard_pieces_room(allocator, head->value.size, &join.whole);
+    return join;
+}
+
+bool shard_join_add(struct shard_join *join, struct base_bytes key, struct base_bytes piece)
+{
+    if (join->count == shard_piece_count(&join->head) ||
+        piece.size != shard_piece_size(&join->head, join->count))
+        return false;
+    memcpy(join->at + (size_t)join->count++ * join->head.piece_size, piece.data, piece.size);
+    join->hash += shard_sum_of_row(key, piece).hash;
+    return true;
+}
+
+bool shard_join_is_whole(const struct shard_join *join)
+{
+    return join->count == shard_piece_count(&join->head) && join->hash == join->head.pieces_hash;
+}
+
 enum torc_status shard_pieces_join(const struct base_allocator *allocator, struct store_kv *kv,
                                    const struct store_snapshot *view, struct base_bytes head_key,
                                    const struct shard_data *head, struct store_value *ret_value)
 {
     struct shard_piece_keys keys = shard_piece_keys_new(allocator, head_key);
-    struct store_value whole, piece;
-    struct shard_sum found = {0};
-    uint8_t *at = shard_pieces_room(allocator, head->value.size, &whole);
-    uint32_t count = shard_piece_count(head);
-    for (uint32_t i = 0; i < count; i++) {
-        struct base_bytes key = shard_piece_key(&keys, i);
+    struct shard_join join = shard_join_begin(allocator, head);
+    for (bool fits = true; fits && join.count < shard_piece_count(head);) {
+        struct base_bytes key = shard_piece_key(&keys, join.count);
+        struct store_value piece;
         if (store_kv_get(kv, view, key, &piece) != TORC_OK)
             break;
-        if (piece.bytes.size == shard_piece_size(head, i)) {
-            memcpy(at + (size_t)i * head->piece_size, piece.bytes.data, piece.bytes.size);
-            shard_sum_add(&found, shard_sum_of_row(key, piece.bytes));
-        }
+        fits = shard_join_add(&join, key, piece.bytes);
         store_value_release(&piece);
     }
     shard_piece_keys_free(&keys);
-    if (!shard_sum_equal(found, (struct shard_sum){count, head->pieces_hash})) {
-        store_value_release(&whole);
+    if (!shard_join_is_whole(&join)) {
+        store_value_release(&join.whole);
         return TORC_DAMAGED;
     }
-    *ret_value = whole;
+    *ret_value = join.whole;
     return TORC_OK;
 }
 

@@ -56,6 +56,22 @@ enum torc_status shard_piece_key_read(struct base_bytes state_key,
 /* Returns memory for `size` bytes of a value, which *ret_value holds until it is released. */
 uint8_t *shard_pieces_room(const struct base_allocator *allocator, size_t size,
                            struct store_value *ret_value);
+
+/* A split value that is being put together from its pieces, in their order. */
+struct shard_join {
+    struct shard_data head;
+    struct store_value whole; /* The caller releases it, or takes it after shard_join_is_whole. */
+    uint8_t *at;
+    uint32_t count; /* Pieces that were added. */
+    uint64_t hash;
+};
+struct shard_join shard_join_begin(const struct base_allocator *allocator,
+                                   const struct shard_data *head);
+/* Adds the next piece. False: there is no further piece of that size. */
+bool shard_join_add(struct shard_join *join, struct base_bytes key, struct base_bytes piece);
+/* Whether all pieces were added, and have the hash that the head names. */
+bool shard_join_is_whole(const struct shard_join *join);
+
 /* Reads a whole split value from `view`, or from the newest state if that is NULL. TORC_DAMAGED: a
  * piece is missing, or the pieces do not have the hash that the head names. */
 enum torc_status shard_pieces_join(const struct base_allocator *allocator, struct store_kv *kv,

@@ -47,8 +47,12 @@ struct shard_vnode_scan {
      * leader may hold hundreds of scans that it reads later. */
     struct store_iterator *iterator;
     bool is_checked;
-    struct shard_sum unread;   /* The vnode's sum, minus the rows that were returned. */
-    struct store_value joined; /* The value of the last row, if that was split. */
+    struct shard_sum unread; /* The vnode's sum, minus the rows that were read. */
+    struct move_row row;     /* The last row that was read. It borrows from `iterator`. */
+    /* Groups give each other whole values, and each splits them by its own feature level. So a split
+     * value is joined here. `pieces` is NULL unless pieces of `row` are still to be read. */
+    struct shard_join join;
+    struct store_iterator *pieces;
 };
 
 static void scan_seek(struct shard_vnode_scan *scan, struct base_bytes first)
@@ -85,50 +89,76 @@ struct shard_vnode_scan *shard_vnode_scan_after(const struct shard_machine *mach
     return scan;
 }
 
-/* Groups give each other whole values, and each splits them by its own feature level. So a split value
- * is joined here, and *ret_joined then holds it. */
-static enum torc_status row_fill(const struct shard_machine *machine,
-                                 const struct store_snapshot *view, struct base_bytes state_key,
-                                 struct base_bytes value, struct move_row *ret_row,
-                                 struct store_value *ret_joined)
+/* If the value is split, *ret_row has only its size. */
+static enum torc_status row_decode(struct base_bytes state_key, struct base_bytes value,
+                                   struct shard_data *ret_data, struct move_row *ret_row)
 {
-    struct shard_data data;
     struct base_bytes key;
     uint64_t token;
     if (shard_key_data_read(state_key, &token, &key) != TORC_OK ||
-        shard_data_read(value, &data) != TORC_OK)
+        shard_data_read(value, ret_data) != TORC_OK)
         return TORC_DAMAGED;
-    if (data.piece_size != 0) {
-        if (shard_pieces_join(machine->allocator, machine->kv, view, state_key, &data,
-                              ret_joined) != TORC_OK) {
-            shard_sums_note_mismatch(machine->sums);
-            return TORC_DAMAGED;
-        }
-        data.value = ret_joined->bytes;
-    }
     *ret_row = (struct move_row){
         .key = key,
         .present = true,
-        .version = data.version,
-        .expiry_ms = TORC_MUTANT(MOVE_TTL_LEFT) ? 0 : data.expiry_ms,
-        .value = data.value,
+        .version = ret_data->version,
+        .expiry_ms = TORC_MUTANT(MOVE_TTL_LEFT) ? 0 : ret_data->expiry_ms,
+        .value = ret_data->value,
     };
     return TORC_OK;
 }
 
-static void joined_release(struct shard_vnode_scan *scan)
+static void join_release(struct shard_vnode_scan *scan)
 {
-    if (scan->joined.handle != NULL)
-        store_value_release(&scan->joined);
-    scan->joined = (struct store_value){0};
+    if (scan->join.whole.handle != NULL)
+        store_value_release(&scan->join.whole);
 }
 
-enum torc_status shard_vnode_scan_next(struct shard_vnode_scan *scan, struct move_row *ret_row)
+static void pieces_open(struct shard_vnode_scan *scan, struct base_bytes head_key,
+                        const struct shard_data *head)
+{
+    const struct base_allocator *allocator = scan->machine->allocator;
+    struct shard_piece_keys first = shard_piece_keys_new(allocator, head_key);
+    struct shard_piece_keys end = shard_piece_keys_new(allocator, head_key);
+    scan->join = shard_join_begin(allocator, head);
+    scan->pieces = store_kv_iterate(scan->machine->kv, scan->snapshot, shard_piece_key(&first, 0),
+                                    shard_piece_key(&end, shard_piece_count(head)));
+    shard_piece_keys_free(&first);
+    shard_piece_keys_free(&end);
+}
+
+/* Gives `row` its whole value. TORC_OK, TORC_IO, TORC_DAMAGED. */
+static enum torc_status pieces_read(struct shard_vnode_scan *scan, bool may_wait)
+{
+    struct base_bytes key, piece;
+    enum torc_status status;
+    do {
+        if (!may_wait && !store_iterator_is_ready(scan->pieces))
+            return TORC_IO;
+        status = store_iterator_next(scan->pieces, &key, &piece);
+    } while (status == TORC_OK && shard_join_add(&scan->join, key, piece));
+    store_iterator_free(scan->pieces);
+    scan->pieces = NULL;
+    if (status == TORC_DAMAGED)
+        return status;
+    if (!shard_join_is_whole(&scan->join)) {
+        shard_sums_note_mismatch(scan->machine->sums);
+        return TORC_DAMAGED;
+    }
+    scan->row.value = scan->join.whole.bytes;
+    return TORC_OK;
+}
+
+/* Reads the next row into `row`, without its pieces. */
+static enum torc_status row_read(struct shard_vnode_scan *scan, bool may_wait)
 {
     struct base_bytes state_key, value;
-    joined_release(scan);
+    struct shard_data data;
+    join_release(scan);
     if (scan->iterator == NULL)
         scan_seek(scan, base_bytes_of(scan->range.first, sizeof(scan->range.first)));
+    if (!may_wait && !store_iterator_is_ready(scan->iterator))
+        return TORC_IO;
     enum torc_status status = store_iterator_next(scan->iterator, &state_key, &value);
     if (status == TORC_OK && TORC_MUTANT(COPY_ITERATION_SKIPS) && scan->unread.rows == 2)
         status = store_iterator_next(scan->iterator, &state_key, &value);
@@ -139,16 +169,45 @@ enum torc_status shard_vnode_scan_next(struct shard_vnode_scan *scan, struct mov
         shard_sums_note_mismatch(scan->machine->sums);
         return TORC_DAMAGED;
     }
-    if (status != TORC_OK)
-        return status;
-    return row_fill(scan->machine, scan->snapshot, state_key, value, ret_row, &scan->joined);
+    if (status == TORC_OK)
+        status = row_decode(state_key, value, &data, &scan->row);
+    if (status == TORC_OK && data.piece_size != 0)
+        pieces_open(scan, state_key, &data);
+    return status;
+}
+
+static enum torc_status scan_step(struct shard_vnode_scan *scan, bool may_wait,
+                                  struct move_row *ret_row)
+{
+    enum torc_status status = scan->pieces == NULL ? row_read(scan, may_wait) : TORC_OK;
+    if (scan->pieces != NULL)
+        status = pieces_read(scan, may_wait);
+    if (status == TORC_OK)
+        *ret_row = scan->row;
+    return status;
+}
+
+enum torc_status shard_vnode_scan_next(struct shard_vnode_scan *scan, struct move_row *ret_row)
+{
+    return scan_step(scan, true /* may_wait */, ret_row);
+}
+
+enum torc_status shard_vnode_scan_try(struct shard_vnode_scan *scan, struct move_row *ret_row)
+{
+    return scan_step(scan, false /* may_wait */, ret_row);
+}
+
+bool shard_vnode_scan_is_ready(const struct shard_vnode_scan *scan)
+{
+    return store_iterator_is_ready(scan->pieces != NULL ? scan->pieces : scan->iterator);
 }
 
 void shard_vnode_scan_free(struct shard_vnode_scan *scan)
 {
     if (scan == NULL)
         return;
-    joined_release(scan);
+    join_release(scan);
+    store_iterator_free(scan->pieces);
     store_iterator_free(scan->iterator);
     store_snapshot_release(scan->machine->kv, scan->snapshot);
     base_free(scan->machine->allocator, scan, sizeof(*scan));
@@ -175,7 +234,15 @@ enum torc_status shard_vnode_row(struct shard_machine *machine, struct base_byte
         *ret_held = (struct store_value){.release = nothing_release};
         return TORC_OK;
     }
-    status = row_fill(machine, NULL, base_bytes_of(at, size), held.bytes, ret_row, &joined);
+    struct shard_data data;
+    status = row_decode(base_bytes_of(at, size), held.bytes, &data, ret_row);
+    if (status == TORC_OK && data.piece_size != 0) {
+        status = shard_pieces_join(machine->allocator, machine->kv, NULL, base_bytes_of(at, size),
+                                   &data, &joined);
+        if (status != TORC_OK)
+            shard_sums_note_mismatch(machine->sums);
+        ret_row->value = joined.bytes;
+    }
     if (status != TORC_OK || joined.handle != NULL)
         store_value_release(&held);
     if (status != TORC_OK)

@@ -53,6 +53,11 @@ struct shard_vnode_scan *shard_vnode_scan_after(const struct shard_machine *mach
  * vnode's sum describes. The machine's sums then note the mismatch. */
 enum torc_status shard_vnode_scan_next(struct shard_vnode_scan *scan,
                                        struct move_row *ret_row) TORC_MUST_CHECK;
+/* The same, but never waits for the disk. TORC_IO: the row is on its way. */
+enum torc_status shard_vnode_scan_try(struct shard_vnode_scan *scan,
+                                      struct move_row *ret_row) TORC_MUST_CHECK;
+/* After TORC_IO: whether another try gets further. */
+bool shard_vnode_scan_is_ready(const struct shard_vnode_scan *scan);
 void shard_vnode_scan_free(struct shard_vnode_scan *scan); /* NULL is a no-op. */
 
 /* Gets the current row of a key. If the key has no row, ret_row->present is false. The row borrows

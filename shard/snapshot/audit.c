@@ -63,16 +63,16 @@ enum torc_status snapshot_audit_step(struct snapshot_audit *audit, struct base_b
     enum torc_status status = TORC_OK;
     if (audit->sums == NULL)
         return TORC_DAMAGED;
-    for (size_t rows = 0, bytes = 0; rows < STEP_ROWS_MAX && bytes < STEP_BYTES_MAX; rows++) {
+    size_t rows = 0;
+    for (size_t bytes = 0; rows < STEP_ROWS_MAX && bytes < STEP_BYTES_MAX; rows++) {
         status = snapshot_walk_next(&audit->walk, &key, &value);
         if (status != TORC_OK)
             break;
         add_row(audit, key, value);
         bytes += key.size + value.size;
     }
-    snapshot_walk_pause(&audit->walk);
-    if (status == TORC_OK)
-        return TORC_BUSY;
+    if (status == TORC_OK || status == TORC_IO)
+        return rows > 0 ? TORC_BUSY : TORC_IO;
     if (status != TORC_NOT_FOUND ||
         !shard_sum_equal(audit->covered, shard_sums_of_parts(audit->sums, 0, SHARD_PART_NONE)))
         return TORC_DAMAGED;

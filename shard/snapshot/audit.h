@@ -19,6 +19,7 @@ struct snapshot_audit *snapshot_audit_new(const struct base_allocator *allocator
 void snapshot_audit_free(struct snapshot_audit *audit); /* NULL is a no-op. */
 
 /* Reads the next rows. TORC_BUSY: there are more. TORC_OK: *ret_result lives as long as the audit.
+ * TORC_IO: it has read none, because the next row is on its way from the disk.
  * TORC_DAMAGED: the rows do not read back, or do not match the group's stored sums. */
 enum torc_status snapshot_audit_step(struct snapshot_audit *audit,
                                      struct base_bytes *ret_result) TORC_MUST_CHECK;

@@ -301,6 +301,7 @@ static void clear(struct snapshot_install *install, uint64_t now_ms)
                                   ? TORC_NOT_FOUND
                                   : snapshot_walk_delete(&install->old_rows, true /* keep_start */);
     install->store_is_busy = status == TORC_BUSY;
+    install->progress.waits_for_rows = status == TORC_IO;
     if (!install->store_is_busy)
         install->progress.advanced_ms = now_ms;
     if (status == TORC_DAMAGED)
@@ -345,9 +346,10 @@ bool snapshot_install_turn(struct snapshot_install *install, uint64_t now_ms,
                            struct snapshot_message *ret_message)
 {
     struct snapshot_progress *progress = &install->progress;
-    if (now_ms < progress->wake_at_ms)
+    if (now_ms < progress->wake_at_ms &&
+        (!progress->waits_for_rows || snapshot_walk_is_waiting(&install->old_rows)))
         return false;
-    install->store_is_busy = false;
+    install->store_is_busy = progress->waits_for_rows = false;
     if (progress->stage == SNAPSHOT_MARKING)
         write_marker(install);
     else if (progress->stage == SNAPSHOT_CLEARING)
@@ -367,7 +369,7 @@ bool snapshot_install_turn(struct snapshot_install *install, uint64_t now_ms,
     bool asks = ask(install, now_ms, ret_message);
     if (install->store_is_busy)
         progress->wake_at_ms = now_ms + STORE_RETRY_MS;
-    else if (progress->stage == SNAPSHOT_RECEIVING)
+    else if (progress->stage == SNAPSHOT_RECEIVING || progress->waits_for_rows)
         progress->wake_at_ms = install->resend_at_ms;
     else
         progress->wake_at_ms =

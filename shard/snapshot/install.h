@@ -47,6 +47,8 @@ struct snapshot_progress {
     struct base_bytes last_key; /* Empty: no row is written. */
     bool has_pieces;            /* The rows began with pieces of split values. */
     uint64_t wake_at_ms;
+    bool
+        waits_for_rows; /* Old rows are being read. Any turn before wake_at_ms may find them ready. */
 };
 
 /* Takes an OFFER, and writes nothing before the first turn. Borrows kv and allocator.

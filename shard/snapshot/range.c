@@ -5,13 +5,22 @@
 #include "shard/snapshot/old_tables.h"
 #include "shard/snapshot/rows.h"
 
+/* An iteration that lasts from one request to the next, so that the store reads ahead meanwhile. */
+struct reading {
+    struct store_iterator *iterator; /* NULL: there is none. */
+    struct snapshot_key next, end;   /* A request with these keys goes on with the iteration. */
+    size_t size;                     /* Bytes of the rows that the iterator has returned. */
+    bool has_row; /* `key` and `value` are the row at `next`, borrowed from the iterator. */
+    struct base_bytes key, value;
+};
+
 struct snapshot_range {
     const struct base_allocator *allocator;
     struct store_kv *kv;
     const struct store_snapshot *view;
-    struct snapshot_key next, end; /* A request with these keys goes on with the range. */
-    struct shard_sums *sums;       /* NULL: no sum describes the range. */
-    struct shard_sum unread;       /* The sum of the range, minus the rows that were returned. */
+    struct reading main, pieces;
+    struct shard_sums *sums; /* NULL: no sum describes the range. */
+    struct shard_sum unread; /* The sum of the range, minus the rows that were returned. */
     uint8_t *rows;
     size_t size, capacity;
 };
@@ -24,12 +33,54 @@ struct snapshot_range *snapshot_range_new(const struct base_allocator *allocator
     return range;
 }
 
+static void reading_close(struct reading *reading)
+{
+    store_iterator_free(reading->iterator);
+    reading->iterator = NULL;
+    reading->size = 0;
+    reading->has_row = false;
+}
+
+static void reading_fini(struct reading *reading, const struct base_allocator *allocator)
+{
+    reading_close(reading);
+    snapshot_key_fini(&reading->next, allocator);
+    snapshot_key_fini(&reading->end, allocator);
+}
+
+/* Gets the row at `next`. TORC_OK, TORC_NOT_FOUND, TORC_IO, TORC_DAMAGED. */
+static enum torc_status reading_peek(const struct snapshot_range *range, struct reading *reading)
+{
+    if (reading->has_row)
+        return TORC_OK;
+    if (reading->size >= SNAPSHOT_ITERATOR_SIZE_MAX)
+        reading_close(reading);
+    if (reading->iterator == NULL)
+        reading->iterator = store_kv_iterate(range->kv, range->view,
+                                             base_bytes_of(reading->next.data, reading->next.size),
+                                             base_bytes_of(reading->end.data, reading->end.size));
+    if (!store_iterator_is_ready(reading->iterator))
+        return TORC_IO;
+    enum torc_status status =
+        store_iterator_next(reading->iterator, &reading->key, &reading->value);
+    reading->has_row = status == TORC_OK;
+    return status;
+}
+
+static void reading_take(const struct snapshot_range *range, struct reading *reading)
+{
+    reading->has_row = false;
+    reading->size += reading->key.size + reading->value.size;
+    snapshot_key_set(&reading->next, range->allocator, reading->key);
+    reading->next.size++; /* Includes the zero byte behind the key. */
+}
+
 void snapshot_range_free(struct snapshot_range *range)
 {
     if (range == NULL)
         return;
-    snapshot_key_fini(&range->next, range->allocator);
-    snapshot_key_fini(&range->end, range->allocator);
+    reading_fini(&range->main, range->allocator);
+    reading_fini(&range->pieces, range->allocator);
     shard_sums_free(range->sums);
     base_array_free(range->allocator, range->rows, &range->capacity, 1);
     base_free(range->allocator, range, sizeof(*range));
@@ -57,8 +108,8 @@ static bool find_parts(struct base_bytes first, struct base_bytes end, uint32_t 
            base_bytes_equal(end, base_bytes_of(wanted, first.size));
 }
 
-static enum torc_status begin(struct snapshot_range *range,
-                              const struct snapshot_range_request *request)
+static enum torc_status load_sums(struct snapshot_range *range,
+                                  const struct snapshot_range_request *request)
 {
     uint32_t first, end;
     shard_sums_free(range->sums);
@@ -69,8 +120,6 @@ static enum torc_status begin(struct snapshot_range *range,
             return TORC_DAMAGED;
         range->unread = shard_sums_of_parts(range->sums, first, end);
     }
-    snapshot_key_set(&range->next, range->allocator, request->first);
-    snapshot_key_set(&range->end, range->allocator, request->end);
     return TORC_OK;
 }
 
@@ -83,8 +132,9 @@ static bool is_of_pieces(const struct snapshot_range_request *request)
 
 /* Adds the rest of a row to the answer, or its next piece. False: the answer takes no further row. */
 static bool add_row(struct snapshot_range *range, const struct snapshot_range_request *request,
-                    struct base_bytes key, struct base_bytes value)
+                    struct reading *reading)
 {
+    struct base_bytes key = reading->key, value = reading->value;
     size_t offset = range->size == 0 ? request->row_offset : 0;
     size_t rest = STORE_ROW_HEAD_SIZE + key.size + value.size - offset;
     size_t size = rest < request->piece_size ? rest : request->piece_size;
@@ -96,12 +146,9 @@ static bool add_row(struct snapshot_range *range, const struct snapshot_range_re
     range->size += size;
     if (size < rest)
         return false;
-    if (!is_of_pieces(request)) {
-        if (range->sums != NULL && shard_sums_cover(range->sums, key))
-            shard_sum_subtract(&range->unread, shard_sum_of_row(key, value));
-        snapshot_key_set(&range->next, range->allocator, key);
-        range->next.size++; /* Includes the zero byte behind the key. */
-    }
+    if (!is_of_pieces(request) && range->sums != NULL && shard_sums_cover(range->sums, key))
+        shard_sum_subtract(&range->unread, shard_sum_of_row(key, value));
+    reading_take(range, reading);
     return offset == 0 && range->size < request->size;
 }
 
@@ -119,21 +166,28 @@ enum torc_status snapshot_range_read(struct snapshot_range *range,
                                      const struct snapshot_range_request *request,
                                      struct base_bytes *ret_rows)
 {
+    struct reading *reading = is_of_pieces(request) ? &range->pieces : &range->main;
     bool goes_on =
-        base_bytes_equal(request->first, base_bytes_of(range->next.data, range->next.size)) &&
-        base_bytes_equal(request->end, base_bytes_of(range->end.data, range->end.size));
-    if (!goes_on && !is_of_pieces(request) && begin(range, request) != TORC_OK)
-        return TORC_DAMAGED;
-    struct base_bytes key, value;
-    struct store_iterator *iterator =
-        store_kv_iterate(range->kv, range->view, request->first, request->end);
-    enum torc_status status = store_iterator_next(iterator, &key, &value);
-    if (status == TORC_OK && request->row_offset >= STORE_ROW_HEAD_SIZE + key.size + value.size)
+        base_bytes_equal(request->first, base_bytes_of(reading->next.data, reading->next.size)) &&
+        base_bytes_equal(request->end, base_bytes_of(reading->end.data, reading->end.size));
+    if (!goes_on) {
+        if (!is_of_pieces(request) && load_sums(range, request) != TORC_OK)
+            return TORC_DAMAGED;
+        reading_close(reading);
+        snapshot_key_set(&reading->next, range->allocator, request->first);
+        snapshot_key_set(&reading->end, range->allocator, request->end);
+    }
+    enum torc_status status = reading_peek(range, reading);
+    if (status == TORC_OK &&
+        request->row_offset >= STORE_ROW_HEAD_SIZE + reading->key.size + reading->value.size)
         status = TORC_MALFORMED;
     range->size = 0;
-    while (status == TORC_OK && add_row(range, request, key, value))
-        status = store_iterator_next(iterator, &key, &value);
-    store_iterator_free(iterator);
+    while (status == TORC_OK && add_row(range, request, reading))
+        status = reading_peek(range, reading);
+    if (status == TORC_IO && range->size > 0)
+        status = TORC_OK;
+    if (status == TORC_DAMAGED)
+        reading_close(reading);
     if (status == TORC_NOT_FOUND) {
         bool lacks_rows = range->sums != NULL && !is_of_pieces(request)
                               ? !shard_sum_equal(range->unread, (struct shard_sum){0})

@@ -19,7 +19,7 @@ struct snapshot_range_request {
      * came whole, with a zero byte behind it. Any other `first` begins another range, unless it
      * is in the space of pieces. */
     struct base_bytes first, end;
-    size_t size;       /* The answer ends with the row that reaches this size. */
+    size_t size;       /* The answer ends with the row that reaches this size, or earlier. */
     size_t piece_size; /* A larger row comes alone, in pieces of this size. */
     size_t row_offset; /* The reader has so many bytes of the first row. */
     /* The reader gets the rows as shard/snapshot/old_tables.h converts them. Needs `piece_size` SIZE_MAX and
@@ -29,7 +29,7 @@ struct snapshot_range_request {
 
 /* Gets the next packed rows (store/state/kv.h), which are valid until the next call. They are empty only at the end.
  * TORC_DAMAGED: the rows do not read back, or do not match their sums. TORC_MALFORMED: `row_offset` is not in
- * the first row. */
+ * the first row. TORC_IO: the first row is on its way from the disk; ask again in a later turn. */
 enum torc_status snapshot_range_read(struct snapshot_range *range,
                                      const struct snapshot_range_request *request,
                                      struct base_bytes *ret_rows) TORC_MUST_CHECK;

@@ -75,42 +75,54 @@ static struct store_iterator *open_space(const struct snapshot_walk *walk)
     return store_kv_iterate(walk->kv, walk->view, from, base_bytes_of(end, sizeof(end)));
 }
 
+static void close_iterator(struct snapshot_walk *walk)
+{
+    store_iterator_free(walk->iterator);
+    walk->iterator = NULL;
+    walk->iterator_size = 0;
+}
+
 enum torc_status snapshot_walk_next(struct snapshot_walk *walk, struct base_bytes *ret_key,
                                     struct base_bytes *ret_value)
 {
+    if (walk->iterator_size >= SNAPSHOT_ITERATOR_SIZE_MAX)
+        close_iterator(walk);
     for (; walk->space < SPACE_COUNT; walk->space++) {
         if (walk->iterator == NULL)
             walk->iterator = open_space(walk);
+        if (!store_iterator_is_ready(walk->iterator))
+            return TORC_IO;
         enum torc_status status = store_iterator_next(walk->iterator, ret_key, ret_value);
-        if (status == TORC_OK)
+        if (status == TORC_OK) {
             snapshot_key_set(&walk->last, walk->allocator, *ret_key);
+            walk->iterator_size += ret_key->size + ret_value->size;
+        }
         if (status != TORC_NOT_FOUND)
             return status;
-        snapshot_walk_pause(walk);
+        close_iterator(walk);
     }
     return TORC_NOT_FOUND;
+}
+
+bool snapshot_walk_is_waiting(const struct snapshot_walk *walk)
+{
+    return walk->iterator != NULL && !store_iterator_is_ready(walk->iterator);
 }
 
 void snapshot_walk_seek(struct snapshot_walk *walk, struct base_bytes key)
 {
     /* From another group's key on, the walk would cover all groups in between. */
     TORC_ASSERT(key.size == 0 || snapshot_key_is_of(key, walk->group));
-    snapshot_walk_pause(walk);
+    close_iterator(walk);
     snapshot_key_set(&walk->last, walk->allocator, key);
     walk->space = 0;
     while (key.size > 0 && spaces[walk->space] != (char)key.data[0])
         walk->space++;
 }
 
-void snapshot_walk_pause(struct snapshot_walk *walk)
-{
-    store_iterator_free(walk->iterator);
-    walk->iterator = NULL;
-}
-
 void snapshot_walk_fini(struct snapshot_walk *walk)
 {
-    snapshot_walk_pause(walk);
+    close_iterator(walk);
     snapshot_key_fini(&walk->last, walk->allocator);
 }
 
@@ -132,7 +144,8 @@ enum torc_status snapshot_walk_delete(struct snapshot_walk *walk, bool keep_star
         store_batch_delete(batch, key);
         bytes += key.size + value.size;
     }
-    snapshot_walk_pause(walk);
+    if (status == TORC_DAMAGED)
+        close_iterator(walk);
     if (store_batch_count(batch) > 0 && store_kv_write(walk->kv, batch) != TORC_OK) {
         snapshot_walk_seek(walk, base_bytes_of(before.data, before.size));
         status = TORC_BUSY;

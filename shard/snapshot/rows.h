@@ -39,22 +39,28 @@ struct snapshot_walk { /* The caller sets the first four fields, and all others 
     struct snapshot_key last; /* The walk goes on after this key. */
     size_t space;
     struct store_iterator *iterator;
+    size_t iterator_size; /* Bytes of rows that the iterator has returned. */
 };
 
-/* Returns the next row, which is valid until the next call. TORC_NOT_FOUND: the end. TORC_DAMAGED. */
+/* An iterator keeps old files and memory of the store alive. So a long walk opens a new one after so
+ * many bytes. */
+enum { SNAPSHOT_ITERATOR_SIZE_MAX = 64 << 20 };
+
+/* Returns the next row, which is valid until the next call of this function or the next one. Never waits
+ * for the disk. TORC_IO: the row is on its way. TORC_NOT_FOUND: the end. TORC_DAMAGED. */
 enum torc_status snapshot_walk_next(struct snapshot_walk *walk, struct base_bytes *ret_key,
                                     struct base_bytes *ret_value) TORC_MUST_CHECK;
+/* Whether the walk still waits for the row for which it has returned TORC_IO. */
+bool snapshot_walk_is_waiting(const struct snapshot_walk *walk);
 /* Goes on after `key`, which is of the group. Empty: from the beginning. */
 void snapshot_walk_seek(struct snapshot_walk *walk, struct base_bytes key);
-/* Frees the iterator, which keeps old files and memory of the store alive. The position stays. */
-void snapshot_walk_pause(struct snapshot_walk *walk);
 void snapshot_walk_fini(struct snapshot_walk *walk);
 
 /* ---- Deleting ---- */
 
 /* Deletes the next rows of a walk over the newest state.
  * TORC_OK: call it again. TORC_BUSY: the store took nothing; call it again later. TORC_NOT_FOUND:
- * no row is left. TORC_DAMAGED. */
+ * no row is left. TORC_IO: call it again when the walk no longer waits. TORC_DAMAGED. */
 enum torc_status snapshot_walk_delete(struct snapshot_walk *walk, bool keep_start) TORC_MUST_CHECK;
 
 #endif /* TORC_SHARD_SNAPSHOT_ROWS_H */

@@ -4,16 +4,13 @@
 #include "base/mutant.h"
 #include "shard/snapshot/rows.h"
 
-enum { ITERATOR_BYTES_MAX = 64 << 20 }; /* See snapshot_walk_pause. */
-
 struct snapshot_sender {
     struct store_snapshot *view;
     struct snapshot_walk walk;
     uint64_t slot;
     uint64_t offset; /* Where the next chunk begins. */
     uint64_t limit;
-    uint64_t pause_at; /* The walk gets a new iterator at this offset. */
-    bool ended;        /* The last chunk was sent. */
+    bool ended; /* The last chunk was sent. */
     uint8_t offer[SHARD_STATE_SIZE + CONSENSUS_MEMBERS_SIZE_MAX];
     size_t offer_size;
     struct shard_sum stream_sum; /* For the offer. */
@@ -51,7 +48,6 @@ struct snapshot_sender *snapshot_sender_new(const struct base_allocator *allocat
     sender->offer_size = SHARD_STATE_SIZE +
                          consensus_members_write(&start->members, sender->offer + SHARD_STATE_SIZE);
     sender->whole_size_max = whole_size_max;
-    sender->pause_at = ITERATOR_BYTES_MAX;
     if (shard_sums_load(allocator, kv, sender->view, group, &sender->sums) != TORC_OK) {
         snapshot_sender_free(sender);
         return NULL;
@@ -119,7 +115,8 @@ enum torc_status snapshot_sender_receive(struct snapshot_sender *sender,
 
 bool snapshot_sender_has_chunk(const struct snapshot_sender *sender)
 {
-    return !sender->ended && sender->offset < sender->limit;
+    return !sender->ended && sender->offset < sender->limit &&
+           (sender->has_row || !snapshot_walk_is_waiting(&sender->walk));
 }
 
 static bool is_left_out(struct base_bytes key)
@@ -139,7 +136,8 @@ static size_t row_size(const struct snapshot_sender *sender)
     return SNAPSHOT_ROW_HEAD_SIZE + sender->key.size + sender->value.size;
 }
 
-/* Reads the row at `offset`, unless the sender has it. TORC_NOT_FOUND: the stream ends. TORC_DAMAGED. */
+/* Reads the row at `offset`, unless the sender has it. TORC_NOT_FOUND: the stream ends. TORC_IO,
+ * TORC_DAMAGED. */
 static enum torc_status read_row(struct snapshot_sender *sender)
 {
     while (!sender->has_row) {
@@ -193,15 +191,11 @@ enum torc_status snapshot_sender_chunk(struct snapshot_sender *sender, size_t si
         }
         break;
     }
-    if (status == TORC_DAMAGED)
+    if (status == TORC_DAMAGED || (status == TORC_IO && used == 0))
         return status;
     sender->ended = status == TORC_NOT_FOUND;
     chunk.type = sender->ended ? SNAPSHOT_LAST_ROWS : SNAPSHOT_ROWS;
     chunk.bytes = base_bytes_of(sender->chunk, used);
     *ret_message = chunk;
-    if (sender->offset >= sender->pause_at && !sender->has_row) {
-        snapshot_walk_pause(&sender->walk);
-        sender->pause_at = sender->offset + ITERATOR_BYTES_MAX;
-    }
     return TORC_OK;
 }

@@ -26,9 +26,10 @@ struct snapshot_message snapshot_sender_offer(const struct snapshot_sender *send
 enum torc_status snapshot_sender_receive(struct snapshot_sender *sender,
                                          const struct snapshot_message *message) TORC_MUST_CHECK;
 
-/* Whether the receiver has room for another chunk, and there is one. */
+/* Whether the receiver has room for another chunk, and there is one that does not wait for the disk. */
 bool snapshot_sender_has_chunk(const struct snapshot_sender *sender);
-/* Makes that chunk, which ends with the row that reaches `size`. It is valid until the next call.
+/* Makes that chunk, which is valid until the next call. It ends with the row that reaches `size`, or
+ * before a row that is not in memory. TORC_IO: there is no chunk yet, because its first row is on its way.
  * TORC_DAMAGED: the store does not read back, or the rows that were read do not match the group's sums.
  * TORC_MALFORMED: a RESEND has named a place beyond its row. */
 enum torc_status snapshot_sender_chunk(struct snapshot_sender *sender, size_t size,

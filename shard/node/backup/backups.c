@@ -5,14 +5,12 @@
 
 #include "shard/machine/keys.h"
 #include "shard/node/backup/backups_int.h"
-#include "shard/snapshot/range.h"
 
 enum {
     HOLD_MS_MAX = 1000,
     UNUSED_MS_MAX = 60000,
     ROWS_SIZE = 256 << 10,
-    PIECE_SIZE =
-        4 << 20, /* The store reads the whole row again for each piece, so pieces are large. */
+    PIECE_SIZE = 4 << 20,
 };
 
 static void end_hold(struct node_core *node, struct node_backup *backup)
@@ -25,16 +23,36 @@ static void end_hold(struct node_core *node, struct node_backup *backup)
         node->replicas[i]->dirty = true;
 }
 
+static void release(struct node_core *node, struct node_backup *backup)
+{
+    snapshot_range_free(backup->range);
+    store_snapshot_release(node->kv, backup->view);
+    snapshot_key_fini(&backup->first, node->allocator);
+    snapshot_key_fini(&backup->end, node->allocator);
+}
+
 static void end_backup(struct node_backups *backups, struct node_backup *backup)
 {
     struct node_core *node = backups->node;
     end_hold(node, backup);
-    snapshot_range_free(backup->range);
-    store_snapshot_release(node->kv, backup->view);
+    release(node, backup);
     *backup = backups->list[--backups->count];
 }
 
-/* The next two functions return NULL, or the end of a sentence that begins with "node N". */
+/* A refusal is NULL, or the end of a sentence that begins with "node N". */
+static void answer(struct node_core *node, uint64_t route, uint64_t id, const char *refusal,
+                   struct base_bytes rows)
+{
+    Torc__Wire__Result result = TORC__WIRE__RESULT__INIT;
+    result.id = id;
+    if (refusal != NULL) {
+        result.status = TORC_CONDITION;
+        result.text = (char *)(uintptr_t)refusal;
+    }
+    node_send(node, 0, route, WIRE_TYPE_BACKUP_REPLY, &result.base, rows);
+}
+
+/* Returns a refusal. */
 static const char *hold(struct node_backups *backups, uint64_t cut)
 {
     struct node_core *node = backups->node;
@@ -57,31 +75,48 @@ static const char *hold(struct node_backups *backups, uint64_t cut)
     return NULL;
 }
 
-static const char *read_rows(struct node_core *node, struct node_backup *backup,
-                             const Torc__Wire__Backup *request, struct base_bytes *ret_rows)
+/* Copies a READ. False: its range is empty. */
+static bool take_read(struct node_core *node, struct node_backup *backup,
+                      const Torc__Wire__Backup *request)
 {
-    const struct snapshot_range_request reading = {
-        .first = base_bytes_of(request->first.data, request->first.len),
-        .end = base_bytes_of(request->end.data, request->end.len),
+    struct base_bytes first = base_bytes_of(request->first.data, request->first.len);
+    struct base_bytes end = base_bytes_of(request->end.data, request->end.len);
+    if (first.size == 0 || base_bytes_compare(first, end) >= 0)
+        return false;
+    snapshot_key_set(&backup->first, node->allocator, first);
+    snapshot_key_set(&backup->end, node->allocator, end);
+    backup->reading = (struct snapshot_range_request){
+        .first = base_bytes_of(backup->first.data, first.size),
+        .end = base_bytes_of(backup->end.data, end.size),
         .size = ROWS_SIZE,
         .piece_size = request->takes_pieces ? PIECE_SIZE : SIZE_MAX,
         .row_offset = request->takes_pieces ? request->row_offset : 0,
         /* Tools that take pieces are younger than the tables of level 7. */
         .wants_old_tables = !request->takes_pieces};
-    if (reading.first.size == 0 || base_bytes_compare(reading.first, reading.end) >= 0)
-        return "was asked for an empty range";
     if (backup->range == NULL)
         backup->range = snapshot_range_new(node->allocator, node->kv, backup->view);
-    enum torc_status status = snapshot_range_read(backup->range, &reading, ret_rows);
-    if (status != TORC_DAMAGED)
-        return status == TORC_OK ? NULL : "was asked for a piece beyond its row";
-    if (reading.first.size >= SHARD_KEY_SPACE_SIZE)
-        node_mark_damaged(node, base_get_be32(reading.first.data + 1));
-    return "has damaged rows";
+    return true;
 }
 
+/* Answers the parked READ, unless its rows are still on their way. */
+static void read_rows(struct node_core *node, struct node_backup *backup)
+{
+    struct base_bytes rows = {0}, first = backup->reading.first;
+    enum torc_status status = snapshot_range_read(backup->range, &backup->reading, &rows);
+    if (status == TORC_IO)
+        return;
+    const char *refusal = status == TORC_OK        ? NULL
+                          : status == TORC_DAMAGED ? "has damaged rows"
+                                                   : "was asked for a piece beyond its row";
+    if (status == TORC_DAMAGED && first.size >= SHARD_KEY_SPACE_SIZE)
+        node_mark_damaged(node, base_get_be32(first.data + 1));
+    backup->parked.is_set = false;
+    answer(node, backup->parked.route, backup->parked.id, refusal, rows);
+}
+
+/* Returns a refusal. A READ that is not refused sets *ret_reader, and is answered by read_rows. */
 static const char *take_step(struct node_backups *backups, const Torc__Wire__Backup *request,
-                             struct base_bytes *ret_rows)
+                             struct node_backup **ret_reader)
 {
     struct node_core *node = backups->node;
     struct node_backup *backup = NULL;
@@ -101,7 +136,10 @@ static const char *take_step(struct node_backups *backups, const Torc__Wire__Bac
         end_hold(node, backup);
         return NULL;
     case TORC__WIRE__BACKUP__STEP__READ:
-        return read_rows(node, backup, request, ret_rows);
+        if (!take_read(node, backup, request))
+            return "was asked for an empty range";
+        *ret_reader = backup;
+        return NULL;
     case TORC__WIRE__BACKUP__STEP__END:
         end_backup(backups, backup);
         return NULL;
@@ -118,23 +156,25 @@ void node_handle_backup(struct node_backups *backups, uint64_t route,
         node_handle_verify(backups, route, request);
         return;
     }
-    struct base_bytes rows = {0};
-    Torc__Wire__Result result = TORC__WIRE__RESULT__INIT;
-    const char *refusal = take_step(backups, request, &rows);
-    result.id = request->id;
-    if (refusal != NULL) {
-        result.status = TORC_CONDITION;
-        result.text = (char *)(uintptr_t)refusal;
+    struct node_backup *reader = NULL;
+    const char *refusal = take_step(backups, request, &reader);
+    if (reader == NULL) {
+        answer(backups->node, route, request->id, refusal, base_bytes_of(NULL, 0));
+        return;
     }
-    node_send(backups->node, 0, route, WIRE_TYPE_BACKUP_REPLY, &result.base, rows);
+    reader->parked = (struct node_parked){.is_set = true, .route = route, .id = request->id};
+    read_rows(backups->node, reader);
 }
 
 uint64_t node_backups_turn(struct node_backups *backups)
 {
     uint64_t at_ms = BASE_NEVER;
     node_audits_drop(backups, UNUSED_MS_MAX);
+    node_audits_resume(backups);
     for (size_t i = backups->count; i-- > 0;) {
         struct node_backup *backup = &backups->list[i];
+        if (backup->parked.is_set)
+            read_rows(backups->node, backup);
         uint64_t end_ms = backup->holds_until_ms != BASE_NEVER ? backup->holds_until_ms
                                                                : backup->used_ms + UNUSED_MS_MAX;
         if (end_ms <= backups->node->now_ms)
@@ -156,10 +196,7 @@ void node_backups_free(struct node_backups *backups)
 {
     struct node_core *node = backups->node;
     node_audits_drop(backups, 0 /* ms unused */);
-    while (backups->count > 0) {
-        struct node_backup *backup = &backups->list[--backups->count];
-        snapshot_range_free(backup->range);
-        store_snapshot_release(node->kv, backup->view);
-    }
+    while (backups->count > 0)
+        release(node, &backups->list[--backups->count]);
     base_free(node->allocator, backups, sizeof(*backups));
 }

@@ -5,8 +5,17 @@
 #define TORC_SHARD_NODE_BACKUP_BACKUPS_INT_H
 
 #include "shard/node/backup/backups.h"
+#include "shard/snapshot/range.h"
+#include "shard/snapshot/rows.h"
 
 enum { NODE_BACKUPS_MAX = 4 };
+
+/* A request whose rows are on their way from the disk. Every turn tries it again. A tool sends one request
+ * at a time, so a newer one replaces it. */
+struct node_parked {
+    bool is_set;
+    uint64_t route, id;
+};
 
 struct node_backup {
     uint64_t cut; /* The tool's id for it. */
@@ -14,6 +23,9 @@ struct node_backup {
     struct snapshot_range *range; /* Checks the rows that the tool reads now, or NULL. */
     uint64_t holds_until_ms;      /* No group applies entries, unless it is BASE_NEVER. */
     uint64_t used_ms;
+    struct node_parked parked;
+    struct snapshot_range_request reading; /* The newest READ. Its keys are the next two fields. */
+    struct snapshot_key first, end;
 };
 
 struct node_audit { /* A view of one group that `torc-admin verify` has the node read. */
@@ -21,6 +33,7 @@ struct node_audit { /* A view of one group that `torc-admin verify` has the node
     uint32_t group;
     struct snapshot_audit *audit; /* NULL: this place is free. */
     uint64_t used_ms;
+    struct node_parked parked;
 };
 
 struct node_backups {
@@ -33,6 +46,8 @@ struct node_backups {
 /* verify.c */
 void node_handle_verify(struct node_backups *backups, uint64_t route,
                         const Torc__Wire__Backup *request);
+/* Answers the parked requests whose rows have come. */
+void node_audits_resume(struct node_backups *backups);
 /* Drops the views that no tool has asked for since `unused_ms` or longer. */
 void node_audits_drop(struct node_backups *backups, uint64_t unused_ms);
 

@@ -82,17 +82,30 @@ static void approach(struct node_core *node, struct node_audit *place,
     }
 }
 
-static void read_on(struct node_core *node, struct node_audit *place, struct answer *answer)
+static void send_answer(struct node_core *node, uint64_t route, uint64_t id,
+                        const struct answer *answer)
 {
-    if (place->audit == NULL) {
-        refuse(answer, TORC_NOT_FOUND, "has restarted, or has waited too long for the next step");
+    Torc__Wire__Result result = TORC__WIRE__RESULT__INIT;
+    result.id = id;
+    result.status = answer->status;
+    if (answer->refusal != NULL)
+        result.text = (char *)(uintptr_t)answer->refusal;
+    node_send(node, 0, route, WIRE_TYPE_BACKUP_REPLY, &result.base, answer->payload);
+}
+
+/* Answers the parked SUM, unless its rows are still on their way. */
+static void read_on(struct node_core *node, struct node_audit *place)
+{
+    struct answer answer = {0};
+    answer.status = snapshot_audit_step(place->audit, &answer.payload);
+    if (answer.status == TORC_IO)
         return;
-    }
-    place->used_ms = node->now_ms;
-    answer->status = snapshot_audit_step(place->audit, &answer->payload);
-    if (answer->status != TORC_DAMAGED)
+    if (answer.status == TORC_DAMAGED)
+        answer.refusal = "has rows that do not read back as they were written";
+    place->parked.is_set = false;
+    send_answer(node, place->parked.route, place->parked.id, &answer);
+    if (answer.status != TORC_DAMAGED)
         return;
-    answer->refusal = "has rows that do not read back as they were written";
     node_mark_damaged(node, place->group);
     drop(place);
 }
@@ -103,20 +116,30 @@ void node_handle_verify(struct node_backups *backups, uint64_t route,
     struct node_core *node = backups->node;
     struct answer answer = {.status = TORC_OK};
     struct node_audit *place = find_place(backups, request->cut);
+    bool sums = request->step == TORC__WIRE__BACKUP__STEP__SUM;
+    if (place != NULL && sums && place->audit != NULL) {
+        place->used_ms = node->now_ms;
+        place->parked = (struct node_parked){.is_set = true, .route = route, .id = request->id};
+        read_on(node, place);
+        return;
+    }
     if (place == NULL)
         refuse(&answer, TORC_FULL, "is busy with other runs of verify");
-    else if (request->step == TORC__WIRE__BACKUP__STEP__SUM)
-        read_on(node, place, &answer);
+    else if (sums)
+        refuse(&answer, TORC_NOT_FOUND, "has restarted, or has waited too long for the next step");
     else if (request->step == TORC__WIRE__BACKUP__STEP__DROP)
         drop(place);
     else
         approach(node, place, request, &answer);
-    Torc__Wire__Result result = TORC__WIRE__RESULT__INIT;
-    result.id = request->id;
-    result.status = answer.status;
-    if (answer.refusal != NULL)
-        result.text = (char *)(uintptr_t)answer.refusal;
-    node_send(node, 0, route, WIRE_TYPE_BACKUP_REPLY, &result.base, answer.payload);
+    send_answer(node, route, request->id, &answer);
+}
+
+void node_audits_resume(struct node_backups *backups)
+{
+    for (size_t i = 0; i < NODE_BACKUPS_MAX; i++) {
+        if (backups->audits[i].parked.is_set)
+            read_on(backups->node, &backups->audits[i]);
+    }
 }
 
 void node_audits_drop(struct node_backups *backups, uint64_t unused_ms)

@@ -29,6 +29,8 @@ struct node_removals {
     uint64_t map_version; /* The last map that was searched for removed replicas. */
     uint64_t at_ms;       /* When the next step is due. */
     uint64_t fence;       /* The newest one. */
+    bool
+        waits_for_rows; /* The next step is due when rows have been read, so every turn tries it. */
 };
 
 struct node_renewal {

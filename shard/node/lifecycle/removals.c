@@ -197,6 +197,7 @@ static uint64_t flushed_fence(const struct node_core *node)
 static void delete_rows(struct node_lifecycle *lifecycle, struct node_removal *removal)
 {
     enum torc_status status = snapshot_walk_delete(&removal->rows, false /* keep_start */);
+    lifecycle->removals.waits_for_rows = status == TORC_IO;
     if (status == TORC_DAMAGED)
         removal->stage = NODE_REMOVAL_FAILED;
     if (status == TORC_NOT_FOUND && write_fence(lifecycle)) {
@@ -228,22 +229,33 @@ static bool finish_flushed(struct node_lifecycle *lifecycle)
     return waits;
 }
 
+static bool has_flushing(const struct node_removals *removals)
+{
+    for (size_t i = 0; i < removals->count; i++) {
+        if (removals->list[i].stage == NODE_REMOVAL_FLUSHES)
+            return true;
+    }
+    return false;
+}
+
 void node_removals_turn(struct node_lifecycle *lifecycle)
 {
     struct node_core *node = lifecycle->node;
     struct node_removals *removals = &lifecycle->removals;
     if (removals->map_version != node->map.version)
         follow_map(lifecycle);
-    if (node->now_ms < removals->at_ms)
+    if (node->now_ms < removals->at_ms && !removals->waits_for_rows)
         return;
+    removals->waits_for_rows = false;
     removals->at_ms = BASE_NEVER;
     if (removals->count == 0)
         return;
-    bool waits = finish_flushed(lifecycle);
+    bool waits = has_flushing(removals) && finish_flushed(lifecycle);
     for (size_t i = 0; i < removals->count; i++) {
         if (removals->list[i].stage == NODE_REMOVAL_DELETES) {
             delete_rows(lifecycle, &removals->list[i]);
-            removals->at_ms = node->now_ms + REMOVALS_INTERVAL_MS;
+            removals->at_ms =
+                node->now_ms + (removals->waits_for_rows ? REMOVALS_WAIT_MS : REMOVALS_INTERVAL_MS);
             return;
         }
     }

@@ -28,6 +28,7 @@ struct node_receivings { /* Snapshots that replicas here need. */
     uint64_t at_ms, flush_at_ms;
     uint32_t busy_sender; /* A node that sends a snapshot here, or was asked to. 0: none. */
     size_t next;          /* Position of the replica whose turn it is to ask. */
+    bool waits_for_rows;  /* An installation does. So every turn looks at the installations. */
 };
 
 struct node_repairs {

@@ -163,6 +163,7 @@ static enum snapshot_stage advance(struct node_repair *repair, struct node_repli
             repair->in.flush_at_ms = node->now_ms; /* No other group could share the flush. */
     }
     enum snapshot_stage stage = progress->stage;
+    repair->in.waits_for_rows |= progress->waits_for_rows;
     if (stage == SNAPSHOT_INSTALLED)
         node_take_installed_state(node, replica, &progress->start);
     if (stage == SNAPSHOT_INSTALLED || stage == SNAPSHOT_FAILED) {
@@ -193,8 +194,9 @@ static void ask_in_turn(struct node_repair *repair, size_t count)
 uint64_t node_snapshots_in_turn(struct node_repair *repair)
 {
     struct node_core *node = repair->node;
-    if (node->now_ms < repair->in.at_ms)
+    if (node->now_ms < repair->in.at_ms && !repair->in.waits_for_rows)
         return repair->in.at_ms;
+    repair->in.waits_for_rows = false;
     repair->in.at_ms = node->now_ms + node->config.timing.heartbeat_interval_ms;
     repair->in.busy_sender = 0;
     size_t needing = 0, receiving = 0, flushing = 0;

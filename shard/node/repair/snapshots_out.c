@@ -158,6 +158,8 @@ static void send_chunk(struct node_repair *repair, struct node_sending *sending)
     if (gives_way(repair))
         size = size / CLIENTS_CHUNK_DIVISOR + 1;
     enum torc_status status = snapshot_sender_chunk(sending->sender, size, &chunk);
+    if (status == TORC_IO)
+        return;
     if (status == TORC_DAMAGED)
         node_mark_damaged(node, sending->from->group);
     if (status != TORC_OK) {

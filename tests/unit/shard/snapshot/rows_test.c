@@ -1,7 +1,7 @@
 #include "tests/unit/shard/snapshot/fixture.h"
 
-/* A walk that pauses after each row still returns each row once. */
-Test(snapshot_rows, a_walk_goes_on_after_a_pause)
+/* A walk that gets a new iterator after each row still returns each row once. */
+Test(snapshot_rows, a_walk_goes_on_with_a_new_iterator)
 {
     open_stores();
     struct snapshot_walk walk = {.allocator = allocator, .kv = source, .group = GROUP};
@@ -10,7 +10,7 @@ Test(snapshot_rows, a_walk_goes_on_after_a_pause)
     while (snapshot_walk_next(&walk, &key, &value) == TORC_OK) {
         cr_assert(snapshot_key_is_of(key, GROUP));
         count += !snapshot_key_is_start(key);
-        snapshot_walk_pause(&walk);
+        walk.iterator_size = SNAPSHOT_ITERATOR_SIZE_MAX;
     }
     cr_assert_eq(count, ROWS);
     snapshot_walk_fini(&walk);

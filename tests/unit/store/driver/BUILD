@@ -20,6 +20,14 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "rocks_iterator_test",
+    deps = [
+        ":rocks_rig",
+        "//store/driver:readers",
+    ],
+)
+
+torc_unit_test(
     name = "damage_test",
     deps = [
         "//store/driver:damage",

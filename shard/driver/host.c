@@ -496,6 +496,7 @@ static void on_facts(uv_timer_t *timer)
 {
     struct host *host = timer->data;
     host_storage_watch(&host->storage, host->node);
+    shard_node_fetch_facts(host->node, store_fetcher_stats(host->storage.fetcher));
     shard_disk_check_log(host->disk, host->config);
     shard_disk_ask_facts(host->disk);
     measure_disk(host);

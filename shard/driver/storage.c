@@ -16,6 +16,7 @@
 #include "shard/machine/keys.h"
 #include "store/state/cache.h"
 #include "store/driver/rocks.h"
+#include "store/state/fetcher.h"
 #include "store/state/gather.h"
 #include "store/log/log.h"
 
@@ -172,7 +173,9 @@ static bool open_state(struct host_storage *storage, const struct shard_driver_c
         refuse(config, text);
         return false;
     }
-    storage->cache = store_cache_new(base_allocator_system(), storage->rocks,
+    storage->fetcher = store_fetcher_new(base_allocator_system(), storage->rocks,
+                                         STORE_FETCH_SIZE_MAX, random_seed());
+    storage->cache = store_cache_new(base_allocator_system(), storage->fetcher,
                                      config->state_row_cache_bytes, random_seed());
     storage->kv = store_gather_new(base_allocator_system(), storage->cache, STORAGE_GATHERED_MAX);
     return true;
@@ -352,6 +355,7 @@ void host_storage_close(struct host_storage *storage)
     store_log_close(storage->log);
     store_kv_close(storage->kv);
     store_kv_close(storage->cache);
+    store_kv_close(storage->fetcher);
     store_kv_close(storage->rocks);
     store_directory_close(storage->directory);
     base_pool_fini(&storage->pool);

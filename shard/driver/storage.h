@@ -21,8 +21,9 @@ struct host_storage {
     struct base_pool pool; /* Memory for entries. */
     struct store_directory *directory;
     struct store_superblock *superblock; /* The thread writes it: read only, once that runs. */
-    /* The state: kv gathers batches for cache, which keeps rows of rocks, which is on disk. */
-    struct store_kv *rocks, *cache, *kv;
+    /* The state: kv gathers batches for cache, which keeps rows that fetcher has read from rocks, which
+     * is on disk. */
+    struct store_kv *rocks, *fetcher, *cache, *kv;
     struct shard_recovery *recovery;
     struct store_log *log;
     struct store_thread *thread;

@@ -39,6 +39,7 @@ struct shard_group {
     /* The caller has reads in the memory of consensus. A step would invalidate them. */
     bool reads_lent;
     bool entry_lent;                   /* The caller is applying the first entry of the queue. */
+    bool lacks_rows;                   /* That entry cannot be applied in this turn. */
     uint64_t marked;                   /* Last decided mark that was given to the log. */
     uint64_t pause_slot, resume_at_ms; /* See shard_group_pause_after. BASE_NEVER: no pause. */
     uint64_t wake_at;
@@ -262,7 +263,7 @@ void shard_group_pause_after(struct shard_group *group, uint64_t slot, uint64_t 
 
 static bool has_entry_due(const struct shard_group *group)
 {
-    return group->queue_count > 0 &&
+    return group->queue_count > 0 && !group->lacks_rows &&
            (group->resume_at_ms == BASE_NEVER ||
             group->queue[group->queue_first].entry.slot <= group->pause_slot);
 }
@@ -287,7 +288,6 @@ static struct shard_apply lend_entry(struct shard_group *group)
         store_batch_put(group->batch, base_bytes_of(key, sizeof(key)),
                         base_buffer_bytes(next->entry.value));
     }
-    group->batch_bytes += apply.entry.size + 1;
     group->entry_lent = true;
     return apply;
 }
@@ -296,11 +296,17 @@ void shard_group_applied(struct shard_group *group, enum torc_status status)
 {
     TORC_ASSERT(group->entry_lent);
     group->entry_lent = false;
+    group->lacks_rows = status == TORC_IO;
+    TORC_ASSERT(!group->lacks_rows || group->queue[group->queue_first].effective);
+    if (group->lacks_rows)
+        return;
     if (status != TORC_OK) {
         group->trouble = status;
         return;
     }
-    const struct consensus_entry *entry = &group->queue[group->queue_first].entry;
+    const struct consensus_apply *applied = &group->queue[group->queue_first];
+    const struct consensus_entry *entry = &applied->entry;
+    group->batch_bytes += (applied->effective ? entry->value->size : 0) + 1;
     group->batch_slot = entry->slot;
     base_buffer_unref(entry->value);
     group->queue_first++;
@@ -394,6 +400,7 @@ enum shard_group_event shard_group_turn(struct shard_group *group, struct shard_
         }
     }
     group->stage = STAGE_CONSENSUS;
+    group->lacks_rows = false;
     uint64_t retry_at = turn->now_ms + GROUP_STALL_RETRY_MS;
     if (shard_group_is_stalled(group) && group->wake_at > retry_at)
         group->wake_at = retry_at;

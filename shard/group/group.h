@@ -97,8 +97,9 @@ struct shard_group_output { /* An event sets only its own fields. */
  * propose or read until then. After SHARD_GROUP_DECIDED, call shard_group_applied next. */
 enum shard_group_event shard_group_turn(struct shard_group *group, struct shard_turn *turn,
                                         struct shard_group_output *ret_output) TORC_MUST_CHECK;
-/* Reports that the caller has applied the decided entry. Any status but TORC_OK stops the group for
- * good, and the batch is never written. */
+/* Reports that the caller has applied the decided entry. TORC_IO: it has not, because the entry is
+ * effective and rows of it are not in memory. The group then returns the entry again in its next turn, which the caller has to bring about.
+ * Any other status but TORC_OK stops the group for good, and the batch is never written. */
 void shard_group_applied(struct shard_group *group, enum torc_status status);
 
 /* Latest time for the next turn, on the monotonic clock. BASE_NEVER: the group has stopped. */

@@ -59,8 +59,11 @@ void shard_service_free(struct shard_service *service)
     if (service == NULL)
         return;
     const struct base_allocator *allocator = service->allocator;
-    for (uint32_t i = 0; i < service->reads_count; i++)
+    for (uint32_t i = 0; i < service->reads_count; i++) {
         base_buffer_unref(service->reads[i].requests);
+        store_hold_release(&service->reads[i].hold);
+    }
+    service_fetch_release(service);
     base_array_free(allocator, service->reads, &service->reads_capacity, sizeof(*service->reads));
     base_array_free(allocator, service->routes, &service->routes_capacity,
                     sizeof(*service->routes));
@@ -74,6 +77,7 @@ void shard_service_free(struct shard_service *service)
     shard_moves_free(service->moves);
     list_free(service, &service->usual_reads);
     list_free(service, &service->quorum_reads);
+    list_free(service, &service->stale_reads);
     shard_outcomes_free(service->outcomes);
     shard_outcomes_free(service->answers);
     shard_pending_free(service->pending);
@@ -393,10 +397,11 @@ void shard_service_request(struct shard_service *service, const struct shard_req
     shard_machine_info(service->machine, &machine);
     bool leads = service_follow_leadership(service, &info, turn) && machine.genesis;
     uint64_t stamp = leads ? service_next_stamp(service, clocks, turn->now_ms) : 0;
-    service->usual_reads.count = service->quorum_reads.count = 0;
+    service->usual_reads.count = service->quorum_reads.count = service->stale_reads.count = 0;
     struct shard_request_batch converted = *batch;
     uint8_t *copy = leads ? service_convert_batch(service, &converted, clocks, turn->now_ms) : NULL;
     sort_requests(service, &converted, leads, stamp, turn);
+    service_reads_park_stale(service, batch->route, turn);
     if (service->usual_reads.count > 0)
         service_reads_take(service, &service->usual_reads, service->config.read_mode, batch->route,
                            turn);
@@ -490,10 +495,10 @@ void shard_service_run_group(struct shard_service *service, struct shard_turn *t
 {
     enum shard_group_event event;
     struct shard_group_output output;
+    service->fetch.awaited = NULL;
     while ((event = shard_group_turn(service->group, turn, &output)) != SHARD_GROUP_IDLE) {
         if (event == SHARD_GROUP_DECIDED) {
-            enum torc_status status = shard_machine_apply(service->machine, &output.apply,
-                                                          output.batch, service->outcomes);
+            enum torc_status status = service_fetch_apply(service, &output, turn->now_ms);
             shard_turn_add_work(turn, shard_machine_take_work(service->machine));
             shard_group_applied(service->group, status);
         } else if (event == SHARD_GROUP_APPLIED) {
@@ -503,6 +508,12 @@ void shard_service_run_group(struct shard_service *service, struct shard_turn *t
                 service_reads_done(service, &output.reads[i], turn);
         }
     }
+    service_fetch_ahead(service, turn->now_ms);
+}
+
+bool shard_service_awaits_rows(const struct shard_service *service)
+{
+    return service->reads_parked > 0 || service->fetch.awaited != NULL;
 }
 
 /* ---- Other leaders, and status ---- */

@@ -8,6 +8,9 @@
  *
  * The reads of one message share one consensus read. When it ends, the service evaluates them
  * together.
+ *
+ * Neither a read nor an entry waits for the disk. If a row is not in memory, the store fetches it, and
+ * the read or entry runs again in a later turn.
  */
 #ifndef TORC_SHARD_LEADER_SERVICE_H
 #define TORC_SHARD_LEADER_SERVICE_H
@@ -89,6 +92,9 @@ void shard_service_lead(struct shard_service *service, struct shard_clocks *cloc
                         struct shard_turn *turn);
 /* Runs the group's turn: applies decided entries, and answers the requests that are done. */
 void shard_service_run_group(struct shard_service *service, struct shard_turn *turn);
+/* Whether a read or an entry waits for rows. Then shard_service_wake_at changes when these come, which
+ * no event tells the service. */
+bool shard_service_awaits_rows(const struct shard_service *service);
 /* Whether another call of shard_service_lead has something to do at once. */
 bool shard_service_has_work(const struct shard_service *service);
 

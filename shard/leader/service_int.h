@@ -1,7 +1,7 @@
 /*
  * shard/leader/service_int -- shared by the files of the service: service.c (requests, leadership
- * and outcomes), service_turn.c (the leader's turn), service_clock.c, service_locks.c and
- * service_reads.c.
+ * and outcomes), service_turn.c (the leader's turn), service_clock.c, service_locks.c,
+ * service_reads.c and service_fetch.c.
  */
 #ifndef TORC_SHARD_LEADER_SERVICE_INT_H
 #define TORC_SHARD_LEADER_SERVICE_INT_H
@@ -18,6 +18,7 @@ enum {
     /* If the pool is full, the service tries again after this time. All groups of a node share the
      * pool, and a group is not told when another one gives a buffer back. */
     SERVICE_POOL_RETRY_MS = 5,
+    SERVICE_ENTRIES_AHEAD = 16, /* Entries whose rows may be fetched at once. */
 };
 
 /* The reads of one message. They wait for one consensus read, or for a later attempt. */
@@ -31,6 +32,10 @@ struct service_reads {
     bool again;    /* Needs a new consensus read. */
     bool locked;   /* Goes on when a lock is released, or when an awaited vnode has come. */
     bool deferred; /* Has a read that this turn had no time for. */
+    bool parked;   /* Has a read whose rows are on their way from the disk. */
+    bool is_stale; /* Its reads are STALE ones that were parked. They need no consensus read. */
+    struct store_hold hold;
+    uint64_t look_at_ms; /* While it is parked: when its deadlines are checked next. */
     uint64_t came_ms;
     uint64_t
         confirmed_clock; /* The group's clock after the first consensus read. 0: none has ended. */
@@ -54,6 +59,14 @@ struct service_all_waiters {
 struct service_list {
     struct base_bytes *items;
     size_t count, capacity;
+};
+
+/* The rows of entries that are not applied yet. */
+struct service_fetch {
+    struct store_hold holds[SERVICE_ENTRIES_AHEAD]; /* By slot, in a ring. */
+    struct store_hold *awaited; /* The last turn could not apply its entry. NULL: none. */
+    uint64_t asked_slot;        /* The rows of entries up to this one were asked for. */
+    uint64_t until_ms;          /* Entries are prefetched until then. 0: they are not. */
 };
 
 struct service_route {
@@ -95,6 +108,9 @@ struct shard_service {
     uint32_t reads_free;     /* First free slot, or SERVICE_READ_NONE. */
     uint32_t reads_again;    /* Number of slots with `again` set. */
     uint32_t reads_deferred; /* Number of slots with `deferred` set. */
+    uint32_t reads_parked;   /* Number of slots with `parked` set, ... */
+    size_t parked_size;      /* ... and the size of their buffers. */
+    struct service_fetch fetch;
     struct {
         uint64_t at_ms, rows; /* The newest turn with a walk, and the rows that its walks read. */
         uint32_t next;        /* Deferred slots take turns, from this one on. */
@@ -112,8 +128,10 @@ struct shard_service {
     bool pool_full;   /* The last turn got no buffer for an entry. */
     bool window_full; /* In the last turn, consensus refused an entry of upkeep or moves. */
 
-    /* Scratch memory for one REQUEST message: reads in the group's usual mode, and quorum reads. */
-    struct service_list usual_reads, quorum_reads;
+    /* Scratch memory for one REQUEST message: reads in the group's usual mode, quorum reads, and
+     * STALE reads whose rows `stale_hold` fetches. */
+    struct service_list usual_reads, quorum_reads, stale_reads;
+    struct store_hold stale_hold;
 };
 
 /* service.c */
@@ -193,16 +211,34 @@ struct wire_request service_read_queued(
 void service_waiting_refuse(struct shard_service *service, struct shard_waiting *waiting,
                             struct shard_turn *turn);
 
+/* service_fetch.c */
+
+/* Applies the decided entry if its rows are in memory. Statuses of shard_machine_apply. */
+enum torc_status service_fetch_apply(struct shard_service *service,
+                                     const struct shard_group_output *output,
+                                     uint64_t now_ms) TORC_MUST_CHECK;
+/* Asks for the rows of entries that the replica has accepted. Call it after the group's turn. */
+void service_fetch_ahead(struct shard_service *service, uint64_t now_ms);
+void service_fetch_release(struct shard_service *service);
+
 /* service_reads.c */
 void service_list_append(const struct shard_service *service, struct service_list *list,
                          struct base_bytes item);
 /* Begins one consensus read for the reads of a message, or refuses them if there is no room. */
 void service_reads_take(struct shard_service *service, const struct service_list *list,
                         enum consensus_read_mode mode, uint64_t route, struct shard_turn *turn);
-/* Answers a STALE read from the current state. False: this replica cannot, for example because its
- * state may be too old. */
+/* Answers a STALE read from the current state, or adds it to `stale_reads` if its rows are missing.
+ * False: this replica can do neither, for example because its state may be too old. */
 bool service_reads_stale(struct shard_service *service, const struct wire_request *request,
                          uint64_t route, struct shard_turn *turn);
+/* Parks the reads of `stale_reads`. Call it at the end of their message. */
+void service_reads_park_stale(struct shard_service *service, uint64_t route,
+                              struct shard_turn *turn);
+/* Runs the parked reads again whose rows have come, and refuses those that have waited too long.
+ * `acts`: this replica leads, and may act. Otherwise only STALE reads run. */
+void service_reads_resume(struct shard_service *service, bool acts, struct shard_turn *turn);
+/* Returns when service_reads_resume has something to do, as far as is known now. */
+uint64_t service_reads_resume_at(const struct shard_service *service, bool acts);
 /* A consensus read has ended: answers the reads that waited for it. */
 void service_reads_done(struct shard_service *service, const struct consensus_read *read,
                         struct shard_turn *turn);

@@ -8,6 +8,11 @@
  * at once would hold up all other requests, and the heartbeats too. */
 enum { TURN_WALK_ROWS = 4096 };
 
+enum {
+    PARKED_SHARE = 2, /* Parked reads may have half of the slots, so that cached ones find room. */
+    PARKED_LOOK_MS = 250, /* The interval at which their deadlines are checked. */
+};
+
 void service_list_append(const struct shard_service *service, struct service_list *list,
                          struct base_bytes item)
 {
@@ -27,6 +32,39 @@ static void set_deferred(struct shard_service *service, struct service_reads *re
     reads->deferred = deferred;
 }
 
+static void unpark(struct shard_service *service, struct service_reads *reads)
+{
+    service->reads_parked -= reads->parked;
+    service->parked_size -= reads->parked ? reads->requests->size : 0;
+    reads->parked = false;
+}
+
+/* Parks the slot for a read whose rows are missing. False: answer the read WIRE_BUSY, because too much
+ * waits for the disk, or the read has waited too long. */
+static bool park(struct shard_service *service, struct service_reads *reads,
+                 const struct wire_request *request, uint64_t now_ms)
+{
+    uint64_t waited_ms = now_ms - reads->came_ms;
+    /* A STALE read has no last time. That of another read may be from a wrong clock, so the read gets
+     * one interval in any case. */
+    bool is_late = request->flags != WIRE_REQUEST_STALE && request->last_time != 0 &&
+                   request->last_time < service->stamp.last && waited_ms >= PARKED_LOOK_MS;
+    if (is_late || waited_ms >= service->config.machine.request_time_max_ms ||
+        reads->hold.was_refused)
+        return false;
+    if (reads->parked)
+        return true;
+    if (service->reads_parked > 0 &&
+        (service->reads_parked >= service->config.read_batches_max / PARKED_SHARE ||
+         service->parked_size >= service->blocked.size_max))
+        return false;
+    reads->parked = true;
+    reads->look_at_ms = now_ms + PARKED_LOOK_MS;
+    service->reads_parked++;
+    service->parked_size += reads->requests->size;
+    return true;
+}
+
 static void free_reads(struct shard_service *service, uint32_t slot)
 {
     struct service_reads *reads = &service->reads[slot];
@@ -34,6 +72,8 @@ static void free_reads(struct shard_service *service, uint32_t slot)
         service->reads_again--;
     reads->again = reads->locked = false;
     set_deferred(service, reads, false);
+    unpark(service, reads);
+    store_hold_release(&reads->hold);
     base_buffer_unref(reads->requests);
     reads->requests = NULL;
     reads->confirmed_clock = 0;
@@ -92,8 +132,10 @@ static uint32_t first_free_slot(struct shard_service *service)
     return service->reads_free;
 }
 
-void service_reads_take(struct shard_service *service, const struct service_list *list,
-                        enum consensus_read_mode mode, uint64_t route, struct shard_turn *turn)
+/* Copies reads into a slot, and returns that. SERVICE_READ_NONE: there was no room, and the reads were
+ * refused. */
+static uint32_t fill_slot(struct shard_service *service, const struct service_list *list,
+                          uint64_t route, struct shard_turn *turn)
 {
     size_t size = 0;
     for (size_t i = 0; i < list->count; i++)
@@ -106,7 +148,7 @@ void service_reads_take(struct shard_service *service, const struct service_list
             struct wire_request request = service_read_queued(list->items[i]);
             service_answer_status(service, turn, route, WIRE_BUSY, request.number, 0);
         }
-        return;
+        return SERVICE_READ_NONE;
     }
     size_t at = 0;
     for (size_t i = 0; i < list->count; i++) {
@@ -119,6 +161,17 @@ void service_reads_take(struct shard_service *service, const struct service_list
     service->reads[slot].end = size;
     service->reads[slot].came_ms = turn->now_ms;
     service->reads[slot].route = route;
+    service->reads[slot].is_stale = false;
+    service->reads[slot].hold.is_optional = true;
+    return slot;
+}
+
+void service_reads_take(struct shard_service *service, const struct service_list *list,
+                        enum consensus_read_mode mode, uint64_t route, struct shard_turn *turn)
+{
+    uint32_t slot = fill_slot(service, list, route, turn);
+    if (slot == SERVICE_READ_NONE)
+        return;
     service->reads[slot].mode = mode;
     begin_reads(service, slot, turn);
 }
@@ -162,8 +215,7 @@ static bool walk_must_wait(const struct shard_service *service, const struct ser
 }
 
 /* Statuses of shard_machine_read, and TORC_FULL: the answers of this turn are full. */
-static enum torc_status evaluate_read(struct shard_service *service,
-                                      const struct service_reads *reads,
+static enum torc_status evaluate_read(struct shard_service *service, struct service_reads *reads,
                                       const struct wire_request *request, struct shard_turn *turn)
 {
     if (shard_replies_are_full(&turn->replies))
@@ -171,8 +223,8 @@ static enum torc_status evaluate_read(struct shard_service *service,
     if (shard_moves_await(service->moves, request) || walk_must_wait(service, reads, request))
         return TORC_BUSY;
     uint64_t rows_before = shard_machine_rows_walked(service->machine);
-    enum torc_status status =
-        shard_machine_read(service->machine, request, service->stamp.last, service->answers);
+    enum torc_status status = shard_machine_read(service->machine, request, service->stamp.last,
+                                                 &reads->hold, service->answers);
     shard_turn_add_work(turn, shard_machine_take_work(service->machine));
     if (is_walk(request))
         note_walk(service, shard_machine_rows_walked(service->machine) - rows_before, turn->now_ms);
@@ -183,9 +235,9 @@ static enum torc_status evaluate_read(struct shard_service *service,
     return status;
 }
 
-/* Answers the reads of a message from the current state. Keeps those that meet a lock and those
- * that the turn has no time for, and goes on with the others. Stops if the turn's answers are full,
- * or if a key has expired but the group's clock is behind:
+/* Answers the reads of a message from the current state. Keeps those that meet a lock, those
+ * whose rows are missing and those that the turn has no time for, and goes on with the others. Stops if
+ * the turn's answers are full, or if a key has expired but the group's clock is behind:
  * then the rest needs a new consensus read. */
 static void evaluate_reads(struct shard_service *service, uint32_t slot, struct shard_turn *turn)
 {
@@ -193,9 +245,9 @@ static void evaluate_reads(struct shard_service *service, uint32_t slot, struct 
     uint8_t *bytes = reads->requests->data;
     enum torc_status status = TORC_OK;
     size_t kept = 0;
-    uint64_t detail;
     bool deferred = false;
     reads->locked = false;
+    unpark(service, reads);
     set_deferred(service, reads, false);
     if (reads->confirmed_clock == 0)
         reads->confirmed_clock = service_machine_clock(service);
@@ -204,16 +256,19 @@ static void evaluate_reads(struct shard_service *service, uint32_t slot, struct 
         bool defers = shard_turn_is_full(turn) ||
                       (is_walk(&request) && !has_time_to_walk(service, turn->now_ms));
         status = defers ? TORC_BUSY : evaluate_read(service, reads, &request, turn);
-        if (status != TORC_OK && status != TORC_BUSY)
+        if (status != TORC_OK && status != TORC_BUSY && status != TORC_IO)
             break;
-        if (status == TORC_BUSY && !defers &&
-            !service_read_may_wait(service, reads, &request, turn->now_ms, &detail)) {
+        uint64_t detail = 0;
+        bool meets_lock = status == TORC_BUSY && !defers;
+        if ((status == TORC_IO && !park(service, reads, &request, turn->now_ms)) ||
+            (meets_lock &&
+             !service_read_may_wait(service, reads, &request, turn->now_ms, &detail))) {
             service_answer_status(service, turn, reads->route, WIRE_BUSY, request.number, detail);
-        } else if (status == TORC_BUSY) {
+        } else if (status != TORC_OK) {
             memmove(bytes + kept, request.encoded.data, request.encoded.size);
             kept += request.encoded.size;
             deferred |= defers;
-            reads->locked |= !defers;
+            reads->locked |= meets_lock;
         }
         reads->first += request.encoded.size;
     }
@@ -227,6 +282,7 @@ static void evaluate_reads(struct shard_service *service, uint32_t slot, struct 
     }
     if (status == TORC_STALE || status == TORC_FULL) {
         reads->locked = false;
+        unpark(service, reads);
         read_again(service, slot);
     } else if (status == TORC_DAMAGED) {
         refuse_reads(service, slot, WIRE_REFUSED, (uint64_t)status, turn);
@@ -238,29 +294,114 @@ static void evaluate_reads(struct shard_service *service, uint32_t slot, struct 
 }
 
 /* The replica need not lead for this. So it cannot move the group's clock, and may show keys that
- * have expired since the last entry. */
-bool service_reads_stale(struct shard_service *service, const struct wire_request *request,
-                         uint64_t route, struct shard_turn *turn)
+ * have expired since the last entry. TORC_OK: the read is answered. TORC_IO: its rows are missing.
+ * Otherwise this replica cannot answer it. */
+static enum torc_status evaluate_stale(struct shard_service *service,
+                                       const struct wire_request *request, struct store_hold *hold,
+                                       uint64_t route, struct shard_turn *turn)
 {
     struct consensus_info info;
     shard_group_info(service->group, &info);
     uint64_t age_ms = turn->now_ms - info.fresh_at_ms;
     if (info.fresh_at_ms == 0 || (age_ms > request->last_time && !TORC_MUTANT(STALE_AGE_IGNORED)) ||
-        shard_group_is_stalled(service->group))
-        return false;
+        shard_group_is_stalled(service->group) || shard_group_trouble(service->group) != TORC_OK)
+        return TORC_STALE;
     if (shard_replies_are_full(&turn->replies) || shard_turn_is_full(turn)) {
         service_answer_status(service, turn, route, WIRE_BUSY, request->number, 0);
-        return true;
+        return TORC_OK;
     }
     enum torc_status status =
-        shard_machine_read(service->machine, request, 0 /* stamp */, service->answers);
+        shard_machine_read(service->machine, request, 0 /* stamp */, hold, service->answers);
     shard_turn_add_work(turn, shard_machine_take_work(service->machine));
-    if (status != TORC_OK) {
+    if (status == TORC_OK)
+        service_show_answers(service, turn, route);
+    else
         shard_outcomes_clear(service->answers);
-        return false;
+    return status;
+}
+
+bool service_reads_stale(struct shard_service *service, const struct wire_request *request,
+                         uint64_t route, struct shard_turn *turn)
+{
+    service->stale_hold.is_optional = true;
+    enum torc_status status = evaluate_stale(service, request, &service->stale_hold, route, turn);
+    if (status == TORC_IO)
+        service_list_append(service, &service->stale_reads, request->encoded);
+    return status == TORC_OK || status == TORC_IO;
+}
+
+/* Runs the STALE reads of a slot. A read that this replica can no longer answer is treated as on its
+ * arrival: a follower names the leader. The leader has the requester send it again. */
+static void evaluate_stale_reads(struct shard_service *service, uint32_t slot,
+                                 struct shard_turn *turn)
+{
+    struct service_reads *reads = &service->reads[slot];
+    struct base_bytes rest = unanswered(reads);
+    unpark(service, reads);
+    reads->end = 0;
+    while (rest.size > 0) {
+        struct wire_request request = service_read_queued(rest);
+        size_t size = request.encoded.size;
+        enum torc_status status =
+            evaluate_stale(service, &request, &reads->hold, reads->route, turn);
+        if (status == TORC_IO && park(service, reads, &request, turn->now_ms)) {
+            memmove(reads->requests->data + reads->end, rest.data, size);
+            reads->end += size;
+        } else if (status == TORC_IO || (status != TORC_OK && shard_service_leads(service))) {
+            service_answer_status(service, turn, reads->route, WIRE_BUSY, request.number, 0);
+        } else if (status != TORC_OK) {
+            service_answer_status(service, turn, reads->route, WIRE_NOT_LEADER, request.number,
+                                  shard_service_leader_node(service));
+        }
+        rest = base_bytes_of(rest.data + size, rest.size - size);
     }
-    service_show_answers(service, turn, route);
-    return true;
+    if (!reads->parked)
+        free_reads(service, slot);
+}
+
+void service_reads_park_stale(struct shard_service *service, uint64_t route,
+                              struct shard_turn *turn)
+{
+    uint32_t slot = service->stale_reads.count == 0
+                        ? SERVICE_READ_NONE
+                        : fill_slot(service, &service->stale_reads, route, turn);
+    if (slot == SERVICE_READ_NONE) {
+        store_hold_release(&service->stale_hold);
+        return;
+    }
+    service->reads[slot].is_stale = true;
+    service->reads[slot].hold = service->stale_hold;
+    service->stale_hold = (struct store_hold){0};
+    evaluate_stale_reads(service, slot, turn);
+}
+
+static uint64_t resume_at(const struct service_reads *reads, bool acts)
+{
+    if (!reads->parked || !(acts || reads->is_stale))
+        return BASE_NEVER;
+    return store_hold_is_ready(&reads->hold) ? 0 : reads->look_at_ms;
+}
+
+/* A parked read has had its consensus read, so any later state is new enough for it. It runs from its
+ * beginning, and so meets the locks, the ownership and the clock of that state. */
+void service_reads_resume(struct shard_service *service, bool acts, struct shard_turn *turn)
+{
+    for (uint32_t i = 0; i < service->reads_count && service->reads_parked > 0; i++) {
+        if (resume_at(&service->reads[i], acts) > turn->now_ms)
+            continue;
+        if (service->reads[i].is_stale)
+            evaluate_stale_reads(service, i, turn);
+        else
+            evaluate_reads(service, i, turn);
+    }
+}
+
+uint64_t service_reads_resume_at(const struct shard_service *service, bool acts)
+{
+    uint64_t at_ms = BASE_NEVER;
+    for (uint32_t i = 0; i < service->reads_count && service->reads_parked > 0 && at_ms > 0; i++)
+        at_ms = base_earlier(at_ms, resume_at(&service->reads[i], acts));
+    return at_ms;
 }
 
 void service_reads_done(struct shard_service *service, const struct consensus_read *read,

@@ -318,7 +318,10 @@ void shard_service_lead(struct shard_service *service, struct shard_clocks *cloc
     shard_clocks_passed(clocks, service_machine_clock(service), turn->now_ms);
     if (service->finish_at_ms <= turn->now_ms)
         service->finish_at_ms = BASE_NEVER;
-    if (!service_follow_leadership(service, &info, turn))
+    bool leads = service_follow_leadership(service, &info, turn);
+    if (!leads || !may_act(service, &info))
+        service_reads_resume(service, false /* acts */, turn);
+    if (!leads)
         return;
     service->pool_full = service->window_full = service->requeued = false;
     propose_waiting(service, clocks, turn);
@@ -329,6 +332,7 @@ void shard_service_lead(struct shard_service *service, struct shard_clocks *cloc
     /* First, or the next transaction would take each released lock before those that wait. */
     (void)service_next_stamp(service, clocks, turn->now_ms);
     service_unblock(service, turn);
+    service_reads_resume(service, true /* acts */, turn);
     service_reads_walk_on(service, turn);
     lead_parts(service, clocks, turn);
     propose_waiting(service, clocks, turn);
@@ -357,14 +361,17 @@ uint64_t shard_service_wake_at(const struct shard_service *service,
     shard_machine_info(service->machine, &machine);
     struct consensus_info info;
     shard_group_info(service->group, &info);
-    uint64_t wake_at = BASE_NEVER;
+    if (service->fetch.awaited != NULL && store_hold_is_ready(service->fetch.awaited))
+        return now_ms;
+    bool acts = shard_service_leads(service) && may_act(service, &info);
+    uint64_t wake_at = service_reads_resume_at(service, acts);
     if (shard_service_leads(service) && service->pool_full)
-        wake_at = now_ms + SERVICE_POOL_RETRY_MS;
+        wake_at = base_earlier(wake_at, now_ms + SERVICE_POOL_RETRY_MS);
     if (shard_service_leads(service) && service->finish_at_ms < wake_at)
         wake_at = service->finish_at_ms;
     /* While the parts may not act, their timers would wake the leader again and again for nothing.
      * The event that lets them act causes a turn anyway. */
-    if (!shard_service_leads(service) || !may_act(service, &info))
+    if (!acts)
         return wake_at;
     if (service->reads_deferred > 0 && service->walks.at_ms < wake_at)
         wake_at = service->walks.at_ms + 1;

@@ -27,16 +27,31 @@ static const struct wire_limits no_limits = {UINT32_MAX, UINT32_MAX, UINT32_MAX}
 
 /* ---- Checking the whole entry before anything changes ---- */
 
-/* *ret_records: the entry adds at most that many request records. */
-static enum torc_status entry_check(const struct shard_machine *machine, struct base_bytes bytes,
+static void request_name(struct shard_needs *needs, const struct wire_request *request)
+{
+    struct wire_op op;
+    if ((request->flags & WIRE_REQUEST_INTERNAL) == 0) {
+        struct wire_request stored = shard_request_stored(needs->machine, request);
+        shard_needs_request(needs, &stored);
+        return;
+    }
+    for (size_t cursor = 0; wire_op_next(request, &cursor, &op);)
+        shard_needs_internal(needs, &op);
+}
+
+/* Checks that the entry decodes. If `needs` has a hold, also names the rows that the entry will read.
+ * *ret_records: the entry adds at most that many request records. */
+static enum torc_status entry_check(struct shard_needs *needs, struct base_bytes bytes,
                                     struct wire_entry *ret_entry, uint32_t *ret_records)
 {
+    const struct shard_machine *machine = needs->machine;
     struct wire_entry entry;
     enum torc_status status = wire_entry_read(bytes, &entry);
     if (status != TORC_OK)
         return status;
     size_t at = 0;
     uint32_t records = entry.request_count;
+    needs->clock = entry.clock > machine->state.clock ? entry.clock : machine->state.clock;
     for (uint32_t i = 0; i < entry.request_count; i++) {
         struct wire_request request;
         struct base_bytes rest = base_bytes_of(entry.requests.data + at, entry.requests.size - at);
@@ -49,6 +64,8 @@ static enum torc_status entry_check(const struct shard_machine *machine, struct 
             if (op.type == WIRE_OP_MOVE)
                 records += shard_move_records(op.value);
         }
+        if (needs->hold != NULL)
+            request_name(needs, &request);
         at += request.encoded.size;
     }
     if (at != entry.requests.size)
@@ -195,7 +212,7 @@ static enum torc_status request_checks(struct shard_run *run, const struct wire_
 
 /* Runs a request and adds its answer, which *ret_answer borrows from the outcomes. If the request
  * writes, the group's clock moves on by one tick for each operation.
- * TORC_DAMAGED, TORC_STALE, TORC_TOO_LARGE: there is no answer. */
+ * TORC_DAMAGED, TORC_STALE, TORC_IO, TORC_TOO_LARGE: there is no answer. */
 static enum torc_status request_run(struct shard_run *run, const struct wire_request *request,
                                     const struct request_plan *plan, struct base_bytes *ret_answer)
 {
@@ -453,9 +470,12 @@ enum torc_status shard_machine_apply(struct shard_machine *machine, const struct
     struct wire_entry entry;
     uint32_t records_max;
     if (apply->effective) {
-        enum torc_status status = entry_check(machine, apply->entry, &entry, &records_max);
+        struct shard_needs needs = {.machine = machine, .batch = batch, .hold = apply->hold};
+        enum torc_status status = entry_check(&needs, apply->entry, &entry, &records_max);
         if (status != TORC_OK)
             return status;
+        if (needs.is_missing)
+            return TORC_IO;
     }
     struct shard_run run = {.machine = machine, .batch = batch, .outcomes = outcomes};
     machine->unwritten = true;
@@ -470,6 +490,15 @@ enum torc_status shard_machine_apply(struct shard_machine *machine, const struct
     if (!TORC_MUTANT(APPLIED_APART) || apply->slot % 2 == 0)
         shard_state_put(&run);
     return TORC_OK;
+}
+
+bool shard_machine_prefetch(struct shard_machine *machine, struct base_bytes entry,
+                            struct store_hold *hold)
+{
+    struct shard_needs needs = {.machine = machine, .hold = hold};
+    struct wire_entry decoded;
+    uint32_t records_max;
+    return entry_check(&needs, entry, &decoded, &records_max) == TORC_OK && needs.is_missing;
 }
 
 void shard_machine_applied(struct shard_machine *machine)
@@ -487,7 +516,7 @@ void shard_machine_applied(struct shard_machine *machine)
 
 enum torc_status shard_machine_read(struct shard_machine *machine,
                                     const struct wire_request *request, uint64_t stamp,
-                                    struct shard_outcomes *outcomes)
+                                    struct store_hold *hold, struct shard_outcomes *outcomes)
 {
     TORC_ASSERT(!machine->unwritten);
     TORC_ASSERT(!wire_request_writes(request));
@@ -496,6 +525,7 @@ enum torc_status shard_machine_read(struct shard_machine *machine,
     struct request_plan plan = request_plan(machine, request);
     struct shard_run run = {
         .machine = machine,
+        .hold = hold,
         .outcomes = outcomes,
         .clock = machine->state.clock,
         .stamp = stamp,
@@ -514,7 +544,11 @@ enum torc_status shard_machine_read(struct shard_machine *machine,
         (void)answer_refusal(&run, request->client, request->number, WIRE_REFUSED, TORC_TOO_LARGE);
         return TORC_OK;
     }
-    TORC_ASSERT(status == TORC_OK || status == TORC_STALE || status == TORC_DAMAGED);
+    /* The run has stopped at its first missing row. The others should come together with that one. */
+    if (status == TORC_IO && request->op_count > 1)
+        shard_needs_request(&(struct shard_needs){.machine = machine, .hold = hold}, request);
+    TORC_ASSERT(status == TORC_OK || status == TORC_STALE || status == TORC_IO ||
+                status == TORC_DAMAGED);
     return status;
 }
 

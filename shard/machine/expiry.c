@@ -174,6 +174,17 @@ static bool removal_next(struct base_bytes value, size_t *cursor, struct removal
     return true;
 }
 
+bool shard_removal_key_next(struct base_bytes value, size_t *cursor, struct base_bytes *ret_key,
+                            uint64_t *ret_expiry_ms)
+{
+    struct removal item;
+    if (!removal_next(value, cursor, &item))
+        return false;
+    *ret_key = item.key;
+    *ret_expiry_ms = item.expiry_ms;
+    return true;
+}
+
 bool shard_removal_fits(const struct shard_machine *machine, const struct wire_op *op)
 {
     (void)machine;

@@ -123,6 +123,8 @@ struct shard_apply {
     struct base_generation barrier; /* Newest barrier after this entry. */
     bool effective;                 /* False: the entry changes only applied slot and barrier. */
     struct base_bytes entry;        /* A wire_entry. Empty if the entry is not effective. */
+    /* Keeps the entry's rows that had to be fetched. NULL: the apply may wait for the disk. */
+    struct store_hold *hold;
 };
 
 /*
@@ -132,6 +134,8 @@ struct shard_apply {
  * write returns TORC_BUSY, the caller keeps batch and outcomes, and applies nothing until the write
  * has succeeded.
  *
+ * TORC_IO: rows of the entry are not in memory, and nothing has changed. Repeat the call when the hold
+ * is ready.
  * TORC_MALFORMED: the entry does not decode. It changed nothing, so the changes of earlier entries
  * in the batch may be written. The group must stop on this node, but not the process.
  * TORC_DAMAGED: the stored state does not decode. The group must stop here too. Machine and batch
@@ -140,6 +144,10 @@ struct shard_apply {
 enum torc_status shard_machine_apply(struct shard_machine *machine, const struct shard_apply *apply,
                                      struct store_batch *batch,
                                      struct shard_outcomes *outcomes) TORC_MUST_CHECK;
+/* Asks for the rows that an entry will probably read when it is applied later. The entry need not be
+ * decided, nor valid. Returns true if some are not in memory. */
+bool shard_machine_prefetch(struct shard_machine *machine, struct base_bytes entry,
+                            struct store_hold *hold);
 /* Tells the machine that the batch was written. Call it once for each written batch, before the
  * next read: a read between an apply and this call fails an assertion. Frees unusually large
  * buffers. */
@@ -155,10 +163,13 @@ void shard_machine_applied(struct shard_machine *machine);
  * TORC_STALE: a key has expired by `stamp`, but not yet by the group's clock. Get a TICK entry
  * into the log and applied, then repeat the call.
  * TORC_BUSY: a transaction has locked a key. Repeat the call after further entries were applied.
+ * TORC_IO: rows are not in memory. Repeat the call when `hold` is ready. If `hold` is NULL, the read
+ * waits for the disk instead.
  * TORC_DAMAGED: the stored state does not decode.
  */
 enum torc_status shard_machine_read(struct shard_machine *machine,
                                     const struct wire_request *request, uint64_t stamp,
+                                    struct store_hold *hold,
                                     struct shard_outcomes *outcomes) TORC_MUST_CHECK;
 
 /* Returns the work of all entries and reads since the last call. */

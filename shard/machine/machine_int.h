@@ -139,6 +139,8 @@ struct shard_unfinished {
 struct shard_run {
     struct shard_machine *machine;
     struct store_batch *batch; /* NULL: this is a read, directly from kv. */
+    /* Only a read may have one. Its gets then return TORC_IO instead of waiting for the disk. */
+    struct store_hold *hold;
     /* Not NULL: this is a PREPARE. Changed rows go here, and nothing else changes. */
     struct store_batch *tentative;
     struct shard_outcomes *outcomes;
@@ -180,8 +182,8 @@ void shard_outcomes_add(struct shard_outcomes *outcomes, const struct shard_outc
 
 /* ---- run.c ---- */
 
-/* Gets a key from the batch, or from kv if the batch does not change it. TORC_OK, TORC_NOT_FOUND.
- * Release the value only if it has a handle: a value from the batch has none. */
+/* Gets a key from the batch, or from kv if the batch does not change it. TORC_OK, TORC_NOT_FOUND;
+ * TORC_IO if the run has a hold. Release the value only if it has a handle: a value from the batch has none. */
 enum torc_status shard_run_get(struct shard_run *run, struct base_bytes key,
                                struct store_value *ret_value) TORC_MUST_CHECK;
 /* Every write of an apply must go through these three, because they update the running hash. If the
@@ -192,6 +194,24 @@ void shard_run_delete(struct shard_run *run, struct base_bytes key);
  * the rows' hash (sums.h). */
 uint64_t shard_run_put_split(struct shard_run *run, struct base_bytes key, struct base_bytes value,
                              bool is_new);
+
+/* ---- needs.c ---- */
+
+/* The rows that a request or an entry will read, while they are being named. */
+struct shard_needs {
+    struct shard_machine *machine;
+    const struct store_batch *batch; /* Applied changes that kv does not have yet. May be NULL. */
+    struct store_hold *hold;         /* Gets the rows that are not in memory. */
+    uint64_t clock;                  /* About the clock at which the operations will run. */
+    uint64_t pieces_size;            /* Bytes of the pieces that were named. */
+    bool is_missing;                 /* A row is not in memory. */
+};
+
+void shard_needs_row(struct shard_needs *needs, struct base_bytes state_key);
+/* For a client's request, as shard_request_stored returns it. */
+void shard_needs_request(struct shard_needs *needs, const struct wire_request *stored);
+/* For one of the leader's own operations. */
+void shard_needs_internal(struct shard_needs *needs, const struct wire_op *op);
 
 /* ---- rows.c ---- */
 
@@ -213,13 +233,14 @@ struct shard_row {
         draft; /* The state of the row's draft. HEAD: `value` may have only a size. */
 };
 /* While a client's request runs, a large row may come from a draft, or stay in one.
- * TORC_DAMAGED. TORC_STALE: see shard_machine_read. */
+ * TORC_DAMAGED. TORC_STALE, TORC_IO: see shard_machine_read. */
 enum torc_status shard_row_read(struct shard_run *run, uint64_t token, struct base_bytes key,
                                 struct shard_row *ret_row) TORC_MUST_CHECK;
 /* The same, but reads the row again only if its draft lacks what `use` needs. */
 enum torc_status shard_row_read_for(struct shard_run *run, uint64_t token, struct base_bytes key,
                                     enum value_use use, struct shard_row *ret_row) TORC_MUST_CHECK;
-/* If the value is split, gets the pieces that the operation needs. TORC_DAMAGED: the row is released. */
+/* If the value is split, gets the pieces that the operation needs. TORC_DAMAGED, TORC_IO: the row
+ * is released. */
 enum torc_status shard_row_load(struct shard_run *run, uint64_t token, const struct wire_op *op,
                                 struct shard_row *row) TORC_MUST_CHECK;
 void shard_row_release(struct shard_row *row);
@@ -309,7 +330,7 @@ bool shard_answer_fits(struct base_bytes bytes);
 /* ---- watched.c ---- */
 
 /* Evaluates a CHECK on the row of its key. TORC_OK: it holds. TORC_CONDITION: it does not.
- * TORC_DAMAGED, TORC_STALE. */
+ * TORC_DAMAGED, TORC_STALE, TORC_IO. */
 enum torc_status shard_check_run(struct shard_run *run, const struct wire_op *op, uint64_t token,
                                  const struct shard_row *row) TORC_MUST_CHECK;
 
@@ -368,7 +389,7 @@ bool shard_op_holds(const struct wire_op *op, const struct shard_row *row);
  * check. */
 shard_fits_function shard_op_fits;
 /* Runs one operation, and adds its result if it is a client's. `token` is that of its key, if it is
- * on one. TORC_OK, TORC_DAMAGED, TORC_STALE. */
+ * on one. TORC_OK, TORC_DAMAGED, TORC_STALE, TORC_IO. */
 enum torc_status shard_op_run(struct shard_run *run, const struct wire_op *op,
                               uint64_t token) TORC_MUST_CHECK;
 /* SCAN, COUNT and CLEAR. */
@@ -401,6 +422,9 @@ enum torc_status shard_index_open(struct shard_machine *machine) TORC_MUST_CHECK
 /* REMOVE_EXPIRED. */
 shard_fits_function shard_removal_fits;
 shard_run_function shard_removal_run;
+/* Walks over the keys in its value, from *cursor = 0 on. False: the end. */
+bool shard_removal_key_next(struct base_bytes value, size_t *cursor, struct base_bytes *ret_key,
+                            uint64_t *ret_expiry_ms);
 
 /* ---- ownership.c ---- */
 

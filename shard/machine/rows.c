@@ -84,7 +84,7 @@ static enum shard_draft_state draft_make(struct shard_run *run, struct base_byte
 }
 
 /* Gets a row from its draft if that has enough for `use`, or else from the state. Sets row->held and
- * row->draft. TORC_NOT_FOUND, TORC_DAMAGED. */
+ * row->draft. TORC_NOT_FOUND, TORC_DAMAGED, TORC_IO. */
 static enum torc_status data_get(struct shard_run *run, struct base_bytes state_key,
                                  enum value_use use, struct shard_row *row,
                                  struct shard_data *ret_data)
@@ -100,7 +100,7 @@ static enum torc_status data_get(struct shard_run *run, struct base_bytes state_
         return TORC_OK;
     }
     enum torc_status status = shard_run_get(run, state_key, &row->held);
-    TORC_ASSERT(status == TORC_OK || status == TORC_NOT_FOUND);
+    TORC_ASSERT(status == TORC_OK || status == TORC_NOT_FOUND || status == TORC_IO);
     if (status == TORC_OK)
         status = shard_data_read(row->held.bytes, ret_data);
     if (status == TORC_OK &&

@@ -119,7 +119,7 @@ static enum torc_status state_get(struct shard_run *run, struct base_bytes key,
         if (status != TORC_STALE)
             return status;
     }
-    return store_kv_get(run->machine->kv, NULL, key, ret_value);
+    return store_kv_try_get(run->machine->kv, run->hold, key, ret_value);
 }
 
 enum torc_status shard_run_get(struct shard_run *run, struct base_bytes key,

@@ -215,6 +215,34 @@ static bool is_narrow(const struct shard_data *head, struct value_range bytes)
     return bytes.count <= head->piece_size;
 }
 
+/* A read of most of a value puts all of it into the draft. */
+static bool is_most(const struct shard_data *head, struct value_range bytes)
+{
+    return bytes.count >= head->value.size / 2;
+}
+
+static void span_name(struct shard_needs *needs, struct base_bytes state_key,
+                      const struct shard_data *head, struct span span)
+{
+    if (span.first == span.end)
+        return;
+    struct shard_piece_keys keys = shard_piece_keys_new(needs->machine->allocator, state_key);
+    for (uint32_t i = span.first; i < span.end; i++)
+        shard_needs_row(needs, shard_piece_key(&keys, i));
+    shard_piece_keys_free(&keys);
+    needs->pieces_size += span_size(head, span);
+}
+
+void shard_split_name(struct shard_needs *needs, struct base_bytes state_key,
+                      const struct shard_data *head, const struct wire_op *op, uint64_t values_left)
+{
+    struct value_range bytes = read_bytes(op, head->value.size, values_left);
+    if (!is_narrow(head, bytes) && is_most(head, bytes))
+        bytes = (struct value_range){0, head->value.size};
+    span_name(needs, state_key, head, span_of(head, bytes));
+    span_name(needs, state_key, head, span_of(head, changed_bytes(op, head)));
+}
+
 /* ---- Reading ---- */
 
 struct reader {
@@ -237,7 +265,9 @@ static enum torc_status piece_get(const struct reader *reader, uint32_t index,
     }
     struct store_value piece = {0};
     struct shard_piece_keys keys = shard_piece_keys_new(machine->allocator, reader->state_key);
-    enum torc_status status = shard_run_get(reader->run, shard_piece_key(&keys, index), &piece);
+    /* The pieces were named before. One that has left the cache since must not look like damage. */
+    struct shard_run waiting = {.machine = machine, .batch = reader->run->batch};
+    enum torc_status status = shard_run_get(&waiting, shard_piece_key(&keys, index), &piece);
     shard_piece_keys_free(&keys);
     if (status == TORC_OK && piece.bytes.size == size) {
         *ret_piece = piece;
@@ -294,11 +324,21 @@ static enum torc_status read_keep(const struct reader *reader, struct value_rang
     bool has_room = run->kept_size < SHARD_DRAFTS_KEPT_SIZE_MAX;
     if (is_narrow(head, bytes))
         return has_room || run->batch != NULL ? pieces_keep(reader, span_of(head, bytes)) : TORC_OK;
-    if (!has_room || bytes.count < head->value.size / 2)
+    if (!has_room || !is_most(head, bytes))
         return TORC_OK;
     run->kept_size += head->value.size;
     return pieces_copy(reader, (struct span){0, shard_piece_count(head)},
                        shard_draft_resize(&run->machine->drafts, reader->draft, head->value.size));
+}
+
+/* Returns true if a read outside the log has to wait for pieces. */
+static bool lacks_pieces(const struct reader *reader, const struct wire_op *op)
+{
+    const struct shard_run *run = reader->run;
+    struct shard_needs needs = {.machine = run->machine, .hold = run->hold};
+    if (run->hold != NULL && (reader->draft == NULL || reader->draft->row == NULL))
+        shard_split_name(&needs, reader->state_key, &reader->head, op, run->values_left);
+    return needs.is_missing;
 }
 
 enum torc_status shard_split_load(struct shard_run *run, struct base_bytes state_key,
@@ -315,6 +355,8 @@ enum torc_status shard_split_load(struct shard_run *run, struct base_bytes state
     struct value_range bytes = read_bytes(op, row->value.size, run->values_left);
     struct span span = span_of(head, bytes), changed = span_of(head, changed_bytes(op, head));
     TORC_ASSERT(reader.draft != NULL || value_op_use(op) != VALUE_USE_PATCH);
+    if (lacks_pieces(&reader, op))
+        return TORC_IO;
     if (pieces_keep(&reader, changed) != TORC_OK || read_keep(&reader, bytes) != TORC_OK)
         return TORC_DAMAGED;
     if (bytes.count == 0)

@@ -22,9 +22,13 @@ static inline bool shard_row_is_split(const struct shard_row *row)
 void shard_split_put(struct shard_run *run, struct base_bytes state_key, struct base_bytes row);
 
 /* Gives a live, split row the bytes that the operation reads, and puts the pieces that it may change
- * into the row's draft. TORC_OK, TORC_DAMAGED. */
+ * into the row's draft. TORC_OK, TORC_DAMAGED, TORC_IO. */
 enum torc_status shard_split_load(struct shard_run *run, struct base_bytes state_key,
                                   const struct wire_op *op, struct shard_row *row) TORC_MUST_CHECK;
+/* Names the pieces that shard_split_load will read. `values_left` is as in struct shard_run. */
+void shard_split_name(struct shard_needs *needs, struct base_bytes state_key,
+                      const struct shard_data *head, const struct wire_op *op,
+                      uint64_t values_left);
 /* Changes the value in its draft, after shard_split_load for the same operation. */
 void shard_split_patch(struct shard_run *run, struct base_bytes state_key,
                        const struct value_change *change);

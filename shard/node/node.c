@@ -164,6 +164,18 @@ void shard_node_scrub_facts(struct shard_node *node, struct shard_scrub_facts fa
     node->status.scrub = facts;
 }
 
+BASE_COUNTER(shard_node_counters, rows_fetched, "rows_fetched", TOTAL, "rows",
+             "Rows that were not in memory, and that a reader thread has read.");
+BASE_COUNTER(
+    shard_node_counters, rows_waited_for, "rows_waited_for", TOTAL, "rows",
+    "Rows that were not in memory, and that the loop has read itself while all else waited.");
+
+void shard_node_fetch_facts(struct shard_node *node, struct store_fetcher_stats stats)
+{
+    node->core.counters.rows_fetched = stats.fetched;
+    node->core.counters.rows_waited_for = stats.waited_for;
+}
+
 void shard_node_disk_room(struct shard_node *node, uint64_t free_bytes, uint64_t needed_bytes)
 {
     node_disk_room(node->health, free_bytes, needed_bytes);

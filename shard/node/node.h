@@ -25,6 +25,7 @@
 #include "shard/node/lifecycle/recovery.h"
 #include "shard/group/turn.h"
 #include "shard/snapshot/install.h"
+#include "store/state/fetcher.h"
 #include "store/state/kv.h"
 #include "wire/envelope.h"
 
@@ -84,6 +85,8 @@ void shard_node_disk_room(struct shard_node *node, uint64_t free_bytes, uint64_t
 bool shard_node_disk_is_full(const struct shard_node *node);
 /* Tells how far the background read of the state's files has come, for the status. */
 void shard_node_scrub_facts(struct shard_node *node, struct shard_scrub_facts facts);
+/* Tells the counters of the store's fetcher, for the status. */
+void shard_node_fetch_facts(struct shard_node *node, struct store_fetcher_stats stats);
 /* Tells how busy the machine is, for the pace of moves. The driver tells this about once a second. */
 void shard_node_processors(struct shard_node *node, struct move_processors processors);
 

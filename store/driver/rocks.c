@@ -30,6 +30,7 @@ enum {
     /* After a flush without space, RocksDB looks for space every 5 s and then resumes. If it does
      * not resume in this time although there is space, only a new start helps. */
     RESUME_SECONDS_MAX = 60,
+    READ_TIER_BLOCK_CACHE = 1,
     READ_TIER_PERSISTED = 2,
     CHECK_SIZE = 256 << 10, /* Bytes written between two checks of disk and compactions. */
     /* Bytes per second when the compaction backlog just exceeds its bound. A larger backlog lowers
@@ -409,12 +410,16 @@ static void rocks_close(struct store_kv *store)
     rocksdb_flushoptions_destroy(kv->flush);
     rocksdb_writeoptions_destroy(kv->write);
     rocksdb_readoptions_destroy(kv->read_flushed);
+    rocksdb_readoptions_destroy(kv->read_cached);
     rocksdb_readoptions_destroy(kv->read);
     free(kv->path);
     free(kv);
 }
 
 static const struct store_kv_table rocks_table = {.get = rocks_get,
+                                                  .get_cached = rocks_get_cached,
+                                                  .fetch = rocks_fetch,
+                                                  .fetch_wait = rocks_fetch_wait,
                                                   .get_flushed = rocks_get_flushed,
                                                   .write = rocks_write,
                                                   .snapshot = rocks_snapshot,
@@ -560,6 +565,8 @@ enum torc_status store_rocks_open(const struct store_rocks_config *config, char 
     kv->damaged_context = config->damaged_context;
     kv->unchecked_size = CHECK_SIZE; /* So that the first write checks the disk. */
     kv->read = store_read_options_new();
+    kv->read_cached = store_read_options_new();
+    rocksdb_readoptions_set_read_tier(kv->read_cached, READ_TIER_BLOCK_CACHE);
     kv->read_flushed = store_read_options_new();
     rocksdb_readoptions_set_read_tier(kv->read_flushed, READ_TIER_PERSISTED);
     kv->write = rocksdb_writeoptions_create();

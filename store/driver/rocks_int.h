@@ -38,7 +38,7 @@ struct rocks_kv {
     pthread_mutex_t write_lock; /* See struct store_loader_config. The loop never waits for it. */
     uint64_t load_count;
     size_t load_file_size;
-    rocksdb_readoptions_t *read, *read_flushed;
+    rocksdb_readoptions_t *read, *read_cached, *read_flushed;
     rocksdb_writeoptions_t *write;
     rocksdb_flushoptions_t *flush;
     rocksdb_writebatch_t *batch; /* Reused for every write. */
@@ -86,6 +86,10 @@ rocksdb_options_t *rocks_options_new(const struct store_rocks_config *config);
 /* Functions of struct store_kv_table. */
 enum torc_status rocks_get(struct store_kv *kv, const struct store_snapshot *snapshot,
                            struct base_bytes key, struct store_value *ret_value);
+enum torc_status rocks_get_cached(struct store_kv *kv, struct base_bytes key,
+                                  struct store_value *ret_value);
+void rocks_fetch(struct store_kv *kv, struct store_fetch *fetch);
+void rocks_fetch_wait(struct store_kv *kv);
 enum torc_status rocks_get_flushed(struct store_kv *kv, struct base_bytes key,
                                    struct store_value *ret_value);
 struct store_iterator *rocks_iterate(struct store_kv *store, const struct store_snapshot *snapshot,

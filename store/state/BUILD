@@ -3,15 +3,20 @@ load("//:torc.bzl", "TORC_CORE_COPTS")
 
 package(default_visibility = ["//visibility:private"])
 
-# The ordered map that holds the state: its interface and its batches. Pure.
+# The ordered map that holds the state: its interface, its batches, and the fetcher that serves its
+# holds. Pure.
 cc_library(
     name = "kv",
     srcs = [
         "batch.c",
+        "fetcher.c",
         "kv.c",
         "kv_int.h",
     ],
-    hdrs = ["kv.h"],
+    hdrs = [
+        "fetcher.h",
+        "kv.h",
+    ],
     copts = TORC_CORE_COPTS,
     visibility = ["//store:users"],
     deps = ["//base"],

@@ -165,12 +165,10 @@ static void value_give_back(void *handle)
     cache->values_out--;
 }
 
-static enum torc_status cache_get(struct store_kv *kv, const struct store_snapshot *snapshot,
-                                  struct base_bytes key, struct store_value *ret_value)
+static enum torc_status cache_try_get(struct store_kv *kv, struct store_hold *hold,
+                                      struct base_bytes key, struct store_value *ret_value)
 {
     struct cache *cache = cache_of(kv);
-    if (snapshot != NULL)
-        return store_kv_get(cache->below, snapshot, key, ret_value);
     uint64_t hash = base_hash_seeded(key, cache->seed);
     uint64_t position;
     if (table_find(cache, hash, key, &position)) {
@@ -182,10 +180,17 @@ static enum torc_status cache_get(struct store_kv *kv, const struct store_snapsh
         return TORC_OK;
     }
     cache->misses++;
-    enum torc_status status = store_kv_get(cache->below, NULL, key, ret_value);
+    enum torc_status status = store_kv_try_get(cache->below, hold, key, ret_value);
     if (status == TORC_OK)
         row_keep(cache, hash, key, ret_value->bytes);
     return status;
+}
+
+static enum torc_status cache_get(struct store_kv *kv, const struct store_snapshot *snapshot,
+                                  struct base_bytes key, struct store_value *ret_value)
+{
+    return snapshot != NULL ? store_kv_get(cache_of(kv)->below, snapshot, key, ret_value)
+                            : cache_try_get(kv, NULL /* hold */, key, ret_value);
 }
 
 static enum torc_status cache_get_flushed(struct store_kv *kv, struct base_bytes key,
@@ -275,6 +280,7 @@ static void cache_close(struct store_kv *kv)
 
 static const struct store_kv_table cache_table = {
     .get = cache_get,
+    .try_get = cache_try_get,
     .get_flushed = cache_get_flushed,
     .write = cache_write,
     .snapshot = cache_snapshot,

@@ -105,21 +105,34 @@ static struct store_batch *part_writable(struct gather *gather)
 
 /* ---- Reading ---- */
 
+/* Statuses of store_batch_find. */
+static enum torc_status part_get(struct gather_part *part, struct base_bytes key,
+                                 struct store_value *ret_value)
+{
+    struct base_bytes bytes;
+    enum torc_status status = store_batch_find(part->batch, key, &bytes);
+    if (status == TORC_OK)
+        *ret_value = (struct store_value){bytes, part_give_back, part_hold(part)};
+    return status;
+}
+
 static enum torc_status gather_get(struct store_kv *kv, const struct store_snapshot *snapshot,
                                    struct base_bytes key, struct store_value *ret_value)
 {
     struct gather *gather = gather_of(kv);
-    struct gather_part *part = snapshot == NULL ? gather->part : snapshot->part;
-    struct base_bytes bytes;
-    enum torc_status status = store_batch_find(part->batch, key, &bytes);
-    if (status == TORC_STALE)
-        return store_kv_get(gather->below, snapshot == NULL ? NULL : snapshot->below, key,
-                            ret_value);
-    if (status != TORC_OK)
+    enum torc_status status =
+        part_get(snapshot == NULL ? gather->part : snapshot->part, key, ret_value);
+    if (status != TORC_STALE)
         return status;
-    *ret_value =
-        (struct store_value){.bytes = bytes, .release = part_give_back, .handle = part_hold(part)};
-    return TORC_OK;
+    return store_kv_get(gather->below, snapshot == NULL ? NULL : snapshot->below, key, ret_value);
+}
+
+static enum torc_status gather_try_get(struct store_kv *kv, struct store_hold *hold,
+                                       struct base_bytes key, struct store_value *ret_value)
+{
+    struct gather *gather = gather_of(kv);
+    enum torc_status status = part_get(gather->part, key, ret_value);
+    return status != TORC_STALE ? status : store_kv_try_get(gather->below, hold, key, ret_value);
 }
 
 static enum torc_status gather_get_flushed(struct store_kv *kv, struct base_bytes key,
@@ -341,6 +354,7 @@ static void gather_close(struct store_kv *kv)
 
 static const struct store_kv_table gather_table = {
     .get = gather_get,
+    .try_get = gather_try_get,
     .get_flushed = gather_get_flushed,
     .write = gather_write,
     .snapshot = gather_snapshot,

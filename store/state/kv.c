@@ -12,6 +12,17 @@ enum torc_status store_kv_get(struct store_kv *kv, const struct store_snapshot *
     return status;
 }
 
+enum torc_status store_kv_try_get(struct store_kv *kv, struct store_hold *hold,
+                                  struct base_bytes key, struct store_value *ret_value)
+{
+    if (hold == NULL || kv->table->try_get == NULL)
+        return store_kv_get(kv, NULL, key, ret_value);
+    TORC_ASSERT(key.size > 0);
+    enum torc_status status = kv->table->try_get(kv, hold, key, ret_value);
+    TORC_ASSERT(status == TORC_OK || status == TORC_NOT_FOUND || status == TORC_IO);
+    return status;
+}
+
 enum torc_status store_kv_get_flushed(struct store_kv *kv, struct base_bytes key,
                                       struct store_value *ret_value)
 {

@@ -65,7 +65,8 @@ struct store_value {
     void *handle;
 };
 
-/* Reads a key: TORC_OK or TORC_NOT_FOUND. `snapshot` NULL: reads the newest state. */
+/* Reads a key, and may wait for the disk: TORC_OK or TORC_NOT_FOUND. `snapshot` NULL: reads the newest
+ * state. */
 enum torc_status store_kv_get(struct store_kv *kv, const struct store_snapshot *snapshot,
                               struct base_bytes key, struct store_value *ret_value) TORC_MUST_CHECK;
 /* Must be called once for each value from a get. Its bytes are invalid afterwards. */
@@ -108,11 +109,38 @@ size_t store_kv_unflushed_size(struct store_kv *kv);
 /* May lose writes that were not flushed, as a crash would. NULL is a no-op. */
 void store_kv_close(struct store_kv *kv);
 
+/* ---- Gets that do not wait for the disk ---- */
+
+/* Keeps the rows that were fetched for one request or entry in memory, up to date with all writes. All
+ * zero, it has none. It may be moved. Release it before the store is closed. */
+struct store_hold {
+    /* Set by the caller: while too much is being fetched, the store need not begin with this hold. */
+    bool is_optional;
+    bool was_refused; /* For that reason a missing row is not on its way. */
+    /* The rest is for store/state/fetcher.c. */
+    struct store_held_row **rows;
+    size_t count, capacity;
+    uint64_t id;
+};
+
+/* Reads a key from the newest state, as store_kv_get does. TORC_IO: the row is *missing*, that is, not
+ * in memory. It is being fetched for `hold`, and the loop gets a turn when it has come. If `hold` is
+ * NULL, or the store has no fetcher (store/state/fetcher.h), the call waits for the disk instead. */
+enum torc_status store_kv_try_get(struct store_kv *kv, struct store_hold *hold,
+                                  struct base_bytes key,
+                                  struct store_value *ret_value) TORC_MUST_CHECK;
+/* True if all rows have come that were missing for the hold. They are not missing again until it is
+ * released. Rows that a cache had may be. */
+bool store_hold_is_ready(const struct store_hold *hold);
+/* Lets go of the rows, also of those that are on their way. The hold is all zero afterwards. */
+void store_hold_release(struct store_hold *hold);
+
 /* ---- Loads ---- */
 
 /*
  * A load fills an empty range of keys with ascending rows, at a fraction of the cost of batches.
- * Until the load is freed, no batch may write a key between its first row and its last.
+ * Until the load is freed, no batch may write a key between its first row and its last, and no hold
+ * may have one.
  *
  * The rows appear in order, at any time until store_load_finish returns TORC_OK. If a crash leaves
  * any of them, it leaves all batches from before the load began. If it leaves a batch from after the

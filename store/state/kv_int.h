@@ -9,9 +9,26 @@
 
 #include "store/state/kv.h"
 
+/* A read in the background. It lives until `done` is called. */
+struct store_fetch {
+    struct base_bytes key;
+    /* Called in the store's thread, never within `fetch`. `value` is what the row was at some time
+     * since the fetch began, and is borrowed for the call. value.data NULL: the key had no row. */
+    void (*done)(struct store_fetch *fetch, struct base_bytes value);
+};
+
 struct store_kv_table {
     enum torc_status (*get)(struct store_kv *kv, const struct store_snapshot *snapshot,
                             struct base_bytes key, struct store_value *ret_value);
+    /* Only the fetcher and the stores in front of it have this one. */
+    enum torc_status (*try_get)(struct store_kv *kv, struct store_hold *hold, struct base_bytes key,
+                                struct store_value *ret_value);
+    /* Only a store with a disk has these three, for the fetcher. get_cached returns TORC_IO instead of
+     * reading the disk. fetch_wait waits until something that runs in the background has ended. */
+    enum torc_status (*get_cached)(struct store_kv *kv, struct base_bytes key,
+                                   struct store_value *ret_value);
+    void (*fetch)(struct store_kv *kv, struct store_fetch *fetch);
+    void (*fetch_wait)(struct store_kv *kv);
     enum torc_status (*get_flushed)(struct store_kv *kv, struct base_bytes key,
                                     struct store_value *ret_value);
     enum torc_status (*write)(struct store_kv *kv, const struct store_batch *batch);

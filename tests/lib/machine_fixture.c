@@ -273,8 +273,8 @@ enum torc_status fixture_read(struct fixture *fixture, const struct wire_op *ops
     struct base_bytes bytes = request_write(at, size, fixture->number, 0, ops, count);
     struct wire_request request;
     TORC_ASSERT(wire_request_read(bytes, &fixture->config.limits, &request) == TORC_OK);
-    enum torc_status status =
-        shard_machine_read(fixture->machine, &request, fixture->stamp, fixture->outcomes);
+    enum torc_status status = shard_machine_read(fixture->machine, &request, fixture->stamp,
+                                                 NULL /* hold */, fixture->outcomes);
     base_free(fixture->allocator, at, size);
     if (status == TORC_OK)
         *ret_answer = fixture_answer(fixture, fixture->number);

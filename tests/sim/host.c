@@ -61,6 +61,15 @@ void host_resume(struct sim *sim, struct sim_host *host)
     host->deferred_count = 0;
 }
 
+static void close_state(struct sim_host *host)
+{
+    store_kv_close(host->gather);
+    store_kv_close(host->cache);
+    store_kv_close(host->fetcher);
+    host->gather = host->cache = host->fetcher = NULL;
+    host->reads_end_us = 0;
+}
+
 static void close_process(struct sim *sim, struct sim_host *host, bool power)
 {
     counters_host(sim, host);
@@ -70,9 +79,7 @@ static void close_process(struct sim *sim, struct sim_host *host, bool power)
     disk_crash(sim, host, power);
     shard_node_free(host->node);
     host->node = NULL;
-    store_kv_close(host->gather);
-    store_kv_close(host->cache);
-    host->gather = host->cache = NULL;
+    close_state(host);
     host->turn_us = UINT64_MAX;
     host_resume(sim, host);
 }
@@ -206,9 +213,7 @@ static void retire(struct sim *sim, struct sim_host *host)
     }
     sim->coverage->damaged_states++;
     disk_crash(sim, host, false);
-    store_kv_close(host->gather);
-    store_kv_close(host->cache);
-    host->gather = host->cache = NULL;
+    close_state(host);
 }
 
 /* Counts the faults of the state and the pool that the core has met. */
@@ -236,6 +241,20 @@ static size_t cache_size(const struct sim *sim)
     return STORE_CACHE_SIZE_MIN << (sim->options.seed / 4 % 3 * 5);
 }
 
+/* In half of the runs rows may be missing, at another rate on each node. */
+static uint32_t miss_ppm(const struct sim *sim, const struct sim_host *host)
+{
+    static const uint32_t rates[] = {0, HOST_PPM / 50, HOST_PPM / 4, HOST_PPM};
+    uint64_t seed = sim->options.seed / 12;
+    return seed % 2 == 0 ? 0 : rates[(seed / 2 + host->id) % (sizeof(rates) / sizeof(rates[0]))];
+}
+
+/* Some runs have room for only a few fetched rows. */
+static size_t fetch_size(const struct sim *sim)
+{
+    return sim->options.seed % 7 == 0 ? 2048 : STORE_FETCH_SIZE_MAX;
+}
+
 static bool serves_row(void *context, struct base_bytes state_key)
 {
     return shard_node_serves_row(context, state_key);
@@ -252,7 +271,9 @@ void host_start(struct sim *sim, struct sim_host *host)
     struct shard_node_config config = node_config(sim, host, batch);
     struct store_sim_kv_counters before = store_sim_kv_counters(host->kv);
     const char *text = "";
-    host->cache = store_cache_new(sim->allocator, host->kv, cache_size(sim), sim->options.seed);
+    host->fetcher = store_fetcher_new(sim->allocator, host->kv, fetch_size(sim), sim->options.seed);
+    host->cache =
+        store_cache_new(sim->allocator, host->fetcher, cache_size(sim), sim->options.seed);
     host->gather = store_gather_new(sim->allocator, host->cache, gather_size(sim));
     enum torc_status status = shard_node_new(&config, host->recovery, host->gather, &host->pool,
                                              check_work_allocator(sim), host_now_ms(sim, host),
@@ -300,6 +321,26 @@ void host_turn_soon(struct sim *sim, struct sim_host *host)
     host_turn_at(sim, host, sim->now_us + slow_us + sim_draw(sim, 0, sim->options.turn_us_max));
 }
 
+/* Ends the reads of the state's files that are due. Some take longer than later ones. */
+static void end_reads(struct sim *sim, struct sim_host *host)
+{
+    if (host->reads_end_us == 0 || host->reads_end_us > sim->now_us)
+        return;
+    host->reads_end_us = 0;
+    store_sim_kv_reads_end(host->kv, sim->healed ? HOST_PPM : HOST_PPM / 4 * 3);
+}
+
+/* Plans a turn for the time at which reads of the state's files end. */
+static void plan_reads(struct sim *sim, struct sim_host *host)
+{
+    if (host->reads_end_us == 0 && store_sim_kv_is_reading(host->kv)) {
+        bool is_slow = !sim->healed && sim_chance(sim, 20);
+        host->reads_end_us = sim->now_us + sim_draw(sim, 50, is_slow ? 100000 : 1000);
+    }
+    if (host->reads_end_us != 0)
+        host_turn_at(sim, host, host->reads_end_us);
+}
+
 /* Sends the messages of a turn. Returns false if the node died meanwhile. */
 static bool send_all(struct sim *sim, struct sim_host *host, const struct shard_node_ready *ready)
 {
@@ -331,7 +372,7 @@ static bool send_all(struct sim *sim, struct sim_host *host, const struct shard_
 static void set_faults(struct sim *sim, struct sim_host *host)
 {
     bool faulty = sim->born && !sim->healed;
-    struct store_sim_kv_faults faults = {0};
+    struct store_sim_kv_faults faults = {.miss_ppm = miss_ppm(sim, host)};
     host->state_busy = faulty && sim_has(sim, SIM_FAULT_busy) &&
                        sim_chance(sim, host->state_busy ? 700 : sim->options.busy);
     if (host->state_busy)
@@ -426,6 +467,7 @@ void host_turn(struct sim *sim, struct sim_host *host)
     host->turn_us = UINT64_MAX;
     end_expired_faults(sim, host);
     set_faults(sim, host);
+    end_reads(sim, host);
     struct shard_node_ready ready;
     uint64_t now_ms = host_now_ms(sim, host);
     if (!take_turn(sim, host, now_ms, &ready))
@@ -451,6 +493,7 @@ void host_turn(struct sim *sim, struct sim_host *host)
     uint64_t wait_us = wait_ms * 1000000 / host->clock_rate + (wait_ms > 0 ? 1 : 0);
     /* A turn takes some time, even if the next is wanted at once. */
     host_turn_at(sim, host, sim->now_us + (wait_us > 0 ? wait_us : 100));
+    plan_reads(sim, host);
     note_info(sim, host);
     check_node_map(sim, host);
     if (host->turns++ % HOST_CHECK_TURNS == 0)

@@ -53,7 +53,8 @@ struct sim_host {
     /* The loop. */
     uint64_t turn_us; /* When the next turn is. UINT64_MAX: none is planned. */
     uint64_t turns;
-    uint32_t idle_turns; /* Turns in a row that had nothing to do. */
+    uint64_t reads_end_us; /* When reads of the state's files end next. 0: none is in flight. */
+    uint32_t idle_turns;   /* Turns in a row that had nothing to do. */
     bool paused;
     struct sim_event *deferred; /* Events that arrived while the node was paused. */
     size_t deferred_count, deferred_capacity;
@@ -72,8 +73,8 @@ struct sim_host {
     struct store_superblock superblock;
     struct store_log *log; /* NULL: down. */
     struct store_kv *kv;
-    /* In front of kv: cache reads kv, gather reads cache. NULL: down. */
-    struct store_kv *cache, *gather;
+    /* In front of kv: fetcher reads kv, cache reads fetcher, gather reads cache. NULL: down. */
+    struct store_kv *fetcher, *cache, *gather;
     struct shard_recovery *recovery; /* Only while it starts. */
     struct sim_job next_job, current_job;
     bool storing;                 /* The storage thread works on current_job. */

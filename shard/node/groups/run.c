@@ -215,9 +215,11 @@ void node_run_replica(struct node_core *node, struct node_replica *replica,
     }
     shard_group_info(replica->consensus, ret_info);
     replica->rests = false;
-    if (ret_info->resting)
-        replica->rests_until_ms = node_replica_wake_at(node, replica);
-    replica->rests = ret_info->resting;
+    if (!ret_info->resting ||
+        (replica->service != NULL && shard_service_awaits_rows(replica->service)))
+        return;
+    replica->rests_until_ms = node_replica_wake_at(node, replica);
+    replica->rests = true;
 }
 
 uint64_t node_replica_wake_at(const struct node_core *node, const struct node_replica *replica)

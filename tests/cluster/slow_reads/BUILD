@@ -1,4 +1,5 @@
 load("@rules_cc//cc:defs.bzl", "cc_binary")
+load("//tests/cluster:defs.bzl", "torc_cluster_test")
 
 # A library for LD_PRELOAD that slows down reads of the state's files, and counts those of the loop.
 cc_binary(
@@ -10,4 +11,12 @@ cc_binary(
         "//benchmarks:__subpackages__",
         "//tests:__subpackages__",
     ],
+)
+
+torc_cluster_test(
+    name = "cold_rows_test",
+    alone = False,
+    args = ["$(location :libslow_reads.so)"],
+    data = [":libslow_reads.so"],
+    deps = ["//base:jansson"],
 )

@@ -34,6 +34,12 @@ struct store_snapshot {
     uint64_t batch;
 };
 
+struct sim_fetch {
+    struct sim_fetch *next;
+    struct store_fetch *fetch;
+    struct store_value value; /* All zero: the key has no row. */
+};
+
 struct sim_kv {
     struct store_kv kv; /* First. */
     const struct base_allocator *allocator;
@@ -47,6 +53,9 @@ struct sim_kv {
     uint64_t flushed, asked, written;
     uint64_t flushed_bytes, asked_bytes, written_bytes;
     size_t values_out, iterators_out, loads_out;
+    struct sim_fetch *fetches;
+    uint64_t read_rounds; /* Calls of store_sim_kv_reads_end. */
+    bool iterator_waits;
     bool is_corrupt;
     /* corrupt_bounds has the first key and the end key of the corrupt range, one after the
      * other. */
@@ -63,6 +72,8 @@ struct sim_iterator {
     struct base_bytes first, end; /* Copies behind the struct. */
     struct sim_node *at;          /* The last node returned. NULL before the first. */
     bool ended_early;
+    bool has_drawn;       /* It is decided when the next row is in memory: ... */
+    uint64_t ready_round; /* ... when read_rounds has reached this number. */
 };
 
 /* ---- Versions ---- */
@@ -295,6 +306,57 @@ static enum torc_status sim_get(struct store_kv *kv, const struct store_snapshot
                         ret_value);
 }
 
+/* Draws no number without the fault, so that other faults stay as they are. */
+static bool misses(struct sim_kv *kv)
+{
+    return kv->faults.miss_ppm > 0 && base_prng_chance(&kv->prng, kv->faults.miss_ppm, PPM);
+}
+
+static enum torc_status sim_get_cached(struct store_kv *kv, struct base_bytes key,
+                                       struct store_value *ret_value)
+{
+    return misses(sim_of(kv)) ? TORC_IO : sim_get(kv, NULL, key, ret_value);
+}
+
+static void sim_fetch(struct store_kv *store, struct store_fetch *fetch)
+{
+    struct sim_kv *kv = sim_of(store);
+    struct sim_fetch *added = base_alloc(kv->allocator, sizeof(*added));
+    *added = (struct sim_fetch){.next = kv->fetches, .fetch = fetch};
+    (void)sim_get(store, NULL, fetch->key, &added->value);
+    kv->fetches = added;
+}
+
+bool store_sim_kv_is_reading(const struct store_kv *store)
+{
+    const struct sim_kv *kv = (const struct sim_kv *)store;
+    return kv->fetches != NULL || kv->iterator_waits;
+}
+
+void store_sim_kv_reads_end(struct store_kv *store, uint32_t ppm)
+{
+    struct sim_kv *kv = sim_of(store);
+    kv->read_rounds++;
+    kv->iterator_waits = false;
+    for (struct sim_fetch **link = &kv->fetches; *link != NULL;) {
+        struct sim_fetch *ended = *link;
+        if (!base_prng_chance(&kv->prng, ppm, PPM)) {
+            link = &ended->next;
+            continue;
+        }
+        *link = ended->next;
+        ended->fetch->done(ended->fetch, ended->value.bytes);
+        if (ended->value.handle != NULL)
+            store_value_release(&ended->value);
+        base_free(kv->allocator, ended, sizeof(*ended));
+    }
+}
+
+static void sim_fetch_wait(struct store_kv *store)
+{
+    store_sim_kv_reads_end(store, PPM);
+}
+
 static enum torc_status sim_get_flushed(struct store_kv *kv, struct base_bytes key,
                                         struct store_value *ret_value)
 {
@@ -362,6 +424,7 @@ static enum torc_status sim_iterator_next(struct store_iterator *handle, struct 
 {
     struct sim_iterator *iterator = (struct sim_iterator *)handle;
     struct sim_kv *kv = iterator->kv;
+    iterator->has_drawn = false;
     if (!iterator->ended_early && kv->faults.iterator_end_ppm > 0)
         iterator->ended_early = base_prng_chance(&kv->prng, kv->faults.iterator_end_ppm, PPM);
     if (iterator->ended_early)
@@ -458,6 +521,7 @@ static void assert_unused(const struct sim_kv *kv)
     TORC_ASSERT(kv->values_out == 0);
     TORC_ASSERT(kv->iterators_out == 0);
     TORC_ASSERT(kv->loads_out == 0);
+    TORC_ASSERT(kv->fetches == NULL);
     TORC_ASSERT(kv->oldest == NULL);
 }
 
@@ -545,6 +609,9 @@ static void sim_close(struct store_kv *store)
 }
 
 static const struct store_kv_table sim_table = {.get = sim_get,
+                                                .get_cached = sim_get_cached,
+                                                .fetch = sim_fetch,
+                                                .fetch_wait = sim_fetch_wait,
                                                 .get_flushed = sim_get_flushed,
                                                 .write = sim_write,
                                                 .snapshot = sim_snapshot,

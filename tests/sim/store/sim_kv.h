@@ -19,8 +19,11 @@ struct store_sim_kv_faults {
     /* Probability that a step of an iterator ends the iteration with TORC_DAMAGED. */
     uint32_t iterator_end_ppm;
     uint32_t write_busy_ppm; /* Probability that a write returns TORC_BUSY. */
-    bool write_full;         /* Every write returns TORC_FULL, and loads fail. */
-    bool flush_waits;        /* A flush ends only when store_sim_kv_flush_end is called. */
+    /* Probability that a row is not in memory, for a fetcher or for store_iterator_is_ready. It then
+     * comes with store_sim_kv_reads_end. */
+    uint32_t miss_ppm;
+    bool write_full;  /* Every write returns TORC_FULL, and loads fail. */
+    bool flush_waits; /* A flush ends only when store_sim_kv_flush_end is called. */
 };
 
 /* Faults that had an effect since the store was made. */
@@ -41,6 +44,11 @@ struct store_sim_kv_counters store_sim_kv_counters(const struct store_kv *kv);
  * end). An empty `end` means no end. Replaces an earlier range.
  */
 void store_sim_kv_corrupt(struct store_kv *store, struct base_bytes first, struct base_bytes end);
+/* Whether a fetch or an iterator waits for the disk. */
+bool store_sim_kv_is_reading(const struct store_kv *store);
+/* Ends each fetch with this probability, and the wait of all iterators. A fetch returns what its row
+ * was when it began. */
+void store_sim_kv_reads_end(struct store_kv *store, uint32_t ppm);
 /* Ends the flush that was requested last. A no-op if it has ended already. */
 void store_sim_kv_flush_end(struct store_kv *store);
 /* Number of batches that a crash could lose. */

@@ -265,6 +265,11 @@ torc_unit_test(
 
 torc_unit_test(
     name = "leader/service_test",
+    srcs = [
+        "leader/service_bench.h",
+        "leader/service_fetch_test.c",
+        "leader/service_test.c",
+    ],
     deps = [
         "//shard/leader",
         "//tests/sim/store:sim_kv",

@@ -109,6 +109,14 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "rocks_get_test",
+    deps = [
+        ":rocks_rig",
+        "//store/state:kv",
+    ],
+)
+
+torc_unit_test(
     name = "table_test",
     deps = [
         ":rocks_rig",

@@ -27,6 +27,16 @@ torc_purity_test(
 )
 
 torc_unit_test(
+    name = "fetcher_test",
+    deps = [
+        "//store/state:kv",
+        "//tests/lib:counting",
+        "//tests/lib:kv_trace",
+        "//tests/sim/store:sim_kv",
+    ],
+)
+
+torc_unit_test(
     name = "gather_test",
     deps = [
         "//store/state:gather",

@@ -1,0 +1,258 @@
+#include "shard/machine/split_rows.h"
+#include "shard/machine/txn_int.h"
+
+/*
+ * Names the rows that a request or an entry will read, so that those that are not in memory come from
+ * the disk together, and before anything has changed (docs/adr/0023-rows-are-fetched-beside-the-loop.md).
+ *
+ * All this is only a hint. If a row is not named here, the loop waits for the disk when the entry reads
+ * it, and the result is the same. A write reads too: the sums need the row that it replaces (run.c).
+ *
+ * Some rows are known only from others: the pieces of a value from its head, the row in the expiry index
+ * from the key's row, the changes of a transaction from its prepared row. So it may take a few rounds
+ * until nothing is missing.
+ */
+
+/* Returns true if the row is in memory and exists. Release it if it has a handle. */
+static bool row_find(struct shard_needs *needs, struct base_bytes key, struct store_value *ret_row)
+{
+    *ret_row = (struct store_value){0};
+    enum torc_status status =
+        needs->batch == NULL ? TORC_STALE : store_batch_find(needs->batch, key, &ret_row->bytes);
+    if (status == TORC_STALE)
+        status = store_kv_try_get(needs->machine->kv, needs->hold, key, ret_row);
+    needs->is_missing |= status == TORC_IO;
+    return status == TORC_OK;
+}
+
+static void row_release(struct store_value *row)
+{
+    if (row->handle != NULL)
+        store_value_release(row);
+}
+
+void shard_needs_row(struct shard_needs *needs, struct base_bytes state_key)
+{
+    struct store_value row;
+    if (row_find(needs, state_key, &row))
+        row_release(&row);
+}
+
+/* ---- Keys ---- */
+
+struct named_key {
+    struct base_bytes key;
+    uint64_t token;
+    /* The key in the state. Valid until another row of a key is named. */
+    struct base_bytes state_key;
+    struct shard_data stored; /* Without the bytes. All zero if the row is missing or absent. */
+};
+
+static struct named_key key_name(struct shard_needs *needs, struct base_bytes key)
+{
+    struct shard_machine *machine = needs->machine;
+    struct named_key named = {.key = key, .token = ring_token(key, machine->config.vnode_bits)};
+    struct store_value row;
+    uint8_t *at = base_builder_resize(&machine->key, SHARD_KEY_DATA_SIZE + key.size);
+    shard_key_data_write(at, machine->config.group, named.token, key);
+    named.state_key = base_bytes_of(at, SHARD_KEY_DATA_SIZE + key.size);
+    if (!row_find(needs, named.state_key, &row))
+        return named;
+    if (shard_data_read(row.bytes, &named.stored) != TORC_OK) /* The run will report it. */
+        named.stored = (struct shard_data){0};
+    named.stored.value.data = NULL;
+    row_release(&row);
+    return named;
+}
+
+/* Names the key's row in the expiry index, unless `expiry_ms` is 0. */
+static void index_name(struct shard_needs *needs, const struct named_key *named, uint64_t expiry_ms)
+{
+    struct shard_machine *machine = needs->machine;
+    size_t size = SHARD_KEY_INDEX_SIZE + named->key.size;
+    if (expiry_ms == 0)
+        return;
+    uint8_t *at = base_builder_resize(&machine->key, size);
+    shard_key_index_write(at, machine->config.group, expiry_ms, named->token, named->key);
+    shard_needs_row(needs, base_bytes_of(at, size));
+}
+
+/* A deletion writes the row of the key's vnode. */
+static void vnode_name(struct shard_needs *needs, const struct named_key *named)
+{
+    const struct shard_machine_config *config = &needs->machine->config;
+    uint8_t key[SHARD_KEY_VNODE_SIZE];
+    shard_key_vnode_write(key, config->group, ring_vnode(named->token, config->vnode_bits));
+    shard_needs_row(needs, base_bytes_of(key, sizeof(key)));
+}
+
+/* ---- Clients' operations ---- */
+
+/* Returns the expiry that the operation will probably set, or 0. */
+static uint64_t new_expiry_ms(const struct shard_needs *needs, const struct wire_op *op)
+{
+    if (op->expiry_mode == WIRE_EXPIRY_RELATIVE)
+        return base_hlc_to_ms(needs->clock) + op->b;
+    return op->expiry_mode == WIRE_EXPIRY_ABSOLUTE ? op->b : 0;
+}
+
+static void key_op_name(struct shard_needs *needs, const struct wire_op *op)
+{
+    struct named_key named = key_name(needs, op->key);
+    if (wire_op_info(op->type)->kind != WIRE_KIND_KEY)
+        return;
+    if (named.stored.piece_size != 0 &&
+        needs->pieces_size < shard_work_max(needs->machine->config.work_max))
+        shard_split_name(needs, named.state_key, &named.stored, op,
+                         needs->machine->settings.limits.request_size_max);
+    if (!wire_op_writes(op->type))
+        return;
+    index_name(needs, &named, named.stored.expiry_ms);
+    index_name(needs, &named, new_expiry_ms(needs, op));
+    if (op->type == WIRE_OP_DELETE && named.stored.version != 0)
+        vnode_name(needs, &named);
+}
+
+void shard_needs_request(struct shard_needs *needs, const struct wire_request *stored)
+{
+    struct wire_op op;
+    for (size_t cursor = 0; wire_op_next(stored, &cursor, &op);) {
+        if (op.key.size > 0)
+            key_op_name(needs, &op);
+    }
+}
+
+/* ---- Transactions ---- */
+
+static void attempt_name(struct shard_needs *needs, enum shard_attempt_letter letter,
+                         const struct txn_attempt *attempt)
+{
+    struct attempt_key key;
+    shard_needs_row(needs, attempt_key(needs->machine, letter, attempt, &key));
+}
+
+static void prepare_name(struct shard_needs *needs, struct base_bytes value)
+{
+    static const struct wire_limits no_limits = {UINT32_MAX, UINT32_MAX, UINT32_MAX};
+    struct txn_entry_prepare entry;
+    struct wire_request request;
+    if (txn_entry_prepare_read(value, &entry) != TORC_OK ||
+        wire_request_read(entry.request, &no_limits, &request) != TORC_OK)
+        return;
+    request = shard_request_stored(needs->machine, &request);
+    shard_needs_request(needs, &request);
+    attempt_name(needs, SHARD_ATTEMPT_PREPARED, &entry.attempt);
+}
+
+static void change_name(struct shard_needs *needs, const struct shard_change *change)
+{
+    struct named_key named = key_name(needs, change->key);
+    if (change->data.piece_size != 0) {
+        struct shard_piece_keys keys =
+            shard_piece_keys_new(needs->machine->allocator, named.state_key);
+        struct base_bytes piece;
+        uint32_t index;
+        for (size_t at = 0;
+             shard_changed_piece_next(&change->data, change->pieces, &at, &index, &piece);)
+            shard_needs_row(needs, shard_piece_key(&keys, index));
+        shard_piece_keys_free(&keys);
+    }
+    index_name(needs, &named, named.stored.expiry_ms);
+    if (change->deleted)
+        vnode_name(needs, &named);
+    else
+        index_name(needs, &named, change->data.expiry_ms);
+}
+
+/* Names what the end of an attempt reads. If the same entry prepares the attempt, its row is not there
+ * yet, and the PREPARE has named the keys. */
+static void end_name(struct shard_needs *needs, const struct txn_attempt *attempt, bool commits)
+{
+    struct attempt_key key;
+    struct store_value row;
+    struct shard_prepared prepared;
+    struct shard_change change;
+    attempt_name(needs, SHARD_ATTEMPT_ENDED, attempt);
+    if (txn_participant_precommitted(needs->machine->participant, attempt))
+        attempt_name(needs, SHARD_ATTEMPT_PRECOMMITTED, attempt);
+    if (!row_find(needs, attempt_key(needs->machine, SHARD_ATTEMPT_PREPARED, attempt, &key), &row))
+        return;
+    if (commits && shard_prepared_read(row.bytes, &prepared) == TORC_OK) {
+        for (size_t at = 0; shard_prepared_change_next(prepared.changes, &at, &change);)
+            change_name(needs, &change);
+    }
+    row_release(&row);
+}
+
+static void commit_name(struct shard_needs *needs, const struct txn_attempt *attempt)
+{
+    end_name(needs, attempt, true /* commits */);
+    attempt_name(needs, SHARD_ATTEMPT_COMMITTED, attempt);
+}
+
+static void txn_op_name(struct shard_needs *needs, const struct wire_op *op)
+{
+    struct txn_entry_end end;
+    struct txn_entry_commit commit;
+    struct txn_attempt attempt;
+    if (op->type == WIRE_OP_TXN_PREPARE)
+        prepare_name(needs, op->value);
+    else if (op->type == WIRE_OP_TXN_END && txn_entry_end_read(op->value, &end) == TORC_OK)
+        end_name(needs, &end.attempt, end.end == TXN_COMMITTED);
+    else if ((op->type == WIRE_OP_TXN_COMMIT || op->type == WIRE_OP_TXN_DECIDE) &&
+             txn_entry_commit_read(op->value, &commit) == TORC_OK)
+        commit_name(needs, &commit.attempt);
+    else if (op->type == WIRE_OP_TXN_PRECOMMIT &&
+             shard_precommit_read(needs->machine, op->value, &commit))
+        attempt_name(needs, SHARD_ATTEMPT_PRECOMMITTED, &commit.attempt);
+    else if (op->type == WIRE_OP_TXN_DO_COMMIT &&
+             txn_entry_forget_read(op->value, &attempt) == TORC_OK)
+        commit_name(needs, &attempt);
+    else if (op->type == WIRE_OP_TXN_FORGET &&
+             txn_entry_forget_read(op->value, &attempt) == TORC_OK)
+        attempt_name(needs, SHARD_ATTEMPT_COMMITTED, &attempt);
+}
+
+/* ---- Expiry and moves ---- */
+
+static void removal_name(struct shard_needs *needs, struct base_bytes value)
+{
+    struct base_bytes key;
+    uint64_t expiry_ms;
+    for (size_t cursor = 0; shard_removal_key_next(value, &cursor, &key, &expiry_ms);) {
+        struct named_key named = key_name(needs, key);
+        index_name(needs, &named, expiry_ms);
+        vnode_name(needs, &named);
+    }
+}
+
+static void move_name(struct shard_needs *needs, struct base_bytes value)
+{
+    struct move_entry entry;
+    struct move_row row;
+    uint8_t key[SHARD_KEY_VNODE_SIZE];
+    if (move_entry_read(value, &entry) != TORC_OK)
+        return;
+    shard_key_vnode_write(key, needs->machine->config.group, entry.vnode);
+    shard_needs_row(needs, base_bytes_of(key, sizeof(key)));
+    if (entry.kind != MOVE_ENTRY_CHUNK && entry.kind != MOVE_ENTRY_FINAL) {
+        shard_key_open_write(key, needs->machine->config.group, entry.vnode);
+        shard_needs_row(needs, base_bytes_of(key, sizeof(key)));
+        return;
+    }
+    for (size_t cursor = 0; move_row_next(entry.rows, &cursor, &row);) {
+        struct named_key named = key_name(needs, row.key);
+        index_name(needs, &named, named.stored.expiry_ms);
+        index_name(needs, &named, row.expiry_ms);
+    }
+}
+
+void shard_needs_internal(struct shard_needs *needs, const struct wire_op *op)
+{
+    if (shard_op_is_txn(op->type))
+        txn_op_name(needs, op);
+    else if (op->type == WIRE_OP_REMOVE_EXPIRED)
+        removal_name(needs, op->value);
+    else if (op->type == WIRE_OP_MOVE)
+        move_name(needs, op->value);
+}

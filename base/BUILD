@@ -120,6 +120,15 @@ cc_library(
     deps = [":log"],
 )
 
+# The limits of a container on memory and processors.
+cc_library(
+    name = "cgroup",
+    srcs = ["cgroup.c"],
+    hdrs = ["cgroup.h"],
+    visibility = [":shells"],
+    deps = [":base"],
+)
+
 # The scheduling policy of threads. For the servers' main programs.
 cc_library(
     name = "scheduling",

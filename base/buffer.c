@@ -19,8 +19,18 @@ void base_pool_fini(struct base_pool *pool)
 
 bool base_pool_has_room(const struct base_pool *pool, size_t size)
 {
-    return size <= UINT32_MAX &&
-           size + sizeof(struct base_buffer) <= pool->bytes_max - pool->bytes_used;
+    size_t room = pool->bytes_max + pool->overdraft - pool->bytes_used;
+    return size <= UINT32_MAX && size + sizeof(struct base_buffer) <= room;
+}
+
+bool base_pool_is_busy(const struct base_pool *pool)
+{
+    return pool->bytes_used > pool->bytes_max / 4;
+}
+
+bool base_pool_is_crowded(const struct base_pool *pool)
+{
+    return pool->bytes_used > pool->bytes_max / 2;
 }
 
 struct base_buffer *base_buffer_new(struct base_pool *pool, size_t size)
@@ -46,6 +56,16 @@ struct base_buffer *base_buffer_copy(struct base_pool *pool, struct base_bytes b
     return buffer;
 }
 
+struct base_buffer *base_buffer_copy_anyway(struct base_pool *pool, struct base_bytes bytes)
+{
+    TORC_ASSERT(bytes.size <= UINT32_MAX);
+    size_t wanted =
+        pool->bytes_used + sizeof(struct base_buffer) + bytes.size + pool->bytes_max / 2;
+    if (wanted > pool->bytes_max + pool->overdraft)
+        pool->overdraft = wanted - pool->bytes_max;
+    return base_buffer_copy(pool, bytes);
+}
+
 struct base_buffer *base_buffer_ref(struct base_buffer *buffer)
 {
     TORC_ASSERT(buffer->references > 0);
@@ -67,5 +87,7 @@ void base_buffer_unref(struct base_buffer *buffer)
     TORC_ASSERT(pool->buffer_count > 0);
     pool->bytes_used -= size;
     pool->buffer_count--;
+    if (!base_pool_is_crowded(pool))
+        pool->overdraft = 0;
     base_free(pool->allocator, buffer, size);
 }

@@ -9,8 +9,7 @@
  * runs without them. */
 enum { SPARE = 1024 };
 
-/* Raises the soft limit towards `wanted` and returns the limit that now applies. */
-static uint64_t limit_raise(uint64_t wanted)
+uint64_t base_descriptors_raise(uint64_t wanted)
 {
     struct rlimit limit;
     if (getrlimit(RLIMIT_NOFILE, &limit) != 0)
@@ -24,7 +23,7 @@ static uint64_t limit_raise(uint64_t wanted)
 
 uint64_t base_descriptors_fit(uint64_t others, const char *name, uint64_t count)
 {
-    uint64_t wanted = others + count, limit = limit_raise(wanted + SPARE);
+    uint64_t wanted = others + count, limit = base_descriptors_raise(wanted + SPARE);
     if (limit >= wanted)
         return count;
     uint64_t room = limit > others ? limit - others : 0;

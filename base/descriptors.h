@@ -10,6 +10,9 @@
 
 #include <stdint.h>
 
+/* Raises the soft limit towards `wanted`, and returns the limit that now applies. */
+uint64_t base_descriptors_raise(uint64_t wanted);
+
 /*
  * Reserves `count` descriptors for the setting `name`, beside `others` that the process needs in
  * any case. Returns how many of the `count` the limits allow. If that is fewer, a log line names

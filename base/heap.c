@@ -1,4 +1,8 @@
-/* Configures jemalloc, which reads this variable at its start. The state machine accesses its
- * memory at random. With small pages, almost every access would also miss the processor's page
- * table cache (TLB), so jemalloc uses huge pages. */
-const char *malloc_conf = "thp:always";
+/*
+ * Configures jemalloc, which reads this variable at its start.
+ *
+ * - Freed pages go back to the system within a second. A thread does that, since an idle process calls
+ *   no function of the allocator.
+ * - All threads share one arena, so that each can reuse what another has freed.
+ */
+const char *malloc_conf = "background_thread:true,dirty_decay_ms:1000,narenas:1";

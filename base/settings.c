@@ -69,6 +69,8 @@ struct base_settings *base_settings_new(const struct base_settings_item *items, 
         char buffer[SETTINGS_TEXT_SIZE_MAX];
         void *at = settings->target + items[i].offset;
         TORC_ASSERT(items[i].size == 0 || field_fits(&items[i]));
+        TORC_ASSERT(!settings_value_takes_auto(&items[i]) ||
+                    (items[i].min > 0 && items[i].size != sizeof(uint32_t)));
         if (items[i].type == BASE_SETTINGS_STRING)
             *(char **)at = NULL;
         if (items[i].type == BASE_SETTINGS_LIST)
@@ -80,6 +82,27 @@ struct base_settings *base_settings_new(const struct base_settings_item *items, 
         settings->origins[i].kind = SETTINGS_ORIGIN_PRESET;
     }
     return settings;
+}
+
+void settings_derive(struct base_settings *settings)
+{
+    if (settings->derive == NULL)
+        return;
+    for (size_t i = 0; i < settings->count; i++) {
+        if (!settings_value_takes_auto(&settings->items[i]))
+            continue;
+        uint64_t *size = (uint64_t *)(void *)(settings->target + settings->items[i].offset);
+        settings->origins[i].derived |= *size == 0;
+        if (settings->origins[i].derived)
+            *size = 0;
+    }
+    settings->derive(settings->target);
+}
+
+void base_settings_derive_with(struct base_settings *settings, void (*derive)(void *target))
+{
+    settings->derive = derive;
+    settings_derive(settings);
 }
 
 void base_settings_free(struct base_settings *settings)
@@ -177,6 +200,7 @@ enum torc_status base_settings_set(struct base_settings *settings, const char *a
         return TORC_MALFORMED;
     }
     settings->origins[i] = (struct settings_origin){.kind = SETTINGS_ORIGIN_SET};
+    settings_derive(settings);
     return TORC_OK;
 }
 

@@ -57,7 +57,8 @@ struct base_settings_item {
     enum base_settings_type type;
     /* Allowed range of a number, size or duration. A list has at least `min` elements. */
     uint64_t min, max;
-    /* The default value, written as in a file. NULL: the setting is required. */
+    /* The default value, written as in a file. NULL: the setting is required. Only a size whose
+     * default is "auto" takes that word: see base_settings_derive_with. */
     const char *preset;
     size_t offset;            /* Offset of the value in the target. */
     const char *help;         /* One sentence. For an integer, it names the unit. */
@@ -84,6 +85,9 @@ struct base_settings; /* Opaque: the table, the target, and where each value cam
  * are valid. Borrows `items` and `target` until base_settings_free. */
 struct base_settings *base_settings_new(const struct base_settings_item *items, size_t count,
                                         void *target);
+/* Has `derive` compute the sizes that are "auto": now, and after each later change of a setting.
+ * When it is called they are 0 in the target. It may leave one at 0, which is then shown as "auto". */
+void base_settings_derive_with(struct base_settings *settings, void (*derive)(void *target));
 /* Also frees the strings and lists in the target. NULL is a no-op. */
 void base_settings_free(struct base_settings *settings);
 

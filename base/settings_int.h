@@ -22,6 +22,7 @@ struct settings_origin {
     } kind;
     size_t line;
     bool refused; /* The user gave an invalid value, which is not in the target. */
+    bool derived; /* The value is "auto", and the target has what was computed for it. */
 };
 
 struct base_settings {
@@ -32,10 +33,13 @@ struct base_settings {
     char file[SETTINGS_FILE_NAME_SIZE]; /* The file that the line numbers refer to. */
     /* The file could not be read to its end, so missing settings may be in the rest of it. */
     bool cut;
+    void (*derive)(void *target); /* May be NULL. */
 };
 
 /* ---- settings_value.c: `at` points to the value in the target ---- */
 
+/* True if the setting is a size that may be "auto", which is 0 in the target. */
+bool settings_value_takes_auto(const struct base_settings_item *item);
 /* Sets a value and returns NULL. If the text is invalid, changes nothing and returns what is
  * expected, as the end of "it must be ...". The returned text is in buffer or static. */
 const char *settings_value_set(const struct base_settings_item *item, void *at, const char *text,
@@ -61,6 +65,9 @@ void settings_list_free(struct base_settings_list *list);
 
 /* Index of the setting, or settings->count if there is none. */
 size_t settings_item_find(const struct base_settings *settings, const char *name);
+
+/* Computes the sizes that are "auto" anew. */
+void settings_derive(struct base_settings *settings);
 
 /* Adds an error line. */
 void settings_error_add(struct base_settings_error *error, const char *format, ...)

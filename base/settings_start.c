@@ -64,7 +64,9 @@ void base_settings_print(const struct base_settings *settings, FILE *out)
                 fputc(*at, out);
         }
         fprintf(out, "'");
-        if (origin->kind == SETTINGS_ORIGIN_FILE)
+        if (origin->derived)
+            fprintf(out, "  # auto\n");
+        else if (origin->kind == SETTINGS_ORIGIN_FILE)
             fprintf(out, "  # line %zu\n", origin->line);
         else
             fprintf(out, "  # %s\n", origin->kind == SETTINGS_ORIGIN_SET ? "--set" : "default");

@@ -146,6 +146,12 @@ static void append(char *buffer, size_t buffer_size, const char *text)
     snprintf(buffer + used, buffer_size - used, "%s", text);
 }
 
+bool settings_value_takes_auto(const struct base_settings_item *item)
+{
+    return item->type == BASE_SETTINGS_SIZE && item->preset != NULL &&
+           strcmp(item->preset, "auto") == 0;
+}
+
 const char *settings_value_wanted(const struct base_settings_item *item, char *buffer,
                                   size_t buffer_size)
 {
@@ -161,7 +167,9 @@ const char *settings_value_wanted(const struct base_settings_item *item, char *b
         number_write(item->min, size_units, SIZE_UNITS - 1, min, sizeof(min));
         number_write(item->max, size_units, SIZE_UNITS - 1, max, sizeof(max));
         snprintf(buffer, buffer_size,
-                 "a size from %s to %s, such as 64MiB (units: B, KiB, MiB, GiB, TiB)", min, max);
+                 "%sa size from %s to %s, such as %s (units: B, KiB, MiB, GiB, TiB)",
+                 settings_value_takes_auto(item) ? "auto or " : "", min, max,
+                 item->min > 64 << 20 ? min : "64MiB");
         return buffer;
     case BASE_SETTINGS_DURATION:
         number_write(item->min, duration_units, DURATION_UNITS, min, sizeof(min));
@@ -197,6 +205,10 @@ static bool names_milliseconds(const char *name)
 static bool number_set(const struct base_settings_item *item, void *at, const char *text)
 {
     static const struct unit plain[] = {{"", 1}};
+    if (settings_value_takes_auto(item) && strcmp(text, "auto") == 0) {
+        *(uint64_t *)at = 0;
+        return true;
+    }
     uint64_t value;
     bool read = item->type == BASE_SETTINGS_SIZE ? number_read(text, size_units, SIZE_UNITS, &value)
                 : item->type == BASE_SETTINGS_DURATION
@@ -335,7 +347,10 @@ void settings_value_write(const struct base_settings_item *item, const void *at,
         snprintf(buffer, buffer_size, "%" PRIu64, number_get(item, at));
         break;
     case BASE_SETTINGS_SIZE:
-        number_write(number_get(item, at), size_units, SIZE_UNITS - 1, buffer, buffer_size);
+        if (settings_value_takes_auto(item) && number_get(item, at) == 0)
+            append(buffer, buffer_size, "auto");
+        else
+            number_write(number_get(item, at), size_units, SIZE_UNITS - 1, buffer, buffer_size);
         break;
     case BASE_SETTINGS_DURATION:
         number_write(number_get(item, at), duration_units, DURATION_UNITS, buffer, buffer_size);

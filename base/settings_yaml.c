@@ -321,6 +321,7 @@ enum torc_status base_settings_parse(struct base_settings *settings, const char 
     if (reader.has_event)
         yaml_event_delete(&reader.event);
     yaml_parser_delete(&reader.yaml);
+    settings_derive(settings);
     return ret_error->count == 0 ? TORC_OK : TORC_MALFORMED;
 }
 

@@ -16,6 +16,7 @@ cc_library(
         "//admin/nodes",
         "//admin/settings",
         "//base",
+        "//base:cgroup",
         "//base:hiredis",
         "//base:jansson",
         "//devcluster/data",

@@ -16,6 +16,7 @@
 
 #include "admin/cli/report.h"
 #include "base/assert.h"
+#include "base/cgroup.h"
 
 enum { PROGRAM_OUTPUT_SIZE_MAX = 16384 };
 
@@ -255,6 +256,9 @@ static void settings_write(const struct admin_dev *dev, size_t index, FILE *out)
 {
     fputs("# Written anew by every `torc-admin dev up`.\n", out);
     quoted_write(out, "cluster", dev->cluster);
+    /* With `auto`, each process would take half of the machine. */
+    fprintf(out, "memory: %" PRIu64 "MiB\n",
+            base_cgroup_budget("", (uint32_t)admin_dev_process_count(dev)) >> 20);
     if (admin_dev_is_router(dev, index)) {
         fprintf(out, "id: r1\nresp.listen: '127.0.0.1:%u'\n", dev->port);
         seeds_write(dev, out);

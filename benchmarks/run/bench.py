@@ -119,6 +119,10 @@ def make_parser() -> Parser:
     repair = "only measure the rebuild of a wiped node, the time without a leader, and 1,000 idle groups"
     parser.add_argument("--repair", nargs="?", const="all", choices=["all", "rebuild", "failover", "groups"],
                         help=repair)
+    sizes = "only check that nodes stay within their memory, and what grows with ten times the data"
+    parts = ["all", "growth", "small", "big", "values", "rebuild", "move", "groups", "deleted"]
+    parser.add_argument("--sizes", nargs="?", const="all", choices=parts, help=sizes)
+    parser.add_argument("--big-size", type=positive, metavar="MIB", help="--sizes: the big size (ten times --size)")
     parser.add_argument("--transactions", action="store_true", help="only measure writes over two shards, and scripts")
     protocols = "only compare Multi-Paxos with Raft, and two-phase with three-phase commit"
     parser.add_argument("--protocols", action="store_true", help=protocols)
@@ -144,6 +148,13 @@ def read_options(arguments: list[str]) -> argparse.Namespace:
     if options.repair and (options.move or any(others)):
         parser.error("--repair runs alone: beside it there are --size, --value, --json, --keep, --dir and --port")
     options.change = "move" if options.move else "repair" if options.repair else None
+    if options.sizes and (options.change or options.seconds or any(others)):
+        parser.error("--sizes runs alone: beside it there are --size, --big-size, --value, --json, --keep, --dir"
+                     " and --port")
+    if options.big_size and not options.sizes:
+        parser.error("--big-size goes with --sizes")
+    if options.sizes:
+        options.change, options.size = "sizes", options.size or 1430  # 1.5 GB
     if options.size and not options.change:
         parser.error("--size goes with --move or --repair; the others take --keys")
     options.value = options.value or (1000 if options.change or options.cold else 256)
@@ -479,6 +490,10 @@ def work(options: argparse.Namespace) -> bool:
             from repair import run_repair
 
             return run_repair(options, folder, machine(options))
+        if options.sizes:
+            from sizes import run_sizes
+
+            return run_sizes(options, folder, machine(options))
         if options.transactions:
             from transactions import run_transactions
 

@@ -35,8 +35,12 @@ bool replica_has_room(const struct replica *replica, const struct consensus_entr
     if (entry->slot > replica_slot_max(replica))
         return false;
     /* The next slot to be decided always has room, so a full window cannot block it. */
-    return entry->slot == replica->decided + 1 ||
-           replica->undecided_bytes + replica_value_size(entry) <= replica->config.window_bytes_max;
+    if (entry->slot == replica->decided + 1)
+        return true;
+    /* Neither can the windows of all groups together, which share the pool. */
+    if (entry->value != NULL && base_pool_is_crowded(entry->value->pool))
+        return false;
+    return replica->undecided_bytes + replica_value_size(entry) <= replica->config.window_bytes_max;
 }
 
 void replica_decided_advance(struct replica *replica)
@@ -83,13 +87,13 @@ void replica_apply_ready(struct replica *replica)
     }
 }
 
-/* Drops applied entries from memory when they exceed the cache's bound. */
-static void evict(struct replica *replica)
+/* Drops applied entries from memory while they exceed `bytes_max`. */
+static void evict(struct replica *replica, size_t bytes_max)
 {
     struct replica_window *window = &replica->window;
     while (window->first <= replica->applied) {
         const struct replica_slot *slot = replica_window_get(window, window->first);
-        bool fits = replica->cached_bytes <= replica->config.cache_bytes_max &&
+        bool fits = replica->cached_bytes <= bytes_max &&
                     window->last - window->first < REPLICA_SPAN_MAX / 2;
         if (fits)
             return;
@@ -102,13 +106,17 @@ void replica_applied(struct replica *replica, uint64_t slot)
 {
     TORC_ASSERT(slot >= replica->applied);
     TORC_ASSERT(slot <= replica->handed_out);
+    size_t cache_bytes_max = replica->config.cache_bytes_max;
     while (replica->applied < slot) {
         replica->applied++;
         const struct replica_slot *applied = replica_window_get(&replica->window, replica->applied);
         replica->cached_bytes += replica_entry_cost(&applied->entry);
         replica_entry_members(&applied->entry, &replica->applied_members);
+        /* The caches of many groups would fill the pool, and no group could go on. */
+        if (applied->entry.value != NULL && base_pool_is_busy(applied->entry.value->pool))
+            cache_bytes_max = 0;
     }
-    evict(replica);
+    evict(replica, cache_bytes_max);
     replica_fresh_update(replica, 0);
 }
 

@@ -8,6 +8,8 @@ cc_library(
     hdrs = ["config.h"],
     visibility = ["//tests:__subpackages__"],
     deps = [
+        "//base:cgroup",
+        "//base:log",
         "//base:settings",
         "//router/courier",
         "//router/settings",

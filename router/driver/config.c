@@ -3,7 +3,9 @@
 #include <stddef.h>
 #include <string.h>
 
+#include "base/cgroup.h"
 #include "base/key.h"
+#include "base/log.h"
 #include "router/courier/courier.h"
 
 static const char *const levels[] = {"debug", "info", "warn", "error", NULL};
@@ -23,6 +25,53 @@ static const char *check_listen(const char *text)
                                                              : "an address such as 127.0.0.1:7379";
 }
 
+/* ---- Memory ---- */
+
+enum {
+    MIB = 1 << 20,
+    PROGRAM_SIZE = 32 * MIB, /* Code, stacks, the map and the tables of connections. */
+    /* The rest is shared out in units: 4 for clients, 1 for operations in flight and 2 for their
+     * copies in messages, 2 for transactions, 1.25 for scripts, and the rest for the allocator. */
+    UNITS = 11,
+    UNIT_SIZE_MAX =
+        256 * MIB, /* Larger limits would only let one client hold up the others longer. */
+};
+
+static void settle(size_t *setting, size_t share)
+{
+    if (*setting == 0)
+        *setting = share;
+}
+
+static void derive(void *target)
+{
+    struct router_driver_config *config = target;
+    if (config->memory == 0)
+        config->memory = base_cgroup_budget("", 1);
+    size_t unit = (config->memory - PROGRAM_SIZE) / UNITS / MIB * MIB;
+    if (unit > UNIT_SIZE_MAX)
+        unit = UNIT_SIZE_MAX;
+    settle(&config->clients_size_max, 4 * unit);
+    /* One client may have half of that, up to the limits that suit Redis programs. */
+    settle(&config->client_output_max, 2 * unit < UNIT_SIZE_MAX ? 2 * unit : UNIT_SIZE_MAX);
+    settle(&config->client_input_max, unit < UNIT_SIZE_MAX / 2 ? unit : UNIT_SIZE_MAX / 2);
+    settle(&config->inflight_size_max, unit);
+    settle(&config->transaction_size_max, unit);
+    settle(&config->script_memory_max, unit);
+}
+
+void router_driver_log_memory(const struct router_driver_config *config)
+{
+    base_log(
+        BASE_LOG_INFO, "memory",
+        "id=%s budget=%lluMiB clients=%zuMiB inflight=%zuMiB transactions=%zuMiB scripts=%zuMiB",
+        config->id, (unsigned long long)(config->memory / MIB), config->clients_size_max / MIB,
+        config->inflight_size_max / MIB, 2 * config->transaction_size_max / MIB,
+        config->script_memory_max / MIB);
+}
+
+/* ---- The table ---- */
+
 #define BASE_SETTING_TARGET struct router_driver_config
 
 static const struct base_settings_item items[] = {
@@ -30,5 +79,8 @@ static const struct base_settings_item items[] = {
 
 struct base_settings *router_driver_settings(struct router_driver_config *config)
 {
-    return base_settings_new(items, sizeof(items) / sizeof(items[0]), config);
+    struct base_settings *settings =
+        base_settings_new(items, sizeof(items) / sizeof(items[0]), config);
+    base_settings_derive_with(settings, derive);
+    return settings;
 }

@@ -14,7 +14,11 @@ struct router_driver_config {
     ROUTER_SETTINGS(BASE_SETTING_FIELD, BASE_SETTING_FIELD, BASE_SETTING_FIELD)
 };
 
-/* The settings of torc-router, for base_settings_start. It fills in *config. */
+/* Logs the budget and its parts. */
+void router_driver_log_memory(const struct router_driver_config *config);
+
+/* The settings of torc-router, for base_settings_start. It fills in *config, also with the sizes that
+ * follow from `memory`. */
 struct base_settings *router_driver_settings(struct router_driver_config *config);
 
 #endif /* TORC_ROUTER_DRIVER_CONFIG_H */

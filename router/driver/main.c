@@ -76,6 +76,7 @@ int main(int argc, char **argv)
         base_log_open_queued((enum base_log_level)config.log_level);
         base_hangup_log();
         base_scheduling_batch();
+        router_driver_log_memory(&config);
         config.clients_max =
             (uint32_t)base_descriptors_fit(OTHER_DESCRIPTORS, "clients_max", config.clients_max);
         code = config.clients_max > 0 ? router_host_run(&config, settings) : 1;

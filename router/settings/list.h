@@ -33,6 +33,9 @@
     DRIVER(int, log_level, "log.level", ENUM, 0, 0, "info",                                        \
         "The lowest level of lines in the log. The log goes to standard error.",                   \
         .names = levels)                                                                           \
+    DRIVER(uint64_t, memory, "memory", SIZE, BASE_MEMORY_MIN, UINT64_C(1) << 40, "auto",           \
+        "Memory of the whole process. auto: half of the container's limit, or of the machine. "    \
+        "The other sizes that are auto follow from it.")                                           \
     COURIER(uint32_t, request_timeout_ms, "request_timeout_ms",                                    \
         DURATION, 10, ROUTER_TIMEOUT_MS_MAX, "5s",                                                 \
         "How long a command may take. Then the client gets an error that says whether a write "    \
@@ -53,37 +56,37 @@
     ROUTER(size_t, client_output_pause, "client_output_pause", SIZE, 1024, 1 << 30, "1MiB",        \
         "Unread replies of one client. Past it, the client's next commands wait, and the router "  \
         "does not read more of them as long as the client reads replies.")                         \
-    ROUTER(size_t, client_output_max, "client_output_max", SIZE, 1024, 1 << 30, "256MiB",          \
+    ROUTER(size_t, client_output_max, "client_output_max", SIZE, 1024, 1 << 30, "auto",            \
         "Unread replies of one client. Past it, the router closes the client. Not below "          \
-        "client_output_pause.")                                                                    \
-    ROUTER(size_t, client_input_max, "client_input_max", SIZE, 1024, 1 << 30, "128MiB",            \
+        "client_output_pause. auto: at most 256MiB.")                                              \
+    ROUTER(size_t, client_input_max, "client_input_max", SIZE, 1024, 1 << 30, "auto",              \
         "Commands that the router keeps for a client that sends them and reads no replies, as "    \
         "programs do that write a whole pipeline first. Past it, and after 10 seconds in which "   \
-        "the client has read nothing, the client gets an error and is closed. The default is "     \
-        "enough for 1,000,000 GETs of 100 bytes.")                                                 \
+        "the client has read nothing, the client gets an error and is closed. auto: at most "      \
+        "128MiB, which is enough for 1,000,000 GETs of 100 bytes.")                                \
     ROUTER(size_t, clients_size_max, "clients_size_max",                                           \
-        SIZE, 1 << 20, UINT64_C(1) << 40, "1GiB",                                                  \
+        SIZE, 1 << 20, UINT64_C(1) << 40, "auto",                                                  \
         "Memory for commands and unread replies of all clients. Past it, the router closes the "   \
-        "client that has the most, except clients with CLIENT NO-EVICT.")                          \
+        "client that has the most, except clients with CLIENT NO-EVICT. auto: at most 1GiB.")      \
     COURIER(uint32_t, inflight_max, "inflight_max", INTEGER, 1, 16000000, "65536",                 \
         "How many operations of all clients may wait for an answer, and how many keys one "        \
         "command may have. Past it, clients wait.")                                                \
     COURIER(size_t, inflight_size_max, "inflight_size_max",                                        \
-        SIZE, 16 << 20, UINT64_C(1) << 40, "256MiB",                                               \
-        "The same in bytes of keys and values.")                                                   \
+        SIZE, 16 << 20, UINT64_C(1) << 40, "auto",                                                 \
+        "The same in bytes of keys and values. auto: at most 256MiB.")                             \
     ROUTER(uint32_t, atomic_keys_max, "atomic_keys_max", INTEGER, 1, WIRE_OPS_MAX - 1, "32767",    \
         "MSET, MGET, DEL, UNLINK, EXISTS and TOUCH with more keys are not atomic, except in "      \
         "MULTI and scripts. They take effect key by key, which is faster over several shards.")    \
     ROUTER(size_t, transaction_size_max, "transaction_size_max",                                   \
-        SIZE, 16 << 20, 1 << 30, "256MiB",                                                         \
+        SIZE, 16 << 20, 1 << 30, "auto",                                                           \
         "Memory for the queued commands of a MULTI, for the values that a transaction or script "  \
         "reads, and for its replies. Past it, the transaction ends with an error and does "        \
         "nothing. The values of all transactions together may take twice as much; further "        \
-        "transactions wait.")                                                                      \
+        "transactions wait. auto: at most 256MiB.")                                                \
     ROUTER(size_t, script_memory_max, "script_memory_max",                                         \
-        SIZE, 16 << 20, UINT64_C(1) << 40, "256MiB",                                               \
+        SIZE, 16 << 20, UINT64_C(1) << 40, "auto",                                                 \
         "Memory for all Lua scripts that run. Past it, a script ends with an error and does "      \
-        "nothing. Cached scripts may take a quarter as much.")                                     \
+        "nothing. Cached scripts may take a quarter as much. auto: at most 256MiB.")               \
     /* These have the names of Redis, since tools ask for them with CONFIG GET. */                 \
     ROUTER(uint32_t, databases, "databases", INTEGER, 1, BASE_DATABASES_MAX, "16",                 \
         "How many databases clients can SELECT. Keys of further databases stay stored.")           \

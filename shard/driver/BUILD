@@ -14,6 +14,8 @@ cc_library(
     hdrs = ["config.h"],
     visibility = ["//tests:__subpackages__"],
     deps = [
+        "//base:cgroup",
+        "//base:log",
         "//base:settings",
         "//shard/settings",
     ],
@@ -51,7 +53,10 @@ cc_library(
     srcs = ["processors.c"],
     hdrs = ["processors.h"],
     visibility = ["//tests:__subpackages__"],
-    deps = ["//move:pace"],
+    deps = [
+        "//base:cgroup",
+        "//move:pace",
+    ],
 )
 
 # Has the cluster replace the replicas of a damaged node, and empties the node's data directory.

@@ -4,6 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/cgroup.h"
+#include "base/log.h"
+
 /* Free space that `state.free_size_min: auto` asks for: a tenth of the disk, at most 2 GiB.
  * Compactions need up to that. */
 enum { FREE_DISK_SHARE = 10 };
@@ -18,26 +21,14 @@ static const char *check_address(const char *text)
                : "an address such as tcp://127.0.0.1:7401";
 }
 
-/* Reads a size as it is written in settings, such as 2GiB. False: the text is no size. */
+/* False: the text is no size, or too large. */
 static bool size_read(const char *text, uint64_t *ret_size)
 {
     uint64_t size;
-    char assignment[64];
-    struct base_settings_error error;
-    const struct base_settings_item item = {.name = "size",
-                                            .type = BASE_SETTINGS_SIZE,
-                                            .max = UINT64_C(1) << 50,
-                                            .preset = "0",
-                                            .help = ""};
-    int length = snprintf(assignment, sizeof(assignment), "size=%s", text);
-    if (length < 0 || (size_t)length >= sizeof(assignment))
+    if (!base_settings_size_read(text, &size) || size > UINT64_C(1) << 50)
         return false;
-    struct base_settings *settings = base_settings_new(&item, 1, &size);
-    bool read = base_settings_set(settings, assignment, &error) == TORC_OK;
-    base_settings_free(settings);
-    if (read)
-        *ret_size = size;
-    return read;
+    *ret_size = size;
+    return true;
 }
 
 static const char *check_free_size(const char *text)
@@ -62,6 +53,47 @@ uint64_t shard_driver_log_size_min(uint64_t segment_size, uint64_t flush_bytes)
     return SHARD_LOG_SEGMENTS_MIN * segment_size + SHARD_LOG_FLUSHES_MIN * flush_bytes;
 }
 
+/* ---- Memory ---- */
+
+/* Gives a setting that is auto its share of the budget. A setting that was given replaces the share. */
+static void settle(uint64_t *setting, uint64_t *share)
+{
+    if (*setting == 0)
+        *setting = *share;
+    *share = *setting;
+}
+
+static void derive(void *target)
+{
+    struct shard_driver_config *config = target;
+    struct shard_memory *split = &config->split;
+    if (config->memory == 0)
+        config->memory = base_cgroup_budget("", 1);
+    *split = shard_memory_split(config->memory);
+    settle(&config->pool_bytes, &split->memory_entries);
+    settle(&config->state_cache_bytes, &split->memory_blocks);
+    settle(&config->state_row_cache_bytes, &split->row_cache_size);
+    settle(&config->state_write_buffer_bytes, &split->write_buffer_size);
+    settle(&config->flush_bytes, &split->flush_size);
+    split->memory_rows =
+        split->row_cache_size + split->row_cache_size / SHARD_MEMORY_ROW_INDEX_SHARE;
+    /* A small write buffer leaves the part as it is, which large writes still need. */
+    if (split->memory_unflushed < SHARD_MEMORY_WRITE_BUFFERS * split->write_buffer_size)
+        split->memory_unflushed = SHARD_MEMORY_WRITE_BUFFERS * split->write_buffer_size;
+}
+
+void shard_driver_log_memory(const struct shard_driver_config *config)
+{
+    static const struct base_counter rows[] = {SHARD_MEMORY(BASE_COUNTER_ROW)};
+    char text[sizeof(rows) / sizeof(rows[0]) * 48] = "";
+    for (size_t i = 0, size = 0; i < sizeof(rows) / sizeof(rows[0]); i++, size = strlen(text))
+        snprintf(text + size, sizeof(text) - size, " %s=%lluMiB", rows[i].name + strlen("memory_"),
+                 (unsigned long long)(base_counter_value(&config->split, i) >> 20));
+    base_log(BASE_LOG_INFO, "memory", "node=%llu%s", (unsigned long long)config->node, text);
+}
+
+/* ---- The table ---- */
+
 #define BASE_SETTING_TARGET struct shard_driver_config
 
 static const struct base_settings_item items[] = {
@@ -69,5 +101,8 @@ static const struct base_settings_item items[] = {
 
 struct base_settings *shard_driver_settings(struct shard_driver_config *config)
 {
-    return base_settings_new(items, sizeof(items) / sizeof(items[0]), config);
+    struct base_settings *settings =
+        base_settings_new(items, sizeof(items) / sizeof(items[0]), config);
+    base_settings_derive_with(settings, derive);
+    return settings;
 }

@@ -9,6 +9,7 @@
 
 #include "base/settings.h"
 #include "shard/settings/list.h"
+#include "shard/settings/memory.h"
 
 enum {
     SHARD_LOG_BATCH_SIZE_MAX = 16 << 20,
@@ -21,6 +22,7 @@ enum {
 
 struct shard_driver_config {
     SHARD_SETTINGS(BASE_SETTING_FIELD, BASE_SETTING_FIELD, BASE_SETTING_FIELD, BASE_SETTING_FIELD)
+    struct shard_memory split; /* The parts of `memory`. Single settings replace theirs. */
 };
 
 /* Returns how many bytes must be free on a disk of this size. With less the node counts as full. */
@@ -30,7 +32,10 @@ uint64_t shard_driver_free_size_min(const struct shard_driver_config *config, ui
  * needs. */
 uint64_t shard_driver_log_size_min(uint64_t segment_size, uint64_t flush_bytes);
 
-/* Writes the presets into *config. Free the settings with base_settings_free. */
+/* Logs the budget and its parts. */
+void shard_driver_log_memory(const struct shard_driver_config *config);
+
+/* Writes the presets into *config, and keeps the sizes that follow from `memory` up to date. Free the settings with base_settings_free. */
 struct base_settings *shard_driver_settings(struct shard_driver_config *config);
 
 #endif /* TORC_SHARD_DRIVER_CONFIG_H */

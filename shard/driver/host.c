@@ -589,6 +589,8 @@ static bool open_node(struct host *host)
                                      .recovered_batch = host->storage.recovered_batch,
                                      .lease_max_ms = superblock->lease_max_ms,
                                      .level = superblock->feature_level,
+                                     .memory = config->split,
+                                     .leader_pool = &host->storage.leader_pool,
                                      .apply_bytes_max = 256 << 10,
                                      .credit = 4096,
                                      .pending_max = 16384,

@@ -116,6 +116,7 @@ int main(int argc, char **argv)
         base_log_open_queued((enum base_log_level)config.log_level);
         base_hangup_log();
         base_scheduling_batch();
+        shard_driver_log_memory(&config);
         code = shard_host_run(&config);
     }
     base_settings_free(settings);

@@ -13,8 +13,10 @@
 
 /* All zero at first. */
 struct shard_processors {
-    uint64_t ticks, idle_ticks; /* The kernel's counters at the last measurement. */
-    struct move_processors measured;
+    uint64_t ticks, idle_ticks;      /* The kernel's counters at the last measurement. */
+    uint32_t allowed_count;          /* The processors that they belong to. */
+    uint64_t quota;                  /* See base_cgroup_processors. 0: not read yet. */
+    struct move_processors measured; /* Its count is at most `quota`. */
 };
 
 /* Updates `measured`. Call it about once a second. Changes nothing if the system does not tell. */

@@ -31,7 +31,8 @@ enum {
      * every process has open. */
     STORAGE_CONNECTIONS = 4096,
     STORAGE_OTHER_DESCRIPTORS = 64,
-    STORAGE_STATE_FILES_MIN = 20, /* RocksDB raises lower values to this. */
+    STORAGE_STATE_FILES_MIN = 20,      /* RocksDB raises lower values to this. */
+    STORAGE_STATE_FILES_MAX = 1 << 18, /* 16 TiB. */
 };
 
 _Static_assert((int)STORE_CACHE_PREFIX_SIZE == (int)SHARD_KEY_SPACE_SIZE,
@@ -134,20 +135,27 @@ static void on_damage(void *context, const char *text)
     shard_refusal_begin(storage->config, text);
 }
 
-/* Returns how many files of the state RocksDB may keep open: `most`, or a quarter of the process's
- * descriptors if there are not enough for everything. RocksDB opens the other files when it needs
- * them. */
+/* Returns how many files of the state RocksDB may keep open: as many as the budget has memory for, and
+ * as the other users leave descriptors. If not even `usual` are left, a quarter of all descriptors.
+ * RocksDB opens the other files when it needs them, which costs a few small reads. */
 static int state_files_max(const struct host_storage *storage,
-                           const struct shard_driver_config *config, int most)
+                           const struct shard_driver_config *config, uint64_t usual)
 {
     /* The log opens each segment twice: for access through the page cache, and past it. */
     uint64_t segments = config->log_size_max / storage->superblock->segment_size;
-    uint64_t wanted = 2 * segments + (uint64_t)most + STORAGE_CONNECTIONS;
-    uint64_t room =
-        base_descriptors_fit(STORAGE_OTHER_DESCRIPTORS, "room for files and connections", wanted);
-    if (room == wanted || room / 4 > (uint64_t)most)
-        return most;
-    return room / 4 > STORAGE_STATE_FILES_MIN ? (int)(room / 4) : STORAGE_STATE_FILES_MIN;
+    uint64_t others = 2 * segments + STORAGE_CONNECTIONS;
+    uint64_t room = base_descriptors_fit(STORAGE_OTHER_DESCRIPTORS,
+                                         "room for files and connections", others + usual);
+    if (room < others + usual) {
+        uint64_t files = room / 4 < usual ? room / 4 : usual;
+        return files > STORAGE_STATE_FILES_MIN ? (int)files : STORAGE_STATE_FILES_MIN;
+    }
+    others += STORAGE_OTHER_DESCRIPTORS;
+    uint64_t wanted = config->split.memory_files / SHARD_MEMORY_FILE_SIZE;
+    if (wanted > STORAGE_STATE_FILES_MAX)
+        wanted = STORAGE_STATE_FILES_MAX;
+    uint64_t left = base_descriptors_raise(others + wanted) - others;
+    return (int)(left < wanted ? left : wanted);
 }
 
 static bool open_state(struct host_storage *storage, const struct shard_driver_config *config)
@@ -156,12 +164,13 @@ static bool open_state(struct host_storage *storage, const struct shard_driver_c
         store_rocks_config_default(store_directory_state_path(storage->directory));
     rocks.write_buffer_size =
         staggered(config->state_write_buffer_bytes, storage->superblock->node);
+    rocks.unflushed_size_max = config->split.memory_unflushed;
     rocks.block_cache_size = config->state_cache_bytes;
     rocks.free_size_min = STORE_ROCKS_FREE_SIZE; /* The node refuses writes long before. */
     rocks.damaged = on_damage;
     rocks.damaged_context = storage;
     rocks.scrub_interval_ms = config->scrub_interval_ms;
-    rocks.open_files_max = state_files_max(storage, config, rocks.open_files_max);
+    rocks.open_files_max = state_files_max(storage, config, (uint64_t)rocks.open_files_max);
     char text[STORE_DIRECTORY_TEXT_SIZE];
     enum torc_status status = store_rocks_open(&rocks, text, sizeof(text), &storage->rocks);
     if (status == TORC_DAMAGED)
@@ -173,8 +182,10 @@ static bool open_state(struct host_storage *storage, const struct shard_driver_c
         refuse(config, text);
         return false;
     }
-    storage->fetcher = store_fetcher_new(base_allocator_system(), storage->rocks,
-                                         STORE_FETCH_SIZE_MAX, random_seed());
+    /* The rest of this part is for rows that walks read ahead. */
+    size_t fetch_size = config->split.memory_readers / 4 * 3;
+    storage->fetcher =
+        store_fetcher_new(base_allocator_system(), storage->rocks, fetch_size, random_seed());
     storage->cache = store_cache_new(base_allocator_system(), storage->fetcher,
                                      config->state_row_cache_bytes, random_seed());
     storage->kv = store_gather_new(base_allocator_system(), storage->cache, STORAGE_GATHERED_MAX);
@@ -265,10 +276,6 @@ static bool open_log(struct host_storage *storage, const struct shard_driver_con
                        "and a thirty-second of the disk");
         return false;
     }
-    if (status == TORC_OK && shard_recovery_status(storage->recovery) != TORC_OK) {
-        refuse(config, "pool_bytes is too small for what the log has to replay: raise it");
-        return false;
-    }
     if (status != TORC_OK) {
         refuse(config, torc_status_text(status));
         return false;
@@ -307,7 +314,8 @@ static bool start_thread(struct host_storage *storage, const struct shard_driver
 bool host_storage_open(struct host_storage *storage, const struct shard_driver_config *config)
 {
     storage->config = config;
-    base_pool_init(&storage->pool, base_allocator_system(), config->pool_bytes);
+    base_pool_init(&storage->pool, base_allocator_system(), config->pool_bytes / 2);
+    base_pool_init(&storage->leader_pool, base_allocator_system(), config->pool_bytes / 2);
     return open_directory(storage, config) && check_log_size(storage, config) &&
            open_state(storage, config) && open_log(storage, config) &&
            raise_incarnation(storage, config) && start_thread(storage, config);
@@ -317,6 +325,7 @@ void host_storage_watch(struct host_storage *storage, struct shard_node *node)
 {
     const struct shard_driver_config *config = storage->config;
     end_if_misplaced(storage);
+    store_cache_shrink(storage->cache);
     struct store_scrub_progress progress = store_rocks_check(storage->rocks);
     shard_node_scrub_facts(node,
                            (struct shard_scrub_facts){.interval_ms = config->scrub_interval_ms,
@@ -358,5 +367,6 @@ void host_storage_close(struct host_storage *storage)
     store_kv_close(storage->fetcher);
     store_kv_close(storage->rocks);
     store_directory_close(storage->directory);
+    base_pool_fini(&storage->leader_pool);
     base_pool_fini(&storage->pool);
 }

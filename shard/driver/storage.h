@@ -18,7 +18,7 @@
 
 struct host_storage {
     const struct shard_driver_config *config;
-    struct base_pool pool; /* Memory for entries. */
+    struct base_pool pool, leader_pool; /* Memory for entries. See struct shard_node_config. */
     struct store_directory *directory;
     struct store_superblock *superblock; /* The thread writes it: read only, once that runs. */
     /* The state: kv gathers batches for cache, which keeps rows that fetcher has read from rocks, which

@@ -114,6 +114,11 @@ enum torc_status shard_group_new(const struct shard_group_config *config,
     return TORC_OK;
 }
 
+void shard_group_trim(struct shard_group *group, size_t keep_max)
+{
+    store_batch_trim(group->batch, keep_max);
+}
+
 void shard_group_free(struct shard_group *group)
 {
     if (group == NULL)

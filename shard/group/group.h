@@ -57,6 +57,8 @@ enum torc_status shard_group_new(const struct shard_group_config *config,
                                  const struct base_allocator *allocator, uint64_t now_ms,
                                  struct shard_group **ret_group) TORC_MUST_CHECK;
 void shard_group_free(struct shard_group *group); /* NULL is a no-op. */
+/* Frees each idle buffer that has more than keep_max bytes. Call it between turns. */
+void shard_group_trim(struct shard_group *group, size_t keep_max);
 
 /* Passes an event to consensus, and returns the status of consensus_step. TORC_DAMAGED: the group
  * has stopped. */

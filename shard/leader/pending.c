@@ -47,6 +47,18 @@ void shard_pending_free(struct shard_pending *pending)
     base_free(allocator, pending, sizeof(*pending));
 }
 
+void shard_pending_trim(struct shard_pending *pending, size_t keep_max)
+{
+    size_t size = pending->slot_count * sizeof(*pending->slots);
+    if (pending->used > 0 || size <= keep_max)
+        return;
+    base_free(pending->allocator, pending->slots, size);
+    base_hash_table_fini(&pending->index);
+    pending->slots = NULL;
+    pending->slot_count = 0;
+    grow(pending);
+}
+
 size_t shard_pending_count(const struct shard_pending *pending)
 {
     return pending->used;

@@ -18,6 +18,8 @@ struct shard_pending; /* Opaque. */
 
 struct shard_pending *shard_pending_new(const struct base_allocator *allocator, size_t count_max);
 void shard_pending_free(struct shard_pending *pending); /* NULL is a no-op. */
+/* Shrinks an empty table if it has more than keep_max bytes. */
+void shard_pending_trim(struct shard_pending *pending, size_t keep_max);
 
 size_t shard_pending_count(const struct shard_pending *pending);
 bool shard_pending_is_full(const struct shard_pending *pending);

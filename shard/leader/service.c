@@ -85,6 +85,16 @@ void shard_service_free(struct shard_service *service)
     base_free(allocator, service, sizeof(*service));
 }
 
+void shard_service_trim(struct shard_service *service, size_t keep_max)
+{
+    shard_waiting_trim(&service->waiting, keep_max);
+    shard_waiting_trim(&service->blocked, keep_max);
+    shard_pending_trim(service->pending, keep_max);
+    shard_outcomes_trim(service->outcomes, keep_max);
+    shard_outcomes_trim(service->answers, keep_max);
+    shard_machine_trim(service->machine, keep_max);
+}
+
 void shard_service_attach(struct shard_service *service, struct shard_group *group)
 {
     TORC_ASSERT(service->group == NULL);

@@ -52,6 +52,8 @@ enum torc_status shard_service_new(const struct shard_service_config *config,
                                    struct base_pool *pool, const struct base_allocator *allocator,
                                    struct shard_service **ret_service) TORC_MUST_CHECK;
 void shard_service_free(struct shard_service *service); /* NULL is a no-op. */
+/* Frees each idle buffer that has more than keep_max bytes. Call it between turns. */
+void shard_service_trim(struct shard_service *service, size_t keep_max);
 
 /* Lends the service the group that it drives. Call it once, before any request or turn. */
 void shard_service_attach(struct shard_service *service, struct shard_group *group);

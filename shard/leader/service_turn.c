@@ -71,7 +71,7 @@ static enum torc_status propose_entry(struct shard_service *service, struct shar
         return TORC_FULL;
     size_t at = wire_entry_begin(entry->data, entry->size, stamp, count);
     wire_entry_set_level(entry->data, service->config.map->feature_level);
-    wire_entry_set_records_max(entry->data, service->config.machine.records_bytes_max);
+    wire_entry_set_records_max(entry->data, shard_machine_records_max(service->machine));
     memcpy(entry->data + at, waiting.data, size);
     service_rely_on(clocks, base_bytes_of(waiting.data, size), stamp, turn->now_ms);
     enum torc_status status = shard_group_propose(service->group, entry, turn->now_ms);

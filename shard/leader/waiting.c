@@ -43,6 +43,11 @@ void shard_waiting_drop(struct shard_waiting *waiting, size_t size)
     if (waiting->first < waiting->end)
         return;
     waiting->first = waiting->end = 0;
-    if (waiting->capacity > WAITING_KEPT_MAX)
+    shard_waiting_trim(waiting, WAITING_KEPT_MAX);
+}
+
+void shard_waiting_trim(struct shard_waiting *waiting, size_t keep_max)
+{
+    if (waiting->first == waiting->end && waiting->capacity > keep_max)
         shard_waiting_fini(waiting);
 }

@@ -43,5 +43,7 @@ bool shard_waiting_has_room(const struct shard_waiting *waiting, size_t size);
 bool shard_waiting_add(struct shard_waiting *waiting, struct base_bytes request);
 /* Removes the first `size` bytes. An empty queue gives back the memory that a burst needed. */
 void shard_waiting_drop(struct shard_waiting *waiting, size_t size);
+/* Frees the memory of an empty queue if it is more than keep_max bytes. */
+void shard_waiting_trim(struct shard_waiting *waiting, size_t keep_max);
 
 #endif /* TORC_SHARD_LEADER_WAITING_H */

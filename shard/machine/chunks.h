@@ -28,7 +28,7 @@ struct shard_chunks {
 };
 
 void shard_chunks_init(struct shard_chunks *chunks, const struct base_allocator *allocator);
-/* Frees the kept chunks. Chunks that are still in use must be given back before. */
+/* Frees the kept chunks. Call it again if more are given back afterwards. */
 void shard_chunks_fini(struct shard_chunks *chunks);
 /* Returns an uninitialised chunk of at least `size` > 0 bytes. *ret_size is its actual size. */
 void *shard_chunks_take(struct shard_chunks *chunks, size_t size, size_t *ret_size);

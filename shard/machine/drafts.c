@@ -29,6 +29,15 @@ void shard_drafts_clear(struct shard_drafts *drafts)
     store_batch_clear(drafts->index);
 }
 
+void shard_drafts_trim(struct shard_drafts *drafts, size_t keep_max)
+{
+    if (store_batch_count(drafts->index) > 0 ||
+        drafts->capacity * sizeof(*drafts->list) <= keep_max)
+        return;
+    shard_drafts_fini(drafts);
+    shard_drafts_init(drafts, drafts->allocator);
+}
+
 static struct shard_draft *draft_of(const struct shard_drafts *drafts, struct base_bytes key)
 {
     struct base_bytes place;

@@ -56,6 +56,8 @@ void shard_drafts_init(struct shard_drafts *drafts, const struct base_allocator 
 void shard_drafts_fini(struct shard_drafts *drafts);
 /* Drops all drafts, including changed ones. */
 void shard_drafts_clear(struct shard_drafts *drafts);
+/* Frees the memory of an empty list if it is more than keep_max bytes. */
+void shard_drafts_trim(struct shard_drafts *drafts, size_t keep_max);
 
 /* Pointers to drafts are valid until the next one is added. NULL: the key has no draft, or a void
  * one. */

@@ -117,6 +117,7 @@ enum torc_status shard_machine_open(const struct shard_machine_config *config, s
     shard_vnode_pages_init(machine);
     machine->vnodes_version = 1;
     shard_records_init(&machine->records, allocator);
+    shard_records_share(&machine->records, config->records_budget);
     machine->participant = txn_participant_new(allocator);
     shard_drafts_init(&machine->drafts, allocator);
     machine->costs = store_batch_new(allocator);
@@ -130,6 +131,22 @@ enum torc_status shard_machine_open(const struct shard_machine_config *config, s
     }
     *ret_machine = machine;
     return TORC_OK;
+}
+
+void shard_machine_trim(struct shard_machine *machine, size_t keep_max)
+{
+    struct base_builder *buffers[] = {&machine->key,        &machine->value, &machine->tokens,
+                                      &machine->stored_ops, &machine->locks, &machine->prepared};
+    for (size_t i = 0; i < sizeof(buffers) / sizeof(buffers[0]); i++)
+        base_builder_trim(buffers[i], keep_max);
+    store_batch_clear(machine->costs);
+    store_batch_trim(machine->costs, keep_max);
+    store_batch_clear(machine->tentative);
+    store_batch_trim(machine->tentative, keep_max);
+    shard_outcomes_clear(machine->tentative_outcomes);
+    shard_outcomes_trim(machine->tentative_outcomes, keep_max);
+    shard_drafts_trim(&machine->drafts, keep_max);
+    shard_records_trim(&machine->records, keep_max);
 }
 
 void shard_machine_close(struct shard_machine *machine)

@@ -57,6 +57,8 @@ struct shard_machine_config {
      * request records reach records_bytes_max, writes are answered BUSY until old records expire.
      * Replicas go by the leader's limit, which its entries name. */
     SHARD_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_SKIP, BASE_SETTING_FIELD, BASE_SETTING_SKIP)
+    /* Gives the limit if records_bytes_max is 0. Borrowed. Otherwise it may be NULL. */
+    struct shard_records_budget *records_budget;
     /* The work after which an entry is full. It must be the same on all replicas, so only tests set
      * it. 0: SHARD_WORK_MAX. */
     uint64_t work_max;
@@ -104,6 +106,8 @@ struct shard_outcomes;
 struct shard_outcomes *shard_outcomes_new(const struct base_allocator *allocator);
 void shard_outcomes_free(struct shard_outcomes *outcomes);
 void shard_outcomes_clear(struct shard_outcomes *outcomes);
+/* Frees the memory of an empty list if it is more than keep_max bytes. */
+void shard_outcomes_trim(struct shard_outcomes *outcomes, size_t keep_max);
 /* Gets the outcome at *cursor, which starts as 0. Returns false at the end. The leader's own
  * operations have outcomes only if they are about transactions or moving vnodes. */
 bool shard_outcomes_next(const struct shard_outcomes *outcomes, size_t *cursor,
@@ -190,6 +194,11 @@ enum torc_status shard_machine_admit(struct shard_machine *machine,
                                      const struct wire_request *request, uint64_t stamp,
                                      struct shard_outcomes *outcomes) TORC_MUST_CHECK;
 
+/* Frees each idle buffer that has more than keep_max bytes. Call it between entries. */
+void shard_machine_trim(struct shard_machine *machine, size_t keep_max);
+
+/* The limit of the request records that a leader names in its next entry. */
+uint64_t shard_machine_records_max(const struct shard_machine *machine);
 /* Returns true if the request records have room for an answer of this size now. */
 bool shard_machine_takes_record(const struct shard_machine *machine, size_t answer_size);
 

@@ -38,6 +38,17 @@ void shard_outcomes_clear(struct shard_outcomes *outcomes)
     base_builder_trim(&outcomes->bytes, SHARD_MEMORY_KEPT_MAX);
 }
 
+void shard_outcomes_trim(struct shard_outcomes *outcomes, size_t keep_max)
+{
+    if (outcomes->count > 0 ||
+        outcomes->bytes.capacity + outcomes->capacity * sizeof(struct outcome) <= keep_max)
+        return;
+    base_builder_fini(&outcomes->bytes);
+    base_array_free(outcomes->allocator, outcomes->items, &outcomes->capacity,
+                    sizeof(struct outcome));
+    outcomes->items = NULL;
+}
+
 bool shard_outcomes_next(const struct shard_outcomes *outcomes, size_t *cursor,
                          struct shard_outcome *ret_outcome)
 {

@@ -8,7 +8,8 @@ enum {
     BLOCK_VERSION = 1,
     BLOCK_HEAD_SIZE = 8,
     RECORD_HEAD_SIZE = 40,
-    ID_SIZE = 24, /* Client and number, the first bytes of a record. */
+    TABLE_SPARSE_SHARE = 16, /* A table with fewer records for its slots is made anew. */
+    ID_SIZE = 24,            /* Client and number, the first bytes of a record. */
 };
 
 struct shard_record_node {
@@ -35,6 +36,32 @@ void shard_records_init(struct shard_records *records, const struct base_allocat
     *records =
         (struct shard_records){.allocator = allocator, .table = base_hash_table_empty(allocator)};
     shard_chunks_init(&records->chunks, allocator);
+}
+
+/* ---- The budget ---- */
+
+void shard_records_share(struct shard_records *records, struct shard_records_budget *budget)
+{
+    TORC_ASSERT(records->bytes == 0 && records->budget == NULL);
+    records->budget = budget;
+    if (budget != NULL)
+        budget->groups++;
+}
+
+uint64_t shard_records_allowance(const struct shard_records *records)
+{
+    const struct shard_records_budget *budget = records->budget;
+    TORC_ASSERT(budget != NULL);
+    uint64_t others = budget->bytes - records->bytes, share = budget->bytes_max / budget->groups;
+    TORC_ASSERT(share > 0); /* An entry takes 0 for "no limit". */
+    return others + share < budget->bytes_max ? budget->bytes_max - others : share;
+}
+
+static void bytes_set(struct shard_records *records, uint64_t bytes)
+{
+    if (records->budget != NULL)
+        records->budget->bytes = records->budget->bytes - records->bytes + bytes;
+    records->bytes = bytes;
 }
 
 /* ---- Blocks ---- */
@@ -76,6 +103,9 @@ static void block_reserve(struct shard_records *records, struct shard_record_blo
 
 void shard_records_fini(struct shard_records *records)
 {
+    bytes_set(records, 0);
+    if (records->budget != NULL)
+        records->budget->groups--;
     if (records->open != NULL)
         block_free(records, records->open);
     for (size_t i = 0; i < records->heap_count; i++)
@@ -130,6 +160,24 @@ static bool table_has(const struct shard_records *records, const struct shard_re
             return true;
     }
     return false;
+}
+
+void shard_records_trim(struct shard_records *records, size_t keep_max)
+{
+    TORC_ASSERT(records->open == NULL);
+    if (records->chunks.kept_bytes > keep_max)
+        shard_chunks_fini(&records->chunks);
+    struct base_hash_table *table = &records->table;
+    if (table->slot_count * sizeof(*table->slots) <= keep_max ||
+        table->count >= table->slot_count / TABLE_SPARSE_SHARE)
+        return;
+    base_hash_table_fini(table);
+    base_hash_table_reserve(table, records->count);
+    for (size_t i = 0; i < records->heap_count; i++) {
+        struct shard_record_block *block = records->heap[i];
+        for (uint32_t k = 0; k < block->count; k++)
+            base_hash_table_add(table, block->nodes[k].hash, base_hash_pointer(&block->nodes[k]));
+    }
 }
 
 bool shard_records_find(const struct shard_records *records, struct wire_client_id client,
@@ -222,7 +270,7 @@ static void block_add(struct shard_records *records, struct shard_record_block *
         block->last_time = record->last_time;
     base_hash_table_add(&records->table, node->hash, base_hash_pointer(node));
     records->count++;
-    records->bytes += record_size(record);
+    bytes_set(records, records->bytes + record_size(record));
 }
 
 void shard_records_add(struct shard_records *records, const struct shard_record *record)
@@ -236,7 +284,7 @@ void shard_records_add(struct shard_records *records, const struct shard_record 
             block_new(records, records->open_count_max,
                       BLOCK_HEAD_SIZE + (size < 256 ? size * records->open_count_max : size));
         records->open->size = BLOCK_HEAD_SIZE;
-        records->bytes += BLOCK_HEAD_SIZE;
+        bytes_set(records, records->bytes + BLOCK_HEAD_SIZE);
     }
     struct shard_record_block *block = records->open;
     block_reserve(records, block, block->size + size);
@@ -286,7 +334,7 @@ bool shard_records_expire(struct shard_records *records, uint64_t clock, uint64_
     }
     TORC_ASSERT(records->count >= block->count && records->bytes >= block->size);
     records->count -= block->count;
-    records->bytes -= block->size;
+    bytes_set(records, records->bytes - block->size);
     *ret_slot = block->slot;
     block_free(records, block);
     return true;
@@ -375,7 +423,7 @@ enum torc_status shard_records_load(struct shard_records *records, uint64_t slot
     memcpy(block->bytes, value.data, value.size);
     block->slot = slot;
     block->size = BLOCK_HEAD_SIZE;
-    records->bytes += BLOCK_HEAD_SIZE;
+    bytes_set(records, records->bytes + BLOCK_HEAD_SIZE);
     for (uint32_t i = 0; i < count; i++) {
         struct shard_record record = record_fields(block->bytes + block->size);
         block_add(records, block, &record);

@@ -38,9 +38,19 @@ struct shard_record {
 
 struct shard_record_block;
 
+/* The memory for records that all groups of a node share. Sizes count as in shard_records.bytes. */
+struct shard_records_budget {
+    uint64_t bytes_max;
+    uint64_t bytes, groups; /* Sums over the records that use it. Only records.c changes them. */
+};
+
+/* With their index and the unused ends of their chunks, small records take so many times their size. */
+enum { SHARD_RECORDS_MEMORY_FACTOR = 2 };
+
 /* Defined here so that it can be embedded. Only records.c may change the fields. */
 struct shard_records {
     const struct base_allocator *allocator;
+    struct shard_records_budget *budget; /* May be NULL. */
     struct shard_chunks chunks;
     struct base_hash_table table;     /* The node of each record, by request id. */
     struct shard_record_block **heap; /* Closed blocks. The first one expires first. */
@@ -54,6 +64,16 @@ struct shard_records {
 /* `allocator` is borrowed for its life. */
 void shard_records_init(struct shard_records *records, const struct base_allocator *allocator);
 void shard_records_fini(struct shard_records *records);
+
+/* Frees memory that expired records have left, where a kind of it is more than keep_max bytes. No block
+ * may be open. */
+void shard_records_trim(struct shard_records *records, size_t keep_max);
+
+/* Counts the records, which must be empty, in `budget` from now on. Borrows it. NULL is a no-op. */
+void shard_records_share(struct shard_records *records, struct shard_records_budget *budget);
+/* The most that `bytes` may be now, by the budget: what the other groups leave, and at least an equal
+ * share, so that one busy group cannot stop the others. */
+uint64_t shard_records_allowance(const struct shard_records *records);
 
 /* Finds the record of a request. Returns false if there is none, or if its last time is before
  * `clock`. */

@@ -50,9 +50,15 @@ static bool record_fits(const struct shard_machine *machine, uint64_t limit, uin
     return machine->records.bytes + (size < limit / 2 ? size : limit / 2) <= room;
 }
 
+uint64_t shard_machine_records_max(const struct shard_machine *machine)
+{
+    return machine->config.records_bytes_max != 0 ? machine->config.records_bytes_max
+                                                  : shard_records_allowance(&machine->records);
+}
+
 bool shard_machine_takes_record(const struct shard_machine *machine, size_t answer_size)
 {
-    return record_fits(machine, machine->config.records_bytes_max, answer_size);
+    return record_fits(machine, shard_machine_records_max(machine), answer_size);
 }
 
 /* ---- Requests ---- */

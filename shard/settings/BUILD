@@ -1,9 +1,19 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
+load("//:torc.bzl", "TORC_CORE_COPTS")
 
-# The list of all settings of torc-shard. It has no code, so the cores and the driver can all use it.
+# The list of all settings of torc-shard, and the split of its memory. Pure, so the cores and the driver
+# can all use it.
 cc_library(
     name = "settings",
-    hdrs = ["list.h"],
-    visibility = ["//shard:__subpackages__"],
+    srcs = ["memory.c"],
+    hdrs = [
+        "list.h",
+        "memory.h",
+    ],
+    copts = TORC_CORE_COPTS,
+    visibility = [
+        "//shard:__subpackages__",
+        "//tests/unit/shard:__pkg__",
+    ],
     deps = ["//base"],
 )

@@ -34,10 +34,13 @@
     DRIVER(int, log_level, "log.level", ENUM, 0, 0, "info",                                        \
         "Log lines below this level are left out. The log goes to standard error.",                \
         .names = levels)                                                                           \
+    DRIVER(uint64_t, memory, "memory", SIZE, BASE_MEMORY_MIN, UINT64_C(1) << 40, "auto",           \
+        "Memory of the whole process, without the page cache. auto: half of the container's "      \
+        "limit, or of the machine. The other sizes that are auto follow from it.")                 \
     NODE(uint64_t, log_size_max, "log_size_max", SIZE, 128 << 20, UINT64_C(1) << 50, "4GiB",       \
         "Size of the log past which it drops entries that a replica still lacks; that replica "    \
-        "then gets a snapshot. At least 8 log segments and 4 times flush_bytes: 1GiB, unless "     \
-        "these are changed.")                                                                      \
+        "then gets a snapshot. At least 8 log segments and 4 times flush_bytes: 1GiB is enough, "  \
+        "unless these are changed.")                                                               \
     NODE(uint64_t, replace_after_ms, "replace_after", DURATION, 0, UINT32_MAX, "600s",             \
         "When a node has been silent for so long, its shards get new replicas on the nodes that "  \
         "are left. Lost and damaged replicas are rebuilt after this time too, but after 15s at "   \
@@ -49,12 +52,12 @@
     NODE(uint64_t, rebuild_rate_max, "rebuild_rate_max", SIZE, 0, UINT64_C(1) << 40, "0",          \
         "Bytes a second that this node sends to replicas that are being rebuilt. 0: no limit "     \
         "while it serves no client, else 8MiB for each processor.")                                \
-    NODE(uint64_t, flush_bytes, "flush_bytes", SIZE, 1 << 20, UINT64_C(1) << 40, "128MiB",         \
+    NODE(uint64_t, flush_bytes, "flush_bytes", SIZE, 1 << 20, UINT64_C(1) << 40, "auto",           \
         "The state is written to disk after so many bytes of log, so that a start has no more "    \
-        "than about twice as many to replay.")                                                     \
-    DRIVER(uint64_t, pool_bytes, "pool_bytes", SIZE, 64 << 20, UINT64_C(1) << 40, "512MiB",        \
-        "Memory for entries that are under way, and for what a start replays. Should be at "       \
-        "least 4 times flush_bytes.")                                                              \
+        "than about twice as many to replay. auto: at most 128MiB.")                               \
+    DRIVER(uint64_t, pool_bytes, "pool_bytes", SIZE, 64 << 20, UINT64_C(1) << 40, "auto",          \
+        "Memory for entries that are under way: half for those of this node's leaders, half for "  \
+        "those from other nodes. A start may take more for what it replays.")                      \
     TIMING(uint32_t, election_timeout_ms, "election_timeout_ms", DURATION, 50, 60000, "300ms",     \
         "How long a replica waits without hearing from its leader before it stands for "           \
         "election. After each change of leader, it draws a time of up to a third more.")           \
@@ -70,18 +73,18 @@
         "Longest deadline of a request. The node remembers a request as long, so that a retry "    \
         "is not done twice.")                                                                      \
     SHARD(uint64_t, records_bytes_max, "records_bytes_max",                                        \
-        SIZE, 1 << 20, UINT64_C(1) << 40, "256MiB",                                                \
-        "Memory for what is remembered of the requests of one shard; past it, the node refuses "   \
-        "requests as busy.")                                                                       \
+        SIZE, 1 << 20, UINT64_C(1) << 40, "auto",                                                  \
+        "Size of what is remembered of the requests of one shard; past it, the node refuses "      \
+        "requests as busy. auto: all shards share one part of the node's memory.")                 \
     DRIVER(uint64_t, state_cache_bytes, "state.cache_size",                                        \
-        SIZE, 1 << 20, UINT64_C(1) << 40, "128MiB",                                                \
-        "Memory for blocks of the state that were read from disk.")                                \
+        SIZE, 1 << 20, UINT64_C(1) << 40, "auto",                                                  \
+        "Memory for blocks of the state that were read from disk: rows, indexes and filters.")     \
     DRIVER(uint64_t, state_row_cache_bytes, "state.row_cache_size",                                \
-        SIZE, 4096, UINT64_C(1) << 40, "384MiB",                                                   \
+        SIZE, 4096, UINT64_C(1) << 40, "auto",                                                     \
         "Memory for the keys and values that clients read or wrote last. A quarter more goes "     \
         "into its index.")                                                                         \
     DRIVER(uint64_t, state_write_buffer_bytes, "state.write_buffer_size",                          \
-        SIZE, 1 << 20, UINT64_C(1) << 40, "64MiB",                                                 \
+        SIZE, 1 << 20, UINT64_C(1) << 40, "auto",                                                  \
         "Memory for changes of the state before they are written to disk; up to twice as much "    \
         "is in use. Nodes add up to 7/16, by their number, so that replicas do not write at the "  \
         "same time.")                                                                              \

@@ -54,10 +54,13 @@ enum {
      * in addition. */
     ROOM_SHARE = 8,
     BULK_FREE_GIB = 8, /* Compactions wait only with this much free space beside their own. */
+    SHRUNK_SHARE = 4,  /* The block cache is emptied when the files have shrunk so many times. */
+    CACHE_STEP_SIZE = 4 << 20, /* Gets wait while so many bytes leave the block cache. */
 };
 
 struct store_compactor {
     rocksdb_t *db;
+    rocksdb_cache_t *block_cache;
     char *path;
     uint64_t free_size_min;
     uint8_t bulk_key;
@@ -78,8 +81,9 @@ struct store_compactor {
     bool disabled;       /* Automatic compactions are disabled. */
     uint64_t retry_ms, survey_ms, checked_ms;
     uint64_t busy_until_ms, growing_since_ms, growing_until_ms;
-    uint64_t dead_size; /* When it last grew or shrank. */
-    uint64_t errors;    /* Errors in RocksDB's background threads so far. */
+    uint64_t dead_size;       /* When it last grew or shrank. */
+    uint64_t files_size_most; /* Since the block cache was last emptied. */
+    uint64_t errors;          /* Errors in RocksDB's background threads so far. */
 };
 
 /* ---- Decisions ---- */
@@ -353,6 +357,25 @@ static struct store_dead_plan plan_for_dead_bytes(struct store_compactor *compac
     return store_dead_range_plan(&facts);
 }
 
+/* ---- The block cache ---- */
+
+static void empty_cache_if_shrunk(struct store_compactor *compactor,
+                                  const struct store_levels *levels)
+{
+    uint64_t files_size = levels->first_size + levels->second_size + levels->rest_size;
+    if (files_size > compactor->files_size_most)
+        compactor->files_size_most = files_size;
+    if (files_size * SHRUNK_SHARE >= compactor->files_size_most)
+        return;
+    compactor->files_size_most = files_size;
+    size_t capacity = rocksdb_cache_get_capacity(compactor->block_cache);
+    for (size_t size = rocksdb_cache_get_usage(compactor->block_cache); size > 0;) {
+        size -= size < CACHE_STEP_SIZE ? size : CACHE_STEP_SIZE;
+        rocksdb_cache_set_capacity(compactor->block_cache, size);
+    }
+    rocksdb_cache_set_capacity(compactor->block_cache, capacity);
+}
+
 /* ---- The thread ---- */
 
 /* Returns true if RocksDB runs a compaction, or is about to. */
@@ -368,6 +391,7 @@ static void check(struct store_compactor *compactor)
     struct store_levels levels = levels_of(compactor);
     uint64_t upcoming = store_levels_upcoming_size(&levels), free_bytes = free_size(compactor);
     compactor->upcoming_size = upcoming;
+    empty_cache_if_shrunk(compactor, &levels);
     (void)has_failed(compactor); /* A flush or an automatic compaction. */
     bool low_space = !store_compaction_fits(upcoming, free_bytes, compactor->free_size_min,
                                             compactor->low_space);
@@ -416,6 +440,7 @@ struct store_compactor *store_compactor_new(const struct store_compactor_config 
     struct store_compactor *compactor = calloc(1, sizeof(*compactor));
     TORC_ASSERT(compactor != NULL);
     compactor->db = config->db;
+    compactor->block_cache = config->block_cache;
     compactor->path = strdup(config->path);
     TORC_ASSERT(compactor->path != NULL);
     compactor->free_size_min = config->free_size_min;
@@ -433,6 +458,7 @@ void store_compactor_free(struct store_compactor *compactor)
         return;
     store_background_stop(&compactor->background);
     store_dead_rows_free(compactor->dead_rows);
+    rocksdb_cache_destroy(compactor->block_cache);
     free(compactor->path);
     free(compactor);
 }

@@ -13,6 +13,9 @@
  *   cost several times as much as the rows themselves. So the compactor then lets level 0 grow to
  *   STORE_BULK_FILES_MAX files. Reads have to ask the filters of more files meanwhile.
  *
+ * RocksDB also keeps the cached blocks of deleted files until other blocks need the room. So the
+ * compactor empties the block cache when the files have shrunk to a small part of their size.
+ *
  * The compactor has its own threads. Only store_compactor_free may wait for them.
  */
 #ifndef TORC_STORE_DRIVER_COMPACTOR_H
@@ -33,6 +36,7 @@ enum { STORE_BULK_FILES_MAX = 20 };
 
 struct store_compactor_config {
     void *db;               /* A rocksdb_t. Borrowed until store_compactor_free. */
+    void *block_cache;      /* Its rocksdb_cache_t. The compactor takes this handle over. */
     const char *path;       /* Its directory. Copied. */
     uint64_t free_size_min; /* Bytes that compactions must leave free on the disk. */
     uint8_t bulk_key;       /* See struct store_rocks_config. */

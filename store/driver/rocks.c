@@ -20,10 +20,6 @@
 
 enum {
     MEMTABLES_WAITING_MAX = MEMTABLES_MAX - 3, /* With one more, RocksDB would slow writes down. */
-    /* RocksDB counts memtables, but one large write makes a memtable of any size. So the store takes
-     * no writes while they have three write buffers, and at least this size. At half of that it asks
-     * for a flush. */
-    CROWDED_SIZE_MIN = 192 << 20,
     BATCH_KEPT_MAX = 16 << 20, /* The memory of a larger batch is freed after its write. */
     LEVEL0_FLUSH_FILES_MAX = LEVEL0_SLOWDOWN_FILES - 2,
     LEVEL0_LOAD_FILES_MAX = STORE_BULK_FILES_MAX + 4,
@@ -440,6 +436,7 @@ struct store_rocks_config store_rocks_config_default(const char *path)
 {
     return (struct store_rocks_config){.path = path,
                                        .write_buffer_size = 64 << 20,
+                                       .unflushed_size_max = 192 << 20,
                                        .block_cache_size = 128 << 20,
                                        .open_files_max = 512,
                                        .background_jobs_max = 2,
@@ -533,13 +530,15 @@ enum torc_status store_rocks_open(const struct store_rocks_config *config, char 
         return TORC_FULL;
     if (!has_whole_footers(config->path, error, error_size))
         return TORC_DAMAGED;
-    rocksdb_options_t *options = rocks_options_new(config);
+    rocksdb_cache_t *block_cache = rocks_block_cache_new(config);
+    rocksdb_options_t *options = rocks_options_new(config, block_cache);
     /* With little free space, a compaction may not fit, so the compactor decides. */
     bool roomy = free_size(config->path) >> 30 >= ROOMY_GIB;
     rocksdb_options_set_disable_auto_compactions(options, !roomy);
     rocksdb_t *db = rocksdb_open(options, config->path, &failure);
     if (failure != NULL) {
         rocksdb_options_destroy(options);
+        rocksdb_cache_destroy(block_cache);
         enum torc_status status = open_status_of(failure);
         snprintf(error, error_size, "%s: %s (%s)", config->path, open_advice(status), failure);
         rocksdb_free(failure);
@@ -557,9 +556,9 @@ enum torc_status store_rocks_open(const struct store_rocks_config *config, char 
                                                                       : STORE_ROCKS_FREE_SIZE;
     /* RocksDB flushes automatically when a whole write buffer is in memory. */
     kv->memory_size_max = config->write_buffer_size / 2;
-    kv->crowded_size = 3 * (uint64_t)config->write_buffer_size;
-    if (kv->crowded_size < CROWDED_SIZE_MIN)
-        kv->crowded_size = CROWDED_SIZE_MIN;
+    kv->crowded_size = 2 * (uint64_t)config->write_buffer_size;
+    if (kv->crowded_size < config->unflushed_size_max)
+        kv->crowded_size = config->unflushed_size_max;
     kv->debt_max = config->compaction_debt_max;
     kv->damaged = config->damaged;
     kv->damaged_context = config->damaged_context;
@@ -579,6 +578,7 @@ enum torc_status store_rocks_open(const struct store_rocks_config *config, char 
     kv->bulk_key = config->bulk_key;
     kv->compactor =
         store_compactor_new(&(struct store_compactor_config){.db = db,
+                                                             .block_cache = block_cache,
                                                              .path = config->path,
                                                              .free_size_min = kv->free_size_min,
                                                              .bulk_key = config->bulk_key,

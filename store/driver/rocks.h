@@ -25,7 +25,11 @@ struct store_rocks_config {
     /* True: creates a store, which must not exist. False: opens a store, which must exist. */
     bool create;
     size_t write_buffer_size; /* Bytes in memory before RocksDB flushes automatically. */
-    size_t block_cache_size;
+    /* RocksDB counts memtables, but one large write makes a memtable of any size. So the store takes
+     * no writes while they have this size, or two write buffers if that is more. At half of that it
+     * asks for a flush. */
+    size_t unflushed_size_max;
+    size_t block_cache_size; /* For blocks of rows, indexes and filters. */
     int open_files_max;
     int background_jobs_max;
     /* Bytes that flushes and compactions leave free on the disk, at least STORE_ROCKS_FREE_SIZE. If
@@ -46,7 +50,7 @@ struct store_rocks_config {
 };
 
 /* The configuration of a node, which opens an existing store. In the order of the fields: 64 MiB,
- * 128 MiB, 512, 2, 128 MiB, 'd', 32 GiB, 0. */
+ * 192 MiB, 128 MiB, 512, 2, 128 MiB, 'd', 32 GiB, 0. */
 struct store_rocks_config store_rocks_config_default(const char *path);
 
 /*

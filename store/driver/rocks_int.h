@@ -81,7 +81,9 @@ bool rocks_is_damage(const char *error);
 void rocks_die_on_error(const struct rocks_kv *kv, const char *operation, const char *error);
 
 /* The caller destroys the options. */
-rocksdb_options_t *rocks_options_new(const struct store_rocks_config *config);
+rocksdb_cache_t *rocks_block_cache_new(const struct store_rocks_config *config);
+rocksdb_options_t *rocks_options_new(const struct store_rocks_config *config,
+                                     rocksdb_cache_t *block_cache);
 
 /* Functions of struct store_kv_table. */
 enum torc_status rocks_get(struct store_kv *kv, const struct store_snapshot *snapshot,

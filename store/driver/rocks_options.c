@@ -2,10 +2,14 @@
 #include "store/driver/rocks_int.h"
 
 enum {
-    /* A compaction of level 0 rewrites all of level 1, so level 1 should be no larger than the new
-     * files. */
     LEVEL0_COMPACTION_FILES = 8,
-    LEVEL1_SIZE = 512 << 20,
+    LEVEL1_SIZE_MIN = 128 << 20, /* Two files. */
+    /* Each level is so many times as large as the one above. A row is written about half as many
+     * times on its way into a level, so RocksDB's 10 would cost more than the added levels do. */
+    LEVEL_GROWTH = 4,
+    /* A shard of the block cache must be large enough for the whole index of a file, as earlier
+     * versions wrote it. */
+    CACHE_SHARD_BITS = 3,
     LOG_LEVEL_WARN = 2,
     LEVELS = 7,
     FILE_SYNC_SIZE = 256 << 10, /* Bytes between two syncs of a file that is being written. */
@@ -35,7 +39,12 @@ static rocksdb_options_t *with_text_options(rocksdb_options_t *options)
          * also from one walk to the next. RocksDB would wait for each step, and begin anew. */
         "advise_random_on_open=false;"
         "block_based_table_factory={max_auto_readahead_size=0;"
+        /* Indexes and filters grow with the data, so they must be in the block cache. They are cut
+         * into blocks, or a get that misses the cache would read those of a whole file. */
+        "cache_index_and_filter_blocks=true;cache_index_and_filter_blocks_with_high_priority=true;"
+        "pin_top_level_index_and_filter=true;"
         /* The format that store/driver/table.c reads. */
+        "index_type=kTwoLevelIndexSearch;partition_filters=true;"
         "format_version=5;checksum=kXXH3}";
     char *error = NULL;
     rocksdb_options_t *all = rocksdb_options_create();
@@ -45,7 +54,26 @@ static rocksdb_options_t *with_text_options(rocksdb_options_t *options)
     return all;
 }
 
-rocksdb_options_t *rocks_options_new(const struct store_rocks_config *config)
+/* A compaction of level 0 rewrites all of level 1, so level 1 should be no larger than the new
+ * files. */
+static uint64_t level1_size(const struct store_rocks_config *config)
+{
+    uint64_t size = LEVEL0_COMPACTION_FILES * (uint64_t)config->write_buffer_size;
+    return size > LEVEL1_SIZE_MIN ? size : LEVEL1_SIZE_MIN;
+}
+
+rocksdb_cache_t *rocks_block_cache_new(const struct store_rocks_config *config)
+{
+    rocksdb_lru_cache_options_t *options = rocksdb_lru_cache_options_create();
+    rocksdb_lru_cache_options_set_capacity(options, config->block_cache_size);
+    rocksdb_lru_cache_options_set_num_shard_bits(options, CACHE_SHARD_BITS);
+    rocksdb_cache_t *cache = rocksdb_cache_create_lru_opts(options);
+    rocksdb_lru_cache_options_destroy(options);
+    return cache;
+}
+
+rocksdb_options_t *rocks_options_new(const struct store_rocks_config *config,
+                                     rocksdb_cache_t *block_cache)
 {
     rocksdb_options_t *options = rocksdb_options_create();
     rocksdb_options_set_create_if_missing(options, config->create);
@@ -56,7 +84,8 @@ rocksdb_options_t *rocks_options_new(const struct store_rocks_config *config)
     rocksdb_options_set_max_write_buffer_number(options, MEMTABLES_MAX);
     rocksdb_options_set_level0_file_num_compaction_trigger(options, LEVEL0_COMPACTION_FILES);
     rocksdb_options_set_level0_slowdown_writes_trigger(options, LEVEL0_SLOWDOWN_FILES);
-    rocksdb_options_set_max_bytes_for_level_base(options, LEVEL1_SIZE);
+    rocksdb_options_set_max_bytes_for_level_base(options, level1_size(config));
+    rocksdb_options_set_max_bytes_for_level_multiplier(options, LEVEL_GROWTH);
     /* check_compactions replaces these limits. */
     rocksdb_options_set_soft_pending_compaction_bytes_limit(options, 0);
     rocksdb_options_set_hard_pending_compaction_bytes_limit(options, 0);
@@ -75,12 +104,10 @@ rocksdb_options_t *rocks_options_new(const struct store_rocks_config *config)
     rocksdb_options_set_memtable_whole_key_filtering(options, 1);
 
     rocksdb_block_based_table_options_t *table = rocksdb_block_based_options_create();
-    rocksdb_cache_t *cache = rocksdb_cache_create_lru(config->block_cache_size);
-    rocksdb_block_based_options_set_block_cache(table, cache);
+    rocksdb_block_based_options_set_block_cache(table, block_cache);
     rocksdb_block_based_options_set_filter_policy(table,
                                                   rocksdb_filterpolicy_create_bloom_full(10));
     rocksdb_options_set_block_based_table_factory(options, table);
-    rocksdb_cache_destroy(cache); /* The options keep a reference. */
     rocksdb_block_based_options_destroy(table);
     return with_text_options(options);
 }

@@ -253,10 +253,7 @@ static void add_block(struct store_table *table, struct store_table_block block)
     table->blocks =
         base_array_reserve(base_allocator_system(), table->blocks, &table->blocks_capacity,
                            table->block_count + 1, sizeof(*table->blocks));
-    size_t at = table->block_count++;
-    for (; at > 0 && table->blocks[at - 1].offset > block.offset; at--)
-        table->blocks[at] = table->blocks[at - 1];
-    table->blocks[at] = block;
+    table->blocks[table->block_count++] = block;
 }
 
 /* Sets *ret_has_magic in any case. */
@@ -289,27 +286,60 @@ static enum torc_status read_footer(struct store_table *table, bool *ret_has_mag
     return status == TORC_OK ? TORC_DAMAGED : TORC_NEWER;
 }
 
-static enum torc_status list_data_blocks(struct store_table *table)
+/* Adds the blocks that an index names, which must follow each other in the file. *ret_span covers them
+ * all. */
+static enum torc_status add_indexed(struct store_table *table, struct store_table_block index,
+                                    struct store_table_block *ret_span)
 {
-    enum torc_status status = load(table, table->index);
+    struct store_table_block span = {0};
+    enum torc_status status = load(table, index);
     if (status != TORC_OK)
         return status;
-    /* Entries of the index share no prefix, and do not state the size of their value. */
+    /* Entries of an index share no prefix, and do not state the size of their value. */
     for (struct base_bytes rest = table->entries, key; rest.size > 0;) {
         uint64_t shared_size, key_size;
         struct store_table_block block;
         if (!take_varint(&rest, &shared_size) || shared_size != 0 ||
             !take_varint(&rest, &key_size) || !take_bytes(&rest, key_size, &key) ||
-            !take_place(table, &rest, &block) || block.offset != table->data_size)
+            !take_place(table, &rest, &block))
+            return TORC_NEWER;
+        if (span.size == 0)
+            span.offset = block.offset;
+        if (block.offset != span.offset + span.size)
             return TORC_NEWER;
         add_block(table, block);
-        table->data_size += block.size;
+        span.size += block.size;
+    }
+    *ret_span = span;
+    return TORC_OK;
+}
+
+/* Data blocks begin the file. So an index whose first block is further on has two levels. */
+static enum torc_status list_data_blocks(struct store_table *table)
+{
+    struct store_table_block span;
+    enum torc_status status = add_indexed(table, table->index, &span);
+    if (status != TORC_OK)
+        return status;
+    if (span.offset == 0) {
+        table->data_size = span.size;
+        return TORC_OK;
+    }
+    size_t part_count = table->block_count;
+    for (size_t i = 0; i < part_count; i++) {
+        status = add_indexed(table, table->blocks[i], &span);
+        if (status != TORC_OK)
+            return status;
+        if (span.offset != table->data_size)
+            return TORC_NEWER;
+        table->data_size += span.size;
     }
     return TORC_OK;
 }
 
 static enum torc_status list_other_blocks(struct store_table *table)
 {
+    struct store_table_block filter_index = {0}, span;
     enum torc_status status = load(table, table->metaindex);
     if (status != TORC_OK)
         return status;
@@ -319,11 +349,19 @@ static enum torc_status list_other_blocks(struct store_table *table)
             return TORC_NEWER;
         if (key_is(table, "rocksdb.properties"))
             table->properties = block;
+        if (key_is(table, "partitionedfilter.rocksdb.BuiltinBloomFilter"))
+            filter_index = block;
         add_block(table, block);
     }
     add_block(table, table->index);
     add_block(table, table->metaindex);
-    return TORC_OK;
+    return filter_index.size == 0 ? TORC_OK : add_indexed(table, filter_index, &span);
+}
+
+static int compare_offsets(const void *a, const void *b)
+{
+    const struct store_table_block *first = a, *second = b;
+    return (first->offset > second->offset) - (first->offset < second->offset);
 }
 
 /* ---- Interface ---- */
@@ -352,11 +390,13 @@ enum torc_status store_table_open(const char *path, bool from_disk, struct store
         status = list_data_blocks(table);
     if (status == TORC_OK)
         status = list_other_blocks(table);
-    if (status == TORC_OK)
-        *ret_table = table;
-    else
+    if (status != TORC_OK) {
         store_table_close(table);
-    return status;
+        return status;
+    }
+    qsort(table->blocks, table->block_count, sizeof(*table->blocks), compare_offsets);
+    *ret_table = table;
+    return TORC_OK;
 }
 
 void store_table_close(struct store_table *table)

@@ -7,6 +7,9 @@
  *
  *     data blocks | filter | index | properties | metaindex | footer
  *
+ * Filter and index each are many small blocks, and then an index of those. In files of earlier versions
+ * each is a single block.
+ *
  * A file counts as damaged only if a checksum, the footer or a read fails. Intact bytes that the
  * reader does not understand give TORC_NEWER, because a false alarm would stop every node at once.
  */

@@ -47,16 +47,30 @@ struct store_batch *store_batch_new(const struct base_allocator *allocator)
     return batch;
 }
 
-void store_batch_free(struct store_batch *batch)
+static void free_contents(struct store_batch *batch)
 {
-    if (batch == NULL)
-        return;
     const struct base_allocator *allocator = batch->allocator;
     base_builder_fini(&batch->bytes);
     base_array_free(allocator, batch->writes, &batch->write_capacity, sizeof(*batch->writes));
     base_hash_table_fini(&batch->table);
     base_array_free(allocator, batch->order, &batch->order_capacity, sizeof(*batch->order));
-    base_free(allocator, batch, sizeof(*batch));
+    batch->writes = NULL;
+    batch->order = NULL;
+}
+
+void store_batch_free(struct store_batch *batch)
+{
+    if (batch == NULL)
+        return;
+    free_contents(batch);
+    base_free(batch->allocator, batch, sizeof(*batch));
+}
+
+void store_batch_trim(struct store_batch *batch, size_t keep_max)
+{
+    if (batch->write_count == 0 &&
+        batch->bytes.capacity + batch->write_capacity * sizeof(*batch->writes) > keep_max)
+        free_contents(batch);
 }
 
 void store_batch_clear(struct store_batch *batch)

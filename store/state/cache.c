@@ -12,10 +12,11 @@ enum {
     ROW_SHARE = 8, /* The ring's size divided by this is the largest row that is cached. */
     /* Larger rows are not cached either: making room for one would block the loop thread. */
     ROW_SIZE_MAX = 64 << 10,
-    /* The table has room for rows of twice this size on average, so it never grows. */
+    /* The table has room for rows of twice this size on average, so it need not grow. */
     ROW_SIZE_USUAL = 128,
     COUNT_MAX_MIN = 32,
-    PREFIX_BITS = 12, /* Bits of the hash of a prefix. A collision only costs a search. */
+    SHRINK_SIZE_MIN = 8 << 20, /* Fewer bytes of deleted rows are not worth emptying the cache. */
+    PREFIX_BITS = 12,          /* Bits of the hash of a prefix. A collision only costs a search. */
 };
 
 /* A row in the ring. key_size 0: unused space up to the ring's end. */
@@ -37,6 +38,8 @@ struct cache {
     uint8_t *ring;
     size_t ring_size;
     uint64_t head, tail;
+    /* Bytes of the rows in the table, and of the cached rows that were deleted since `head` was 0. */
+    uint64_t live_size, deleted_size;
     struct base_hash_table table; /* The position of the newest row of each cached key. */
     size_t count_max;
     /* The rows in the table, by the prefix of their keys. The table is far larger than the processor's
@@ -108,6 +111,7 @@ static void table_remove(struct cache *cache, uint64_t position)
     uint32_t *count = prefix_count(cache, base_bytes_of(row->bytes, row->key_size));
     TORC_ASSERT(*count > 0);
     --*count;
+    cache->live_size -= row_size(row->key_size, row->value_size);
 }
 
 /* ---- Adding and evicting rows ---- */
@@ -154,6 +158,7 @@ static void row_keep(struct cache *cache, uint64_t hash, struct base_bytes key,
         memcpy(row->bytes + key.size, value.data, value.size);
     base_hash_table_add(&cache->table, hash, base_hash_number(cache->head - size));
     ++*prefix_count(cache, key);
+    cache->live_size += size;
 }
 
 /* ---- The store ---- */
@@ -211,6 +216,7 @@ static void row_update(struct cache *cache, struct base_bytes key, struct base_b
             memcpy(row->bytes + key.size, value.data, value.size);
             return;
         }
+        cache->deleted_size += value.data == NULL ? row_size(key.size, row->value_size) : 0;
         table_remove(cache, position);
     }
     if (value.data != NULL && cache->should_keep != NULL &&
@@ -309,6 +315,22 @@ struct store_kv *store_cache_new(const struct base_allocator *allocator, struct 
     cache->table = base_hash_table_empty(allocator);
     base_hash_table_reserve(&cache->table, cache->count_max);
     return &cache->kv;
+}
+
+void store_cache_shrink(struct store_kv *kv)
+{
+    struct cache *cache = cache_of(kv);
+    TORC_ASSERT(kv->table == &cache_table);
+    uint64_t used_size = cache->head < cache->ring_size ? cache->head : cache->ring_size;
+    if (cache->values_out > 0 || cache->deleted_size < SHRINK_SIZE_MIN ||
+        cache->deleted_size < used_size / 2 || cache->live_size > used_size / 4)
+        return;
+    /* To move the remaining rows together would block the loop thread. */
+    base_free(cache->allocator, cache->ring, cache->ring_size);
+    cache->ring = base_alloc(cache->allocator, cache->ring_size);
+    base_hash_table_fini(&cache->table); /* It grows again with the rows. */
+    memset(cache->prefix_counts, 0, sizeof(cache->prefix_counts));
+    cache->head = cache->tail = cache->live_size = cache->deleted_size = 0;
 }
 
 void store_cache_keep_written(struct store_kv *kv,

@@ -39,6 +39,10 @@ enum {
     STORE_CACHE_PREFIX_SIZE = 5,
 };
 
+/* Empties the cache and gives its memory back to the allocator, if most of its rows were deleted. Call
+ * it about once a second. */
+void store_cache_shrink(struct store_kv *kv);
+
 /* From now on, also caches rows when they are written, if `should_keep` returns true for the key.
  * Before this call, only reads add rows. The function is called at most once per put, during the
  * write, and must not call the store. Borrows `context` until the last write. */

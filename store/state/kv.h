@@ -36,6 +36,8 @@ struct store_batch *store_batch_new(const struct base_allocator *allocator);
 void store_batch_free(struct store_batch *batch); /* NULL is a no-op. */
 /* Removes all writes but keeps the memory, so that a steady load allocates nothing. */
 void store_batch_clear(struct store_batch *batch);
+/* Frees the memory of an empty batch if it is more than keep_max bytes. Leaves other batches alone. */
+void store_batch_trim(struct store_batch *batch, size_t keep_max);
 /* A later write of a key replaces an earlier one. Keys must not be empty. The batch copies key and
  * value, which must not be in its own memory. */
 void store_batch_put(struct store_batch *batch, struct base_bytes key, struct base_bytes value);

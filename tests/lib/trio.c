@@ -322,7 +322,6 @@ const char *trio_start_fails(struct trio *trio, uint32_t id)
     for (size_t i = 0; i < host->disk_count; i++)
         if (disk_keeps(host, &host->disk[i].record))
             shard_recovery_record(recovery, &host->disk[i].record);
-    TORC_ASSERT(shard_recovery_status(recovery) == TORC_OK);
     note_loadable(host, recovery);
     struct shard_node_config config = trio->config;
     config.cluster = trio->cluster;

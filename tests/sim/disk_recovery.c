@@ -250,8 +250,6 @@ bool disk_open(struct sim *sim, struct sim_host *host, uint64_t *ret_batch)
         refuse(sim, host, status, &damage);
         return false;
     }
-    if (shard_recovery_status(host->recovery) != TORC_OK)
-        sim_fail(sim, "recovery", "node %u has no room for the entries of its log", host->id);
     note_loadable(host);
     note_damage(sim, host);
     store_log_check(host->log);

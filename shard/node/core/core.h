@@ -12,6 +12,7 @@
 #include "cluster/map.h"
 #include "shard/group/turn.h"
 #include "shard/leader/clock.h"
+#include "shard/machine/records.h"
 #include "shard/node/core/counters.h"
 #include "shard/node/core/replica.h"
 #include "shard/node/core/types.h"
@@ -111,6 +112,7 @@ struct node_core {
     struct store_kv *kv;
     struct shard_node_config config;
     struct shard_node_counters counters;
+    struct shard_records_budget records_budget;
     const char *fatal;
     uint64_t fatal_expected, fatal_found;
 

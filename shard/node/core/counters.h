@@ -10,6 +10,7 @@
 
 #include "base/counters.h"
 #include "shard/node/shard_node_counters.inc"
+#include "shard/settings/memory.h"
 
 /* clang-format off */
 #define SHARD_NODE_COUNTERS(X)                                                                     \
@@ -23,6 +24,7 @@
       "Transactions that a shard here has aborted and another one has committed, which only "      \
       "three-phase commit lets happen.")                                                           \
     X(damaged, NULL, TOTAL, "replicas", "Replicas whose rows were found not to match their sums.") \
+    SHARD_MEMORY(X)                                                                                \
     SHARD_NODE_COUNTERS_FROM_FILES(X)
 /* clang-format on */
 

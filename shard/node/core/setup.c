@@ -18,6 +18,11 @@ void node_core_init(struct node_core *node, const struct shard_node_config *conf
                                .log.durable_batch = config->recovered_batch};
     if (config->snapshot_chunk_bytes == 0)
         node->config.snapshot_chunk_bytes = NODE_SNAPSHOT_CHUNK_BYTES;
+    if (config->leader_pool == NULL)
+        node->config.leader_pool = pool;
+    node->records_budget.bytes_max = config->memory.memory_records / SHARD_RECORDS_MEMORY_FACTOR;
+#define COPY_PART(field, ...) node->counters.field = config->memory.field;
+    SHARD_MEMORY(COPY_PART)
     node->turn = (struct shard_turn){
         .allocator = allocator, .pool = pool, .now_ms = now_ms, .work_max = config->work_max};
     node->turn.log = node_take_batch(node);

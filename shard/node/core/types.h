@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "shard/group/group.h"
 #include "shard/settings/list.h"
+#include "shard/settings/memory.h"
 #include "wire/envelope.h"
 
 struct shard_node_config {
@@ -21,6 +22,11 @@ struct shard_node_config {
     uint32_t level;           /* Feature level of the stored data; 0: the lowest. */
     SHARD_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_FIELD, BASE_SETTING_FIELD, BASE_SETTING_SKIP)
     struct shard_timing timing;
+    struct shard_memory memory; /* For STATUS, and for the records if records_bytes_max is 0. */
+    /* For the entries and reads of the shards that this node leads. Borrowed. With a single pool, the
+     * leaders of two nodes could each fill it, and neither node could accept the other's entries.
+     * NULL: the node's pool, which must then be ample. */
+    struct base_pool *leader_pool;
     size_t apply_bytes_max;
     uint64_t work_max; /* The work of a full entry, and of a full turn. 0: SHARD_WORK_MAX. */
     uint32_t credit, pending_max, read_batches_max; /* See struct shard_service_config. */

@@ -9,6 +9,10 @@
 
 enum { NODE_ROUNDS_MAX = 4 }; /* A group with more work than this in one turn waits for the next. */
 
+/* A replica keeps its buffers between turns, so that a steady load allocates nothing. Each kind of
+ * buffer may keep so many bytes in all replicas together. */
+enum { NODE_BUFFERS_KEPT_SIZE = 4 << 20 };
+
 /* ---- The start ---- */
 
 static struct shard_group_config group_config(const struct node_core *node,
@@ -52,6 +56,7 @@ static enum torc_status open_state(struct node_core *node, struct node_replica *
         .machine = {.group = replica->group,
                     .vnode_bits = replica->birth.vnode_bits,
                     .limits = replica->birth.limits,
+                    .records_budget = &node->records_budget,
                     .work_max = node->config.work_max},
         .credit = node->config.credit,
         .pending_max = node->config.pending_max,
@@ -64,8 +69,9 @@ static enum torc_status open_state(struct node_core *node, struct node_replica *
         .map = &node->map,
         .seed = node->config.seed ^ replica->replica};
     give_settings(&node->config, &config.machine);
-    enum torc_status status = shard_service_new(&config, &replica->birth, node->kv, node->pool,
-                                                node->allocator, &replica->service);
+    enum torc_status status =
+        shard_service_new(&config, &replica->birth, node->kv, node->config.leader_pool,
+                          node->allocator, &replica->service);
     if (status == TORC_OK)
         shard_service_attach(replica->service, replica->consensus);
     return status;
@@ -178,6 +184,14 @@ static void mark_if_sums_differ(struct node_core *node, struct node_replica *rep
         node_mark_damaged(node, replica->group);
 }
 
+static void trim(const struct node_core *node, struct node_replica *replica)
+{
+    size_t keep_max = NODE_BUFFERS_KEPT_SIZE / node->replica_count;
+    shard_group_trim(replica->consensus, keep_max);
+    if (replica->service != NULL)
+        shard_service_trim(replica->service, keep_max);
+}
+
 static void step(struct node_core *node, struct node_replica *replica)
 {
     bool may_rest = node->map.feature_level >= CLUSTER_LEVEL_MEMBERS &&
@@ -195,8 +209,10 @@ static void step(struct node_core *node, struct node_replica *replica)
             break;
     }
     mark_if_sums_differ(node, replica);
-    if (shard_group_trouble(replica->consensus) == TORC_OK)
+    if (shard_group_trouble(replica->consensus) == TORC_OK) {
+        trim(node, replica);
         return;
+    }
     lead(node, replica); /* Gives up what is pending. */
     node_set_trouble(
         node, replica,

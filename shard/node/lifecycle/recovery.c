@@ -12,7 +12,6 @@ struct shard_recovery {
     struct base_pool *pool;
     struct shard_recovered *groups; /* Ascending by group. */
     size_t group_count, groups_capacity;
-    bool pool_full;
 };
 
 struct shard_recovery *shard_recovery_new(struct store_kv *kv, struct base_pool *pool,
@@ -138,13 +137,9 @@ static void add_entry(struct shard_recovery *recovery, struct shard_recovered *g
                                     .generation = record->generation,
                                     .origin = record->origin,
                                     .kind = (enum consensus_entry_kind)record->tag};
-    if (consensus_entry_has_value(entry.kind)) {
-        entry.value = base_buffer_copy(recovery->pool, record->payload);
-        if (entry.value == NULL) {
-            recovery->pool_full = true;
-            return;
-        }
-    }
+    /* An earlier process may have had more memory, and the node must start all the same. */
+    if (consensus_entry_has_value(entry.kind))
+        entry.value = base_buffer_copy_anyway(recovery->pool, record->payload);
     size_t at = slot_position(group, record->slot);
     if (at < group->entry_count && group->entries[at].slot == record->slot) {
         if (TORC_MUTANT(OLDEST_RECORD_COUNTS)) {
@@ -219,11 +214,6 @@ void shard_recovery_loadable(struct shard_recovery *recovery, uint32_t group, ui
     if (at < recovery->group_count && recovery->groups[at].group == group && first_slot > 0 &&
         first_slot - 1 < recovery->groups[at].compacted)
         recovery->groups[at].compacted = first_slot - 1;
-}
-
-enum torc_status shard_recovery_status(const struct shard_recovery *recovery)
-{
-    return recovery->pool_full ? TORC_FULL : TORC_OK;
 }
 
 size_t shard_recovery_count(const struct shard_recovery *recovery)

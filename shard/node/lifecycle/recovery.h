@@ -47,9 +47,6 @@ uint64_t shard_recovery_flushed(struct shard_recovery *recovery, uint32_t group)
  * entry up to `flushed` counts as readable. */
 void shard_recovery_loadable(struct shard_recovery *recovery, uint32_t group, uint64_t first_slot);
 
-/* Call this when the log is open. TORC_FULL: the pool was too small for the entries. The setting
- * pool_bytes is then too low. */
-enum torc_status shard_recovery_status(const struct shard_recovery *recovery) TORC_MUST_CHECK;
 /* The replicas found, ascending by group. */
 size_t shard_recovery_count(const struct shard_recovery *recovery);
 const struct shard_recovered *shard_recovery_at(const struct shard_recovery *recovery,

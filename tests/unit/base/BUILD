@@ -16,6 +16,14 @@ torc_unit_test(
 
 torc_unit_test(name = "bytes_test")
 
+torc_unit_test(
+    name = "cgroup_test",
+    deps = [
+        "//base:cgroup",
+        "//tests/lib:scratch",
+    ],
+)
+
 torc_counters_from_files(
     srcs = ["counters_test.c"],
     tag = "sample",

@@ -99,3 +99,25 @@ Test(buffer, pool_fini_asserts_on_a_leak, .signal = SIGABRT)
     base_buffer_new(&pool, 1);
     base_pool_fini(&pool);
 }
+
+/* A full pool takes what cannot wait, and has its old bound again once it has emptied. */
+Test(buffer, an_overdraft_ends)
+{
+    static const uint8_t bytes[600];
+    struct base_pool pool;
+    struct base_buffer *buffers[5];
+    base_pool_init(&pool, base_allocator_system(), 1000);
+    for (size_t i = 0; i < 5; i++) {
+        buffers[i] = base_buffer_copy_anyway(&pool, base_bytes_of(bytes, sizeof(bytes)));
+        cr_assert_not_null(buffers[i]);
+        cr_assert(base_pool_has_room(&pool, 500 - HEADER));
+        cr_assert_not(base_pool_has_room(&pool, 501 - HEADER));
+    }
+    for (size_t i = 0; i < 5; i++) {
+        cr_assert(base_pool_is_busy(&pool) && base_pool_is_crowded(&pool));
+        base_buffer_unref(buffers[i]);
+    }
+    cr_assert_not(base_pool_is_busy(&pool) || base_pool_is_crowded(&pool));
+    cr_assert_not(base_pool_has_room(&pool, 1000));
+    base_pool_fini(&pool);
+}

@@ -9,6 +9,11 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "settings/memory_test",
+    deps = ["//shard/settings"],
+)
+
+torc_unit_test(
     name = "node/health/room_test",
     deps = [
         "//shard/node",

@@ -292,6 +292,43 @@ Test(paxos, rule_5_chosen_index_makes_room_in_the_window)
     rig_fini(&rig);
 }
 
+/* Entries behind a gap cannot be applied, so they must not fill the pool that all groups share. */
+Test(paxos, rule_5_a_crowded_pool_takes_only_the_next_entry)
+{
+    static struct rig rig;
+    rig_init(&rig);
+    rig_start(&rig, NULL);
+    struct base_buffer *others = base_buffer_new(&rig.pool, rig.pool.bytes_max / 2);
+    struct consensus_entry first = rig_entry(&rig, 1, low, "x"),
+                           third = rig_entry(&rig, 3, low, "z");
+    rig_receive(&rig, 2, accept_of(&third, 0));
+    rig_receive(&rig, 2, accept_of(&first, 0));
+    cr_assert_eq(rig_info(&rig).last, 1);
+    base_buffer_unref(others);
+    rig_receive(&rig, 2, accept_of(&third, 0));
+    cr_assert_eq(rig_info(&rig).last, 3);
+    rig_fini(&rig);
+}
+
+/* A replica keeps applied entries only while the pool has much room. */
+Test(paxos, a_busy_pool_empties_the_cache)
+{
+    static struct rig rig;
+    rig_init(&rig);
+    rig_start(&rig, NULL);
+    struct consensus_entry entries[] = {rig_entry(&rig, 1, low, "x"), rig_entry(&rig, 2, low, "y")};
+    rig_receive(&rig, 2, accept_of(&entries[0], 0));
+    rig_receive(&rig, 2, accept_of(&entries[1], 1));
+    rig_sync(&rig);
+    uint32_t references = entries[0].value->references;
+    struct base_buffer *others = base_buffer_new(&rig.pool, rig.pool.bytes_max / 4);
+    rig_receive(&rig, 2, rig_heartbeat(low, 1, 2));
+    cr_assert_eq(rig_info(&rig).applied, 2);
+    cr_assert_eq(entries[0].value->references, references - 1);
+    base_buffer_unref(others);
+    rig_fini(&rig);
+}
+
 /* After a timeout, the leader sends an entry again, only to members that have not acknowledged
  * it. */
 Test(paxos, rule_5_unacknowledged_is_sent_again)

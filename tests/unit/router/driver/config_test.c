@@ -51,3 +51,22 @@ Test(router_config, wrong_values_are_refused)
         base_settings_free(settings);
     }
 }
+
+/* The limits fit into `memory` together, unless one is given. */
+Test(router_config, limits_follow_the_budget)
+{
+    struct router_driver_config config = {0};
+    struct base_settings_error error;
+    struct base_settings *settings = router_driver_settings(&config);
+    cr_assert_eq(base_settings_set(settings, "memory=256MiB", &error), TORC_OK);
+    cr_assert_lt(config.clients_size_max + config.inflight_size_max +
+                     2 * config.transaction_size_max + config.script_memory_max / 4 * 5,
+                 config.memory);
+    cr_assert_geq(config.inflight_size_max, 16 << 20);
+    cr_assert_eq(base_settings_set(settings, "script_memory_max=1GiB", &error), TORC_OK);
+    cr_assert_eq(base_settings_set(settings, "memory=8GiB", &error), TORC_OK);
+    cr_assert_eq(config.script_memory_max, 1 << 30);
+    cr_assert_eq(config.transaction_size_max, 256 << 20);
+    cr_assert_eq(config.client_input_max, 128 << 20);
+    base_settings_free(settings);
+}

@@ -29,7 +29,8 @@ Test(shard_driver_config, presets_are_complete)
     cr_assert_str_eq(config.listen, "tcp://127.0.0.1:7401");
     cr_assert_not(config.insecure);
     cr_assert_geq(config.election_timeout_ms, 3 * config.heartbeat_interval_ms);
-    cr_assert_geq(config.pool_bytes, 4 * config.flush_bytes);
+    cr_assert_geq(config.memory, 256 << 20);
+    cr_assert_eq(config.pool_bytes, shard_memory_split(config.memory).memory_entries);
     base_settings_free(settings);
 }
 
@@ -81,6 +82,9 @@ Test(shard_driver_config, wrong_values_are_refused)
         {"listen: 127.0.0.1:7401\n", "an address such as tcp://127.0.0.1:7401"},
         {"listen: tcp://7401\n", "an address such as tcp://127.0.0.1:7401"},
         {"log_size_max: 1MiB\n", "128MiB"},
+        {"memory: 100MiB\n", "auto or a size from 256MiB to 1TiB, such as 256MiB"},
+        {"memory: 0\n", "auto or a size"},
+        {"log_size_max: auto\n", "must be a size"},
         {"election_timeout_ms: 10ms\n", "50ms"},
         {"log.level: loud\n", "debug, info, warn, error"},
         {"lisen: tcp://127.0.0.1:1\n", "listen"},
@@ -118,4 +122,27 @@ Test(config, free_size_follows_the_disk)
                      TORC_MALFORMED);
         base_settings_free(settings);
     }
+}
+
+/* Sizes follow `memory` unless they are given, in whatever order, and `auto` takes a value back. */
+Test(shard_driver_config, single_settings_win_over_the_budget)
+{
+    struct shard_driver_config config = {0};
+    struct base_settings_error error;
+    struct base_settings *settings = shard_driver_settings(&config);
+    struct shard_memory split = shard_memory_split(512 << 20);
+    cr_assert_eq(base_settings_parse(settings, "shard.yaml",
+                                     base_bytes_text("state.cache_size: 1GiB\nmemory: 2GiB\n"),
+                                     &error),
+                 TORC_OK);
+    cr_assert_eq(base_settings_set(settings, "memory=512MiB", &error), TORC_OK);
+    cr_assert_eq(config.state_cache_bytes, 1 << 30);
+    cr_assert_eq(config.split.memory_blocks, 1 << 30);
+    cr_assert_eq(config.state_row_cache_bytes, split.row_cache_size);
+    cr_assert_eq(config.state_write_buffer_bytes, split.write_buffer_size);
+    cr_assert_eq(config.flush_bytes, split.flush_size);
+    cr_assert_eq(config.records_bytes_max, 0); /* The groups share split.memory_records. */
+    cr_assert_eq(base_settings_set(settings, "state.cache_size=auto", &error), TORC_OK);
+    cr_assert_eq(memcmp(&config.split, &split, sizeof(split)), 0);
+    base_settings_free(settings);
 }

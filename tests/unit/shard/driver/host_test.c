@@ -376,9 +376,10 @@ TEST_BODY(shard_driver_host, check_config_names_the_place, set_up, tear_down)
     cr_assert_not_null(strstr(text, "flush_bytes"), "%s", text);
     snprintf(content, sizeof(content), "node: 2\ncluster: " CLUSTER "\ndir: %s\n", dir);
     scratch_write(scratch, "good.yaml", content);
-    snprintf(arguments, sizeof(arguments), "--config %s/good.yaml --check-config", scratch);
+    snprintf(arguments, sizeof(arguments),
+             "--config %s/good.yaml --set memory=512MiB --check-config", scratch);
     cr_assert_eq(program(arguments, text), 0, "%s", text);
-    cr_assert_not_null(strstr(text, "flush_bytes: '128MiB'"), "%s", text);
+    cr_assert_not_null(strstr(text, "flush_bytes: '50MiB'  # auto"), "%s", text);
 }
 
 /* Adds lines to a good file, and reads what --check-config and a start say. */
@@ -408,7 +409,7 @@ TEST_BODY(shard_driver_host, check_config_and_starts_refuse_the_same, set_up, te
                 "odd.yaml:4: heartbeat_interval_ms (50ms) must be at most a third of "
                 "election_timeout_ms (149ms)");
     expect_flaw(
-        "log_size_max: 128MiB\n",
+        "log_size_max: 128MiB\nmemory: 4GiB\n",
         "odd.yaml:4: log_size_max (128MiB) must be at least 672MiB: 8 log segments of 20MiB "
         "and 4 times flush_bytes (128MiB)");
     expect_flaw("listen: tcp://0.0.0.0:*\n", "insecure: true");

@@ -55,3 +55,13 @@ Test(processors, odd_counters_do_no_harm)
     cr_assert_eq(processors.measured.busy_percent, 0);
     cr_assert_eq(processors.measured.count, 2);
 }
+
+/* A container's quota lowers the count, and the busy share is still measured. */
+Test(processors, a_quota_lowers_the_count)
+{
+    processors.quota = 1;
+    feed("cpu0 100 0 0 100 0 0 0 0\ncpu2 100 0 0 100 0 0 0 0\n");
+    feed("cpu0 200 0 0 100 0 0 0 0\ncpu2 200 0 0 100 0 0 0 0\n");
+    cr_assert_eq(processors.measured.count, 1);
+    cr_assert_gt(processors.measured.busy_percent, 0);
+}

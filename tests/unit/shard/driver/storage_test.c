@@ -324,16 +324,16 @@ TEST_BODY(shard_driver_storage, a_damaged_log_is_refused, set_up, tear_down)
     EXPECT_REFUSAL("the log is damaged", "block=1", "never votes again");
 }
 
-/* If the entries do not fit into pool_bytes, the error names that setting. */
-TEST_BODY(shard_driver_storage, a_small_pool_is_refused, set_up, tear_down)
+/* A node starts although the entries that it has to replay do not fit into pool_bytes. */
+TEST_BODY(shard_driver_storage, a_small_pool_replays_the_log, set_up, tear_down)
 {
     open_storage();
     append_some(100000);
     close_storage();
     config.pool_bytes = 150000;
-    EXPECT_REFUSAL("pool_bytes");
-    config.pool_bytes = 1 << 20;
     open_storage();
+    cr_assert_gt(storage.pool.bytes_used, config.pool_bytes);
+    cr_assert(base_pool_has_room(&storage.pool, config.pool_bytes / 5));
     close_storage();
 }
 

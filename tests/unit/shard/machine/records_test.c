@@ -179,3 +179,56 @@ Test(records, an_empty_block_is_damage)
     shard_records_fini(&records);
     counting_fini(&counting);
 }
+
+/* A group may take what the others leave of the node's budget, and always its equal share. */
+Test(records, groups_share_a_budget)
+{
+    struct counting counting;
+    const struct base_allocator *allocator = counting_init(&counting);
+    struct shard_records_budget budget = {.bytes_max = 3000};
+    struct shard_records groups[3];
+    uint64_t slot;
+    for (size_t i = 0; i < 3; i++) {
+        shard_records_init(&groups[i], allocator);
+        shard_records_share(&groups[i], &budget);
+    }
+    for (uint64_t number = 1; groups[0].bytes < 2500; number++) {
+        cr_assert_eq(shard_records_allowance(&groups[0]), 3000);
+        uint64_t left = 3000 - groups[0].bytes;
+        cr_assert_eq(shard_records_allowance(&groups[1]), left > 1000 ? left : 1000);
+        shard_records_open(&groups[0], 1);
+        add(&groups[0], number, 10);
+        (void)shard_records_close(&groups[0], number);
+    }
+    cr_assert(shard_records_expire(&groups[0], 11, &slot));
+    cr_assert_eq(budget.bytes, groups[0].bytes);
+    shard_records_fini(&groups[0]);
+    cr_assert_eq(shard_records_allowance(&groups[1]), 3000);
+    shard_records_fini(&groups[1]);
+    shard_records_fini(&groups[2]);
+    cr_assert(budget.bytes == 0 && budget.groups == 0);
+}
+
+/* Trimming gives back what a burst has left, and the remaining records are still found. */
+Test(records, trimming_keeps_the_records)
+{
+    enum { BURST = 5000 };
+    struct counting counting;
+    struct shard_records records;
+    uint64_t slot;
+    shard_records_init(&records, counting_init(&counting));
+    for (uint64_t number = 0; number < BURST; number++) {
+        shard_records_open(&records, 1);
+        add(&records, number, number < 10 ? 20 : 10);
+        (void)shard_records_close(&records, number);
+    }
+    while (shard_records_expire(&records, 11, &slot))
+        continue;
+    shard_records_trim(&records, 4096);
+    cr_assert(records.table.slot_count <= 64 && records.chunks.kept_bytes == 0);
+    for (uint64_t number = 0; number < 10; number++)
+        cr_assert(has(&records, number, 11));
+    shard_records_check(&records);
+    shard_records_fini(&records);
+    counting_fini(&counting);
+}

@@ -206,3 +206,25 @@ Test(store, cache_keeps_the_newer_version_of_a_row)
     store_kv_close(kv);
     store_kv_close(below);
 }
+
+/* The cache gives its memory back once most of its rows were deleted, and works as before. */
+Test(store, cache_shrinks_after_deletes)
+{
+    enum { ROWS = 1000 };
+    static char value[16 << 10], key[16];
+    struct store_cache_stats stats;
+    struct store_kv *below = store_sim_kv_new(base_allocator_system(), 1);
+    struct store_kv *kv = store_cache_new(base_allocator_system(), below, 32 << 20, 7 /* seed */);
+    memset(value, 'v', sizeof(value) - 1);
+    store_cache_keep_written(kv, is_even, NULL);
+    for (unsigned i = 0; i < 2 * ROWS; i++) {
+        snprintf(key, sizeof(key), "%u-0", i % ROWS);
+        put(kv, key, i < ROWS || i % 10 == 0 ? value : NULL);
+        store_cache_shrink(kv);
+        store_cache_stats(kv, &stats);
+        cr_assert(i < ROWS || i > ROWS + ROWS / 2 || stats.rows >= ROWS / 2, "too early");
+    }
+    cr_assert(stats.rows > 0 && stats.rows < ROWS / 20, "only rows since it was emptied");
+    store_kv_close(kv);
+    store_kv_close(below);
+}

@@ -63,7 +63,6 @@ static void record(struct bench *bench, enum store_record_kind kind, uint32_t gr
 
 static const struct shard_recovered *only(const struct bench *bench)
 {
-    cr_assert_eq(shard_recovery_status(bench->recovery), TORC_OK);
     cr_assert_eq(shard_recovery_count(bench->recovery), 1);
     return shard_recovery_at(bench->recovery, 0);
 }
@@ -214,16 +213,15 @@ Test(recovery, a_replica_record_may_come_late)
     end(&bench);
 }
 
-/* A pool that is too small for the entries is reported. */
-Test(recovery, a_small_pool_is_reported)
+/* The entries of a log may exceed the pool. */
+Test(recovery, a_small_pool_loses_no_entry)
 {
     struct bench bench;
     begin(&bench, 64);
     record(&bench, STORE_RECORD_REPLICA, 1, 0, 0, "");
     record(&bench, STORE_RECORD_ENTRY, 1, 1, 1, "fits");
-    cr_assert_eq(shard_recovery_status(bench.recovery), TORC_OK);
     record(&bench, STORE_RECORD_ENTRY, 1, 2, 1, "does not fit any more: no room in the pool");
-    cr_assert_eq(shard_recovery_status(bench.recovery), TORC_FULL);
+    cr_assert_eq(shard_recovery_at(bench.recovery, 0)->entry_count, 2);
     end(&bench);
 }
 

@@ -58,6 +58,7 @@ cc_library(
         "key.h",
         "mutant.h",
         "prng.h",
+        "search.h",
         "settings_list.h",
         "status.h",
         "status_list.h",
@@ -97,7 +98,17 @@ cc_library(
         "log_queue.h",
     ],
     visibility = [":shells"],
-    deps = [":base"],
+    deps = [
+        ":base",
+        ":thread",
+    ],
+)
+
+cc_library(
+    name = "thread",
+    hdrs = ["thread.h"],
+    linkopts = ["-lpthread"],
+    visibility = [":shells"],
 )
 
 # The list of log events, for the manual.

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "base/thread.h"
 
 enum { QUEUE_HEAD_SIZE = 2, QUEUE_WAIT_PERIOD_US = 1000 * 1000 };
 
@@ -111,12 +112,7 @@ struct base_log_queue *base_log_queue_new(int fd, base_log_queue_report *report)
     /* The thread blocks all signals. So a write cannot end or stop the process by SIGPIPE, SIGXFSZ or
      * SIGTTOU. */
     pthread_t thread;
-    sigset_t all, before;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    bool started = pthread_create(&thread, NULL, write_for_ever, queue) == 0;
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
-    if (!started) {
+    if (!base_thread_start(&thread, write_for_ever, queue)) {
         base_free(base_allocator_system(), queue, sizeof(*queue));
         return NULL;
     }

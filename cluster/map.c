@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/search.h"
 #include "base/version.h"
 
 void cluster_map_init(struct cluster_map *map, const struct base_allocator *allocator)
@@ -428,15 +429,8 @@ bool cluster_node_has_address(const struct cluster_map_node *node)
 
 const struct cluster_map_group *cluster_map_find_group(const struct cluster_map *map, uint32_t id)
 {
-    uint32_t low = 0, high = map->group_count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (map->groups[middle].id < id)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low < map->group_count && map->groups[low].id == id ? &map->groups[low] : NULL;
+    size_t at = BASE_LOWER_BOUND(i, map->group_count, map->groups[i].id < id);
+    return at < map->group_count && map->groups[at].id == id ? &map->groups[at] : NULL;
 }
 
 bool cluster_map_has_closed(const struct cluster_map *map, uint32_t id)

@@ -9,6 +9,7 @@
  */
 #include <string.h>
 
+#include "base/search.h"
 #include "move/mover_int.h"
 
 enum {
@@ -60,15 +61,7 @@ void mover_stall_answered(struct move_mover *mover, struct mover_copy *copy,
 /* Returns the index at which the group is among the stalled ones, or belongs. */
 static size_t place_of(const struct move_mover *mover, uint32_t group)
 {
-    size_t low = 0, high = mover->stalled_count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (mover->stalled[middle].group < group)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return BASE_LOWER_BOUND(i, mover->stalled_count, mover->stalled[i].group < group);
 }
 
 static struct mover_stall *stall_of(const struct move_mover *mover, uint32_t group)

@@ -40,7 +40,10 @@ cc_library(
     srcs = ["lookup.c"],
     hdrs = ["lookup.h"],
     visibility = ["//tests:__subpackages__"],
-    deps = ["//base"],
+    deps = [
+        "//base",
+        "//base:thread",
+    ],
 )
 
 # Keeps a DEALER connected.

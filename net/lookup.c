@@ -2,12 +2,12 @@
 
 #include <netdb.h>
 #include <pthread.h>
-#include <signal.h>
 #include <string.h>
 #include <sys/socket.h>
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/thread.h"
 
 struct net_lookup {
     pthread_mutex_t lock; /* Protects the next two fields. */
@@ -55,15 +55,10 @@ static void *lookup_thread(void *context)
     return NULL;
 }
 
-/* Blocks signals in the new thread, because the program's own threads handle them. */
 static bool start_thread(struct net_lookup *lookup)
 {
     pthread_t thread;
-    sigset_t all, before;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    bool started = pthread_create(&thread, NULL, lookup_thread, lookup) == 0;
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    bool started = base_thread_start(&thread, lookup_thread, lookup);
     if (started)
         pthread_detach(thread);
     return started;

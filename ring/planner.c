@@ -3,6 +3,7 @@
 #include <stdbool.h>
 
 #include "base/assert.h"
+#include "base/search.h"
 #include "ring/token.h"
 
 /* So that vnodes times weight, and the sum of all weights, stay far below 64 bits. */
@@ -163,16 +164,8 @@ enum torc_status ring_plan_initial(const struct base_allocator *allocator,
 static struct share *share_find(struct share *shares, const struct ring_group_weight *groups,
                                 size_t group_count, uint32_t group)
 {
-    size_t low = 0;
-    size_t high = group_count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (groups[middle].group < group)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low < group_count && groups[low].group == group ? &shares[low] : NULL;
+    size_t at = BASE_LOWER_BOUND(i, group_count, groups[i].group < group);
+    return at < group_count && groups[at].group == group ? &shares[at] : NULL;
 }
 
 /* Keeps running moves that still help. Stops the others: their vnodes stay with their owners. */

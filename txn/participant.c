@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/search.h"
 
 struct end {
     struct txn_attempt attempt;
@@ -69,15 +70,8 @@ const struct txn_locks *txn_participant_locks(const struct txn_participant *part
 static size_t prepared_place(const struct txn_participant *participant,
                              const struct txn_attempt *attempt)
 {
-    size_t low = 0, high = participant->prepared_count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (txn_attempt_compare(&participant->prepared[middle]->attempt, attempt) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return BASE_LOWER_BOUND(i, participant->prepared_count,
+                            txn_attempt_compare(&participant->prepared[i]->attempt, attempt) < 0);
 }
 
 static struct txn_prepared *prepared_find(const struct txn_participant *participant,
@@ -124,15 +118,10 @@ static struct source *source_of(struct txn_participant *participant, uint32_t gr
 
 static size_t end_place(const struct source *source, const struct txn_attempt *attempt)
 {
-    size_t low = source->first, high = source->first + source->count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (txn_attempt_compare(&source->ends[middle].attempt, attempt) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return source->first +
+           BASE_LOWER_BOUND(i, source->count,
+                            txn_attempt_compare(&source->ends[source->first + i].attempt, attempt) <
+                                0);
 }
 
 enum txn_state txn_participant_state(const struct txn_participant *participant,

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/search.h"
 #include "txn/view.h"
 
 enum item_state {
@@ -53,15 +54,8 @@ struct txn_voter {
 
 static size_t item_place(const struct txn_voter *voter, const struct txn_attempt *attempt)
 {
-    size_t low = 0, high = voter->item_count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (txn_attempt_compare(&voter->items[middle]->attempt, attempt) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return BASE_LOWER_BOUND(i, voter->item_count,
+                            txn_attempt_compare(&voter->items[i]->attempt, attempt) < 0);
 }
 
 static struct item *find_item(const struct txn_voter *voter, const struct txn_attempt *attempt)

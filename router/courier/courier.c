@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/search.h"
 #include "router/courier/courier_int.h"
 
 enum {
@@ -184,17 +185,8 @@ const char *router_courier_peer_address(const struct router_courier *courier, ui
 
 struct router_group *router_courier_group(const struct router_courier *courier, uint32_t id)
 {
-    size_t low = 0, high = courier->group_count;
-    while (low < high) {
-        size_t middle = (low + high) / 2;
-        if (courier->groups[middle]->id == id)
-            return courier->groups[middle];
-        if (courier->groups[middle]->id < id)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return NULL;
+    size_t at = BASE_LOWER_BOUND(i, courier->group_count, courier->groups[i]->id < id);
+    return at < courier->group_count && courier->groups[at]->id == id ? courier->groups[at] : NULL;
 }
 
 const struct router_map *router_courier_map(const struct router_courier *courier)

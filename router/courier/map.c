@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/mutant.h"
+#include "base/search.h"
 #include "cluster/codec.h"
 
 static void take_nodes(struct router_map *map, const struct cluster_map *from)
@@ -42,17 +43,8 @@ static void take_ring(struct router_map *map, const struct cluster_map *from)
 
 static bool has_group(const struct router_map *map, uint32_t id)
 {
-    size_t low = 0, high = map->group_count;
-    while (low < high) {
-        size_t middle = (low + high) / 2;
-        if (map->groups[middle].id == id)
-            return true;
-        if (map->groups[middle].id < id)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return false;
+    size_t at = BASE_LOWER_BOUND(i, map->group_count, map->groups[i].id < id);
+    return at < map->group_count && map->groups[at].id == id;
 }
 
 static bool has_all_owners(const struct router_map *map, const struct ring *ring)
@@ -155,15 +147,6 @@ enum torc_status router_map_take_owner(struct router_map *map, uint32_t vnode,
 
 const struct cluster_map_node *router_map_node_find(const struct router_map *map, uint32_t id)
 {
-    size_t low = 0, high = map->node_count;
-    while (low < high) {
-        size_t middle = (low + high) / 2;
-        if (map->nodes[middle].id == id)
-            return &map->nodes[middle];
-        if (map->nodes[middle].id < id)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return NULL;
+    size_t at = BASE_LOWER_BOUND(i, map->node_count, map->nodes[i].id < id);
+    return at < map->node_count && map->nodes[at].id == id ? &map->nodes[at] : NULL;
 }

@@ -89,6 +89,7 @@ cc_library(
     deps = [
         ":pthread",
         "//base",
+        "//base:thread",
         "//store/log",
     ],
 )
@@ -109,6 +110,7 @@ cc_library(
     deps = [
         ":pthread",
         "//base",
+        "//base:thread",
     ],
 )
 
@@ -121,6 +123,7 @@ cc_library(
     deps = [
         ":background",
         "//base",
+        "//base:thread",
     ],
 )
 
@@ -203,6 +206,7 @@ cc_library(
         "//base",
         "//base:log",
         "//base:rocksdb",
+        "//base:thread",
         "//store/state:kv",
     ],
 )
@@ -216,6 +220,7 @@ cc_library(
         ":pthread",
         "//base",
         "//base:rocksdb",
+        "//base:thread",
         "//store/state:kv",
     ],
 )

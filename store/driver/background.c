@@ -1,25 +1,15 @@
 #include "store/driver/background.h"
 
-#include <signal.h>
 #include <time.h>
 
 #include "base/assert.h"
+#include "base/thread.h"
 
 uint64_t store_background_now_ms(void)
 {
     struct timespec now;
     clock_gettime(CLOCK_MONOTONIC, &now);
     return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
-
-bool store_background_create(pthread_t *thread, void *(*body)(void *context), void *context)
-{
-    sigset_t all, before;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    int error = pthread_create(thread, NULL, body, context);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
-    return error == 0;
 }
 
 void store_background_start(struct store_background *background, void *(*body)(void *context),
@@ -32,7 +22,7 @@ void store_background_start(struct store_background *background, void *(*body)(v
     pthread_condattr_destroy(&attributes);
     pthread_mutex_init(&background->mutex, NULL);
     background->stopping = false;
-    bool created = store_background_create(&background->thread, body, context);
+    bool created = base_thread_start(&background->thread, body, context);
     TORC_ASSERT(created);
 }
 

@@ -16,10 +16,6 @@ struct store_background {
     bool stopping;
 };
 
-/* Creates a thread in which signals are blocked, because the loop thread handles them. False: the
- * system has no thread to spare. */
-bool store_background_create(pthread_t *thread, void *(*body)(void *context), void *context);
-
 void store_background_start(struct store_background *background, void *(*body)(void *context),
                             void *context);
 /* Called by the thread. Waits for at most this time. False: the thread must end. */

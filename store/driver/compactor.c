@@ -11,6 +11,7 @@
 
 #include "base/assert.h"
 #include "base/log.h"
+#include "base/thread.h"
 #include "store/driver/background.h"
 #include "store/driver/dead_rows.h"
 #include "store/driver/read_options.h"
@@ -242,7 +243,7 @@ static void start_worker(struct store_compactor *compactor, struct store_dead_pl
     compactor->growing_until_ms = 0;
     compactor->worker_must_stop = false;
     compactor->working = true;
-    compactor->worker_started = store_background_create(&compactor->worker, work, compactor);
+    compactor->worker_started = base_thread_start(&compactor->worker, work, compactor);
     if (!compactor->worker_started)
         compactor->working = false;
 }

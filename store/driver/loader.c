@@ -2,7 +2,6 @@
 
 #include <dirent.h>
 #include <rocksdb/c.h>
-#include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/thread.h"
 #include "store/state/kv.h"
 
 #define FILE_PREFIX "load-"
@@ -186,12 +186,7 @@ struct store_loader *store_loader_new(const struct store_loader_config *config)
     TORC_ASSERT(size > 0);
     pthread_mutex_init(&loader->mutex, NULL);
     pthread_cond_init(&loader->wake, NULL);
-    sigset_t all, before; /* The loop thread handles the signals. */
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    int error = pthread_create(&loader->thread, NULL, run, loader);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
-    if (error == 0)
+    if (base_thread_start(&loader->thread, run, loader))
         return loader;
     release(loader);
     return NULL;

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/thread.h"
 #include "store/driver/background.h"
 
 struct jobs {
@@ -123,7 +124,7 @@ void store_readers_submit(struct store_readers *readers, enum store_read_kind ki
     readers->in_flight++;
     pthread_mutex_lock(&readers->mutex);
     if (crew->waiting.count >= crew->idle_count && crew->thread_count < crew->threads_max &&
-        store_background_create(&crew->threads[crew->thread_count], work, crew)) {
+        base_thread_start(&crew->threads[crew->thread_count], work, crew)) {
         crew->thread_count++;
         crew->idle_count++;
     }

@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -13,6 +12,7 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/deadline.h"
+#include "base/thread.h"
 
 enum {
     US_PER_MS = 1000,
@@ -248,18 +248,6 @@ static void save_position(struct store_thread *thread)
         thread->written_at_us = now_us();
 }
 
-/* Blocks signals in the new thread, because the loop thread handles them. */
-static int create_without_signals(struct store_thread *thread, void *(*body)(void *context))
-{
-    sigset_t all;
-    sigset_t before;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    int error = pthread_create(&thread->thread, NULL, body, thread);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
-    return error;
-}
-
 static void *run(void *context)
 {
     struct store_thread *thread = context;
@@ -303,11 +291,11 @@ enum torc_status store_thread_start(struct store_log *log, const struct store_de
     thread->event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     int error = errno;
     if (thread->event_fd >= 0) {
-        error = create_without_signals(thread, run);
-        if (error == 0) {
+        if (base_thread_start(&thread->thread, run, thread)) {
             *ret_thread = thread;
             return TORC_OK;
         }
+        error = errno;
         close(thread->event_fd);
     }
     pthread_mutex_destroy(&thread->mutex);

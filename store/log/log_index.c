@@ -1,6 +1,7 @@
 #include "store/log/log_index.h"
 
 #include "base/assert.h"
+#include "base/search.h"
 
 void store_log_index_init(struct store_log_index *index, const struct base_allocator *allocator)
 {
@@ -44,17 +45,9 @@ void store_log_index_drop_segments(struct store_log_index *index, size_t count)
 
 static struct store_log_segment *segment_find(const struct store_log_index *index, uint64_t segment)
 {
-    size_t low = 0;
-    size_t high = index->segment_count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (index->segments[middle].segment < segment)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    TORC_ASSERT(low < index->segment_count && index->segments[low].segment == segment);
-    return &index->segments[low];
+    size_t at = BASE_LOWER_BOUND(i, index->segment_count, index->segments[i].segment < segment);
+    TORC_ASSERT(at < index->segment_count && index->segments[at].segment == segment);
+    return &index->segments[at];
 }
 
 static void location_set(struct store_log_index *index, struct store_log_location *location,
@@ -79,16 +72,7 @@ static void location_clear(struct store_log_index *index, struct store_log_locat
 /* Index of the first group whose number is at least `group`. */
 static size_t group_place(const struct store_log_index *index, uint32_t group)
 {
-    size_t low = 0;
-    size_t high = index->group_count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (index->groups[middle].group < group)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return BASE_LOWER_BOUND(i, index->group_count, index->groups[i].group < group);
 }
 
 struct store_log_group *store_log_index_find(const struct store_log_index *index, uint32_t group)
@@ -128,16 +112,7 @@ static void group_drop(struct store_log_index *index, struct store_log_group *gr
 /* Index of the first used entry whose slot is at least `slot`, counted from `first`. */
 static size_t entry_place(const struct store_log_group *group, uint64_t slot)
 {
-    size_t low = 0;
-    size_t high = group->count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (group->entries[group->first + middle].slot < slot)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return BASE_LOWER_BOUND(i, group->count, group->entries[group->first + i].slot < slot);
 }
 
 struct store_log_location *store_log_index_entry(const struct store_log_group *group, uint64_t slot)

@@ -3,6 +3,7 @@
  * router.
  */
 #include "base/assert.h"
+#include "base/search.h"
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
 #include "router/resp/number.h"
@@ -155,18 +156,8 @@ static struct router_connection **connections_sorted(const struct router *router
 static struct router_connection *find_id(struct router_connection *const *list, uint32_t count,
                                          int64_t id)
 {
-    uint32_t low = 0, high = count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        int64_t there = (int64_t)list[middle]->id;
-        if (there == id)
-            return list[middle];
-        if (there < id)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return NULL;
+    size_t at = BASE_LOWER_BOUND(i, count, (int64_t)list[i]->id < id);
+    return at < count && (int64_t)list[at]->id == id ? list[at] : NULL;
 }
 
 /* Whether the reply is already so long that the client will be closed instead of getting it. */

@@ -40,6 +40,7 @@ cc_library(
     deps = [
         ":io",
         "//base",
+        "//base:thread",
         "//router/courier",
         "//router/libtorc:client",
         "//router:torc_h",

@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/thread.h"
 #include "router/courier/courier.h"
 #include "router/libtorc/driver/io.h"
 #include "router/libtorc/queue.h"
@@ -257,14 +257,10 @@ static enum torc_status open_io(struct torc *torc, const struct torc_options *op
 /* The thread blocks all signals, so that the program's own threads get them. */
 static enum torc_status start_thread(struct torc *torc, char *text)
 {
-    sigset_t all, before;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    int error = pthread_create(&torc->thread, NULL, run, torc);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
-    if (error != 0)
-        snprintf(text, TORC_TEXT_SIZE, "the system gives no thread");
-    return error == 0 ? TORC_OK : TORC_NO_MEMORY;
+    if (base_thread_start(&torc->thread, run, torc))
+        return TORC_OK;
+    snprintf(text, TORC_TEXT_SIZE, "the system gives no thread");
+    return TORC_NO_MEMORY;
 }
 
 enum torc_status libtorc_open(const struct torc_options *options, bool is_loader, char *text,

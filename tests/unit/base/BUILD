@@ -121,3 +121,10 @@ torc_unit_test(
     name = "hash_table_test",
     deps = ["//tests/lib:counting"],
 )
+
+torc_unit_test(name = "search_test")
+
+torc_unit_test(
+    name = "thread_test",
+    deps = ["//base:thread"],
+)

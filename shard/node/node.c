@@ -79,6 +79,7 @@ static void forget_replica(struct shard_node *node, struct node_replica *replica
     node_repair_forget(node->repair, replica);
     node_lifecycle_forget(node->lifecycle, replica);
     node_health_forget(node->health, replica);
+    node_groups_forget(node->groups, replica);
 }
 
 void shard_node_free(struct shard_node *node)
@@ -106,6 +107,7 @@ void node_hand_on_map(struct shard_node *node)
 {
     if (!node_take_map_event(&node->core))
         return;
+    node_groups_map_changed(node->groups);
     node_health_map_changed(node->health);
     node_lifecycle_map_changed(node->lifecycle);
     node_repair_map_changed(node->repair);
@@ -122,9 +124,8 @@ void shard_node_stored(struct shard_node *node, struct shard_log_batch *log, uin
                        uint64_t now_ms)
 {
     struct node_core *core = &node->core;
-    TORC_ASSERT(batch >= core->log.durable_batch);
     node_set_time(core, now_ms);
-    core->log.durable_batch = batch;
+    node_log_stored(core, batch);
     node_pulse_stored(node->health, log);
     for (size_t i = 0; i < log->part_count; i++) {
         struct node_replica *replica = node_find_replica(core, log->parts[i].group);
@@ -200,7 +201,7 @@ void shard_node_loaded(struct shard_node *node, uint32_t group,
 
 void shard_node_processors(struct shard_node *node, struct move_processors processors)
 {
-    node->core.turn.processors = processors;
+    node_set_processors(&node->core, processors);
 }
 
 void shard_node_clock_stood(struct shard_node *node, uint64_t now_ms)
@@ -307,22 +308,14 @@ static void finish_ready(struct shard_node *node, uint64_t wake_at_ms,
         node_pulse_submitted(node->health, ret_ready->log);
     ret_ready->send_count = node_finish_sends(core);
     ret_ready->sends = core->sends.list;
-    core->turn.work = 0;
-    core->turn.load_count = 0;
-    core->log.trim_count = 0;
+    node_end_turn(core);
 }
 
 void shard_node_turn(struct shard_node *node, uint64_t now_ms, uint64_t wall_ms,
                      struct shard_node_ready *ret_ready)
 {
     struct node_core *core = &node->core;
-    TORC_ASSERT(now_ms >= core->now_ms && !core->has_new_map);
-    node_set_time(core, now_ms);
-    core->wall_ms = wall_ms;
-    core->clocks.node_count = core->map.node_count;
-    shard_clocks_heard(&core->clocks, core->config.id, wall_ms, now_ms);
-    core->turn.work = 0; /* Reads that were answered on arrival must not use up every turn. */
-    node_shrink_sends(core);
+    node_begin_turn(core, now_ms, wall_ms);
     if (core->fatal != NULL) {
         *ret_ready = (struct shard_node_ready){.fatal = core->fatal,
                                                .fatal_expected = core->fatal_expected,

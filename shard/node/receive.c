@@ -31,10 +31,10 @@ static void receive_group_message(struct node_core *core, const struct node_peer
     }
     struct consensus_event event = {
         .type = CONSENSUS_RECEIVE, .now_ms = core->now_ms, .u.receive = message};
-    core->has_taken_part = true;
+    node_take_part(core);
     if (shard_group_step(replica->consensus, &event) == TORC_MALFORMED)
         core->counters.refused_malformed++;
-    replica->dirty = true;
+    node_wake_replica(replica);
 }
 
 static void receive_consensus(struct shard_node *node, struct node_peer *peer,
@@ -112,12 +112,8 @@ static void receive_map_request(struct node_core *core, uint64_t route,
                                 const Torc__Wire__MapRequest *request)
 {
     node_send_map(core, route, request->known_version);
-    struct node_requester *requester =
-        request->subscribe ? node_requester_heard(core, route) : NULL;
-    if (requester == NULL)
-        return;
-    requester->subscribes = true;
-    requester->map_version = core->map.version;
+    if (request->subscribe)
+        node_subscribe(core, route);
 }
 
 /* TORC_STALE: the message has arrived before. */
@@ -137,14 +133,14 @@ static enum torc_status receive_request(struct node_core *core, uint64_t route,
         refuse_request(core, route, body->group);
         return TORC_OK;
     }
-    core->requesters.request_ms = core->now_ms;
+    node_note_request(core);
     struct shard_request_batch batch = {.route = route,
                                         .sequence = body->sequence,
                                         .request_count = body->request_count,
                                         .requests = envelope->payload,
                                         .has_unix_expiries = body->has_unix_expiries};
     shard_service_request(replica->service, &batch, &core->clocks, &core->turn);
-    replica->dirty = true;
+    node_wake_replica(replica);
     return TORC_OK;
 }
 

@@ -18,9 +18,7 @@ static void end_hold(struct node_core *node, struct node_backup *backup)
     if (backup->holds_until_ms == BASE_NEVER)
         return;
     backup->holds_until_ms = BASE_NEVER;
-    node->turn.is_held = false;
-    for (size_t i = 0; i < node->replica_count; i++)
-        node->replicas[i]->dirty = true;
+    node_resume_applying(node);
 }
 
 static void release(struct node_core *node, struct node_backup *backup)
@@ -71,7 +69,7 @@ static const char *hold(struct node_backups *backups, uint64_t cut)
                              .view = store_kv_snapshot(node->kv),
                              .holds_until_ms = node->now_ms + HOLD_MS_MAX,
                              .used_ms = node->now_ms};
-    node->turn.is_held = true;
+    node_hold_applying(node);
     return NULL;
 }
 

@@ -46,7 +46,7 @@ static void drop(struct node_audit *place)
 static void pause_after(struct node_replica *replica, uint64_t slot, uint64_t until_ms)
 {
     shard_group_pause_after(replica->consensus, slot, until_ms);
-    replica->dirty = true;
+    node_wake_replica(replica);
 }
 
 /* Takes the steps PAUSE and VIEW. */

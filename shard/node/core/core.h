@@ -1,6 +1,7 @@
 /*
  * shard/node/core/core -- the state that all parts of a node use: its replicas, its peers, its map, and
- * the outputs of the current turn. The core calls no part (shard/node/README.md).
+ * the outputs of the current turn. The core calls no part (shard/node/README.md). Parts read its fields,
+ * but change them only through the functions below, except for `counters`.
  *
  * The files stand below in their order: each calls only those before it, and replica.c.
  */
@@ -151,6 +152,12 @@ void node_give_batch(struct node_core *node, struct shard_log_batch *batch);
 struct shard_log_batch *node_finish_batch(struct node_core *node);
 /* Tells the log that it may drop the group's entries up to the slot. */
 void node_trim(struct node_core *node, uint32_t group, uint64_t slot);
+/* The same for a replica that the node has, which remembers the slot. */
+void node_trim_replica(struct node_core *node, struct node_replica *replica, uint64_t slot);
+/* Notes that an earlier process has had the log drop the replica's entries up to the slot. */
+void node_note_trimmed(struct node_replica *replica, uint64_t slot);
+/* Notes that the log is durable up to this batch. */
+void node_log_stored(struct node_core *node, uint64_t batch);
 /* Counts records that a start has read from the log towards the next flush. */
 void node_count_replayed(struct node_core *node, uint64_t bytes);
 /* Has the next turn flush the state, if at least so much was logged since the last flush. */
@@ -204,6 +211,8 @@ void node_send_collected(struct node_core *node);
 /* Keeps the node from taking part in anything until its peers have said how much of its log they
  * saw durable, or greeting_timeout_ms has passed. */
 void node_greet(struct node_core *node);
+/* Call it when a replica gets a message of a peer. */
+void node_take_part(struct node_core *node);
 /* Greets again after peers or their addresses have changed, unless a peer has answered a greeting or
  * the node has taken part. */
 void node_greet_new_peers(struct node_core *node);
@@ -270,6 +279,10 @@ void node_send_map(struct node_core *node, uint64_t route, uint64_t known_versio
 struct node_requester *node_requester_heard(struct node_core *node, uint64_t route);
 /* Gives up the place of a requester whose connection has ended. */
 void node_route_closed(struct node_core *node, uint64_t route);
+/* Has the requester get each map after the present one, if the node has a place for it. */
+void node_subscribe(struct node_core *node, uint64_t route);
+/* Call it when a replica gets requests of a client. */
+void node_note_request(struct node_core *node);
 /* Sends the map to some of the subscribers that lack it, and sets push_at_ms for the others. */
 void node_requesters_push_map(struct node_core *node);
 void node_requesters_free(struct node_core *node);
@@ -278,6 +291,11 @@ void node_requesters_free(struct node_core *node);
 /* Replaces the map by a newer one: connects to its nodes, stores it as a hint for the next start,
  * and tells subscribers. */
 void node_take_map(struct node_core *node, const struct cluster_map *map);
+/* The same for the map of `torc-admin init`, on a node that has no replica of the placement group. */
+void node_take_first_map(struct node_core *node, const struct cluster_map *map,
+                         uint64_t first_entry_hash);
+/* Forgets what node_note_witness has noted. */
+void node_forget_witness(struct node_core *node);
 /* Reads the map that an earlier process stored. It serves only to find peers. */
 void node_read_map_hint(struct node_core *node);
 /* Returns whether the map was replaced since the last call. The top of the node tells the parts. */
@@ -310,5 +328,18 @@ void node_set_time(struct node_core *node, uint64_t now_ms);
 uint64_t node_next_tick(const struct node_core *node, uint32_t interval_ms);
 /* When the core next asks for a map, or sends one to subscribers. */
 uint64_t node_core_wake_at(const struct node_core *node);
+
+/* turn.c */
+void node_begin_turn(struct node_core *node, uint64_t now_ms, uint64_t wall_ms);
+/* Empties the lists of loads and trims. Their items stay valid until the next one is added. */
+void node_end_turn(struct node_core *node);
+/* Sets the callbacks of `turn`, through which groups send their messages. */
+void node_set_group_outputs(
+    struct node_core *node, struct shard_codec_outbox *(*outbox)(void *context, uint32_t node),
+    void (*message)(void *context, const struct shard_leader_message *message), void *context);
+void node_set_processors(struct node_core *node, struct move_processors processors);
+/* No group applies entries between these two calls. */
+void node_hold_applying(struct node_core *node);
+void node_resume_applying(struct node_core *node);
 
 #endif /* TORC_SHARD_NODE_CORE_CORE_H */

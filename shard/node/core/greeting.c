@@ -11,9 +11,15 @@ enum { NODE_GREETING_INTERVAL_MS = 100 };
 
 void node_greet(struct node_core *node)
 {
-    node->greeting = !TORC_MUTANT(NO_GREETING);
+    if (!TORC_MUTANT(NO_GREETING))
+        node->greeting = true;
     node->greeting_until_ms = node->now_ms + node->config.greeting_timeout_ms;
     node->greet_at_ms = node->now_ms;
+}
+
+void node_take_part(struct node_core *node)
+{
+    node->has_taken_part = true;
 }
 
 static bool is_welcomed(const struct node_core *node)
@@ -38,8 +44,7 @@ void node_greeting_turn(struct node_core *node)
         waiting = waiting || !node->peers[i].welcomed;
     if (!waiting || node->now_ms >= node->greeting_until_ms) {
         node->greeting = false;
-        for (size_t i = 0; i < node->replica_count; i++)
-            node->replicas[i]->dirty = true;
+        node_wake_replicas(node);
         return;
     }
     if (node->now_ms < node->greet_at_ms)

@@ -1,6 +1,7 @@
 /*
  * The node's side of the log: batches of records, orders to trim, and the flushes that trimming needs.
  */
+#include "base/assert.h"
 #include "shard/node/core/core.h"
 
 struct shard_log_batch *node_take_batch(struct node_core *node)
@@ -38,6 +39,23 @@ void node_trim(struct node_core *node, uint32_t group, uint64_t slot)
         base_array_reserve(node->allocator, node->log.trims, &node->log.trims_capacity,
                            node->log.trim_count + 1, sizeof(*node->log.trims));
     node->log.trims[node->log.trim_count++] = (struct shard_trim){.group = group, .slot = slot};
+}
+
+void node_note_trimmed(struct node_replica *replica, uint64_t slot)
+{
+    replica->trimmed = slot;
+}
+
+void node_trim_replica(struct node_core *node, struct node_replica *replica, uint64_t slot)
+{
+    node_note_trimmed(replica, slot);
+    node_trim(node, replica->group, slot);
+}
+
+void node_log_stored(struct node_core *node, uint64_t batch)
+{
+    TORC_ASSERT(batch >= node->log.durable_batch);
+    node->log.durable_batch = batch;
 }
 
 void node_count_replayed(struct node_core *node, uint64_t bytes)

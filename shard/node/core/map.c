@@ -128,9 +128,20 @@ void node_take_map(struct node_core *node, const struct cluster_map *map)
     note_new_map(node);
     if (nodes_change)
         node->nodes_version = map->version;
-    for (size_t i = 0; i < node->replica_count; i++)
-        node->replicas[i]->rests = false; /* The map may have work for its leader. */
     node_requesters_push_map(node);
+}
+
+void node_take_first_map(struct node_core *node, const struct cluster_map *map,
+                         uint64_t first_entry_hash)
+{
+    TORC_ASSERT(node->map.version == 0);
+    node->map.birth = (struct cluster_map_birth){map->birth.made_ms, first_entry_hash};
+    node_take_map(node, map);
+}
+
+void node_forget_witness(struct node_core *node)
+{
+    node->map.witness = (struct cluster_map_witness){0};
 }
 
 void node_level_stored(struct node_core *node, uint32_t level)

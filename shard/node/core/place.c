@@ -47,7 +47,7 @@ void node_change_map(struct node_core *node, uint64_t route, const Torc__Wire__P
     enum torc_status status = shard_placement_change(replica->placement, route, place->id,
                                                      base_bytes_of(packed, size), node->now_ms);
     base_free(node->allocator, packed, size + 1);
-    replica->dirty = true;
+    node_wake_replica(replica);
     if (status != TORC_OK)
         node_send_result(node, route, place->id, status, torc_status_text(status),
                          shard_placement_leader_node(replica->placement));

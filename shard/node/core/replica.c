@@ -4,21 +4,14 @@
 
 #include "base/advice.h"
 #include "base/assert.h"
+#include "base/search.h"
 #include "shard/node/core/core.h"
 
 /* ---- The table of replicas ---- */
 
 static size_t replica_position(const struct node_core *node, uint32_t group)
 {
-    size_t low = 0, high = node->replica_count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (node->replicas[middle]->group < group)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return BASE_LOWER_BOUND(i, node->replica_count, node->replicas[i]->group < group);
 }
 
 struct node_replica *node_find_replica(const struct node_core *node, uint32_t group)
@@ -107,6 +100,22 @@ void node_mark_damaged(struct node_core *node, uint32_t group)
 }
 
 /* ---- Consensus ---- */
+
+void node_wake_replica(struct node_replica *replica)
+{
+    replica->dirty = true;
+}
+
+void node_wake_replicas(struct node_core *node)
+{
+    for (size_t i = 0; i < node->replica_count; i++)
+        node_wake_replica(node->replicas[i]);
+}
+
+void node_replica_runs(struct node_replica *replica)
+{
+    replica->dirty = false;
+}
 
 void node_tell_replica(struct node_core *node, struct node_replica *replica,
                        struct consensus_event event)

@@ -57,16 +57,14 @@ struct node_replica {
     enum node_replica_state state; /* Changed by node_replica_enter alone. */
     uint32_t group;
     uint64_t replica; /* Its id. */
+    bool dirty;       /* It has work for the next turn. */
+    uint64_t trimmed; /* The log was told to drop entries up to this slot. */
+
+    /* All parts read these fields. lifecycle/ sets the first one, and groups/ the others. */
     struct cluster_birth birth;
     struct shard_group *consensus;     /* NULL until the replica runs. */
     struct shard_service *service;     /* NULL until a data group's replica runs. */
     struct shard_placement *placement; /* NULL until the placement group's replica runs. */
-    bool dirty;                        /* It has work for the next turn. */
-    uint64_t trimmed;                  /* The log was told to drop entries up to this slot. */
-    bool may_rest;                     /* As consensus was last told. */
-    /* While it rests: when its next turn is due, so that no turn of the node has to ask. */
-    bool rests;
-    uint64_t rests_until_ms;
 
     const char *trouble;       /* Why it does not vote or apply; static text; NULL: it does. */
     uint64_t trouble_since_ms; /* Unix time. */
@@ -75,6 +73,7 @@ struct node_replica {
 
     /* The state that the parts keep of it. Only the part knows the type. It allocates its state when it
      * first needs it, and frees it before the core frees the replica. */
+    struct node_replica_groups *groups;
     struct node_replica_health *health;
     struct node_replica_lifecycle *lifecycle;
     struct node_replica_repair *repair;
@@ -85,6 +84,12 @@ struct node_replica *node_find_replica(const struct node_core *node, uint32_t gr
 struct node_replica *node_add_replica(struct node_core *node, uint32_t group, uint64_t replica);
 /* Changes the state. Aborts if the diagram above has no such arrow. */
 void node_replica_enter(struct node_replica *replica, enum node_replica_state state);
+
+/* Has the replica run in the next turn. */
+void node_wake_replica(struct node_replica *replica);
+void node_wake_replicas(struct node_core *node);
+/* Notes that the replica's turn has begun, which does the work that it was woken for. */
+void node_replica_runs(struct node_replica *replica);
 
 /* Frees the replicas that have ended. Not before their last answers have been sent. */
 void node_free_ended_replicas(struct node_core *node);

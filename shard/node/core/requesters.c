@@ -7,6 +7,7 @@
  */
 #include <string.h>
 
+#include "base/search.h"
 #include "shard/node/core/core.h"
 
 enum {
@@ -24,15 +25,7 @@ _Static_assert((int)SHARD_SERVICE_ROUTES_MAX >= (int)SHARD_NODE_REQUESTERS_MAX,
 /* Returns the position of the route, or the position at which it belongs. */
 static size_t position_of(const struct node_requesters *requesters, uint64_t route)
 {
-    size_t low = 0, high = requesters->count;
-    while (low < high) {
-        size_t middle = (low + high) / 2;
-        if (requesters->list[middle].route < route)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return BASE_LOWER_BOUND(i, requesters->count, requesters->list[i].route < route);
 }
 
 static bool is_at(const struct node_requesters *requesters, size_t at, uint64_t route)
@@ -94,6 +87,20 @@ struct node_requester *node_requester_heard(struct node_core *node, uint64_t rou
     }
     requesters->list[at].heard_ms = node->now_ms;
     return &requesters->list[at];
+}
+
+void node_subscribe(struct node_core *node, uint64_t route)
+{
+    struct node_requester *requester = node_requester_heard(node, route);
+    if (requester == NULL)
+        return;
+    requester->subscribes = true;
+    requester->map_version = node->map.version;
+}
+
+void node_note_request(struct node_core *node)
+{
+    node->requesters.request_ms = node->now_ms;
 }
 
 void node_requesters_push_map(struct node_core *node)

@@ -13,6 +13,9 @@ struct node_groups; /* Opaque. */
 /* Has the outputs of all groups in the core's turn come here. The core is borrowed. */
 struct node_groups *node_groups_new(struct node_core *node);
 void node_groups_free(struct node_groups *groups);
+void node_groups_map_changed(struct node_groups *groups);
+/* Frees this part's state of the replica. */
+void node_groups_forget(struct node_groups *groups, struct node_replica *replica);
 /* When the next replica is due. */
 uint64_t node_groups_wake_at(const struct node_groups *groups);
 

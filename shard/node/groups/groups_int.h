@@ -13,6 +13,13 @@ struct node_leader { /* The leader of a group that has no replica here. */
     uint64_t heard_ms;
 };
 
+struct node_replica_groups { /* Each replica with consensus has one. */
+    bool may_rest;           /* As consensus was last told. */
+    /* While it rests: when its next turn is due, so that no turn of the node has to ask. */
+    bool rests;
+    uint64_t rests_until_ms;
+};
+
 struct node_groups {
     struct node_core *node;
     uint64_t round_min; /* The highest round that a replica which has ended here promised. */

@@ -72,7 +72,7 @@ static void deliver_here(struct node_core *node, struct node_replica *replica,
                                   ? shard_service_move(replica->service, message->move)
                                   : take_transaction(node, replica, message->transaction);
     TORC_ASSERT(status == TORC_OK);
-    replica->dirty = true;
+    node_wake_replica(replica);
 }
 
 void node_removed_answers_turn(struct node_groups *groups)
@@ -132,7 +132,7 @@ static void note_received(struct node_core *node, struct node_replica *replica,
     if (status != TORC_OK)
         node->counters.refused_malformed++;
     else
-        replica->dirty = true;
+        node_wake_replica(replica);
 }
 
 void node_receive_transaction(struct node_core *node, const Torc__Wire__Transaction *body,

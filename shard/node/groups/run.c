@@ -129,6 +129,7 @@ enum torc_status node_start_replica(struct node_groups *groups, struct node_repl
     enum torc_status status = read_start(groups, replica, &whole, &members);
     if (status != TORC_OK)
         return status;
+    replica->groups = base_alloc_zero(node->allocator, sizeof(*replica->groups));
     struct shard_group_config config = group_config(node, replica, &members);
     status = shard_group_new(&config, &whole, node->kv, node->allocator, node->now_ms,
                              &replica->consensus);
@@ -141,7 +142,7 @@ enum torc_status node_start_replica(struct node_groups *groups, struct node_repl
             node, replica,
             "its log is damaged: it never votes again under this replica id; " BASE_ADVICE_REPLICA);
     node_replica_enter(replica, whole.installing ? NODE_REPLICA_INSTALLING : NODE_REPLICA_RUNNING);
-    replica->dirty = true;
+    node_wake_replica(replica);
     return TORC_OK;
 }
 
@@ -196,12 +197,12 @@ static void step(struct node_core *node, struct node_replica *replica)
 {
     bool may_rest = node->map.feature_level >= CLUSTER_LEVEL_MEMBERS &&
                     node->replica_count > node->config.restless_groups_max;
-    if (may_rest != replica->may_rest)
+    if (may_rest != replica->groups->may_rest)
         node_tell_replica(node, replica,
                           (struct consensus_event){.type = CONSENSUS_REST, .u.may_rest = may_rest});
-    replica->may_rest = may_rest;
+    replica->groups->may_rest = may_rest;
     node_tell_replica(node, replica, (struct consensus_event){.type = CONSENSUS_TICK});
-    replica->dirty = false;
+    node_replica_runs(replica);
     for (int round = 0; round < NODE_ROUNDS_MAX; round++) {
         lead(node, replica);
         run_group(node, replica);
@@ -230,12 +231,12 @@ void node_run_replica(struct node_core *node, struct node_replica *replica,
             node_take_map(node, map);
     }
     shard_group_info(replica->consensus, ret_info);
-    replica->rests = false;
+    replica->groups->rests = false;
     if (!ret_info->resting ||
         (replica->service != NULL && shard_service_awaits_rows(replica->service)))
         return;
-    replica->rests_until_ms = node_replica_wake_at(node, replica);
-    replica->rests = true;
+    replica->groups->rests_until_ms = node_replica_wake_at(node, replica);
+    replica->groups->rests = true;
 }
 
 uint64_t node_replica_wake_at(const struct node_core *node, const struct node_replica *replica)
@@ -244,8 +245,8 @@ uint64_t node_replica_wake_at(const struct node_core *node, const struct node_re
         return BASE_NEVER;
     if (replica->dirty)
         return node->now_ms;
-    if (replica->rests)
-        return replica->rests_until_ms;
+    if (replica->groups->rests)
+        return replica->groups->rests_until_ms;
     uint64_t wake_at = shard_group_wake_at(replica->consensus);
     if (replica->service == NULL)
         return wake_at;
@@ -269,7 +270,7 @@ bool node_give_up_state(struct node_core *node, struct node_replica *replica)
     replica->service = NULL;
     replica->placement = NULL;
     node_replica_enter(replica, NODE_REPLICA_INSTALLING);
-    replica->dirty = true;
+    node_wake_replica(replica);
     return true;
 }
 
@@ -286,8 +287,7 @@ void node_take_installed_state(struct node_core *node, struct node_replica *repl
         (struct consensus_event){
             .type = CONSENSUS_INSTALLED,
             .u.installed = {start->state.slot, start->state.barrier, &start->members}});
-    replica->trimmed = start->state.slot;
-    node_trim(node, replica->group, replica->trimmed);
+    node_trim_replica(node, replica, start->state.slot);
     node_replica_enter(replica, NODE_REPLICA_RUNNING);
 }
 

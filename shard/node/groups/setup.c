@@ -18,9 +18,7 @@ struct node_groups *node_groups_new(struct node_core *node)
 {
     struct node_groups *groups = base_alloc_zero(node->allocator, sizeof(*groups));
     groups->node = node;
-    node->turn.outbox = turn_outbox;
-    node->turn.message = turn_message;
-    node->turn.context = groups;
+    node_set_group_outputs(node, turn_outbox, turn_message, groups);
     return groups;
 }
 
@@ -28,6 +26,22 @@ void node_groups_free(struct node_groups *groups)
 {
     node_removed_answers_free(groups);
     base_free(groups->node->allocator, groups, sizeof(*groups));
+}
+
+void node_groups_map_changed(struct node_groups *groups)
+{
+    const struct node_core *node = groups->node;
+    for (size_t i = 0; i < node->replica_count; i++) {
+        struct node_replica_groups *state = node->replicas[i]->groups;
+        if (state != NULL)
+            state->rests = false; /* The map may have work for its leader. */
+    }
+}
+
+void node_groups_forget(struct node_groups *groups, struct node_replica *replica)
+{
+    base_free(groups->node->allocator, replica->groups, sizeof(*replica->groups));
+    replica->groups = NULL;
 }
 
 uint64_t node_groups_wake_at(const struct node_groups *groups)

@@ -21,7 +21,7 @@ static void give_up_leading(struct node_core *node, struct node_replica *replica
         state->stop_at_ms = node->now_ms + HAND_OVER_MS_MAX;
     if (node->now_ms >= state->stop_at_ms) {
         shard_group_end(replica->consensus);
-        replica->dirty = true;
+        node_wake_replica(replica);
     } else if (!info.transferring) {
         (void)node_hand_over_to(node, replica, 0 /* any voter */);
     }

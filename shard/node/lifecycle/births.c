@@ -178,7 +178,7 @@ enum torc_status node_recover_replica(struct node_lifecycle *lifecycle,
         node_replica_enter(replica, NODE_REPLICA_UNMARKED);
         return TORC_OK;
     }
-    replica->trimmed = recovered->compacted;
+    node_note_trimmed(replica, recovered->compacted);
     /* Entries that this start replays count towards the next flush. Otherwise a process that dies
      * early again and again would never flush, and would replay more at each start. */
     for (size_t i = 0; i < recovered->entry_count; i++) {

@@ -90,8 +90,7 @@ static void accept_init(struct node_core *node, uint64_t route, const struct clu
         status = accept_first(node, route, map, first);
         later = status == TORC_OK;
     } else if (node->map.version == 0) {
-        node->map.birth = (struct cluster_map_birth){map->birth.made_ms, base_hash(first)};
-        node_take_map(node, map);
+        node_take_first_map(node, map, base_hash(first));
     } else if (node->map.birth.hash != 0 && node->map.birth.hash != base_hash(first)) {
         status = TORC_EXISTS;
     }

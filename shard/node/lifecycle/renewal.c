@@ -133,7 +133,7 @@ void node_handle_renewal(struct node_lifecycle *lifecycle, uint64_t route,
     /* All nodes of the old map have given it up. So the node that once spoke to this one is in no
      * cluster any more, and does not stand against another first map. */
     if (renewal->step == TORC__WIRE__RENEWAL_STEP__RESET && found.status == TORC_OK)
-        node->map.witness = (struct cluster_map_witness){0};
+        node_forget_witness(node);
     answer(node, route, &found);
 }
 

@@ -83,7 +83,7 @@ static const char *advance(struct node_repair *repair, struct node_replica *repl
                    : "no other voter can take over from the leader";
     enum torc_status status =
         shard_group_change(replica->consensus, &step.members, node->pool, node->now_ms);
-    replica->dirty = true;
+    node_wake_replica(replica);
     return status == TORC_CONDITION ? "the voters that answer would be no majority after the change"
                                     : NULL;
 }

@@ -66,12 +66,11 @@ uint64_t node_trim_turn(struct node_repair *repair)
         uint64_t slot = trim_slot(repair, replica);
         if (slot <= replica->trimmed)
             continue;
-        replica->trimmed = slot;
         struct consensus_event event = {
             .type = CONSENSUS_TRIMMED, .now_ms = node->now_ms, .u.trimmed_slot = slot};
         enum torc_status status = shard_group_step(replica->consensus, &event);
         TORC_ASSERT(status == TORC_OK || status == TORC_DAMAGED);
-        node_trim(node, replica->group, slot);
+        node_trim_replica(node, replica, slot);
     }
     repair->log_is_large = false; /* Until shard_node_log_facts says so again. */
     return repair->trim_at_ms;

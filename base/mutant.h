@@ -5,8 +5,8 @@
  * In the product, TORC_MUTANT(name) is the constant false. In test builds that define TORC_MUTANTS
  * (tests/mutants.bzl), it is true for the bug that torc_mutant selects.
  *
- * A bug skips, inverts or overrides a step of the product, and has no field, parameter or function of
- * its own there. The simulator has whatever else a bug needs, such as the one node that it is on.
+ * In the product a bug is only a condition that switches off or loosens code that is there anyway. A bug
+ * that needs code of its own is in tests/planted.
  */
 #ifndef TORC_BASE_MUTANT_H
 #define TORC_BASE_MUTANT_H

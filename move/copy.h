@@ -24,10 +24,8 @@ struct move_copy {
 /* Returns a negative number if a is lower than b, 0 if both are the same, else a positive one. */
 static inline int move_copy_compare(const struct move_copy *a, const struct move_copy *b)
 {
-    if (a->order != b->order)
-        return a->order < b->order ? -1 : 1;
-    if (TORC_MUTANT(MOVE_COPIES_ALIKE))
-        return 0;
+    if (a->order != b->order || TORC_MUTANT(MOVE_COPIES_ALIKE))
+        return a->order < b->order ? -1 : a->order > b->order;
     if (a->epoch != b->epoch)
         return a->epoch < b->epoch ? -1 : 1;
     int generations = base_generation_compare(a->generation, b->generation);

@@ -1,5 +1,4 @@
 #include "base/assert.h"
-#include "base/mutant.h"
 #include "move/mover_int.h"
 
 /* How long deletions go on without delay after a source has asked for a vnode whose old rows are
@@ -49,9 +48,6 @@ void mover_sink_answer(struct move_mover *mover, uint32_t vnode, uint32_t to,
         .is_answer = true,
         .answer = move_vnode_answer(log, copy),
     };
-    if (TORC_MUTANT(MOVE_REFUSED_EARLY) && message.answer == MOVE_ANSWER_TAKING &&
-        mover->group.wish(mover->group.context, vnode).order > copy->order)
-        message.answer = MOVE_ANSWER_REFUSED;
     if (message.answer == MOVE_ANSWER_TAKING) {
         message.chunks = log->chunks;
         message.finals = log->finals;

@@ -16,9 +16,9 @@ static bool is_sealed_for(const struct move_vnode *vnode, const struct move_copy
 /* Changes the state and forgets what only the one before needed. */
 static void enter(struct move_vnode *vnode, enum move_state state)
 {
-    struct move_vnode next = {.state = state, .epoch = vnode->epoch, .copy = vnode->copy};
-    if (state == MOVE_AWAY && TORC_MUTANT(MOVE_EPOCH_FORGOTTEN))
-        next.epoch = 0;
+    struct move_vnode next = {.state = state, .copy = vnode->copy};
+    if (!TORC_MUTANT(MOVE_EPOCH_FORGOTTEN) || state != MOVE_AWAY)
+        next.epoch = vnode->epoch;
     if (state != MOVE_OWNED) {
         next.to = vnode->to;
         next.to_epoch = vnode->to_epoch;
@@ -33,9 +33,10 @@ bool move_vnode_chunk(struct move_vnode *vnode, const struct move_copy *copy, ui
     if (copy->order <= vnode->epoch)
         return false;
     if (number == 0 && move_copy_compare(copy, &vnode->copy) > 0) {
-        if (vnode->state == MOVE_RECEIVING)
-            enter(vnode, TORC_MUTANT(MOVE_ON_REMAINS) ? MOVE_AWAY : MOVE_LEAVING);
-        if (vnode->state != MOVE_AWAY)
+        if (vnode->state == MOVE_RECEIVING && !TORC_MUTANT(MOVE_ON_REMAINS))
+            enter(vnode, MOVE_LEAVING);
+        if (vnode->state != MOVE_AWAY &&
+            !(TORC_MUTANT(MOVE_ON_REMAINS) && vnode->state == MOVE_RECEIVING))
             return false;
         enter(vnode, MOVE_RECEIVING);
         vnode->copy = *copy;
@@ -57,7 +58,9 @@ bool move_vnode_final(struct move_vnode *vnode, const struct move_copy *copy,
     if (order < 0 || number != (order > 0 ? 0 : vnode->finals))
         return false;
     vnode->sender = sender;
-    vnode->finals = TORC_MUTANT(MOVE_FINALS_MIXED) ? vnode->finals + 1 : number + 1;
+    if (order > 0 && !TORC_MUTANT(MOVE_FINALS_MIXED))
+        vnode->finals = 0;
+    vnode->finals++;
     return true;
 }
 
@@ -87,9 +90,7 @@ bool move_vnode_seal(struct move_vnode *vnode, const struct move_copy *copy, uin
 {
     if (vnode->state != MOVE_OWNED || copy->epoch != vnode->epoch || copy->order <= vnode->epoch)
         return false;
-    enter(vnode, TORC_MUTANT(MOVE_CLEANED_EARLY) ? MOVE_LEAVING : MOVE_SEALED);
-    if (TORC_MUTANT(MOVE_CLEANED_EARLY))
-        return true;
+    enter(vnode, MOVE_SEALED);
     vnode->sealed = *copy;
     vnode->to = to;
     vnode->to_epoch = copy->order;
@@ -133,10 +134,6 @@ enum move_answer move_vnode_answer(const struct move_vnode *vnode, const struct 
     if (is_receiving(vnode, copy))
         return MOVE_ANSWER_TAKING;
     int order = move_copy_compare(copy, &vnode->copy);
-    if (order <= 0 && TORC_MUTANT(MOVE_ACTIVATED_GUESSED))
-        return MOVE_ANSWER_ACTIVATED;
-    if (order < 0 && TORC_MUTANT(MOVE_OLD_COPY_UNANSWERED))
-        return MOVE_ANSWER_UNKNOWN;
     return order > 0 ? MOVE_ANSWER_UNKNOWN : MOVE_ANSWER_REFUSED;
 }
 

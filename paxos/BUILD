@@ -79,6 +79,9 @@ cc_library(
     hdrs = HEADERS,
     copts = TORC_CORE_COPTS,
     defines = ["TORC_MUTANTS"],
-    visibility = ["//tests:__subpackages__"],
+    # The linker can wrap only functions that it links itself.
+    linkstatic = True,
+    visibility = ["//tests/planted:__pkg__"],
     deps = ["//base"],
+    alwayslink = True,
 )

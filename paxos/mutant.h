@@ -1,9 +1,9 @@
 /*
  * paxos/mutant -- a switch for each rule of the protocols that breaks the rule.
  *
- * In the product, PAXOS_MUTANT(name) is the constant false. Only the test library
- * //paxos:paxos_mutants is built with TORC_MUTANTS. There, the rule that paxos_mutant names is
- * broken, and the tests must notice.
+ * In the product, PAXOS_MUTANT(name) is the constant false. In test builds that define TORC_MUTANTS,
+ * the rule that paxos_mutant names is broken, and the tests must notice. A bug that needs more than a
+ * condition is in tests/planted/paxos.c.
  */
 #ifndef TORC_PAXOS_MUTANT_H
 #define TORC_PAXOS_MUTANT_H
@@ -38,7 +38,7 @@
     X(LEASE_KEPT_OVER_STOP, "a leader keeps its lease although its clock stood still")
 
 #define MUTANTS_OF_MULTIPAXOS(X)                                                                   \
-    X(LOWEST_BALLOT, "a new leader adopts the value of the lowest ballot")                         \
+    X(LOWEST_BALLOT, "a new leader keeps a value although one of a higher ballot is reported")     \
     X(ADOPTS_NOTHING, "a new leader puts no-ops where values may be chosen")                       \
     X(PROMISE_FORGETS_CHOSEN, "a promise does not report the slots known to be chosen")            \
     X(ACK_CONTIGUOUS, "an acknowledgement also covers the empty slots below it")                   \

@@ -30,15 +30,13 @@ enum txn_decision txn_coordinator_decision(const struct txn_coordinator *coordin
     if (order > 0 || (order == 0 && attempt->counter > coordinator->counter))
         return TXN_DECISION_NONE; /* A later leader began this attempt, or no one did. */
     const struct txn *txn = find_txn(coordinator, attempt);
-    if (txn == NULL)
+    if (txn == NULL || (TORC_MUTANT(TXN_ABORT_SAID_EARLY) && txn->state == TXN_PROPOSED))
         return TXN_DECISION_ABORT;
     switch (txn->state) {
     case TXN_FINISHING:
         return TXN_DECISION_COMMIT;
     case TXN_REFUSED:
         return TXN_DECISION_ABORT;
-    case TXN_PROPOSED:
-        return TORC_MUTANT(TXN_ABORT_SAID_EARLY) ? TXN_DECISION_ABORT : TXN_DECISION_NONE;
     default:
         return TXN_DECISION_NONE;
     }

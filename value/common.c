@@ -148,8 +148,6 @@ bool value_op_expiry(const struct value_run *run, const struct wire_op *op, int6
         return true;
     }
     TORC_ASSERT(op->expiry_mode == WIRE_EXPIRY_RELATIVE);
-    if (TORC_MUTANT(TTL_TOO_LONG) && given < INT64_MAX / 2)
-        given *= 2;
     if (given > INT64_MAX - now_ms)
         return false;
     *ret_ms = now_ms + given;

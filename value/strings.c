@@ -116,12 +116,7 @@ void value_put_run(struct value_run *run, const struct wire_op *op, const struct
     }
     if (op->expiry_mode == WIRE_EXPIRY_KEEP && row->live)
         expiry_ms = (int64_t)row->expiry_ms;
-    if (TORC_MUTANT(TTL_LOST) && run->clock % 5 == 0)
-        expiry_ms = 0;
     struct base_bytes value = op_value(op);
-    if (TORC_MUTANT(VALUE_OF_EXPIRING_WRONG) && row != NULL && row->live && row->expiry_ms != 0 &&
-        run->clock % 5 == 0)
-        value = row->value;
     uint8_t *at = value_room(run, value.size);
     if (value.size > 0)
         memcpy(at, value.data, value.size);
@@ -152,9 +147,8 @@ static void range_write(struct value_run *run, const struct wire_op *op,
                         const struct value_row *row, uint64_t offset)
 {
     uint32_t size_max = run->value_size_max;
-    if (TORC_MUTANT(APPEND_REFUSED) && run->clock % 3 == 0)
-        size_max = 0;
-    if (op->value.size > size_max || offset > size_max - op->value.size) {
+    if (op->value.size > size_max || offset > size_max - op->value.size ||
+        (TORC_MUTANT(APPEND_REFUSED) && run->clock % 3 == 0)) {
         value_answer_error(run, WIRE_ERROR_TOO_LARGE, row->version);
         return;
     }

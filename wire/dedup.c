@@ -35,16 +35,15 @@ bool wire_window_take(struct wire_window *window, uint32_t incarnation, uint64_t
 {
     if (number == 0 || incarnation < window->incarnation)
         return false;
-    if (TORC_MUTANT(WINDOW_OF_FORMER_LIFE) && incarnation > window->incarnation)
-        window->incarnation = incarnation;
-    if (incarnation > window->incarnation)
-        *window = (struct wire_window){.incarnation = incarnation};
+    if (incarnation > window->incarnation && !TORC_MUTANT(WINDOW_OF_FORMER_LIFE))
+        *window = (struct wire_window){0};
+    window->incarnation = incarnation;
     if (number > window->highest)
         window_advance(window, number);
     else if (window->highest - number >= WIRE_WINDOW_SIZE)
         return false;
-    if ((*word_of(window, number) & bit_of(number)) != 0)
-        return TORC_MUTANT(REPEATED_TAKEN);
+    if ((*word_of(window, number) & bit_of(number)) != 0 && !TORC_MUTANT(REPEATED_TAKEN))
+        return false;
     *word_of(window, number) |= bit_of(number);
     return true;
 }

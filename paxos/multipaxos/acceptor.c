@@ -10,15 +10,14 @@ static void promise_report(struct replica *replica, uint32_t member,
         replica_refuse(replica, member, reply, 0);
         return;
     }
-    bool forgets = PAXOS_MUTANT(PROMISE_FORGETS_CHOSEN);
-    if (forgets && first <= replica->decided)
-        first = replica->decided + 1;
-    if (first < replica->window.first) {
+    if (first < replica->window.first && !PAXOS_MUTANT(PROMISE_FORGETS_CHOSEN)) {
         /* Slots left the window after the first part of the report was sent. */
         replica_refuse(replica, member, reply, REPLICA_BEHIND);
         return;
     }
-    uint64_t end = replica->window.last >= first ? replica->window.last : first - 1;
+    bool has_entries = replica->window.last >= first &&
+                       !(PAXOS_MUTANT(PROMISE_FORGETS_CHOSEN) && first <= replica->decided);
+    uint64_t end = has_entries ? replica->window.last : first - 1;
     uint64_t last;
     uint32_t place = replica_send_range(replica, first, end, &last);
     struct consensus_message *message = replica_send(replica, member, PAXOS_PROMISE);
@@ -26,7 +25,7 @@ static void promise_report(struct replica *replica, uint32_t member,
     message->generation = reply->generation;
     message->first = reply->first;
     message->last = last;
-    message->decided = forgets ? 0 : replica->decided;
+    message->decided = replica->decided;
     message->flags = last == end ? PAXOS_END : 0;
 }
 
@@ -66,8 +65,7 @@ enum torc_status paxos_on_prepare(struct replica *replica, uint32_t from,
         .generation = message->generation,
         .first = message->first,
     };
-    replica_send_after(replica, PAXOS_MUTANT(PROMISE_BEFORE_DURABLE) ? 0 : replica->highest_seq,
-                       &reply);
+    replica_send_after(replica, replica->highest_seq, &reply);
     return TORC_OK;
 }
 
@@ -106,10 +104,10 @@ static void accept_all(struct replica *replica, const struct consensus_message *
             .type = PAXOS_ACCEPTED,
             .to = message->from,
             .generation = message->generation,
-            .first = PAXOS_MUTANT(ACK_CONTIGUOUS) ? replica->decided + 1 : slot,
+            .first = slot,
             .last = slot,
         };
-        replica_send_after(replica, PAXOS_MUTANT(ACCEPT_BEFORE_DURABLE) ? 0 : seq, &reply);
+        replica_send_after(replica, seq, &reply);
     }
 }
 
@@ -122,11 +120,9 @@ enum torc_status paxos_on_accept(struct replica *replica, uint32_t from,
         if (!base_generation_equal(message->entries[i].generation, message->generation))
             return TORC_MALFORMED;
     }
-    if (base_generation_compare(message->generation, replica->highest) < 0) {
-        if (PAXOS_MUTANT(OLD_ACCEPT_TAKEN))
-            accept_all(replica, message);
-        else
-            replica_refuse(replica, from, message, 0);
+    if (base_generation_compare(message->generation, replica->highest) < 0 &&
+        !PAXOS_MUTANT(OLD_ACCEPT_TAKEN)) {
+        replica_refuse(replica, from, message, 0);
         return TORC_OK;
     }
     replica_follow(replica, from, message->generation);

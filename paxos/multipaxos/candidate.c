@@ -45,7 +45,7 @@ static void keep_better(struct replica *replica, const struct consensus_entry *e
         if (best->learned)
             return; /* A chosen value beats every ballot. */
         int order = base_generation_compare(entry->generation, best->entry.generation);
-        if (!chosen && (PAXOS_MUTANT(LOWEST_BALLOT) ? order >= 0 : order <= 0))
+        if (!chosen && (order <= 0 || PAXOS_MUTANT(LOWEST_BALLOT)))
             return;
     }
     replica_window_put(&paxos_of(replica)->reported, entry)->learned = chosen;
@@ -87,9 +87,12 @@ enum torc_status paxos_on_promise(struct replica *replica, uint32_t from,
     bool end = (message->flags & PAXOS_END) != 0;
     if (!end && message->last < message->first)
         return TORC_MALFORMED; /* The candidate would ask for the same empty part again, forever. */
-    uint64_t chosen = message->decided + (PAXOS_MUTANT(PROMISE_ONE_TOO_FAR) ? 1 : 0);
-    for (uint32_t i = 0; i < message->entry_count; i++)
-        keep_better(replica, &message->entries[i], message->entries[i].slot <= chosen);
+    for (uint32_t i = 0; i < message->entry_count; i++) {
+        const struct consensus_entry *entry = &message->entries[i];
+        bool chosen = entry->slot <= message->decided ||
+                      (PAXOS_MUTANT(PROMISE_ONE_TOO_FAR) && entry->slot == message->decided + 1);
+        keep_better(replica, entry, chosen);
+    }
     *next = message->last + 1;
     if (!follow_reported_members(replica)) {
         replica_step_down(replica);

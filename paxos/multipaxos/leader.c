@@ -7,9 +7,6 @@ static void count_accepts(struct replica *replica)
     for (;;) {
         const struct replica_slot *slot =
             replica_window_get(&replica->window, replica->decided + 1);
-        if (PAXOS_MUTANT(APPLY_OUT_OF_ORDER) && slot != NULL &&
-            !replica_quorum_reached(slot->acks, replica->voters))
-            slot = replica_window_get(&replica->window, replica->window.last);
         if (slot == NULL || !replica_quorum_reached(slot->acks, replica->voters))
             break;
         replica_decided_advance(replica);
@@ -40,7 +37,7 @@ const struct replica_slot *paxos_best_slot(const struct replica *replica, uint64
     const struct replica_slot *best = own != NULL ? own : found;
     if (own != NULL && found != NULL && !own->learned) {
         int order = base_generation_compare(found->entry.generation, own->entry.generation);
-        if (found->learned || (PAXOS_MUTANT(LOWEST_BALLOT) ? order < 0 : order > 0))
+        if (found->learned || (order > 0 && !PAXOS_MUTANT(LOWEST_BALLOT)))
             best = found;
     }
     return best;

@@ -21,8 +21,10 @@ static void matched_raise(struct replica *replica, uint64_t slot)
 
 void raft_follower_commit(struct replica *replica)
 {
-    uint64_t end = PAXOS_MUTANT(CHOSEN_BLIND) ? replica->window.last : matched(replica);
-    while (replica->decided < end && replica->decided < replica->leader_decided) {
+    uint64_t end = matched(replica);
+    while ((replica->decided < end ||
+            (PAXOS_MUTANT(CHOSEN_BLIND) && replica->decided < replica->window.last)) &&
+           replica->decided < replica->leader_decided) {
         replica_decided_advance(replica);
         replica->behind_compaction = false;
     }
@@ -46,7 +48,7 @@ static void acknowledge(struct replica *replica)
     const struct replica_slot *slot = replica_window_get(&replica->window, reply.last);
     uint64_t seq =
         slot != NULL && slot->seq > replica->highest_seq ? slot->seq : replica->highest_seq;
-    replica_send_after(replica, PAXOS_MUTANT(ACCEPT_BEFORE_DURABLE) ? 0 : seq, &reply);
+    replica_send_after(replica, seq, &reply);
 }
 
 bool raft_merge_replies(struct consensus_message *waiting, const struct consensus_message *reply)
@@ -173,10 +175,6 @@ static void append_entries(struct replica *replica, const struct consensus_messa
         matched_raise(replica, entry->slot);
         raft_follower_commit(replica);
     }
-    if (PAXOS_MUTANT(TRUNCATES_WITHOUT_CONFLICT) && append->last >= replica->decided) {
-        raft_truncate(replica, append->last);
-        raft_of(replica)->matched = append->last;
-    }
 }
 
 static bool append_valid(const struct consensus_message *append)
@@ -200,11 +198,8 @@ static bool append_valid(const struct consensus_message *append)
 static bool follow(struct replica *replica, uint32_t from, const struct consensus_message *message)
 {
     if (replica_is_outdated(replica, message->generation)) {
-        if (!PAXOS_MUTANT(OLD_ACCEPT_TAKEN)) {
-            replica_refuse(replica, from, message, 0);
-            return false;
-        }
-        replica->highest = replica->followed = message->generation;
+        replica_refuse(replica, from, message, 0);
+        return false;
     }
     replica_follow(replica, from, message->generation);
     if (message->decided > replica->leader_decided)
@@ -220,8 +215,8 @@ enum torc_status raft_on_append(struct replica *replica, uint32_t from,
     if (!follow(replica, from, message))
         return TORC_OK;
     uint64_t previous = message->first - 1;
-    bool blind = PAXOS_MUTANT(PREVIOUS_TERM_IGNORED) && previous <= replica->window.last;
-    if (!has_entry(replica, previous, message->other) && !blind) {
+    if (!has_entry(replica, previous, message->other) &&
+        !(PAXOS_MUTANT(PREVIOUS_TERM_IGNORED) && previous <= replica->window.last)) {
         report_mismatch(replica, from, message);
         return TORC_OK;
     }

@@ -29,12 +29,11 @@ void raft_describe_log(const struct replica *replica, struct consensus_message *
 /* The log with the later last term is more up to date. With equal terms, the longer one is. */
 bool raft_is_behind(const struct replica *replica, const struct consensus_message *request)
 {
-    if (PAXOS_MUTANT(VOTES_FOR_ANY_LOG))
-        return false;
     int order = raft_compare(request->other, raft_origin_at(replica, replica->window.last));
-    if (order != 0 && !PAXOS_MUTANT(LONGER_LOG_WINS))
-        return order < 0;
-    return request->last < replica->window.last;
+    bool is_behind = order != 0 && !PAXOS_MUTANT(LONGER_LOG_WINS)
+                         ? order < 0
+                         : request->last < replica->window.last;
+    return is_behind && !PAXOS_MUTANT(VOTES_FOR_ANY_LOG);
 }
 
 /* ---- The candidate ---- */
@@ -121,8 +120,7 @@ static void vote(struct replica *replica, const struct consensus_message *reques
     replica_await_candidate(replica, request->from);
     struct consensus_message reply = {
         .type = RAFT_VOTE, .to = request->from, .generation = request->generation};
-    replica_send_after(replica, PAXOS_MUTANT(PROMISE_BEFORE_DURABLE) ? 0 : replica->highest_seq,
-                       &reply);
+    replica_send_after(replica, replica->highest_seq, &reply);
 }
 
 enum torc_status raft_on_request_vote(struct replica *replica, uint32_t from,

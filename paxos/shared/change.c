@@ -38,11 +38,7 @@ void replica_members_update(struct replica *replica)
     replica->decided_voters =
         mask_of_members(replica, &replica->decided_members, true /* voters_only */);
     replica->member_mask = mask_of_members(replica, &replica->members, false /* voters_only */);
-    replica->voters = mask_of_members(replica, &replica->members, !PAXOS_MUTANT(LEARNER_COUNTED));
-    if (PAXOS_MUTANT(CHANGE_BY_OLD_MEMBERS)) {
-        replica->voters = replica->decided_voters;
-        replica->member_mask |= replica->voters;
-    }
+    replica->voters = mask_of_members(replica, &replica->members, true /* voters_only */);
 }
 
 /* A voter whose removal is not decided still stands: the change may be dropped, and the group may

@@ -190,8 +190,6 @@ void replica_vote_begin(struct replica *replica, struct base_generation handover
     replica_generation_raise(replica, replica->generation);
     if (replica->protocol->election_begins != NULL)
         replica->protocol->election_begins(replica);
-    if (PAXOS_MUTANT(PREPARE_BEFORE_DURABLE) || PAXOS_MUTANT(BALLOT_REUSED))
-        own_vote_durable(replica);
 }
 
 void replica_election_persisted(struct replica *replica)

@@ -39,8 +39,6 @@ void replica_propose_entry(struct replica *replica, struct consensus_entry entry
     if (base_generation_is_none(entry.origin))
         entry.origin = replica->generation;
     replica_entry_put(replica, &entry, CONSENSUS_RECORD_ENTRY);
-    if (PAXOS_MUTANT(OWN_ACCEPT_EARLY))
-        replica->protocol->count_own(replica);
 }
 
 enum torc_status replica_propose(struct replica *replica, struct base_buffer *value)
@@ -79,11 +77,8 @@ void replica_leader_tick(struct replica *replica)
         replica_step_down(replica);
         return;
     }
-    if (replica->transfer_to != 0 && replica->now_ms >= replica->transfer_until_ms) {
+    if (replica->transfer_to != 0 && replica->now_ms >= replica->transfer_until_ms)
         replica->transfer_to = 0; /* The transfer failed. The leader goes on, without a lease. */
-        if (PAXOS_MUTANT(LEASE_BACK_AFTER_TRANSFER))
-            replica->lease_dropped = false;
-    }
     if (replica->now_ms >= replica->heartbeat_at_ms) {
         replica_round_send(replica);
         if (replica->transfer_to != 0) {

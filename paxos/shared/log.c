@@ -10,12 +10,11 @@ struct replica_slot *replica_entry_put(struct replica *replica, const struct con
         replica->undecided_bytes -= replica_value_size(&old->entry);
     struct replica_slot *slot = replica_window_put(&replica->window, entry);
     replica->undecided_bytes += replica_value_size(entry);
-    slot->seq = replica_seq_next(replica);
     slot->learned = kind == CONSENSUS_RECORD_DECIDED;
-    if (PAXOS_MUTANT(LEARNED_UNLOGGED) && slot->learned)
-        slot->seq = 0;
-    else
+    if (!PAXOS_MUTANT(LEARNED_UNLOGGED) || !slot->learned) {
+        slot->seq = replica_seq_next(replica);
         replica_record(replica, kind, &slot->entry);
+    }
     if (entry->slot == replica->decided + 1 &&
         (replica->change_pending || entry->kind == CONSENSUS_MEMBERS))
         replica_members_update(replica);

@@ -14,14 +14,14 @@ uint32_t replica_quorum_count(uint32_t mask)
 uint32_t replica_quorum_size(uint32_t voter_count)
 {
     TORC_ASSERT(voter_count > 0);
-    if (PAXOS_MUTANT(QUORUM_OFF_BY_ONE))
-        return voter_count == 1 ? 1 : voter_count / 2;
     return voter_count / 2 + 1;
 }
 
 bool replica_quorum_reached(uint32_t mask, uint32_t voters)
 {
-    return replica_quorum_count(mask & voters) >= replica_quorum_size(replica_quorum_count(voters));
+    uint32_t count = replica_quorum_count(mask & voters);
+    uint32_t needed = replica_quorum_size(replica_quorum_count(voters));
+    return count >= needed || (PAXOS_MUTANT(QUORUM_OFF_BY_ONE) && count > 0 && count + 1 == needed);
 }
 
 uint64_t replica_quorum_value(const uint64_t *values, uint32_t voters)

@@ -11,13 +11,13 @@
 bool replica_lease_holds(const struct consensus *machine, uint64_t now_ms)
 {
     const struct replica *replica = (const struct replica *)machine;
-    return replica_serving(replica) && !replica->lease_dropped && now_ms < replica->lease_until_ms;
+    bool is_dropped = replica->lease_dropped &&
+                      !(PAXOS_MUTANT(LEASE_BACK_AFTER_TRANSFER) && replica->transfer_to == 0);
+    return replica_serving(replica) && !is_dropped && now_ms < replica->lease_until_ms;
 }
 
 void replica_lease_renew(struct replica *replica, uint64_t sent_ms)
 {
-    if (PAXOS_MUTANT(LEASE_FROM_ANSWER))
-        sent_ms = replica->now_ms;
     uint64_t drift = replica->config.clock_drift_per_mille;
     uint64_t until_ms = sent_ms + replica->config.lease_ms * (1000 - drift) / 1000;
     if (until_ms > replica->lease_until_ms)
@@ -29,10 +29,10 @@ void replica_clock_stopped(struct replica *replica)
     replica->fresh_at_ms = 0;
     replica->fresh.round = 0;
     replica->clock_stopped_ms = replica->now_ms;
-    if (PAXOS_MUTANT(LEASE_KEPT_OVER_STOP))
-        return;
-    replica->lease_until_ms = 0;
-    replica->lease_round_void = replica->round;
+    if (!PAXOS_MUTANT(LEASE_KEPT_OVER_STOP)) {
+        replica->lease_until_ms = 0;
+        replica->lease_round_void = replica->round;
+    }
 }
 
 enum torc_status replica_read(struct replica *replica, uint64_t id, enum consensus_read_mode mode)
@@ -49,8 +49,6 @@ enum torc_status replica_read(struct replica *replica, uint64_t id, enum consens
         read.slot = replica->barrier_slot;
     read.by_lease =
         mode == CONSENSUS_READ_LEASE && replica_lease_holds(&replica->base, replica->now_ms);
-    if (PAXOS_MUTANT(READ_ROUND_REUSED))
-        read.round = replica->confirmed;
     replica->reads = base_array_reserve(replica->allocator, replica->reads, &replica->read_capacity,
                                         replica->read_count + 1, sizeof(*replica->reads));
     replica->reads[replica->read_count++] = read;
@@ -59,9 +57,8 @@ enum torc_status replica_read(struct replica *replica, uint64_t id, enum consens
 
 static bool confirmed(const struct replica *replica, const struct replica_read *read)
 {
-    if (PAXOS_MUTANT(READ_WITHOUT_ROUND))
-        return true;
-    return read->by_lease || (read->round != 0 && read->round <= replica->confirmed);
+    return read->by_lease || (read->round != 0 && read->round <= replica->confirmed) ||
+           PAXOS_MUTANT(READ_WITHOUT_ROUND);
 }
 
 static bool is_applied(const struct replica *replica, const struct replica_read *read)

@@ -61,9 +61,8 @@ static void recover(struct replica *replica, const struct consensus_boot *boot)
     replica->round_max = replica->highest.round;
     if (replica->round_max < boot->round_min && !PAXOS_MUTANT(SUCCESSOR_REUSES_ROUNDS))
         replica->round_max = boot->round_min;
-    replica->grant_until_ms = replica->now_ms + boot->lease_wait_ms + (boot->lease_wait_ms > 0);
-    if (PAXOS_MUTANT(LEASE_FORGOTTEN_AT_BOOT))
-        replica->grant_until_ms = 0;
+    if (!PAXOS_MUTANT(LEASE_FORGOTTEN_AT_BOOT))
+        replica->grant_until_ms = replica->now_ms + boot->lease_wait_ms + (boot->lease_wait_ms > 0);
 }
 
 struct consensus *replica_create(const struct replica_protocol *protocol,

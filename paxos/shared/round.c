@@ -43,16 +43,15 @@ void replica_fresh_update(struct replica *replica, uint64_t confirmed)
 static void floor_update(struct replica *replica)
 {
     uint64_t least = replica->durable, durable[REPLICA_PEERS_MAX] = {0};
-    uint32_t members =
-        PAXOS_MUTANT(FLOOR_WITHOUT_LEARNERS) ? replica->voters : replica->member_mask;
     for (uint32_t i = 0; i < replica->peer_count; i++) {
         durable[i] = i == replica->self           ? replica->durable
                      : replica->peers[i].amnesiac ? 0
                                                   : replica->peers[i].durable;
-        bool counts = i != replica->self && (members & replica_mask_of(i)) != 0;
-        if (PAXOS_MUTANT(FLOOR_WITHOUT_SILENT))
-            counts &=
-                replica->now_ms - replica->peers[i].heard_ms < replica->config.election_timeout_ms;
+        bool counts =
+            i != replica->self && (replica->member_mask & replica_mask_of(i)) != 0 &&
+            !(PAXOS_MUTANT(FLOOR_WITHOUT_LEARNERS) && (replica->voters >> i & 1) == 0) &&
+            !(PAXOS_MUTANT(FLOOR_WITHOUT_SILENT) &&
+              replica->now_ms - replica->peers[i].heard_ms >= replica->config.election_timeout_ms);
         if (counts && replica->peers[i].durable < least)
             least = replica->peers[i].durable;
     }

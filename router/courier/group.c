@@ -559,7 +559,6 @@ static uint64_t last_time(const struct router_courier *courier, const struct rou
     /* Otherwise the request would have ended. */
     TORC_ASSERT(request->deadline_us > courier->now_us);
     uint64_t left_ms = (request->deadline_us - courier->now_us) / 1000;
-    left_ms /= TORC_MUTANT(LAST_TIME_EARLY) ? 50 : 1;
     /* An eighth is left for the difference between the two clocks. */
     uint64_t most_ms = group->request_time_max_ms - group->request_time_max_ms / 8;
     if (group->request_time_max_ms != 0 && left_ms > most_ms)
@@ -587,9 +586,6 @@ static void request_send(struct router_courier *courier, struct router_group *gr
             base_put_le64(request->bytes.data + ROUTER_LAST_TIME_AT,
                           last_time(courier, group, request));
         request->stamped = true;
-    } else if (TORC_MUTANT(RETRY_WITH_NEW_ID)) {
-        enum { CLIENT_LOW_AT = 16 };
-        request->bytes.data[CLIENT_LOW_AT]++;
     }
     router_request_list_remove(&group->waiting, request);
     request->state = ROUTER_REQUEST_SENT;
@@ -616,7 +612,7 @@ static void message_send(struct router_courier *courier, struct router_group *gr
     struct base_bytes large = {NULL, 0};
     bool has_other_expiries = false;
     while (large.data == NULL && group->waiting.first != NULL &&
-           leader->sequence < leader->credit + (TORC_MUTANT(CREDIT_IGNORED) ? 1000 : 0)) {
+           (leader->sequence < leader->credit || TORC_MUTANT(CREDIT_IGNORED))) {
         size_t size = courier->payloads.size - start + group->waiting.first->bytes.size;
         if (head.request_count > 0 &&
             (size > courier->config.message_size_max || is_large(group->waiting.first)))

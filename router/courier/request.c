@@ -80,7 +80,7 @@ static struct router_request *find_by_key(const struct router_courier *courier, 
         base_hash_table_search(&courier->by_key, key_hash ^ spread(owner));
     while (base_hash_search_next(&search)) {
         struct router_request *request = search.item.pointer;
-        if (request->owner == owner && request->key_hash == key_hash)
+        if (request->owner == owner && request->key_hash == key_hash && !TORC_MUTANT(ORDER_IGNORED))
             return request;
     }
     return NULL;
@@ -194,8 +194,7 @@ static void request_recycle(struct router_courier *courier, struct router_reques
 
 static uint64_t timeout_us(const struct router_courier *courier)
 {
-    uint64_t us = (uint64_t)courier->config.request_timeout_ms * 1000;
-    return TORC_MUTANT(DEADLINE_EARLY) ? us / 50 : us;
+    return (uint64_t)courier->config.request_timeout_ms * 1000;
 }
 
 /* Makes a request whose timeout begins now. */
@@ -309,8 +308,7 @@ void router_courier_add(struct router_courier *courier, uint64_t owner, const st
     TORC_ASSERT(op->key.size > 0);
     uint64_t key_hash = base_hash(op->key);
     struct router_recipient recipient = {call, part, wire_op_writes(op->type)};
-    struct router_request *head =
-        TORC_MUTANT(ORDER_IGNORED) ? NULL : find_by_key(courier, owner, key_hash);
+    struct router_request *head = find_by_key(courier, owner, key_hash);
     struct router_request *tail = head;
     while (tail != NULL && tail->held != NULL)
         tail = tail->held;

@@ -1,7 +1,6 @@
 #include "router/courier/sweep.h"
 
 #include "base/assert.h"
-#include "base/mutant.h"
 #include "router/courier/covered.h"
 
 void router_sweep_begin(struct router_sweep *sweep, const struct base_allocator *allocator,
@@ -67,10 +66,7 @@ static bool find_open(const struct router_sweep *sweep, const struct ring *ring,
 bool router_sweep_open(const struct router_sweep *sweep, const struct router_map *map,
                        uint64_t *ret_token)
 {
-    uint32_t group = 0; /* Any. */
-    if (TORC_MUTANT(SCAN_BOUND_OF_LAST) && sweep->type == WIRE_OP_SCAN)
-        group = map->ring->groups[map->ring->vnode_count - 1];
-    return find_open(sweep, map->ring, group, ret_token);
+    return find_open(sweep, map->ring, 0 /* any group */, ret_token);
 }
 
 bool router_sweep_ask(const struct router_sweep *sweep, const struct router_map *map,

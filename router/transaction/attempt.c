@@ -105,10 +105,7 @@ static void fail(struct router_batch *batch)
     else if (failure.type == ROUTER_NOTHING_DONE && router_eval_keeps_going(batch))
         failure = (struct router_outcome){.type = ROUTER_NOTHING_DONE,
                                           .reason = "the script had too many reads to end"};
-    if (failure.type == ROUTER_UNKNOWN && TORC_MUTANT(RERUN_AFTER_UNKNOWN)) {
-        batch->first->deadline_us = router_deadline_us(batch->router);
-        router_attempt_free(batch);
-    } else if (failure.type != ROUTER_UNKNOWN && batch->count > 1) {
+    if (failure.type != ROUTER_UNKNOWN && batch->count > 1) {
         break_up(batch, failure);
     } else if (failure.type != 0) {
         end(batch, &failure);
@@ -165,7 +162,8 @@ static void begin(struct router_batch *batch)
         deadline_renew(batch->router, at);
         at->batch = batch;
         at->is_void = false;
-        at->reply.size = TORC_MUTANT(RERUN_KEEPS_REPLY) ? at->reply.size : 0;
+        if (!TORC_MUTANT(RERUN_KEEPS_REPLY))
+            at->reply.size = 0;
         at->deferred.size = 0;
         batch->traits |= at->traits;
         batch->deadline_us =

@@ -47,9 +47,10 @@ static size_t watch_count(const struct router_transaction *transaction)
 {
     struct wire_op op;
     size_t count = 0;
-    for (size_t cursor = 0; router_ops_next(&transaction->watches, &cursor, &op);)
+    for (size_t cursor = 0;
+         router_ops_next(&transaction->watches, &cursor, &op) && !TORC_MUTANT(WATCH_UNCHECKED);)
         count++;
-    return TORC_MUTANT(WATCH_UNCHECKED) ? 0 : count;
+    return count;
 }
 
 void router_direct_send(struct router_batch *batch)

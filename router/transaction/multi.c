@@ -1,6 +1,5 @@
 #include "router/transaction/multi.h"
 
-#include "base/mutant.h"
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
 #include "router/resp/reply.h"
@@ -92,9 +91,6 @@ static void watch_done(struct router *router, struct router_call *call, uint32_t
             check.condition = absent ? WIRE_IF_ABSENT : WIRE_IF_VERSION;
             check.b = outcome->swaps;
         }
-        if (TORC_MUTANT(WATCH_ABSENT_BY_STATE) && absent)
-            check = (struct wire_op){
-                .type = WIRE_OP_CHECK, .condition = WIRE_IF_ABSENT, .key = check.key};
         wire_op_write(watches->data + part, watches->size - part, &check);
     }
     if (call->pending == 0)

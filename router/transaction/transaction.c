@@ -2,7 +2,6 @@
 
 #include "base/assert.h"
 #include "base/hash.h"
-#include "base/mutant.h"
 #include "router/command/handlers.h"
 #include "router/command/key/executor.h"
 #include "router/command/local/local.h"
@@ -110,8 +109,6 @@ static void analyse(struct router *router, struct router_transaction *transactio
         struct router_statement *statement = &transaction->statements.list[i];
         struct router_key_words keys =
             router_command_keys(statement->command, statement->args, statement->arg_count);
-        if (TORC_MUTANT(DATABASE_IGNORED))
-            statement->database = 0;
         statement->protocol = (uint8_t)protocol;
         if (statement->command->local == router_local_hello)
             protocol = protocol_after_hello(router, statement);

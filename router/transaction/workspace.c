@@ -230,8 +230,6 @@ static enum value_status row_get(void *context, struct base_bytes key, enum valu
         return VALUE_MISSING;
     row->observed |= !row->written;
     *ret_row = row->now;
-    if (TORC_MUTANT(OWN_WRITE_UNSEEN) && !row->now.live && row->was_live)
-        *ret_row = (struct value_row){.live = true, .value = base_builder_bytes(&row->value)};
     at->old_size = ret_row->value.size;
     return VALUE_OK;
 }

@@ -322,11 +322,11 @@ void shard_group_applied(struct shard_group *group, enum torc_status status)
 static bool write_batch(struct shard_group *group, uint64_t now_ms)
 {
     enum torc_status status = store_kv_write(group->kv, group->batch);
-    if (TORC_MUTANT(REFUSED_BATCH_FORGOTTEN) && status == TORC_BUSY)
-        status = TORC_OK;
-    group->stall = status;
-    if (status != TORC_OK)
+    if (status != TORC_OK && !(TORC_MUTANT(REFUSED_BATCH_FORGOTTEN) && status == TORC_BUSY)) {
+        group->stall = status;
         return false;
+    }
+    group->stall = TORC_OK;
     struct consensus_event event = {
         .type = CONSENSUS_APPLIED, .now_ms = now_ms, .u.applied_slot = group->batch_slot};
     if (store_batch_size(group->batch) > GROUP_BATCH_KEPT_MAX) {

@@ -1,6 +1,5 @@
 #include "shard/leader/reservations.h"
 
-#include "base/mutant.h"
 #include "txn/locks.h"
 
 struct reservation {
@@ -59,8 +58,6 @@ static void begin(struct shard_reservations *reservations, const struct wire_req
         .until_ms = now_ms + (op.b < SHARD_RESERVATION_MS_MAX ? op.b : SHARD_RESERVATION_MS_MAX),
         .size = request->ops.size,
     };
-    if (TORC_MUTANT(RESERVED_FOR_EVER))
-        reservation->until_ms = BASE_NEVER;
     txn_locks_take(reservations->keys, &reservation->hold, wants, count);
     base_free(reservations->allocator, wants, size);
     struct reservation **at = &reservations->first;

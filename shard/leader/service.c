@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "base/hlc.h"
 #include "base/mutant.h"
+#include "base/search.h"
 #include "cluster/codec.h"
 #include "ring/token.h"
 #include "shard/leader/service_int.h"
@@ -124,16 +125,9 @@ void service_show_answers(struct shard_service *service, struct shard_turn *turn
 /* Returns whether the group knows the route. *ret_at is its position, or the one where it belongs. */
 static bool find_route(const struct shard_service *service, uint64_t route, size_t *ret_at)
 {
-    size_t low = 0, high = service->route_count;
-    while (low < high) {
-        size_t middle = (low + high) / 2;
-        if (service->routes[middle].route < route)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    *ret_at = low;
-    return low < service->route_count && service->routes[low].route == route;
+    size_t at = BASE_LOWER_BOUND(i, service->route_count, service->routes[i].route < route);
+    *ret_at = at;
+    return at < service->route_count && service->routes[at].route == route;
 }
 
 void shard_service_heard(struct shard_service *service, uint64_t route, uint64_t sequence)
@@ -306,9 +300,7 @@ static void stop_leading(struct shard_service *service, struct shard_turn *turn)
     service_waiting_refuse(service, &service->waiting, turn);
     service_waiting_refuse(service, &service->blocked, turn);
     while (shard_pending_take_oldest(service->pending, &number, &route))
-        service_answer_status(
-            service, turn, route,
-            TORC_MUTANT(DEPOSED_SAYS_NOT_LEADER) ? WIRE_NOT_LEADER : WIRE_NO_ANSWER, number, 0);
+        service_answer_status(service, turn, route, WIRE_NO_ANSWER, number, 0);
     service_reads_refuse_all(service, turn);
     service->waiters = (struct service_all_waiters){.pass_at_ms = BASE_NEVER};
     shard_upkeep_reset(&service->upkeep);
@@ -385,10 +377,12 @@ static void sort_requests(struct shard_service *service, const struct shard_requ
             service_answer_status(service, turn, batch->route, WIRE_BUSY, request.number, 0);
             continue;
         }
-        if (request.flags == WIRE_REQUEST_STALE &&
+        if ((request.flags == WIRE_REQUEST_STALE ||
+             (TORC_MUTANT(FOLLOWER_READS) && !leads && request.op_count == 1 &&
+              request.ops.data[0] == WIRE_OP_GET)) &&
             service_reads_stale(service, &request, batch->route, turn))
             continue;
-        if (leads || (TORC_MUTANT(FOLLOWER_READS) && !wire_request_writes(&request)))
+        if (leads)
             sort_request(service, &request, batch, stamp, turn);
         else
             service_answer_status(service, turn, batch->route, WIRE_NOT_LEADER, request.number,
@@ -430,8 +424,6 @@ void service_answer_pending(struct shard_service *service, struct wire_client_id
     uint64_t route;
     if (!shard_pending_take(service->pending, client, number, &route))
         return;
-    if (TORC_MUTANT(OUTCOME_TO_WRONG_ROUTE))
-        route ^= UINT64_C(1) << 32;
     shard_replies_add(&turn->replies, turn->allocator, route, shard_group_id(service->group),
                       answer);
 }

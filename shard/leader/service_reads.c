@@ -101,14 +101,8 @@ static void refuse_reads(struct shard_service *service, uint32_t slot,
     free_reads(service, slot);
 }
 
-static void evaluate_reads(struct shard_service *service, uint32_t slot, struct shard_turn *turn);
-
 static void begin_reads(struct shard_service *service, uint32_t slot, struct shard_turn *turn)
 {
-    if (TORC_MUTANT(FOLLOWER_READS) && !shard_service_leads(service)) {
-        evaluate_reads(service, slot, turn);
-        return;
-    }
     enum torc_status status = shard_group_read(service->group, read_id(service, slot),
                                                service->reads[slot].mode, turn->now_ms);
     if (status == TORC_FULL)

@@ -172,8 +172,6 @@ static bool answer_if_kept_out(struct shard_run *run, const struct wire_request 
  * request none does. */
 static uint64_t op_tick(const struct shard_run *run, uint64_t before, uint16_t index)
 {
-    if (TORC_MUTANT(VERSION_SHARED))
-        index = 0;
     return run->batch != NULL ? before + 1 + index : before;
 }
 
@@ -236,7 +234,8 @@ static enum torc_status request_run(struct shard_run *run, const struct wire_req
     struct wire_op op;
     size_t cursor = 0;
     for (uint16_t i = 0; wire_op_next(request, &cursor, &op); i++) {
-        run->clock = op_tick(run, before, i);
+        if (i == 0 || !TORC_MUTANT(VERSION_SHARED))
+            run->clock = op_tick(run, before, i);
         status = shard_op_run(run, &op, plan->tokens[i]);
         if (status != TORC_OK) {
             shard_answer_drop(run);
@@ -363,10 +362,7 @@ static enum torc_status client_request_apply(struct shard_run *run,
                                         .answer = request->encoded};
         shard_outcomes_add(run->outcomes, &outcome);
     }
-    if (status != TORC_OK || fate != SHARD_REQUEST_RAN || !plan.writes ||
-        (TORC_MUTANT(REFUSAL_UNRECORDED) &&
-         (wire_answer_status_of(answer) != WIRE_DONE ||
-          answer.data[WIRE_ANSWER_HEADER_SIZE] == WIRE_RESULT_NIL)))
+    if (status != TORC_OK || fate != SHARD_REQUEST_RAN || !plan.writes)
         return status;
     struct shard_record record = {
         .client = request->client,

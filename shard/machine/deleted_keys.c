@@ -126,9 +126,9 @@ uint64_t shard_deleted_keys_last(const struct shard_machine *machine, uint32_t v
     uint64_t of_any_key = shard_vnode_state(machine, vnode)->deleted;
     if (keys == NULL)
         return of_any_key;
-    uint64_t own = TORC_MUTANT(DELETED_KEY_FORGOTTEN) ? 0 : clock_find(keys, base_hash(key));
+    uint64_t own = clock_find(keys, base_hash(key));
     uint64_t elsewhere = clock_find(keys, vnode_hash(vnode));
-    uint64_t last = own > elsewhere ? own : elsewhere;
+    uint64_t last = own > elsewhere && !TORC_MUTANT(DELETED_KEY_FORGOTTEN) ? own : elsewhere;
     if (keys->floor > last)
         last = keys->floor;
     return last < of_any_key ? last : of_any_key;

@@ -1,7 +1,6 @@
 #include "shard/machine/drafts.h"
 
 #include "base/assert.h"
-#include "base/mutant.h"
 
 enum { DRAFTS_KEPT_MAX = 1024 }; /* The index and list of more drafts are freed with them. */
 
@@ -80,8 +79,6 @@ uint8_t *shard_draft_resize(struct shard_drafts *drafts, struct shard_draft *dra
 {
     const struct base_allocator *allocator = drafts->allocator;
     size_t needed = SHARD_DATA_HEAD_SIZE + size;
-    if (TORC_MUTANT(DRAFT_ALWAYS_GROWS))
-        needed += 100 * draft->capacity;
     if (needed > draft->capacity) {
         /* Room to spare keeps a run of APPENDs linear. Doubling would waste up to 8 MiB a value. */
         size_t capacity = draft->row == NULL ? needed : needed + needed / 4;

@@ -101,7 +101,7 @@ void shard_index_put(struct shard_run *run, uint64_t expiry_ms, uint64_t token,
     TORC_ASSERT(expiry_ms > 0);
     struct shard_machine *machine = run->machine;
     uint8_t version[SHARD_INDEX_SIZE];
-    base_put_le64(version, run->clock + (TORC_MUTANT(INDEX_VERSION_WRONG) ? 1 : 0));
+    base_put_le64(version, run->clock);
     shard_run_put(run, index_key(machine, expiry_ms, token, key),
                   base_bytes_of(version, sizeof(version)));
     if (shard_vnode_is_in_transit(machine, ring_vnode(token, machine->config.vnode_bits)))
@@ -235,11 +235,11 @@ static enum torc_status removal_run(struct shard_run *run, const struct removal 
     /* The index row is outdated if the key has another expiry now, or no row. If the key was
      * written again with the same expiry, the index row belongs to the new row, and both stay until
      * an entry names the new version. */
-    if (TORC_MUTANT(REMOVAL_BLIND) && row.stored)
-        shard_row_delete(run, token, item->key, &row);
-    else if ((!row.stored || row.expiry_ms != item->expiry_ms) && !TORC_MUTANT(INDEX_ROW_KEPT))
+    bool is_outdated =
+        !row.stored || (row.expiry_ms != item->expiry_ms && !TORC_MUTANT(REMOVAL_BLIND));
+    if (is_outdated && !TORC_MUTANT(INDEX_ROW_KEPT))
         shard_index_delete(run, item->expiry_ms, token, item->key);
-    else if (!row.live && row.stored_version == item->version)
+    else if ((!row.live && row.stored_version == item->version) || TORC_MUTANT(REMOVAL_BLIND))
         shard_row_expire(run, token, item->key, &row);
     shard_row_release(&row);
     return TORC_OK;

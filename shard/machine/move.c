@@ -109,8 +109,6 @@ static void records_take(struct shard_run *run, const struct move_entry *entry)
 {
     struct shard_records *records = &run->machine->records;
     struct move_record taken;
-    if (TORC_MUTANT(MOVE_RECORDS_LEFT))
-        return;
     for (size_t cursor = 0; move_record_next(entry->records, &cursor, &taken);) {
         struct shard_record found, record = {
                                        .client = {taken.client_high, taken.client_low},
@@ -132,8 +130,6 @@ static void clocks_take(struct shard_run *run, const struct move_entry *entry)
     struct shard_machine *machine = run->machine;
     struct shard_vnode_state *vnode = shard_vnode_to_change(machine, entry->vnode);
     uint64_t clock = entry->clock < SHARD_CLOCK_STAMP_MAX ? entry->clock : SHARD_CLOCK_STAMP_MAX;
-    if (TORC_MUTANT(MOVE_CLOCK_LEFT))
-        return;
     if (clock > machine->state.clock)
         machine->state.clock = clock;
     if (clock > run->entry_clock)
@@ -151,13 +147,12 @@ static void open_put(struct shard_run *run, const struct move_entry *entry)
 {
     struct shard_machine *machine = run->machine;
     uint8_t key[SHARD_KEY_VNODE_SIZE];
-    size_t rows_size = TORC_MUTANT(MOVE_OPEN_UNNAMED) ? 0 : entry->rows.size;
-    size_t size = SHARD_OPEN_HEAD_SIZE + rows_size;
+    size_t size = SHARD_OPEN_HEAD_SIZE + entry->rows.size;
     uint8_t *value = base_builder_resize(&machine->value, size);
     shard_key_open_write(key, machine->config.group, entry->vnode);
     shard_open_head_write(value);
-    if (rows_size > 0)
-        memcpy(value + SHARD_OPEN_HEAD_SIZE, entry->rows.data, rows_size);
+    if (entry->rows.size > 0)
+        memcpy(value + SHARD_OPEN_HEAD_SIZE, entry->rows.data, entry->rows.size);
     shard_run_put(run, base_bytes_of(key, sizeof(key)), base_bytes_of(value, size));
 }
 
@@ -267,7 +262,8 @@ static bool vnode_step(struct shard_run *run, const struct move_entry *entry)
     case MOVE_ENTRY_ACTIVATE:
         if (!move_vnode_activate(vnode, &entry->copy, entry->sender, entry->number))
             return false;
-        clocks_take(run, entry);
+        if (!TORC_MUTANT(MOVE_CLOCK_LEFT))
+            clocks_take(run, entry);
         return true;
     case MOVE_ENTRY_GIVE_UP:
         return move_vnode_give_up(vnode, &entry->copy);
@@ -292,7 +288,8 @@ static enum torc_status step_finish(struct shard_run *run, const struct move_ent
     switch (entry->kind) {
     case MOVE_ENTRY_FINAL:
         shard_arrivals_end(&run->machine->arrivals, entry->vnode);
-        records_take(run, entry);
+        if (!TORC_MUTANT(MOVE_RECORDS_LEFT))
+            records_take(run, entry);
         return rows_take(run, NULL, entry->rows);
     case MOVE_ENTRY_CHUNK:
         return rows_take(run,

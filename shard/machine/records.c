@@ -149,7 +149,7 @@ static void record_write(uint8_t *at, const struct shard_record *record)
 /* Hashes an encoded id: the first bytes of a record. */
 static uint64_t id_hash(const uint8_t *id)
 {
-    return base_hash(base_bytes_of(id, TORC_MUTANT(RECORD_BY_SESSION) ? 16 : ID_SIZE));
+    return base_hash(base_bytes_of(id, ID_SIZE));
 }
 
 static bool table_has(const struct shard_records *records, const struct shard_record_node *node)
@@ -193,13 +193,11 @@ bool shard_records_find(const struct shard_records *records, struct wire_client_
     while (base_hash_search_next(&search)) {
         const struct shard_record_node *node = search.item.pointer;
         const uint8_t *at = node->block->bytes + node->at;
-        if (memcmp(at, id, TORC_MUTANT(RECORD_BY_SESSION) ? 16 : ID_SIZE) != 0)
+        if (memcmp(at, id, ID_SIZE) != 0)
             continue;
         struct shard_record record = record_fields(at);
         if (record.last_time < clock)
             continue;
-        if (TORC_MUTANT(RECORD_BY_SESSION)) /* The answer must have the number of its request. */
-            base_put_le64((uint8_t *)(uintptr_t)record.answer.data + 8, number);
         *ret_record = record;
         return true;
     }

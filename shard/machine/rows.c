@@ -135,8 +135,7 @@ enum torc_status shard_row_read_for(struct shard_run *run, uint64_t token, struc
     row.expiry_ms = data.expiry_ms;
     if (data.piece_size != 0)
         row.split = data;
-    bool seen = TORC_MUTANT(EXPIRED_SEEN) || (TORC_MUTANT(EXPIRED_SEEN_HERE) && run->batch != NULL);
-    if (shard_expired(data.expiry_ms, shard_expiry_clock(run, key, run->clock)) && !seen) {
+    if (shard_expired(data.expiry_ms, shard_expiry_clock(run, key, run->clock))) {
         row_set_absent(run, token, &row);
     } else {
         uint64_t stamp = shard_expiry_clock(run, key, run->stamp);
@@ -144,9 +143,7 @@ enum torc_status shard_row_read_for(struct shard_run *run, uint64_t token, struc
         row.live = true;
         row.version = data.version;
         row.value = data.value;
-        if (shard_expired(data.expiry_ms, stamp) && TORC_MUTANT(CLOCK_NOT_MOVED)) {
-            row_set_absent(run, token, &row);
-        } else if (shard_expired(data.expiry_ms, stamp) && !seen) {
+        if (shard_expired(data.expiry_ms, stamp)) {
             status = TORC_STALE;
             goto fail_decode;
         }
@@ -372,6 +369,6 @@ void shard_row_delete(struct shard_run *run, uint64_t token, struct base_bytes k
 void shard_row_expire(struct shard_run *run, uint64_t token, struct base_bytes key,
                       const struct shard_row *old)
 {
-    TORC_ASSERT(old->stored && !old->live);
+    TORC_ASSERT(old->stored && (!old->live || TORC_MUTANT(REMOVAL_BLIND)));
     row_remove(run, token, key, old, base_hlc_from_ms(old->expiry_ms));
 }

@@ -11,9 +11,8 @@ static void batch_put(struct shard_run *run, struct base_bytes key, struct base_
     uint64_t *hash = &run->machine->state.hash;
     *hash = base_hash_seeded(value, base_hash_seeded(key, *hash + 1));
     run->machine->work += value.size;
-    if (TORC_MUTANT(INDEX_ROW_MISSING) && key.data[0] == 'e')
-        return;
-    store_batch_put(run->batch, key, value);
+    if (!TORC_MUTANT(INDEX_ROW_MISSING) || key.data[0] != 'e')
+        store_batch_put(run->batch, key, value);
 }
 
 static void batch_delete(struct shard_run *run, struct base_bytes key)
@@ -114,9 +113,8 @@ static enum torc_status state_get(struct shard_run *run, struct base_bytes key,
         enum torc_status status = store_batch_find(run->batch, key, &bytes);
         if (status == TORC_OK)
             *ret_value = (struct store_value){.bytes = bytes};
-        if (status == TORC_NOT_FOUND && TORC_MUTANT(DELETE_IN_BATCH_UNSEEN))
-            status = TORC_STALE;
-        if (status != TORC_STALE)
+        if (status != TORC_STALE &&
+            !(TORC_MUTANT(DELETE_IN_BATCH_UNSEEN) && status == TORC_NOT_FOUND))
             return status;
     }
     return store_kv_try_get(run->machine->kv, run->hold, key, ret_value);

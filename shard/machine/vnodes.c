@@ -102,9 +102,10 @@ static enum torc_status row_decode(struct base_bytes state_key, struct base_byte
         .key = key,
         .present = true,
         .version = ret_data->version,
-        .expiry_ms = TORC_MUTANT(MOVE_TTL_LEFT) ? 0 : ret_data->expiry_ms,
         .value = ret_data->value,
     };
+    if (!TORC_MUTANT(MOVE_TTL_LEFT))
+        ret_row->expiry_ms = ret_data->expiry_ms;
     return TORC_OK;
 }
 
@@ -160,8 +161,6 @@ static enum torc_status row_read(struct shard_vnode_scan *scan, bool may_wait)
     if (!may_wait && !store_iterator_is_ready(scan->iterator))
         return TORC_IO;
     enum torc_status status = store_iterator_next(scan->iterator, &state_key, &value);
-    if (status == TORC_OK && TORC_MUTANT(COPY_ITERATION_SKIPS) && scan->unread.rows == 2)
-        status = store_iterator_next(scan->iterator, &state_key, &value);
     if (status == TORC_OK && scan->is_checked)
         shard_sum_subtract(&scan->unread, shard_sum_of_row(state_key, value));
     if (status == TORC_NOT_FOUND && scan->is_checked &&

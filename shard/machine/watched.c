@@ -54,7 +54,7 @@ static enum torc_status swaps_check(struct shard_run *run, const struct wire_op 
     for (uint64_t i = 0; i < table->swaps - op->b && status == TORC_OK; i++) {
         const uint8_t *pair = table->recent[i];
         uint8_t before = database == pair[0] ? pair[1] : database == pair[1] ? pair[0] : database;
-        if (before != database)
+        if (before != database && !TORC_MUTANT(WATCH_IGNORES_SWAPS))
             status = op->condition == WIRE_IF_ABSENT ? absent_check(run, op, token, before)
                                                      : TORC_CONDITION;
         database = before;
@@ -83,9 +83,8 @@ enum torc_status shard_check_run(struct shard_run *run, const struct wire_op *op
     if (op->condition == WIRE_IF_ALWAYS)
         return op->b == run->machine->databases.swaps ? TORC_OK : TORC_CONDITION;
     bool holds = op->condition == WIRE_IF_ABSENT
-                     ? is_absent_since(run->machine, token, op->key, row, op->a)
+                     ? is_absent_since(run->machine, token, op->key, row, op->a) ||
+                           (TORC_MUTANT(WATCH_ABSENT_BY_STATE) && !row->live)
                      : row->live && row->version == op->a;
-    if (!holds)
-        return TORC_CONDITION;
-    return TORC_MUTANT(WATCH_IGNORES_SWAPS) ? TORC_OK : swaps_check(run, op, token);
+    return holds ? swaps_check(run, op, token) : TORC_CONDITION;
 }

@@ -144,12 +144,8 @@ static enum torc_status write_rows(struct snapshot_install *install, struct base
     store_batch_clear(install->batch);
     while (store_rows_next(&rows, &key, &value))
         store_batch_put(install->batch, key, value);
-    if (is_last || TORC_MUTANT(SNAPSHOT_HALF_IS_WHOLE)) {
-        struct snapshot_start start = install->progress.start;
-        if (TORC_MUTANT(SNAPSHOT_WITHOUT_MEMBERS))
-            start.members.count = 0;
-        snapshot_start_put(install->batch, install->config.group, &start);
-    }
+    if (is_last || TORC_MUTANT(SNAPSHOT_HALF_IS_WHOLE))
+        snapshot_start_put(install->batch, install->config.group, &install->progress.start);
     return store_kv_write(install->kv, install->batch);
 }
 
@@ -297,9 +293,7 @@ static void write_marker(struct snapshot_install *install)
 
 static void clear(struct snapshot_install *install, uint64_t now_ms)
 {
-    enum torc_status status = TORC_MUTANT(SNAPSHOT_OLD_ROWS_KEPT)
-                                  ? TORC_NOT_FOUND
-                                  : snapshot_walk_delete(&install->old_rows, true /* keep_start */);
+    enum torc_status status = snapshot_walk_delete(&install->old_rows, true /* keep_start */);
     install->store_is_busy = status == TORC_BUSY;
     install->progress.waits_for_rows = status == TORC_IO;
     if (!install->store_is_busy)

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/mutant.h"
 #include "shard/machine/keys.h"
 
 /* One batch deletes at most this much, so that the turn stays short. */
@@ -139,7 +140,7 @@ enum torc_status snapshot_walk_delete(struct snapshot_walk *walk, bool keep_star
     enum torc_status status = TORC_OK;
     while (store_batch_count(batch) < DELETE_ROWS_MAX && bytes < DELETE_BYTES_MAX &&
            (status = snapshot_walk_next(walk, &key, &value)) == TORC_OK) {
-        if (keep_start && snapshot_key_is_start(key))
+        if (keep_start && (snapshot_key_is_start(key) || TORC_MUTANT(SNAPSHOT_OLD_ROWS_KEPT)))
             continue;
         store_batch_delete(batch, key);
         bytes += key.size + value.size;

@@ -38,11 +38,9 @@ struct snapshot_sender *snapshot_sender_new(const struct base_allocator *allocat
     TORC_ASSERT(start->members.count > 0);
     struct snapshot_sender *sender = base_alloc_zero(allocator, sizeof(*sender));
     sender->view = store_kv_snapshot(kv);
-    sender->walk =
-        (struct snapshot_walk){.allocator = allocator,
-                               .kv = kv,
-                               .view = TORC_MUTANT(SNAPSHOT_WITHOUT_VIEW) ? NULL : sender->view,
-                               .group = group};
+    sender->walk = (struct snapshot_walk){.allocator = allocator, .kv = kv, .group = group};
+    if (!TORC_MUTANT(SNAPSHOT_WITHOUT_VIEW))
+        sender->walk.view = sender->view;
     sender->slot = start->state.slot;
     shard_state_write(sender->offer, &start->state);
     sender->offer_size = SHARD_STATE_SIZE +

@@ -1,5 +1,7 @@
 #include "shard/snapshot/start.h"
 
+#include "base/mutant.h"
+
 static enum torc_status decode(uint8_t letter, struct base_bytes value,
                                struct snapshot_start *start)
 {
@@ -43,7 +45,7 @@ void snapshot_start_put(struct store_batch *batch, uint32_t group,
     shard_key_state_write(key, group);
     shard_state_write(state, &start->state);
     store_batch_put(batch, base_bytes_of(key, sizeof(key)), base_bytes_of(state, sizeof(state)));
-    if (start->members.count > 0) {
+    if (start->members.count > 0 && !TORC_MUTANT(SNAPSHOT_WITHOUT_MEMBERS)) {
         uint8_t members[CONSENSUS_MEMBERS_SIZE_MAX];
         size_t size = consensus_members_write(&start->members, members);
         shard_key_members_write(key, group);

@@ -92,8 +92,8 @@ enum torc_status store_log_take_spare(struct store_log *log, uint64_t *ret_segme
      * device has a higher generation than the names there, and no number is used twice. */
     uint64_t segment = log->next_segment++;
     status = device->rename(device->context, log->spares[log->spare_count - 1], segment);
-    if (status == TORC_OK)
-        status = TORC_MUTANT(NAMES_UNSYNCED) ? TORC_OK : device->sync_directory(device->context);
+    if (status == TORC_OK && !TORC_MUTANT(NAMES_UNSYNCED))
+        status = device->sync_directory(device->context);
     if (status != TORC_OK)
         return store_log_note_failure(log, TORC_IO);
     log->spare_count--;

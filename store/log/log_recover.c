@@ -355,7 +355,7 @@ static enum torc_status begin_fresh(struct recovery *r)
  * and be in their place. */
 static enum torc_status check_rest(struct recovery *r, uint32_t block)
 {
-    for (uint32_t i = block; i < r->geometry->segment_blocks; i++) {
+    for (uint32_t i = block; i < r->geometry->segment_blocks && !TORC_MUTANT(ROT_IS_TORN); i++) {
         const struct store_block_stamp *stamp = &r->stamps[i];
         if (r->states[i] == STORE_BLOCK_CORRUPT ||
             (r->states[i] == STORE_BLOCK_CURRENT &&
@@ -398,7 +398,7 @@ static enum torc_status read_unsynced(struct recovery *r)
         block += blocks;
     }
     r->log->torn_batches += highest > r->batch;
-    return TORC_MUTANT(ROT_IS_TORN) ? TORC_OK : check_rest(r, block);
+    return check_rest(r, block);
 }
 
 /* Makes the new segment durable, then saves it in the superblock. */

@@ -57,7 +57,7 @@ cc_library(
     hdrs = HEADERS,
     deps = [
         ":disk",
-        "//paxos:paxos_mutants",
+        "//tests/planted:paxos",
     ],
 )
 

@@ -189,10 +189,23 @@ cc_binary(
 )
 
 # The same program with planted bugs: TORC_MUTANT=NAME in the environment switches one on.
+cc_binary(
+    name = "planted_program",
+    testonly = True,
+    srcs = ["main.c"],
+    tags = ["manual"],
+    deps = [
+        ":command",
+        "//base",
+        "//paxos",
+        "//tests/planted",
+    ],
+)
+
 mutants_binary(
     name = "sim_planted",
     testonly = True,
-    binary = ":sim",
+    binary = ":planted_program",
 )
 
 sh_test(
@@ -339,6 +352,7 @@ cc_binary(
         ":command",
         "//base",
         "//paxos",
+        "//tests/planted",
     ],
 )
 

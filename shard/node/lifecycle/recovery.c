@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/mutant.h"
+#include "base/search.h"
 #include "shard/machine/flushed.h"
 
 struct shard_recovery {
@@ -114,24 +115,19 @@ static void drop_replica(struct shard_recovery *recovery, uint32_t group, uint64
 
 static size_t slot_position(const struct shard_recovered *group, uint64_t slot)
 {
-    size_t low = 0, high = group->entry_count;
-    if (high > 0 && group->entries[high - 1].slot < slot)
-        return high; /* Most records come in order. */
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (group->entries[middle].slot < slot)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    size_t count = group->entry_count;
+    if (count > 0 && group->entries[count - 1].slot < slot)
+        return count; /* Most records come in order. */
+    return BASE_LOWER_BOUND(i, count, group->entries[i].slot < slot);
 }
 
 /* Keeps the entry of a record. A later record of the same slot replaces it. */
 static void add_entry(struct shard_recovery *recovery, struct shard_recovered *group,
                       const struct store_record *record)
 {
-    if (record->slot <= group->flushed)
+    size_t at = slot_position(group, record->slot);
+    bool replaces = at < group->entry_count && group->entries[at].slot == record->slot;
+    if (record->slot <= group->flushed || (TORC_MUTANT(OLDEST_RECORD_COUNTS) && replaces))
         return;
     struct consensus_entry entry = {.slot = record->slot,
                                     .generation = record->generation,
@@ -140,12 +136,7 @@ static void add_entry(struct shard_recovery *recovery, struct shard_recovered *g
     /* An earlier process may have had more memory, and the node must start all the same. */
     if (consensus_entry_has_value(entry.kind))
         entry.value = base_buffer_copy_anyway(recovery->pool, record->payload);
-    size_t at = slot_position(group, record->slot);
-    if (at < group->entry_count && group->entries[at].slot == record->slot) {
-        if (TORC_MUTANT(OLDEST_RECORD_COUNTS)) {
-            base_buffer_unref(entry.value);
-            return;
-        }
+    if (replaces) {
         base_buffer_unref(group->entries[at].value);
         group->entries[at] = entry;
         return;

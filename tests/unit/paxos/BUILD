@@ -25,8 +25,8 @@ cc_library(
     ],
     deps = [
         "//base:criterion",
-        "//paxos:paxos_mutants",
         "//tests/lib:counting",
+        "//tests/planted:paxos",
     ],
 )
 

@@ -1,0 +1,87 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+
+package(default_visibility = ["//tests:__subpackages__"])
+
+# The functions that paxos.c wraps (wrap.h). A name that is missing here fails the link.
+WRAPPED_IN_PAXOS = [
+    "paxos_on_accepted",
+    "raft_on_append",
+    "replica_lease_renew",
+    "replica_members_update",
+    "replica_read",
+    "replica_send_after",
+    "replica_step",
+]
+
+# The functions that the other files wrap.
+WRAPPED_ELSEWHERE = [
+    "libtorc_reply_of",
+    "move_entry_read",
+    "move_vnode_answer",
+    "move_vnode_seal",
+    "router_attempt_advance",
+    "router_courier_new",
+    "router_request_list_append",
+    "router_request_list_remove",
+    "router_statements_take",
+    "router_sweep_open",
+    "router_workspace_run",
+    "shard_draft_resize",
+    "shard_expiry_clock",
+    "shard_index_put",
+    "shard_records_add",
+    "shard_records_find",
+    "shard_replies_add",
+    "shard_replies_add_status",
+    "shard_reservations_queued",
+    "shard_vnode_scan_try",
+    "store_iterator_next",
+    "value_op_expiry",
+    "value_patch",
+    "value_put_run",
+]
+
+# For the simulator's test build (tests/mutants.bzl).
+cc_library(
+    name = "planted",
+    testonly = True,
+    srcs = [
+        "courier.c",
+        "move.c",
+        "paxos.c",
+        "shard.c",
+        "transaction.c",
+        "value.c",
+        "wrap.h",
+    ],
+    linkopts = ["-Wl,--wrap=" + name for name in WRAPPED_IN_PAXOS + WRAPPED_ELSEWHERE],
+    linkstatic = True,
+    tags = ["manual"],
+    deps = [
+        "//base",
+        "//move",
+        "//paxos",
+        "//router/courier",
+        "//router/libtorc:client",
+        "//router/transaction",
+        "//shard/group",
+        "//shard/leader",
+        "//shard/machine",
+        "//value",
+    ],
+    alwayslink = True,
+)
+
+# Consensus alone with all its planted bugs, for unit tests and the harness.
+cc_library(
+    name = "paxos",
+    testonly = True,
+    srcs = [
+        "paxos.c",
+        "wrap.h",
+    ],
+    linkopts = ["-Wl,--wrap=" + name for name in WRAPPED_IN_PAXOS],
+    linkstatic = True,
+    deps = ["//paxos:paxos_mutants"],
+    alwayslink = True,
+)

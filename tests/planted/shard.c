@@ -1,0 +1,127 @@
+/* The planted bugs of shard/ that need code of their own. base/mutant.h says what each does. */
+#include "base/deadline.h"
+#include "base/mutant.h"
+#include "shard/group/turn.h"
+#include "shard/leader/reservations.h"
+#include "shard/machine/drafts.h"
+#include "shard/machine/machine_int.h"
+#include "shard/machine/records.h"
+#include "shard/machine/vnodes.h"
+#include "tests/planted/wrap.h"
+
+/* ---- The leader ---- */
+
+WRAP(shard_replies_add);
+void wrapped_shard_replies_add(struct shard_replies *replies,
+                               const struct base_allocator *allocator, uint64_t route,
+                               uint32_t group, struct base_bytes answer)
+{
+    if (TORC_MUTANT(OUTCOME_TO_WRONG_ROUTE))
+        route ^= UINT64_C(1) << 32;
+    real_shard_replies_add(replies, allocator, route, group, answer);
+}
+
+WRAP(shard_replies_add_status);
+void wrapped_shard_replies_add_status(struct shard_replies *replies,
+                                      const struct base_allocator *allocator, uint64_t route,
+                                      uint32_t group, enum wire_answer_status status,
+                                      uint64_t number, uint64_t clock, uint64_t detail)
+{
+    if (TORC_MUTANT(DEPOSED_SAYS_NOT_LEADER) && status == WIRE_NO_ANSWER)
+        status = WIRE_NOT_LEADER;
+    real_shard_replies_add_status(replies, allocator, route, group, status, number, clock, detail);
+}
+
+WRAP(shard_reservations_queued);
+bool wrapped_shard_reservations_queued(struct shard_reservations *reservations,
+                                       const struct wire_request *request, uint64_t now_ms)
+{
+    if (TORC_MUTANT(RESERVED_FOR_EVER))
+        now_ms = BASE_NEVER / 2;
+    return real_shard_reservations_queued(reservations, request, now_ms);
+}
+
+/* ---- Records of requests ---- */
+
+WRAP(shard_records_add);
+void wrapped_shard_records_add(struct shard_records *records, const struct shard_record *record)
+{
+    if (TORC_MUTANT(REFUSAL_UNRECORDED) &&
+        (wire_answer_status_of(record->answer) != WIRE_DONE ||
+         record->answer.data[WIRE_ANSWER_HEADER_SIZE] == WIRE_RESULT_NIL))
+        return;
+    real_shard_records_add(records, record);
+}
+
+WRAP(shard_records_find);
+bool wrapped_shard_records_find(const struct shard_records *records, struct wire_client_id client,
+                                uint64_t number, uint64_t clock, struct shard_record *ret_record)
+{
+    enum { ANSWER_NUMBER_AT = 8 };
+    bool found = real_shard_records_find(records, client, number, clock, ret_record);
+    if (!TORC_MUTANT(RECORD_BY_SESSION) ||
+        (!found && !real_shard_records_find(records, client, number - 1, clock, ret_record)))
+        return found;
+    /* The router takes only an answer with the number of its request. */
+    base_put_le64((uint8_t *)(uintptr_t)ret_record->answer.data + ANSWER_NUMBER_AT, number);
+    return true;
+}
+
+/* ---- Rows and their expiry ---- */
+
+WRAP(shard_expiry_clock);
+uint64_t wrapped_shard_expiry_clock(const struct shard_run *run, struct base_bytes key,
+                                    uint64_t clock)
+{
+    if (TORC_MUTANT(EXPIRED_SEEN) || (TORC_MUTANT(EXPIRED_SEEN_HERE) && run->batch != NULL))
+        return 0;
+    if (TORC_MUTANT(CLOCK_NOT_MOVED) && run->stamp > clock)
+        clock = run->stamp;
+    return real_shard_expiry_clock(run, key, clock);
+}
+
+WRAP(shard_index_put);
+void wrapped_shard_index_put(struct shard_run *run, uint64_t expiry_ms, uint64_t token,
+                             struct base_bytes key)
+{
+    uint64_t clock = run->clock;
+    if (TORC_MUTANT(INDEX_VERSION_WRONG))
+        run->clock++;
+    real_shard_index_put(run, expiry_ms, token, key);
+    run->clock = clock;
+}
+
+WRAP(shard_draft_resize);
+uint8_t *wrapped_shard_draft_resize(struct shard_drafts *drafts, struct shard_draft *draft,
+                                    size_t size)
+{
+    if (TORC_MUTANT(DRAFT_ALWAYS_GROWS))
+        (void)real_shard_draft_resize(drafts, draft, size + 100 * draft->capacity);
+    return real_shard_draft_resize(drafts, draft, size);
+}
+
+/* ---- The rows of a vnode that moves ---- */
+
+static bool is_in_vnode_scan; /* Other iterations must stay right. */
+
+WRAP(shard_vnode_scan_try);
+enum torc_status wrapped_shard_vnode_scan_try(struct shard_vnode_scan *scan,
+                                              struct move_row *ret_row)
+{
+    is_in_vnode_scan = true;
+    enum torc_status status = real_shard_vnode_scan_try(scan, ret_row);
+    is_in_vnode_scan = false;
+    return status;
+}
+
+WRAP(store_iterator_next);
+enum torc_status wrapped_store_iterator_next(struct store_iterator *iterator,
+                                             struct base_bytes *ret_key,
+                                             struct base_bytes *ret_value)
+{
+    enum torc_status status = real_store_iterator_next(iterator, ret_key, ret_value);
+    if (TORC_MUTANT(COPY_ITERATION_SKIPS) && is_in_vnode_scan && status == TORC_OK &&
+        ret_key->data[ret_key->size - 1] % 3 == 0)
+        status = real_store_iterator_next(iterator, ret_key, ret_value);
+    return status;
+}

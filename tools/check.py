@@ -16,11 +16,13 @@ from collections.abc import Callable, Iterable, Iterator
 
 import cycles
 import events
+import planted
 
 Tree = dict[str, str]  # Path: text.
 
 MODULE_TESTS_EXEMPT = ("tests/", "benchmarks/")
 LINES_MAX = 1000
+NODE_CORE = "shard/node/core/"
 
 # Banned functions and their replacements. Calls through a pointer in a struct (device->time) are allowed.
 BANNED_CALLS = {
@@ -177,6 +179,28 @@ def rule_events(tree: Tree) -> Iterator[str]:
     """The product logs the events of base/events.def, at their levels, and no others."""
     sources = {path: text for path, text in tree.items() if is_c(path) and not path.startswith("tests/")}
     return events.findings(tree.get(events.LIST, ""), sources)
+
+
+def rule_planted_bugs(tree: Tree) -> Iterator[str]:
+    """In the product, a planted bug is only a condition that switches off or loosens code that is there anyway."""
+    for path, text in tree.items():
+        if is_c(path) and not path.startswith("tests/") and os.path.basename(path) != "mutant.h":
+            yield from planted.findings(path, code_only(text))
+
+
+def rule_node_core(tree: Tree) -> Iterator[str]:
+    """Only shard/node/core assigns to the fields of struct node_core. Its counters are for all parts."""
+    struct = re.search(r"^struct node_core \{(.*?)^\}", code_only(tree.get(NODE_CORE + "core.h", "")), re.M | re.S)
+    if struct is None:
+        return
+    fields = set(re.findall(r"(\w+)(?:\[\w+\])?[,;]", struct.group(1))) - {"counters"}
+    target = rf"\b(?:node|core)(?:->|\.)({'|'.join(sorted(fields))})\b(?:\.\w+|->\w+|\[[^]]*\])*"
+    assignment = re.compile(target + r"\s*(?:[-+*/|&^]?=(?!=)|\+\+|--)")
+    for path, text in tree.items():
+        if is_c(path) and path.startswith("shard/node/") and not path.startswith(NODE_CORE):
+            for number, line in lines_of(code_only(text)):
+                for match in assignment.finditer(line):
+                    yield f"{path}:{number}: changes the core's `{match.group(1)}`: use a function of core.h"
 
 
 def rule_machine_paths(tree: Tree) -> Iterator[str]:

@@ -15,6 +15,9 @@ check = importlib.util.module_from_spec(SPEC)
 SPEC.loader.exec_module(check)
 
 GUARD = "#ifndef TORC_RING_RING_H\n#define TORC_RING_RING_H\n"
+NODE_CORE = {
+    "shard/node/core/core.h": "struct node_core {\n    int now_ms, wall_ms;\n    int *peers;\n    int counters;\n};\n"
+}
 MARK = "FIX" + "ME"
 HOME, TMP = "/ro" + "ot/", "/t" + "mp/"
 
@@ -85,6 +88,47 @@ SAMPLES = {
             {"a/x.c": function("a_x", "b_y()"), "b/y.c": function("b_y", "c_z()"), "c/z.c": function("c_z", "f(a_x)")},
             {"a/a.c": function("a_a", "a_b()"), "a/b/b.c": function("a_b", "a_a()")},
             {"shard/node/x.c": function("node_x", "node_y()"), "shard/node/y.c": function("node_y", "node_x()")},
+        ],
+    ),
+    "planted-bugs": (
+        [
+            {"a/x.c": function("f", statement)}
+            for statement in (
+                "if (is_old(x) && !TORC_MUTANT(A)) return",
+                "if (!TORC_MUTANT(A)) { sync(); }",
+                "if (full() || (PAXOS_MUTANT(A) && x->n % 3 == 0)) refuse(); else take()",
+                "x = a > b && !TORC_MUTANT(A) ? a : b",
+                "for (i = 0; next(&i) && !TORC_MUTANT(A);) n++",
+                "return f(x, y /* a comment */ || TORC_MUTANT(A))",
+                "/* if (TORC_MUTANT(A)) x = 0; */",
+            )
+        ]
+        + [{"tests/planted/x.c": function("f", "if (TORC_MUTANT(A)) x = 0")}],
+        [
+            {"a/x.c": function("f", statement)}
+            for statement in (
+                "if (TORC_MUTANT(A)) return",
+                "if (x > 0 &&\n PAXOS_MUTANT(A)) x = 0",
+                "if (TORC_MUTANT(A) || (TORC_MUTANT(B) && x)) x = 0",
+                "if (!TORC_MUTANT(A)) { sync(); } else x = 0",
+                "if (x || !TORC_MUTANT(A)) sync(); else x = 0",
+                "while (TORC_MUTANT(A) && x) x--",
+                "send(TORC_MUTANT(A) ? 0 : x)",
+                "x = y + (TORC_MUTANT(A) ? 1 : 0)",
+                "x = y + TORC_MUTANT(A)",
+                "bool forgets = TORC_MUTANT(A)",
+                "if (x || (TORC_MUTANT(A) && is_old(x))) return",
+            )
+        ],
+    ),
+    "node-core": (
+        [
+            {**NODE_CORE, "shard/node/core/x.c": "node->now_ms = 1;"},
+            {**NODE_CORE, "shard/node/a/x.c": "node->counters.sent++; x = node->now_ms == 1; repair->now_ms = 1;"},
+        ],
+        [
+            {**NODE_CORE, "shard/node/a/x.c": statement}
+            for statement in ("node->now_ms = 1;", "node->core.wall_ms += 1;", "core->peers[i + 1].count++;")
         ],
     ),
     "markers": (

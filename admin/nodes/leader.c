@@ -6,6 +6,7 @@
 #include "admin/cli/report.h"
 #include "admin/client/view.h"
 #include "admin/nodes/commands.h"
+#include "admin/nodes/leader_plan.h"
 
 enum { TRANSFER_MS_MAX = 15000, LOOK_INTERVAL_MS = 200 };
 
@@ -72,39 +73,41 @@ static int plan_transfer(const struct admin_view *view, char **arguments, struct
     return 0;
 }
 
-static size_t position(const struct cluster_map *map, uint32_t node)
+static uint32_t position(const struct cluster_map *map, uint32_t node)
 {
-    return (size_t)(cluster_map_find_node(map, node) - map->nodes);
+    return (uint32_t)(cluster_map_find_node(map, node) - map->nodes);
 }
 
-/* Moves a shard's leader while another of its nodes leads at least two shards less. */
+static struct admin_leader_choice choice_of(const struct admin_view *view,
+                                            const struct cluster_map_group *group, uint32_t leader)
+{
+    struct admin_leader_choice choice = {.leader = position(&view->map, leader)};
+    for (uint32_t i = 0; i < group->replica_count; i++) {
+        if (obstacle_of(view, &group->replicas[i]) == NULL)
+            choice.candidates[choice.candidate_count++] =
+                position(&view->map, group->replicas[i].node);
+    }
+    return choice;
+}
+
+/* Leaves out group 0, which has little work, and shards without a leader. */
 static void plan_balance(const struct admin_view *view, struct transfers *plan)
 {
+    static struct admin_leader_choice choices[CLUSTER_GROUPS_MAX];
+    static struct transfers present;
     const struct cluster_map *map = &view->map;
-    uint32_t loads[CLUSTER_MAP_NODES_MAX] = {0}, wanted[CLUSTER_GROUPS_MAX] = {0};
+    present.count = 0;
     for (uint32_t g = 1; g < map->group_count; g++) {
-        wanted[g] = leader_of(view, map->groups[g].id);
-        if (wanted[g] != 0)
-            loads[position(map, wanted[g])]++;
+        uint32_t leader = leader_of(view, map->groups[g].id);
+        if (leader == 0)
+            continue;
+        choices[present.count] = choice_of(view, &map->groups[g], leader);
+        add(&present, map->groups[g].id, leader);
     }
-    for (bool improved = true; improved;) {
-        improved = false;
-        for (uint32_t g = 1; g < map->group_count; g++) {
-            for (uint32_t i = 0; i < map->groups[g].replica_count && wanted[g] != 0; i++) {
-                const struct cluster_map_replica *replica = &map->groups[g].replicas[i];
-                size_t from = position(map, wanted[g]), to = position(map, replica->node);
-                if (loads[to] + 1 >= loads[from] || obstacle_of(view, replica) != NULL)
-                    continue;
-                loads[from]--;
-                loads[to]++;
-                wanted[g] = replica->node;
-                improved = true;
-            }
-        }
-    }
-    for (uint32_t g = 1; g < map->group_count; g++) {
-        if (wanted[g] != leader_of(view, map->groups[g].id))
-            add(plan, map->groups[g].id, wanted[g]);
+    admin_leader_plan(choices, present.count);
+    for (size_t i = 0; i < present.count; i++) {
+        if (map->nodes[choices[i].leader].id != present.nodes[i])
+            add(plan, present.groups[i], map->nodes[choices[i].leader].id);
     }
 }
 

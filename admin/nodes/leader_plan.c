@@ -1,0 +1,84 @@
+/*
+ * Single hand-overs are not enough. With replicas on consecutive nodes, a node that leads two shards
+ * often shares none with a node that leads none. Then a chain of nodes must each pass a shard on to
+ * the next: only the first and the last of them lead another number afterwards.
+ */
+#include "admin/nodes/leader_plan.h"
+
+#include <stdbool.h>
+
+#include "base/assert.h"
+
+enum { NONE = CLUSTER_GROUPS_MAX };
+
+struct leaderships {
+    uint32_t counts[CLUSTER_MAP_NODES_MAX];
+    /* The shards of each leader, as a list that ends with NONE. */
+    uint32_t first[CLUSTER_MAP_NODES_MAX], next[CLUSTER_GROUPS_MAX];
+};
+
+static void list_leaderships(const struct admin_leader_choice *shards, size_t shard_count,
+                             struct leaderships *ret_led)
+{
+    for (uint32_t node = 0; node < CLUSTER_MAP_NODES_MAX; node++) {
+        ret_led->counts[node] = 0;
+        ret_led->first[node] = NONE;
+    }
+    for (uint32_t shard = 0; shard < shard_count; shard++) {
+        uint32_t leader = shards[shard].leader;
+        TORC_ASSERT(leader < CLUSTER_MAP_NODES_MAX);
+        ret_led->counts[leader]++;
+        ret_led->next[shard] = ret_led->first[leader];
+        ret_led->first[leader] = shard;
+    }
+}
+
+/* Goes back from the end of a chain to its start, and gives each node the shard that reached it. */
+static void pass_on(struct admin_leader_choice *shards, const uint32_t *reached_by, uint32_t start,
+                    uint32_t end)
+{
+    for (uint32_t node = end; node != start;) {
+        uint32_t giver = shards[reached_by[node]].leader;
+        shards[reached_by[node]].leader = node;
+        node = giver;
+    }
+}
+
+/* Searches breadth first for the shortest chain from `start` to a node that leads at least two shards
+ * fewer, and passes shards along it. Returns false if there is no such chain. */
+static bool relieve(struct admin_leader_choice *shards, size_t shard_count, uint32_t start)
+{
+    struct leaderships led;
+    uint32_t reached_by[CLUSTER_MAP_NODES_MAX] = {0}, queue[CLUSTER_MAP_NODES_MAX] = {start};
+    bool reached[CLUSTER_MAP_NODES_MAX] = {false};
+    reached[start] = true;
+    list_leaderships(shards, shard_count, &led);
+    for (size_t at = 0, count = 1; at < count; at++) {
+        for (uint32_t shard = led.first[queue[at]]; shard != NONE; shard = led.next[shard]) {
+            for (uint32_t i = 0; i < shards[shard].candidate_count; i++) {
+                uint32_t node = shards[shard].candidates[i];
+                if (reached[node])
+                    continue;
+                reached[node] = true;
+                reached_by[node] = shard;
+                queue[count++] = node;
+                if (led.counts[node] + 2 <= led.counts[start]) {
+                    pass_on(shards, reached_by, start, node);
+                    return true;
+                }
+            }
+        }
+    }
+    return false;
+}
+
+void admin_leader_plan(struct admin_leader_choice *shards, size_t shard_count)
+{
+    TORC_ASSERT(shard_count <= CLUSTER_GROUPS_MAX);
+    /* Each chain lowers the sum of the squares of the nodes' counts, so the loop ends. */
+    for (bool improved = true; improved;) {
+        improved = false;
+        for (uint32_t node = 0; node < CLUSTER_MAP_NODES_MAX; node++)
+            improved |= relieve(shards, shard_count, node);
+    }
+}

@@ -1,0 +1,75 @@
+#include "admin/nodes/leader_plan.h"
+
+#include <criterion/criterion.h>
+#include <string.h>
+
+#include "base/prng.h"
+
+static struct admin_leader_choice shards[CLUSTER_GROUPS_MAX];
+
+/* Places the replicas as `init` does, and elects the leaders at random. */
+static void elect(uint32_t node_count, uint32_t shard_count, uint64_t seed)
+{
+    struct base_prng prng = base_prng_seeded(seed);
+    for (uint32_t i = 0; i < shard_count; i++) {
+        shards[i].candidate_count = 3;
+        for (uint32_t r = 0; r < 3; r++)
+            shards[i].candidates[r] = (i + r) % node_count;
+        shards[i].leader = shards[i].candidates[base_prng_range(&prng, 0, 2)];
+    }
+}
+
+static void expect_even(uint32_t node_count, uint32_t shard_count)
+{
+    uint32_t counts[CLUSTER_MAP_NODES_MAX] = {0};
+    for (uint32_t i = 0; i < shard_count; i++) {
+        const uint32_t *nodes = shards[i].candidates, leader = shards[i].leader;
+        cr_assert(leader == nodes[0] || leader == nodes[1] || leader == nodes[2]);
+        counts[leader]++;
+    }
+    for (uint32_t node = 0; node < node_count; node++) {
+        cr_assert_geq(counts[node], shard_count / node_count);
+        cr_assert_leq(counts[node], (shard_count + node_count - 1) / node_count);
+    }
+}
+
+/* In most of these elections single hand-overs leave one node with two shards and another with none. */
+Test(leader_plan, any_election_is_evened_out)
+{
+    for (uint64_t seed = 0; seed < 300; seed++) {
+        uint32_t node_count = 3 + (uint32_t)seed % 20;
+        uint32_t shard_count = node_count * (1 + (uint32_t)seed % 3) + (seed % 7 == 0);
+        elect(node_count, shard_count, seed);
+        admin_leader_plan(shards, shard_count);
+        expect_even(node_count, shard_count);
+    }
+}
+
+Test(leader_plan, the_largest_cluster_is_evened_out)
+{
+    elect(CLUSTER_MAP_NODES_MAX, CLUSTER_GROUPS_MAX, 1);
+    admin_leader_plan(shards, CLUSTER_GROUPS_MAX);
+    expect_even(CLUSTER_MAP_NODES_MAX, CLUSTER_GROUPS_MAX);
+}
+
+Test(leader_plan, a_second_plan_changes_nothing)
+{
+    struct admin_leader_choice before[14];
+    elect(12, 14, 1);
+    admin_leader_plan(shards, 14);
+    memcpy(before, shards, sizeof(before));
+    admin_leader_plan(shards, 14);
+    cr_assert_arr_eq(shards, before, sizeof(before));
+}
+
+/* Node 1 has replicas of the first two shards, but is slow, say. Node 3 can be reached only over it. */
+Test(leader_plan, only_candidates_get_shards)
+{
+    shards[0] = shards[1] =
+        (struct admin_leader_choice){.leader = 0, .candidates = {0}, .candidate_count = 1};
+    shards[2] = (struct admin_leader_choice){.leader = 1, .candidates = {3}, .candidate_count = 1};
+    admin_leader_plan(shards, 3);
+    cr_assert_eq(shards[0].leader, 0);
+    cr_assert_eq(shards[1].leader, 0);
+    cr_assert_eq(shards[2].leader, 1);
+}

@@ -1,5 +1,5 @@
 #!/bin/bash
-# bench.sh all|redis|torc|micro DIR -- installs and builds the programs that ./dev bench measures.
+# bench.sh all|redis|torc|capacity|micro DIR -- installs and builds the programs that ./dev bench measures.
 set -euo pipefail
 
 # shellcheck source=tools/lib.sh
@@ -21,6 +21,7 @@ micro)
     exit
     ;;
 torc) ;; # No other peer.
+capacity) bazel_build "//tests/traffic" ;;
 redis) install_packages redis-server ;;
 *)
     mapfile -t names < <(sed 's/#.*//' benchmarks/packages.txt | tr -s ' ' '\n' | sed '/^$/d')

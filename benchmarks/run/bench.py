@@ -128,6 +128,10 @@ def make_parser() -> Parser:
     parser.add_argument("--protocols", action="store_true", help=protocols)
     cold = "only measure keys that are in no cache, on a slow disk, with Kvrocks as a peer"
     parser.add_argument("--cold", action="store_true", help=cold)
+    capacity = "only measure how the capacity grows from 3 to 12 nodes, and the messages of up to 256 simulated nodes"
+    parser.add_argument("--capacity", action="store_true", help=capacity)
+    bulk = "only measure how fast one connection loads keys of 1,000 bytes"
+    parser.add_argument("--bulk", action="store_true", help=bulk)
     parser.add_argument("--size", type=positive, metavar="MIB", help="--move, --repair: size of the data (2048)")
     return parser
 
@@ -157,6 +161,7 @@ def read_options(arguments: list[str]) -> argparse.Namespace:
         options.change, options.size = "sizes", options.size or 1430  # 1.5 GB
     if options.size and not options.change:
         parser.error("--size goes with --move or --repair; the others take --keys")
+    value_given = options.value is not None
     options.value = options.value or (1000 if options.change or options.cold else 256)
     options.size = options.size or 2048
     if options.transactions and (options.change or any(others)):
@@ -169,6 +174,12 @@ def read_options(arguments: list[str]) -> argparse.Namespace:
         parser.error("--cold runs alone: beside it there are --quick, --keys, --seconds, --value, --json, --keep,"
                      " --dir and --port")
     options.change = "cold" if options.cold else options.change
+    if options.capacity or options.bulk:
+        name, beside = ("capacity", "--quick, --rounds, --value") if options.capacity else ("bulk", "--quick, --keys")
+        unused = (options.bulk, options.keys) if options.capacity else (options.rounds, value_given)
+        if any((options.change, options.soak, options.micro, options.only, options.seconds, *unused)):
+            parser.error(f"--{name} runs alone: beside it there are {beside}, --json, --keep, --dir and --port")
+        options.change = name
     if not 24 <= options.value <= 8192:
         parser.error(f"--value is {options.value}; it must be a number of bytes from 24 to 8192")
     if options.cpu not in os.sched_getaffinity(0):
@@ -445,6 +456,7 @@ def prepare(options: argparse.Namespace) -> None:
         check_ports(options.port)
     what = "micro" if options.micro else "torc" if options.soak or options.change else "all"
     what = "redis" if options.transactions or options.protocols else what
+    what = "capacity" if options.capacity else what
     if subprocess.run(["tools/bench.sh", what, options.dir], check=False).returncode != 0:
         raise Failure("the programs could not be built; the reason is above")
     options.go_client = os.path.join(options.dir, "etcd-load")
@@ -506,6 +518,14 @@ def work(options: argparse.Namespace) -> bool:
             from cold import run_cold
 
             return run_cold(options, folder, machine(options))
+        if options.capacity:
+            from capacity import run_capacity
+
+            return run_capacity(options, folder, machine(options))
+        if options.bulk:
+            from bulk import run_bulk
+
+            return run_bulk(options, folder, machine(options))
         return compare(options, folder)
     finally:
         if options.keep:

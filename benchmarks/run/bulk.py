@@ -1,0 +1,83 @@
+"""./dev bench --bulk: one connection loads many keys, as `redis-cli --pipe` does.
+
+The client sends without waiting for replies. torc-load cannot do that, since its clients wait after each round.
+"""
+
+import argparse
+import contextlib
+import json
+import random
+import socket
+import threading
+import time
+from collections.abc import Iterator
+
+import outputs
+from filled import KEY_SIZE, Found, bar_table, judged, say
+from processes import Failure, cpu_seconds
+from servers import Torc
+
+VALUE_SIZE, KEYS_PER_WRITE = 1000, 256
+POOL_SIZE = 16 << 20  # Values are parts of so many random bytes, so they do not compress.
+SILENCE_SECONDS_MAX = 60
+AIM_MB_S = 50
+OK = b"+OK\r\n"
+
+
+def commands(count: int) -> Iterator[bytes]:
+    """Yields the SETs of `count` keys, many at a time."""
+    pool = random.Random(1).randbytes(POOL_SIZE + VALUE_SIZE)
+    form = b"*3\r\n$3\r\nSET\r\n$%d\r\nkey%%0%dd\r\n$%d\r\n%%b\r\n" % (KEY_SIZE, KEY_SIZE - 3, VALUE_SIZE)
+    for first in range(0, count, KEYS_PER_WRITE):
+        places = ((key, key * VALUE_SIZE % POOL_SIZE) for key in range(first, min(first + KEYS_PER_WRITE, count)))
+        yield b"".join([form % (key, pool[at : at + VALUE_SIZE]) for key, at in places])
+
+
+def send(connection: socket.socket, count: int) -> None:
+    with contextlib.suppress(OSError):  # The reader reports a connection that fails.
+        for part in commands(count):
+            connection.sendall(part)
+
+
+def read_replies(connection: socket.socket, count: int) -> None:
+    with connection.makefile("rb") as replies:
+        for first in range(0, count, KEYS_PER_WRITE):
+            wanted = OK * min(KEYS_PER_WRITE, count - first)
+            got = replies.read(len(wanted))
+            if got != wanted:
+                why = got.replace(OK, b"")[:200].decode(errors="replace") or "the connection was closed"
+                raise Failure(f"the load failed after about {first:,} keys: {why}")
+
+
+def load(port: int, count: int) -> float:
+    """Returns the seconds until the last of `count` SETs was acknowledged."""
+    try:
+        with socket.create_connection(("127.0.0.1", port), SILENCE_SECONDS_MAX) as connection:
+            began = time.monotonic()
+            threading.Thread(target=send, args=(connection, count), daemon=True).start()
+            read_replies(connection, count)
+            return time.monotonic() - began
+    except OSError as error:
+        raise Failure(f"the connection to port {port} failed: {error}") from None
+
+
+def run_bulk(options: argparse.Namespace, folder: str, machine: Found) -> bool:
+    """Returns True if the report was written."""
+    torc = Torc(f"{folder}/torc", options.port)
+    try:
+        torc.start()
+        say(f"one connection loads {options.keys:,} keys of {KEY_SIZE} + {VALUE_SIZE} bytes")
+        pids = torc.pids()
+        cpu = cpu_seconds(pids)
+        seconds = load(torc.port, options.keys)
+        cpu = cpu_seconds(pids) - cpu
+    finally:
+        torc.stop()
+    bars = judged([
+        ("MB of keys and values a second", ">=", AIM_MB_S, options.keys * (KEY_SIZE + VALUE_SIZE) / 1e6 / seconds),
+        ("server CPU for a key, µs", None, None, cpu / options.keys * 1e6),
+        ("processors that the servers kept busy", None, None, cpu / seconds),
+    ])
+    say(bar_table(bars))
+    report = {"machine": machine, "settings": {"keys": options.keys, "value": VALUE_SIZE}, "bars": bars}
+    return outputs.write({options.json: json.dumps(report, indent=1)})

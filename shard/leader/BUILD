@@ -6,6 +6,7 @@ exports_files(
     [
         "service.c",
         "service_clock.c",
+        "service_reads.c",
     ],
     visibility = ["//tests:__subpackages__"],
 )

@@ -144,6 +144,7 @@ PRELOAD = [
     for name, changed_lines in [
         ("service", 3),
         ("service_clock", 1),
+        ("service_reads", 1),
     ]
 ]
 
@@ -153,6 +154,7 @@ cc_binary(
     srcs = [
         "follower_reads_service.c",
         "follower_reads_service_clock.c",
+        "follower_reads_service_reads.c",
         "//shard/driver:main.c",
     ],
     deps = [

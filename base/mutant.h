@@ -77,6 +77,7 @@
     X(TTL_TOO_LONG, "keys live twice as long as their time to live")                               \
     X(FASTEST_CLOCK, "a group follows the fastest clock of its nodes instead of the median")       \
     X(SLOWER_OF_TWO_CLOCKS, "a node that hears only two clocks follows the slower one")            \
+    X(EXPIRY_WITHOUT_TIME, "a leader sets expiries while its node does not know the time")         \
     X(DEPOSED_SAYS_NOT_LEADER,                                                                     \
       "a deposed leader answers that it has not proposed a request, but it has")                   \
     X(LIBRARY_UNKNOWN_DENIED, "libtorc reports an unknown outcome as one that did not happen")     \

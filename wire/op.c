@@ -1,6 +1,7 @@
 #include "wire/op.h"
 
 #include "base/assert.h"
+#include "base/hlc.h"
 #include "base/key.h"
 #include "base/version.h"
 #include "wire/cover.h"
@@ -290,6 +291,16 @@ bool wire_request_writes(const struct wire_request *request)
 bool wire_request_adds_data(const struct wire_request *request)
 {
     return request_has_effect(request, WIRE_ADDS);
+}
+
+bool wire_request_sets_expiry(const struct wire_request *request)
+{
+    struct wire_op op;
+    for (size_t cursor = 0; wire_op_next(request, &cursor, &op);) {
+        if (op.expiry_mode >= WIRE_EXPIRY_RELATIVE && op.b != 0 && op.b < BASE_HLC_NEVER_MS)
+            return true;
+    }
+    return false;
 }
 
 bool wire_op_answers_value(const struct wire_op *op)

@@ -216,8 +216,15 @@ enum wire_answer_status {
     /* The leader lost its leadership, and the outcome is unknown. Retry with the same number. */
     WIRE_NO_ANSWER,
     /* Not proposed. The last time is so far ahead of the group's clock that the group would not
-     * keep the record until then. Send the same request again later. */
+     * keep the record until then. Send the same request again later. detail: 0, or WIRE_NO_TIME. */
     WIRE_TOO_EARLY,
+};
+
+enum {
+    /* The detail of WIRE_TOO_EARLY for a request that sets an expiry, while the leader does not know the
+     * time. The leader takes other requests. Lower details mean nothing. */
+    WIRE_NO_TIME = 1 << 16,
+    WIRE_NO_TIME_TEXT_SIZE = 192, /* Room for `no_time` of a Reply, with its NUL. */
 };
 
 /* Details of WIRE_BUSY which say that the leader takes requests on other keys. Other details are
@@ -332,6 +339,9 @@ bool wire_op_writes(enum wire_op_type type);
 bool wire_op_answers_value(const struct wire_op *op);
 /* Returns true if an operation's effect is WIRE_ADDS. */
 bool wire_request_adds_data(const struct wire_request *request);
+/* Returns true if an operation gives a key an expiry. Times up to 0 only delete the key, and those from
+ * BASE_HLC_NEVER_MS on never come, so neither count. */
+bool wire_request_sets_expiry(const struct wire_request *request);
 /* Returns true if all nodes of a cluster at this feature level know the request's operations. */
 bool wire_request_ops_fit_level(const struct wire_request *request, uint32_t level);
 /* Returns true if they also know all else that it uses: databases, flags, and more than

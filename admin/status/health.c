@@ -115,7 +115,7 @@ static void group_judge(const struct admin_status *status, uint32_t id, struct a
             problem_add(
                 health, ADMIN_DEGRADED,
                 "the clock of shard %u is %s behind the nodes' clocks, so absolute expiries "
-                "come late; set all clocks, then see docs/run/clocks.md#a-shard-that-is-behind",
+                "come late; see docs/run/upgrading.md#a-shard-that-is-behind",
                 id, admin_duration(leader->clock_behind_ms, offset));
         return;
     }
@@ -297,6 +297,9 @@ static void measures_judge(const struct admin_status *status, const Torc__Wire__
                     "node %u is slow, and lets others lead: a sync takes %u ms, a round trip %u ms "
                     "(docs/run/nodes.md#a-slow-disk-or-link)",
                     reply->node, reply->disk_ms, reply->link_ms);
+    if (reply->no_time[0] != '\0')
+        problem_add(health, ADMIN_DEGRADED, "node %u sets no expiry: %s (docs/run/clocks.md)",
+                    reply->node, reply->no_time);
     uint64_t offset_ms = reply->clock_ahead_ms < 0 ? -(uint64_t)reply->clock_ahead_ms
                                                    : (uint64_t)reply->clock_ahead_ms;
     if (offset_ms > CLOCK_OFFSET_MS_MAX)

@@ -59,7 +59,7 @@ enum router_outcome_type {
     ROUTER_NOTHING_DONE, /* The deadline has passed. No copy has run, and none will. */
     ROUTER_UNKNOWN,      /* The deadline has passed. A copy may have run, or may run until the last
                             time of the request. */
-    ROUTER_REFUSED,      /* Nothing was done, and a retry would not help: `status` says why. */
+    ROUTER_REFUSED,      /* Nothing was done, and a retry would not help now: see `status`. */
 };
 
 struct router_outcome {
@@ -74,6 +74,9 @@ struct router_outcome {
     /* Not ANSWERED: what the courier waited for. Valid as long as the courier. */
     const char *reason;
     uint32_t group; /* 0: unknown. */
+    /* ANSWERED: the node did not know the time, so `clock` may be far behind, and no expiry may be
+     * computed from it. The text of the error for a write that would. NULL: the node knew the time. */
+    const char *no_time;
 };
 
 /* Gets the outcomes. `done` may add operations, and must not free the courier. */

@@ -61,8 +61,6 @@ struct router_request {
      * never change again, since all copies must be equal. */
     bool stamped;
     int64_t clock_lead_ms; /* The group's clock minus the courier's, as that last time assumes. */
-    /* If the request is whole, the router may have computed this expiry from the group's clock. */
-    bool has_absolute_expiry;
     /* The courier gave up waiting for a copy that nobody has refused. That copy may still be
      * executed. */
     bool in_doubt;
@@ -111,7 +109,7 @@ struct router_replica {
     bool hello_wanted;
 };
 
-enum { ROUTER_SHORTAGE_SIZE = 160 };
+enum { ROUTER_SHORTAGE_SIZE = 160, ROUTER_NO_TIME_SIZE = WIRE_NO_TIME_TEXT_SIZE + 64 };
 
 struct router_group {
     uint32_t id;
@@ -141,6 +139,11 @@ struct router_group {
      * names the node. The text also stays afterwards, since outcomes point to it. */
     bool read_only;
     char shortage[ROUTER_SHORTAGE_SIZE];
+    /* By the newest reply, the node does not know the time. Replies have given that reason since
+     * `no_time_since_us`. The text of the error stays afterwards, too. */
+    bool lacks_time;
+    uint64_t no_time_since_us;
+    char no_time[ROUTER_NO_TIME_SIZE];
     uint64_t questioned_for; /* The last request for which the group was asked about its disks. */
     /* While no leader answers, stale reads go to the other replicas in turn: the next replica, and
      * when it gets them. */
@@ -162,9 +165,6 @@ struct router_courier {
     struct base_prng prng;
     uint64_t arrived_us; /* When the client sent the operations that are added now; 0: unknown. */
     uint64_t now_us, wake_at_us;
-    /* The newest jump forward of any group's clock, and when the last stamp from before it came. */
-    int64_t jump_ms;
-    uint64_t before_jump_us;
 
     struct router_cluster_choice choice;
     struct router_seed_answers seed_answers;
@@ -250,6 +250,9 @@ bool router_request_full(struct router_courier *courier, struct router_request *
 /* The text about a full disk, of a group whose keys the request writes. */
 const char *router_request_shortage(const struct router_courier *courier,
                                     const struct router_request *request);
+/* Gives each operation of a request that is not whole a request of its own. All its copies must have been
+ * refused. */
+void router_request_split(struct router_courier *courier, struct router_request *request);
 /* Sends a request anew, with another number and last time. All its copies must have been refused. */
 void router_request_renew(struct router_courier *courier, struct router_request *request);
 /* Ends a request whose deadline has passed, or that came too late. */

@@ -15,7 +15,12 @@ enum {
     RESEND_GROWTH_MAX = 8,
     MOVE_PAUSE_US = 1000, /* The first pause while no group owns a vnode. It doubles. */
     CLOCK_JUMP_MS = 1000, /* A group's clock that differs by more from the estimate has jumped. */
+    /* A node that has just started usually finds the time within this wait. */
+    NO_TIME_WAIT_US = 1000 * 1000,
+    NO_TIME_PAUSE_US = 50 * 1000,
 };
+
+#define NO_TIME_ERROR "no expiry can be set, and nothing was done: "
 
 struct router_group *router_group_new(struct router_courier *courier, uint32_t id)
 {
@@ -138,18 +143,11 @@ static int64_t clock_lead_ms(const struct router_courier *courier, const struct 
 static void clock_note(struct router_courier *courier, struct router_group *group, uint64_t clock,
                        uint64_t stamp)
 {
-    int64_t lead_ms = clock_lead_ms(courier, group);
-    uint64_t before_us = group->stamp_at_us;
     if (clock > group->clock)
         group->clock = clock;
     if (stamp != 0) {
         group->stamp = stamp;
         group->stamp_at_us = courier->now_us;
-    }
-    int64_t jump_ms = clock_lead_ms(courier, group) - lead_ms;
-    if (jump_ms > CLOCK_JUMP_MS && before_us != 0 && before_us >= courier->before_jump_us) {
-        courier->jump_ms = jump_ms;
-        courier->before_jump_us = before_us;
     }
 }
 
@@ -250,6 +248,17 @@ static uint64_t move_pause_us(const struct router_courier *courier, struct route
     return pause_us;
 }
 
+/* The request must be in no list. Other requests to its group go on meanwhile. */
+static void route_later(struct router_courier *courier, struct router_request *request,
+                        uint64_t pause_us)
+{
+    request->state = ROUTER_REQUEST_UNROUTED;
+    request->route_at_us = courier->now_us + pause_us;
+    router_request_list_append(&courier->unrouted, request);
+    if (request->route_at_us < courier->unrouted_at_us)
+        courier->unrouted_at_us = request->route_at_us;
+}
+
 static void request_moved(struct router_courier *courier, struct router_request *request,
                           uint32_t node)
 {
@@ -261,11 +270,7 @@ static void request_moved(struct router_courier *courier, struct router_request 
         return;
     }
     courier->map_ask_node = node;
-    request->state = ROUTER_REQUEST_UNROUTED;
-    request->route_at_us = courier->now_us + move_pause_us(courier, request);
-    router_request_list_append(&courier->unrouted, request);
-    if (request->route_at_us < courier->unrouted_at_us)
-        courier->unrouted_at_us = request->route_at_us;
+    route_later(courier, request, move_pause_us(courier, request));
 }
 
 /* Learns the new owners of vnodes from a reply with answers "moved". */
@@ -351,6 +356,51 @@ static void request_refused(struct router_courier *courier, struct router_reques
     router_request_finish(courier, request, &outcome, NULL);
 }
 
+static void no_time_take(const struct router_courier *courier, struct router_group *group,
+                         const Torc__Wire__Reply *reply)
+{
+    char text[ROUTER_NO_TIME_SIZE];
+    bool lacked_time = group->lacks_time;
+    group->lacks_time = reply->no_time[0] != '\0';
+    if (!group->lacks_time)
+        return;
+    snprintf(text, sizeof(text), NO_TIME_ERROR "%s", reply->no_time);
+    if (lacked_time && strcmp(text, group->no_time) == 0)
+        return;
+    /* With a new reason requests wait again: the node may just have heard a second clock. */
+    group->no_time_since_us = courier->now_us;
+    snprintf(group->no_time, sizeof(group->no_time), "%s", text);
+}
+
+/* A leader has refused a request that sets an expiry, because it does not know the time. The request
+ * waits a moment, and is then refused. Its client must not wait for the deadline: a copy that is under
+ * way then would make the outcome unknown. */
+static void request_lacks_time(struct router_courier *courier, struct router_request *request)
+{
+    const struct router_group *group = request->group;
+    if (!request->whole && request->recipient_count > 1 && !request->in_doubt) {
+        router_request_split(courier, request); /* Operations without an expiry go on. */
+        return;
+    }
+    uint64_t since_us = group->lacks_time ? group->no_time_since_us : request->created_us;
+    bool has_waited = courier->now_us - since_us >= NO_TIME_WAIT_US ||
+                      courier->now_us >= request->created_us / 2 + request->deadline_us / 2;
+    if (request->in_doubt || !has_waited) {
+        router_request_unlist(courier, request);
+        request->reason = "a node does not know the time, and sets no expiry";
+        route_later(courier, request, NO_TIME_PAUSE_US);
+        return;
+    }
+    /* If this leader knows the time, another group of the transaction has refused its part. */
+    const char *reason = group->lacks_time ? group->no_time
+                                           : NO_TIME_ERROR
+                             "a node does not know the time; see torc-admin status";
+    const struct router_outcome outcome = {
+        .type = ROUTER_REFUSED, .status = TORC_BUSY, .reason = reason, .group = group->id};
+    courier->counters.refused++;
+    router_request_finish(courier, request, &outcome, NULL);
+}
+
 /* Ends a request with an answer to any of its copies. */
 static void request_answered(struct router_courier *courier, struct router_group *group,
                              struct router_request *request, const struct wire_answer *answer)
@@ -361,6 +411,7 @@ static void request_answered(struct router_courier *courier, struct router_group
         .swaps = answer->detail,
         .clock = answer->clock,
         .group = group->id,
+        .no_time = group->lacks_time ? group->no_time : NULL,
     };
     courier->counters.answered++;
     group->busy_rounds = 0;
@@ -371,21 +422,6 @@ static void request_answered(struct router_courier *courier, struct router_group
         router_request_finish(courier, request, &outcome, answer);
 }
 
-static bool may_have_computed_expiry(const struct router_request *request)
-{
-    return request->whole && request->has_absolute_expiry;
-}
-
-/* Whether an expiry may be computed from a clock that has jumped since. The key would end early. The
- * deadline tells when the transaction began, unless a long script has put it off. */
-static bool counts_from_before_jump(const struct router_courier *courier,
-                                    const struct router_request *request)
-{
-    uint64_t timeout_us = (uint64_t)courier->config.request_timeout_ms * 1000;
-    return may_have_computed_expiry(request) && courier->before_jump_us != 0 &&
-           request->deadline_us <= courier->before_jump_us + timeout_us;
-}
-
 /* Sends a request anew if the leader refused its last time only because the estimate of the group's
  * clock was wrong. */
 static bool renew_after_jump(struct router_courier *courier, struct router_request *request,
@@ -393,8 +429,7 @@ static bool renew_after_jump(struct router_courier *courier, struct router_reque
 {
     int64_t jump_ms = clock_lead_ms(courier, request->group) - request->clock_lead_ms;
     bool has_jumped = status == WIRE_TOO_LATE ? jump_ms > CLOCK_JUMP_MS : jump_ms < -CLOCK_JUMP_MS;
-    if (!has_jumped || request->in_doubt || request->stale ||
-        (jump_ms > 0 && may_have_computed_expiry(request)))
+    if (!has_jumped || request->in_doubt || request->stale)
         return false;
     router_request_renew(courier, request);
     return true;
@@ -438,7 +473,9 @@ static void answer_take(struct router_courier *courier, struct router_group *gro
             leader_busy(courier, group, request, "the leader is overloaded");
         break;
     case WIRE_TOO_EARLY: /* The leader's clock is not far enough for this request yet. */
-        if (!renew_after_jump(courier, request, answer->status))
+        if (answer->detail == WIRE_NO_TIME)
+            request_lacks_time(courier, request);
+        else if (!renew_after_jump(courier, request, answer->status))
             leader_busy(courier, group, request, "the leader's clock did not catch up");
         break;
     case WIRE_MOVED:
@@ -496,6 +533,7 @@ void router_group_reply(struct router_courier *courier, struct router_group *gro
         group->clock_ahead_ms = reply->clock_ahead_ms;
     if (group->leader == index)
         shortage_take(group, reply);
+    no_time_take(courier, group, reply);
     owners_take(courier, group, envelope->node, reply);
     answers_take(courier, group, envelope, reply->answer_count);
     if (group->leader != index)
@@ -579,9 +617,6 @@ static void request_send(struct router_courier *courier, struct router_group *gr
     struct router_replica *leader = &group->replicas[group->leader];
     if (!request->stamped || TORC_MUTANT(RESTAMPED)) {
         request->clock_lead_ms = clock_lead_ms(courier, group);
-        /* By the clock from before the jump, so that the request comes too late after a large one. */
-        if (counts_from_before_jump(courier, request))
-            request->clock_lead_ms -= courier->jump_ms;
         if (!request->stale)
             base_put_le64(request->bytes.data + ROUTER_LAST_TIME_AT,
                           last_time(courier, group, request));
@@ -610,19 +645,12 @@ static void message_send(struct router_courier *courier, struct router_group *gr
     head.group = group->id;
     head.sequence = leader->sequence + 1;
     struct base_bytes large = {NULL, 0};
-    bool has_other_expiries = false;
     while (large.data == NULL && group->waiting.first != NULL &&
            (leader->sequence < leader->credit || TORC_MUTANT(CREDIT_IGNORED))) {
         size_t size = courier->payloads.size - start + group->waiting.first->bytes.size;
         if (head.request_count > 0 &&
             (size > courier->config.message_size_max || is_large(group->waiting.first)))
             break;
-        bool is_unix = group->waiting.first->has_absolute_expiry && !group->waiting.first->whole;
-        bool is_other = may_have_computed_expiry(group->waiting.first);
-        if ((is_unix && has_other_expiries) || (is_other && head.has_unix_expiries))
-            break;
-        head.has_unix_expiries |= is_unix;
-        has_other_expiries |= is_other;
         if (is_large(group->waiting.first))
             large = base_builder_bytes(&group->waiting.first->bytes);
         request_send(courier, group, group->waiting.first);

@@ -214,12 +214,6 @@ static void recipient_append(struct router_courier *courier, struct router_reque
     request->writes |= recipient.writes;
 }
 
-/* An expiry of 0 only deletes the key. */
-static bool sets_absolute_expiry(const struct wire_op *op)
-{
-    return op->expiry_mode == WIRE_EXPIRY_ABSOLUTE && op->b != 0;
-}
-
 static void op_append(struct router_courier *courier, struct router_request *request,
                       const struct wire_op *op, struct router_recipient recipient)
 {
@@ -232,7 +226,6 @@ static void op_append(struct router_courier *courier, struct router_request *req
     recipient_append(courier, request, recipient);
     wire_request_end(request->bytes.data, request->bytes.size, (uint16_t)request->recipient_count);
     cost_add(courier, &request->cost, op);
-    request->has_absolute_expiry |= sets_absolute_expiry(op);
 }
 
 /* Returns false if another operation may make the request too costly for a node, or its answer may lack
@@ -376,17 +369,6 @@ static size_t find_route(const struct router_request *request)
     return WIRE_REQUEST_HEADER_SIZE;
 }
 
-static bool has_absolute_expiry(const struct router_request *request)
-{
-    struct wire_request ops = whole_ops(request);
-    struct wire_op op;
-    for (size_t cursor = 0; wire_op_next(&ops, &cursor, &op);) {
-        if (sets_absolute_expiry(&op))
-            return true;
-    }
-    return false;
-}
-
 /* Ends a request that came after its deadline. */
 static void refuse_late(struct router_courier *courier, const struct router_courier_request *added)
 {
@@ -426,7 +408,6 @@ void router_request_add_whole(struct router_courier *courier,
     if (request->stale)
         base_put_le64(request->bytes.data + ROUTER_LAST_TIME_AT, added->staleness_ms);
     request->route_at = find_route(request);
-    request->has_absolute_expiry = has_absolute_expiry(request);
     enum wire_op_type type = (enum wire_op_type)request->bytes.data[request->route_at];
     recipient_append(courier, request,
                      (struct router_recipient){added->call, added->part, wire_op_writes(type)});
@@ -747,8 +728,7 @@ static struct router_request *request_new_behind(struct router_courier *courier,
     return request;
 }
 
-/* Gives each operation a request of its own. */
-static void split_operations(struct router_courier *courier, struct router_request *request)
+void router_request_split(struct router_courier *courier, struct router_request *request)
 {
     struct wire_request ops = whole_ops(request);
     struct router_request *last = request;
@@ -829,7 +809,7 @@ static bool ask_other_groups(struct router_courier *courier, struct router_reque
 bool router_request_full(struct router_courier *courier, struct router_request *request)
 {
     if (!request->whole && request->recipient_count > 1) {
-        split_operations(courier, request);
+        router_request_split(courier, request);
         return true;
     }
     return request->whole && request->keyed && !request->has_questions &&

@@ -38,6 +38,8 @@ void router_attempt_done(struct router *router, struct router_call *call, uint32
         router_key_by_key_done(batch, outcome);
         return;
     }
+    if (answered && outcome->no_time != NULL)
+        batch->no_time = outcome->no_time;
     if (answered && batch->phase == ROUTER_PHASE_DIRECT)
         router_direct_answered(batch, outcome->answer);
     else if (answered)

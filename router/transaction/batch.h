@@ -64,6 +64,7 @@ struct router_batch {
     size_t work;      /* Commands that it has run since it last stopped. */
     struct router_eval eval;
     struct router_call *walk;
+    const char *no_time; /* Not NULL: a read had this in its outcome. */
     bool has_walked;
     uint64_t walked_swaps; /* How often databases were swapped before its walks. */
 

@@ -235,8 +235,14 @@ static void commit(struct router_batch *batch)
         router_ops_append(ops, &op);
         writes++;
     }
+    /* The leader may know the time by now. But an expiry from its earlier clock would come early. */
+    if (batch->no_time != NULL &&
+        wire_request_sets_expiry(&(struct wire_request){.ops = base_builder_bytes(ops)}))
+        batch->failure = (struct router_outcome){
+            .type = ROUTER_REFUSED, .status = TORC_BUSY, .reason = batch->no_time};
     /* A single read is of one instant by itself. */
-    if (writes > 0 || (checks > 0 && batch->read_count > 1 && !TORC_MUTANT(READ_ONLY_UNCHECKED)))
+    else if (writes > 0 ||
+             (checks > 0 && batch->read_count > 1 && !TORC_MUTANT(READ_ONLY_UNCHECKED)))
         router_batch_send(batch, checks + writes, 0 /* part */);
     base_builder_clear(ops);
 }

@@ -74,7 +74,9 @@ struct host {
         uint32_t node; /* Its clock shows the gap. */
         uint64_t noticed_ms, missed_ms;
     } gap;
-    uint64_t clock_log_at_ms; /* The next line about a clock may be logged then. */
+    uint64_t clock_log_at_ms;             /* The next line about a clock may be logged then. */
+    char no_time[WIRE_NO_TIME_TEXT_SIZE]; /* shard_node_no_time, as it was logged last. */
+    uint64_t no_time_differs_ms; /* Since then the node gives another text. 0: it does not. */
     int exit_code;
 };
 
@@ -492,6 +494,25 @@ static void log_leaders(struct host *host)
     }
 }
 
+/* Every node lacks the time for a moment after its start. So only a state that lasts is logged. */
+static void log_no_time(struct host *host)
+{
+    const char *why = shard_node_no_time(host->node);
+    if (strcmp(why, host->no_time) == 0)
+        host->no_time_differs_ms = 0;
+    else if (host->no_time_differs_ms == 0)
+        host->no_time_differs_ms = now_ms();
+    if (host->no_time_differs_ms == 0 || now_ms() - host->no_time_differs_ms < HOST_CLOCK_LOG_MS)
+        return;
+    host->no_time_differs_ms = 0;
+    snprintf(host->no_time, sizeof(host->no_time), "%s", why);
+    if (why[0] == '\0')
+        base_log(BASE_LOG_INFO, "time_known", "node=%llu", (unsigned long long)host->config->node);
+    else
+        base_log(BASE_LOG_WARN, "time_unknown", "node=%llu why=\"no expiry can be set: %s\"",
+                 (unsigned long long)host->config->node, why);
+}
+
 static void on_facts(uv_timer_t *timer)
 {
     struct host *host = timer->data;
@@ -506,6 +527,7 @@ static void on_facts(uv_timer_t *timer)
     log_splits(host);
     log_damaged(host);
     log_leaders(host);
+    log_no_time(host);
     flush_last_deletes(host);
     bool full = shard_node_is_full(host->node);
     if (full && !host->full)

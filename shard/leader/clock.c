@@ -1,26 +1,24 @@
 #include "shard/leader/clock.h"
 
+#include <stdio.h>
+
 #include "base/assert.h"
 #include "base/hlc.h"
 #include "base/mutant.h"
 
 enum {
-    AGREE_MS = 100, /* Two clocks that differ by at most this much confirm each other. */
+    /* Two clocks confirm each other if their difference and the age of the message are together at most
+     * this much. Their middle is then off by at most half of it, whichever clock is right. */
+    AGREE_MS = SHARD_CLOCK_ERROR_MS + 500,
     /* Messages that waited in a queue make all clocks look slow for a moment. So the time goes back
      * by much only when the clocks have said so for this long. */
     SET_BACK_AFTER_MS = 1000,
     ADJUST_INTERVAL_MS = 1000,
     SLOW_DOWN_MS = 10, /* In each interval, while the time is a little ahead of most clocks. */
-    /* In each interval, while stamps are behind the time. Times to live are shorter by this share. */
-    CATCH_UP_MS = 1,
-    /* Stamps are held this much longer than the last expiry. A time to live counts from the group's
-     * clock, which a move may have put ahead of the stamp. */
-    HOLD_MARGIN_MS = SHARD_CLOCK_ERROR_MS,
-    /* A transaction that reads before a jump is refused after it only because it comes too late. So
-     * held stamps never jump by less than this, which is twice a router's default timeout. */
-    JUMP_MIN_MS = 10000,
     QUEUE_MS = 1000, /* After a pause, a node needs at most so long for the messages that waited. */
 };
+
+#define AGE_UNKNOWN UINT64_MAX
 
 /* The limit keeps the offset far from an overflow, whatever a clock shows. */
 static int64_t offset_of(uint64_t unix_ms, uint64_t now_ms)
@@ -62,30 +60,63 @@ static void store_sample(struct shard_clocks *clocks, struct shard_clock_sample 
     samples[at] = sample;
 }
 
-/* ---- The nodes' time. `heard` has the offsets of the recent samples, ascending. ---- */
+/* Copies the recent samples to `heard`, in their order. Returns how many there are. */
+static uint32_t find_recent(const struct shard_clocks *clocks, uint64_t now_ms,
+                            struct shard_clock_sample heard[SHARD_CLOCK_NODES_MAX])
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < clocks->count; i++) {
+        if (is_recent(&clocks->samples[i], now_ms))
+            heard[count++] = clocks->samples[i];
+    }
+    return count;
+}
+
+/* ---- The nodes' time. `heard` has the recent samples, ascending. ---- */
 
 static bool is_too_slow(const struct shard_clocks *clocks, int64_t offset_ms)
 {
     return clocks->has_floor && offset_ms < clocks->floor_offset_ms - SHARD_CLOCK_ERROR_MS;
 }
 
-/* Finds the time after a start. Of two clocks that disagree the slower one counts, unless it is
- * provably wrong: a group cannot take back a clock that is too far ahead. */
-static void guess(struct shard_clocks *clocks, const int64_t *heard)
+/* Two clocks give the time if they agree, or if the clocks of groups prove the slower one wrong. The
+ * peer's clock may look slower than it is by `age_ms`. */
+static void decide_between_two(struct shard_clocks *clocks, const struct shard_clock_sample *heard,
+                               int64_t age_ms)
+{
+    int64_t slower_ms = heard[0].offset_ms, faster_ms = heard[1].offset_ms;
+    if (faster_ms - slower_ms + age_ms <= AGREE_MS) {
+        clocks->offset_ms = slower_ms + (faster_ms - slower_ms) / 2;
+        clocks->is_known = true;
+    } else if (is_too_slow(clocks, slower_ms + age_ms) && !is_too_slow(clocks, faster_ms)) {
+        clocks->offset_ms = faster_ms;
+        clocks->is_known = true;
+    }
+}
+
+/* Looks for the time after a start. Of two clocks the slower one is the guess, since a group cannot take
+ * back a clock that is too far ahead. `age_ms` is as in `update`. */
+static void find(struct shard_clocks *clocks, const struct shard_clock_sample *heard,
+                 uint64_t age_ms)
 {
     uint32_t count = clocks->heard_count;
-    clocks->offset_ms = heard[(count - 1) / 2];
-    if (count == 2 && is_too_slow(clocks, heard[0]) && !is_too_slow(clocks, heard[1]))
-        clocks->offset_ms = heard[1];
-    bool agree = count == 2 && heard[1] - heard[0] <= AGREE_MS;
-    clocks->is_known = clocks->node_count == 1 || (clocks->node_count > 1 && (count >= 3 || agree));
+    clocks->offset_ms = heard[(count - 1) / 2].offset_ms;
+    clocks->is_known = clocks->node_count == 1 || (clocks->node_count > 1 && count >= 3);
+    /* A cluster of two nodes sets expiries from its guess, so it must not wait for a pulse. */
+    if (age_ms == AGE_UNKNOWN && (clocks->node_count == 2 || clocks->has_no_pulses))
+        age_ms = 0;
+    if (count == 2 && clocks->node_count >= 2 && age_ms != AGE_UNKNOWN)
+        decide_between_two(clocks, heard, (int64_t)age_ms);
 }
 
 /* Corrects the time only if the clocks of most nodes say that it is too low, or too high. So one
  * wrong clock cannot move it, whichever nodes are away. */
-static void correct(struct shard_clocks *clocks, const int64_t *heard, bool adjusts,
+static void correct(struct shard_clocks *clocks, const struct shard_clock_sample *heard,
                     uint64_t now_ms)
 {
+    bool adjusts = now_ms - clocks->adjusted_ms >= ADJUST_INTERVAL_MS;
+    if (adjusts)
+        clocks->adjusted_ms = now_ms;
     uint32_t count = clocks->heard_count;
     uint32_t most = (clocks->node_count > count ? clocks->node_count : count) / 2 + 1;
     if (count < most && count >= 3)
@@ -94,7 +125,7 @@ static void correct(struct shard_clocks *clocks, const int64_t *heard, bool adju
         clocks->ahead_since_ms = 0;
         return;
     }
-    int64_t low_ms = heard[count - most], high_ms = heard[most - 1];
+    int64_t low_ms = heard[count - most].offset_ms, high_ms = heard[most - 1].offset_ms;
     if (clocks->offset_ms < low_ms || (TORC_MUTANT(SLOWER_OF_TWO_CLOCKS) && count == 2))
         clocks->offset_ms = low_ms;
     int64_t ahead_ms = clocks->offset_ms - high_ms;
@@ -107,7 +138,7 @@ static void correct(struct shard_clocks *clocks, const int64_t *heard, bool adju
     else if (ahead_ms > 0 && adjusts)
         clocks->offset_ms -= ahead_ms < SLOW_DOWN_MS ? ahead_ms : SLOW_DOWN_MS;
     if (TORC_MUTANT(FASTEST_CLOCK))
-        clocks->offset_ms = heard[count - 1];
+        clocks->offset_ms = heard[count - 1].offset_ms;
 }
 
 static void note_pause(struct shard_clocks *clocks, uint64_t now_ms)
@@ -120,47 +151,25 @@ static void note_pause(struct shard_clocks *clocks, uint64_t now_ms)
     }
 }
 
-static void catch_up(struct shard_clocks *clocks, bool adjusts, uint64_t now_ms)
+/* The newest sample of a peer was at most `age_ms` old when it came. */
+static void update(struct shard_clocks *clocks, uint64_t age_ms, uint64_t now_ms)
 {
-    if (adjusts && clocks->held_offset_ms < clocks->offset_ms)
-        clocks->held_offset_ms += CATCH_UP_MS;
-    int64_t lag_ms = clocks->offset_ms - clocks->held_offset_ms;
-    uint64_t held_ms = time_of(clocks->held_offset_ms, now_ms);
-    if (clocks->is_known && lag_ms > SHARD_CLOCK_ERROR_MS && lag_ms < JUMP_MIN_MS &&
-        clocks->held_until_ms < held_ms + ADJUST_INTERVAL_MS)
-        clocks->held_until_ms = held_ms + ADJUST_INTERVAL_MS;
-    if ((clocks->is_known && clocks->held_offset_ms >= clocks->offset_ms) ||
-        held_ms > clocks->held_until_ms + HOLD_MARGIN_MS)
-        clocks->held_until_ms = 0;
-}
-
-static void update(struct shard_clocks *clocks, uint64_t now_ms)
-{
-    int64_t heard[SHARD_CLOCK_NODES_MAX];
+    struct shard_clock_sample heard[SHARD_CLOCK_NODES_MAX];
     note_pause(clocks, now_ms);
-    clocks->heard_count = 0;
-    for (uint32_t i = 0; i < clocks->count; i++) {
-        if (is_recent(&clocks->samples[i], now_ms))
-            heard[clocks->heard_count++] = clocks->samples[i].offset_ms;
-    }
+    clocks->heard_count = find_recent(clocks, now_ms, heard);
     if (clocks->heard_count == 0)
         return;
-    bool adjusts = now_ms - clocks->adjusted_ms >= ADJUST_INTERVAL_MS;
-    if (adjusts)
-        clocks->adjusted_ms = now_ms;
     if (clocks->is_known)
-        correct(clocks, heard, adjusts, now_ms);
+        correct(clocks, heard, now_ms);
     else
-        guess(clocks, heard);
-    if (shard_clocks_are_held(clocks))
-        catch_up(clocks, adjusts, now_ms);
+        find(clocks, heard, age_ms);
 }
 
 void shard_clocks_heard(struct shard_clocks *clocks, uint32_t node, uint64_t wall_ms,
                         uint64_t now_ms)
 {
     store_sample(clocks, (struct shard_clock_sample){node, offset_of(wall_ms, now_ms), now_ms});
-    update(clocks, now_ms);
+    update(clocks, AGE_UNKNOWN, now_ms);
 }
 
 void shard_clocks_passed(struct shard_clocks *clocks, uint64_t group_clock, uint64_t now_ms)
@@ -170,101 +179,23 @@ void shard_clocks_passed(struct shard_clocks *clocks, uint64_t group_clock, uint
         return;
     clocks->floor_offset_ms = offset_ms;
     clocks->has_floor = true;
-    update(clocks, now_ms);
+    update(clocks, AGE_UNKNOWN, now_ms);
 }
 
-/* ---- Held stamps ---- */
-
-bool shard_clocks_are_held(const struct shard_clocks *clocks)
+void shard_clocks_told(struct shard_clocks *clocks, uint64_t time_ms, uint64_t sent_after_ms,
+                       uint64_t now_ms)
 {
-    return clocks->held_until_ms != 0;
-}
-
-static void hold_until(struct shard_clocks *clocks, uint64_t expiry_ms)
-{
-    if (expiry_ms > clocks->held_until_ms)
-        clocks->held_until_ms = expiry_ms < BASE_HLC_MS_MAX ? expiry_ms : BASE_HLC_MS_MAX;
-}
-
-/* One node may set another expiry just when the others let their groups jump to the nodes' time. All
- * nodes then hold the stamps again, but only for the groups that have not jumped. */
-static bool is_held_back(const struct shard_clocks *clocks, uint64_t group_clock, uint64_t now_ms)
-{
-    int64_t middle_ms = clocks->held_offset_ms + (clocks->offset_ms - clocks->held_offset_ms) / 2;
-    return shard_clocks_are_held(clocks) &&
-           (!clocks->is_known || offset_of(base_hlc_to_ms(group_clock), now_ms) <= middle_ms);
-}
-
-bool shard_clocks_may_jump(const struct shard_clocks *clocks, uint64_t stamp, uint64_t now_ms)
-{
-    return clocks->is_known ? is_held_back(clocks, stamp, now_ms) : clocks->node_count > 0;
-}
-
-void shard_clocks_rely_on(struct shard_clocks *clocks, uint64_t stamp, uint64_t expiry_ms,
-                          uint64_t now_ms)
-{
-    TORC_ASSERT(shard_clocks_may_jump(clocks, stamp, now_ms));
-    if (expiry_ms <= base_hlc_to_ms(stamp))
+    if (clocks->is_known)
         return;
-    if (!shard_clocks_are_held(clocks))
-        clocks->held_offset_ms = offset_of(base_hlc_to_ms(stamp), now_ms);
-    hold_until(clocks, expiry_ms);
-}
-
-uint64_t shard_clocks_held_at_ms(const struct shard_clocks *clocks, uint64_t unix_ms,
-                                 uint64_t now_ms)
-{
-    TORC_ASSERT(clocks->is_known && shard_clocks_are_held(clocks));
-    uint64_t time_ms = time_of(clocks->offset_ms, now_ms);
-    uint64_t lag_ms = time_ms - time_of(clocks->held_offset_ms, now_ms);
-    uint64_t gained_ms =
-        unix_ms > time_ms ? (unix_ms - time_ms) / ADJUST_INTERVAL_MS * CATCH_UP_MS : 0;
-    lag_ms -= gained_ms < lag_ms ? gained_ms : lag_ms;
-    return unix_ms > lag_ms ? unix_ms - lag_ms : 1;
-}
-
-/* ---- Peers ---- */
-
-struct shard_times shard_clocks_tell(const struct shard_clocks *clocks, uint64_t now_ms)
-{
-    return (struct shard_times){
-        .time_ms = clocks->is_known ? time_of(clocks->offset_ms, now_ms) : 0,
-        .held_ms = shard_clocks_are_held(clocks) ? time_of(clocks->held_offset_ms, now_ms) : 0,
-        .held_until_ms = clocks->held_until_ms};
-}
-
-/* The peer's stamps are now between `held_ms` and `held_ms + age_ms`. Of two different times the lower
- * one counts, since it ends no key early. But the delay of a message must not pass for such a
- * difference: nodes that took the time from each other again and again would add the delays up. */
-static void follow_held(struct shard_clocks *clocks, struct shard_times times, uint64_t age_ms,
-                        uint64_t now_ms)
-{
-    uint64_t until_ms = times.held_until_ms != 0 ? times.held_until_ms : BASE_HLC_MS_MAX;
-    bool is_held = shard_clocks_are_held(clocks), has_own = is_held || clocks->is_known;
-    int64_t own_ms = is_held ? clocks->held_offset_ms : clocks->offset_ms;
-    int64_t told_ms = offset_of(times.held_ms, now_ms);
-    bool is_lower = told_ms + (int64_t)age_ms + AGREE_MS < own_ms;
-    if (times.held_ms > until_ms || (!is_held && has_own && !is_lower))
-        return;
-    clocks->held_offset_ms = is_lower || (!has_own && told_ms > own_ms) ? told_ms : own_ms;
-    hold_until(clocks, until_ms);
-}
-
-void shard_clocks_told(struct shard_clocks *clocks, struct shard_times times,
-                       uint64_t sent_after_ms, uint64_t now_ms)
-{
-    update(clocks, now_ms);
     /* The message may have waited for seconds, in the network or while this process was paused. */
     uint64_t age_ms = sent_after_ms == 0       ? clocks->pause_ms
                       : sent_after_ms < now_ms ? now_ms - sent_after_ms
                                                : 0;
-    if (times.time_ms != 0 && !clocks->is_known && age_ms <= SHARD_CLOCK_ERROR_MS) {
-        clocks->offset_ms = offset_of(times.time_ms, now_ms);
+    if (time_ms != 0 && age_ms <= SHARD_CLOCK_ERROR_MS) {
+        clocks->offset_ms = offset_of(time_ms, now_ms);
         clocks->is_known = true;
     }
-    if (times.held_ms != 0)
-        follow_held(clocks, times, age_ms, now_ms);
-    update(clocks, now_ms);
+    update(clocks, sent_after_ms == 0 ? AGE_UNKNOWN : age_ms, now_ms);
 }
 
 /* ---- Reading ---- */
@@ -276,26 +207,50 @@ bool shard_clocks_in_doubt(const struct shard_clocks *clocks)
 
 bool shard_clocks_lack_time(const struct shard_clocks *clocks)
 {
-    return !clocks->is_known && clocks->heard_count < 2 && clocks->node_count >= 3 &&
-           !shard_clocks_are_held(clocks);
+    return !clocks->is_known && clocks->node_count >= 3;
+}
+
+void shard_clocks_explain(const struct shard_clocks *clocks, uint64_t now_ms,
+                          char ret_text[WIRE_NO_TIME_TEXT_SIZE])
+{
+    struct shard_clock_sample heard[SHARD_CLOCK_NODES_MAX];
+    ret_text[0] = '\0';
+    uint32_t count = shard_clocks_lack_time(clocks) ? find_recent(clocks, now_ms, heard) : 0;
+    if (count == 0)
+        return;
+    int64_t ahead_ms = heard[count - 1].offset_ms - heard[0].offset_ms;
+    if (count == 1)
+        snprintf(ret_text, WIRE_NO_TIME_TEXT_SIZE,
+                 "node %u hears no other node, so it cannot check its clock; start another node",
+                 (unsigned)heard[0].node);
+    else if (ahead_ms <= SHARD_CLOCK_ERROR_MS)
+        snprintf(ret_text, WIRE_NO_TIME_TEXT_SIZE,
+                 "nodes %u and %u have not compared their clocks yet; try again",
+                 (unsigned)heard[0].node, (unsigned)heard[1].node);
+    else
+        snprintf(ret_text, WIRE_NO_TIME_TEXT_SIZE,
+                 "the clock of node %u is %lld s behind that of node %u, and no third clock says "
+                 "which is right; set the wrong clock right, or start a third node",
+                 (unsigned)heard[0].node, (long long)((ahead_ms + 500) / 1000),
+                 (unsigned)heard[1].node);
 }
 
 uint64_t shard_clocks_time_ms(const struct shard_clocks *clocks, uint64_t now_ms)
 {
-    return clocks->count == 0 ? 0 : time_of(clocks->offset_ms, now_ms);
+    return clocks->is_known ? time_of(clocks->offset_ms, now_ms) : 0;
 }
 
-uint64_t shard_clocks_stamp_ms(const struct shard_clocks *clocks, uint64_t group_clock,
-                               uint64_t now_ms)
+uint64_t shard_clocks_stamp_ms(const struct shard_clocks *clocks, uint64_t now_ms)
 {
-    if (shard_clocks_lack_time(clocks))
+    if (shard_clocks_lack_time(clocks) && clocks->heard_count < 2)
         return clocks->has_floor ? time_of(clocks->floor_offset_ms, now_ms) : 0;
-    return is_held_back(clocks, group_clock, now_ms) ? time_of(clocks->held_offset_ms, now_ms)
-                                                     : shard_clocks_time_ms(clocks, now_ms);
+    return clocks->count == 0 ? 0 : time_of(clocks->offset_ms, now_ms);
 }
 
 int64_t shard_clocks_error_ms(const struct shard_clocks *clocks, uint32_t node)
 {
+    if (shard_clocks_lack_time(clocks))
+        return 0;
     for (uint32_t i = 0; i < clocks->count; i++) {
         if (clocks->samples[i].node == node)
             return clocks->samples[i].offset_ms - clocks->offset_ms;

@@ -12,6 +12,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "wire/op.h"
+
 enum {
     SHARD_CLOCK_NODES_MAX = 256,
     SHARD_CLOCK_AGE_MAX_MS = 10000, /* Older samples do not count. */
@@ -24,9 +26,10 @@ struct shard_clock_sample {
     uint64_t heard_ms;
 };
 
-/* All zero at a start. The owner keeps `node_count` up to date, and only clock.c uses the rest. */
+/* All zero at a start. The owner keeps the first two fields up to date. Only clock.c uses the rest. */
 struct shard_clocks {
     uint32_t node_count;                                      /* Nodes in the cluster map. */
+    bool has_no_pulses;                                       /* The feature level is too low. */
     struct shard_clock_sample samples[SHARD_CLOCK_NODES_MAX]; /* Ascending by offset. */
     uint32_t count, heard_count;                              /* All samples, and recent ones. */
 
@@ -37,12 +40,7 @@ struct shard_clocks {
     int64_t floor_offset_ms; /* The clocks of groups show that the time is at least this. */
     bool has_floor;
 
-    /* Expiries count from stamps that were made from a guess. So the stamps go on from there, until
-     * they have reached the time or the last of these expiries. */
-    int64_t held_offset_ms;
-    uint64_t held_until_ms; /* That expiry. 0: no stamps are held. */
-    uint64_t adjusted_ms;   /* When the offsets were last moved a little. */
-
+    uint64_t adjusted_ms;              /* When the time was last slowed down a little. */
     uint64_t updated_ms;               /* When the node last heard any clock, even its own. */
     uint64_t pause_ms, pause_ended_ms; /* The longest recent time in which it heard none. */
 };
@@ -56,41 +54,28 @@ void shard_clocks_heard(struct shard_clocks *clocks, uint32_t node, uint64_t wal
  * wrong. */
 void shard_clocks_passed(struct shard_clocks *clocks, uint64_t group_clock, uint64_t now_ms);
 
-/* Nodes send these times to each other. All are Unix time. */
-struct shard_times {
-    uint64_t time_ms;       /* The nodes' time. 0: the node only guesses it. */
-    uint64_t held_ms;       /* The time of its stamps while they go on from a guess. Otherwise 0. */
-    uint64_t held_until_ms; /* As in struct shard_clocks. Nodes of earlier versions send 0. */
-};
-struct shard_times shard_clocks_tell(const struct shard_clocks *clocks, uint64_t now_ms);
-/* The peer sent the times after `sent_after_ms` of this node's monotonic clock. 0: it cannot say. */
-void shard_clocks_told(struct shard_clocks *clocks, struct shard_times times,
-                       uint64_t sent_after_ms, uint64_t now_ms);
+/* Returns the nodes' time in Unix milliseconds. 0: the node only guesses it. */
+uint64_t shard_clocks_time_ms(const struct shard_clocks *clocks, uint64_t now_ms);
+/* Takes a pulse with that time of a peer, after shard_clocks_heard has got the peer's wall clock from
+ * the same message. The peer sent it after `sent_after_ms` of this node's monotonic clock. 0: the peer
+ * cannot say. */
+void shard_clocks_told(struct shard_clocks *clocks, uint64_t time_ms, uint64_t sent_after_ms,
+                       uint64_t now_ms);
 
 /* Whether the node has started lately, and has heard just two clocks, which disagree. */
 bool shard_clocks_in_doubt(const struct shard_clocks *clocks);
-/* Whether the node is one of three or more, has started lately, and hears no other clock. Its own may
- * be the wrong one. So its stamps go on from the clocks of its groups, and no expiry may count from
- * them. */
+/* Whether the node is one of three or more, and has not found the time since its start. Its stamps may
+ * then be far behind, and jump later. So no expiry may count from them. */
 bool shard_clocks_lack_time(const struct shard_clocks *clocks);
-bool shard_clocks_are_held(const struct shard_clocks *clocks);
-/* Whether later stamps may jump forward from this one, because it is from a guess or lags. */
-bool shard_clocks_may_jump(const struct shard_clocks *clocks, uint64_t stamp, uint64_t now_ms);
-/* Call it when an entry with such a stamp sets an expiry. The stamps of all nodes then do not jump
- * before `expiry_ms`: that would end the key early. */
-void shard_clocks_rely_on(struct shard_clocks *clocks, uint64_t stamp, uint64_t expiry_ms,
-                          uint64_t now_ms);
+/* Writes why the node lacks the time and what helps, for clients and operators. Empty: it does not. */
+void shard_clocks_explain(const struct shard_clocks *clocks, uint64_t now_ms,
+                          char ret_text[WIRE_NO_TIME_TEXT_SIZE]);
 
-/* Returns the nodes' time in Unix milliseconds. 0: no clock was heard. */
-uint64_t shard_clocks_time_ms(const struct shard_clocks *clocks, uint64_t now_ms);
-/* Returns the time for the stamps of a group with this clock: the nodes' time, unless the stamps are
- * held or the node lacks the time. */
-uint64_t shard_clocks_stamp_ms(const struct shard_clocks *clocks, uint64_t group_clock,
-                               uint64_t now_ms);
-/* Returns what held stamps will show when the nodes' time is `unix_ms`. */
-uint64_t shard_clocks_held_at_ms(const struct shard_clocks *clocks, uint64_t unix_ms,
-                                 uint64_t now_ms);
-/* Returns the wall clock of a node minus the nodes' time. 0: the node was not heard. */
+/* Returns the time for stamps: the nodes' time. While the node lacks it, a time that has passed even if
+ * one clock is wrong. 0: there is none. */
+uint64_t shard_clocks_stamp_ms(const struct shard_clocks *clocks, uint64_t now_ms);
+/* Returns the wall clock of a node minus the nodes' time. 0: the node was not heard, or this node lacks
+ * the time. */
 int64_t shard_clocks_error_ms(const struct shard_clocks *clocks, uint32_t node);
 
 /* State for the stamps of one group's leader. Set it to zero when a leadership begins. */

@@ -32,6 +32,8 @@ struct shard_leadership {
     /* This replica leads at this generation, or led at it last. */
     struct base_generation generation;
     uint64_t stamp; /* The clock for an entry, as of the leader's last turn. */
+    bool
+        lacks_time; /* That stamp may be far behind, so the leader lets no request set an expiry. */
 };
 
 struct txn_message;

@@ -244,8 +244,10 @@ static void admit_write(struct shard_service *service, const struct wire_request
     }
     enum torc_status status =
         shard_machine_admit(service->machine, request, stamp, service->answers);
-    if (status == TORC_OK && service_lacks_time_for(service, request))
-        status = TORC_INVALID;
+    if (status == TORC_OK && service->leadership.lacks_time && wire_request_sets_expiry(request)) {
+        service_answer_status(service, turn, route, WIRE_TOO_EARLY, request->number, WIRE_NO_TIME);
+        return;
+    }
     if (status == TORC_EXISTS) {
         service_show_answers(service, turn, route);
         return;
@@ -402,9 +404,7 @@ void shard_service_request(struct shard_service *service, const struct shard_req
     bool leads = service_follow_leadership(service, &info, turn) && machine.genesis;
     uint64_t stamp = leads ? service_next_stamp(service, clocks, turn->now_ms) : 0;
     service->usual_reads.count = service->quorum_reads.count = service->stale_reads.count = 0;
-    struct shard_request_batch converted = *batch;
-    uint8_t *copy = leads ? service_convert_batch(service, &converted, clocks, turn->now_ms) : NULL;
-    sort_requests(service, &converted, leads, stamp, turn);
+    sort_requests(service, batch, leads, stamp, turn);
     service_reads_park_stale(service, batch->route, turn);
     if (service->usual_reads.count > 0)
         service_reads_take(service, &service->usual_reads, service->config.read_mode, batch->route,
@@ -412,8 +412,6 @@ void shard_service_request(struct shard_service *service, const struct shard_req
     if (service->quorum_reads.count > 0)
         service_reads_take(service, &service->quorum_reads, CONSENSUS_READ_QUORUM, batch->route,
                            turn);
-    if (copy != NULL)
-        base_free(service->allocator, copy, batch->requests.size);
 }
 
 /* ---- The turn of the group ---- */
@@ -462,7 +460,7 @@ static void requeue(struct shard_service *service, const struct shard_outcome *o
     struct wire_request request = service_read_queued(outcome->answer);
     if (!shard_pending_has(service->pending, outcome->client, outcome->number))
         return;
-    if (service_queue_write(service, &request, turn->now_ms, &detail))
+    if (service_queue_again(service, &request, turn->now_ms, &detail))
         service->requeued = true;
     else
         service_refuse_waiter(service, &request, detail, turn);

@@ -63,7 +63,6 @@ struct shard_request_batch { /* One REQUEST message. */
     uint64_t sequence;       /* Position of the first request in all requests from this route. */
     uint32_t request_count;
     struct base_bytes requests;
-    bool has_unix_expiries; /* As in the message. */
 };
 
 /* Takes the requests of a message. Each gets exactly one answer, now or later: its outcome, a
@@ -130,9 +129,6 @@ uint64_t shard_service_stamp(struct shard_service *service, const struct shard_c
  * this replica does not lead. */
 uint64_t shard_service_clock_ahead_ms(const struct shard_service *service,
                                       const struct shard_clocks *clocks, uint64_t now_ms);
-/* Likewise, how far that clock is behind the nodes' time (see shard_clocks_rely_on). */
-uint64_t shard_service_clock_behind_ms(const struct shard_service *service,
-                                       const struct shard_clocks *clocks, uint64_t now_ms);
 const struct shard_machine *shard_service_machine(const struct shard_service *service);
 const struct shard_moves *shard_service_moves(const struct shard_service *service);
 const struct shard_transactions *shard_service_transactions(const struct shard_service *service);

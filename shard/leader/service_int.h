@@ -122,7 +122,6 @@ struct shard_service {
     struct shard_leadership leadership;
     struct shard_stamp stamp;
     uint64_t clock_ahead_ms; /* See shard_service_clock_ahead_ms. As of the last stamp. */
-    bool lacks_time;         /* See shard_clocks_lack_time. As of the last stamp. */
     struct shard_upkeep upkeep;
     struct shard_shortage shortage;
     bool pool_full;   /* The last turn got no buffer for an entry. */
@@ -151,7 +150,7 @@ bool service_follow_leadership(struct shard_service *service, const struct conse
 /* service_clock.c */
 uint64_t service_machine_clock(const struct shard_service *service);
 /* Whether the group's stamps are more than SHARD_CLOCK_ERROR_MS ahead of those that other groups get
- * from this node. Those stamps may themselves lag behind the nodes' time. */
+ * from this node. */
 bool service_outruns_other_groups(const struct shard_service *service,
                                   const struct shard_clocks *clocks, uint64_t now_ms);
 /* Both return the clock that an entry would get now. The first also keeps it in `stamp`. */
@@ -159,17 +158,6 @@ uint64_t service_next_stamp(struct shard_service *service, const struct shard_cl
                             uint64_t now_ms);
 uint64_t service_peek_stamp(const struct shard_service *service, const struct shard_clocks *clocks,
                             uint64_t now_ms);
-/* Whether the request sets an expiry, and has to wait until the node has heard another clock. */
-bool service_lacks_time_for(const struct shard_service *service,
-                            const struct wire_request *request);
-/* Call it before these requests are proposed with this stamp. See shard_clocks_rely_on. */
-void service_rely_on(struct shard_clocks *clocks, struct base_bytes requests, uint64_t stamp,
-                     uint64_t now_ms);
-/* If the group's clock lags, points the batch to a copy of its requests whose expiries are converted
- * from Unix time. Returns that copy, which the caller frees, or NULL. */
-uint8_t *service_convert_batch(const struct shard_service *service,
-                               struct shard_request_batch *batch, struct shard_clocks *clocks,
-                               uint64_t now_ms);
 /* Converts the absolute expiries in the last request of the queue, which has this size, from Unix
  * time to the group's clock. Call it once for each request. */
 void service_convert_expiries(const struct shard_service *service, struct shard_waiting *queue,
@@ -177,10 +165,13 @@ void service_convert_expiries(const struct shard_service *service, struct shard_
 
 /* service_locks.c */
 
-/* If one of the next three functions returns false, answer WIRE_BUSY with *ret_detail. */
+/* If one of the next four functions returns false, answer WIRE_BUSY with *ret_detail. */
 
 /* Queues a client's write for the next entry, or until it need not wait any more. */
 bool service_queue_write(struct shard_service *service, const struct wire_request *request,
+                         uint64_t now_ms, uint64_t *ret_detail);
+/* The same for a write that comes back from an entry. Its expiries are converted already. */
+bool service_queue_again(struct shard_service *service, const struct wire_request *request,
                          uint64_t now_ms, uint64_t *ret_detail);
 /* Queues a write until it need not wait any more. */
 bool service_block(struct shard_service *service, const struct wire_request *request,

@@ -103,16 +103,29 @@ bool service_block(struct shard_service *service, const struct wire_request *req
            shard_waiting_add(&service->blocked, request->encoded);
 }
 
+/* Returns the queue that has taken the write. NULL: none has. */
+static struct shard_waiting *queue_or_block(struct shard_service *service,
+                                            const struct wire_request *request, uint64_t now_ms,
+                                            uint64_t *ret_detail)
+{
+    if (must_wait(service, request))
+        return service_block(service, request, now_ms, ret_detail) ? &service->blocked : NULL;
+    return queue(service, request, now_ms) ? &service->waiting : NULL;
+}
+
 bool service_queue_write(struct shard_service *service, const struct wire_request *request,
                          uint64_t now_ms, uint64_t *ret_detail)
 {
-    bool waits = must_wait(service, request);
-    if (waits ? !service_block(service, request, now_ms, ret_detail)
-              : !queue(service, request, now_ms))
-        return false;
-    service_convert_expiries(service, waits ? &service->blocked : &service->waiting,
-                             request->encoded.size);
-    return true;
+    struct shard_waiting *taker = queue_or_block(service, request, now_ms, ret_detail);
+    if (taker != NULL)
+        service_convert_expiries(service, taker, request->encoded.size);
+    return taker != NULL;
+}
+
+bool service_queue_again(struct shard_service *service, const struct wire_request *request,
+                         uint64_t now_ms, uint64_t *ret_detail)
+{
+    return queue_or_block(service, request, now_ms, ret_detail) != NULL;
 }
 
 void service_unblock(struct shard_service *service, struct shard_turn *turn)

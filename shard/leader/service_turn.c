@@ -73,7 +73,6 @@ static enum torc_status propose_entry(struct shard_service *service, struct shar
     wire_entry_set_level(entry->data, service->config.map->feature_level);
     wire_entry_set_records_max(entry->data, shard_machine_records_max(service->machine));
     memcpy(entry->data + at, waiting.data, size);
-    service_rely_on(clocks, base_bytes_of(waiting.data, size), stamp, turn->now_ms);
     enum torc_status status = shard_group_propose(service->group, entry, turn->now_ms);
     base_buffer_unref(entry);
     if (status != TORC_OK)
@@ -324,13 +323,14 @@ void shard_service_lead(struct shard_service *service, struct shard_clocks *cloc
     if (!leads)
         return;
     service->pool_full = service->window_full = service->requeued = false;
+    /* Reads answer with the last stamp, also while the parts may not act. */
+    (void)service_next_stamp(service, clocks, turn->now_ms);
     propose_waiting(service, clocks, turn);
     if (!may_act(service, &info))
         return;
     if (service->leadership.stage != SHARD_ACTS)
         begin_to_act(service, turn->now_ms);
     /* First, or the next transaction would take each released lock before those that wait. */
-    (void)service_next_stamp(service, clocks, turn->now_ms);
     service_unblock(service, turn);
     service_reads_resume(service, true /* acts */, turn);
     service_reads_walk_on(service, turn);

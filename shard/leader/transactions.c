@@ -251,6 +251,10 @@ static bool receive_prepare(struct shard_transactions *txns, const struct txn_me
         refuse_part(txns, message, WIRE_REFUSED, TORC_FULL);
         return true;
     }
+    if (txns->leadership->lacks_time && wire_request_sets_expiry(&request)) {
+        refuse_part(txns, message, WIRE_TOO_EARLY, WIRE_NO_TIME);
+        return true;
+    }
     /* The transaction would keep a place of its coordinator until its deadline. */
     if (shard_meets_stuck_lock(txns->machine, &request, &message->age, txns->leadership->stamp)) {
         refuse_part(txns, message, WIRE_BUSY, WIRE_BUSY_STUCK);

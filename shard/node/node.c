@@ -204,6 +204,11 @@ void shard_node_processors(struct shard_node *node, struct move_processors proce
     node_set_processors(&node->core, processors);
 }
 
+const char *shard_node_no_time(const struct shard_node *node)
+{
+    return node->core.no_time;
+}
+
 void shard_node_clock_stood(struct shard_node *node, uint64_t now_ms)
 {
     node_set_time(&node->core, now_ms);

@@ -135,6 +135,8 @@ bool shard_node_machine_info(const struct shard_node *node, uint32_t group,
 const struct consensus_members *shard_node_members(const struct shard_node *node, uint32_t group);
 /* How far the replica here has come with a snapshot that it installs. */
 enum snapshot_stage shard_node_install_stage(const struct shard_node *node, uint32_t group);
+/* Why the node does not know the time, and so sets no expiry. Empty: it knows the time. */
+const char *shard_node_no_time(const struct shard_node *node);
 /* Whether this node is much slower than a peer, so that it hands its groups over. */
 bool shard_node_is_slow(const struct shard_node *node);
 /* Whether the replica here leads under a lease that has not run out at `now_ms`. */

@@ -137,8 +137,7 @@ static enum torc_status receive_request(struct node_core *core, uint64_t route,
     struct shard_request_batch batch = {.route = route,
                                         .sequence = body->sequence,
                                         .request_count = body->request_count,
-                                        .requests = envelope->payload,
-                                        .has_unix_expiries = body->has_unix_expiries};
+                                        .requests = envelope->payload};
     shard_service_request(replica->service, &batch, &core->clocks, &core->turn);
     node_wake_replica(replica);
     return TORC_OK;

@@ -9,9 +9,8 @@
 #include "tests/sim/sim.h"
 
 enum {
-    CLOCK_SLACK_MS = 150,        /* Right clocks differ a little, and messages take time. */
-    CLOCK_LATE_SLACK_MS = 2500,  /* With faults that delay messages, which make clocks look slow. */
-    CLOCK_TTL_US_MAX = 10000000, /* Clients ask for no longer time to live. */
+    CLOCK_SLACK_MS = 150,       /* Right clocks differ a little, and messages take time. */
+    CLOCK_LATE_SLACK_MS = 2500, /* With faults that delay messages, which make clocks look slow. */
 };
 
 static bool is_judged(const struct sim *sim)
@@ -25,25 +24,12 @@ static uint64_t true_ms(const struct sim *sim)
     return (uint64_t)((int64_t)host_wall_ms(sim, &sim->hosts[0]) - sim->hosts[0].wall_error_ms);
 }
 
-static void note_starts(struct sim *sim)
-{
-    uint64_t lives = 0;
-    for (uint32_t i = 0; i < sim->options.nodes; i++)
-        lives += sim->hosts[i].life;
-    if (lives != sim->lives)
-        sim->started_us = sim->now_us;
-    sim->lives = lives;
-}
-
 void check_clock(struct sim *sim, uint32_t group, uint64_t clock)
 {
     if (group == CLUSTER_PLACEMENT_GROUP || !is_judged(sim) || clock == 0)
         return;
     uint64_t clock_ms = base_hlc_to_ms(clock);
     sim->coverage->clocks_judged++;
-    note_starts(sim);
-    sim->began_with_slow_clock |=
-        sim->clocks[group] == 0 && clock_ms + SIM_WRONG_CLOCK_MS_MIN / 2 < true_ms(sim);
     if (clock_ms > true_ms(sim) + CLOCK_SLACK_MS)
         sim_fail(sim, "clock", "group %u: its clock is %llu ms ahead of the true time", group,
                  (unsigned long long)(clock_ms - true_ms(sim)));
@@ -61,23 +47,25 @@ static uint64_t slack_ms_of(const struct sim *sim)
     return delays_messages(sim) ? CLOCK_LATE_SLACK_MS : CLOCK_SLACK_MS;
 }
 
-/* This holds also while stamps lag, and when they jump to the true time. But nodes keep a lag only in
- * memory, so starts may end it early. */
 void check_clock_gone(struct sim *sim, const char *key, uint64_t end_us)
 {
-    bool may_forget =
-        sim->began_with_slow_clock && sim->now_us < sim->started_us + CLOCK_TTL_US_MAX;
-    if (is_judged(sim) && !may_forget && sim->now_us + 1000 * slack_ms_of(sim) < end_us)
+    if (is_judged(sim) && sim->now_us + 1000 * slack_ms_of(sim) < end_us)
         sim_fail(sim, "clock", "key %s is gone %llu ms before its time to live ends", key,
                  (unsigned long long)((end_us - sim->now_us) / 1000));
 }
 
-/* If a group began by the slow clock, its stamps rightly stay behind (docs/understand/time.md). */
 void check_clock_ttl(struct sim *sim, const char *key, uint64_t clock, uint64_t asked_us)
 {
     uint64_t asked_ms = true_ms(sim) - (sim->now_us - asked_us) / 1000;
-    if (is_judged(sim) && !sim->began_with_slow_clock &&
-        base_hlc_to_ms(clock) + slack_ms_of(sim) < asked_ms)
+    if (is_judged(sim) && base_hlc_to_ms(clock) + slack_ms_of(sim) < asked_ms)
         sim_fail(sim, "clock", "the time to live of key %s counts from %llu ms before its write",
                  key, (unsigned long long)(asked_ms - base_hlc_to_ms(clock)));
+}
+
+void check_clock_refused(struct sim *sim, const struct sim_task *task)
+{
+    if (task->op.expiry_mode < WIRE_EXPIRY_RELATIVE)
+        sim_fail(sim, "clock",
+                 "operation %d on %s sets no expiry, and is refused for lack of the time",
+                 (int)task->op.type, sim->keys[task->key].name);
 }

@@ -119,6 +119,8 @@ void check_clock(struct sim *sim, uint32_t group, uint64_t clock);
 void check_clock_ttl(struct sim *sim, const char *key, uint64_t clock, uint64_t asked_us);
 /* A read has found a key gone that should live until `end_us` of the true time. */
 void check_clock_gone(struct sim *sim, const char *key, uint64_t end_us);
+/* An operation was refused because a node does not know the time. */
+void check_clock_refused(struct sim *sim, const struct sim_task *task);
 
 /* ---- What clients see ---- */
 

@@ -339,6 +339,9 @@ static void check_read_only(struct sim *sim, const struct sim_task *task)
                  task->client + 1, (int)type, sim->keys[task->key].name);
 }
 
+const struct router_outcome client_no_time = {.type = ROUTER_NOTHING_DONE,
+                                              .reason = CLIENT_NO_TIME};
+
 void client_done(void *context, void *call, uint32_t part, const struct router_outcome *outcome)
 {
     static const struct router_outcome read_only = {.type = ROUTER_NOTHING_DONE,
@@ -353,6 +356,10 @@ void client_done(void *context, void *call, uint32_t part, const struct router_o
     if (outcome->type == ROUTER_REFUSED && outcome->status == TORC_FULL) {
         check_read_only(sim, task);
         outcome = &read_only;
+    }
+    if (outcome->type == ROUTER_REFUSED && outcome->status == TORC_BUSY) {
+        check_clock_refused(sim, task);
+        outcome = &client_no_time;
     }
     sim->coverage->read_only +=
         outcome->reason != NULL && strcmp(outcome->reason, CLIENT_READ_ONLY) == 0;

@@ -29,6 +29,10 @@ enum {
  * the group's clock is ahead, or if a nearly full disk refuses it. */
 #define CLIENT_TOO_LATE  "the request arrived too late"
 #define CLIENT_READ_ONLY "read-only"
+#define CLIENT_NO_TIME   "no expiry can be set"
+
+/* Stands for the refusal of an expiry by a node that does not know the time. */
+extern const struct router_outcome client_no_time;
 
 /* An operation on one key that a client has asked for. */
 struct sim_task {

@@ -7,6 +7,7 @@ enum {
     CRASH_OPERATIONS_MAX = 40, /* Disk operations before a trap at the disk strikes. */
     /* How often a node passes one of the other points before it dies there. */
     CRASH_PASSES_MAX = 20,
+    CRASH_LONG_OUTAGE_MS = 4000,
 };
 
 bool fault_is_crashable(const struct sim *sim, const struct sim_host *host)
@@ -14,7 +15,7 @@ bool fault_is_crashable(const struct sim *sim, const struct sim_host *host)
     return host->node != NULL && host->identity == SIM_GENUINE && !fault_is_guarded(sim, host);
 }
 
-bool fault_crash(struct sim *sim, struct sim_host *host, bool power)
+static bool crash_for(struct sim *sim, struct sim_host *host, bool power, uint64_t least_us)
 {
     if (!fault_is_crashable(sim, host))
         return false;
@@ -22,8 +23,13 @@ bool fault_crash(struct sim *sim, struct sim_host *host, bool power)
     if (sim_has(sim, SIM_FAULT_old_copies) &&
         (host->old_disk.device == NULL || sim_chance(sim, 300)))
         disk_copy(sim, host, &host->old_disk);
-    fault_start_in(sim, host, fault_while_us(sim));
+    fault_start_in(sim, host, least_us + fault_while_us(sim));
     return true;
+}
+
+bool fault_crash(struct sim *sim, struct sim_host *host, bool power)
+{
+    return crash_for(sim, host, power, 0 /* least_us */);
 }
 
 void fault_crashes(struct sim *sim)
@@ -38,12 +44,28 @@ void fault_power(struct sim *sim)
         sim_happened(sim, SIM_FAULT_power);
 }
 
+/* All nodes crash, and the one with the wrong clock comes back with just one other. Its clock is slow by
+ * about as long as they were down, so no entry proves it wrong. Returns how many have crashed. */
+static uint32_t come_back_in_doubt(struct sim *sim, bool power)
+{
+    uint32_t wrong = sim->options.wrong_clock_node - 1, died = 0;
+    sim->hosts[wrong].wall_error_ms = -(int64_t)sim_draw(sim, 3000, CRASH_LONG_OUTAGE_MS + 1500);
+    for (uint32_t i = 0; i < sim->options.nodes; i++) {
+        uint64_t down_ms = i < 2 ? CRASH_LONG_OUTAGE_MS : 2 * CRASH_LONG_OUTAGE_MS;
+        died +=
+            crash_for(sim, &sim->hosts[(wrong + i) % sim->options.nodes], power, 1000 * down_ms);
+    }
+    return died;
+}
+
 /* Several nodes crash at once, or all. Often the power fails everywhere at the same time. */
 void fault_outages(struct sim *sim)
 {
     bool all = sim_chance(sim, 500), power = sim_chance(sim, 700);
-    uint32_t died = 0;
-    for (uint32_t i = 0; i < sim->options.nodes; i++) {
+    bool in_doubt = all && sim->options.wrong_clock_node != 0 && sim_has(sim, SIM_FAULT_clocks) &&
+                    sim_chance(sim, 300);
+    uint32_t died = in_doubt ? come_back_in_doubt(sim, power) : 0;
+    for (uint32_t i = 0; i < sim->options.nodes && !in_doubt; i++) {
         if (all || sim_chance(sim, 600))
             died += fault_crash(sim, &sim->hosts[i], power);
     }

@@ -65,9 +65,10 @@ static void hear(struct sim *sim, struct sim_task *task, const struct torc_reply
         outcome.type = ROUTER_UNKNOWN;
     } else if (said == TORC_DID_NOT_HAPPEN && torc_reply_status(reply) == TORC_TIMEOUT) {
         outcome.type = ROUTER_NOTHING_DONE;
-    } else if (said == TORC_DID_NOT_HAPPEN && torc_reply_status(reply) == TORC_FULL) {
+    } else if (said == TORC_DID_NOT_HAPPEN &&
+               (torc_reply_status(reply) == TORC_FULL || torc_reply_status(reply) == TORC_BUSY)) {
         outcome.type = ROUTER_REFUSED;
-        outcome.status = TORC_FULL;
+        outcome.status = torc_reply_status(reply);
     } else {
         fail(sim, task, reply);
     }

@@ -74,7 +74,7 @@
     {"APPEND_DROPS_TTL", "own", 72}, {"GAP_NOT_ZERO", "own", 7}, {"ABSENT_BUT_STORED", "own", 1338},
     {"TTL_LOST", "expiry", 5}, {"EXPIRING_PUT_SKIPPED", "expiry", 5},
     {"VALUE_OF_EXPIRING_WRONG", "expiry", 5}, {"FASTEST_CLOCK", "clock expiry linearizability", 48},
-    {"SLOWER_OF_TWO_CLOCKS", "clock", 64},
+    {"SLOWER_OF_TWO_CLOCKS", "clock", 64}, {"EXPIRY_WITHOUT_TIME", "clock", 64},
 
     /* The work and memory of entries and turns. */
     {"ENTRY_NEVER_FULL", "work", 85}, {"TURN_NEVER_FULL", "work", 10},

@@ -157,6 +157,8 @@ static struct router_outcome outcome_of_error(struct sim *sim, const struct sim_
         return (struct router_outcome){.type = ROUTER_NOTHING_DONE, .reason = reason};
     if (resp_begins(text, "MISCONF "))
         return (struct router_outcome){.type = ROUTER_NOTHING_DONE, .reason = CLIENT_READ_ONLY};
+    if (resp_begins(text, "ERR refused: " CLIENT_NO_TIME))
+        return (struct router_outcome){.type = ROUTER_REFUSED, .status = TORC_BUSY};
     if (!resp_begins(text, "ERR value would be larger than the limit"))
         fail(sim, stream, task, reply);
     return (struct router_outcome){.type = ROUTER_ANSWERED, .result = result};

@@ -124,8 +124,6 @@ struct sim {
     size_t states_capacity[SIM_GROUPS_MAX];
     uint32_t leaders[SIM_GROUPS_MAX]; /* Node ids. 0: none yet. */
     uint64_t clocks[SIM_GROUPS_MAX];  /* The highest clock of each group's states. */
-    bool began_with_slow_clock;       /* The first entry of a group has the wrong clock's time. */
-    uint64_t lives, started_us;       /* Starts of all nodes, and when check_clock saw the last. */
     bool leader_changed;
 
     /* Reports. */

@@ -199,6 +199,8 @@ void transaction_done(struct sim *sim, struct sim_task *tasks, const struct rout
     tasks->request_size = 0;
     if (outcome->type == ROUTER_REFUSED && outcome->status == TORC_FULL)
         outcome = &read_only; /* A part of the request would add data. */
+    if (outcome->type == ROUTER_REFUSED && outcome->status == TORC_BUSY)
+        outcome = &client_no_time; /* A part would set an expiry. */
     if (outcome->type != ROUTER_ANSWERED) {
         for (uint32_t i = 0; i < count; i++)
             client_done(sim, &tasks[i], 0, outcome);

@@ -119,6 +119,7 @@ struct node_core {
 
     uint64_t now_ms, wall_ms;
     struct shard_clocks clocks;
+    char no_time[WIRE_NO_TIME_TEXT_SIZE]; /* shard_clocks_explain, as of the last replies. */
 
     struct node_replica **replicas; /* Ascending by group; each has an allocation of its own. */
     size_t replica_count, replicas_capacity;

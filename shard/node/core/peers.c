@@ -96,6 +96,7 @@ enum torc_status node_check_peer(struct node_core *node, struct node_peer *peer,
 void node_peer_heard(struct node_core *node, struct node_peer *peer, uint64_t wall_ms)
 {
     peer->heard_ms = node->now_ms;
+    node->clocks.has_no_pulses = node->map.feature_level < CLUSTER_LEVEL_MEMBERS;
     shard_clocks_heard(&node->clocks, peer->id, wall_ms, node->now_ms);
 }
 

@@ -74,6 +74,7 @@ static void send_replies(struct node_core *node)
         body.stamp = shard_service_stamp(replica->service, &node->clocks, node->now_ms);
         body.clock_ahead_ms =
             shard_service_clock_ahead_ms(replica->service, &node->clocks, node->now_ms);
+        body.no_time = node->no_time;
         body.credit = shard_service_credit(replica->service, reply->route);
         body.map_version = node->map.version;
         body.leader_node = shard_service_leader_node(replica->service);
@@ -93,4 +94,6 @@ void node_send_collected(struct node_core *node)
 {
     node_send_outboxes(node);
     send_replies(node);
+    /* Only now: the answers may have had clocks from before the node found the time. */
+    shard_clocks_explain(&node->clocks, node->now_ms, node->no_time);
 }

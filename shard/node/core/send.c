@@ -80,30 +80,12 @@ void node_queue_pulse(struct node_peer *peer, const Torc__Wire__Pulse *pulse)
     peer->has_queued_pulse = true;
 }
 
-/* A peer must not get an entry without learning that its expiries count from held stamps. So every
- * message repeats the last pulse meanwhile, with the times of now. */
-static void repeat_pulse(const struct node_core *node, struct node_peer *peer)
-{
-    Torc__Wire__Pulse *pulse = &peer->queued_pulse;
-    if (peer->has_queued_pulse || !shard_clocks_are_held(&node->clocks) || pulse->sent_ms == 0 ||
-        shard_codec_outbox_body(peer->outbox).size == 0)
-        return;
-    if (pulse->echo_ms != 0)
-        pulse->echo_ms += node->now_ms - pulse->sent_ms;
-    pulse->sent_ms = node->now_ms;
-    peer->has_queued_pulse = true;
-}
-
 static void add_queued_pulse(struct node_core *node, struct node_peer *peer)
 {
-    repeat_pulse(node, peer);
     if (!peer->has_queued_pulse)
         return;
     peer->has_queued_pulse = false;
-    struct shard_times times = shard_clocks_tell(&node->clocks, node->now_ms);
-    peer->queued_pulse.time_ms = times.time_ms;
-    peer->queued_pulse.held_ms = times.held_ms;
-    peer->queued_pulse.held_until_ms = times.held_until_ms;
+    peer->queued_pulse.time_ms = shard_clocks_time_ms(&node->clocks, node->now_ms);
     shard_codec_outbox_add_pulse(peer->outbox, &peer->queued_pulse);
 }
 

@@ -80,9 +80,7 @@ void node_pulse_heard(struct node_health *health, const struct node_peer *peer,
     known->sent_ms = pulse->sent_ms;
     known->arrived_ms = node->now_ms;
     known->cost_ms = (uint64_t)pulse->disk_ms + pulse->link_ms;
-    shard_clocks_told(&node->clocks,
-                      (struct shard_times){pulse->time_ms, pulse->held_ms, pulse->held_until_ms},
-                      pulse->echo_ms, node->now_ms);
+    shard_clocks_told(&node->clocks, pulse->time_ms, pulse->echo_ms, node->now_ms);
     if (pulse->echo_ms != 0)
         shard_delays_add(&known->trips,
                          node->now_ms > pulse->echo_ms ? node->now_ms - pulse->echo_ms : 0);

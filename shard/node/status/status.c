@@ -51,8 +51,6 @@ static void fill_state(const struct node_core *node, const struct node_replica *
     status->clock = info.clock;
     status->clock_ahead_ms =
         shard_service_clock_ahead_ms(replica->service, &node->clocks, node->now_ms);
-    status->clock_behind_ms =
-        shard_service_clock_behind_ms(replica->service, &node->clocks, node->now_ms);
     status->state_hash = info.hash;
     status->records_bytes = info.records_bytes;
     status->settings_version = info.settings.version;

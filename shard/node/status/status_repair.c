@@ -88,4 +88,5 @@ void node_status_of_peers(const struct node_status *facts, struct node_peers_sta
             memory->pointers[reply->n_silent_peers++] = silent;
     }
     reply->clock_ahead_ms = shard_clocks_error_ms(&node->clocks, node->config.id);
+    reply->no_time = (char *)(uintptr_t)node->no_time;
 }

@@ -1,7 +1,7 @@
 /*
  * clocks_test LIBRARY -- runs nodes with wrong wall clocks. One wrong clock must end no time to live
  * early. After all clocks were ahead, absolute expiries and a backup must keep the times to live,
- * and so must moves. While the stamps lag, they must keep them too, and the lag must end.
+ * and so must moves. Nodes that do not know the time must serve all but expiries.
  */
 #include <fcntl.h>
 #include <signal.h>
@@ -112,7 +112,8 @@ static void one_wrong_clock(void)
     lock_outlives_the_return("{lock}1", (const char *[]){"s1", "s2", NULL});
     lock_outlives_the_return("{lock}2", (const char *[]){"s2", NULL});
     set_clock(1, HOUR_S);
-    lock_outlives_the_return("{lock}3", (const char *[]){"s1", "s2", NULL});
+    lock_outlives_the_return("{lock}3", (const char *[]){"s1", NULL});
+    lock_outlives_the_return("{lock}4", (const char *[]){"s2", NULL});
     expect_ttl("{lock}1", 600);
 }
 
@@ -214,93 +215,95 @@ static bool sets_without_ttl(void *key)
     return client_command(client, "SET", key, "v", NULL).outcome == CLIENT_OK;
 }
 
-/* The cluster was down for two hours. So nothing proves that node 1's clock is an hour slow. */
-static void start_two_and_guess_wrong(int64_t error_s)
+static const char *const short_keys[] = {"a", "b", "c", "d", "e", "f", "g", "h"};
+enum { KEY_COUNT = sizeof(short_keys) / sizeof(short_keys[0]) };
+
+/* Stops all nodes, and starts nodes 1 and 2. Only the clock of node 1 may be wrong. */
+static void start_two(int64_t true_s, int64_t error_s)
 {
     static const char *const nodes[] = {"s1", "s2", "s3"};
-    for (uint32_t i = 0; i < 3; i++)
+    for (uint32_t i = 0; i < 3; i++) {
         cluster_signal(&cluster, nodes[i], SIGKILL);
-    set_clock(1, error_s - HOUR_S);
-    set_clock(2, error_s);
-    set_clock(3, error_s);
+        set_clock(i + 1, i == 0 ? true_s + error_s : true_s);
+    }
     cluster_restart(&cluster, "s1");
     cluster_restart(&cluster, "s2");
-    cluster_wait_served(&cluster, WAIT_MS);
     /* The router sends its first request for a shard to the former process, so that one may fail. */
-    for (char key[] = "a"; key[0] <= 'h'; key[0]++)
-        cluster_wait(sets_without_ttl, key, WAIT_MS, "two nodes take a write");
+    for (size_t i = 0; i < KEY_COUNT; i++)
+        cluster_wait(sets_without_ttl, (void *)(uintptr_t)short_keys[i], WAIT_MS,
+                     "two nodes take a write");
 }
 
-static bool is_gone(void *key)
+static void expect_no_time(struct client_answer answer, const char *command)
 {
-    struct client_answer answer = client_command(client, "EXISTS", key, NULL);
-    return answer.outcome == CLIENT_OK && answer.integer == 0;
+    static const char begin[] = "ERR refused: no expiry can be set";
+    char text[512];
+    snprintf(text, sizeof(text), "%.*s", (int)answer.bytes.size, (const char *)answer.bytes.data);
+    if (strncmp(text, begin, sizeof(begin) - 1) != 0 || strstr(text, "start a third node") == NULL)
+        cluster_fail("%s should be refused for lack of the time, and got: %s", command, text);
+}
+#define REFUSED(...) expect_no_time(client_command(client, __VA_ARGS__, NULL), #__VA_ARGS__)
+
+static void only_expiries_are_refused(void)
+{
+    for (size_t i = 0; i < KEY_COUNT; i++) {
+        REFUSED("SET", short_keys[i], "new", "EX", "600");
+        REFUSED("EXPIRE", short_keys[i], "600");
+        REFUSED("EVAL", "redis.call('SET', KEYS[1], 'new', 'EX', 600)", "1", short_keys[i]);
+        DO("EVAL", "redis.call('SET', KEYS[1], redis.call('GET', KEYS[1]))", "1", short_keys[i]);
+    }
+    DO("MULTI");
+    for (size_t i = 0; i < KEY_COUNT; i++)
+        DO("EXPIRE", short_keys[i], "600");
+    REFUSED("EXEC");
+    for (size_t i = 0; i < KEY_COUNT; i++)
+        CLUSTER_CHECK(client_command(client, "TTL", short_keys[i], NULL).integer == -1);
+    CLUSTER_CHECK(status_says("node 2 sets no expiry: the clock of node"));
 }
 
-static bool no_shard_lags(void *context)
+static bool renames_lock(void *key)
 {
-    (void)context;
-    return status_says("behind the others") && !status_says("the clock of shard");
+    return client_command(client, "RENAME", "lock", key, NULL).outcome == CLIENT_OK;
 }
 
-static void lag_ends_after_the_last_lock(void)
+static void locks_keep_their_ttl_in_all_shards(void)
 {
-    enum { LOCK_MS = 3000 };
+    for (size_t i = 0; i < KEY_COUNT; i++) {
+        cluster_wait(sets_lock, "lock", WAIT_MS, "the nodes set expiries");
+        cluster_wait(renames_lock, (void *)(uintptr_t)short_keys[i], WAIT_MS,
+                     "the lock is renamed");
+        expect_ttl(short_keys[i], 600);
+    }
+}
+
+/* The cluster is down for two hours. So nothing proves that node 1's clock is an hour slow. */
+static void two_nodes_cannot_tell_the_time(void)
+{
     DO("SET", "old", "v", "EX", "36000");
-    start_two_and_guess_wrong(-2 * HOUR_S);
-    uint64_t asked_ms = cluster_now_ms();
-    DO("SET", "short", "held", "PX", "3000");
+    start_two(-2 * HOUR_S, -HOUR_S);
+    only_expiries_are_refused();
     cluster_restart(&cluster, "s3");
-    cluster_wait(is_gone, "short", WAIT_MS, "the lock ends");
-    CLUSTER_CHECK(cluster_now_ms() - asked_ms >= LOCK_MS - EARLY_MS_MAX);
-    cluster_wait(no_shard_lags, NULL, WAIT_MS, "the stamps jump to the nodes' time");
-    /* The router has not heard of the jump, so the first copies of these come too late. */
-    for (char key[] = "a"; key[0] <= 'h'; key[0]++)
-        DO("SET", key, "v");
+    locks_keep_their_ttl_in_all_shards();
     expect_ttl("old", 8 * HOUR_S);
-}
 
-static void stamps_lag_while_a_lock_lives(void)
-{
-    char at[32];
-    start_two_and_guess_wrong(0);
-    cluster_wait(sets_lock, "lock", WAIT_MS, "two nodes take a write");
-    cluster_restart(&cluster, "s3");
-    cluster_wait_converged(&cluster, WAIT_MS);
-    cluster_wait(status_says, "the clock of shard 1 is", WAIT_MS, "status names shard 1");
-    cluster_wait(status_says, "the clock of shard 2 is", WAIT_MS, "status names shard 2");
-    CLUSTER_CHECK(status_says("behind the nodes' clocks"));
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    snprintf(at, sizeof(at), "%lld", (long long)now.tv_sec + 590);
-    DO("SET", "absolute", "v", "EXAT", at);
-    DO("EVAL", "redis.call('SET', KEYS[1], 'v', 'EX', 600)", "1", "script");
-    expect_ttl("absolute", 600);
-    expect_ttl("script", 600);
-
-    struct cluster second;
-    restore_into(&second);
-    expect_ttl("lock", 600);
-    expect_ttl("absolute", 600);
-    CLUSTER_CHECK(client_command(client, "TTL", "a", NULL).integer == -1);
-    client_close(client);
-    cluster_stop(&second);
+    start_two(-2 * HOUR_S, HOUR_S);
+    only_expiries_are_refused();
+    set_clock(1, -2 * HOUR_S + 2); /* Nearly right will do. */
+    locks_keep_their_ttl_in_all_shards();
+    expect_ttl("old", 8 * HOUR_S);
 }
 
 int main(int argc, char **argv)
 {
     CLUSTER_CHECK(argc == 2);
-    start(argv[1], 0 /* error_s */);
-    one_wrong_clock();
-    /* Stamps that still catch up with a guess would not follow the jump of all clocks. */
+    start(argv[1], -4 * HOUR_S);
+    two_nodes_cannot_tell_the_time();
     client_close(client);
     cluster_stop(&cluster);
     start(argv[1], 0 /* error_s */);
+    one_wrong_clock();
     all_clocks_were_ahead();
     no_vnode_leaves_a_shard_that_is_ahead();
     restore_keeps_ttls();
-    start(argv[1], -4 * HOUR_S);
-    lag_ends_after_the_last_lock();
-    stamps_lag_while_a_lock_lives();
     return 0;
 }

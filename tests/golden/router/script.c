@@ -14,6 +14,7 @@
  *   time MS                      lets time pass; "time wake": until the router wants a turn
  *   welcome NODE[.LIFE] GROUP leader=N credit=N clock=MS stamp=MS
  *   reply NODE[.LIFE] GROUP [leader=N] [credit=N] [clock=MS] [more=N]
+ *         [no_time=1]
  *         [disk=NODE free=BYTES needed=BYTES] [owners=VNODE:GROUP:EPOCH;...] : NUMBER ANSWER, ...
  *                                more: it announces more answers than it has; owners: the new
  *                                owners of moved vnodes
@@ -575,6 +576,8 @@ static void play_reply(struct player *player, char *line)
     reply.disk_node = (uint32_t)number_option(rest, "disk", 0);
     reply.disk_free_bytes = number_option(rest, "free", 0);
     reply.disk_needed_bytes = number_option(rest, "needed", 0);
+    if (option(rest, "no_time") != NULL)
+        reply.no_time = (char *)(uintptr_t) "(the node says why)";
     reply.n_moved = read_owners(option(rest, "owners"), owners);
     for (size_t i = 0; i < reply.n_moved; i++)
         owner_list[i] = &owners[i];

@@ -258,7 +258,8 @@ static bool says_nothing_done(const struct job *job, const struct resp_reply *re
         return job->sim->options.limits.request_size_max < STEP_REQUEST_SIZE_MAX;
     if (says(reply, "ERR command is too large"))
         return job->sim->options.inflight_max < STEP_COMMAND_KEYS_MAX;
-    return says(reply, "TIMEOUT ") || says(reply, "MISCONF ");
+    return says(reply, "TIMEOUT ") || says(reply, "MISCONF ") ||
+           says(reply, "ERR refused: " CLIENT_NO_TIME);
 }
 
 static void result_take(struct job *job, const struct resp_reply *reply)

@@ -392,6 +392,29 @@ Test(op, effects_are_fixed)
     }
 }
 
+static bool sets_expiry(enum wire_expiry_mode mode, uint64_t ms)
+{
+    static struct built built;
+    struct wire_request request;
+    struct wire_op get = op_of(WIRE_OP_GET), put = op_of(WIRE_OP_PUT);
+    put.expiry_mode = mode;
+    put.b = ms;
+    build_begin(&built, 0);
+    build_op(&built, &get);
+    build_op(&built, &put);
+    cr_assert_eq(build_read(&built, &request), TORC_OK);
+    return wire_request_sets_expiry(&request);
+}
+
+Test(op, only_a_time_that_may_come_is_an_expiry)
+{
+    cr_assert(sets_expiry(WIRE_EXPIRY_RELATIVE, 1));
+    cr_assert(sets_expiry(WIRE_EXPIRY_ABSOLUTE, 1));
+    cr_assert_not(sets_expiry(WIRE_EXPIRY_KEEP, 0));
+    cr_assert_not(sets_expiry(WIRE_EXPIRY_ABSOLUTE, 0));
+    cr_assert_not(sets_expiry(WIRE_EXPIRY_ABSOLUTE, INT64_MAX));
+}
+
 /* Returns the lowest level that allows a request of a GET and this operation. */
 static uint32_t level_of(struct wire_op op)
 {

@@ -1,6 +1,7 @@
 #include "shard/leader/clock.h"
 
 #include <criterion/criterion.h>
+#include <string.h>
 
 #include "base/hlc.h"
 
@@ -27,7 +28,7 @@ static void run(uint64_t ms, const int32_t *errors_ms, uint32_t count)
 
 static int64_t stamp_error_ms(void)
 {
-    return (int64_t)shard_clocks_stamp_ms(&clocks, 0, now_ms) - (int64_t)(now_ms + UNIX_MS);
+    return (int64_t)shard_clocks_stamp_ms(&clocks, now_ms) - (int64_t)(now_ms + UNIX_MS);
 }
 
 /* The time stays right with a slow or a fast clock, whichever nodes are away. */
@@ -72,129 +73,91 @@ Test(clock, late_messages_hardly_move_the_time)
     cr_assert_eq(stamp_error_ms(), -1000);
 }
 
+/* A peer that does not know the time sends a pulse, which is at most so old. */
+static void pulse(uint64_t age_ms)
+{
+    shard_clocks_told(&clocks, 0 /* time_ms */, now_ms - age_ms, now_ms);
+}
+
+static void expect_text(const char *part)
+{
+    char text[WIRE_NO_TIME_TEXT_SIZE];
+    shard_clocks_explain(&clocks, now_ms, text);
+    cr_assert(part[0] == '\0' ? text[0] == '\0' : strstr(text, part) != NULL, "%s", text);
+}
+
 Test(clock, a_node_that_starts_takes_the_time_of_a_peer)
 {
     RUN(1000, -MINUTE_MS, 0, AWAY);
     cr_assert(shard_clocks_in_doubt(&clocks));
-    cr_assert_eq(shard_clocks_tell(&clocks, now_ms).time_ms, 0);
-    shard_clocks_told(&clocks, (struct shard_times){.time_ms = now_ms + UNIX_MS}, now_ms, now_ms);
+    cr_assert_eq(shard_clocks_time_ms(&clocks, now_ms), 0);
+    shard_clocks_told(&clocks, now_ms + UNIX_MS, now_ms, now_ms);
     RUN(30000, -MINUTE_MS, 0, AWAY);
     cr_assert_eq(stamp_error_ms(), 0);
-    cr_assert_eq(shard_clocks_tell(&clocks, now_ms).time_ms, now_ms + UNIX_MS);
+    cr_assert_eq(shard_clocks_time_ms(&clocks, now_ms), now_ms + UNIX_MS);
 }
 
-/* Without a peer that knows the time, the newest entry shows up a slow clock, but no fast one wins. */
-Test(clock, two_nodes_that_start_ask_the_clocks_of_groups)
+/* Meanwhile the stamps follow the slower clock, and neither clock counts as the wrong one. */
+Test(clock, two_clocks_that_disagree_give_no_time)
 {
     for (int32_t error_ms = -MINUTE_MS; error_ms <= MINUTE_MS; error_ms += 2 * MINUTE_MS) {
-        clocks = (struct shard_clocks){0};
-        shard_clocks_passed(&clocks, base_hlc_from_ms(now_ms + UNIX_MS - 5000), now_ms);
-        RUN(2 * MINUTE_MS, error_ms, 0, AWAY);
-        cr_assert_eq(stamp_error_ms(), 0);
+        for (int is_corrected = 0; is_corrected < 2; is_corrected++) {
+            clocks = (struct shard_clocks){0};
+            shard_clocks_passed(&clocks, base_hlc_from_ms(UNIX_MS / 2), now_ms);
+            RUN(MINUTE_MS, error_ms, 0, AWAY);
+            pulse(0);
+            cr_assert(shard_clocks_lack_time(&clocks));
+            cr_assert_eq(stamp_error_ms(), error_ms < 0 ? error_ms : 0);
+            cr_assert_eq(shard_clocks_error_ms(&clocks, 1) | shard_clocks_error_ms(&clocks, 2), 0);
+            expect_text(error_ms < 0 ? "node 1 is 60 s behind that of node 2"
+                                     : "node 2 is 60 s behind that of node 1");
+            RUN(STEP_MS, is_corrected ? 0 : error_ms, 0, is_corrected ? AWAY : 0);
+            pulse(0);
+            cr_assert_not(shard_clocks_lack_time(&clocks));
+            cr_assert_eq(stamp_error_ms(), 0);
+            expect_text("");
+        }
     }
 }
 
-static void set_expiry(uint64_t ttl_ms)
+Test(clock, two_clocks_that_nearly_agree_give_their_middle)
 {
-    uint64_t stamp_ms = shard_clocks_stamp_ms(&clocks, 0, now_ms);
-    shard_clocks_rely_on(&clocks, base_hlc_from_ms(stamp_ms), stamp_ms + ttl_ms, now_ms);
+    RUN(1000, -SHARD_CLOCK_ERROR_MS, 0, AWAY);
+    expect_text("have not compared");
+    pulse(100);
+    cr_assert_not(shard_clocks_lack_time(&clocks));
+    cr_assert_eq(stamp_error_ms(), -SHARD_CLOCK_ERROR_MS / 2);
 }
 
-/* While a key lives whose expiry counts from a low guess, stamps catch up slowly, on every node. */
-Test(clock, stamps_do_not_jump_from_a_guess)
+Test(clock, without_pulses_any_message_compares_two_clocks)
 {
-    RUN(1000, -3000, 0, AWAY);
-    set_expiry(100 * MINUTE_MS);
-    RUN(STEP_MS, -3000, 0, 0);
-    RUN(15000, -3000, 0, 0);
-    cr_assert_eq(stamp_error_ms(), -3000 + 15);
-    cr_assert_eq(shard_clocks_time_ms(&clocks, now_ms), now_ms + UNIX_MS);
-
-    struct shard_times told = shard_clocks_tell(&clocks, now_ms);
-    clocks = (struct shard_clocks){.node_count = 3};
-    shard_clocks_told(&clocks, told, now_ms, now_ms);
-    cr_assert_eq(stamp_error_ms(), -3000 + 15);
-    RUN(3000000, -3000, 0, 0);
-    cr_assert_eq(stamp_error_ms(), 0);
-    cr_assert_eq(shard_clocks_tell(&clocks, now_ms).held_ms, 0);
+    clocks.has_no_pulses = true;
+    RUN(STEP_MS, 0, 0, AWAY);
+    cr_assert_not(shard_clocks_lack_time(&clocks));
 }
 
-/* Each further expiry puts the jump off. */
-Test(clock, stamps_jump_when_the_last_expiry_has_passed)
+Test(clock, the_newest_entry_proves_a_slow_clock_wrong)
 {
-    RUN(1000, -MINUTE_MS, 0, AWAY);
-    set_expiry(15000);
-    RUN(14000, -MINUTE_MS, 0, 0);
-    set_expiry(15000);
-    RUN(15000, -MINUTE_MS, 0, 0);
-    cr_assert_lt(stamp_error_ms(), -MINUTE_MS + 100);
-    RUN(SHARD_CLOCK_ERROR_MS + STEP_MS, -MINUTE_MS, 0, 0);
+    shard_clocks_passed(&clocks, base_hlc_from_ms(now_ms + UNIX_MS - 5000), now_ms);
+    RUN(2 * MINUTE_MS, -MINUTE_MS, 0, AWAY);
+    pulse(100);
+    cr_assert_not(shard_clocks_lack_time(&clocks));
     cr_assert_eq(stamp_error_ms(), 0);
 }
 
-/* A script could commit across so small a jump, and its key would end early. */
-Test(clock, stamps_do_not_jump_by_a_few_seconds)
-{
-    RUN(1000, -4000, 0, AWAY);
-    set_expiry(1000);
-    RUN(STEP_MS, -4000, 0, 0);
-    RUN(15000, -4000, 0, 0);
-    cr_assert_eq(stamp_error_ms(), -4000 + 15);
-    RUN(2000000, -4000, 0, 0);
-    cr_assert_eq(stamp_error_ms(), 0);
-}
-
-static struct shard_times lagging(uint64_t lag_ms, uint64_t ttl_ms)
-{
-    uint64_t held_ms = now_ms + UNIX_MS - lag_ms;
-    return (struct shard_times){.held_ms = held_ms,
-                                .held_until_ms = ttl_ms == 0 ? 0 : held_ms + ttl_ms};
-}
-
-/* A node follows held stamps whenever it hears of them, but not with a group that has jumped. */
-Test(clock, a_peer_holds_the_stamps_of_groups_that_lag)
-{
-    RUN(MINUTE_MS, 0, 0, 0);
-    shard_clocks_told(&clocks, lagging(MINUTE_MS, 5000), now_ms, now_ms);
-    cr_assert_eq(stamp_error_ms(), -MINUTE_MS);
-    uint64_t jumped = base_hlc_from_ms(now_ms + UNIX_MS - 1000);
-    cr_assert_eq(shard_clocks_stamp_ms(&clocks, jumped, now_ms), now_ms + UNIX_MS);
-    cr_assert_not(shard_clocks_may_jump(&clocks, jumped, now_ms));
-    RUN(10000, 0, 0, 0);
-    cr_assert_eq(stamp_error_ms(), 0);
-    /* A node of an earlier version does not say until when. */
-    shard_clocks_told(&clocks, lagging(MINUTE_MS, 0), now_ms, now_ms);
-    RUN(10 * MINUTE_MS, 0, 0, 0);
-    cr_assert_eq(stamp_error_ms(), -MINUTE_MS + 600);
-}
-
-/* The peer's times were right when it sent them. Its echo, or the pause of this node, shows that. */
+/* The peer's clock is right, but looks slow because its message has waited. */
 Test(clock, a_message_that_has_waited_sets_no_time)
 {
-    RUN(1000, 0, 0, 0);
-    shard_clocks_told(&clocks, lagging(1500, MINUTE_MS), now_ms - 1500, now_ms);
-    cr_assert_eq(stamp_error_ms(), 0);
-    now_ms += 5000;
-    shard_clocks_told(&clocks, lagging(3000, MINUTE_MS), 0 /* no echo */, now_ms);
-    cr_assert_eq(stamp_error_ms(), 0);
-
-    clocks = (struct shard_clocks){0};
-    RUN(5000, 0, MINUTE_MS, AWAY);
-    shard_clocks_told(&clocks, (struct shard_times){.time_ms = now_ms + UNIX_MS - 3000},
-                      now_ms - 3000, now_ms);
-    cr_assert_eq(stamp_error_ms(), 0);
-}
-
-/* A far expiry is converted by the lag that will be left then. */
-Test(clock, unix_time_is_converted_to_held_stamps)
-{
-    RUN(1000, 0, 0, 0);
-    shard_clocks_told(&clocks, lagging(MINUTE_MS, 5000), now_ms, now_ms);
-    uint64_t time_ms = now_ms + UNIX_MS;
-    cr_assert_eq(shard_clocks_held_at_ms(&clocks, time_ms + 5000, now_ms),
-                 time_ms + 5000 - MINUTE_MS + 5);
-    cr_assert_eq(shard_clocks_held_at_ms(&clocks, time_ms + UNIX_MS, now_ms), time_ms + UNIX_MS);
-    cr_assert_eq(shard_clocks_held_at_ms(&clocks, 5, now_ms), 1);
+    RUN(10000, -5000, -5000, AWAY); /* It seems to agree with this node's slow clock. */
+    pulse(5000);
+    shard_clocks_told(&clocks, 0 /* time_ms */, 0 /* no echo */, now_ms);
+    shard_clocks_told(&clocks, now_ms + UNIX_MS - 5000, now_ms - 5000, now_ms);
+    cr_assert(shard_clocks_lack_time(&clocks));
+    shard_clocks_passed(&clocks, base_hlc_from_ms(now_ms + UNIX_MS), now_ms);
+    RUN(STEP_MS, MINUTE_MS, -5000,
+        AWAY); /* It seems to be wrong, and this node's fast one right. */
+    pulse(5000);
+    cr_assert(shard_clocks_lack_time(&clocks));
 }
 
 /* Until the node hears a second clock, its stamps go on from the clocks of its groups. */
@@ -204,16 +167,20 @@ Test(clock, a_node_that_starts_alone_does_not_trust_its_clock)
     RUN(MINUTE_MS, MINUTE_MS, AWAY, AWAY);
     cr_assert(shard_clocks_lack_time(&clocks));
     cr_assert_eq(stamp_error_ms(), -5000);
-    RUN(STEP_MS, MINUTE_MS, 0, AWAY);
-    cr_assert_not(shard_clocks_lack_time(&clocks));
-    cr_assert_eq(stamp_error_ms(), 0);
+    expect_text("node 1 hears no other node");
 }
 
-Test(clock, an_unused_guess_is_dropped)
+/* No third clock will ever come. */
+Test(clock, a_cluster_of_one_or_two_nodes_always_has_a_time)
 {
-    RUN(1000, -MINUTE_MS, 0, AWAY);
+    RUN(1000, MINUTE_MS);
+    cr_assert_not(shard_clocks_lack_time(&clocks));
+    cr_assert_eq(stamp_error_ms(), MINUTE_MS);
+    clocks = (struct shard_clocks){0};
+    RUN(1000, -MINUTE_MS, 0);
+    cr_assert_not(shard_clocks_lack_time(&clocks));
     cr_assert_eq(stamp_error_ms(), -MINUTE_MS);
-    RUN(STEP_MS, -MINUTE_MS, 0, 0);
+    shard_clocks_passed(&clocks, base_hlc_from_ms(now_ms + UNIX_MS - 5000), now_ms);
     cr_assert_eq(stamp_error_ms(), 0);
 }
 
@@ -256,7 +223,7 @@ Test(clock, the_last_millisecond_holds)
 {
     shard_clocks_heard(&clocks, 1, UINT64_MAX, 100);
     struct shard_stamp stamp = {0};
-    uint64_t median = shard_clocks_stamp_ms(&clocks, 0, 5000);
+    uint64_t median = shard_clocks_stamp_ms(&clocks, 5000);
     cr_assert_eq(shard_stamp_next(&stamp, 0, median, 5000), base_hlc_from_ms(BASE_HLC_MS_MAX));
     /* The peers' clocks are right again and time goes on. Without a limit the stamp would wrap to
      * 0. */

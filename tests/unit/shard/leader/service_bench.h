@@ -44,6 +44,7 @@ struct bench {
 enum { MESSAGE_SIZE_MAX = 4 << 20 };
 
 static uint32_t vnodes_born = 1 << VNODE_BITS; /* Vnodes that the new group owns, from vnode 0. */
+static uint64_t work_max;                      /* The work of an entry. 0: the usual limit. */
 
 static bool has_fetcher;
 
@@ -80,6 +81,7 @@ static inline void bench_init(struct bench *bench, size_t pool_size, size_t entr
                                                       .vnode_bits = VNODE_BITS,
                                                       .limits = limits,
                                                       .request_time_max_ms = 60000,
+                                                      .work_max = work_max,
                                                       .records_bytes_max = 1 << 20},
                                           .credit = 4,
                                           .pending_max = PENDING_MAX,

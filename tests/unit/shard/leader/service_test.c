@@ -754,3 +754,67 @@ Test(service, stale_reads_are_bounded_too)
     cr_assert(done > 0 && busy > 0 && done + busy == 40);
     bench_end(bench);
 }
+
+/* The other two of three nodes have clocks that are so far ahead. */
+static void hear_peers(struct bench *bench, uint64_t ahead_ms)
+{
+    struct rig *rig = &bench->rig;
+    rig->clocks.node_count = 3;
+    for (uint32_t node = 2; node <= 3; node++)
+        shard_clocks_heard(&rig->clocks, node, rig->now_ms + RIG_WALL_MS + ahead_ms, rig->now_ms);
+}
+
+Test(service, a_leader_without_the_time_refuses_only_expiries)
+{
+    struct bench *bench = bench_begin();
+    bench->rig.clocks.node_count = 3;
+    uint64_t timed = add(bench, put_for("a", 1000)), plain = add(bench, put("b", "one"));
+    send(bench);
+    rig_run(&bench->rig, 20);
+    cr_assert_eq(status_of(bench, timed), WIRE_TOO_EARLY);
+    cr_assert_eq(rig_answer(&bench->rig, timed)->detail, WIRE_NO_TIME);
+    cr_assert_eq(status_of(bench, plain), WIRE_DONE);
+    hear_peers(bench, 0);
+    timed = add(bench, put_for("a", 1000));
+    send(bench);
+    rig_run(&bench->rig, 20);
+    cr_assert_eq(status_of(bench, timed), WIRE_DONE);
+    bench_end(bench);
+}
+
+/* The group's clock is ahead, and a full entry gives the last writes back. */
+Test(service, an_expiry_is_converted_only_once)
+{
+    enum { AHEAD_MS = 10000, LIFE_MS = 60000 };
+    static const char *const keys[] = {"a", "b", "c", "d", "e"};
+    static uint8_t value[3000];
+    work_max = 4096;
+    struct bench *bench = bench_begin();
+    bench->map.feature_level = CLUSTER_LEVEL_GUARDS;
+    hear_peers(bench, AHEAD_MS);
+    add(bench, put("ahead", "one"));
+    send(bench);
+    rig_run(&bench->rig, 20);
+    hear_peers(bench, 0);
+    rig_run(&bench->rig, 1100);
+    uint64_t expiry_ms = bench->rig.now_ms + RIG_WALL_MS + LIFE_MS;
+    for (size_t i = 0; i < 5; i++)
+        add(bench, (struct wire_op){.type = WIRE_OP_PUT,
+                                    .expiry_mode = WIRE_EXPIRY_ABSOLUTE,
+                                    .b = expiry_ms,
+                                    .key = base_bytes_text(keys[i]),
+                                    .value = base_bytes_of(value, sizeof(value))});
+    send(bench);
+    rig_run(&bench->rig, 50);
+    struct shard_machine_info info;
+    shard_machine_info(shard_service_machine(bench->service), &info);
+    cr_assert_gt(info.counters.deferred, 0);
+    for (size_t i = 0; i < 5; i++) {
+        uint64_t read = add(bench, get(keys[i]));
+        send(bench);
+        rig_run(&bench->rig, 20);
+        cr_assert_gt(rig_answer(&bench->rig, read)->value, expiry_ms + AHEAD_MS / 2);
+        cr_assert_leq(rig_answer(&bench->rig, read)->value, expiry_ms + AHEAD_MS);
+    }
+    bench_end(bench);
+}

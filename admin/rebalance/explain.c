@@ -95,12 +95,6 @@ static int explanation_print_json(const struct admin_explanation *explanation,
 
 int admin_explain_main(int argc, char **argv)
 {
-    bool json = false;
-    struct admin_target_options where = {NULL, NULL};
-    const struct admin_option options[] = {
-        ADMIN_TARGET_OPTIONS(where),
-        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
-    };
     static const struct admin_usage usage = {
         "torc-admin explain KEY [--nodes ADDRESSES | --dir DIR] [--json]",
         "Shows which shard has a key, which one should have it, whether it moves there and what "
@@ -118,20 +112,19 @@ int admin_explain_main(int argc, char **argv)
     static struct admin_target target;
     static struct admin_status status;
     struct admin_moves moves;
-    size_t count;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &count);
+    struct admin_command_line line;
+    int code = admin_command_line_read(&usage, NULL, argc, argv, &line);
     if (code >= 0)
         return code;
     struct base_bytes key = base_bytes_text(argv[1]);
     if (key.size == 0 || key.size > KEY_SIZE_MAX)
         return admin_refuse("the key has %zu bytes; it must have 1 to %d", key.size, KEY_SIZE_MAX);
-    code = admin_look(&where, &target, &status);
+    code = admin_look(&line.where, &target, &status);
     if (code != 0)
         return code;
     admin_moves_read(&status, &moves);
     struct admin_explanation explanation = admin_explain(&status, &moves, key);
-    if (json)
+    if (line.json)
         code = explanation_print_json(&explanation, &status, &moves);
     else
         admin_explain_print(&explanation, &status, &moves, stdout);

@@ -260,12 +260,6 @@ static int kept_compare(const struct admin_target *target, const struct admin_st
 
 int admin_move_compare_main(int argc, char **argv)
 {
-    bool json = false;
-    struct admin_target_options where = {NULL, NULL};
-    const struct admin_option options[] = {
-        ADMIN_TARGET_OPTIONS(where),
-        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
-    };
     static const struct admin_usage usage = {
         "torc-admin move compare [--nodes ADDRESSES | --dir DIR] [--json]",
         "Finds the keys that moves have lost or changed. When a vnode has moved and the new copy\n"
@@ -287,18 +281,17 @@ int admin_move_compare_main(int argc, char **argv)
     static struct admin_target target;
     static struct admin_status status;
     struct admin_moves moves;
-    size_t none;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &none);
+    struct admin_command_line line;
+    int code = admin_command_line_read(&usage, NULL, argc, argv, &line);
     if (code >= 0)
         return code;
-    code = admin_look(&where, &target, &status);
+    code = admin_look(&line.where, &target, &status);
     if (code != 0)
         return code;
     admin_moves_read(&status, &moves);
-    json_t *vnodes = json ? json_array() : NULL;
+    json_t *vnodes = line.json ? json_array() : NULL;
     code = kept_compare(&target, &status, &moves, vnodes);
-    if (json)
+    if (line.json)
         admin_json_print(json_pack("{s:o}", "vnodes", vnodes));
     admin_moves_free(&moves);
     admin_status_free(&status);

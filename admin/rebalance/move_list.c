@@ -214,12 +214,6 @@ static uint64_t unix_ms(void)
 
 int admin_move_list_main(int argc, char **argv)
 {
-    bool json = false;
-    struct admin_target_options where = {NULL, NULL};
-    const struct admin_option options[] = {
-        ADMIN_TARGET_OPTIONS(where),
-        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs, with those that only wait", &json, 0, 0},
-    };
     static const struct admin_usage usage = {
         "torc-admin move list [--nodes ADDRESSES | --dir DIR] [--json]",
         "Shows the vnodes that move between shards now: what was sent, since when, and what one\n"
@@ -254,17 +248,16 @@ int admin_move_list_main(int argc, char **argv)
     static struct admin_status status;
     static struct admin_reasons faults;
     struct admin_moves moves;
-    size_t none;
-    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
-                                  &none);
+    struct admin_command_line line;
+    int code = admin_command_line_read(&usage, "for programs, with those that only wait", argc, argv, &line);
     if (code >= 0)
         return code;
-    code = admin_look(&where, &target, &status);
+    code = admin_look(&line.where, &target, &status);
     if (code != 0)
         return code;
     admin_moves_read(&status, &moves);
     admin_moves_faults(&status, &moves, NULL /* only */, &faults);
-    if (json) {
+    if (line.json) {
         list_print_json(&status, &moves, &faults);
     } else {
         admin_move_list_print(&moves, unix_ms(), stdout);

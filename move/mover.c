@@ -10,6 +10,7 @@ enum {
     MOVER_RETRY_MS = 5,
     MOVER_POSTPONE_MS = 30000,
     MOVER_REST_MS = 3000, /* Postponed work begins if no copy has gone on for this time. */
+    MOVER_BULK_BYTES = 2 << 20,
 };
 
 /* ---- Lifecycle ---- */
@@ -266,7 +267,9 @@ static void delete_rows(struct move_mover *mover, const struct move_turn *turn)
         mover->deleted_from_ms = 0;
     }
     const struct move_entry entry = {.kind = MOVE_ENTRY_DELETE, .vnode = vnode};
-    if (turn->now_ms < mover->delete_at_ms)
+    if (mover->pace.rests)
+        mover_wake(mover, move_pace_wake_at(&mover->pace));
+    else if (turn->now_ms < mover->delete_at_ms)
         mover_wake(mover, mover->delete_at_ms);
     else if (mover_propose_own(mover, turn, &entry))
         mover->deleted_from_ms = turn->now_ms;
@@ -300,20 +303,24 @@ static bool copies_go_on(const struct move_mover *mover)
 }
 
 /*
- * With --throttle off, copies have disks and processors for themselves, and what has moved is
+ * At full speed, copies have disks and processors for themselves, and what has moved is
  * compared and deleted a little later. RocksDB then has fewer deletes between new rows, for which
  * it would compact the same files again and again. Other groups may still copy when this one has
  * ended, so both wait for a moment more. But old rows need space, so nothing waits for longer
- * than MOVER_POSTPONE_MS.
+ * than MOVER_POSTPONE_MS. By default the first MOVER_BULK_BYTES do not wait: a small move gains
+ * nothing, and a fault that spoils all copies shows at once.
  */
 static void postpone(struct move_mover *mover, const struct move_turn *turn)
 {
-    bool may_wait = turn->bytes_max == MOVE_PACE_UNLIMITED && !turn->disk_full &&
-                    turn->now_ms >= mover->awaited_until_ms;
-    if (copies_go_on(mover))
+    if (copies_go_on(mover)) {
         mover->copied_until_ms = turn->now_ms + MOVER_REST_MS;
-    else if (turn->now_ms >= mover->copied_until_ms)
+    } else if (turn->now_ms >= mover->copied_until_ms) {
         mover->copied_from_ms = turn->now_ms;
+        mover->copied_bytes = 0;
+    }
+    bool is_bulk = turn->bytes_max == MOVE_PACE_UNLIMITED || mover->copied_bytes > MOVER_BULK_BYTES;
+    bool may_wait = is_bulk && move_pace_is_full_speed(&mover->pace) && !turn->disk_full &&
+                    turn->now_ms >= mover->awaited_until_ms;
     uint64_t until_ms = mover->copied_from_ms + MOVER_POSTPONE_MS;
     if (mover->copied_until_ms < until_ms)
         until_ms = mover->copied_until_ms;
@@ -349,7 +356,7 @@ void move_mover_turn(struct move_mover *mover, const struct move_turn *turn)
     mover->wake_at_ms = BASE_NEVER;
     mover->wants_quiet = false;
     mover->begins_no_more = false;
-    move_pace_turn(&mover->pace, turn->now_ms, turn->bytes_max, turn->processors);
+    move_pace_turn(&mover->pace, turn->now_ms, turn->bytes_max, turn->processors, turn->request_ms);
     postpone(mover, turn);
     /* Counts come first, because new copies may use up what the pace allows. */
     mover_counts_turn(mover, turn);
@@ -376,6 +383,11 @@ uint64_t move_mover_wake_at(const struct move_mover *mover)
 bool move_mover_wants_quiet(const struct move_mover *mover)
 {
     return mover->wants_quiet;
+}
+
+bool move_mover_holds_writes(const struct move_mover *mover)
+{
+    return mover->wants_quiet || mover->holds_writes;
 }
 
 bool move_mover_status(const struct move_mover *mover, struct move_cursor *cursor,

@@ -87,10 +87,9 @@ struct move_turn {
     /* Begin no new copies. Keep the old copy of a moved vnode if the new one differs, or if the two
      * cannot be compared. */
     bool paused;
-    /* Limit for all copies that the group sends, per second. 0: use the capacity that clients
-     * leave. */
-    uint64_t bytes_max;
+    uint64_t bytes_max; /* The limit of move/pace.h, for all copies that the group sends. */
     struct move_processors processors;
+    uint64_t request_ms; /* When the node last got a request, for any group. 0: not yet. */
     /* Proposes an entry (move/entry.h) for the group's log. Returns false if the log has no room
      * now. */
     bool (*propose)(void *context, struct base_bytes entry);
@@ -211,9 +210,11 @@ uint64_t move_mover_wake_at(const struct move_mover *mover);
 
 /* ---- Requests to the leader ---- */
 
-/* Returns true while the leader should propose nothing, so that the log becomes quiet and a vnode
- * can be sealed. */
+/* Returns true while the mover waits for a turn in which the log is quiet, to seal a vnode. */
 bool move_mover_wants_quiet(const struct move_mover *mover);
+/* Returns true while the leader should propose nothing: the mover wants quiet, or a copy has to catch
+ * up with clients' writes. */
+bool move_mover_holds_writes(const struct move_mover *mover);
 /* Returns true if transactions should take no new locks in the vnode now. */
 bool move_mover_keeps_locks_off(const struct move_mover *mover, uint32_t vnode);
 /* Returns true if the vnode will soon belong to this group. Requests for it should then wait here,

@@ -55,9 +55,14 @@ struct mover_copy {
     struct move_row row;
     bool has_row;
     struct move_changes *changes;
-    bool overflowed;    /* Too many keys were written, so `changes` lacks some. */
-    uint32_t rounds;    /* How often the keys written meanwhile were sent. */
-    size_t round_bytes; /* Size of the last of these rounds. */
+    bool overflowed; /* Too many keys were written, so `changes` lacks some. */
+    /* A bit for the hash of each written key that was sent before the snapshot ended, or NULL. The
+     * snapshot has older values of such keys, so they are read again from the present state. */
+    uint8_t *sent_early;
+    bool has_held_writes;
+    uint64_t keys_allowed; /* In late rounds, writes wait while `changes` has more keys. */
+    uint32_t rounds;       /* How often the keys written meanwhile were sent. */
+    size_t round_bytes;    /* Size of the last of these rounds. */
     /* When the attempt to seal gives up. During an attempt, transactions take no locks in the vnode.
      * BASE_NEVER: there is no attempt. */
     uint64_t seal_deadline_ms;
@@ -164,9 +169,12 @@ struct move_mover {
     /* Copies have gone on since copied_from_ms, with pauses of less than MOVER_REST_MS. They count as
      * ended at copied_until_ms. */
     uint64_t copied_from_ms, copied_until_ms;
-    /* Until then another group waits for a deletion here, so deletions are not postponed. */
+    uint64_t copied_bytes; /* The size of the chunks sent or taken since copied_from_ms. */
+    /* Until then another group waits for a count or a deletion here, so neither is postponed. */
     uint64_t awaited_until_ms;
-    bool wants_quiet;
+    bool wants_quiet;  /* For a seal. */
+    bool holds_writes; /* For a copy that is behind, but no longer than holds_until_ms. */
+    uint64_t holds_until_ms;
     bool has_differed; /* While false, no turn searches the copies for one that differs. */
 
     struct mover_take *takes;

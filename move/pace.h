@@ -1,17 +1,12 @@
 /*
- * move/pace -- limits how fast a group's leader copies vnodes away, so that clients keep their
- * share of the machine. Pure.
+ * move/pace -- decides when a group's leader may work on moves. Pure.
  *
- * The leader reports how long its clients' writes wait. Every few seconds it rests from copying,
- * and learns how long they wait without moves. If they wait longer during copies, it slows down.
- * Otherwise it speeds up.
+ * By default, moves run at full speed. While clients keep the leader's node busy, they run only in
+ * the first part of every period, and rest for the remainder. A share of the time needs no
+ * knowledge of the machine: it gives a fast machine a high rate, and a slow one a low rate. All
+ * leaders of a node read the same clock, so they rest together, however many they are.
  *
- * That comparison misses work that comes later: RocksDB compacts every copied row several times,
- * also during rests. If the processors are busy, all of this work is taken from clients. So beside
- * clients on a busy machine the rate stays low, whatever the comparison says.
- *
- * The rate has a floor, so every move ends. It has a ceiling that the machine can keep up, so the
- * duration can be forecast.
+ * An operator's throttle replaces the rests by a budget of bytes.
  */
 #ifndef TORC_MOVE_PACE_H
 #define TORC_MOVE_PACE_H
@@ -19,18 +14,20 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* As `limit` below: copies go as fast as they can, whatever clients notice. Programs read the number
- * from JSON, where it has to fit 63 bits. */
+/* A `limit` is the throttle in the cluster map: bytes a second for each leader, or one of these. */
+#define MOVE_PACE_AUTO UINT64_C(0)
+/* Earlier versions read this as a rate, which is about what they send beside busy clients. */
+#define MOVE_PACE_GENTLE ((UINT64_C(192) << 10) + 1)
+/* Programs read the number from JSON, where it has to fit 63 bits. */
 #define MOVE_PACE_UNLIMITED ((uint64_t)INT64_MAX)
 
 enum {
-    /* Rates of one leader, in bytes a second. */
-    MOVE_PACE_RATE_MIN = 192 << 10,
-    MOVE_PACE_RATE_MAX = 16 << 20,
-    MOVE_PACE_PROCESSOR_RATE = 2 << 20,       /* The ceiling for each processor. */
-    MOVE_PACE_BUSY_PROCESSOR_RATE = 96 << 10, /* The same, beside clients on a busy machine. */
-    /* Bytes that a vnode counts for beside its rows. However small it is, it costs entries in two
-     * logs, and a moment in which no client can write to the group. */
+    MOVE_PACE_PERIOD_MS = 400,
+    /* Less than the share that moves get: chunks that are on their way when a rest begins are still
+     * written, and RocksDB compacts their rows later. */
+    MOVE_PACE_WORK_MS = 100,
+    /* Bytes that a vnode takes from a budget beside its rows. However small it is, it costs entries
+     * in two logs, and a moment in which no client can write to the group. */
     MOVE_PACE_VNODE_COST = 32 << 10,
     MOVE_PACE_ROW_COST = 24,   /* Bytes that a row has in a chunk beside its key and value. */
     MOVE_PACE_COUNT_SHARE = 4, /* Counting a row costs a quarter of copying it. */
@@ -42,52 +39,44 @@ struct move_processors {
     uint32_t busy_percent; /* In the last seconds. Waiting for a disk counts as busy. */
 };
 
+struct move_load {
+    struct move_processors processors;
+    uint32_t writing_percent; /* The share of the time in which clients' writes wait for the log. */
+    bool has_clients;         /* The node has got a request in the last second. */
+};
+
+/* Returns true if moves have to share the node with clients. */
+bool move_load_is_busy(struct move_load load);
+/* Returns the bytes a second that a leader may spend, or 0 if the limit sets no budget. */
+uint64_t move_pace_rate(uint64_t limit, struct move_load load);
+/* Returns what moving these vnodes takes from a budget. `bytes` is the size of keys and values. */
+uint64_t move_pace_cost(uint64_t vnodes, uint64_t keys, uint64_t bytes);
+
 /* Open, so that it can be embedded. */
 struct move_pace {
-    /* The operator's limit in bytes per second, which replaces the ceiling. 0: there is none. Or
-     * MOVE_PACE_UNLIMITED. */
-    uint64_t limit;
-    struct move_processors processors;
-    uint64_t rate;      /* Bytes a second. 0: not known before the present rest has ended. */
-    int64_t bytes;      /* May be sent now. Negative: more was sent than the budget had. */
-    uint64_t filled_ms; /* The budget has grown up to this time. */
-
-    bool begun;
-    bool rests; /* Nothing is copied, to see how long writes wait then. */
-    uint64_t from_ms, turned_ms;
-    uint64_t writes, waited_ms;      /* Since from_ms: their number, and the sum of their waits. */
-    uint64_t resting_us, copying_us; /* The mean wait in the last such phase. 0: not known. */
+    uint64_t now_ms;
+    struct move_load load;
+    uint64_t waited_ms, waited_from_ms; /* The sum of the waits of writes since that time. */
+    bool shares;                        /* Moves get only a share of the time, */
+    bool rests;                         /* and not the present moment. */
+    uint64_t rate;                      /* As move_pace_rate. */
+    int64_t bytes; /* The budget, if there is a rate. Negative: more was sent than it had. */
 };
 
 struct move_pace move_pace_begin(uint64_t now_ms);
 /* Clients' writes of one entry waited so long for it to be applied. */
 void move_pace_wrote(struct move_pace *pace, uint64_t ms);
-/* Time has passed. `limit` is as in the struct. */
+/* Time has passed. `request_ms`: when the node last got a request, or 0. */
 void move_pace_turn(struct move_pace *pace, uint64_t now_ms, uint64_t limit,
-                    struct move_processors processors);
+                    struct move_processors processors, uint64_t request_ms);
 
+/* Returns true if neither rests nor a budget hold moves back. */
+bool move_pace_is_full_speed(const struct move_pace *pace);
 /* Returns true if rows may be sent now. */
 bool move_pace_allows(const struct move_pace *pace);
 /* Returns the time at which that may be true again. */
 uint64_t move_pace_wake_at(const struct move_pace *pace);
-
 /* Notes that so many bytes were sent. The budget may become negative, because chunks are not split. */
-static inline void move_pace_spend(struct move_pace *pace, uint64_t bytes)
-{
-    pace->bytes -= (int64_t)bytes;
-}
-
-/* ---- The forecast ---- */
-
-struct move_load { /* The load of a leader before it begins to copy. */
-    struct move_processors processors;
-    uint32_t writing_percent; /* The share of the time in which clients' writes wait for the log. */
-};
-
-/* Returns how long a leader takes to give these vnodes away, if the load stays as it is and copies do
- * not delay writes. `bytes` is the size of their keys and values. `limit` is as in struct move_pace.
- * With MOVE_PACE_UNLIMITED the machine sets the rate, so the result is only a guess. */
-uint64_t move_pace_duration_ms(uint64_t vnodes, uint64_t keys, uint64_t bytes,
-                               struct move_load load, uint64_t limit);
+void move_pace_spend(struct move_pace *pace, uint64_t bytes);
 
 #endif /* TORC_MOVE_PACE_H */

@@ -1,7 +1,7 @@
 #include "base/assert.h"
 #include "move/mover_int.h"
 
-/* How long deletions go on without delay after a source has asked for a vnode whose old rows are
+/* How long nothing is postponed after a source has asked for a count, or for a vnode whose old rows are
  * still here. Longer than the source waits before it asks again. */
 enum { SINK_AWAITED_MS = 1000 };
 
@@ -191,6 +191,11 @@ void mover_sink_take(struct move_mover *mover, const struct move_message *messag
 {
     const struct move_vnode *log = log_of(mover, message->vnode);
     enum move_answer said = move_vnode_answer(log, &message->copy);
+    /* A source that does not postpone its comparisons begins few copies until they have ended. */
+    if (message->entry.size == 0 && mover->postpones) {
+        mover->awaited_until_ms = turn->now_ms + SINK_AWAITED_MS;
+        mover_wake(mover, 0);
+    }
     if (message->entry.size == 0 || said == MOVE_ANSWER_ACTIVATED || said == MOVE_ANSWER_REFUSED) {
         mover_sink_answer(mover, message->vnode, message->from, &message->copy, MOVE_OBSTACLE_NONE,
                           turn);
@@ -213,6 +218,7 @@ void mover_sink_take(struct move_mover *mover, const struct move_message *messag
     if (!mover_propose(mover, turn, take->vnode, message->entry))
         return; /* The source sends the entry again. */
     note_proposed(take, &entry);
+    mover->copied_bytes += message->entry.size;
     mover->history->counters.taken += entry.kind == MOVE_ENTRY_CHUNK && entry.number == 0;
 }
 

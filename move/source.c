@@ -1,6 +1,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/hash.h"
 #include "base/mutant.h"
 
 #include "move/mover_int.h"
@@ -11,13 +12,17 @@ enum {
     SOURCE_PAUSE_MS = 300,    /* Pause after a copy that failed. */
     SOURCE_SEAL_MS = 2,       /* Pause after the log had no room for SEAL. */
     SOURCE_RESERVE_MS = 50,   /* For this time, budget is reserved for an offered copy. */
+    SOURCE_HOLD_MS = 500,     /* The longest time for which clients' writes wait for a copy. */
     SOURCE_OPEN_MAX = 64,     /* Keys that SEAL may name at first. They are sent while nobody
                                  owns the vnode. */
     SOURCE_OPEN_DOUBLES = 16, /* After so many rounds, SEAL may name twice as many, */
     SOURCE_OPEN_MOST = 4096,  /* but never more than this. */
-    /* By this round SEAL has been allowed the most keys for a while. */
+    /* By this round SEAL has been allowed the most keys for a while, and clients must slow down. */
     SOURCE_BEHIND_ROUNDS = 7 * SOURCE_OPEN_DOUBLES,
-    SOURCE_BEHIND_SHARE = 8, /* A copy is behind, too, with this part of changes_bytes_max. */
+    /* If written keys fill this part of changes_bytes_max, they are sent before the snapshot ends, */
+    SOURCE_EARLY_SHARE = 8,
+    SOURCE_HOLD_SHARE = 2,        /* and if they fill this part, clients must slow down. */
+    SOURCE_EARLY_BITS_SHARE = 32, /* The bits for keys that were sent early take this part. */
     /* Rounds do not wait for the pace. If all of them counted for it, a copy that never catches up
      * would stop all other copies, and its debt would stop them for long afterwards. */
     SOURCE_PAID_ROUNDS = 16,
@@ -43,12 +48,38 @@ struct mover_copy **mover_copies_at_work_link(struct move_mover *mover)
     return mover->postponed_last == NULL ? &mover->copies : &mover->postponed_last->next;
 }
 
+static size_t sent_early_size(const struct move_mover *mover)
+{
+    return mover->config.changes_bytes_max / SOURCE_EARLY_BITS_SHARE + 1;
+}
+
+static void sent_early_add(struct move_mover *mover, struct mover_copy *copy, struct base_bytes key)
+{
+    uint64_t hash = base_hash(key);
+    if (copy->sent_early == NULL)
+        copy->sent_early = base_alloc_zero(mover->allocator, sent_early_size(mover));
+    copy->sent_early[hash / 8 % sent_early_size(mover)] |= (uint8_t)(1U << hash % 8);
+}
+
+/* May also be true of other keys. */
+static bool was_sent_early(const struct move_mover *mover, const struct mover_copy *copy,
+                           struct base_bytes key)
+{
+    if (copy->sent_early == NULL)
+        return false;
+    uint64_t hash = base_hash(key);
+    return (copy->sent_early[hash / 8 % sent_early_size(mover)] & 1U << hash % 8) != 0;
+}
+
 static void rows_end(struct move_mover *mover, struct mover_copy *copy)
 {
     if (copy->scan != NULL)
         mover->group.scan_end(copy->scan);
     if (copy->changes != NULL)
         mover->group.watch(mover->group.context, copy->vnode, false);
+    if (copy->sent_early != NULL)
+        base_free(mover->allocator, copy->sent_early, sent_early_size(mover));
+    copy->sent_early = NULL;
     move_changes_free(copy->changes);
     copy->scan = NULL;
     copy->changes = NULL;
@@ -179,7 +210,7 @@ static bool snapshot_has_window(const struct move_mover *mover, const struct mov
  * new copy does: the longer a copy takes, the more keys are written meanwhile and sent twice. */
 static bool rows_wait_for_pace(const struct move_mover *mover)
 {
-    if (mover->pace.limit == MOVE_PACE_UNLIMITED)
+    if (mover->pace.rate == 0)
         return false;
     const struct mover_copy *copy = mover_copies_at_work(mover);
     while (copy != NULL && (copy->scan == NULL || !snapshot_has_window(mover, copy)))
@@ -191,7 +222,7 @@ static bool rows_wait_for_pace(const struct move_mover *mover)
  * offers do not count, so that a silent destination does not hold up the others. */
 static bool offers_need_budget(const struct move_mover *mover, uint64_t now_ms)
 {
-    if (mover->pace.limit == MOVE_PACE_UNLIMITED)
+    if (mover->pace.rate == 0)
         return false;
     size_t offers = 0;
     for (const struct mover_copy *copy = mover_copies_at_work(mover); copy != NULL;
@@ -298,6 +329,7 @@ static void chunk_add(struct move_mover *mover, struct mover_copy *copy, struct 
         copy->last->next = chunk;
     copy->last = chunk;
     copy->bytes += chunk->size;
+    mover->copied_bytes += chunk->size;
 }
 
 static void chunk_send(struct move_mover *mover, struct mover_copy *copy, struct base_bytes entry,
@@ -396,10 +428,13 @@ static enum torc_status scan_chunk(struct move_mover *mover, struct mover_copy *
     size_t head = chunk->size;
     enum torc_status status = TORC_OK;
     while (chunk->size < mover->config.chunk_bytes && (status = next_row(mover, copy)) == TORC_OK) {
-        if (!chunk_fits(mover, chunk, move_row_size(&copy->row)))
+        struct move_row row = copy->row;
+        if (was_sent_early(mover, copy, row.key))
+            status = mover->group.row(mover->group.context, copy->row.key, &row);
+        if (status != TORC_OK || !chunk_fits(mover, chunk, move_row_size(&row)))
             break;
         if (!TORC_MUTANT(MOVE_ROW_LOST) || copy->sent_rows > 0)
-            chunk_row(mover, chunk, &copy->row);
+            chunk_row(mover, chunk, &row);
         copy->has_row = false;
         copy->sent_rows++;
         copy->snapshot_keys++;
@@ -431,13 +466,15 @@ static enum torc_status follow_chunk(struct move_mover *mover, struct mover_copy
         if (status != TORC_OK || !chunk_fits(mover, chunk, move_row_size(&row)))
             break;
         chunk_row(mover, chunk, &row);
+        if (copy->scan != NULL)
+            sent_early_add(mover, copy, key);
         move_changes_sent(copy->changes, copy->next_number);
         copy->sent_rows++;
     }
     size_t rows_size = chunk->size - head;
     copy->round_bytes += rows_size;
     if (rows_size > 0) {
-        if (copy->rounds <= SOURCE_PAID_ROUNDS)
+        if (copy->scan == NULL && copy->rounds <= SOURCE_PAID_ROUNDS)
             move_pace_spend(&mover->pace, chunk->size);
         chunk_add(mover, copy, chunk, (struct move_entry){.kind = MOVE_ENTRY_CHUNK}, rows_size);
     } else {
@@ -460,6 +497,23 @@ static bool is_nearly_done(const struct move_mover *mover, const struct mover_co
                          move_changes_bytes(copy->changes) <= mover->config.entry_bytes_max);
 }
 
+static bool changes_fill(const struct move_mover *mover, const struct mover_copy *copy,
+                         size_t share)
+{
+    return move_changes_bytes(copy->changes) > mover->config.changes_bytes_max / share;
+}
+
+/* Returns true if the copy can end only if clients write less. Clients do not wait for a destination
+ * that has stopped to acknowledge chunks. */
+static bool must_hold_writes(const struct move_mover *mover, const struct mover_copy *copy)
+{
+    if (copy->first == NULL || copy->repeats > 0)
+        return false;
+    return changes_fill(mover, copy, SOURCE_HOLD_SHARE) ||
+           (copy->rounds >= SOURCE_BEHIND_ROUNDS &&
+            move_changes_count(copy->changes) > copy->keys_allowed);
+}
+
 const char *mover_source_obstacle(const struct move_mover *mover, const struct mover_copy *copy)
 {
     /* A copy that waits for the shared window has sent nothing that could go unanswered. */
@@ -469,13 +523,9 @@ const char *mover_source_obstacle(const struct move_mover *mover, const struct m
         return "the leader of the group that is to get it does not answer";
     if (copy->stage != MOVER_COPY || copy->is_locked)
         return copy->obstacle;
-    size_t many_bytes = mover->config.changes_bytes_max / SOURCE_BEHIND_SHARE;
-    if (copy->scan != NULL && move_changes_bytes(copy->changes) > many_bytes)
-        return "clients write so many of its keys that the copy may have to begin again; if this "
-               "lasts, try --throttle off";
-    if (copy->rounds >= SOURCE_BEHIND_ROUNDS && !is_nearly_done(mover, copy))
-        return "the copy has not caught up with clients' writes; if this lasts, they must write "
-               "less to the vnode";
+    if (copy->has_held_writes && !is_nearly_done(mover, copy))
+        return "clients write to it faster than it is copied, so its group slows writes down until "
+               "the copy has caught up";
     return copy->obstacle;
 }
 
@@ -531,34 +581,68 @@ static void try_to_seal(struct move_mover *mover, struct mover_copy *copy,
     mover->wants_quiet = false;
 }
 
+/* Returns true if written keys should go into a chunk although the snapshot has not ended. The
+ * snapshot of a large vnode takes so long that the leader could not remember them all. */
+static bool changes_are_due_early(const struct move_mover *mover, const struct mover_copy *copy)
+{
+    struct base_bytes key;
+    return copy->bytes < mover->config.window_bytes &&
+           changes_fill(mover, copy, SOURCE_EARLY_SHARE) && move_changes_next(copy->changes, &key);
+}
+
+/* Makes chunks while the snapshot lasts. Its rows and written keys take turns, so that both go on. */
+static enum torc_status snapshot_chunks(struct move_mover *mover, struct mover_copy *copy,
+                                        uint64_t now_ms)
+{
+    enum torc_status status = TORC_OK;
+    while (status == TORC_OK) {
+        bool may_scan = snapshot_has_window(mover, copy) && move_pace_allows(&mover->pace);
+        if ((!may_scan || copy->next_number % 2 == 0) && changes_are_due_early(mover, copy)) {
+            status = follow_chunk(mover, copy);
+        } else if (may_scan && mover->scanned_bytes < mover->config.chunk_bytes) {
+            status = scan_chunk(mover, copy);
+        } else {
+            if (may_scan)
+                mover_wake(mover, now_ms);
+            break;
+        }
+    }
+    if (status != TORC_NOT_FOUND)
+        return status;
+    mover->group.scan_end(copy->scan);
+    copy->scan = NULL;
+    return TORC_OK;
+}
+
+/* Makes the chunks of the next round of written keys. From SOURCE_BEHIND_ROUNDS on, clients may write
+ * one key for every two that are sent, so the copy catches up. */
+static enum torc_status round_chunks(struct move_mover *mover, struct mover_copy *copy)
+{
+    enum torc_status status = TORC_OK;
+    struct base_bytes key;
+    uint64_t rows_before = copy->sent_rows;
+    if (++copy->rounds <= SOURCE_BEHIND_ROUNDS)
+        copy->keys_allowed = move_changes_count(copy->changes);
+    copy->round_bytes = 0;
+    while (status == TORC_OK && copy->bytes < mover->config.window_bytes &&
+           move_changes_next(copy->changes, &key))
+        status = follow_chunk(mover, copy);
+    uint64_t fewer = (copy->sent_rows - rows_before + 1) / 2;
+    copy->keys_allowed -= fewer < copy->keys_allowed ? fewer : copy->keys_allowed;
+    return status;
+}
+
 /* Sends the rows of the snapshot, then the keys that were written since. Returns false if the copy has
  * failed. */
 static bool copy_rows(struct move_mover *mover, struct mover_copy *copy,
                       const struct move_turn *turn)
 {
     enum torc_status status = TORC_OK;
-    while (copy->scan != NULL && status == TORC_OK && snapshot_has_window(mover, copy) &&
-           move_pace_allows(&mover->pace)) {
-        if (mover->scanned_bytes >= mover->config.chunk_bytes) {
-            mover_wake(mover, turn->now_ms);
-            break;
-        }
-        status = scan_chunk(mover, copy);
-        if (status != TORC_NOT_FOUND)
-            continue;
-        mover->group.scan_end(copy->scan);
-        copy->scan = NULL;
-        status = TORC_OK;
-    }
-    /* The destination has everything that was sent. Begin the next round of written keys. */
-    if (copy->scan == NULL && copy->first == NULL && !is_nearly_done(mover, copy)) {
-        struct base_bytes key;
-        copy->rounds++;
-        copy->round_bytes = 0;
-        while (status == TORC_OK && copy->bytes < mover->config.window_bytes &&
-               move_changes_next(copy->changes, &key))
-            status = follow_chunk(mover, copy);
-    }
+    if (copy->scan != NULL)
+        status = snapshot_chunks(mover, copy, turn->now_ms);
+    /* A round begins when the destination has everything that was sent. */
+    if (copy->scan == NULL && copy->first == NULL && !is_nearly_done(mover, copy))
+        status = round_chunks(mover, copy);
     if (status != TORC_OK && status != TORC_IO) {
         copy_fail(mover, copy, turn->now_ms,
                   status == TORC_TOO_LARGE ? "a value is larger than an entry of the log"
@@ -581,6 +665,8 @@ static void copy_turn(struct move_mover *mover, struct mover_copy *copy,
     }
     if (!copy_rows(mover, copy, turn))
         return;
+    if (must_hold_writes(mover, copy))
+        mover->holds_writes = copy->has_held_writes = true;
     if (turn->now_ms >= copy->seal_deadline_ms) {
         mover->history->counters.locked += copy->is_locked;
         copy->seal_deadline_ms = BASE_NEVER;
@@ -607,7 +693,8 @@ void move_mover_written(struct move_mover *mover, uint32_t vnode, struct base_by
     if (copy == NULL || copy->changes == NULL)
         return;
     copy->overflowed |= !move_changes_written(copy->changes, key);
-    if (copy->scan == NULL && copy->first == NULL)
+    if ((copy->scan == NULL ? copy->first == NULL : changes_are_due_early(mover, copy)) ||
+        (!mover->holds_writes && must_hold_writes(mover, copy)))
         mover_wake(mover, 0);
 }
 
@@ -882,11 +969,19 @@ static void one_turn(struct move_mover *mover, struct mover_copy *copy,
 void mover_source_turn(struct move_mover *mover, const struct move_turn *turn)
 {
     struct mover_copy *next;
+    bool held = mover->holds_writes;
+    mover->holds_writes = false;
     mover->scanned_bytes = 0;
     for (struct mover_copy *copy = mover_copies_at_work(mover); copy != NULL; copy = next) {
         next = copy->next;
         one_turn(mover, copy, turn);
     }
+    /* No request may run into its timeout, so the waiting ones are let through now and then. */
+    if (!held)
+        mover->holds_until_ms = turn->now_ms + SOURCE_HOLD_MS;
+    mover->holds_writes &= turn->now_ms < mover->holds_until_ms;
+    if (mover->holds_writes)
+        mover_wake(mover, mover->holds_until_ms);
 }
 
 bool move_mover_keeps_locks_off(const struct move_mover *mover, uint32_t vnode)

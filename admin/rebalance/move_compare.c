@@ -63,21 +63,28 @@ static const char *page_flaw(const struct reader *reader, const Torc__Wire__Stat
     return rows->more && rows->n_rows == 0 ? "it tells no rows although there are more" : NULL;
 }
 
-static void page_get(struct reader *reader)
+Torc__Wire__StatusReply *admin_move_rows_ask(struct admin_caller *caller, const char *address,
+                                             Torc__Wire__VnodeRowsRequest *rows)
 {
     struct wire_envelope answer;
-    Torc__Wire__StatusReply *page = NULL;
     Torc__Wire__StatusRequest request = TORC__WIRE__STATUS_REQUEST__INIT;
-    request.vnode_rows = &reader->request;
-    if (reader->page != NULL)
-        reader->request.after = reader->page->vnode_rows->rows[reader->next - 1]->key;
-    struct admin_question question = {.address = reader->address,
+    request.vnode_rows = rows;
+    struct admin_question question = {.address = address,
                                       .type = WIRE_TYPE_STATUS_REQUEST,
                                       .body = &request.base,
                                       .answer_type = WIRE_TYPE_STATUS,
                                       .timeout_ms = ROWS_TIMEOUT_MS};
-    if (admin_caller_ask(reader->caller, &question, &answer) == TORC_OK)
-        page = torc__wire__status_reply__unpack(NULL, answer.body.size, answer.body.data);
+    if (admin_caller_ask(caller, &question, &answer) != TORC_OK)
+        return NULL;
+    return torc__wire__status_reply__unpack(NULL, answer.body.size, answer.body.data);
+}
+
+static void page_get(struct reader *reader)
+{
+    if (reader->page != NULL)
+        reader->request.after = reader->page->vnode_rows->rows[reader->next - 1]->key;
+    Torc__Wire__StatusReply *page =
+        admin_move_rows_ask(reader->caller, reader->address, &reader->request);
     reader->problem = page == NULL ? "it does not answer" : page_flaw(reader, page);
     if (reader->problem != NULL) {
         torc__wire__status_reply__free_unpacked(page, NULL);

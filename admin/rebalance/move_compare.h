@@ -7,7 +7,13 @@
 
 #include <stdint.h>
 
+#include "admin/client/call.h"
 #include "wire/torc.pb-c.h"
+
+/* Asks a node for a page of a vnode's rows. Returns its status, which the caller frees, or NULL if it
+ * does not answer. */
+Torc__Wire__StatusReply *admin_move_rows_ask(struct admin_caller *caller, const char *address,
+                                             Torc__Wire__VnodeRowsRequest *rows);
 
 /* Judges one key: its row in the old copy, and the one in the new copy or NULL. Returns what is wrong
  * with the new one, such as "is older there", or NULL. A client may have written the key since the

@@ -63,7 +63,7 @@ static void waiting_print(const struct admin_moves *moves, FILE *out)
     free(waiting);
 }
 
-/* Without a throttle, thousands of old copies may wait for their deletion. */
+/* At full speed, thousands of old copies may wait for their deletion. */
 static void cleaned_print(const struct admin_moves *moves, FILE *out)
 {
     char number[ADMIN_NUMBER_SIZE];
@@ -77,7 +77,7 @@ static void cleaned_print(const struct admin_moves *moves, FILE *out)
 
 void admin_move_list_print(const struct admin_moves *moves, uint64_t now_ms, FILE *out)
 {
-    char left[ADMIN_NUMBER_SIZE], rate[ADMIN_NUMBER_SIZE];
+    char left[ADMIN_NUMBER_SIZE], rate[ADMIN_RATE_TEXT_SIZE];
     bool head = false;
     if (moves->left == 0)
         fprintf(out, moves->may_be_missing ? "the map shows no moves\n"
@@ -89,11 +89,8 @@ void admin_move_list_print(const struct admin_moves *moves, uint64_t now_ms, FIL
                     : moves->differing > 0
                         ? "; moves are paused"
                         : "; moves are paused (`torc-admin rebalance --resume`)");
-    if (moves->bytes_max == ADMIN_RATE_OFF)
-        admin_print(out, "the shards send as fast as they can; " THROTTLE_HINT "\n");
-    else if (moves->bytes_max > 0)
-        admin_print(out, "each shard sends at most %s a second; " THROTTLE_HINT "\n",
-                    admin_bytes(moves->bytes_max, rate));
+    if (moves->bytes_max != MOVE_PACE_AUTO)
+        admin_print(out, "%s; " THROTTLE_HINT "\n", admin_rate_text(moves->bytes_max, rate));
     cleaned_print(moves, out);
     for (uint32_t v = 0; v < moves->count; v++) {
         if (!is_listed(&moves->items[v]))
@@ -223,8 +220,8 @@ int admin_move_list_main(int argc, char **argv)
         "  map_version  version of the cluster map\n"
         "  left         how many vnodes are not yet in the shard that should have them\n"
         "  paused       whether moves are paused\n"
-        "  bytes_max    what a shard may send in a second; 0: what clients leave;\n"
-        "               9223372036854775807: as much as it can\n"
+        "  bytes_max    what a shard may send in a second; 0: --throttle auto;\n"
+        "               196609: gentle; 9223372036854775807: off\n"
         "  moves[]      each vnode that is to move, or has just moved:\n"
         "    vnode, from, to        the vnode, and its shards\n"
         "    step                   waits; copied; sealed: it changes hands, and requests wait;\n"
@@ -249,7 +246,8 @@ int admin_move_list_main(int argc, char **argv)
     static struct admin_reasons faults;
     struct admin_moves moves;
     struct admin_command_line line;
-    int code = admin_command_line_read(&usage, "for programs, with those that only wait", argc, argv, &line);
+    int code = admin_command_line_read(&usage, "for programs, with those that only wait", argc,
+                                       argv, &line);
     if (code >= 0)
         return code;
     code = admin_look(&line.where, &target, &status);

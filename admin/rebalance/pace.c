@@ -1,8 +1,11 @@
 #include "admin/rebalance/pace.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+
+#include "admin/cli/report.h"
 
 /* Within these bounds, the pause between two looks is a quarter of the time that is left. */
 enum { LOOK_MS_MAX = 500, LOOK_MS_MIN = 50, LOOKS_LEFT = 4 };
@@ -57,11 +60,31 @@ static uint64_t unit_read(const char *text)
     return 0;
 }
 
+const struct admin_throttle admin_throttles[ADMIN_THROTTLE_COUNT] = {
+    {"auto", MOVE_PACE_AUTO, "moves get a share of a busy node, and all of an idle one"},
+    {"gentle", MOVE_PACE_GENTLE, "each shard sends so slowly that clients hardly notice it"},
+    {"off", MOVE_PACE_UNLIMITED, "each shard sends as fast as it can, whatever clients notice"},
+};
+
+const char *admin_rate_text(uint64_t bytes_max, char buffer[ADMIN_RATE_TEXT_SIZE])
+{
+    char rate[ADMIN_NUMBER_SIZE];
+    for (size_t i = 0; i < ADMIN_THROTTLE_COUNT; i++) {
+        if (bytes_max == admin_throttles[i].bytes_max)
+            return admin_throttles[i].text;
+    }
+    snprintf(buffer, ADMIN_RATE_TEXT_SIZE, "each shard sends at most %s a second",
+             admin_bytes(bytes_max, rate));
+    return buffer;
+}
+
 bool admin_rate_read(const char *text, uint64_t *ret_bytes_max)
 {
-    if (strcmp(text, "auto") == 0 || strcmp(text, "off") == 0) {
-        *ret_bytes_max = text[0] == 'a' ? 0 : ADMIN_RATE_OFF;
-        return true;
+    for (size_t i = 0; i < ADMIN_THROTTLE_COUNT; i++) {
+        if (strcmp(text, admin_throttles[i].name) == 0) {
+            *ret_bytes_max = admin_throttles[i].bytes_max;
+            return true;
+        }
     }
     char *end;
     double number = strtod(text, &end);
@@ -69,6 +92,7 @@ bool admin_rate_read(const char *text, uint64_t *ret_bytes_max)
     /* strtod also takes signs, exponents and "nan". */
     if (end != text + strspn(text, "0123456789.") || number >= 1000000 || bytes < 1)
         return false;
-    *ret_bytes_max = (uint64_t)bytes;
+    /* One rate stands for the gentle throttle, so it becomes a byte less. */
+    *ret_bytes_max = (uint64_t)bytes - ((uint64_t)bytes == MOVE_PACE_GENTLE);
     return true;
 }

@@ -1,6 +1,6 @@
 /*
  * admin/rebalance/pace -- tells how far the moves between shards are while a command watches them, and
- * whether they have stopped. Pure.
+ * whether they have stopped. Reads and describes throttles. Pure.
  */
 #ifndef TORC_ADMIN_REBALANCE_PACE_H
 #define TORC_ADMIN_REBALANCE_PACE_H
@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "admin/rebalance/moves.h"
+#include "move/pace.h"
 
 enum { ADMIN_PACE_STILL_MS = 10000 };
 
@@ -30,15 +31,22 @@ bool admin_pace_is_still(const struct admin_pace *pace, uint64_t now_ms);
  * after the moves. */
 unsigned admin_pace_look_ms(const struct admin_pace *pace);
 
-/* No limit: shards copy as fast as they can, even if clients wait longer. MOVE_PACE_UNLIMITED of
- * move/pace.h. */
-#define ADMIN_RATE_OFF ((uint64_t)INT64_MAX)
-
 /*
- * Reads a rate in bytes per second: "50MiB", "1.5 GiB", "800kB/s". "auto" gives 0: shards use the
- * capacity that clients leave. "off" gives ADMIN_RATE_OFF. Returns false if the text is none of
- * these.
+ * Reads a throttle, as a limit of move/pace.h: "auto", "gentle", "off", or bytes per second such as
+ * "50MiB", "1.5 GiB", "800kB/s". Returns false if the text is none of these.
  */
 bool admin_rate_read(const char *text, uint64_t *ret_bytes_max);
+
+enum { ADMIN_RATE_TEXT_SIZE = 96 };
+/* Returns a sentence that says what shards do under the throttle, which may be in `buffer`. */
+const char *admin_rate_text(uint64_t bytes_max, char buffer[ADMIN_RATE_TEXT_SIZE]);
+
+/* The throttles that have names. */
+enum { ADMIN_THROTTLE_COUNT = 3 };
+extern const struct admin_throttle {
+    const char *name;
+    uint64_t bytes_max;
+    const char *text;
+} admin_throttles[ADMIN_THROTTLE_COUNT];
 
 #endif /* TORC_ADMIN_REBALANCE_PACE_H */

@@ -191,25 +191,60 @@ void admin_plan_free(struct admin_plan *plan)
 
 /* ---- What it takes ---- */
 
-struct admin_plan_forecast admin_plan_forecast(const struct admin_plan *plan, uint64_t bytes_max)
+enum {
+    /* Moving a vnode takes so many times as long as reading it: every replica of the destination also
+     * logs and stores the rows. That is a ratio of work, so it depends little on the machine. */
+    MOVE_READS = 3,
+    /* A vnode waits for about four entries, one after the other, and a leader moves eight at once. */
+    VNODES_IN_ENTRY_TIME = 2,
+    /* Under --throttle auto, moves on a busy node take so many times as long as without a throttle. */
+    SHARED_SLOWER = 3,
+};
+
+static uint64_t part_of(const struct admin_plan_shard *shard, uint64_t whole)
 {
-    struct admin_plan_forecast forecast = {.size_known = true, .time_known = true};
-    uint64_t ms = 0; /* Shards send at the same time, so the one that takes longest decides. */
+    return shard->gives == 0 ? 0 : (uint64_t)((double)shard->gives / shard->owns * (double)whole);
+}
+
+/* Shards work at the same time, so the one that takes longest decides. */
+static uint64_t duration_ms(const struct admin_plan *plan, uint64_t bytes_max)
+{
+    const struct admin_plan_speed *speed = &plan->speed;
+    uint64_t work_ms = 0, budget_ms = 0;
+    bool is_shared = false;
     for (size_t i = 0; i < plan->shard_count; i++) {
         const struct admin_plan_shard *shard = &plan->shards[i];
-        if (shard->gives == 0)
-            continue;
-        if (!shard->size.known)
-            return (struct admin_plan_forecast){.size_known = false};
-        double part = (double)shard->gives / shard->owns;
-        double bytes = part * (double)shard->size.bytes;
-        uint64_t keys = (uint64_t)(part * (double)shard->size.keys);
-        forecast.keys += keys;
-        forecast.bytes += (uint64_t)bytes;
-        uint64_t own_ms =
-            move_pace_duration_ms(shard->gives, keys, (uint64_t)bytes, shard->load, bytes_max);
-        ms = own_ms > ms ? own_ms : ms;
+        double read_ms = (shard->gives + shard->gets) * (double)speed->read_ms / speed->read_vnodes;
+        uint64_t ms = (uint64_t)(read_ms * MOVE_READS) +
+                      (uint64_t)shard->gives * speed->entry_ms / VNODES_IN_ENTRY_TIME;
+        work_ms = ms > work_ms ? ms : work_ms;
+        is_shared |= shard->gives > 0 && move_load_is_busy(shard->load);
+        uint64_t rate = move_pace_rate(bytes_max, shard->load);
+        uint64_t cost = move_pace_cost(shard->gives, part_of(shard, shard->size.keys),
+                                       part_of(shard, shard->size.bytes));
+        if (rate != 0 && cost * 1000 / rate > budget_ms)
+            budget_ms = cost * 1000 / rate;
     }
-    forecast.ms = ms;
+    if (bytes_max == MOVE_PACE_AUTO && is_shared)
+        work_ms *= SHARED_SLOWER;
+    return work_ms > budget_ms ? work_ms : budget_ms;
+}
+
+struct admin_plan_forecast admin_plan_forecast(const struct admin_plan *plan, uint64_t bytes_max)
+{
+    struct admin_plan_forecast forecast = {.size_known = true, .time_known = plan->moves == 0};
+    for (size_t i = 0; i < plan->shard_count; i++) {
+        const struct admin_plan_shard *shard = &plan->shards[i];
+        if (shard->gives > 0 && !shard->size.known)
+            return (struct admin_plan_forecast){.size_known = false};
+        forecast.keys += part_of(shard, shard->size.keys);
+        forecast.bytes += part_of(shard, shard->size.bytes);
+    }
+    if (plan->speed.read_vnodes <= 0)
+        return forecast;
+    forecast.time_known = true;
+    forecast.ms = duration_ms(plan, bytes_max);
+    for (size_t i = 0; i < ADMIN_THROTTLE_COUNT; i++)
+        forecast.throttle_ms[i] = duration_ms(plan, admin_throttles[i].bytes_max);
     return forecast;
 }

@@ -13,6 +13,7 @@
 #include <stdio.h>
 
 #include "admin/client/size.h"
+#include "admin/rebalance/pace.h"
 #include "move/pace.h"
 #include "ring/planner.h"
 #include "wire/torc.pb-c.h"
@@ -35,6 +36,12 @@ struct admin_plan_shard {
     struct move_load load;  /* The load of the shard's leader. Set by the caller, too. */
 };
 
+struct admin_plan_speed { /* The results of admin/rebalance/measure. */
+    double read_vnodes;   /* Leaders have read so many vnodes, one after the other. 0: unknown. */
+    uint64_t read_ms;     /* The time that they took. */
+    uint32_t entry_ms;    /* How long a log takes to decide an entry. */
+};
+
 struct admin_plan {
     uint64_t map_version;
     uint32_t vnode_count;
@@ -42,8 +49,9 @@ struct admin_plan {
     uint32_t *targets;               /* One for each vnode. */
     struct admin_plan_shard *shards; /* Ascending by id. */
     size_t shard_count;
-    uint32_t moves;   /* Vnodes whose target is not their owner. */
-    uint32_t changes; /* Vnodes whose target differs from the one in the map. */
+    uint32_t moves;                /* Vnodes whose target is not their owner. */
+    uint32_t changes;              /* Vnodes whose target differs from the one in the map. */
+    struct admin_plan_speed speed; /* Set by the caller before a forecast. */
 };
 
 /* Adds a weight such as "3=2": weight 2 for shard 3. Returns false if the text is not valid, or if
@@ -65,9 +73,10 @@ struct admin_plan_forecast {
     uint64_t keys, bytes;
     bool time_known;
     uint64_t ms;
+    uint64_t throttle_ms[ADMIN_THROTTLE_COUNT]; /* The time with each of admin_throttles. */
 };
-/* Estimates the moves of a plan. The caller has set `size` and `load` of its shards. `bytes_max` is
- * the limit per second and shard: 0 for what clients leave, or ADMIN_RATE_OFF. */
+/* Estimates the moves of a plan. The caller has set its `speed`, and `size` and `load` of its shards.
+ * `bytes_max` is a limit of move/pace.h. */
 struct admin_plan_forecast admin_plan_forecast(const struct admin_plan *plan, uint64_t bytes_max);
 
 /* Prints the vnodes that each shard gives and gets, then the forecast. In plan_print.c, as are the

@@ -31,6 +31,11 @@ static void shard_print(const struct admin_plan_shard *shard, FILE *out)
     fprintf(out, "%s\n", shard->emptied ? "  (it is being emptied)" : "");
 }
 
+static const char *about_duration(uint64_t ms, char buffer[ADMIN_NUMBER_SIZE])
+{
+    return admin_duration(ms < 100 ? 100 : ms, buffer);
+}
+
 void admin_plan_print(const struct admin_plan *plan, const struct admin_plan_forecast *forecast,
                       FILE *out)
 {
@@ -44,9 +49,12 @@ void admin_plan_print(const struct admin_plan *plan, const struct admin_plan_for
     if (plan->moves > 0 && forecast->size_known)
         fprintf(out, ": about %s keys, %s", about_count(forecast->keys, keys),
                 admin_bytes(forecast->bytes, bytes));
-    if (plan->moves > 0 && forecast->time_known)
-        fprintf(out, ", in about %s",
-                admin_duration(forecast->ms < 100 ? 100 : forecast->ms, time));
+    if (plan->moves > 0 && forecast->time_known) {
+        fprintf(out, ", in about %s.\nWith --throttle", about_duration(forecast->ms, time));
+        for (size_t i = 0; i < ADMIN_THROTTLE_COUNT; i++)
+            fprintf(out, "%s %s: %s", i == 0 ? "" : ";", admin_throttles[i].name,
+                    about_duration(forecast->throttle_ms[i], time));
+    }
     fprintf(out, ".\n");
 }
 
@@ -115,13 +123,23 @@ static json_t *vnodes_json(const struct admin_plan *plan)
     return vnodes;
 }
 
+static json_t *throttles_json(const struct admin_plan_forecast *forecast)
+{
+    json_t *json = json_object();
+    for (size_t i = 0; i < ADMIN_THROTTLE_COUNT; i++)
+        json_object_set_new(json, admin_throttles[i].name,
+                            known(forecast->time_known, forecast->throttle_ms[i]));
+    return json;
+}
+
 json_t *admin_plan_json(const struct admin_plan *plan, const struct admin_plan_forecast *forecast)
 {
-    return json_pack("{s:I, s:I, s:I, s:I, s:o, s:o, s:o, s:o, s:o}", "map_version",
+    return json_pack("{s:I, s:I, s:I, s:I, s:o, s:o, s:o, s:o, s:o, s:o}", "map_version",
                      (json_int_t)plan->map_version, "vnodes", (json_int_t)plan->vnode_count,
                      "moves", (json_int_t)plan->moves, "changes", (json_int_t)plan->changes, "keys",
                      known(forecast->size_known, forecast->keys), "bytes",
                      known(forecast->size_known, forecast->bytes), "ms",
-                     known(forecast->time_known, forecast->ms), "shards", shards_json(plan),
-                     "moving", vnodes_json(plan));
+                     known(forecast->time_known, forecast->ms), "ms_by_throttle",
+                     throttles_json(forecast), "shards", shards_json(plan), "moving",
+                     vnodes_json(plan));
 }

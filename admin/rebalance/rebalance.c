@@ -49,16 +49,13 @@ static int level_check(const struct rebalance *run)
 
 static const char *cost_text(uint64_t bytes_max)
 {
-    if (bytes_max == 0)
-        return "The moves give way to clients that\nwrite: on busy machines they take up to 15 % "
-               "of "
-               "their throughput. The time holds for the present\nload. --throttle RATE sets "
-               "another limit.";
-    if (bytes_max == ADMIN_RATE_OFF)
-        return "Without a throttle, requests can take\nseveral times as long. The time is a guess: "
-               "it depends on disks and processors.";
-    return "The moves take longer than forecast\nif they delay writes by more "
-           "than an eighth or the machines are too slow.";
+    if (bytes_max == MOVE_PACE_AUTO)
+        return "Clients that keep the machines busy\nlose about a third of their throughput. The "
+               "times hold for the present load.";
+    if (bytes_max == MOVE_PACE_UNLIMITED)
+        return "Without a throttle, requests can take\nseveral times as long. The times hold for "
+               "the present load.";
+    return "The times hold for the present load.";
 }
 
 static void full_disks_print(const struct rebalance *run)
@@ -368,7 +365,7 @@ static int settings_change(struct rebalance *run)
     run->left = admin_ring_moves_left(run->status.map->ring);
     const struct options *options = &run->options;
     const Torc__Wire__MoveSettings *now = run->status.map->moves;
-    char rate[ADMIN_NUMBER_SIZE];
+    char rate[ADMIN_RATE_TEXT_SIZE];
     bool paused = now != NULL && now->paused;
     uint64_t bytes_max = now == NULL ? 0 : now->bytes_max;
     if (options->pause || options->resume)
@@ -387,12 +384,8 @@ static int settings_change(struct rebalance *run)
                     "moves are paused; `torc-admin rebalance --resume` lets them go on\n");
     if (options->resume)
         admin_print(run->out, "moves go on; `torc-admin rebalance --watch` shows them\n");
-    if (options->throttle != NULL && bytes_max == 0)
-        fprintf(run->out, "each shard uses the capacity that clients leave\n");
-    else if (options->throttle != NULL && bytes_max == ADMIN_RATE_OFF)
-        fprintf(run->out, "each shard sends as fast as it can, whatever clients notice\n");
-    else if (options->throttle != NULL)
-        fprintf(run->out, "each shard sends at most %s a second\n", admin_bytes(bytes_max, rate));
+    if (options->throttle != NULL)
+        fprintf(run->out, "%s\n", admin_rate_text(bytes_max, rate));
     return 0;
 }
 
@@ -499,9 +492,8 @@ static int options_check(struct options *options)
                             "things; give one of them");
     if (options->throttle != NULL && !admin_rate_read(options->throttle, &options->bytes_max))
         return admin_refuse(
-            "--throttle is '%s'; it must be what a shard may send in a second, "
-            "such as 50MiB (KiB, MiB, GiB, kB, MB, GB), auto for what clients leave, or off "
-            "for no limit",
+            "--throttle is '%s'; it must be auto, gentle, off, or what a shard may send in a "
+            "second, such as 50MiB (KiB, MiB, GiB, kB, MB, GB)",
             options->throttle);
     return admin_weights_read(&options->weight_texts, &options->weights);
 }
@@ -538,9 +530,10 @@ int admin_rebalance_main(int argc, char **argv)
         {"--cancel", ADMIN_OPTION_FLAG, NULL, "leave every vnode where it is now", &to->cancel, 0,
          0},
         {"--throttle", ADMIN_OPTION_TEXT, "RATE",
-         "bytes a second that a shard may send, such as 50MiB; auto: as much as clients do not "
-         "need; "
-         "off: as much as it can. It stays until it is changed (auto)",
+         "auto: a share of a busy node, and all of an idle one; gentle: so slowly that clients "
+         "hardly notice; off: as fast as possible; or bytes a second that a shard may send, such "
+         "as "
+         "50MiB. It stays until it is changed (auto)",
          &to->throttle, 0, 0},
         ADMIN_WEIGHT_OPTION(to->weight_texts),
         {"--json", ADMIN_OPTION_FLAG, NULL, "the result for programs; the rest on standard error",

@@ -6,10 +6,9 @@
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/client/look.h"
+#include "admin/rebalance/measure.h"
 #include "admin/rebalance/pace.h"
 #include "base/assert.h"
-
-enum { LOAD_LOOK_MS = 500, BUSY_ENTRIES = 25 };
 
 int admin_weights_read(const struct admin_texts *texts, struct admin_weights *ret_weights)
 {
@@ -32,54 +31,12 @@ void admin_weights_remark(const struct admin_weights *weights, FILE *out)
 
 void admin_throttle_remark(const Torc__Wire__Map *map, FILE *out)
 {
-    char rate[ADMIN_NUMBER_SIZE];
-    uint64_t bytes_max = map->moves == NULL ? 0 : map->moves->bytes_max;
-    if (bytes_max == ADMIN_RATE_OFF)
+    char text[ADMIN_RATE_TEXT_SIZE];
+    if (map->moves != NULL && map->moves->bytes_max != MOVE_PACE_AUTO)
         admin_print(out,
-                    "An earlier --throttle off still holds: each shard sends as fast as it can, "
-                    "whatever clients\nnotice. `torc-admin rebalance --watch --throttle auto` ends "
-                    "that.\n");
-    else if (bytes_max > 0)
-        admin_print(out,
-                    "An earlier --throttle still holds: each shard sends at most %s a second.\n"
+                    "An earlier --throttle still holds: %s.\n"
                     "`torc-admin rebalance --watch --throttle auto` ends that.\n",
-                    admin_bytes(bytes_max, rate));
-}
-
-/* Returns the load of a shard's leader between two statuses. */
-static struct move_load load_of(const struct admin_status *before, const struct admin_status *after,
-                                uint32_t shard)
-{
-    size_t first_at, last_at;
-    const Torc__Wire__ReplicaStatus *first = admin_status_leader(before, shard, &first_at);
-    const Torc__Wire__ReplicaStatus *last = admin_status_leader(after, shard, &last_at);
-    if (first == NULL || last == NULL)
-        return (struct move_load){.writing_percent = 0};
-    const Torc__Wire__StatusReply *node = after->nodes[last_at].reply;
-    struct move_load load = {.processors = {node->processors, node->processors_busy_percent}};
-    /* Nodes of an earlier version report no load, but their logs show whether clients write. */
-    if (node->processors == 0 && last->writing_ms == 0 &&
-        last->decided > first->decided + BUSY_ENTRIES)
-        load.writing_percent = 100;
-    uint64_t from_ms = before->nodes[first_at].reply->uptime_ms;
-    if (first->replica == last->replica && first->writing_ms < last->writing_ms &&
-        from_ms < node->uptime_ms)
-        load.writing_percent =
-            (uint32_t)((last->writing_ms - first->writing_ms) * 100 / (node->uptime_ms - from_ms));
-    return load;
-}
-
-/* Measures the load of each shard, since busy ones give vnodes away more slowly. */
-static void loads_measure(const struct admin_target *target, struct admin_plan *plan)
-{
-    static struct admin_status before, after;
-    admin_status_discover(target, &before);
-    admin_sleep_ms(LOAD_LOOK_MS);
-    admin_status_discover(target, &after);
-    for (size_t i = 0; i < plan->shard_count; i++)
-        plan->shards[i].load = load_of(&before, &after, plan->shards[i].id);
-    admin_status_free(&before);
-    admin_status_free(&after);
+                    admin_rate_text(map->moves->bytes_max, text));
 }
 
 int admin_ring_plan(const struct admin_target *target, const struct admin_status *status,
@@ -93,7 +50,7 @@ int admin_ring_plan(const struct admin_target *target, const struct admin_status
     for (size_t i = 0; i < ret_plan->shard_count; i++)
         ret_plan->shards[i].size = admin_size_ask(status, ret_plan->shards[i].id);
     if (ret_plan->moves > 0)
-        loads_measure(target, ret_plan);
+        admin_measure(target, ret_plan);
     *ret_forecast = admin_plan_forecast(
         ret_plan, status->map->moves == NULL ? 0 : status->map->moves->bytes_max);
     return 0;

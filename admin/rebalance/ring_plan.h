@@ -20,6 +20,7 @@
     "  map_version, vnodes  version of the cluster map; how many vnodes there are\n"               \
     "  moves, changes       vnodes that are to move, and vnodes whose order is new\n"              \
     "  keys, bytes, ms      about how much moves, and how long that takes; null: not known\n"      \
+    "  ms_by_throttle       auto, gentle, off: ms with each of these throttles\n"                  \
     "  shards[]             shard (its id), weight, vnodes, gives and gets (vnodes), emptied,\n"   \
     "                       keys and bytes (about what it has now; null: not known)\n"             \
     "  moving[]             vnode, from, to (shards)\n"
@@ -34,8 +35,8 @@ void admin_weights_remark(const struct admin_weights *weights, FILE *out);
  * admin_ring_plan reckons with it. */
 void admin_throttle_remark(const Torc__Wire__Map *map, FILE *out);
 
-/* Makes a plan, and asks the shards' leaders how much data they have and whether clients write. Returns 0, and the caller
- * frees the plan. Otherwise returns the exit status after it has printed what is wrong. */
+/* Makes a plan, and measures what its forecast needs. Returns 0, and the caller frees the plan.
+ * Otherwise returns the exit status after it has printed what is wrong. */
 int admin_ring_plan(const struct admin_target *target, const struct admin_status *status,
                     const struct admin_weights *weights, struct admin_plan *ret_plan,
                     struct admin_plan_forecast *ret_forecast);

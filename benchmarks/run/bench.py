@@ -132,7 +132,7 @@ def make_parser() -> Parser:
     parser.add_argument("--capacity", action="store_true", help=capacity)
     bulk = "only measure how fast one connection loads keys of 1,000 bytes"
     parser.add_argument("--bulk", action="store_true", help=bulk)
-    parser.add_argument("--size", type=positive, metavar="MIB", help="--move, --repair: size of the data (2048)")
+    parser.add_argument("--size", type=positive, metavar="MIB", help="data for --move (1024) and --repair (2048)")
     return parser
 
 
@@ -147,8 +147,13 @@ def read_options(arguments: list[str]) -> argparse.Namespace:
     if options.soak and (options.only or options.quick):
         parser.error("--soak runs alone: leave --only and --quick away")
     others = (options.soak, options.micro, options.only, options.quick, options.rounds, options.keys)
-    if options.move and any(others):
-        parser.error("--move runs alone: beside it there are --size, --value, --json, --keep, --dir and --port")
+    if options.move and any((options.soak, options.micro, options.only, options.keys)):
+        parser.error("--move runs alone: beside it there are --quick, --size, --value, --rounds, --seconds, --json,"
+                     " --keep, --dir and --port")
+    if options.move:
+        options.size = options.size or (256 if options.quick else 1024)
+        options.rounds = options.rounds or (1 if options.quick else 2)
+        options.seconds = options.seconds or (3 if options.quick else 8)
     if options.repair and (options.move or any(others)):
         parser.error("--repair runs alone: beside it there are --size, --value, --json, --keep, --dir and --port")
     options.change = "move" if options.move else "repair" if options.repair else None

@@ -11,7 +11,7 @@ from processes import Failure, die_with_parent, run
 from servers import LOAD, Torc
 
 KEY_SIZE, CLIENTS = 16, 64
-TURN_SECONDS = 4  # As long as one cycle of the pace of moves.
+TURN_SECONDS = 4
 
 Found = dict[str, Any]
 

@@ -104,6 +104,7 @@ struct shard_turn {
     uint64_t work, work_max;
     uint64_t work_last;                /* The last step's part of `work`, for the simulator. */
     struct move_processors processors; /* As the driver last measured them. */
+    uint64_t request_ms;               /* When the node last got a request. 0: not yet. */
     struct shard_log_batch *log;
     struct shard_replies replies;
     /* Returns the outbox for messages to a node. NULL: the node is unknown, drop the message. */

@@ -315,6 +315,7 @@ void shard_moves_turn(struct shard_moves *moves, const struct shard_moves_turn *
         .paused = moves->map->moves.paused,
         .bytes_max = moves->map->moves.bytes_max,
         .processors = turn->processors,
+        .request_ms = turn->request_ms,
         .propose = turn_propose,
         .propose_next = turn_propose_next,
         .send = turn_send,
@@ -347,6 +348,11 @@ bool shard_moves_want_pause(const struct shard_moves *moves)
     /* The leader may have a hole. A move would copy it, and then delete the rows of this replica. */
     return shard_first_count_differs(moves->machine) ||
            (moves->mover != NULL && move_mover_wants_pause(moves->mover));
+}
+
+bool shard_moves_hold_writes(const struct shard_moves *moves)
+{
+    return moves->mover != NULL && move_mover_holds_writes(moves->mover);
 }
 
 bool shard_moves_wants_quiet(const struct shard_moves *moves)

@@ -51,6 +51,7 @@ struct shard_moves_turn {
     bool quiet;          /* All proposed entries are applied. */
     bool disk_full;      /* The disk of a voter is nearly full. */
     bool clock_is_ahead; /* See service_outruns_other_groups. */
+    uint64_t request_ms; /* As in struct shard_turn. */
     struct move_processors processors;
 };
 /* Sends and proposes everything that is due. Call it only on the leader, when all applied changes
@@ -63,6 +64,9 @@ uint64_t shard_moves_wake_at(const struct shard_moves *moves);
 /* Whether a copy has lost or changed data. Then the operator must allow further moves
  * (move_mover_wants_pause). */
 bool shard_moves_want_pause(const struct shard_moves *moves);
+/* Whether the leader must propose nothing for now: it wants quiet, or a copy has to catch up with
+ * clients' writes. */
+bool shard_moves_hold_writes(const struct shard_moves *moves);
 /* Whether the leader must propose nothing until a turn with `quiet` set. A vnode can be sealed only
  * when no write to it is under way. */
 bool shard_moves_wants_quiet(const struct shard_moves *moves);

@@ -151,8 +151,7 @@ static void propose_waiting(struct shard_service *service, struct shard_clocks *
     while (service->waiting.end > 0) {
         struct consensus_info info;
         shard_group_info(service->group, &info);
-        /* To seal a vnode, moves wait until everything that is proposed is applied. */
-        bool hold = shard_moves_wants_quiet(service->moves) && may_act(service, &info);
+        bool hold = shard_moves_hold_writes(service->moves) && may_act(service, &info);
         if (hold || info.inflight >= entries_max(service) || delays_finishing(service))
             return;
         service->finishing_size = 0;
@@ -267,6 +266,7 @@ static void lead_moves(struct shard_service *service, const struct shard_clocks 
                                                 .quiet = is_quiet(service),
                                                 .disk_full = service->shortage.any_full,
                                                 .clock_is_ahead = is_ahead,
+                                                .request_ms = turn->request_ms,
                                                 .processors = turn->processors};
     shard_moves_turn(service->moves, &moves_turn, sink);
 }

@@ -106,8 +106,8 @@ bool shard_node_takes_bulk(const struct shard_node *node)
         if (here != NULL && !here->voter)
             return true;
     }
-    if (map->moves.paused || map->moves.bytes_max != MOVE_PACE_UNLIMITED ||
-        shard_node_disk_is_full(node))
+    bool has_budget = move_pace_rate(map->moves.bytes_max, (struct move_load){0}) != 0;
+    if (map->moves.paused || has_budget || shard_node_disk_is_full(node))
         return false;
     for (uint32_t v = 0; v < UINT32_C(1) << map->vnode_bits; v++) {
         if (map->targets[v] != map->owners[v] &&

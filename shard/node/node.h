@@ -141,7 +141,7 @@ const char *shard_node_no_time(const struct shard_node *node);
 bool shard_node_is_slow(const struct shard_node *node);
 /* Whether the replica here leads under a lease that has not run out at `now_ms`. */
 bool shard_node_lease_holds(const struct shard_node *node, uint32_t group, uint64_t now_ms);
-/* Whether new replicas are built here, or vnodes move here with no limit on their rate, and the disk has room
+/* Whether new replicas are built here, or vnodes move here without a budget of bytes, and the disk has room
  * for them. Linear in the size of the map. */
 bool shard_node_takes_bulk(const struct shard_node *node);
 /* Whether clients read this row of the state here, because this node leads the group that owns it. */

@@ -116,6 +116,9 @@ static void receive_map_request(struct node_core *core, uint64_t route,
         node_subscribe(core, route);
 }
 
+BASE_COUNTER(shard_node_counters, request_messages, "request_messages", TOTAL, "messages",
+             "Messages with clients' requests that a replica here has taken.");
+
 /* TORC_STALE: the message has arrived before. */
 static enum torc_status receive_request(struct node_core *core, uint64_t route,
                                         const struct wire_envelope *envelope,
@@ -134,6 +137,7 @@ static enum torc_status receive_request(struct node_core *core, uint64_t route,
         return TORC_OK;
     }
     node_note_request(core);
+    core->counters.request_messages++;
     struct shard_request_batch batch = {.route = route,
                                         .sequence = body->sequence,
                                         .request_count = body->request_count,

@@ -110,28 +110,28 @@ class BenchTest(unittest.TestCase):
         def clients(ops_s, p99_us):
             return {op: {"ops_s": ops_s, "p50_us": 4000, "p99_us": p99_us} for op in ("set", "get")}
 
+        def moved(mib, ms):
+            return {"plan": {"ms": 2000}, "measured": {"ms": ms, "bytes": mib << 20, "unavailable": {"median_ms": 7}}}
+
         found = {
-            "bytes": 550e6,
-            "store_bytes_s": 100e6,
-            "rates": [{"ratio": 0.6}, {"ratio": 0.3}, {"ratio": 0.5}],
-            "alone": {"plan": {"ms": 10000}, "measured": {"ms": 11000}},
-            "whole_beside": {"plan": {"ms": 10000}, "measured": {"ms": 20000}},
-            "whole_alone": {"plan": {"ms": 10000}, "measured": {"ms": 9000}},
-            # The machine gets faster from turn to turn, which must not count for or against the moves.
-            "rest": [clients(1000, 10000), clients(4000, 10000), clients(16000, 10000)],
-            "beside": [dict(clients(ops_s, 14000), outages_ms=[2, 8, 40]) for ops_s in (1940, 7760)],
+            "rest": [clients(1000, 10000), clients(800, 20000)],
+            "gentle": dict(clients(950, 10000), mib_s=0.4),
+            "busy": dict(moved(40, 4000), clients=clients(650, 30000)),
+            "auto": [moved(60, 1000), moved(60, 2000)],
+            "off": [moved(50, 1000), moved(50, 1000)],
+            "store_mib_s": 100,
         }
         bars = move.bars(found)
-        self.assertEqual([bar["met"] for bar in bars],
-                         [True, None, None] + [True] * 3 + [None, True, None, False, True, True])
-        for bar, value in zip(bars, [0.5, 0.3, 0.6, 1.4, 1.4, 0.97, 0, 2, 10, 1, 0.1, 0.1]):
+        self.assertEqual([bar["met"] for bar in bars], [True] * 4 + [None] * 8)
+        for bar, value in zip(bars, [10, 0.65, 0.8, 0.5, 40, 3, 3, 7, 0.4, 0.95, 2, 0.625]):
             self.assertAlmostEqual(bar["value"], value)
-        self.assertIn("MISSED", move.bar_table(bars))
 
-        found["beside"] = [dict(clients(1000, 17000), outages_ms=[])]
-        found["alone"]["measured"]["ms"] = 20000
-        self.assertEqual([bar["met"] for bar in move.bars(found)],
-                         [False, None, None] + [False] * 3 + [None] * 3 + [False, True, False])
+        found["busy"] = dict(moved(30, 4000), clients=clients(590, 30000))
+        found["off"] = [moved(60, 1000)]
+        del found["store_mib_s"]
+        bars = move.bars(found)
+        self.assertEqual([bar["met"] for bar in bars[:4]], [False, False, False, None])
+        self.assertIn("MISSED", move.bar_table(bars))
 
     def test_runs_of_a_turn_count_by_their_length(self):
         def clients(figure):

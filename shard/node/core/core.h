@@ -64,7 +64,6 @@ struct node_requesters {
     uint64_t push_at_ms; /* More subscribers get the map then. BASE_NEVER: all have it. */
     uint64_t look_at_ms; /* The node may look for requesters that have left again then. */
     uint64_t refused_ms; /* When the node last had no place for one. 0: not yet. */
-    uint64_t request_ms; /* When a request last came. 0: not yet. */
 };
 
 struct node_level {          /* Feature levels of the stored data. */

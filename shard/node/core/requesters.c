@@ -100,7 +100,7 @@ void node_subscribe(struct node_core *node, uint64_t route)
 
 void node_note_request(struct node_core *node)
 {
-    node->requesters.request_ms = node->now_ms;
+    node->turn.request_ms = node->now_ms;
 }
 
 void node_requesters_push_map(struct node_core *node)

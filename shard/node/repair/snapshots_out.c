@@ -136,8 +136,7 @@ static bool gives_way(const struct node_repair *repair)
             node->config.log_size_max / 2)
             return false;
     }
-    return node->requesters.request_ms != 0 &&
-           node->now_ms - node->requesters.request_ms < CLIENTS_RECENT_MS;
+    return node->turn.request_ms != 0 && node->now_ms - node->turn.request_ms < CLIENTS_RECENT_MS;
 }
 
 /* Bytes a second. 0: no limit. */

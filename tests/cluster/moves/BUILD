@@ -8,3 +8,14 @@ torc_cluster_test(
         "//tests/cluster/lib:seeds",
     ],
 )
+
+torc_cluster_test(
+    name = "large_test",
+    srcs = ["//tests/cluster/transactions:main.c"],
+    alone = False,
+    args = ["$(location large.py)"],
+    data = [
+        "large.py",
+        "//tests/cluster/transactions:running.py",
+    ],
+)

@@ -16,7 +16,7 @@
 
 enum { VNODES_MAX = 8192, KEY_SIZE = 16, VALUE_MAX = 1024, QUEUE_MAX = 1024, ENTRY_MAX = 16 << 20 };
 
-enum { ANSWERS_MAX = 4096 };
+enum { ANSWERS_MAX = 4096, CLIENTS = 5000 /* Each waits for the answer to its write. */ };
 
 struct setup {
     uint32_t vnodes, keys /* in each vnode */, value_size;
@@ -64,6 +64,7 @@ static struct world {
     struct base_prng prng;
     uint64_t now_ms;
     uint32_t writes_held, writes_proposed;
+    uint64_t written_ms, held_ms_max; /* When writes were last proposed, and their longest wait. */
     struct item seals[VNODES_MAX];
     uint32_t arrived, deleted;
     uint64_t sent_bytes, open_max, outage_ms_max;
@@ -366,6 +367,7 @@ static bool group_turn(struct group *group)
         .quiet = group->applied == group->proposed,
         .bytes_max = world.setup.limit,
         .processors = {.count = 8},
+        .request_ms = world.setup.writes_per_ms > 0 ? world.now_ms : 0,
         .propose = propose,
         .propose_next = propose,
         .send = send,
@@ -389,8 +391,11 @@ static void step(void)
     writes_apply();
     for (int turns = 0; group_turn(&world.to) || group_turn(&world.from); turns++)
         cr_assert_lt(turns, 2000, "a mover never sleeps");
-    world.writes_held += world.setup.writes_per_ms;
-    if (!move_mover_wants_quiet(world.from.mover)) {
+    if (world.writes_held < CLIENTS)
+        world.writes_held += world.setup.writes_per_ms;
+    if (!move_mover_holds_writes(world.from.mover)) {
+        raise_to(&world.held_ms_max, world.now_ms - world.written_ms);
+        world.written_ms = world.now_ms;
         world.writes_proposed = world.writes_held;
         world.writes_held = 0;
     }
@@ -551,20 +556,20 @@ Test(mover_speed, a_silent_source_does_not_postpone_work_for_ever)
 }
 
 /* The forecast knows all that the mover takes from the budget: vnodes, rows and counts. */
-Test(mover_speed, moves_take_as_long_as_forecast)
+Test(mover_speed, moves_take_as_long_as_their_cost_says)
 {
     static const struct setup setups[] = {
-        {64, 1000, 1000, .trip_ms = 2},
+        {64, 1000, 1000, .trip_ms = 2, .limit = MOVE_PACE_GENTLE},
         {64, 1000, 8, .trip_ms = 2, .limit = 1 << 20},
         {64, 1, 8, .trip_ms = 2, .limit = 10000},
-        {64, 1000, 1000, .trip_ms = 2, .writes_per_ms = 1},
+        {256, 250, 1000, .trip_ms = 2, .writes_per_ms = 1, .limit = 4 << 20},
     };
     for (size_t i = 0; i < sizeof(setups) / sizeof(*setups); i++) {
         struct setup setup = setups[i];
         uint64_t keys = (uint64_t)setup.vnodes * setup.keys;
-        struct move_load load = {{.count = 8}, setup.writes_per_ms > 0 ? 100 : 0};
-        uint64_t ms = move_pace_duration_ms(
-            setup.vnodes, keys, keys * (KEY_SIZE + setup.value_size), load, setup.limit);
+        uint64_t cost = move_pace_cost(setup.vnodes, keys, keys * (KEY_SIZE + setup.value_size));
+        uint64_t ms =
+            cost * 1000 / move_pace_rate(setup.limit, (struct move_load){.processors.count = 8});
         world_begin(setup);
         cr_expect_not(run_until_all(&world.arrived, ms * 9 / 10), "setup %zu", i);
         cr_expect(run_until_all(&world.arrived, ms / 5), "setup %zu", i);
@@ -572,83 +577,105 @@ Test(mover_speed, moves_take_as_long_as_forecast)
     }
 }
 
+/* Returns the time that the moves take, if they begin when the leader knows its load. */
+static uint64_t time_of(uint64_t limit, uint32_t writes_per_ms)
+{
+    world_begin((struct setup){256, 500, 1000, .trip_ms = 20, writes_per_ms, .limit = 1});
+    cr_assert_not(run_until_all(&world.arrived, 2000));
+    world.setup.limit = limit;
+    move_mover_mapped(world.from.mover);
+    cr_assert(run_until_all(&world.arrived, 60000));
+    uint64_t ms = world.now_ms - 2000, compared = world.from.history.counters.compared;
+    cr_expect_eq(compared < 20, limit == MOVE_PACE_UNLIMITED || writes_per_ms == 0,
+                 "comparisons wait only at full speed");
+    cr_assert(run_until_all(&world.deleted, 60000));
+    world_end();
+    return ms;
+}
+
+Test(mover_speed, the_default_takes_all_of_an_idle_node_and_a_share_of_a_busy_one)
+{
+    uint64_t off_ms = time_of(MOVE_PACE_UNLIMITED, 1), busy_ms = time_of(MOVE_PACE_AUTO, 1);
+    cr_expect_leq(time_of(MOVE_PACE_AUTO, 0), off_ms);
+    cr_expect(busy_ms > 2 * off_ms && busy_ms < 6 * off_ms, "%llu ms, and %llu without a throttle",
+              (unsigned long long)busy_ms, (unsigned long long)off_ms);
+}
+
 /* A copy that chased clients for long leaves no debt that would stop all moves for minutes. */
-Test(mover_speed, moves_go_on_when_a_flood_of_writes_ends)
+Test(mover_speed, a_flood_of_writes_leaves_no_debt)
 {
     world_begin((struct setup){1, 10000, 1024, 20, .writes_per_ms = 100, .limit = 1 << 20});
-    cr_assert_not(run_until_all(&world.arrived, 30000));
-    world.setup.writes_per_ms = 0;
+    cr_assert(run_until_all(&world.arrived, 30000));
+    cr_assert_gt(world.sent_bytes, 50 << 20);
     cr_assert(run_until_all(&world.deleted, 15000));
     world_end();
 }
 
-/* A copy that has failed begins again by itself, without a new map or a message. */
+/* Clients do not wait for a silent destination, so the copy fails. It begins again by itself, without a
+ * new map or a message. */
 Test(mover_speed, a_copy_begins_again_after_too_many_writes)
 {
     world_begin((struct setup){1, 1000000, 16, .trip_ms = 2, .writes_per_ms = 100});
+    cr_assert_not(run_until_all(&world.arrived, 20));
+    world.to.stopped = true;
     while (world.from.history.counters.overflows == 0 && world.now_ms < 20000)
         step();
     cr_assert_eq(world.from.history.counters.overflows, 1);
+    cr_assert_eq(world.held_ms_max, 1);
     world.setup.writes_per_ms = 0;
+    world.to.stopped = false;
     cr_assert(run_until_all(&world.arrived, 20000));
     world_end();
 }
 
-/* Returns true if the status names an obstacle for most of the next seconds. */
+/* Runs until all vnodes have arrived. Returns true if the status has named an obstacle meanwhile. */
 static bool obstacle_is_named(void)
 {
     struct move_status status;
-    int named_ms = 0;
-    for (int ms = 0; ms < 4000; ms++) {
-        step();
-        named_ms += move_mover_status(world.from.mover, &(struct move_cursor){0}, &status) &&
-                    status.obstacle != NULL;
-    }
-    return named_ms > 2000;
+    bool named = false;
+    while (!run_until_all(&world.arrived, 10) && world.now_ms < 120000)
+        named |= move_mover_status(world.from.mover, &(struct move_cursor){0}, &status) &&
+                 status.obstacle != NULL;
+    return named;
 }
 
-/* Prints the table in move/README.md, which explains the limits. */
+/* Every vnode moves at the first try, however large it is and however fast clients write to it. Prints
+ * the table in move/README.md. */
 Test(mover_speed, a_hundred_thousand_writes_a_second)
 {
     static const struct {
         struct setup setup;
-        bool ends;
+        bool slows_clients;
     } cases[] = {
-        {{256, 1000, 256, .trip_ms = 2}, true},
-        {{256, 1000, 1024, .trip_ms = 20}, true},
-        {{1, 4000, 1024, .trip_ms = 20}, true},
-        /* One window in each round trip. */
-        {{1, 50000, 256, .trip_ms = 2}, true},
-        {{1, 50000, 256, .trip_ms = 16, .limit = MOVE_PACE_UNLIMITED}, true},
-        {{1, 50000, 256, .trip_ms = 20, .limit = MOVE_PACE_UNLIMITED}, false},
-        {{1, 50000, 1024, .trip_ms = 4, .limit = MOVE_PACE_UNLIMITED}, true},
-        {{1, 50000, 1024, .trip_ms = 6, .limit = MOVE_PACE_UNLIMITED}, false},
-        /* The keys that SEAL may name. */
-        {{1, 50000, 16, .trip_ms = 40, .limit = MOVE_PACE_UNLIMITED}, true},
-        {{1, 50000, 16, .trip_ms = 50, .limit = MOVE_PACE_UNLIMITED}, false},
-        /* The keys that a leader remembers. */
-        {{1, 1000000, 256, .trip_ms = 2}, false},
-        {{1, 1000000, 256, .trip_ms = 2, .limit = MOVE_PACE_UNLIMITED}, true},
+        {{256, 1000, 256, .trip_ms = 2}, false},
+        {{256, 1000, 1024, .trip_ms = 20}, false},
+        {{1, 4000, 1024, .trip_ms = 20}, false},
+        {{1, 50000, 256, .trip_ms = 2}, false},
+        /* Clients write more than a window in each round trip. */
+        {{1, 50000, 256, .trip_ms = 20}, true},
+        {{1, 50000, 1024, .trip_ms = 6}, true},
+        /* They write more keys in a round trip than SEAL may name. */
+        {{1, 50000, 16, .trip_ms = 50}, true},
+        /* They write more keys during the snapshot than a leader remembers. */
+        {{1, 1000000, 16, .trip_ms = 2, .limit = 4 << 20}, false},
+        {{1, 400000, 256, .trip_ms = 40}, true},
     };
     puts("| vnodes | keys in each | value | round trip | throttle | ends after | sent | open keys "
-         "| no owner |");
+         "| no owner | longest wait of a write |");
     for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
         struct setup setup = cases[i].setup;
         setup.writes_per_ms = 100;
         world_begin(setup);
-        bool ends = run_until_all(&world.arrived, cases[i].ends ? 120000 : 10000);
-        unsigned mib = (unsigned)(world.sent_bytes >> 20);
-        printf("| %u | %u | %u B | %u ms | %s ", setup.vnodes, setup.keys, setup.value_size,
-               setup.trip_ms, setup.limit == 0 ? "default" : "off");
-        if (ends)
-            printf("| %.1f s | %u MiB | %u | %u ms |\n", (double)world.now_ms / 1000, mib,
-                   (unsigned)world.open_max, (unsigned)world.outage_ms_max);
-        else
-            printf("| not in 10 s | %u MiB | | |\n", mib);
-        cr_expect_eq(ends, cases[i].ends, "case %zu", i);
-        cr_expect_eq(world.from.history.counters.overflows > 0, !ends && setup.limit == 0);
+        cr_expect_eq(obstacle_is_named(), cases[i].slows_clients, "case %zu", i);
+        printf("| %u | %u | %u B | %u ms | %s | %.1f s | %u MiB | %u | %u ms | %u ms |\n",
+               setup.vnodes, setup.keys, setup.value_size, setup.trip_ms,
+               setup.limit == 0 ? "auto" : "4MiB", (double)world.now_ms / 1000,
+               (unsigned)(world.sent_bytes >> 20), (unsigned)world.open_max,
+               (unsigned)world.outage_ms_max, (unsigned)world.held_ms_max);
+        cr_expect_eq(world.arrived, setup.vnodes, "case %zu", i);
+        cr_expect_eq(world.from.history.counters.overflows, 0, "case %zu", i);
         cr_expect_leq(world.open_max, 4096);
-        cr_expect(ends || obstacle_is_named(), "case %zu: the status gives no reason", i);
+        cr_expect_leq(world.held_ms_max, cases[i].slows_clients ? 510 : 5, "case %zu", i);
         world_end();
     }
     fflush(stdout);

@@ -592,7 +592,7 @@ static void publish(struct world *world, struct group *group, uint32_t vnode)
 static void client(struct world *world, struct group *group)
 {
     uint32_t vnode = (uint32_t)draw(world, VNODES - 1);
-    if (group->queued + 8 > QUEUE_MAX || move_mover_wants_quiet(group->mover))
+    if (group->queued + 8 > QUEUE_MAX || move_mover_holds_writes(group->mover))
         return;
     if (chance(world, 10)) {
         if (!move_mover_keeps_locks_off(group->mover, vnode))

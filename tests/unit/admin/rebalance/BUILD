@@ -37,6 +37,7 @@ load("//tests:defs.bzl", "torc_unit_test")
         deps = ["//admin/rebalance"],
     )
     for name in [
+        "measure_test",
         "moves_test",
         "pace_test",
         "past_moves_test",

@@ -72,7 +72,11 @@ Test(pace, rates_are_read)
     cr_assert(admin_rate_read("auto", &rate));
     cr_assert_eq(rate, 0);
     cr_assert(admin_rate_read("off", &rate));
-    cr_assert_eq(rate, ADMIN_RATE_OFF);
+    cr_assert_eq(rate, MOVE_PACE_UNLIMITED);
+    cr_assert(admin_rate_read("gentle", &rate));
+    cr_assert_eq(rate, MOVE_PACE_GENTLE);
+    cr_assert(admin_rate_read("192.001KiB", &rate)); /* No rate may be mistaken for it. */
+    cr_assert_eq(rate, MOVE_PACE_GENTLE - 1);
     static const char *const wrong[] = {"",       "50",       "MiB",   "0MiB",      "-5MB",
                                         "nanMiB", "1.2.3MiB", "5MiBs", "9999999GiB"};
     for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++)

@@ -156,18 +156,27 @@ Test(plan, the_forecast_follows_sizes_and_rate)
     cr_assert_not(forecast.time_known);
     sizes_set(640, 64000);
     forecast = admin_plan_forecast(&plan, 1000);
-    cr_assert(forecast.size_known && forecast.time_known);
+    cr_assert(forecast.size_known && !forecast.time_known);
     cr_assert_eq(forecast.keys, 320);
     cr_assert_eq(forecast.bytes, 32000);
-    uint64_t cost = (32000 + 320 * MOVE_PACE_ROW_COST) * 5 / 4 + 32 * MOVE_PACE_VNODE_COST;
-    cr_assert_eq(forecast.ms, cost);
-    /* Without a limit, the leader's processors set the rate, if it reports them. */
-    cr_assert_eq(admin_plan_forecast(&plan, 0).ms, cost * 1000 / MOVE_PACE_RATE_MAX);
-    plan.shards[0].load.processors.count = 1;
-    cr_assert_eq(admin_plan_forecast(&plan, 0).ms, cost * 1000 / MOVE_PACE_PROCESSOR_RATE);
-    /* Beside clients copies begin slowly. */
-    plan.shards[0].load.writing_percent = 100;
-    cr_assert_gt(admin_plan_forecast(&plan, 0).ms, cost * 1000 / MOVE_PACE_RATE_MIN);
+    plan.speed = (struct admin_plan_speed){.read_vnodes = 16, .read_ms = 10};
+    forecast = admin_plan_forecast(&plan, 1000);
+    cr_assert(forecast.time_known);
+    cr_assert_eq(forecast.ms, move_pace_cost(32, 320, 32000));
+    /* Without a budget, the measured speed decides. No throttle is faster than the machine. */
+    uint64_t off_ms = admin_plan_forecast(&plan, MOVE_PACE_UNLIMITED).ms;
+    cr_assert_gt(off_ms, 20);
+    cr_assert_eq(admin_plan_forecast(&plan, MOVE_PACE_AUTO).ms, off_ms);
+    cr_assert_eq(admin_plan_forecast(&plan, 1 << 30).ms, off_ms);
+    plan.speed.read_ms *= 2;
+    cr_assert_eq(admin_plan_forecast(&plan, MOVE_PACE_AUTO).ms, 2 * off_ms);
+    /* Beside busy clients, only `off` keeps its speed. */
+    plan.shards[0].load = (struct move_load){.writing_percent = 100, .has_clients = true};
+    forecast = admin_plan_forecast(&plan, MOVE_PACE_AUTO);
+    cr_assert_gt(forecast.ms, 3 * off_ms);
+    cr_assert_eq(forecast.throttle_ms[0], forecast.ms);
+    cr_assert_eq(forecast.throttle_ms[1], move_pace_cost(32, 320, 32000) * 1000 / (168 << 10));
+    cr_assert_eq(forecast.throttle_ms[2], 2 * off_ms);
     admin_plan_free(&plan);
 }
 
@@ -179,6 +188,7 @@ Test(plan, text_shows_the_moves_of_each_shard)
     map_make(3, 2);
     make(&no_weights);
     sizes_set(6400, 1 << 20);
+    plan.speed = (struct admin_plan_speed){.read_vnodes = 21, .read_ms = 10};
     struct admin_plan_forecast forecast = admin_plan_forecast(&plan, 1 << 20);
     FILE *out = open_memstream(&printed, &size);
     admin_plan_print(&plan, &forecast, out);
@@ -189,7 +199,8 @@ Test(plan, text_shows_the_moves_of_each_shard)
                      "    2      32      21  gives 11      about 6,400 keys, 1.0 MiB\n"
                      "    3       0      21  gets  21      about 6,400 keys, 1.0 MiB\n"
                      "\n"
-                     "21 of 64 vnodes move: about 4,200 keys, 672.0 KiB, in about 0.8 s.\n",
+                     "21 of 64 vnodes move: about 4,200 keys, 672.0 KiB, in about 0.8 s.\n"
+                     "With --throttle auto: 0.1 s; gentle: 0.4 s; off: 0.1 s.\n",
                      "%s", printed);
     free(printed);
     out = open_memstream(&printed, &size);

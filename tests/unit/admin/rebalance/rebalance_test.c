@@ -171,12 +171,16 @@ Test(rebalance, an_earlier_throttle_is_named, .timeout = 60)
     cr_assert_null(strstr(text, "earlier"), "%s", text);
     cr_assert_eq(RUN("--dry-run", "--json"), 0, "%s", text);
     long unlimited_ms = planned_ms();
-    cr_assert_eq(RUN("--watch", "--throttle=200KiB"), 0, "%s", text);
+    cr_assert_eq(RUN("--watch", "--throttle=2KiB"), 0, "%s", text);
     cr_assert_eq(RUN("--dry-run", "--json"), 0, "%s", text);
     cr_assert_gt(planned_ms(), 10 * unlimited_ms, "%s", text);
     cr_assert_eq(RUN("--dry-run"), 0, "%s", text);
-    EXPECT_TEXT("An earlier --throttle still holds: each shard sends at most 200.0 KiB a second");
+    EXPECT_TEXT("An earlier --throttle still holds: each shard sends at most 2.0 KiB a second");
     EXPECT_TEXT("`torc-admin rebalance --watch --throttle auto " SAME_CLUSTER);
+    cr_assert_eq(RUN("--watch", "--throttle=gentle"), 0, "%s", text);
+    cr_assert_eq(mock.map->moves->bytes_max, MOVE_PACE_GENTLE);
+    cr_assert_eq(RUN("--dry-run"), 0, "%s", text);
+    EXPECT_TEXT("An earlier --throttle still holds: each shard sends so slowly that");
     cr_assert_eq(RUN("--dry-run", "--throttle=auto"), 0, "%s", text);
     cr_assert_null(strstr(text, "earlier"), "%s", text);
     mock_stop(&mock);

@@ -1,6 +1,7 @@
 #include "admin/rebalance/ring_plan.h"
 
 #include <criterion/criterion.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "tests/unit/admin/mock.h"
@@ -17,9 +18,8 @@ Test(ring_plan, shows_and_changes_nothing, .timeout = 60)
         .shards = 4, .empty_shards = 2, .load.processors.count = 2};
     mock_start(&mock, &options);
     cr_assert_eq(mock_run(&mock, admin_ring_plan_main, text, sizeof(text), NULL), 0);
-    cr_assert_not_null(
-        strstr(text, "32 of 64 vnodes move: about 32 keys, 3.3 KiB, in about 0.1 s.\n"), "%s",
-        text);
+    cr_assert_not_null(strstr(text, "32 of 64 vnodes move: about 32 keys, 3.3 KiB, in about "),
+                       "%s", text);
     cr_assert_eq(mock_run(&mock, admin_ring_plan_main, text, sizeof(text), "--weight", "4=0",
                           "--json", NULL),
                  0);
@@ -41,19 +41,24 @@ Test(ring_plan, wrong_weights_are_refused, .timeout = 60)
     mock_stop(&mock);
 }
 
-static void forecast_check(struct move_load load, const char *expected)
+/* Returns the time that the forecast has for a throttle. */
+static long time_of(const char *throttle)
 {
-    mock_start(&mock, &(struct mock_options){.shards = 2, .empty_shards = 1, .load = load});
-    cr_assert_eq(mock_run(&mock, admin_ring_plan_main, text, sizeof(text), NULL), 0);
-    cr_expect_not_null(strstr(text, expected), "%s", text);
-    mock_stop(&mock);
+    const char *times = strstr(text, "\"ms_by_throttle\":");
+    cr_assert_not_null(times, "%s", text);
+    return strtol(strchr(strstr(times, throttle), ':') + 1, NULL, 10);
 }
 
-/* The forecast follows the load that the leader reports. An older node reports none. */
+/* The forecast reads vnodes at the leader, and follows the load that the leader reports. */
 Test(ring_plan, the_forecast_follows_the_load, .timeout = 60)
 {
-    forecast_check((struct move_load){{0, 0}, 0}, "in about 0.");
-    forecast_check((struct move_load){{1, 90}, 0}, "in about 0.5 s");
-    forecast_check((struct move_load){{1, 10}, 5}, "in about 1.0 s");
-    forecast_check((struct move_load){{1, 90}, 5}, "in about 6.3 s");
+    for (uint32_t percent = 10; percent <= 90; percent += 80) {
+        const struct move_load load = {{1, percent}, .writing_percent = 5};
+        mock_start(&mock, &(struct mock_options){.shards = 2, .empty_shards = 1, .load = load});
+        cr_assert_eq(mock_run(&mock, admin_ring_plan_main, text, sizeof(text), "--json", NULL), 0);
+        cr_expect_gt(time_of("off"), 0, "%s", text);
+        cr_expect_eq(time_of("auto") > time_of("off"), percent == 90, "%s", text);
+        cr_expect(percent == 10 || time_of("gentle") > 6000, "%s", text);
+        mock_stop(&mock);
+    }
 }

@@ -379,14 +379,15 @@ static bool takes_bulk_with(struct trio *trio, uint64_t bytes_max, bool paused)
     return takes;
 }
 
-/* A node expects rows in bulk only while vnodes move without a limit. */
+/* A node expects rows in bulk only while vnodes move without a budget. */
 Test(node_move, only_unlimited_moves_are_bulk)
 {
     struct trio *trio = serving();
     disks_fill(trio, true);
     cr_assert_not(takes_bulk_with(trio, MOVE_PACE_UNLIMITED, false));
     order(trio, 1, 2);
-    cr_assert_not(takes_bulk_with(trio, 0, false));
+    cr_assert(takes_bulk_with(trio, MOVE_PACE_AUTO, false));
+    cr_assert_not(takes_bulk_with(trio, MOVE_PACE_GENTLE, false));
     cr_assert_not(takes_bulk_with(trio, 1 << 30, false));
     cr_assert_not(takes_bulk_with(trio, MOVE_PACE_UNLIMITED, true));
     cr_assert(takes_bulk_with(trio, MOVE_PACE_UNLIMITED, false));

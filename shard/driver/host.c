@@ -547,7 +547,7 @@ static void on_drain_timeout(uv_timer_t *timer)
 {
     struct host *host = timer->data;
     base_log(BASE_LOG_WARN, "stop",
-             "node=%llu why=\"no other node took over this node's groups in time: clients wait "
+             "node=%llu why=\"no other node took over this node's shards in time: clients wait "
              "until new leaders are elected\" remedy=\"none if the whole cluster stops; else "
              "`torc-admin status` shows which nodes are missing or behind: start them\"",
              (unsigned long long)host->config->node);

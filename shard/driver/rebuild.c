@@ -214,7 +214,7 @@ static uint64_t ask(struct shard_rebuild *rebuild, struct net_client *client)
     if (!fetch_map(rebuild, client))
         return PAUSE_MS;
     if (find_old_replicas(rebuild, &replace) > 0 && replace.n_replicas == 0) {
-        log_obstacle(rebuild, "not all groups have removed the damaged replicas yet; each needs a "
+        log_obstacle(rebuild, "not all shards have removed the damaged replicas yet; each needs a "
                               "majority of its other replicas for that");
         return PAUSE_MS;
     }
@@ -251,7 +251,7 @@ static void *run(void *context)
         pause_ms = PAUSE_MS;
         if (turn == PATIENT_ROUNDS * rebuild->peer_count && rebuild->obstacle_hash == 0)
             log_obstacle(rebuild,
-                         "no leader of the placement group has answered yet; the group "
+                         "no leader of shard 0 has answered yet; that shard "
                          "needs a majority of its other replicas. If those have moved, run "
                          "`torc-admin node address` for one of them again");
         choose_address(rebuild, turn, address);
@@ -319,7 +319,7 @@ bool shard_rebuild_empty_directory(struct shard_rebuild *rebuild)
         status = TORC_IO;
     if (status == TORC_OK)
         base_log(BASE_LOG_WARN, "rebuild_begins",
-                 "node=%" PRIu64 " dir=\"%s\" why=\"all groups have removed the damaged replicas: "
+                 "node=%" PRIu64 " dir=\"%s\" why=\"all shards have removed the damaged replicas: "
                  "log and state were emptied, and new replicas get snapshots\" remedy=\"test the "
                  "disk and the memory of this machine\"",
                  config->node, config->dir);

@@ -137,8 +137,6 @@ static void correct(struct shard_clocks *clocks, const struct shard_clock_sample
         clocks->offset_ms = high_ms;
     else if (ahead_ms > 0 && adjusts)
         clocks->offset_ms -= ahead_ms < SLOW_DOWN_MS ? ahead_ms : SLOW_DOWN_MS;
-    if (TORC_MUTANT(FASTEST_CLOCK))
-        clocks->offset_ms = heard[count - 1].offset_ms;
 }
 
 static void note_pause(struct shard_clocks *clocks, uint64_t now_ms)

@@ -26,6 +26,7 @@ WRAPPED_ELSEWHERE = [
     "router_statements_take",
     "router_sweep_open",
     "router_workspace_run",
+    "shard_clocks_heard",
     "shard_draft_resize",
     "shard_expiry_clock",
     "shard_index_put",

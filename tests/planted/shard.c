@@ -2,6 +2,7 @@
 #include "base/deadline.h"
 #include "base/mutant.h"
 #include "shard/group/turn.h"
+#include "shard/leader/clock.h"
 #include "shard/leader/reservations.h"
 #include "shard/machine/drafts.h"
 #include "shard/machine/machine_int.h"
@@ -10,6 +11,15 @@
 #include "tests/planted/wrap.h"
 
 /* ---- The leader ---- */
+
+WRAP(shard_clocks_heard);
+void wrapped_shard_clocks_heard(struct shard_clocks *clocks, uint32_t node, uint64_t wall_ms,
+                                uint64_t now_ms)
+{
+    real_shard_clocks_heard(clocks, node, wall_ms, now_ms);
+    if (TORC_MUTANT(FASTEST_CLOCK) && clocks->is_known)
+        clocks->offset_ms = clocks->samples[clocks->count - 1].offset_ms;
+}
 
 WRAP(shard_replies_add);
 void wrapped_shard_replies_add(struct shard_replies *replies,

@@ -43,6 +43,15 @@ struct shard_arrival *shard_arrivals_chunk(struct shard_arrivals *arrivals, uint
     return arrival;
 }
 
+struct shard_arrival shard_arrivals_peek(struct shard_arrivals *arrivals, uint32_t vnode,
+                                         const struct move_copy *copy)
+{
+    const struct shard_arrival *arrival = find(arrivals, vnode);
+    if (arrival == NULL || move_copy_compare(copy, &arrival->copy) != 0)
+        return (struct shard_arrival){.token = UINT64_MAX};
+    return *arrival;
+}
+
 void shard_arrivals_end(struct shard_arrivals *arrivals, uint32_t vnode)
 {
     struct shard_arrival *arrival = find(arrivals, vnode);

@@ -34,6 +34,10 @@ struct shard_arrivals {
  * rows; else what shard_arrival_is_new needs, until the next chunk. */
 struct shard_arrival *shard_arrivals_chunk(struct shard_arrivals *arrivals, uint32_t vnode,
                                            const struct move_copy *copy, uint64_t number);
+/* Returns a copy of what is known now, to tell which rows of a later chunk will probably be new. If
+ * nothing is known, no row is new by the result. */
+struct shard_arrival shard_arrivals_peek(struct shard_arrivals *arrivals, uint32_t vnode,
+                                         const struct move_copy *copy);
 /* Reports that no more chunks of the vnode's copy will be taken, which makes room for another one. */
 void shard_arrivals_end(struct shard_arrivals *arrivals, uint32_t vnode);
 /* True if no row with this token has come before. Call it for each row of the chunk, in order. */

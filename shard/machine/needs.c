@@ -240,8 +240,14 @@ static void move_name(struct shard_needs *needs, struct base_bytes value)
         shard_needs_row(needs, base_bytes_of(key, sizeof(key)));
         return;
     }
+    struct shard_arrival arrival = {.token = UINT64_MAX};
+    if (entry.kind == MOVE_ENTRY_CHUNK)
+        arrival = shard_arrivals_peek(&needs->machine->arrivals, entry.vnode, &entry.copy);
     for (size_t cursor = 0; move_row_next(entry.rows, &cursor, &row);) {
-        struct named_key named = key_name(needs, row.key);
+        struct named_key named = {.key = row.key,
+                                  .token = ring_token(row.key, needs->machine->config.vnode_bits)};
+        if (!shard_arrival_is_new(&arrival, named.token))
+            named = key_name(needs, row.key);
         index_name(needs, &named, named.stored.expiry_ms);
         index_name(needs, &named, row.expiry_ms);
     }

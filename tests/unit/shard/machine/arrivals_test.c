@@ -18,6 +18,20 @@ Test(arrivals, rows_in_the_order_of_tokens_are_new)
     cr_assert(shard_arrival_is_new(arrival, 12));
 }
 
+Test(arrivals, a_peek_changes_nothing)
+{
+    struct shard_arrivals arrivals = {0};
+    cr_assert(shard_arrival_is_new(shard_arrivals_chunk(&arrivals, 3, &first_copy, 0), 10));
+    struct shard_arrival peek = shard_arrivals_peek(&arrivals, 3, &first_copy);
+    cr_assert_not(shard_arrival_is_new(&peek, 10));
+    cr_assert(shard_arrival_is_new(&peek, 11));
+    cr_assert(shard_arrival_is_new(shard_arrivals_chunk(&arrivals, 3, &first_copy, 1), 11));
+    peek = shard_arrivals_peek(&arrivals, 3, &later_copy);
+    cr_assert_not(shard_arrival_is_new(&peek, 12));
+    peek = shard_arrivals_peek(&arrivals, 4, &first_copy);
+    cr_assert_not(shard_arrival_is_new(&peek, 12));
+}
+
 Test(arrivals, nothing_is_known_after_a_gap)
 {
     struct shard_arrivals arrivals = {0};

@@ -92,6 +92,7 @@ cc_library(
     visibility = [":users"],
     deps = [
         ":address",
+        ":backlog",
         ":dial",
         ":probe",
         ":routes",
@@ -111,6 +112,7 @@ cc_library(
     visibility = [":users"],
     deps = [
         ":address",
+        ":backlog",
         ":dial",
         ":probe",
         ":socket",
@@ -118,5 +120,16 @@ cc_library(
         "//base:zmq",
         "//wire:body",
         "//wire:envelope",
+    ],
+)
+
+cc_library(
+    name = "backlog",
+    srcs = ["backlog.c"],
+    hdrs = ["backlog.h"],
+    visibility = ["//tests/unit/net:__pkg__"],
+    deps = [
+        "//base",
+        "//base:zmq",
     ],
 )

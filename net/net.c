@@ -11,6 +11,7 @@
 #include "base/assert.h"
 #include "base/deadline.h"
 #include "net/address.h"
+#include "net/backlog.h"
 #include "net/dial.h"
 #include "net/probe.h"
 #include "net/routes.h"
@@ -24,6 +25,8 @@ enum {
     NET_PROBE_MS = 900,     /* at each check of its connection, but not more often than this. */
     NET_SILENCE_MS = 5000,  /* If no node answers for so long, the name is looked up again. */
     NET_TROUBLE_MS = 10000, /* Least time between two reports about one peer. */
+    /* Smaller messages, such as heartbeats, do not count for queue_size_max. */
+    NET_COUNTED_SIZE_MIN = 256,
 };
 
 /*
@@ -46,6 +49,7 @@ struct net_watch {
 struct net_peer {
     struct net_watch watch;
     struct net_dial *dial; /* Keeps the socket connected. */
+    struct net_backlog *backlog;
     char address[NET_ADDRESS_SIZE];
     void *owner;
     struct net_peer *next;
@@ -256,6 +260,7 @@ static void free_peer(struct net_peer *peer)
 {
     net_dial_free(peer->dial);
     zmq_close(peer->watch.socket);
+    net_backlog_release(peer->backlog);
     base_free(base_allocator_system(), peer, sizeof(*peer));
 }
 
@@ -436,6 +441,7 @@ struct net_peer *net_connect(struct net *net, const char *address, void *owner)
     peer->owner = owner;
     peer->heard_ms = peer->dialed_ms = uv_now(net->loop);
     peer->watch.socket = socket;
+    peer->backlog = net_backlog_new();
     peer->dial = net_dial_new(socket, address, uv_now(net->loop));
     watch_socket(net, &peer->watch);
     uv_timer_start(&net->dial, on_dial, 0, 0);
@@ -521,6 +527,10 @@ static enum torc_status note_failure(struct net *net)
 enum torc_status net_send(struct net *net, struct net_peer *peer, struct base_bytes message)
 {
     TORC_ASSERT(!net->closing && !peer->closing);
+    if (net->config.queue_size_max != 0 && message.size >= NET_COUNTED_SIZE_MIN) {
+        void *copy = base_alloc(base_allocator_system(), message.size);
+        return net_send_given(net, peer, memcpy(copy, message.data, message.size), message.size);
+    }
     peer->watch.may_have_messages = true;
     if (zmq_send(peer->watch.socket, message.data, message.size, ZMQ_DONTWAIT) < 0)
         return note_failure(net);
@@ -553,18 +563,16 @@ enum torc_status net_send_made(struct net *net, struct net_peer *peer, size_t si
     return send_message(net, peer, &message);
 }
 
-/* ZeroMQ may call this in any thread. */
-static void free_given(void *memory, void *context)
-{
-    (void)context;
-    free(memory);
-}
-
 enum torc_status net_send_given(struct net *net, struct net_peer *peer, void *memory, size_t size)
 {
     zmq_msg_t message;
-    int failed = zmq_msg_init_data(&message, memory, size, free_given, NULL);
-    TORC_ASSERT(failed == 0);
+    size_t size_max = net->config.queue_size_max;
+    if (size_max != 0 && net_backlog_size(peer->backlog) >= size_max) {
+        free(memory);
+        net->counters.dropped_full++;
+        return TORC_FULL;
+    }
+    net_backlog_add(peer->backlog, memory, size, &message);
     return send_message(net, peer, &message);
 }
 

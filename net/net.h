@@ -53,6 +53,9 @@ struct net_config {
     const char *listen;
     uint64_t identity;  /* Identity of the DEALERs, unique for each run of each process. */
     uint32_t queue_max; /* Messages that may wait for one peer or requester. */
+    /* While so many bytes wait for one peer, net_send and net_send_given drop all but small messages.
+     * 0: no limit. */
+    size_t queue_size_max;
     uint32_t message_size_max;
     /* A turn ends after the answer that exceeds this total size; the next turn delivers the rest.
      * 0: no limit. */

@@ -32,6 +32,9 @@ enum {
     HOST_CLOCK_LOG_MS = 1000, /* Shorter stops of the clock are not logged. */
     HOST_CLOCK_LOG_INTERVAL_MS = 10000,
     HOST_QUEUE_MAX = 65536,
+    /* Multi-Paxos sends each entry also to a follower that is paused or far behind. Such a peer may
+     * hold up this fraction of memory_other. */
+    HOST_QUEUE_SHARE = 4,
     HOST_EXIT_RENEWED = -1, /* Not an exit status: the process starts the node again. */
     HOST_EXIT_REFUSED = 1,  /* The directory or address is in use, or peers refuse the node. */
     HOST_EXIT_FULL = 73,    /* EX_CANTCREAT of sysexits.h: the disk has no room. */
@@ -644,12 +647,13 @@ static bool open_node(struct host *host)
 
 static bool open_net(struct host *host)
 {
-    struct net_config config = {.listen = host->config->listen,
-                                .identity = (uint64_t)host->config->node << 32 |
-                                            host->storage.superblock->incarnation,
-                                .queue_max = HOST_QUEUE_MAX,
-                                .message_size_max = 64 << 20,
-                                .insecure = host->config->insecure};
+    struct net_config config = {
+        .listen = host->config->listen,
+        .identity = (uint64_t)host->config->node << 32 | host->storage.superblock->incarnation,
+        .queue_max = HOST_QUEUE_MAX,
+        .queue_size_max = host->config->split.memory_other / HOST_QUEUE_SHARE,
+        .message_size_max = 64 << 20,
+        .insecure = host->config->insecure};
     struct net_callbacks callbacks = {
         .on_request = on_request, .on_answer = on_answer, .on_turn = on_net_turn, .context = host};
     char text[NET_TEXT_SIZE];

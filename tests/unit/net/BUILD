@@ -76,7 +76,10 @@ torc_unit_test(
 torc_unit_test(
     name = "net_test",
     size = "medium",
-    deps = [":endpoint"],
+    deps = [
+        ":endpoint",
+        "//base:zmq",
+    ],
 )
 
 torc_unit_test(
@@ -127,4 +130,9 @@ torc_program_test(
         "//base:uv",
         "//net",
     ],
+)
+
+torc_unit_test(
+    name = "backlog_test",
+    deps = ["//net:backlog"],
 )

@@ -79,6 +79,7 @@ enum torc_status endpoint_try_open(struct endpoint *endpoint, const char *listen
                                 .identity = identity,
                                 .queue_max = ENDPOINT_QUEUE_MAX,
                                 .message_size_max = ENDPOINT_MESSAGE_SIZE_MAX,
+                                .queue_size_max = endpoint->queue_size_max,
                                 .turn_size_max = endpoint->turn_size_max};
     struct net_callbacks callbacks = {on_request, on_answer, on_turn, endpoint};
     return net_open(&endpoint_loop, &config, &callbacks, text, &endpoint->net);

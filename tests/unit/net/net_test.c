@@ -8,6 +8,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <zmq.h>
+
 TestSuite(net, .timeout = 60);
 
 static struct base_bytes text_of(const char *text)
@@ -89,6 +91,31 @@ TEST_BODY(net, a_given_message_is_sent_and_freed, endpoint_setup, endpoint_teard
     cr_assert(base_bytes_equal(base_bytes_of(client.last, client.last_size), text_of("given")));
     endpoint_close(&client);
     endpoint_close(&server);
+}
+
+/* Large messages for a peer that reads none wait only up to queue_size_max. Small ones still pass. */
+TEST_BODY(net, a_queue_is_bounded_in_bytes, endpoint_setup, endpoint_teardown)
+{
+    enum { SIZE = 1 << 20, TAKEN_MAX = 100 }; /* The kernel's buffers take some messages too. */
+    static const uint8_t large[SIZE];
+    char address[NET_TEXT_SIZE];
+    size_t address_size = sizeof(address);
+    void *context = zmq_ctx_new(), *deaf = zmq_socket(context, ZMQ_ROUTER);
+    cr_assert_eq(zmq_setsockopt(deaf, ZMQ_RCVHWM, &(int){1}, sizeof(int)), 0);
+    cr_assert_eq(zmq_bind(deaf, "tcp://127.0.0.1:*"), 0);
+    cr_assert_eq(zmq_getsockopt(deaf, ZMQ_LAST_ENDPOINT, address, &address_size), 0);
+    struct endpoint client = {.queue_size_max = 4 * (size_t)SIZE};
+    endpoint_open(&client, NULL, 1);
+    struct net_peer *peer = net_connect(client.net, address, NULL);
+    ENDPOINT_RUN_UNTIL(net_send(client.net, peer, text_of("hello")) == TORC_OK);
+    int taken = 0;
+    for (int i = 0; i < 2 * TAKEN_MAX; i++)
+        taken += net_send(client.net, peer, base_bytes_of(large, SIZE)) == TORC_OK;
+    cr_assert(taken >= 4 && taken < TAKEN_MAX, "%d", taken);
+    cr_assert_eq(net_send(client.net, peer, text_of("small")), TORC_OK);
+    endpoint_close(&client);
+    zmq_close(deaf);
+    zmq_ctx_term(context);
 }
 
 /* net_connect returns the same peer for the same address, and another one for another address. */

@@ -122,7 +122,7 @@ void rig_flush(struct store_kv *kv)
     store_value_release(&value);
 }
 
-bool rig_compact(size_t file_size)
+static bool compact(size_t file_size, bool partitioned)
 {
     enum { BOTTOMMOST_FORCE_OPTIMIZED = 3 };
     char *error = NULL;
@@ -130,6 +130,12 @@ bool rig_compact(size_t file_size)
     rocksdb_block_based_table_options_t *table = rocksdb_block_based_options_create();
     rocksdb_block_based_options_set_filter_policy(table,
                                                   rocksdb_filterpolicy_create_bloom_full(10));
+    if (partitioned) {
+        rocksdb_block_based_options_set_index_type(
+            table, rocksdb_block_based_table_index_type_two_level_index_search);
+        rocksdb_block_based_options_set_partition_filters(table, 1);
+        rocksdb_block_based_options_set_metadata_block_size(table, 64);
+    }
     rocksdb_options_set_block_based_table_factory(options, table);
     rocksdb_options_set_compression(options, rocksdb_lz4_compression);
     rocksdb_options_set_target_file_size_base(options, file_size);
@@ -146,6 +152,16 @@ bool rig_compact(size_t file_size)
     rocksdb_block_based_options_destroy(table);
     rocksdb_options_destroy(options);
     return db != NULL;
+}
+
+bool rig_compact(size_t file_size)
+{
+    return compact(file_size, false);
+}
+
+bool rig_compact_partitioned(size_t file_size)
+{
+    return compact(file_size, true);
 }
 
 glob_t rig_files(const char *pattern)

@@ -38,6 +38,9 @@ void rig_flush(struct store_kv *kv);
 /* Rewrites the closed store into one level of files with about this size. False: RocksDB does not
  * open the store. */
 bool rig_compact(size_t file_size);
+/* rig_compact writes whole indexes and filters, as earlier versions did. This one cuts them into blocks
+ * as the store does, but into very small ones, so that small files have several. */
+bool rig_compact_partitioned(size_t file_size);
 
 /* Lists the store's files that match the pattern. Free the list with globfree. */
 glob_t rig_files(const char *pattern);

@@ -20,6 +20,7 @@
 #include "tests/unit/store/driver/rocks_rig.h"
 
 enum { LEVEL_ROWS = 900, LOADED_ROWS = 150, ROWS = LEVEL_ROWS + LOADED_ROWS, VALUE_SIZE = 100 };
+enum { BLOCKS_MAX = 10 };                               /* The blocks of a file that get damage. */
 enum outcome { ALL_RIGHT = 10, REPORTED, SILENT_LOSS }; /* The exit status of a child. */
 
 TestSuite(store_rot, .timeout = 600);
@@ -154,13 +155,14 @@ static void copy_store(const glob_t *files)
 }
 
 /* Lists the first, a middle and the last data block, then filter, index, properties, metaindex and
- * footer. */
-static size_t blocks_of(const char *path, struct store_table_block ret_blocks[8])
+ * footer. Filter and index have two blocks each, except in the files that rig_compact wrote. */
+static size_t blocks_of(const char *path, struct store_table_block ret_blocks[BLOCKS_MAX])
 {
-    enum { OTHER_BLOCKS = 4 };
+    enum { OTHER_BLOCKS = 6 };
     struct store_table *table;
     cr_assert_eq(store_table_open(path, false, &table), TORC_OK);
-    size_t all = store_table_block_count(table), data = all - OTHER_BLOCKS, count = 0;
+    size_t all = store_table_block_count(table), count = 0;
+    size_t data = all > OTHER_BLOCKS ? all - OTHER_BLOCKS : 1;
     for (size_t i = 0; i < all; i++) {
         if (i == 0 || i == data / 2 || i >= data - 1)
             ret_blocks[count++] = store_table_block_at(table, i);
@@ -176,12 +178,12 @@ static size_t blocks_of(const char *path, struct store_table_block ret_blocks[8]
 static unsigned damage_table(const glob_t *files, const char *table, enum outcome (*read)(void),
                              bool must_report)
 {
-    struct store_table_block blocks[8];
+    struct store_table_block blocks[BLOCKS_MAX];
     struct {
         char copy[SCRATCH_PATH_SIZE];
         uint64_t offset;
         pid_t child;
-    } tries[3 * 8];
+    } tries[3 * BLOCKS_MAX];
     size_t count = 3 * blocks_of(table, blocks);
     unsigned reported = 0;
     for (size_t i = 0; i < count; i++) {
@@ -241,6 +243,39 @@ TEST_BODY(store_rot, compactions_lose_nothing_in_silence, rig_set_up, rig_tear_d
 TEST_BODY(store_rot, the_background_read_finds_all_damage, rig_set_up, rig_tear_down)
 {
     try_all_damage(scrub, true);
+}
+
+static enum outcome make_partitioned_store(void)
+{
+    struct store_kv *kv = rig_open(NULL);
+    rig_write(kv, (struct rig_rows){.end = ROWS, .step = 1, .size = VALUE_SIZE});
+    store_kv_close(kv);
+    return rig_compact_partitioned(30000) ? ALL_RIGHT : SILENT_LOSS;
+}
+
+/* RocksDB reads the blocks of an index or filter only when it needs them, so it may meet their damage
+ * in the middle of an iteration, or where it goes from one file to the next. */
+TEST_BODY(store_rot, damaged_parts_of_an_index_lose_nothing_in_silence, rig_set_up, rig_tear_down)
+{
+    struct store_table *table;
+    cr_assert_eq(in_child(make_partitioned_store), ALL_RIGHT);
+    glob_t tables = rig_files("*.sst");
+    cr_assert_geq(tables.gl_pathc, 2);
+    for (size_t file = 0; file < 2; file++) {
+        const char *path = tables.gl_pathv[file];
+        cr_assert_eq(store_table_open(path, false, &table), TORC_OK);
+        for (size_t i = 0; i < store_table_block_count(table); i++) {
+            uint64_t offset = store_table_block_at(table, i).offset;
+            rig_flip(path, offset);
+            int iterated = in_child(iterate), got = in_child(get_all);
+            cr_expect(iterated == REPORTED || iterated == ALL_RIGHT, "block %zu of %s", i, path);
+            cr_expect(got == REPORTED || got == ALL_RIGHT, "block %zu of %s", i, path);
+            cr_expect_eq(in_child(scrub), REPORTED, "block %zu of %s", i, path);
+            rig_flip(path, offset);
+        }
+        store_table_close(table);
+    }
+    globfree(&tables);
 }
 
 static enum outcome delete_and_wait(void)

@@ -53,6 +53,8 @@ TEST_BODY(store_table, intact_files_verify, rig_set_up, rig_tear_down)
         store_kv_close(kv);
         cr_assert(rig_compact(64 << 20));
         cr_assert_eq(verify(false, find_newest()), TORC_OK);
+        cr_assert(rig_compact_partitioned(64 << 20));
+        cr_assert_eq(verify(false, find_newest()), TORC_OK);
         rig_tear_down();
         rig_set_up();
     }

@@ -21,8 +21,9 @@ MIB = 1 << 20
 MEMORY_MIB, PEAK_PERCENT_MOST, GROWTH_MOST = 512, 110, 2
 HOURS = 4 * 3600  # The limit of each step that depends on the size.
 STARTS, LOAD_SECONDS = 5, 10
-GROUPS, ADDED_AT_ONCE = 1000, 64
-LARGE_CLIENTS, LARGE_SIZES = 32, (MIB, 8 * MIB - 1)
+GROUPS = 1000
+# Sizes of values, and their clients. With more, the router would close some for its `clients_size_max`.
+LARGE = {MIB: 32, 8 * MIB - 1: 8}
 KEPT_SHARE, DELETED_AT_ONCE, RETURN_SECONDS = 20, 500, 5
 
 
@@ -159,11 +160,11 @@ def large_values(cluster: Cluster) -> Found:
     """Fills the caches with small keys. Then all clients write and read large values at once."""
     cluster.load("fill")
     cluster.mix()
-    noise = os.urandom(max(LARGE_SIZES))
+    noise = os.urandom(max(LARGE))
 
     def client(number: int, size: int) -> None:
         connection = Connection(cluster.port)
-        count = max(1, cluster.keys * cluster.value // LARGE_CLIENTS // size)
+        count = max(1, cluster.keys * cluster.value // LARGE[size] // size)
         keys = [b"large:%d:%d" % (number, i) for i in range(count)]
         for key in keys:
             connection.call(b"SET", key, noise[:size])
@@ -171,9 +172,9 @@ def large_values(cluster: Cluster) -> Found:
             if connection.call(b"GET", key) != noise[:size]:
                 raise Failure(f"{key.decode()} has another value")
 
-    for size in LARGE_SIZES:
-        with ThreadPoolExecutor(LARGE_CLIENTS) as pool:
-            list(pool.map(client, range(LARGE_CLIENTS), [size] * LARGE_CLIENTS))
+    for size, clients in LARGE.items():
+        with ThreadPoolExecutor(clients) as pool:
+            list(pool.map(client, range(clients), [size] * clients))
         say(f"  values of {size:,} bytes; peaks in MiB: {cluster.note_peaks()}")
     return cluster.note_peaks()
 
@@ -196,13 +197,17 @@ def move(cluster: Cluster) -> Found:
 
 
 def groups(cluster: Cluster) -> Found:
-    """Every group owns vnodes, and gets its share of the keys."""
-    for have in range(3, GROUPS, ADDED_AT_ONCE):
-        cluster.admin("shard", "add", "--yes", "--detach", f"--count={min(ADDED_AT_ONCE, GROUPS - have)}")
+    """Makes the empty cluster anew, since moves to so many groups would take minutes. Each group gets its share
+    of the keys, and then values of the largest size that torc-load has."""
+    with open(f"{cluster.folder}/cluster.json", encoding="utf-8") as stream:
+        made = json.load(stream)
+    node = f"1=tcp://127.0.0.1:{cluster.port + 1}={made['nodes'][0]['storage']}"
+    run([ADMIN, "init", "--cluster", made["cluster"], "--nodes", node, f"--shards={GROUPS}", "--yes"])
+    cluster.admin("dev", "restart", "r1")
     wait_until(lambda: cluster.admin("replica", "list").count("leader ") == GROUPS + 1, "all groups have leaders")
-    cluster.admin("rebalance", "--yes", "--throttle=off")
     cluster.load("fill")
     cluster.mix()
+    cluster.load("set", "--seconds", str(LOAD_SECONDS), "--value", "65536", "--pipeline", "4")
     return cluster.note_peaks()
 
 

@@ -8,6 +8,12 @@
 #include "base/mutant.h"
 #include "store/state/kv_int.h"
 
+enum {
+    /* The size of a row is not known before its fetch. Few are larger than a piece of a split value. */
+    ROW_SIZE_EXPECTED = 64 << 10,
+    STARTED_MIN = 4, /* Fetches that may run even without room, so that no hold waits for ever. */
+};
+
 /* The value of a kept row. It outlives the row's next write while a caller has it. */
 struct value {
     struct fetcher *fetcher;
@@ -29,7 +35,8 @@ struct store_held_row {
     uint64_t newest_hold; /* The id of the hold that took the row last. */
     size_t hold_count;
     enum row_state state;
-    bool is_in_flight;
+    bool is_in_flight;           /* Its fetch is in the queue, or has started. */
+    struct store_held_row *next; /* In the queue. */
     struct value *value;
     uint8_t key[];
 };
@@ -40,8 +47,10 @@ struct fetcher {
     struct store_kv *below;
     struct base_hash_table rows;
     uint64_t seed;
-    uint64_t hold_ids; /* The newest one. */
-    size_t in_flight, size_max;
+    uint64_t hold_ids;                   /* The newest one. */
+    struct store_held_row *first, *last; /* The queue of fetches that have not started. */
+    size_t in_flight, started;           /* Fetches that have not ended; those that have started. */
+    size_t size_max;
     struct store_fetcher_stats stats;
 };
 
@@ -94,16 +103,55 @@ static void row_free_if_unused(struct store_held_row *row)
     memory_give(row->fetcher, row, sizeof(*row) + row->fetch.key.size);
 }
 
-static void row_fetched(struct store_fetch *fetch, struct base_bytes bytes)
+static void flight_end(struct store_held_row *row)
 {
-    struct store_held_row *row = (struct store_held_row *)fetch;
     TORC_ASSERT(row->is_in_flight);
     row->is_in_flight = false;
     row->fetcher->in_flight--;
-    row->fetcher->stats.fetched++;
+    row_free_if_unused(row);
+}
+
+/* Starts as many fetches as three quarters of the memory have room for. Otherwise threads could bring
+ * large rows faster than the loop uses them, and the rows that do not fit would be read twice. */
+static void fetches_start(struct fetcher *fetcher)
+{
+    while (fetcher->first != NULL && (fetcher->started < STARTED_MIN ||
+                                      fetcher->stats.size + fetcher->started * ROW_SIZE_EXPECTED <
+                                          fetcher->size_max / 4 * 3)) {
+        struct store_held_row *row = fetcher->first;
+        fetcher->first = row->next;
+        if (row->hold_count == 0 || row->state != ROW_MISSING) {
+            flight_end(row);
+            continue;
+        }
+        fetcher->started++;
+        fetcher->below->table->fetch(fetcher->below, &row->fetch);
+    }
+}
+
+static void flight_begin(struct store_held_row *row)
+{
+    struct fetcher *fetcher = row->fetcher;
+    row->is_in_flight = true;
+    fetcher->in_flight++;
+    if (fetcher->first == NULL)
+        fetcher->first = row;
+    else
+        fetcher->last->next = row;
+    fetcher->last = row;
+    fetches_start(fetcher);
+}
+
+static void row_fetched(struct store_fetch *fetch, struct base_bytes bytes)
+{
+    struct store_held_row *row = (struct store_held_row *)fetch;
+    struct fetcher *fetcher = row->fetcher;
+    fetcher->started--;
+    fetcher->stats.fetched++;
     if (row->hold_count > 0 && (row->state == ROW_MISSING || TORC_MUTANT(FETCH_MISSES_WRITE)))
         row_set(row, bytes);
-    row_free_if_unused(row);
+    flight_end(row);
+    fetches_start(fetcher);
 }
 
 /* Returns NULL if no hold has the key. */
@@ -243,11 +291,8 @@ static enum torc_status fetcher_try_get(struct store_kv *kv, struct store_hold *
         return TORC_IO;
     row = row_new(fetcher, key, status == TORC_IO ? ROW_MISSING : ROW_KEPT);
     hold_add(hold, row);
-    if (status == TORC_IO) {
-        row->is_in_flight = true;
-        fetcher->in_flight++;
-        fetcher->below->table->fetch(fetcher->below, &row->fetch);
-    }
+    if (status == TORC_IO)
+        flight_begin(row);
     return status;
 }
 

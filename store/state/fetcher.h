@@ -21,7 +21,7 @@ enum {
  * fetcher before `below`, and write to `below` only through it. Closing waits for fetches in flight.
  *
  * `seed` is the seed of the hash table. When the kept rows take half of size_max bytes, optional holds
- * are refused. A value that would pass size_max is not kept: a get reads it again and waits, usually
+ * are refused, and at three quarters only a few fetches run at once. A value that would pass size_max is not kept: a get reads it again and waits, usually
  * only for the page cache. */
 struct store_kv *store_fetcher_new(const struct base_allocator *allocator, struct store_kv *below,
                                    size_t size_max, uint64_t seed);

@@ -13,7 +13,8 @@
 struct store_fetch {
     struct base_bytes key;
     /* Called in the store's thread, never within `fetch`. `value` is what the row was at some time
-     * since the fetch began, and is borrowed for the call. value.data NULL: the key had no row. */
+     * since the fetch began, and is borrowed for the call. value.data NULL: the key had no row. It may
+     * begin other fetches. */
     void (*done)(struct store_fetch *fetch, struct base_bytes value);
 };
 

@@ -338,13 +338,16 @@ void store_sim_kv_reads_end(struct store_kv *store, uint32_t ppm)
     struct sim_kv *kv = sim_of(store);
     kv->read_rounds++;
     kv->iterator_waits = false;
-    for (struct sim_fetch **link = &kv->fetches; *link != NULL;) {
-        struct sim_fetch *ended = *link;
+    struct sim_fetch *rest = kv->fetches;
+    kv->fetches = NULL; /* Fetches that begin meanwhile end in a later call. */
+    while (rest != NULL) {
+        struct sim_fetch *ended = rest;
+        rest = ended->next;
         if (!base_prng_chance(&kv->prng, ppm, PPM)) {
-            link = &ended->next;
+            ended->next = kv->fetches;
+            kv->fetches = ended;
             continue;
         }
-        *link = ended->next;
         ended->fetch->done(ended->fetch, ended->value.bytes);
         if (ended->value.handle != NULL)
             store_value_release(&ended->value);
@@ -415,8 +418,14 @@ static struct store_iterator *sim_iterate(struct store_kv *store,
 
 static bool sim_iterator_is_ready(struct store_iterator *handle)
 {
-    (void)handle;
-    return true;
+    struct sim_iterator *iterator = (struct sim_iterator *)handle;
+    struct sim_kv *kv = iterator->kv;
+    if (!iterator->has_drawn)
+        iterator->ready_round = kv->read_rounds + misses(kv);
+    iterator->has_drawn = true;
+    bool is_ready = kv->read_rounds >= iterator->ready_round;
+    kv->iterator_waits |= !is_ready;
+    return is_ready;
 }
 
 static enum torc_status sim_iterator_next(struct store_iterator *handle, struct base_bytes *ret_key,

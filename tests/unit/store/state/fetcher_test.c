@@ -167,6 +167,28 @@ Test(fetcher, memory_is_bounded)
     end();
 }
 
+/* Many large rows pass through a small memory, if the loop uses each when it has come. */
+Test(fetcher, fetches_wait_for_room)
+{
+    enum { COUNT = 100 };
+    static char large[60000];
+    struct store_hold holds[COUNT] = {0};
+    begin(ROOM);
+    memset(large, 'v', sizeof(large) - 1);
+    for (int i = 0; i < COUNT; i++) {
+        put((char[]){(char)(1 + i), '\0'}, large);
+        cr_assert_str_eq(get(&holds[i], (char[]){(char)(1 + i), '\0'}), "missing");
+    }
+    for (int i = 0; i < COUNT; i++) {
+        if (!store_hold_is_ready(&holds[i]))
+            store_sim_kv_reads_end(below, ALL);
+        cr_assert_eq(get(&holds[i], (char[]){(char)(1 + i), '\0'})[0], 'v');
+        store_hold_release(&holds[i]);
+    }
+    cr_assert(store_fetcher_stats(kv).fetched == COUNT && store_fetcher_stats(kv).waited_for == 0);
+    end();
+}
+
 /* Fetches that no hold wants any more count too, or a disk that has stopped would let them pile up. */
 Test(fetcher, fetches_are_bounded)
 {

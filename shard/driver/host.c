@@ -342,10 +342,11 @@ static void take_turn(struct host *host)
 static void on_prepare(uv_prepare_t *prepare)
 {
     struct host *host = prepare->data;
-    if (!host->turn_wanted || host->stopping)
-        return;
-    host->turn_wanted = false;
-    take_turn(host);
+    if (host->turn_wanted && !host->stopping) {
+        host->turn_wanted = false;
+        take_turn(host);
+    }
+    store_readers_start(store_rocks_readers(host->storage.rocks));
 }
 
 /* ---- Events ---- */

@@ -4,34 +4,60 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/assert.h"
 #include "base/thread.h"
 #include "store/driver/background.h"
 
+/*
+ * To wake a thread, and the loop again, costs more than a get from the page cache. So gets that are
+ * quick share a thread, and the loop hears of them together. Slow ones get a thread each.
+ */
+enum {
+    SHARE_NS = 300 * 1000,    /* A thread gets jobs that together take about so long. */
+    JOB_NS_MAX = 1000 * 1000, /* A longer job counts as this, so that one outlier changes little. */
+    STUCK_NS = 2 * 1000 * 1000, /* If no job has begun for so long, the disk has become slow. */
+    AVERAGE_JOBS = 16,
+};
+
 struct jobs {
     struct store_read_job *first, *last;
     size_t count;
 };
 
+struct reader {
+    struct crew *crew;
+    pthread_t thread;
+    pthread_cond_t wake;
+    bool sleeps;
+    struct reader *next; /* Among those that sleep. */
+};
+
 /* The threads of one kind of job. */
 struct crew {
     struct store_readers *readers;
-    pthread_cond_t wake;
     struct jobs waiting;
-    size_t idle_count; /* Threads that run no job. */
+    /* The thread that went to sleep last wakes first: the processor's cache still has its memory. */
+    struct reader *sleeping;
+    size_t awake_count, running_count; /* Threads that do not sleep, and those that run a job. */
+    bool shares;                       /* Quick jobs share a thread. */
+    uint64_t job_ns;                   /* The moving average of a job's time, if they do. */
+    uint64_t moved_ns;                 /* When a job last began, or came into the empty queue. */
     size_t thread_count, threads_max;
-    pthread_t threads[STORE_READERS_GET_THREADS_MAX];
+    struct reader threads[STORE_READERS_GET_THREADS_MAX];
 };
 
 struct store_readers {
-    pthread_mutex_t mutex; /* Guards the lists of jobs, idle_count and `stopping`. */
+    pthread_mutex_t mutex; /* Guards the crews, `finished`, `is_signalled` and `stopping`. */
     struct crew crews[STORE_READ_KINDS];
     struct jobs finished;
+    bool is_signalled; /* The loop was told of the finished jobs. */
     bool stopping;
     int event_fd;
-    size_t in_flight; /* Submitted, and not collected yet. */
+    struct jobs unstarted; /* Gets that wait for store_readers_start. */
+    size_t in_flight;      /* Submitted, and not collected yet. */
 };
 
 static void push(struct jobs *jobs, struct store_read_job *job)
@@ -52,34 +78,125 @@ static struct store_read_job *pop(struct jobs *jobs)
     return job;
 }
 
-/* Only the first of the finished jobs wakes the loop, which then collects all of them. */
-static void finish(struct store_readers *readers, struct store_read_job *job)
+static uint64_t now_ns(void)
 {
+    struct timespec now;
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    return (uint64_t)now.tv_sec * 1000000000 + (uint64_t)now.tv_nsec;
+}
+
+/* ---- With the mutex held ---- */
+
+/* Returns true if the caller must signal the loop. Otherwise a later job does, or one has done it. */
+static bool finish(struct crew *crew, struct store_read_job *job)
+{
+    struct store_readers *readers = crew->readers;
     push(&readers->finished, job);
-    if (readers->finished.count == 1)
-        (void)eventfd_write(readers->event_fd, 1);
+    if (readers->is_signalled ||
+        (crew->waiting.count > 0 && readers->finished.count * crew->job_ns < SHARE_NS))
+        return false;
+    readers->is_signalled = true;
+    return true;
+}
+
+static void *work(void *context);
+
+/* Wakes a thread, or starts one. False: there is no other. */
+static bool add_thread(struct crew *crew)
+{
+    struct reader *reader = crew->sleeping;
+    if (reader != NULL) {
+        crew->sleeping = reader->next;
+        reader->sleeps = false;
+        pthread_cond_signal(&reader->wake);
+        return true;
+    }
+    if (crew->thread_count == crew->threads_max)
+        return false;
+    reader = &crew->threads[crew->thread_count];
+    *reader = (struct reader){.crew = crew, .wake = PTHREAD_COND_INITIALIZER};
+    bool created = base_thread_start(&reader->thread, work, reader);
+    crew->thread_count += created;
+    return created;
+}
+
+/* Has as many threads awake as the jobs need. */
+static void staff(struct crew *crew)
+{
+    size_t wanted = crew->waiting.count + crew->running_count;
+    if (crew->job_ns < SHARE_NS)
+        wanted = (wanted * crew->job_ns + SHARE_NS - 1) / SHARE_NS;
+    while (crew->awake_count < wanted && add_thread(crew))
+        crew->awake_count++;
+}
+
+/* Runs the first job that waits. Does not hold the mutex meanwhile. */
+static void run_next(struct crew *crew)
+{
+    struct store_readers *readers = crew->readers;
+    struct store_read_job *job = pop(&crew->waiting);
+    uint64_t began_ns = crew->moved_ns = now_ns();
+    crew->running_count++;
+    pthread_mutex_unlock(&readers->mutex);
+    job->run(job);
+    uint64_t took_ns = now_ns() - began_ns;
+    pthread_mutex_lock(&readers->mutex);
+    crew->running_count--;
+    if (crew->shares) /* The average stays above 0, or no thread would be wanted. */
+        crew->job_ns += (took_ns < JOB_NS_MAX ? took_ns : JOB_NS_MAX) / AVERAGE_JOBS -
+                        crew->job_ns / AVERAGE_JOBS;
+    if (!finish(crew, job))
+        return;
+    pthread_mutex_unlock(&readers->mutex); /* The loop needs it at once. */
+    (void)eventfd_write(readers->event_fd, 1);
+    pthread_mutex_lock(&readers->mutex);
 }
 
 static void *work(void *context)
 {
-    struct crew *crew = context;
+    struct reader *reader = context;
+    struct crew *crew = reader->crew;
     struct store_readers *readers = crew->readers;
     pthread_mutex_lock(&readers->mutex);
     while (!readers->stopping) {
-        if (crew->waiting.count == 0) {
-            pthread_cond_wait(&crew->wake, &readers->mutex);
+        if (crew->waiting.count > 0) {
+            staff(crew);
+            run_next(crew);
             continue;
         }
-        struct store_read_job *job = pop(&crew->waiting);
-        crew->idle_count--;
-        pthread_mutex_unlock(&readers->mutex);
-        job->run(job);
-        pthread_mutex_lock(&readers->mutex);
-        crew->idle_count++;
-        finish(readers, job);
+        crew->awake_count--;
+        reader->sleeps = true;
+        reader->next = crew->sleeping;
+        crew->sleeping = reader;
+        while (reader->sleeps && !readers->stopping)
+            pthread_cond_wait(&reader->wake, &readers->mutex);
     }
     pthread_mutex_unlock(&readers->mutex);
     return NULL;
+}
+
+/* ---- In the loop ---- */
+
+static void hand_over(struct crew *crew, struct jobs *jobs)
+{
+    struct store_readers *readers = crew->readers;
+    uint64_t at_ns = now_ns();
+    pthread_mutex_lock(&readers->mutex);
+    /* A read that hangs must hold up neither the jobs behind it nor the news of those before it. */
+    bool is_stuck = at_ns > crew->moved_ns + STUCK_NS;
+    if (is_stuck && crew->waiting.count > 0)
+        crew->job_ns = JOB_NS_MAX;
+    if (is_stuck && readers->finished.count > 0 && !readers->is_signalled)
+        readers->is_signalled = eventfd_write(readers->event_fd, 1) == 0;
+    if (crew->waiting.count == 0 && jobs->count > 0)
+        crew->moved_ns = at_ns;
+    while (jobs->count > 0)
+        push(&crew->waiting, pop(jobs));
+    staff(crew);
+    /* The system has no thread to spare. A slow node is better than none. */
+    while (crew->thread_count == 0 && crew->waiting.count > 0)
+        run_next(crew);
+    pthread_mutex_unlock(&readers->mutex);
 }
 
 struct store_readers *store_readers_new(void)
@@ -91,8 +208,9 @@ struct store_readers *store_readers_new(void)
     pthread_mutex_init(&readers->mutex, NULL);
     for (size_t kind = 0; kind < STORE_READ_KINDS; kind++) {
         readers->crews[kind].readers = readers;
-        pthread_cond_init(&readers->crews[kind].wake, NULL);
+        readers->crews[kind].job_ns = JOB_NS_MAX;
     }
+    readers->crews[STORE_READ_GET].shares = true;
     readers->crews[STORE_READ_GET].threads_max = STORE_READERS_GET_THREADS_MAX;
     readers->crews[STORE_READ_WALK].threads_max = STORE_READERS_WALK_THREADS_MAX;
     return readers;
@@ -107,10 +225,11 @@ void store_readers_free(struct store_readers *readers)
     pthread_mutex_unlock(&readers->mutex);
     for (size_t kind = 0; kind < STORE_READ_KINDS; kind++) {
         struct crew *crew = &readers->crews[kind];
-        pthread_cond_broadcast(&crew->wake);
-        for (size_t i = 0; i < crew->thread_count; i++)
-            pthread_join(crew->threads[i], NULL);
-        pthread_cond_destroy(&crew->wake);
+        for (size_t i = 0; i < crew->thread_count; i++) {
+            pthread_cond_signal(&crew->threads[i].wake);
+            pthread_join(crew->threads[i].thread, NULL);
+            pthread_cond_destroy(&crew->threads[i].wake);
+        }
     }
     pthread_mutex_destroy(&readers->mutex);
     close(readers->event_fd);
@@ -120,22 +239,17 @@ void store_readers_free(struct store_readers *readers)
 void store_readers_submit(struct store_readers *readers, enum store_read_kind kind,
                           struct store_read_job *job)
 {
-    struct crew *crew = &readers->crews[kind];
+    struct jobs one = {0};
     readers->in_flight++;
-    pthread_mutex_lock(&readers->mutex);
-    if (crew->waiting.count >= crew->idle_count && crew->thread_count < crew->threads_max &&
-        base_thread_start(&crew->threads[crew->thread_count], work, crew)) {
-        crew->thread_count++;
-        crew->idle_count++;
-    }
-    if (crew->thread_count > 0) {
-        push(&crew->waiting, job);
-    } else { /* The system has no thread to spare. A slow node is better than none. */
-        job->run(job);
-        finish(readers, job);
-    }
-    pthread_mutex_unlock(&readers->mutex);
-    pthread_cond_signal(&crew->wake);
+    push(kind == STORE_READ_GET ? &readers->unstarted : &one, job);
+    if (one.count > 0)
+        hand_over(&readers->crews[kind], &one);
+}
+
+void store_readers_start(struct store_readers *readers)
+{
+    if (readers->in_flight > 0)
+        hand_over(&readers->crews[STORE_READ_GET], &readers->unstarted);
 }
 
 int store_readers_fd(const struct store_readers *readers)
@@ -151,6 +265,7 @@ void store_readers_collect(struct store_readers *readers)
     pthread_mutex_lock(&readers->mutex);
     struct jobs finished = readers->finished;
     readers->finished = (struct jobs){0};
+    readers->is_signalled = false;
     pthread_mutex_unlock(&readers->mutex);
     while (finished.count > 0) {
         struct store_read_job *job = pop(&finished);
@@ -162,6 +277,7 @@ void store_readers_collect(struct store_readers *readers)
 void store_readers_wait(struct store_readers *readers)
 {
     TORC_ASSERT(readers->in_flight > 0);
+    store_readers_start(readers);
     struct pollfd finished = {.fd = readers->event_fd, .events = POLLIN};
     (void)poll(&finished, 1, -1);
     store_readers_collect(readers);

@@ -37,9 +37,13 @@ struct store_readers *store_readers_new(void);
 /* Waits for all jobs, also for those that a `done` submits meanwhile, and calls their `done`. */
 void store_readers_free(struct store_readers *readers);
 
+/* A walk starts at once. A get starts at the next store_readers_start or store_readers_wait. */
 void store_readers_submit(struct store_readers *readers, enum store_read_kind kind,
                           struct store_read_job *job);
-/* A descriptor that is readable while jobs wait to be collected. */
+/* Hands the submitted gets to the threads. The loop calls it each time before it sleeps, so that the
+ * gets of a turn share their wake-ups. */
+void store_readers_start(struct store_readers *readers);
+/* A descriptor that becomes readable when jobs should be collected. */
 int store_readers_fd(const struct store_readers *readers);
 /* Calls `done` for each job that has run. Never waits. */
 void store_readers_collect(struct store_readers *readers);

@@ -45,6 +45,7 @@ static void submit(struct store_readers *readers, enum store_read_kind kind, siz
         jobs[i] = (struct store_read_job){.run = run, .done = count};
         store_readers_submit(readers, kind, &jobs[i]);
     }
+    store_readers_start(readers);
 }
 
 Test(store_readers, many_gets_are_in_flight_at_once, .timeout = 60)
@@ -54,6 +55,23 @@ Test(store_readers, many_gets_are_in_flight_at_once, .timeout = 60)
     submit(readers, STORE_READ_GET, 0, STORE_READERS_GET_THREADS_MAX, meet_the_others);
     store_readers_free(readers);
     cr_assert_eq(done_count, STORE_READERS_GET_THREADS_MAX);
+}
+
+/* Quick gets share a thread. If that thread hangs in a read, later turns of the loop wake others. */
+Test(store_readers, a_get_that_hangs_holds_up_no_other, .timeout = 60)
+{
+    enum { QUICK = JOBS - STORE_READERS_GET_THREADS_MAX };
+    struct store_readers *readers = store_readers_new();
+    struct pollfd finished = {.fd = store_readers_fd(readers), .events = POLLIN};
+    submit(readers, STORE_READ_GET, 0, QUICK, do_nothing);
+    while (done_count < QUICK)
+        store_readers_wait(readers);
+    pthread_barrier_init(&all_running, NULL, STORE_READERS_GET_THREADS_MAX);
+    submit(readers, STORE_READ_GET, QUICK, JOBS, meet_the_others);
+    while (poll(&finished, 1, 1 /* ms */) == 0)
+        store_readers_start(readers);
+    store_readers_free(readers);
+    cr_assert_eq(done_count, JOBS);
 }
 
 Test(store_readers, gets_pass_walks_and_wake_the_loop, .timeout = 60)

@@ -180,4 +180,4 @@
 {"INSTALLING_IS_DURABLE", "durable trimming", 7},
 {"FLOOR_WITHOUT_LEARNERS", "durable trimming", 1},
 {"MEMBER_DELETED_EARLY", "ownership", 1},
-{"FETCH_MISSES_WRITE", "state sums reads rows own expiry " EFFECTS, 0},
+{"FETCH_MISSES_WRITE", "agreement sums reads own expiry " EFFECTS, 0},

@@ -132,7 +132,7 @@ def make_parser() -> Parser:
     parser.add_argument("--capacity", action="store_true", help=capacity)
     bulk = "only measure how fast one connection loads keys of 1,000 bytes"
     parser.add_argument("--bulk", action="store_true", help=bulk)
-    parser.add_argument("--size", type=positive, metavar="MIB", help="data for --move (1024) and --repair (2048)")
+    parser.add_argument("--size", type=positive, metavar="MIB", help="data for --move (512) and --repair (2048)")
     return parser
 
 
@@ -151,7 +151,7 @@ def read_options(arguments: list[str]) -> argparse.Namespace:
         parser.error("--move runs alone: beside it there are --quick, --size, --value, --rounds, --seconds, --json,"
                      " --keep, --dir and --port")
     if options.move:
-        options.size = options.size or (256 if options.quick else 1024)
+        options.size = options.size or (256 if options.quick else 512)
         options.rounds = options.rounds or (1 if options.quick else 2)
         options.seconds = options.seconds or (3 if options.quick else 8)
     if options.repair and (options.move or any(others)):

@@ -195,6 +195,8 @@ enum {
     /* Moving a vnode takes so many times as long as reading it: every replica of the destination also
      * logs and stores the rows. That is a ratio of work, so it depends little on the machine. */
     MOVE_READS = 3,
+    /* On a busy node each read mostly waits behind clients, and the copies of a move wait side by side. */
+    MOVE_BUSY_READS = 1,
     /* A vnode waits for about four entries, one after the other, and a leader moves eight at once. */
     VNODES_IN_ENTRY_TIME = 2,
     /* Under --throttle auto, moves on a busy node take so many times as long as without a throttle. */
@@ -212,13 +214,14 @@ static uint64_t duration_ms(const struct admin_plan *plan, uint64_t bytes_max)
     const struct admin_plan_speed *speed = &plan->speed;
     uint64_t work_ms = 0, budget_ms = 0;
     bool is_shared = false;
+    for (size_t i = 0; i < plan->shard_count; i++)
+        is_shared |= plan->shards[i].gives > 0 && move_load_is_busy(plan->shards[i].load);
     for (size_t i = 0; i < plan->shard_count; i++) {
         const struct admin_plan_shard *shard = &plan->shards[i];
         double read_ms = (shard->gives + shard->gets) * (double)speed->read_ms / speed->read_vnodes;
-        uint64_t ms = (uint64_t)(read_ms * MOVE_READS) +
+        uint64_t ms = (uint64_t)(read_ms * (is_shared ? MOVE_BUSY_READS : MOVE_READS)) +
                       (uint64_t)shard->gives * speed->entry_ms / VNODES_IN_ENTRY_TIME;
         work_ms = ms > work_ms ? ms : work_ms;
-        is_shared |= shard->gives > 0 && move_load_is_busy(shard->load);
         uint64_t rate = move_pace_rate(bytes_max, shard->load);
         uint64_t cost = move_pace_cost(shard->gives, part_of(shard, shard->size.keys),
                                        part_of(shard, shard->size.bytes));

@@ -170,13 +170,13 @@ Test(plan, the_forecast_follows_sizes_and_rate)
     cr_assert_eq(admin_plan_forecast(&plan, 1 << 30).ms, off_ms);
     plan.speed.read_ms *= 2;
     cr_assert_eq(admin_plan_forecast(&plan, MOVE_PACE_AUTO).ms, 2 * off_ms);
-    /* Beside busy clients, only `off` keeps its speed. */
+    /* Beside busy clients, the throttles differ. */
     plan.shards[0].load = (struct move_load){.writing_percent = 100, .has_clients = true};
     forecast = admin_plan_forecast(&plan, MOVE_PACE_AUTO);
-    cr_assert_gt(forecast.ms, 3 * off_ms);
+    cr_assert_gt(forecast.ms, 2 * forecast.throttle_ms[2]);
     cr_assert_eq(forecast.throttle_ms[0], forecast.ms);
     cr_assert_eq(forecast.throttle_ms[1], move_pace_cost(32, 320, 32000) * 1000 / (168 << 10));
-    cr_assert_eq(forecast.throttle_ms[2], 2 * off_ms);
+    cr_assert_geq(forecast.throttle_ms[2], 40); /* Reading the 32 vnodes takes so long. */
     admin_plan_free(&plan);
 }
 

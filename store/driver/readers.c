@@ -115,7 +115,9 @@ static bool add_thread(struct crew *crew)
         return false;
     reader = &crew->threads[crew->thread_count];
     *reader = (struct reader){.crew = crew, .wake = PTHREAD_COND_INITIALIZER};
-    bool created = base_thread_start(&reader->thread, work, reader);
+    /* With the usual stacks of 8 MiB, the readers would take half a GiB of address space. */
+    enum { STACK_SIZE = 512 << 10 };
+    bool created = base_thread_start_sized(&reader->thread, STACK_SIZE, work, reader);
     crew->thread_count += created;
     return created;
 }

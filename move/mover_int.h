@@ -54,6 +54,7 @@ struct mover_copy {
     /* The next row of the scan, if `has_row`: it did not fit into the last chunk. */
     struct move_row row;
     bool has_row;
+    bool lacks_row; /* That row was on its way from the disk at the last attempt. */
     struct move_changes *changes;
     bool overflowed; /* Too many keys were written, so `changes` lacks some. */
     /* A bit for the hash of each written key that was sent before the snapshot ended, or NULL. The

@@ -213,7 +213,8 @@ static bool rows_wait_for_pace(const struct move_mover *mover)
     if (mover->pace.rate == 0)
         return false;
     const struct mover_copy *copy = mover_copies_at_work(mover);
-    while (copy != NULL && (copy->scan == NULL || !snapshot_has_window(mover, copy)))
+    while (copy != NULL &&
+           (copy->scan == NULL || copy->lacks_row || !snapshot_has_window(mover, copy)))
         copy = copy->next;
     return copy != NULL;
 }
@@ -417,6 +418,7 @@ static enum torc_status next_row(struct move_mover *mover, struct mover_copy *co
         return TORC_OK;
     enum torc_status status = mover->group.scan_next(copy->scan, &copy->row);
     copy->has_row = status == TORC_OK;
+    copy->lacks_row = status == TORC_IO;
     return status;
 }
 

@@ -330,6 +330,11 @@ void shard_moves_turn(struct shard_moves *moves, const struct shard_moves_turn *
     move_mover_turn(moves->mover, &calls);
 }
 
+bool shard_moves_await_rows(const struct shard_moves *moves)
+{
+    return moves->waiting != NULL;
+}
+
 uint64_t shard_moves_wake_at(const struct shard_moves *moves)
 {
     if (moves->mover == NULL)

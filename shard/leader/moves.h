@@ -60,6 +60,8 @@ void shard_moves_turn(struct shard_moves *moves, const struct shard_moves_turn *
                       const struct shard_leader_sink *sink);
 /* Latest time for the next turn. 0: at once. BASE_NEVER: no timer is running. */
 uint64_t shard_moves_wake_at(const struct shard_moves *moves);
+/* Whether rows are on their way from the disk. Then shard_moves_wake_at changes when they come. */
+bool shard_moves_await_rows(const struct shard_moves *moves);
 
 /* Whether a copy has lost or changed data. Then the operator must allow further moves
  * (move_mover_wants_pause). */

@@ -65,6 +65,7 @@ void shard_service_free(struct shard_service *service)
         store_hold_release(&service->reads[i].hold);
     }
     service_fetch_release(service);
+    service_walks_free(service);
     base_array_free(allocator, service->reads, &service->reads_capacity, sizeof(*service->reads));
     base_array_free(allocator, service->routes, &service->routes_capacity,
                     sizeof(*service->routes));
@@ -508,12 +509,16 @@ void shard_service_run_group(struct shard_service *service, struct shard_turn *t
                 service_reads_done(service, &output.reads[i], turn);
         }
     }
+    if (shard_group_trouble(service->group) != TORC_OK)
+        shard_machine_drop_lookahead(service->machine);
     service_fetch_ahead(service, turn->now_ms);
 }
 
 bool shard_service_awaits_rows(const struct shard_service *service)
 {
-    return service->reads_parked > 0 || service->fetch.awaited != NULL;
+    return service->reads_parked > 0 || service->fetch.awaited != NULL ||
+           service->walks.count > 0 || shard_moves_await_rows(service->moves) ||
+           shard_removal_is_running(service->machine);
 }
 
 /* ---- Other leaders, and status ---- */

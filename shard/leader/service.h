@@ -93,7 +93,7 @@ void shard_service_lead(struct shard_service *service, struct shard_clocks *cloc
                         struct shard_turn *turn);
 /* Runs the group's turn: applies decided entries, and answers the requests that are done. */
 void shard_service_run_group(struct shard_service *service, struct shard_turn *turn);
-/* Whether a read or an entry waits for rows. Then shard_service_wake_at changes when these come, which
+/* Whether anything in the service waits for rows. Then shard_service_wake_at changes when these come, which
  * no event tells the service. */
 bool shard_service_awaits_rows(const struct shard_service *service);
 /* Whether another call of shard_service_lead has something to do at once. */

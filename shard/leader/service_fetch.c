@@ -25,7 +25,8 @@ enum torc_status service_fetch_apply(struct shard_service *service,
     apply.hold = hold_of(service, apply.slot);
     apply.hold->is_optional = false;
     enum torc_status status =
-        !apply.effective || store_hold_is_ready(apply.hold)
+        !apply.effective ||
+                (store_hold_is_ready(apply.hold) && !shard_machine_looks_ahead(service->machine))
             ? shard_machine_apply(service->machine, &apply, output->batch, service->outcomes)
             : TORC_IO;
     if (status == TORC_IO) {

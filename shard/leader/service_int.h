@@ -12,6 +12,7 @@
 #include "shard/leader/service.h"
 #include "shard/leader/upkeep.h"
 #include "shard/leader/waiting.h"
+#include "shard/machine/walk.h"
 
 enum {
     SERVICE_READ_NONE = UINT32_MAX,
@@ -69,6 +70,14 @@ struct service_fetch {
     uint64_t until_ms;          /* Entries are prefetched until then. 0: they are not. */
 };
 
+enum { SERVICE_WALKS_MAX = 4 }; /* Walks of one group that wait for the disk at once. */
+
+struct service_walk {
+    struct shard_walk *walk;
+    uint64_t route, number;
+    uint64_t began_ms;
+};
+
 struct service_route {
     uint64_t route;
     uint64_t sequence; /* Position up to which the requester has sent requests. */
@@ -114,6 +123,8 @@ struct shard_service {
     struct {
         uint64_t at_ms, rows; /* The newest turn with a walk, and the rows that its walks read. */
         uint32_t next;        /* Deferred slots take turns, from this one on. */
+        struct service_walk running[SERVICE_WALKS_MAX];
+        uint32_t count;
     } walks;
 
     struct service_route *routes; /* Ascending by route. */
@@ -211,6 +222,18 @@ enum torc_status service_fetch_apply(struct shard_service *service,
 /* Asks for the rows of entries that the replica has accepted. Call it after the group's turn. */
 void service_fetch_ahead(struct shard_service *service, uint64_t now_ms);
 void service_fetch_release(struct shard_service *service);
+
+/* service_walks.c */
+
+bool service_walks_have_room(const struct shard_service *service, uint64_t now_ms);
+/* Takes a walk that may be answered from the present state, and answers it now or later. Needs room.
+ * False: the walk must not run, and shard_machine_read says why. */
+bool service_walks_begin(struct shard_service *service, const struct wire_request *request,
+                         uint64_t stamp, uint64_t route, struct shard_turn *turn);
+/* Lets the walks go on whose rows have come. */
+void service_walks_turn(struct shard_service *service, struct shard_turn *turn);
+bool service_walks_are_ready(const struct shard_service *service);
+void service_walks_free(struct shard_service *service);
 
 /* service_reads.c */
 void service_list_append(const struct shard_service *service, struct service_list *list,

@@ -4,10 +4,6 @@
 #include "base/mutant.h"
 #include "shard/leader/service_int.h"
 
-/* A group begins no walk in a turn in which it has walked over so many rows. Otherwise many DBSIZEs
- * at once would hold up all other requests, and the heartbeats too. */
-enum { TURN_WALK_ROWS = 4096 };
-
 enum {
     PARKED_SHARE = 2, /* Parked reads may have half of the slots, so that cached ones find room. */
     PARKED_LOOK_MS = 250, /* The interval at which their deadlines are checked. */
@@ -181,17 +177,6 @@ static bool is_walk(const struct wire_request *request)
     return wire_op_info(request->ops.data[0])->kind == WIRE_KIND_WALK;
 }
 
-static bool has_time_to_walk(const struct shard_service *service, uint64_t now_ms)
-{
-    return service->walks.at_ms != now_ms || service->walks.rows < TURN_WALK_ROWS;
-}
-
-static void note_walk(struct shard_service *service, uint64_t rows, uint64_t now_ms)
-{
-    service->walks.rows = rows + (service->walks.at_ms == now_ms ? service->walks.rows : 0);
-    service->walks.at_ms = now_ms;
-}
-
 /* A walk takes no notice of locks. But a transaction that was prepared before the walk came may have
  * been answered already, and then the walk must see its keys. */
 static bool walk_must_wait(const struct shard_service *service, const struct service_reads *reads,
@@ -216,12 +201,12 @@ static enum torc_status evaluate_read(struct shard_service *service, struct serv
         return TORC_FULL;
     if (shard_moves_await(service->moves, request) || walk_must_wait(service, reads, request))
         return TORC_BUSY;
-    uint64_t rows_before = shard_machine_rows_walked(service->machine);
+    if (is_walk(request) &&
+        service_walks_begin(service, request, service->stamp.last, reads->route, turn))
+        return TORC_OK;
     enum torc_status status = shard_machine_read(service->machine, request, service->stamp.last,
                                                  &reads->hold, service->answers);
     shard_turn_add_work(turn, shard_machine_take_work(service->machine));
-    if (is_walk(request))
-        note_walk(service, shard_machine_rows_walked(service->machine) - rows_before, turn->now_ms);
     if (status == TORC_OK)
         service_show_answers(service, turn, reads->route);
     else
@@ -248,7 +233,7 @@ static void evaluate_reads(struct shard_service *service, uint32_t slot, struct 
     while (reads->first < reads->end) {
         struct wire_request request = service_read_queued(unanswered(reads));
         bool defers = shard_turn_is_full(turn) ||
-                      (is_walk(&request) && !has_time_to_walk(service, turn->now_ms));
+                      (is_walk(&request) && !service_walks_have_room(service, turn->now_ms));
         status = defers ? TORC_BUSY : evaluate_read(service, reads, &request, turn);
         if (status != TORC_OK && status != TORC_BUSY && status != TORC_IO)
             break;
@@ -300,10 +285,13 @@ static enum torc_status evaluate_stale(struct shard_service *service,
     if (info.fresh_at_ms == 0 || (age_ms > request->last_time && !TORC_MUTANT(STALE_AGE_IGNORED)) ||
         shard_group_is_stalled(service->group) || shard_group_trouble(service->group) != TORC_OK)
         return TORC_STALE;
-    if (shard_replies_are_full(&turn->replies) || shard_turn_is_full(turn)) {
+    if (shard_replies_are_full(&turn->replies) || shard_turn_is_full(turn) ||
+        (is_walk(request) && !service_walks_have_room(service, turn->now_ms))) {
         service_answer_status(service, turn, route, WIRE_BUSY, request->number, 0);
         return TORC_OK;
     }
+    if (is_walk(request) && service_walks_begin(service, request, 0 /* stamp */, route, turn))
+        return TORC_OK;
     enum torc_status status =
         shard_machine_read(service->machine, request, 0 /* stamp */, hold, service->answers);
     shard_turn_add_work(turn, shard_machine_take_work(service->machine));
@@ -436,7 +424,7 @@ void service_reads_unlock(struct shard_service *service, struct shard_turn *turn
 
 void service_reads_walk_on(struct shard_service *service, struct shard_turn *turn)
 {
-    while (service->reads_deferred > 0 && has_time_to_walk(service, turn->now_ms) &&
+    while (service->reads_deferred > 0 && service_walks_have_room(service, turn->now_ms) &&
            !shard_turn_is_full(turn)) {
         uint32_t slot = service->walks.next % service->reads_count;
         service->walks.next = slot + 1;

@@ -317,6 +317,7 @@ void shard_service_lead(struct shard_service *service, struct shard_clocks *cloc
     shard_clocks_passed(clocks, service_machine_clock(service), turn->now_ms);
     if (service->finish_at_ms <= turn->now_ms)
         service->finish_at_ms = BASE_NEVER;
+    service_walks_turn(service, turn);
     bool leads = service_follow_leadership(service, &info, turn);
     if (!leads || !may_act(service, &info))
         service_reads_resume(service, false /* acts */, turn);
@@ -361,7 +362,9 @@ uint64_t shard_service_wake_at(const struct shard_service *service,
     shard_machine_info(service->machine, &machine);
     struct consensus_info info;
     shard_group_info(service->group, &info);
-    if (service->fetch.awaited != NULL && store_hold_is_ready(service->fetch.awaited))
+    if (service_walks_are_ready(service) ||
+        (service->fetch.awaited != NULL && store_hold_is_ready(service->fetch.awaited) &&
+         !shard_machine_looks_ahead(service->machine)))
         return now_ms;
     bool acts = shard_service_leads(service) && may_act(service, &info);
     uint64_t wake_at = service_reads_resume_at(service, acts);
@@ -373,7 +376,8 @@ uint64_t shard_service_wake_at(const struct shard_service *service,
      * The event that lets them act causes a turn anyway. */
     if (!acts)
         return wake_at;
-    if (service->reads_deferred > 0 && service->walks.at_ms < wake_at)
+    if (service->reads_deferred > 0 && service->walks.count < SERVICE_WALKS_MAX &&
+        service->walks.at_ms < wake_at)
         wake_at = service->walks.at_ms + 1;
     if (shard_transactions_wake_at(service->txns) < wake_at)
         wake_at = shard_transactions_wake_at(service->txns);
@@ -387,7 +391,8 @@ uint64_t shard_service_wake_at(const struct shard_service *service,
         wake_at = shard_upkeep_wake_at(&service->upkeep, now_ms);
     /* Expired keys cannot be removed now, and a timer for them would be due all the time. */
     if (machine.next_expiry_ms == 0 || shard_upkeep_is_waiting(&service->upkeep) ||
-        shard_moves_wants_quiet(service->moves) || service->pool_full || service->window_full)
+        shard_removal_is_waiting(service->machine) || shard_moves_wants_quiet(service->moves) ||
+        service->pool_full || service->window_full)
         return wake_at;
     uint64_t clock_ms = base_hlc_to_ms(service_peek_stamp(service, clocks, now_ms));
     uint64_t expiry_at =

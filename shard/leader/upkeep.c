@@ -13,6 +13,7 @@ void shard_upkeep_reset(struct shard_upkeep *upkeep)
 {
     upkeep->tick_wanted = false;
     upkeep->slot = 0;
+    shard_removal_end(upkeep->machine);
 }
 
 bool shard_upkeep_is_waiting(const struct shard_upkeep *upkeep)
@@ -75,6 +76,8 @@ static void propose_close(struct shard_upkeep *upkeep, const struct shard_leader
 
 static void propose_removal(struct shard_upkeep *upkeep, const struct shard_leader_sink *sink)
 {
+    if (shard_removal_is_waiting(upkeep->machine))
+        return;
     uint8_t *request = base_alloc(upkeep->allocator, REMOVAL_SIZE_MAX);
     size_t size;
     enum torc_status status = shard_removal_write(upkeep->machine, SHARD_UPKEEP_KEYS_MAX, request,

@@ -17,6 +17,7 @@ cc_library(
         "first_count.h",
         "flushed.h",
         "keys.h",
+        "lookahead.h",
         "machine.h",
         "merge.h",
         "pieces.h",
@@ -25,6 +26,7 @@ cc_library(
         "settings.h",
         "sums.h",
         "vnodes.h",
+        "walk.h",
     ],
     copts = TORC_CORE_COPTS,
     visibility = [

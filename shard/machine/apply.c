@@ -477,6 +477,7 @@ enum torc_status shard_machine_apply(struct shard_machine *machine, const struct
     machine->unwritten = true;
     if (apply->effective) {
         enum torc_status status = entry_apply(&run, &entry, records_max, apply->slot);
+        shard_machine_drop_lookahead(machine);
         TORC_ASSERT(status == TORC_OK || status == TORC_DAMAGED);
         if (status != TORC_OK)
             return status;

@@ -23,6 +23,18 @@ struct removal {
     struct base_bytes key;
 };
 
+/* A search of the index. It lasts over several turns if the disk is slow, and sees the index as it was at
+ * its beginning. That is safe, because the entry checks each row again. */
+struct shard_removal_search {
+    struct store_iterator *iterator;
+    struct base_builder items; /* The value of the entry so far. */
+    uint32_t count, rows;      /* Items, and index rows that were read. */
+    uint64_t first_ms;         /* Expiry of the first row that is not blocked. 0: none yet. */
+    uint64_t last_ms;          /* Expiry of the last row. */
+    /* The earliest expiry that was added or unblocked since the beginning. 0: none. */
+    uint64_t unseen_ms;
+};
+
 /* ---- When keys expire ---- */
 
 uint64_t shard_expiry_clock(const struct shard_run *run, struct base_bytes key, uint64_t clock)
@@ -60,6 +72,9 @@ static void search_rewind(struct shard_machine *machine, uint64_t expiry_ms)
     struct shard_index_search *search = &machine->search;
     if (machine->next_expiry_ms == 0 || expiry_ms < machine->next_expiry_ms)
         machine->next_expiry_ms = expiry_ms;
+    struct shard_removal_search *running = search->running;
+    if (running != NULL && (running->unseen_ms == 0 || expiry_ms < running->unseen_ms))
+        running->unseen_ms = expiry_ms;
     if (search->from_size == 0 ||
         expiry_ms > base_get_be64(search->from.data + SHARD_KEY_SPACE_SIZE))
         return;
@@ -67,10 +82,12 @@ static void search_rewind(struct shard_machine *machine, uint64_t expiry_ms)
     search->from_size = SHARD_KEY_SPACE_SIZE + sizeof(expiry_ms);
 }
 
-/* Starts the next search after this row. */
+/* Starts the next search after this row, unless the running one has missed an earlier row. */
 static void search_skip(struct shard_machine *machine, const struct removal *row, uint64_t token)
 {
     struct shard_index_search *search = &machine->search;
+    if (search->running->unseen_ms != 0 && search->running->unseen_ms <= row->expiry_ms)
+        return;
     size_t size = SHARD_KEY_INDEX_SIZE + row->key.size;
     uint8_t *at = base_builder_resize(&search->from, size + 1);
     shard_key_index_write(at, machine->config.group, row->expiry_ms, token, row->key);
@@ -259,61 +276,86 @@ enum torc_status shard_removal_run(struct shard_run *run, const struct wire_op *
 
 /* ---- Finding expired keys, for the leader ---- */
 
-static size_t removal_write(uint8_t *at, const struct removal *row)
+static void removal_append(struct base_builder *items, const struct removal *row)
 {
+    uint8_t *at = base_builder_grow(items, REMOVAL_HEAD_SIZE + row->key.size);
     base_put_le64(at, row->version);
     base_put_le64(at + 8, row->expiry_ms);
     base_put_le16(at + 16, (uint16_t)row->key.size);
     memcpy(at + REMOVAL_HEAD_SIZE, row->key.data, row->key.size);
-    return REMOVAL_HEAD_SIZE + row->key.size;
 }
 
-/* Writes the expired keys that are not blocked to `at`, until there are no more or a limit is
- * reached. Sets next_expiry_ms, at which the leader searches again, to the earliest row that is not
- * blocked. If it counted blocked rows, the leader would search for them again and again in vain.
- * The next search also skips the blocked rows at its beginning. Otherwise thousands of them would
- * use up the limit of rows, and no other key would ever be removed. */
+/* Collects the expired keys that are not blocked, until there are no more or a limit is reached. The
+ * next search skips the blocked rows at the beginning. Otherwise thousands of them would use up the limit
+ * of rows, and no other key would ever be removed.
+ * TORC_OK: the index has more rows. TORC_NOT_FOUND: it has none. TORC_IO, TORC_DAMAGED. */
 static enum torc_status removal_collect(struct shard_machine *machine, uint32_t keys_max,
-                                        uint8_t *at, size_t capacity, size_t *ret_size)
+                                        size_t capacity)
 {
-    struct store_iterator *iterator = index_iterate(machine);
-    size_t size = 0;
-    uint32_t count = 0;
-    uint64_t first_ms = 0;
-    struct removal row = {0};
-    enum torc_status status = TORC_OK;
-    for (uint32_t rows = 0; count < keys_max && rows < REMOVAL_ROWS_MAX; rows++) {
+    struct shard_removal_search *search = machine->search.running;
+    for (; search->count < keys_max && search->rows < REMOVAL_ROWS_MAX; search->rows++) {
+        struct removal row;
         uint64_t token;
         enum shard_blocker blocker;
-        status = index_next(iterator, &token, &row);
+        if (!store_iterator_is_ready(search->iterator))
+            return TORC_IO;
+        enum torc_status status = index_next(search->iterator, &token, &row);
         if (status != TORC_OK)
-            break;
+            return status;
+        search->last_ms = row.expiry_ms;
         bool expired = shard_expired(row.expiry_ms, machine->state.clock);
         bool blocked = expired && is_blocked(machine, token, row.key, &blocker);
         if (blocked)
             blocked_note(machine, blocker, row.expiry_ms);
-        if (first_ms == 0 && blocked && !TORC_MUTANT(LOCKED_EXPIRY_DUE))
+        if (search->first_ms == 0 && blocked && !TORC_MUTANT(LOCKED_EXPIRY_DUE))
             search_skip(machine, &row, token);
-        else if (first_ms == 0)
-            first_ms = row.expiry_ms;
+        else if (search->first_ms == 0)
+            search->first_ms = row.expiry_ms;
         if (blocked)
             continue;
-        if (!expired || capacity - size < REMOVAL_HEAD_SIZE + row.key.size)
+        if (!expired || capacity - search->items.size < REMOVAL_HEAD_SIZE + row.key.size)
             break;
-        size += removal_write(at + size, &row);
-        count++;
+        removal_append(&search->items, &row);
+        search->count++;
     }
-    store_iterator_free(iterator);
-    if (status != TORC_OK && status != TORC_NOT_FOUND) {
-        /* Keeps the leader from trying again at once: it does when a key gets an expiry. */
-        machine->next_expiry_ms = 0;
-        return status;
-    }
-    if (first_ms == 0 && status == TORC_OK) /* All rows were blocked, but the index has more. */
-        first_ms = row.expiry_ms;
-    machine->next_expiry_ms = first_ms;
-    *ret_size = size;
     return TORC_OK;
+}
+
+/* Returns when the leader searches again: at the earliest row that is not blocked. If blocked rows counted,
+ * the leader would search for them again and again in vain. `status` is that of removal_collect. */
+static uint64_t next_search_ms(const struct shard_removal_search *search, enum torc_status status)
+{
+    /* After damage, the leader tries again only when a key gets an expiry. */
+    if (status != TORC_OK && status != TORC_NOT_FOUND)
+        return 0;
+    /* If all rows were blocked, the index may have more. */
+    uint64_t first_ms =
+        search->first_ms == 0 && status == TORC_OK ? search->last_ms : search->first_ms;
+    bool unseen_is_first =
+        search->unseen_ms != 0 && (first_ms == 0 || search->unseen_ms < first_ms);
+    return unseen_is_first ? search->unseen_ms : first_ms;
+}
+
+bool shard_removal_is_waiting(const struct shard_machine *machine)
+{
+    const struct shard_removal_search *search = machine->search.running;
+    return search != NULL && !store_iterator_is_ready(search->iterator);
+}
+
+bool shard_removal_is_running(const struct shard_machine *machine)
+{
+    return machine->search.running != NULL;
+}
+
+void shard_removal_end(struct shard_machine *machine)
+{
+    struct shard_removal_search *search = machine->search.running;
+    if (search == NULL)
+        return;
+    store_iterator_free(search->iterator);
+    base_builder_fini(&search->items);
+    base_free(machine->allocator, search, sizeof(*search));
+    machine->search.running = NULL;
 }
 
 enum torc_status shard_removal_write(struct shard_machine *machine, uint32_t keys_max, uint8_t *at,
@@ -324,11 +366,25 @@ enum torc_status shard_removal_write(struct shard_machine *machine, uint32_t key
     *ret_size = 0;
     if (machine->unwritten || capacity < head_size)
         return TORC_OK;
-    size_t size;
-    enum torc_status status =
-        removal_collect(machine, keys_max, at + head_size, capacity - head_size, &size);
-    if (status != TORC_OK || size == 0)
+    struct shard_removal_search *search = machine->search.running;
+    if (search == NULL) {
+        search = machine->search.running = base_alloc(machine->allocator, sizeof(*search));
+        *search = (struct shard_removal_search){.iterator = index_iterate(machine),
+                                                .items = base_builder_empty(machine->allocator)};
+    }
+    TORC_ASSERT(search->items.size <= capacity - head_size);
+    enum torc_status status = removal_collect(machine, keys_max, capacity - head_size);
+    if (status == TORC_IO)
         return status;
+    machine->next_expiry_ms = next_search_ms(search, status);
+    size_t size = search->items.size;
+    if (size > 0)
+        memcpy(at + head_size, search->items.data, size);
+    shard_removal_end(machine);
+    if (status != TORC_OK && status != TORC_NOT_FOUND)
+        return status;
+    if (size == 0)
+        return TORC_OK;
     struct wire_op op = {
         .type = WIRE_OP_REMOVE_EXPIRED,
         .value = base_bytes_of(at + head_size, size),

@@ -7,11 +7,13 @@
 enum { STEP_ROWS_MAX = 2048, STEP_BYTES_MAX = 512 << 10 };
 
 struct step {
-    struct shard_run *run;
+    struct shard_machine *machine;
+    struct shard_merge merge;       /* Not opened: each key space gets a copy. */
     struct shard_first_count count; /* Its key is in `last`, with a zero byte behind it. */
     struct base_builder last;
     size_t rows, bytes;
-    /* The sums of the rows that were read. They go into the batch only when no merge reads it. */
+    /* The sums of the rows that were read. They go into the batch only when no merge reads it.
+     * NULL: the step only reads ahead. */
     struct store_batch *sums;
 };
 
@@ -26,32 +28,32 @@ static void last_key_set(struct step *step, struct base_bytes key)
 
 static void row_count(struct step *step, struct base_bytes key, struct base_bytes value)
 {
-    struct shard_machine *machine = step->run->machine;
+    struct shard_machine *machine = step->machine;
     if (shard_part_of(key, machine->config.vnode_bits) == SHARD_PART_NONE)
         return; /* Replicas differ in such rows, so they must not count for the limits either. */
-    struct shard_sum sum = shard_sum_of_row(key, value);
-    shard_sums_change(machine->sums, step->sums, key, sum);
-    shard_sum_add(&step->count.found, sum);
+    if (step->sums != NULL) {
+        struct shard_sum sum = shard_sum_of_row(key, value);
+        shard_sums_change(machine->sums, step->sums, key, sum);
+        shard_sum_add(&step->count.found, sum);
+    }
     last_key_set(step, key);
     step->rows++;
     step->bytes += key.size + value.size;
 }
 
 /* Counts the next rows of a key space. TORC_NOT_FOUND: it has no more. TORC_OK: the step has reached a limit.
- * TORC_DAMAGED. */
+ * TORC_IO, TORC_DAMAGED. */
 static enum torc_status space_count(struct step *step, char space)
 {
-    struct shard_machine *machine = step->run->machine;
+    struct shard_machine *machine = step->machine;
     uint8_t first[SHARD_KEY_SPACE_SIZE], end[SHARD_KEY_SPACE_SIZE];
     shard_key_space_write(first, space, machine->config.group);
     shard_key_space_end_write(end, space, machine->config.group);
     struct base_bytes last = step->count.last_key, key, value;
     if (last.size > 0 && last.data[0] > first[0])
         return TORC_NOT_FOUND;
-    struct shard_merge merge = {.allocator = machine->allocator,
-                                .kv = machine->kv,
-                                .batch = step->run->batch,
-                                .end = base_bytes_of(end, sizeof(end))};
+    struct shard_merge merge = step->merge;
+    merge.end = base_bytes_of(end, sizeof(end));
     shard_merge_seek(&merge, last.size > 0 && last.data[0] == first[0]
                                  ? base_bytes_of(last.data, last.size + 1)
                                  : base_bytes_of(first, sizeof(first)));
@@ -63,6 +65,28 @@ static enum torc_status space_count(struct step *step, char space)
     return status;
 }
 
+/* Returns the same statuses for all key spaces. */
+static enum torc_status spaces_count(struct step *step)
+{
+    enum torc_status status = TORC_NOT_FOUND;
+    for (const char *space = "deg"; *space != '\0' && status == TORC_NOT_FOUND; space++)
+        status = space_count(step, *space);
+    return status;
+}
+
+void shard_first_count_name(struct shard_needs *needs)
+{
+    struct shard_machine *machine = needs->machine;
+    struct step step = {.machine = machine,
+                        .count = *shard_sums_first_count(machine->sums),
+                        .last = base_builder_empty(machine->allocator)};
+    if (step.count.is_done || !shard_needs_merge(needs, &step.merge))
+        return;
+    last_key_set(&step, step.count.last_key);
+    needs->is_missing |= spaces_count(&step) == TORC_IO;
+    base_builder_fini(&step.last);
+}
+
 static void count_set(struct shard_run *run, const struct shard_first_count *count)
 {
     shard_sums_set_first_count(run->machine->sums, run->batch, run->machine->config.vnode_bits,
@@ -72,7 +96,8 @@ static void count_set(struct shard_run *run, const struct shard_first_count *cou
 static enum torc_status step_run(struct shard_run *run)
 {
     struct shard_machine *machine = run->machine;
-    struct step step = {.run = run,
+    struct step step = {.machine = machine,
+                        .merge = shard_run_merge(run),
                         .count = *shard_sums_first_count(machine->sums),
                         .last = base_builder_empty(machine->allocator)};
     if (step.count.is_done)
@@ -80,9 +105,7 @@ static enum torc_status step_run(struct shard_run *run)
     last_key_set(&step, step.count.last_key);
     count_set(run, &step.count); /* The first step makes the sums. */
     step.sums = store_batch_new(machine->allocator);
-    enum torc_status status = TORC_NOT_FOUND;
-    for (const char *space = "deg"; *space != '\0' && status == TORC_NOT_FOUND; space++)
-        status = space_count(&step, *space);
+    enum torc_status status = spaces_count(&step);
     step.count.is_done = status == TORC_NOT_FOUND;
     count_set(run, &step.count);
     struct base_bytes key, value;

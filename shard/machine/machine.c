@@ -161,6 +161,8 @@ void shard_machine_close(struct shard_machine *machine)
     shard_deleted_keys_close(machine);
     shard_vnodes_close(machine);
     shard_sums_free(machine->sums);
+    shard_machine_drop_lookahead(machine);
+    shard_removal_end(machine);
     base_builder_fini(&machine->search.from);
     base_builder_fini(&machine->key);
     base_builder_fini(&machine->value);

@@ -62,6 +62,8 @@ struct shard_machine_config {
     /* The work after which an entry is full. It must be the same on all replicas, so only tests set
      * it. 0: SHARD_WORK_MAX. */
     uint64_t work_max;
+    /* Counts the lookaheads of all machines of the node, which limits their memory. NULL: no limit. */
+    uint32_t *lookahead_count;
 };
 
 /* Work is counted in bytes of values that are read, written, searched or answered. */
@@ -178,6 +180,12 @@ enum torc_status shard_machine_read(struct shard_machine *machine,
 
 /* Returns the work of all entries and reads since the last call. */
 uint64_t shard_machine_take_work(struct shard_machine *machine);
+/* After shard_machine_apply has returned TORC_IO: whether the entry still waits for rows that it iterates
+ * over. Its hold tells about the other rows. */
+bool shard_machine_looks_ahead(const struct shard_machine *machine);
+/* Frees the rows that were read for that entry. Call it if the entry will never be applied: other
+ * groups may wait for the memory. */
+void shard_machine_drop_lookahead(struct shard_machine *machine);
 /* The rows that SCAN, COUNT and CLEAR have read since the start. */
 uint64_t shard_machine_rows_walked(const struct shard_machine *machine);
 
@@ -223,9 +231,16 @@ size_t shard_close_write(uint8_t *at, size_t capacity);
 /* Finds up to `keys_max` keys that have expired by the group's clock, and writes the request that
  * removes as many of them as fit. *ret_size is 0 if no key can be removed now, if not even one
  * fits, or if applied changes are not written yet (the index in kv is outdated then).
+ * TORC_IO: rows of the index are on their way; call again with the same limits.
  * TORC_DAMAGED: the stored state does not decode. */
 enum torc_status shard_removal_write(struct shard_machine *machine, uint32_t keys_max, uint8_t *at,
                                      size_t capacity, size_t *ret_size) TORC_MUST_CHECK;
+/* Whether the rows for which shard_removal_write has returned TORC_IO are still on their way. */
+bool shard_removal_is_waiting(const struct shard_machine *machine);
+/* Whether it has returned TORC_IO, and its search has not ended since. */
+bool shard_removal_is_running(const struct shard_machine *machine);
+/* Gives that search up. */
+void shard_removal_end(struct shard_machine *machine);
 
 /* ---- Transactions over several groups: queries of the leader ---- */
 

@@ -16,6 +16,7 @@
 #include "shard/machine/drafts.h"
 #include "shard/machine/keys.h"
 #include "shard/machine/machine.h"
+#include "shard/machine/merge.h"
 #include "shard/machine/records.h"
 #include "shard/machine/vnodes.h"
 #include "value/cost.h"
@@ -64,6 +65,7 @@ struct shard_index_search {
     size_t from_size;         /* 0: the search begins at the start of the index. */
     /* For each blocker: no key that it blocks expired earlier. 0: it blocks none. */
     uint64_t blocked_ms[SHARD_BLOCKER_COUNT];
+    struct shard_removal_search *running; /* A search that waits for the disk, or NULL. */
 };
 
 /* Invariant: `state`, `settings` and `vnodes` already include the changes of the batch that is being
@@ -89,7 +91,9 @@ struct shard_machine {
     /* No key that the leader may remove expires earlier. 0: there is none to remove. */
     uint64_t next_expiry_ms;
     struct shard_index_search search;
-    bool unwritten; /* Applied changes are not yet written to kv. */
+    bool unwritten;                    /* Applied changes are not yet written to kv. */
+    struct shard_lookahead *lookahead; /* For the next entry, or NULL. */
+    bool wants_lookahead;              /* That entry has got none, because the node had too many. */
     struct shard_machine_counters counters;
 
     struct base_builder key, value; /* Buffers for the row that is being read or written. */
@@ -212,6 +216,22 @@ void shard_needs_row(struct shard_needs *needs, struct base_bytes state_key);
 void shard_needs_request(struct shard_needs *needs, const struct wire_request *stored);
 /* For one of the leader's own operations. */
 void shard_needs_internal(struct shard_needs *needs, const struct wire_op *op);
+
+/* For a key that the entry will delete. */
+void shard_needs_deletion(struct shard_needs *needs, struct base_bytes key);
+
+/* ---- iterations.c ---- */
+
+/* Returns a merge for an iteration of a running operation. The caller adds its end. */
+struct shard_merge shard_run_merge(const struct shard_run *run);
+/* The same for the trial of that iteration, before the entry is applied. If the merge returns TORC_IO,
+ * the caller sets `is_missing`. False: there is no trial now. */
+bool shard_needs_merge(struct shard_needs *needs, struct shard_merge *ret_merge);
+
+/* These run the trials, and name the other rows that the operations will read. */
+void shard_walk_name(struct shard_needs *needs, const struct wire_op *op);
+void shard_move_deletion_name(struct shard_needs *needs, uint32_t vnode);
+void shard_first_count_name(struct shard_needs *needs);
 
 /* ---- rows.c ---- */
 

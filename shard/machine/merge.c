@@ -53,11 +53,14 @@ static void writes_collect(struct shard_merge *merge, struct base_bytes first)
 
 void shard_merge_seek(struct shard_merge *merge, struct base_bytes first)
 {
-    if (merge->iterator == NULL)
+    if (merge->iterator == NULL && merge->span == NULL)
         writes_collect(merge, first);
+    store_iterator_free(merge->iterator);
+    if (merge->lookahead != NULL)
+        merge->span = shard_lookahead_span(merge->lookahead, first, merge->end);
     else
-        store_iterator_free(merge->iterator);
-    merge->iterator = store_kv_iterate(merge->kv, NULL, first, merge->end);
+        merge->iterator = store_kv_iterate(merge->kv, NULL, first, merge->end);
+    merge->span_at = 0;
     merge->kv_used = true;
     merge->kv_status = TORC_OK;
     while (merge->write_at < merge->write_count &&
@@ -72,13 +75,26 @@ void shard_merge_close(struct shard_merge *merge)
                     sizeof(*merge->writes));
 }
 
+static enum torc_status kv_next(struct shard_merge *merge)
+{
+    if (merge->span != NULL)
+        return shard_span_row(merge->span, merge->span_at, !merge->never_waits, &merge->kv_key,
+                              &merge->kv_value);
+    if (merge->never_waits && !store_iterator_is_ready(merge->iterator))
+        return TORC_IO;
+    return store_iterator_next(merge->iterator, &merge->kv_key, &merge->kv_value);
+}
+
 enum torc_status shard_merge_next(struct shard_merge *merge, struct base_bytes *ret_key,
                                   struct base_bytes *ret_value)
 {
     for (;;) {
         if (merge->kv_status == TORC_OK && merge->kv_used) {
-            merge->kv_status =
-                store_iterator_next(merge->iterator, &merge->kv_key, &merge->kv_value);
+            enum torc_status status = kv_next(merge);
+            if (status == TORC_IO)
+                return status;
+            merge->kv_status = status;
+            merge->span_at++;
             merge->kv_used = false;
         }
         if (merge->kv_status == TORC_DAMAGED)

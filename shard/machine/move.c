@@ -166,11 +166,10 @@ static void open_delete(struct shard_run *run, uint32_t vnode)
 /* ---- DELETE ---- */
 
 /* Lists the next rows to delete in the machine's value memory. TORC_OK: there may be more rows.
- * TORC_NOT_FOUND: these are the last. */
-static enum torc_status gone_collect(struct shard_run *run, struct shard_merge *merge,
+ * TORC_NOT_FOUND: these are the last. TORC_IO, TORC_DAMAGED. */
+static enum torc_status gone_collect(struct shard_machine *machine, struct shard_merge *merge,
                                      size_t *ret_size)
 {
-    struct shard_machine *machine = run->machine;
     size_t size = 0, bytes = 0;
     for (int rows = 0; rows < DELETE_ROWS_MAX && bytes < DELETE_BYTES_MAX; rows++) {
         struct base_bytes state_key, state_value, key;
@@ -198,6 +197,41 @@ static enum torc_status gone_collect(struct shard_run *run, struct shard_merge *
     return TORC_OK;
 }
 
+/* Does that for a vnode. `merge` says where the rows come from. */
+static enum torc_status gone_find(struct shard_machine *machine, uint32_t vnode,
+                                  struct shard_merge merge, size_t *ret_size)
+{
+    struct shard_vnode_range range;
+    shard_vnode_range(machine, vnode,
+                      machine->deletion.vnode == vnode ? machine->deletion.token : 0, &range);
+    merge.end = base_bytes_of(range.end, range.end_size);
+    shard_merge_seek(&merge, base_bytes_of(range.first, sizeof(range.first)));
+    enum torc_status status = gone_collect(machine, &merge, ret_size);
+    shard_merge_close(&merge);
+    return status;
+}
+
+void shard_move_deletion_name(struct shard_needs *needs, uint32_t vnode)
+{
+    struct shard_machine *machine = needs->machine;
+    struct shard_merge merge;
+    size_t size;
+    if (shard_vnode_state(machine, vnode)->move.state != MOVE_LEAVING ||
+        !shard_needs_merge(needs, &merge))
+        return;
+    if (gone_find(machine, vnode, merge, &size) == TORC_IO) {
+        needs->is_missing = true;
+        return;
+    }
+    for (size_t cursor = 0; cursor < size;) {
+        const uint8_t *at = machine->value.data + cursor;
+        size_t key_size = base_get_le16(at + 16);
+        if (base_get_le64(at + 8) != 0) /* Only a key with an expiry has a further row. */
+            shard_needs_deletion(needs, base_bytes_of(at + GONE_HEAD_SIZE, key_size));
+        cursor += GONE_HEAD_SIZE + key_size;
+    }
+}
+
 static void gone_drop(struct shard_run *run, size_t size)
 {
     struct shard_machine *machine = run->machine;
@@ -219,18 +253,8 @@ static enum torc_status delete_run(struct shard_run *run, uint32_t vnode)
         return TORC_OK;
     if (machine->deletion.vnode != vnode)
         machine->deletion = (struct shard_deletion){.vnode = vnode};
-    struct shard_vnode_range range;
-    shard_vnode_range(machine, vnode, machine->deletion.token, &range);
-    struct shard_merge merge = {
-        .allocator = machine->allocator,
-        .kv = machine->kv,
-        .batch = run->batch,
-        .end = base_bytes_of(range.end, range.end_size),
-    };
     size_t size;
-    shard_merge_seek(&merge, base_bytes_of(range.first, sizeof(range.first)));
-    enum torc_status status = gone_collect(run, &merge, &size);
-    shard_merge_close(&merge);
+    enum torc_status status = gone_find(machine, vnode, shard_run_merge(run), &size);
     if (status != TORC_OK && status != TORC_NOT_FOUND)
         return status;
     gone_drop(run, size);

@@ -19,6 +19,9 @@ static bool row_find(struct shard_needs *needs, struct base_bytes key, struct st
     *ret_row = (struct store_value){0};
     enum torc_status status =
         needs->batch == NULL ? TORC_STALE : store_batch_find(needs->batch, key, &ret_row->bytes);
+    if (status == TORC_STALE &&
+        shard_lookahead_find(needs->machine->lookahead, key, &ret_row->bytes))
+        return true;
     if (status == TORC_STALE)
         status = store_kv_try_get(needs->machine->kv, needs->hold, key, ret_row);
     needs->is_missing |= status == TORC_IO;
@@ -86,6 +89,13 @@ static void vnode_name(struct shard_needs *needs, const struct named_key *named)
     shard_needs_row(needs, base_bytes_of(key, sizeof(key)));
 }
 
+void shard_needs_deletion(struct shard_needs *needs, struct base_bytes key)
+{
+    struct named_key named = key_name(needs, key);
+    index_name(needs, &named, named.stored.expiry_ms);
+    vnode_name(needs, &named);
+}
+
 /* ---- Clients' operations ---- */
 
 /* Returns the expiry that the operation will probably set, or 0. */
@@ -119,6 +129,8 @@ void shard_needs_request(struct shard_needs *needs, const struct wire_request *s
     for (size_t cursor = 0; wire_op_next(stored, &cursor, &op);) {
         if (op.key.size > 0)
             key_op_name(needs, &op);
+        else if (op.type == WIRE_OP_CLEAR)
+            shard_walk_name(needs, &op);
     }
 }
 
@@ -235,6 +247,10 @@ static void move_name(struct shard_needs *needs, struct base_bytes value)
         return;
     shard_key_vnode_write(key, needs->machine->config.group, entry.vnode);
     shard_needs_row(needs, base_bytes_of(key, sizeof(key)));
+    if (entry.kind == MOVE_ENTRY_DELETE) {
+        shard_move_deletion_name(needs, entry.vnode);
+        return;
+    }
     if (entry.kind != MOVE_ENTRY_CHUNK && entry.kind != MOVE_ENTRY_FINAL) {
         shard_key_open_write(key, needs->machine->config.group, entry.vnode);
         shard_needs_row(needs, base_bytes_of(key, sizeof(key)));
@@ -261,4 +277,6 @@ void shard_needs_internal(struct shard_needs *needs, const struct wire_op *op)
         removal_name(needs, op->value);
     else if (op->type == WIRE_OP_MOVE)
         move_name(needs, op->value);
+    else if (op->type == WIRE_OP_COUNT_ROWS)
+        shard_first_count_name(needs);
 }

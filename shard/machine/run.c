@@ -117,6 +117,11 @@ static enum torc_status state_get(struct shard_run *run, struct base_bytes key,
             !(TORC_MUTANT(DELETE_IN_BATCH_UNSEEN) && status == TORC_NOT_FOUND))
             return status;
     }
+    struct base_bytes read;
+    if (shard_lookahead_find(run->machine->lookahead, key, &read)) {
+        *ret_value = (struct store_value){.bytes = read};
+        return TORC_OK;
+    }
     return store_kv_try_get(run->machine->kv, run->hold, key, ret_value);
 }
 

@@ -140,6 +140,7 @@ struct node_core {
     uint32_t place_node;   /* The leader of group 0 that the last answer named; 0: none. */
     uint32_t place_rounds; /* How often this node has asked for a change of the map. */
 
+    uint32_t lookahead_count; /* See struct shard_machine_config. */
     struct shard_turn turn;
     struct node_log log;
     struct node_sends sends;

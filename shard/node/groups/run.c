@@ -57,6 +57,7 @@ static enum torc_status open_state(struct node_core *node, struct node_replica *
                     .vnode_bits = replica->birth.vnode_bits,
                     .limits = replica->birth.limits,
                     .records_budget = &node->records_budget,
+                    .lookahead_count = &node->lookahead_count,
                     .work_max = node->config.work_max},
         .credit = node->config.credit,
         .pending_max = node->config.pending_max,

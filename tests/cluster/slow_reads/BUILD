@@ -14,6 +14,14 @@ cc_binary(
 )
 
 torc_cluster_test(
+    name = "cold_walks_test",
+    alone = False,
+    args = ["$(location :libslow_reads.so)"],
+    data = [":libslow_reads.so"],
+    deps = ["//base:jansson"],
+)
+
+torc_cluster_test(
     name = "cold_rows_test",
     alone = False,
     args = ["$(location :libslow_reads.so)"],

@@ -343,6 +343,7 @@ torc_purity_test(
         "machine/split_rows_test",
         "machine/sums_test",
         "machine/vnodes_test",
+        "machine/lookahead_test",
         "machine/walk_test",
         "machine/watched_test",
         "machine/work_test",

@@ -408,3 +408,27 @@ Test(expiry, index_that_ends_early_is_an_error)
     cr_assert_eq(fixture_space_count(&fixture, 'e'), 0);
     fixture_fini(&fixture);
 }
+
+/* The search does not see an expiry that is set while it waits for the disk. The next one must still be
+ * due then. */
+Test(expiry, a_slow_search_forgets_no_new_expiry)
+{
+    enum { ALWAYS_PPM = 1000000 };
+    struct fixture fixture;
+    uint8_t request[256];
+    size_t size;
+    fixture_init(&fixture);
+    fixture_do_op(&fixture, op_put_for("late", "1", 60000));
+    store_sim_kv_faults_set(fixture.kv, (struct store_sim_kv_faults){.miss_ppm = ALWAYS_PPM});
+    cr_assert_eq(shard_removal_write(fixture.machine, 10, request, sizeof(request), &size),
+                 TORC_IO);
+    cr_assert(shard_removal_is_waiting(fixture.machine));
+    fixture_do_op(&fixture, op_put_for("early", "1", 100));
+    store_sim_kv_reads_end(fixture.kv, ALWAYS_PPM);
+    cr_assert(!shard_removal_is_waiting(fixture.machine));
+    cr_assert_eq(shard_removal_write(fixture.machine, 10, request, sizeof(request), &size),
+                 TORC_OK);
+    cr_assert_eq(size, 0);
+    cr_assert_eq(fixture_info(&fixture).next_expiry_ms, FIXTURE_START_MS + 100);
+    fixture_fini(&fixture);
+}

@@ -6,6 +6,7 @@
 
 #include "ring/token.h"
 #include "shard/machine/keys.h"
+#include "shard/machine/walk.h"
 #include "tests/lib/machine_fixture.h"
 #include "wire/cover.h"
 
@@ -465,5 +466,67 @@ Test(walk, early_end_is_not_the_end)
     }
     cr_assert_gt(damaged, 10);
     store_sim_kv_faults_set(fixture.kv, (struct store_sim_kv_faults){0});
+    fixture_fini(&fixture);
+}
+
+enum { ALWAYS_PPM = 1000000, STEPS_NUMBER = 999999 };
+
+/* Begins a COUNT for which no row is in memory. */
+static struct shard_walk *count_in_steps(struct fixture *fixture)
+{
+    uint8_t bytes[WIRE_OP_HEADER_SIZE];
+    struct wire_op count = op_walk(WIRE_OP_COUNT, 0, 1000);
+    const struct wire_request request = {
+        .client = fixture_client(),
+        .number = STEPS_NUMBER,
+        .op_count = 1,
+        .ops = base_bytes_of(bytes, wire_op_write(bytes, sizeof(bytes), &count))};
+    store_sim_kv_faults_set(fixture->kv, (struct store_sim_kv_faults){.miss_ppm = ALWAYS_PPM});
+    struct shard_walk *walk = shard_walk_new(fixture->machine, &request, fixture->stamp);
+    cr_assert_eq(shard_walk_step(walk, fixture->outcomes), TORC_IO);
+    return walk;
+}
+
+static struct wire_result finish_steps(struct fixture *fixture, struct shard_walk *walk)
+{
+    enum torc_status status = TORC_IO;
+    while (status == TORC_IO) {
+        cr_assert(!shard_walk_is_ready(walk));
+        store_sim_kv_reads_end(fixture->kv, ALWAYS_PPM);
+        cr_assert(shard_walk_is_ready(walk));
+        status = shard_walk_step(walk, fixture->outcomes);
+    }
+    cr_assert_eq(status, TORC_OK);
+    shard_walk_free(walk);
+    struct wire_answer answer = fixture_answer(fixture, STEPS_NUMBER);
+    return fixture_result(&answer, 0);
+}
+
+/* With the later clock, the walk would miss a key that has existed all the time. */
+Test(walk, steps_see_the_rows_and_the_clock_of_the_beginning)
+{
+    struct fixture fixture;
+    fixture_init(&fixture);
+    put_many(&fixture, 10);
+    fixture_do_op(&fixture, op_put_for("renewed", "v", 100));
+    struct shard_walk *walk = count_in_steps(&fixture);
+    fixture_do_op(&fixture, op_persist("renewed"));
+    fixture_sleep(&fixture, 1000);
+    put_many(&fixture, 50);
+    struct wire_result result = finish_steps(&fixture, walk);
+    cr_assert(count_of(result) == 11 && result.number == 0);
+    fixture_fini(&fixture);
+}
+
+Test(walk, a_walk_in_a_hurry_says_where_to_go_on)
+{
+    struct fixture fixture;
+    fixture_init(&fixture);
+    put_many(&fixture, 10);
+    struct shard_walk *walk = count_in_steps(&fixture);
+    shard_walk_hurry(walk);
+    struct wire_result first = finish_steps(&fixture, walk);
+    cr_assert_eq(count_of(first), 1);
+    cr_assert_eq(count_of(fixture_do_op(&fixture, op_walk(WIRE_OP_COUNT, first.number, 1000))), 9);
     fixture_fini(&fixture);
 }

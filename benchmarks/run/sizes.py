@@ -207,7 +207,7 @@ def groups(cluster: Cluster) -> Found:
     wait_until(lambda: cluster.admin("replica", "list").count("leader ") == GROUPS + 1, "all groups have leaders")
     cluster.load("fill")
     cluster.mix()
-    cluster.load("set", "--seconds", str(LOAD_SECONDS), "--value", "65536", "--pipeline", "4")
+    cluster.load("set", "--seconds", str(LOAD_SECONDS), "--value", "65536", "--pipeline", "2")
     return cluster.note_peaks()
 
 

@@ -15,7 +15,9 @@ enum { PREFETCH_MS = 1000 };
 
 static struct store_hold *hold_of(struct shard_service *service, uint64_t slot)
 {
-    return &service->fetch.holds[slot % SERVICE_ENTRIES_AHEAD];
+    struct store_hold *hold = &service->fetch.holds[slot % SERVICE_ENTRIES_AHEAD];
+    hold->asks_twice = true; /* An entry names its rows, and then reads them. */
+    return hold;
 }
 
 enum torc_status service_fetch_apply(struct shard_service *service,

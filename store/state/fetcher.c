@@ -282,9 +282,7 @@ static enum torc_status fetcher_try_get(struct store_kv *kv, struct store_hold *
                                          : get_waiting(fetcher, key, ret_value);
     }
     enum torc_status status = fetcher->below->table->get_cached(fetcher->below, key, ret_value);
-    /* No cache remembers that a key has no row. So a hold that is not optional keeps that too: its
-     * entry names the row, and reads it a moment later. */
-    if (status == TORC_OK || (status == TORC_NOT_FOUND && hold->is_optional))
+    if (status == TORC_OK || (status == TORC_NOT_FOUND && !hold->asks_twice))
         return status;
     hold->was_refused = refuses(fetcher, hold);
     if (hold->was_refused)

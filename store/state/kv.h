@@ -119,6 +119,9 @@ struct store_hold {
     /* Set by the caller: while too much is being fetched, the store need not begin with this hold. */
     bool is_optional;
     bool was_refused; /* For that reason a missing row is not on its way. */
+    /* Set by the caller: it will ask for each row again, so the hold keeps even that a key has no row,
+     * which no cache remembers. */
+    bool asks_twice;
     /* The rest is for store/state/fetcher.c. */
     struct store_held_row **rows;
     size_t count, capacity;

@@ -189,6 +189,22 @@ Test(fetcher, fetches_wait_for_room)
     end();
 }
 
+/* Otherwise each new key of a prefetched entry would be looked up twice. */
+Test(fetcher, a_hold_that_asks_twice_keeps_absence)
+{
+    struct store_hold once = {0}, twice = {.is_optional = true, .asks_twice = true};
+    begin(ROOM);
+    store_sim_kv_faults_set(below, (struct store_sim_kv_faults){0});
+    cr_assert_str_eq(get(&once, "a"), "absent");
+    cr_assert_str_eq(get(&twice, "b"), "absent");
+    store_sim_kv_faults_set(below, (struct store_sim_kv_faults){.miss_ppm = ALL});
+    cr_assert_str_eq(get(&once, "a"), "missing");
+    cr_assert_str_eq(get(&twice, "b"), "absent");
+    store_hold_release(&once);
+    store_hold_release(&twice);
+    end();
+}
+
 /* Fetches that no hold wants any more count too, or a disk that has stopped would let them pile up. */
 Test(fetcher, fetches_are_bounded)
 {

@@ -34,9 +34,11 @@ static uint64_t time_of(int64_t offset_ms, uint64_t now_ms)
 
 /* ---- Samples ---- */
 
-static bool is_recent(const struct shard_clock_sample *sample, uint64_t now_ms)
+static bool is_recent(const struct shard_clocks *clocks, const struct shard_clock_sample *sample,
+                      uint64_t now_ms)
 {
-    return sample->heard_ms + SHARD_CLOCK_AGE_MAX_MS >= now_ms;
+    return sample->heard_ms >= clocks->stood_ms &&
+           sample->heard_ms + SHARD_CLOCK_AGE_MAX_MS >= now_ms;
 }
 
 static void store_sample(struct shard_clocks *clocks, struct shard_clock_sample sample)
@@ -46,7 +48,7 @@ static void store_sample(struct shard_clocks *clocks, struct shard_clock_sample 
     while (at < clocks->count && samples[at].node != sample.node)
         at++;
     for (uint32_t i = 0; at == SHARD_CLOCK_NODES_MAX && i < clocks->count; i++) {
-        if (!is_recent(&samples[i], sample.heard_ms))
+        if (!is_recent(clocks, &samples[i], sample.heard_ms))
             at = i; /* Nodes that have left must not fill the table. */
     }
     if (at == SHARD_CLOCK_NODES_MAX)
@@ -66,7 +68,7 @@ static uint32_t find_recent(const struct shard_clocks *clocks, uint64_t now_ms,
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < clocks->count; i++) {
-        if (is_recent(&clocks->samples[i], now_ms))
+        if (is_recent(clocks, &clocks->samples[i], now_ms))
             heard[count++] = clocks->samples[i];
     }
     return count;
@@ -109,6 +111,15 @@ static void find(struct shard_clocks *clocks, const struct shard_clock_sample *h
         decide_between_two(clocks, heard, (int64_t)age_ms);
 }
 
+/* Returns how many clocks must agree to move the time. That may be more than are heard. */
+static uint32_t deciding_count(const struct shard_clocks *clocks)
+{
+    uint32_t count = clocks->heard_count;
+    uint32_t most = (clocks->node_count > count ? clocks->node_count : count) / 2 + 1;
+    /* If many nodes are away, groups on the others may still serve. */
+    return count < most && count >= 3 ? count : most;
+}
+
 /* Corrects the time only if the clocks of most nodes say that it is too low, or too high. So one
  * wrong clock cannot move it, whichever nodes are away. */
 static void correct(struct shard_clocks *clocks, const struct shard_clock_sample *heard,
@@ -117,10 +128,7 @@ static void correct(struct shard_clocks *clocks, const struct shard_clock_sample
     bool adjusts = now_ms - clocks->adjusted_ms >= ADJUST_INTERVAL_MS;
     if (adjusts)
         clocks->adjusted_ms = now_ms;
-    uint32_t count = clocks->heard_count;
-    uint32_t most = (clocks->node_count > count ? clocks->node_count : count) / 2 + 1;
-    if (count < most && count >= 3)
-        most = count; /* Many nodes are away, and groups on the others may still serve. */
+    uint32_t count = clocks->heard_count, most = deciding_count(clocks);
     if (count < most) {
         clocks->ahead_since_ms = 0;
         return;
@@ -170,6 +178,12 @@ void shard_clocks_heard(struct shard_clocks *clocks, uint32_t node, uint64_t wal
     update(clocks, AGE_UNKNOWN, now_ms);
 }
 
+void shard_clocks_stood(struct shard_clocks *clocks, uint64_t now_ms)
+{
+    if (clocks->is_known)
+        clocks->stood_ms = now_ms;
+}
+
 void shard_clocks_passed(struct shard_clocks *clocks, uint64_t group_clock, uint64_t now_ms)
 {
     int64_t offset_ms = offset_of(base_hlc_to_ms(group_clock), now_ms);
@@ -180,11 +194,33 @@ void shard_clocks_passed(struct shard_clocks *clocks, uint64_t group_clock, uint
     update(clocks, AGE_UNKNOWN, now_ms);
 }
 
+/* A machine that is paused with its monotonic clock loses time, and while a third node is away no
+ * majority of wall clocks says so. But a peer's time has run on, and a wrong wall clock cannot have moved
+ * it. A time that most clocks contradict is left over from before they were set back. */
+static void catch_up(struct shard_clocks *clocks, uint64_t time_ms, uint64_t now_ms)
+{
+    struct shard_clock_sample heard[SHARD_CLOCK_NODES_MAX];
+    int64_t offset_ms = offset_of(time_ms, now_ms);
+    int64_t behind_ms = offset_ms - clocks->offset_ms;
+    if (time_ms == 0 ||
+        behind_ms <= (now_ms < clocks->catches_up_until_ms ? 0 : SHARD_CLOCK_ERROR_MS))
+        return;
+    uint32_t count = find_recent(clocks, now_ms, heard), most = deciding_count(clocks);
+    uint32_t voices = most < count ? most : count;
+    if (voices == 0 || offset_ms > heard[voices - 1].offset_ms + SHARD_CLOCK_ERROR_MS)
+        return;
+    clocks->offset_ms = offset_ms;
+    if (behind_ms > SHARD_CLOCK_ERROR_MS) /* The pulse may have waited, and newer ones follow. */
+        clocks->catches_up_until_ms = now_ms + QUEUE_MS;
+}
+
 void shard_clocks_told(struct shard_clocks *clocks, uint64_t time_ms, uint64_t sent_after_ms,
                        uint64_t now_ms)
 {
-    if (clocks->is_known)
+    if (clocks->is_known) {
+        catch_up(clocks, time_ms, now_ms);
         return;
+    }
     /* The message may have waited for seconds, in the network or while this process was paused. */
     uint64_t age_ms = sent_after_ms == 0       ? clocks->pause_ms
                       : sent_after_ms < now_ms ? now_ms - sent_after_ms

@@ -40,6 +40,9 @@ struct shard_clocks {
     int64_t floor_offset_ms; /* The clocks of groups show that the time is at least this. */
     bool has_floor;
 
+    uint64_t stood_ms;            /* Samples from before this time do not count. */
+    uint64_t catches_up_until_ms; /* So long it takes any later time of a peer. */
+
     uint64_t adjusted_ms;              /* When the time was last slowed down a little. */
     uint64_t updated_ms;               /* When the node last heard any clock, even its own. */
     uint64_t pause_ms, pause_ended_ms; /* The longest recent time in which it heard none. */
@@ -53,6 +56,10 @@ void shard_clocks_heard(struct shard_clocks *clocks, uint32_t node, uint64_t wal
 /* Takes the clock of a group on this node. That time has passed, so a wall clock far behind it is
  * wrong. */
 void shard_clocks_passed(struct shard_clocks *clocks, uint64_t group_clock, uint64_t now_ms);
+
+/* Tells that the monotonic clock may have stood still. Earlier samples would then make their clocks look
+ * slow. */
+void shard_clocks_stood(struct shard_clocks *clocks, uint64_t now_ms);
 
 /* Returns the nodes' time in Unix milliseconds. 0: the node only guesses it. */
 uint64_t shard_clocks_time_ms(const struct shard_clocks *clocks, uint64_t now_ms);

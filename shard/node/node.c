@@ -211,6 +211,7 @@ const char *shard_node_no_time(const struct shard_node *node)
 
 void shard_node_clock_stood(struct shard_node *node, uint64_t now_ms)
 {
+    shard_clocks_stood(&node->core.clocks, now_ms);
     node_set_time(&node->core, now_ms);
     for (size_t i = 0; i < node->core.replica_count; i++) {
         struct node_replica *replica = node->core.replicas[i];

@@ -46,7 +46,7 @@
     {"SYNC_SKIPPED", "durable recovery log", 2}, {"SUPERBLOCK_UNSYNCED", "recovery log", 7},
     {"NAMES_UNSYNCED", "recovery log", 4}, {"RECOVERY_UNSYNCED", "durable recovery log", 6},
     {"STAMP_UNCHECKED", "recovery log", 6}, {"HASH_UNCHECKED", "recovery log", 1100},
-    {"ROT_IS_TORN", "recovery log", 67}, {"RECYCLED_UNCOPIED", "recovery promises", 48},
+    {"ROT_IS_TORN", "recovery log", 232}, {"RECYCLED_UNCOPIED", "recovery promises", 55},
     {"OLDEST_RECORD_COUNTS", "recovery " VALUES, 4},
     {"PROMISE_LOST_AT_RECOVERY", "recovery promises", 12},
     {"TRIM_BEFORE_FLUSH", "recovery trimming agreement chosen", 35},

@@ -230,3 +230,28 @@ Test(clock, the_last_millisecond_holds)
     cr_assert_eq(shard_stamp_next(&stamp, 0, 1000, 9000), UINT64_MAX);
     cr_assert_eq(shard_stamp_next(&stamp, 0, 1000, 13000), UINT64_MAX);
 }
+
+/* Both clocks of node 1 stand still for 12 s, so the time and all other clocks seem ahead to it. */
+Test(clock, a_paused_machine_takes_the_time_of_a_peer)
+{
+    enum { PAUSE_MS = 12000 };
+    RUN(1000, 0, 0, 0);
+    RUN(1000, 0, 0, AWAY); /* The last sample of node 3 still looks recent after the pause. */
+    shard_clocks_stood(&clocks, now_ms);
+    RUN(1000, 0, PAUSE_MS, AWAY);
+    shard_clocks_told(&clocks, now_ms + UNIX_MS + PAUSE_MS - 1500, now_ms - 1, now_ms);
+    shard_clocks_told(&clocks, now_ms + UNIX_MS + PAUSE_MS, now_ms - 1, now_ms);
+    RUN(5000, 0, PAUSE_MS, AWAY);
+    cr_assert_eq(stamp_error_ms(), PAUSE_MS);
+}
+
+/* After all clocks were set back, nodes must not pass the old time to and fro. */
+Test(clock, a_time_ahead_of_most_clocks_is_not_taken)
+{
+    RUN(1000, 0, 0, MINUTE_MS);
+    shard_clocks_told(&clocks, now_ms + UNIX_MS + MINUTE_MS, now_ms - 1, now_ms);
+    cr_assert_eq(stamp_error_ms(), 0);
+    RUN(20000, 0, 0, AWAY);
+    shard_clocks_told(&clocks, now_ms + UNIX_MS + MINUTE_MS, now_ms - 1, now_ms);
+    cr_assert_eq(stamp_error_ms(), 0);
+}

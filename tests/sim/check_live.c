@@ -263,6 +263,12 @@ void check_live_report(struct sim *sim)
 {
     report_members(sim);
     fprintf(stderr, "keys read: %u of %u\n", sim->keys_read, sim->key_count);
+    for (uint32_t i = 0; i < sim->options.clients; i++) {
+        const struct sim_client *client = &sim->clients[i];
+        fprintf(stderr, "client %u: %u in flight, connection in state %d%s\n", i + 1,
+                (unsigned)client->in_flight, (int)client->stream->state,
+                client->resting ? ", rests" : "");
+    }
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
         const struct sim_host *host = &sim->hosts[i];
         for (uint32_t g = 0; g <= sim->group_last; g++) {

@@ -12,6 +12,7 @@
 #include "tests/sim/stream.h"
 
 enum { CLIENT_TOGETHER_PER_MILLE = 80, CLIENT_CHANGE_PER_MILLE = 30 };
+enum { CLIENT_REST_US_MAX = 10 * 1000 * 1000 };
 
 static const char *const kind_letters[SIM_KEY_KINDS] = {"r", "c", "l", "e", "o"};
 
@@ -75,6 +76,8 @@ static void schedule_next(struct sim *sim, struct sim_client *client)
 {
     bool rush = sim->now_us < sim->overload_until_us && client->burst > 0;
     uint64_t most_us = rush ? 200 : 2 * sim->options.think_us_mean * (client->burst + 2) / 3;
+    /* A job of many steps makes a long burst. The rest after it must not outlast the run. */
+    most_us = most_us < CLIENT_REST_US_MAX ? most_us : CLIENT_REST_US_MAX;
     client->resting = true;
     sim_push(sim, (struct sim_event){.at_us = sim->now_us + sim_draw(sim, 1, most_us),
                                      .type = SIM_CLIENT,

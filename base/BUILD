@@ -211,10 +211,8 @@ config_setting(
 # The heap of the servers: jemalloc. For their main programs.
 cc_library(
     name = "heap",
-    srcs = select({
-        ":libc_heap": [],
-        "//conditions:default": ["heap.c"],
-    }),
+    srcs = ["heap.c"],
+    hdrs = ["heap.h"],
     linkopts = select({
         ":libc_heap": [],
         "//conditions:default": ["-ljemalloc"],
@@ -222,6 +220,7 @@ cc_library(
     visibility = [
         "//router/driver:__pkg__",
         "//shard/driver:__pkg__",
+        "//tests/unit/base:__pkg__",
     ],
     alwayslink = True,
 )

@@ -4,6 +4,7 @@
 
 #include "base/descriptors.h"
 #include "base/hangup.h"
+#include "base/heap.h"
 #include "base/log.h"
 #include "base/scheduling.h"
 #include "net/address.h"
@@ -76,6 +77,7 @@ int main(int argc, char **argv)
         base_log_open_queued((enum base_log_level)config.log_level);
         base_hangup_log();
         base_scheduling_batch();
+        base_heap_fit(config.memory);
         router_driver_log_memory(&config);
         config.clients_max =
             (uint32_t)base_descriptors_fit(OTHER_DESCRIPTORS, "clients_max", config.clients_max);

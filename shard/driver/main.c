@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/hangup.h"
+#include "base/heap.h"
 #include "base/log.h"
 #include "base/scheduling.h"
 #include "net/address.h"
@@ -116,6 +117,7 @@ int main(int argc, char **argv)
         base_log_open_queued((enum base_log_level)config.log_level);
         base_hangup_log();
         base_scheduling_batch();
+        base_heap_fit(config.split.memory_budget);
         shard_driver_log_memory(&config);
         code = shard_host_run(&config);
     }

@@ -3,7 +3,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/random.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
@@ -26,7 +25,6 @@ enum {
     STORAGE_SPARE_SEGMENTS = 1,
     STORAGE_SLACK_SEGMENTS = 2,
     STORAGE_GATHERED_MAX = 256 << 10, /* Bytes of changes that RocksDB gets as one batch. */
-    STORAGE_HUGE_SIZE_MIN = 8 << 20,  /* jemalloc keeps such allocations apart from smaller ones. */
     STORAGE_STAGGER_PARTS = 16,
     STORAGE_STAGGER_NODES = 8,
     /* File descriptors for peers, routers, programs with libtorc and tools, and for files that
@@ -160,24 +158,6 @@ static int state_files_max(const struct host_storage *storage,
     return (int)(left < wanted ? left : wanted);
 }
 
-/* The allocator of the row cache. Gets access its ring and its index at random, so with small pages
- * almost each would also miss the processor's cache of page tables. Both are used without gaps, so
- * huge pages waste no memory here, as they would in the rest of the heap. */
-static void *resize_with_huge_pages(void *context, void *old, size_t old_size, size_t size)
-{
-    (void)context;
-    const struct base_allocator *system = base_allocator_system();
-    uint8_t *memory = system->resize(system->context, old, old_size, size);
-    if (size >= STORAGE_HUGE_SIZE_MIN) {
-        size_t page_size = (size_t)getpagesize();
-        size_t skipped = page_size - (uintptr_t)memory % page_size;
-        (void)madvise(memory + skipped, size - skipped - page_size, MADV_HUGEPAGE);
-    }
-    return memory;
-}
-
-static const struct base_allocator row_cache_allocator = {.resize = resize_with_huge_pages};
-
 static bool open_state(struct host_storage *storage, const struct shard_driver_config *config)
 {
     struct store_rocks_config rocks =
@@ -206,7 +186,7 @@ static bool open_state(struct host_storage *storage, const struct shard_driver_c
     size_t fetch_size = config->split.memory_readers / 4 * 3;
     storage->fetcher =
         store_fetcher_new(base_allocator_system(), storage->rocks, fetch_size, random_seed());
-    storage->cache = store_cache_new(&row_cache_allocator, storage->fetcher,
+    storage->cache = store_cache_new(base_allocator_system(), storage->fetcher,
                                      config->state_row_cache_bytes, random_seed());
     storage->kv = store_gather_new(base_allocator_system(), storage->cache, STORAGE_GATHERED_MAX);
     return true;

@@ -128,3 +128,8 @@ torc_unit_test(
     name = "thread_test",
     deps = ["//base:thread"],
 )
+
+torc_unit_test(
+    name = "heap_test",
+    deps = ["//base:heap"],
+)

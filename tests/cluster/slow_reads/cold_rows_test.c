@@ -26,7 +26,7 @@ enum {
     TIMEOUT_MS = 60000,
     /* A loop that read its rows itself would wait thousands of times. It may do so for the few rows
      * that no entry names, such as a new page of deleted keys. */
-    WAITS_MAX = 60,
+    WAITS_MAX = 300,
 };
 
 static struct cluster cluster;

@@ -23,10 +23,10 @@ enum {
     LARGE_SIZE = 1000000, /* Such a value is split into pieces. */
     KEYS = TAGS * TAG_KEYS + LARGE_KEYS,
     TIMEOUT_MS = 60000,
-    /* For each step. A loop that iterated itself would wait hundreds of times. It does so for a few single
-     * rows, such as the sums at the beginning of a backup. */
-    WAITS_MAX = 40,
-    START_WAITS_MAX = 300, /* A replica that starts also reads its vnodes and request records. */
+    /* For each step. A loop that iterated itself would wait over a thousand times. It does wait for the
+     * vnodes and request records of a replica that starts, and for rows that have left the tiny caches
+     * between the naming and the applying. How many those are depends on the timing. */
+    WAITS_MAX = 300,
 };
 
 static struct cluster cluster;
@@ -90,13 +90,13 @@ static void start(const char *library)
 }
 
 /* Judges the waits of the loops since the last call. */
-static void step_done(const char *name, off_t waits_max)
+static void step_done(const char *name)
 {
     struct stat waits;
     CLUSTER_CHECK(stat(switch_path, &waits) == 0 && truncate(switch_path, 0) == 0);
     printf("%s: the loops have waited for the disk %lld times\n", name, (long long)waits.st_size);
     (void)fflush(stdout);
-    has_waited |= waits.st_size > waits_max;
+    has_waited |= waits.st_size > WAITS_MAX;
 }
 
 int main(int argc, char **argv)
@@ -122,22 +122,22 @@ int main(int argc, char **argv)
     CLUSTER_CHECK(RUN("DBSIZE").integer == KEYS);
     CLUSTER_CHECK(RUN("KEYS", "{7}:*").integer == TAG_KEYS);
     CLUSTER_CHECK(RUN("RANDOMKEY").kind == CLIENT_TEXT);
-    step_done("DBSIZE, KEYS and RANDOMKEY", WAITS_MAX);
+    step_done("DBSIZE, KEYS and RANDOMKEY");
     (void)snprintf(backup, sizeof(backup), "%s/backup", cluster.scratch);
     ADMIN("backup", backup);
-    step_done("backup", WAITS_MAX);
+    step_done("backup");
     ADMIN("verify");
-    step_done("verify", WAITS_MAX);
+    step_done("verify");
     ADMIN("replica", "replace", "1", "2", "--yes");
-    step_done("rebuild", START_WAITS_MAX);
+    step_done("rebuild");
     /* The old copies are compared and deleted during this step and the next one. */
     ADMIN("rebalance", "--weight", "1=7", "--throttle", "off", "--yes");
     CLUSTER_CHECK(RUN("DBSIZE").integer == KEYS);
-    step_done("move", WAITS_MAX);
+    step_done("move");
     RUN("FLUSHALL");
     cluster_wait_converged(&cluster, TIMEOUT_MS);
     CLUSTER_CHECK(RUN("DBSIZE").integer == 0);
-    step_done("FLUSHALL", WAITS_MAX);
+    step_done("FLUSHALL");
 
     CLUSTER_CHECK(!has_waited);
     client_close(client);

@@ -130,8 +130,12 @@ int main(int argc, char **argv)
     step_done("verify");
     ADMIN("replica", "replace", "1", "2", "--yes");
     step_done("rebuild");
-    /* The old copies are compared and deleted during this step and the next one. */
-    ADMIN("rebalance", "--weight", "1=7", "--throttle", "off", "--yes");
+    /* The loop itself reads the rows that the forecast times, so the moves must not begin before that
+     * has ended. The old copies are compared and deleted during this step and the next one. */
+    ADMIN("rebalance", "--weight", "1=7", "--throttle", "0.1kB", "--yes", "--detach");
+    CLUSTER_CHECK(truncate(switch_path, 0) == 0);
+    ADMIN("rebalance", "--resume", "--throttle", "off");
+    ADMIN("rebalance", "--watch");
     CLUSTER_CHECK(RUN("DBSIZE").integer == KEYS);
     step_done("move");
     RUN("FLUSHALL");

@@ -220,7 +220,7 @@ cc_library(
     visibility = [
         "//router/driver:__pkg__",
         "//shard/driver:__pkg__",
-        "//tests/unit/base:__pkg__",
+        "//tests:__subpackages__",
     ],
     alwayslink = True,
 )

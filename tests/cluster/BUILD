@@ -158,6 +158,7 @@ cc_binary(
         "//shard/driver:main.c",
     ],
     deps = [
+        "//base:heap",
         "//base:log",
         "//base:scheduling",
         "//shard/driver:config",

@@ -41,7 +41,7 @@ struct shard_clocks {
     bool has_floor;
 
     uint64_t stood_ms;            /* Samples from before this time do not count. */
-    uint64_t catches_up_until_ms; /* So long it takes any later time of a peer. */
+    uint64_t catches_up_until_ms; /* Until then the node adopts any later time of a peer. */
 
     uint64_t adjusted_ms;              /* When the time was last slowed down a little. */
     uint64_t updated_ms;               /* When the node last heard any clock, even its own. */
@@ -61,7 +61,7 @@ void shard_clocks_passed(struct shard_clocks *clocks, uint64_t group_clock, uint
  * slow. */
 void shard_clocks_stood(struct shard_clocks *clocks, uint64_t now_ms);
 
-/* Returns the nodes' time in Unix milliseconds. 0: the node only guesses it. */
+/* Returns the nodes' time in Unix milliseconds. 0: the node does not know the time. */
 uint64_t shard_clocks_time_ms(const struct shard_clocks *clocks, uint64_t now_ms);
 /* Takes a pulse with that time of a peer, after shard_clocks_heard has got the peer's wall clock from
  * the same message. The peer sent it after `sent_after_ms` of this node's monotonic clock. 0: the peer

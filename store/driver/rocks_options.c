@@ -35,7 +35,7 @@ static rocksdb_options_t *with_text_options(rocksdb_options_t *options)
     static const char text[] =
         /* A large file must not reach the disk all at once, and delay the syncs of the log. */
         "strict_bytes_per_sync=true;"
-        /* A walk waits for the disk in the loop's thread. The kernel reads ahead in the background,
+        /* A reader thread waits for the disk during a walk. The kernel reads ahead in the background,
          * also from one walk to the next. RocksDB would wait for each step, and begin anew. */
         "advise_random_on_open=false;"
         "block_based_table_factory={max_auto_readahead_size=0;"

@@ -385,6 +385,25 @@ static void groups_judge(const struct admin_status *status, struct admin_health 
     }
 }
 
+/* Reports shards whose new replicas do not vote yet. Between two steps of a rebuild no node reports
+ * anything, so only the map shows that such a shard would not survive a further loss. */
+static void voters_judge(const Torc__Wire__Map *map, struct admin_health *health)
+{
+    for (size_t g = 0; map != NULL && g < map->n_groups; g++) {
+        const Torc__Wire__Group *group = map->groups[g];
+        size_t voters = 0, wanted = 0;
+        for (size_t i = 0; i < group->n_replicas; i++) {
+            voters += group->order == 0 || group->replicas[i]->voter;
+            wanted += group->replicas[i]->fate != CLUSTER_LEAVES;
+        }
+        if (voters < wanted)
+            problem_add(health, ADMIN_DEGRADED,
+                        "shard %u has %zu of its %zu voters, because a new replica does not vote "
+                        "yet: stop no node until it does",
+                        group->id, voters, wanted);
+    }
+}
+
 /* Reminds the operator of paused moves: the cluster stays uneven until somebody resumes them. */
 static void pause_note(const struct admin_status *status, struct admin_health *health)
 {
@@ -440,4 +459,5 @@ void admin_health_judge(const struct admin_status *status, struct admin_health *
                     "others: check the addresses, and whether the nodes run");
     for (size_t i = 0; i < status->count; i++)
         node_judge(status, &status->nodes[i], ret_health);
+    voters_judge(status->map, ret_health);
 }

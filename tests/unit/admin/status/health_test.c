@@ -3,6 +3,8 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
+#include "cluster/map.h"
+
 enum { NODES = 3 };
 
 static struct admin_status status;
@@ -93,6 +95,37 @@ Test(health, replica_in_trouble_degrades, .init = set_up)
     admin_health_judge(&status, &health);
     cr_assert_eq(health.state, ADMIN_DEGRADED);
     cr_assert_str_eq(health.problems[0], "node 2, group 0: its log is damaged");
+}
+
+/* Between two steps of a rebuild no node has anything to report. Whoever took that moment for healthy
+ * would stop the next node, and the shard with it. */
+Test(health, a_shard_that_lacks_a_voter_degrades, .init = set_up)
+{
+    group.order = 1;
+    replicas[0].voter = replicas[1].voter = true;
+    replies[2].n_replicas = 0;
+    admin_health_judge(&status, &health);
+    cr_assert_eq(health.state, ADMIN_DEGRADED);
+    cr_assert_not_null(strstr(health.problems[0], "shard 0 has 2 of its 3 voters"), "%s",
+                       health.problems[0]);
+
+    replies[2].n_replicas = 1;
+    admin_health_judge(&status, &health);
+    cr_assert_eq(health.state, ADMIN_DEGRADED, "a learner is no voter");
+
+    replicas[2].voter = true;
+    admin_health_judge(&status, &health);
+    cr_assert_eq(health.state, ADMIN_HEALTHY);
+}
+
+/* While a replica moves, the one that leaves votes until its successor does. */
+Test(health, a_replica_that_moves_takes_no_vote_away, .init = set_up)
+{
+    group.order = 1;
+    replicas[0].voter = replicas[1].voter = true;
+    replicas[1].fate = CLUSTER_LEAVES;
+    admin_health_judge(&status, &health);
+    cr_assert_eq(health.state, ADMIN_HEALTHY);
 }
 
 /* A disk is reported as nearly full before it is full, with the free and the needed space. */

@@ -153,6 +153,7 @@ struct shard_run {
     uint64_t entry_clock;
     uint64_t entry_work, request_work; /* machine->work when the entry and the request began. */
     uint64_t records_bytes_max;        /* The limit that the entry names. 0: none. */
+    bool key_is_new;                   /* No row is stored for the key that is being written. */
     bool has_drafts;                   /* The request's large rows may stay in drafts. */
     size_t kept_size;      /* Bytes that it has put into drafts only to read them again. */
     uint64_t clock;        /* The current operation's tick. If it writes, the row's version. */

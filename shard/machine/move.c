@@ -73,9 +73,8 @@ static enum torc_status row_take(struct shard_run *run, struct shard_arrival *ar
 {
     uint64_t token = ring_token(row->key, run->machine->config.vnode_bits);
     struct shard_row old = {0};
-    enum torc_status status = TORC_OK;
-    if (arrival == NULL || !shard_arrival_is_new(arrival, token))
-        status = shard_row_read(run, token, row->key, &old);
+    bool is_new = arrival != NULL && shard_arrival_is_new(arrival, token);
+    enum torc_status status = is_new ? TORC_OK : shard_row_read(run, token, row->key, &old);
     if (status != TORC_OK)
         return status;
     if (row->present) {
@@ -83,7 +82,9 @@ static enum torc_status row_take(struct shard_run *run, struct shard_arrival *ar
         if (row->value.size > 0)
             memcpy(value, row->value.data, row->value.size);
         run->clock = row->version;
+        run->key_is_new = is_new;
         shard_row_put(run, token, row->key, &old, row->expiry_ms, row->value.size);
+        run->key_is_new = false;
     } else if (old.stored) {
         shard_row_drop(run, token, row->key, &old);
     }
@@ -101,6 +102,20 @@ static enum torc_status rows_take(struct shard_run *run, struct shard_arrival *a
         status = row_take(run, arrival, &row);
     run->clock = clock;
     return status;
+}
+
+/* Returns what is known of the rows before a chunk, or NULL. A version before the sums may have left
+ * rows of an earlier stay behind. So only the sums can prove that a copy begins with an empty vnode. */
+static struct shard_arrival *arrival_of(struct shard_machine *machine,
+                                        const struct move_entry *chunk)
+{
+    if (chunk->number == 0 &&
+        (!shard_sums_first_count(machine->sums)->is_done ||
+         shard_sums_of_part(machine->sums, SHARD_PART_VNODES + chunk->vnode).rows != 0)) {
+        shard_arrivals_end(&machine->arrivals, chunk->vnode);
+        return NULL;
+    }
+    return shard_arrivals_chunk(&machine->arrivals, chunk->vnode, &chunk->copy, chunk->number);
 }
 
 /* Keeps the records of requests that wrote to the vnode. A record can exist already, from an earlier
@@ -316,10 +331,7 @@ static enum torc_status step_finish(struct shard_run *run, const struct move_ent
             records_take(run, entry);
         return rows_take(run, NULL, entry->rows);
     case MOVE_ENTRY_CHUNK:
-        return rows_take(run,
-                         shard_arrivals_chunk(&run->machine->arrivals, entry->vnode, &entry->copy,
-                                              entry->number),
-                         entry->rows);
+        return rows_take(run, arrival_of(run->machine, entry), entry->rows);
     case MOVE_ENTRY_SEAL:
         open_put(run, entry);
         return TORC_OK;

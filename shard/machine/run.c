@@ -32,6 +32,8 @@ static struct shard_sum replaced_sum(struct shard_run *run, struct base_bytes ke
     /* A row of request records is written once and deleted once. So the store need not be asked. */
     if (shard_sum_ignores_value(key))
         return deletes ? shard_sum_of_row(key, base_bytes_of(NULL, 0)) : (struct shard_sum){0};
+    if (run->key_is_new && key.data[0] == 'd')
+        return (struct shard_sum){0};
     if ((TORC_MUTANT(SUM_KEEPS_OLD_ROW) && !deletes) || shard_run_get(run, key, &old) != TORC_OK)
         return (struct shard_sum){0};
     struct shard_sum sum = shard_sum_of_row(key, old.bytes);

@@ -302,6 +302,7 @@ static enum torc_status get_at_batch(struct sim_kv *kv, uint64_t batch, struct b
 static enum torc_status sim_get(struct store_kv *kv, const struct store_snapshot *snapshot,
                                 struct base_bytes key, struct store_value *ret_value)
 {
+    sim_of(kv)->counters.gets++;
     return get_at_batch(sim_of(kv), snapshot == NULL ? sim_of(kv)->written : snapshot->batch, key,
                         ret_value);
 }

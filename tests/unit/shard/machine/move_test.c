@@ -1,10 +1,13 @@
 #include <stdio.h>
+#include <stdlib.h>
 
 #include <criterion/criterion.h>
 
 #include "base/hlc.h"
 #include "ring/token.h"
+#include "shard/machine/first_count.h"
 #include "shard/machine/keys.h"
+#include "shard/machine/sums.h"
 #include "shard/machine/vnodes.h"
 #include "tests/lib/machine_fixture.h"
 
@@ -107,6 +110,13 @@ static struct wire_answer ask(struct fixture *fixture, struct wire_op op)
 
 /* ---- The destination ---- */
 
+static int compare_tokens(const void *left, const void *right)
+{
+    uint64_t a = ring_token(base_bytes_text(left), FIXTURE_VNODE_BITS);
+    uint64_t b = ring_token(base_bytes_text(right), FIXTURE_VNODE_BITS);
+    return (a > b) - (a < b);
+}
+
 /* Copied rows keep their versions and expiries. Clients cannot read them before ACTIVATE, which
  * also raises the group's clock to the source's. */
 Test(machine_move, a_copy_becomes_a_vnode)
@@ -151,6 +161,40 @@ Test(machine_move, a_copy_becomes_a_vnode)
     cr_assert_eq(fixture_info(&fixture).next_expiry_ms, FIXTURE_START_MS + 800);
     fixture_reopen(&fixture);
     cr_assert_eq(state_of(&fixture, vnode), MOVE_OWNED);
+    fixture_fini(&fixture);
+}
+
+/* No thread fetches the old rows of keys that are known to be new. So to look for them would hold up
+ * the loop, and would take half of the time of a move. */
+Test(machine_move, new_rows_of_a_copy_are_not_looked_up)
+{
+    enum { ROWS = 200, KEY_SIZE = 16 };
+    static char keys[ROWS][KEY_SIZE];
+    struct fixture fixture;
+    uint32_t vnode = vnode_of("{v}");
+    init_without(&fixture, vnode);
+    fixture.level = WIRE_ENTRY_LEVEL_MIN;
+    fixture_count_rows(&fixture);
+    struct move_entry chunk = entry_of(MOVE_ENTRY_CHUNK, vnode, copy_of(4, 3));
+    apply(&fixture, &chunk);
+    for (int i = 0; i < ROWS; i++)
+        snprintf(keys[i], KEY_SIZE, "{v}%d", i);
+    qsort(keys, ROWS, KEY_SIZE, compare_tokens);
+    for (int i = 0; i < ROWS; i++)
+        add_row(&chunk, row_of(keys[i], "value", 100, 0));
+    for (uint64_t number = 1; number <= 2; number++) { /* The second time, no row is new. */
+        chunk.number = number;
+        uint64_t before = store_sim_kv_counters(fixture.kv).gets;
+        fixture_move(&fixture, &chunk);
+        fixture_apply(&fixture);
+        uint64_t gets = store_sim_kv_counters(fixture.kv).gets - before;
+        cr_assert(number == 1 ? gets < 10 : gets >= ROWS, "chunk %d: %d gets", (int)number,
+                  (int)gets);
+        fixture_write(&fixture);
+        cr_assert_eq(
+            shard_sums_of_part(shard_machine_sums(fixture.machine), SHARD_PART_VNODES + vnode).rows,
+            ROWS);
+    }
     fixture_fini(&fixture);
 }
 

@@ -26,7 +26,7 @@ struct store_sim_kv_faults {
     bool flush_waits; /* A flush ends only when store_sim_kv_flush_end is called. */
 };
 
-/* What has happened since the store was made. */
+/* Counts gets, and faults that had an effect, since the store was made. */
 struct store_sim_kv_counters {
     uint64_t gets;    /* Reads of single rows. */
     uint64_t full;    /* Writes that returned TORC_FULL. */

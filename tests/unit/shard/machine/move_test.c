@@ -165,7 +165,7 @@ Test(machine_move, a_copy_becomes_a_vnode)
 }
 
 /* No thread fetches the old rows of keys that are known to be new. So to look for them would hold up
- * the loop, and would take half of the time of a move. */
+ * the loop. */
 Test(machine_move, new_rows_of_a_copy_are_not_looked_up)
 {
     enum { ROWS = 200, KEY_SIZE = 16 };

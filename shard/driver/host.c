@@ -597,9 +597,9 @@ static void give_settings(const struct shard_driver_config *from, struct shard_n
     to->timing = timing_of(from);
 }
 
-static bool serves_row(void *context, struct base_bytes state_key)
+static bool keeps_row(void *context, struct base_bytes state_key)
 {
-    return shard_node_serves_row(context, state_key);
+    return shard_node_keeps_row(context, state_key);
 }
 
 /* A sender whose route is forgotten comes back as a new one, without its window of duplicates. */
@@ -641,7 +641,7 @@ static bool open_node(struct host *host)
                  "node=%llu dir=\"%s\" why=\"%s\" remedy=\"" BASE_ADVICE_LOST "\"",
                  (unsigned long long)config->node, config->dir, text);
     else
-        store_cache_keep_written(host->storage.cache, serves_row, host->node);
+        store_cache_keep_written(host->storage.cache, keeps_row, host->node);
     host_storage_recovered(&host->storage);
     return status == TORC_OK;
 }

@@ -117,7 +117,7 @@ bool shard_node_takes_bulk(const struct shard_node *node)
     return false;
 }
 
-bool shard_node_serves_row(const struct shard_node *node, struct base_bytes state_key)
+bool shard_node_keeps_row(const struct shard_node *node, struct base_bytes state_key)
 {
     uint32_t group;
     if (!shard_key_is_data(state_key, &group))
@@ -125,7 +125,7 @@ bool shard_node_serves_row(const struct shard_node *node, struct base_bytes stat
     const struct node_replica *replica = node_find_replica(&node->core, group);
     uint64_t token;
     struct base_bytes key;
-    if (replica == NULL || replica->service == NULL || !shard_service_leads(replica->service) ||
+    if (replica == NULL || replica->service == NULL ||
         shard_key_data_read(state_key, &token, &key) != TORC_OK)
         return false;
     /* Rows of a vnode that is still arriving would push those that clients read out of the cache. */

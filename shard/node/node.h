@@ -144,8 +144,9 @@ bool shard_node_lease_holds(const struct shard_node *node, uint32_t group, uint6
 /* Whether new replicas are built here, or vnodes move here without a budget of bytes, and the disk has room
  * for them. Linear in the size of the map. */
 bool shard_node_takes_bulk(const struct shard_node *node);
-/* Whether clients read this row of the state here, because this node leads the group that owns it. */
-bool shard_node_serves_row(const struct shard_node *node, struct base_bytes state_key);
+/* Whether a row of the state is worth caching when it is written. Followers cache keys too, because the
+ * next write of a key reads the row that it replaces. */
+bool shard_node_keeps_row(const struct shard_node *node, struct base_bytes state_key);
 /* Whether shard_service_is_held_up is true for any group. */
 bool shard_node_is_held_up(const struct shard_node *node);
 /* Whether a replica cannot apply because the disk has no room for the state. */

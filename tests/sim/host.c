@@ -255,9 +255,9 @@ static size_t fetch_size(const struct sim *sim)
     return sim->options.seed % 7 == 0 ? 2048 : STORE_FETCH_SIZE_MAX;
 }
 
-static bool serves_row(void *context, struct base_bytes state_key)
+static bool keeps_row(void *context, struct base_bytes state_key)
 {
-    return shard_node_serves_row(context, state_key);
+    return shard_node_keeps_row(context, state_key);
 }
 
 void host_start(struct sim *sim, struct sim_host *host)
@@ -288,7 +288,7 @@ void host_start(struct sim *sim, struct sim_host *host)
     }
     if (status != TORC_OK)
         sim_fail(sim, "recovery", "node %u does not start: %s", host->id, text);
-    store_cache_keep_written(host->cache, serves_row, host->node);
+    store_cache_keep_written(host->cache, keeps_row, host->node);
     memset(host->seen_batch, 0, sizeof(host->seen_batch));
     host->map_version = 0;
     sim_trace(sim, "start", host->index, host->life, batch, config.incarnation);

@@ -398,8 +398,8 @@ Test(node_move, only_unlimited_moves_are_bulk)
     trio_free(trio);
 }
 
-/* The destination's leader serves a row only when the row's vnode has arrived. */
-Test(node_move, arriving_rows_are_not_served)
+/* The destination's leader caches a row only when the row's vnode has arrived. */
+Test(node_move, arriving_rows_are_not_kept)
 {
     struct trio *trio = serving();
     char key[KEY_SIZE];
@@ -418,8 +418,8 @@ Test(node_move, arriving_rows_are_not_served)
     for (int ms = 0; ms < 5000 && state_of(trio, 1, vnode) != MOVE_SEALED; ms++)
         trio_run(trio, 1);
     cr_assert_eq(state_of(trio, 2, vnode), MOVE_RECEIVING);
-    cr_assert_not(shard_node_serves_row(trio_node(trio, trio_leader(trio, 2)), row));
+    cr_assert_not(shard_node_keeps_row(trio_node(trio, trio_leader(trio, 2)), row));
     trio_run(trio, 100);
-    cr_assert(shard_node_serves_row(trio_node(trio, trio_leader(trio, 2)), row));
+    cr_assert(shard_node_keeps_row(trio_node(trio, trio_leader(trio, 2)), row));
     trio_free(trio);
 }

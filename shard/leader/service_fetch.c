@@ -25,7 +25,7 @@ enum torc_status service_fetch_apply(struct shard_service *service,
 {
     struct shard_apply apply = output->apply;
     apply.hold = hold_of(service, apply.slot);
-    apply.hold->is_optional = false;
+    apply.hold->is_optional = apply.hold->is_early = false;
     enum torc_status status =
         !apply.effective ||
                 (store_hold_is_ready(apply.hold) && !shard_machine_looks_ahead(service->machine))
@@ -64,7 +64,7 @@ void service_fetch_ahead(struct shard_service *service, uint64_t now_ms)
         if (entry == NULL || entry->kind != CONSENSUS_VALUE)
             continue;
         struct store_hold *hold = hold_of(service, slot);
-        hold->is_optional = true;
+        hold->is_optional = hold->is_early = true;
         if (shard_machine_prefetch(service->machine, base_buffer_bytes(entry->value), hold))
             fetch->until_ms = now_ms + PREFETCH_MS;
     }

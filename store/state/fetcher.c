@@ -11,7 +11,8 @@
 enum {
     /* The size of a row is not known before its fetch. Few are larger than a piece of a split value. */
     ROW_SIZE_EXPECTED = 64 << 10,
-    STARTED_MIN = 4, /* Fetches that may run even without room, so that no hold waits for ever. */
+    UNASKED_ROWS = 7, /* See get_cached_for. */
+    STARTED_MIN = 4,  /* Fetches that may run even without room, so that no hold waits for ever. */
 };
 
 /* The value of a kept row. It outlives the row's next write while a caller has it. */
@@ -51,6 +52,7 @@ struct fetcher {
     struct store_held_row *first, *last; /* The queue of fetches that have not started. */
     size_t in_flight, started;           /* Fetches that have not ended; those that have started. */
     size_t size_max;
+    unsigned unasked_left;
     struct store_fetcher_stats stats;
 };
 
@@ -270,6 +272,21 @@ static bool refuses(const struct fetcher *fetcher, const struct store_hold *hold
             fetcher->stats.size >= fetcher->size_max / 2);
 }
 
+/* To find that a row is not in memory costs most of what its fetch costs. So after a miss, the next few
+ * rows of early holds go straight to the threads, which are awake anyway. */
+static enum torc_status get_cached_for(struct fetcher *fetcher, const struct store_hold *hold,
+                                       struct base_bytes key, struct store_value *ret_value)
+{
+    if (hold->is_early && fetcher->unasked_left > 0) {
+        fetcher->unasked_left--;
+        return TORC_IO;
+    }
+    enum torc_status status = fetcher->below->table->get_cached(fetcher->below, key, ret_value);
+    if (hold->is_early && status == TORC_IO)
+        fetcher->unasked_left = UNASKED_ROWS;
+    return status;
+}
+
 static enum torc_status fetcher_try_get(struct store_kv *kv, struct store_hold *hold,
                                         struct base_bytes key, struct store_value *ret_value)
 {
@@ -281,7 +298,7 @@ static enum torc_status fetcher_try_get(struct store_kv *kv, struct store_hold *
                : row->state == ROW_KEPT  ? get_kept(row, ret_value)
                                          : get_waiting(fetcher, key, ret_value);
     }
-    enum torc_status status = fetcher->below->table->get_cached(fetcher->below, key, ret_value);
+    enum torc_status status = get_cached_for(fetcher, hold, key, ret_value);
     if (status == TORC_OK || (status == TORC_NOT_FOUND && !hold->asks_twice))
         return status;
     hold->was_refused = refuses(fetcher, hold);

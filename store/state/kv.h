@@ -122,6 +122,8 @@ struct store_hold {
     /* Set by the caller: it will ask for each row again, so the hold keeps even that a key has no row,
      * which no cache remembers. */
     bool asks_twice;
+    /* Set by the caller: it does not need the rows yet, so even one that is in memory may be fetched. */
+    bool is_early;
     /* The rest is for store/state/fetcher.c. */
     struct store_held_row **rows;
     size_t count, capacity;

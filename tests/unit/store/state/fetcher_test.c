@@ -205,6 +205,23 @@ Test(fetcher, a_hold_that_asks_twice_keeps_absence)
     end();
 }
 
+/* After a miss an early hold saves the loop a few lookups. Without further misses that ends. */
+Test(fetcher, an_early_hold_fetches_a_few_rows_unasked)
+{
+    struct store_hold early = {.is_early = true}, urgent = {0};
+    char key[] = "b";
+    begin(STORE_FETCH_SIZE_MAX);
+    cr_assert_str_eq(get(&early, "a"), "missing");
+    store_sim_kv_faults_set(below, (struct store_sim_kv_faults){0});
+    cr_assert_str_eq(get(&urgent, "z"), "absent");
+    while (key[0] < 'z' && strcmp(get(&early, key), "missing") == 0)
+        key[0]++;
+    cr_assert_eq(key[0] - 'b', 7);
+    cr_assert_str_eq(get(&early, "y"), "absent");
+    store_hold_release(&early);
+    end();
+}
+
 /* Fetches that no hold wants any more count too, or a disk that has stopped would let them pile up. */
 Test(fetcher, fetches_are_bounded)
 {

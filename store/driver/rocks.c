@@ -530,6 +530,7 @@ enum torc_status store_rocks_open(const struct store_rocks_config *config, char 
         return TORC_FULL;
     if (!has_whole_footers(config->path, error, error_size))
         return TORC_DAMAGED;
+    rocks_threads_start();
     rocksdb_cache_t *block_cache = rocks_block_cache_new(config);
     rocksdb_options_t *options = rocks_options_new(config, block_cache);
     /* With little free space, a compaction may not fit, so the compactor decides. */

@@ -1,7 +1,7 @@
 /*
  * store/driver/rocks_int -- what the files of store/driver/rocks.h share. rocks.c opens the store
  * and writes, rocks_options.c configures RocksDB, rocks_get.c reads single rows, rocks_iterator.c
- * reads ranges, and rocks_error.c handles RocksDB's errors.
+ * reads ranges, rocks_threads.c starts its threads, and rocks_error.c handles its errors.
  */
 #ifndef TORC_STORE_DRIVER_ROCKS_INT_H
 #define TORC_STORE_DRIVER_ROCKS_INT_H
@@ -17,8 +17,9 @@
 
 enum {
     /* The number of memtables that form the write buffer. They are flushed into one file. Finding a
-     * key's place is faster in a small memtable, because more of it is in the processor's cache. */
-    MEMTABLES_MERGED = 32,
+     * key's place is faster in a small memtable, because more of it is in the processor's cache.
+     * But a get asks each memtable, and so does a write, whose old row the sums need. */
+    MEMTABLES_MERGED = 8,
     /* Two write buffers: the store fills one while RocksDB flushes the other. */
     MEMTABLES_MAX = 2 * MEMTABLES_MERGED,
     /* Leaves room for the files that come during the compaction after a bulk load. RocksDB stops
@@ -79,6 +80,9 @@ static inline void *assert_allocated(void *memory)
 bool rocks_is_damage(const char *error);
 /* Ends the process after an error, since the state of the store is unknown. NULL is a no-op. */
 void rocks_die_on_error(const struct rocks_kv *kv, const char *operation, const char *error);
+
+/* Call it before RocksDB is opened, which would start the threads with the caller's priority. */
+void rocks_threads_start(void);
 
 /* The caller destroys the options. */
 rocksdb_cache_t *rocks_block_cache_new(const struct store_rocks_config *config);

@@ -10,6 +10,9 @@ enum {
     /* A shard of the block cache must be large enough for the whole index of a file, as earlier
      * versions wrote it. */
     CACHE_SHARD_BITS = 3,
+    /* With RocksDB's 4 KiB the indexes are four times as large, and outgrow a small block cache. */
+    BLOCK_SIZE = 16 << 10,
+    COMPACTION_READ_SIZE = 256 << 10, /* Otherwise a compaction reads each block by itself. */
     LOG_LEVEL_WARN = 2,
     LEVELS = 7,
     FILE_SYNC_SIZE = 256 << 10, /* Bytes between two syncs of a file that is being written. */
@@ -94,6 +97,7 @@ rocksdb_options_t *rocks_options_new(const struct store_rocks_config *config,
     rocksdb_options_set_max_open_files(options, config->open_files_max);
     rocksdb_options_set_max_background_jobs(options, config->background_jobs_max);
     rocksdb_options_set_bytes_per_sync(options, FILE_SYNC_SIZE);
+    rocksdb_options_compaction_readahead_size(options, COMPACTION_READ_SIZE);
     set_compression(options);
     rocksdb_options_set_info_log_level(options, LOG_LEVEL_WARN);
     rocksdb_options_set_max_log_file_size(options, 1 << 20);
@@ -105,6 +109,7 @@ rocksdb_options_t *rocks_options_new(const struct store_rocks_config *config,
 
     rocksdb_block_based_table_options_t *table = rocksdb_block_based_options_create();
     rocksdb_block_based_options_set_block_cache(table, block_cache);
+    rocksdb_block_based_options_set_block_size(table, BLOCK_SIZE);
     rocksdb_block_based_options_set_filter_policy(table,
                                                   rocksdb_filterpolicy_create_bloom_full(10));
     rocksdb_options_set_block_based_table_factory(options, table);

@@ -318,8 +318,9 @@ enum torc_status store_thread_submit(struct store_thread *thread, struct store_r
     pthread_mutex_lock(&thread->mutex);
     TORC_ASSERT(!thread->stopping);
     chain_add(&thread->submitted, request);
-    pthread_cond_signal(&thread->wake);
     pthread_mutex_unlock(&thread->mutex);
+    pthread_cond_signal(
+        &thread->wake); /* Earlier, the thread would wake only to wait for the mutex. */
     return TORC_OK;
 }
 

@@ -117,6 +117,14 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "rocks_threads_test",
+    deps = [
+        ":rocks_rig",
+        "//store/state:kv",
+    ],
+)
+
+torc_unit_test(
     name = "table_test",
     deps = [
         ":rocks_rig",

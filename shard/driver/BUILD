@@ -167,6 +167,16 @@ cc_library(
 cc_binary(
     name = "torc-shard",
     srcs = ["main.c"],
+    # RocksDB counts its work in thread-local variables. From its shared library each access to one is a
+    # call, which costs a twentieth of a write. --as-needed drops that library, which the deps name later.
+    linkopts = [
+        "-l:librocksdb.a",
+        "-lbz2",
+        "-lsnappy",
+        "-lz",
+        "-lzstd",
+        "-Wl,--as-needed",
+    ],
     visibility = [
         "//admin:__subpackages__",
         "//tests:__subpackages__",

@@ -24,7 +24,7 @@ enum {
     STORAGE_REQUESTS_MAX = 65536,
     STORAGE_SPARE_SEGMENTS = 1,
     STORAGE_SLACK_SEGMENTS = 2,
-    STORAGE_GATHERED_MAX = 256 << 10, /* Bytes of changes that RocksDB gets as one batch. */
+    STORAGE_GATHERED_MAX = 512 << 10, /* Bytes of changes that RocksDB gets as one batch. */
     STORAGE_STAGGER_PARTS = 16,
     STORAGE_STAGGER_NODES = 8,
     /* File descriptors for peers, routers, programs with libtorc and tools, and for files that

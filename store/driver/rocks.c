@@ -19,7 +19,6 @@
 #include "store/state/kv_int.h"
 
 enum {
-    MEMTABLES_WAITING_MAX = MEMTABLES_MAX - 3, /* With one more, RocksDB would slow writes down. */
     BATCH_KEPT_MAX = 16 << 20, /* The memory of a larger batch is freed after its write. */
     LEVEL0_FLUSH_FILES_MAX = LEVEL0_SLOWDOWN_FILES - 2,
     LEVEL0_LOAD_FILES_MAX = STORE_BULK_FILES_MAX + 4,
@@ -119,7 +118,7 @@ static bool waits_for_space(struct rocks_kv *kv, char *error)
 static void flush_if_wanted(struct rocks_kv *kv)
 {
     if (!kv->flush_wanted || kv->full ||
-        property(kv, "rocksdb.num-immutable-mem-table") > MEMTABLES_WAITING_MAX ||
+        property(kv, "rocksdb.num-immutable-mem-table") > kv->memtables_waiting_max ||
         property(kv, "rocksdb.is-write-stopped") != 0 ||
         property(kv, "rocksdb.actual-delayed-write-rate") != 0 ||
         level0_files(kv) > LEVEL0_FLUSH_FILES_MAX || pthread_mutex_trylock(&kv->write_lock) != 0)
@@ -560,6 +559,7 @@ enum torc_status store_rocks_open(const struct store_rocks_config *config, char 
     kv->crowded_size = 2 * (uint64_t)config->write_buffer_size;
     if (kv->crowded_size < config->unflushed_size_max)
         kv->crowded_size = config->unflushed_size_max;
+    kv->memtables_waiting_max = (uint64_t)rocks_memtables_max(config) - 3;
     kv->debt_max = config->compaction_debt_max;
     kv->damaged = config->damaged;
     kv->damaged_context = config->damaged_context;

@@ -16,12 +16,6 @@
 #include "store/state/kv_int.h"
 
 enum {
-    /* The number of memtables that form the write buffer. They are flushed into one file. Finding a
-     * key's place is faster in a small memtable, because more of it is in the processor's cache.
-     * But a get asks each memtable, and so does a write, whose old row the sums need. */
-    MEMTABLES_MERGED = 8,
-    /* Two write buffers: the store fills one while RocksDB flushes the other. */
-    MEMTABLES_MAX = 2 * MEMTABLES_MERGED,
     /* Leaves room for the files that come during the compaction after a bulk load. RocksDB stops
      * writes at 36. */
     LEVEL0_SLOWDOWN_FILES = STORE_BULK_FILES_MAX + 12,
@@ -42,8 +36,9 @@ struct rocks_kv {
     rocksdb_readoptions_t *read, *read_cached, *read_flushed;
     rocksdb_writeoptions_t *write;
     rocksdb_flushoptions_t *flush;
-    rocksdb_writebatch_t *batch; /* Reused for every write. */
-    bool flush_wanted;           /* A flush was requested when RocksDB would have had to wait. */
+    rocksdb_writebatch_t *batch;    /* Reused for every write. */
+    uint64_t memtables_waiting_max; /* With one more, RocksDB would slow writes down. */
+    bool flush_wanted;              /* A flush was requested when RocksDB would have had to wait. */
     size_t unchecked_size; /* Bytes written since the last check of the disk and the compactions. */
     bool full;             /* The data in memory does not fit on the disk. */
     bool crowded;          /* The memtables have reached crowded_size. */
@@ -84,6 +79,8 @@ void rocks_die_on_error(const struct rocks_kv *kv, const char *operation, const 
 /* Call it before RocksDB is opened, which would start the threads with the caller's priority. */
 void rocks_threads_start(void);
 
+/* The most memtables that RocksDB keeps. */
+int rocks_memtables_max(const struct store_rocks_config *config);
 /* The caller destroys the options. */
 rocksdb_cache_t *rocks_block_cache_new(const struct store_rocks_config *config);
 rocksdb_options_t *rocks_options_new(const struct store_rocks_config *config,

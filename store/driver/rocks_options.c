@@ -2,6 +2,11 @@
 #include "store/driver/rocks_int.h"
 
 enum {
+    /* A write buffer is many memtables, which are flushed into one file. To find a key's place is much
+     * faster in a memtable that fits the processor's cache. But each lookup asks all memtables. */
+    MEMTABLE_SIZE = 2 << 20,
+    MEMTABLES_MERGED_MIN = 8,
+    MEMTABLES_MERGED_MAX = 32,
     LEVEL0_COMPACTION_FILES = 8,
     LEVEL1_SIZE_MIN = 128 << 20, /* Two files. */
     /* Each level is so many times as large as the one above. A row is written about half as many
@@ -65,6 +70,20 @@ static uint64_t level1_size(const struct store_rocks_config *config)
     return size > LEVEL1_SIZE_MIN ? size : LEVEL1_SIZE_MIN;
 }
 
+static size_t memtables_merged(const struct store_rocks_config *config)
+{
+    size_t count = config->write_buffer_size / MEMTABLE_SIZE;
+    if (count < MEMTABLES_MERGED_MIN)
+        return MEMTABLES_MERGED_MIN;
+    return count < MEMTABLES_MERGED_MAX ? count : MEMTABLES_MERGED_MAX;
+}
+
+/* Two write buffers: the store fills one while RocksDB flushes the other. */
+int rocks_memtables_max(const struct store_rocks_config *config)
+{
+    return 2 * (int)memtables_merged(config);
+}
+
 rocksdb_cache_t *rocks_block_cache_new(const struct store_rocks_config *config)
 {
     rocksdb_lru_cache_options_t *options = rocksdb_lru_cache_options_create();
@@ -82,9 +101,10 @@ rocksdb_options_t *rocks_options_new(const struct store_rocks_config *config,
     rocksdb_options_set_create_if_missing(options, config->create);
     rocksdb_options_set_error_if_exists(options, config->create);
     rocksdb_options_set_paranoid_checks(options, 1);
-    rocksdb_options_set_write_buffer_size(options, config->write_buffer_size / MEMTABLES_MERGED);
-    rocksdb_options_set_min_write_buffer_number_to_merge(options, MEMTABLES_MERGED);
-    rocksdb_options_set_max_write_buffer_number(options, MEMTABLES_MAX);
+    size_t merged = memtables_merged(config);
+    rocksdb_options_set_write_buffer_size(options, config->write_buffer_size / merged);
+    rocksdb_options_set_min_write_buffer_number_to_merge(options, (int)merged);
+    rocksdb_options_set_max_write_buffer_number(options, rocks_memtables_max(config));
     rocksdb_options_set_level0_file_num_compaction_trigger(options, LEVEL0_COMPACTION_FILES);
     rocksdb_options_set_level0_slowdown_writes_trigger(options, LEVEL0_SLOWDOWN_FILES);
     rocksdb_options_set_max_bytes_for_level_base(options, level1_size(config));

@@ -31,6 +31,7 @@ static void request_name(struct shard_needs *needs, const struct wire_request *r
 {
     struct wire_op op;
     if ((request->flags & WIRE_REQUEST_INTERNAL) == 0) {
+        shard_records_prefetch(&needs->machine->records, request->client, request->number);
         struct wire_request stored = shard_request_stored(needs->machine, request);
         shard_needs_request(needs, &stored);
         return;

@@ -56,6 +56,10 @@ static struct named_key key_name(struct shard_needs *needs, struct base_bytes ke
     struct shard_machine *machine = needs->machine;
     struct named_key named = {.key = key, .token = ring_token(key, machine->config.vnode_bits)};
     struct store_value row;
+    /* The run reads the vnode's state, which is seldom in the processor's cache. So it is loaded beside
+     * the row. */
+    __builtin_prefetch(
+        shard_vnode_state(machine, ring_vnode(named.token, machine->config.vnode_bits)));
     uint8_t *at = base_builder_resize(&machine->key, SHARD_KEY_DATA_SIZE + key.size);
     shard_key_data_write(at, machine->config.group, named.token, key);
     named.state_key = base_bytes_of(at, SHARD_KEY_DATA_SIZE + key.size);

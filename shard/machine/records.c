@@ -180,15 +180,28 @@ void shard_records_trim(struct shard_records *records, size_t keep_max)
     }
 }
 
+static void id_write(uint8_t id[ID_SIZE], struct wire_client_id client, uint64_t number)
+{
+    base_put_le64(id, client.high);
+    base_put_le64(id + 8, client.low);
+    base_put_le64(id + 16, number);
+}
+
+void shard_records_prefetch(const struct shard_records *records, struct wire_client_id client,
+                            uint64_t number)
+{
+    uint8_t id[ID_SIZE];
+    id_write(id, client, number);
+    base_hash_table_prefetch(&records->table, id_hash(id));
+}
+
 bool shard_records_find(const struct shard_records *records, struct wire_client_id client,
                         uint64_t number, uint64_t clock, struct shard_record *ret_record)
 {
     if (records->count == 0)
         return false;
     uint8_t id[ID_SIZE];
-    base_put_le64(id, client.high);
-    base_put_le64(id + 8, client.low);
-    base_put_le64(id + 16, number);
+    id_write(id, client, number);
     struct base_hash_search search = base_hash_table_search(&records->table, id_hash(id));
     while (base_hash_search_next(&search)) {
         const struct shard_record_node *node = search.item.pointer;
@@ -325,6 +338,8 @@ bool shard_records_expire(struct shard_records *records, uint64_t clock, uint64_
     if (!shard_records_due(records, clock))
         return false;
     struct shard_record_block *block = heap_pop(records);
+    for (uint32_t i = 0; i < block->count; i++) /* Together, the slots come in the time of a few. */
+        base_hash_table_prefetch(&records->table, block->nodes[i].hash);
     for (uint32_t i = 0; i < block->count; i++) {
         struct shard_record_node *node = &block->nodes[i];
         bool removed = base_hash_table_remove(&records->table, node->hash, base_hash_pointer(node));

@@ -79,6 +79,9 @@ uint64_t shard_records_allowance(const struct shard_records *records);
  * `clock`. */
 bool shard_records_find(const struct shard_records *records, struct wire_client_id client,
                         uint64_t number, uint64_t clock, struct shard_record *ret_record);
+/* Has the processor load what that search will read, while the caller does something else. */
+void shard_records_prefetch(const struct shard_records *records, struct wire_client_id client,
+                            uint64_t number);
 
 /* Collect the records of one entry: open, then add at most `count_max` records, then close. Each
  * record is copied, and can be found at once. shard_records_close returns the value to be stored

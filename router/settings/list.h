@@ -50,7 +50,7 @@
         "The highest number of client connections. Further clients get an error. If the limit "    \
         "on open files (ulimit -n) allows fewer, the router starts with a lower number and a "     \
         "line in the log.")                                                                        \
-    ROUTER(uint32_t, client_inflight_max, "client_inflight_max", INTEGER, 1, 1000000, "1024",      \
+    ROUTER(uint32_t, client_inflight_max, "client_inflight_max", INTEGER, 1, 1000000, "4096",      \
         "How many commands of one client may wait for an answer. While there are so many, the "    \
         "router reads nothing more from the client.")                                              \
     ROUTER(size_t, client_output_pause, "client_output_pause", SIZE, 1024, 1 << 30, "1MiB",        \

@@ -21,6 +21,7 @@ cc_library(
     hdrs = [
         "clock.h",
         "leader.h",
+        "linger.h",
         "moves.h",
         "owners.h",
         "parts.h",

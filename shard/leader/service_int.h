@@ -6,6 +6,7 @@
 #ifndef TORC_SHARD_LEADER_SERVICE_INT_H
 #define TORC_SHARD_LEADER_SERVICE_INT_H
 
+#include "shard/leader/linger.h"
 #include "shard/leader/moves.h"
 #include "shard/leader/pending.h"
 #include "shard/leader/reservations.h"
@@ -99,6 +100,7 @@ struct shard_service {
     /* Bytes of `waiting` that only finish transactions, and until when they wait for a write. */
     size_t finishing_size;
     uint64_t finish_at_ms;
+    struct shard_linger linger;
     bool requeued; /* A full entry has given writes back since the leader's last turn. */
     struct shard_reservations *reservations;
     struct shard_transactions *txns;

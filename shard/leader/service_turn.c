@@ -83,6 +83,7 @@ static enum torc_status propose_entry(struct shard_service *service, struct shar
         service->timed_slot = info.last;
         service->timed_from_ms = turn->now_ms;
     }
+    shard_linger_proposed(&service->linger, count, turn->processors.busy_percent, turn->now_ms);
     shard_waiting_drop(&service->waiting, size);
     return TORC_OK;
 }
@@ -148,11 +149,15 @@ static void propose_waiting(struct shard_service *service, struct shard_clocks *
     /* The entries that are not applied yet may show which of two clocks is wrong. */
     if (service->leadership.stage != SHARD_ACTS && shard_clocks_in_doubt(clocks))
         return;
-    while (service->waiting.end > 0) {
+    while (service->waiting.end > 0 || service->linger.follows) {
         struct consensus_info info;
         shard_group_info(service->group, &info);
         bool hold = shard_moves_hold_writes(service->moves) && may_act(service, &info);
-        if (hold || info.inflight >= entries_max(service) || delays_finishing(service))
+        if (hold || info.inflight >= entries_max(service))
+            return;
+        size_t size = shard_waiting_bytes(&service->waiting).size;
+        if (shard_linger_waits(&service->linger, size, turn->now_ms) || size == 0 ||
+            delays_finishing(service))
             return;
         service->finishing_size = 0;
         service->finish_at_ms = BASE_NEVER;
@@ -191,6 +196,8 @@ static bool sink_propose(void *context, struct base_bytes request)
     if (!shard_waiting_add(&service->waiting, request))
         return false;
     service_convert_expiries(service, &service->waiting, request.size);
+    if (!finishes) /* Others may wait for the locks of a transaction, or for a vnode that moves. */
+        service->linger = (struct shard_linger){0};
     service->finishing_size += finishes ? request.size : 0;
     return true;
 }
@@ -317,6 +324,8 @@ void shard_service_lead(struct shard_service *service, struct shard_clocks *cloc
     shard_clocks_passed(clocks, service_machine_clock(service), turn->now_ms);
     if (service->finish_at_ms <= turn->now_ms)
         service->finish_at_ms = BASE_NEVER;
+    if (service->linger.until_ms <= turn->now_ms)
+        service->linger.until_ms = 0;
     service_walks_turn(service, turn);
     bool leads = service_follow_leadership(service, &info, turn);
     if (!leads || !may_act(service, &info))
@@ -372,6 +381,8 @@ uint64_t shard_service_wake_at(const struct shard_service *service,
         wake_at = base_earlier(wake_at, now_ms + SERVICE_POOL_RETRY_MS);
     if (shard_service_leads(service) && service->finish_at_ms < wake_at)
         wake_at = service->finish_at_ms;
+    if (shard_service_leads(service) && service->linger.until_ms != 0)
+        wake_at = base_earlier(wake_at, service->linger.until_ms);
     /* While the parts may not act, their timers would wake the leader again and again for nothing.
      * The event that lets them act causes a turn anyway. */
     if (!acts)

@@ -289,6 +289,9 @@ void host_start(struct sim *sim, struct sim_host *host)
     if (status != TORC_OK)
         sim_fail(sim, "recovery", "node %u does not start: %s", host->id, text);
     store_cache_keep_written(host->cache, keeps_row, host->node);
+    if (sim->options.seed % 11 == 0) /* On a busy machine, writes linger and moves rest. */
+        shard_node_processors(host->node,
+                              (struct move_processors){.count = 2, .busy_percent = 100});
     memset(host->seen_batch, 0, sizeof(host->seen_batch));
     host->map_version = 0;
     sim_trace(sim, "start", host->index, host->life, batch, config.incarnation);

@@ -150,6 +150,11 @@ torc_unit_test(
 )
 
 torc_unit_test(
+    name = "leader/linger_test",
+    deps = ["//shard/leader"],
+)
+
+torc_unit_test(
     name = "leader/waiting_test",
     deps = [
         "//shard/leader",

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/hlc.h"
+#include "shard/leader/linger.h"
 #include "cluster/codec.h"
 #include "move/entry.h"
 #include "move/message.h"
@@ -129,6 +130,33 @@ Test(service, writes_that_wait_share_an_entry)
     cr_assert_eq(last_slot(bench), before + 2);
     for (uint64_t number = 1; number <= bench->number; number++)
         cr_assert_eq(status_of(bench, number), WIRE_DONE);
+    bench_end(bench);
+}
+
+/* On a busy machine the next entry waits a moment, and the leader wakes itself for it. */
+Test(service, writes_linger_on_a_busy_machine)
+{
+    struct bench *bench = bench_begin();
+    bench->rig.turn.processors = (struct move_processors){.count = 2, .busy_percent = 100};
+    bench->rig.cut = true;
+    for (int i = 0; i < SHARD_LINGER_REQUESTS_MIN; i++)
+        add(bench, put("a", "one"));
+    send(bench);
+    rig_run(&bench->rig, 10);
+    uint64_t first = last_slot(bench), late = add(bench, put("b", "two"));
+    send(bench);
+    bench->rig.cut = false;
+    for (int ms = 0; ms < 200 && rig_answer(&bench->rig, 1) == NULL; ms++)
+        rig_turn(&bench->rig);
+    rig_turn(&bench->rig);
+    cr_assert(status_of(bench, 1) == WIRE_DONE && last_slot(bench) == first);
+    uint64_t wake_at = shard_service_wake_at(bench->service, &bench->rig.clocks, bench->rig.now_ms);
+    cr_assert(wake_at > bench->rig.now_ms && wake_at <= bench->rig.now_ms + SHARD_LINGER_MS_MAX);
+    uint64_t later = add(bench, put("c", "three"));
+    send(bench);
+    rig_run(&bench->rig, 2 * SHARD_LINGER_MS_MAX);
+    cr_assert(status_of(bench, late) == WIRE_DONE && status_of(bench, later) == WIRE_DONE);
+    cr_assert_eq(last_slot(bench), first + 1);
     bench_end(bench);
 }
 

@@ -567,6 +567,9 @@ enum torc_status store_rocks_open(const struct store_rocks_config *config, char 
     kv->read = store_read_options_new();
     kv->read_cached = store_read_options_new();
     rocksdb_readoptions_set_read_tier(kv->read_cached, READ_TIER_BLOCK_CACHE);
+    /* RocksDB 7.8.3 forgets the tier when it needs a block of a partitioned index, and reads the file.
+     * But it checks the deadline before each such read, and this deadline has always passed. */
+    rocksdb_readoptions_set_deadline(kv->read_cached, 1 /* microseconds since 1970 */);
     kv->read_flushed = store_read_options_new();
     rocksdb_readoptions_set_read_tier(kv->read_flushed, READ_TIER_PERSISTED);
     kv->write = rocksdb_writeoptions_create();

@@ -52,18 +52,25 @@ enum torc_status rocks_get_flushed(struct store_kv *store, struct base_bytes key
     return value_of(kv, get_with(kv, kv->read_flushed, key), ret_value);
 }
 
+/* Whether a get has failed only because a block of rows, or of an index, is not cached. */
+static bool is_miss(const char *error)
+{
+    static const char rows[] = "Result incomplete", index[] = "Operation timed out";
+    return error != NULL && (strncmp(error, rows, sizeof(rows) - 1) == 0 ||
+                             strncmp(error, index, sizeof(index) - 1) == 0);
+}
+
 /*
- * If a block is not cached, RocksDB reports "Result incomplete". But if a table file is not open, it
- * reports success and an empty value, whether the key has a row or not. So an empty value counts as
- * missing too. A row that really is empty is then fetched in vain, and no row of a node is.
+ * If a table file is not open, RocksDB reports success and an empty value, whether the key has a row or
+ * not. So an empty value counts as missing too. A row that really is empty is then fetched in vain, and
+ * no row of a node is.
  */
 enum torc_status rocks_get_cached(struct store_kv *store, struct base_bytes key,
                                   struct store_value *ret_value)
 {
-    static const char incomplete[] = "Result incomplete";
     const struct rocks_kv *kv = rocks_of(store);
     struct got got = get_with(kv, kv->read_cached, key);
-    if (got.error != NULL && strncmp(got.error, incomplete, sizeof(incomplete) - 1) == 0) {
+    if (is_miss(got.error)) {
         rocksdb_free(got.error);
         return TORC_IO;
     }

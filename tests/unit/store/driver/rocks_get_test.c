@@ -1,4 +1,6 @@
 #include <criterion/criterion.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
 #include "store/state/fetcher.h"
 #include "tests/unit/store/driver/rocks_rig.h"
@@ -6,6 +8,20 @@
 enum { ROWS = 6000, ROW_SIZE = 1000, FILE_SIZE = 64 << 10 };
 
 TestSuite(rocks_get, .init = rig_set_up, .fini = rig_tear_down);
+
+static _Thread_local unsigned file_reads;
+
+/* These two replace the C library's functions, also for RocksDB. */
+ssize_t pread64(int fd, void *buffer, size_t size, off64_t offset)
+{
+    file_reads++;
+    return syscall(SYS_pread64, fd, buffer, size, offset);
+}
+
+ssize_t pread(int fd, void *buffer, size_t size, off_t offset)
+{
+    return pread64(fd, buffer, size, offset);
+}
 
 /* Only even rows exist. */
 static void check_row(enum torc_status status, struct store_value *value, unsigned row)
@@ -56,6 +72,33 @@ Test(rocks_get, rows_on_disk_are_missing_and_then_come)
     }
     cr_assert(!store_hold_is_ready(&hold));
     store_hold_release(&hold);
+    store_kv_close(kv);
+    store_kv_close(rocks);
+}
+
+/* RocksDB would read a block of an index from the file, although it was told to use only its cache. */
+Test(rocks_get, a_try_reads_no_block_of_an_index)
+{
+    struct store_kv *rocks = rig_open(NULL);
+    rig_write(rocks, (struct rig_rows){.end = ROWS, .step = 2, .size = ROW_SIZE});
+    rig_flush(rocks);
+    store_kv_close(rocks);
+    cr_assert(rig_compact_partitioned(16 * FILE_SIZE));
+    rocks = rig_open(NULL);
+    struct store_kv *kv =
+        store_fetcher_new(base_allocator_system(), rocks, STORE_FETCH_SIZE_MAX, 1 /* seed */);
+    struct store_value value;
+    cr_assert(file_reads > 0, "the reads of RocksDB are counted");
+    file_reads = 0;
+    for (unsigned row = 0; row < ROWS; row += 7) {
+        struct store_hold hold = {0};
+        enum torc_status status;
+        while ((status = store_kv_try_get(kv, &hold, rig_key(row), &value)) == TORC_IO)
+            store_readers_wait(store_rocks_readers(rocks));
+        check_row(status, &value, row);
+        store_hold_release(&hold);
+    }
+    cr_assert_eq(file_reads, 0, "the caller's thread has read %u times", file_reads);
     store_kv_close(kv);
     store_kv_close(rocks);
 }

@@ -13,6 +13,9 @@ enum {
     ROW_SIZE_EXPECTED = 64 << 10,
     UNASKED_ROWS = 7, /* See get_cached_for. */
     STARTED_MIN = 4,  /* Fetches that may run even without room, so that no hold waits for ever. */
+    /* Two for each reader thread. While the threads have work, they all compete with the loop for the
+     * processors. With thousands of fetches, the loop would miss its heartbeats before they run dry. */
+    STARTED_MAX = 128,
 };
 
 /* The value of a kept row. It outlives the row's next write while a caller has it. */
@@ -113,13 +116,18 @@ static void flight_end(struct store_held_row *row)
     row_free_if_unused(row);
 }
 
-/* Starts as many fetches as three quarters of the memory have room for. Otherwise threads could bring
+/* Allows as many fetches as three quarters of the memory have room for. Otherwise threads could bring
  * large rows faster than the loop uses them, and the rows that do not fit would be read twice. */
+static bool may_start(const struct fetcher *fetcher)
+{
+    return fetcher->started < STARTED_MIN ||
+           (fetcher->started < STARTED_MAX &&
+            fetcher->stats.size + fetcher->started * ROW_SIZE_EXPECTED < fetcher->size_max / 4 * 3);
+}
+
 static void fetches_start(struct fetcher *fetcher)
 {
-    while (fetcher->first != NULL && (fetcher->started < STARTED_MIN ||
-                                      fetcher->stats.size + fetcher->started * ROW_SIZE_EXPECTED <
-                                          fetcher->size_max / 4 * 3)) {
+    while (fetcher->first != NULL && may_start(fetcher)) {
         struct store_held_row *row = fetcher->first;
         fetcher->first = row->next;
         if (row->hold_count == 0 || row->state != ROW_MISSING) {

@@ -189,6 +189,25 @@ Test(fetcher, fetches_wait_for_room)
     end();
 }
 
+/* Reader threads that never run dry would starve the loop. */
+Test(fetcher, few_fetches_start_at_once)
+{
+    enum { COUNT = 500 };
+    struct store_hold hold = {0};
+    char key[16];
+    begin(STORE_FETCH_SIZE_MAX);
+    for (int i = 0; i < COUNT; i++) {
+        snprintf(key, sizeof(key), "%d", i);
+        cr_assert_str_eq(get(&hold, key), "missing");
+    }
+    unsigned rounds = 0;
+    for (; !store_hold_is_ready(&hold); rounds++)
+        store_sim_kv_reads_end(below, ALL);
+    cr_assert_eq(rounds, 4);
+    store_hold_release(&hold);
+    end();
+}
+
 /* Otherwise each new key of a prefetched entry would be looked up twice. */
 Test(fetcher, a_hold_that_asks_twice_keeps_absence)
 {

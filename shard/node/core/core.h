@@ -135,6 +135,7 @@ struct node_core {
     struct cluster_map map;
     bool has_new_map;       /* See node_take_map_event. */
     uint64_t map_at_ms;     /* The node asks a peer for a newer map then. */
+    bool has_flushed_map;   /* The row is never deleted, so the disk need not be asked again. */
     uint64_t nodes_version; /* Older maps may have other nodes or addresses. */
     struct node_level level;
     uint32_t place_node;   /* The leader of group 0 that the last answer named; 0: none. */

@@ -64,7 +64,8 @@ bool node_map_is_flushed(const struct node_core *node)
 
 void node_flush_map(struct node_core *node)
 {
-    if (!node_map_is_flushed(node))
+    node->has_flushed_map = node->has_flushed_map || node_map_is_flushed(node);
+    if (!node->has_flushed_map)
         write_map_hint(node, true);
 }
 

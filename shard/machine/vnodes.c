@@ -41,6 +41,9 @@ size_t shard_move_op_write(size_t entry_size, uint8_t *at, size_t capacity)
 
 struct shard_vnode_scan {
     const struct shard_machine *machine;
+    /* The machine's. With them a scan can be freed after its machine. */
+    const struct base_allocator *allocator;
+    struct store_kv *kv;
     struct store_snapshot *snapshot;
     struct shard_vnode_range range;
     /* NULL before the first row is read. An iterator keeps RocksDB's memtables and files alive, and a
@@ -57,7 +60,7 @@ struct shard_vnode_scan {
 
 static void scan_seek(struct shard_vnode_scan *scan, struct base_bytes first)
 {
-    scan->iterator = store_kv_iterate(scan->machine->kv, scan->snapshot, first,
+    scan->iterator = store_kv_iterate(scan->kv, scan->snapshot, first,
                                       base_bytes_of(scan->range.end, scan->range.end_size));
 }
 
@@ -66,6 +69,8 @@ struct shard_vnode_scan *shard_vnode_scan_new(const struct shard_machine *machin
     TORC_ASSERT(!machine->unwritten);
     struct shard_vnode_scan *scan = base_alloc_zero(machine->allocator, sizeof(*scan));
     scan->machine = machine;
+    scan->allocator = machine->allocator;
+    scan->kv = machine->kv;
     scan->snapshot = store_kv_snapshot(machine->kv);
     shard_vnode_range(machine, vnode, 0 /* token */, &scan->range);
     scan->is_checked = shard_sums_first_count(machine->sums)->is_done;
@@ -118,11 +123,11 @@ static void join_release(struct shard_vnode_scan *scan)
 static void pieces_open(struct shard_vnode_scan *scan, struct base_bytes head_key,
                         const struct shard_data *head)
 {
-    const struct base_allocator *allocator = scan->machine->allocator;
+    const struct base_allocator *allocator = scan->allocator;
     struct shard_piece_keys first = shard_piece_keys_new(allocator, head_key);
     struct shard_piece_keys end = shard_piece_keys_new(allocator, head_key);
     scan->join = shard_join_begin(allocator, head);
-    scan->pieces = store_kv_iterate(scan->machine->kv, scan->snapshot, shard_piece_key(&first, 0),
+    scan->pieces = store_kv_iterate(scan->kv, scan->snapshot, shard_piece_key(&first, 0),
                                     shard_piece_key(&end, shard_piece_count(head)));
     shard_piece_keys_free(&first);
     shard_piece_keys_free(&end);
@@ -208,8 +213,8 @@ void shard_vnode_scan_free(struct shard_vnode_scan *scan)
     join_release(scan);
     store_iterator_free(scan->pieces);
     store_iterator_free(scan->iterator);
-    store_snapshot_release(scan->machine->kv, scan->snapshot);
-    base_free(scan->machine->allocator, scan, sizeof(*scan));
+    store_snapshot_release(scan->kv, scan->snapshot);
+    base_free(scan->allocator, scan, sizeof(*scan));
 }
 
 /* Lets the caller release the value of an absent key like any other. */

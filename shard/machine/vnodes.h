@@ -58,7 +58,8 @@ enum torc_status shard_vnode_scan_try(struct shard_vnode_scan *scan,
                                       struct move_row *ret_row) TORC_MUST_CHECK;
 /* After TORC_IO: whether another try gets further. */
 bool shard_vnode_scan_is_ready(const struct shard_vnode_scan *scan);
-void shard_vnode_scan_free(struct shard_vnode_scan *scan); /* NULL is a no-op. */
+/* The machine may be closed already. NULL is a no-op. */
+void shard_vnode_scan_free(struct shard_vnode_scan *scan);
 
 /* Gets the current row of a key. If the key has no row, ret_row->present is false. The row borrows
  * from *ret_held, which the caller must release after TORC_OK. TORC_DAMAGED. */

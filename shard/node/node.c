@@ -92,6 +92,7 @@ void shard_node_free(struct shard_node *node)
     base_free(allocator, node->entries, SHARD_CODEC_ENTRIES_MAX * sizeof(struct consensus_entry));
     wire_arena_free(node->arena);
     shard_relay_fini(&node->relay);
+    node_status_fini(&node->status);
     node_repair_free(node->repair);
     node_lifecycle_free(node->lifecycle);
     node_health_free(node->health);
@@ -267,6 +268,7 @@ static uint64_t turn_parts(struct shard_node *node)
         node_map_turn(core, node_members_change(node->repair));
     }
     node_removed_answers_turn(node->groups);
+    node_status_turn(&node->status);
     uint64_t at_ms = node_backups_turn(node->backups);
     at_ms = base_earlier(at_ms, node_health_turn(node->health));
     at_ms = base_earlier(at_ms, node_repair_turn(node->repair));

@@ -3,21 +3,13 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/hash.h"
 #include "base/version.h"
-#include "ring/token.h"
 #include "shard/leader/moves.h"
 #include "shard/machine/vnodes.h"
 #include "shard/node/status/status_int.h"
 #include "wire/status_counters.h"
 
-enum {
-    STATUS_REPLICAS_MAX = 4096,
-    /* Limits of the rows in one answer. The node does nothing else while it reads them. */
-    STATUS_ROWS_MAX = 1000,
-    STATUS_ROWS_KEYS_MAX = 256 << 10,
-    STATUS_ROWS_VALUES_MAX = 4 << 20,
-};
+enum { STATUS_REPLICAS_MAX = 4096 };
 
 static void fill_consensus(const struct node_replica *replica, Torc__Wire__ReplicaStatus *status,
                            Torc__Wire__Generation *generation)
@@ -237,79 +229,6 @@ static void fill_replicas(const struct node_core *node, struct status_message *m
     }
 }
 
-/* ---- Rows of a vnode ---- */
-
-struct status_rows {
-    Torc__Wire__VnodeRows message;
-    Torc__Wire__VnodeRow *pointers[STATUS_ROWS_MAX], list[STATUS_ROWS_MAX];
-    uint8_t keys[STATUS_ROWS_KEYS_MAX];
-    size_t keys_size, values_size;
-};
-
-/* Returns false if the answer has no room for the row. */
-static bool row_add(struct status_rows *rows, const struct move_row *row)
-{
-    size_t count = rows->message.n_rows;
-    if (count == STATUS_ROWS_MAX || rows->values_size >= STATUS_ROWS_VALUES_MAX ||
-        row->key.size > sizeof(rows->keys) - rows->keys_size)
-        return false;
-    Torc__Wire__VnodeRow *added = &rows->list[count];
-    uint8_t *key = rows->keys + rows->keys_size;
-    memcpy(key, row->key.data, row->key.size);
-    torc__wire__vnode_row__init(added);
-    added->key = (ProtobufCBinaryData){.len = row->key.size, .data = key};
-    added->version = row->version;
-    added->expiry_ms = row->expiry_ms;
-    added->hash = base_hash(row->value);
-    rows->pointers[count] = added;
-    rows->message.n_rows++;
-    rows->keys_size += row->key.size;
-    rows->values_size += row->value.size;
-    return true;
-}
-
-/* Starts to read at the first row that was asked for. Returns NULL if that is not possible: there
- * is no such replica or vnode, or the store still refuses the last changes. */
-static struct shard_vnode_scan *rows_begin(const struct node_core *node,
-                                           const Torc__Wire__VnodeRowsRequest *request)
-{
-    const struct node_replica *replica = node_find_replica(node, request->group);
-    if (replica == NULL || replica->state != NODE_REPLICA_RUNNING || replica->service == NULL ||
-        replica->trouble != NULL || shard_group_is_stalled(replica->consensus))
-        return NULL;
-    const struct shard_machine *machine = shard_service_machine(replica->service);
-    unsigned vnode_bits = shard_machine_vnode_bits(machine);
-    struct base_bytes after = base_bytes_of(request->after.data, request->after.len);
-    if (request->vnode >> vnode_bits != 0 ||
-        (after.size > 0 && ring_vnode(ring_token(after, vnode_bits), vnode_bits) != request->vnode))
-        return NULL;
-    return after.size == 0 ? shard_vnode_scan_new(machine, request->vnode)
-                           : shard_vnode_scan_after(machine, after);
-}
-
-/* Returns NULL if the rows were not asked for or cannot be read. */
-static struct status_rows *rows_new(const struct node_core *node,
-                                    const Torc__Wire__VnodeRowsRequest *request)
-{
-    struct shard_vnode_scan *scan = request == NULL ? NULL : rows_begin(node, request);
-    struct move_row row;
-    enum torc_status status;
-    if (scan == NULL)
-        return NULL;
-    struct status_rows *rows = base_alloc(node->allocator, sizeof(*rows));
-    torc__wire__vnode_rows__init(&rows->message);
-    rows->message.rows = rows->pointers;
-    rows->keys_size = rows->values_size = 0;
-    while ((status = shard_vnode_scan_next(scan, &row)) == TORC_OK && row_add(rows, &row))
-        continue;
-    rows->message.more = status == TORC_OK;
-    shard_vnode_scan_free(scan);
-    if (status == TORC_OK || status == TORC_NOT_FOUND)
-        return rows;
-    base_free(node->allocator, rows, sizeof(*rows));
-    return NULL;
-}
-
 /* ---- Counters ---- */
 
 static const struct base_counter counter_rows[] = {SHARD_NODE_COUNTERS(BASE_COUNTER_ROW)};
@@ -357,8 +276,9 @@ static void list_counters(const struct node_core *node, struct status_counters *
 
 enum { REFUSAL_SHOWN_MS = 10000 }; /* Refused requesters try again every few seconds. */
 
-void node_handle_status(const struct node_status *facts, uint64_t route,
-                        const Torc__Wire__StatusRequest *request)
+/* `rows` and `txns` may be NULL. */
+static void reply_send(const struct node_status *facts, uint64_t route, uint64_t id,
+                       Torc__Wire__VnodeRows *rows, const Torc__Wire__TxnsRequest *txns)
 {
     struct node_core *node = facts->node;
     size_t capacity = node->replica_count + node->map.group_count;
@@ -377,7 +297,7 @@ void node_handle_status(const struct node_status *facts, uint64_t route,
     for (size_t i = 0; i < message.count; i++)
         message.pointers[i] = &message.list[i];
     Torc__Wire__StatusReply reply = TORC__WIRE__STATUS_REPLY__INIT;
-    reply.id = request->id;
+    reply.id = id;
     reply.node = node->config.id;
     reply.storage = (ProtobufCBinaryData){.len = WIRE_ID_SIZE,
                                           .data = (uint8_t *)(uintptr_t)node->config.storage.bytes};
@@ -409,12 +329,10 @@ void node_handle_status(const struct node_status *facts, uint64_t route,
     list_counters(node, &counters, &reply);
     struct node_peers_status peers;
     node_status_of_peers(facts, &peers, &reply);
-    struct status_rows *rows = rows_new(node, request->vnode_rows);
-    reply.vnode_rows = rows == NULL ? NULL : &rows->message;
-    reply.txns = node_status_txns_new(node, request->txns);
+    reply.vnode_rows = rows;
+    reply.txns = node_status_txns_new(node, txns);
     node_send(node, 0, route, WIRE_TYPE_STATUS, &reply.base, base_bytes_of(NULL, 0));
     node_status_txns_free(node, reply.txns);
-    base_free(allocator, rows, sizeof(*rows));
     for (size_t i = 0; i < message.count; i++)
         free_moves(node, &message.moves[i]);
     base_free(allocator, message.repairs, capacity * sizeof(*message.repairs));
@@ -422,4 +340,42 @@ void node_handle_status(const struct node_status *facts, uint64_t route,
     base_free(allocator, message.list, capacity * sizeof(*message.list));
     base_free(allocator, message.pointers, capacity * sizeof(Torc__Wire__ReplicaStatus *));
     base_free(allocator, message.generations, capacity * sizeof(*message.generations));
+}
+
+/* Answers the parked request, unless its rows are on their way and it may not wait for them. */
+static void parked_answer(struct node_status *facts, bool may_wait,
+                          const Torc__Wire__TxnsRequest *txns)
+{
+    Torc__Wire__VnodeRows *rows;
+    if (facts->parked.rows == NULL ||
+        !node_status_rows_read(facts->node, facts->parked.rows, may_wait, &rows))
+        return;
+    reply_send(facts, facts->parked.route, facts->parked.id, rows, txns);
+    node_status_fini(facts);
+}
+
+void node_handle_status(struct node_status *facts, uint64_t route,
+                        const Torc__Wire__StatusRequest *request)
+{
+    struct node_status_rows *rows = node_status_rows_new(facts->node, request->vnode_rows);
+    if (rows == NULL) {
+        reply_send(facts, route, request->id, NULL, request->txns);
+        return;
+    }
+    /* A tool asks for one page after the other, and never for rows and transactions together. So the
+     * loop waits for the disk here only if two tools read rows at once. */
+    parked_answer(facts, true /* may_wait */, NULL);
+    facts->parked = (struct node_status_parked){.route = route, .id = request->id, .rows = rows};
+    parked_answer(facts, request->txns != NULL /* may_wait */, request->txns);
+}
+
+void node_status_turn(struct node_status *facts)
+{
+    parked_answer(facts, false /* may_wait */, NULL);
+}
+
+void node_status_fini(struct node_status *facts)
+{
+    node_status_rows_free(facts->node, facts->parked.rows);
+    facts->parked.rows = NULL;
 }

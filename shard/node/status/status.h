@@ -7,17 +7,27 @@
 #include "shard/node/core/core.h"
 #include "shard/node/health/health.h"
 
-/* The top of the node fills this in. The pointers are borrowed. */
+/* A request whose rows are on their way from the disk. `rows` NULL: there is none. */
+struct node_status_parked {
+    uint64_t route, id;
+    struct node_status_rows *rows;
+};
+
+/* The top of the node fills this in, but for `parked`. The pointers are borrowed. */
 struct node_status {
     struct node_core *node;
     const struct node_health *health;
     uint64_t started_ms;
     uint64_t log_bytes, log_batches, log_syncs;
     struct shard_scrub_facts scrub;
+    struct node_status_parked parked;
 };
 
-void node_handle_status(const struct node_status *facts, uint64_t route,
+void node_handle_status(struct node_status *facts, uint64_t route,
                         const Torc__Wire__StatusRequest *request);
+/* Answers the parked request if its rows have come. */
+void node_status_turn(struct node_status *facts);
+void node_status_fini(struct node_status *facts);
 /* See shard_node_kept_copy. */
 bool node_kept_copy(const struct node_core *node, size_t i, struct shard_kept_copy *ret_copy);
 

@@ -21,6 +21,16 @@ struct node_peers_status {
 void node_status_of_peers(const struct node_status *facts, struct node_peers_status *memory,
                           Torc__Wire__StatusReply *reply);
 
+/* status_rows.c */
+/* NULL: there is no request, no such replica or vnode, or the store still refuses the last changes. */
+struct node_status_rows *node_status_rows_new(const struct node_core *node,
+                                              const Torc__Wire__VnodeRowsRequest *request);
+/* Reads on. False, unless `may_wait`: rows are on their way. Otherwise *ret_message is the page, which
+ * borrows from `rows`, or NULL if the rows cannot be read. */
+bool node_status_rows_read(const struct node_core *node, struct node_status_rows *rows,
+                           bool may_wait, Torc__Wire__VnodeRows **ret_message);
+void node_status_rows_free(const struct node_core *node, struct node_status_rows *rows);
+
 /* status_txns.c */
 struct txn_age;
 /* The id by which operators name a transaction. 0: there is none. */

@@ -130,10 +130,10 @@ int main(int argc, char **argv)
     step_done("verify");
     ADMIN("replica", "replace", "1", "2", "--yes");
     step_done("rebuild");
-    /* The loop itself reads the rows that the forecast times, so the moves must not begin before that
-     * has ended. The old copies are compared and deleted during this step and the next one. */
+    /* The throttle keeps the moves out of the step of the forecast. */
     ADMIN("rebalance", "--weight", "1=7", "--throttle", "0.1kB", "--yes", "--detach");
-    CLUSTER_CHECK(truncate(switch_path, 0) == 0);
+    step_done("forecast");
+    /* The old copies are compared and deleted during this step and the next one. */
     ADMIN("rebalance", "--resume", "--throttle", "off");
     ADMIN("rebalance", "--watch");
     CLUSTER_CHECK(RUN("DBSIZE").integer == KEYS);

@@ -4,6 +4,7 @@
 import argparse
 import datetime
 import difflib
+import importlib
 import json
 import os
 import platform
@@ -14,7 +15,7 @@ import socket
 import subprocess
 import sys
 import tempfile
-from typing import Any, NoReturn, Optional
+from typing import Any, NamedTuple, NoReturn, Optional
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
@@ -36,6 +37,31 @@ PROBE_SECONDS = 2
 PORT_DEFAULT, PORT_MAX, PORTS = 21300, 22000, {"torc": 0, "torc-lease": 10, "etcd": 20, "redis": 30}
 PORT_COUNT, REDIS_BUS = 40, 10000
 MEMORY_ONLY = ("tmpfs", "ramfs", "overlay")
+
+
+class Mode(NamedTuple):
+    """A run that replaces the comparison. The option --NAME chooses it, and run_NAME in NAME.py does it."""
+
+    builds: str  # The word for tools/bench.sh.
+    takes: str  # Its options, beside those of all modes.
+    value: int = 256  # The defaults of --value and --size.
+    size: int = 0
+
+
+# If several modes are given, the error speaks of the first in this order.
+MODES = {
+    "capacity": Mode("capacity", "quick rounds value"),
+    "bulk": Mode("torc", "quick keys"),
+    "cold": Mode("torc", "quick keys seconds value", value=1000),
+    "protocols": Mode("redis", "value"),
+    "transactions": Mode("redis", "seconds value"),
+    "sizes": Mode("torc", "size big_size value", value=1000, size=1430),  # 1.5 GB
+    "repair": Mode("torc", "size seconds value", value=1000, size=2048),
+    "move": Mode("torc", "quick size value rounds seconds", value=1000, size=512),
+    "micro": Mode("micro", "keys rounds seconds value"),
+    "soak": Mode("torc", "keys rounds seconds value"),
+}
+COMPARISON = Mode("all", "quick only keys rounds seconds value")
 
 
 def positive(text: str) -> int:
@@ -132,7 +158,8 @@ def make_parser() -> Parser:
     parser.add_argument("--capacity", action="store_true", help=capacity)
     bulk = "only measure how fast one connection loads keys of 1,000 bytes"
     parser.add_argument("--bulk", action="store_true", help=bulk)
-    parser.add_argument("--size", type=positive, metavar="MIB", help="data for --move (512) and --repair (2048)")
+    size = "data for --move (512), --repair (2048) and --sizes (1430)"
+    parser.add_argument("--size", type=positive, metavar="MIB", help=size)
     return parser
 
 
@@ -142,49 +169,23 @@ def read_options(arguments: list[str]) -> argparse.Namespace:
     if not cases(options):
         quick = " with --quick" if options.quick else ""
         parser.error(f"--only leaves nothing to run: its words have no case in common{quick}")
-    if options.micro and (options.soak or options.only or options.quick or options.json):
-        parser.error("--micro runs alone: leave --soak, --only, --quick and --json away")
-    if options.soak and (options.only or options.quick):
-        parser.error("--soak runs alone: leave --only and --quick away")
-    others = (options.soak, options.micro, options.only, options.quick, options.rounds, options.keys)
-    if options.move and any((options.soak, options.micro, options.only, options.keys)):
-        parser.error("--move runs alone: beside it there are --quick, --size, --value, --rounds, --seconds, --json,"
-                     " --keep, --dir and --port")
+    options.mode = next((name for name in MODES if getattr(options, name)), None)
+    mode = MODES.get(options.mode, COMPARISON)
+    limited = {*MODES, *COMPARISON.takes.split(), "size", "big_size"} - {options.mode, *mode.takes.split()}
+    if options.micro and options.json:
+        parser.error("--micro writes no file: leave --json away")
+    for option in (f"--{name.replace('_', '-')}" for name in sorted(limited) if getattr(options, name)):
+        if options.mode is None:
+            parser.error(f"{option} goes with " + ("--move, --repair or --sizes" if options.size else "--sizes"))
+        beside = ", ".join(f"--{name.replace('_', '-')}" for name in mode.takes.split())
+        parser.error(f"--{options.mode} runs alone, without {option}: beside it there are {beside}, --json, --keep,"
+                     " --dir and --port")
     if options.move:
-        options.size = options.size or (256 if options.quick else 512)
+        options.size = options.size or (mode.size // 2 if options.quick else mode.size)
         options.rounds = options.rounds or (1 if options.quick else 2)
         options.seconds = options.seconds or (3 if options.quick else 8)
-    if options.repair and (options.move or any(others)):
-        parser.error("--repair runs alone: beside it there are --size, --value, --json, --keep, --dir and --port")
-    options.change = "move" if options.move else "repair" if options.repair else None
-    if options.sizes and (options.change or options.seconds or any(others)):
-        parser.error("--sizes runs alone: beside it there are --size, --big-size, --value, --json, --keep, --dir"
-                     " and --port")
-    if options.big_size and not options.sizes:
-        parser.error("--big-size goes with --sizes")
-    if options.sizes:
-        options.change, options.size = "sizes", options.size or 1430  # 1.5 GB
-    if options.size and not options.change:
-        parser.error("--size goes with --move or --repair; the others take --keys")
-    value_given = options.value is not None
-    options.value = options.value or (1000 if options.change or options.cold else 256)
-    options.size = options.size or 2048
-    if options.transactions and (options.change or any(others)):
-        parser.error("--transactions runs alone: beside it there are --value, --json, --keep, --dir and --port")
-    options.change = "transactions" if options.transactions else options.change
-    if options.protocols and (options.change or options.seconds or any(others)):
-        parser.error("--protocols runs alone: beside it there are --value, --json, --keep, --dir and --port")
-    options.change = "protocols" if options.protocols else options.change
-    if options.cold and any((options.change, options.soak, options.micro, options.only, options.rounds)):
-        parser.error("--cold runs alone: beside it there are --quick, --keys, --seconds, --value, --json, --keep,"
-                     " --dir and --port")
-    options.change = "cold" if options.cold else options.change
-    if options.capacity or options.bulk:
-        name, beside = ("capacity", "--quick, --rounds, --value") if options.capacity else ("bulk", "--quick, --keys")
-        unused = (options.bulk, options.keys) if options.capacity else (options.rounds, value_given)
-        if any((options.change, options.soak, options.micro, options.only, options.seconds, *unused)):
-            parser.error(f"--{name} runs alone: beside it there are {beside}, --json, --keep, --dir and --port")
-        options.change = name
+    options.size = options.size or mode.size
+    options.value = options.value or mode.value
     if not 24 <= options.value <= 8192:
         parser.error(f"--value is {options.value}; it must be a number of bytes from 24 to 8192")
     if options.cpu not in os.sched_getaffinity(0):
@@ -459,9 +460,7 @@ def check_ports(first: int) -> None:
 def prepare(options: argparse.Namespace) -> None:
     if not options.micro:
         check_ports(options.port)
-    what = "micro" if options.micro else "torc" if options.soak or options.change else "all"
-    what = "redis" if options.transactions or options.protocols else what
-    what = "capacity" if options.capacity else what
+    what = MODES.get(options.mode, COMPARISON).builds
     if subprocess.run(["tools/bench.sh", what, options.dir], check=False).returncode != 0:
         raise Failure("the programs could not be built; the reason is above")
     options.go_client = os.path.join(options.dir, "etcd-load")
@@ -481,11 +480,10 @@ def check_outputs(options: argparse.Namespace) -> None:
     if options.micro:
         return
     option = "--json" if options.json else "--dir"
-    name = f"{options.change}.json" if options.change else "soak.json" if options.soak else "bench.json"
-    options.json = options.json or os.path.join(options.dir, name)
+    options.json = options.json or os.path.join(options.dir, f"{options.mode or 'bench'}.json")
     stem = options.json.removesuffix(".json")
-    beside = [] if options.change else [f"{stem}.svg", f"{stem}.csv" if options.soak else f"{stem}.md"]
-    outputs.check([options.json, *beside], option)
+    endings = {None: ["svg", "md"], "soak": ["svg", "csv"]}.get(options.mode, [])
+    outputs.check([options.json, *(f"{stem}.{ending}" for ending in endings)], option)
 
 
 def work(options: argparse.Namespace) -> bool:
@@ -495,43 +493,10 @@ def work(options: argparse.Namespace) -> bool:
         return subprocess.run(["bazel-bin/benchmarks/micro/micro"], check=False).returncode == 0
     folder = tempfile.mkdtemp(prefix="run.", dir=os.path.abspath(options.dir))
     try:
-        if options.soak:
-            from soak import run_soak
-
-            return run_soak(options, folder)
-        if options.move:
-            from move import run_move
-
-            return run_move(options, folder, machine(options))
-        if options.repair:
-            from repair import run_repair
-
-            return run_repair(options, folder, machine(options))
-        if options.sizes:
-            from sizes import run_sizes
-
-            return run_sizes(options, folder, machine(options))
-        if options.transactions:
-            from transactions import run_transactions
-
-            return run_transactions(options, folder, machine(options))
-        if options.protocols:
-            from protocols import run_protocols
-
-            return run_protocols(options, folder, machine(options))
-        if options.cold:
-            from cold import run_cold
-
-            return run_cold(options, folder, machine(options))
-        if options.capacity:
-            from capacity import run_capacity
-
-            return run_capacity(options, folder, machine(options))
-        if options.bulk:
-            from bulk import run_bulk
-
-            return run_bulk(options, folder, machine(options))
-        return compare(options, folder)
+        if options.mode is None:
+            return compare(options, folder)
+        run_mode = getattr(importlib.import_module(options.mode), f"run_{options.mode}")
+        return bool(run_mode(options, folder) if options.soak else run_mode(options, folder, machine(options)))
     finally:
         if options.keep:
             say(f"kept: {folder}")

@@ -9,6 +9,7 @@ struct gather_part {
     struct gather *gather;
     struct store_batch *batch;
     size_t holders; /* The store itself, and the values and snapshots that callers hold. */
+    bool is_in_snapshot;
 };
 
 struct gather {
@@ -21,10 +22,10 @@ struct gather {
     size_t handles_out; /* Values, snapshots and iterators that callers hold. */
 };
 
-/* A snapshot of the store below, and the writes collected at that time. */
+/* A snapshot of the store below, and the collected writes that it did not take at that time. */
 struct store_snapshot {
     struct store_snapshot *below;
-    struct gather_part *part;
+    struct gather_part *part; /* NULL: there were none. */
 };
 
 struct gather_iterator {
@@ -103,14 +104,35 @@ static struct store_batch *part_writable(struct gather *gather)
     return gather->part->batch;
 }
 
+/* Writes all collected batches to the store below. If that fails, keeps them. */
+static enum torc_status write_below(struct gather *gather)
+{
+    struct gather_part *part = gather->part;
+    if (store_batch_count(part->batch) == 0)
+        return TORC_OK;
+    store_batch_sort(part->batch);
+    enum torc_status status = store_kv_write(gather->below, part->batch);
+    if (status != TORC_OK)
+        return status;
+    if (part->holders == 1) {
+        store_batch_clear(part->batch);
+        part->is_in_snapshot = false;
+    } else {
+        gather->part = part_new(gather);
+        part_release(part);
+    }
+    return TORC_OK;
+}
+
 /* ---- Reading ---- */
 
-/* Statuses of store_batch_find. */
+/* Statuses of store_batch_find. `part` NULL: an empty one. */
 static enum torc_status part_get(struct gather_part *part, struct base_bytes key,
                                  struct store_value *ret_value)
 {
     struct base_bytes bytes;
-    enum torc_status status = store_batch_find(part->batch, key, &bytes);
+    enum torc_status status =
+        part == NULL ? TORC_STALE : store_batch_find(part->batch, key, &bytes);
     if (status == TORC_OK)
         *ret_value = (struct store_value){bytes, part_give_back, part_hold(part)};
     return status;
@@ -142,12 +164,12 @@ static enum torc_status gather_get_flushed(struct store_kv *kv, struct base_byte
 }
 
 /* Copies the writes to keys in [first, end). An empty `end` means no end. */
-static struct store_batch *batch_range(const struct gather *gather, const struct store_batch *batch,
+static struct store_batch *batch_range(const struct gather *gather, const struct gather_part *part,
                                        struct base_bytes first, struct base_bytes end)
 {
     struct store_batch *range = store_batch_new(gather->allocator);
     struct base_bytes key, value;
-    for (size_t cursor = 0; store_batch_next(batch, &cursor, &key, &value);) {
+    for (size_t cursor = 0; part != NULL && store_batch_next(part->batch, &cursor, &key, &value);) {
         if (base_bytes_compare(key, first) >= 0 &&
             (end.size == 0 || base_bytes_compare(key, end) < 0))
             batch_add(range, key, value);
@@ -155,12 +177,18 @@ static struct store_batch *batch_range(const struct gather *gather, const struct
     return range;
 }
 
+/* Moves hold hundreds of snapshots, so each must not keep a part of its own. The collected writes
+ * therefore go below first. If they cannot, all snapshots share the part until they can. */
 static struct store_snapshot *gather_snapshot(struct store_kv *kv)
 {
     struct gather *gather = gather_of(kv);
-    struct store_snapshot *snapshot = base_alloc(gather->allocator, sizeof(*snapshot));
-    *snapshot = (struct store_snapshot){.below = store_kv_snapshot(gather->below),
-                                        .part = part_hold(gather->part)};
+    struct store_snapshot *snapshot = base_alloc_zero(gather->allocator, sizeof(*snapshot));
+    if (write_below(gather) != TORC_OK) {
+        snapshot->part = part_hold(gather->part);
+        snapshot->part->is_in_snapshot = true;
+    }
+    snapshot->below = store_kv_snapshot(gather->below);
+    gather->handles_out++;
     return snapshot;
 }
 
@@ -168,7 +196,9 @@ static void gather_snapshot_release(struct store_kv *kv, struct store_snapshot *
 {
     struct gather *gather = gather_of(kv);
     store_snapshot_release(gather->below, snapshot->below);
-    part_give_back(snapshot->part);
+    if (snapshot->part != NULL)
+        part_give_back(snapshot->part);
+    gather->handles_out--;
     base_free(gather->allocator, snapshot, sizeof(*snapshot));
 }
 
@@ -182,7 +212,7 @@ static struct store_iterator *gather_iterate(struct store_kv *kv,
     *iterator = (struct gather_iterator){
         .iterator.table = kv->table,
         .gather = gather,
-        .batch = batch_range(gather, part->batch, first, end),
+        .batch = batch_range(gather, part, first, end),
         .below =
             store_kv_iterate(gather->below, snapshot == NULL ? NULL : snapshot->below, first, end),
         .below_advance = true,
@@ -271,25 +301,6 @@ static void gather_iterator_free(struct store_iterator *handle)
 
 /* ---- Writing ---- */
 
-/* Writes all collected batches to the store below. If that fails, keeps them. */
-static enum torc_status write_below(struct gather *gather)
-{
-    struct gather_part *part = gather->part;
-    if (store_batch_count(part->batch) == 0)
-        return TORC_OK;
-    store_batch_sort(part->batch);
-    enum torc_status status = store_kv_write(gather->below, part->batch);
-    if (status != TORC_OK)
-        return status;
-    if (part->holders == 1) {
-        store_batch_clear(part->batch);
-    } else {
-        gather->part = part_new(gather);
-        part_release(part);
-    }
-    return TORC_OK;
-}
-
 enum torc_status store_gather_drain(struct store_kv *kv)
 {
     return write_below(gather_of(kv));
@@ -308,7 +319,8 @@ static enum torc_status gather_write(struct store_kv *kv, const struct store_bat
     struct gather *gather = gather_of(kv);
     flush_if_wanted(gather);
     size_t size = store_batch_size(batch);
-    if (store_batch_size(gather->part->batch) + size > gather->size_max) {
+    if (gather->part->is_in_snapshot ||
+        store_batch_size(gather->part->batch) + size > gather->size_max) {
         enum torc_status status = write_below(gather);
         if (status != TORC_OK)
             return status;

@@ -20,7 +20,7 @@
 /*
  * Close the new store before `below`, and write to `below` only through it. Closing loses the
  * collected batches that were not written yet, as a crash would. The store writes them before they
- * would exceed size_max bytes. size_max 0: every batch is written at once.
+ * would exceed size_max bytes, and for a snapshot. size_max 0: every batch is written at once.
  */
 struct store_kv *store_gather_new(const struct base_allocator *allocator, struct store_kv *below,
                                   size_t size_max);

@@ -1,6 +1,7 @@
 #include "store/state/gather.h"
 
 #include <criterion/criterion.h>
+#include <string.h>
 
 #include "base/prng.h"
 #include "tests/sim/store/sim_kv.h"
@@ -107,4 +108,35 @@ Test(store, gather_flushes_when_it_can)
     store_value_release(&value);
     store_kv_close(kv);
     store_kv_close(below);
+}
+
+/* A node that moves vnodes holds hundreds of snapshots, with writes between them. They must not each keep
+ * a copy of the collected writes, whether the store below takes writes or not. */
+Test(store, gather_keeps_no_copy_for_each_snapshot)
+{
+    enum { SNAPSHOTS = 100, VALUE_SIZE = 10000 };
+    static char value[VALUE_SIZE];
+    struct store_snapshot *snapshots[SNAPSHOTS];
+    memset(value, 'v', sizeof(value) - 1);
+    for (uint32_t busy_ppm = 0; busy_ppm <= 1000000; busy_ppm += 1000000) {
+        struct counting counting;
+        struct store_kv *below = store_sim_kv_new(base_allocator_system(), 1);
+        struct store_kv *kv = store_gather_new(counting_init(&counting), below, 1 << 20);
+        store_sim_kv_faults_set(below, (struct store_sim_kv_faults){.write_busy_ppm = busy_ppm});
+        cr_assert_eq(put(kv, "a", value), TORC_OK);
+        for (int i = 0; i < SNAPSHOTS; i++) {
+            snapshots[i] = store_kv_snapshot(kv);
+            cr_assert_eq(put(kv, "b", "small"), busy_ppm == 0 ? TORC_OK : TORC_BUSY);
+        }
+        cr_assert_lt(counting.bytes, 5 * VALUE_SIZE);
+        for (int i = 0; i < SNAPSHOTS; i++) {
+            struct store_value seen;
+            cr_assert_eq(store_kv_get(kv, snapshots[i], base_bytes_text("a"), &seen), TORC_OK);
+            store_value_release(&seen);
+            store_snapshot_release(kv, snapshots[i]);
+        }
+        store_kv_close(kv);
+        store_kv_close(below);
+        counting_fini(&counting);
+    }
 }

@@ -249,7 +249,8 @@ static void look(struct move_mover *mover, const struct move_turn *turn)
 }
 
 /* Deletes the rows of vnodes that have moved away, one entry at a time. Between two entries it
- * waits for as long as the last one took, so that clients' writes are not held up for long. */
+ * waits for as long as the last one took, so that clients' writes are not held up for long. But if a
+ * copy from another group waits for a deletion, neither that wait nor the rests of the pace hold it back. */
 static void delete_rows(struct move_mover *mover, const struct move_turn *turn)
 {
     uint32_t vnode = mover->leaving;
@@ -267,9 +268,10 @@ static void delete_rows(struct move_mover *mover, const struct move_turn *turn)
         mover->deleted_from_ms = 0;
     }
     const struct move_entry entry = {.kind = MOVE_ENTRY_DELETE, .vnode = vnode};
-    if (mover->pace.rests)
+    bool is_awaited = turn->now_ms < mover->awaited_until_ms;
+    if (mover->pace.rests && !is_awaited)
         mover_wake(mover, move_pace_wake_at(&mover->pace));
-    else if (turn->now_ms < mover->delete_at_ms)
+    else if (turn->now_ms < mover->delete_at_ms && !is_awaited)
         mover_wake(mover, mover->delete_at_ms);
     else if (mover_propose_own(mover, turn, &entry))
         mover->deleted_from_ms = turn->now_ms;

@@ -105,6 +105,35 @@ Test(mover, moved_rows_are_compared)
     world_free(world);
 }
 
+/* Keeps group 1 deleting vnode 0 for 500 steps. Returns how many of them ended with an empty log. */
+static unsigned pauses_of_a_long_deletion(struct world *world)
+{
+    struct group *group = &world->groups[0];
+    unsigned pauses = 0;
+    for (unsigned i = 0; i < 500; i++) {
+        for (uint32_t key = 0; key < KEYS; key++)
+            group->vnodes[0].rows[key].present = true;
+        step(world);
+        pauses += group->queued == 0;
+    }
+    return pauses;
+}
+
+Test(mover, a_deletion_that_a_copy_awaits_does_not_pause)
+{
+    struct world *world = calm_world();
+    fill(world, &world->groups[0], 0);
+    order(world, 0, 2);
+    while (world->groups[0].vnodes[0].log.state != MOVE_LEAVING)
+        step(world);
+    cr_assert_gt(pauses_of_a_long_deletion(world), 100);
+    order(world, 0, 1);
+    cr_assert_lt(pauses_of_a_long_deletion(world), 10);
+    run(world, 1000);
+    cr_assert(is_at_rest(world));
+    world_free(world);
+}
+
 /* Neighbouring vnodes are read in their order, and a turn reads only a part of them. */
 Test(mover, the_oldest_copy_reads_first)
 {

@@ -16,6 +16,9 @@ enum {
     /* Two for each reader thread. While the threads have work, they all compete with the loop for the
      * processors. With thousands of fetches, the loop would miss its heartbeats before they run dry. */
     STARTED_MAX = 128,
+    /* One request or entry may need more rows than size_max has room for. The loop would read each row that
+     * is not kept, and miss its heartbeats. So needed rows are kept up to so many times size_max. */
+    OVERDRAFT = 3,
 };
 
 /* The value of a kept row. It outlives the row's next write while a caller has it. */
@@ -39,6 +42,7 @@ struct store_held_row {
     uint64_t newest_hold; /* The id of the hold that took the row last. */
     size_t hold_count;
     enum row_state state;
+    bool is_needed;              /* A hold that is not early has taken the row. */
     bool is_in_flight;           /* Its fetch is in the queue, or has started. */
     struct store_held_row *next; /* In the queue. */
     struct value *value;
@@ -91,7 +95,8 @@ static void row_set(struct store_held_row *row, struct base_bytes bytes)
     struct fetcher *fetcher = row->fetcher;
     value_release(row->value);
     row->value = NULL;
-    bool fits = bytes.data == NULL || fetcher->stats.size + bytes.size <= fetcher->size_max;
+    size_t size_max = (row->is_needed ? OVERDRAFT : 1) * fetcher->size_max;
+    bool fits = bytes.data == NULL || fetcher->stats.size + bytes.size <= size_max;
     row->state = fits ? ROW_KEPT : ROW_TOO_LARGE;
     if (bytes.data == NULL || !fits)
         return;
@@ -143,6 +148,7 @@ static void flight_begin(struct store_held_row *row)
 {
     struct fetcher *fetcher = row->fetcher;
     row->is_in_flight = true;
+    row->next = NULL;
     fetcher->in_flight++;
     if (fetcher->first == NULL)
         fetcher->first = row;
@@ -202,6 +208,7 @@ static void hold_add(struct store_hold *hold, struct store_held_row *row)
     if (hold->count == 0)
         hold->id = ++fetcher->hold_ids;
     hold->was_refused = false;
+    row->is_needed |= !hold->is_early;
     if (row->newest_hold == hold->id)
         return;
     row->newest_hold = hold->id;
@@ -295,17 +302,31 @@ static enum torc_status get_cached_for(struct fetcher *fetcher, const struct sto
     return status;
 }
 
+/* Tries a row that some hold has already. A row that came early and found no room gets a second fetch once it
+ * is needed. That must not join a fetch in flight, which may bring the value from before a write. */
+static enum torc_status try_held(struct store_hold *hold, struct store_held_row *row,
+                                 struct store_value *ret_value)
+{
+    bool was_needed = row->is_needed;
+    hold_add(hold, row);
+    if (row->state == ROW_KEPT)
+        return get_kept(row, ret_value);
+    if (row->state == ROW_MISSING || hold->is_early)
+        return TORC_IO;
+    if (was_needed || row->is_in_flight)
+        return get_waiting(row->fetcher, row->fetch.key, ret_value);
+    row->state = ROW_MISSING;
+    flight_begin(row);
+    return TORC_IO;
+}
+
 static enum torc_status fetcher_try_get(struct store_kv *kv, struct store_hold *hold,
                                         struct base_bytes key, struct store_value *ret_value)
 {
     struct fetcher *fetcher = fetcher_of(kv);
     struct store_held_row *row = row_find(fetcher, key);
-    if (row != NULL) {
-        hold_add(hold, row);
-        return row->state == ROW_MISSING ? TORC_IO
-               : row->state == ROW_KEPT  ? get_kept(row, ret_value)
-                                         : get_waiting(fetcher, key, ret_value);
-    }
+    if (row != NULL)
+        return try_held(hold, row, ret_value);
     enum torc_status status = get_cached_for(fetcher, hold, key, ret_value);
     if (status == TORC_OK || (status == TORC_NOT_FOUND && !hold->asks_twice))
         return status;

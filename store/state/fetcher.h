@@ -21,8 +21,9 @@ enum {
  * fetcher before `below`, and write to `below` only through it. Closing waits for fetches in flight.
  *
  * `seed` is the seed of the hash table. When the kept rows take half of size_max bytes, optional holds
- * are refused, and at three quarters only a few fetches run at once. A value that would pass size_max is not kept: a get reads it again and waits, usually
- * only for the page cache. */
+ * are refused, and at three quarters only a few fetches run at once. A value that would pass size_max is not kept for an early hold, and is
+ * fetched again when a hold needs it. A needed value that would pass three times size_max is not kept
+ * either: a get reads it again and waits, usually only for the page cache. */
 struct store_kv *store_fetcher_new(const struct base_allocator *allocator, struct store_kv *below,
                                    size_t size_max, uint64_t seed);
 

@@ -146,7 +146,7 @@ Test(fetcher, memory_is_bounded)
 {
     struct store_hold hold = {0}, optional = {.is_optional = true}, needed = {0};
     char large[2001];
-    begin(3000);
+    begin(1000);
     snprintf(large, sizeof(large), "%2000d", 1);
     put("a", large);
     put("b", large);
@@ -164,6 +164,26 @@ Test(fetcher, memory_is_bounded)
     cr_assert(!needed.was_refused && store_sim_kv_is_reading(below));
     store_hold_release(&hold);
     store_hold_release(&needed);
+    end();
+}
+
+/* Rows of later entries must leave room for those of the entry that is due. */
+Test(fetcher, an_early_row_without_room_is_fetched_again)
+{
+    struct store_hold hold = {.is_early = true};
+    char large[2001];
+    begin(1000);
+    snprintf(large, sizeof(large), "%2000d", 1);
+    put("a", large);
+    cr_assert_str_eq(get(&hold, "a"), "missing");
+    store_sim_kv_reads_end(below, ALL);
+    cr_assert_leq(store_fetcher_stats(kv).size, 1000);
+    hold.is_early = false;
+    cr_assert_str_eq(get(&hold, "a"), "missing");
+    store_sim_kv_reads_end(below, ALL);
+    cr_assert_str_eq(get(&hold, "a"), large);
+    cr_assert(store_fetcher_stats(kv).fetched == 2 && store_fetcher_stats(kv).waited_for == 0);
+    store_hold_release(&hold);
     end();
 }
 
@@ -255,14 +275,14 @@ Test(fetcher, fetches_are_bounded)
 }
 
 /* In any order of writes, gets, ends of fetches and releases, a get returns the newest value or none. */
-Test(fetcher, no_get_is_stale)
+static void no_get_is_stale(size_t size_max)
 {
     enum { KEYS = 4, HOLDS = 3 };
     struct store_hold holds[HOLDS] = {0};
     char newest[KEYS][16] = {"absent", "absent", "absent", "absent"};
     struct base_prng prng = base_prng_seeded(1);
     unsigned answered = 0;
-    begin(ROOM);
+    begin(size_max);
     for (unsigned step = 0; step < 50000; step++) {
         uint64_t at = base_prng_range(&prng, 0, KEYS - 1), what = base_prng_range(&prng, 0, 9);
         struct store_hold *hold = &holds[base_prng_range(&prng, 0, HOLDS - 1)];
@@ -274,8 +294,13 @@ Test(fetcher, no_get_is_stale)
             store_sim_kv_reads_end(below, ALL / 3);
         } else if (what < 6) {
             store_hold_release(hold);
+            hold->is_early = what == 4;
+        } else if (what == 6 && hold->is_early) {
+            hold->is_early = false;
         } else if (strcmp(get(hold, key), "missing") != 0) {
-            cr_assert_str_eq(get(hold, key), newest[at]);
+            const char *value = get(hold, key);
+            cr_assert(strcmp(value, newest[at]) == 0 ||
+                      (hold->is_early && strcmp(value, "missing") == 0));
             answered++;
         }
     }
@@ -283,6 +308,13 @@ Test(fetcher, no_get_is_stale)
     for (int i = 0; i < HOLDS; i++)
         store_hold_release(&holds[i]);
     end();
+}
+
+Test(fetcher, no_get_is_stale)
+{
+    no_get_is_stale(ROOM);
+    no_get_is_stale(200); /* Only needed rows have room. */
+    no_get_is_stale(1);
 }
 
 /* Gets that wait, snapshots, iterators and flushes agree with the model. */

@@ -12,6 +12,8 @@ enum {
     FULL_ENTRIES_MAX = 32, /* Full entries that may be under way beside the usual ones. */
     FINISH_DELAY_MS = 10,
     STUCK_WRITE_MS = 200,
+    /* The rows of an entry must be in memory together, and even a small request may need 16 KiB. */
+    ENTRY_REQUESTS_MAX = 512,
 };
 
 /* ---- Entries ---- */
@@ -64,7 +66,7 @@ static enum torc_status propose_entry(struct shard_service *service, struct shar
         next = size < waiting.size
                    ? wire_request_size(base_bytes_of(waiting.data + size, waiting.size - size))
                    : 0;
-    } while (next > 0 && size < ENTRY_FULL_BYTES &&
+    } while (next > 0 && size < ENTRY_FULL_BYTES && count < ENTRY_REQUESTS_MAX &&
              WIRE_ENTRY_HEADER_SIZE + size + next <= service->config.entry_bytes_max);
     struct base_buffer *entry = entry_new(service, size);
     if (entry == NULL)
@@ -85,6 +87,7 @@ static enum torc_status propose_entry(struct shard_service *service, struct shar
     }
     shard_linger_proposed(&service->linger, count, turn->processors.busy_percent, turn->now_ms);
     shard_waiting_drop(&service->waiting, size);
+    service->has_left_requests = count == ENTRY_REQUESTS_MAX && next > 0;
     return TORC_OK;
 }
 
@@ -130,7 +133,8 @@ static bool may_act(const struct shard_service *service, const struct consensus_
  * gains nothing from that: it goes at once, so that replicas log it while they apply another. */
 static uint32_t entries_max(const struct shard_service *service)
 {
-    bool full = shard_waiting_bytes(&service->waiting).size >= ENTRY_FULL_BYTES;
+    bool full = shard_waiting_bytes(&service->waiting).size >= ENTRY_FULL_BYTES ||
+                service->has_left_requests;
     return service->config.entries_max + (full ? FULL_ENTRIES_MAX : 0);
 }
 

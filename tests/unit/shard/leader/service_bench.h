@@ -47,6 +47,7 @@ static uint32_t vnodes_born = 1 << VNODE_BITS; /* Vnodes that the new group owns
 static uint64_t work_max;                      /* The work of an entry. 0: the usual limit. */
 
 static bool has_fetcher;
+static uint32_t pending_max = PENDING_MAX;
 
 static inline void lead(struct rig *rig)
 {
@@ -84,7 +85,7 @@ static inline void bench_init(struct bench *bench, size_t pool_size, size_t entr
                                                       .work_max = work_max,
                                                       .records_bytes_max = 1 << 20},
                                           .credit = 4,
-                                          .pending_max = PENDING_MAX,
+                                          .pending_max = pending_max,
                                           .read_batches_max = READ_BATCHES_MAX,
                                           .read_mode = lease_ms > 0 ? CONSENSUS_READ_LEASE
                                                                     : CONSENSUS_READ_QUORUM,

@@ -133,6 +133,21 @@ Test(service, writes_that_wait_share_an_entry)
     bench_end(bench);
 }
 
+/* Many tiny requests make several entries, and none of those waits for the one before. */
+Test(service, an_entry_has_at_most_512_requests)
+{
+    pending_max = 2000;
+    struct bench *bench = bench_begin();
+    uint64_t before = last_slot(bench);
+    bench->rig.cut = true;
+    for (int i = 0; i < 2 * 512 + 1; i++)
+        add(bench, put("a", "one"));
+    send(bench);
+    rig_turn(&bench->rig);
+    cr_assert_eq(last_slot(bench), before + 3);
+    bench_end(bench);
+}
+
 /* On a busy machine the next entry waits a moment, and the leader wakes itself for it. */
 Test(service, writes_linger_on_a_busy_machine)
 {

@@ -173,6 +173,16 @@ bool move_changes_walk(const struct move_changes *changes, const struct move_cha
     return change != NULL;
 }
 
+bool move_changes_walk_unsent(const struct move_changes *changes, const struct move_change **cursor,
+                              struct base_bytes *ret_key)
+{
+    const struct move_change *change = *cursor == NULL ? changes->unsent.first : (*cursor)->next;
+    *cursor = change;
+    if (change != NULL)
+        *ret_key = base_bytes_of(change->key, change->size);
+    return change != NULL;
+}
+
 void move_changes_check(const struct move_changes *changes)
 {
     const struct move_change *cursor = NULL;

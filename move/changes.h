@@ -44,6 +44,9 @@ size_t move_changes_bytes(const struct move_changes *changes);
 struct move_change;
 bool move_changes_walk(const struct move_changes *changes, const struct move_change **cursor,
                        struct base_bytes *ret_key);
+/* The same for the keys that wait for a chunk, in the order of move_changes_next. */
+bool move_changes_walk_unsent(const struct move_changes *changes, const struct move_change **cursor,
+                              struct base_bytes *ret_key);
 /* Aborts if an invariant is broken. Takes linear time. */
 void move_changes_check(const struct move_changes *changes);
 

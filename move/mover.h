@@ -60,6 +60,13 @@ struct move_group {
     void (*scan_end)(void *scan);
     /* Gets the current row of a key, borrowed until the next call. TORC_OK, TORC_DAMAGED. */
     enum torc_status (*row)(void *context, struct base_bytes key, struct move_row *ret_row);
+    /* `row` waits for the disk. So the mover first asks for the rows that it will get, and a hold keeps
+     * them in memory. `ask` returns the size of the row in a chunk, or 0 if the row is on its way. After
+     * has_come has returned false, the mover gets a turn when all rows of the hold have come. */
+    void *(*hold)(void *context);
+    size_t (*ask)(void *hold, struct base_bytes key);
+    bool (*has_come)(void *hold);
+    void (*hold_end)(void *hold);
     /* Gets the keys that SEAL has named, as rows without values, borrowed until the next call.
      * TORC_OK, TORC_DAMAGED. */
     enum torc_status (*open_keys)(void *context, uint32_t vnode, struct base_bytes *ret_rows);

@@ -56,6 +56,9 @@ struct mover_copy {
     bool has_row;
     bool lacks_row; /* That row was on its way from the disk at the last attempt. */
     struct move_changes *changes;
+    /* The hold has the rows of the next `held_keys` keys of `changes`. NULL: none were asked for. */
+    void *hold;
+    size_t held_keys;
     bool overflowed; /* Too many keys were written, so `changes` lacks some. */
     /* A bit for the hash of each written key that was sent before the snapshot ended, or NULL. The
      * snapshot has older values of such keys, so they are read again from the present state. */

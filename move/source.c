@@ -26,6 +26,7 @@ enum {
     /* Rounds do not wait for the pace. If all of them counted for it, a copy that never catches up
      * would stop all other copies, and its debt would stop them for long afterwards. */
     SOURCE_PAID_ROUNDS = 16,
+    SOURCE_MISSING_MAX = 1024, /* Rows of written keys that one copy has fetched at once. */
 };
 
 _Static_assert((int)MOVE_PACE_ROW_COST == (int)MOVE_ROW_HEAD_SIZE,
@@ -71,8 +72,17 @@ static bool was_sent_early(const struct move_mover *mover, const struct mover_co
     return (copy->sent_early[hash / 8 % sent_early_size(mover)] & 1U << hash % 8) != 0;
 }
 
+static void hold_end(struct move_mover *mover, struct mover_copy *copy)
+{
+    if (copy->hold != NULL)
+        mover->group.hold_end(copy->hold);
+    copy->hold = NULL;
+    copy->held_keys = 0;
+}
+
 static void rows_end(struct move_mover *mover, struct mover_copy *copy)
 {
+    hold_end(mover, copy);
     if (copy->scan != NULL)
         mover->group.scan_end(copy->scan);
     if (copy->changes != NULL)
@@ -422,26 +432,50 @@ static enum torc_status next_row(struct move_mover *mover, struct mover_copy *co
     return status;
 }
 
+static bool changes_fill(const struct move_mover *mover, const struct mover_copy *copy,
+                         size_t share)
+{
+    return move_changes_bytes(copy->changes) > mover->config.changes_bytes_max / share;
+}
+
+/* A key that was sent early must not get the older row of the snapshot. If its present row is not in
+ * memory, it is treated as written again, so that the loop need not wait for the disk. Returns true then. */
+static bool is_left_for_later(struct move_mover *mover, struct mover_copy *copy, void *hold,
+                              struct base_bytes key)
+{
+    return !changes_fill(mover, copy, SOURCE_HOLD_SHARE) && mover->group.ask(hold, key) == 0 &&
+           move_changes_written(copy->changes, key);
+}
+
 /* Makes the next chunk from the snapshot. TORC_NOT_FOUND: there are no more rows. TORC_TOO_LARGE,
  * TORC_DAMAGED: the copy fails. */
 static enum torc_status scan_chunk(struct move_mover *mover, struct mover_copy *copy)
 {
     struct mover_chunk *chunk = chunk_new(mover, MOVE_ENTRY_CHUNK);
-    size_t head = chunk->size;
+    size_t head = chunk->size, left_size = 0;
+    void *hold = mover->group.hold(mover->group.context);
     enum torc_status status = TORC_OK;
-    while (chunk->size < mover->config.chunk_bytes && (status = next_row(mover, copy)) == TORC_OK) {
+    while (chunk->size + left_size < mover->config.chunk_bytes &&
+           (status = next_row(mover, copy)) == TORC_OK) {
         struct move_row row = copy->row;
-        if (was_sent_early(mover, copy, row.key))
-            status = mover->group.row(mover->group.context, copy->row.key, &row);
-        if (status != TORC_OK || !chunk_fits(mover, chunk, move_row_size(&row)))
-            break;
-        if (!TORC_MUTANT(MOVE_ROW_LOST) || copy->sent_rows > 0)
-            chunk_row(mover, chunk, &row);
+        bool was_sent = was_sent_early(mover, copy, row.key);
+        /* The first row is never left, so each call makes a chunk, and written keys get their turn. */
+        if (was_sent && chunk->size > head && is_left_for_later(mover, copy, hold, row.key)) {
+            left_size += move_row_size(&row);
+        } else {
+            if (was_sent)
+                status = mover->group.row(mover->group.context, copy->row.key, &row);
+            if (status != TORC_OK || !chunk_fits(mover, chunk, move_row_size(&row)))
+                break;
+            if (!TORC_MUTANT(MOVE_ROW_LOST) || copy->sent_rows > 0)
+                chunk_row(mover, chunk, &row);
+            copy->sent_rows++;
+        }
         copy->has_row = false;
-        copy->sent_rows++;
         copy->snapshot_keys++;
         copy->snapshot_bytes += copy->row.key.size + copy->row.value.size;
     }
+    mover->group.hold_end(hold);
     size_t rows_size = chunk->size - head;
     if (rows_size > 0) {
         mover->scanned_bytes += chunk->size;
@@ -453,15 +487,35 @@ static enum torc_status scan_chunk(struct move_mover *mover, struct mover_copy *
     return status == TORC_OK && rows_size == 0 ? TORC_TOO_LARGE : status;
 }
 
-/* Makes a chunk of keys that were written since the snapshot, with their present values. Returns the
- * same statuses. */
+/* Asks for the rows of the next written keys, for about `bytes_max` bytes of chunks, unless the copy
+ * waits for such rows already. Returns true when they are in memory. */
+static bool written_rows_have_come(struct move_mover *mover, struct mover_copy *copy,
+                                   size_t bytes_max)
+{
+    if (copy->hold == NULL) {
+        const struct move_change *cursor = NULL;
+        struct base_bytes key;
+        copy->hold = mover->group.hold(mover->group.context);
+        for (size_t bytes = 0, missing = 0; bytes < bytes_max && missing < SOURCE_MISSING_MAX &&
+                                            move_changes_walk_unsent(copy->changes, &cursor, &key);
+             copy->held_keys++) {
+            size_t size = mover->group.ask(copy->hold, key);
+            bytes += size;
+            missing += size == 0;
+        }
+    }
+    return mover->group.has_come(copy->hold);
+}
+
+/* Makes a chunk of keys that were written since the snapshot, with their present values. It takes only
+ * keys whose rows the copy holds. Returns the same statuses as scan_chunk. */
 static enum torc_status follow_chunk(struct move_mover *mover, struct mover_copy *copy)
 {
     struct mover_chunk *chunk = chunk_new(mover, MOVE_ENTRY_CHUNK);
     size_t head = chunk->size;
     enum torc_status status = TORC_OK;
     struct base_bytes key;
-    while (status == TORC_OK && chunk->size < mover->config.chunk_bytes &&
+    while (status == TORC_OK && chunk->size < mover->config.chunk_bytes && copy->held_keys > 0 &&
            move_changes_next(copy->changes, &key)) {
         struct move_row row;
         status = mover->group.row(mover->group.context, key, &row);
@@ -471,6 +525,7 @@ static enum torc_status follow_chunk(struct move_mover *mover, struct mover_copy
         if (copy->scan != NULL)
             sent_early_add(mover, copy, key);
         move_changes_sent(copy->changes, copy->next_number);
+        copy->held_keys--;
         copy->sent_rows++;
     }
     size_t rows_size = chunk->size - head;
@@ -497,12 +552,6 @@ static bool is_nearly_done(const struct move_mover *mover, const struct mover_co
         copy->round_bytes <= mover->config.chunk_bytes || copy->rounds >= 2 * SOURCE_OPEN_DOUBLES;
     return left == 0 || (copy->rounds > 0 && left <= most && small &&
                          move_changes_bytes(copy->changes) <= mover->config.entry_bytes_max);
-}
-
-static bool changes_fill(const struct move_mover *mover, const struct mover_copy *copy,
-                         size_t share)
-{
-    return move_changes_bytes(copy->changes) > mover->config.changes_bytes_max / share;
 }
 
 /* Returns true if the copy can end only if clients write less. Clients do not wait for a destination
@@ -600,7 +649,10 @@ static enum torc_status snapshot_chunks(struct move_mover *mover, struct mover_c
     while (status == TORC_OK) {
         bool may_scan = snapshot_has_window(mover, copy) && move_pace_allows(&mover->pace);
         if ((!may_scan || copy->next_number % 2 == 0) && changes_are_due_early(mover, copy)) {
+            if (!written_rows_have_come(mover, copy, mover->config.chunk_bytes))
+                return TORC_IO;
             status = follow_chunk(mover, copy);
+            hold_end(mover, copy);
         } else if (may_scan && mover->scanned_bytes < mover->config.chunk_bytes) {
             status = scan_chunk(mover, copy);
         } else {
@@ -621,14 +673,16 @@ static enum torc_status snapshot_chunks(struct move_mover *mover, struct mover_c
 static enum torc_status round_chunks(struct move_mover *mover, struct mover_copy *copy)
 {
     enum torc_status status = TORC_OK;
-    struct base_bytes key;
     uint64_t rows_before = copy->sent_rows;
+    if (!written_rows_have_come(mover, copy,
+                                mover->config.window_bytes + mover->config.chunk_bytes))
+        return TORC_IO;
     if (++copy->rounds <= SOURCE_BEHIND_ROUNDS)
         copy->keys_allowed = move_changes_count(copy->changes);
     copy->round_bytes = 0;
-    while (status == TORC_OK && copy->bytes < mover->config.window_bytes &&
-           move_changes_next(copy->changes, &key))
+    while (status == TORC_OK && copy->bytes < mover->config.window_bytes && copy->held_keys > 0)
         status = follow_chunk(mover, copy);
+    hold_end(mover, copy);
     uint64_t fewer = (copy->sent_rows - rows_before + 1) / 2;
     copy->keys_allowed -= fewer < copy->keys_allowed ? fewer : copy->keys_allowed;
     return status;

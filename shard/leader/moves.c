@@ -7,9 +7,11 @@
 #include "shard/machine/first_count.h"
 #include "shard/machine/vnodes.h"
 
+/* A scan of the mover, or a hold if `rows` is NULL. */
 struct moves_scan {
     struct shard_moves *moves;
     struct shard_vnode_scan *rows;
+    struct store_hold hold;
     bool waits; /* It is in the list `waiting`. */
     struct moves_scan *next;
 };
@@ -80,16 +82,21 @@ static void end_waiting(struct moves_scan *scan)
     scan->waits = false;
 }
 
+static void set_waiting(struct moves_scan *scan, bool waits)
+{
+    end_waiting(scan);
+    if (!waits)
+        return;
+    scan->waits = true;
+    scan->next = scan->moves->waiting;
+    scan->moves->waiting = scan;
+}
+
 static enum torc_status group_scan_next(void *context, struct move_row *ret_row)
 {
     struct moves_scan *scan = context;
-    end_waiting(scan);
     enum torc_status status = shard_vnode_scan_try(scan->rows, ret_row);
-    if (status == TORC_IO) {
-        scan->waits = true;
-        scan->next = scan->moves->waiting;
-        scan->moves->waiting = scan;
-    }
+    set_waiting(scan, status == TORC_IO);
     return status;
 }
 
@@ -98,7 +105,29 @@ static void group_scan_end(void *context)
     struct moves_scan *scan = context;
     end_waiting(scan);
     shard_vnode_scan_free(scan->rows);
+    store_hold_release(&scan->hold);
     base_free(scan->moves->allocator, scan, sizeof(*scan));
+}
+
+static void *group_hold(void *context)
+{
+    struct shard_moves *moves = context;
+    struct moves_scan *scan = base_alloc(moves->allocator, sizeof(*scan));
+    *scan = (struct moves_scan){.moves = moves, .hold.asks_twice = true};
+    return scan;
+}
+
+static size_t group_ask(void *context, struct base_bytes key)
+{
+    struct moves_scan *scan = context;
+    return shard_vnode_row_ask(scan->moves->machine, key, &scan->hold);
+}
+
+static bool group_has_come(void *context)
+{
+    struct moves_scan *scan = context;
+    set_waiting(scan, !store_hold_is_ready(&scan->hold));
+    return !scan->waits;
 }
 
 /* The mover borrows a value only until it asks for the next one. */
@@ -207,6 +236,10 @@ void shard_moves_lead(struct shard_moves *moves, struct base_generation generati
         .scan_next = group_scan_next,
         .scan_end = group_scan_end,
         .row = group_row,
+        .hold = group_hold,
+        .ask = group_ask,
+        .has_come = group_has_come,
+        .hold_end = group_scan_end,
         .open_keys = group_open_keys,
         .record = group_record,
         .clock = group_clock,
@@ -340,7 +373,8 @@ uint64_t shard_moves_wake_at(const struct shard_moves *moves)
     if (moves->mover == NULL)
         return BASE_NEVER;
     for (const struct moves_scan *scan = moves->waiting; scan != NULL; scan = scan->next) {
-        if (shard_vnode_scan_is_ready(scan->rows))
+        if (scan->rows != NULL ? shard_vnode_scan_is_ready(scan->rows)
+                               : store_hold_is_ready(&scan->hold))
             return 0;
     }
     return wishes_have_changed(moves) ? 0 : move_mover_wake_at(moves->mover);

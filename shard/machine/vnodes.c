@@ -223,26 +223,50 @@ static void nothing_release(void *handle)
     (void)handle;
 }
 
-enum torc_status shard_vnode_row(struct shard_machine *machine, struct base_bytes key,
-                                 struct move_row *ret_row, struct store_value *ret_held)
+/* Valid until the machine makes another key. */
+static struct base_bytes state_key_of(struct shard_machine *machine, struct base_bytes key)
 {
-    TORC_ASSERT(!machine->unwritten);
     size_t size = SHARD_KEY_DATA_SIZE + key.size;
     uint8_t *at = base_builder_resize(&machine->key, size);
     shard_key_data_write(at, machine->config.group, ring_token(key, machine->config.vnode_bits),
                          key);
+    return base_bytes_of(at, size);
+}
+
+size_t shard_vnode_row_ask(struct shard_machine *machine, struct base_bytes key,
+                           struct store_hold *hold)
+{
+    struct store_value held;
+    struct shard_data data;
+    struct move_row row = {.key = key, .present = true};
+    enum torc_status status =
+        store_kv_try_get(machine->kv, hold, state_key_of(machine, key), &held);
+    if (status == TORC_OK) {
+        if (shard_data_read(held.bytes, &data) ==
+            TORC_OK) /* Otherwise shard_vnode_row reports it. */
+            row.value.size = data.value.size;
+        store_value_release(&held);
+    }
+    return status == TORC_IO ? 0 : move_row_size(&row);
+}
+
+enum torc_status shard_vnode_row(struct shard_machine *machine, struct base_bytes key,
+                                 struct move_row *ret_row, struct store_value *ret_held)
+{
+    TORC_ASSERT(!machine->unwritten);
+    struct base_bytes state_key = state_key_of(machine, key);
     struct store_value held, joined = {0};
-    enum torc_status status = store_kv_get(machine->kv, NULL, base_bytes_of(at, size), &held);
+    enum torc_status status = store_kv_get(machine->kv, NULL, state_key, &held);
     if (status == TORC_NOT_FOUND) {
         *ret_row = (struct move_row){.key = key};
         *ret_held = (struct store_value){.release = nothing_release};
         return TORC_OK;
     }
     struct shard_data data;
-    status = row_decode(base_bytes_of(at, size), held.bytes, &data, ret_row);
+    status = row_decode(state_key, held.bytes, &data, ret_row);
     if (status == TORC_OK && data.piece_size != 0) {
-        status = shard_pieces_join(machine->allocator, machine->kv, NULL, base_bytes_of(at, size),
-                                   &data, &joined);
+        status =
+            shard_pieces_join(machine->allocator, machine->kv, NULL, state_key, &data, &joined);
         if (status != TORC_OK)
             shard_sums_note_mismatch(machine->sums);
         ret_row->value = joined.bytes;

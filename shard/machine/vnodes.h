@@ -61,6 +61,10 @@ bool shard_vnode_scan_is_ready(const struct shard_vnode_scan *scan);
 /* The machine may be closed already. NULL is a no-op. */
 void shard_vnode_scan_free(struct shard_vnode_scan *scan);
 
+/* Has the current row of a key fetched for `hold`, without the pieces of a split value. Returns the size of
+ * the row in a chunk, or 0 if the row is on its way. */
+size_t shard_vnode_row_ask(struct shard_machine *machine, struct base_bytes key,
+                           struct store_hold *hold);
 /* Gets the current row of a key. If the key has no row, ret_row->present is false. The row borrows
  * from *ret_held, which the caller must release after TORC_OK. TORC_DAMAGED. */
 enum torc_status shard_vnode_row(struct shard_machine *machine, struct base_bytes key,

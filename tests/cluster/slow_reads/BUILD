@@ -18,7 +18,10 @@ torc_cluster_test(
     alone = False,
     args = ["$(location :libslow_reads.so)"],
     data = [":libslow_reads.so"],
-    deps = ["//base:jansson"],
+    deps = [
+        "//base:jansson",
+        "//ring",
+    ],
 )
 
 torc_cluster_test(

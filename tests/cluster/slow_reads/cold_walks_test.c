@@ -4,6 +4,7 @@
  * ever read a table file themselves.
  */
 #include <fcntl.h>
+#include <jansson.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/prng.h"
+#include "ring/token.h"
 #include "tests/cluster/lib/client.h"
 #include "tests/cluster/lib/cluster.h"
 
@@ -22,6 +24,8 @@ enum {
     LARGE_KEYS = 4,
     LARGE_SIZE = 1000000, /* Such a value is split into pieces. */
     KEYS = TAGS * TAG_KEYS + LARGE_KEYS,
+    WRITTEN_KEYS = 3000, /* During a copy. They take more room than the memtables have. */
+    VNODE_BITS = 12,
     TIMEOUT_MS = 60000,
     /* For each step. A loop that iterated itself would wait over a thousand times. It does wait for the
      * vnodes and request records of a replica that starts, and for rows that have left the tiny caches
@@ -44,28 +48,63 @@ static struct client_answer checked(struct client_answer answer)
 }
 #define RUN(...) checked(client_command(client, __VA_ARGS__, NULL))
 
-static void admin(const char *const *words)
+/* Returns the output, which is valid until the next call. */
+static const char *admin(const char *const *words)
 {
-    static char output[1 << 16];
+    static char output[1 << 20];
     if (cluster_ask(&cluster, output, sizeof(output), words, (const char *[]){NULL}) != 0)
         cluster_fail("torc-admin %s has failed: %s", words[0], output);
+    return output;
 }
 #define ADMIN(...) admin((const char *[]){__VA_ARGS__, NULL})
 
-static void write_keys(void)
+/* Writes `count` keys with a tag, from number `first` on. */
+static void write_batch(unsigned tag, size_t first, size_t count, size_t size)
 {
     char names[TAG_KEYS][32];
     struct base_bytes words[1 + 2 * TAG_KEYS] = {base_bytes_text("MSET")};
-    for (unsigned i = 0; i < LARGE_KEYS + TAGS; i++) {
-        size_t count = i < LARGE_KEYS ? 1 : TAG_KEYS,
-               size = i < LARGE_KEYS ? LARGE_SIZE : VALUE_SIZE;
-        for (size_t k = 0; k < count; k++) {
-            (void)snprintf(names[k], sizeof(names[k]), "{%u}:%zu", i, k);
-            words[1 + 2 * k] = base_bytes_text(names[k]);
-            words[2 + 2 * k] = base_bytes_of(noise + k * size, size);
-        }
-        (void)checked(client_call(client, 1 + 2 * count, words));
+    for (size_t k = 0; k < count; k++) {
+        (void)snprintf(names[k], sizeof(names[k]), "{%u}:%zu", tag, first + k);
+        words[1 + 2 * k] = base_bytes_text(names[k]);
+        words[2 + 2 * k] =
+            base_bytes_of(noise + (first + k) * size % (LARGE_SIZE - size + 1), size);
     }
+    (void)checked(client_call(client, 1 + 2 * count, words));
+}
+
+static void write_keys(void)
+{
+    for (unsigned i = 0; i < LARGE_KEYS + TAGS; i++)
+        write_batch(i, 0, i < LARGE_KEYS ? 1 : TAG_KEYS, i < LARGE_KEYS ? LARGE_SIZE : VALUE_SIZE);
+}
+
+/* Sets the uint32_t behind `vnode` to a vnode that is being copied, if there is one. */
+static bool a_vnode_is_copied(void *vnode)
+{
+    json_t *list = json_loads(ADMIN("move", "list", "--json"), 0, NULL), *move;
+    bool is_found = false;
+    size_t i;
+    json_array_foreach(json_object_get(list, "moves"), i, move)
+    {
+        const char *step = json_string_value(json_object_get(move, "step"));
+        if (step != NULL && strcmp(step, "copied") == 0) {
+            *(uint32_t *)vnode = (uint32_t)json_integer_value(json_object_get(move, "vnode"));
+            is_found = true;
+        }
+    }
+    json_decref(list);
+    return is_found;
+}
+
+static void write_keys_of(uint32_t vnode)
+{
+    char key[32];
+    unsigned tag = LARGE_KEYS + TAGS;
+    do
+        (void)snprintf(key, sizeof(key), "{%u}", ++tag);
+    while (ring_vnode(ring_token(base_bytes_text(key), VNODE_BITS), VNODE_BITS) != vnode);
+    for (size_t first = 0; first < WRITTEN_KEYS; first += TAG_KEYS)
+        write_batch(tag, first, TAG_KEYS, VALUE_SIZE);
 }
 
 static void start(const char *library)
@@ -133,10 +172,14 @@ int main(int argc, char **argv)
     /* The throttle keeps the moves out of the step of the forecast. */
     ADMIN("rebalance", "--weight", "1=7", "--throttle", "0.1kB", "--yes", "--detach");
     step_done("forecast");
+    uint32_t vnode = 0;
+    cluster_wait(a_vnode_is_copied, &vnode, TIMEOUT_MS, "a copy to begin");
+    write_keys_of(vnode);
+    step_done("writes to a vnode that is copied");
     /* The old copies are compared and deleted during this step and the next one. */
     ADMIN("rebalance", "--resume", "--throttle", "off");
     ADMIN("rebalance", "--watch");
-    CLUSTER_CHECK(RUN("DBSIZE").integer == KEYS);
+    CLUSTER_CHECK(RUN("DBSIZE").integer == KEYS + WRITTEN_KEYS);
     step_done("move");
     RUN("FLUSHALL");
     cluster_wait_converged(&cluster, TIMEOUT_MS);

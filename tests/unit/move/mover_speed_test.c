@@ -143,6 +143,29 @@ static enum torc_status group_row(void *context, struct base_bytes key, struct m
     return TORC_OK;
 }
 
+/* All rows are in memory, so the group serves as the hold. */
+static void *group_hold(void *context)
+{
+    return context;
+}
+
+static size_t group_ask(void *hold, struct base_bytes key)
+{
+    struct move_row row;
+    cr_assert_eq(group_row(hold, key, &row), TORC_OK);
+    return move_row_size(&row);
+}
+
+static bool group_has_come(void *hold)
+{
+    return hold != NULL;
+}
+
+static void group_hold_end(void *hold)
+{
+    (void)hold;
+}
+
 static struct move_entry entry_of(struct item item)
 {
     struct move_entry entry;
@@ -309,6 +332,10 @@ static void group_begin(struct group *group, uint32_t id, uint32_t log_ms)
         .scan_next = group_scan_next,
         .scan_end = group_scan_end,
         .row = group_row,
+        .hold = group_hold,
+        .ask = group_ask,
+        .has_come = group_has_come,
+        .hold_end = group_hold_end,
         .open_keys = group_open_keys,
         .record = group_record,
         .clock = group_clock,

@@ -75,6 +75,7 @@ struct group {
     size_t next;              /* Number of entries that propose_next has added in this turn. */
     struct move_mover *mover; /* NULL between two leaders. */
     struct move_mover_history history;
+    bool awaits_rows; /* The mover gets the next turn for that. */
     uint64_t round;
     size_t map; /* Index of the newest map that it knows. */
     char key[16], value[16];
@@ -198,6 +199,39 @@ static enum torc_status group_row(void *context, struct base_bytes key, struct m
     uint32_t vnode = (uint32_t)(key.data[0] - '0'), at = key_read(vnode, key);
     *ret_row = row_of(group, vnode, at, &group->vnodes[vnode].rows[at]);
     return TORC_OK;
+}
+
+struct hold {
+    struct group *group;
+    uint64_t come_ms;
+};
+
+static void *group_hold(void *context)
+{
+    struct hold *hold = malloc(sizeof(*hold));
+    *hold = (struct hold){.group = context};
+    return hold;
+}
+
+/* A third of the rows take a few milliseconds to come from the disk. */
+static size_t group_ask(void *hold_, struct base_bytes key)
+{
+    struct hold *hold = hold_;
+    struct move_row row;
+    uint64_t now_ms = hold->group->world->now_ms;
+    if ((key.data[key.size - 1] + now_ms) % 3 == 0) {
+        hold->come_ms = now_ms + 2;
+        return 0;
+    }
+    cr_assert_eq(group_row(hold->group, key, &row), TORC_OK);
+    return move_row_size(&row);
+}
+
+static bool group_has_come(void *hold_)
+{
+    struct hold *hold = hold_;
+    hold->group->awaits_rows |= hold->group->world->now_ms < hold->come_ms;
+    return hold->group->world->now_ms >= hold->come_ms;
 }
 
 static enum torc_status group_open_keys(void *context, uint32_t vnode, struct base_bytes *ret_rows)
@@ -513,6 +547,10 @@ static void lead(struct world *world, struct group *group)
         .scan_next = group_scan_next,
         .scan_end = free,
         .row = group_row,
+        .hold = group_hold,
+        .ask = group_ask,
+        .has_come = group_has_come,
+        .hold_end = free,
         .open_keys = group_open_keys,
         .record = group_record,
         .clock = group_clock,
@@ -674,7 +712,9 @@ static void group_step(struct world *world, struct group *group)
         .send = send,
         .context = group,
     };
-    if (move_mover_wake_at(group->mover) <= world->now_ms)
+    bool awaits_rows = group->awaits_rows;
+    group->awaits_rows = false;
+    if (awaits_rows || move_mover_wake_at(group->mover) <= world->now_ms)
         move_mover_turn(group->mover, &turn);
     move_mover_check(group->mover);
 }

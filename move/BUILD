@@ -34,6 +34,7 @@ cc_library(
     name = "move",
     srcs = [
         "changes.c",
+        "chunks.c",
         "compare.c",
         "count.c",
         "entry.c",

@@ -1,7 +1,7 @@
 /*
  * move/mover_int -- shared by the files of the mover: mover.c (life, messages, the turn), source.c
- * (copies that this group sends), sink.c (copies that it takes), count.c (counts the rows of vnodes
- * that have moved), compare.c (compares the counts of both groups).
+ * (copies that this group sends), chunks.c (their rows), sink.c (copies that it takes), count.c (counts
+ * the rows of vnodes that have moved), compare.c (compares the counts of both groups).
  */
 #ifndef TORC_MOVE_MOVER_INT_H
 #define TORC_MOVE_MOVER_INT_H
@@ -227,6 +227,39 @@ struct mover_copy *mover_copy_of(const struct move_mover *mover, uint32_t vnode)
 /* Return the rest of the list after `postponed_last`, and the pointer that leads to it. */
 struct mover_copy *mover_copies_at_work(const struct move_mover *mover);
 struct mover_copy **mover_copies_at_work_link(struct move_mover *mover);
+
+/* chunks.c */
+enum {
+    /* If written keys fill this part of changes_bytes_max, they are sent before the snapshot ends, */
+    MOVER_EARLY_SHARE = 8,
+    MOVER_HOLD_SHARE = 2, /* and if they fill this part, clients must slow down. */
+};
+/* Frees the chunks below number `count`, which the destination has. Returns false if it has told that
+ * before. */
+bool mover_chunks_taken(struct move_mover *mover, struct mover_copy *copy, uint64_t count);
+/* Takes a snapshot of the rows, and begins to remember which keys are written from now on. */
+void mover_rows_begin(struct move_mover *mover, struct mover_copy *copy);
+void mover_rows_end(struct move_mover *mover, struct mover_copy *copy);
+/* Lets go of the rows that mover_written_rows_have_come has asked for. */
+void mover_rows_release(struct move_mover *mover, struct mover_copy *copy);
+/* True if written keys take more than changes_bytes_max / share. */
+bool mover_changes_fill(const struct move_mover *mover, const struct mover_copy *copy,
+                        size_t share);
+/* Makes the next chunk from the snapshot. TORC_NOT_FOUND: there are no more rows. TORC_TOO_LARGE,
+ * TORC_DAMAGED: the copy fails. */
+enum torc_status mover_chunk_of_snapshot(struct move_mover *mover, struct mover_copy *copy);
+/* Asks for the rows of the next written keys, for about `bytes_max` bytes of chunks, unless the copy
+ * waits for such rows already. Returns true when they are in memory. */
+bool mover_written_rows_have_come(struct move_mover *mover, struct mover_copy *copy,
+                                  size_t bytes_max);
+/* Makes a chunk of keys that were written since the snapshot, with their present values. It takes only
+ * keys whose rows the copy holds. Returns the same statuses as mover_chunk_of_snapshot. */
+enum torc_status mover_chunk_of_written(struct move_mover *mover, struct mover_copy *copy);
+/* Proposes SEAL with the written keys that are left. False: the log has no room. */
+bool mover_seal_propose(struct move_mover *mover, struct mover_copy *copy,
+                        const struct move_turn *turn);
+/* Makes the final chunks of a sealed vnode, and ACTIVATE after them. False: a row does not decode. */
+bool mover_chunks_finish(struct move_mover *mover, struct mover_copy *copy);
 
 /* stalls.c */
 /* True if the copy's destination has a full disk, or has taken nothing for about a second. */

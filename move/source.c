@@ -1,7 +1,6 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "base/hash.h"
 #include "base/mutant.h"
 
 #include "move/mover_int.h"
@@ -19,14 +18,6 @@ enum {
     SOURCE_OPEN_MOST = 4096,  /* but never more than this. */
     /* By this round SEAL has been allowed the most keys for a while, and clients must slow down. */
     SOURCE_BEHIND_ROUNDS = 7 * SOURCE_OPEN_DOUBLES,
-    /* If written keys fill this part of changes_bytes_max, they are sent before the snapshot ends, */
-    SOURCE_EARLY_SHARE = 8,
-    SOURCE_HOLD_SHARE = 2,        /* and if they fill this part, clients must slow down. */
-    SOURCE_EARLY_BITS_SHARE = 32, /* The bits for keys that were sent early take this part. */
-    /* Rounds do not wait for the pace. If all of them counted for it, a copy that never catches up
-     * would stop all other copies, and its debt would stop them for long afterwards. */
-    SOURCE_PAID_ROUNDS = 16,
-    SOURCE_MISSING_MAX = 1024, /* Rows of written keys that one copy has fetched at once. */
 };
 
 _Static_assert((int)MOVE_PACE_ROW_COST == (int)MOVE_ROW_HEAD_SIZE,
@@ -49,80 +40,10 @@ struct mover_copy **mover_copies_at_work_link(struct move_mover *mover)
     return mover->postponed_last == NULL ? &mover->copies : &mover->postponed_last->next;
 }
 
-static size_t sent_early_size(const struct move_mover *mover)
-{
-    return mover->config.changes_bytes_max / SOURCE_EARLY_BITS_SHARE + 1;
-}
-
-static void sent_early_add(struct move_mover *mover, struct mover_copy *copy, struct base_bytes key)
-{
-    uint64_t hash = base_hash(key);
-    if (copy->sent_early == NULL)
-        copy->sent_early = base_alloc_zero(mover->allocator, sent_early_size(mover));
-    copy->sent_early[hash / 8 % sent_early_size(mover)] |= (uint8_t)(1U << hash % 8);
-}
-
-/* May also be true of other keys. */
-static bool was_sent_early(const struct move_mover *mover, const struct mover_copy *copy,
-                           struct base_bytes key)
-{
-    if (copy->sent_early == NULL)
-        return false;
-    uint64_t hash = base_hash(key);
-    return (copy->sent_early[hash / 8 % sent_early_size(mover)] & 1U << hash % 8) != 0;
-}
-
-static void hold_end(struct move_mover *mover, struct mover_copy *copy)
-{
-    if (copy->hold != NULL)
-        mover->group.hold_end(copy->hold);
-    copy->hold = NULL;
-    copy->held_keys = 0;
-}
-
-static void rows_end(struct move_mover *mover, struct mover_copy *copy)
-{
-    hold_end(mover, copy);
-    if (copy->scan != NULL)
-        mover->group.scan_end(copy->scan);
-    if (copy->changes != NULL)
-        mover->group.watch(mover->group.context, copy->vnode, false);
-    if (copy->sent_early != NULL)
-        base_free(mover->allocator, copy->sent_early, sent_early_size(mover));
-    copy->sent_early = NULL;
-    move_changes_free(copy->changes);
-    copy->scan = NULL;
-    copy->changes = NULL;
-    copy->has_row = copy->is_locked = false;
-}
-
-static void chunk_free(struct move_mover *mover, struct mover_chunk *chunk)
-{
-    base_array_free(mover->allocator, chunk->bytes, &chunk->capacity, 1);
-    base_free(mover->allocator, chunk, sizeof(*chunk));
-}
-
-/* Frees the chunks below number `count`, which the destination has. Returns false if it has told that
- * before. */
-static bool chunks_taken(struct move_mover *mover, struct mover_copy *copy, uint64_t count)
-{
-    bool any = false;
-    while (copy->first != NULL && copy->first->number < count) {
-        struct mover_chunk *chunk = copy->first;
-        copy->first = chunk->next;
-        copy->bytes -= chunk->size;
-        chunk_free(mover, chunk);
-        any = true;
-    }
-    if (copy->first == NULL)
-        copy->last = NULL;
-    return any;
-}
-
 static void copy_clear(struct move_mover *mover, struct mover_copy *copy)
 {
-    rows_end(mover, copy);
-    (void)chunks_taken(mover, copy, UINT64_MAX);
+    mover_rows_end(mover, copy);
+    (void)mover_chunks_taken(mover, copy, UINT64_MAX);
 }
 
 /* Removes a copy, so that another vnode can begin. */
@@ -288,60 +209,7 @@ void mover_source_offer_again(struct move_mover *mover, struct mover_copy *copy)
     copy->name.number = ++mover->copy_number;
 }
 
-/* ---- Chunks ---- */
-
-static struct mover_chunk *chunk_new(struct move_mover *mover, enum move_entry_kind kind)
-{
-    struct mover_chunk *chunk = base_alloc_zero(mover->allocator, sizeof(*chunk));
-    const struct move_entry empty = {.kind = kind};
-    chunk->size = move_entry_size(&empty);
-    return chunk;
-}
-
-static uint8_t *chunk_reserve(struct move_mover *mover, struct mover_chunk *chunk, size_t size)
-{
-    chunk->bytes =
-        base_array_reserve(mover->allocator, chunk->bytes, &chunk->capacity, chunk->size + size, 1);
-    uint8_t *at = chunk->bytes + chunk->size;
-    chunk->size += size;
-    return at;
-}
-
-/* Returns false if the entry would become too large. */
-static bool chunk_fits(const struct move_mover *mover, const struct mover_chunk *chunk, size_t size)
-{
-    return chunk->size + size <= mover->config.entry_bytes_max;
-}
-
-static void chunk_row(struct move_mover *mover, struct mover_chunk *chunk,
-                      const struct move_row *row)
-{
-    move_row_write(row, chunk_reserve(mover, chunk, move_row_size(row)));
-}
-
-/* Writes the head of a chunk before its rows (`rows_size` bytes) and records, and adds the chunk to
- * those that are to be sent. */
-static void chunk_add(struct move_mover *mover, struct mover_copy *copy, struct mover_chunk *chunk,
-                      struct move_entry entry, size_t rows_size)
-{
-    size_t head = move_entry_size(&entry);
-    entry.vnode = copy->vnode;
-    entry.copy = copy->name;
-    entry.sender = mover->generation;
-    entry.number = copy->next_number;
-    (void)chunk_reserve(mover, chunk, 0);
-    entry.rows = base_bytes_of(chunk->bytes + head, rows_size);
-    entry.records = base_bytes_of(entry.rows.data + rows_size, chunk->size - head - rows_size);
-    move_entry_write(&entry, chunk->bytes);
-    chunk->number = copy->next_number++;
-    if (copy->last == NULL)
-        copy->first = chunk;
-    else
-        copy->last->next = chunk;
-    copy->last = chunk;
-    copy->bytes += chunk->size;
-    mover->copied_bytes += chunk->size;
-}
+/* ---- Sending ---- */
 
 static void chunk_send(struct move_mover *mover, struct mover_copy *copy, struct base_bytes entry,
                        const struct move_turn *turn)
@@ -411,135 +279,6 @@ static void offer(struct move_mover *mover, struct mover_copy *copy, const struc
 
 /* ---- COPY ---- */
 
-/* Takes a snapshot of the rows, and begins to remember which keys are written from now on. */
-static void rows_begin(struct move_mover *mover, struct mover_copy *copy)
-{
-    copy->stage = MOVER_COPY;
-    copy->obstacle = NULL;
-    copy->next_number = 1;
-    copy->changes = move_changes_new(mover->allocator, mover->config.changes_bytes_max);
-    copy->scan = mover->group.scan(mover->group.context, copy->vnode);
-    mover->group.watch(mover->group.context, copy->vnode, true);
-}
-
-static enum torc_status next_row(struct move_mover *mover, struct mover_copy *copy)
-{
-    if (copy->has_row)
-        return TORC_OK;
-    enum torc_status status = mover->group.scan_next(copy->scan, &copy->row);
-    copy->has_row = status == TORC_OK;
-    copy->lacks_row = status == TORC_IO;
-    return status;
-}
-
-static bool changes_fill(const struct move_mover *mover, const struct mover_copy *copy,
-                         size_t share)
-{
-    return move_changes_bytes(copy->changes) > mover->config.changes_bytes_max / share;
-}
-
-/* A key that was sent early must not get the older row of the snapshot. If its present row is not in
- * memory, it is treated as written again, so that the loop need not wait for the disk. Returns true then. */
-static bool is_left_for_later(struct move_mover *mover, struct mover_copy *copy, void *hold,
-                              struct base_bytes key)
-{
-    return !changes_fill(mover, copy, SOURCE_HOLD_SHARE) && mover->group.ask(hold, key) == 0 &&
-           move_changes_written(copy->changes, key);
-}
-
-/* Makes the next chunk from the snapshot. TORC_NOT_FOUND: there are no more rows. TORC_TOO_LARGE,
- * TORC_DAMAGED: the copy fails. */
-static enum torc_status scan_chunk(struct move_mover *mover, struct mover_copy *copy)
-{
-    struct mover_chunk *chunk = chunk_new(mover, MOVE_ENTRY_CHUNK);
-    size_t head = chunk->size, left_size = 0;
-    void *hold = mover->group.hold(mover->group.context);
-    enum torc_status status = TORC_OK;
-    while (chunk->size + left_size < mover->config.chunk_bytes &&
-           (status = next_row(mover, copy)) == TORC_OK) {
-        struct move_row row = copy->row;
-        bool was_sent = was_sent_early(mover, copy, row.key);
-        /* The first row is never left, so each call makes a chunk, and written keys get their turn. */
-        if (was_sent && chunk->size > head && is_left_for_later(mover, copy, hold, row.key)) {
-            left_size += move_row_size(&row);
-        } else {
-            if (was_sent)
-                status = mover->group.row(mover->group.context, copy->row.key, &row);
-            if (status != TORC_OK || !chunk_fits(mover, chunk, move_row_size(&row)))
-                break;
-            if (!TORC_MUTANT(MOVE_ROW_LOST) || copy->sent_rows > 0)
-                chunk_row(mover, chunk, &row);
-            copy->sent_rows++;
-        }
-        copy->has_row = false;
-        copy->snapshot_keys++;
-        copy->snapshot_bytes += copy->row.key.size + copy->row.value.size;
-    }
-    mover->group.hold_end(hold);
-    size_t rows_size = chunk->size - head;
-    if (rows_size > 0) {
-        mover->scanned_bytes += chunk->size;
-        move_pace_spend(&mover->pace, chunk->size);
-        chunk_add(mover, copy, chunk, (struct move_entry){.kind = MOVE_ENTRY_CHUNK}, rows_size);
-    } else {
-        chunk_free(mover, chunk);
-    }
-    return status == TORC_OK && rows_size == 0 ? TORC_TOO_LARGE : status;
-}
-
-/* Asks for the rows of the next written keys, for about `bytes_max` bytes of chunks, unless the copy
- * waits for such rows already. Returns true when they are in memory. */
-static bool written_rows_have_come(struct move_mover *mover, struct mover_copy *copy,
-                                   size_t bytes_max)
-{
-    if (copy->hold == NULL) {
-        const struct move_change *cursor = NULL;
-        struct base_bytes key;
-        copy->hold = mover->group.hold(mover->group.context);
-        for (size_t bytes = 0, missing = 0; bytes < bytes_max && missing < SOURCE_MISSING_MAX &&
-                                            move_changes_walk_unsent(copy->changes, &cursor, &key);
-             copy->held_keys++) {
-            size_t size = mover->group.ask(copy->hold, key);
-            bytes += size;
-            missing += size == 0;
-        }
-    }
-    return mover->group.has_come(copy->hold);
-}
-
-/* Makes a chunk of keys that were written since the snapshot, with their present values. It takes only
- * keys whose rows the copy holds. Returns the same statuses as scan_chunk. */
-static enum torc_status follow_chunk(struct move_mover *mover, struct mover_copy *copy)
-{
-    struct mover_chunk *chunk = chunk_new(mover, MOVE_ENTRY_CHUNK);
-    size_t head = chunk->size;
-    enum torc_status status = TORC_OK;
-    struct base_bytes key;
-    while (status == TORC_OK && chunk->size < mover->config.chunk_bytes && copy->held_keys > 0 &&
-           move_changes_next(copy->changes, &key)) {
-        struct move_row row;
-        status = mover->group.row(mover->group.context, key, &row);
-        if (status != TORC_OK || !chunk_fits(mover, chunk, move_row_size(&row)))
-            break;
-        chunk_row(mover, chunk, &row);
-        if (copy->scan != NULL)
-            sent_early_add(mover, copy, key);
-        move_changes_sent(copy->changes, copy->next_number);
-        copy->held_keys--;
-        copy->sent_rows++;
-    }
-    size_t rows_size = chunk->size - head;
-    copy->round_bytes += rows_size;
-    if (rows_size > 0) {
-        if (copy->scan == NULL && copy->rounds <= SOURCE_PAID_ROUNDS)
-            move_pace_spend(&mover->pace, chunk->size);
-        chunk_add(mover, copy, chunk, (struct move_entry){.kind = MOVE_ENTRY_CHUNK}, rows_size);
-    } else {
-        chunk_free(mover, chunk);
-    }
-    return status == TORC_OK && rows_size == 0 ? TORC_TOO_LARGE : status;
-}
-
 /* Returns true if so few keys are left that they can be sent while nobody owns the vnode. The size of
  * the last round tells how fast clients write. For a vnode that is written all the time, more and more
  * keys are allowed, so that its copy ends. */
@@ -560,7 +299,7 @@ static bool must_hold_writes(const struct move_mover *mover, const struct mover_
 {
     if (copy->first == NULL || copy->repeats > 0)
         return false;
-    return changes_fill(mover, copy, SOURCE_HOLD_SHARE) ||
+    return mover_changes_fill(mover, copy, MOVER_HOLD_SHARE) ||
            (copy->rounds >= SOURCE_BEHIND_ROUNDS &&
             move_changes_count(copy->changes) > copy->keys_allowed);
 }
@@ -578,31 +317,6 @@ const char *mover_source_obstacle(const struct move_mover *mover, const struct m
         return "clients write to it faster than it is copied, so its group slows writes down until "
                "the copy has caught up";
     return copy->obstacle;
-}
-
-static bool seal_propose(struct move_mover *mover, struct mover_copy *copy,
-                         const struct move_turn *turn)
-{
-    struct mover_chunk *entry = chunk_new(mover, MOVE_ENTRY_SEAL);
-    size_t head = entry->size;
-    const struct move_change *cursor = NULL;
-    struct move_row open = {.present = false};
-    while (move_changes_walk(copy->changes, &cursor, &open.key))
-        chunk_row(mover, entry, &open);
-    (void)chunk_reserve(mover, entry, 0);
-    const struct move_entry seal = {
-        .kind = MOVE_ENTRY_SEAL,
-        .vnode = copy->vnode,
-        .copy = copy->name,
-        .to = copy->to,
-        .rows = base_bytes_of(entry->bytes + head, entry->size - head),
-    };
-    move_entry_write(&seal, entry->bytes);
-    bool proposed = turn->propose_next(turn->context, base_bytes_of(entry->bytes, entry->size));
-    chunk_free(mover, entry);
-    if (proposed)
-        mover_proposed_add(mover, copy->vnode);
-    return proposed;
 }
 
 /* Keeps transactions off the vnode, and other entries out of the log, until SEAL can be proposed. Gives
@@ -624,7 +338,7 @@ static void try_to_seal(struct move_mover *mover, struct mover_copy *copy,
     mover->wants_quiet = true;
     if (!turn->quiet && !TORC_MUTANT(MOVE_SEALED_AMID_WRITES))
         return;
-    if (!seal_propose(mover, copy, turn)) {
+    if (!mover_seal_propose(mover, copy, turn)) {
         mover_wake(mover, turn->now_ms + SOURCE_SEAL_MS);
         return;
     }
@@ -638,7 +352,8 @@ static bool changes_are_due_early(const struct move_mover *mover, const struct m
 {
     struct base_bytes key;
     return copy->bytes < mover->config.window_bytes &&
-           changes_fill(mover, copy, SOURCE_EARLY_SHARE) && move_changes_next(copy->changes, &key);
+           mover_changes_fill(mover, copy, MOVER_EARLY_SHARE) &&
+           move_changes_next(copy->changes, &key);
 }
 
 /* Makes chunks while the snapshot lasts. Its rows and written keys take turns, so that both go on. */
@@ -649,12 +364,12 @@ static enum torc_status snapshot_chunks(struct move_mover *mover, struct mover_c
     while (status == TORC_OK) {
         bool may_scan = snapshot_has_window(mover, copy) && move_pace_allows(&mover->pace);
         if ((!may_scan || copy->next_number % 2 == 0) && changes_are_due_early(mover, copy)) {
-            if (!written_rows_have_come(mover, copy, mover->config.chunk_bytes))
+            if (!mover_written_rows_have_come(mover, copy, mover->config.chunk_bytes))
                 return TORC_IO;
-            status = follow_chunk(mover, copy);
-            hold_end(mover, copy);
+            status = mover_chunk_of_written(mover, copy);
+            mover_rows_release(mover, copy);
         } else if (may_scan && mover->scanned_bytes < mover->config.chunk_bytes) {
-            status = scan_chunk(mover, copy);
+            status = mover_chunk_of_snapshot(mover, copy);
         } else {
             if (may_scan)
                 mover_wake(mover, now_ms);
@@ -674,15 +389,15 @@ static enum torc_status round_chunks(struct move_mover *mover, struct mover_copy
 {
     enum torc_status status = TORC_OK;
     uint64_t rows_before = copy->sent_rows;
-    if (!written_rows_have_come(mover, copy,
-                                mover->config.window_bytes + mover->config.chunk_bytes))
+    if (!mover_written_rows_have_come(mover, copy,
+                                      mover->config.window_bytes + mover->config.chunk_bytes))
         return TORC_IO;
     if (++copy->rounds <= SOURCE_BEHIND_ROUNDS)
         copy->keys_allowed = move_changes_count(copy->changes);
     copy->round_bytes = 0;
     while (status == TORC_OK && copy->bytes < mover->config.window_bytes && copy->held_keys > 0)
-        status = follow_chunk(mover, copy);
-    hold_end(mover, copy);
+        status = mover_chunk_of_written(mover, copy);
+    mover_rows_release(mover, copy);
     uint64_t fewer = (copy->sent_rows - rows_before + 1) / 2;
     copy->keys_allowed -= fewer < copy->keys_allowed ? fewer : copy->keys_allowed;
     return status;
@@ -756,80 +471,15 @@ void move_mover_written(struct move_mover *mover, uint32_t vnode, struct base_by
 
 /* ---- FINISH ---- */
 
-struct finals { /* The final chunk that is being filled. */
-    struct mover_chunk *chunk;
-    size_t head, rows_size;
-};
-
-static void final_end(struct move_mover *mover, struct mover_copy *copy, struct finals *finals)
-{
-    const struct move_entry final = {.kind = MOVE_ENTRY_FINAL};
-    chunk_add(mover, copy, finals->chunk, final, finals->rows_size);
-    finals->chunk = chunk_new(mover, MOVE_ENTRY_FINAL);
-    finals->rows_size = 0;
-}
-
-static bool final_is_full(const struct move_mover *mover, const struct finals *finals, size_t size)
-{
-    return finals->chunk->size > finals->head &&
-           (finals->chunk->size >= mover->config.chunk_bytes ||
-            !chunk_fits(mover, finals->chunk, size));
-}
-
-/* Makes the final chunks: the keys that SEAL has named, with their present values, and the records of
- * requests. Returns TORC_OK or TORC_DAMAGED. */
-static enum torc_status finals_fill(struct move_mover *mover, struct mover_copy *copy,
-                                    struct finals *finals)
-{
-    const struct move_group *group = &mover->group;
-    struct base_bytes open;
-    struct move_row named, row;
-    struct move_record record;
-    enum torc_status status = group->open_keys(group->context, copy->vnode, &open);
-    if (status != TORC_OK)
-        return status;
-    for (size_t cursor = 0; move_row_next(open, &cursor, &named);) {
-        status = group->row(group->context, named.key, &row);
-        if (status != TORC_OK)
-            return status;
-        if (final_is_full(mover, finals, move_row_size(&row)))
-            final_end(mover, copy, finals);
-        chunk_row(mover, finals->chunk, &row);
-        finals->rows_size = finals->chunk->size - finals->head;
-        copy->sent_rows++;
-    }
-    for (size_t cursor = 0; group->record(group->context, copy->vnode, &cursor, &record);) {
-        size_t size = move_record_size(&record);
-        if (final_is_full(mover, finals, size))
-            final_end(mover, copy, finals);
-        move_record_write(&record, chunk_reserve(mover, finals->chunk, size));
-    }
-    return TORC_OK;
-}
-
-/* Makes the final chunks of a sealed vnode, and ACTIVATE after them. */
 static void finish_begin(struct move_mover *mover, struct mover_copy *copy, uint64_t now_ms)
 {
-    struct finals finals = {.chunk = chunk_new(mover, MOVE_ENTRY_FINAL)};
-    finals.head = finals.chunk->size;
     copy_clear(mover, copy);
     copy->stage = MOVER_FINISH;
     copy->obstacle = NULL;
     copy->next_number = 0;
     copy->resend_at_ms = now_ms;
-    if (finals_fill(mover, copy, &finals) != TORC_OK) {
-        chunk_free(mover, finals.chunk);
+    if (!mover_chunks_finish(mover, copy))
         copy_fail(mover, copy, now_ms, "its rows do not decode");
-        return;
-    }
-    final_end(mover, copy, &finals);
-    chunk_free(mover, finals.chunk);
-    const struct move_entry activate = {
-        .kind = MOVE_ENTRY_ACTIVATE,
-        .clock = mover->group.clock(mover->group.context),
-        .deleted = mover->group.deleted(mover->group.context, copy->vnode),
-    };
-    chunk_add(mover, copy, chunk_new(mover, MOVE_ENTRY_ACTIVATE), activate, 0);
 }
 
 /* ---- What becomes of it ---- */
@@ -925,11 +575,11 @@ static void taking_heard(struct move_mover *mover, struct mover_copy *copy,
     if (copy->stage == MOVER_OFFER) {
         copy->accepted = message->chunks > 0;
     } else if (copy->stage == MOVER_COPY) {
-        copy->heard |= chunks_taken(mover, copy, message->chunks);
+        copy->heard |= mover_chunks_taken(mover, copy, message->chunks);
         move_changes_taken(copy->changes, message->chunks);
     } else if (copy->stage == MOVER_FINISH &&
                base_generation_equal(message->sender, mover->generation)) {
-        copy->heard |= chunks_taken(mover, copy, message->finals);
+        copy->heard |= mover_chunks_taken(mover, copy, message->finals);
     }
 }
 
@@ -993,7 +643,7 @@ static void one_turn(struct move_mover *mover, struct mover_copy *copy,
                   "the clock of its group is ahead, and would end keys of the other group early "
                   "(docs/run/clocks.md#a-shard-that-is-ahead)");
     if (copy->stage == MOVER_OFFER && copy->accepted && mover_stalls_grant_snapshot(mover))
-        rows_begin(mover, copy);
+        mover_rows_begin(mover, copy);
     switch (copy->stage) {
     case MOVER_OFFER:
         offer(mover, copy, turn);

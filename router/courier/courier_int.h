@@ -194,6 +194,8 @@ struct router_courier {
     size_t spare_count;
 
     struct router_split_read *split_reads;
+    size_t split_reads_size; /* Bytes of values that they keep, or have room for. */
+    bool split_reads_wait;   /* Some may wait for room. */
     struct wire_arena *arena;
     struct base_builder bodies, payloads;
     /* Bytes of large requests and answers that were copied or sent in this turn. Copying them holds

@@ -5,13 +5,21 @@
  * linearizable and wait for locks. So if no version has changed, all keys had these values at every
  * instant between the rounds. If one has, the read begins again. After some tries it goes as a
  * transaction, which locks the keys and so cannot fail for ever.
+ *
+ * A read keeps its values between the rounds, and their size is not known before they come. So all
+ * reads together may keep inflight_size_max bytes. A read whose values find no room drops them, and
+ * begins again when there is room. The read with the earliest deadline always has room, so one makes
+ * progress, and no read waits past its deadline.
  */
 #include "router/courier/courier_int.h"
 
 #include "base/assert.h"
 #include "base/mutant.h"
 
-enum { TRIES_MAX = 2 };
+enum {
+    TRIES_MAX = 2,
+    SMALL_SIZE_MAX = 64 << 10, /* Values of this size in all never wait for room. */
+};
 
 enum round { ROUND_READ, ROUND_CONFIRM, ROUND_LOCK };
 
@@ -31,6 +39,9 @@ struct router_split_read {
     enum round round;
     uint32_t tries;
     bool changed;
+    size_t size;     /* Bytes of results that this try has got, whether it keeps them or not. */
+    size_t room;     /* The read's part of courier->split_reads_size. */
+    bool lacks_room; /* It keeps no results. Once none is pending, it waits. */
     uint64_t clock, swaps;         /* From the answers so far. Clock 0: there is none. */
     uint64_t failed_check;         /* The first one. op_count: none. */
     struct router_outcome failure; /* Type 0: none. */
@@ -50,6 +61,7 @@ void router_split_read_free(struct router_courier *courier, struct router_split_
     *read->link = read->next;
     if (read->next != NULL)
         read->next->link = read->link;
+    courier->split_reads_size -= read->room;
     parts_clear(read);
     base_builder_fini(&read->ops);
     base_array_free(courier->allocator, read->parts, &read->part_capacity, sizeof(*read->parts));
@@ -135,8 +147,8 @@ static void try_begin(struct router_courier *courier, struct router_split_read *
         (void)part_add(courier, read, 0, &op);
     }
     read->round = locks ? ROUND_LOCK : ROUND_READ;
-    read->changed = false;
-    read->clock = 0;
+    read->changed = read->lacks_room = false;
+    read->size = read->clock = 0;
     parts_send(courier, read);
 }
 
@@ -173,13 +185,82 @@ void router_split_read_begin(struct router_courier *courier,
     try_begin(courier, read);
 }
 
+/* ---- Room ---- */
+
+/* Returns the read with the earliest deadline, or NULL. Among equals it is the oldest. */
+static struct router_split_read *most_urgent(const struct router_courier *courier,
+                                             bool only_waiting)
+{
+    struct router_split_read *found = NULL;
+    for (struct router_split_read *at = courier->split_reads; at != NULL; at = at->next) {
+        if ((!only_waiting || (at->lacks_room && at->pending == 0)) &&
+            (found == NULL || at->request.deadline_us <= found->request.deadline_us))
+            found = at;
+    }
+    return found;
+}
+
+/* Takes room for read->size bytes. False: there is none. */
+static bool room_take(struct router_courier *courier, struct router_split_read *read)
+{
+    if (read->size <= read->room || read->size <= SMALL_SIZE_MAX)
+        return true;
+    size_t all = courier->split_reads_size - read->room + read->size;
+    if (all > courier->config.inflight_size_max && read != most_urgent(courier, false))
+        return false;
+    courier->split_reads_size = all;
+    read->room = read->size;
+    return true;
+}
+
+static void results_keep(struct router_courier *courier, struct router_split_read *read,
+                         uint32_t part, struct base_bytes results)
+{
+    read->size += results.size;
+    if (read->lacks_room)
+        return;
+    if (room_take(courier, read)) {
+        base_builder_append(&read->parts[part].results, results);
+        return;
+    }
+    read->lacks_room = true;
+    courier->split_reads_size -= read->room;
+    read->room = 0;
+    for (size_t i = 0; i < read->part_count; i++) {
+        base_builder_fini(&read->parts[i].results);
+        read->parts[i].results = base_builder_empty(courier->allocator);
+    }
+}
+
+/* Begins the waiting reads again for which there is room. A wait is no conflict, so it costs no try. */
+static void waiting_resume(struct router_courier *courier)
+{
+    while (courier->split_reads_wait) {
+        struct router_split_read *read = most_urgent(courier, true);
+        courier->split_reads_wait = read != NULL;
+        if (read == NULL || !room_take(courier, read))
+            return;
+        read->tries--;
+        try_begin(courier, read);
+    }
+}
+
+/* The reads that took the room may have ended while the last parts of this one were pending. */
+static void room_await(struct router_courier *courier)
+{
+    courier->split_reads_wait = true;
+    waiting_resume(courier);
+}
+
 /* ---- Answers ---- */
 
 static void finish(struct router_courier *courier, struct router_split_read *read,
                    const struct router_outcome *outcome)
 {
+    read->lacks_room = false; /* It waits no more, whatever the sink sets off. */
     courier->sink.done(courier->sink.context, read->request.call, read->request.part, outcome);
     router_split_read_free(courier, read);
+    waiting_resume(courier);
 }
 
 /* Ends the read with one answer, which has the results in the order of the operations. */
@@ -222,8 +303,8 @@ static bool versions_differ(const struct part *part, const struct wire_answer *a
     return false;
 }
 
-static void answer_take(struct router_split_read *read, uint32_t part,
-                        const struct wire_answer *answer)
+static void answer_take(struct router_courier *courier, struct router_split_read *read,
+                        uint32_t part, const struct wire_answer *answer)
 {
     if (answer->status ==
         WIRE_CHECK_FAILED) { /* That is true of one instant, whatever the others say. */
@@ -237,7 +318,7 @@ static void answer_take(struct router_split_read *read, uint32_t part,
     read->changed |= read->clock != 0 && answer->detail != read->swaps;
     read->swaps = answer->detail;
     if (read->round != ROUND_CONFIRM) {
-        base_builder_append(&read->parts[part].results, answer->results);
+        results_keep(courier, read, part, answer->results);
         read->clock = answer->clock > read->clock ? answer->clock : read->clock;
     } else if (part == 0 || !TORC_MUTANT(READ_CONFIRMS_ONE_GROUP)) {
         read->changed |= versions_differ(&read->parts[part], answer);
@@ -250,7 +331,7 @@ void router_split_read_done(struct router_courier *courier, struct router_split_
     if (outcome == NULL)
         read->changed = true;
     else if (outcome->type == ROUTER_ANSWERED)
-        answer_take(read, part, outcome->answer);
+        answer_take(courier, read, part, outcome->answer);
     else if (read->failure.type == 0)
         read->failure = *outcome;
     if (--read->pending > 0)
@@ -260,6 +341,8 @@ void router_split_read_done(struct router_courier *courier, struct router_split_
         read->failure.type = ROUTER_NOTHING_DONE;
     if (holds && read->failure.type != 0)
         finish(courier, read, &read->failure);
+    else if (holds && read->lacks_room)
+        room_await(courier);
     else if (holds && read->changed)
         try_begin(courier, read);
     else if (holds && read->round == ROUND_READ && read->part_count > 1 &&

@@ -1,7 +1,9 @@
 /*
  * The setting `memory`, with real processes. A node replays what it logged with a larger budget, and
- * stays within its budget with more data than that.
+ * stays within its budget with more data than that. A router stays within its budget when clients ask
+ * for more than that at once.
  */
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +18,9 @@ enum {
     KEYS_AT_ONCE = 30,
     REPLAYED_COMMANDS = 110, /* More than the pool of the small budget holds. */
     COMMANDS = 700,          /* 300 MiB. */
+    LARGE_SIZE = 512 << 10,
+    LARGE_KEYS = 8,
+    READERS = 128, /* Each asks for all large keys, which makes 512 MiB. */
 };
 
 static struct cluster cluster;
@@ -42,21 +47,20 @@ static void call_all(const char *name, unsigned command_count)
     client_close(client);
 }
 
-/* Reads a size of the node from /proc, such as "VmHWM:". */
-static long node_mib(const char *name)
+static void check_peak(const char *process)
 {
     char path[64], line[256];
     long kib = -1;
-    snprintf(path, sizeof(path), "/proc/%d/status", (int)cluster_process(&cluster, "s1").pid);
+    snprintf(path, sizeof(path), "/proc/%d/status", (int)cluster_process(&cluster, process).pid);
     FILE *file = fopen(path, "re");
     CLUSTER_CHECK(file != NULL);
     while (fgets(line, sizeof(line), file) != NULL) {
-        if (strncmp(line, name, strlen(name)) == 0)
-            kib = strtol(line + strlen(name), NULL, 10);
+        if (strncmp(line, "VmHWM:", strlen("VmHWM:")) == 0)
+            kib = strtol(line + strlen("VmHWM:"), NULL, 10);
     }
     fclose(file);
-    CLUSTER_CHECK(kib > 0);
-    return kib >> 10;
+    printf("peak of %s: %ld MiB\n", process, kib >> 10);
+    CLUSTER_CHECK(kib > 0 && kib >> 10 <= BUDGET_MIB + BUDGET_MIB / 10);
 }
 
 static void check_budget_is_shown(void)
@@ -69,7 +73,7 @@ static void check_budget_is_shown(void)
     CLUSTER_CHECK(cluster_log_says(&cluster, "r1", "budget=256MiB clients="));
 }
 
-int main(void)
+static void check_a_node(void)
 {
     cluster_start(&cluster,
                   &(struct cluster_options){
@@ -83,9 +87,49 @@ int main(void)
 
     call_all("MSET", COMMANDS);
     call_all("MGET", COMMANDS);
-    long peak_mib = node_mib("VmHWM:");
-    printf("peak: %ld MiB\n", peak_mib);
-    CLUSTER_CHECK(peak_mib <= BUDGET_MIB + BUDGET_MIB / 10);
+    check_peak("s1");
     cluster_stop(&cluster);
+}
+
+static void *read_large_keys(void *client)
+{
+    struct client_answer answer =
+        client_command(client, "MGET", "0", "1", "2", "3", "4", "5", "6", "7", NULL);
+    CLUSTER_CHECK(answer.outcome == CLIENT_OK && answer.integer == LARGE_KEYS);
+    client_close(client);
+    return NULL;
+}
+
+/* The keys are in several shards, so the router keeps their values until it has compared versions. */
+static void check_a_router(void)
+{
+    static uint8_t large[LARGE_SIZE];
+    pthread_t readers[READERS];
+    cluster = (struct cluster){0};
+    cluster_start(&cluster,
+                  &(struct cluster_options){.nodes = 1,
+                                            .shards = 3,
+                                            .sets = {"memory=256MiB", "request_timeout_ms=50s"}});
+    struct client *client = client_open(cluster.port, TIMEOUT_MS);
+    for (unsigned i = 0; i < LARGE_KEYS; i++) {
+        const char key = (char)('0' + i);
+        const struct base_bytes words[] = {base_bytes_text("SET"), base_bytes_of(&key, 1),
+                                           base_bytes_of(large, sizeof(large))};
+        CLUSTER_CHECK(client_call(client, 3, words).outcome == CLIENT_OK);
+    }
+    client_close(client);
+    for (size_t i = 0; i < READERS; i++)
+        CLUSTER_CHECK(pthread_create(&readers[i], NULL, read_large_keys,
+                                     client_open(cluster.port, TIMEOUT_MS)) == 0);
+    for (size_t i = 0; i < READERS; i++)
+        CLUSTER_CHECK(pthread_join(readers[i], NULL) == 0);
+    check_peak("r1");
+    cluster_stop(&cluster);
+}
+
+int main(void)
+{
+    check_a_node();
+    check_a_router();
     return 0;
 }

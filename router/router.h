@@ -41,10 +41,14 @@ struct router_setting { /* For CONFIG GET. */
     const char *name, *value;
 };
 
+enum { ROUTER_REPLIES_SIZE_MAX = 32 << 20 };
+
 struct router_config {
     struct router_courier_config courier;
     /* A slowlog_slower_than_us of -1 switches SLOWLOG off. */
     ROUTER_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_FIELD, BASE_SETTING_SKIP)
+    /* Expected bytes of replies past which a client's next command waits. 0: ROUTER_REPLIES_SIZE_MAX. */
+    size_t replies_size_max;
     const char *version;      /* The version of torc. The router borrows all texts for its life. */
     const char *run_id;       /* 40 hexadecimal digits. */
     const char *resp_address; /* Where clients connect, for INFO. */

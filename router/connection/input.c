@@ -12,17 +12,18 @@
 enum {
     /* Bytes of a command that must have arrived before memory for the rest is allocated. */
     ROOM_FROM = 16 * 1024,
-    /* Expected bytes of replies past which a client's next command waits. */
-    REPLIES_SIZE_MAX = 32 << 20,
 };
 
 /* Whether the calls under way will probably have so large replies that the next command should
  * wait. The estimate is the mean size of the last replies. So a client that asks for many large
  * values gets one after the other in time, instead of all at once and too late. */
-static bool expects_large_replies(const struct router_connection *connection)
+static bool expects_large_replies(const struct router *router,
+                                  const struct router_connection *connection)
 {
+    size_t size_max = router->config.replies_size_max != 0 ? router->config.replies_size_max
+                                                           : ROUTER_REPLIES_SIZE_MAX;
     return connection->call_count > 0 &&
-           (connection->call_count + 1) * connection->reply_size_mean > REPLIES_SIZE_MAX;
+           (connection->call_count + 1) * connection->reply_size_mean > size_max;
 }
 
 bool router_input_may_run(const struct router *router, const struct router_connection *connection)
@@ -31,7 +32,7 @@ bool router_input_may_run(const struct router *router, const struct router_conne
            !router_runs_alone(connection) && !router->draining &&
            !(connection->is_gone && connection->resumes) &&
            connection->call_count < router->config.client_inflight_max &&
-           !expects_large_replies(connection) &&
+           !expects_large_replies(router, connection) &&
            (router_unread_size(connection) <= router->config.client_output_pause ||
             router_unread_has_room(router, connection));
 }

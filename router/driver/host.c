@@ -349,12 +349,19 @@ static void give_courier_settings(const struct router_driver_config *from,
     ROUTER_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_SKIP, BASE_SETTING_COPY)
 }
 
+enum { REPLIES_SIZE_MIN = 8 << 20 };
+
 static void give_settings(const struct router_driver_config *from, struct router_config *to)
 {
     ROUTER_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_COPY, BASE_SETTING_SKIP)
     give_courier_settings(from, &to->courier);
     if (to->client_output_max < to->client_output_pause)
         to->client_output_max = to->client_output_pause;
+    /* A client's first replies may be four times as large as expected, and must not get it closed. */
+    size_t eighth = to->client_output_max / 8;
+    to->replies_size_max = eighth < REPLIES_SIZE_MIN          ? REPLIES_SIZE_MIN
+                           : eighth < ROUTER_REPLIES_SIZE_MAX ? eighth
+                                                              : ROUTER_REPLIES_SIZE_MAX;
 }
 
 static void make_router(struct host *host)

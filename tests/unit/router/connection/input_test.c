@@ -5,6 +5,29 @@
 #include "router/connection/connection.h"
 #include "tests/unit/router/small_router.h"
 
+static size_t first_calls(size_t replies_size_max)
+{
+    struct counting counting;
+    struct router_config config = small_config();
+    config.client_inflight_max = config.courier.inflight_max = 100;
+    config.replies_size_max = replies_size_max;
+    struct router *router = router_new(counting_init(&counting), &config, 1);
+    uint32_t client = small_open(router);
+    for (int i = 0; i < 20; i++)
+        small_send(router, client, "GET a\r\n");
+    size_t count = router_courier_inflight(router_courier(router));
+    router_free(router);
+    counting_fini(&counting);
+    return count;
+}
+
+/* Nothing is known about a new client's replies, so 2 MiB are expected for each. */
+Test(input, expected_replies_are_bounded)
+{
+    cr_assert_eq(first_calls(0), 16);
+    cr_assert_eq(first_calls(8 << 20), 4);
+}
+
 /* Without a map no command can end. */
 Test(input, a_client_is_paused_when_its_commands_wait)
 {

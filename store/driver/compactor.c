@@ -82,9 +82,9 @@ struct store_compactor {
     bool disabled;       /* Automatic compactions are disabled. */
     uint64_t retry_ms, survey_ms, checked_ms;
     uint64_t busy_until_ms, growing_since_ms, growing_until_ms;
-    uint64_t dead_size;       /* When it last grew or shrank. */
-    uint64_t files_size_most; /* Since the block cache was last emptied. */
-    uint64_t errors;          /* Errors in RocksDB's background threads so far. */
+    uint64_t dead_size; /* When it last grew or shrank. */
+    struct store_shrinking shrinking;
+    uint64_t errors; /* Errors in RocksDB's background threads so far. */
 };
 
 /* ---- Decisions ---- */
@@ -360,15 +360,24 @@ static struct store_dead_plan plan_for_dead_bytes(struct store_compactor *compac
 
 /* ---- The block cache ---- */
 
+bool store_shrinking_look(struct store_shrinking *shrinking, uint64_t files_size, bool is_busy)
+{
+    bool has_shrunk = files_size * SHRUNK_SHARE < shrinking->files_size_most;
+    if (has_shrunk || files_size > shrinking->files_size_most)
+        shrinking->files_size_most = files_size;
+    bool is_due = has_shrunk || (shrinking->awaits_rest && !is_busy);
+    if (is_due)
+        shrinking->awaits_rest = is_busy;
+    return is_due;
+}
+
 static void empty_cache_if_shrunk(struct store_compactor *compactor,
                                   const struct store_levels *levels)
 {
     uint64_t files_size = levels->first_size + levels->second_size + levels->rest_size;
-    if (files_size > compactor->files_size_most)
-        compactor->files_size_most = files_size;
-    if (files_size * SHRUNK_SHARE >= compactor->files_size_most)
+    if (!store_shrinking_look(&compactor->shrinking, files_size,
+                              store_background_now_ms() < compactor->busy_until_ms))
         return;
-    compactor->files_size_most = files_size;
     size_t capacity = rocksdb_cache_get_capacity(compactor->block_cache);
     for (size_t size = rocksdb_cache_get_usage(compactor->block_cache); size > 0;) {
         size -= size < CACHE_STEP_SIZE ? size : CACHE_STEP_SIZE;

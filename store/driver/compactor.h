@@ -79,4 +79,13 @@ bool store_compaction_fits(uint64_t size, uint64_t free_bytes, uint64_t free_siz
 bool store_compaction_may_wait(const struct store_levels *levels, uint64_t free_bytes,
                                bool compacts);
 
+struct store_shrinking {      /* Starts as all zero. */
+    uint64_t files_size_most; /* Since the files last shrank. */
+    bool awaits_rest;
+};
+/* True if the block cache should be emptied now: the files have shrunk to a small part of their size.
+ * Deletes that go on fill the cache again with the rows that they delete. So it is true once more when
+ * the store is no longer busy. */
+bool store_shrinking_look(struct store_shrinking *shrinking, uint64_t files_size, bool is_busy);
+
 #endif /* TORC_STORE_DRIVER_COMPACTOR_H */

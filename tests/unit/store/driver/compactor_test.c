@@ -60,3 +60,15 @@ Test(store_driver, compactor_waits_only_within_bounds)
     levels.first_files++;
     cr_assert_not(store_compaction_may_wait(&levels, enough, false));
 }
+
+/* The last deletes shrink the files by less than is needed to empty the cache a second time. */
+Test(compactor, the_block_cache_is_emptied_again_after_the_last_delete)
+{
+    struct store_shrinking shrinking = {0};
+    cr_assert_not(store_shrinking_look(&shrinking, 1400 * MIB, true));
+    cr_assert_not(store_shrinking_look(&shrinking, 400 * MIB, false));
+    cr_assert(store_shrinking_look(&shrinking, 290 * MIB, true));
+    cr_assert_not(store_shrinking_look(&shrinking, 110 * MIB, true));
+    cr_assert(store_shrinking_look(&shrinking, 75 * MIB, false));
+    cr_assert_not(store_shrinking_look(&shrinking, 75 * MIB, false));
+}

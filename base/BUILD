@@ -88,14 +88,22 @@ package_group(
 cc_library(
     name = "log",
     srcs = [
+        "conditions.c",
         "hangup.c",
         "log.c",
+        "log_json.c",
+        "log_limit.c",
         "log_queue.c",
+        "process_events.c",
     ],
     hdrs = [
+        "conditions.h",
         "hangup.h",
         "log.h",
+        "log_json.h",
+        "log_limit.h",
         "log_queue.h",
+        "process_events.h",
     ],
     visibility = [":shells"],
     deps = [

@@ -1,5 +1,6 @@
 #include "base/log.h"
 
+#include <pthread.h>
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -8,11 +9,16 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/log_json.h"
+#include "base/log_limit.h"
 #include "base/log_queue.h"
 
 static const char *const level_names[] = {"debug", "info", "warn", "error"};
 static enum base_log_level log_level = BASE_LOG_INFO;
+static enum base_log_format log_format = BASE_LOG_LOGFMT;
 static int log_fd = STDERR_FILENO;
+static struct base_log_limit limit; /* Only with a queue. */
+static pthread_mutex_t limit_lock = PTHREAD_MUTEX_INITIALIZER;
 static struct base_log_queue *log_queue; /* NULL: each thread writes its lines itself. */
 
 void base_log_open(enum base_log_level level, int fd)
@@ -63,9 +69,39 @@ static size_t begin_line(char *line, enum base_log_level level, const char *even
     return used;
 }
 
+/* Gives the line its format and its newline. Returns its size. */
+static size_t end_line(char line[BASE_LOG_LINE_SIZE_MAX], size_t used)
+{
+    if (log_format == BASE_LOG_JSON) {
+        char json[BASE_LOG_LINE_SIZE_MAX - 1];
+        used = base_log_json(line, used, json, sizeof(json));
+        memcpy(line, json, used);
+    }
+    line[used] = '\n';
+    return used + 1;
+}
+
+static uint64_t now_ms(void)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_BOOTTIME, &now);
+    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+}
+
+/* An operator who asks for debug lines wants all of them. */
+static bool limit_admits(enum base_log_level level, const char *event)
+{
+    if (log_queue == NULL || level == BASE_LOG_DEBUG)
+        return true;
+    pthread_mutex_lock(&limit_lock);
+    bool admits = base_log_limit_admits(&limit, event, now_ms());
+    pthread_mutex_unlock(&limit_lock);
+    return admits;
+}
+
 void base_log(enum base_log_level level, const char *event, const char *format, ...)
 {
-    if (level < log_level)
+    if (level < log_level || !limit_admits(level, event))
         return;
     char line[BASE_LOG_LINE_SIZE_MAX];
     size_t used = begin_line(line, level, event);
@@ -76,7 +112,7 @@ void base_log(enum base_log_level level, const char *event, const char *format, 
         append(line, &used, format, arguments);
         va_end(arguments);
     }
-    line[used++] = '\n';
+    used = end_line(line, used);
     if (log_queue != NULL) {
         base_log_queue_add(log_queue, line, used, level == BASE_LOG_ERROR /* urgent */);
         return;
@@ -97,8 +133,35 @@ static size_t report_dropped(char line[BASE_LOG_LINE_SIZE_MAX], uint64_t count)
     append_format(line, &used,
                   " lines=%llu why=\"the log's reader or disk did not take these lines\"",
                   (unsigned long long)count);
-    line[used++] = '\n';
-    return used;
+    return end_line(line, used);
+}
+
+/* These lines have no limit of their own, since each event gets at most one in 10 s. */
+static void log_suppressed_until(uint64_t until_ms)
+{
+    while (log_queue != NULL) {
+        char line[BASE_LOG_LINE_SIZE_MAX];
+        const char *of_event = NULL;
+        pthread_mutex_lock(&limit_lock);
+        uint64_t count = base_log_limit_take(&limit, until_ms, &of_event);
+        pthread_mutex_unlock(&limit_lock);
+        if (count == 0)
+            return;
+        size_t used = begin_line(line, BASE_LOG_WARN, "log_suppressed");
+        append_format(line, &used, " of_event=%s lines=%llu", of_event, (unsigned long long)count);
+        base_log_queue_add(log_queue, line, end_line(line, used), false /* urgent */);
+    }
+}
+
+void base_log_suppressed(void)
+{
+    log_suppressed_until(now_ms());
+}
+
+static void end_log(void)
+{
+    log_suppressed_until(UINT64_MAX);
+    base_log_flush();
 }
 
 /* Failed assertions of torc and of its libraries print to stderr, and then abort. With the real
@@ -114,13 +177,14 @@ static ssize_t write_last_words(void *cookie, const char *text, size_t size)
     return (ssize_t)size;
 }
 
-void base_log_open_queued(enum base_log_level level)
+void base_log_open_queued(enum base_log_level level, enum base_log_format format)
 {
     base_log_open(level, STDERR_FILENO);
+    log_format = format;
     log_queue = base_log_queue_new(log_fd, report_dropped);
     if (log_queue == NULL)
         return;
-    atexit(base_log_flush);
+    atexit(end_log);
     FILE *queued = fopencookie(NULL, "w", (cookie_io_functions_t){.write = write_last_words});
     if (queued != NULL && setvbuf(queued, NULL, _IONBF, 0) == 0)
         stderr = queued;

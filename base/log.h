@@ -5,22 +5,28 @@
  *   ts=2026-01-02T03:04:05.678Z level=info event=leads node=1 group=2
  *
  * The format string has the fields ("node=%u group=%u"). Pass a value that may have spaces, quotes
- * or bytes from outside through base_log_quote first. Thread-safe: each line is one write(2).
+ * or bytes from outside through base_log_quote first. Servers can have the lines turned into JSON
+ * (base/log_json.h). Thread-safe: each line is one write(2).
  */
 #ifndef TORC_BASE_LOG_H
 #define TORC_BASE_LOG_H
 
 #include <stddef.h>
+#include <stdint.h>
 
 enum base_log_level { BASE_LOG_DEBUG, BASE_LOG_INFO, BASE_LOG_WARN, BASE_LOG_ERROR };
+enum base_log_format { BASE_LOG_LOGFMT, BASE_LOG_JSON };
 
 /* Sets the lowest level that is logged and the file descriptor, which the caller keeps open. The
  * default is info to standard error. Call it before any thread starts. */
 void base_log_open(enum base_log_level level, int fd);
 /* The same for servers, which must never wait for the reader of their log: lines go to standard error
  * through a queue (base/log_queue.h), and so does all that is printed to stderr. The event
- * `log_dropped` counts the lines that were lost. Call it once, and do not fork afterwards. */
-void base_log_open_queued(enum base_log_level level);
+ * `log_dropped` counts the lines that were lost. Each event above the level debug gets a rate limit
+ * (base/log_limit.h). Call it once, and do not fork afterwards. */
+void base_log_open_queued(enum base_log_level level, enum base_log_format format);
+/* Logs how many lines the rate limit has suppressed. Call it about once a second. */
+void base_log_suppressed(void);
 /* Waits for the queued lines, for a limited time. Call it before _exit and execv; exit calls it. */
 void base_log_flush(void);
 /* The level with this name ("debug", "info", "warn" or "error"), or -1. */

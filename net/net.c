@@ -483,6 +483,11 @@ void net_peer_heard(struct net_peer *peer, const struct wire_envelope *answer)
     uv_timer_start(&net->dial, on_dial, 0, 0);
 }
 
+uint64_t net_peer_silence_ms(const struct net_peer *peer)
+{
+    return peer->expects ? uv_now(peer->watch.net->loop) - peer->heard_ms : 0;
+}
+
 void net_report_troubles(struct net *net,
                          void (*report)(void *context, const char *address, const char *why))
 {

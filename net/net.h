@@ -101,6 +101,8 @@ void *net_peer_owner(const struct net_peer *peer);
  * net looks the host name up again. The owner must pass each answer to net_peer_heard. */
 void net_peer_expect(struct net_peer *peer, const struct wire_id *cluster, uint32_t node);
 void net_peer_heard(struct net_peer *peer, const struct wire_envelope *answer);
+/* For how long the expected node has not answered. 0: no node is expected. */
+uint64_t net_peer_silence_ms(const struct net_peer *peer);
 /* From now on, calls `report` with the context of the callbacks when a peer cannot be reached for a reason
  * that an operator can mend: once, when that begins. `why` says what to do, and has no quotes. */
 void net_report_troubles(struct net *net,

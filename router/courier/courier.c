@@ -146,12 +146,20 @@ bool router_courier_could_fit(const struct router_courier *courier, size_t count
 
 /* ---- Peers, groups, map ---- */
 
+/* Returns peer_count if no peer has the address. */
+static uint32_t peer_at(const struct router_courier *courier, const char *address)
+{
+    uint32_t i = 0;
+    while (i < courier->peer_count && strcmp(courier->peers[i].address, address) != 0)
+        i++;
+    return i;
+}
+
 uint32_t router_courier_peer(struct router_courier *courier, const char *address)
 {
-    for (size_t i = 0; i < courier->peer_count; i++) {
-        if (strcmp(courier->peers[i].address, address) == 0)
-            return (uint32_t)i;
-    }
+    uint32_t known = peer_at(courier, address);
+    if (known < courier->peer_count)
+        return known;
     size_t size = strlen(address) + 1;
     TORC_ASSERT(size <= ROUTER_ADDRESS_SIZE_MAX);
     courier->peers = base_array_reserve(courier->allocator, courier->peers, &courier->peer_capacity,
@@ -170,6 +178,13 @@ uint32_t router_courier_node_peer(struct router_courier *courier,
                                   const struct cluster_map_node *node)
 {
     return router_courier_peer(courier, address_of(courier, node));
+}
+
+bool router_courier_find_peer(const struct router_courier *courier,
+                              const struct cluster_map_node *node, uint32_t *ret_peer)
+{
+    *ret_peer = peer_at(courier, address_of(courier, node));
+    return *ret_peer < courier->peer_count;
 }
 
 size_t router_courier_peer_count(const struct router_courier *courier)
@@ -597,6 +612,7 @@ bool router_courier_group_info(const struct router_courier *courier, size_t inde
     *ret_info = (struct router_group_info){
         .group = group->id,
         .leader_node = group->leader == ROUTER_NO_LEADER ? 0 : group->replicas[group->leader].node,
+        .timeouts = group->timeouts,
         .waiting = group->waiting.count,
         .sent = group->sent.count,
     };

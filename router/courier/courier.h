@@ -236,6 +236,9 @@ void router_courier_peer_lost(struct router_courier *courier, uint32_t peer);
  * number never changes. */
 size_t router_courier_peer_count(const struct router_courier *courier);
 const char *router_courier_peer_address(const struct router_courier *courier, uint32_t peer);
+/* Finds the peer with the present address of a node of the map. False: it is no peer yet. */
+bool router_courier_find_peer(const struct router_courier *courier,
+                              const struct cluster_map_node *node, uint32_t *ret_peer);
 
 /* The messages to send now. Valid until the next call that changes the courier. */
 size_t router_courier_messages(struct router_courier *courier,
@@ -249,10 +252,15 @@ const struct router_courier_counters *router_courier_counters(const struct route
 size_t router_courier_inflight(const struct router_courier *courier);
 /* Bytes of all requests under way. */
 size_t router_courier_inflight_size(const struct router_courier *courier);
+struct router_timeouts { /* Requests to one group whose deadline has passed. */
+    uint64_t nothing_done, unknown;
+    const char *reason; /* The last one waited for this. Valid as long as the courier. */
+};
 /* leader_node: 0 if the courier knows no leader. `waiting` and `sent` count requests. */
 struct router_group_info {
     uint32_t group, leader_node;
     size_t waiting, sent;
+    struct router_timeouts timeouts;
 };
 bool router_courier_group_info(const struct router_courier *courier, size_t index,
                                struct router_group_info *ret_info);

@@ -149,6 +149,7 @@ struct router_group {
      * when it gets them. */
     uint32_t stale_next;
     uint64_t stale_at_us;
+    struct router_timeouts timeouts;
     struct router_group *removed_next;
 };
 

@@ -884,5 +884,10 @@ void router_request_fail(struct router_courier *courier, struct router_request *
         courier->counters.refused++;
     else
         courier->counters.nothing_done++;
+    if (request->group != NULL && !refused && !request->is_question) {
+        request->group->timeouts.unknown += may_happen;
+        request->group->timeouts.nothing_done += !may_happen;
+        request->group->timeouts.reason = outcome.reason;
+    }
     router_request_finish(courier, request, &outcome, NULL);
 }

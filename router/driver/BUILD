@@ -44,6 +44,18 @@ cc_library(
     ],
 )
 
+# Logs silent nodes, unreachable shards and timeouts.
+cc_library(
+    name = "events",
+    srcs = ["events.c"],
+    hdrs = ["events.h"],
+    visibility = ["//tests:__subpackages__"],
+    deps = [
+        "//base:log",
+        "//router/courier",
+    ],
+)
+
 cc_library(
     name = "host",
     srcs = ["host.c"],
@@ -52,6 +64,7 @@ cc_library(
     deps = [
         ":config",
         ":clients",
+        ":events",
         "//base",
         "//base:log",
         "//base:settings",

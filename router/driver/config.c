@@ -9,6 +9,7 @@
 #include "router/courier/courier.h"
 
 static const char *const levels[] = {"debug", "info", "warn", "error", NULL};
+static const char *const log_formats[] = {"logfmt", "json", NULL};
 
 static const char *check_seed(const char *text)
 {

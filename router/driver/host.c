@@ -17,6 +17,7 @@
 #include "net/address.h"
 #include "net/net.h"
 #include "router/driver/clients.h"
+#include "router/driver/events.h"
 #include "router/router.h"
 #include "wire/dedup.h"
 
@@ -42,7 +43,7 @@ struct host_peer { /* A node. The core's peer number is the index. */
 struct host {
     const struct router_driver_config *config;
     uv_loop_t loop;
-    uv_timer_t wake, drain;
+    uv_timer_t wake, drain, look;
     uv_prepare_t prepare;
     uv_signal_t terminate, interrupt;
     struct net *net;
@@ -58,6 +59,7 @@ struct host {
     size_t setting_count;
     uint64_t map_version;
     size_t map_nodes, map_groups; /* In the map that was logged last. */
+    struct router_events events;
     bool turn_wanted, draining;
 };
 
@@ -136,7 +138,7 @@ static void send_message(struct host *host, const struct router_message *message
 static void on_answer(void *context, struct net_peer *net_peer, struct base_bytes message)
 {
     struct host *host = context;
-    struct wire_envelope envelope;
+    struct wire_envelope envelope = {0};
     enum torc_status status = wire_envelope_read(message, &envelope);
     size_t i = 0;
     while (i < host->peer_count && host->peers[i].net != net_peer)
@@ -153,6 +155,7 @@ static void on_answer(void *context, struct net_peer *net_peer, struct base_byte
     else if (status == TORC_OK && !wire_address_window_take(&host->peers[i].window, &envelope))
         status = TORC_STALE;
     if (status != TORC_OK) {
+        base_process_events_refused(&host->events.process, status, envelope.node);
         base_log(BASE_LOG_DEBUG, "message_refused", "id=%s size=%zu why=\"%s\"", host->config->id,
                  message.size, torc_status_text(status));
         return;
@@ -238,6 +241,21 @@ static void on_prepare(uv_prepare_t *prepare)
     struct host *host = prepare->data;
     if (host->turn_wanted)
         take_turn(host);
+}
+
+static uint64_t silence_of(void *context, uint32_t peer)
+{
+    const struct host *host = context;
+    return peer < host->peer_count && host->peers[peer].net != NULL
+               ? net_peer_silence_ms(host->peers[peer].net)
+               : 0;
+}
+
+static void on_look(uv_timer_t *timer)
+{
+    struct host *host = timer->data;
+    router_events_look(&host->events, router_courier(host->router), silence_of, host,
+                       now_us() / 1000);
 }
 
 static void on_drain_timeout(uv_timer_t *timer)
@@ -409,15 +427,17 @@ static void open_handles(struct host *host)
     uv_loop_t *loop = &host->loop;
     uv_timer_init(loop, &host->wake);
     uv_timer_init(loop, &host->drain);
+    uv_timer_init(loop, &host->look);
     uv_prepare_init(loop, &host->prepare);
     uv_signal_init(loop, &host->terminate);
     uv_signal_init(loop, &host->interrupt);
-    host->wake.data = host->drain.data = host->prepare.data = host;
+    host->wake.data = host->drain.data = host->look.data = host->prepare.data = host;
     host->terminate.data = host->interrupt.data = host;
     /* libuv runs the newest prepare handle first, so net's, which is older, sends what a turn has
      * queued. */
     uv_prepare_start(&host->prepare, on_prepare);
     uv_timer_start(&host->wake, on_wake, 0, 0);
+    uv_timer_start(&host->look, on_look, 0, BASE_LOOK_INTERVAL_MS);
     uv_signal_start(&host->terminate, on_signal, SIGTERM);
     uv_signal_start(&host->interrupt, on_signal, SIGINT);
 }
@@ -441,6 +461,7 @@ static void close_all(struct host *host)
         NULL) { /* No turn may follow: it could connect to a node, and nothing would close that. */
         uv_prepare_stop(&host->prepare);
         uv_timer_stop(&host->wake);
+        uv_timer_stop(&host->look);
     }
     if (host->net != NULL) {
         net_close(host->net, on_net_closed, host);
@@ -454,6 +475,7 @@ static void close_all(struct host *host)
     uv_loop_close(&host->loop);
     router_clients_free(host->clients);
     router_free(host->router);
+    router_events_fini(&host->events);
     settings_free(host);
     free(host->peers);
 }
@@ -465,6 +487,7 @@ int router_host_run(const struct router_driver_config *config, const struct base
     uv_loop_init(&host.loop);
     settings_copy(&host, settings);
     make_identity(&host);
+    router_events_init(&host.events, config->id);
     if (open_clients(&host) && open_net(&host)) {
         make_router(&host);
         open_handles(&host);

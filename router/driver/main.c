@@ -74,7 +74,8 @@ int main(int argc, char **argv)
     int code = base_settings_start(settings, &program, argc, argv);
     if (code < 0) {
         signal(SIGPIPE, SIG_IGN);
-        base_log_open_queued((enum base_log_level)config.log_level);
+        base_log_open_queued((enum base_log_level)config.log_level,
+                             (enum base_log_format)config.log_format);
         base_hangup_log();
         base_scheduling_batch();
         base_heap_fit(config.memory);

@@ -143,6 +143,26 @@ cc_library(
     ],
 )
 
+# Logs how the node and the cluster change.
+cc_library(
+    name = "events",
+    srcs = [
+        "events.c",
+        "map_events.c",
+    ],
+    hdrs = [
+        "events.h",
+        "map_events.h",
+    ],
+    visibility = ["//tests:__subpackages__"],
+    deps = [
+        "//base",
+        "//base:log",
+        "//cluster",
+        "//shard/node",
+    ],
+)
+
 cc_library(
     name = "host",
     srcs = ["host.c"],
@@ -151,6 +171,7 @@ cc_library(
     deps = [
         ":config",
         ":disk",
+        ":events",
         ":processors",
         ":refusal",
         ":renewal",

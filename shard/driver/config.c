@@ -13,6 +13,7 @@ enum { FREE_DISK_SHARE = 10 };
 #define FREE_SIZE_MAX (UINT64_C(2) << 30)
 
 static const char *const levels[] = {"debug", "info", "warn", "error", NULL};
+static const char *const log_formats[] = {"logfmt", "json", NULL};
 
 static const char *check_address(const char *text)
 {

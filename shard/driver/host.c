@@ -9,10 +9,12 @@
 #include "base/advice.h"
 #include "base/assert.h"
 #include "base/log.h"
+#include "base/process_events.h"
 #include "cluster/addresses.h"
 #include "net/net.h"
 #include "shard/node/health/clock_watch.h"
 #include "shard/driver/disk.h"
+#include "shard/driver/events.h"
 #include "shard/driver/processors.h"
 #include "shard/driver/refusal.h"
 #include "shard/driver/renewal.h"
@@ -22,7 +24,6 @@
 #include "store/driver/rocks.h"
 
 enum {
-    HOST_FACTS_INTERVAL_MS = 1000,
     HOST_LOOK_SIZE = 4 << 20, /* The free space is measured again after so many bytes of log. */
     /* See flush_last_deletes. */
     HOST_FLUSH_SIZE = 16 << 10, /* With less log since the last flush, a flush is not worth it. */
@@ -62,14 +63,8 @@ struct host {
     size_t unmeasured_bytes; /* Logged since the free space of the disk was measured. */
     /* All bytes that were logged: so far, at the last on_facts, at the last flush_last_deletes. */
     uint64_t logged_bytes, logged_before_bytes, flushed_bytes;
-    bool disk_full;     /* Less is free than needed, and that was logged. */
-    bool full;          /* The state has no room, and that was logged. */
-    size_t kept_copies; /* As many differing copies of moved vnodes were logged. */
-    uint64_t splits;    /* As many split transactions were logged. */
-    uint64_t damaged;   /* As many damaged replicas were logged. */
-    /* The groups that this node led when leaders were logged last, ascending. */
-    uint32_t led[CLUSTER_GROUPS_MAX];
-    size_t led_count;
+    bool disk_full; /* Less was free than needed at the last measurement. */
+    struct shard_events *events;
     uint32_t map_nodes, map_groups; /* In the map that was logged last. */
     struct shard_processors processors;
     struct shard_clock_watch clocks;
@@ -77,9 +72,7 @@ struct host {
         uint32_t node; /* Its clock shows the gap. */
         uint64_t noticed_ms, missed_ms;
     } gap;
-    uint64_t clock_log_at_ms;             /* The next line about a clock may be logged then. */
-    char no_time[WIRE_NO_TIME_TEXT_SIZE]; /* shard_node_no_time, as it was logged last. */
-    uint64_t no_time_differs_ms; /* Since then the node gives another text. 0: it does not. */
+    uint64_t clock_log_at_ms; /* The next line about a clock may be logged then. */
     int exit_code;
 };
 
@@ -270,8 +263,7 @@ static void watch_clocks(struct host *host, uint32_t node, uint64_t wall_ms, uin
         (unsigned long long)host->config->node, (unsigned long long)missed_ms, node);
 }
 
-/* Tells the node how much space the disk has, and logs when that gets too little and when it is
- * enough again. Free space that will soon be used does not count: for the data in RocksDB's memory,
+/* Tells the node how much space the disk has. Free space that will soon be used does not count: for the data in RocksDB's memory,
  * the next compaction, and the next segment of the log. */
 static void measure_disk(struct host *host)
 {
@@ -287,19 +279,8 @@ static void measure_disk(struct host *host)
     bool full = shard_node_disk_is_full(host->node);
     if (full != host->disk_full)
         store_rocks_expect_bulk(host->storage.rocks, shard_node_takes_bulk(host->node));
-    if (full && !host->disk_full)
-        base_log(BASE_LOG_WARN, "disk_nearly_full",
-                 "node=%llu dir=\"%s\" free_bytes=%llu coming_bytes=%llu needed_bytes=%llu "
-                 "why=\"less than state.free_size_min is free beside what is about to be written: "
-                 "reads and deletes go on, writes that add data only "
-                 "where a majority of a shard's nodes has room\"",
-                 (unsigned long long)host->config->node, host->config->dir,
-                 (unsigned long long)free_bytes, (unsigned long long)coming_bytes,
-                 (unsigned long long)needed_bytes);
-    if (!full && host->disk_full)
-        base_log(BASE_LOG_INFO, "disk_has_room", "node=%llu free_bytes=%llu needed_bytes=%llu",
-                 (unsigned long long)host->config->node, (unsigned long long)free_bytes,
-                 (unsigned long long)needed_bytes);
+    shard_events_disk(host->events,
+                      (struct shard_disk_space){free_bytes, coming_bytes, needed_bytes}, now_ms());
     host->disk_full = full;
     host->turn_wanted |= full; /* The node may want to hand leadership over. */
 }
@@ -355,7 +336,7 @@ static void on_prepare(uv_prepare_t *prepare)
 static void receive(struct host *host, uint64_t route, struct net_peer *peer,
                     struct base_bytes message)
 {
-    struct wire_envelope envelope;
+    struct wire_envelope envelope = {0};
     uint64_t now = now_ms();
     enum torc_status status = wire_envelope_read(message, &envelope);
     if (status == TORC_OK && peer != NULL) {
@@ -368,9 +349,11 @@ static void receive(struct host *host, uint64_t route, struct net_peer *peer,
         status = shard_node_receive(host->node, route, peer != NULL, &envelope, now);
     if (status == TORC_OK && envelope.node != 0)
         watch_clocks(host, envelope.node, envelope.wall_ms, now);
-    if (status != TORC_OK && status != TORC_STALE)
-        base_log(BASE_LOG_DEBUG, "message_refused", "node=%llu size=%zu why=\"%s\"",
-                 (unsigned long long)host->config->node, message.size, torc_status_text(status));
+    if (status == TORC_OK || status == TORC_STALE)
+        return;
+    shard_events_refused(host->events, status, envelope.node);
+    base_log(BASE_LOG_DEBUG, "message_refused", "node=%llu size=%zu why=\"%s\"",
+             (unsigned long long)host->config->node, message.size, torc_status_text(status));
 }
 
 static void on_request(void *context, uint64_t route, struct base_bytes message)
@@ -430,93 +413,6 @@ static void flush_last_deletes(struct host *host)
     store_kv_flush(host->storage.kv);
 }
 
-/* Logs all differing copies when there are more than before. */
-static void log_kept_copies(struct host *host)
-{
-    struct shard_kept_copy copy;
-    size_t count = 0;
-    while (shard_node_kept_copy(host->node, count, &copy))
-        count++;
-    for (size_t i = 0; count > host->kept_copies && i < count; i++) {
-        if (!shard_node_kept_copy(host->node, i, &copy))
-            break;
-        base_log(
-            BASE_LOG_ERROR, "copy_differs",
-            "node=%llu vnode=%u from=%u to=%u why=\"the moved vnode differs from the original: "
-            "the original is kept, and all moves are paused\" remedy=\"see A moved vnode that "
-            "differs in docs/run/repair.md\"",
-            (unsigned long long)host->config->node, copy.vnode, copy.from, copy.to);
-    }
-    host->kept_copies = count;
-}
-
-static void log_damaged(struct host *host)
-{
-    const struct shard_node_counters *counters = shard_node_counters(host->node);
-    if (counters->damaged > host->damaged)
-        base_log(BASE_LOG_ERROR, "rows_damaged",
-                 "node=%llu group=%u why=\"the rows do not match their sums, so the replica is "
-                 "lost\" remedy=\"see docs/run/repair.md\"",
-                 (unsigned long long)host->config->node, counters->damaged_group);
-    host->damaged = counters->damaged;
-}
-
-static void log_splits(struct host *host)
-{
-    const struct shard_node_counters *counters = shard_node_counters(host->node);
-    if (counters->splits > host->splits)
-        base_log(BASE_LOG_ERROR, "transaction_split",
-                 "node=%llu count=%llu aborted_in=%u committed_in=%u why=\"three-phase commit has "
-                 "let a transaction take effect in only some of its shards\" remedy=\"check the "
-                 "data; a cluster with two-phase commit never does this\"",
-                 (unsigned long long)host->config->node, (unsigned long long)counters->splits,
-                 counters->split_aborted_in, counters->split_committed_in);
-    host->splits = counters->splits;
-}
-
-/* Logs which groups this node has begun or ceased to lead since the last call. */
-static void log_leaders(struct host *host)
-{
-    const struct cluster_map *map = shard_node_map(host->node);
-    uint32_t before[CLUSTER_GROUPS_MAX];
-    size_t before_count = host->led_count, at = 0;
-    memcpy(before, host->led, before_count * sizeof(before[0]));
-    host->led_count = 0;
-    for (uint32_t i = 0; i < map->group_count; i++) {
-        struct consensus_info info;
-        uint32_t group = map->groups[i].id;
-        bool leads =
-            shard_node_replica_info(host->node, group, &info) && info.role == CONSENSUS_LEADER;
-        while (at < before_count && before[at] < group)
-            at++; /* The group was removed. */
-        bool led = at < before_count && before[at] == group;
-        if (leads)
-            host->led[host->led_count++] = group;
-        if (leads != led)
-            base_log(BASE_LOG_INFO, leads ? "leads" : "leads_no_more", "node=%llu group=%u",
-                     (unsigned long long)host->config->node, group);
-    }
-}
-
-/* Every node lacks the time for a moment after its start. So only a state that lasts is logged. */
-static void log_no_time(struct host *host)
-{
-    const char *why = shard_node_no_time(host->node);
-    if (strcmp(why, host->no_time) == 0)
-        host->no_time_differs_ms = 0;
-    else if (host->no_time_differs_ms == 0)
-        host->no_time_differs_ms = now_ms();
-    if (host->no_time_differs_ms == 0 || now_ms() - host->no_time_differs_ms < HOST_CLOCK_LOG_MS)
-        return;
-    host->no_time_differs_ms = 0;
-    snprintf(host->no_time, sizeof(host->no_time), "%s", why);
-    if (why[0] == '\0')
-        base_log(BASE_LOG_INFO, "time_known", "node=%llu", (unsigned long long)host->config->node);
-    else
-        base_log(BASE_LOG_WARN, "time_unknown", "node=%llu why=\"no expiry can be set: %s\"",
-                 (unsigned long long)host->config->node, why);
-}
-
 static void on_facts(uv_timer_t *timer)
 {
     struct host *host = timer->data;
@@ -527,24 +423,8 @@ static void on_facts(uv_timer_t *timer)
     measure_disk(host);
     shard_processors_measure(&host->processors);
     shard_node_processors(host->node, host->processors.measured);
-    log_kept_copies(host);
-    log_splits(host);
-    log_damaged(host);
-    log_leaders(host);
-    log_no_time(host);
+    shard_events_look(host->events, now_ms());
     flush_last_deletes(host);
-    bool full = shard_node_is_full(host->node);
-    if (full && !host->full)
-        base_log(
-            BASE_LOG_ERROR, "state_full",
-            "node=%llu dir=\"%s\" why=\"the reserve of the disk is used up: nothing is applied "
-            "until there is room\" remedy=\"free space on this disk: the node then goes on by "
-            "itself\"",
-            (unsigned long long)host->config->node, host->config->dir);
-    if (!full && host->full)
-        base_log(BASE_LOG_INFO, "state_has_room", "node=%llu",
-                 (unsigned long long)host->config->node);
-    host->full = full;
 }
 
 static void on_drain_timeout(uv_timer_t *timer)
@@ -698,7 +578,7 @@ static void open_handles(struct host *host)
      * turn, and sends what the turn has queued. */
     uv_prepare_start(&host->prepare, on_prepare);
     uv_timer_start(&host->wake, on_wake, 0, 0);
-    uv_timer_start(&host->facts, on_facts, 0, HOST_FACTS_INTERVAL_MS);
+    uv_timer_start(&host->facts, on_facts, 0, BASE_LOOK_INTERVAL_MS);
     uv_signal_start(&host->terminate, on_signal, SIGTERM);
     uv_signal_start(&host->interrupt, on_signal, SIGINT);
 }
@@ -729,6 +609,7 @@ static void close_all(struct host *host)
     struct store_request *stopped = host_storage_stop(&host->storage);
     if (host->disk != NULL)
         shard_disk_free(host->disk, stopped);
+    shard_events_free(host->events);
     shard_node_free(host->node);
     host_storage_close(&host->storage);
 }
@@ -747,12 +628,15 @@ static int run_once(const struct shard_driver_config *config)
         host.logged_bytes = HOST_FLUSH_SIZE; /* The start may have replayed deletes: flush them. */
         host.disk =
             shard_disk_new(host.storage.thread, &host.storage.pool, base_allocator_system());
+        host.events = shard_events_new(host.node, (uint32_t)config->node, config->dir);
         open_handles(&host);
         base_log(BASE_LOG_INFO, "started", "node=%llu incarnation=%u listen=%s batch=%llu",
                  (unsigned long long)config->node, host.storage.superblock->incarnation,
                  net_address(host.net), (unsigned long long)host.storage.recovered_batch);
         follow_map(&host);
         uv_run(&host.loop, UV_RUN_DEFAULT);
+        if (host.draining)
+            shard_events_look(host.events, now_ms());
         base_log(BASE_LOG_INFO, "stopped", "node=%llu status=%d", (unsigned long long)config->node,
                  host.exit_code);
     }

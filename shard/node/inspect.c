@@ -2,6 +2,7 @@
  * Answers the questions of the driver and of tests about a node. Nothing here changes the node.
  */
 #include "base/assert.h"
+#include "base/search.h"
 #include "ring/token.h"
 #include "shard/machine/keys.h"
 #include "shard/machine/vnodes.h"
@@ -12,9 +13,44 @@ bool shard_node_disk_is_full(const struct shard_node *node)
     return node_room(node->health)->full;
 }
 
-bool shard_node_is_slow(const struct shard_node *node)
+struct shard_speed shard_node_speed(const struct shard_node *node)
 {
-    return node_speed(node->health).is_slow;
+    return node_speed(node->health);
+}
+
+int64_t shard_node_clock_error_ms(const struct shard_node *node)
+{
+    return shard_clocks_error_ms(&node->core.clocks, node->core.config.id);
+}
+
+/* Below CLUSTER_LEVEL_MEMBERS a peer may run a version without pulses. */
+uint64_t shard_node_silence_ms(const struct shard_node *node, uint32_t peer)
+{
+    const struct node_core *core = &node->core;
+    size_t at = BASE_LOWER_BOUND(i, core->peer_count, core->peers[i].id < peer);
+    if (at == core->peer_count || core->peers[at].id != peer ||
+        core->map.feature_level < CLUSTER_LEVEL_MEMBERS)
+        return 0;
+    return core->now_ms - core->peers[at].heard_ms;
+}
+
+bool shard_node_replica_facts(const struct shard_node *node, uint32_t group,
+                              struct shard_replica_facts *ret_facts)
+{
+    const struct node_replica *replica = node_find_replica(&node->core, group);
+    if (replica == NULL || replica->consensus == NULL)
+        return false;
+    *ret_facts =
+        (struct shard_replica_facts){.hand_over_why = replica->hand_over_why,
+                                     .hand_over_age_ms = node->core.now_ms - replica->hand_over_ms,
+                                     .snapshots = node_snapshot_counts(replica)};
+    shard_group_info(replica->consensus, &ret_facts->info);
+    return true;
+}
+
+const struct shard_replacement_facts *shard_node_replacement_facts(const struct shard_node *node)
+{
+    return node_replacement_facts(node->repair);
 }
 
 const char *shard_node_address_of(const struct shard_node *node, const struct cluster_map_node *of)

@@ -137,8 +137,15 @@ const struct consensus_members *shard_node_members(const struct shard_node *node
 enum snapshot_stage shard_node_install_stage(const struct shard_node *node, uint32_t group);
 /* Why the node does not know the time, and so sets no expiry. Empty: it knows the time. */
 const char *shard_node_no_time(const struct shard_node *node);
-/* Whether this node is much slower than a peer, so that it hands its groups over. */
-bool shard_node_is_slow(const struct shard_node *node);
+struct shard_speed shard_node_speed(const struct shard_node *node);
+/* This node's wall clock minus the nodes' time. 0: the node does not know the time. */
+int64_t shard_node_clock_error_ms(const struct shard_node *node);
+/* For how long the node has had no message of a peer. 0: it is no peer, or need not send any. */
+uint64_t shard_node_silence_ms(const struct shard_node *node, uint32_t peer);
+/* False: no replica of the group takes part in consensus here. */
+bool shard_node_replica_facts(const struct shard_node *node, uint32_t group,
+                              struct shard_replica_facts *ret_facts);
+const struct shard_replacement_facts *shard_node_replacement_facts(const struct shard_node *node);
 /* Whether the replica here leads under a lease that has not run out at `now_ms`. */
 bool shard_node_lease_holds(const struct shard_node *node, uint32_t group, uint64_t now_ms);
 /* Whether new replicas are built here, or vnodes move here without a budget of bytes, and the disk has room

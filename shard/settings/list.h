@@ -34,6 +34,9 @@
     DRIVER(int, log_level, "log.level", ENUM, 0, 0, "info",                                        \
         "Log lines below this level are left out. The log goes to standard error.",                \
         .names = levels)                                                                           \
+    DRIVER(int, log_format, "log.format", ENUM, 0, 0, "logfmt",                                    \
+        "json: each line of the log is one JSON object, with the same fields.",                    \
+        .names = log_formats)                                                                      \
     DRIVER(uint64_t, memory, "memory", SIZE, BASE_MEMORY_MIN, UINT64_C(1) << 40, "auto",           \
         "Memory of the whole process, without the page cache. auto: half of the container's "      \
         "limit, or of the machine. The other sizes that are auto follow from it.")                 \

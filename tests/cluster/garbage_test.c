@@ -303,6 +303,7 @@ int main(void)
         node_refuses((uint16_t)(cluster.port + node), &id);
         workload_wait(workload, OPS, WAIT_MS);
     }
+    cluster_wait_logged(&cluster, "s1", "event=messages_refused node=1 reason=malformed", WAIT_MS);
     limits_are_named(cluster.port);
     workload_wait(workload, OPS, WAIT_MS);
     workload_end(workload);

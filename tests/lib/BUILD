@@ -173,3 +173,14 @@ cc_library(
     testonly = True,
     hdrs = ["test_body.h"],
 )
+
+cc_library(
+    name = "logged",
+    testonly = True,
+    srcs = ["logged.c"],
+    hdrs = ["logged.h"],
+    deps = [
+        "//base:criterion",
+        "//base:log",
+    ],
+)

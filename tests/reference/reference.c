@@ -181,10 +181,10 @@ static void print_events(void)
 #undef EVENT
     };
     print_title("Log events");
-    puts("Nodes and routers write one line for each event to their [log](processes.md#logs):\n\n"
-         "```\nts=2026-01-02T03:04:05.678Z level=info event=leads node=1 group=2\n```\n\n"
-         "Most warnings and errors have the field `why`, and many say in `remedy` what to do. The "
-         "[setting](settings.md) `log.level`\nchooses the lowest level that is written.\n\n"
+    puts("Nodes and routers write one line for each event to their [log](logs.md):\n\n"
+         "```\nts=2026-01-02T03:04:05.678Z level=info event=level_raised node=1 "
+         "feature_level=8\n```\n\n"
+         "Most warnings and errors have the field `why`, and many say in `remedy` what to do.\n\n"
          "| event | level | logged by | meaning |\n|---|---|---|---|");
     for (size_t i = 0; i < COUNT(events); i++) {
         printf("| `%s` | ", events[i].name);

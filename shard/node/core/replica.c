@@ -133,7 +133,7 @@ uint64_t node_replica_flushed(const struct node_replica *replica)
 }
 
 enum torc_status node_hand_over_to(struct node_core *node, struct node_replica *replica,
-                                   uint32_t to_node)
+                                   uint32_t to_node, const char *why)
 {
     const struct consensus_member *to = shard_group_member_on(replica->consensus, to_node);
     if (to == NULL && to_node != 0)
@@ -142,7 +142,11 @@ enum torc_status node_hand_over_to(struct node_core *node, struct node_replica *
                                     .now_ms = node->now_ms,
                                     .u.transfer_to = to == NULL ? 0 : to->replica};
     enum torc_status status = shard_group_step(replica->consensus, &event);
-    replica->dirty |= status == TORC_OK;
+    if (status == TORC_OK) {
+        replica->dirty = true;
+        replica->hand_over_why = why;
+        replica->hand_over_ms = node->now_ms;
+    }
     return status;
 }
 

@@ -70,6 +70,8 @@ struct node_replica {
     uint64_t trouble_since_ms; /* Unix time. */
     bool trouble_stays;        /* Until the process ends. */
     bool is_damaged;           /* Its rows do not match their sums. It votes, but serves nobody. */
+    const char *hand_over_why; /* The reason of its last hand-over; static text; NULL: none. */
+    uint64_t hand_over_ms;
 
     /* The state that the parts keep of it. Only the part knows the type. It allocates its state when it
      * first needs it, and frees it before the core frees the replica. */
@@ -98,9 +100,10 @@ void node_free_replicas(struct node_core *node);
 /* Passes an event that cannot fail to consensus, with the node's time. */
 void node_tell_replica(struct node_core *node, struct node_replica *replica,
                        struct consensus_event event);
-/* Hands the group over to a voter on that node (0: any). Statuses of CONSENSUS_TRANSFER. */
+/* Hands the group over to a voter on that node (0: any). `why` must be static. Statuses of
+ * CONSENSUS_TRANSFER. */
 enum torc_status node_hand_over_to(struct node_core *node, struct node_replica *replica,
-                                   uint32_t to_node);
+                                   uint32_t to_node, const char *why);
 /* Describes the consensus of a group's replica; false: no replica of it runs here. */
 bool node_replica_info(const struct node_core *node, uint32_t group,
                        struct consensus_info *ret_info);

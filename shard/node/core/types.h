@@ -65,6 +65,35 @@ struct shard_scrub_facts {
     uint64_t interval_ms, ended_ms, left_bytes; /* As in StatusReply. */
 };
 
+struct shard_speed {
+    uint32_t disk_ms, link_ms; /* A sync of the log, and a round trip to a peer. */
+    bool is_slow;              /* A peer should lead instead of this node. */
+};
+
+struct shard_snapshot_counts { /* The snapshots that one replica has got since the start. */
+    uint32_t begun, installed, failed;
+    uint32_t from_node;      /* The sender of the last one that began. */
+    uint64_t bytes, took_ms; /* These describe the last one that was installed. */
+};
+
+struct shard_replica_facts {
+    struct consensus_info info;
+    const char *hand_over_why; /* See struct node_replica. */
+    uint64_t hand_over_age_ms;
+    struct shard_snapshot_counts snapshots;
+};
+
+struct
+    shard_replacement_facts { /* Successors for replicas that the node orders without an operator. */
+    uint64_t
+        orders; /* An order is repeated until the map has it. The next three are of the last one. */
+    uint32_t ordered_count, ordered_node; /* Replicas, and the node that has the first of them. */
+    const char *ordered_why;              /* Static text. */
+    bool is_planner; /* The node leads the placement group. Otherwise the rest means nothing. */
+    uint32_t blocked_count, blocked_node; /* The same for replicas that need one, and get none. */
+    bool lacks_majority;                  /* The first one's group does. Otherwise no node suits. */
+};
+
 struct shard_kept_copy {
     uint32_t from, to; /* Groups. */
     uint32_t vnode;

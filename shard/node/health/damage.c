@@ -23,7 +23,7 @@ static void give_up_leading(struct node_core *node, struct node_replica *replica
         shard_group_end(replica->consensus);
         node_wake_replica(replica);
     } else if (!info.transferring) {
-        (void)node_hand_over_to(node, replica, 0 /* any voter */);
+        (void)node_hand_over_to(node, replica, 0 /* any voter */, "the replica here is damaged");
     }
 }
 

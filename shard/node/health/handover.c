@@ -11,6 +11,10 @@ enum {
     RETRY_TIMEOUTS = 4,
 };
 
+static const char *const whys[] = {[NODE_IS_SLOW] = "this node is slow",
+                                   [NODE_DRAINS] = "this node is drained or removed",
+                                   [NODE_REPLICA_LEAVES] = "the replica here is replaced"};
+
 static bool is_active(const struct node_core *node, uint32_t id)
 {
     const struct cluster_map_node *found = cluster_map_find_node(&node->map, id);
@@ -45,7 +49,7 @@ bool node_hand_over(struct node_health *health, struct node_replica *replica,
         const struct cluster_map_replica *other =
             &group->replicas[health->handover_count++ % group->replica_count];
         if (is_better(health, other, reason) &&
-            node_hand_over_to(node, replica, other->node) == TORC_OK) {
+            node_hand_over_to(node, replica, other->node, whys[reason]) == TORC_OK) {
             state->handover_at_ms =
                 node->now_ms + (uint64_t)RETRY_TIMEOUTS * node->config.timing.election_timeout_ms;
             return true;
@@ -83,8 +87,9 @@ void node_handle_transfer(struct node_core *node, uint64_t route, const Torc__Wi
     for (size_t i = 0; i < transfer->n_groups; i++) {
         struct node_replica *replica = node_find_replica(node, transfer->groups[i]);
         bool runs = replica != NULL && replica->state == NODE_REPLICA_RUNNING;
-        enum torc_status status =
-            runs ? node_hand_over_to(node, replica, transfer->nodes[i]) : TORC_NOT_LEADER;
+        enum torc_status status = runs ? node_hand_over_to(node, replica, transfer->nodes[i],
+                                                           "an operator has asked for it")
+                                       : TORC_NOT_LEADER;
         if (status != TORC_OK)
             result = status;
     }

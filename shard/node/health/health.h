@@ -16,11 +16,6 @@ struct node_room { /* The free space of a node's disk. */
     uint64_t heard_ms; /* When the peer told this; 0: not yet. Unused for the node's own disk. */
 };
 
-struct node_speed {
-    uint32_t disk_ms, link_ms; /* A sync of the log, and a round trip to a peer. */
-    bool is_slow;              /* A peer should lead instead of this node. */
-};
-
 /* The core is borrowed. */
 struct node_health *node_health_new(struct node_core *node);
 void node_health_free(struct node_health *health);
@@ -39,7 +34,7 @@ void node_pulse_heard(struct node_health *health, const struct node_peer *peer,
 /* Call these when a log batch goes to the driver, and when it comes back. */
 void node_pulse_submitted(struct node_health *health, struct shard_log_batch *batch);
 void node_pulse_stored(struct node_health *health, const struct shard_log_batch *batch);
-struct node_speed node_speed(const struct node_health *health);
+struct shard_speed node_speed(const struct node_health *health);
 
 /* room.c */
 /* See shard_node_disk_room. */

@@ -161,9 +161,9 @@ uint64_t node_pulse_turn(struct node_health *health)
     return pulse->at_ms;
 }
 
-struct node_speed node_speed(const struct node_health *health)
+struct shard_speed node_speed(const struct node_health *health)
 {
     const struct node_pulse *pulse = &health->pulse;
-    return (struct node_speed){
+    return (struct shard_speed){
         .disk_ms = pulse->disk_ms, .link_ms = pulse->link_ms, .is_slow = pulse->is_slow};
 }

@@ -98,7 +98,7 @@ static void judge_groups(struct node_health *health)
         struct shard_shortage shortage = judge(health, replica, &roomy);
         shard_service_set_shortage(replica->service, &shortage);
         if (health->room.full && shortage.node == 0 && shard_service_leads(replica->service))
-            node_hand_over_to(node, replica, roomy);
+            node_hand_over_to(node, replica, roomy, "the disk of this node is nearly full");
     }
 }
 

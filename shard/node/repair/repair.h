@@ -58,6 +58,10 @@ void node_repair_replica_ran(struct node_repair *repair, struct node_replica *re
                              const struct consensus_info *info);
 /* The result is valid until the next call that changes this part. */
 const struct node_rebuild *node_rebuild(const struct node_replica *replica);
+struct shard_snapshot_counts node_snapshot_counts(const struct node_replica *replica);
+
+/* repairs.c */
+const struct shard_replacement_facts *node_replacement_facts(const struct node_repair *repair);
 
 /* trim.c */
 /* Takes the size of the log, as the driver has measured it. */

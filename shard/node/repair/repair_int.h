@@ -36,10 +36,12 @@ struct node_repairs {
     uint64_t followed_ms; /* The node last did not lead the placement group then. */
     uint64_t whole_ms;    /* The node last had no lost replica then. */
     uint32_t last;        /* Position in the map of the last group with a lost replica. */
+    struct shard_replacement_facts facts;
 };
 
 struct node_replica_repair {
     struct node_rebuild rebuild;
+    struct shard_snapshot_counts snapshots;
     const char *change_obstacle; /* Static text, or NULL. */
 };
 

@@ -32,11 +32,55 @@ static enum cluster_liveness liveness_of(struct node_repair *repair, uint32_t id
                : CLUSTER_SILENT;
 }
 
+const struct shard_replacement_facts *node_replacement_facts(const struct node_repair *repair)
+{
+    return &repair->repairs.facts;
+}
+
+static enum cluster_liveness liveness_at(const struct cluster_map *map,
+                                         const enum cluster_liveness *liveness, uint32_t node)
+{
+    return liveness[cluster_map_find_node(map, node) - map->nodes];
+}
+
+/* Counts the replicas on dead nodes that cannot get a successor. */
+static void note_blocked(struct node_repair *repair, const enum cluster_liveness *liveness)
+{
+    const struct cluster_map *map = &repair->node->map;
+    struct shard_replacement_facts *facts = &repair->repairs.facts;
+    for (uint32_t g = 0; g < map->group_count; g++) {
+        const struct cluster_map_group *group = &map->groups[g];
+        for (uint32_t i = 0; i < group->replica_count; i++) {
+            const struct cluster_map_replica *replica = &group->replicas[i];
+            if (replica->fate == CLUSTER_LEAVES ||
+                liveness_at(map, liveness, replica->node) != CLUSTER_DEAD)
+                continue;
+            enum cluster_obstacle obstacle = cluster_repair_obstacle(map, liveness, group);
+            if (obstacle != CLUSTER_NO_OBSTACLE && facts->blocked_count++ == 0) {
+                facts->blocked_node = replica->node;
+                facts->lacks_majority = obstacle == CLUSTER_NO_MAJORITY;
+            }
+        }
+    }
+}
+
+static void note_order(struct node_repair *repair, uint32_t of_node, size_t count, const char *why)
+{
+    struct shard_replacement_facts *facts = &repair->repairs.facts;
+    facts->orders++;
+    facts->ordered_node = of_node;
+    facts->ordered_count = (uint32_t)count;
+    facts->ordered_why = why;
+}
+
 static size_t plan_for_cluster(struct node_repair *repair, struct cluster_replacement *list)
 {
     struct node_core *node = repair->node;
     struct consensus_info info;
-    if (!node_replica_info(node, CLUSTER_PLACEMENT_GROUP, &info) || !info.serving) {
+    struct shard_replacement_facts *facts = &repair->repairs.facts;
+    facts->is_planner = node_replica_info(node, CLUSTER_PLACEMENT_GROUP, &info) && info.serving;
+    facts->blocked_count = 0;
+    if (!facts->is_planner) {
         repair->repairs.followed_ms = node->now_ms;
         return 0;
     }
@@ -46,7 +90,19 @@ static size_t plan_for_cluster(struct node_repair *repair, struct cluster_replac
         liveness[i] = liveness_of(repair, node->map.nodes[i].id);
         any |= liveness[i] == CLUSTER_DEAD || node->map.nodes[i].state != CLUSTER_NODE_ACTIVE;
     }
-    return any ? cluster_repair_plan(&node->map, liveness, list, REPAIRS_MAX) : 0;
+    if (!any)
+        return 0;
+    note_blocked(repair, liveness);
+    size_t count = cluster_repair_plan(&node->map, liveness, list, REPAIRS_MAX);
+    if (count > 0) {
+        uint32_t from = cluster_map_find_replica(&node->map, list[0].replica)->node;
+        note_order(
+            repair, from, count,
+            liveness_at(&node->map, liveness, from) == CLUSTER_DEAD
+                ? "that node has been silent for replace_after, so other nodes get its replicas"
+                : "that node is drained or removed, so other nodes get its replicas");
+    }
+    return count;
 }
 
 /* Finds one lost replica, a different one each time: the map may refuse a successor for some. */
@@ -98,7 +154,10 @@ uint64_t node_repairs_turn(struct node_repair *repair)
     if (count > 0)
         order(node, node->config.id, list, count);
     count = plan_for_lost(repair, list);
-    if (count > 0)
+    if (count > 0) {
+        note_order(repair, node->config.id, count,
+                   "a replica on this node is lost or damaged, so it is rebuilt");
         order(node, node_place_target(node), list, count);
+    }
     return repair->repairs.at_ms;
 }

@@ -25,6 +25,24 @@ const struct node_rebuild *node_rebuild(const struct node_replica *replica)
     return replica->repair == NULL ? &none : &replica->repair->rebuild;
 }
 
+struct shard_snapshot_counts node_snapshot_counts(const struct node_replica *replica)
+{
+    return replica->repair == NULL ? (struct shard_snapshot_counts){0} : replica->repair->snapshots;
+}
+
+static void count_end(const struct node_core *node, struct node_replica *replica,
+                      const struct snapshot_progress *progress)
+{
+    struct shard_snapshot_counts *counts = &node_replica_repair(node, replica)->snapshots;
+    if (progress->stage == SNAPSHOT_FAILED) {
+        counts->failed++;
+        return;
+    }
+    counts->installed++;
+    counts->bytes = progress->bytes;
+    counts->took_ms = node->now_ms - progress->began_ms;
+}
+
 static bool needs_snapshot(const struct node_core *node, const struct node_replica *replica)
 {
     struct consensus_info info;
@@ -95,6 +113,8 @@ static enum torc_status take_offer(struct node_core *node, struct node_replica *
     }
     node_publish_forget(replica);
     *rebuild = (struct node_rebuild){.is_needed = true, .install = install, .sender = sender};
+    replica->repair->snapshots.begun++;
+    replica->repair->snapshots.from_node = sender.node;
     return TORC_OK;
 }
 
@@ -167,6 +187,7 @@ static enum snapshot_stage advance(struct node_repair *repair, struct node_repli
     if (stage == SNAPSHOT_INSTALLED)
         node_take_installed_state(node, replica, &progress->start);
     if (stage == SNAPSHOT_INSTALLED || stage == SNAPSHOT_FAILED) {
+        count_end(node, replica, progress);
         snapshot_install_free(rebuild->install);
         *rebuild = (struct node_rebuild){.is_needed = stage == SNAPSHOT_FAILED};
     } else if (progress->wake_at_ms < repair->in.at_ms) {

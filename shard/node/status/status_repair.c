@@ -74,7 +74,7 @@ void node_status_of_peers(const struct node_status *facts, struct node_peers_sta
         reply->trouble = (char *)(uintptr_t)removed;
         return;
     }
-    const struct node_speed speed = node_speed(facts->health);
+    const struct shard_speed speed = node_speed(facts->health);
     reply->disk_ms = speed.disk_ms;
     reply->link_ms = speed.link_ms;
     reply->slow = speed.is_slow;

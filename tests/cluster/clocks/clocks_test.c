@@ -109,6 +109,12 @@ static void one_wrong_clock(void)
     DO("MSET", "a", "1", "b", "1", "c", "1", "d", "1", "e", "1");
     set_clock(1, -HOUR_S);
     cluster_wait(status_says, "behind the others", WAIT_MS, "status names the slow clock");
+    cluster_wait_logged(&cluster, "s1", "event=clock_wrong", WAIT_MS);
+    CLUSTER_CHECK(!cluster_log_says(&cluster, "s2", "event=clock_wrong"));
+    set_clock(1, 0);
+    cluster_wait_logged(&cluster, "s1", "event=clock_right", WAIT_MS);
+    set_clock(1, -HOUR_S);
+    cluster_wait(status_says, "behind the others", WAIT_MS, "status names the slow clock again");
     lock_outlives_the_return("{lock}1", (const char *[]){"s1", "s2", NULL});
     lock_outlives_the_return("{lock}2", (const char *[]){"s2", NULL});
     set_clock(1, HOUR_S);
@@ -259,6 +265,7 @@ static void only_expiries_are_refused(void)
     for (size_t i = 0; i < KEY_COUNT; i++)
         CLUSTER_CHECK(client_command(client, "TTL", short_keys[i], NULL).integer == -1);
     CLUSTER_CHECK(status_says("node 2 sets no expiry: the clock of node"));
+    cluster_wait_logged(&cluster, "s2", "event=time_unknown", WAIT_MS);
 }
 
 static bool renames_lock(void *key)

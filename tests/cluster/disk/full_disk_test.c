@@ -98,6 +98,7 @@ static void all_disks_are_full(struct test *test)
     expect(test, "EXISTS", "a", 1);
     set_free_all(&test->cluster, PLENTY_MIB);
     cluster_wait(writes_succeed, test, WAIT_MS, "writes go on when there is room");
+    cluster_wait_logged(&test->cluster, "s1", "event=disk_has_room", WAIT_MS);
 }
 
 /* Free space that the log is about to use does not count as free. */

@@ -688,3 +688,20 @@ void cluster_wait_removed(const struct cluster *cluster, uint32_t shard, uint64_
     struct removal_question question = {cluster, shard};
     cluster_wait(is_removed, &question, timeout_ms, "no node has a replica of the removed shard");
 }
+
+struct logged {
+    const struct cluster *cluster;
+    const char *id, *text;
+};
+
+static bool is_logged(void *context)
+{
+    const struct logged *logged = context;
+    return cluster_log_says(logged->cluster, logged->id, logged->text);
+}
+
+void cluster_wait_logged(const struct cluster *cluster, const char *id, const char *text,
+                         uint64_t timeout_ms)
+{
+    cluster_wait(is_logged, &(struct logged){cluster, id, text}, timeout_ms, text);
+}

@@ -122,6 +122,8 @@ void cluster_kill_all(struct cluster *cluster);
 void cluster_restart(const struct cluster *cluster, const char *id);
 /* Returns true if the process's log contains the text. */
 bool cluster_log_says(const struct cluster *cluster, const char *id, const char *text);
+void cluster_wait_logged(const struct cluster *cluster, const char *id, const char *text,
+                         uint64_t timeout_ms);
 
 /* Returns the output of `status --json`, or NULL if it is not JSON. The caller releases it with
  * json_decref. */

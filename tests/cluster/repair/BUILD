@@ -96,3 +96,9 @@ sh_test(
     ],
     tags = ["process"],
 )
+
+torc_cluster_test(
+    name = "incident_test",
+    alone = False,
+    deps = [":support"],
+)

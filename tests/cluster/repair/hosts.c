@@ -96,6 +96,11 @@ void hosts_kill(unsigned host)
     pids[host] = 0;
 }
 
+void hosts_pause(unsigned host, bool pauses)
+{
+    CLUSTER_CHECK(kill(pids[host], pauses ? SIGSTOP : SIGCONT) == 0);
+}
+
 void hosts_begin(const char *settings)
 {
     make_network();
@@ -142,4 +147,13 @@ void hosts_heal(void)
 {
     CLUSTER_CHECK(strstr(shell(0, "nft list chain ip test drops; nft flush chain ip test drops"),
                          "packets 0 ") == NULL);
+}
+
+void hosts_await_log(unsigned host, const char *pattern)
+{
+    int name = host == HOSTS_ANY ? '?' : '0' + (int)host;
+    shell(0,
+          "cd '%s'; for i in $(seq 600); do grep -Em1 '%s' s%c.log && exit; sleep 0.1; done; sort "
+          "s%c.log; false",
+          dir, pattern, name, name);
 }

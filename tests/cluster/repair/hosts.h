@@ -8,7 +8,7 @@
 
 #include "tests/cluster/repair/shell.h"
 
-enum { HOSTS_COUNT = 5, HOSTS_RESP_PORT = 7379 };
+enum { HOSTS_COUNT = 5, HOSTS_ANY, HOSTS_RESP_PORT = 7379 };
 #define HOSTS_ADDRESS(host) "tcp://10.77." #host ".2:7380"
 
 /* Starts nodes 1 to 3 on hosts 1 to 3, with three shards and a router. `settings` are lines of YAML for all
@@ -21,8 +21,12 @@ const char *hosts_dir(void); /* Host N has its data in the directory sN here. */
 void hosts_format(unsigned host, unsigned node);
 void hosts_start(unsigned host);
 void hosts_kill(unsigned host);
+void hosts_pause(unsigned host, bool pauses);
 /* Drops all packets from one host to another, and none in the other direction. */
 void hosts_drop(unsigned from, unsigned to);
 void hosts_heal(void);
+/* Waits until a line of the host's log matches an extended regular expression. Host 0 is the router, and
+ * HOSTS_ANY stands for all hosts. */
+void hosts_await_log(unsigned host, const char *pattern);
 
 #endif /* TORC_TESTS_CLUSTER_REPAIR_HOSTS_H */

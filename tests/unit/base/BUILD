@@ -133,3 +133,20 @@ torc_unit_test(
     name = "heap_test",
     deps = ["//base:heap"],
 )
+
+[
+    torc_unit_test(
+        name = name,
+        deps = [
+            "//base:jansson",
+            "//base:log",
+            "//tests/lib:logged",
+        ],
+    )
+    for name in [
+        "conditions_test",
+        "log_json_test",
+        "log_limit_test",
+        "process_events_test",
+    ]
+]

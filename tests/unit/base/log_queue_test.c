@@ -109,9 +109,9 @@ static pid_t flood_and_abort(int fd)
         return child;
     setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0});
     dup2(fd, STDERR_FILENO);
-    base_log_open_queued(BASE_LOG_INFO);
+    base_log_open_queued(BASE_LOG_DEBUG, BASE_LOG_LOGFMT);
     for (int i = 0; i < LINES; i++)
-        base_log(BASE_LOG_INFO, "flood", "line=%d", i);
+        base_log(BASE_LOG_DEBUG, "flood", "line=%d", i);
     torc_assert_fail("last words", "here", 1);
 }
 
@@ -136,5 +136,32 @@ Test(log_queue, last_words_get_out)
     for (FILE *in = fdopen(ends[0], "r"); fgets(line, sizeof(line), in) != NULL;)
         found |= strcmp(line, "assertion failed: last words at here:1\n") == 0;
     cr_assert(found);
+    cr_assert_eq(waitpid(child, NULL, 0), child);
+}
+
+/* A server's flood of one event keeps the rate limit, and hides no other event. */
+Test(log_queue, a_server_limits_each_event_and_writes_json)
+{
+    int ends[2];
+    char line[256];
+    unsigned floods = 0, others = 0, counts = 0;
+    cr_assert_eq(pipe(ends), 0);
+    pid_t child = fork();
+    if (child == 0) {
+        dup2(ends[1], STDERR_FILENO);
+        base_log_open_queued(BASE_LOG_INFO, BASE_LOG_JSON);
+        for (int i = 0; i < 1000; i++)
+            base_log(BASE_LOG_WARN, "flood", "line=%d", i);
+        base_log(BASE_LOG_INFO, "other", "why=\"it is\"");
+        exit(0);
+    }
+    close(ends[1]);
+    for (FILE *in = fdopen(ends[0], "r"); fgets(line, sizeof(line), in) != NULL;) {
+        floods += strstr(line, "\"level\":\"warn\",\"event\":\"flood\",\"line\":") != NULL;
+        others += strstr(line, "\"event\":\"other\",\"why\":\"it is\"}\n") != NULL;
+        counts +=
+            strstr(line, "\"log_suppressed\",\"of_event\":\"flood\",\"lines\":990}\n") != NULL;
+    }
+    cr_assert(floods == 10 && others == 1 && counts == 1);
     cr_assert_eq(waitpid(child, NULL, 0), child);
 }

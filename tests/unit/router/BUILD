@@ -55,6 +55,7 @@ cc_library(
     testonly = True,
     srcs = ["courier/courier_world.c"],
     hdrs = ["courier/courier_world.h"],
+    visibility = ["//tests/unit/router/driver:__pkg__"],
     deps = [
         "//base:criterion",
         "//ring",

@@ -35,3 +35,12 @@ torc_unit_test(
         "//router/driver:listener",
     ],
 )
+
+torc_unit_test(
+    name = "events_test",
+    deps = [
+        "//router/driver:events",
+        "//tests/lib:logged",
+        "//tests/unit/router:courier_world",
+    ],
+)

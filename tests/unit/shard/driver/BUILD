@@ -81,3 +81,19 @@ torc_unit_test(
     name = "processors_test",
     deps = ["//shard/driver:processors"],
 )
+
+[
+    torc_unit_test(
+        name = name,
+        deps = [
+            "//shard/driver:events",
+            "//tests/lib:logged",
+            "//tests/lib:simple_map",
+            "//tests/lib:trio_map",
+        ],
+    )
+    for name in [
+        "events_test",
+        "map_events_test",
+    ]
+]

@@ -1,0 +1,135 @@
+#include "shard/driver/map_events.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/log.h"
+
+enum { MEMBERS_SIZE = CLUSTER_REPLICAS_MAX * sizeof(", 4294967295 (is rebuilt)") };
+
+void shard_map_events_init(struct shard_map_events *events, uint32_t node)
+{
+    *events = (struct shard_map_events){.node = node};
+    cluster_map_init(&events->before, base_allocator_system());
+}
+
+void shard_map_events_fini(struct shard_map_events *events)
+{
+    cluster_map_fini(&events->before);
+    base_conditions_fini(&events->rebalance);
+}
+
+static void log_node(const struct shard_map_events *events, const struct cluster_map_node *node,
+                     const char *change)
+{
+    char address[2 * CLUSTER_ADDRESS_SIZE];
+    base_log(BASE_LOG_INFO, "node_changed", "node=%u of_node=%u change=%s address=%s", events->node,
+             node->id, change,
+             base_log_quote(address, sizeof(address), node->address, strlen(node->address)));
+}
+
+static void log_nodes(const struct shard_map_events *events, const struct cluster_map *map)
+{
+    const struct cluster_map *before = &events->before;
+    for (const struct cluster_map_node *now = map->nodes; now < map->nodes + map->node_count;
+         now++) {
+        const struct cluster_map_node *old = cluster_map_find_node(before, now->id);
+        if (old == NULL)
+            log_node(events, now, "added");
+        else if (old->state != now->state)
+            log_node(events, now,
+                     now->state == CLUSTER_NODE_ACTIVE     ? "active"
+                     : now->state == CLUSTER_NODE_DRAINING ? "draining"
+                                                           : "removed");
+        else if (strcmp(old->address, now->address) != 0)
+            log_node(events, now, "address");
+    }
+    for (uint32_t i = 0; i < before->node_count; i++) {
+        if (cluster_map_find_node(map, before->nodes[i].id) == NULL)
+            log_node(events, &before->nodes[i], "gone");
+    }
+}
+
+/* Writes the nodes of the replicas, such as "1, 2, 3 (leaves), 4 (joins)". */
+static const char *members_text(const struct cluster_map_group *group, char ret_text[MEMBERS_SIZE])
+{
+    size_t size = 0;
+    ret_text[0] = '\0';
+    for (uint32_t i = 0; group != NULL && i < group->replica_count; i++) {
+        const struct cluster_map_replica *replica = &group->replicas[i];
+        const char *note = replica->fate == CLUSTER_LEAVES     ? " (leaves)"
+                           : replica->fate == CLUSTER_REBUILDS ? " (is rebuilt)"
+                           : replica->voter                    ? ""
+                                                               : " (joins)";
+        size += (size_t)snprintf(ret_text + size, MEMBERS_SIZE - size, "%s%u%s", i > 0 ? ", " : "",
+                                 replica->node, note);
+    }
+    return ret_text;
+}
+
+static bool is_here(const struct shard_map_events *events, const struct cluster_map_group *group)
+{
+    return group != NULL && cluster_map_replica_on(group, events->node) != NULL;
+}
+
+/* `old` is NULL for a new group, and `now` for a removed one. */
+static void log_members(const struct shard_map_events *events, const struct cluster_map_group *old,
+                        const struct cluster_map_group *now)
+{
+    char old_text[MEMBERS_SIZE], text[MEMBERS_SIZE];
+    bool has_same_order = old != NULL && now != NULL && old->order == now->order;
+    if ((has_same_order && old->reported_slot == now->reported_slot) ||
+        (!is_here(events, old) && !is_here(events, now)))
+        return;
+    if (strcmp(members_text(now, text), members_text(old, old_text)) == 0 && has_same_order)
+        return;
+    base_log(BASE_LOG_INFO, "members_changed", "node=%u group=%u on_nodes=\"%s\" before=\"%s\"",
+             events->node, now != NULL ? now->id : old->id, text, old_text);
+}
+
+static void log_changes(const struct shard_map_events *events, const struct cluster_map *map)
+{
+    const struct cluster_map *before = &events->before;
+    log_nodes(events, map);
+    for (uint32_t i = 0; i < map->group_count; i++)
+        log_members(events, cluster_map_find_group(before, map->groups[i].id), &map->groups[i]);
+    for (uint32_t i = 0; i < before->group_count; i++) {
+        if (cluster_map_find_group(map, before->groups[i].id) == NULL)
+            log_members(events, &before->groups[i], NULL);
+    }
+    if (map->feature_level > before->feature_level)
+        base_log(BASE_LOG_INFO, "level_raised", "node=%u feature_level=%u", events->node,
+                 map->feature_level);
+    if (map->moves.paused != before->moves.paused)
+        base_log(BASE_LOG_INFO, map->moves.paused ? "moves_paused" : "moves_resumed", "node=%u",
+                 events->node);
+}
+
+static uint32_t moving_vnodes(const struct cluster_map *map)
+{
+    uint32_t count = 0;
+    for (uint32_t v = 0; v < UINT32_C(1) << map->vnode_bits; v++)
+        count += map->targets[v] != map->owners[v];
+    return count;
+}
+
+void shard_map_events_look(struct shard_map_events *events, const struct cluster_map *map,
+                           uint64_t now_ms)
+{
+    if (map->version > events->before.version) {
+        if (events->before.version > 0)
+            log_changes(events, map);
+        cluster_map_copy(&events->before, map);
+        events->moving = moving_vnodes(map);
+    }
+    base_conditions_note(&events->rebalance, 0, events->moving > 0, 0, now_ms);
+    for (struct base_news news; base_conditions_news(&events->rebalance, now_ms, &news);) {
+        if (news.has_ended)
+            base_log(BASE_LOG_INFO, "rebalance_ended", "node=%u after_s=%u", events->node,
+                     news.seconds);
+        else
+            base_log(BASE_LOG_INFO, "rebalancing", "node=%u for_s=%u vnodes_left=%u state=%s",
+                     events->node, news.seconds, events->moving,
+                     map->moves.paused ? "paused" : "moving");
+    }
+}

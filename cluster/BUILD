@@ -36,12 +36,14 @@ cc_library(
     name = "cluster",
     srcs = [
         "change.c",
+        "leaders.c",
         "nodes.c",
         "repair.c",
         "settings.c",
     ],
     hdrs = [
         "change.h",
+        "leaders.h",
         "nodes.h",
         "repair.h",
         "settings.h",

@@ -10,7 +10,7 @@
 
 enum { ASK_TRIES = 3 }; /* The operator may have started the node a moment ago. */
 
-#define BALANCE_ADVICE "`torc-admin leader balance` gives it its share of the leaders."
+#define BALANCE_ADVICE "It gets its share of the leaders within a minute or two."
 
 static int check_answer(const struct cluster_map *map, const struct admin_status_node *asked,
                         struct cluster_map_node *ret_node)

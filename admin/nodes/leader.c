@@ -6,7 +6,7 @@
 #include "admin/cli/report.h"
 #include "admin/client/view.h"
 #include "admin/nodes/commands.h"
-#include "admin/nodes/leader_plan.h"
+#include "cluster/leaders.h"
 
 enum { TRANSFER_MS_MAX = 15000, LOOK_INTERVAL_MS = 200 };
 
@@ -54,34 +54,17 @@ static const char *obstacle_of(const struct admin_view *view,
     return node->slow ? "is slow" : node->disk_full ? "has a full disk" : NULL;
 }
 
-/* ---- Plans ---- */
-
-static int plan_transfer(const struct admin_view *view, char **arguments, struct transfers *plan)
-{
-    const struct cluster_map_group *group = admin_view_named_group(view, arguments[0]);
-    const struct cluster_map_node *node =
-        group == NULL ? NULL : admin_view_named_node(view, arguments[1]);
-    if (node == NULL)
-        return 2;
-    const char *obstacle = obstacle_of(view, cluster_map_replica_on(group, node->id));
-    if (obstacle != NULL)
-        return admin_fail(
-            "node %u cannot lead group %u: it %s. `torc-admin replica list` shows the others",
-            node->id, group->id, obstacle);
-    if (leader_of(view, group->id) != node->id)
-        add(plan, group->id, node->id);
-    return 0;
-}
+/* ---- The plan of a balance ---- */
 
 static uint32_t position(const struct cluster_map *map, uint32_t node)
 {
     return (uint32_t)(cluster_map_find_node(map, node) - map->nodes);
 }
 
-static struct admin_leader_choice choice_of(const struct admin_view *view,
-                                            const struct cluster_map_group *group, uint32_t leader)
+static struct cluster_leader_choice
+choice_of(const struct admin_view *view, const struct cluster_map_group *group, uint32_t leader)
 {
-    struct admin_leader_choice choice = {.leader = position(&view->map, leader)};
+    struct cluster_leader_choice choice = {.leader = position(&view->map, leader)};
     for (uint32_t i = 0; i < group->replica_count; i++) {
         if (obstacle_of(view, &group->replicas[i]) == NULL)
             choice.candidates[choice.candidate_count++] =
@@ -93,7 +76,7 @@ static struct admin_leader_choice choice_of(const struct admin_view *view,
 /* Leaves out group 0, which has little work, and shards without a leader. */
 static void plan_balance(const struct admin_view *view, struct transfers *plan)
 {
-    static struct admin_leader_choice choices[CLUSTER_GROUPS_MAX];
+    static struct cluster_leader_choice choices[CLUSTER_GROUPS_MAX];
     static struct transfers present;
     const struct cluster_map *map = &view->map;
     present.count = 0;
@@ -104,7 +87,7 @@ static void plan_balance(const struct admin_view *view, struct transfers *plan)
         choices[present.count] = choice_of(view, &map->groups[g], leader);
         add(&present, map->groups[g].id, leader);
     }
-    admin_leader_plan(choices, present.count);
+    cluster_leaders_plan(choices, present.count);
     for (size_t i = 0; i < present.count; i++) {
         if (map->nodes[choices[i].leader].id != present.nodes[i])
             add(plan, present.groups[i], map->nodes[choices[i].leader].id);
@@ -112,6 +95,25 @@ static void plan_balance(const struct admin_view *view, struct transfers *plan)
 }
 
 /* ---- Carrying a plan out ---- */
+
+static void tell(const struct admin_view *view, const struct cluster_map_node *node,
+                 Torc__Wire__TransferLeaders *transfer)
+{
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_TRANSFER_LEADERS;
+    place.transfer_leaders = transfer;
+    const struct admin_question question = {.address = node->address,
+                                            .node = node->id,
+                                            .type = WIRE_TYPE_PLACE,
+                                            .body = &place.base,
+                                            .answer_type = WIRE_TYPE_RESULT,
+                                            .timeout_ms = ADMIN_STATUS_TIMEOUT_MS};
+    struct admin_caller *caller = admin_caller_new(&view->map.cluster);
+    struct wire_envelope answer;
+    if (admin_caller_ask(caller, &question, &answer) != TORC_OK)
+        fprintf(stderr, "node %u does not answer\n", node->id);
+    admin_caller_free(caller);
+}
 
 /* Asks a node to hand over the groups of the plan that it leads. `leaders` has the order of the plan. */
 static void ask(const struct admin_view *view, const struct cluster_map_node *node,
@@ -124,23 +126,32 @@ static void ask(const struct admin_view *view, const struct cluster_map_node *no
             add(&own, plan->groups[i], plan->nodes[i]);
     }
     Torc__Wire__TransferLeaders transfer = TORC__WIRE__TRANSFER_LEADERS__INIT;
-    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
     transfer.groups = own.groups;
     transfer.nodes = own.nodes;
     transfer.n_groups = transfer.n_nodes = own.count;
-    place.change_case = TORC__WIRE__PLACE__CHANGE_TRANSFER_LEADERS;
-    place.transfer_leaders = &transfer;
-    const struct admin_question question = {.address = node->address,
-                                            .node = node->id,
-                                            .type = WIRE_TYPE_PLACE,
-                                            .body = &place.base,
-                                            .answer_type = WIRE_TYPE_RESULT,
-                                            .timeout_ms = ADMIN_STATUS_TIMEOUT_MS};
-    struct admin_caller *caller = admin_caller_new(&view->map.cluster);
-    struct wire_envelope answer;
-    if (own.count > 0 && admin_caller_ask(caller, &question, &answer) != TORC_OK)
-        fprintf(stderr, "node %u does not answer\n", node->id);
-    admin_caller_free(caller);
+    if (own.count > 0)
+        tell(view, node, &transfer);
+}
+
+/* Keeps the node from handing the group on to balance the leaders. */
+static void pin(const struct admin_view *view, uint32_t group, uint32_t node)
+{
+    Torc__Wire__TransferLeaders transfer = TORC__WIRE__TRANSFER_LEADERS__INIT;
+    transfer.pins = &group;
+    transfer.n_pins = 1;
+    const struct cluster_map_node *found = cluster_map_find_node(&view->map, node);
+    if (found != NULL)
+        tell(view, found, &transfer);
+}
+
+static void unpin_all(const struct admin_view *view)
+{
+    Torc__Wire__TransferLeaders transfer = TORC__WIRE__TRANSFER_LEADERS__INIT;
+    transfer.unpins = true;
+    for (uint32_t i = 0; i < view->map.node_count; i++) {
+        if (admin_view_node(view, view->map.nodes[i].id) != NULL)
+            tell(view, &view->map.nodes[i], &transfer);
+    }
 }
 
 static int carry_out(struct admin_view *view, const struct transfers *plan)
@@ -180,6 +191,37 @@ static int check_all_are_led(const struct admin_view *view)
                       count, count == 1 ? "shard has" : "shards have");
 }
 
+/* ---- The commands ---- */
+
+static int transfer(struct admin_view *view, char **arguments, struct transfers *plan)
+{
+    const struct cluster_map_group *group = admin_view_named_group(view, arguments[0]);
+    const struct cluster_map_node *node =
+        group == NULL ? NULL : admin_view_named_node(view, arguments[1]);
+    if (node == NULL)
+        return 2;
+    const char *obstacle = obstacle_of(view, cluster_map_replica_on(group, node->id));
+    if (obstacle != NULL)
+        return admin_fail(
+            "node %u cannot lead group %u: it %s. `torc-admin replica list` shows the others",
+            node->id, group->id, obstacle);
+    uint32_t group_id = group->id, node_id = node->id; /* The view gets newer maps. */
+    if (leader_of(view, group_id) != node_id)
+        add(plan, group_id, node_id);
+    int code = carry_out(view, plan);
+    if (code == 0)
+        pin(view, group_id, node_id);
+    return code;
+}
+
+static int balance(struct admin_view *view, struct transfers *plan)
+{
+    unpin_all(view);
+    plan_balance(view, plan);
+    int code = carry_out(view, plan);
+    return code != 0 ? code : check_all_are_led(view);
+}
+
 static int run(const struct admin_usage *usage, int argc, char **argv)
 {
     static struct admin_view view;
@@ -189,14 +231,9 @@ static int run(const struct admin_usage *usage, int argc, char **argv)
     if (code >= 0)
         return code;
     code = admin_view_open(&view, &line.where);
-    if (code == 0 && line.positional_count == 0)
-        plan_balance(&view, &plan);
-    else if (code == 0)
-        code = plan_transfer(&view, argv + 1, &plan);
     if (code == 0)
-        code = carry_out(&view, &plan);
-    if (code == 0 && line.positional_count == 0)
-        code = check_all_are_led(&view);
+        code =
+            line.positional_count == 0 ? balance(&view, &plan) : transfer(&view, argv + 1, &plan);
     if (code == 0 && line.json)
         admin_json_print(json_pack("{s:I}", "moved", (json_int_t)plan.count));
     else if (code == 0)
@@ -208,10 +245,11 @@ static int run(const struct admin_usage *usage, int argc, char **argv)
 
 int admin_leader_transfer_main(int argc, char **argv)
 {
-    static const struct admin_usage usage = {"torc-admin leader transfer GROUP NODE [OPTIONS]",
-                                             "Lets NODE lead SHARD, until the next election. Shard "
-                                             "0 keeps the cluster map.\n" LEADER_HELP,
-                                             "  torc-admin leader transfer 3 2\n", 2, 2};
+    static const struct admin_usage usage = {
+        "torc-admin leader transfer GROUP NODE [OPTIONS]",
+        "Lets NODE lead SHARD, until the next election or `leader balance`.\n"
+        "Shard 0 keeps the cluster map.\n" LEADER_HELP,
+        "  torc-admin leader transfer 3 2\n", 2, 2};
     return run(&usage, argc, argv);
 }
 
@@ -219,7 +257,8 @@ int admin_leader_balance_main(int argc, char **argv)
 {
     static const struct admin_usage usage = {
         "torc-admin leader balance [OPTIONS]",
-        "Spreads the leaders of the shards evenly over the nodes. No data moves.\n" LEADER_HELP,
+        "Spreads the leaders of the shards evenly over the nodes, at once. No data moves.\n"
+        "Nodes do that by themselves too, but not while a node is down.\n" LEADER_HELP,
         "  torc-admin leader balance --nodes tcp://10.0.0.1:7380\n", 0, 0};
     return run(&usage, argc, argv);
 }

@@ -70,6 +70,7 @@ class Cold:
         self.torc = Torc(f"{folder}/torc", options.port)
         self.torc.env = self.env
         self.torc.settings = [f"state.{name}={mib}MiB" for name, mib in settings.items()]
+        self.torc.settings.append("leader_balance=false")  # Its hand-overs would count as elections.
         self.port = options.port  # The port of the server that is being measured.
         self.data = ["--keys", str(options.keys), "--value", str(options.value)]
         self.counters = max(1, options.keys // 2)

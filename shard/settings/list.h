@@ -48,6 +48,8 @@
         "When a node has been silent for so long, its shards get new replicas on the nodes that "  \
         "are left. Lost and damaged replicas are rebuilt after this time too, but after 15s at "   \
         "most. 0: only when an operator says so. Give all nodes the same value.")                  \
+    NODE(bool, leader_balance, "leader_balance", BOOL, 0, 0, "true",                               \
+        "A node that leads more than its share of the shards hands some over to other nodes.")     \
     DRIVER(uint64_t, scrub_interval_ms, "scrub_interval",                                          \
         DURATION, 0, UINT64_C(365) * 24 * 3600 * 1000, "168h",                                     \
         "The node reads all its files once in this time, slowly and in the background, to find "   \

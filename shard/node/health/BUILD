@@ -19,6 +19,7 @@ cc_library(
     ],
     deps = [
         "//base",
+        "//cluster",
         "//shard/node/core",
     ],
 )

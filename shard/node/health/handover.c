@@ -83,6 +83,7 @@ void node_handle_transfer(struct node_core *node, uint64_t route, const Torc__Wi
                          "there must be one node for each group", 0);
         return;
     }
+    node_balance_pin(node, transfer);
     enum torc_status result = TORC_OK;
     for (size_t i = 0; i < transfer->n_groups; i++) {
         struct node_replica *replica = node_find_replica(node, transfer->groups[i]);

@@ -39,6 +39,17 @@ struct node_replica_health {
     uint64_t handover_at_ms; /* It tries no hand-over before then. */
     uint64_t
         stop_at_ms; /* It is damaged and leads, and stops if it still does then. Else BASE_NEVER. */
+    /* For balance.c. The rounds name leaderships of this replica; 0: none. */
+    uint64_t led_round, pinned_round;
+    uint64_t settled_ms; /* The leadership counts from then on. */
+};
+
+struct node_balance {
+    uint64_t at_ms, troubled_ms;
+    uint64_t starts;      /* The sum of the peers' incarnations, which shows a quick restart. */
+    uint64_t places_hash; /* Names the members from which `preferred` was made. */
+    uint32_t *preferred;  /* See cluster_leaders_prefer. */
+    size_t capacity;
 };
 
 struct node_health {
@@ -47,6 +58,7 @@ struct node_health {
     size_t peer_count;
     struct node_room room; /* This node's disk. */
     struct node_pulse pulse;
+    struct node_balance balance;
     uint64_t handover_at_ms;
     uint32_t handover_count;
 };
@@ -77,5 +89,11 @@ uint64_t node_pulse_turn(struct node_health *health);
 
 /* handover.c: needs no timer of its own, because the pulse wakes the node. */
 void node_handover_turn(struct node_health *health);
+
+/* balance.c: needs no timer either. */
+void node_balance_turn(struct node_health *health);
+/* Sets and ends the pins that the message names. */
+void node_balance_pin(struct node_core *node, const Torc__Wire__TransferLeaders *transfer);
+void node_balance_fini(struct node_health *health);
 
 #endif /* TORC_SHARD_NODE_HEALTH_HEALTH_INT_H */

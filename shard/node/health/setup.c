@@ -16,6 +16,7 @@ struct node_health *node_health_new(struct node_core *node)
 void node_health_free(struct node_health *health)
 {
     const struct base_allocator *allocator = health->node->allocator;
+    node_balance_fini(health);
     base_free(allocator, health->peers, health->peer_count * sizeof(*health->peers));
     base_free(allocator, health, sizeof(*health));
 }
@@ -60,5 +61,6 @@ uint64_t node_health_turn(struct node_health *health)
         return at_ms;
     at_ms = base_earlier(at_ms, node_pulse_turn(health));
     node_handover_turn(health);
+    node_balance_turn(health);
     return at_ms;
 }

@@ -32,3 +32,9 @@ torc_cluster_test(
         "//wire:op",
     ],
 )
+
+torc_cluster_test(
+    name = "balance_test",
+    alone = False,
+    deps = ["//tests/cluster/lib:workload"],
+)

@@ -15,6 +15,7 @@ package(default_visibility = ["//visibility:private"])
         "addresses_test",
         "change_test",
         "codec_test",
+        "leaders_test",
         "map_test",
         "nodes_test",
         "repair_test",

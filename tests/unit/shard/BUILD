@@ -65,6 +65,7 @@ torc_unit_test(
         "node/lifecycle/removals_test",
         "node/repair/repair_test",
         "node/core/replica_test",
+        "node/health/balance_test",
         "node/health/peers_test",
         "node/health/slowness_test",
         "node/core/requesters_test",

@@ -4,8 +4,3 @@ torc_unit_test(
     name = "goal_test",
     deps = ["//admin/nodes"],
 )
-
-torc_unit_test(
-    name = "leader_plan_test",
-    deps = ["//admin/nodes"],
-)

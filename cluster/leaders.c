@@ -3,7 +3,7 @@
  * often shares none with a node that leads none. Then a chain of nodes must each pass a shard on to
  * the next: only the first and the last of them lead another number afterwards.
  */
-#include "admin/nodes/leader_plan.h"
+#include "cluster/leaders.h"
 
 #include <stdbool.h>
 
@@ -17,7 +17,7 @@ struct leaderships {
     uint32_t first[CLUSTER_MAP_NODES_MAX], next[CLUSTER_GROUPS_MAX];
 };
 
-static void list_leaderships(const struct admin_leader_choice *shards, size_t shard_count,
+static void list_leaderships(const struct cluster_leader_choice *shards, size_t shard_count,
                              struct leaderships *ret_led)
 {
     for (uint32_t node = 0; node < CLUSTER_MAP_NODES_MAX; node++) {
@@ -34,8 +34,8 @@ static void list_leaderships(const struct admin_leader_choice *shards, size_t sh
 }
 
 /* Goes back from the end of a chain to its start, and gives each node the shard that reached it. */
-static void pass_on(struct admin_leader_choice *shards, const uint32_t *reached_by, uint32_t start,
-                    uint32_t end)
+static void pass_on(struct cluster_leader_choice *shards, const uint32_t *reached_by,
+                    uint32_t start, uint32_t end)
 {
     for (uint32_t node = end; node != start;) {
         uint32_t giver = shards[reached_by[node]].leader;
@@ -46,7 +46,7 @@ static void pass_on(struct admin_leader_choice *shards, const uint32_t *reached_
 
 /* Searches breadth first for the shortest chain from `start` to a node that leads at least two shards
  * fewer, and passes shards along it. Returns false if there is no such chain. */
-static bool relieve(struct admin_leader_choice *shards, size_t shard_count, uint32_t start)
+static bool relieve(struct cluster_leader_choice *shards, size_t shard_count, uint32_t start)
 {
     struct leaderships led;
     uint32_t reached_by[CLUSTER_MAP_NODES_MAX] = {0}, queue[CLUSTER_MAP_NODES_MAX] = {start};
@@ -72,7 +72,7 @@ static bool relieve(struct admin_leader_choice *shards, size_t shard_count, uint
     return false;
 }
 
-void admin_leader_plan(struct admin_leader_choice *shards, size_t shard_count)
+void cluster_leaders_plan(struct cluster_leader_choice *shards, size_t shard_count)
 {
     TORC_ASSERT(shard_count <= CLUSTER_GROUPS_MAX);
     /* Each chain lowers the sum of the squares of the nodes' counts, so the loop ends. */
@@ -81,4 +81,44 @@ void admin_leader_plan(struct admin_leader_choice *shards, size_t shard_count)
         for (uint32_t node = 0; node < CLUSTER_MAP_NODES_MAX; node++)
             improved |= relieve(shards, shard_count, node);
     }
+}
+
+/* Chooses the voter whose node leads the fewest so far. That leaves the plan little to do. */
+static struct cluster_leader_choice first_choice(const struct cluster_map *map,
+                                                 const struct cluster_map_group *group,
+                                                 const uint32_t *counts)
+{
+    struct cluster_leader_choice choice = {.candidate_count = 0};
+    for (uint32_t i = 0; i < group->replica_count; i++) {
+        const struct cluster_map_node *node = cluster_map_find_node(map, group->replicas[i].node);
+        uint32_t at = (uint32_t)(node - map->nodes);
+        if (!group->replicas[i].voter || node->state != CLUSTER_NODE_ACTIVE)
+            continue;
+        if (choice.candidate_count == 0 || counts[at] < counts[choice.leader])
+            choice.leader = at;
+        choice.candidates[choice.candidate_count++] = at;
+    }
+    return choice;
+}
+
+void cluster_leaders_prefer(const struct base_allocator *allocator, const struct cluster_map *map,
+                            uint32_t *ret_nodes)
+{
+    uint32_t counts[CLUSTER_MAP_NODES_MAX] = {0};
+    struct cluster_leader_choice *shards =
+        base_alloc(allocator, map->group_count * sizeof(*shards));
+    size_t count = 0;
+    ret_nodes[0] = 0;
+    for (uint32_t g = 1; g < map->group_count; g++) {
+        shards[count] = first_choice(map, &map->groups[g], counts);
+        ret_nodes[g] = shards[count].candidate_count > 0;
+        if (ret_nodes[g] != 0)
+            counts[shards[count++].leader]++;
+    }
+    cluster_leaders_plan(shards, count);
+    for (uint32_t g = 1, i = 0; g < map->group_count; g++) {
+        if (ret_nodes[g] != 0)
+            ret_nodes[g] = map->nodes[shards[i++].leader].id;
+    }
+    base_free(allocator, shards, map->group_count * sizeof(*shards));
 }

@@ -1,11 +1,12 @@
-#include "admin/nodes/leader_plan.h"
+#include "cluster/leaders.h"
 
 #include <criterion/criterion.h>
 #include <string.h>
 
 #include "base/prng.h"
+#include "tests/lib/simple_map.h"
 
-static struct admin_leader_choice shards[CLUSTER_GROUPS_MAX];
+static struct cluster_leader_choice shards[CLUSTER_GROUPS_MAX];
 
 /* Places the replicas as `init` does, and elects the leaders at random. */
 static void elect(uint32_t node_count, uint32_t shard_count, uint64_t seed)
@@ -34,42 +35,57 @@ static void expect_even(uint32_t node_count, uint32_t shard_count)
 }
 
 /* In most of these elections single hand-overs leave one node with two shards and another with none. */
-Test(leader_plan, any_election_is_evened_out)
+Test(leaders, any_election_is_evened_out)
 {
     for (uint64_t seed = 0; seed < 300; seed++) {
         uint32_t node_count = 3 + (uint32_t)seed % 20;
         uint32_t shard_count = node_count * (1 + (uint32_t)seed % 3) + (seed % 7 == 0);
         elect(node_count, shard_count, seed);
-        admin_leader_plan(shards, shard_count);
+        cluster_leaders_plan(shards, shard_count);
         expect_even(node_count, shard_count);
     }
 }
 
-Test(leader_plan, the_largest_cluster_is_evened_out)
+Test(leaders, the_largest_cluster_is_evened_out)
 {
     elect(CLUSTER_MAP_NODES_MAX, CLUSTER_GROUPS_MAX, 1);
-    admin_leader_plan(shards, CLUSTER_GROUPS_MAX);
+    cluster_leaders_plan(shards, CLUSTER_GROUPS_MAX);
     expect_even(CLUSTER_MAP_NODES_MAX, CLUSTER_GROUPS_MAX);
 }
 
-Test(leader_plan, a_second_plan_changes_nothing)
+Test(leaders, a_second_plan_changes_nothing)
 {
-    struct admin_leader_choice before[14];
+    struct cluster_leader_choice before[14];
     elect(12, 14, 1);
-    admin_leader_plan(shards, 14);
+    cluster_leaders_plan(shards, 14);
     memcpy(before, shards, sizeof(before));
-    admin_leader_plan(shards, 14);
+    cluster_leaders_plan(shards, 14);
     cr_assert_arr_eq(shards, before, sizeof(before));
 }
 
 /* Node 1 has replicas of the first two shards, but is slow, say. Node 3 can be reached only over it. */
-Test(leader_plan, only_candidates_get_shards)
+Test(leaders, only_candidates_get_shards)
 {
     shards[0] = shards[1] =
-        (struct admin_leader_choice){.leader = 0, .candidates = {0}, .candidate_count = 1};
-    shards[2] = (struct admin_leader_choice){.leader = 1, .candidates = {3}, .candidate_count = 1};
-    admin_leader_plan(shards, 3);
+        (struct cluster_leader_choice){.leader = 0, .candidates = {0}, .candidate_count = 1};
+    shards[2] =
+        (struct cluster_leader_choice){.leader = 1, .candidates = {3}, .candidate_count = 1};
+    cluster_leaders_plan(shards, 3);
     cr_assert_eq(shards[0].leader, 0);
     cr_assert_eq(shards[1].leader, 0);
     cr_assert_eq(shards[2].leader, 1);
+}
+
+Test(leaders, preferred_ones_are_even_over_the_active_nodes)
+{
+    struct cluster_map map;
+    uint32_t nodes[8], counts[4] = {0};
+    simple_map_init(&map, 3, 7, 4);
+    map.nodes[0].state = CLUSTER_NODE_DRAINING;
+    map.groups[3].replicas[1].voter = map.groups[3].replicas[2].voter = false;
+    cluster_leaders_prefer(base_allocator_system(), &map, nodes);
+    for (size_t g = 0; g < 8; g++)
+        counts[nodes[g]]++;
+    cr_assert(nodes[0] == 0 && nodes[3] == 0 && counts[1] == 0 && counts[2] == 3 && counts[3] == 3);
+    cluster_map_fini(&map);
 }

@@ -1,0 +1,27 @@
+/*
+ * cluster/leaders -- chooses a leader for each shard, so that the nodes lead about as many each.
+ */
+#ifndef TORC_CLUSTER_LEADERS_H
+#define TORC_CLUSTER_LEADERS_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "cluster/map.h"
+
+/* Nodes are given by their position in the map. */
+struct cluster_leader_choice {
+    uint32_t leader;
+    uint32_t candidates[CLUSTER_REPLICAS_MAX]; /* Nodes that may become the leader. */
+    uint32_t candidate_count;
+};
+
+/* Changes the leaders of at most CLUSTER_GROUPS_MAX shards until the node with the most leads as few as
+ * the candidates allow, and so on for the other nodes. Leaders that are spread so already stay. */
+void cluster_leaders_plan(struct cluster_leader_choice *shards, size_t shard_count);
+/* Gives each group of the map, in its order, the id of a node that should lead it. Every node finds the
+ * same for the same members. 0: the group is the placement group, or has no voter on an active node. */
+void cluster_leaders_prefer(const struct base_allocator *allocator, const struct cluster_map *map,
+                            uint32_t *ret_nodes);
+
+#endif /* TORC_CLUSTER_LEADERS_H */

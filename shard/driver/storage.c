@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
 #include <sys/statvfs.h>
@@ -321,6 +322,46 @@ bool host_storage_open(struct host_storage *storage, const struct shard_driver_c
            raise_incarnation(storage, config) && start_thread(storage, config);
 }
 
+_Static_assert((int)STORE_SAMPLE_KEY_SIZE == (int)SHARD_KEY_SPACE_SIZE,
+               "a sample has one space of a group");
+
+/* Tells the node the samples that were taken since the last call, and has the next ones taken. */
+static void sample_rows(struct host_storage *storage, struct shard_node *node)
+{
+    struct store_sampling *sampling = &storage->sampling;
+    if (sampling->is_running)
+        return;
+    for (size_t i = 0; i < sampling->count; i++) {
+        struct shard_row_sample *sample = &storage->samples[i];
+        sample->rows = sampling->samples[i].rows;
+        sample->key_bytes = sampling->samples[i].key_bytes;
+        sample->value_bytes = sampling->samples[i].value_bytes;
+        shard_node_sample_facts(node, sample);
+        storage->sampled_group = sample->group;
+    }
+    sampling->count =
+        shard_node_samples_due(node, storage->sampled_group, storage->samples, STORE_SAMPLES_MAX);
+    for (size_t i = 0; i < sampling->count; i++) {
+        const struct shard_row_sample *sample = &storage->samples[i];
+        shard_key_space_write(sampling->samples[i].first, sample->space, sample->group);
+        shard_key_space_write(sampling->samples[i].end, sample->space, sample->group + 1);
+    }
+    if (sampling->count > 0)
+        store_rocks_sample(storage->rocks, sampling);
+}
+
+/* Returns 0 if the kernel does not say, or if the process has no descriptor left to ask it. */
+static uint64_t resident_bytes(void)
+{
+    char line[128];
+    FILE *file = fopen("/proc/self/statm", "re");
+    if (file == NULL)
+        return 0;
+    const char *second = fgets(line, sizeof(line), file) == NULL ? NULL : strchr(line, ' ');
+    (void)fclose(file);
+    return second == NULL ? 0 : strtoull(second, NULL, 10) * (uint64_t)sysconf(_SC_PAGESIZE);
+}
+
 void host_storage_watch(struct host_storage *storage, struct shard_node *node)
 {
     const struct shard_driver_config *config = storage->config;
@@ -335,6 +376,8 @@ void host_storage_watch(struct host_storage *storage, struct shard_node *node)
      * them there. If RocksDB is busy, the next call tries again. */
     enum torc_status status = store_gather_drain(storage->kv);
     (void)status;
+    sample_rows(storage, node); /* Samples too see only the rows that have reached RocksDB. */
+    shard_node_memory_facts(node, resident_bytes());
     const struct cluster_map *map = shard_node_map(node);
     if ((map->version != storage->peers_version || map->birth.hash != storage->peers_birth) &&
         shard_rebuild_keep_peers(config, map)) {

@@ -12,7 +12,9 @@
 #include "shard/driver/config.h"
 #include "shard/node/node.h"
 #include "shard/node/lifecycle/recovery.h"
+#include "shard/node/sizes.h"
 #include "store/driver/directory.h"
+#include "store/driver/rocks_sample.h"
 #include "store/driver/storage_thread.h"
 #include "store/state/kv.h"
 
@@ -27,6 +29,10 @@ struct host_storage {
     struct shard_recovery *recovery;
     struct store_log *log;
     struct store_thread *thread;
+    /* The samples of rows that a reader thread takes or has taken, and what the node has asked for. */
+    struct store_sampling sampling;
+    struct shard_row_sample samples[STORE_SAMPLES_MAX];
+    uint32_t sampled_group; /* The group of the last sample that the node was told. */
     uint64_t recovered_batch;
     uint64_t peers_version, peers_birth; /* The map whose peers the directory has. */
     bool full;                           /* The open failed because the disk has no room. */
@@ -41,7 +47,8 @@ bool host_storage_free_size(const struct shard_driver_config *config, uint64_t *
 /*
  * Call it about once a second. Ends the process if the data directory is no longer in its place,
  * and starts the process anew if the background has found damage. Otherwise tells the node how far
- * the background read has come, and keeps the addresses of its peers for a rebuild.
+ * the background read has come and what shard/node/sizes.h needs, and keeps the addresses of its peers for a
+ * rebuild.
  */
 void host_storage_watch(struct host_storage *storage, struct shard_node *node);
 /* Frees what recovery gathered. The node has taken it over. */

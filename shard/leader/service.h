@@ -125,6 +125,9 @@ uint64_t shard_service_wake_at(const struct shard_service *service,
  * not lead. */
 uint64_t shard_service_stamp(struct shard_service *service, const struct shard_clocks *clocks,
                              uint64_t now_ms);
+/* Returns the same, but leaves the leader's clock as it is. For the status, which must change nothing. */
+uint64_t shard_service_peek_stamp(const struct shard_service *service,
+                                  const struct shard_clocks *clocks, uint64_t now_ms);
 /* Returns how far that clock is ahead of the nodes' time. 0: by at most SHARD_CLOCK_ERROR_MS, or
  * this replica does not lead. */
 uint64_t shard_service_clock_ahead_ms(const struct shard_service *service,

@@ -55,6 +55,12 @@ uint64_t shard_service_stamp(struct shard_service *service, const struct shard_c
     return shard_service_leads(service) ? service_next_stamp(service, clocks, now_ms) : 0;
 }
 
+uint64_t shard_service_peek_stamp(const struct shard_service *service,
+                                  const struct shard_clocks *clocks, uint64_t now_ms)
+{
+    return shard_service_leads(service) ? service_peek_stamp(service, clocks, now_ms) : 0;
+}
+
 uint64_t shard_service_clock_ahead_ms(const struct shard_service *service,
                                       const struct shard_clocks *clocks, uint64_t now_ms)
 {

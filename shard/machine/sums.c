@@ -297,6 +297,18 @@ struct shard_sum shard_sums_of_parts(const struct shard_sums *sums, uint32_t fir
     return sum;
 }
 
+uint32_t shard_sums_next_part(const struct shard_sums *sums, uint32_t first)
+{
+    for (uint32_t part = first; part / PAGE_PARTS < sums->page_count; part++) {
+        if (sums->pages[part / PAGE_PARTS] == NULL)
+            part += PAGE_PARTS - 1 - part % PAGE_PARTS;
+        else if (part < shard_part_count(sums->vnode_bits) &&
+                 shard_sums_of_part(sums, part).rows != 0)
+            return part;
+    }
+    return SHARD_PART_NONE;
+}
+
 struct shard_sum shard_sums_of_loaded_rows(const struct shard_sums *sums)
 {
     return sums->loaded;

@@ -80,6 +80,9 @@ bool shard_sums_cover(const struct shard_sums *sums, struct base_bytes key);
 struct shard_sum shard_sums_of_part(const struct shard_sums *sums, uint32_t part);
 /* Returns the sum of the parts from `first` on, and before `end`, which may be SHARD_PART_NONE. */
 struct shard_sum shard_sums_of_parts(const struct shard_sums *sums, uint32_t first, uint32_t end);
+/* Returns the first part from `first` on that has rows, or SHARD_PART_NONE. It passes quickly over the vnodes
+ * of other groups. */
+uint32_t shard_sums_next_part(const struct shard_sums *sums, uint32_t first);
 /* Returns the sum of the rows in which the sums themselves were stored when they were loaded. */
 struct shard_sum shard_sums_of_loaded_rows(const struct shard_sums *sums);
 

@@ -9,6 +9,7 @@ cc_library(
     hdrs = [
         "node.h",
         "relay.h",
+        "sizes.h",
     ],
     copts = TORC_CORE_COPTS,
     visibility = [

@@ -228,13 +228,14 @@ cc_library(
 # The store_kv of a node, on RocksDB.
 cc_library(
     name = "rocks",
-    srcs = glob([
-        "rocks*.c",
-        "rocks_*.h",
-    ]),
-    hdrs = ["rocks.h"],
+    srcs = glob(["rocks*.c"]) + ["rocks_int.h"],
+    hdrs = [
+        "rocks.h",
+        "rocks_sample.h",
+    ],
     visibility = [":users"],
     deps = [
+        ":background",
         ":compactor",
         ":loader",
         ":read_options",

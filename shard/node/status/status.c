@@ -205,6 +205,8 @@ static void fill_replicas(const struct node_core *node, struct status_message *m
         }
         if (replica->state == NODE_REPLICA_RUNNING) {
             fill_state(node, replica, status);
+            node_status_of_size(replica, status);
+            node_status_of_locks(node, replica, status);
             fill_moves(node, replica, &message->moves[message->count], status);
         }
         const char *leading = leader_trouble(replica);

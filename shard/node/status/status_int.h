@@ -31,7 +31,13 @@ bool node_status_rows_read(const struct node_core *node, struct node_status_rows
                            bool may_wait, Torc__Wire__VnodeRows **ret_message);
 void node_status_rows_free(const struct node_core *node, struct node_status_rows *rows);
 
+/* status_size.c */
+void node_status_of_size(const struct node_replica *replica, Torc__Wire__ReplicaStatus *status);
+
 /* status_txns.c */
+/* Fills in the oldest lock, if the replica leads. */
+void node_status_of_locks(const struct node_core *node, const struct node_replica *replica,
+                          Torc__Wire__ReplicaStatus *status);
 struct txn_age;
 /* The id by which operators name a transaction. 0: there is none. */
 uint64_t node_txn_id(const struct txn_age *age);

@@ -1,6 +1,6 @@
 /*
  * The part of STATUS that `torc-admin txn` asks for: the transactions that the leader of one group
- * coordinates, and the parts of transactions in that group.
+ * coordinates, and the parts of transactions in that group. Every STATUS has the age of the oldest lock.
  */
 #include "base/hash.h"
 #include "base/hlc.h"
@@ -30,6 +30,26 @@ uint64_t node_txn_id(const struct txn_age *age)
     uint8_t bytes[TXN_AGE_SIZE];
     txn_age_write(bytes, age);
     return age->time == 0 ? 0 : base_hash(base_bytes_of(bytes, sizeof(bytes)));
+}
+
+void node_status_of_locks(const struct node_core *node, const struct node_replica *replica,
+                          Torc__Wire__ReplicaStatus *status)
+{
+    if (replica->service == NULL || !shard_service_leads(replica->service))
+        return;
+    const struct txn_participant *participant =
+        shard_machine_participant(shard_service_machine(replica->service));
+    const struct txn_prepared *prepared, *oldest = NULL;
+    for (size_t i = 0; (prepared = txn_participant_prepared(participant, i)) != NULL; i++) {
+        if (oldest == NULL || prepared->hold.since < oldest->hold.since)
+            oldest = prepared;
+    }
+    if (oldest == NULL)
+        return;
+    uint64_t stamp = shard_service_peek_stamp(replica->service, &node->clocks, node->now_ms);
+    if (stamp > oldest->hold.since)
+        status->lock_age_ms = base_hlc_to_ms(stamp - oldest->hold.since);
+    status->lock_coordinator = oldest->attempt.group;
 }
 
 static Torc__Wire__TxnStatus status_of(const struct txn_attempt *attempt, const struct txn_age *age,
@@ -134,7 +154,7 @@ Torc__Wire__Txns *node_status_txns_new(const struct node_core *node,
     all->lock_count = all->group_count = 0;
     for (size_t i = 0; i < txn_coordinator_count(coordinator); i++)
         add_coordinated(all, txns, i, node->now_ms);
-    uint64_t stamp = shard_service_stamp(replica->service, &node->clocks, node->now_ms);
+    uint64_t stamp = shard_service_peek_stamp(replica->service, &node->clocks, node->now_ms);
     for (size_t i = 0; i < txn_voter_count(voter); i++) {
         struct txn_part_view view;
         if (txn_voter_view(voter, i, &view))

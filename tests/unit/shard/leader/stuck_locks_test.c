@@ -64,6 +64,22 @@ Test(stuck_locks, waiters_leave_room_for_other_keys)
     trio_free(trio);
 }
 
+/* The status has the age of the lock, until its coordinator is back. */
+Test(stuck_locks, the_status_has_the_oldest_lock)
+{
+    lock_key();
+    trio_run(trio, 3000);
+    const Torc__Wire__StatusReply *reply = trio_status(trio, 2);
+    const Torc__Wire__ReplicaStatus *leader = reply->replicas[reply->n_replicas - 1];
+    cr_assert(leader->group == 2 && leader->lock_coordinator == 1);
+    cr_assert(leader->lock_age_ms >= 3000 && leader->lock_age_ms < 3100);
+    trio_start(trio, 1);
+    trio_run(trio, 5000);
+    reply = trio_status(trio, 2);
+    cr_assert_eq(reply->replicas[reply->n_replicas - 1]->lock_age_ms, 0);
+    trio_free(trio);
+}
+
 Test(stuck_locks, waiters_go_at_their_deadline)
 {
     lock_key();

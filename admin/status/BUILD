@@ -5,6 +5,7 @@ cc_library(
     name = "status",
     srcs = glob(["*.c"]),
     hdrs = glob(["*.h"]),
+    textual_hdrs = ["problems.def"],
     visibility = [
         "//admin:__pkg__",
         "//admin/nodes:__pkg__",
@@ -17,6 +18,7 @@ cc_library(
         "//base",
         "//base:jansson",
         "//base:log",
+        "//cluster",
         "//cluster:map",
         "//ring",
         "//wire:op",

@@ -6,12 +6,15 @@
 
 #include "admin/cli/report.h"
 #include "admin/client/target.h"
+#include "admin/status/blocked.h"
 #include "admin/status/rebuilds.h"
+#include "base/assert.h"
 #include "cluster/map.h"
 
 enum {
     CLOCK_OFFSET_MS_MAX = 2000,
-    STARTED_MS = 3000, /* A node has reached its peers so long after its start. */
+    /* A failover and a request's usual timeout are both shorter. problems.def names both limits. */
+    LOCK_AGE_MS_MAX = 10000,
 };
 
 #define NO_MAJORITY_HELP                                                                           \
@@ -25,35 +28,103 @@ const char *admin_health_name(enum admin_health_state state)
                                      : "unavailable";
 }
 
-__attribute__((format(printf, 3, 4))) static void
-problem_add(struct admin_health *health, enum admin_health_state state, const char *format, ...)
+/* Everything about a problem but its text. */
+struct about {
+    enum admin_code code;
+    uint32_t node, group;
+    bool is_outage; /* Some keys cannot be read or written. */
+};
+
+static struct about of_cluster(enum admin_code code)
 {
-    if (health->state != ADMIN_UNAVAILABLE)
-        health->state = state;
-    if (health->count == ADMIN_PROBLEMS_MAX) {
-        health->left_out++;
-        return;
-    }
+    return (struct about){.code = code, .node = ADMIN_NO_NODE, .group = ADMIN_NO_GROUP};
+}
+
+static struct about of_node(enum admin_code code, uint32_t node)
+{
+    return (struct about){.code = code, .node = node, .group = ADMIN_NO_GROUP};
+}
+
+static struct about of_group(enum admin_code code, uint32_t group)
+{
+    return (struct about){.code = code, .node = ADMIN_NO_NODE, .group = group};
+}
+
+static struct about of_replica(enum admin_code code, uint32_t node, uint32_t group)
+{
+    return (struct about){.code = code, .node = node, .group = group};
+}
+
+static struct about outage(struct about about)
+{
+    about.is_outage = true;
+    return about;
+}
+
+__attribute__((format(printf, 3, 4))) static void
+problem_add(struct admin_health *health, struct about about, const char *format, ...)
+{
+    struct admin_problem problem = {.code = about.code,
+                                    .state = about.is_outage ? ADMIN_UNAVAILABLE : ADMIN_DEGRADED,
+                                    .node = about.node,
+                                    .group = about.group};
     va_list arguments;
     va_start(arguments, format);
-    vsnprintf(health->problems[health->count++], ADMIN_PROBLEM_SIZE, format, arguments);
+    vsnprintf(problem.text, sizeof(problem.text), format, arguments);
+    va_end(arguments);
+    if (health->state != ADMIN_UNAVAILABLE)
+        health->state = problem.state;
+    admin_problems_add(health->problems, &health->count, &health->left_out, &problem);
+}
+
+__attribute__((format(printf, 2, 3))) static void note_add(struct admin_health *health,
+                                                           const char *format, ...)
+{
+    TORC_ASSERT(health->note_count < ADMIN_NOTES_MAX);
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(health->notes[health->note_count++], ADMIN_NOTE_SIZE, format, arguments);
     va_end(arguments);
 }
 
 /*
- * Reports vnodes of which a move has lost or changed keys, as the leader says. Moves are paused
- * then. Removes the note about the pause: it advises to resume the moves, which would delete the
- * old copy.
+ * Nodes describe their troubles only in texts. The texts never change (base/wording.h), so their beginnings
+ * give the codes, also for nodes of earlier versions.
  */
+static bool begins(const char *text, const char *beginning)
+{
+    return strncmp(text, beginning, strlen(beginning)) == 0;
+}
+
+static enum admin_code node_trouble_code(const char *trouble)
+{
+    return begins(trouble, "its state is damaged") ? ADMIN_STATE_DAMAGED
+           : begins(trouble, "it was removed")     ? ADMIN_NODE_REMOVED
+                                                   : ADMIN_NODE_INACTIVE;
+}
+
+static enum admin_code replica_trouble_code(const Torc__Wire__ReplicaStatus *replica)
+{
+    if (begins(replica->trouble, "it refuses writes"))
+        return ADMIN_WRITES_REFUSED;
+    if (begins(replica->trouble, "the disk has no room"))
+        return ADMIN_DISK_FULL;
+    if (begins(replica->trouble, "it was built once"))
+        return ADMIN_REPLICA_LOST;
+    /* Nodes from before feature level 4 do not send `lost`. */
+    return replica->lost || begins(replica->trouble, "its log is damaged") ? ADMIN_STATE_DAMAGED
+                                                                           : ADMIN_GROUP_DEGRADED;
+}
+
+/* Reports vnodes of which a move has lost or changed keys, as the leader says. */
 static void copies_judge(const Torc__Wire__ReplicaStatus *leader, struct admin_health *health)
 {
     for (size_t i = 0; i < leader->n_moves; i++) {
         const Torc__Wire__MoveStatus *move = leader->moves[i];
         if (!move->differs)
             continue;
-        health->note[0] = '\0';
         problem_add(
-            health, ADMIN_DEGRADED,
+            health, of_group(ADMIN_COPY_DIFFERS, leader->group),
             "vnode %u has moved from shard %u to %u, and what arrived there is not what "
             "left. The old copy is kept, and moves are paused. Do not let them go on before "
             "you have read \"A moved vnode that differs\" in docs/run/repair.md",
@@ -101,29 +172,37 @@ static void group_judge(const struct admin_status *status, uint32_t id, struct a
     size_t leader_node, voters;
     const Torc__Wire__ReplicaStatus *leader = admin_status_leader(status, id, &leader_node);
     if (leader != NULL) {
+        uint32_t node = admin_status_node_id(&status->nodes[leader_node]);
         if (leader->trouble[0] != '\0')
-            problem_add(health, ADMIN_UNAVAILABLE, "node %u, group %u: %s",
-                        admin_status_node_id(&status->nodes[leader_node]), id, leader->trouble);
+            problem_add(health, outage(of_replica(replica_trouble_code(leader), node, id)),
+                        "node %u, group %u: %s", node, id, leader->trouble);
         copies_judge(leader, health);
         char offset[ADMIN_NUMBER_SIZE];
         if (leader->clock_ahead_ms > 0)
-            problem_add(health, ADMIN_DEGRADED,
+            problem_add(health, of_group(ADMIN_GROUP_CLOCK_WRONG, id),
                         "the clock of shard %u is %s ahead of the nodes' clocks, so its keys "
                         "expire late (docs/run/clocks.md)",
                         id, admin_duration(leader->clock_ahead_ms, offset));
         if (leader->clock_behind_ms > 0)
             problem_add(
-                health, ADMIN_DEGRADED,
+                health, of_group(ADMIN_GROUP_CLOCK_WRONG, id),
                 "the clock of shard %u is %s behind the nodes' clocks, so absolute expiries "
                 "come late; see docs/run/upgrading.md#a-shard-that-is-behind",
                 id, admin_duration(leader->clock_behind_ms, offset));
+        if (leader->lock_age_ms > LOCK_AGE_MS_MAX)
+            problem_add(
+                health, of_group(ADMIN_TRANSACTION_OLD, id),
+                "a transaction that group %u coordinates has held locks in group %u for %s: "
+                "`torc-admin txn list` says what it waits for (docs/run/locks.md)",
+                leader->lock_coordinator, id, admin_duration(leader->lock_age_ms, offset));
         return;
     }
     size_t missing = voters_missing(status, group, &voters);
     if (missing == 0)
-        problem_add(health, ADMIN_UNAVAILABLE, "group %u has no leader that serves", id);
+        problem_add(health, outage(of_group(ADMIN_GROUP_LEADERLESS, id)),
+                    "group %u has no leader that serves", id);
     else
-        problem_add(health, ADMIN_UNAVAILABLE,
+        problem_add(health, outage(of_group(ADMIN_GROUP_LEADERLESS, id)),
                     "group %u has no leader that serves: %zu of its %zu replicas are missing, and "
                     "it needs %zu",
                     id, missing, voters, voters / 2 + 1);
@@ -142,12 +221,12 @@ static void disk_judge(const struct admin_status_node *node, struct admin_health
     admin_bytes(reply->disk_needed_bytes, needed);
     if (reply->disk_full)
         problem_add(
-            health, ADMIN_DEGRADED,
+            health, of_node(ADMIN_DISK_FULL, reply->node),
             "the disk of node %u at %s is full: %s are free and it needs %s; delete keys or "
             "make room before other disks are full too",
             reply->node, node->address, free, needed);
     else if (reply->disk_free_bytes / 2 < reply->disk_needed_bytes)
-        problem_add(health, ADMIN_DEGRADED,
+        problem_add(health, of_node(ADMIN_DISK_LOW, reply->node),
                     "the disk of node %u at %s is nearly full: %s are free, and with less than %s "
                     "it counts as full",
                     reply->node, node->address, free, needed);
@@ -237,32 +316,33 @@ static void silent_judge(const struct admin_status *status, const struct admin_s
     char silence[ADMIN_NOTE_SIZE];
     if (state_of(status->map, node->id) == CLUSTER_NODE_REMOVED)
         return;
+    const struct about silent = of_node(ADMIN_NODE_SILENT, node->id);
     const char *other = other_address(status, node->id);
     if (admin_failure_is_of_name(node->reason))
         problem_add(
-            health, ADMIN_DEGRADED,
+            health, silent,
             "node %u at %s %s: " ADMIN_NAME_HELP
             ". If the node has another address now, run `torc-admin node address %u ADDRESS`",
             node->id, node->address, node->reason, node->id);
     else if (other != NULL)
-        problem_add(health, ADMIN_DEGRADED,
+        problem_add(health, of_node(ADMIN_NODE_ADDRESS_WRONG, node->id),
                     "node %u runs at %s, but the cluster looks for it at %s: if it has moved, run "
                     "`torc-admin node address %u %s`",
                     node->id, other, node->address, node->id, other);
     else if (!can_be_replaced(status, node->id))
-        problem_add(health, ADMIN_DEGRADED,
+        problem_add(health, silent,
                     "node %u at %s %s: start it again with its data; if it ends, the last lines of "
                     "its log say why. If it has another address now, run `torc-admin node address "
                     "%u ADDRESS`. " NO_MAJORITY_HELP,
                     node->id, node->address, node->reason, node->id);
     else if (status->map != NULL && replicas_on(status->map, node->id) == 0)
-        problem_add(health, ADMIN_DEGRADED,
+        problem_add(health, silent,
                     "node %u at %s %s, and has no replicas: start it again, or run `torc-admin "
                     "node remove %u --dead`",
                     node->id, node->address, node->reason, node->id);
     else
         problem_add(
-            health, ADMIN_DEGRADED,
+            health, silent,
             "node %u at %s %s: start it again; if it ends, the last lines of its log say why. If "
             "it is gone for good, run `torc-admin node replace %u --with ADDRESS`%s",
             node->id, node->address, node->reason, node->id,
@@ -277,33 +357,34 @@ static void measures_judge(const struct admin_status *status, const Torc__Wire__
     struct admin_rebuilds rebuilds = {0};
     admin_rebuilds_add(&rebuilds, reply);
     if (rebuilds.count > 0)
-        problem_add(health, ADMIN_DEGRADED, "node %u is %s", reply->node,
+        problem_add(health, of_node(ADMIN_NODE_COPYING, reply->node), "node %u is %s", reply->node,
                     admin_rebuilds_text(&rebuilds, text));
     for (size_t i = 0; i < reply->n_replicas; i++) {
         if (reply->replicas[i]->count_differs)
-            problem_add(health, ADMIN_DEGRADED,
+            problem_add(health,
+                        of_replica(ADMIN_REPLICA_DIFFERS, reply->node, reply->replicas[i]->group),
                         "shard %u has other rows on node %u than on its leader, so one of the two "
                         "has lost keys: run `torc-admin verify` "
                         "(docs/run/upgrading.md#holes-from-earlier-versions)",
                         reply->replicas[i]->group, reply->node);
     }
     if (reply->refuses_requesters)
-        problem_add(health, ADMIN_DEGRADED,
+        problem_add(health, of_node(ADMIN_REQUESTERS_REFUSED, reply->node),
                     "node %u refuses further routers and libtorc programs: it serves %u; end some, "
                     "or let programs share a router (docs/use/limits.md#the-cluster)",
                     reply->node, reply->requesters);
     if (reply->slow)
-        problem_add(health, ADMIN_DEGRADED,
+        problem_add(health, of_node(ADMIN_NODE_SLOW, reply->node),
                     "node %u is slow, and lets others lead: a sync takes %u ms, a round trip %u ms "
                     "(docs/run/nodes.md#a-slow-disk-or-link)",
                     reply->node, reply->disk_ms, reply->link_ms);
     if (reply->no_time[0] != '\0')
-        problem_add(health, ADMIN_DEGRADED, "node %u sets no expiry: %s (docs/run/clocks.md)",
-                    reply->node, reply->no_time);
+        problem_add(health, of_node(ADMIN_TIME_UNKNOWN, reply->node),
+                    "node %u sets no expiry: %s (docs/run/clocks.md)", reply->node, reply->no_time);
     uint64_t offset_ms = reply->clock_ahead_ms < 0 ? -(uint64_t)reply->clock_ahead_ms
                                                    : (uint64_t)reply->clock_ahead_ms;
     if (offset_ms > CLOCK_OFFSET_MS_MAX)
-        problem_add(health, ADMIN_DEGRADED,
+        problem_add(health, of_node(ADMIN_CLOCK_WRONG, reply->node),
                     "the clock of node %u is %s %s the others (docs/run/clocks.md)", reply->node,
                     admin_duration(offset_ms, text),
                     reply->clock_ahead_ms < 0 ? "behind" : "ahead of");
@@ -312,8 +393,8 @@ static void measures_judge(const struct admin_status *status, const Torc__Wire__
         for (size_t j = 0; j < status->count; j++) {
             const Torc__Wire__StatusReply *peer = status->nodes[j].reply;
             if (peer != NULL && peer->node == silent->node && peer->initialised &&
-                peer->trouble[0] == '\0' && peer->uptime_ms > STARTED_MS)
-                problem_add(health, ADMIN_DEGRADED,
+                peer->trouble[0] == '\0' && peer->uptime_ms > ADMIN_STARTED_MS)
+                problem_add(health, of_node(ADMIN_LINK_DOWN, peer->node),
                             "node %u has not heard node %u for %s, though both run: check the "
                             "network between them, and that node %u finds node %u at its address",
                             reply->node, peer->node, admin_duration(silent->silent_ms, text),
@@ -329,7 +410,7 @@ static void node_judge(const struct admin_status *status, const struct admin_sta
     if (node->younger)
         return; /* births_judge reports this node. */
     if (state_of(status->map, id) != CLUSTER_NODE_ACTIVE && replicas_on(status->map, id) > 0)
-        problem_add(health, ADMIN_DEGRADED,
+        problem_add(health, of_node(ADMIN_GROUP_MISPLACED, id),
                     "node %u%s gives its replicas up, and still has %u; `torc-admin node drain %u` "
                     "follows that, and says what blocks it",
                     id, node->reply == NULL ? ", which is silent," : "",
@@ -339,15 +420,16 @@ static void node_judge(const struct admin_status *status, const struct admin_sta
         return;
     }
     if (node->reply == NULL) {
-        problem_add(health, ADMIN_DEGRADED, "the node at %s %s", node->address, node->reason);
+        problem_add(health, of_node(ADMIN_NODE_SILENT, ADMIN_NO_NODE), "the node at %s %s",
+                    node->address, node->reason);
         return;
     }
     if (!node->reply->initialised)
-        problem_add(health, ADMIN_DEGRADED, "node %u at %s has no map%s", id, node->address,
-                    mapless_text(status, node->reply));
+        problem_add(health, of_node(ADMIN_NODE_MAPLESS, id), "node %u at %s has no map%s", id,
+                    node->address, mapless_text(status, node->reply));
     if (node->reply->trouble[0] != '\0')
-        problem_add(health, ADMIN_DEGRADED, "node %u at %s: %s", id, node->address,
-                    node->reply->trouble);
+        problem_add(health, of_node(node_trouble_code(node->reply->trouble), id),
+                    "node %u at %s: %s", id, node->address, node->reply->trouble);
     disk_judge(node, health);
     measures_judge(status, node->reply, health);
     for (size_t i = 0; i < node->reply->n_replicas; i++) {
@@ -355,8 +437,8 @@ static void node_judge(const struct admin_status *status, const struct admin_sta
         size_t leader_node;
         if (replica->trouble[0] != '\0' && replica->rebuild == NULL &&
             admin_status_leader(status, replica->group, &leader_node) != replica)
-            problem_add(health, ADMIN_DEGRADED, "node %u, group %u: %s", id, replica->group,
-                        replica->trouble);
+            problem_add(health, of_replica(replica_trouble_code(replica), id, replica->group),
+                        "node %u, group %u: %s", id, replica->group, replica->trouble);
     }
 }
 
@@ -364,7 +446,7 @@ static void births_judge(const struct admin_status *status, struct admin_health 
 {
     char text[ADMIN_BIRTHS_TEXT_SIZE];
     if (admin_births_text(status, text))
-        problem_add(health, ADMIN_DEGRADED, "%s", text);
+        problem_add(health, of_cluster(ADMIN_CLUSTER_ID_SHARED), "%s", text);
 }
 
 bool admin_health_is_known(const struct admin_status *status)
@@ -397,26 +479,99 @@ static void voters_judge(const Torc__Wire__Map *map, struct admin_health *health
             wanted += group->replicas[i]->fate != CLUSTER_LEAVES;
         }
         if (voters < wanted)
-            problem_add(health, ADMIN_DEGRADED,
+            problem_add(health, of_group(ADMIN_GROUP_DEGRADED, group->id),
                         "shard %u has %zu of its %zu voters, because a new replica does not vote "
                         "yet: stop no node until it does",
                         group->id, voters, wanted);
     }
 }
 
-/* Reminds the operator of paused moves: the cluster stays uneven until somebody resumes them. */
+static void replacements_judge(const struct admin_status *status, struct admin_health *health)
+{
+    struct admin_blocked list[CLUSTER_MAP_NODES_MAX];
+    size_t count = admin_blocked_find(status, list);
+    for (const struct admin_blocked *blocked = list; blocked < list + count; blocked++)
+        problem_add(health, of_replica(ADMIN_REPLACEMENT_BLOCKED, blocked->node, blocked->group),
+                    "the cluster cannot move %u %s from node %u to other nodes: group %u %s",
+                    blocked->replicas, blocked->replicas == 1 ? "replica" : "replicas",
+                    blocked->node, blocked->group,
+                    blocked->obstacle == CLUSTER_NO_MAJORITY
+                        ? "has no majority; start its nodes"
+                        : "finds no node that answers, has room and has no replica of it yet; "
+                          "`torc-admin node add ADDRESS` adds one");
+}
+
+static bool has_problem(const struct admin_health *health, enum admin_code code)
+{
+    for (size_t i = 0; i < health->count; i++) {
+        if (health->problems[i].code == code)
+            return true;
+    }
+    return false;
+}
+
+/* Reminds the operator of paused moves: the cluster stays uneven until somebody resumes them. A copy that
+ * differs pauses the moves too. To resume them then would delete the old copy, so no note advises that. */
 static void pause_note(const struct admin_status *status, struct admin_health *health)
 {
     const Torc__Wire__Map *map = status->map;
     char waiting[ADMIN_NUMBER_SIZE];
-    if (map == NULL || map->moves == NULL || !map->moves->paused)
+    if (map == NULL || map->moves == NULL || !map->moves->paused ||
+        has_problem(health, ADMIN_COPY_DIFFERS))
         return;
     uint32_t count = admin_ring_moves_left(map->ring);
-    snprintf(health->note, sizeof(health->note),
+    note_add(health,
              "moves between shards are paused, and %s %s; `torc-admin rebalance --resume` lets "
              "them go on",
              count == 0 ? "no" : admin_count(count, waiting),
              count == 1 ? "vnode waits" : "vnodes wait");
+}
+
+/* `node add` takes replicas only from nodes that have at least two more than the added node. */
+static bool has_replicas_to_share(const Torc__Wire__Map *map)
+{
+    for (size_t i = 0; i < map->n_nodes; i++) {
+        if (replicas_on(map, map->nodes[i]->id) > 1)
+            return true;
+    }
+    return false;
+}
+
+/* Names the command that gives replicas to a node of the map that runs and has none. The cluster never does
+ * that by itself. */
+static void idle_note(const struct admin_status *status, const Torc__Wire__Node *node,
+                      struct admin_health *health)
+{
+    if (other_address(status, node->id) == NULL || node->state == CLUSTER_NODE_REMOVED ||
+        replicas_on(status->map, node->id) > 0)
+        return;
+    if (node->state != CLUSTER_NODE_ACTIVE)
+        note_add(
+            health,
+            "node %u is drained and has no replicas; `torc-admin node remove %u` takes it out, "
+            "and `torc-admin node drain %u --cancel` lets it get replicas again",
+            node->id, node->id, node->id);
+    else if (has_replicas_to_share(status->map))
+        note_add(health, "node %u has no replicas; `torc-admin node add %s` gives it its share",
+                 node->id, node->address);
+    else
+        note_add(health,
+                 "node %u has no replicas, and no other node has more than one; `torc-admin shard "
+                 "add` puts a new shard on the nodes that have the fewest",
+                 node->id);
+}
+
+static void notes_add(const struct admin_status *status, struct admin_health *health)
+{
+    pause_note(status, health);
+    if (status->former_node != 0)
+        note_add(health,
+                 "node %u was removed from the cluster, and still runs: stop it, and delete its "
+                 "data directory",
+                 status->former_node);
+    const Torc__Wire__Map *map = status->map;
+    for (size_t i = 0; map != NULL && i < map->n_nodes && i < ADMIN_TARGET_NODES_MAX; i++)
+        idle_note(status, map->nodes[i], health);
 }
 
 const char *admin_loading_text(const Torc__Wire__Map *map, char text[ADMIN_LOADING_TEXT_SIZE])
@@ -435,29 +590,24 @@ static void loading_judge(const struct admin_status *status, struct admin_health
 {
     char text[ADMIN_LOADING_TEXT_SIZE];
     if (admin_loading_text(status->map, text) != NULL)
-        problem_add(health, ADMIN_UNAVAILABLE, "%s", text);
+        problem_add(health, outage(of_cluster(ADMIN_RESTORE_UNFINISHED)), "%s", text);
 }
 
 void admin_health_judge(const struct admin_status *status, struct admin_health *ret_health)
 {
     ret_health->state = ADMIN_HEALTHY;
-    ret_health->count = ret_health->left_out = 0;
-    ret_health->note[0] = '\0';
-    if (status->former_node != 0) /* Paused moves matter more, and overwrite this note. */
-        snprintf(ret_health->note, sizeof(ret_health->note),
-                 "node %u was removed from the cluster, and still runs: stop it, and delete its "
-                 "data directory",
-                 status->former_node);
-    pause_note(status, ret_health);
+    ret_health->count = ret_health->left_out = ret_health->note_count = 0;
     births_judge(status, ret_health);
     loading_judge(status, ret_health);
     if (admin_health_is_known(status))
         groups_judge(status, ret_health);
     else
-        problem_add(ret_health, ADMIN_UNAVAILABLE,
+        problem_add(ret_health, outage(of_cluster(ADMIN_CLUSTER_UNREACHABLE)),
                     "no node answers at the addresses that were asked. The cluster may serve at "
                     "others: check the addresses, and whether the nodes run");
     for (size_t i = 0; i < status->count; i++)
         node_judge(status, &status->nodes[i], ret_health);
     voters_judge(status->map, ret_health);
+    replacements_judge(status, ret_health);
+    notes_add(status, ret_health);
 }

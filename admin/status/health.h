@@ -8,25 +8,20 @@
 #include <stddef.h>
 
 #include "admin/client/status.h"
+#include "admin/status/problems.h"
 
-/* The values are exit statuses of `status --check`. 2 is left out: it means a wrong command
- * line. */
-enum admin_health_state {
-    ADMIN_HEALTHY = 0,
-    ADMIN_UNAVAILABLE = 1, /* Some keys cannot be read or written. */
-    ADMIN_DEGRADED = 3,    /* All keys can be used, but one more failure may change that. */
-};
-
-enum { ADMIN_PROBLEMS_MAX = 64, ADMIN_PROBLEM_SIZE = 2048, ADMIN_NOTE_SIZE = 256 };
+/* A note for each node, and two for the cluster. */
+enum { ADMIN_NOTES_MAX = ADMIN_TARGET_NODES_MAX + 2, ADMIN_NOTE_SIZE = 320 };
 
 struct admin_health {
     enum admin_health_state state;
     /* Problems of groups come before problems of single nodes. */
-    char problems[ADMIN_PROBLEMS_MAX][ADMIN_PROBLEM_SIZE];
+    struct admin_problem problems[ADMIN_PROBLEMS_MAX];
     size_t count, left_out; /* left_out: problems for which there was no room. */
-    /* Reminds the operator of a command that may be forgotten, such as a pause of moves. "":
-     * nothing. It is not a fault, so it does not change `state`. */
-    char note[ADMIN_NOTE_SIZE];
+    /* Notes remind the operator of commands that may be forgotten, such as the end of a pause of moves. They
+     * are no faults, so they do not change `state`. */
+    char notes[ADMIN_NOTES_MAX][ADMIN_NOTE_SIZE];
+    size_t note_count;
 };
 
 void admin_health_judge(const struct admin_status *status, struct admin_health *ret_health);

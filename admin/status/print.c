@@ -9,6 +9,7 @@
 #include "admin/status/health.h"
 #include "admin/status/rebuilds.h"
 #include "admin/status/show.h"
+#include "base/version.h"
 #include "cluster/map.h"
 #include "wire/status_counters.h"
 
@@ -29,6 +30,41 @@ static const char *warning_of(const struct admin_status *status)
     return status->map != NULL && status->map->commit == CLUSTER_COMMIT_THREE_PHASE
                ? ADMIN_THREE_PHASE_WARNING
                : NULL;
+}
+
+/* Maps from before feature levels have 0. */
+static uint32_t feature_level_of(const Torc__Wire__Map *map)
+{
+    return map->feature_level == 0 ? TORC_LEVEL_MIN : map->feature_level;
+}
+
+/* Returns 0 if the node has no such counter, as a node of an earlier version may. */
+static uint64_t counter_of(const Torc__Wire__StatusReply *reply, const char *name)
+{
+    for (size_t i = 0; i < reply->n_counters; i++) {
+        if (strcmp(reply->counters[i]->name, name) == 0)
+            return reply->counters[i]->value;
+    }
+    return 0;
+}
+
+/* Returns the replica that tells the size of a group: of those that know it, the one that has applied the
+ * most. So a group has a size without a leader, and with a leader of an earlier version. NULL: none knows it. */
+static const Torc__Wire__ReplicaStatus *size_source(const struct admin_status *status,
+                                                    uint32_t group)
+{
+    const Torc__Wire__ReplicaStatus *best = NULL;
+    for (size_t i = 0; i < status->count; i++) {
+        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
+        for (size_t j = 0; reply != NULL && j < reply->n_replicas; j++) {
+            const Torc__Wire__ReplicaStatus *replica = reply->replicas[j];
+            if (replica->group == group && replica->knows_keys &&
+                (best == NULL || replica->applied > best->applied ||
+                 (replica->applied == best->applied && replica->knows_bytes)))
+                best = replica;
+        }
+    }
+    return best;
 }
 
 /* ---- Printing ---- */
@@ -62,6 +98,17 @@ static void node_print(const struct admin_status_node *node, FILE *out)
             disk_known ? admin_bytes(reply->disk_free_bytes, free) : "-",
             disk_known ? admin_bytes(reply->disk_needed_bytes, needed) : "-",
             reply->initialised ? "" : "  no map yet");
+}
+
+static void memory_print(const Torc__Wire__StatusReply *reply, FILE *out)
+{
+    char resident[ADMIN_NUMBER_SIZE], budget[ADMIN_NUMBER_SIZE];
+    if (reply == NULL || counter_of(reply, "memory_budget") == 0)
+        return;
+    uint64_t resident_bytes = counter_of(reply, "memory_resident");
+    fprintf(out, "memory of node %u: %s resident, of a budget of %s\n", reply->node,
+            resident_bytes == 0 ? "?" : admin_bytes(resident_bytes, resident),
+            admin_bytes(counter_of(reply, "memory_budget"), budget));
 }
 
 /* Prints how far the background read of the node's files has come. */
@@ -118,6 +165,25 @@ static void missing_print(const struct admin_status *status, uint32_t id, FILE *
     }
 }
 
+/* Prints nothing if no shard has a known size. */
+static void sizes_print(const struct admin_status *status, FILE *out)
+{
+    char keys[ADMIN_NUMBER_SIZE], bytes[ADMIN_NUMBER_SIZE];
+    uint32_t group_max = admin_status_group_max(status), known = 1;
+    while (known <= group_max && size_source(status, known) == NULL)
+        known++;
+    if (known > group_max)
+        return;
+    fprintf(out, "\nshard  %14s  %16s\n", "keys", "data (estimate)");
+    for (uint32_t group = 1; group <= group_max; group++) {
+        if (!admin_status_has_group(status, group))
+            continue;
+        const Torc__Wire__ReplicaStatus *size = size_source(status, group);
+        fprintf(out, "%5u  %14s  %16s\n", group, size == NULL ? "?" : admin_count(size->keys, keys),
+                size == NULL || !size->knows_bytes ? "?" : admin_bytes(size->bytes, bytes));
+    }
+}
+
 /* Prints the protocol of the placement group, and the groups that have another one. */
 static void protocols_print(const Torc__Wire__Map *map, FILE *out)
 {
@@ -153,11 +219,12 @@ static void health_print(const struct admin_status *status, FILE *out)
     else
         fprintf(out, "\nthe state of the cluster is not known\n");
     for (size_t i = 0; i < health.count; i++)
-        admin_print(out, "  %s\n", health.problems[i]);
+        admin_print(out, "  %s [%s]\n", health.problems[i].text,
+                    admin_code_row(health.problems[i].code)->code);
     if (health.left_out > 0)
         fprintf(out, "  and %zu more\n", health.left_out);
-    if (health.note[0] != '\0')
-        admin_print(out, "  note: %s\n", health.note);
+    for (size_t i = 0; i < health.note_count; i++)
+        admin_print(out, "  note: %s\n", health.notes[i]);
     if (warning_of(status) != NULL)
         fprintf(out, "  warning: %s\n", warning_of(status));
 }
@@ -171,6 +238,8 @@ void admin_status_print(const struct admin_status *status, FILE *out)
             "incarnation", "epoch", "storage", "disk free", "needed");
     for (size_t i = 0; i < status->count; i++)
         node_print(&status->nodes[i], out);
+    for (size_t i = 0; i < status->count; i++)
+        memory_print(status->nodes[i].reply, out);
     for (size_t i = 0; i < status->count; i++)
         scrub_print(status->nodes[i].reply, out);
     fprintf(out, "\nshard  node  %-9s  %-10s  %10s  %10s  %8s\n", "role", "ballot", "chosen",
@@ -192,14 +261,21 @@ void admin_status_print(const struct admin_status *status, FILE *out)
         if (leader == NULL && admin_health_is_known(status))
             fprintf(out, "%5u  no leader serves it\n", group);
     }
+    sizes_print(status, out);
     if (status->map != NULL) {
         protocols_print(status->map, out);
+        fprintf(out, "feature level: %u\n", feature_level_of(status->map));
         moves_print(status->map, out);
     }
     health_print(status, out);
 }
 
 /* ---- For programs ---- */
+
+static json_t *number_json(bool is_known, uint64_t number)
+{
+    return is_known ? json_integer((json_int_t)number) : json_null();
+}
 
 /* For a list of counters: sets each in `json` to its field of `from`. */
 #define COUNTER_SET(field, name, ...)                                                              \
@@ -275,6 +351,11 @@ static json_t *node_json(const struct admin_status_node *node)
         text_json(reply->trouble), "scrub_interval_ms", (json_int_t)reply->scrub_interval_ms,
         "scrubbed_ms", (json_int_t)reply->scrubbed_ms, "slow", (int)reply->slow);
     node_counters_add(json, reply);
+    static const char *const memory[] = {"memory_resident", "memory_budget"};
+    for (size_t i = 0; i < sizeof(memory) / sizeof(memory[0]); i++) {
+        if (counter_of(reply, memory[i]) == 0)
+            json_object_set_new(json, memory[i], json_null());
+    }
     return json;
 }
 
@@ -298,15 +379,31 @@ static json_t *problems_json(const struct admin_health *health)
 {
     json_t *list = json_array();
     for (size_t i = 0; i < health->count; i++)
-        json_array_append_new(list, text_json(health->problems[i]));
+        json_array_append_new(list, text_json(health->problems[i].text));
+    return list;
+}
+
+static json_t *problem_details_json(const struct admin_health *health)
+{
+    json_t *list = json_array();
+    for (size_t i = 0; i < health->count; i++) {
+        const struct admin_problem *problem = &health->problems[i];
+        const struct admin_code_row *row = admin_code_row(problem->code);
+        json_array_append_new(
+            list, json_pack("{s:s, s:o, s:o, s:s, s:o, s:s, s:s}", "code", row->code, "node",
+                            number_json(problem->node != ADMIN_NO_NODE, problem->node), "group",
+                            number_json(problem->group != ADMIN_NO_GROUP, problem->group), "health",
+                            admin_health_name(problem->state), "text", text_json(problem->text),
+                            "advice", row->advice, "manual", row->manual));
+    }
     return list;
 }
 
 static json_t *notes_json(const struct admin_health *health)
 {
     json_t *list = json_array();
-    if (health->note[0] != '\0')
-        json_array_append_new(list, json_string(health->note));
+    for (size_t i = 0; i < health->note_count; i++)
+        json_array_append_new(list, text_json(health->notes[i]));
     return list;
 }
 
@@ -328,12 +425,15 @@ static json_t *group_json(const struct admin_status *status, uint32_t group)
         }
     }
     const Torc__Wire__Group *mapped = admin_status_map_group(status, group);
-    return json_pack("{s:I, s:s?, s:o, s:o, s:o}", "group", (json_int_t)group, "consensus",
-                     mapped == NULL ? NULL : admin_consensus_name(mapped->consensus), "leader",
-                     leader == NULL
-                         ? json_null()
-                         : json_integer((json_int_t)status->nodes[leader_node].reply->node),
-                     "replicas", replicas, "missing", missing_json(status, group));
+    const Torc__Wire__ReplicaStatus *size = size_source(status, group);
+    return json_pack(
+        "{s:I, s:s?, s:o, s:o, s:o, s:o, s:o}", "group", (json_int_t)group, "consensus",
+        mapped == NULL ? NULL : admin_consensus_name(mapped->consensus), "leader",
+        leader == NULL ? json_null()
+                       : json_integer((json_int_t)status->nodes[leader_node].reply->node),
+        "keys", size == NULL ? json_null() : json_integer((json_int_t)size->keys),
+        "estimated_bytes", size == NULL ? json_null() : number_json(size->knows_bytes, size->bytes),
+        "replicas", replicas, "missing", missing_json(status, group));
 }
 
 void admin_status_print_json(const struct admin_status *status, FILE *out)
@@ -356,5 +456,10 @@ void admin_status_print_json(const struct admin_status *status, FILE *out)
                              "problems", problems_json(&health), "notes", notes_json(&health),
                              "warnings", warnings_json(status), "commit",
                              status->map == NULL ? NULL : admin_commit_name(status->map->commit));
+    json_object_set_new(json, "problem_details", problem_details_json(&health));
+    json_object_set_new(json, "problems_left_out", json_integer((json_int_t)health.left_out));
+    json_object_set_new(json, "feature_level",
+                        status->map == NULL ? json_null()
+                                            : json_integer(feature_level_of(status->map)));
     admin_json_write(json, JSON_INDENT(2), out);
 }

@@ -102,6 +102,16 @@ static bool is_degraded(void *context)
     return operator_admin(&operator, arguments) == 3;
 }
 
+static bool lists_both_clusters(void)
+{
+    const char *arguments[] = {"status", "--nodes", operator.nodes[0].address, "--json", NULL};
+    (void)operator_admin(&operator, arguments);
+    json_t *status = json_loads(operator.output, JSON_DISABLE_EOF_CHECK, NULL);
+    bool is_listed = cluster_lists_problem(status, "cluster_id_shared", CLUSTER_NULL, CLUSTER_NULL);
+    json_decref(status);
+    return is_listed;
+}
+
 static void status_reports_both(void)
 {
     cluster_wait(is_degraded, NULL, WAIT_MS, "status --check says that the cluster is degraded");
@@ -109,6 +119,7 @@ static void status_reports_both(void)
     operator_expect(&operator, "(node 1, node 2)");
     operator_expect(&operator, "(node 3)");
     operator_expect(&operator, "belongs to a younger cluster");
+    CLUSTER_CHECK(lists_both_clusters());
 }
 
 static void every_router_serves_the_older_one(void)
@@ -130,6 +141,8 @@ int main(void)
     unused_router_changes_to_the_older_one();
     status_reports_both();
     every_router_serves_the_older_one();
+    operator_stop(&operator, 3);
+    CLUSTER_CHECK(!lists_both_clusters());
     client_close(client);
     operator_end(&operator);
     return 0;

@@ -1,6 +1,7 @@
 #!/usr/bin/python3 -B
 """Messages about nodes that are away advise only what can work."""
 
+import re
 import subprocess
 
 from processes import ROUTER, SHARD, run, wait_until
@@ -25,11 +26,32 @@ def nodes_are_away(cluster):
     assert "without a majority" in text and "node replace" not in text, text
 
 
+def a_replaced_node_returns(cluster):
+    cluster.settings = {"replace_after": "1s"}
+    cluster.create(shards=1)
+    cluster.stop(3)
+    wait_until(lambda: ("replacement_blocked", 3) in cluster.problems(), "no node can take the replicas")
+    cluster.start(4, 4)
+    assert ("node_mapless", 4) in cluster.problems()
+    cluster.admin("node", "add", cluster.at(4), "--empty", "--yes", expect=0)
+    wait_until(lambda: cluster.problems() == [("node_silent", 3)] and
+               "has no replicas" in cluster.admin("status")[1], "node 4 takes the replicas")
+
+    cluster.start(3, 3)
+    wait_until(cluster.is_healthy, "node 3 is back")
+    text = cluster.admin("status", "--check", expect=0)[1]
+    hint = re.search(r"note: node 3 has no replicas; `torc-admin (.*?) --nodes", text)
+    assert hint, text
+    cluster.admin(*hint[1].split(), "--yes", expect=0)
+    assert cluster.status()["notes"] == []
+
+
 def names_do_not_resolve(cluster):
     cluster.start_router([cluster.name(1)])
     for words in (["status"], ["node", "list"]):
         text = cluster.admin(*words, nodes=[cluster.name(1)], expect=1)[1]
         assert "does not resolve" in text and "does not answer" not in text, text
+    assert ("cluster_unreachable", None) in cluster.problems([cluster.name(1)])
     wait_until(lambda: "does not resolve" in cluster.log("router"), "the router says so", 10)
 
 
@@ -41,4 +63,4 @@ def listen_takes_no_name(cluster):
         assert "Only this setting takes no host name" in text, text
 
 
-run(nodes_are_away, names_do_not_resolve, listen_takes_no_name)
+run(nodes_are_away, a_replaced_node_returns, names_do_not_resolve, listen_takes_no_name)

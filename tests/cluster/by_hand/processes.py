@@ -103,6 +103,10 @@ class Cluster:
     def status(self, nodes=None):
         return json.loads(self.admin("status", "--json", nodes=nodes)[1])
 
+    def problems(self, nodes=None):
+        """Returns the code and node of each problem."""
+        return [(problem["code"], problem["node"]) for problem in self.status(nodes)["problem_details"]]
+
     def listens(self, place):
         with socket.socket() as probe:
             return probe.connect_ex((f"{self.net}.{place}", self.port)) == 0

@@ -115,6 +115,7 @@ static void one_wrong_clock(void)
     cluster_wait_logged(&cluster, "s1", "event=clock_right", WAIT_MS);
     set_clock(1, -HOUR_S);
     cluster_wait(status_says, "behind the others", WAIT_MS, "status names the slow clock again");
+    cluster_wait_problem(&cluster, "clock_wrong", 1, CLUSTER_NULL);
     lock_outlives_the_return("{lock}1", (const char *[]){"s1", "s2", NULL});
     lock_outlives_the_return("{lock}2", (const char *[]){"s2", NULL});
     set_clock(1, HOUR_S);
@@ -151,6 +152,8 @@ static void all_clocks_were_ahead(void)
         set_clock(node, 0);
     cluster_wait(status_says, "the clock of shard 1 is", WAIT_MS, "status names shard 1");
     cluster_wait(status_says, "the clock of shard 2 is", WAIT_MS, "status names shard 2");
+    cluster_wait_problem(&cluster, "group_clock_wrong", CLUSTER_NULL, 2);
+    cluster_wait_problem_ends(&cluster, "clock_wrong");
 
     struct timespec now;
     clock_gettime(CLOCK_REALTIME, &now);
@@ -289,7 +292,9 @@ static void two_nodes_cannot_tell_the_time(void)
     DO("SET", "old", "v", "EX", "36000");
     start_two(-2 * HOUR_S, -HOUR_S);
     only_expiries_are_refused();
+    cluster_wait_problem(&cluster, "time_unknown", 2, CLUSTER_NULL);
     cluster_restart(&cluster, "s3");
+    cluster_wait_problem_ends(&cluster, "time_unknown");
     locks_keep_their_ttl_in_all_shards();
     expect_ttl("old", 8 * HOUR_S);
 

@@ -7,7 +7,7 @@
 #include "tests/cluster/disk/disks.h"
 #include "tests/cluster/repair/shell.h"
 
-enum { PLENTY_MIB = 5000, LOW_MIB = 900, SAID_MS = 10000 };
+enum { PLENTY_MIB = 5000, SCARCE_MIB = 1700, LOW_MIB = 900, SAID_MS = 10000 };
 
 int main(int argc, char **argv)
 {
@@ -17,7 +17,10 @@ int main(int argc, char **argv)
     (void)disks_cluster_start(&cluster, 1 /* shard */, argv[1]);
     shell_aim("--dir", cluster.dir);
     shell_admin(0, "shard add --yes");
+    disks_set_free(&cluster, 2, SCARCE_MIB);
+    cluster_wait_problem(&cluster, "disk_low", 2, CLUSTER_NULL);
     disks_set_free(&cluster, 2, LOW_MIB);
+    cluster_wait_problem(&cluster, "disk_full", 2, CLUSTER_NULL);
     shell_await("status", "the disk of node 2");
 
     SHELL_SAYS(shell_admin(0, "rebalance --weight 1=0 --throttle off --yes --detach"),
@@ -46,6 +49,10 @@ int main(int argc, char **argv)
         disks_set_free(&cluster, node, LOW_MIB);
     shell_await("status", "refuses writes");
     CLUSTER_CHECK(strstr(shell_admin(0, "shard list"), "replicas run") == NULL);
+    cluster_wait_problem(&cluster, "writes_refused", CLUSTER_ANY, 2);
+    for (uint32_t node = 1; node <= cluster.nodes; node++)
+        disks_set_free(&cluster, node, PLENTY_MIB);
+    shell_await("status", "is healthy");
     cluster_stop(&cluster);
     return 0;
 }

@@ -133,6 +133,7 @@ int main(void)
     write_all(&cluster, 2); /* A write reads the old row of its key. */
     cluster_wait(is_refused, &cluster, WAIT_MS, "the status says that the state of s3 is damaged");
     printf("%s\n", output);
+    cluster_wait_problem(&cluster, "state_damaged", 3, CLUSTER_NULL);
     CLUSTER_CHECK(strstr(output, ".sst") != NULL && strstr(output, note) != NULL);
     CLUSTER_CHECK(cluster_process(&cluster, "s3").pid == pid);
     CLUSTER_CHECK(access(note, F_OK) == 0);

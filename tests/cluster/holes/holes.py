@@ -8,7 +8,7 @@ import subprocess
 import sys
 
 sys.path.insert(0, "tests/cluster/transactions")
-from running import DIR, admin, admin_json, connect, repeating, wait_until  # noqa: E402
+from running import DIR, admin, admin_json, connect, problems, repeating, wait_until  # noqa: E402
 
 KEYS, SHARD = 3000, 1
 BACKUP = f"{DIR}-backup"
@@ -59,6 +59,7 @@ admin("leader", "transfer", str(SHARD), "1")
 found = admin("verify", "--json", check=False)
 flaws = json.loads(found.stdout)["flaws"]
 assert found.returncode == 1 and flaws == ["shard 1: node 2 has rows that do not read back as they were written"], found
+wait_until(lambda: ("state_damaged", 2, SHARD) in problems(), "status names the damaged replica")
 repair(2)
 
 lose_keys(3)

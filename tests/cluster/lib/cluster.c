@@ -602,6 +602,65 @@ uint32_t cluster_leader(const struct cluster *cluster, uint32_t group)
     return leader;
 }
 
+static bool field_is(const json_t *field, int wanted)
+{
+    if (wanted == CLUSTER_NULL)
+        return json_is_null(field);
+    return wanted == CLUSTER_ANY || (json_is_integer(field) && json_integer_value(field) == wanted);
+}
+
+bool cluster_lists_problem(const json_t *status, const char *code, int node, int group)
+{
+    const json_t *details = json_object_get(status, "problem_details");
+    CLUSTER_CHECK(json_is_array(details));
+    for (size_t i = 0; i < json_array_size(details); i++) {
+        const json_t *problem = json_array_get(details, i);
+        if (strcmp(json_string_value(json_object_get(problem, "code")), code) == 0 &&
+            field_is(json_object_get(problem, "node"), node) &&
+            field_is(json_object_get(problem, "group"), group))
+            return true;
+    }
+    return false;
+}
+
+struct problem_question {
+    const struct cluster *cluster;
+    const char *code;
+    int node, group;
+    bool is_listed;
+};
+
+static bool problem_is_as_asked(void *context)
+{
+    const struct problem_question *question = context;
+    json_t *status = cluster_status(question->cluster);
+    bool is_listed = cluster_lists_problem(status, question->code, question->node, question->group);
+    json_decref(status);
+    return is_listed == question->is_listed;
+}
+
+static void problem_wait(struct problem_question question)
+{
+    enum { PROBLEM_WAIT_MS = 60000 };
+    char what[128];
+    uint64_t began_ms = cluster_now_ms();
+    snprintf(what, sizeof(what), "the problem %s has %s", question.code,
+             question.is_listed ? "begun" : "ended");
+    cluster_wait(problem_is_as_asked, &question, PROBLEM_WAIT_MS, what);
+    printf("%s after %u ms\n", what, (unsigned)(cluster_now_ms() - began_ms));
+}
+
+void cluster_wait_problem(const struct cluster *cluster, const char *code, int node, int group)
+{
+    problem_wait((struct problem_question){cluster, code, node, group, .is_listed = true});
+}
+
+void cluster_wait_problem_ends(const struct cluster *cluster, const char *code)
+{
+    problem_wait(
+        (struct problem_question){cluster, code, CLUSTER_ANY, CLUSTER_ANY, .is_listed = false});
+}
+
 static bool is_served(void *context)
 {
     const struct cluster *cluster = context;

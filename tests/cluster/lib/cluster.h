@@ -134,6 +134,13 @@ uint32_t cluster_leader(const struct cluster *cluster, uint32_t group);
 /* Waits until condition(context) is true. Fails the test with `what` after timeout_ms. */
 void cluster_wait(bool (*condition)(void *context), void *context, uint64_t timeout_ms,
                   const char *what);
+/* For the node or group of a problem: the field is null, or it may have any value. */
+enum { CLUSTER_NULL = -1, CLUSTER_ANY = -2 };
+/* Whether an output of `status --json` has such a problem. */
+bool cluster_lists_problem(const json_t *status, const char *code, int node, int group);
+/* These wait until the cluster has such a problem, and until it has none with this code. */
+void cluster_wait_problem(const struct cluster *cluster, const char *code, int node, int group);
+void cluster_wait_problem_ends(const struct cluster *cluster, const char *code);
 /* Waits until every group has a leader that serves. */
 void cluster_wait_served(const struct cluster *cluster, uint64_t timeout_ms);
 /* Waits until all running replicas of each group have applied all decided entries, and have the

@@ -32,8 +32,12 @@ static void a_dead_node_loses_its_replicas(void)
 static void a_blocked_drain_says_what_helps(void)
 {
     SHELL_SAYS(shell_admin(3, "node drain 1 --yes --patience 1"), "`torc-admin node add ADDRESS");
+    cluster_wait_problem(&cluster, "group_misplaced", 1, CLUSTER_NULL);
+    cluster_wait_problem(&cluster, "replacement_blocked", 1, CLUSTER_ANY);
     cluster_restart(&cluster, "s4");
+    cluster_wait_problem_ends(&cluster, "replacement_blocked");
     SHELL_SAYS(shell_admin(0, "node remove 1 --yes"), "it runs on without work");
+    cluster_wait_problem_ends(&cluster, "group_misplaced");
     SHELL_SAYS(shell_admin(0, "node remove 1 --json"), "\"done\":true");
     SHELL_SAYS(shell_admin(1, "node drain 2 --yes"), "only 2 would be left");
 }

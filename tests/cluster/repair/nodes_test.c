@@ -39,6 +39,7 @@ static void grow(void)
     hosts_drop(1, 2);
     shell_admin(0, "node add " HOSTS_ADDRESS(5) " --yes --detach");
     shell_await("status", "node 2 has not heard node 1");
+    shell_await_problem("link_down", 1, true);
     expect_no_failure();
     hosts_heal();
     shell_admin(0, "node add " HOSTS_ADDRESS(5) " --yes");
@@ -69,7 +70,9 @@ static void replace_a_wiped_node(void)
     hosts_kill(3);
     hosts_format(3, 6);
     shell_admin(0, "node replace 3 --with " HOSTS_ADDRESS(3) " --yes --detach");
+    shell_await_problem("group_degraded", CLUSTER_ANY, true);
     restart_during_a_copy(3);
+    shell_await_problem("node_copying", 6, true);
     shell_await("status", " left");
     shell_admin(0, "node replace 3 --with " HOSTS_ADDRESS(3));
     shell_await("status", "is healthy");

@@ -53,3 +53,19 @@ void shell_await(const char *command, const char *text)
     }
     printf("`%s` says '%s' after %u ms\n", command, text, (unsigned)(cluster_now_ms() - began_ms));
 }
+
+void shell_await_problem(const char *code, int node, bool is_listed)
+{
+    uint64_t began_ms = cluster_now_ms();
+    for (bool is_done = false; !is_done;) {
+        const char *output = shell_admin(SHELL_ANY, "status --json");
+        json_t *status = json_loads(output, JSON_DISABLE_EOF_CHECK, NULL);
+        is_done = cluster_lists_problem(status, code, node, CLUSTER_ANY) == is_listed;
+        json_decref(status);
+        if (!is_done && cluster_now_ms() - began_ms > AWAIT_MS)
+            cluster_fail("the problem %s does not %s:\n%s", code, is_listed ? "begin" : "end",
+                         output);
+    }
+    printf("the problem %s has %s after %u ms\n", code, is_listed ? "begun" : "ended",
+           (unsigned)(cluster_now_ms() - began_ms));
+}

@@ -17,6 +17,8 @@ void shell_aim(const char *option, const char *value);
 const char *shell_admin(int code, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Repeats a command of torc-admin until its output has the text. */
 void shell_await(const char *command, const char *text);
+/* Repeats `status --json` until the node has a problem with this code; or until it has none. */
+void shell_await_problem(const char *code, int node, bool is_listed);
 
 #define SHELL_SAYS(output, text) CLUSTER_CHECK(strstr(output, text) != NULL)
 

@@ -69,6 +69,7 @@ int main(int argc, char **argv)
     shell_await("status", "node 1 is slow");
     hosts_await_log(1, "event=node_slow .* sync_ms=[1-9]");
     hosts_await_log(1, "event=leads_no_more .* why=.this node is slow");
+    shell_await_problem("node_slow", 1, true);
     shell(0, "cd '%s'; rm s1.slow", hosts_dir());
 
     /* The clients' own traffic fills the queue of the narrow link. Questions would wait in it too, so the
@@ -77,6 +78,7 @@ int main(int argc, char **argv)
     shell(0, "tc -n host2 qdisc add dev eth0 root tbf rate 400kbit burst 2k latency 2s; sleep 4.9; "
              "tc -n host2 qdisc del dev eth0 root");
     CLUSTER_CHECK(others_lead(&(unsigned){2}));
+    shell_await_problem("node_slow", 1, false);
 
     hosts_await_log(1, "event=node_keeps_up");
 

@@ -121,10 +121,12 @@ int main(void)
     redis_dial(&reader, cluster.port);
     redis_send(&reader, base_bytes_text(command));
     CLUSTER_CHECK(base_bytes_equal(redis_reply(&reader), base_bytes_text(":0\r\n")));
+    cluster_wait_problem(&cluster, "transaction_old", CLUSTER_NULL, 1);
     cluster_restart(&cluster, "s4");
     cluster_restart(&cluster, "s5");
     CLUSTER_CHECK(base_bytes_equal(redis_reply(&client), base_bytes_text(":1\r\n")));
     shell_await("txn list", "no transaction");
+    cluster_wait_problem_ends(&cluster, "transaction_old");
     shell_admin(0, "rebalance --watch");
     cluster_stop(&cluster);
     return 0;

@@ -89,6 +89,7 @@ int main(void)
     (void)cluster_ask(&cluster, output, sizeof(output), (const char *[]){"status", NULL},
                       (const char *[]){NULL});
     CLUSTER_CHECK(strstr(output, "refuses further routers") != NULL);
+    cluster_wait_problem(&cluster, "requesters_refused", 1, CLUSTER_NULL);
 
     uint64_t closed_ms = cluster_now_ms();
     zmq_close(sockets[0]);

@@ -27,6 +27,12 @@ def admin_json(*words):
     return json.loads(admin(*words, "--json").stdout)
 
 
+def problems():
+    """Returns the code, node and group of each problem."""
+    details = json.loads(admin("status", "--json", check=False).stdout)["problem_details"]
+    return [(problem["code"], problem["node"], problem["group"]) for problem in details]
+
+
 def wait_until(condition, what, seconds=30):
     deadline = time.monotonic() + seconds
     while not condition():

@@ -61,7 +61,8 @@ Test(births, younger_clusters_are_parted_and_named, .fini = tear_down)
     cr_assert_eq(admin_status_node_id(&status.nodes[2]), 3);
     admin_health_judge(&status, &health);
     cr_assert_neq(health.state, ADMIN_HEALTHY);
-    const char *text = health.problems[0];
+    cr_assert_eq(health.problems[0].code, ADMIN_CLUSTER_ID_SHARED);
+    const char *text = health.problems[0].text;
     cr_assert_not_null(strstr(text, "made 2026-02-28T23:59:59Z, birth 0000000000001111 (node 1, "
                                     "node 2)"),
                        "%s", text);

@@ -7,9 +7,18 @@ load("//tests:defs.bzl", "torc_unit_test")
     )
     for name in [
         "health_test",
+        "problems_test",
         "rebuilds_test",
     ]
 ]
+
+torc_unit_test(
+    name = "blocked_test",
+    deps = [
+        "//admin/status",
+        "//tests/lib:simple_map",
+    ],
+)
 
 torc_unit_test(
     name = "show_test",

@@ -55,6 +55,45 @@ static void silence(uint32_t node)
     status.nodes[node - 1].id = node;
 }
 
+#define NONE ADMIN_NO_GROUP
+
+/* Judges the status, and expects exactly one problem with this code. */
+static void expect_code(const char *code, uint32_t node, uint32_t in_group,
+                        enum admin_health_state state)
+{
+    size_t found = 0;
+    admin_health_judge(&status, &health);
+    for (const struct admin_problem *problem = health.problems;
+         problem < health.problems + health.count; problem++) {
+        if (strcmp(admin_code_row(problem->code)->code, code) != 0)
+            continue;
+        cr_assert(problem->node == node && problem->group == in_group && problem->state == state,
+                  "%s: node %u, group %u, state %d", code, problem->node, problem->group,
+                  problem->state);
+        found++;
+    }
+    cr_assert_eq(found, 1, "%zu problems have the code %s", found, code);
+}
+
+/* Gives the map this many nodes. Only the first three have replicas, and all answer. */
+static Torc__Wire__Node *map_nodes(size_t count)
+{
+    static Torc__Wire__Node nodes[NODES + 1], *node_pointers[NODES + 1];
+    static Torc__Wire__StatusReply fourth = TORC__WIRE__STATUS_REPLY__INIT;
+    static char address[] = "tcp://127.0.0.1:7384";
+    for (uint32_t i = 0; i < count; i++) {
+        torc__wire__node__init(node_pointers[i] = &nodes[i]);
+        nodes[i].id = i + 1;
+        nodes[i].address = address;
+    }
+    map.nodes = node_pointers;
+    status.count = map.n_nodes = count;
+    fourth.node = NODES + 1;
+    fourth.initialised = 1;
+    status.nodes[NODES] = (struct admin_status_node){.address = address, .reply = &fourth};
+    return nodes;
+}
+
 /* A healthy cluster has no problems. */
 Test(health, whole_cluster_is_healthy, .init = set_up)
 {
@@ -70,8 +109,12 @@ Test(health, silent_node_degrades, .init = set_up)
     admin_health_judge(&status, &health);
     cr_assert_eq(health.state, ADMIN_DEGRADED);
     cr_assert_eq(health.count, 1);
-    cr_assert_not_null(strstr(health.problems[0], "node 3 at tcp://127.0.0.1:7380 does not answer"),
-                       "%s", health.problems[0]);
+    cr_assert_not_null(
+        strstr(health.problems[0].text, "node 3 at tcp://127.0.0.1:7380 does not answer"), "%s",
+        health.problems[0].text);
+    expect_code("node_silent", 3, NONE, ADMIN_DEGRADED);
+    status.nodes[2].id = 0;
+    expect_code("node_silent", ADMIN_NO_NODE, NONE, ADMIN_DEGRADED);
 }
 
 /* A group without a majority comes first, with the numbers of missing and needed replicas. */
@@ -82,9 +125,10 @@ Test(health, group_without_majority_is_unavailable, .init = set_up)
     admin_health_judge(&status, &health);
     cr_assert_eq(health.state, ADMIN_UNAVAILABLE);
     cr_assert_eq(health.count, 3);
-    cr_assert_str_eq(health.problems[0],
+    cr_assert_str_eq(health.problems[0].text,
                      "group 0 has no leader that serves: 2 of its 3 replicas are missing, and it "
                      "needs 2");
+    expect_code("group_leaderless", ADMIN_NO_NODE, 0, ADMIN_UNAVAILABLE);
 }
 
 /* The problem of a replica that does not vote names its node and group. */
@@ -94,7 +138,7 @@ Test(health, replica_in_trouble_degrades, .init = set_up)
     reported[1].trouble = trouble;
     admin_health_judge(&status, &health);
     cr_assert_eq(health.state, ADMIN_DEGRADED);
-    cr_assert_str_eq(health.problems[0], "node 2, group 0: its log is damaged");
+    cr_assert_str_eq(health.problems[0].text, "node 2, group 0: its log is damaged");
 }
 
 /* Between two steps of a rebuild no node has anything to report. Whoever took that moment for healthy
@@ -106,8 +150,9 @@ Test(health, a_shard_that_lacks_a_voter_degrades, .init = set_up)
     replies[2].n_replicas = 0;
     admin_health_judge(&status, &health);
     cr_assert_eq(health.state, ADMIN_DEGRADED);
-    cr_assert_not_null(strstr(health.problems[0], "shard 0 has 2 of its 3 voters"), "%s",
-                       health.problems[0]);
+    cr_assert_not_null(strstr(health.problems[0].text, "shard 0 has 2 of its 3 voters"), "%s",
+                       health.problems[0].text);
+    expect_code("group_degraded", ADMIN_NO_NODE, 0, ADMIN_DEGRADED);
 
     replies[2].n_replicas = 1;
     admin_health_judge(&status, &health);
@@ -138,14 +183,15 @@ Test(health, disks_are_judged, .init = set_up)
     replies[2].disk_free_bytes = UINT64_C(3) << 30;
     admin_health_judge(&status, &health);
     cr_assert_eq(health.state, ADMIN_DEGRADED);
-    cr_assert_not_null(strstr(health.problems[0], "nearly full: 3.0 GiB are free"), "%s",
-                       health.problems[0]);
+    cr_assert_not_null(strstr(health.problems[0].text, "nearly full: 3.0 GiB are free"), "%s",
+                       health.problems[0].text);
+    expect_code("disk_low", 3, NONE, ADMIN_DEGRADED);
     replies[2].disk_free_bytes = UINT64_C(1) << 30;
     replies[2].disk_full = 1;
-    admin_health_judge(&status, &health);
+    expect_code("disk_full", 3, NONE, ADMIN_DEGRADED);
     cr_assert_eq(health.state, ADMIN_DEGRADED);
-    cr_assert_not_null(strstr(health.problems[0], "1.0 GiB are free and it needs 2.0 GiB"), "%s",
-                       health.problems[0]);
+    cr_assert_not_null(strstr(health.problems[0].text, "1.0 GiB are free and it needs 2.0 GiB"),
+                       "%s", health.problems[0].text);
 }
 
 /* A leader that refuses writes makes its group unavailable, and is reported once. */
@@ -156,7 +202,8 @@ Test(health, leader_in_trouble_is_unavailable, .init = set_up)
     admin_health_judge(&status, &health);
     cr_assert_eq(health.state, ADMIN_UNAVAILABLE);
     cr_assert_eq(health.count, 1);
-    cr_assert_str_eq(health.problems[0], "node 1, group 0: it refuses writes");
+    cr_assert_str_eq(health.problems[0].text, "node 1, group 0: it refuses writes");
+    expect_code("writes_refused", 1, 0, ADMIN_UNAVAILABLE);
 }
 
 /* Node 3 answers and has no map. Its storage id shows whether `init` missed it or its data was
@@ -174,12 +221,12 @@ Test(health, mapless_nodes_are_told_apart, .init = set_up)
     replies[2].storage = (ProtobufCBinaryData){.len = WIRE_ID_SIZE, .data = storages[0]};
     admin_health_judge(&status, &health);
     cr_assert_eq(health.state, ADMIN_DEGRADED);
-    cr_assert_not_null(strstr(health.problems[0], "repeat the same `init`"));
-    cr_assert_null(strstr(health.problems[0], "lost"), "%s", health.problems[0]);
+    cr_assert_not_null(strstr(health.problems[0].text, "repeat the same `init`"));
+    cr_assert_null(strstr(health.problems[0].text, "lost"), "%s", health.problems[0].text);
     replies[2].storage.data = storages[1];
-    admin_health_judge(&status, &health);
-    cr_assert_not_null(strstr(health.problems[0], "formatted again after its data was lost"));
-    cr_assert_null(strstr(health.problems[0], "repeat"), "%s", health.problems[0]);
+    expect_code("node_mapless", 3, NONE, ADMIN_DEGRADED);
+    cr_assert_not_null(strstr(health.problems[0].text, "formatted again after its data was lost"));
+    cr_assert_null(strstr(health.problems[0].text, "repeat"), "%s", health.problems[0].text);
 }
 
 /* If no node answers, the address may be wrong, so no problem blames a group. */
@@ -188,11 +235,11 @@ Test(health, silence_says_nothing_of_groups, .init = set_up)
     for (uint32_t id = 1; id <= NODES; id++)
         silence(id);
     status.map = NULL;
-    admin_health_judge(&status, &health);
+    expect_code("cluster_unreachable", ADMIN_NO_NODE, NONE, ADMIN_UNAVAILABLE);
     cr_assert_eq(health.state, ADMIN_UNAVAILABLE);
-    cr_assert_not_null(strstr(health.problems[0], "no node answers at the addresses"));
+    cr_assert_not_null(strstr(health.problems[0].text, "no node answers at the addresses"));
     for (size_t i = 0; i < health.count; i++)
-        cr_assert_null(strstr(health.problems[i], "group"), "%s", health.problems[i]);
+        cr_assert_null(strstr(health.problems[i].text, "group"), "%s", health.problems[i].text);
 }
 
 /* Paused moves are not a fault, but a note reminds the operator of them. */
@@ -209,13 +256,13 @@ Test(health, paused_moves_are_noted, .init = set_up)
     map.ring = &ring;
     map.moves = &moves;
     admin_health_judge(&status, &health);
-    cr_assert_str_eq(health.note, "");
+    cr_assert_eq(health.note_count, 0);
     moves.paused = 1;
     admin_health_judge(&status, &health);
     cr_assert_eq(health.state, ADMIN_HEALTHY);
     cr_assert_eq(health.count, 0);
-    cr_assert_str_eq(health.note, "moves between shards are paused, and 2 vnodes wait; "
-                                  "`torc-admin rebalance --resume` lets them go on");
+    cr_assert_str_eq(health.notes[0], "moves between shards are paused, and 2 vnodes wait; "
+                                      "`torc-admin rebalance --resume` lets them go on");
 }
 
 /* A copy that differs is a problem, and then no note advises to resume the moves. */
@@ -235,12 +282,12 @@ Test(health, a_copy_that_differs_is_named, .init = set_up)
     admin_health_judge(&status, &health);
     cr_assert_eq(health.state, ADMIN_HEALTHY);
     move.differs = 1;
-    admin_health_judge(&status, &health);
+    expect_code("copy_differs", ADMIN_NO_NODE, 0, ADMIN_DEGRADED);
     cr_assert_eq(health.state, ADMIN_DEGRADED);
     cr_assert_eq(health.count, 1);
-    cr_assert_not_null(strstr(health.problems[0], "vnode 17 has moved from shard 1 to 4"));
-    cr_assert_not_null(strstr(health.problems[0], "docs/run/repair.md"));
-    cr_assert_str_eq(health.note, "");
+    cr_assert_not_null(strstr(health.problems[0].text, "vnode 17 has moved from shard 1 to 4"));
+    cr_assert_not_null(strstr(health.problems[0].text, "docs/run/repair.md"));
+    cr_assert_eq(health.note_count, 0);
 }
 
 /* Problems for which there is no room are counted. */
@@ -253,4 +300,101 @@ Test(health, problems_are_bounded, .init = set_up)
     admin_health_judge(&status, &health);
     cr_assert_eq(health.count, ADMIN_PROBLEMS_MAX);
     cr_assert_eq(health.left_out, 5);
+}
+
+/* These are the beginnings of the texts that nodes send. */
+Test(health, troubles_have_codes, .init = set_up)
+{
+    static const struct {
+        const char *trouble, *code;
+        bool lost;
+    } of_nodes[] = {{"its state is damaged, so it does not vote", "state_damaged", false},
+                    {"it was removed from the cluster: stop it", "node_removed", false},
+                    {"it has given up its cluster's first map", "node_inactive", false}},
+      of_replicas[] = {{"its rows are damaged: they do not read back", "state_damaged", true},
+                       {"its log is damaged: it never votes again", "state_damaged", false},
+                       {"it was built once and has no data here", "replica_lost", true},
+                       {"the disk has no room for its state", "disk_full", false},
+                       {"it is being built", "group_degraded", false}};
+    for (size_t i = 0; i < sizeof(of_replicas) / sizeof(of_replicas[0]); i++) {
+        reported[1].trouble = (char *)(uintptr_t)of_replicas[i].trouble;
+        reported[1].lost = of_replicas[i].lost;
+        expect_code(of_replicas[i].code, 2, 0, ADMIN_DEGRADED);
+    }
+    for (size_t i = 0; i < sizeof(of_nodes) / sizeof(of_nodes[0]); i++) {
+        replies[2].trouble = (char *)(uintptr_t)of_nodes[i].trouble;
+        expect_code(of_nodes[i].code, 3, NONE, ADMIN_DEGRADED);
+    }
+}
+
+Test(health, measures_of_a_node_have_codes, .init = set_up)
+{
+    static Torc__Wire__Rebuild rebuild = TORC__WIRE__REBUILD__INIT;
+    static Torc__Wire__SilentPeer peer = TORC__WIRE__SILENT_PEER__INIT, *peers[] = {&peer};
+    static char why[] = "it hears no other clock";
+    replies[1].slow = 1;
+    expect_code("node_slow", 2, NONE, ADMIN_DEGRADED);
+    replies[1].clock_ahead_ms = -2001;
+    expect_code("clock_wrong", 2, NONE, ADMIN_DEGRADED);
+    replies[1].no_time = why;
+    expect_code("time_unknown", 2, NONE, ADMIN_DEGRADED);
+    replies[1].refuses_requesters = 1;
+    expect_code("requesters_refused", 2, NONE, ADMIN_DEGRADED);
+    reported[1].count_differs = 1;
+    expect_code("replica_differs", 2, 0, ADMIN_DEGRADED);
+    reported[1].rebuild = &rebuild;
+    expect_code("node_copying", 2, NONE, ADMIN_DEGRADED);
+    peer.node = 3;
+    replies[1].silent_peers = peers;
+    replies[1].n_silent_peers = 1;
+    replies[2].uptime_ms = 60000;
+    expect_code("link_down", 3, NONE, ADMIN_DEGRADED);
+}
+
+Test(health, measures_of_a_leader_have_codes, .init = set_up)
+{
+    reported[0].lock_age_ms = 10000;
+    admin_health_judge(&status, &health);
+    cr_assert_eq(health.state, ADMIN_HEALTHY);
+    reported[0].lock_age_ms++;
+    expect_code("transaction_old", ADMIN_NO_NODE, 0, ADMIN_DEGRADED);
+    reported[0].clock_ahead_ms = 5000;
+    expect_code("group_clock_wrong", ADMIN_NO_NODE, 0, ADMIN_DEGRADED);
+}
+
+Test(health, facts_of_the_map_have_codes, .init = set_up)
+{
+    static Torc__Wire__MapSettings settings = TORC__WIRE__MAP_SETTINGS__INIT;
+    static char source[] = "a backup";
+    map_nodes(NODES)[1].state = CLUSTER_NODE_DRAINING;
+    expect_code("group_misplaced", 2, NONE, ADMIN_DEGRADED);
+    settings.loading = source;
+    map.settings = &settings;
+    expect_code("restore_unfinished", ADMIN_NO_NODE, NONE, ADMIN_UNAVAILABLE);
+    status.nodes[status.count++] = status.nodes[2];
+    silence(3);
+    expect_code("node_address_wrong", 3, NONE, ADMIN_DEGRADED);
+}
+
+static void expect_hint(const char *command)
+{
+    admin_health_judge(&status, &health);
+    cr_assert(health.state == ADMIN_HEALTHY && health.count == 0 && health.note_count == 1);
+    cr_assert_not_null(strstr(health.notes[0], command), "%s", health.notes[0]);
+}
+
+/* The hint names a command that has an effect in this cluster, and it leaves the cluster healthy. */
+Test(health, a_node_without_replicas_gets_a_hint, .init = set_up)
+{
+    Torc__Wire__Group *two_groups[] = {&group, &group};
+    Torc__Wire__Node *idle = &map_nodes(NODES + 1)[NODES];
+    expect_hint("`torc-admin shard add`");
+    map.groups = two_groups;
+    map.n_groups = 2;
+    expect_hint("node 4 has no replicas; `torc-admin node add tcp://127.0.0.1:7384`");
+    idle->state = CLUSTER_NODE_DRAINING;
+    expect_hint("`torc-admin node drain 4 --cancel`");
+    silence(NODES + 1);
+    admin_health_judge(&status, &health);
+    cr_assert_eq(health.note_count, 0, "a silent node is a problem, and can take no replicas");
 }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/status/problems.h"
 #include "tests/unit/admin/three_nodes.h"
 
 /* Programs find groups with their leaders and replicas, and nodes that do not answer. */
@@ -205,4 +206,98 @@ Test(show, json_has_counters_that_the_program_does_not_know, .init = set_up)
     cr_assert_eq(json_object_size(first), json_object_size(second) + 1);
     json_decref(json);
     free(text);
+}
+
+/* The caller frees the text. */
+static char *printed(void (*print)(const struct admin_status *, FILE *))
+{
+    char *text;
+    size_t size;
+    FILE *out = open_memstream(&text, &size);
+    print(&status, out);
+    cr_assert_eq(fclose(out), 0);
+    return text;
+}
+
+static json_t *printed_json(void)
+{
+    char *text = printed(admin_status_print_json);
+    json_t *json = json_loads(text, 0, NULL);
+    free(text);
+    return json;
+}
+
+static void expect_printed(const char *part, bool is_there)
+{
+    char *text = printed(admin_status_print);
+    cr_assert_eq(strstr(text, part) != NULL, is_there, "%s in:\n%s", part, text);
+    free(text);
+}
+
+/* Each problem has its details at the same index. Group 0 is a group, and not null. */
+Test(show, json_has_the_details_of_problems, .init = set_up)
+{
+    const char *texts[2];
+    lead(0, 1, 2);
+    replies[2].slow = 1;
+    json_t *json = printed_json(), *details = json_object_get(json, "problem_details");
+    cr_assert_eq(json_unpack(json, "{s:[ss!]}", "problems", &texts[0], &texts[1]), 0);
+    json_t *expected = json_pack(
+        "[{s:s, s:n, s:i, s:s, s:s, s:s, s:s}, {s:s, s:i, s:n, s:s, s:s, s:s, s:s}]", "code",
+        "group_leaderless", "node", "group", 0, "health", "unavailable", "text", texts[0], "advice",
+        admin_code_row(ADMIN_GROUP_LEADERLESS)->advice, "manual",
+        "docs/run/problems.md#group_leaderless", "code", "node_slow", "node", 3, "group", "health",
+        "degraded", "text", texts[1], "advice", admin_code_row(ADMIN_NODE_SLOW)->advice, "manual",
+        "docs/run/problems.md#node_slow");
+    cr_assert(json_equal(details, expected));
+    expect_number(json, "problems_left_out", 0);
+    json_decref(expected);
+    json_decref(json);
+}
+
+/* Nodes of earlier versions send no sizes. These are null then, and not 0. */
+Test(show, unknown_sizes_are_null, .init = set_up)
+{
+    json_t *json = printed_json();
+    cr_assert_eq(json_unpack(json, "{s:n, s:[{s:n, s:n}], s:[{}, {s:n, s:n}]}", "feature_level",
+                             "nodes", "memory_resident", "memory_budget", "groups", "keys",
+                             "estimated_bytes"),
+                 0);
+    json_decref(json);
+    expect_printed("memory", false);
+    expect_printed("estimate", false);
+}
+
+/* The leader is of an earlier version, so the follower that has applied the most tells the size. */
+Test(show, sizes_and_the_level_are_shown, .init = set_up)
+{
+    static Torc__Wire__Group group = TORC__WIRE__GROUP__INIT, *groups[] = {&group};
+    static Torc__Wire__Map map = TORC__WIRE__MAP__INIT;
+    static char resident[] = "memory_resident", budget[] = "memory_budget";
+    Torc__Wire__Counter counters[] = {{.name = resident, .value = 80 << 20},
+                                      {.name = budget, .value = 1 << 30}};
+    Torc__Wire__Counter *list[] = {&counters[0], &counters[1]};
+    group.id = 1;
+    map.groups = groups;
+    map.n_groups = 1;
+    map.feature_level = 8;
+    status.map = &map;
+    replies[1].counters = list;
+    replies[1].n_counters = 2;
+    lead(0, 1, 2);
+    replicas[0][1].applied = replicas[1][1].applied = 9;
+    replicas[1][1].knows_keys = replicas[2][1].knows_keys = 1;
+    replicas[1][1].keys = 1234;
+    expect_printed("    1           1,234                 ?\n", true);
+    replicas[1][1].knows_bytes = 1;
+    replicas[1][1].bytes = 3 << 20;
+    expect_printed("    1           1,234           3.0 MiB\n", true);
+    expect_printed("memory of node 2: 80.0 MiB resident, of a budget of 1.0 GiB\n", true);
+    expect_printed("\nfeature level: 8\n", true);
+    json_t *json = printed_json(), *shard = json_array_get(json_object_get(json, "groups"), 1);
+    expect_number(json, "feature_level", 8);
+    expect_number(shard, "keys", 1234);
+    expect_number(shard, "estimated_bytes", 3 << 20);
+    expect_number(json_array_get(json_object_get(json, "nodes"), 1), "memory_resident", 80 << 20);
+    json_decref(json);
 }

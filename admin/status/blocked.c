@@ -1,0 +1,70 @@
+#include "admin/status/blocked.h"
+
+#include "cluster/codec.h"
+
+static const Torc__Wire__StatusReply *reply_of(const struct admin_status *status, uint32_t id)
+{
+    for (size_t i = 0; i < status->count; i++) {
+        if (status->nodes[i].reply != NULL && status->nodes[i].reply->node == id)
+            return status->nodes[i].reply;
+    }
+    return NULL;
+}
+
+static enum cluster_liveness liveness_of(const struct admin_status *status,
+                                         const Torc__Wire__StatusReply *judge, uint32_t id)
+{
+    const Torc__Wire__StatusReply *reply = reply_of(status, id);
+    /* A node that has just started is heard in a moment, and a damaged one rebuilds its replicas itself. */
+    bool returns =
+        reply != NULL && (reply->uptime_ms <= ADMIN_STARTED_MS || reply->trouble[0] != '\0');
+    for (size_t i = 0; i < judge->n_silent_peers; i++) {
+        if (judge->silent_peers[i]->node != id)
+            continue;
+        bool is_overdue = judge->replace_after_ms != 0 &&
+                          judge->silent_peers[i]->silent_ms >= judge->replace_after_ms;
+        return is_overdue && !returns ? CLUSTER_DEAD : CLUSTER_SILENT;
+    }
+    return reply != NULL && reply->disk_full ? CLUSTER_FULL : CLUSTER_ALIVE;
+}
+
+static struct admin_blocked blocked_on(const struct cluster_map *map,
+                                       const enum cluster_liveness *liveness, uint32_t node)
+{
+    struct admin_blocked blocked = {.node = node};
+    for (uint32_t g = 0; g < map->group_count; g++) {
+        const struct cluster_map_group *group = &map->groups[g];
+        const struct cluster_map_replica *replica = cluster_map_replica_on(group, node);
+        if (replica == NULL || replica->fate == CLUSTER_LEAVES)
+            continue; /* A replica that leaves has its successor. */
+        enum cluster_obstacle obstacle = cluster_repair_obstacle(map, liveness, group);
+        if (obstacle != CLUSTER_NO_OBSTACLE && blocked.replicas++ == 0) {
+            blocked.group = group->id;
+            blocked.obstacle = obstacle;
+        }
+    }
+    return blocked;
+}
+
+size_t admin_blocked_find(const struct admin_status *status,
+                          struct admin_blocked ret_blocked[CLUSTER_MAP_NODES_MAX])
+{
+    enum cluster_liveness liveness[CLUSTER_MAP_NODES_MAX];
+    struct cluster_map map;
+    size_t leader, count = 0;
+    if (admin_status_leader(status, CLUSTER_PLACEMENT_GROUP, &leader) == NULL)
+        return 0;
+    cluster_map_init(&map, base_allocator_system());
+    if (cluster_map_read(status->map, &map) != TORC_OK)
+        return 0;
+    for (uint32_t i = 0; i < map.node_count; i++)
+        liveness[i] = liveness_of(status, status->nodes[leader].reply, map.nodes[i].id);
+    for (uint32_t i = 0; i < map.node_count; i++) {
+        if (liveness[i] != CLUSTER_DEAD && map.nodes[i].state == CLUSTER_NODE_ACTIVE)
+            continue;
+        ret_blocked[count] = blocked_on(&map, liveness, map.nodes[i].id);
+        count += ret_blocked[count].replicas > 0;
+    }
+    cluster_map_fini(&map);
+    return count;
+}

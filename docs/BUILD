@@ -17,11 +17,12 @@ filegroup(
     visibility = ["//tests:__subpackages__"],
 )
 
-# Made from the lists of settings, counters and log events.
+# Made from the lists of settings, counters, log events and problems.
 exports_files(
     [
         "run/counters.md",
         "run/events.md",
+        "run/problems.md",
         "run/settings.md",
     ],
     visibility = ["//tests/reference:__pkg__"],

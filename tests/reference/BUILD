@@ -1,6 +1,6 @@
 load("@rules_cc//cc:defs.bzl", "cc_binary")
 
-# The manual's pages of settings, counters and log events come from the lists in the code.
+# The manual's pages of settings, counters, log events and problems come from the lists in the code.
 
 cc_binary(
     name = "reference",
@@ -43,6 +43,7 @@ sh_test(
         ":reference",
         "//docs:run/counters.md",
         "//docs:run/events.md",
+        "//docs:run/problems.md",
         "//docs:run/settings.md",
     ],
     tags = ["unit"],

@@ -1,4 +1,4 @@
-/* reference PAGE -- prints the manual's page `settings`, `counters` or `events`, from the product's lists. */
+/* reference PAGE -- prints the manual's page `settings`, `counters`, `events` or `problems`, from the product's lists. */
 #include <stdio.h>
 #include <string.h>
 
@@ -194,6 +194,29 @@ static void print_events(void)
     }
 }
 
+/* ---- Problems ---- */
+
+static void print_problems(void)
+{
+    static const struct {
+        const char *code, *meaning, *advice, *page, *title;
+    } problems[] = {
+#define PROBLEM(name, code, meaning, advice, page, title)                                          \
+    {#code, (meaning), (advice), (page), (title)},
+#include "admin/status/problems.def"
+#undef PROBLEM
+    };
+    print_title("Problems");
+    puts("`torc-admin status` gives each problem of a cluster one of the codes below. A code never "
+         "changes its meaning, but later\nversions may add codes. `node` and `group` are fields of "
+         "the "
+         "problem in `status --json`, and null where they do not apply.\n"
+         "[admin.md](admin.md#problems) has an example.");
+    for (size_t i = 0; i < COUNT(problems); i++)
+        printf("\n## %s\n\n%s\n\n**What to do:** %s See [%s](%s).\n", problems[i].code,
+               problems[i].meaning, problems[i].advice, problems[i].title, problems[i].page);
+}
+
 int main(int argc, char **argv)
 {
     if (argc == 2 && strcmp(argv[1], "settings") == 0) {
@@ -202,8 +225,10 @@ int main(int argc, char **argv)
         print_counters();
     } else if (argc == 2 && strcmp(argv[1], "events") == 0) {
         print_events();
+    } else if (argc == 2 && strcmp(argv[1], "problems") == 0) {
+        print_problems();
     } else {
-        (void)fputs("usage: reference settings|counters|events\n", stderr);
+        (void)fputs("usage: reference settings|counters|events|problems\n", stderr);
         return 2;
     }
     return 0;

@@ -46,6 +46,16 @@ cc_library(
     deps = ["//base"],
 )
 
+# Picks single operations out of unchecked requests, for statistics. Pure.
+cc_library(
+    name = "skim",
+    srcs = ["skim.c"],
+    hdrs = ["skim.h"],
+    copts = TORC_CORE_COPTS,
+    visibility = [":users"],
+    deps = [":op"],
+)
+
 # The head of every message, and which messages a receiver accepts. Pure.
 cc_library(
     name = "envelope",

@@ -53,9 +53,11 @@ enum torc_status shard_node_new(const struct shard_node_config *config,
     node->groups = node_groups_new(core);
     node->backups = node_backups_new(core);
     node->health = node_health_new(core);
+    node->hot = node_hot_new(allocator, &core->map, config->id, now_ms);
     node->lifecycle = node_lifecycle_new(core, node->groups);
     node->repair = node_repair_new(core, node->groups, node->health, node->lifecycle);
-    node->status = (struct node_status){.node = core, .health = node->health, .started_ms = now_ms};
+    node->status = (struct node_status){
+        .node = core, .health = node->health, .hot = node->hot, .started_ms = now_ms};
     node->relay =
         (struct shard_relay){.allocator = allocator, .send = send_relayed, .context = core};
     if (config->incarnation > 1)
@@ -95,6 +97,7 @@ void shard_node_free(struct shard_node *node)
     node_status_fini(&node->status);
     node_repair_free(node->repair);
     node_lifecycle_free(node->lifecycle);
+    node_hot_free(node->hot);
     node_health_free(node->health);
     node_backups_free(node->backups);
     node_groups_free(node->groups);

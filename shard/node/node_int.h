@@ -8,6 +8,7 @@
 #include "shard/node/core/core.h"
 #include "shard/node/groups/groups.h"
 #include "shard/node/health/health.h"
+#include "shard/node/hot/hot.h"
 #include "shard/node/lifecycle/lifecycle.h"
 #include "shard/node/node.h"
 #include "shard/node/relay.h"
@@ -19,6 +20,7 @@ struct shard_node {
     struct node_groups *groups;
     struct node_backups *backups;
     struct node_health *health;
+    struct node_hot *hot;
     struct node_lifecycle *lifecycle;
     struct node_repair *repair;
     struct node_status status;

@@ -120,10 +120,11 @@ BASE_COUNTER(shard_node_counters, request_messages, "request_messages", TOTAL, "
              "Messages with clients' requests that a replica here has taken.");
 
 /* TORC_STALE: the message has arrived before. */
-static enum torc_status receive_request(struct node_core *core, uint64_t route,
+static enum torc_status receive_request(struct shard_node *node, uint64_t route,
                                         const struct wire_envelope *envelope,
                                         const Torc__Wire__Request *body)
 {
+    struct node_core *core = &node->core;
     struct node_requester *requester = node_requester_heard(core, route);
     if (requester != NULL && !TORC_MUTANT(REQUEST_TWICE) &&
         !wire_window_take(&requester->window, envelope->incarnation, envelope->number)) {
@@ -143,6 +144,8 @@ static enum torc_status receive_request(struct node_core *core, uint64_t route,
                                         .request_count = body->request_count,
                                         .requests = envelope->payload};
     shard_service_request(replica->service, &batch, &core->clocks, &core->turn);
+    if (shard_service_leads(replica->service))
+        node_hot_sample(node->hot, body->group, envelope->payload, core->now_ms);
     node_wake_replica(replica);
     return TORC_OK;
 }
@@ -224,7 +227,7 @@ static enum torc_status dispatch(struct shard_node *node, struct node_peer *peer
         return receive_from_peer(node, peer, envelope, body);
     switch (envelope->type) {
     case WIRE_TYPE_REQUEST:
-        return receive_request(&node->core, route, envelope, (const Torc__Wire__Request *)body);
+        return receive_request(node, route, envelope, (const Torc__Wire__Request *)body);
     case WIRE_TYPE_HELLO:
         receive_hello(&node->core, route, envelope, (const Torc__Wire__Hello *)body);
         return TORC_OK;

@@ -18,6 +18,7 @@ cc_library(
         "//shard/machine",
         "//shard/node/core",
         "//shard/node/health",
+        "//shard/node/hot",
         "//shard/node/lifecycle",
         "//shard/node/repair",
         "//txn",

@@ -280,7 +280,7 @@ enum { REFUSAL_SHOWN_MS = 10000 }; /* Refused requesters try again every few sec
 
 /* `rows` and `txns` may be NULL. */
 static void reply_send(const struct node_status *facts, uint64_t route, uint64_t id,
-                       Torc__Wire__VnodeRows *rows, const Torc__Wire__TxnsRequest *txns)
+                       Torc__Wire__VnodeRows *rows, const Torc__Wire__TxnsRequest *txns, bool hot)
 {
     struct node_core *node = facts->node;
     size_t capacity = node->replica_count + node->map.group_count;
@@ -333,7 +333,9 @@ static void reply_send(const struct node_status *facts, uint64_t route, uint64_t
     node_status_of_peers(facts, &peers, &reply);
     reply.vnode_rows = rows;
     reply.txns = node_status_txns_new(node, txns);
+    reply.hot = hot ? node_hot_report_new(facts->hot, node->now_ms) : NULL;
     node_send(node, 0, route, WIRE_TYPE_STATUS, &reply.base, base_bytes_of(NULL, 0));
+    node_hot_report_free(facts->hot, reply.hot);
     node_status_txns_free(node, reply.txns);
     for (size_t i = 0; i < message.count; i++)
         free_moves(node, &message.moves[i]);
@@ -352,7 +354,7 @@ static void parked_answer(struct node_status *facts, bool may_wait,
     if (facts->parked.rows == NULL ||
         !node_status_rows_read(facts->node, facts->parked.rows, may_wait, &rows))
         return;
-    reply_send(facts, facts->parked.route, facts->parked.id, rows, txns);
+    reply_send(facts, facts->parked.route, facts->parked.id, rows, txns, false /* hot */);
     node_status_fini(facts);
 }
 
@@ -361,7 +363,7 @@ void node_handle_status(struct node_status *facts, uint64_t route,
 {
     struct node_status_rows *rows = node_status_rows_new(facts->node, request->vnode_rows);
     if (rows == NULL) {
-        reply_send(facts, route, request->id, NULL, request->txns);
+        reply_send(facts, route, request->id, NULL, request->txns, request->hot);
         return;
     }
     /* A tool asks for one page after the other, and never for rows and transactions together. So the

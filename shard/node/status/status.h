@@ -6,6 +6,7 @@
 
 #include "shard/node/core/core.h"
 #include "shard/node/health/health.h"
+#include "shard/node/hot/hot.h"
 
 /* A request whose rows are on their way from the disk. `rows` NULL: there is none. */
 struct node_status_parked {
@@ -17,6 +18,7 @@ struct node_status_parked {
 struct node_status {
     struct node_core *node;
     const struct node_health *health;
+    const struct node_hot *hot;
     uint64_t started_ms;
     uint64_t log_bytes, log_batches, log_syncs;
     struct shard_scrub_facts scrub;

@@ -310,6 +310,7 @@ torc_purity_test(
         "//shard/node/core",
         "//shard/node/groups",
         "//shard/node/health",
+        "//shard/node/hot",
         "//shard/node/lifecycle",
         "//shard/node/repair",
         "//shard/node/status",

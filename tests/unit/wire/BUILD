@@ -20,6 +20,16 @@ torc_unit_test(
     ],
 )
 
+torc_unit_test(
+    name = "skim_test",
+    deps = ["//wire:skim"],
+)
+
+torc_purity_test(
+    name = "skim_purity_test",
+    core = "//wire:skim",
+)
+
 torc_purity_test(
     name = "envelope_purity_test",
     core = "//wire:envelope",

@@ -7,6 +7,7 @@
 #include "admin/cli/json.h"
 #include "admin/cli/options.h"
 #include "admin/cli/report.h"
+#include "admin/hot/commands.h"
 #include "admin/init/init.h"
 #include "admin/nodes/commands.h"
 #include "admin/rebalance/explain.h"
@@ -69,6 +70,7 @@ static const struct command commands[] = {
     {"leader balance", "spread the leaders evenly", admin_leader_balance_main, true},
     {"txn list", "transactions over several shards that are under way", admin_txn_list_main, true},
     {"txn show", "ID: one of them, with its locks", admin_txn_show_main, true},
+    {"hot", "the busiest keys and shards", admin_hot_main, true},
     {"backup", "copy one instant of all keys into a directory", admin_backup_main, true},
     {"restore", "fill an empty cluster from a backup", admin_restore_main, true},
     {"loading end", "open a cluster whose restore will not be finished", admin_loading_end_main,

@@ -23,6 +23,18 @@ void admin_json_print(json_t *json)
     admin_json_write(json, JSON_COMPACT, stdout);
 }
 
+json_t *admin_json_escaped(struct base_bytes bytes)
+{
+    char text[4 * ADMIN_ESCAPED_SIZE_MAX + 1] = "";
+    size_t size = 0;
+    for (size_t i = 0; i < bytes.size && i < ADMIN_ESCAPED_SIZE_MAX; i++) {
+        uint8_t byte = bytes.data[i];
+        bool plain = byte >= ' ' && byte <= '~' && byte != '\\' && byte != '"';
+        size += (size_t)snprintf(text + size, sizeof(text) - size, plain ? "%c" : "\\x%02x", byte);
+    }
+    return json_string(text);
+}
+
 json_t *admin_json_error(int code)
 {
     char text[ADMIN_SAID_SIZE];

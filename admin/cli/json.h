@@ -8,10 +8,17 @@
 #include <jansson.h>
 #include <stdio.h>
 
+#include "base/bytes.h"
+
 /* Prints the value, then releases it. `flags`: JSON_COMPACT or JSON_INDENT(2). */
 void admin_json_write(json_t *json, size_t flags, FILE *out);
 /* Does the same on standard output, in one line. */
 void admin_json_print(json_t *json);
+
+enum { ADMIN_ESCAPED_SIZE_MAX = 128 };
+/* Returns a string of so many bytes at most. Keys may have any bytes, which neither JSON nor a terminal
+ * takes, so it has \xNN for backslashes, double quotes and all bytes outside printable ASCII. */
+json_t *admin_json_escaped(struct base_bytes bytes);
 
 /* Returns the last error message, for a field "error", or null if `code` is 0. */
 json_t *admin_json_error(int code);

@@ -2,11 +2,12 @@
 
 #include <stdlib.h>
 
+#include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "base/assert.h"
 #include "base/bytes.h"
 
-enum { TEXT_SIZE_MAX = 128, ITEMS_SHOWN_MAX = 8 };
+enum { ITEMS_SHOWN_MAX = 8 };
 
 static long long number_of(const json_t *object, const char *name)
 {
@@ -26,23 +27,10 @@ static const char *id_text(uint64_t id, char text[ADMIN_TXN_ID_DIGITS + 1])
     return text;
 }
 
-/* Keys may have any bytes, which neither JSON nor a terminal takes. */
-static json_t *escaped(struct base_bytes bytes)
-{
-    char text[4 * TEXT_SIZE_MAX + 1] = "";
-    size_t size = 0;
-    for (size_t i = 0; i < bytes.size && i < TEXT_SIZE_MAX; i++) {
-        uint8_t byte = bytes.data[i];
-        bool plain = byte >= ' ' && byte <= '~' && byte != '\\' && byte != '"';
-        size += (size_t)snprintf(text + size, sizeof(text) - size, plain ? "%c" : "\\x%02x", byte);
-    }
-    return json_string(text);
-}
-
 static json_t *lock_json(const Torc__Wire__TxnLock *lock)
 {
     return json_pack("{s:o, s:b, s:s}", "key",
-                     escaped(base_bytes_of(lock->key.data, lock->key.len)), "cut",
+                     admin_json_escaped(base_bytes_of(lock->key.data, lock->key.len)), "cut",
                      lock->key_size > lock->key.len, "mode", lock->exclusive ? "write" : "read");
 }
 
@@ -104,7 +92,7 @@ static void add_part(const struct join *join, uint32_t shard, const Torc__Wire__
     json_object_set_new(txn, "locks_held", json_integer((json_int_t)held));
     append_once(json_object_get(txn, "participants"), json_integer(shard));
     json_t *part = json_pack("{s:I, s:o, s:b, s:I, s:I, s:o, s:o}", "shard", (json_int_t)shard,
-                             "state", escaped(base_bytes_text(status->state)), "holds",
+                             "state", admin_json_escaped(base_bytes_text(status->state)), "holds",
                              status->holds, "held_ms", (json_int_t)status->age_ms, "lock_count",
                              (json_int_t)status->lock_count, "locks", locks, "blocked", blocked);
     json_array_append_new(json_object_get(txn, "parts"), part);
@@ -118,7 +106,7 @@ static void add_coordinated(const struct join *join, const Torc__Wire__TxnStatus
     id_text(status->id != 0 ? status->id : status->attempt, id);
     const char *known = status->id != 0 ? NULL : text_of(join->ids, id);
     json_t *txn = txn_of(join, known != NULL ? known : id, status);
-    json_object_set_new(txn, "state", escaped(base_bytes_text(status->state)));
+    json_object_set_new(txn, "state", admin_json_escaped(base_bytes_text(status->state)));
     json_object_set_new(txn, "coordinator", json_integer(status->coordinator));
     json_object_set_new(txn, "retries", json_integer(status->retries));
     json_object_set_new(txn, "participants", numbers_json(status->groups, status->n_groups));

@@ -43,8 +43,8 @@ struct shard_events {
     const char *dir;
     struct base_process_events process;
     struct shard_map_events map;
-    struct base_conditions silent, leaderless, slow, clock_wrong, no_time, blocked, disk_full,
-        state_full;
+    struct base_conditions silent, leaderless, degraded, slow, clock_wrong, no_time, blocked,
+        disk_full, state_full;
     struct seen_replicas seen, seen_before;
     /* So many of each were logged. */
     size_t kept_copies;
@@ -72,7 +72,7 @@ void shard_events_free(struct shard_events *events)
     const struct base_allocator *allocator = base_allocator_system();
     struct base_conditions *all[] = {&events->silent,      &events->leaderless, &events->slow,
                                      &events->clock_wrong, &events->no_time,    &events->blocked,
-                                     &events->disk_full,   &events->state_full};
+                                     &events->disk_full,   &events->state_full, &events->degraded};
     for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
         base_conditions_fini(all[i]);
     base_array_free(allocator, events->seen.list, &events->seen.capacity,
@@ -116,7 +116,7 @@ static void log_silence(struct shard_events *events, uint64_t now_ms)
     }
 }
 
-/* ---- Shards without a leader ---- */
+/* ---- Shards without a leader, or without some voters ---- */
 
 static const char *leaderless_why(const struct shard_events *events, uint32_t id,
                                   char ret_text[TEXT_SIZE])
@@ -162,6 +162,31 @@ static void log_leaderless(struct shard_events *events, uint64_t now_ms)
     }
 }
 
+static bool has_silent_voter(const struct shard_events *events,
+                             const struct cluster_map_group *group)
+{
+    for (uint32_t i = 0; i < group->replica_count; i++) {
+        if (group->replicas[i].voter && is_silent(events, group->replicas[i].node))
+            return true;
+    }
+    return false;
+}
+
+static void log_degraded(struct shard_events *events, uint64_t now_ms)
+{
+    for (struct base_news news; base_conditions_news(&events->degraded, now_ms, &news);) {
+        if (news.has_ended)
+            base_log(BASE_LOG_INFO, "group_whole", "node=%u group_ids=\"%s\" count=%u after_s=%u",
+                     events->id, news.ids, news.count, news.seconds);
+        else
+            base_log(
+                BASE_LOG_WARN, "group_degraded",
+                "node=%u group_ids=\"%s\" count=%u for_s=%u why=\"these shards serve, but have a "
+                "voter on a silent node, so a further failure may stop them\"",
+                events->id, news.ids, news.count, news.seconds);
+    }
+}
+
 /* ---- The replicas here ---- */
 
 static const char *leads_why(const struct shard_events *events, uint32_t leader_before,
@@ -178,13 +203,19 @@ static const char *leads_why(const struct shard_events *events, uint32_t leader_
     return ret_text;
 }
 
-static const char *leads_no_more_why(const struct shard_replica_facts *facts)
+static const char *leads_no_more_why(const struct shard_replica_facts *facts,
+                                     char ret_text[TEXT_SIZE])
 {
-    if (facts->hand_over_why != NULL && facts->hand_over_age_ms < HAND_OVER_MS)
-        return facts->hand_over_why;
-    return facts->info.leader_node != 0 && facts->info.role != CONSENSUS_LEADER
-               ? "the others did not hear this node in time, and elected another"
-               : "this node has not heard a majority in time";
+    bool other_leads = facts->info.leader_node != 0 && facts->info.role != CONSENSUS_LEADER;
+    bool has_handed_over = facts->hand_over_why != NULL && facts->hand_over_age_ms < HAND_OVER_MS;
+    if (!other_leads)
+        return has_handed_over ? facts->hand_over_why
+                               : "this node has not heard a majority in time";
+    (void)snprintf(ret_text, TEXT_SIZE, "%s; node %u leads now",
+                   has_handed_over ? facts->hand_over_why
+                                   : "the others did not hear this node in time",
+                   facts->info.leader_node);
+    return ret_text;
 }
 
 static void log_leading(const struct shard_events *events, struct seen_replica *seen,
@@ -195,8 +226,8 @@ static void log_leading(const struct shard_events *events, struct seen_replica *
     bool leads = info->role == CONSENSUS_LEADER;
     bool is_same = leads && seen->leads && info->generation.round == seen->round;
     if (seen->leads && !is_same)
-        base_log(BASE_LOG_INFO, "leads_no_more", "node=%u group=%u leader=%u why=\"%s\"",
-                 events->id, seen->group, info->leader_node, leads_no_more_why(facts));
+        base_log(BASE_LOG_INFO, "leads_no_more", "node=%u group=%u why=\"%s\"", events->id,
+                 seen->group, leads_no_more_why(facts, why));
     if (leads && !is_same)
         base_log(BASE_LOG_INFO, "leads", "node=%u group=%u why=\"%s\"", events->id, seen->group,
                  leads_why(events, seen->leader, why));
@@ -255,6 +286,9 @@ static void log_replicas(struct shard_events *events, uint64_t now_ms)
         struct seen_replica *seen = seen_add(events, group->id);
         log_leading(events, seen, &facts);
         log_snapshots(events, seen, &facts.snapshots);
+        if (facts.info.serving)
+            base_conditions_note(&events->degraded, group->id, has_silent_voter(events, group), 0,
+                                 now_ms);
         /* A replica that joins or leaves may know no leader although there is one. */
         if (here->voter && here->fate == CLUSTER_STAYS && !group->closing)
             base_conditions_note(&events->leaderless, group->id,
@@ -263,6 +297,7 @@ static void log_replicas(struct shard_events *events, uint64_t now_ms)
                                  0, now_ms);
     }
     log_leaderless(events, now_ms);
+    log_degraded(events, now_ms);
 }
 
 /* ---- Replacements ---- */

@@ -17,6 +17,7 @@ void shard_map_events_fini(struct shard_map_events *events)
 {
     cluster_map_fini(&events->before);
     base_conditions_fini(&events->rebalance);
+    base_conditions_fini(&events->replacements);
 }
 
 static void log_node(const struct shard_map_events *events, const struct cluster_map_node *node,
@@ -100,8 +101,12 @@ static void log_changes(const struct shard_map_events *events, const struct clus
     if (map->feature_level > before->feature_level)
         base_log(BASE_LOG_INFO, "level_raised", "node=%u feature_level=%u", events->node,
                  map->feature_level);
-    if (map->moves.paused != before->moves.paused)
-        base_log(BASE_LOG_INFO, map->moves.paused ? "moves_paused" : "moves_resumed", "node=%u",
+    if (map->moves.paused && !before->moves.paused)
+        base_log(BASE_LOG_INFO, "moves_paused",
+                 "node=%u why=\"an operator has paused them, unless a node logs copy_differs\"",
+                 events->node);
+    if (!map->moves.paused && before->moves.paused)
+        base_log(BASE_LOG_INFO, "moves_resumed", "node=%u why=\"an operator has resumed them\"",
                  events->node);
 }
 
@@ -113,6 +118,33 @@ static uint32_t moving_vnodes(const struct cluster_map *map)
     return count;
 }
 
+static bool replaces_replicas(const struct cluster_map_group *group)
+{
+    for (uint32_t i = 0; i < group->replica_count; i++) {
+        if (!group->replicas[i].voter || group->replicas[i].fate != CLUSTER_STAYS)
+            return true;
+    }
+    return false;
+}
+
+/* One line for all shards, because the rate limit may leave out their lines `members_changed`. */
+static void log_replacements(struct shard_map_events *events, const struct cluster_map *map,
+                             uint64_t now_ms)
+{
+    unsigned count = 0;
+    for (uint32_t i = 0; i < map->group_count; i++)
+        count += replaces_replicas(&map->groups[i]);
+    base_conditions_note(&events->replacements, 0, count > 0, 0, now_ms);
+    for (struct base_news news; base_conditions_news(&events->replacements, now_ms, &news);) {
+        if (news.has_ended)
+            base_log(BASE_LOG_INFO, "replacements_ended", "node=%u after_s=%u", events->node,
+                     news.seconds);
+        else
+            base_log(BASE_LOG_INFO, "replacing", "node=%u for_s=%u groups_left=%u", events->node,
+                     news.seconds, count);
+    }
+}
+
 void shard_map_events_look(struct shard_map_events *events, const struct cluster_map *map,
                            uint64_t now_ms)
 {
@@ -122,13 +154,16 @@ void shard_map_events_look(struct shard_map_events *events, const struct cluster
         cluster_map_copy(&events->before, map);
         events->moving = moving_vnodes(map);
     }
+    log_replacements(events, map, now_ms);
     base_conditions_note(&events->rebalance, 0, events->moving > 0, 0, now_ms);
     for (struct base_news news; base_conditions_news(&events->rebalance, now_ms, &news);) {
         if (news.has_ended)
             base_log(BASE_LOG_INFO, "rebalance_ended", "node=%u after_s=%u", events->node,
                      news.seconds);
         else
-            base_log(BASE_LOG_INFO, "rebalancing", "node=%u for_s=%u vnodes_left=%u state=%s",
+            base_log(BASE_LOG_INFO, "rebalancing",
+                     "node=%u for_s=%u vnodes_left=%u state=%s why=\"an operator has ordered these "
+                     "moves\"",
                      events->node, news.seconds, events->moving,
                      map->moves.paused ? "paused" : "moving");
     }

@@ -14,7 +14,7 @@ struct shard_map_events {
     uint32_t node;
     struct cluster_map before; /* As of the last look. */
     uint32_t moving;           /* Vnodes that `before` has to move. */
-    struct base_conditions rebalance;
+    struct base_conditions rebalance, replacements;
 };
 
 void shard_map_events_init(struct shard_map_events *events, uint32_t node);

@@ -52,7 +52,7 @@ int main(void)
     /* Shard 1 prefers node 1. Without the pin, it would be the first that node 2 hands over. */
     ADMIN("leader", "transfer", "1", "2");
     cluster_wait(is_spread, &(unsigned){3}, WAIT_MS, "the leaders are spread");
-    CLUSTER_CHECK(!cluster_log_says(&cluster, "s2", "group=1 leader=1 why=\"this node leads more"));
+    CLUSTER_CHECK(!cluster_log_says(&cluster, "s2", "group=1 why=\"this node leads more"));
     ADMIN("leader", "balance");
     CLUSTER_CHECK(is_spread(&(unsigned){2}));
     workload_end(workload);

@@ -37,9 +37,11 @@ static void a_node_dies(void)
     hosts_kill(3);
     hosts_await_log(1, "event=node_silent node=1 node_ids=.3. for_s=[3-9] others_heard=1");
     hosts_await_log(ROUTER, "event=node_silent id=r1 node_ids=.3.");
+    hosts_await_log(HOSTS_ANY, "event=group_degraded");
     hosts_await_log(HOSTS_ANY, "event=replacement_blocked .* of_node=3 replicas=4");
     hosts_start(3);
     hosts_await_log(HOSTS_ANY, "event=replacement_unblocked");
+    hosts_await_log(HOSTS_ANY, "event=group_whole");
     hosts_await_log(2, "event=node_heard node=2 node_ids=.3. after_s=[1-9]");
     hosts_await_log(ROUTER, "event=node_heard id=r1 node_ids=.3.");
 }
@@ -59,8 +61,7 @@ static void a_node_is_cut_off_and_replaced(void)
     hosts_await_log(2, "event=group_leaderless .*no majority");
     hosts_await_log(HOSTS_ANY,
                     "event=replacement_ordered .* of_node=2 .* silent for replace_after");
-    hosts_await_log(HOSTS_ANY,
-                    "event=members_changed .* on_nodes=.[134], [134], [134]. before=.*2");
+    hosts_await_log(HOSTS_ANY, "event=members_changed .* 2 .leaves.");
     shell(0,
           "for i in $(seq 600); do '%s' node list --json --nodes " HOSTS_ADDRESS(
               1) " | "

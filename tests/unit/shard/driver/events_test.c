@@ -72,18 +72,20 @@ Test(node_events, a_condition_is_told_each_minute, .init = begin, .fini = end)
     run(130);
     LOGGED_EXPECT(3, "event=node_silent node=1 node_ids=\"3\" ");
     LOGGED_EXPECT(2, "event=replacement_blocked node=1 of_node=3 replicas=2 ");
-    LOGGED_EXPECT(5, "event=");
+    LOGGED_EXPECT(3, "event=group_degraded node=1 group_ids=\"0,1\" ");
+    LOGGED_EXPECT(8, "event=");
     trio_start(trio, 3);
     run(3);
     LOGGED_EXPECT(1, "event=node_heard node=1 node_ids=\"3\" after_s=131");
     LOGGED_EXPECT(1, "event=replacement_unblocked");
+    LOGGED_EXPECT(1, "event=group_whole");
 }
 
 Test(node_events, a_lost_majority, .init = begin, .fini = end)
 {
     trio_isolate(trio, 1, true);
     run(10);
-    LOGGED_EXPECT(2, "leader=0 why=\"this node has not heard a majority in time\"");
+    LOGGED_EXPECT(2, "why=\"this node has not heard a majority in time\"");
     LOGGED_EXPECT(1, "node_ids=\"2,3\" for_s=3 others_heard=0 ");
     LOGGED_EXPECT(1,
                   "event=group_leaderless node=1 group_ids=\"0,1\" count=2 for_s=3 why=\"no "
@@ -96,7 +98,8 @@ Test(node_events, a_lost_majority, .init = begin, .fini = end)
 Test(node_events, leaders_say_why, .init = begin, .fini = end)
 {
     give_lead(GROUP, 2);
-    LOGGED_EXPECT(1, "leads_no_more node=1 group=1 leader=2 why=\"an operator has asked for it\"");
+    LOGGED_EXPECT(
+        1, "leads_no_more node=1 group=1 why=\"an operator has asked for it; node 2 leads now\"");
     give_lead(GROUP, 1);
     LOGGED_EXPECT(1, "leads node=1 group=1 why=\"node 2 led before, and has handed over or");
 }

@@ -41,7 +41,8 @@ Test(map_events, nodes_members_and_the_level, .init = begin, .fini = end)
     map.groups[2].reported_slot++;
     map.feature_level++;
     look(2);
-    LOGGED_EXPECT(4, "event=");
+    LOGGED_EXPECT(5, "event=");
+    LOGGED_EXPECT(1, "event=replacing node=1 for_s=0 groups_left=1");
     LOGGED_EXPECT(1, "of_node=3 change=draining");
     LOGGED_EXPECT(1, "of_node=4 change=added address=\"tcp://a b:1\"");
     LOGGED_EXPECT(1, "group=1 on_nodes=\"1, 2, 3 (leaves), 4 (joins)\" before=\"1, 2, 3\"");
@@ -50,6 +51,7 @@ Test(map_events, nodes_members_and_the_level, .init = begin, .fini = end)
     cluster_map_remove_node(&map, 4);
     look(3);
     LOGGED_EXPECT(1, "of_node=4 change=gone");
+    LOGGED_EXPECT(1, "event=replacements_ended node=1 after_s=1");
     LOGGED_EXPECT(1, "group=1 on_nodes=\"\" before=");
 }
 

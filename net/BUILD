@@ -22,6 +22,18 @@ cc_library(
     visibility = [":users"],
 )
 
+# Listening sockets for RESP and HTTP.
+cc_library(
+    name = "tcp",
+    srcs = ["tcp.c"],
+    hdrs = ["tcp.h"],
+    visibility = [":users"],
+    deps = [
+        "//base",
+        "//base:uv",
+    ],
+)
+
 # Creates all ZeroMQ sockets.
 cc_library(
     name = "socket",

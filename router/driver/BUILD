@@ -26,6 +26,7 @@ cc_library(
         "//base",
         "//base:log",
         "//base:uv",
+        "//net:tcp",
     ],
 )
 

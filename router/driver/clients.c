@@ -18,7 +18,7 @@ enum {
     PIECE_SIZE = 256 * 1024,
     TURN_SIZE = 1024 * 1024,
     KEEPALIVE_S = 300,
-    ADDRESS_SIZE = ROUTER_ADDRESS_TEXT_SIZE,
+    ADDRESS_SIZE = NET_TCP_ADDRESS_SIZE,
 };
 
 struct client {
@@ -53,7 +53,7 @@ static void local_address(const uv_tcp_t *tcp, char text[ADDRESS_SIZE])
     int size = sizeof(address);
     text[0] = '\0';
     if (uv_tcp_getsockname(tcp, (struct sockaddr *)&address, &size) == 0)
-        router_address_write(&address, text);
+        net_tcp_address_write(&address, text);
 }
 
 static void peer_address(const uv_tcp_t *tcp, char text[ADDRESS_SIZE])
@@ -62,7 +62,7 @@ static void peer_address(const uv_tcp_t *tcp, char text[ADDRESS_SIZE])
     int size = sizeof(address);
     text[0] = '\0';
     if (uv_tcp_getpeername(tcp, (struct sockaddr *)&address, &size) == 0)
-        router_address_write(&address, text);
+        net_tcp_address_write(&address, text);
 }
 
 static void on_client_closed(uv_handle_t *handle)

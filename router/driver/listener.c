@@ -20,62 +20,20 @@ enum {
 
 struct router_listener {
     struct router_listener_config config;
-    int fd;
+    struct net_tcp_listener socket;
     int spare; /* Closed for a moment, to accept and refuse a client. -1: missing. */
     uv_poll_t poll;
     uv_timer_t retry;
     unsigned handles_open;
     uint64_t refused; /* Since the last line in the log. */
     uint64_t logged_ms;
-    char address[ROUTER_ADDRESS_TEXT_SIZE];
 };
-
-/* ---- Addresses ---- */
-
-void router_address_write(const struct sockaddr_storage *address,
-                          char text[ROUTER_ADDRESS_TEXT_SIZE])
-{
-    char host[ROUTER_ADDRESS_TEXT_SIZE - 16] = "";
-    bool six = address->ss_family == AF_INET6;
-    uint16_t port;
-    if (six) {
-        const struct sockaddr_in6 *in = (const struct sockaddr_in6 *)address;
-        uv_ip6_name(in, host, sizeof(host));
-        port = ntohs(in->sin6_port);
-    } else {
-        const struct sockaddr_in *in = (const struct sockaddr_in *)address;
-        uv_ip4_name(in, host, sizeof(host));
-        port = ntohs(in->sin_port);
-    }
-    snprintf(text, ROUTER_ADDRESS_TEXT_SIZE, six ? "[%s]:%u" : "%s:%u", host, port);
-}
-
-static bool address_read(const char *text, struct sockaddr_storage *ret_address)
-{
-    char host[ROUTER_ADDRESS_TEXT_SIZE];
-    const char *colon = strrchr(text, ':');
-    char *end;
-    if (colon == NULL || colon[1] == '\0')
-        return false;
-    bool any = strcmp(colon, ":*") == 0;
-    unsigned long port = any ? 0 : strtoul(colon + 1, &end, 10);
-    size_t size = (size_t)(colon - text);
-    if ((!any && *end != '\0') || port > 65535 || size == 0 || size >= sizeof(host))
-        return false;
-    memcpy(host, text, size);
-    host[size] = '\0';
-    if (host[0] == '[' && host[size - 1] == ']') {
-        host[size - 1] = '\0';
-        return uv_ip6_addr(host + 1, (int)port, (struct sockaddr_in6 *)ret_address) == 0;
-    }
-    return uv_ip4_addr(host, (int)port, (struct sockaddr_in *)ret_address) == 0;
-}
 
 /* ---- Accepting ---- */
 
 static int accept_one(const struct router_listener *listener)
 {
-    return accept4(listener->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    return accept4(listener->socket.fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
 }
 
 static void spare_open(struct router_listener *listener)
@@ -92,7 +50,7 @@ static void log_shortage(struct router_listener *listener, int error)
     base_log(BASE_LOG_WARN, "clients_refused",
              "resp=%s count=%llu why=\"%s\" remedy=\"raise the limit of open files (ulimit -n, or "
              "LimitNOFILE= of the systemd unit), or lower clients_max\"",
-             listener->address, (unsigned long long)listener->refused, strerror(error));
+             listener->socket.address, (unsigned long long)listener->refused, strerror(error));
     listener->refused = 0;
     listener->logged_ms = now_ms;
 }
@@ -161,52 +119,21 @@ static void on_readable(uv_poll_t *poll, int status, int events)
 
 /* ---- Beginning and end ---- */
 
-/* Returns a listening socket, or -1 with errno. */
-static int socket_listen(const struct sockaddr_storage *address)
-{
-    const int one = 1, zero = 0;
-    bool six = address->ss_family == AF_INET6;
-    socklen_t size = six ? sizeof(struct sockaddr_in6) : sizeof(struct sockaddr_in);
-    int fd = socket(address->ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (fd < 0)
-        return -1;
-    if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(one)) == 0 &&
-        (!six || setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &zero, sizeof(zero)) == 0) &&
-        bind(fd, (const struct sockaddr *)address, size) == 0 && listen(fd, BACKLOG) == 0)
-        return fd;
-    int error = errno;
-    close(fd);
-    errno = error;
-    return -1;
-}
-
 enum torc_status router_listener_new(uv_loop_t *loop, const struct router_listener_config *config,
                                      char text[ROUTER_LISTENER_TEXT_SIZE],
                                      struct router_listener **ret_listener)
 {
-    struct sockaddr_storage address;
-    if (!address_read(config->address, &address)) {
-        snprintf(text, ROUTER_LISTENER_TEXT_SIZE, "%s: not an address such as 127.0.0.1:7379",
-                 config->address);
-        return TORC_INVALID;
-    }
-    int fd = socket_listen(&address);
-    if (fd < 0) {
-        int error = errno;
-        snprintf(text, ROUTER_LISTENER_TEXT_SIZE, "cannot listen on %s: %s", config->address,
-                 uv_strerror(uv_translate_sys_error(error)));
-        return error == EADDRINUSE ? TORC_LOCKED : TORC_IO;
-    }
+    struct net_tcp_listener socket;
+    enum torc_status status = net_tcp_listen(config->address, BACKLOG, text, &socket);
+    if (status != TORC_OK)
+        return status;
     struct router_listener *listener = calloc(1, sizeof(*listener));
     TORC_ASSERT(listener != NULL);
     listener->config = *config;
     listener->config.address = NULL; /* It may be freed after this call. */
-    listener->fd = fd;
-    socklen_t size = sizeof(address);
-    if (getsockname(fd, (struct sockaddr *)&address, &size) == 0)
-        router_address_write(&address, listener->address);
+    listener->socket = socket;
     spare_open(listener);
-    int failed = uv_poll_init(loop, &listener->poll, fd);
+    int failed = uv_poll_init(loop, &listener->poll, socket.fd);
     TORC_ASSERT(failed == 0);
     uv_timer_init(loop, &listener->retry);
     listener->poll.data = listener->retry.data = listener;
@@ -218,7 +145,7 @@ enum torc_status router_listener_new(uv_loop_t *loop, const struct router_listen
 
 const char *router_listener_address(const struct router_listener *listener)
 {
-    return listener->address;
+    return listener->socket.address;
 }
 
 static void on_closed(uv_handle_t *handle)
@@ -232,7 +159,7 @@ void router_listener_close(struct router_listener *listener)
 {
     uv_close((uv_handle_t *)&listener->poll, on_closed);
     uv_close((uv_handle_t *)&listener->retry, on_closed);
-    close(listener->fd);
+    close(listener->socket.fd);
     if (listener->spare >= 0)
         close(listener->spare);
 }

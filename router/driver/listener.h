@@ -10,15 +10,15 @@
 
 #include <stddef.h>
 
-#include <sys/socket.h>
 #include <uv.h>
 
 #include "base/bytes.h"
 #include "base/status.h"
+#include "net/tcp.h"
 
 struct router_listener; /* Opaque. */
 
-enum { ROUTER_LISTENER_TEXT_SIZE = 256, ROUTER_ADDRESS_TEXT_SIZE = 64 };
+enum { ROUTER_LISTENER_TEXT_SIZE = NET_TCP_TEXT_SIZE };
 
 struct router_listener_config {
     const char *address; /* "127.0.0.1:7379", "[::1]:7379". Port *: the system chooses one. */
@@ -40,9 +40,5 @@ enum torc_status router_listener_new(uv_loop_t *loop, const struct router_listen
 const char *router_listener_address(const struct router_listener *listener);
 /* Closes the socket. The loop frees the listener when it runs next. */
 void router_listener_close(struct router_listener *listener);
-
-/* Writes an address like "127.0.0.1:7379" or "[::1]:7379". */
-void router_address_write(const struct sockaddr_storage *address,
-                          char text[ROUTER_ADDRESS_TEXT_SIZE]);
 
 #endif /* TORC_ROUTER_DRIVER_LISTENER_H */

@@ -136,3 +136,8 @@ torc_unit_test(
     name = "backlog_test",
     deps = ["//net:backlog"],
 )
+
+torc_unit_test(
+    name = "tcp_test",
+    deps = ["//net:tcp"],
+)

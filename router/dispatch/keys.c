@@ -93,6 +93,8 @@ static void key_done(struct router *router, struct router_call *call, uint32_t p
     if (!router_results_are_complete(&state->results)) {
         base_builder_clear(&call->out); /* Drops the values that have arrived. */
         router_command_error(router, call, router_call_out(call));
+    } else if (call->tally.failed > 0) {
+        router->stats.errors++; /* The reply is the error of the command's only key. */
     }
     router_call_finish(router, call);
 }

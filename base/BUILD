@@ -76,6 +76,8 @@ package_group(
         "//benchmarks/...",
         "//demo",
         "//devcluster/...",
+        "//http",
+        "//monitor/driver",
         "//net/...",
         "//router/driver/...",
         "//router/libtorc/driver/...",

@@ -190,6 +190,11 @@ void base_log_open_queued(enum base_log_level level, enum base_log_format format
         stderr = queued;
 }
 
+uint64_t base_log_dropped(void)
+{
+    return log_queue == NULL ? 0 : base_log_queue_dropped(log_queue);
+}
+
 static bool needs_no_quotes(unsigned char c)
 {
     return c > ' ' && c < 0x7f && c != '"' && c != '=' && c != '\\';

@@ -27,6 +27,8 @@ void base_log_open(enum base_log_level level, int fd);
 void base_log_open_queued(enum base_log_level level, enum base_log_format format);
 /* Logs how many lines the rate limit has suppressed. Call it about once a second. */
 void base_log_suppressed(void);
+/* Counts all lines that the queue has lost so far. */
+uint64_t base_log_dropped(void);
 /* Waits for the queued lines, for a limited time. Call it before _exit and execv; exit calls it. */
 void base_log_flush(void);
 /* The level with this name ("debug", "info", "warn" or "error"), or -1. */

@@ -22,6 +22,7 @@ struct base_log_queue {
      * when its write has returned. */
     uint64_t added, done;
     uint64_t dropped;     /* Lines that were lost and not yet reported. */
+    uint64_t reported;    /* Lines that were lost, and were reported. */
     uint64_t progress_us; /* When the last write returned, or the empty queue got a line. */
     uint64_t period_us;   /* When the present period began, */
     uint64_t waited_us;   /* and how long threads have waited in it. */
@@ -67,8 +68,10 @@ static void write_report(struct base_log_queue *queue)
 {
     char line[BASE_LOG_LINE_SIZE_MAX];
     uint64_t count = queue->dropped;
-    if (write_line(queue, line, queue->report(line, count)))
-        queue->dropped -= count;
+    if (!write_line(queue, line, queue->report(line, count)))
+        return;
+    queue->dropped -= count;
+    queue->reported += count;
 }
 
 static void write_oldest(struct base_log_queue *queue)
@@ -172,4 +175,12 @@ void base_log_queue_flush(struct base_log_queue *queue)
     pthread_mutex_lock(&queue->lock);
     wait_for_lines(queue, queue->progress_us, BASE_LOG_QUEUE_FLUSH_MS * 1000);
     pthread_mutex_unlock(&queue->lock);
+}
+
+uint64_t base_log_queue_dropped(struct base_log_queue *queue)
+{
+    pthread_mutex_lock(&queue->lock);
+    uint64_t count = queue->reported + queue->dropped;
+    pthread_mutex_unlock(&queue->lock);
+    return count;
 }

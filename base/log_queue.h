@@ -36,5 +36,7 @@ void base_log_queue_add(struct base_log_queue *queue, const char *line, size_t s
 /* Waits until all lines are written, for at most BASE_LOG_QUEUE_FLUSH_MS. Returns at once if the
  * reader has taken nothing for so long. */
 void base_log_queue_flush(struct base_log_queue *queue);
+/* Counts all lines that were lost so far. */
+uint64_t base_log_queue_dropped(struct base_log_queue *queue);
 
 #endif /* TORC_BASE_LOG_QUEUE_H */

@@ -3,6 +3,7 @@ package(default_visibility = ["//visibility:private"])
 # Compared with what it is made from, and typed in by a test.
 exports_files(
     [
+        "run/alerts.md",
         "run/starting.md",
         "understand/protocols.md",
         "use/commands.md",
@@ -17,13 +18,14 @@ filegroup(
     visibility = ["//tests:__subpackages__"],
 )
 
-# Made from the lists of settings, counters, log events and problems.
+# Made from the lists of settings, counters, log events, metrics and problems.
 exports_files(
     [
         "run/counters.md",
         "run/events.md",
+        "run/metrics.md",
         "run/problems.md",
         "run/settings.md",
     ],
-    visibility = ["//tests/reference:__pkg__"],
+    visibility = ["//tests:__subpackages__"],
 )

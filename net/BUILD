@@ -7,6 +7,8 @@ package_group(
     packages = [
         "//admin/...",
         "//benchmarks/...",
+        "//http",
+        "//monitor/driver",
         "//router/driver/...",
         "//router/libtorc/driver/...",
         "//shard/driver/...",

@@ -125,6 +125,7 @@ static bool receive_one(struct net *net, struct net_watch *watch, struct net_pee
     } else {
         struct base_bytes message = base_bytes_of(zmq_msg_data(&part), zmq_msg_size(&part));
         net->counters.received++;
+        net->counters.received_bytes += message.size;
         net->delivered = true;
         net->turn_size += peer == NULL ? 0 : message.size;
         if (peer == NULL)
@@ -529,6 +530,13 @@ static enum torc_status note_failure(struct net *net)
     return TORC_FULL;
 }
 
+static enum torc_status note_sent(struct net *net, size_t size)
+{
+    net->counters.sent++;
+    net->counters.sent_bytes += size;
+    return TORC_OK;
+}
+
 enum torc_status net_send(struct net *net, struct net_peer *peer, struct base_bytes message)
 {
     TORC_ASSERT(!net->closing && !peer->closing);
@@ -539,8 +547,7 @@ enum torc_status net_send(struct net *net, struct net_peer *peer, struct base_by
     peer->watch.may_have_messages = true;
     if (zmq_send(peer->watch.socket, message.data, message.size, ZMQ_DONTWAIT) < 0)
         return note_failure(net);
-    net->counters.sent++;
-    return TORC_OK;
+    return note_sent(net, message.size);
 }
 
 /* Sends the message, or closes it. */
@@ -548,14 +555,14 @@ static enum torc_status send_message(struct net *net, struct net_peer *peer, zmq
 {
     TORC_ASSERT(!net->closing && !peer->closing);
     peer->watch.may_have_messages = true; /* As in net_send. */
+    size_t size = zmq_msg_size(message);
     if (zmq_msg_send(message, peer->watch.socket, ZMQ_DONTWAIT) < 0) {
         int error = errno;
         zmq_msg_close(message);
         errno = error;
         return note_failure(net);
     }
-    net->counters.sent++;
-    return TORC_OK;
+    return note_sent(net, size);
 }
 
 enum torc_status net_send_made(struct net *net, struct net_peer *peer, size_t size,
@@ -594,6 +601,5 @@ enum torc_status net_answer(struct net *net, uint64_t route, struct base_bytes m
         return note_failure(net);
     if (zmq_send(net->router.socket, message.data, message.size, ZMQ_DONTWAIT) < 0)
         return note_failure(net);
-    net->counters.sent++;
-    return TORC_OK;
+    return note_sent(net, message.size);
 }

@@ -67,6 +67,8 @@ struct net_config {
 #define NET_COUNTERS(X)                                                                            \
     X(received, NULL, TOTAL, "messages", "Messages that were received.")                           \
     X(sent, NULL, TOTAL, "messages", "Messages that were sent.")                                   \
+    X(received_bytes, NULL, TOTAL, "bytes", "Size of the messages that were received.")            \
+    X(sent_bytes, NULL, TOTAL, "bytes", "Size of the messages that were sent.")                    \
     X(dropped_full, NULL, TOTAL, "messages", "Dropped because a queue was full.")                  \
     X(dropped_route, NULL, TOTAL, "messages", "Dropped because the requester is gone.")            \
     X(malformed, NULL, TOTAL, "messages",                                                          \

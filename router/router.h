@@ -36,6 +36,7 @@
 #include "wire/envelope.h"
 
 struct router; /* Opaque. */
+struct monitor_page;
 
 struct router_setting { /* For CONFIG GET. */
     const char *name, *value;
@@ -151,6 +152,8 @@ void router_peer_lost(struct router *router, uint32_t peer);
 /* ---- Looking ---- */
 
 const struct router_courier *router_courier(const struct router *router);
+/* Adds the core's metrics. Takes time for each group, but not for each connection. */
+void router_metrics(const struct router *router, struct monitor_page *page);
 /* Aborts on the first broken invariant. Takes time for each connection and command. */
 void router_check(const struct router *router);
 

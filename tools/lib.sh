@@ -101,3 +101,22 @@ bazel_build() {
         fail "the build failed; fix the first error above"
     say "built in $((SECONDS - started)) s"
 }
+
+# Unpacks Debian's Prometheus into build/unpacked for the tests, unless it is installed. Installing it would
+# start a server that listens on all addresses, now and at every boot. A failure fails only those tests.
+unpack_prometheus() {
+    [[ ! -x build/unpacked/usr/bin/promtool ]] || return 0
+    [[ $(dpkg-query -W -f '${db:Status-Status}' prometheus 2>/dev/null) != installed* ]] || return 0
+    say "unpacking prometheus into build/unpacked"
+    local folder
+    folder=$(mktemp -d build/unpacked.XXXXXX)
+    if (cd "$folder" && apt-get -qq -o Acquire::Retries=3 download prometheus &&
+        dpkg-deb -x prometheus_*.deb files) >"$folder/log" 2>&1 </dev/null; then
+        rm -rf build/unpacked
+        mv "$folder/files" build/unpacked
+    else
+        cat "$folder/log" >&2
+        say "the tests in tests/cluster/monitor will fail without Prometheus; run apt-get update, then ./dev deps"
+    fi
+    rm -rf "$folder"
+}

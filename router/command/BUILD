@@ -21,6 +21,7 @@ cc_library(
     ],
     deps = [
         "//base",
+        "//monitor",
         "//ring",
         "//router/connection",
         "//router/courier",

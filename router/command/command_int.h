@@ -11,11 +11,21 @@
 
 #include "base/key.h"
 #include "base/prng.h"
+#include "monitor/histogram.h"
 #include "router/command/command.h"
 #include "router/command/latency.h"
 #include "router/command/slowlog.h"
 #include "router/connection/call.h"
 #include "router/connection/connection.h"
+
+/* The classes of commands in the metric command_seconds. */
+enum router_class {
+    ROUTER_CLASS_READ,
+    ROUTER_CLASS_WRITE,
+    ROUTER_CLASS_TRANSACTION,
+    ROUTER_CLASS_OTHER,
+    ROUTER_CLASS_COUNT,
+};
 
 /* State of a router that outlives a command. */
 struct router_command_state {
@@ -23,6 +33,7 @@ struct router_command_state {
     const struct router_command_table *table;
     struct router_slowlog slowlog;
     struct router_latency latency;
+    struct monitor_histogram call_times[ROUTER_CLASS_COUNT];
     struct router_scripts *scripts;
     struct router_transactions *transactions; /* Only router/transaction looks into it. */
     struct base_builder key;                  /* For router_key_in. */

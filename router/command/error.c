@@ -4,6 +4,8 @@
  */
 #include "router/command/command_int.h"
 
+#include <string.h>
+
 #include "router/resp/reply.h"
 
 enum router_begun router_fail(struct router *router, struct router_connection *connection)
@@ -95,6 +97,18 @@ static bool append_outcome(const struct router_call *call, struct base_builder *
     return unknown;
 }
 
+BASE_COUNTER(router_stats, errors_timeout, NULL, TOTAL, "replies",
+             "Errors that begin with TIMEOUT.");
+BASE_COUNTER(router_stats, errors_unknown, NULL, TOTAL, "replies",
+             "Errors that begin with UNKNOWN.");
+BASE_COUNTER(router_stats, errors_misconf, NULL, TOTAL, "replies",
+             "Errors that begin with MISCONF.");
+
+static bool begins_with(const struct base_builder *text, const char *word)
+{
+    return text->size >= strlen(word) && memcmp(text->data, word, strlen(word)) == 0;
+}
+
 void router_command_error(struct router *router, struct router_call *call, struct base_builder *out)
 {
     const struct router_outcome *worst = &call->tally.worst;
@@ -115,5 +129,8 @@ void router_command_error(struct router *router, struct router_call *call, struc
         router_key_error(call->command, call->tally.error, text);
     }
     router->stats.errors++;
+    router->stats.errors_timeout += begins_with(text, "TIMEOUT ");
+    router->stats.errors_unknown += begins_with(text, "UNKNOWN ");
+    router->stats.errors_misconf += begins_with(text, "MISCONF ");
     router_reply_error_bytes(out, base_builder_bytes(text));
 }

@@ -1,7 +1,7 @@
 /*
- * router/command/timing -- records how long commands take, for SLOWLOG and LATENCY: from when a
- * command was first read until its reply. A command with its reply at once takes 0, since the
- * router's clock stands still within a turn.
+ * router/command/timing -- records how long commands take, for SLOWLOG, LATENCY and the metrics:
+ * from when a command was first read until its reply. A command with its reply at once takes 0,
+ * since the router's clock stands still within a turn.
  */
 #include "router/command/command_int.h"
 
@@ -30,8 +30,18 @@ static void command_ended(struct router *router, const struct router_connection 
     router_slowlog_add(&router->command_state->slowlog, &ended);
 }
 
+static enum router_class class_of(const struct router_command *command)
+{
+    if ((command->flags & ROUTER_FLAG_WRITE) != 0)
+        return ROUTER_CLASS_WRITE;
+    if ((command->flags & ROUTER_FLAG_MAY_WRITE) != 0 || command->script != ROUTER_NO_SCRIPT)
+        return ROUTER_CLASS_TRANSACTION;
+    return (command->flags & ROUTER_FLAG_READONLY) != 0 ? ROUTER_CLASS_READ : ROUTER_CLASS_OTHER;
+}
+
 void router_call_ended(struct router *router, const struct router_call *call, uint64_t took_us)
 {
+    monitor_histogram_add(&router->command_state->call_times[class_of(call->command)], took_us);
     command_ended(router, call->connection, call->command, took_us, &call->words);
 }
 

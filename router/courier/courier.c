@@ -603,6 +603,17 @@ size_t router_courier_inflight_size(const struct router_courier *courier)
     return courier->bytes_size;
 }
 
+/* Only a request shows whether a known leader answers again. So without requests a timeout counts only for
+ * a while. */
+static bool is_unreachable(const struct router_courier *courier, const struct router_group *group)
+{
+    const uint64_t remembered_us = UINT64_C(10) * 1000 * 1000;
+    if (group->leader == ROUTER_NO_LEADER)
+        return true;
+    return group->given_up_us != 0 && (group->waiting.count + group->sent.count > 0 ||
+                                       courier->now_us - group->given_up_us < remembered_us);
+}
+
 bool router_courier_group_info(const struct router_courier *courier, size_t index,
                                struct router_group_info *ret_info)
 {
@@ -615,6 +626,7 @@ bool router_courier_group_info(const struct router_courier *courier, size_t inde
         .timeouts = group->timeouts,
         .waiting = group->waiting.count,
         .sent = group->sent.count,
+        .is_unreachable = is_unreachable(courier, group),
     };
     return true;
 }

@@ -261,6 +261,8 @@ struct router_group_info {
     uint32_t group, leader_node;
     size_t waiting, sent;
     struct router_timeouts timeouts;
+    /* It has no known leader, or one that lets requests time out unanswered. */
+    bool is_unreachable;
 };
 bool router_courier_group_info(const struct router_courier *courier, size_t index,
                                struct router_group_info *ret_info);

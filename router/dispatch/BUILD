@@ -18,6 +18,7 @@ cc_library(
     ],
     deps = [
         "//base",
+        "//monitor",
         "//router/command",
         "//router/connection",
         "//router/courier",

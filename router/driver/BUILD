@@ -70,6 +70,7 @@ cc_library(
         "//base:log",
         "//base:settings",
         "//base:uv",
+        "//monitor/driver",
         "//net",
         "//net:address",
         "//router",
@@ -93,5 +94,6 @@ cc_binary(
         "//base:log",
         "//base:scheduling",
         "//base:settings",
+        "//monitor/driver",
     ],
 )

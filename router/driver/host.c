@@ -14,6 +14,7 @@
 #include "base/log.h"
 #include "base/version.h"
 #include "cluster/addresses.h"
+#include "monitor/driver/endpoint.h"
 #include "net/address.h"
 #include "net/net.h"
 #include "router/driver/clients.h"
@@ -49,6 +50,9 @@ struct host {
     struct net *net;
     struct router_clients *clients;
     struct router *router;
+    struct monitor_endpoint *endpoint; /* NULL without http.listen. */
+    struct monitor_histogram turn_times;
+    uint64_t turn_began_us;
     struct host_peer *peers;
     size_t peer_count;
     struct wire_id cluster;
@@ -84,7 +88,8 @@ static void on_event(void *context)
     if (host->turn_wanted)
         return;
     host->turn_wanted = true;
-    router_turn(host->router, now_us(), unix_us());
+    host->turn_began_us = now_us();
+    router_turn(host->router, host->turn_began_us, unix_us());
 }
 
 /* ---- Nodes ---- */
@@ -227,6 +232,7 @@ static void take_turn(struct host *host)
     } while (host->turn_wanted);
     log_map(host);
     uint64_t now = now_us();
+    monitor_histogram_add(&host->turn_times, now - host->turn_began_us);
     uint64_t wait_us = ready.wake_at_us > now ? ready.wake_at_us - now : 0;
     uv_update_time(&host->loop);
     uv_timer_start(&host->wake, on_wake, (wait_us + 999) / 1000, 0);
@@ -282,6 +288,34 @@ static void on_signal(uv_signal_t *handle, int number)
     on_event(host);
     router_drain(host->router);
     uv_timer_start(&host->drain, on_drain_timeout, host->config->drain_timeout_ms, 0);
+}
+
+/* ---- Metrics and health ---- */
+
+static const char *why_not_ready(void *context)
+{
+    const struct host *host = context;
+    return host->draining ? "the router is stopping"
+                          : router_courier_trouble(router_courier(host->router));
+}
+
+static void write_metrics(void *context, struct monitor_page *page)
+{
+    const struct host *host = context;
+    router_metrics(host->router, page);
+    monitor_page_add_histogram(page, MONITOR_loop_turn_seconds, NULL, &host->turn_times);
+}
+
+static bool open_endpoint(struct host *host)
+{
+    const struct monitor_endpoint_config config = {.listen = host->config->http_listen,
+                                                   .router = host->config->id,
+                                                   .memory_budget = host->config->memory,
+                                                   .net = host->net,
+                                                   .why_not_ready = why_not_ready,
+                                                   .write_metrics = write_metrics,
+                                                   .context = host};
+    return monitor_endpoint_open(&host->loop, &config, &host->endpoint);
 }
 
 /* ---- Beginning and end ---- */
@@ -457,6 +491,7 @@ static void close_handle(uv_handle_t *handle, void *context)
 
 static void close_all(struct host *host)
 {
+    monitor_endpoint_close(host->endpoint);
     if (host->router !=
         NULL) { /* No turn may follow: it could connect to a node, and nothing would close that. */
         uv_prepare_stop(&host->prepare);
@@ -488,7 +523,7 @@ int router_host_run(const struct router_driver_config *config, const struct base
     settings_copy(&host, settings);
     make_identity(&host);
     router_events_init(&host.events, config->id);
-    if (open_clients(&host) && open_net(&host)) {
+    if (open_clients(&host) && open_net(&host) && open_endpoint(&host)) {
         make_router(&host);
         open_handles(&host);
         base_log(BASE_LOG_INFO, "started", "id=%s resp=%s seeds=%zu", config->id,

@@ -7,6 +7,7 @@
 #include "base/heap.h"
 #include "base/log.h"
 #include "base/scheduling.h"
+#include "monitor/driver/endpoint.h"
 #include "net/address.h"
 #include "router/driver/config.h"
 #include "router/driver/host.h"
@@ -50,6 +51,7 @@ static void check(const struct base_settings *settings, const void *target,
 {
     const struct router_driver_config *config = target;
     check_listen(settings, config, flaws);
+    monitor_endpoint_check(settings, config->http_listen, config->insecure, flaws);
     check_seeds(settings, config, flaws, notes);
 }
 

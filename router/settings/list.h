@@ -27,6 +27,9 @@
     DRIVER(char *, resp_listen, "resp.listen", STRING, 0, 0, "127.0.0.1:7379",                     \
         "The address to which Redis clients connect. If the port is *, the system chooses one.",   \
         .check = check_listen)                                                                     \
+    DRIVER(char *, http_listen, "http.listen", STRING, 0, 0, "",                                   \
+        "The IP address and port of /metrics, /healthz and /readyz, such as 127.0.0.1:9379. If "   \
+        "the port is *, the system chooses one. Empty: they are not served.")                      \
     DRIVER(bool, insecure, "insecure", BOOL, 0, 0, "false",                                        \
         "Allow addresses that other machines can reach. Everyone who reaches them can read and "   \
         "write all data.")                                                                         \

@@ -43,6 +43,8 @@ struct shard_disk {
     size_t waiting_count, waiting_capacity;
     bool asking_facts;
     uint64_t log_bytes;
+    struct monitor_histogram sync_times;
+    uint64_t timed_batch;                       /* The last batch of the log in sync_times. */
     const struct shard_driver_config *checking; /* NULL: no check is under way. */
     struct store_log_cursor cursor;             /* Where the next check reads. */
     bool full;                                  /* A write was refused. */
@@ -258,11 +260,20 @@ static void finish_check(struct shard_disk *disk, const struct store_request *re
     disk->checking = NULL;
 }
 
+/* Writes that have shared a sync count once. */
+static void time_sync(struct shard_disk *disk, const struct store_request *write)
+{
+    if (write->batch != disk->timed_batch)
+        monitor_histogram_add(&disk->sync_times, write->took_us);
+    disk->timed_batch = write->batch;
+}
+
 static void finish(struct shard_disk *disk, struct disk_request *request, struct shard_node *node,
                    uint64_t now_ms)
 {
     switch (request->request.kind) {
     case STORE_REQUEST_WRITE:
+        time_sync(disk, &request->request);
         shard_node_stored(node, request->log, request->request.batch, now_ms);
         break;
     case STORE_REQUEST_READ:
@@ -322,4 +333,9 @@ bool shard_disk_is_full(const struct shard_disk *disk)
 bool shard_disk_is_damaged(const struct shard_disk *disk)
 {
     return disk->damaged;
+}
+
+const struct monitor_histogram *shard_disk_sync_times(const struct shard_disk *disk)
+{
+    return &disk->sync_times;
 }

@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "base/buffer.h"
+#include "monitor/histogram.h"
 #include "shard/driver/config.h"
 #include "shard/node/node.h"
 #include "store/driver/storage_thread.h"
@@ -37,5 +38,7 @@ bool shard_disk_is_full(const struct shard_disk *disk);
 /* Whether an entry of the log could not be read back. The process has to end too; the next start
  * finds out what is lost. */
 bool shard_disk_is_damaged(const struct shard_disk *disk);
+/* How long the writes of the log have taken, with their syncs. */
+const struct monitor_histogram *shard_disk_sync_times(const struct shard_disk *disk);
 
 #endif /* TORC_SHARD_DRIVER_DISK_H */

@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/process_events.h"
 #include "cluster/addresses.h"
+#include "monitor/driver/endpoint.h"
 #include "net/net.h"
 #include "shard/node/health/clock_watch.h"
 #include "shard/driver/disk.h"
@@ -48,6 +49,8 @@ struct host {
     struct shard_disk *disk;
     struct shard_node *node;
     struct net *net;
+    struct monitor_endpoint *endpoint; /* NULL without http.listen. */
+    struct monitor_histogram turn_times;
     uv_loop_t loop;
     uv_poll_t disk_poll, readers_poll;
     uv_timer_t wake, facts, drain;
@@ -325,7 +328,9 @@ static void on_prepare(uv_prepare_t *prepare)
     struct host *host = prepare->data;
     if (host->turn_wanted && !host->stopping) {
         host->turn_wanted = false;
+        uint64_t began_ns = uv_hrtime();
         take_turn(host);
+        monitor_histogram_add(&host->turn_times, (uv_hrtime() - began_ns) / 1000);
     }
     store_readers_start(store_rocks_readers(host->storage.rocks));
 }
@@ -425,6 +430,7 @@ static void on_facts(uv_timer_t *timer)
     shard_node_processors(host->node, host->processors.measured);
     shard_events_look(host->events, now_ms());
     flush_last_deletes(host);
+    (void)shard_node_why_not_ready(host->node); /* The node remembers once that it has caught up. */
 }
 
 static void on_drain_timeout(uv_timer_t *timer)
@@ -452,6 +458,47 @@ static void on_signal(uv_signal_t *signal, int number)
     uv_timer_start(&host->drain, on_drain_timeout, HOST_DRAIN_MS, 0);
     host->turn_wanted = true;
     uv_timer_start(&host->wake, on_wake, 0, 0);
+}
+
+/* ---- Metrics and health ---- */
+
+static const char *why_not_ready(void *context)
+{
+    struct host *host = context;
+    return host->draining ? "the node is stopping" : shard_node_why_not_ready(host->node);
+}
+
+static void write_metrics(void *context, struct monitor_page *page)
+{
+    struct host *host = context;
+    const struct host_storage *storage = &host->storage;
+    struct store_rocks_usage usage = store_rocks_usage(storage->rocks);
+    struct store_cache_stats cache;
+    store_cache_stats(storage->cache, &cache);
+    shard_node_metrics(host->node, page);
+    monitor_page_add_histogram(page, MONITOR_loop_turn_seconds, NULL, &host->turn_times);
+    monitor_page_add_histogram(page, MONITOR_log_sync_seconds, NULL,
+                               shard_disk_sync_times(host->disk));
+    monitor_page_add(page, MONITOR_state_bytes, usage.files_bytes);
+    monitor_page_add(page, MONITOR_compaction_pending_bytes, usage.compaction_pending_bytes);
+    monitor_page_add_by(page, MONITOR_cache_lookups_total, "hit", cache.hits);
+    monitor_page_add_by(page, MONITOR_cache_lookups_total, "miss", cache.misses);
+    monitor_page_add_by(page, MONITOR_memory_bytes, "blocks", usage.blocks_bytes);
+    monitor_page_add_by(page, MONITOR_memory_bytes, "unflushed", usage.unflushed_bytes);
+    monitor_page_add_by(page, MONITOR_memory_bytes, "entries",
+                        storage->pool.bytes_used + storage->leader_pool.bytes_used);
+}
+
+static bool open_endpoint(struct host *host)
+{
+    const struct monitor_endpoint_config config = {.listen = host->config->http_listen,
+                                                   .node = host->config->node,
+                                                   .memory_budget = host->config->memory,
+                                                   .net = host->net,
+                                                   .why_not_ready = why_not_ready,
+                                                   .write_metrics = write_metrics,
+                                                   .context = host};
+    return monitor_endpoint_open(&host->loop, &config, &host->endpoint);
 }
 
 /* ---- Life ---- */
@@ -598,6 +645,7 @@ static void close_handle(uv_handle_t *handle, void *context)
 
 static void close_all(struct host *host)
 {
+    monitor_endpoint_close(host->endpoint);
     if (host->net != NULL) {
         net_close(host->net, on_net_closed, host);
         while (host->net != NULL)
@@ -624,7 +672,8 @@ static int run_once(const struct shard_driver_config *config)
         return shard_refusal_run(config);
     struct host host = {.config = config, .exit_code = HOST_EXIT_REFUSED};
     uv_loop_init(&host.loop);
-    if (host_storage_open(&host.storage, config) && open_node(&host) && open_net(&host)) {
+    if (host_storage_open(&host.storage, config) && open_node(&host) && open_net(&host) &&
+        open_endpoint(&host)) {
         host.logged_bytes = HOST_FLUSH_SIZE; /* The start may have replayed deletes: flush them. */
         host.disk =
             shard_disk_new(host.storage.thread, &host.storage.pool, base_allocator_system());

@@ -6,6 +6,7 @@
 #include "base/heap.h"
 #include "base/log.h"
 #include "base/scheduling.h"
+#include "monitor/driver/endpoint.h"
 #include "net/address.h"
 #include "shard/driver/config.h"
 #include "shard/driver/format.h"
@@ -76,6 +77,7 @@ static void check(const struct base_settings *settings, const void *target,
     char text[STORE_DIRECTORY_TEXT_SIZE];
     check_timing(settings, config, flaws);
     check_listen(settings, config, flaws);
+    monitor_endpoint_check(settings, config->http_listen, config->insecure, flaws);
     (void)notes;
     enum torc_status status = TORC_OK;
     if (config->dir != NULL && config->dir[0] == '\0')

@@ -16,6 +16,7 @@
 #include "base/log.h"
 #include "base/version.h"
 #include "base/wording.h"
+#include "monitor/driver/endpoint.h"
 #include "net/net.h"
 #include "shard/driver/rebuild.h"
 #include "store/driver/damage.h"
@@ -42,7 +43,8 @@ struct refusal {
     struct store_renewal *renewal; /* The map that was given up; NULL: the state is damaged. */
     bool ended;                    /* `init` has decided: the node itself starts next. */
     struct net *net;
-    struct shard_rebuild *rebuild; /* NULL: only an operator repairs this node. */
+    struct monitor_endpoint *endpoint; /* NULL without http.listen. */
+    struct shard_rebuild *rebuild;     /* NULL: only an operator repairs this node. */
     uv_timer_t look;
     struct wire_arena *arena;
     uint64_t number; /* Number of the last message sent. */
@@ -303,6 +305,31 @@ static void on_look(uv_timer_t *timer)
         end(refusal);
 }
 
+static const char *why_not_ready(void *context)
+{
+    const struct refusal *refusal = context;
+    return refusal->renewal == NULL ? "the node's state is damaged: see docs/run/repair.md"
+                                    : "the node waits for `torc-admin init` to be run again";
+}
+
+static void write_metrics(void *context, struct monitor_page *page)
+{
+    const struct refusal *refusal = context;
+    monitor_page_add(page, MONITOR_state_damaged, refusal->renewal == NULL);
+}
+
+static bool open_endpoint(struct refusal *refusal)
+{
+    const struct monitor_endpoint_config config = {.listen = refusal->config->http_listen,
+                                                   .node = refusal->superblock->node,
+                                                   .memory_budget = refusal->config->memory,
+                                                   .net = refusal->net,
+                                                   .why_not_ready = why_not_ready,
+                                                   .write_metrics = write_metrics,
+                                                   .context = refusal};
+    return monitor_endpoint_open(&refusal->loop, &config, &refusal->endpoint);
+}
+
 static void serve(struct refusal *refusal)
 {
     uv_timer_init(&refusal->loop, &refusal->look);
@@ -321,12 +348,17 @@ static void serve(struct refusal *refusal)
     uv_close((uv_handle_t *)&refusal->look, NULL);
     uv_close((uv_handle_t *)&refusal->terminate, NULL);
     uv_close((uv_handle_t *)&refusal->interrupt, NULL);
+    monitor_endpoint_close(refusal->endpoint);
+}
+
+static void close_net(struct refusal *refusal)
+{
     net_close(refusal->net, on_net_closed, refusal);
     while (refusal->net != NULL)
         uv_run(&refusal->loop, UV_RUN_NOWAIT);
 }
 
-/* Runs until a signal. False: the address cannot be opened. */
+/* Runs until a signal. False: an address cannot be opened. */
 static bool run(struct refusal *refusal)
 {
     struct net_config net = {.listen = refusal->config->listen,
@@ -339,15 +371,18 @@ static bool run(struct refusal *refusal)
     char text[NET_TEXT_SIZE];
     uv_loop_init(&refusal->loop);
     enum torc_status status = net_open(&refusal->loop, &net, &callbacks, text, &refusal->net);
-    if (status == TORC_OK)
+    bool serves = status == TORC_OK && open_endpoint(refusal);
+    if (serves)
         serve(refusal);
+    if (status == TORC_OK)
+        close_net(refusal);
     else
         base_log(BASE_LOG_ERROR, "listen_failed",
                  "node=%u why=\"%s\" remedy=\"" BASE_ADVICE_LISTEN "\"", refusal->superblock->node,
                  text);
     uv_run(&refusal->loop, UV_RUN_DEFAULT);
     uv_loop_close(&refusal->loop);
-    return status == TORC_OK;
+    return serves;
 }
 
 bool shard_refusal_is_due(const struct shard_driver_config *config)

@@ -26,6 +26,7 @@ cc_library(
     deps = [
         "//base",
         "//cluster",
+        "//monitor",
         "//move",
         "//move:pace",
         "//paxos",

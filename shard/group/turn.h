@@ -11,6 +11,7 @@
 
 #include "base/alloc.h"
 #include "base/buffer.h"
+#include "monitor/histogram.h"
 #include "move/pace.h"
 #include "paxos/consensus.h"
 #include "shard/group/codec.h"
@@ -114,6 +115,7 @@ struct shard_turn {
     void *context;
     struct shard_load *loads;
     size_t load_count, loads_capacity;
+    struct monitor_histogram commit_times; /* Leaders add to it in all turns, for the metrics. */
 };
 
 /* Whether the turn has done so much that the node must first send its messages and take new ones. */

@@ -440,7 +440,7 @@ static void block(struct shard_service *service, const struct shard_outcome *out
 }
 
 /* Reports the time of a measured entry to the moves, which slow down when clients' writes do. */
-static void time_writes(struct shard_service *service, uint64_t now_ms)
+static void time_writes(struct shard_service *service, struct shard_turn *turn)
 {
     struct shard_machine_info info;
     if (service->timed_slot == 0)
@@ -448,7 +448,8 @@ static void time_writes(struct shard_service *service, uint64_t now_ms)
     shard_machine_info(service->machine, &info);
     if (info.applied < service->timed_slot)
         return;
-    shard_moves_wrote(service->moves, now_ms - service->timed_from_ms);
+    shard_moves_wrote(service->moves, turn->now_ms - service->timed_from_ms);
+    monitor_histogram_add(&turn->commit_times, (turn->now_ms - service->timed_proposed_ms) * 1000);
     service->timed_slot = 0;
 }
 
@@ -489,7 +490,7 @@ static void take_outcomes(struct shard_service *service, struct shard_turn *turn
         service->unlocked |= unlocks || outcome.kind == SHARD_VNODE_MOVES;
     }
     shard_outcomes_clear(service->outcomes);
-    time_writes(service, turn->now_ms);
+    time_writes(service, turn);
 }
 
 void shard_service_run_group(struct shard_service *service, struct shard_turn *turn)

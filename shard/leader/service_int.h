@@ -107,7 +107,8 @@ struct shard_service {
     struct shard_moves *moves;
     /* Measures how long clients' writes take: the slot and start of one entry. Slot 0: none now. */
     uint64_t timed_slot, timed_from_ms;
-    bool has_left_requests; /* The last entry had the most requests, and more were waiting. */
+    uint64_t timed_proposed_ms; /* Stays when a stuck write moves timed_from_ms on. */
+    bool has_left_requests;     /* The last entry had the most requests, and more were waiting. */
     struct shard_owners *owners;
     uint32_t *groups; /* Scratch memory: the group of each operation's key. */
     size_t groups_capacity;

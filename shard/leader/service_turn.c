@@ -83,7 +83,7 @@ static enum torc_status propose_entry(struct shard_service *service, struct shar
         struct consensus_info info;
         shard_group_info(service->group, &info);
         service->timed_slot = info.last;
-        service->timed_from_ms = turn->now_ms;
+        service->timed_from_ms = service->timed_proposed_ms = turn->now_ms;
     }
     shard_linger_proposed(&service->linger, count, turn->processors.busy_percent, turn->now_ms);
     shard_waiting_drop(&service->waiting, size);

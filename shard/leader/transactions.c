@@ -376,6 +376,7 @@ void shard_transactions_applied(struct shard_transactions *txns,
         txn_voter_end_applied(txns->voter, &outcome->attempt);
         break;
     case SHARD_TXN_COMMIT:
+        txns->ends.committed++;
         txn_coordinator_committed(txns->coordinator, &outcome->attempt);
         txn_voter_end_applied(txns->voter, &outcome->attempt);
         break;
@@ -428,6 +429,7 @@ static void coordinator_act(struct shard_transactions *txns, const struct txn_ac
             txn_coordinator_proposed(txns->coordinator, &action->attempt);
         break;
     case TXN_GIVE_UP:
+        txns->ends.aborted++;
         txns_give_up(txns, action, sink);
         break;
     }
@@ -587,6 +589,11 @@ const struct txn_voter *shard_transactions_voter(const struct shard_transactions
 const struct txn_three_phase *shard_transactions_three_phase(const struct shard_transactions *txns)
 {
     return txns->three_phase;
+}
+
+struct shard_transactions_ends shard_transactions_ends(const struct shard_transactions *txns)
+{
+    return txns->ends;
 }
 
 uint64_t shard_transactions_splits(const struct shard_transactions *txns)

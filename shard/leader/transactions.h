@@ -102,6 +102,11 @@ const struct txn_three_phase *shard_transactions_three_phase(const struct shard_
 /* Counts the attempts of which this replica has learned that its group aborted them, and another
  * group committed them. Only three-phase commit lets that happen. */
 uint64_t shard_transactions_splits(const struct shard_transactions *txns);
+/* Counts the transactions that this replica has coordinated to their end, in all its times as leader. */
+struct shard_transactions_ends {
+    uint64_t committed, aborted;
+};
+struct shard_transactions_ends shard_transactions_ends(const struct shard_transactions *txns);
 
 /* Whether an attempt waited for a lock, or gave way, in the last turn. */
 bool shard_transactions_met_lock(const struct shard_transactions *txns);

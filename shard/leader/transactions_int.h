@@ -18,6 +18,7 @@ struct shard_transactions {
     struct txn_voter *voter;
     struct txn_three_phase *three_phase; /* Likewise. Always NULL with two-phase commit. */
     uint64_t splits;
+    struct shard_transactions_ends ends;
     struct base_prng prng; /* Each coordinator borrows it. */
     const struct shard_moves *moves;
     const struct shard_leadership *leadership;

@@ -20,6 +20,7 @@ cc_library(
     deps = [
         "//base",
         "//cluster",
+        "//monitor",
         "//ring",
         "//shard/group",
         "//shard/machine",

@@ -30,6 +30,7 @@
 #include "wire/envelope.h"
 
 struct shard_node; /* Opaque. */
+struct monitor_page;
 
 struct shard_node_ready {
     const struct shard_send *sends;
@@ -163,6 +164,11 @@ bool shard_node_is_full(const struct shard_node *node);
 bool shard_node_kept_copy(const struct shard_node *node, size_t i,
                           struct shard_kept_copy *ret_copy);
 const struct shard_node_counters *shard_node_counters(const struct shard_node *node);
+/* Adds the core's metrics. Linear in the size of the map. */
+void shard_node_metrics(struct shard_node *node, struct monitor_page *page);
+/* Returns NULL if the node is in the map, and this call or an earlier one has found all its replicas
+ * caught up. Otherwise returns the reason, in static text. */
+const char *shard_node_why_not_ready(struct shard_node *node);
 /* Aborts on the first broken invariant. */
 void shard_node_check(const struct shard_node *node);
 

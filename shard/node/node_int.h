@@ -15,6 +15,15 @@
 #include "shard/node/repair/repair.h"
 #include "shard/node/status/status.h"
 
+struct node_rising_sum {
+    uint64_t last, total;
+};
+
+struct node_watch { /* The memory of metrics.c. No turn reads it. */
+    bool was_ready;
+    struct node_rising_sum elections, moved_bytes, committed, aborted;
+};
+
 struct shard_node {
     struct node_core core;
     struct node_groups *groups;
@@ -25,6 +34,7 @@ struct shard_node {
     struct node_repair *repair;
     struct node_status status;
     struct shard_relay relay;
+    struct node_watch watch;
 
     size_t replica_first;            /* The index at which a turn begins to run the replicas. */
     struct wire_arena *arena;        /* Holds the body of one received message. */

@@ -28,6 +28,9 @@
         "The IP address and port on which this node listens. Other nodes, routers and tools may "  \
         "reach it by a host name.",                                                                \
         .check = check_address)                                                                    \
+    DRIVER(char *, http_listen, "http.listen", STRING, 0, 0, "",                                   \
+        "The IP address and port of /metrics, /healthz and /readyz, such as 127.0.0.1:9401. If "   \
+        "the port is *, the system chooses one. Empty: they are not served.")                      \
     DRIVER(bool, insecure, "insecure", BOOL, 0, 0, "false",                                        \
         "Allow addresses that other machines can reach. Whoever reaches them can read and write "  \
         "everything.")                                                                             \

@@ -263,6 +263,17 @@ uint64_t store_rocks_upcoming_size(struct store_kv *store)
            property(kv, "rocksdb.cur-size-all-mem-tables");
 }
 
+struct store_rocks_usage store_rocks_usage(struct store_kv *store)
+{
+    const struct rocks_kv *kv = rocks_of(store);
+    return (struct store_rocks_usage){
+        .files_bytes = property(kv, "rocksdb.live-sst-files-size"),
+        .compaction_pending_bytes = property(kv, "rocksdb.estimate-pending-compaction-bytes"),
+        .blocks_bytes = property(kv, "rocksdb.block-cache-usage"),
+        .unflushed_bytes = property(kv, "rocksdb.cur-size-all-mem-tables"),
+    };
+}
+
 struct store_scrub_progress store_rocks_check(struct store_kv *store)
 {
     struct rocks_kv *kv = rocks_of(store);

@@ -67,6 +67,13 @@ enum torc_status store_rocks_open(const struct store_rocks_config *config, char 
  * compaction. */
 uint64_t store_rocks_upcoming_size(struct store_kv *kv);
 
+struct store_rocks_usage {
+    uint64_t files_bytes, compaction_pending_bytes;
+    uint64_t blocks_bytes, unflushed_bytes; /* In memory. */
+};
+/* Asks RocksDB, which reads no file for it. */
+struct store_rocks_usage store_rocks_usage(struct store_kv *kv);
+
 /* Takes what the scrubber and RocksDB's compactions have found. Damage has the same effect as in a
  * failed read. Call it about once a second. */
 struct store_scrub_progress store_rocks_check(struct store_kv *kv);

@@ -8,6 +8,7 @@
 #include "base/hash.h"
 #include "base/hlc.h"
 #include "cluster/codec.h"
+#include "monitor/page.h"
 #include "ring/token.h"
 #include "shard/placement/placement.h"
 #include "tests/sim/store/sim_kv.h"
@@ -859,6 +860,23 @@ struct store_kv *trio_kv(struct trio *trio, uint32_t node)
 struct shard_node *trio_node(struct trio *trio, uint32_t node)
 {
     return trio->hosts[node - 1].node;
+}
+
+double trio_metric(struct trio *trio, uint32_t node, const char *series)
+{
+    struct monitor_page page;
+    struct base_builder text = base_builder_empty(base_allocator_system());
+    char start[128];
+    monitor_page_init(&page, base_allocator_system());
+    shard_node_metrics(trio_node(trio, node), &page);
+    monitor_page_finish(&page, &text);
+    *base_builder_grow(&text, 1) = '\0';
+    snprintf(start, sizeof(start), "\n%s ", series);
+    const char *line = strstr((const char *)text.data, start);
+    TORC_ASSERT(line != NULL);
+    double value = strtod(line + strlen(start), NULL);
+    base_builder_fini(&text);
+    return value;
 }
 
 uint32_t trio_group_of(struct trio *trio, const char *key)

@@ -135,6 +135,8 @@ struct base_pool *trio_pool(struct trio *trio, uint32_t id);
 /* Returns the node's state, a store_sim_kv. */
 struct store_kv *trio_kv(struct trio *trio, uint32_t id);
 struct shard_node *trio_node(struct trio *trio, uint32_t id);
+/* Returns the value of a series of a node's metrics, such as `torc_replicas{state="lost"}`. */
+double trio_metric(struct trio *trio, uint32_t id, const char *series);
 /* Returns the node that leads the group and serves, or 0. */
 uint32_t trio_leader(struct trio *trio, uint32_t group);
 /* Returns the map that trio_init sends. */

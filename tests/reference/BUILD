@@ -1,6 +1,6 @@
 load("@rules_cc//cc:defs.bzl", "cc_binary")
 
-# The manual's pages of settings, counters, log events and problems come from the lists in the code.
+# The manual's pages of settings, counters, log events, metrics and problems come from the lists in the code.
 
 cc_binary(
     name = "reference",
@@ -11,6 +11,7 @@ cc_binary(
         "//admin/status",
         "//base",
         "//base:events",
+        "//monitor",
         "//move",
         "//net",
         "//paxos:interface",
@@ -43,6 +44,7 @@ sh_test(
         ":reference",
         "//docs:run/counters.md",
         "//docs:run/events.md",
+        "//docs:run/metrics.md",
         "//docs:run/problems.md",
         "//docs:run/settings.md",
     ],

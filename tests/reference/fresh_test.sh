@@ -2,7 +2,7 @@
 # fresh_test.sh PROGRAM -- compares the manual's generated pages with the lists, and checks
 # that no two counters of one command have the same name.
 set -euo pipefail
-for page in settings counters events problems; do
+for page in settings counters events metrics problems; do
     diff -u "docs/run/$page.md" <("$1" "$page") || {
         echo "Run: bazel run //tests/reference:write"
         exit 1

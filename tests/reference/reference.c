@@ -1,10 +1,11 @@
-/* reference PAGE -- prints the manual's page `settings`, `counters`, `events` or `problems`, from the product's lists. */
+/* reference PAGE -- prints the manual's page `settings`, `counters`, `events`, `metrics` or `problems`. */
 #include <stdio.h>
 #include <string.h>
 
 #include "admin/cli/limit_options.h"
 #include "admin/status/rebuilds.h"
 #include "base/counters.h"
+#include "monitor/histogram.h"
 #include "move/mover.h"
 #include "net/net.h"
 #include "paxos/consensus.h"
@@ -217,6 +218,43 @@ static void print_problems(void)
                problems[i].meaning, problems[i].advice, problems[i].title, problems[i].page);
 }
 
+/* ---- Metrics ---- */
+
+static void print_metrics(void)
+{
+    static const char *const headings[] = {NULL, "Nodes", "Routers", "Nodes and routers"};
+    static const unsigned order[] = {NODE | ROUTER, ROUTER, NODE};
+    static const char COUNTER[] = "counter", GAUGE[] = "gauge", HISTOGRAM[] = "histogram";
+    static const struct {
+        const char *name, *type;
+        unsigned programs;
+        const char *labels, *help;
+    } metrics[] = {
+#define METRIC(name, type, programs, labels, help) {#name, (type), (programs), (labels), (help)},
+#include "monitor/metrics.def"
+#undef METRIC
+    };
+    print_title("Metrics");
+    printf(
+        "Nodes and routers serve these at [`/metrics`](monitoring.md). In their names a *group* is "
+        "a shard. A node whose state is damaged has\nonly `torc_state_damaged` and some metrics "
+        "of the first table. CONFIG RESETSTAT sets a router's counters of commands, errors\nand "
+        "bytes of "
+        "clients to 0.\n\nThe buckets of all histograms end at");
+    for (size_t i = 0; i + 1 < MONITOR_BUCKETS; i++)
+        printf("%s %g", i == 0 ? "" : ",", (double)monitor_bucket_us(i) / 1e6);
+    puts(" and +Inf seconds.");
+    for (size_t part = 0; part < COUNT(order); part++) {
+        printf("\n## %s\n\n| metric | type | meaning |\n|---|---|---|\n", headings[order[part]]);
+        for (size_t i = 0; i < COUNT(metrics); i++) {
+            bool has_labels = metrics[i].labels[0] != '\0';
+            if (metrics[i].programs == order[part])
+                printf("| `torc_%s%s%s%s` | %s | %s |\n", metrics[i].name, has_labels ? "{" : "",
+                       metrics[i].labels, has_labels ? "}" : "", metrics[i].type, metrics[i].help);
+        }
+    }
+}
+
 int main(int argc, char **argv)
 {
     if (argc == 2 && strcmp(argv[1], "settings") == 0) {
@@ -225,10 +263,12 @@ int main(int argc, char **argv)
         print_counters();
     } else if (argc == 2 && strcmp(argv[1], "events") == 0) {
         print_events();
+    } else if (argc == 2 && strcmp(argv[1], "metrics") == 0) {
+        print_metrics();
     } else if (argc == 2 && strcmp(argv[1], "problems") == 0) {
         print_problems();
     } else {
-        (void)fputs("usage: reference settings|counters|events|problems\n", stderr);
+        (void)fputs("usage: reference settings|counters|events|metrics|problems\n", stderr);
         return 2;
     }
     return 0;

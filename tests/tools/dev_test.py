@@ -57,7 +57,7 @@ elif command == "test":
 """
 FAKE_DPKG_QUERY = """#!/bin/bash
 for name; do
-    [[ $name == -* || $name == *Package* || " $FAKE_MISSING " == *" $name "* ]] || echo "installed $name"
+    [[ $name == -* || $name == *Status* || " $FAKE_MISSING " == *" $name "* ]] || echo "installed $name"
 done
 [[ -z $FAKE_MISSING ]]
 """
@@ -235,6 +235,14 @@ class DevTest(unittest.TestCase):
             calls = stream.read().splitlines()
         self.assertTrue(calls[0].endswith(" update"), calls)
         self.assertTrue(calls[1].endswith(" install --yes --no-install-recommends gcc libzmq3-dev"), calls)
+
+    def test_prometheus_is_unpacked_once_and_never_installed(self):
+        self.script("bin/dpkg-deb", '#!/bin/bash\ninstall -D /bin/true "$3/usr/bin/promtool"\n')
+        for _ in range(2):
+            self.assertEqual(self.run_in(["dev", "deps"], FAKE_MISSING="prometheus").returncode, 0)
+        with open(self.at("apt.log"), encoding="utf-8") as stream:
+            self.assertRegex(stream.read(), r"\Aapt-get .* download prometheus\n\Z")
+        self.assertEqual(sorted(os.listdir(self.at("build"))), ["packages.txt", "unpacked"])
 
     def test_deps_fail_when_apt_does(self):
         done = self.run_in(["dev", "deps"], FAKE_MISSING="gcc", FAKE_APT_STATUS="100")

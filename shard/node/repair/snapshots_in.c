@@ -118,6 +118,9 @@ static enum torc_status take_offer(struct node_core *node, struct node_replica *
     return TORC_OK;
 }
 
+BASE_COUNTER(shard_node_counters, snapshot_bytes, NULL, TOTAL, "bytes",
+             "Size of the chunks of snapshots that replicas here have received.");
+
 enum torc_status node_snapshots_in_receive(struct node_repair *repair, struct node_replica *replica,
                                            struct node_remote sender,
                                            const struct snapshot_message *message)
@@ -127,6 +130,8 @@ enum torc_status node_snapshots_in_receive(struct node_repair *repair, struct no
     if (sender.replica != rebuild->sender.replica || !needs_snapshot(node, replica))
         return TORC_STALE;
     repair->in.at_ms = node->now_ms;
+    if (message->type == SNAPSHOT_ROWS || message->type == SNAPSHOT_LAST_ROWS)
+        node->counters.snapshot_bytes += message->bytes.size;
     if (rebuild->install != NULL)
         return snapshot_install_receive(rebuild->install, message, node->now_ms);
     return message->type == SNAPSHOT_OFFER ? take_offer(node, replica, sender, message)

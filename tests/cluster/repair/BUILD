@@ -25,6 +25,7 @@ cc_binary(
     testonly = True,
     srcs = ["slow_disk.c"],
     linkshared = True,
+    visibility = ["//tests/cluster/monitor:__pkg__"],
 )
 
 torc_cluster_test(

@@ -99,6 +99,7 @@ Test(log_queue, lines_that_a_file_refuses_are_counted)
     base_log_queue_flush(queue);
     cr_assert_gt(pread(fd, text, sizeof(text) - 1, 0), 0);
     cr_assert_str_eq(text, "three\ndropped 2\n");
+    cr_assert_eq(base_log_queue_dropped(queue), 2);
 }
 
 /* Starts a process that floods its log and then fails an assertion. */

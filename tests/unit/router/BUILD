@@ -209,6 +209,7 @@ cc_library(
         "command/local/server_test",
         "command/local/session_test",
         "dispatch/dispatch_test",
+        "dispatch/metrics_test",
         "transaction/multi_test",
     ]
 ]

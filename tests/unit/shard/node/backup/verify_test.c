@@ -218,10 +218,12 @@ Test(node_verify, an_old_hole_pauses_moves_until_its_replica_is_replaced)
     begin_sums();
     expect_only_damaged(0);
     cr_assert(status_on(follower)->count_differs);
+    cr_assert_eq(trio_metric(trio, follower, "torc_copies_differing"), 1);
     cr_assert(trio_newest_map(trio)->moves.paused);
     replace_replica_on(leader);
     for (uint32_t node = 1; node <= TRIO_NODES; node++) {
         cr_assert_not(status_on(node)->count_differs || status_on(node)->counting);
+        cr_assert_eq(trio_metric(trio, node, "torc_copies_differing"), 0);
         cr_assert_eq(keys_on(node, GROUP), KEYS);
     }
 }

@@ -326,6 +326,7 @@ Test(node_move, a_copy_that_differs_pauses_all_moves)
     cr_assert(shard_node_kept_copy(leader, 0, &copy));
     cr_assert(copy.from == 1 && copy.to == 2 && copy.vnode == vnode);
     cr_assert_not(shard_node_kept_copy(leader, 1, &copy));
+    cr_assert_eq(trio_metric(trio, trio_leader(trio, 1), "torc_copies_differing"), 1);
     trio_free(trio);
 }
 

@@ -118,6 +118,20 @@ Test(node_repair, a_voter_behind_the_log_gets_a_snapshot)
     }
 }
 
+/* A rolling restart must not stop the next node while this one lacks its data. */
+Test(node_repair, a_node_is_not_ready_until_its_snapshot_has_come)
+{
+    start();
+    leave_follower_behind_until(SNAPSHOT_CLEARING);
+    cr_assert_not_null(shard_node_why_not_ready(trio_node(trio, follower)));
+    cr_assert_geq(trio_metric(trio, follower, "torc_replicas{state=\"building\"}"), 1);
+    trio_run(trio, 3000);
+    cr_assert_null(shard_node_why_not_ready(trio_node(trio, follower)));
+    cr_assert_eq(trio_metric(trio, follower, "torc_replicas{state=\"building\"}"), 0);
+    cr_assert_gt(trio_metric(trio, follower, "torc_copied_bytes_total{kind=\"snapshot\"}"), 750);
+    finish();
+}
+
 /* The sender's log keeps the entries that follow a snapshot, and the status shows the rebuild. */
 Test(node_repair, the_log_keeps_what_follows_a_snapshot)
 {

@@ -1,0 +1,121 @@
+# Alert rules for Prometheus. docs/run/monitoring.md says how to load them.
+#
+# All nodes of a cluster must have the same label `job`, and no other cluster may have it.
+groups:
+  - name: torc-page
+    rules:
+      # One node that is cut off knows no leader, though the others have one. And a leader may be missing
+      # from the sum only because its scrape has failed. So both signs are needed.
+      - alert: TorcShardLeaderless
+        expr: >-
+          max by (job) (torc_groups) - sum by (job) (torc_groups_led) > 0
+          and sum by (job) (torc_groups_leaderless) > 0
+        for: 30s
+        labels: {severity: page}
+        annotations:
+          summary: "Shards of {{ $labels.job }} have no leader: {{ $value }}"
+          runbook_url: docs/run/alerts.md#torcshardleaderless
+
+      # Only routers have torc_groups_unreachable. A router without a map reaches no shard.
+      - alert: TorcShardUnreachable
+        expr: torc_groups_unreachable > 0 or (torc_groups_unreachable and torc_map_version == 0)
+        for: 30s
+        labels: {severity: page}
+        annotations:
+          summary: "The router {{ $labels.instance }} cannot reach all shards"
+          runbook_url: docs/run/alerts.md#torcshardunreachable
+
+      - alert: TorcCommandsTimeOut
+        expr: >-
+          sum by (job) (rate(torc_command_errors_total{code=~"TIMEOUT|UNKNOWN"}[1m]))
+          / sum by (job) (rate(torc_command_seconds_count[1m])) > 0.01
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the commands in {{ $labels.job }} time out"
+          runbook_url: docs/run/alerts.md#torccommandstimeout
+
+      - alert: TorcDiskFull
+        expr: torc_disk_free_bytes < torc_disk_needed_bytes
+        for: 30s
+        labels: {severity: page}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} has only {{ $value | humanize1024 }}B free"
+          runbook_url: docs/run/alerts.md#torcdiskfull
+
+      # A damaged node may begin its rebuild after 15 seconds, and somebody must hear of it all the same.
+      - alert: TorcStateDamaged
+        expr: max_over_time(torc_state_damaged[5m]) > 0
+        labels: {severity: page}
+        annotations:
+          summary: "The node {{ $labels.instance }} has found damaged data"
+          runbook_url: docs/run/alerts.md#torcstatedamaged
+
+      - alert: TorcCopyDiffers
+        expr: torc_copies_differing > 0
+        labels: {severity: page}
+        annotations:
+          summary: "The node {{ $labels.instance }} has data that differs from its other copy"
+          runbook_url: docs/run/alerts.md#torccopydiffers
+
+      - alert: TorcTransactionOld
+        expr: torc_transaction_oldest_seconds > 60
+        labels: {severity: page}
+        annotations:
+          summary: "A transaction on {{ $labels.instance }} has not ended for {{ $value | humanizeDuration }}"
+          runbook_url: docs/run/alerts.md#torctransactionold
+
+  - name: torc-ticket
+    rules:
+      # A job with another name is recognised by its metrics of the last day.
+      - alert: TorcProcessDown
+        expr: >-
+          up{job=~"torc.*"} == 0
+          or (up == 0 and on (job, instance) last_over_time(torc_build_info[1d]))
+        for: 2m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The process {{ $labels.instance }} does not answer"
+          runbook_url: docs/run/alerts.md#torcprocessdown
+
+      - alert: TorcShardDegraded
+        expr: sum by (job) (torc_groups_degraded) > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Shards of {{ $labels.job }} lack a voter: {{ $value }}"
+          runbook_url: docs/run/alerts.md#torcsharddegraded
+
+      - alert: TorcShardMisplaced
+        expr: sum by (job) (torc_groups_misplaced) > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Shards of {{ $labels.job }} have a replica that should have left its node: {{ $value }}"
+          runbook_url: docs/run/alerts.md#torcshardmisplaced
+
+      - alert: TorcDiskFillsUp
+        expr: >-
+          predict_linear(torc_disk_free_bytes[6h], 86400) < torc_disk_needed_bytes
+          and torc_disk_free_bytes >= torc_disk_needed_bytes
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} will be full within a day"
+          runbook_url: docs/run/alerts.md#torcdiskfillsup
+
+      - alert: TorcSyncSlow
+        expr: histogram_quantile(0.99, rate(torc_log_sync_seconds_bucket[5m])) > 0.1
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "One in a hundred syncs on {{ $labels.instance }} takes more than 100 ms"
+          runbook_url: docs/run/alerts.md#torcsyncslow
+
+      - alert: TorcClockWrong
+        expr: abs(torc_clock_offset_seconds) > 2
+        for: 2m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The clock of {{ $labels.instance }} is {{ $value | humanizeDuration }} off the others"
+          runbook_url: docs/run/alerts.md#torcclockwrong

@@ -1,0 +1,165 @@
+#include "monitor/driver/endpoint.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/assert.h"
+#include "base/log.h"
+#include "base/version.h"
+#include "http/server.h"
+#include "net/address.h"
+
+enum { TIMEOUT_MS = 5000, ID_SIZE = 128, ADDRESS_SIZE = 512 };
+
+struct monitor_endpoint {
+    struct monitor_endpoint_config config;
+    struct http_server *server;
+    char id[ID_SIZE];
+    int64_t started_us;
+    struct base_builder metrics, text; /* The bodies of the last answers. */
+    uint64_t metrics_round;
+};
+
+void monitor_endpoint_check(const struct base_settings *settings, const char *listen, bool insecure,
+                            struct base_settings_error *flaws)
+{
+    char address[ADDRESS_SIZE];
+    if (listen[0] == '\0')
+        return;
+    snprintf(address, sizeof(address), "tcp://%s", listen);
+    const char *flaw = net_address_flaw(address, insecure);
+    if (net_address_flaw(address, true /* insecure */) != NULL)
+        base_settings_flaw(
+            settings, flaws, "http.listen", NULL,
+            "must be empty, or an address such as 127.0.0.1:9401 or [::1]:9401: an IP "
+            "address of this machine and a port, without http://");
+    else if (flaw != NULL)
+        base_settings_flaw(settings, flaws, "http.listen", "insecure", "is refused: %s", flaw);
+}
+
+/* ---- Metrics ---- */
+
+static int64_t clock_us(clockid_t clock)
+{
+    struct timespec now;
+    clock_gettime(clock, &now);
+    return (int64_t)now.tv_sec * 1000000 + now.tv_nsec / 1000;
+}
+
+static void write_process(const struct monitor_endpoint *endpoint, struct monitor_page *page)
+{
+    size_t resident;
+    monitor_page_add(page, MONITOR_log_lines_dropped_total, base_log_dropped());
+    monitor_page_add_time(page, MONITOR_process_cpu_seconds_total,
+                          clock_us(CLOCK_PROCESS_CPUTIME_ID));
+    monitor_page_add_time(page, MONITOR_process_start_time_seconds, endpoint->started_us);
+    if (uv_resident_set_memory(&resident) == 0)
+        monitor_page_add(page, MONITOR_process_resident_memory_bytes, resident);
+}
+
+static void write_net(const struct net_counters *net, struct monitor_page *page)
+{
+    monitor_page_add_by(page, MONITOR_net_bytes_total, "in", net->received_bytes);
+    monitor_page_add_by(page, MONITOR_net_bytes_total, "out", net->sent_bytes);
+    monitor_page_add_by(page, MONITOR_messages_dropped_total, "queue_full", net->dropped_full);
+    monitor_page_add_by(page, MONITOR_messages_dropped_total, "requester_gone", net->dropped_route);
+    monitor_page_add_by(page, MONITOR_messages_dropped_total, "framing", net->malformed);
+}
+
+static void write_metrics(struct monitor_endpoint *endpoint)
+{
+    const struct monitor_endpoint_config *config = &endpoint->config;
+    const char *const build[] = {config->node != 0 ? "node" : "router", endpoint->id, TORC_VERSION};
+    struct monitor_page page;
+    monitor_page_init(&page, base_allocator_system());
+    monitor_page_add_by_all(&page, MONITOR_build_info, build, 1);
+    monitor_page_add(&page, MONITOR_ready, config->why_not_ready(config->context) == NULL);
+    monitor_page_add(&page, MONITOR_memory_budget_bytes, config->memory_budget);
+    write_process(endpoint, &page);
+    write_net(net_counters(config->net), &page);
+    config->write_metrics(config->context, &page);
+    endpoint->metrics.size = 0;
+    monitor_page_finish(&page, &endpoint->metrics);
+}
+
+/* ---- Paths ---- */
+
+static struct http_response plain(struct monitor_endpoint *endpoint, enum http_status status,
+                                  const char *first, const char *rest)
+{
+    endpoint->text.size = 0;
+    base_builder_text(&endpoint->text, first);
+    base_builder_format(&endpoint->text, "%.500s\n", rest);
+    return (struct http_response){status, "text/plain; charset=utf-8",
+                                  base_builder_bytes(&endpoint->text)};
+}
+
+static struct http_response answer(void *context, const struct http_request *request)
+{
+    struct monitor_endpoint *endpoint = context;
+    if (strcmp(request->path, "/metrics") == 0) {
+        if (endpoint->metrics_round != request->round)
+            write_metrics(endpoint);
+        endpoint->metrics_round = request->round;
+        return (struct http_response){HTTP_OK, MONITOR_CONTENT_TYPE,
+                                      base_builder_bytes(&endpoint->metrics)};
+    }
+    if (strcmp(request->path, "/healthz") == 0)
+        return plain(endpoint, HTTP_OK, "ok", "");
+    if (strcmp(request->path, "/readyz") != 0)
+        return plain(endpoint, HTTP_NOT_FOUND,
+                     "not found: ", "the paths are /metrics, /healthz and /readyz");
+    const char *why = endpoint->config.why_not_ready(endpoint->config.context);
+    return why == NULL ? plain(endpoint, HTTP_OK, "ok", "")
+                       : plain(endpoint, HTTP_UNAVAILABLE, "not ready: ", why);
+}
+
+/* ---- Beginning and end ---- */
+
+bool monitor_endpoint_open(uv_loop_t *loop, const struct monitor_endpoint_config *config,
+                           struct monitor_endpoint **ret_endpoint)
+{
+    if (config->listen == NULL || config->listen[0] == '\0') {
+        *ret_endpoint = NULL;
+        return true;
+    }
+    struct monitor_endpoint *endpoint = calloc(1, sizeof(*endpoint));
+    TORC_ASSERT(endpoint != NULL);
+    endpoint->config = *config;
+    endpoint->started_us = clock_us(CLOCK_REALTIME);
+    endpoint->metrics = endpoint->text = base_builder_empty(base_allocator_system());
+    if (config->node != 0)
+        snprintf(endpoint->id, sizeof(endpoint->id), "%" PRIu64, config->node);
+    else
+        snprintf(endpoint->id, sizeof(endpoint->id), "%s", config->router);
+    const struct http_server_config server = {
+        .address = config->listen, .timeout_ms = TIMEOUT_MS, .answer = answer, .context = endpoint};
+    const char *field = config->node != 0 ? "node" : "id";
+    char text[NET_TCP_TEXT_SIZE], id[2 * ID_SIZE];
+    base_log_quote(id, sizeof(id), endpoint->id, strlen(endpoint->id));
+    if (http_server_open(loop, &server, text, &endpoint->server) != TORC_OK) {
+        base_log(BASE_LOG_ERROR, "listen_failed",
+                 "%s=%s why=\"%s\" remedy=\"end the process that has this port, or correct the "
+                 "setting http.listen, then start again\"",
+                 field, id, text);
+        free(endpoint);
+        return false;
+    }
+    base_log(BASE_LOG_INFO, "http_started", "%s=%s http=%s", field, id,
+             http_server_address(endpoint->server));
+    *ret_endpoint = endpoint;
+    return true;
+}
+
+void monitor_endpoint_close(struct monitor_endpoint *endpoint)
+{
+    if (endpoint == NULL)
+        return;
+    http_server_close(endpoint->server);
+    base_builder_fini(&endpoint->metrics);
+    base_builder_fini(&endpoint->text);
+    free(endpoint);
+}

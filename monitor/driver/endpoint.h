@@ -1,0 +1,43 @@
+/*
+ * monitor/driver/endpoint -- serves /metrics, /healthz and /readyz on the setting http.listen. It writes the
+ * metrics that every process has, and asks its owner for the others.
+ */
+#ifndef TORC_MONITOR_DRIVER_ENDPOINT_H
+#define TORC_MONITOR_DRIVER_ENDPOINT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include <uv.h>
+
+#include "base/settings.h"
+#include "monitor/page.h"
+#include "net/net.h"
+
+struct monitor_endpoint; /* Opaque. */
+
+/* The endpoint borrows all pointers until it is closed. */
+struct monitor_endpoint_config {
+    const char *listen; /* The setting. NULL or "": there is no endpoint. */
+    uint64_t node;      /* The node's number. 0: the process is a router. */
+    const char *router; /* The router's id. */
+    uint64_t memory_budget;
+    const struct net *net;
+    /* Returns NULL if the process is ready, or else the reason. */
+    const char *(*why_not_ready)(void *context);
+    void (*write_metrics)(void *context, struct monitor_page *page);
+    void *context;
+};
+
+/* Adds a flaw to `flaws` unless the process may listen on this value of http.listen. */
+void monitor_endpoint_check(const struct base_settings *settings, const char *listen, bool insecure,
+                            struct base_settings_error *flaws);
+
+/* False: the process cannot listen, and a log line says why. *ret_endpoint is NULL if the setting is
+ * empty. */
+bool monitor_endpoint_open(uv_loop_t *loop, const struct monitor_endpoint_config *config,
+                           struct monitor_endpoint **ret_endpoint);
+/* The loop has to run once more afterwards. NULL is a no-op. */
+void monitor_endpoint_close(struct monitor_endpoint *endpoint);
+
+#endif /* TORC_MONITOR_DRIVER_ENDPOINT_H */

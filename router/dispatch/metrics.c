@@ -1,0 +1,69 @@
+/*
+ * router/dispatch/metrics -- the metrics of a router's core (monitor/metrics.def). Every label comes from
+ * this file or from the table of commands, so no byte of a client reaches one.
+ */
+#include "monitor/page.h"
+#include "router/command/command_int.h"
+#include "router/script/script.h"
+
+static void write_commands(const struct router_command_state *state, struct monitor_page *page)
+{
+    static const char *const classes[ROUTER_CLASS_COUNT] = {[ROUTER_CLASS_READ] = "read",
+                                                            [ROUTER_CLASS_WRITE] = "write",
+                                                            [ROUTER_CLASS_TRANSACTION] =
+                                                                "transaction",
+                                                            [ROUTER_CLASS_OTHER] = "other"};
+    for (size_t i = 0; i < state->table->count; i++) {
+        uint64_t count = 0;
+        for (size_t bucket = 0; bucket < ROUTER_LATENCY_BUCKETS; bucket++)
+            count += state->latency.counts[i][bucket];
+        if (count > 0)
+            monitor_page_add_by(page, MONITOR_commands_total, state->table->rows[i].name, count);
+    }
+    for (size_t i = 0; i < ROUTER_CLASS_COUNT; i++)
+        monitor_page_add_histogram(page, MONITOR_command_seconds, classes[i],
+                                   &state->call_times[i]);
+}
+
+static void write_errors(const struct router_stats *stats, struct monitor_page *page)
+{
+    uint64_t named = stats->errors_timeout + stats->errors_unknown + stats->errors_misconf;
+    monitor_page_add_by(page, MONITOR_command_errors_total, "TIMEOUT", stats->errors_timeout);
+    monitor_page_add_by(page, MONITOR_command_errors_total, "UNKNOWN", stats->errors_unknown);
+    monitor_page_add_by(page, MONITOR_command_errors_total, "MISCONF", stats->errors_misconf);
+    monitor_page_add_by(page, MONITOR_command_errors_total, "other", stats->errors - named);
+}
+
+static void write_courier(const struct router_courier *courier, struct monitor_page *page)
+{
+    const struct router_courier_counters *counters = router_courier_counters(courier);
+    const struct router_map *map = router_courier_map(courier);
+    struct router_group_info group;
+    uint64_t unreachable = 0;
+    for (size_t i = 0; router_courier_group_info(courier, i, &group); i++)
+        unreachable += group.is_unreachable;
+    monitor_page_add(page, MONITOR_map_version, map == NULL ? 0 : map->version);
+    monitor_page_add(page, MONITOR_groups, map == NULL ? 0 : map->group_count);
+    monitor_page_add(page, MONITOR_groups_unreachable, unreachable);
+    monitor_page_add_by(page, MONITOR_retries_total, "not_leader", counters->not_leader);
+    monitor_page_add_by(page, MONITOR_retries_total, "moved", counters->moved);
+    monitor_page_add_by(page, MONITOR_retries_total, "busy", counters->busy);
+    monitor_page_add_by(page, MONITOR_messages_dropped_total, "rejected",
+                        counters->messages_rejected);
+    monitor_page_add_by(page, MONITOR_memory_bytes, "inflight",
+                        router_courier_inflight_size(courier));
+}
+
+void router_metrics(const struct router *router, struct monitor_page *page)
+{
+    write_commands(router->command_state, page);
+    write_errors(&router->stats, page);
+    write_courier(router->courier, page);
+    monitor_page_add(page, MONITOR_clients, router->connection_count);
+    monitor_page_add(page, MONITOR_clients_max, router->config.clients_max);
+    monitor_page_add_by(page, MONITOR_client_bytes_total, "in", router->stats.bytes_in);
+    monitor_page_add_by(page, MONITOR_client_bytes_total, "out", router->stats.bytes_out);
+    monitor_page_add_by(page, MONITOR_memory_bytes, "clients", router->clients_size);
+    monitor_page_add_by(page, MONITOR_memory_bytes, "scripts",
+                        router_scripts_memory(router->command_state->scripts));
+}

@@ -1,0 +1,274 @@
+/*
+ * The metrics of a node's core (monitor/metrics.def), and whether the node is ready. They are worked out
+ * when somebody asks, in one pass over the groups of the map, and no turn depends on them.
+ */
+#include "base/hlc.h"
+#include "monitor/page.h"
+#include "shard/leader/moves.h"
+#include "shard/leader/transactions.h"
+#include "shard/machine/first_count.h"
+#include "shard/node/node_int.h"
+#include "txn/view.h"
+
+enum replica_state { LEADER, FOLLOWER, BUILDING, LOST, STATE_COUNT };
+
+struct tally {
+    uint64_t replicas[STATE_COUNT];
+    uint64_t led, leaderless, degraded, misplaced, differing;
+    uint64_t elections, moved_bytes, committed, aborted, transaction_oldest_ms;
+    bool is_damaged;
+    uint32_t silent[CLUSTER_MAP_NODES_MAX]; /* Ids of nodes. */
+    size_t silent_count;
+};
+
+/* Returns the replica that the map has on this node, if it takes part in consensus with its state. */
+static const struct node_replica *running_replica(const struct node_core *node,
+                                                  const struct cluster_map_group *group)
+{
+    const struct cluster_map_replica *here = cluster_map_replica_on(group, node->config.id);
+    const struct node_replica *replica = here == NULL ? NULL : node_find_replica(node, group->id);
+    return replica != NULL && replica->replica == here->id &&
+                   replica->state == NODE_REPLICA_RUNNING && !replica->trouble_stays &&
+                   !node_rebuild(replica)->is_needed
+               ? replica
+               : NULL;
+}
+
+/* ---- Readiness ---- */
+
+static bool has_caught_up(const struct node_core *node, const struct cluster_map_group *group)
+{
+    const struct node_replica *replica = running_replica(node, group);
+    struct consensus_info info;
+    if (replica == NULL)
+        return false;
+    shard_group_info(replica->consensus, &info);
+    return info.fresh_at_ms != 0;
+}
+
+const char *shard_node_why_not_ready(struct shard_node *node)
+{
+    const struct node_core *core = &node->core;
+    const struct cluster_map_node *self = cluster_map_find_node(&core->map, core->config.id);
+    if (core->map.version == 0)
+        return "the node has no cluster map: `torc-admin init` or `node add` gives it one";
+    if (self == NULL || !cluster_node_has_address(self))
+        return "the node was removed from the cluster";
+    if (node->watch.was_ready)
+        return NULL;
+    if (core->greeting)
+        return "the node waits for its peers to answer its greeting";
+    for (uint32_t i = 0; i < core->map.group_count; i++) {
+        const struct cluster_map_group *group = &core->map.groups[i];
+        if (cluster_map_replica_on(group, core->config.id) != NULL && !has_caught_up(core, group))
+            return "a replica has not caught up with its leader since the node started";
+    }
+    node->watch.was_ready = true;
+    return NULL;
+}
+
+/* ---- Peers ---- */
+
+static void tally_peers(const struct node_core *node, struct tally *tally)
+{
+    if (node->map.feature_level < CLUSTER_LEVEL_MEMBERS)
+        return; /* Without pulses, silence means nothing. */
+    for (size_t i = 0; i < node->peer_count; i++) {
+        if (node->now_ms - node->peers[i].reached_ms >= NODE_SILENT_MS)
+            tally->silent[tally->silent_count++] = node->peers[i].id;
+    }
+}
+
+static bool hears_majority(const struct tally *tally, const struct cluster_map_group *group)
+{
+    uint32_t voters = 0, silent = 0;
+    for (uint32_t i = 0; i < group->replica_count; i++) {
+        if (group->order > 0 && !group->replicas[i].voter)
+            continue;
+        voters++;
+        for (size_t j = 0; j < tally->silent_count; j++)
+            silent += tally->silent[j] == group->replicas[i].node;
+    }
+    return voters - silent > voters / 2;
+}
+
+/* ---- Groups that this node leads ---- */
+
+static bool is_degraded(const struct cluster_map_group *group, const struct node_replica *leader)
+{
+    const struct consensus_members *members = shard_group_members(leader->consensus);
+    struct consensus_progress progress[CONSENSUS_MEMBERS_MAX];
+    uint32_t wanted = 0, answering = 0;
+    shard_group_progress(leader->consensus, progress);
+    for (uint32_t i = 0; i < group->replica_count; i++)
+        wanted += group->replicas[i].fate != CLUSTER_LEAVES;
+    for (uint32_t i = 0; i < members->count; i++)
+        answering += members->list[i].voter && progress[i].answers && !progress[i].installing;
+    return answering < wanted;
+}
+
+static bool is_misplaced(const struct cluster_map *map, const struct cluster_map_group *group)
+{
+    for (uint32_t i = 0; i < group->replica_count; i++) {
+        const struct cluster_map_node *host = cluster_map_find_node(map, group->replicas[i].node);
+        if (group->replicas[i].fate == CLUSTER_LEAVES || host->state != CLUSTER_NODE_ACTIVE)
+            return true;
+    }
+    return false;
+}
+
+static void note_age(struct tally *tally, uint64_t age_ms)
+{
+    if (age_ms > tally->transaction_oldest_ms)
+        tally->transaction_oldest_ms = age_ms;
+}
+
+/* A participant's locks count too, because its coordinator may have no leader to report them. */
+static void tally_transactions(const struct node_core *node, const struct shard_service *service,
+                               struct tally *tally)
+{
+    const struct shard_transactions *txns = shard_service_transactions(service);
+    const struct txn_coordinator *coordinator = shard_transactions_coordinator(txns);
+    const struct txn_voter *voter = shard_transactions_voter(txns);
+    tally->committed += shard_transactions_ends(txns).committed;
+    tally->aborted += shard_transactions_ends(txns).aborted;
+    if (coordinator == NULL)
+        return;
+    if (txn_coordinator_count(coordinator) > 0) {
+        uint64_t since_ms = txn_coordinator_view(coordinator, 0 /* the oldest */).since_ms;
+        note_age(tally, since_ms == 0 ? 0 : node->now_ms - since_ms);
+    }
+    uint64_t stamp = shard_service_peek_stamp(service, &node->clocks, node->now_ms);
+    for (size_t i = 0; i < txn_voter_count(voter); i++) {
+        struct txn_part_view part;
+        if (txn_voter_view(voter, i, &part) && part.holds && stamp > part.hold->since)
+            note_age(tally, base_hlc_to_ms(stamp - part.hold->since));
+    }
+}
+
+/* ---- All groups and replicas ---- */
+
+static void tally_group(const struct node_core *node, const struct cluster_map_group *group,
+                        struct tally *tally)
+{
+    const struct node_replica *replica = running_replica(node, group);
+    if (replica == NULL) {
+        if (cluster_map_replica_on(group, node->config.id) != NULL)
+            tally->replicas[node_replica_is_lost(node, group) ? LOST : BUILDING]++;
+        tally->leaderless += !hears_majority(tally, group);
+        return;
+    }
+    struct consensus_info info;
+    shard_group_info(replica->consensus, &info);
+    bool leads = info.role == CONSENSUS_LEADER;
+    tally->replicas[leads ? LEADER : FOLLOWER]++;
+    tally->leaderless += leads ? !info.serving : info.leader == 0;
+    if (!leads || !info.serving)
+        return;
+    tally->led++;
+    tally->degraded += is_degraded(group, replica);
+    tally->misplaced += is_misplaced(&node->map, group);
+}
+
+static void tally_replica(const struct node_core *node, const struct node_replica *replica,
+                          struct tally *tally)
+{
+    tally->is_damaged |= replica->is_damaged;
+    if (replica->consensus != NULL)
+        tally->elections += shard_group_counters(replica->consensus)->elections_started;
+    if (replica->state != NODE_REPLICA_RUNNING || replica->service == NULL)
+        return;
+    const struct shard_moves *moves = shard_service_moves(replica->service);
+    struct move_status move;
+    tally->moved_bytes += shard_moves_counters(moves)->moved_bytes;
+    for (struct move_cursor cursor = {0}; shard_moves_status(moves, &cursor, &move);)
+        tally->differing += move.differs;
+    if (node->map.feature_level >= CLUSTER_LEVEL_GUARDS)
+        tally->differing += shard_first_count_differs(shard_service_machine(replica->service));
+    tally_transactions(node, replica->service, tally);
+}
+
+static uint64_t vnodes_moving(const struct cluster_map *map)
+{
+    uint64_t count = 0;
+    for (uint32_t i = 0; map->version > 0 && i < UINT32_C(1) << map->vnode_bits; i++)
+        count += map->targets[i] != map->owners[i];
+    return count;
+}
+
+/* ---- The page ---- */
+
+/* A sum over replicas falls when one of them ends, and Prometheus would take that for a restart. So the
+ * total adds up only the rises. It misses what other replicas have counted between those two scrapes. */
+static uint64_t total_of(struct node_rising_sum *rising, uint64_t sum)
+{
+    if (sum > rising->last)
+        rising->total += sum - rising->last;
+    rising->last = sum;
+    return rising->total;
+}
+
+static void write_groups(struct shard_node *node, struct monitor_page *page)
+{
+    static const char *const states[STATE_COUNT] = {"leader", "follower", "building", "lost"};
+    const struct node_core *core = &node->core;
+    struct tally tally = {0};
+    tally_peers(core, &tally);
+    for (uint32_t i = 0; i < core->map.group_count; i++)
+        tally_group(core, &core->map.groups[i], &tally);
+    for (size_t i = 0; i < core->replica_count; i++)
+        tally_replica(core, core->replicas[i], &tally);
+    for (size_t i = 0; i < STATE_COUNT; i++)
+        monitor_page_add_by(page, MONITOR_replicas, states[i], tally.replicas[i]);
+    monitor_page_add(page, MONITOR_groups_led, tally.led);
+    monitor_page_add(page, MONITOR_groups_leaderless, tally.leaderless);
+    monitor_page_add(page, MONITOR_groups_degraded, tally.degraded);
+    monitor_page_add(page, MONITOR_groups_misplaced, tally.misplaced);
+    monitor_page_add(page, MONITOR_peers_silent, tally.silent_count);
+    monitor_page_add(page, MONITOR_state_damaged, tally.is_damaged);
+    monitor_page_add(page, MONITOR_copies_differing, tally.differing);
+    monitor_page_add(page, MONITOR_elections_total,
+                     total_of(&node->watch.elections, tally.elections));
+    monitor_page_add_by(page, MONITOR_copied_bytes_total, "move",
+                        total_of(&node->watch.moved_bytes, tally.moved_bytes));
+    monitor_page_add_by(page, MONITOR_transactions_total, "committed",
+                        total_of(&node->watch.committed, tally.committed));
+    monitor_page_add_by(page, MONITOR_transactions_total, "aborted",
+                        total_of(&node->watch.aborted, tally.aborted));
+    monitor_page_add_time(page, MONITOR_transaction_oldest_seconds,
+                          (int64_t)(tally.transaction_oldest_ms * 1000));
+}
+
+static void write_counters(const struct node_core *node, struct monitor_page *page)
+{
+    const struct shard_node_counters *counters = &node->counters;
+    const enum monitor_metric dropped = MONITOR_messages_dropped_total;
+    monitor_page_add_by(page, dropped, "malformed", counters->refused_malformed);
+    monitor_page_add_by(page, dropped, "foreign", counters->refused_foreign);
+    monitor_page_add_by(page, dropped, "repeated", counters->refused_repeated);
+    monitor_page_add_by(page, dropped, "no_replica", counters->refused_replica);
+    monitor_page_add_by(page, dropped, "no_room", counters->dropped_full);
+    monitor_page_add_by(page, MONITOR_copied_bytes_total, "snapshot", counters->snapshot_bytes);
+    monitor_page_add_histogram(page, MONITOR_commit_seconds, NULL, &node->turn.commit_times);
+}
+
+void shard_node_metrics(struct shard_node *node, struct monitor_page *page)
+{
+    const struct node_core *core = &node->core;
+    const struct node_room *room = node_room(node->health);
+    int64_t offset_ms = shard_clocks_error_ms(&core->clocks, core->config.id);
+    write_groups(node, page);
+    write_counters(core, page);
+    monitor_page_add(page, MONITOR_map_version, core->map.version);
+    monitor_page_add(page, MONITOR_groups, core->map.group_count);
+    monitor_page_add(page, MONITOR_vnodes_moving, vnodes_moving(&core->map));
+    monitor_page_add(page, MONITOR_slow, node_speed(node->health).is_slow);
+    /* Peers choose their clocks, so the product may overflow. Unsigned numbers may. */
+    monitor_page_add_time(page, MONITOR_clock_offset_seconds,
+                          (int64_t)((uint64_t)offset_ms * 1000));
+    monitor_page_add(page, MONITOR_log_bytes, node->status.log_bytes);
+    monitor_page_add(page, MONITOR_disk_free_bytes, room->free_bytes);
+    monitor_page_add(page, MONITOR_disk_needed_bytes, room->needed_bytes);
+    monitor_page_add_by(page, MONITOR_memory_bytes, "records",
+                        SHARD_RECORDS_MEMORY_FACTOR * core->records_budget.bytes);
+}

@@ -1,0 +1,44 @@
+load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+
+[
+    sh_test(
+        name = name + "_test",
+        size = "medium",
+        srcs = [name + ".py"],
+        data = ["watched.py"] + data,
+        tags = ["process"] + tags,
+    )
+    for name, data, tags in [
+        (
+            "endpoint",
+            CLUSTER_BINARIES + [
+                "//docs:run/metrics.md",
+                "//tests/cluster/by_hand:libnames.so",
+                "//tests/cluster/by_hand:processes.py",
+            ],
+            [],
+        ),
+        (
+            "rules",
+            [
+                "//docs:run/alerts.md",
+                "//monitor:alerts.yml",
+                "//tests/cluster/by_hand:processes.py",
+            ],
+            [],
+        ),
+        (
+            "alerts",
+            CLUSTER_BINARIES + [
+                "//monitor:alerts.yml",
+                "//monitor:dashboard.json",
+                "//tests/cluster/by_hand:libnames.so",
+                "//tests/cluster/by_hand:processes.py",
+                "//tests/cluster/clocks:libwrong_clock.so",
+                "//tests/cluster/disk:libsmall_disk.so",
+                "//tests/cluster/repair:libslow_disk.so",
+            ],
+            [],
+        ),
+    ]
+]

@@ -1,0 +1,129 @@
+#!/usr/bin/python3 -B
+"""Real nodes and routers serve /metrics, /healthz and /readyz."""
+
+import re
+import signal
+import socket
+import subprocess
+from pathlib import Path
+
+import redis
+from watched import Cluster, get, processes, program, run, scrape
+
+wait_until = processes.wait_until
+ODD = b'<b>odd"} 1\n\\\xff\x00'
+
+
+def documented(heading):
+    part = Path("docs/run/metrics.md").read_text().split(f"\n## {heading}\n")[1].split("\n## ")[0]
+    return set(re.findall(r"^\| `(\w+)", part, flags=re.M))
+
+
+def check_page(address, names):
+    text = get(address, "/metrics")[1]
+    subprocess.run([program("promtool"), "check", "metrics"], input=text, text=True, check=True)
+    found = set(re.findall(r"^# TYPE (\w+)", text, flags=re.M))
+    assert names is None or found == names, found ^ names
+    assert "odd" not in text and len(scrape(address)) == len(re.findall(r"^torc_", text, flags=re.M))
+
+
+def is_ready(cluster, key):
+    return get(cluster.http(key), "/readyz") == (200, "ok\n")
+
+
+def readiness_follows_the_life_of_a_process(cluster):
+    cluster.start(1, 1)
+    cluster.start_router([cluster.at(1)])
+    for key in 1, "router":
+        wait_until(lambda: get(cluster.http(key), "/healthz") == (200, "ok\n"), f"{key} is healthy")
+        status, text = get(cluster.http(key), "/readyz")
+        assert status == 503 and "map" in text, text
+        check_page(cluster.http(key), None)
+    cluster.stop(1, "router")
+    cluster.create()
+    wait_until(lambda: all(is_ready(cluster, key) for key in cluster.running), "all are ready")
+
+    # A router that stops stays up for a command that waits.
+    cluster.stop(2, 3)
+    with socket.create_connection((f"{cluster.net}.200", cluster.port)) as client:
+        client.sendall(b"PING\r\nSET a b\r\n")
+        assert client.recv(7) == b"+PONG\r\n"
+        cluster.running["router"].terminate()
+        wait_until(lambda: "is stopping" in get(cluster.http("router"), "/readyz")[1], "the router says so", 4)
+    assert is_ready(cluster, 1)
+
+    (cluster.dir / "data3/damaged").write_text("a test says so\n")
+    cluster.start(3, 3)
+    wait_until(lambda: "damaged" in get(cluster.http(3), "/readyz")[1], "the damaged node says so")
+    assert get(cluster.http(3), "/healthz")[0] == 200 and scrape(cluster.http(3))["torc_state_damaged"] == 1
+    check_page(cluster.http(3), None)
+    assert cluster.stop(3, number=signal.SIGTERM) == [0]
+
+
+def pages_have_all_metrics_and_no_byte_of_a_client(cluster):
+    cluster.create(count=1, shards=2)
+    client = cluster.client()
+    before = scrape(cluster.http("router"))
+    for _ in range(10):
+        client.set(ODD, ODD)
+    for command in ["CLIENT", "SETNAME", "odd\"}<b>"], ["CLIENT", ODD], [ODD.replace(b"\n", b"")], ["INCR", ODD]:
+        try:
+            client.execute_command(*command)
+        except redis.ResponseError:
+            pass
+    after = scrape(cluster.http("router"))
+    for series, rise in {
+        'torc_commands_total{command="set"}': 10,
+        'torc_command_seconds_count{class="write"}': 11,
+        'torc_command_errors_total{code="other"}': 3,
+    }.items():
+        assert after[series] - before[series] == rise, series
+    node = scrape(cluster.http(1))
+    for series in "torc_log_sync_seconds_count", "torc_commit_seconds_count", "torc_loop_turn_seconds_count":
+        assert node[series] >= 10, series
+    for direction in "in", "out":
+        series = f'torc_net_bytes_total{{direction="{direction}"}}'
+        assert node[series] > after[series] - before[series] > 10 * len(ODD)
+    check_page(cluster.http("router"), documented("Nodes and routers") | documented("Routers"))
+    check_page(cluster.http(1), documented("Nodes and routers") | documented("Nodes"))
+
+    # Clients and health checks are served while all places for HTTP are taken by requests that never end.
+    for key in 1, "router":
+        host, _, port = cluster.http(key).partition(":")
+        slow = [socket.create_connection((host, port)) for _ in range(40)]
+        for one in slow:
+            one.sendall(b"GET /metrics HTTP/1.1\r\nName: ")
+        assert client.set("key", 1) and is_ready(cluster, key)
+        slow[-1].setblocking(False)
+        try:
+            slow[-1].recv(1)
+            raise AssertionError("the answers have waited for the timeout of the slow requests")
+        except BlockingIOError:
+            pass
+        for one in slow:
+            one.close()
+
+
+def a_wrong_address_is_explained(cluster):
+    cluster.start(1, 1)
+    cluster.start_router([cluster.at(1)])
+    cluster.stop(1, "router")
+    busy = "%s:%d" % cluster.reserved.getsockname()
+    for key, binary in (1, processes.SHARD), ("router", processes.ROUTER):
+        for value, more, status, words in (
+            ("9401", ["--check-config"], 2, "such as 127.0.0.1:9401"),
+            ("http://127.0.0.1:9401", ["--check-config"], 2, "without http://"),
+            ("0.0.0.0:9401", ["--check-config"], 2, "insecure: true"),
+            (busy, [], 1, f"cannot listen on {busy}: address already in use"),
+        ):
+            command = [binary, "--config", cluster.dir / f"{key}.yaml", "--set", f"http.listen={value}", *more]
+            done = subprocess.run(command, capture_output=True, text=True, timeout=60)
+            assert done.returncode == status and words in done.stderr and "http.listen" in done.stderr, done
+
+
+run(
+    Cluster,
+    readiness_follows_the_life_of_a_process,
+    pages_have_all_metrics_and_no_byte_of_a_client,
+    a_wrong_address_is_explained,
+)

@@ -1,0 +1,123 @@
+#!/usr/bin/python3 -B
+"""promtool accepts the alert rules. Each alert fires after its time, ends with its cause, and has its page."""
+
+import json
+import os
+import re
+import subprocess
+import tempfile
+from pathlib import Path
+
+from watched import ALERTS, program
+
+STEP_S = 30
+
+
+def steps(*parts):
+    """Makes a series of pairs: a value, and for how many seconds it stays."""
+    return " ".join(f"{value}x{seconds // STEP_S - 1}" for value, seconds in parts)
+
+
+def rising(*parts):
+    """Makes a series of pairs: by how much it rises in each step, and for how many seconds."""
+    values = [0]
+    for rise, seconds in parts:
+        values += [values[-1] + rise * (i + 1) for i in range(seconds // STEP_S)]
+    return " ".join(map(str, values))
+
+
+def fault(good, bad):
+    """The fault begins after 10 minutes, and ends after 40."""
+    return steps((good, 600), (bad, 1800), (good, 1200))
+
+
+def steady(value):
+    return steps((value, 3600))
+
+
+def around(wait_s, linger_s=0):
+    """When an alert about such a fault is silent, and when it fires."""
+    return [600 + wait_s - STEP_S, 2400 + linger_s], [600 + wait_s, 2400 + linger_s - 2 * STEP_S]
+
+
+NEVER = list(range(0, 3600, 60)), []
+
+# The alert, its series, the times in seconds at which it is silent, and those at which it fires.
+CASES = [
+    ("TorcShardLeaderless",
+     {"torc_groups": steady(4), "torc_groups_led": fault(4, 3), "torc_groups_leaderless": fault(0, 1)}, *around(30)),
+    # One node is cut off, and the others serve.
+    ("TorcShardLeaderless",
+     {"torc_groups": steady(4), "torc_groups_led": steady(4), "torc_groups_leaderless": fault(0, 4)}, *NEVER),
+    # The scrape of a leader fails.
+    ("TorcShardLeaderless",
+     {"torc_groups": steady(4), "torc_groups_led": fault(4, 3), "torc_groups_leaderless": steady(0)}, *NEVER),
+    ("TorcShardUnreachable", {"torc_groups_unreachable": fault(0, 1), "torc_map_version": steady(1)}, *around(30)),
+    ("TorcShardUnreachable", {"torc_groups_unreachable": steady(0), "torc_map_version": fault(1, 0)}, *around(30)),
+    # A new node has no map yet.
+    ("TorcShardUnreachable", {"torc_map_version": steady(0)}, *NEVER),
+    ("TorcCommandsTimeOut",
+     {'torc_command_errors_total{code="TIMEOUT"}': rising((0, 600), (8, 1800), (0, 1200)),
+      'torc_command_errors_total{code="UNKNOWN"}': rising((0, 600), (8, 1800), (0, 1200)),
+      "torc_command_seconds_count": rising((1000, 3600))}, [900, 2460], [960, 2400]),
+    ("TorcCommandsTimeOut",
+     {'torc_command_errors_total{code="TIMEOUT"}': rising((9, 3600)),
+      'torc_command_errors_total{code="other"}': rising((500, 3600)),
+      "torc_command_seconds_count": rising((1000, 3600))}, *NEVER),
+    ("TorcDiskFull", {"torc_disk_free_bytes": fault(100, 99), "torc_disk_needed_bytes": steady(100)}, *around(30)),
+    ("TorcStateDamaged", {"torc_state_damaged": fault(0, 1)}, *around(0, 300)),
+    ("TorcCopyDiffers", {"torc_copies_differing": fault(0, 1)}, *around(0)),
+    ("TorcTransactionOld", {"torc_transaction_oldest_seconds": fault(60, 61)}, *around(0)),
+    ("TorcProcessDown", {"up": fault(1, 0)}, *around(120)),
+    ("TorcProcessDown", {'up{job="kv"}': fault(1, 0), 'torc_build_info{job="kv"}': steps((1, 600))}, *around(120)),
+    ("TorcProcessDown", {'up{job="other"}': fault(1, 0)}, *NEVER),
+    ("TorcShardDegraded", {"torc_groups_degraded": fault(0, 1)}, *around(900)),
+    ("TorcShardMisplaced", {"torc_groups_misplaced": fault(0, 1)}, *around(900)),
+    # The disk would be full in 14 hours, until somebody makes room.
+    ("TorcDiskFillsUp",
+     {"torc_disk_free_bytes": "5100-3x79 9000x39", "torc_disk_needed_bytes": steady(100)}, [1770, 2700], [1860]),
+    # The disk would be full in two days.
+    ("TorcDiskFillsUp", {"torc_disk_free_bytes": "17380-3x119", "torc_disk_needed_bytes": steady(100)}, *NEVER),
+    ("TorcSyncSlow",
+     {'torc_log_sync_seconds_bucket{le="0.1"}': rising((995, 600), (900, 1800), (995, 1200)),
+      'torc_log_sync_seconds_bucket{le="0.25"}': rising((1000, 3600)),
+      'torc_log_sync_seconds_bucket{le="+Inf"}': rising((1000, 3600))}, [1200, 2700], [1260, 2400]),
+    ("TorcClockWrong", {"torc_clock_offset_seconds": fault(2, -2.5)}, *around(120)),
+]
+
+
+def labelled(series):
+    name, _, labels = series.rstrip("}").partition("{")
+    labels = [labels, 'instance="a"', "" if "job=" in labels else 'job="torc"']
+    return f"{name}{{{','.join(filter(None, labels))}}}"
+
+
+def case_of(alert, series, silent, firing):
+    query = f'count(ALERTS{{alertname="{alert}",alertstate="firing"}}) or vector(0)'
+    return {
+        "name": alert,
+        "interval": f"{STEP_S}s",
+        "input_series": [{"series": labelled(name), "values": values} for name, values in series.items()],
+        "promql_expr_test": [
+            {"expr": query, "eval_time": f"{at}s", "exp_samples": [{"labels": "{}", "value": int(at in firing)}]}
+            for at in silent + firing
+        ],
+    }
+
+
+def main():
+    rules = ALERTS.read_text()
+    alerts = re.findall(r"- alert: (\w+)", rules)
+    assert set(alerts) == {alert for alert, _, _, firing in CASES if firing}
+    assert re.findall(r"runbook_url: (.*)", rules) == [f"docs/run/alerts.md#{alert.lower()}" for alert in alerts]
+    assert re.findall(r"^### (.*)", Path("docs/run/alerts.md").read_text(), flags=re.M) == alerts
+
+    subprocess.run([program("promtool"), "check", "rules", "--lint-fatal", ALERTS], check=True)
+    with tempfile.NamedTemporaryFile("w", dir=os.environ.get("TEST_TMPDIR")) as file:
+        tests = [case_of(*case) for case in CASES]
+        json.dump({"rule_files": [str(ALERTS.resolve())], "evaluation_interval": f"{STEP_S}s", "tests": tests}, file)
+        file.flush()
+        subprocess.run([program("promtool"), "test", "rules", file.name], check=True)
+
+
+main()

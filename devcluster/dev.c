@@ -62,12 +62,15 @@ static json_t *process_json(const struct admin_dev *dev, const struct admin_run 
         json_object_set_new(json, "addr", json_string(admin_dev_address(dev, index, address)));
         json_object_set_new(json, "dir", json_string(dir));
     }
+    uint16_t http = run->http_ports[index];
+    json_object_set_new(json, "http", http == 0 ? json_null() : json_sprintf("127.0.0.1:%u", http));
     return json;
 }
 
 static void ps_print(const struct admin_dev *dev, const struct admin_run *run)
 {
-    printf("%-4s %-7s %-8s %8s  %-24s %s\n", "id", "role", "state", "pid", "address", "log");
+    printf("%-4s %-7s %-8s %8s  %-24s %-16s %s\n", "id", "role", "state", "pid", "address", "http",
+           "log");
     for (size_t i = 0; i < admin_dev_process_count(dev); i++) {
         char name[ADMIN_DEV_NAME_SIZE], address[ADMIN_DEV_ADDRESS_SIZE], log[PATH_MAX], pid[16];
         bool router = admin_dev_is_router(dev, i), alive = admin_run_alive(dev, run, i);
@@ -75,10 +78,13 @@ static void ps_print(const struct admin_dev *dev, const struct admin_run *run)
             snprintf(address, sizeof(address), "127.0.0.1:%u (RESP)", dev->port);
         else
             admin_dev_address(dev, i, address);
+        char http[16] = "-";
+        if (run->http_ports[i] != 0)
+            snprintf(http, sizeof(http), "127.0.0.1:%u", run->http_ports[i]);
         snprintf(pid, sizeof(pid), alive ? "%d" : "-", (int)run->processes[i].pid);
         admin_dev_path(dev, i, ".log", log);
-        printf("%-4s %-7s %-8s %8s  %-24s %s\n", admin_dev_name(dev, i, name),
-               router ? "router" : "node", alive ? "running" : "down", pid, address, log);
+        printf("%-4s %-7s %-8s %8s  %-24s %-16s %s\n", admin_dev_name(dev, i, name),
+               router ? "router" : "node", alive ? "running" : "down", pid, address, http, log);
     }
     if (!admin_process_runs(run->supervisor, NULL))
         printf("no supervisor runs\n");
@@ -94,7 +100,8 @@ int admin_dev_ps_main(int argc, char **argv)
     };
     static const struct admin_usage usage = {
         "torc-admin dev ps [--dir DIR] [--json]",
-        "Lists the processes of a dev cluster, running or down.\n",
+        "Lists the processes of a dev cluster, running or down, and the addresses at which "
+        "they\nserve /metrics, /healthz and /readyz.\n",
         "  torc-admin dev ps\n"
         "  torc-admin dev ps --json | jq -r '.[] | select(.state == \"down\") | .id'\n",
         0, 0};

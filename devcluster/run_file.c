@@ -23,7 +23,9 @@ int admin_run_store(const struct admin_dev *dev, const struct admin_run *run)
     json_t *json = json_pack("{s:o}", "supervisor", process_pack(run->supervisor));
     for (size_t i = 0; i < admin_dev_process_count(dev); i++) {
         char name[ADMIN_DEV_NAME_SIZE];
-        json_object_set_new(json, admin_dev_name(dev, i, name), process_pack(run->processes[i]));
+        json_t *process = process_pack(run->processes[i]);
+        json_object_set_new(process, "http_port", json_integer(run->http_ports[i]));
+        json_object_set_new(json, admin_dev_name(dev, i, name), process);
     }
     int code = admin_dev_store_json(dev, "run.json", json, false);
     json_decref(json);
@@ -42,7 +44,10 @@ void admin_run_load(const struct admin_dev *dev, struct admin_run *ret_run)
     ret_run->supervisor = process_unpack(json_object_get(json, "supervisor"));
     for (size_t i = 0; i < admin_dev_process_count(dev); i++) {
         char name[ADMIN_DEV_NAME_SIZE];
-        ret_run->processes[i] = process_unpack(json_object_get(json, admin_dev_name(dev, i, name)));
+        json_t *process = json_object_get(json, admin_dev_name(dev, i, name));
+        ret_run->processes[i] = process_unpack(process);
+        ret_run->http_ports[i] =
+            (uint16_t)json_integer_value(json_object_get(process, "http_port"));
     }
     json_decref(json);
 }

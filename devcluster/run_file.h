@@ -12,6 +12,7 @@
 struct admin_run {
     struct admin_process supervisor;
     struct admin_process processes[ADMIN_DEV_PROCESSES_MAX];
+    uint16_t http_ports[ADMIN_DEV_PROCESSES_MAX]; /* Given at the last start. 0: none was. */
 };
 
 /* Reads run.json. Returns no processes if the file does not exist. */

@@ -18,8 +18,9 @@
 #include "admin/cli/report.h"
 #include "base/assert.h"
 #include "base/deadline.h"
+#include "devcluster/http_port.h"
 
-enum { RESPAWN_PAUSE_MS = 1000, TAIL_LINES = 8, REQUEST_MS_MAX = 1000 };
+enum { RESPAWN_PAUSE_MS = 1000, TAIL_LINES = 8, REQUEST_MS_MAX = 1000, HELP_MS_MAX = 10000 };
 
 struct supervisor {
     const struct admin_supervisor_plan *plan;
@@ -27,6 +28,7 @@ struct supervisor {
     struct admin_run run;
     /* Time of the next start. BASE_NEVER: none is planned. */
     uint64_t respawn_at_ms[ADMIN_DEV_PROCESSES_MAX];
+    uint16_t http_ports[ADMIN_DEV_PROCESSES_MAX]; /* Reserved. 0: the process gets none. */
     int signal_fd, control_fd;
     int front_fd; /* Closes when the caller ends. -1 if detached. */
 };
@@ -130,8 +132,8 @@ static bool process_start(struct supervisor *supervisor, size_t index, char *ret
     const struct admin_supervisor_plan *plan = supervisor->plan;
     bool router = admin_dev_is_router(supervisor->dev, index);
     const struct admin_texts *sets = router ? &plan->router_sets : &plan->shard_sets;
-    char config[PATH_MAX], log[PATH_MAX];
-    char *argv[4 + 2 * ADMIN_TEXTS_MAX];
+    char config[PATH_MAX], log[PATH_MAX], http[32];
+    char *argv[6 + 2 * ADMIN_TEXTS_MAX];
     size_t argc = 0;
     admin_dev_path(supervisor->dev, index, ".yaml", config);
     admin_dev_path(supervisor->dev, index, ".log", log);
@@ -142,7 +144,17 @@ static bool process_start(struct supervisor *supervisor, size_t index, char *ret
         argv[argc++] = (char *)(uintptr_t) "--set";
         argv[argc++] = (char *)(uintptr_t)sets->items[i];
     }
+    /* The program is asked at every start, because somebody may have installed another version. */
+    uint16_t port = supervisor->http_ports[index];
+    if (port != 0 && !admin_http_is_known(argv[0], HELP_MS_MAX))
+        port = 0;
+    if (port != 0) {
+        snprintf(http, sizeof(http), "http.listen=127.0.0.1:%u", port);
+        argv[argc++] = (char *)(uintptr_t) "--set";
+        argv[argc++] = http;
+    }
     argv[argc] = NULL;
+    supervisor->run.http_ports[index] = port;
     supervisor->respawn_at_ms[index] = BASE_NEVER;
     supervisor->run.processes[index] = admin_process_start(argv, log, ret_error, error_size);
     admin_run_store(supervisor->dev, &supervisor->run);
@@ -309,6 +321,8 @@ static _Noreturn void supervisor_main(const struct admin_supervisor_plan *plan, 
     supervisor.dev = plan->dev;
     for (size_t i = 0; i < ADMIN_DEV_PROCESSES_MAX; i++)
         supervisor.respawn_at_ms[i] = BASE_NEVER;
+    for (size_t i = 0; plan->http && i < admin_dev_process_count(plan->dev); i++)
+        supervisor.http_ports[i] = admin_http_port_reserve();
     supervisor.signal_fd = signalfd(-1, &signals, SFD_CLOEXEC);
     supervisor.control_fd = control_fd;
     supervisor.front_fd = plan->detached ? -1 : report_fd;

@@ -156,6 +156,15 @@ static int dir_take(struct up *up)
     return -code;
 }
 
+static bool is_set(const struct admin_texts *sets, const char *prefix)
+{
+    for (size_t i = 0; i < sets->count; i++) {
+        if (strncmp(sets->items[i], prefix, strlen(prefix)) == 0)
+            return true;
+    }
+    return false;
+}
+
 /* Prepares the directory and starts the supervisor with all processes. */
 static int processes_start(struct up *up)
 {
@@ -183,6 +192,7 @@ static int processes_start(struct up *up)
     plan.shard_binary = binaries.shard;
     plan.router_binary = binaries.router;
     plan.respawn = up->respawn;
+    plan.http = !is_set(&up->sets, "http.listen=");
     plan.detached = up->detach;
     up->supervisor = admin_supervisor_start(&plan, lock_fd);
     return up->supervisor == 0 ? 1 : 0;

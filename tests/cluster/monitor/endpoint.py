@@ -1,6 +1,8 @@
 #!/usr/bin/python3 -B
 """Real nodes and routers serve /metrics, /healthz and /readyz."""
 
+import json
+import os
 import re
 import signal
 import socket
@@ -121,9 +123,55 @@ def a_wrong_address_is_explained(cluster):
             assert done.returncode == status and words in done.stderr and "http.listen" in done.stderr, done
 
 
+def dev_up_gives_ports_to_programs_that_know_the_setting(cluster):
+    programs = cluster.dir / "bin"
+    programs.mkdir()
+    (programs / "torc-shard").symlink_to(processes.SHARD)
+    router = programs / "torc-router"
+    router.symlink_to(processes.ROUTER)
+
+    def dev(*words):
+        command = [processes.ADMIN, "dev", *words, "--dir", cluster.dir / "dev"]
+        return subprocess.check_output(command, env=dict(os.environ, TORC_BIN_DIR=str(programs)))
+
+    def addresses():
+        return {process["id"]: process["http"] for process in json.loads(dev("ps", "--json"))}
+
+    try:
+        dev("up", "--detach", "--no-load", "--nodes", "1", "--segment-size", "20971520", "--port", str(two_ports()))
+        first = addresses()
+        dev("restart", "s1")
+        assert addresses() == first
+        for address in first.values():
+            assert address.startswith("127.0.0.1:") and address.encode() in dev("ps")
+            wait_until(lambda: get(address, "/readyz")[0] == 200, f"{address} is ready")
+
+        # The stand-in for an older version neither names the setting nor takes it.
+        router.unlink()
+        refusal = 'case "$*" in --help | *http.listen*) exit 2;; esac'
+        router.write_text(f'#!/bin/sh\n{refusal}\nexec {processes.ROUTER} "$@"\n')
+        router.chmod(0o755)
+        dev("restart", "r1")
+        assert addresses() == {**first, "r1": None}
+    finally:
+        dev("down")
+
+
+def two_ports():
+    """Returns the first of two free ports of 127.0.0.1. They lie below those that other tests and the system choose."""
+    for port in range(10000 + os.getpid() % 4000 * 2, 20000, 2):
+        try:
+            with socket.create_server(("127.0.0.1", port)), socket.create_server(("127.0.0.1", port + 1)):
+                return port
+        except OSError:
+            continue
+    raise AssertionError("no two ports are free")
+
+
 run(
     Cluster,
     readiness_follows_the_life_of_a_process,
     pages_have_all_metrics_and_no_byte_of_a_client,
     a_wrong_address_is_explained,
+    dev_up_gives_ports_to_programs_that_know_the_setting,
 )

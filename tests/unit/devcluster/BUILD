@@ -14,6 +14,7 @@ torc_unit_test(
         ],
     )
     for name in [
+        "http_port_test",
         "process_test",
         "run_file_test",
         "start_test",

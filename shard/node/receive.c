@@ -118,6 +118,8 @@ static void receive_map_request(struct node_core *core, uint64_t route,
 
 BASE_COUNTER(shard_node_counters, request_messages, "request_messages", TOTAL, "messages",
              "Messages with clients' requests that a replica here has taken.");
+BASE_COUNTER(shard_node_counters, requests, "requests", TOTAL, "requests",
+             "The requests in those messages, with retries.");
 
 /* TORC_STALE: the message has arrived before. */
 static enum torc_status receive_request(struct shard_node *node, uint64_t route,
@@ -139,6 +141,7 @@ static enum torc_status receive_request(struct shard_node *node, uint64_t route,
     }
     node_note_request(core);
     core->counters.request_messages++;
+    core->counters.requests += body->request_count;
     struct shard_request_batch batch = {.route = route,
                                         .sequence = body->sequence,
                                         .request_count = body->request_count,

@@ -314,6 +314,9 @@ static void reply_send(const struct node_status *facts, uint64_t route, uint64_t
     reply.scrubbed_ms = facts->scrub.ended_ms;
     reply.scrub_left_bytes = facts->scrub.left_bytes;
     reply.uptime_ms = node->now_ms - facts->started_ms;
+    reply.n_commit_counts = MONITOR_BUCKETS;
+    reply.commit_counts = node->turn.commit_times.counts;
+    reply.commit_us = node->turn.commit_times.sum_us;
     reply.version = (char *)(uintptr_t)TORC_VERSION;
     reply.initialised = node->map.version > 0;
     reply.disk_free_bytes = node_room(facts->health)->free_bytes;

@@ -54,10 +54,11 @@ const char *http_request_header(const struct http_request *request, const char *
     return MHD_lookup_connection_value(request->connection, MHD_HEADER_KIND, name);
 }
 
-static enum MHD_Result respond(struct MHD_Connection *connection, unsigned status,
-                               const char *content_type, struct base_bytes body)
+static enum MHD_Result respond(const struct http_server *server, struct MHD_Connection *connection,
+                               unsigned status, const char *content_type, struct base_bytes body)
 {
     const char *const headers[][2] = {{"Content-Type", content_type},
+                                      {"Content-Security-Policy", server->config.security_policy},
                                       {"X-Content-Type-Options", "nosniff"},
                                       {"Cache-Control", "no-store"},
                                       {"Allow", "GET"},
@@ -66,6 +67,8 @@ static enum MHD_Result respond(struct MHD_Connection *connection, unsigned statu
         body.size, (void *)(uintptr_t)body.data, MHD_RESPMEM_MUST_COPY);
     TORC_ASSERT(response != NULL);
     for (size_t i = 0; i < sizeof(headers) / sizeof(headers[0]); i++) {
+        if (headers[i][1] == NULL)
+            continue;
         enum MHD_Result added = MHD_add_response_header(response, headers[i][0], headers[i][1]);
         TORC_ASSERT(added == MHD_YES);
     }
@@ -85,11 +88,11 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *connecti
     (void)request_context;
     *upload_size = 0;
     if (strcmp(method, MHD_HTTP_METHOD_GET) != 0)
-        return respond(connection, MHD_HTTP_METHOD_NOT_ALLOWED, "text/plain",
+        return respond(server, connection, MHD_HTTP_METHOD_NOT_ALLOWED, "text/plain",
                        base_bytes_text("only GET is allowed\n"));
     struct http_request request = {.path = path, .round = server->round, .connection = connection};
     struct http_response response = server->config.answer(server->config.context, &request);
-    return respond(connection, response.status, response.content_type, response.body);
+    return respond(server, connection, response.status, response.content_type, response.body);
 }
 
 /* ---- Connections ---- */

@@ -25,7 +25,12 @@ struct MHD_Connection;
 
 enum { HTTP_CONNECTIONS_MAX = 16, HTTP_REQUEST_SIZE_MAX = 16 << 10 };
 
-enum http_status { HTTP_OK = 200, HTTP_NOT_FOUND = 404, HTTP_UNAVAILABLE = 503 };
+enum http_status {
+    HTTP_OK = 200,
+    HTTP_FORBIDDEN = 403,
+    HTTP_NOT_FOUND = 404,
+    HTTP_UNAVAILABLE = 503
+};
 
 /* Valid during the call of `answer`. */
 struct http_request {
@@ -45,6 +50,7 @@ struct http_response {
 struct http_server_config {
     const char *address; /* See net_tcp_listen. Borrowed for the call. */
     uint32_t timeout_ms;
+    const char *security_policy; /* Content-Security-Policy, in static memory. NULL: none. */
     struct http_response (*answer)(void *context, const struct http_request *request);
     void *context;
 };

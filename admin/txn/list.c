@@ -7,7 +7,7 @@
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/client/look.h"
-#include "admin/client/read.h"
+#include "admin/txn/ask.h"
 #include "admin/txn/commands.h"
 #include "admin/txn/table.h"
 #include "base/assert.h"
@@ -15,42 +15,6 @@
 enum { EXIT_INCOMPLETE = 3, LIMIT = 50, LIMIT_MAX = 100000, MISSING_SHOWN_MAX = 20 };
 
 /* ---- Asking ---- */
-
-/* Returns NULL, or why the answer is missing or incomplete. */
-static const char *leader_ask(struct admin_caller *caller, const struct admin_status *status,
-                              uint64_t locks_of, struct admin_txn_answer *answer)
-{
-    uint32_t node;
-    struct wire_envelope envelope;
-    Torc__Wire__TxnsRequest txns = TORC__WIRE__TXNS_REQUEST__INIT;
-    Torc__Wire__StatusRequest request = TORC__WIRE__STATUS_REQUEST__INIT;
-    Torc__Wire__StatusReply *reply = NULL;
-    txns.group = answer->shard;
-    txns.locks_of = locks_of;
-    request.txns = &txns;
-    request.id = answer->shard;
-    const struct admin_question question = {
-        .address = admin_read_leader(status, status->map, answer->shard, &node),
-        .type = WIRE_TYPE_STATUS_REQUEST,
-        .body = &request.base,
-        .answer_type = WIRE_TYPE_STATUS,
-        .timeout_ms = ADMIN_STATUS_TIMEOUT_MS};
-    if (question.address == NULL)
-        return "it has no leader";
-    if (admin_caller_ask(caller, &question, &envelope) == TORC_OK)
-        reply = torc__wire__status_reply__unpack(NULL, envelope.body.size, envelope.body.data);
-    bool answered = reply != NULL && reply->id == request.id;
-    if (answered) {
-        answer->txns = reply->txns;
-        reply->txns = NULL;
-    }
-    torc__wire__status_reply__free_unpacked(reply, NULL);
-    if (!answered)
-        return "its leader does not answer";
-    if (answer->txns == NULL)
-        return "its leader has just changed, or runs a version that does not list them";
-    return answer->txns->more ? "it has more than one answer holds" : NULL;
-}
 
 struct findings {
     json_t *txns;
@@ -77,7 +41,7 @@ static int gather(const struct admin_target_options *where, uint64_t locks_of,
         struct admin_txn_answer answer = {.shard = status.map->groups[i]->id};
         if (answer.shard == 0)
             continue; /* The placement group has no keys. */
-        const char *why = leader_ask(caller, &status, locks_of, &answer);
+        const char *why = admin_txn_ask(caller, &status, locks_of, &answer);
         if (why != NULL)
             json_array_append_new(
                 missing, json_pack("{s:I, s:s}", "shard", (json_int_t)answer.shard, "why", why));

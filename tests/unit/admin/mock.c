@@ -33,6 +33,7 @@ static void map_make(struct mock *mock)
         map->ring->owners[v] = 1 + v % (options->shards - options->empty_shards);
     if (map->feature_level < 2)
         return;
+    map->next_group = options->shards + 1;
     map->ring->n_targets = map->ring->n_orders = MOCK_VNODES;
     map->ring->targets = malloc(MOCK_VNODES * sizeof(*map->ring->targets));
     map->ring->orders = calloc(MOCK_VNODES, sizeof(*map->ring->orders));
@@ -101,7 +102,7 @@ static void status_answer(struct mock *mock, uint64_t route, const struct wire_e
 {
     static uint8_t storage[WIRE_ID_SIZE] = {1};
     Torc__Wire__StatusReply reply = TORC__WIRE__STATUS_REPLY__INIT;
-    Torc__Wire__ReplicaStatus replicas[16], *pointers[16];
+    Torc__Wire__ReplicaStatus replicas[32], *pointers[32];
     Torc__Wire__MoveStatus move = TORC__WIRE__MOVE_STATUS__INIT, *moves[] = {&move};
     Torc__Wire__Outage outage = TORC__WIRE__OUTAGE__INIT, *outages[] = {&outage};
     Torc__Wire__Generation generation = TORC__WIRE__GENERATION__INIT;
@@ -140,6 +141,7 @@ static void status_answer(struct mock *mock, uint64_t route, const struct wire_e
         rows_fill(mock, request->vnode_rows, &rows);
         reply.vnode_rows = &rows;
     }
+    reply.id = request->id;
     reply.node = 1;
     reply.initialised = 1;
     reply.storage = (ProtobufCBinaryData){WIRE_ID_SIZE, storage};

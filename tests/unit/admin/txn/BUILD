@@ -4,3 +4,11 @@ torc_unit_test(
     name = "table_test",
     deps = ["//admin/txn"],
 )
+
+torc_unit_test(
+    name = "ask_test",
+    deps = [
+        "//admin/txn",
+        "//tests/unit/admin:mock",
+    ],
+)

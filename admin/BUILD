@@ -7,6 +7,7 @@ cc_binary(
     deps = [
         "//admin/backup",
         "//admin/cli",
+        "//admin/console",
         "//admin/hot",
         "//admin/init",
         "//admin/nodes",

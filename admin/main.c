@@ -7,6 +7,7 @@
 #include "admin/cli/json.h"
 #include "admin/cli/options.h"
 #include "admin/cli/report.h"
+#include "admin/console/console.h"
 #include "admin/hot/commands.h"
 #include "admin/init/init.h"
 #include "admin/nodes/commands.h"
@@ -38,6 +39,7 @@ static const struct command commands[] = {
     {"dev up", "start a cluster on this machine", admin_dev_up_main, false},
     {"dev ps", "its processes", admin_dev_ps_main, false},
     {"dev status", "its id, nodes, shards and leaders", admin_status_main, false},
+    {"dev console", "a web page about it", admin_console_main, false},
     {"dev restart", "end and start one of its processes", admin_dev_restart_main, false},
     {"dev replace", "replace one of its nodes by an empty one", admin_dev_replace_main, false},
     {"dev down", "end all of it", admin_dev_down_main, false},
@@ -45,6 +47,7 @@ static const struct command commands[] = {
     {"format", "make a node's data directory", admin_format_main, false},
     {"init", "make a new, empty cluster of formatted nodes", admin_init_main, false},
     {"status", "nodes, shards, leaders, lag", admin_status_main, true},
+    {"console", "a web page: ring, nodes, rates, problems, timeline", admin_console_main, true},
     {"key", "where a key lives, its size, version and expiry", admin_key_main, true},
     {"explain", "KEY: which shard has it, and whether it moves", admin_explain_main, true},
     {"verify", "walk over all keys: each in the one right shard", admin_verify_main, true},

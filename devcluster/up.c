@@ -354,6 +354,8 @@ static void hints_print(const struct up *up)
            "  ./dev admin%s%s -- key visits\n"
            "  ./dev ps%s%s      then kill -9 one, look at status, ./dev restart ID%s%s\n",
            port, port, separator, dir, separator, dir, separator, dir, separator, dir);
+    printf("  ./dev console%s%s      prints the address of a web page about the cluster\n",
+           separator, dir);
     if (up->detach)
         printf("\n./dev down%s%s ends it\n", separator, dir);
     else

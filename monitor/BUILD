@@ -4,6 +4,7 @@ load("//:torc.bzl", "TORC_CORE_COPTS")
 package_group(
     name = "users",
     packages = [
+        "//admin/console",
         "//monitor/driver",
         "//router/command",
         "//router/dispatch",

@@ -23,6 +23,8 @@ Tree = dict[str, str]  # Path: text.
 MODULE_TESTS_EXEMPT = ("tests/", "benchmarks/")
 LINES_MAX = 1000
 NODE_CORE = "shard/node/core/"
+NOT_BROWSER_SCRIPTS = ("tests/clients/", "admin/console/page/uplot/")
+ESLINT_CONFIG = os.path.join(os.path.dirname(os.path.abspath(__file__)), "eslint.json")
 
 # Banned functions and their replacements. Calls through a pointer in a struct (device->time) are allowed.
 BANNED_CALLS = {
@@ -352,7 +354,9 @@ def run_tool(command: list[str], inputs: Iterable[str]) -> list[str]:
     """Returns the lines that a tool prints when it fails. A tool that is not installed is a failure too."""
     if shutil.which(command[0]) is None:
         return [f"build/packages.txt:1: {command[0]} is not installed; ./dev deps installs it"]
-    done = subprocess.run(command + sorted(inputs), capture_output=True, text=True, check=False)
+    # A Node.js that is not Debian's own does not look for modules where Debian's eslint has them.
+    environment = dict(os.environ, NODE_PATH="/usr/share/nodejs")
+    done = subprocess.run(command + sorted(inputs), capture_output=True, text=True, check=False, env=environment)
     lines = (done.stdout + done.stderr).splitlines()
     return lines if done.returncode != 0 else []
 
@@ -384,6 +388,22 @@ def rule_mypy(tree: Tree) -> list[str]:
     return run_tool(options, sources)
 
 
+def browser_scripts(tree: Tree) -> list[str]:
+    """Returns our JavaScript for browsers. The scripts in tests/clients run in Node.js, with packages from npm."""
+    return [path for path in tree if path.endswith(".js") and not path.startswith(NOT_BROWSER_SCRIPTS)]
+
+
+def rule_eslint(tree: Tree) -> list[str]:
+    """JavaScript for browsers passes ESLint."""
+    return run_tool(["eslint", "--format=unix", "--no-eslintrc", "--config", ESLINT_CONFIG], browser_scripts(tree))
+
+
+def rule_tsc(tree: Tree) -> list[str]:
+    """JavaScript for browsers has correct types in its JSDoc comments."""
+    options = ["--allowJs", "--checkJs", "--noEmit", "--strict", "--skipLibCheck", "--allowSyntheticDefaultImports"]
+    return run_tool(["tsc", *options, "--target", "es2020", "--moduleResolution", "node"], browser_scripts(tree))
+
+
 Rule = Callable[[Tree], Iterable[str]]
 RULES: dict[str, Rule] = {
     name[5:].replace("_", "-"): rule for name, rule in globals().items() if name.startswith("rule_")
@@ -391,7 +411,7 @@ RULES: dict[str, Rule] = {
 
 
 def read_tree() -> Tree:
-    """Reads all text files of the tree that git does not ignore."""
+    """Reads all files of the tree that git does not ignore. A binary file counts as empty, so links can name it."""
     listed = subprocess.run(
         ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"],
         capture_output=True,
@@ -403,8 +423,7 @@ def read_tree() -> Tree:
         if os.path.isfile(path) and not os.path.islink(path):
             with open(path, "rb") as stream:
                 content = stream.read()
-            if b"\0" not in content:
-                tree[path] = content.decode("utf-8", "replace")
+            tree[path] = "" if b"\0" in content else content.decode("utf-8", "replace")
     return tree
 
 

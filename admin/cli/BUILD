@@ -9,6 +9,7 @@ cc_library(
         "//admin:__pkg__",
         "//admin/backup:__pkg__",
         "//admin/client:__pkg__",
+        "//admin/console:__pkg__",
         "//admin/hot:__pkg__",
         "//admin/init:__pkg__",
         "//admin/nodes:__pkg__",

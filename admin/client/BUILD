@@ -7,6 +7,7 @@ cc_library(
     hdrs = glob(["*.h"]),
     visibility = [
         "//admin/backup:__pkg__",
+        "//admin/console:__pkg__",
         "//admin/hot:__pkg__",
         "//admin/init:__pkg__",
         "//admin/nodes:__pkg__",

@@ -7,6 +7,7 @@ cc_library(
     hdrs = glob(["*.h"]),
     visibility = [
         "//admin:__pkg__",
+        "//admin/console:__pkg__",
         "//tests:__subpackages__",
     ],
     deps = [

@@ -8,6 +8,7 @@ cc_library(
     textual_hdrs = ["problems.def"],
     visibility = [
         "//admin:__pkg__",
+        "//admin/console:__pkg__",
         "//admin/nodes:__pkg__",
         "//admin/verify:__pkg__",
         "//tests:__subpackages__",

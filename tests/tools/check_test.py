@@ -230,8 +230,13 @@ SAMPLES = {
         [{"bad.py": "def double(x):\n    return 2 * x\n"}, {"bad.py": 'x: int = "one"\n'}],
     ),
     "shellcheck": ([{"good.sh": "#!/bin/bash\necho hello\n"}], [{"bad.sh": "#!/bin/bash\ncat $1\n"}]),
+    "eslint": (
+        [{"good.js": 'document.body.textContent = "<b>";\n'}],
+        [{"bad.js": 'document.body.innerHTML = "<b>";\n'}],
+    ),
+    "tsc": ([{"good.js": "export const x = Math.abs(1);\n"}], [{"bad.js": 'export const x = Math.abs("1");\n'}]),
 }
-NEED_FILES = ("clang-format", "flake8", "mypy", "shellcheck")
+NEED_FILES = ("clang-format", "eslint", "flake8", "mypy", "shellcheck", "tsc")
 
 
 class CheckTest(unittest.TestCase):

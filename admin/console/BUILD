@@ -1,0 +1,39 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+
+# The command `console`, with the files of its page.
+cc_library(
+    name = "console",
+    srcs = glob(["*.c"]) + [":files"],
+    hdrs = glob(["*.h"]),
+    visibility = [
+        "//admin:__pkg__",
+        "//tests:__subpackages__",
+    ],
+    deps = [
+        "//admin/cli",
+        "//admin/client",
+        "//admin/hot",
+        "//admin/rebalance",
+        "//admin/status",
+        "//admin/txn",
+        "//base",
+        "//base:jansson",
+        "//base:uv",
+        "//http",
+        "//monitor",
+    ],
+)
+
+genrule(
+    name = "files",
+    srcs = glob(
+        ["page/**"],
+        exclude = [
+            "**/*.d.ts",
+            "page/types.js",
+        ],
+    ),
+    outs = ["files.c"],
+    cmd = "$(location embed.sh) $(SRCS) >$@",
+    tools = ["embed.sh"],
+)

@@ -1,0 +1,103 @@
+// Fetches the report every second, and shows the page that the address names.
+
+import { showActivity } from "./activity.js";
+import { PAGES, currentPage, linkTo, token } from "./address.js";
+import { byId, el, show } from "./dom.js";
+import { clock, duration } from "./format.js";
+import { showNodes } from "./nodes.js";
+import { showOverview } from "./overview.js";
+import { pill, sentence } from "./parts.js";
+import { showShards, turnPage } from "./shards.js";
+import { showTimeline } from "./timeline.js";
+
+/** @typedef {import("./types.js").Report} Report */
+/** @typedef {{word: string, title: string, text: string}} Alarm */
+
+const POLL_MS = 1000;
+const TIMEOUT_MS = 4000;
+const STALE_MS = 15000; // A look at silent nodes takes a few seconds, but not so long.
+
+/** @type {Record<string, (report: Report, cluster: import("./types.js").Cluster) => void>} */
+const VIEWS = { overview: showOverview, nodes: showNodes, shards: showShards, activity: showActivity, timeline: showTimeline };
+
+/** @type {Report | null} */
+let report = null;
+let reportCameMs = 0; // By performance.now(), since the console process may run by another clock.
+/** @type {"fine" | "refused" | "gone"} */
+let contact = "fine";
+
+/** @returns {Alarm | null} The reason why the page does not show the present. */
+function alarm() {
+  const shown = report && report.cluster ? ` This page shows the cluster as it was at ${clock(report.cluster.at_ms)}.` : "";
+  if (contact === "refused") {
+    const text = "Open the whole address that `torc-admin console` has printed. Each start of it has a new token.";
+    return { word: "no access", title: "The token is missing or wrong.", text: text + shown };
+  }
+  if (contact === "gone") {
+    const text = "The cluster may be well. If `torc-admin console` has ended, start it again, and open its new address.";
+    return { word: "unknown", title: "This page has lost the console process.", text: text + shown };
+  }
+  if (report !== null && report.lost_ms !== 0) {
+    const text = `No node has answered since ${clock(report.lost_ms)}. Check whether the nodes run, and the network to them.`;
+    return { word: "no contact", title: "The console has lost the cluster.", text: text + shown };
+  }
+  if (report !== null && performance.now() - reportCameMs > STALE_MS) {
+    return { word: "unknown", title: `The console has waited ${duration(STALE_MS)} or more for the nodes.`, text: shown };
+  }
+  return null;
+}
+
+function render() {
+  const page = currentPage();
+  const cluster = report && report.cluster;
+  const raised = alarm();
+  const health = cluster ? cluster.health : "connecting";
+  show("nav", [...PAGES].map(([id, title]) => el("a", title, { href: linkTo(id), "aria-current": id === page ? "page" : "false" })));
+  show("health", raised ? pill("lost", raised.word) : pill(health, health));
+  show("banner", raised && el("p", [el("strong", raised.title), " ", ...sentence(raised.text)]));
+  document.title = `torc: ${raised ? raised.word : health}`;
+  document.body.classList.toggle("stale", raised !== null);
+  byId("main").hidden = cluster === null;
+  for (const id of PAGES.keys()) byId(id).hidden = id !== page;
+  if (report === null || cluster === null) return;
+  show("cluster", el("span", `cluster ${cluster.id.slice(0, 8)}`, { title: cluster.id }));
+  VIEWS[page](report, cluster);
+}
+
+async function fetchReport() {
+  const abort = new AbortController();
+  const timer = setTimeout(() => abort.abort(), TIMEOUT_MS);
+  try {
+    const response = await fetch("report", { headers: { Authorization: `Bearer ${token()}` }, signal: abort.signal });
+    if (response.ok) {
+      /** @type {Report} */
+      const next = await response.json();
+      if (report === null || next.at_ms !== report.at_ms) reportCameMs = performance.now();
+      report = next;
+    }
+    contact = response.status === 403 ? "refused" : "fine";
+  } catch (error) {
+    contact = "gone";
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+async function poll() {
+  await fetchReport();
+  setTimeout(poll, POLL_MS);
+  render();
+}
+
+for (const event of ["hashchange", "resize", "input"]) addEventListener(event, render);
+for (const query of ["(prefers-color-scheme: dark)", "(prefers-reduced-motion: reduce)"]) {
+  matchMedia(query).addEventListener("change", render);
+}
+for (const [id, step] of Object.entries({ previous: -1, next: 1 })) {
+  byId(id).addEventListener("click", () => {
+    turnPage(step);
+    render();
+  });
+}
+render();
+poll();

@@ -1,0 +1,96 @@
+// Small parts that several pages use.
+
+import { el } from "./dom.js";
+
+/** @typedef {import("./dom.js").Child} Child */
+
+// Red is left out: it means trouble.
+const COLOURS = ["#8b94a7", "#4f7df3", "#19b8a0", "#f2a93b", "#a571f2", "#ec72b0", "#86c440", "#3cc0ee", "#c9905e"];
+
+const DISTINCT_COLOURS = 32;
+
+/**
+ * Steps of the golden ratio keep the colours of neighbouring numbers apart. Hundreds of such colours would blur
+ * into grey on the ring, so those of higher numbers drift slowly between green and violet.
+ * @param {number} shard
+ */
+export function shardColour(shard) {
+  const hue = shard <= DISTINCT_COLOURS ? 30 + ((shard * 0.618034) % 1) * 290 : 215 + 62 * Math.sin(shard / 53);
+  return COLOURS[shard] || `hsl(${Math.round(hue)}, 66%, ${56 + (shard % 3) * 6}%)`;
+}
+
+/**
+ * @param {number} shard
+ * @param {string} [text]
+ */
+export function shardName(shard, text = String(shard)) {
+  return el("span.named", [el("i.swatch", [], { "--colour": shardColour(shard) }), text]);
+}
+
+/**
+ * @param {string} tone A health, or "change".
+ * @param {string} text
+ */
+export function pill(tone, text) {
+  return el(`span.pill.${tone}`, text);
+}
+
+/**
+ * @param {number} part From 0 to 1.
+ * @param {string} [colour]
+ */
+export function meter(part, colour = "var(--accent)") {
+  const width = `${(100 * Math.min(part || 0, 1)).toFixed(1)}%`;
+  return el("span.meter", el("i"), { "--part": width, "--colour": colour, "aria-hidden": "true" });
+}
+
+/**
+ * @param {string[]} heads A head that begins with # is that of numbers, which stand to the right.
+ * @param {(Child | Child[])[][]} rows
+ */
+export function table(heads, rows) {
+  const side = heads.map((head) => (head.startsWith("#") ? "number" : ""));
+  return el("table", [
+    el("thead", el("tr", heads.map((head, i) => el(`th.${side[i]}`, head.replace("#", ""), { scope: "col" })))),
+    el("tbody", rows.map((row) => el("tr", row.map((cell, i) => el(`td.${side[i]}`, cell))))),
+  ]);
+}
+
+/**
+ * Shows the commands of a message, which stand in back quotes, as code.
+ * @param {string} text
+ */
+export function sentence(text) {
+  const whole = text.charAt(0).toUpperCase() + text.slice(1);
+  return whole.split("`").map((piece, i) => (i % 2 === 1 ? el("code", piece) : piece));
+}
+
+/** @param {string} text */
+export function remark(text) {
+  return el("p.remark", sentence(text));
+}
+
+/**
+ * @template T
+ * @param {T[]} items
+ * @param {(item: T) => number} measure
+ */
+export function sum(items, measure) {
+  return items.reduce((total, item) => total + measure(item), 0);
+}
+
+/**
+ * @template T, K
+ * @param {T[]} items
+ * @param {(item: T) => K} keyOf
+ */
+export function groupBy(items, keyOf) {
+  /** @type {Map<K, T[]>} */
+  const groups = new Map();
+  for (const item of items) {
+    const group = groups.get(keyOf(item));
+    if (group === undefined) groups.set(keyOf(item), [item]);
+    else group.push(item);
+  }
+  return groups;
+}

@@ -1,0 +1,230 @@
+// Draws the ring. Outside are the vnodes, each in the colour of its owner. Inside are the shards, between which
+// vnodes travel. In the order of their tokens, neighbouring vnodes have different owners, and their colours would
+// blur into grey. So the picture has the vnodes of a shard side by side.
+
+import { themeColour } from "./chart.js";
+import { byId, show } from "./dom.js";
+import { plural } from "./format.js";
+import { shardColour } from "./parts.js";
+
+/** @typedef {import("./types.js").Cluster} Cluster */
+/** @typedef {{vnode: number, from: number, to: number, startMs: number}} Flight */
+
+const TURN = 2 * Math.PI;
+const TOP = -TURN / 4;
+// Radii, in a picture that reaches from -100 to 100.
+const OUTER = 98;
+const INNER = 85;
+const ORBIT = 57;
+const SLICES_MAX = 1024;
+const NOTCHED_SHARDS_MAX = 32;
+const FLIGHT_MS = 1600;
+const FLIGHTS_MAX = 48;
+
+const canvas = /** @type {HTMLCanvasElement} */ (byId("ring"));
+const still = document.createElement("canvas"); // The parts that change only with a report.
+const stillness = matchMedia("(prefers-reduced-motion: reduce)");
+
+/** @type {Cluster | null} */
+let shown = null;
+/** @type {Map<number, number>} */
+let angles = new Map(); // The place of each shard on the orbit.
+/** @type {Flight[]} */
+let arrivals = []; // Vnodes that got a new owner between two reports. Each flies once.
+/** @type {number[]} */
+let lineup = []; // The vnodes, clockwise from the top.
+let frame = 0;
+let pointedAt = "";
+
+/** @param {HTMLCanvasElement} target */
+function penOf(target) {
+  const pen = /** @type {CanvasRenderingContext2D} */ (target.getContext("2d"));
+  pen.setTransform(target.width / 200, 0, 0, target.width / 200, target.width / 2, target.width / 2);
+  pen.clearRect(-100, -100, 200, 200);
+  return pen;
+}
+
+/**
+ * Draws one arc for each run of vnodes that have the same colour. Of vnodes that share a pixel, the first one
+ * with a colour stands for all.
+ * @param {CanvasRenderingContext2D} pen
+ * @param {(vnode: number) => string} colourOf "": none.
+ * @param {number} inner
+ * @param {number} outer
+ */
+function drawBand(pen, colourOf, inner, outer) {
+  const colours = new Array(Math.min(lineup.length, SLICES_MAX)).fill("");
+  lineup.forEach((vnode, i) => {
+    const slice = Math.floor((i * colours.length) / lineup.length);
+    if (colours[slice] === "") colours[slice] = colourOf(vnode);
+  });
+  const step = TURN / colours.length;
+  pen.lineWidth = outer - inner;
+  for (let first = 0, end = 1; first < colours.length; first = end++) {
+    while (end < colours.length && colours[end] === colours[first]) end++;
+    if (colours[first] === "") continue;
+    // Long runs get a gap. Short ones overlap, or the background would shine through their seams.
+    const margin = (end - first) * step > 0.05 ? 0.003 : -0.0008;
+    pen.strokeStyle = colours[first];
+    pen.beginPath();
+    pen.arc(0, 0, (inner + outer) / 2, TOP + first * step + margin, TOP + end * step - margin);
+    pen.stroke();
+  }
+}
+
+/**
+ * Hints that the band is made of pieces. One piece stands for many vnodes.
+ * @param {CanvasRenderingContext2D} pen
+ */
+function drawNotches(pen) {
+  const radius = (INNER + OUTER) / 2;
+  pen.save();
+  pen.globalCompositeOperation = "destination-out";
+  pen.strokeStyle = "#00000070";
+  pen.lineWidth = OUTER - INNER + 1;
+  pen.setLineDash([0.45, (TURN * radius) / 120 - 0.45]);
+  pen.beginPath();
+  pen.arc(0, 0, radius, TOP - 0.0025, TOP + TURN - 0.005);
+  pen.stroke();
+  pen.restore();
+}
+
+/**
+ * @param {CanvasRenderingContext2D} pen
+ * @param {number[]} place The angle and the radius.
+ * @param {number} size
+ * @param {string} colour
+ */
+function drawDot(pen, [angle, radius], size, colour) {
+  pen.fillStyle = colour;
+  pen.beginPath();
+  pen.arc(radius * Math.cos(angle), radius * Math.sin(angle), size, 0, TURN);
+  pen.fill();
+}
+
+/**
+ * @param {CanvasRenderingContext2D} pen
+ * @param {import("./types.js").Shard[]} shards
+ */
+function drawShards(pen, shards) {
+  const rows = Math.ceil(Math.sqrt(shards.length / 40)); // Many shards stand in several rows.
+  const size = Math.min(10, (0.38 * TURN * ORBIT * rows) / shards.length);
+  const red = themeColour("unavailable");
+  pen.strokeStyle = themeColour("line");
+  pen.lineWidth = 0.5;
+  pen.beginPath();
+  pen.arc(0, 0, ORBIT, 0, TURN);
+  if (rows === 1) pen.stroke();
+  pen.font = `600 ${size * 0.95}px system-ui, sans-serif`;
+  pen.textAlign = "center";
+  pen.textBaseline = "middle";
+  // Shards without a leader come last, because their dots are larger and must not be covered.
+  const order = [...shards.entries()].sort(([, a], [, b]) => Number(a.leader === null) - Number(b.leader === null));
+  for (const [i, { shard, leader }] of order) {
+    const angle = TOP + (TURN * (Math.floor(i / rows) + 0.5)) / Math.ceil(shards.length / rows);
+    const radius = ORBIT + ((i % rows) - (rows - 1) / 2) * size * 2.6;
+    angles.set(shard, angle);
+    if (rows === 1) drawDot(pen, [angle, radius], size * 1.28, `${leader === null ? red : themeColour("line")}88`);
+    drawDot(pen, [angle, radius], leader === null ? Math.max(size, 2.6) : size, leader === null ? red : shardColour(shard));
+    pen.fillStyle = leader === null ? themeColour("card") : "#0c1222";
+    if (size > 4) pen.fillText(String(shard), radius * Math.cos(angle), radius * Math.sin(angle) + size * 0.06);
+  }
+}
+
+/** @param {Cluster} cluster */
+function drawStill({ ring, shards }) {
+  const pen = penOf(still);
+  const down = new Set(shards.filter(({ leader }) => leader === null).map(({ shard }) => shard));
+  const [red, grey] = [themeColour("unavailable"), themeColour("line")];
+  lineup = [...ring.owners.keys()].sort((a, b) => ring.owners[a] - ring.owners[b] || ring.targets[a] - ring.targets[b]);
+  drawBand(pen, (v) => (down.has(ring.owners[v]) ? grey : shardColour(ring.owners[v])), INNER, OUTER);
+  drawBand(pen, (v) => (down.has(ring.owners[v]) ? red : ""), OUTER - 3, OUTER);
+  drawBand(pen, (v) => (ring.targets[v] === ring.owners[v] ? "" : shardColour(ring.targets[v])), INNER - 5, INNER - 2);
+  if (shards.length <= NOTCHED_SHARDS_MAX) drawNotches(pen);
+  angles = new Map();
+  drawShards(pen, shards.filter(({ shard }) => shard !== 0));
+}
+
+/**
+ * Draws a vnode with its tail, on a bow between two shards that keeps clear of the text in the centre.
+ * @param {CanvasRenderingContext2D} pen
+ * @param {Flight} flight
+ * @param {number} part From 0 to 1.
+ */
+function drawFlight(pen, { vnode, from, to }, part) {
+  const [start, end] = [angles.get(from), angles.get(to)];
+  if (start === undefined || end === undefined) return;
+  const way = ((end - start + 1.5 * TURN) % TURN) - TURN / 2;
+  const bow = 4 + 16 * ((vnode * 0.618034) % 1);
+  for (let tail = 14; tail >= 0; tail--) {
+    const at = part - tail * 0.009;
+    if (at < 0) continue;
+    const place = [start + way * at, ORBIT + bow * Math.sin(Math.PI * at)];
+    pen.globalAlpha = tail === 0 ? 1 : 0.35 * (1 - tail / 15);
+    drawDot(pen, place, 2.3 - tail * 0.1, shardColour(tail === 0 ? to : from));
+  }
+}
+
+/** @param {number} nowMs */
+function drawFrame(nowMs) {
+  frame = 0;
+  if (shown === null || canvas.offsetParent === null) return;
+  const isStill = stillness.matches || document.body.classList.contains("stale");
+  const pen = penOf(canvas);
+  const copies = shown.ring.moves.filter((move) => move.obstacle === "").slice(0, FLIGHTS_MAX);
+  arrivals = isStill ? [] : arrivals.filter(({ startMs }) => nowMs < startMs + FLIGHT_MS);
+  for (const move of copies) {
+    drawFlight(pen, { ...move, startMs: 0 }, isStill ? 0.5 : (nowMs / FLIGHT_MS + move.vnode * 0.382) % 1);
+  }
+  for (const flight of arrivals) drawFlight(pen, flight, (nowMs - flight.startMs) / FLIGHT_MS);
+  pen.globalAlpha = 1;
+  pen.drawImage(still, -100, -100, 200, 200);
+  if (!isStill && copies.length + arrivals.length > 0) frame = requestAnimationFrame(drawFrame);
+}
+
+/**
+ * @param {number[]} before
+ * @param {number[]} owners
+ */
+function noteArrivals(before, owners) {
+  const moved = before.length === owners.length ? [...owners.keys()].filter((v) => owners[v] !== before[v]) : [];
+  const sample = moved.filter((v, i) => i % Math.ceil(moved.length / FLIGHTS_MAX) === 0);
+  const nowMs = performance.now();
+  // A hidden tab draws no frames, so old flights must also end here.
+  arrivals = arrivals.filter(({ startMs }) => nowMs < startMs + FLIGHT_MS);
+  sample.forEach((vnode, i) => {
+    arrivals.push({ vnode, from: before[vnode], to: owners[vnode], startMs: nowMs + (1000 * i) / sample.length });
+  });
+}
+
+function showHint() {
+  if (shown !== null) show("ring-hint", pointedAt || `${plural(lineup.length, "vnode")}, by shard`);
+}
+
+/** @param {Cluster} cluster */
+export function showRing(cluster) {
+  const pixels = Math.max(Math.round(canvas.clientWidth * devicePixelRatio), 1);
+  if (canvas.width !== pixels || canvas.height !== pixels) canvas.width = canvas.height = still.width = still.height = pixels;
+  if (shown !== null) noteArrivals(shown.ring.owners, cluster.ring.owners);
+  shown = cluster;
+  const { owners, left } = cluster.ring;
+  canvas.setAttribute("aria-label", `${plural(owners.length, "vnode")} in ${plural(cluster.shards.length - 1, "shard")}, ${left} to move`);
+  drawStill(cluster);
+  showHint();
+  cancelAnimationFrame(frame);
+  drawFrame(performance.now());
+}
+
+canvas.addEventListener("pointermove", ({ offsetX, offsetY }) => {
+  if (shown === null) return;
+  const [x, y] = [offsetX, offsetY].map((offset) => (200 * offset) / canvas.clientWidth - 100);
+  const { owners, targets } = shown.ring;
+  const v = lineup[Math.floor((((Math.atan2(y, x) - TOP) / TURN + 1) % 1) * lineup.length)];
+  const goal = targets[v] === owners[v] ? "" : `, moves to ${targets[v]}`;
+  pointedAt = Math.abs(Math.hypot(x, y) - INNER - 5) < 12 ? `vnode ${v}: shard ${owners[v]}${goal}` : "";
+  showHint();
+});
+canvas.addEventListener("pointerleave", () => {
+  pointedAt = "";
+  showHint();
+});

@@ -1,0 +1,85 @@
+// The report that the console process serves at /report. Only the type checker reads this file.
+// Times that end in _ms are Unix times by the clock of that process, or durations.
+
+/**
+ * @typedef {object} Report
+ * @property {number} at_ms When the nodes were last asked.
+ * @property {number} lost_ms Since when no node has answered. 0: one does.
+ * @property {Cluster | null} cluster The last state in which a node has answered.
+ * @property {{hot: Hot, txns: Txns | null} | null} activity
+ * @property {Series} series
+ * @property {TimelineEvent[]} events The oldest first.
+ */
+
+/**
+ * @typedef {object} Cluster Made by state.c.
+ * @property {number} at_ms
+ * @property {string} id
+ * @property {string} health healthy, degraded or unavailable.
+ * @property {Problem[]} problems
+ * @property {number} problems_left_out
+ * @property {string[]} notes
+ * @property {ClusterNode[]} nodes
+ * @property {Shard[]} shards Ascending, with shard 0.
+ * @property {Ring} ring
+ */
+
+/**
+ * @typedef {object} Problem
+ * @property {string} code
+ * @property {number | null} node
+ * @property {number | null} shard
+ * @property {string} health The health of a cluster that has only this problem.
+ * @property {string} text
+ * @property {string} advice
+ * @property {string} manual
+ * @property {number} since_ms
+ */
+
+/**
+ * @typedef {object} ClusterNode A silent node has only the first four fields.
+ * @property {number} node
+ * @property {string} address
+ * @property {string} state active, draining or leaving.
+ * @property {boolean} answers
+ * @property {string} version
+ * @property {number} uptime_ms
+ * @property {number} log_bytes
+ * @property {number} disk_free_bytes
+ * @property {number} disk_needed_bytes
+ * @property {number} disk_ms
+ * @property {number} link_ms
+ * @property {number | null} memory_resident
+ * @property {number | null} memory_budget
+ */
+
+/**
+ * @typedef {{node: number, votes: boolean, leaves: boolean, runs: boolean, lag: number}} Replica
+ * @typedef {{shard: number, consensus: string, leader: number | null, keys: number | null,
+ *   bytes: number | null, replicas: Replica[]}} Shard
+ * @typedef {{vnode: number, from: number, to: number, step: string, sent_bytes: number, obstacle: string}} Move
+ * @typedef {{owners: number[], targets: number[], left: number, paused: boolean, moves: Move[]}} Ring
+ */
+
+/**
+ * @typedef {(number | null)[]} Column
+ * @typedef {{at_ms: number[], health: string[], requests: Column, syncs: Column, commit_us: Column,
+ *   commit_p99_us: Column, vnodes_left: Column}} Series Made by series.c.
+ * @typedef {{at_ms: number, kind: string, tone: string, text: string, code?: string}} TimelineEvent
+ *   Made by timeline.c. The tone is a health, "change" or "routine".
+ */
+
+/**
+ * @typedef {{shard: number, leader: number | null, operations_per_second: number, reads_per_second: number,
+ *   writes_per_second: number}} HotShard
+ * @typedef {HotShard & {key: string, cut: boolean, database: number}} HotKey
+ * @typedef {{keys: HotKey[], shards: HotShard[], missing: {node: number | null, address: string, why: string}[]}} Hot
+ *   As `torc-admin hot --json`.
+ * @typedef {{key: string, cut: boolean, mode: string}} Lock
+ * @typedef {{id: string, age_ms: number, state: string, coordinator: number, participants: number[],
+ *   awaited: number[], locks_held: number, waits_for: string[],
+ *   parts: {locks: Lock[], blocked: Lock | null}[]}} Txn As in `torc-admin txn list --json`.
+ * @typedef {{list: Txn[], count: number, all_asked: boolean, missing: {shard: number, why: string}[]}} Txns
+ */
+
+export {};

@@ -1,0 +1,15 @@
+load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+
+# Debian's Chromium drives the console of a real cluster.
+sh_test(
+    name = "browser_test",
+    size = "medium",
+    srcs = ["incident.py"],
+    data = CLUSTER_BINARIES + [
+        "browser.py",
+        "large.js",
+        "//tests/cluster/by_hand:libnames.so",
+        "//tests/cluster/by_hand:processes.py",
+    ],
+    tags = ["process"],
+)

@@ -1,0 +1,23 @@
+// Runs in the page. From now on, it turns each real report into one of a cluster with 1,000 shards and 65,536
+// vnodes, in which shard 777 has no leader and a transaction waits for a key that is made of markup.
+
+const realFetch = window.fetch;
+
+window.fetch = async (...request) => {
+  /** @type {import("../../../admin/console/page/types.js").Report} */
+  const report = await (await realFetch(...request)).json();
+  const { cluster, activity } = report;
+  if (cluster === null || activity === null) throw new Error("the real report is empty");
+  cluster.shards = Array.from({ length: 1001 }, (_, shard) => ({
+    ...cluster.shards[1],
+    shard,
+    leader: shard === 777 ? null : 1 + (shard % 3),
+  }));
+  cluster.ring.owners = Array.from({ length: 65536 }, (_, vnode) => 1 + (vnode % 1000));
+  cluster.ring.targets = cluster.ring.owners;
+  const lock = { key: "<img src=x onerror=alert(2)>", cut: false, mode: "write" };
+  const txn = { id: "c2ff42ddd84efee3", age_ms: 18000, state: "voting", coordinator: 5, participants: [5, 777] };
+  const list = [{ ...txn, awaited: [777], locks_held: 1, waits_for: ["1"], parts: [{ locks: [lock], blocked: lock }] }];
+  activity.txns = { list, count: 1, all_asked: false, missing: [{ shard: 777, why: "it has no leader" }] };
+  return new Response(JSON.stringify(report));
+};

@@ -1,0 +1,63 @@
+#include "admin/console/watch.h"
+
+#include <criterion/criterion.h>
+
+#include "admin/console/fields.h"
+#include "tests/unit/admin/mock.h"
+
+static struct mock mock;
+static struct admin_watch watch;
+
+static void watch_start(uint32_t shards)
+{
+    mock_start(&mock, &(struct mock_options){.shards = shards});
+    cr_assert_eq(admin_watch_open(&watch, &(struct admin_target_options){.nodes = mock.address}),
+                 0);
+}
+
+static json_t *look(void)
+{
+    char *text = admin_watch_look(&watch);
+    json_t *report = json_loads(text, 0, NULL);
+    free(text);
+    return report;
+}
+
+Test(watch, a_lost_cluster_keeps_its_last_state)
+{
+    watch_start(2);
+    json_t *first = look();
+    mock_stop(&mock);
+    json_t *second = look();
+    cr_assert_eq(field_number(first, "lost_ms"), 0);
+    cr_assert_geq(field_number(second, "lost_ms"), field_number(first, "at_ms"));
+    cr_assert(json_equal(json_object_get(first, "cluster"), json_object_get(second, "cluster")));
+    /* The mock lists no transactions, so each shard that was asked is missing. */
+    cr_assert_eq(
+        json_array_size(json_object_get(json_object_get(watch.activity, "txns"), "missing")), 2);
+    json_decref(first);
+    json_decref(second);
+    admin_watch_close(&watch);
+}
+
+Test(watch, events_after_a_long_look_get_the_time_of_its_beginning)
+{
+    watch_start(1);
+    json_decref(look());
+    mock_stop(&mock);
+    json_int_t began_ms = (json_int_t)(watch.looked_ms -= 5000);
+    json_decref(look());
+    cr_assert_eq(watch.timeline.lost_ms, began_ms + 1);
+    admin_watch_close(&watch);
+}
+
+Test(watch, many_shards_without_locks_are_not_asked_for_transactions)
+{
+    watch_start(17);
+    json_decref(look());
+    const json_t *txns = json_object_get(watch.activity, "txns");
+    cr_assert(json_is_false(json_object_get(txns, "all_asked")));
+    cr_assert_eq(json_array_size(json_object_get(txns, "missing")), 0);
+    admin_watch_close(&watch);
+    mock_stop(&mock);
+}

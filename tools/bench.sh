@@ -24,7 +24,7 @@ torc) ;; # No other peer.
 capacity) bazel_build "//tests/traffic" ;;
 redis) install_packages redis-server ;;
 *)
-    mapfile -t names < <(sed 's/#.*//' benchmarks/packages.txt | tr -s ' ' '\n' | sed '/^$/d')
+    mapfile -t names < <(package_names <benchmarks/packages.txt)
     # Debian's packages may start a server when they are installed.
     running=$(peers)
     install_packages "${names[@]}"

@@ -42,15 +42,22 @@ say() {
     echo "dev: $*"
 }
 
-# Prints the package names in build/packages.txt.
+# Prints the package names in the lines of a list that it reads.
 package_names() {
-    sed 's/#.*//' build/packages.txt | tr -s ' ' '\n' | sed '/^$/d'
+    sed 's/#.*//' | tr -s ' ' '\n' | sed '/^$/d'
 }
 
 # Installs the packages that building and testing need.
 install_needed() {
     local names
-    mapfile -t names < <(package_names)
+    mapfile -t names < <(package_names <build/packages.txt)
+    install_packages "${names[@]}"
+}
+
+# The same without the last part of the list, for a first cluster.
+install_for_a_cluster() {
+    local names
+    mapfile -t names < <(sed '/^# Tests of the console/,$d' build/packages.txt | package_names)
     install_packages "${names[@]}"
 }
 

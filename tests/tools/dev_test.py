@@ -236,6 +236,11 @@ class DevTest(unittest.TestCase):
         self.assertTrue(calls[0].endswith(" update"), calls)
         self.assertTrue(calls[1].endswith(" install --yes --no-install-recommends gcc libzmq3-dev"), calls)
 
+    def test_a_first_cluster_does_not_wait_for_a_browser(self):
+        done = self.run_in(["dev", "up", "--detach"], FAKE_MISSING="gcc chromium")
+        self.assertIn("installing gcc\n", done.stdout)
+        self.assertIn("installing chromium\n", self.run_in(["dev", "deps"], FAKE_MISSING="chromium").stdout)
+
     def test_prometheus_is_unpacked_once_and_never_installed(self):
         self.script("bin/dpkg-deb", '#!/bin/bash\ninstall -D /bin/true "$3/usr/bin/promtool"\n')
         for _ in range(2):

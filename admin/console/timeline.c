@@ -400,7 +400,7 @@ static void health_compare(struct step *step)
         *since_ms = *since_ms != 0 ? *since_ms : step->at_ms;
         tell(step, sort, NULL, "the cluster is %s: %s", health,
              strcmp(health, "degraded") == 0 ? "all shards serve, but something is wrong"
-                                             : "some shards do not serve");
+                                             : "some or all shards do not serve");
     } else if (*since_ms != 0) {
         tell(step, sort, NULL, "the cluster is healthy again, after %s",
              duration(step, *since_ms, lasted));

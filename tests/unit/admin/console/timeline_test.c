@@ -152,7 +152,7 @@ Test(timeline, a_thousand_shards_share_one_event, .fini = end)
     look("Node 2 at tcp://a:1 does not answer\n"
          "No majority, and so no leader, for shards 0, 1, 2, 3, 4, 5 and 994 more: only 1 of 3 "
          "replicas answers\n"
-         "The cluster is unavailable: some shards do not serve\n");
+         "The cluster is unavailable: some or all shards do not serve\n");
     look("");
 }
 

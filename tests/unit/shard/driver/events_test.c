@@ -118,3 +118,23 @@ Test(node_events, a_lost_replica_is_rebuilt, .init = begin, .fini = end)
     LOGGED_EXPECT(1, "event=snapshot_installed node=1 group=1 ");
     LOGGED_EXPECT(0, "level=error");
 }
+
+Test(node_events, a_snapshot_whose_sender_falls_silent_fails, .init = begin, .fini = end)
+{
+    shard_events_free(events);
+    store_kv_flush(trio_kv(trio, 1));
+    trio_kill(trio, 1);
+    trio_disk_rot(trio, 1, GROUP);
+    trio_start(trio, 1);
+    events = shard_events_new(trio_node(trio, 1), 1, "data");
+    for (int ms = 0;
+         ms < 20000 && shard_node_install_stage(trio_node(trio, 1), GROUP) == SNAPSHOT_NO_STAGE;
+         ms++)
+        trio_run(trio, 1);
+    trio_lose(trio, WIRE_TYPE_SNAPSHOT);
+    run(40);
+    LOGGED_EXPECT(1, "event=snapshot_failed node=1 group=1 ");
+    trio_lose(trio, 0);
+    run(5);
+    LOGGED_EXPECT(1, "event=snapshot_installed node=1 group=1 ");
+}

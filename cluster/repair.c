@@ -67,6 +67,15 @@ uint64_t cluster_repair_lost_wait_ms(uint64_t replace_after_ms)
     return replace_after_ms < LOST_WAIT_MS_MAX ? replace_after_ms : LOST_WAIT_MS_MAX;
 }
 
+bool cluster_repair_is_under_way(const struct cluster_map_group *group)
+{
+    for (uint32_t i = 0; i < group->replica_count; i++) {
+        if (!group->replicas[i].voter || group->replicas[i].fate != CLUSTER_STAYS)
+            return true;
+    }
+    return false;
+}
+
 enum cluster_obstacle cluster_repair_obstacle(const struct cluster_map *map,
                                               const enum cluster_liveness *liveness,
                                               const struct cluster_map_group *group)

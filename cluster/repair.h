@@ -25,6 +25,9 @@ enum cluster_obstacle { CLUSTER_NO_OBSTACLE = 0, CLUSTER_NO_MAJORITY, CLUSTER_NO
  * whole, so its replicas wait for all of replace_after. A lost replica does not. */
 uint64_t cluster_repair_lost_wait_ms(uint64_t replace_after_ms);
 
+/* Whether a replica of the group joins, leaves or is rebuilt. */
+bool cluster_repair_is_under_way(const struct cluster_map_group *group);
+
 /* Says what keeps a replica of the group from getting a successor on another node. */
 enum cluster_obstacle cluster_repair_obstacle(const struct cluster_map *map,
                                               const enum cluster_liveness *liveness,

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "cluster/repair.h"
 
 enum { MEMBERS_SIZE = CLUSTER_REPLICAS_MAX * sizeof(", 4294967295 (is rebuilt)") };
 
@@ -118,22 +119,13 @@ static uint32_t moving_vnodes(const struct cluster_map *map)
     return count;
 }
 
-static bool replaces_replicas(const struct cluster_map_group *group)
-{
-    for (uint32_t i = 0; i < group->replica_count; i++) {
-        if (!group->replicas[i].voter || group->replicas[i].fate != CLUSTER_STAYS)
-            return true;
-    }
-    return false;
-}
-
 /* One line for all shards, because the rate limit may leave out their lines `members_changed`. */
 static void log_replacements(struct shard_map_events *events, const struct cluster_map *map,
                              uint64_t now_ms)
 {
     unsigned count = 0;
     for (uint32_t i = 0; i < map->group_count; i++)
-        count += replaces_replicas(&map->groups[i]);
+        count += cluster_repair_is_under_way(&map->groups[i]);
     base_conditions_note(&events->replacements, 0, count > 0, 0, now_ms);
     for (struct base_news news; base_conditions_news(&events->replacements, now_ms, &news);) {
         if (news.has_ended)

@@ -7,6 +7,7 @@
  */
 #include "base/hash.h"
 #include "cluster/leaders.h"
+#include "cluster/repair.h"
 #include "shard/node/health/health_int.h"
 
 enum {
@@ -32,11 +33,8 @@ static bool is_troubled(const struct node_health *health, const struct node_peer
 static bool members_change(const struct cluster_map *map)
 {
     for (uint32_t g = 0; g < map->group_count; g++) {
-        for (uint32_t i = 0; i < map->groups[g].replica_count; i++) {
-            const struct cluster_map_replica *replica = &map->groups[g].replicas[i];
-            if (!replica->voter || replica->fate != CLUSTER_STAYS)
-                return true;
-        }
+        if (cluster_repair_is_under_way(&map->groups[g]))
+            return true;
     }
     return false;
 }

@@ -104,7 +104,7 @@ Test(node_events, leaders_say_why, .init = begin, .fini = end)
     LOGGED_EXPECT(1, "leads node=1 group=1 why=\"node 2 led before, and has handed over or");
 }
 
-Test(node_events, a_lost_replica_is_rebuilt, .init = begin, .fini = end)
+static void restart_with_a_lost_replica(void)
 {
     shard_events_free(events);
     store_kv_flush(trio_kv(trio, 1));
@@ -112,6 +112,11 @@ Test(node_events, a_lost_replica_is_rebuilt, .init = begin, .fini = end)
     trio_disk_rot(trio, 1, GROUP);
     trio_start(trio, 1);
     events = shard_events_new(trio_node(trio, 1), 1, "data");
+}
+
+Test(node_events, a_lost_replica_is_rebuilt, .init = begin, .fini = end)
+{
+    restart_with_a_lost_replica();
     run(20);
     cr_assert_gt(logged_count("event=replacement_ordered node=1 of_node=1 replicas=1 "), 0);
     LOGGED_EXPECT(1, "event=snapshot_begins node=1 group=1 ");
@@ -121,12 +126,7 @@ Test(node_events, a_lost_replica_is_rebuilt, .init = begin, .fini = end)
 
 Test(node_events, a_snapshot_whose_sender_falls_silent_fails, .init = begin, .fini = end)
 {
-    shard_events_free(events);
-    store_kv_flush(trio_kv(trio, 1));
-    trio_kill(trio, 1);
-    trio_disk_rot(trio, 1, GROUP);
-    trio_start(trio, 1);
-    events = shard_events_new(trio_node(trio, 1), 1, "data");
+    restart_with_a_lost_replica();
     for (int ms = 0;
          ms < 20000 && shard_node_install_stage(trio_node(trio, 1), GROUP) == SNAPSHOT_NO_STAGE;
          ms++)

@@ -7,6 +7,7 @@
 enum {
     PARKED_SHARE = 2, /* Parked reads may have half of the slots, so that cached ones find room. */
     PARKED_LOOK_MS = 250, /* The interval at which their deadlines are checked. */
+    EXPECTED_OPS = 64, /* The rows of about so many operations are loaded from memory together. */
 };
 
 void service_list_append(const struct shard_service *service, struct service_list *list,
@@ -214,6 +215,20 @@ static enum torc_status evaluate_read(struct shard_service *service, struct serv
     return status;
 }
 
+/* Announces the next unanswered reads. Returns where in the slot's buffer those reads end. */
+static size_t expect_reads(struct shard_service *service, const struct service_reads *reads)
+{
+    struct base_bytes rest = unanswered(reads);
+    for (size_t ops = 0; rest.size > 0 && ops < EXPECTED_OPS;) {
+        struct wire_request request = service_read_queued(rest);
+        if (request.op_count <= EXPECTED_OPS)
+            shard_machine_expect(service->machine, &request);
+        ops += request.op_count;
+        rest = base_bytes_of(rest.data + request.encoded.size, rest.size - request.encoded.size);
+    }
+    return reads->end - rest.size;
+}
+
 /* Answers the reads of a message from the current state. Keeps those that meet a lock, those
  * whose rows are missing and those that the turn has no time for, and goes on with the others. Stops if
  * the turn's answers are full, or if a key has expired but the group's clock is behind:
@@ -223,7 +238,7 @@ static void evaluate_reads(struct shard_service *service, uint32_t slot, struct 
     struct service_reads *reads = &service->reads[slot];
     uint8_t *bytes = reads->requests->data;
     enum torc_status status = TORC_OK;
-    size_t kept = 0;
+    size_t kept = 0, expected_end = 0;
     bool deferred = false;
     reads->locked = false;
     unpark(service, reads);
@@ -231,6 +246,8 @@ static void evaluate_reads(struct shard_service *service, uint32_t slot, struct 
     if (reads->confirmed_clock == 0)
         reads->confirmed_clock = service_machine_clock(service);
     while (reads->first < reads->end) {
+        if (reads->first >= expected_end && !shard_turn_is_full(turn))
+            expected_end = expect_reads(service, reads);
         struct wire_request request = service_read_queued(unanswered(reads));
         bool defers = shard_turn_is_full(turn) ||
                       (is_walk(&request) && !service_walks_have_room(service, turn->now_ms));

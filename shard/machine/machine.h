@@ -178,6 +178,9 @@ enum torc_status shard_machine_read(struct shard_machine *machine,
                                     struct store_hold *hold,
                                     struct shard_outcomes *outcomes) TORC_MUST_CHECK;
 
+/* Says that the request will be read in a moment. See store_kv_expect. */
+void shard_machine_expect(struct shard_machine *machine, const struct wire_request *request);
+
 /* Returns the work of all entries and reads since the last call. */
 uint64_t shard_machine_take_work(struct shard_machine *machine);
 /* After shard_machine_apply has returned TORC_IO: whether the entry still waits for rows that it iterates

@@ -51,11 +51,9 @@ struct named_key {
     struct shard_data stored; /* Without the bytes. All zero if the row is missing or absent. */
 };
 
-static struct named_key key_name(struct shard_needs *needs, struct base_bytes key)
+static struct named_key key_locate(struct shard_machine *machine, struct base_bytes key)
 {
-    struct shard_machine *machine = needs->machine;
     struct named_key named = {.key = key, .token = ring_token(key, machine->config.vnode_bits)};
-    struct store_value row;
     /* The run reads the vnode's state, which is seldom in the processor's cache. So it is loaded beside
      * the row. */
     __builtin_prefetch(
@@ -63,6 +61,23 @@ static struct named_key key_name(struct shard_needs *needs, struct base_bytes ke
     uint8_t *at = base_builder_resize(&machine->key, SHARD_KEY_DATA_SIZE + key.size);
     shard_key_data_write(at, machine->config.group, named.token, key);
     named.state_key = base_bytes_of(at, SHARD_KEY_DATA_SIZE + key.size);
+    return named;
+}
+
+void shard_machine_expect(struct shard_machine *machine, const struct wire_request *request)
+{
+    struct wire_request stored = shard_request_stored(machine, request);
+    struct wire_op op;
+    for (size_t cursor = 0; wire_op_next(&stored, &cursor, &op);) {
+        if (op.key.size > 0)
+            store_kv_expect(machine->kv, key_locate(machine, op.key).state_key);
+    }
+}
+
+static struct named_key key_name(struct shard_needs *needs, struct base_bytes key)
+{
+    struct named_key named = key_locate(needs->machine, key);
+    struct store_value row;
     if (!row_find(needs, named.state_key, &row))
         return named;
     if (shard_data_read(row.bytes, &named.stored) != TORC_OK) /* The run will report it. */

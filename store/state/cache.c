@@ -17,6 +17,9 @@ enum {
     COUNT_MAX_MIN = 32,
     SHRINK_SIZE_MIN = 8 << 20, /* Fewer bytes of deleted rows are not worth emptying the cache. */
     PREFIX_BITS = 12,          /* Bits of the hash of a prefix. A collision only costs a search. */
+    EXPECTED_MAX = 128,
+    EXPECTED_SIZE = 384, /* Of an expected row, the processor loads so many bytes. */
+    LINE_SIZE = 64,      /* It loads so many at a time. */
 };
 
 /* A row in the ring. key_size 0: unused space up to the ring's end. */
@@ -52,6 +55,9 @@ struct cache {
     void *should_keep_context;
     uint64_t seed; /* Seed of the hash. */
     uint64_t hits, misses;
+    /* The hashes of the expected keys, whose slots in the table the processor is loading. */
+    uint64_t expected[EXPECTED_MAX];
+    size_t expected_count;
 };
 
 static struct cache *cache_of(struct store_kv *kv)
@@ -170,12 +176,38 @@ static void value_give_back(void *handle)
     cache->values_out--;
 }
 
+static void cache_expect(struct store_kv *kv, struct base_bytes key)
+{
+    struct cache *cache = cache_of(kv);
+    if (cache->expected_count == EXPECTED_MAX)
+        return;
+    uint64_t hash = base_hash_seeded(key, cache->seed);
+    base_hash_table_prefetch(&cache->table, hash);
+    cache->expected[cache->expected_count++] = hash;
+}
+
+/* Only its slot tells where a row is. So the rows are loaded later than the slots, at the first read. */
+static void expected_load(struct cache *cache)
+{
+    for (size_t i = 0; i < cache->expected_count; i++) {
+        struct base_hash_search search = base_hash_table_search(&cache->table, cache->expected[i]);
+        if (!base_hash_search_next(&search))
+            continue;
+        size_t first = search.item.number % cache->ring_size;
+        for (size_t at = first; at < first + EXPECTED_SIZE && at < cache->ring_size;
+             at += LINE_SIZE)
+            __builtin_prefetch(cache->ring + at);
+    }
+    cache->expected_count = 0;
+}
+
 static enum torc_status cache_try_get(struct store_kv *kv, struct store_hold *hold,
                                       struct base_bytes key, struct store_value *ret_value)
 {
     struct cache *cache = cache_of(kv);
     uint64_t hash = base_hash_seeded(key, cache->seed);
     uint64_t position;
+    expected_load(cache);
     if (table_find(cache, hash, key, &position)) {
         const struct row *row = row_at(cache, position);
         cache->hits++;
@@ -287,6 +319,7 @@ static void cache_close(struct store_kv *kv)
 static const struct store_kv_table cache_table = {
     .get = cache_get,
     .try_get = cache_try_get,
+    .expect = cache_expect,
     .get_flushed = cache_get_flushed,
     .write = cache_write,
     .snapshot = cache_snapshot,

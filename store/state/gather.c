@@ -157,6 +157,11 @@ static enum torc_status gather_try_get(struct store_kv *kv, struct store_hold *h
     return status != TORC_STALE ? status : store_kv_try_get(gather->below, hold, key, ret_value);
 }
 
+static void gather_expect(struct store_kv *kv, struct base_bytes key)
+{
+    store_kv_expect(gather_of(kv)->below, key);
+}
+
 static enum torc_status gather_get_flushed(struct store_kv *kv, struct base_bytes key,
                                            struct store_value *ret_value)
 {
@@ -367,6 +372,7 @@ static void gather_close(struct store_kv *kv)
 static const struct store_kv_table gather_table = {
     .get = gather_get,
     .try_get = gather_try_get,
+    .expect = gather_expect,
     .get_flushed = gather_get_flushed,
     .write = gather_write,
     .snapshot = gather_snapshot,

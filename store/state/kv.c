@@ -12,6 +12,12 @@ enum torc_status store_kv_get(struct store_kv *kv, const struct store_snapshot *
     return status;
 }
 
+void store_kv_expect(struct store_kv *kv, struct base_bytes key)
+{
+    if (kv->table->expect != NULL)
+        kv->table->expect(kv, key);
+}
+
 enum torc_status store_kv_try_get(struct store_kv *kv, struct store_hold *hold,
                                   struct base_bytes key, struct store_value *ret_value)
 {

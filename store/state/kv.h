@@ -136,6 +136,9 @@ struct store_hold {
 enum torc_status store_kv_try_get(struct store_kv *kv, struct store_hold *hold,
                                   struct base_bytes key,
                                   struct store_value *ret_value) TORC_MUST_CHECK;
+/* Says that the key will be read in a moment. A cache then has the processor load the row from memory.
+ * Rows that are loaded together arrive in about the time of a few. This changes no result. */
+void store_kv_expect(struct store_kv *kv, struct base_bytes key);
 /* True if all rows have come that were missing for the hold. They are not missing again until it is
  * released. Rows that a cache had may be. */
 bool store_hold_is_ready(const struct store_hold *hold);

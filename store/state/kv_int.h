@@ -24,6 +24,8 @@ struct store_kv_table {
     /* Only the fetcher and the stores in front of it have this one. */
     enum torc_status (*try_get)(struct store_kv *kv, struct store_hold *hold, struct base_bytes key,
                                 struct store_value *ret_value);
+    /* Only the cache and the stores in front of it have this one. */
+    void (*expect)(struct store_kv *kv, struct base_bytes key);
     /* Only a store with a disk has these three, for the fetcher. get_cached returns TORC_IO instead of
      * reading the disk. fetch_wait waits until something that runs in the background has ended. */
     enum torc_status (*get_cached)(struct store_kv *kv, struct base_bytes key,

@@ -228,3 +228,29 @@ Test(store, cache_shrinks_after_deletes)
     store_kv_close(kv);
     store_kv_close(below);
 }
+
+/* More keys are expected than the cache remembers, and rows change or go before they are read. */
+Test(store, cache_expecting_a_key_changes_nothing)
+{
+    struct store_cache_stats before, after;
+    struct store_kv *below = store_sim_kv_new(base_allocator_system(), 1);
+    struct store_kv *kv = store_cache_new(base_allocator_system(), below, 20000, 7 /* seed */);
+    put(kv, "changed", "old");
+    put(kv, "deleted", "old");
+    put(kv, "cold", "value");
+    cr_assert_not(hit(kv, "changed", "old") || hit(kv, "deleted", "old"));
+    store_cache_stats(kv, &before);
+    const char *const keys[] = {"changed", "deleted", "cold", "absent"};
+    for (int i = 0; i < 1000; i++)
+        store_kv_expect(kv, base_bytes_text(keys[i % 4]));
+    store_cache_stats(kv, &after);
+    cr_assert(after.hits == before.hits && after.misses == before.misses);
+    put(kv, "changed", "new");
+    put(kv, "deleted", NULL);
+    cr_assert(hit(kv, "changed", "new"));
+    cr_assert_not(hit(kv, "cold", "value"));
+    struct store_value gone;
+    cr_assert_eq(store_kv_get(kv, NULL, base_bytes_text("deleted"), &gone), TORC_NOT_FOUND);
+    store_kv_close(kv);
+    store_kv_close(below);
+}

@@ -62,6 +62,7 @@ cc_library(
         "settings_list.h",
         "status.h",
         "status_list.h",
+        "troubles.h",
         "version.h",
     ],
     copts = TORC_CORE_COPTS,

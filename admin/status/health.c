@@ -9,6 +9,7 @@
 #include "admin/status/blocked.h"
 #include "admin/status/rebuilds.h"
 #include "base/assert.h"
+#include "base/troubles.h"
 #include "cluster/map.h"
 
 enum {
@@ -87,10 +88,6 @@ __attribute__((format(printf, 2, 3))) static void note_add(struct admin_health *
     va_end(arguments);
 }
 
-/*
- * Nodes describe their troubles only in texts. The texts never change (base/wording.h), so their beginnings
- * give the codes, also for nodes of earlier versions.
- */
 static bool begins(const char *text, const char *beginning)
 {
     return strncmp(text, beginning, strlen(beginning)) == 0;
@@ -98,22 +95,23 @@ static bool begins(const char *text, const char *beginning)
 
 static enum admin_code node_trouble_code(const char *trouble)
 {
-    return begins(trouble, "its state is damaged") ? ADMIN_STATE_DAMAGED
-           : begins(trouble, "it was removed")     ? ADMIN_NODE_REMOVED
-                                                   : ADMIN_NODE_INACTIVE;
+    return begins(trouble, BASE_TROUBLE_STATE_DAMAGED) ? ADMIN_STATE_DAMAGED
+           : begins(trouble, BASE_TROUBLE_REMOVED)     ? ADMIN_NODE_REMOVED
+                                                       : ADMIN_NODE_INACTIVE;
 }
 
 static enum admin_code replica_trouble_code(const Torc__Wire__ReplicaStatus *replica)
 {
-    if (begins(replica->trouble, "it refuses writes"))
+    if (begins(replica->trouble, BASE_TROUBLE_REFUSES_WRITES))
         return ADMIN_WRITES_REFUSED;
-    if (begins(replica->trouble, "the disk has no room"))
+    if (begins(replica->trouble, BASE_TROUBLE_NO_ROOM))
         return ADMIN_DISK_FULL;
-    if (begins(replica->trouble, "it was built once"))
+    if (begins(replica->trouble, BASE_TROUBLE_LOST))
         return ADMIN_REPLICA_LOST;
     /* Nodes from before feature level 4 do not send `lost`. */
-    return replica->lost || begins(replica->trouble, "its log is damaged") ? ADMIN_STATE_DAMAGED
-                                                                           : ADMIN_GROUP_DEGRADED;
+    return replica->lost || begins(replica->trouble, BASE_TROUBLE_LOG_DAMAGED)
+               ? ADMIN_STATE_DAMAGED
+               : ADMIN_GROUP_DEGRADED;
 }
 
 /* Reports vnodes of which a move has lost or changed keys, as the leader says. */

@@ -14,6 +14,7 @@
 #include "base/advice.h"
 #include "base/alloc.h"
 #include "base/log.h"
+#include "base/troubles.h"
 #include "base/version.h"
 #include "base/wording.h"
 #include "monitor/driver/endpoint.h"
@@ -410,7 +411,8 @@ static void trouble_write(const struct shard_driver_config *config, bool is_reti
     /* If the note was deleted just now, the text ends early. The next start opens the state. */
     (void)store_damage_read(config->dir, note);
     snprintf(trouble, REFUSAL_TROUBLE_SIZE,
-             "its state is damaged, so it does not vote, lead or answer; the others go on serving "
+             BASE_TROUBLE_STATE_DAMAGED
+             ", so it does not vote, lead or answer; the others go on serving "
              "while they are a majority; %sput back the file that is named here, then delete "
              "%s/" STORE_DAMAGE_FILE " and start the node again (see docs/run/repair.md): %s",
              rebuild == NULL ? ""

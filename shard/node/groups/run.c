@@ -4,6 +4,7 @@
 #include "base/advice.h"
 #include "base/assert.h"
 #include "base/mutant.h"
+#include "base/troubles.h"
 #include "shard/machine/first_count.h"
 #include "shard/node/groups/groups_int.h"
 
@@ -139,9 +140,9 @@ enum torc_status node_start_replica(struct node_groups *groups, struct node_repl
     if (status != TORC_OK)
         return status;
     if (whole.amnesiac)
-        node_set_trouble(
-            node, replica,
-            "its log is damaged: it never votes again under this replica id; " BASE_ADVICE_REPLICA);
+        node_set_trouble(node, replica,
+                         BASE_TROUBLE_LOG_DAMAGED
+                         ": it never votes again under this replica id; " BASE_ADVICE_REPLICA);
     node_replica_enter(replica, whole.installing ? NODE_REPLICA_INSTALLING : NODE_REPLICA_RUNNING);
     node_wake_replica(replica);
     return TORC_OK;

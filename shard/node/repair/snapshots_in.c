@@ -5,6 +5,7 @@
  * receive at once: so the first ones vote early, and memory for chunks stays bounded.
  */
 #include "base/assert.h"
+#include "base/troubles.h"
 #include "shard/node/repair/repair_int.h"
 
 enum {
@@ -66,7 +67,7 @@ static const char *passing_trouble(const struct node_repair *repair,
         return "the entries that it lacks are no longer in the leader's log: it needs a rebuild, "
                "which begins when `torc-admin upgrade` has raised the feature level";
     if (shard_group_stall(replica->consensus) == TORC_FULL)
-        return "the disk has no room for its state: it applies nothing until there is some";
+        return BASE_TROUBLE_NO_ROOM " for its state: it applies nothing until there is some";
     return NULL;
 }
 

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/troubles.h"
 #include "base/version.h"
 #include "shard/leader/moves.h"
 #include "shard/machine/vnodes.h"
@@ -159,7 +160,7 @@ static const char *leader_trouble(const struct node_replica *replica)
     if (replica->service == NULL || !shard_service_leads(replica->service) ||
         shard_service_shortage(replica->service)->node == 0)
         return NULL;
-    return "it refuses writes that add data, because disks are nearly full";
+    return BASE_TROUBLE_REFUSES_WRITES " that add data, because disks are nearly full";
 }
 
 /*

@@ -1,6 +1,7 @@
 /*
  * The parts of a node's status that are about rebuilds, members and peers.
  */
+#include "base/troubles.h"
 #include "ring/token.h"
 #include "shard/machine/first_count.h"
 #include "shard/machine/pieces.h"
@@ -66,7 +67,7 @@ void node_status_of_peers(const struct node_status *facts, struct node_peers_sta
 {
     const struct node_core *node = facts->node;
     static const char removed[] =
-        "it was removed from the cluster: stop it, and delete its data directory";
+        BASE_TROUBLE_REMOVED " from the cluster: stop it, and delete its data directory";
     reply->replace_after_ms = node->config.replace_after_ms;
     if (node->map.feature_level < CLUSTER_LEVEL_MEMBERS)
         return; /* Without pulses, silence means nothing. */

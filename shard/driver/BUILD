@@ -134,6 +134,7 @@ cc_library(
         "//base",
         "//base:descriptors",
         "//base:log",
+        "//base:uv",
         "//shard/node",
         "//store/driver:directory",
         "//store/driver:rocks",

@@ -7,6 +7,7 @@
 #include <sys/random.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
+#include <uv.h>
 
 #include "base/advice.h"
 #include "base/assert.h"
@@ -353,13 +354,8 @@ static void sample_rows(struct host_storage *storage, struct shard_node *node)
 /* Returns 0 if the kernel does not say, or if the process has no descriptor left to ask it. */
 static uint64_t resident_bytes(void)
 {
-    char line[128];
-    FILE *file = fopen("/proc/self/statm", "re");
-    if (file == NULL)
-        return 0;
-    const char *second = fgets(line, sizeof(line), file) == NULL ? NULL : strchr(line, ' ');
-    (void)fclose(file);
-    return second == NULL ? 0 : strtoull(second, NULL, 10) * (uint64_t)sysconf(_SC_PAGESIZE);
+    size_t size;
+    return uv_resident_set_memory(&size) == 0 ? size : 0;
 }
 
 void host_storage_watch(struct host_storage *storage, struct shard_node *node)

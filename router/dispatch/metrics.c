@@ -38,13 +38,8 @@ static void write_courier(const struct router_courier *courier, struct monitor_p
 {
     const struct router_courier_counters *counters = router_courier_counters(courier);
     const struct router_map *map = router_courier_map(courier);
-    struct router_group_info group;
-    uint64_t unreachable = 0;
-    for (size_t i = 0; router_courier_group_info(courier, i, &group); i++)
-        unreachable += group.is_unreachable;
     monitor_page_add(page, MONITOR_map_version, map == NULL ? 0 : map->version);
     monitor_page_add(page, MONITOR_groups, map == NULL ? 0 : map->group_count);
-    monitor_page_add(page, MONITOR_groups_unreachable, unreachable);
     monitor_page_add_by(page, MONITOR_retries_total, "not_leader", counters->not_leader);
     monitor_page_add_by(page, MONITOR_retries_total, "moved", counters->moved);
     monitor_page_add_by(page, MONITOR_retries_total, "busy", counters->busy);

@@ -84,18 +84,21 @@ static void log_silence(struct router_events *events, const struct router_courie
  * requests tells nothing new. */
 static bool is_unreachable(const struct router_events *events, const struct router_group_info *info)
 {
-    return info->leader_node == 0 || (base_conditions_hold(&events->silent, info->leader_node) &&
-                                      (info->waiting + info->sent > 0 ||
-                                       base_conditions_hold(&events->unreachable, info->group)));
+    return info->is_unreachable || (base_conditions_hold(&events->silent, info->leader_node) &&
+                                    (info->waiting + info->sent > 0 ||
+                                     base_conditions_hold(&events->unreachable, info->group)));
 }
 
 static void log_unreachable(struct router_events *events, const struct router_courier *courier,
                             uint64_t now_ms)
 {
     struct router_group_info info;
-    for (size_t i = 0; router_courier_group_info(courier, i, &info); i++)
-        base_conditions_note(&events->unreachable, info.group, is_unreachable(events, &info), 0,
-                             now_ms);
+    events->unreachable_count = 0;
+    for (size_t i = 0; router_courier_group_info(courier, i, &info); i++) {
+        bool holds = is_unreachable(events, &info);
+        base_conditions_note(&events->unreachable, info.group, holds, 0, now_ms);
+        events->unreachable_count += holds;
+    }
     for (struct base_news news; base_conditions_news(&events->unreachable, now_ms, &news);) {
         if (news.has_ended)
             base_log(BASE_LOG_INFO, "group_reached", "%s group_ids=\"%s\" count=%u after_s=%u",

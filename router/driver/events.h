@@ -12,8 +12,9 @@
 #include "base/process_events.h"
 #include "router/courier/courier.h"
 
-struct router_events { /* Only `process` is for the owner to use. */
+struct router_events { /* Only the first two fields are for the owner to use. */
     struct base_process_events process;
+    size_t unreachable_count; /* Shards, as of the last look. The log tells of them 3 s later. */
     struct base_conditions no_map, silent, unreachable;
     struct router_logged_timeouts *logged; /* Groups that have had some, ascending. */
     size_t logged_count, logged_capacity;

@@ -303,6 +303,7 @@ static void write_metrics(void *context, struct monitor_page *page)
 {
     const struct host *host = context;
     router_metrics(host->router, page);
+    monitor_page_add(page, MONITOR_groups_unreachable, host->events.unreachable_count);
     monitor_page_add_histogram(page, MONITOR_loop_turn_seconds, NULL, &host->turn_times);
 }
 

@@ -14,6 +14,7 @@
 enum {
     SILENCE_MS = 3000, /* Each peer sends at least a pulse a second. */
     LEADERLESS_MS = 3000,
+    DEGRADED_MS = 3000,
     /* Every node lacks the time for a moment after its start, and clocks are compared by messages that
      * may be late. So only a state that lasts is logged. */
     CLOCK_MS = 900,
@@ -58,6 +59,7 @@ struct shard_events *shard_events_new(const struct shard_node *node, uint32_t id
                                     .id = id,
                                     .dir = dir,
                                     .leaderless.delay_ms = LEADERLESS_MS,
+                                    .degraded.delay_ms = DEGRADED_MS,
                                     .clock_wrong.delay_ms = CLOCK_MS,
                                     .no_time.delay_ms = CLOCK_MS};
     (void)snprintf(events->process.name, sizeof(events->process.name), "node=%u", id);
@@ -162,16 +164,6 @@ static void log_leaderless(struct shard_events *events, uint64_t now_ms)
     }
 }
 
-static bool has_silent_voter(const struct shard_events *events,
-                             const struct cluster_map_group *group)
-{
-    for (uint32_t i = 0; i < group->replica_count; i++) {
-        if (group->replicas[i].voter && is_silent(events, group->replicas[i].node))
-            return true;
-    }
-    return false;
-}
-
 static void log_degraded(struct shard_events *events, uint64_t now_ms)
 {
     for (struct base_news news; base_conditions_news(&events->degraded, now_ms, &news);) {
@@ -179,11 +171,10 @@ static void log_degraded(struct shard_events *events, uint64_t now_ms)
             base_log(BASE_LOG_INFO, "group_whole", "node=%u group_ids=\"%s\" count=%u after_s=%u",
                      events->id, news.ids, news.count, news.seconds);
         else
-            base_log(
-                BASE_LOG_WARN, "group_degraded",
-                "node=%u group_ids=\"%s\" count=%u for_s=%u why=\"these shards serve, but have a "
-                "voter on a silent node, so a further failure may stop them\"",
-                events->id, news.ids, news.count, news.seconds);
+            base_log(BASE_LOG_WARN, "group_degraded",
+                     "node=%u group_ids=\"%s\" count=%u for_s=%u why=\"these shards serve, but a "
+                     "voter is silent, lost or being built, so a further failure may stop them\"",
+                     events->id, news.ids, news.count, news.seconds);
     }
 }
 
@@ -287,8 +278,7 @@ static void log_replicas(struct shard_events *events, uint64_t now_ms)
         log_leading(events, seen, &facts);
         log_snapshots(events, seen, &facts.snapshots);
         if (facts.info.serving)
-            base_conditions_note(&events->degraded, group->id, has_silent_voter(events, group), 0,
-                                 now_ms);
+            base_conditions_note(&events->degraded, group->id, facts.is_degraded, 0, now_ms);
         /* A replica that joins or leaves may know no leader although there is one. */
         if (here->voter && here->fate == CLUSTER_STAYS && !group->closing)
             base_conditions_note(&events->leaderless, group->id,

@@ -34,6 +34,19 @@ uint64_t shard_node_silence_ms(const struct shard_node *node, uint32_t peer)
     return core->now_ms - core->peers[at].heard_ms;
 }
 
+static bool is_degraded(const struct cluster_map_group *group, const struct node_replica *leader)
+{
+    const struct consensus_members *members = shard_group_members(leader->consensus);
+    struct consensus_progress progress[CONSENSUS_MEMBERS_MAX];
+    uint32_t wanted = 0, answering = 0;
+    shard_group_progress(leader->consensus, progress);
+    for (uint32_t i = 0; i < group->replica_count; i++)
+        wanted += group->replicas[i].fate != CLUSTER_LEAVES;
+    for (uint32_t i = 0; i < members->count; i++)
+        answering += members->list[i].voter && progress[i].answers && !progress[i].installing;
+    return answering < wanted;
+}
+
 bool shard_node_replica_facts(const struct shard_node *node, uint32_t group,
                               struct shard_replica_facts *ret_facts)
 {
@@ -45,6 +58,9 @@ bool shard_node_replica_facts(const struct shard_node *node, uint32_t group,
                                      .hand_over_age_ms = node->core.now_ms - replica->hand_over_ms,
                                      .snapshots = node_snapshot_counts(replica)};
     shard_group_info(replica->consensus, &ret_facts->info);
+    const struct cluster_map_group *wanted =
+        ret_facts->info.serving ? cluster_map_find_group(&node->core.map, group) : NULL;
+    ret_facts->is_degraded = wanted != NULL && is_degraded(wanted, replica);
     return true;
 }
 

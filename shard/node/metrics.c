@@ -94,19 +94,6 @@ static bool hears_majority(const struct tally *tally, const struct cluster_map_g
 
 /* ---- Groups that this node leads ---- */
 
-static bool is_degraded(const struct cluster_map_group *group, const struct node_replica *leader)
-{
-    const struct consensus_members *members = shard_group_members(leader->consensus);
-    struct consensus_progress progress[CONSENSUS_MEMBERS_MAX];
-    uint32_t wanted = 0, answering = 0;
-    shard_group_progress(leader->consensus, progress);
-    for (uint32_t i = 0; i < group->replica_count; i++)
-        wanted += group->replicas[i].fate != CLUSTER_LEAVES;
-    for (uint32_t i = 0; i < members->count; i++)
-        answering += members->list[i].voter && progress[i].answers && !progress[i].installing;
-    return answering < wanted;
-}
-
 static bool is_misplaced(const struct cluster_map *map, const struct cluster_map_group *group)
 {
     for (uint32_t i = 0; i < group->replica_count; i++) {
@@ -148,25 +135,25 @@ static void tally_transactions(const struct node_core *node, const struct shard_
 
 /* ---- All groups and replicas ---- */
 
-static void tally_group(const struct node_core *node, const struct cluster_map_group *group,
+static void tally_group(const struct shard_node *whole, const struct cluster_map_group *group,
                         struct tally *tally)
 {
-    const struct node_replica *replica = running_replica(node, group);
-    if (replica == NULL) {
+    const struct node_core *node = &whole->core;
+    struct shard_replica_facts facts;
+    if (running_replica(node, group) == NULL ||
+        !shard_node_replica_facts(whole, group->id, &facts)) {
         if (cluster_map_replica_on(group, node->config.id) != NULL)
             tally->replicas[node_replica_is_lost(node, group) ? LOST : BUILDING]++;
         tally->leaderless += !hears_majority(tally, group);
         return;
     }
-    struct consensus_info info;
-    shard_group_info(replica->consensus, &info);
-    bool leads = info.role == CONSENSUS_LEADER;
+    bool leads = facts.info.role == CONSENSUS_LEADER;
     tally->replicas[leads ? LEADER : FOLLOWER]++;
-    tally->leaderless += leads ? !info.serving : info.leader == 0;
-    if (!leads || !info.serving)
+    tally->leaderless += leads ? !facts.info.serving : facts.info.leader == 0;
+    if (!leads || !facts.info.serving)
         return;
     tally->led++;
-    tally->degraded += is_degraded(group, replica);
+    tally->degraded += facts.is_degraded;
     tally->misplaced += is_misplaced(&node->map, group);
 }
 
@@ -215,7 +202,7 @@ static void write_groups(struct shard_node *node, struct monitor_page *page)
     struct tally tally = {0};
     tally_peers(core, &tally);
     for (uint32_t i = 0; i < core->map.group_count; i++)
-        tally_group(core, &core->map.groups[i], &tally);
+        tally_group(node, &core->map.groups[i], &tally);
     for (size_t i = 0; i < core->replica_count; i++)
         tally_replica(core, core->replicas[i], &tally);
     for (size_t i = 0; i < STATE_COUNT; i++)

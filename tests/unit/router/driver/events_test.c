@@ -62,9 +62,13 @@ Test(router_events, a_silent_leader_matters_when_requests_wait, .init = begin, .
     run(15, true);
     LOGGED_EXPECT(1, "event=group_unreachable id=r1 group_ids=\"1\" count=1 for_s=3 ");
     LOGGED_EXPECT(2, "event=requests_timed_out id=r1 group=1 ");
+    run(30, false); /* The metric counts the shard as long as the log does. */
+    LOGGED_EXPECT(0, "event=group_reached");
+    cr_assert_eq(events.unreachable_count, 1);
     world.leader = 2;
     run(3, true);
     LOGGED_EXPECT(1, "event=group_reached id=r1 group_ids=\"1\" ");
+    cr_assert_eq(events.unreachable_count, 0);
     world.unreachable = 0;
     run(1, false);
     LOGGED_EXPECT(1, "event=node_heard");

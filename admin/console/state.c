@@ -75,7 +75,28 @@ static void reply_add(json_t *json, const Torc__Wire__StatusReply *reply)
     number_set(json, "link_ms", reply->link_ms);
 }
 
-static json_t *node_json(const struct admin_status *status, const struct cluster_map_node *node)
+/* Adds from when on the cluster replaces a silent node by itself. The leader of shard 0 decides that. */
+static void deadline_add(json_t *json, const struct admin_status *status, uint32_t id,
+                         uint64_t at_ms)
+{
+    enum { UNLISTED_MS = 3000 }; /* A node lists a peer as silent only after this time. */
+    size_t at;
+    if (admin_status_leader(status, CLUSTER_PLACEMENT_GROUP, &at) == NULL)
+        return;
+    const Torc__Wire__StatusReply *judge = status->nodes[at].reply;
+    uint64_t silent_ms = json_is_true(json_object_get(json, "answers")) ? 0 : UNLISTED_MS;
+    for (size_t i = 0; i < judge->n_silent_peers; i++) {
+        if (judge->silent_peers[i]->node == id)
+            silent_ms = judge->silent_peers[i]->silent_ms;
+    }
+    if (silent_ms == 0 || judge->replace_after_ms == 0)
+        return;
+    number_set(json, "replace_after_ms", judge->replace_after_ms);
+    number_set(json, "replace_at_ms", at_ms - silent_ms + judge->replace_after_ms);
+}
+
+static json_t *node_json(const struct admin_status *status, const struct cluster_map_node *node,
+                         uint64_t at_ms)
 {
     const Torc__Wire__StatusReply *reply = NULL;
     for (size_t i = 0; i < status->count; i++) {
@@ -90,6 +111,7 @@ static json_t *node_json(const struct admin_status *status, const struct cluster
                              "answers", reply != NULL);
     if (reply != NULL)
         reply_add(json, reply);
+    deadline_add(json, status, node->id, at_ms);
     return json;
 }
 
@@ -194,7 +216,7 @@ json_t *admin_console_state(const struct admin_view *view, uint64_t at_ms)
     char id[2 * WIRE_ID_SIZE + 1];
     json_t *nodes = json_array(), *shards = json_array();
     for (uint32_t i = 0; i < map->node_count; i++)
-        json_array_append_new(nodes, node_json(&view->status, &map->nodes[i]));
+        json_array_append_new(nodes, node_json(&view->status, &map->nodes[i], at_ms));
     for (uint32_t i = 0; i < map->group_count; i++)
         json_array_append_new(shards, shard_json(view, &map->groups[i]));
     json_t *state = json_pack("{s:I, s:s, s:o, s:o, s:o}", "at_ms", (json_int_t)at_ms, "id",

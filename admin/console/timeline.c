@@ -299,17 +299,55 @@ static void leader_compare(struct step *step, const json_t *was, const json_t *s
     }
 }
 
+/* `replica` may be NULL. */
+static bool data_is_lost(const json_t *state, const json_t *replica)
+{
+    return replica != NULL && !field_flag(replica, "runs") &&
+           node_answers(state, field_number(replica, "node"));
+}
+
+/* The map does not say who has ordered a replacement. But the cluster orders one by itself only for a
+ * node that has been silent for replace_after, and for a lost replica. `now` is NULL if the replica is gone. */
+static void replacement_tell(struct step *step, const json_t *shard, const json_t *was,
+                             const json_t *now)
+{
+    enum { LOOK_MS = 3000 }; /* One look may get the map so much later than the nodes' status. */
+    char after[ADMIN_NUMBER_SIZE];
+    json_int_t id = field_number(was, "node");
+    const json_t *node = field_find(step->state, "nodes", "node", id);
+    const json_t *timed = field_number(node, "replace_at_ms") != 0
+                              ? node
+                              : field_find(step->before, "nodes", "node", id);
+    json_int_t due_ms = field_number(timed, "replace_at_ms");
+    if (strcmp(field_text(node, "state"), "active") != 0)
+        tell(step, replica_change, shard,
+             "ordered replacement: node %lld gives " SHARDS " up, because an operator has drained, "
+             "removed or replaced that node",
+             id);
+    else if (due_ms != 0 && due_ms <= field_number(step->state, "at_ms") + LOOK_MS)
+        tell(step, replica_change, shard,
+             "automatic replacement: node %lld has been silent for %s (replace_after), so the "
+             "cluster replaces it in " SHARDS,
+             id, admin_duration((uint64_t)field_number(timed, "replace_after_ms"), after));
+    else if (data_is_lost(step->before, was) || data_is_lost(step->state, now))
+        tell(step, replica_change, shard,
+             "repair: the data of node %lld in " SHARDS " is lost or damaged, so it is built anew",
+             id);
+    else if (due_ms != 0 || field_flag(node, "answers"))
+        tell(step, replica_change, shard,
+             "ordered replacement: an operator's command replaces node %lld in " SHARDS, id);
+    else
+        tell(step, replica_change, shard, "the silent node %lld is being replaced in " SHARDS, id);
+}
+
 static void replicas_compare(struct step *step, const json_t *was, const json_t *shard)
 {
     const json_t *replica;
     FIELD_EACH (replica, was, "replicas") { /* A small replica is replaced between two states. */
-        json_int_t node = field_number(replica, "node");
         const json_t *now =
             field_find(shard, "replicas", "replica", field_number(replica, "replica"));
         if (!field_flag(replica, "leaves") && (now == NULL || field_flag(now, "leaves")))
-            tell(step, replica_change, shard,
-                 "the cluster has begun to replace %snode %lld in " SHARDS,
-                 node_answers(step->state, node) ? "" : "the silent ", node);
+            replacement_tell(step, shard, replica, now);
     }
     FIELD_EACH (replica, shard, "replicas") {
         json_int_t node = field_number(replica, "node");

@@ -1,6 +1,6 @@
 // Lines over time, on a background that shows when the cluster was not healthy.
 
-import { byId } from "./dom.js";
+import { byId, el, show } from "./dom.js";
 import { clock } from "./format.js";
 import uPlot from "./uplot/uPlot.esm.js";
 
@@ -8,6 +8,7 @@ import uPlot from "./uplot/uPlot.esm.js";
 /** @typedef {{label: string, colour: string, column: (series: Series) => import("./types.js").Column}} Line */
 
 const SPAN_S_MIN = 60;
+const HEALTH_NAMES = [["healthy", "healthy"], ["degraded", "degraded"], ["unavailable", "unavailable"], ["lost", "out of reach"]];
 
 /** @param {string} name A variable of style.css. */
 export function themeColour(name) {
@@ -27,6 +28,15 @@ export function periods(series) {
     if (last === undefined || last.health !== series.health[i]) list.push({ health: series.health[i], from_ms: ms, to_ms: ms });
   });
   return list;
+}
+
+/**
+ * Names the colours of these periods.
+ * @param {ReturnType<typeof periods>} list
+ */
+export function healthLegend(list) {
+  return HEALTH_NAMES.filter(([name]) => list.some(({ health }) => health === name))
+    .map(([name, text]) => el(`span.named.${name}`, [el("i.shade"), `cluster ${text}`]));
 }
 
 /**
@@ -51,7 +61,7 @@ export class Chart {
     this.height = height;
     this.lines = lines;
     /** @type {ReturnType<typeof periods>} */
-    this.periods = [];
+    this.periods = []; // The shaded ones.
     const axis = { stroke: () => themeColour("faint"), font: "11px system-ui, sans-serif", ticks: { show: false } };
     const grid = { stroke: () => themeColour("line"), width: 1 };
     this.plot = new uPlot({
@@ -78,14 +88,15 @@ export class Chart {
       ],
       hooks: { drawClear: [(plot) => this.shade(plot)] },
     }, undefined, this.element);
+    this.plot.root.append(el("span.shades.faint", [], { id: `${id}-shades` }));
   }
 
   /** @param {uPlot} plot */
   shade(plot) {
     const { ctx, bbox } = plot;
     ctx.save();
-    ctx.globalAlpha = 0.14;
-    for (const period of this.periods.filter(({ health }) => health !== "healthy")) {
+    ctx.globalAlpha = 0.2; // As .shade in style.css.
+    for (const period of this.periods) {
       const [left, right] = [period.from_ms, period.to_ms].map((ms) => Math.max(plot.valToPos(ms, "x", true), bbox.left));
       ctx.fillStyle = themeColour(period.health);
       ctx.fillRect(left, bbox.top, right - left, bbox.height);
@@ -102,7 +113,8 @@ export class Chart {
     const last = series.at_ms.length - 1;
     const max = series.at_ms[last];
     const min = Math.min(Math.max(series.at_ms[0], max - 1000 * spanS), max - 1000 * SPAN_S_MIN);
-    this.periods = periods(series);
+    this.periods = periods(series).filter((period) => period.health !== "healthy" && period.to_ms > min);
+    show(`${this.element.id}-shades`, healthLegend(this.periods));
     plot.batch(() => {
       if (plot.width !== this.element.clientWidth) plot.setSize({ width: this.element.clientWidth, height: this.height });
       plot.setData([series.at_ms, ...this.lines.map((line) => line.column(series))], false);

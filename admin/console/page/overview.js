@@ -71,7 +71,7 @@ function showRingTexts({ ring, shards }) {
   show("ring-centre", [el("strong", figure), el("span.faint", caption)]);
   const owned = groupBy(ring.owners, (owner) => owner);
   show("ring-legend", data.length > LEGEND_SHARDS_MAX
-    ? remark(`${plural(data.length, "shard")}, each a dot. A red dot has no leader.`)
+    ? remark(`${plural(data.length, "shard")}, each a square. A red one has no leader.`)
     : data.map(({ shard }) => el("span.named", [
       shardName(shard, `shard ${shard}`),
       el("span.faint", `${Math.round((100 * (owned.get(shard) || []).length) / ring.owners.length)}%`),

@@ -18,6 +18,7 @@ const INNER = 85;
 const ORBIT = 57;
 const SLICES_MAX = 1024;
 const NOTCHED_SHARDS_MAX = 32;
+const NAMED_SHARDS_MAX = 12; // With more, their boxes are too small for the word.
 const FLIGHT_MS = 1600;
 const FLIGHTS_MAX = 48;
 
@@ -103,31 +104,61 @@ function drawDot(pen, [angle, radius], size, colour) {
 }
 
 /**
+ * Draws a square with round corners, as the legend and the tables have for a shard. Readers take a circle on a
+ * ring for a node.
+ * @param {CanvasRenderingContext2D} pen
+ * @param {number[]} centre
+ * @param {number} size Half its width.
+ * @param {string} colour
+ */
+function drawBox(pen, [x, y], size, colour) {
+  pen.fillStyle = pen.strokeStyle = colour;
+  pen.lineJoin = "round";
+  pen.lineWidth = 0.7 * size;
+  pen.beginPath();
+  pen.rect(x - 0.65 * size, y - 0.65 * size, 1.3 * size, 1.3 * size);
+  pen.fill();
+  pen.stroke();
+}
+
+/**
+ * @param {CanvasRenderingContext2D} pen
+ * @param {string} text
+ * @param {number[]} centre
+ * @param {number} height
+ */
+function drawText(pen, text, [x, y], height) {
+  pen.font = `600 ${height}px system-ui, sans-serif`;
+  pen.fillText(text, x, y);
+}
+
+/**
  * @param {CanvasRenderingContext2D} pen
  * @param {import("./types.js").Shard[]} shards
  */
 function drawShards(pen, shards) {
   const rows = Math.ceil(Math.sqrt(shards.length / 40)); // Many shards stand in several rows.
-  const size = Math.min(10, (0.38 * TURN * ORBIT * rows) / shards.length);
+  const size = Math.min(11, (0.34 * TURN * ORBIT * rows) / shards.length);
   const red = themeColour("unavailable");
   pen.strokeStyle = themeColour("line");
   pen.lineWidth = 0.5;
   pen.beginPath();
   pen.arc(0, 0, ORBIT, 0, TURN);
   if (rows === 1) pen.stroke();
-  pen.font = `600 ${size * 0.95}px system-ui, sans-serif`;
   pen.textAlign = "center";
   pen.textBaseline = "middle";
-  // Shards without a leader come last, because their dots are larger and must not be covered.
+  // Shards without a leader come last, because their boxes are larger and must not be covered.
   const order = [...shards.entries()].sort(([, a], [, b]) => Number(a.leader === null) - Number(b.leader === null));
   for (const [i, { shard, leader }] of order) {
     const angle = TOP + (TURN * (Math.floor(i / rows) + 0.5)) / Math.ceil(shards.length / rows);
     const radius = ORBIT + ((i % rows) - (rows - 1) / 2) * size * 2.6;
     angles.set(shard, angle);
-    if (rows === 1) drawDot(pen, [angle, radius], size * 1.28, `${leader === null ? red : themeColour("line")}88`);
-    drawDot(pen, [angle, radius], leader === null ? Math.max(size, 2.6) : size, leader === null ? red : shardColour(shard));
+    const [x, y] = [radius * Math.cos(angle), radius * Math.sin(angle)];
+    drawBox(pen, [x, y], leader === null ? Math.max(size, 2.6) : size, leader === null ? red : shardColour(shard));
     pen.fillStyle = leader === null ? themeColour("card") : "#0c1222";
-    if (size > 4) pen.fillText(String(shard), radius * Math.cos(angle), radius * Math.sin(angle) + size * 0.06);
+    const isNamed = shards.length <= NAMED_SHARDS_MAX;
+    if (isNamed) drawText(pen, "shard", [x, y - 0.45 * size], 0.5 * size);
+    if (size > 4) drawText(pen, String(shard), [x, y + (isNamed ? 0.35 : 0.06) * size], 0.85 * size);
   }
 }
 

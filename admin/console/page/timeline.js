@@ -1,6 +1,6 @@
 // What has happened in the last hour.
 
-import { periods } from "./chart.js";
+import { healthLegend, periods } from "./chart.js";
 import { el, input, show } from "./dom.js";
 import { clock, dayAndZone, duration } from "./format.js";
 import { groupBy, remark, sentence } from "./parts.js";
@@ -41,6 +41,7 @@ export function showTimeline({ series, events, at_ms: nowMs }) {
   show("health-strip", [
     el("div.strip", bars, { "aria-hidden": "true" }),
     el("div.head.faint", [el("span", clock(series.at_ms[0])), el("span", dayAndZone(nowMs)), el("span", clock(nowMs))]),
+    el("div.shades.faint", healthLegend(periods(series))),
   ]);
   show("events", eventList(events.filter((event) => input("routine").checked || event.tone !== "routine"), series));
 }

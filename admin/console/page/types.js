@@ -37,7 +37,7 @@
  */
 
 /**
- * @typedef {object} ClusterNode A silent node has only the first four fields.
+ * @typedef {object} ClusterNode A silent node has only the first four fields, and two that only timeline.c reads.
  * @property {number} node
  * @property {string} address
  * @property {string} state active, draining or leaving.

@@ -106,6 +106,7 @@ def nodes_die(cluster, page, address, token):
     page.wait_for("#problems", r"node_silent.*Node 1 at \S+ does not answer.*What to do\s+Start the node again")
     page.wait_for("#problems code", f"node replace 1 --with ADDRESS --nodes {cluster.at(2)}")
     page.wait_for("#health", "degraded")
+    page.wait_for("#rate-chart .shades", "cluster degraded")
     page.keep_picture("degraded")
     cluster.stop(2)
     page.wait_for("#problems", "2 of its 3 replicas are missing")
@@ -127,6 +128,7 @@ def nodes_die(cluster, page, address, token):
         cluster.start(node, node)
     page.wait_for("#health", "healthy")
     assert page.text("#banner") == ""
+    page.wait_for("#latency-chart .shades", "cluster unavailable.*cluster out of reach")
     page.open("timeline")
     story = [  # The newest first.
         "The cluster is healthy again",
@@ -140,6 +142,16 @@ def nodes_die(cluster, page, address, token):
     for event in (r"Node 1 at \S+ does not answer", "Node 1 answers again", "has added shard 4"):
         page.wait_for("#events", event)
     page.keep_picture("timeline")
+
+
+def replacements_say_who_wanted_them(cluster, page):
+    cluster.start(4, 4)
+    cluster.admin("node", "add", cluster.at(4), "--empty", "--yes", expect=0)
+    cluster.admin("replica", "replace", 1, 2, "--to", 4, "--yes", expect=0)
+    page.wait_for("#events", "Ordered replacement: an operator's command replaces node 2 in shard 1")
+    cluster.stop(3)
+    page.wait_for("#events", r"Automatic replacement: node 3 has been silent for 3\.0 s")
+    page.keep_picture("replacements")
 
 
 def many_shards_fit_a_narrow_screen(page):
@@ -158,6 +170,7 @@ def many_shards_fit_a_narrow_screen(page):
 
 
 def incident(cluster):
+    cluster.settings = {"replace_after": "3s"}
     cluster.create()
     cluster.client().mset({f"{{{i}}}": "x" * 4000 for i in range(200)})
     words = [ADMIN, "console", "--nodes", cluster.at(1)]
@@ -174,6 +187,7 @@ def incident(cluster):
         vnodes_travel(cluster, page)
         stop.set()
         nodes_die(cluster, page, address, token)
+        replacements_say_who_wanted_them(cluster, page)
         many_shards_fit_a_narrow_screen(page)
         assert page.errors() == []
 
@@ -181,7 +195,7 @@ def incident(cluster):
         page.wait_for("#banner", "The token is missing or wrong")
         assert page.text("main") == ""
         page.driver.get(url)
-        page.wait_for("#health", "healthy")
+        page.wait_for("#health", "degraded")
         assert cluster.stop("console", number=2) == [0]
         page.wait_for("#banner", "This page has lost the console process")
     finally:

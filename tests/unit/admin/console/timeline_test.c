@@ -54,6 +54,12 @@ static void node_kill(int node)
     problem_add("node_silent", node, -1, text);
 }
 
+static void deadline_set(size_t node, uint64_t at_ms)
+{
+    json_object_set_new(item("nodes", node - 1), "replace_after_ms", json_integer(20000));
+    json_object_set_new(item("nodes", node - 1), "replace_at_ms", json_integer((json_int_t)at_ms));
+}
+
 /* Looks 10 s after the last time, and compares the texts of the new events. NULL: they may be any. */
 static void look_at(json_t *seen, const char *wanted)
 {
@@ -116,10 +122,12 @@ Test(timeline, it_tells_how_a_dead_node_was_replaced, .fini = end)
     shards_set("leader", json_integer(2));
     look("Node 2 was elected to lead shards 0 and 1, after 10 s without a leader\n");
     cr_assert_eq(field_number(item("problems", 0), "since_ms"), (json_int_t)now_ms - 10000);
+    deadline_set(1, now_ms + 5000);
     replicas_set(0, "leaves", true);
     FIELD_EACH (shard, state, "shards")
         replica_add(shard, 4, false);
-    look("The cluster has begun to replace the silent node 1 in shards 0 and 1\n"
+    look("Automatic replacement: node 1 has been silent for 20 s (replace_after), so the cluster "
+         "replaces it in shards 0 and 1\n"
          "Node 4 gets a new replica of shards 0 and 1\n");
     replicas_set(3, "votes", true);
     json_array_remove(json_object_get(item("shards", 1), "replicas"), 0);
@@ -135,10 +143,36 @@ Test(timeline, a_replacement_between_two_states_is_named_too, .fini = end)
     begin(1);
     replica_add(item("shards", 0), 4, true);
     json_array_remove(json_object_get(item("shards", 0), "replicas"), 1);
-    look("The cluster has begun to replace node 2 in shard 0\n"
+    look("Ordered replacement: an operator's command replaces node 2 in shard 0\n"
          "Node 4 gets a new replica of shard 0\n"
          "Node 4 has caught up, and now votes in shard 0\n"
          "The old replica on node 2 was removed from shard 0\n");
+}
+
+static void expect_replacement(const char *wanted)
+{
+    replicas_set(1, "leaves", true);
+    look(wanted);
+    replicas_set(1, "leaves", false);
+    look("");
+}
+
+Test(timeline, it_tells_why_a_replica_is_replaced, .fini = end)
+{
+    begin(1);
+    replicas_set(1, "runs", false);
+    expect_replacement(
+        "Repair: the data of node 2 in shard 0 is lost or damaged, so it is built anew\n");
+    node_kill(2);
+    look(NULL);
+    expect_replacement("The silent node 2 is being replaced in shard 0\n");
+    deadline_set(2, now_ms + 15000);
+    expect_replacement("Ordered replacement: an operator's command replaces node 2 in shard 0\n");
+    json_object_set_new(item("nodes", 1), "state", json_string("leaving"));
+    look(NULL);
+    expect_replacement(
+        "Ordered replacement: node 2 gives shard 0 up, because an operator has drained, "
+        "removed or replaced that node\n");
 }
 
 Test(timeline, a_thousand_shards_share_one_event, .fini = end)

@@ -120,6 +120,7 @@ static void low_hard_limit(void)
     limits_set(LOW, LOW); /* Permanent, also for this process. */
     cluster_start(&cluster, &options);
     CLUSTER_CHECK(cluster_log_says(&cluster, "r1", "clients_max is lowered from 10000 to 192"));
+    CLUSTER_CHECK(cluster_log_says(&cluster, "s1", "event=open_files_limited"));
     CLUSTER_CHECK(cluster_log_says(&cluster, "s1", "LimitNOFILE="));
     check_clients_max(cluster.port, "maxclients:192\r\n");
     size_t count = LOW - 32, served = clients_served(cluster.port, count);

@@ -102,14 +102,19 @@ static bool is_degraded(void *context)
     return operator_admin(&operator, arguments) == 3;
 }
 
-static bool lists_both_clusters(void)
+static bool lists_problem(const char *code)
 {
     const char *arguments[] = {"status", "--nodes", operator.nodes[0].address, "--json", NULL};
     (void)operator_admin(&operator, arguments);
     json_t *status = json_loads(operator.output, JSON_DISABLE_EOF_CHECK, NULL);
-    bool is_listed = cluster_lists_problem(status, "cluster_id_shared", CLUSTER_NULL, CLUSTER_NULL);
+    bool is_listed = cluster_lists_problem(status, code, CLUSTER_NULL, CLUSTER_NULL);
     json_decref(status);
     return is_listed;
+}
+
+static void check_problem_ends(const char *code)
+{
+    CLUSTER_CHECK(!lists_problem(code));
 }
 
 static void status_reports_both(void)
@@ -119,7 +124,7 @@ static void status_reports_both(void)
     operator_expect(&operator, "(node 1, node 2)");
     operator_expect(&operator, "(node 3)");
     operator_expect(&operator, "belongs to a younger cluster");
-    CLUSTER_CHECK(lists_both_clusters());
+    CLUSTER_CHECK(lists_problem("cluster_id_shared"));
 }
 
 static void every_router_serves_the_older_one(void)
@@ -142,7 +147,7 @@ int main(void)
     status_reports_both();
     every_router_serves_the_older_one();
     operator_stop(&operator, 3);
-    CLUSTER_CHECK(!lists_both_clusters());
+    check_problem_ends("cluster_id_shared");
     client_close(client);
     operator_end(&operator);
     return 0;

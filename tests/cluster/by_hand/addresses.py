@@ -34,11 +34,12 @@ def all_nodes_move(cluster):
     cluster.stop("router")
     move(cluster, {1: 11, 2: 12, 3: 13})
     assert f"node address 1 {cluster.at(11)}" in cluster.admin("status")[1]
-    assert ("node_address_wrong", 1) in cluster.problems()
+    cluster.wait_problem("node_address_wrong", 1)
     assert "The map gets it when" in tell(cluster, 1)
     move(cluster, {1: 11, 2: 12, 3: 13})  # The nodes have stored the first address.
     assert "The map has the new address" in tell(cluster, 2)
     assert "The map has the new address" in tell(cluster, 3)
+    cluster.wait_problem_ends("node_address_wrong")
     cluster.start_router([cluster.at(13)])
     wait_until(cluster.serves, "the cluster serves")
     assert cluster.client().get("kept") == b"yes"

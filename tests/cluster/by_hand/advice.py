@@ -15,7 +15,9 @@ def nodes_are_away(cluster):
     assert "node replace 3" in cluster.admin("status")[1]
 
     cluster.start(4, 4)
+    cluster.wait_problem("node_mapless", 4)
     cluster.admin("node", "replace", 3, "--with", cluster.at(4), "--yes", expect=0)
+    cluster.wait_problem_ends("node_mapless")
     cluster.start(3, 3)
     wait_until(lambda: "event=removed" in cluster.log(3), "the replaced node says so", 20)
     assert "node 3 was removed from the cluster" in cluster.admin("status")[1]
@@ -30,9 +32,8 @@ def a_replaced_node_returns(cluster):
     cluster.settings = {"replace_after": "1s"}
     cluster.create(shards=1)
     cluster.stop(3)
-    wait_until(lambda: ("replacement_blocked", 3) in cluster.problems(), "no node can take the replicas")
+    cluster.wait_problem("replacement_blocked", 3)
     cluster.start(4, 4)
-    assert ("node_mapless", 4) in cluster.problems()
     cluster.admin("node", "add", cluster.at(4), "--empty", "--yes", expect=0)
     wait_until(lambda: cluster.problems() == [("node_silent", 3)] and
                "has no replicas" in cluster.admin("status")[1], "node 4 takes the replicas")
@@ -51,8 +52,11 @@ def names_do_not_resolve(cluster):
     for words in (["status"], ["node", "list"]):
         text = cluster.admin(*words, nodes=[cluster.name(1)], expect=1)[1]
         assert "does not resolve" in text and "does not answer" not in text, text
-    assert ("cluster_unreachable", None) in cluster.problems([cluster.name(1)])
-    wait_until(lambda: "does not resolve" in cluster.log("router"), "the router says so", 10)
+    cluster.wait_problem("cluster_unreachable", nodes=[cluster.name(1)])
+    cluster.wait_logged("router", "event=peer_unreachable .*does not resolve")
+    cluster.resolve(1, 1)
+    cluster.start(1, 1)
+    cluster.wait_problem_ends("cluster_unreachable", nodes=[cluster.name(1)])
 
 
 def listen_takes_no_name(cluster):

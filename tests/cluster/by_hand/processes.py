@@ -3,6 +3,7 @@
 import json
 import os
 import random
+import re
 import shutil
 import signal
 import socket
@@ -39,7 +40,7 @@ class Cluster:
         self.reserved = socket.create_server((f"{self.net}.254", int(os.environ.get("TORC_PORT", 0))))
         self.port = self.reserved.getsockname()[1]
         self.running, self.places, self.storages = {}, {}, {}
-        self.settings = {}  # Further settings of the nodes.
+        self.settings, self.router_settings = {}, {}  # Further settings of the nodes, and of the router.
         (self.dir / "names").mkdir()
         self.env = dict(os.environ, LD_PRELOAD=str(NAMES), TORC_TEST_NAMES=str(self.dir / "names"))
         self.env["ASAN_OPTIONS"] = os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"
@@ -73,7 +74,7 @@ class Cluster:
 
     def start_router(self, seeds, stderr=None):
         settings = {"cluster": self.id, "seeds": seeds, "resp.listen": f"{self.net}.200:{self.port}"}
-        self.launch("router", ROUTER, settings, stderr)
+        self.launch("router", ROUTER, {**settings, **self.router_settings}, stderr)
 
     def create(self, count=3, named=False, shards=3, stderr=None):
         addresses = {node: self.name(node) if named else self.at(node) for node in range(1, count + 1)}
@@ -107,6 +108,12 @@ class Cluster:
         """Returns the code and node of each problem."""
         return [(problem["code"], problem["node"]) for problem in self.status(nodes)["problem_details"]]
 
+    def wait_problem(self, code, node=None, nodes=None):
+        wait_until(lambda: (code, node) in self.problems(nodes), f"the problem {code} begins")
+
+    def wait_problem_ends(self, code, nodes=None):
+        wait_until(lambda: code not in dict(self.problems(nodes)), f"the problem {code} ends")
+
     def listens(self, place):
         with socket.socket() as probe:
             return probe.connect_ex((f"{self.net}.{place}", self.port)) == 0
@@ -129,6 +136,9 @@ class Cluster:
 
     def log(self, key):
         return (self.dir / f"{key}.log").read_text()
+
+    def wait_logged(self, key, pattern):
+        wait_until(lambda: re.search(pattern, self.log(key)), f"{key} logs {pattern}")
 
 
 def run(*cases):

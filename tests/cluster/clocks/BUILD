@@ -7,7 +7,7 @@ cc_binary(
     testonly = True,
     srcs = ["wrong_clock.c"],
     linkshared = True,
-    visibility = ["//tests/cluster/monitor:__pkg__"],
+    visibility = ["//tests/cluster:__subpackages__"],
 )
 
 torc_cluster_test(

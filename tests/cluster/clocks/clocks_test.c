@@ -295,6 +295,7 @@ static void two_nodes_cannot_tell_the_time(void)
     cluster_wait_problem(&cluster, "time_unknown", 2, CLUSTER_NULL);
     cluster_restart(&cluster, "s3");
     cluster_wait_problem_ends(&cluster, "time_unknown");
+    cluster_wait_logged(&cluster, "s2", "event=time_known", WAIT_MS);
     locks_keep_their_ttl_in_all_shards();
     expect_ttl("old", 8 * HOUR_S);
 

@@ -7,7 +7,7 @@ cc_binary(
     testonly = True,
     srcs = ["small_disk.c"],
     linkshared = True,
-    visibility = ["//tests/cluster/monitor:__pkg__"],
+    visibility = ["//tests/cluster:__subpackages__"],
 )
 
 cc_library(

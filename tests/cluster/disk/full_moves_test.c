@@ -40,6 +40,8 @@ int main(int argc, char **argv)
     SHELL_SAYS(shell_admin(0, "move list"), "4,096 vnodes are to move");
 
     disks_set_free(&cluster, 2, PLENTY_MIB);
+    cluster_wait_problem_ends(&cluster, "disk_full");
+    cluster_wait_problem_ends(&cluster, "disk_low");
     shell_admin(0, "rebalance --watch");
     SHELL_SAYS(shell(0, "redis-cli -p %u get vim", cluster.port), "editor");
     CLUSTER_CHECK(strstr(shell_admin(0, "move list"), "has moved") == NULL);
@@ -52,6 +54,7 @@ int main(int argc, char **argv)
     cluster_wait_problem(&cluster, "writes_refused", CLUSTER_ANY, 2);
     for (uint32_t node = 1; node <= cluster.nodes; node++)
         disks_set_free(&cluster, node, PLENTY_MIB);
+    cluster_wait_problem_ends(&cluster, "writes_refused");
     shell_await("status", "is healthy");
     cluster_stop(&cluster);
     return 0;

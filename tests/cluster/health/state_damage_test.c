@@ -134,6 +134,7 @@ int main(void)
     cluster_wait(is_refused, &cluster, WAIT_MS, "the status says that the state of s3 is damaged");
     printf("%s\n", output);
     cluster_wait_problem(&cluster, "state_damaged", 3, CLUSTER_NULL);
+    cluster_wait_logged(&cluster, "s3", "event=state_damaged", WAIT_MS);
     CLUSTER_CHECK(strstr(output, ".sst") != NULL && strstr(output, note) != NULL);
     CLUSTER_CHECK(cluster_process(&cluster, "s3").pid == pid);
     CLUSTER_CHECK(access(note, F_OK) == 0);
@@ -146,6 +147,7 @@ int main(void)
     CLUSTER_CHECK(unlink(note) == 0);
     cluster_restart(&cluster, "s3");
     cluster_wait_converged(&cluster, WAIT_MS);
+    cluster_wait_problem_ends(&cluster, "state_damaged");
     cluster_wait(is_healthy, &cluster, WAIT_MS, "the node is healthy with the restored files");
     cluster_stop(&cluster);
     return 0;

@@ -139,7 +139,9 @@ int main(void)
     CLUSTER_CHECK(status_of(&cluster, NULL) == UNAVAILABLE);
     cluster_wait_problem(&cluster, "group_leaderless", CLUSTER_NULL, 1);
     cluster_restart(&cluster, "s2");
+    cluster_wait_problem_ends(&cluster, "group_leaderless");
     cluster_restart(&cluster, "s3");
+    cluster_wait_problem_ends(&cluster, "node_silent");
     cluster_wait(is_healthy, &cluster, WAIT_MS, "the cluster is healthy again");
     cluster_stop(&cluster);
     return 0;

@@ -6,6 +6,7 @@ cc_binary(
     name = "lose_keys",
     testonly = True,
     srcs = ["lose_keys.c"],
+    visibility = ["//tests/cluster/monitor:__pkg__"],
     deps = [
         "//base",
         "//store/state:kv",

@@ -8,7 +8,7 @@ import subprocess
 import sys
 
 sys.path.insert(0, "tests/cluster/transactions")
-from running import DIR, admin, admin_json, connect, problems, repeating, wait_until  # noqa: E402
+from running import DIR, admin, admin_json, connect, repeating, wait_problem, wait_until  # noqa: E402
 
 KEYS, SHARD = 3000, 1
 BACKUP = f"{DIR}-backup"
@@ -33,7 +33,7 @@ def lose_keys(node):
 
 def log_says_damaged(node):
     with open(process(node)["log"]) as log:
-        return "rows_damaged" in log.read()
+        return "event=rows_damaged" in log.read()
 
 
 def repair(node):
@@ -59,7 +59,7 @@ admin("leader", "transfer", str(SHARD), "1")
 found = admin("verify", "--json", check=False)
 flaws = json.loads(found.stdout)["flaws"]
 assert found.returncode == 1 and flaws == ["shard 1: node 2 has rows that do not read back as they were written"], found
-wait_until(lambda: ("state_damaged", 2, SHARD) in problems(), "status names the damaged replica")
+wait_problem("state_damaged", 2, SHARD)
 repair(2)
 
 lose_keys(3)

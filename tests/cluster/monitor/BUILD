@@ -1,4 +1,17 @@
+load("@rules_cc//cc:defs.bzl", "cc_binary")
 load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+
+cc_binary(
+    name = "old_init",
+    testonly = True,
+    srcs = ["old_init.c"],
+    deps = [
+        "//admin/cli",
+        "//admin/client",
+        "//admin/init",
+        "//base",
+    ],
+)
 
 [
     sh_test(
@@ -15,6 +28,17 @@ load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
                 "//docs:run/metrics.md",
                 "//tests/cluster/by_hand:libnames.so",
                 "//tests/cluster/by_hand:processes.py",
+            ],
+            [],
+        ),
+        (
+            "copies",
+            CLUSTER_BINARIES + [
+                ":old_init",
+                "//monitor:alerts.yml",
+                "//tests/cluster/by_hand:libnames.so",
+                "//tests/cluster/by_hand:processes.py",
+                "//tests/cluster/holes:lose_keys",
             ],
             [],
         ),

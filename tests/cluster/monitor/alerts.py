@@ -10,21 +10,14 @@ import struct
 import subprocess
 import threading
 import time
-import urllib.parse
 from pathlib import Path
 
 import redis
 import watched
-from watched import ALERTS, get, processes, program
+from watched import Prometheus, get, processes
 
 LIBRARIES = ["clocks/libwrong_clock.so", "disk/libsmall_disk.so", "repair/libslow_disk.so"]
 GIB = 1 << 30
-
-
-def quick_rules():
-    """Returns the rules with short times, and with a lower limit for the age of transactions."""
-    rules = re.sub(r"for: \w+", "for: 200ms", ALERTS.read_text())
-    return re.sub(r"\[\d+[mh]\]", "[2s]", rules).replace("oldest_seconds > 60", "oldest_seconds > 0.5")
 
 
 class Cluster(watched.Cluster):
@@ -49,50 +42,6 @@ class Cluster(watched.Cluster):
     def set_free(self, node, size):
         (self.dir / "free").write_text(str(size))
         (self.dir / "free").rename(self.dir / f"data{node}.free")
-
-
-class Prometheus:
-    def __init__(self, cluster, pair):
-        self.address = f"{cluster.net}.250:{cluster.port}"
-        (cluster.dir / "alerts.yml").write_text(quick_rules())
-        jobs = {"torc": map(cluster.http, (1, 2, 3, "router")), "torc-pair": map(pair.http, (1, 2, "router"))}
-        config = {
-            "global": {"scrape_interval": "400ms", "evaluation_interval": "200ms"},
-            "rule_files": ["alerts.yml"],
-            "scrape_configs": [{"job_name": job, "static_configs": [{"targets": list(jobs[job])}]} for job in jobs],
-        }
-        (cluster.dir / "prometheus.yml").write_text(json.dumps(config))
-        with open(cluster.dir / "prometheus.log", "wb") as log:
-            words = [program("prometheus"), "--config.file=prometheus.yml", "--storage.tsdb.path=series"]
-            words += [f"--web.listen-address={self.address}"]
-            cluster.running["prometheus"] = subprocess.Popen(words, cwd=cluster.dir, stderr=log)
-
-    def ask(self, path, **arguments):
-        status, text = get(self.address, f"/api/v1/{path}?{urllib.parse.urlencode(arguments)}")
-        assert status == 200, (arguments, text)
-        return json.loads(text)["data"]
-
-    def firing(self):
-        """Returns pairs: the name of an alert, and its instance or else its job."""
-        alerts = self.ask("alerts")["alerts"]
-        assert not any(re.search("<no value>|error", alert["annotations"]["summary"]) for alert in alerts), alerts
-        firing = [alert["labels"] for alert in alerts if alert["state"] == "firing"]
-        return {(labels["alertname"], labels.get("instance", labels["job"])) for labels in firing}
-
-    def wait_for(self, *alerts):
-        began, missing = time.monotonic(), set(alerts)
-        while missing:
-            assert time.monotonic() < began + 60, f"{missing} did not fire"
-            missing -= self.firing()
-            time.sleep(0.1)
-        print(f"{alerts} fired within {time.monotonic() - began:.1f} s")
-
-    def wait_for_end(self, *alerts):
-        began = time.monotonic()
-        while firing := self.firing() & set(alerts):
-            assert time.monotonic() < began + 60, f"{firing} did not end"
-            time.sleep(0.1)
-        print(f"{alerts} ended within {time.monotonic() - began:.1f} s")
 
 
 def write_until(over, client):
@@ -159,7 +108,8 @@ def dashboard_finds_data(prometheus, since):
 
 def faults_raise_alerts(cluster):
     pair, over = Cluster(), threading.Event()
-    since, prometheus = time.time(), Prometheus(cluster, pair)
+    jobs = {"torc": map(cluster.http, (1, 2, 3, "router")), "torc-pair": map(pair.http, (1, 2, "router"))}
+    since, prometheus = time.time(), Prometheus(cluster, jobs)
     try:
         cluster.settings = {"replace_after": "0s"}
         cluster.create()

@@ -4,9 +4,11 @@
 import json
 import os
 import re
+import select
 import signal
 import socket
 import subprocess
+import time
 from pathlib import Path
 
 import redis
@@ -37,7 +39,8 @@ def readiness_follows_the_life_of_a_process(cluster):
     cluster.start(1, 1)
     cluster.start_router([cluster.at(1)])
     for key in 1, "router":
-        wait_until(lambda: get(cluster.http(key), "/healthz") == (200, "ok\n"), f"{key} is healthy")
+        cluster.wait_logged(key, f"event=http_started .* http={cluster.http(key)}")
+        assert get(cluster.http(key), "/healthz") == (200, "ok\n")
         status, text = get(cluster.http(key), "/readyz")
         assert status == 503 and "map" in text, text
         check_page(cluster.http(key), None)
@@ -106,6 +109,46 @@ def pages_have_all_metrics_and_no_byte_of_a_client(cluster):
             one.close()
 
 
+def loop_seconds(process):
+    """Returns how long the main thread has run. Other work on the machine does not change that."""
+    fields = Path(f"/proc/{process.pid}/task/{process.pid}/stat").read_text().rpartition(")")[2].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+
+def flood(address, request, seconds):
+    """Keeps 64 connections busy with a request, of which each takes as much as it can. Returns how many have ended."""
+    host, _, port = address.partition(":")
+    connections, ended, deadline = {}, 0, time.monotonic() + seconds
+    while time.monotonic() < deadline:
+        while len(connections) < 64:
+            connection = socket.create_connection((host, port))
+            connection.setblocking(False)
+            connection.send(request)
+            connections[connection.fileno()] = connection
+        for ready in select.select(list(connections), [], [], 0.01)[0]:
+            connections.pop(ready).close()
+            ended += 1
+    for connection in connections.values():
+        connection.close()
+    return ended
+
+
+def floods_get_a_small_share_of_the_loop(cluster):
+    cluster.create(count=1, shards=2)
+    for name, request in {
+        "valid": b"GET /metrics HTTP/1.1\r\nHost: a\r\n\r\n",
+        "malformed": b"\xff\x00 <b>\r\n\r\n",
+        "endless": b"GET /metrics HTTP/1.1\r\n" + b"Name: value\r\n" * 5000,
+        "slow": b"GET /metrics HTTP/1.1\r\nName: ",
+    }.items():
+        began, used = time.monotonic(), loop_seconds(cluster.running[1])
+        ended = flood(cluster.http(1), request, 1)
+        share = (loop_seconds(cluster.running[1]) - used) / (time.monotonic() - began)
+        print(f"{ended} {name} requests took {share:.0%} of the loop's time")
+        assert ended > 0 and share < 0.2, name
+    assert cluster.serves() and is_ready(cluster, 1)
+
+
 def a_wrong_address_is_explained(cluster):
     cluster.start(1, 1)
     cluster.start_router([cluster.at(1)])
@@ -172,6 +215,7 @@ run(
     Cluster,
     readiness_follows_the_life_of_a_process,
     pages_have_all_metrics_and_no_byte_of_a_client,
+    floods_get_a_small_share_of_the_loop,
     a_wrong_address_is_explained,
     dev_up_gives_ports_to_programs_that_know_the_setting,
 )

@@ -1,8 +1,13 @@
 """Clusters whose processes have http.listen, and the programs of Debian's package prometheus."""
 
 import http.client
+import json
+import re
 import shutil
+import subprocess
 import sys
+import time
+import urllib.parse
 from pathlib import Path
 
 sys.path.insert(0, "tests/cluster/by_hand")
@@ -44,6 +49,56 @@ class Cluster(processes.Cluster):
     def launch(self, key, binary, settings, stderr):
         quick = {} if key == "router" else {"greeting_timeout_ms": 100}
         super().launch(key, binary, {**settings, **quick, "http.listen": self.http(key)}, stderr)
+
+
+def quick_rules():
+    """Returns the rules with short times, and with a lower limit for the age of transactions."""
+    rules = re.sub(r"for: \w+", "for: 200ms", ALERTS.read_text())
+    return re.sub(r"\[\d+[mh]\]", "[2s]", rules).replace("oldest_seconds > 60", "oldest_seconds > 0.5")
+
+
+class Prometheus:
+    def __init__(self, cluster, jobs):
+        """`jobs` has the addresses to scrape, by the names of their jobs."""
+        self.address = f"{cluster.net}.250:{cluster.port}"
+        (cluster.dir / "alerts.yml").write_text(quick_rules())
+        config = {
+            "global": {"scrape_interval": "400ms", "evaluation_interval": "200ms"},
+            "rule_files": ["alerts.yml"],
+            "scrape_configs": [{"job_name": job, "static_configs": [{"targets": list(jobs[job])}]} for job in jobs],
+        }
+        (cluster.dir / "prometheus.yml").write_text(json.dumps(config))
+        with open(cluster.dir / "prometheus.log", "wb") as log:
+            words = [program("prometheus"), "--config.file=prometheus.yml", "--storage.tsdb.path=series"]
+            words += [f"--web.listen-address={self.address}"]
+            cluster.running["prometheus"] = subprocess.Popen(words, cwd=cluster.dir, stderr=log)
+
+    def ask(self, path, **arguments):
+        status, text = get(self.address, f"/api/v1/{path}?{urllib.parse.urlencode(arguments)}")
+        assert status == 200, (arguments, text)
+        return json.loads(text)["data"]
+
+    def firing(self):
+        """Returns pairs: the name of an alert, and its instance or else its job."""
+        alerts = self.ask("alerts")["alerts"]
+        assert not any(re.search("<no value>|error", alert["annotations"]["summary"]) for alert in alerts), alerts
+        firing = [alert["labels"] for alert in alerts if alert["state"] == "firing"]
+        return {(labels["alertname"], labels.get("instance", labels["job"])) for labels in firing}
+
+    def wait_for(self, *alerts):
+        began, missing = time.monotonic(), set(alerts)
+        while missing:
+            assert time.monotonic() < began + 60, f"{missing} did not fire"
+            missing -= self.firing()
+            time.sleep(0.1)
+        print(f"{alerts} fired within {time.monotonic() - began:.1f} s")
+
+    def wait_for_end(self, *alerts):
+        began = time.monotonic()
+        while firing := self.firing() & set(alerts):
+            assert time.monotonic() < began + 60, f"{firing} did not end"
+            time.sleep(0.1)
+        print(f"{alerts} ended within {time.monotonic() - began:.1f} s")
 
 
 def run(kind, *cases):

@@ -51,6 +51,7 @@ static void a_node_is_cut_off_and_replaced(void)
     hosts_format(4, 4);
     shell_admin(0, "node add " HOSTS_ADDRESS(4) " --yes");
     hosts_await_log(1, "event=node_changed node=1 of_node=4 change=added");
+    hosts_await_log(4, "event=snapshot_begins node=4 .* from_node=[1-3]");
     hosts_await_log(4, "event=snapshot_installed");
     shell_aim("--nodes", HOSTS_ADDRESS(1));
     for (unsigned other = 1; other <= 4; other++) {

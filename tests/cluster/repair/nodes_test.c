@@ -42,6 +42,7 @@ static void grow(void)
     shell_await_problem("link_down", 1, true);
     expect_no_failure();
     hosts_heal();
+    shell_await_problem("link_down", 1, false);
     shell_admin(0, "node add " HOSTS_ADDRESS(5) " --yes");
     shell_await("status", "is healthy");
     shell_admin(0, "leader balance");
@@ -75,6 +76,8 @@ static void replace_a_wiped_node(void)
     shell_await_problem("node_copying", 6, true);
     shell_await("status", " left");
     shell_admin(0, "node replace 3 --with " HOSTS_ADDRESS(3));
+    shell_await_problem("node_copying", 6, false);
+    shell_await_problem("group_degraded", CLUSTER_ANY, false);
     shell_await("status", "is healthy");
 }
 

@@ -98,6 +98,7 @@ int main(void)
     for (size_t i = 1; i < REQUESTERS_MAX; i++)
         zmq_close(sockets[i]);
     zmq_ctx_term(context);
+    cluster_wait_problem_ends(&cluster, "requesters_refused");
     torc_close(torc);
     client_close(client);
     cluster_stop(&cluster);

@@ -9,7 +9,7 @@ import sys
 import redis
 
 sys.path.insert(0, "tests/cluster/transactions")
-from running import DIR, admin, admin_json, connect, problems, wait_until  # noqa: E402
+from running import DIR, admin, admin_json, connect, wait_problem, wait_problem_ends, wait_until  # noqa: E402
 
 KEYS = 60000
 BACKUP, OTHER, DAMAGED = (f"{DIR}-{name}" for name in ("backup", "other", "damaged"))
@@ -36,7 +36,7 @@ def assert_closed():
         assert is_loading(call), i
     wait_until(lambda: is_loading(client.ping), "PING gets LOADING")
     assert client.info("persistence")["loading"] == 1
-    assert ("restore_unfinished", None, None) in problems()
+    wait_problem("restore_unfinished")
     for words in (["status", "--check"], ["verify"], ["backup", f"{DIR}-half"], ["shard", "add", "--yes"],
                   ["limits", "--key-size-max", "100", "--yes"], ["restore", OTHER, "--yes", "--overwrite"]):
         done = admin(*words, check=False)
@@ -91,7 +91,7 @@ assert admin_json("restore", BACKUP, "--yes")["keys"] == KEYS
 assert client.dbsize() == KEYS and client.get("key:7") == b"%0500d" % 7
 transaction()
 wait_until(lambda: not is_loading(client.ping), "PING is answered")
-assert ("restore_unfinished", None, None) not in problems()
+wait_problem_ends("restore_unfinished")
 admin("verify")
 
 # A restore over existing keys has the mark too, and the operator can give it up.

@@ -40,6 +40,14 @@ def wait_until(condition, what, seconds=30):
         time.sleep(0.01)
 
 
+def wait_problem(code, node=None, group=None):
+    wait_until(lambda: (code, node, group) in problems(), f"the problem {code} begins")
+
+
+def wait_problem_ends(code):
+    wait_until(lambda: all(found != code for found, _, _ in problems()), f"the problem {code} ends")
+
+
 @contextlib.contextmanager
 def repeating(*functions):
     """Each function runs again and again in a thread, with a client of its own."""

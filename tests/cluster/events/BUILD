@@ -1,0 +1,33 @@
+load("@rules_cc//cc:defs.bzl", "cc_binary")
+load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+
+# A library for LD_PRELOAD that lets system calls fail.
+cc_binary(
+    name = "libfailing_calls.so",
+    testonly = True,
+    srcs = ["failing_calls.c"],
+    linkshared = True,
+)
+
+# Faults for those events and problems that no test of another subject meets.
+[
+    sh_test(
+        name = name + "_test",
+        size = "medium",
+        srcs = [name + ".py"],
+        data = CLUSTER_BINARIES + [
+            "faults.py",
+            ":libfailing_calls.so",
+            "//tests/cluster/by_hand:libnames.so",
+            "//tests/cluster/by_hand:processes.py",
+            "//tests/cluster/clocks:libwrong_clock.so",
+            "//tests/cluster/disk:libsmall_disk.so",
+        ],
+        tags = ["process"],
+    )
+    for name in [
+        "disks",
+        "members",
+        "process",
+    ]
+]

@@ -14,6 +14,7 @@ import subprocess
 import sys
 from collections.abc import Callable, Iterable, Iterator
 
+import awaited
 import cycles
 import events
 import planted
@@ -181,6 +182,11 @@ def rule_events(tree: Tree) -> Iterator[str]:
     """The product logs the events of base/events.def, at their levels, and no others."""
     sources = {path: text for path, text in tree.items() if is_c(path) and not path.startswith("tests/")}
     return events.findings(tree.get(events.LIST, ""), sources)
+
+
+def rule_awaited(tree: Tree) -> Iterator[str]:
+    """A test of real processes waits for each event, for each problem and its end, and for each alert."""
+    return awaited.findings(tree)
 
 
 def rule_planted_bugs(tree: Tree) -> Iterator[str]:

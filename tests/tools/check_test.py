@@ -30,6 +30,14 @@ def logs(call, *rows):
     return {"a/x.c": call + ";\n", "base/events.def": "".join(f'EVENT({row}, NODE, "")\n' for row in rows)}
 
 
+def awaits(path, row, test, exception=""):
+    return {path: row, "tests/cluster/x.py": test, "tests/cluster/events/uncaused.txt": exception}
+
+
+EVENT = ("base/events.def", 'EVENT(up, INFO, NODE, "")')
+PROBLEM = ("admin/status/problems.def", "PROBLEM(SLOW, slow,")
+ALERT = ("monitor/alerts.yml", "  - alert: TorcSlow")
+
 # Rule: (good trees, bad trees).
 SAMPLES = {
     "guards": (
@@ -39,6 +47,25 @@ SAMPLES = {
             {"ring/ring.h": GUARD.replace("RING_RING", "RING") + "#endif\n"},
             {"ring/ring.h": GUARD.replace("define TORC_RING", "define TORC_RINGS") + "#endif\n"},
             {"ring/ring.h": f"{GUARD}#endif\nint x;\n"},
+        ],
+    ),
+    "awaited": (
+        [
+            awaits(*EVENT, 'cluster.wait_logged(1, "event=up node=1")'),
+            awaits(*EVENT, "", "event up # takes a year"),
+            awaits(*PROBLEM, 'wait_problem("slow", 1)\ncluster_wait_problem_ends(&cluster, "slow");'),
+            awaits(*PROBLEM, 'shell_await_problem("slow", 1, true);\nshell_await_problem("slow", 1, false);'),
+            awaits(*ALERT, 'prometheus.wait_for(("TorcSlow", "torc"))'),
+        ],
+        [
+            awaits(*EVENT, 'cluster.wait_logged(1, "event=upgrade")'),
+            awaits(*EVENT, 'assert "event=up" not in log\nCHECK(!log_says("event=up"));\n# event=up'),
+            awaits(*EVENT, "", "event up"),
+            awaits(*EVENT, '"event=up"', "event up # takes a year"),
+            {**awaits(*EVENT, ""), "tests/unit/x_test.c": '"event=up"'},
+            awaits(*PROBLEM, 'wait_problem("slow", 1)'),
+            awaits(*PROBLEM, 'shell_await_problem("slow", 1, false);'),
+            {**awaits(*ALERT, ""), "tests/cluster/monitor/rules.py": '("TorcSlow", {})'},
         ],
     ),
     "events": (

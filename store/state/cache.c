@@ -18,7 +18,7 @@ enum {
     SHRINK_SIZE_MIN = 8 << 20, /* Fewer bytes of deleted rows are not worth emptying the cache. */
     PREFIX_BITS = 12,          /* Bits of the hash of a prefix. A collision only costs a search. */
     EXPECTED_MAX = 128,
-    EXPECTED_SIZE = 384, /* Of an expected row, the processor loads so many bytes. */
+    EXPECTED_SIZE = 384, /* The processor loads so many bytes of an expected row. */
     LINE_SIZE = 64,      /* It loads so many at a time. */
 };
 

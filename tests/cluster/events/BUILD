@@ -23,7 +23,10 @@ cc_binary(
             "//tests/cluster/clocks:libwrong_clock.so",
             "//tests/cluster/disk:libsmall_disk.so",
         ],
-        tags = ["process"],
+        tags = [
+            "exclusive",  # Each runs several clusters at once.
+            "process",
+        ],
     )
     for name in [
         "disks",

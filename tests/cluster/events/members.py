@@ -4,6 +4,7 @@
 import contextlib
 import errno
 import os
+import re
 import shutil
 import socket
 import struct
@@ -23,18 +24,20 @@ def the_sender_of_a_snapshot_dies(cluster):
     cluster.settings = {"rebuild_rate_max": "256KiB"}
     cluster.create(shards=1)
     cluster.client().mset({f"key{i}": os.urandom(10000) for i in range(800)})
-    cluster.admin("leader", "transfer", 1, 1, expect=0)
     cluster.start(4, 4)
     cluster.admin("node", "add", cluster.at(4), "--empty", "--yes", expect=0)
     cluster.admin("replica", "replace", 1, 3, "--to", 4, "--yes", "--detach", expect=0)
-    cluster.wait_logged(4, "event=snapshot_begins node=4 group=1 from_node=1")
-    cluster.wait_logged(3, "event=replacing node=3 .*groups_left=1")
-    cluster.stop(1, 2)
+    cluster.wait_logged(4, "event=snapshot_begins node=4 group=1 from_node=")
+    # The leader sends, and a loaded machine may have elected any node.
+    sender = int(re.findall(r"event=snapshot_begins .*from_node=(\d)", cluster.log(4))[-1])
+    other, witness = sorted({1, 2, 3} - {sender})
+    cluster.wait_logged(witness, "event=replacing .*groups_left=1")
+    cluster.stop(sender, other)
     cluster.wait_logged(4, "event=snapshot_failed node=4 group=1")
     cluster.settings = {}
-    cluster.start(1, 1)
-    cluster.start(2, 2)
-    cluster.wait_logged(3, "event=replacements_ended")
+    cluster.start(sender, sender)
+    cluster.start(other, other)
+    cluster.wait_logged(witness, "event=replacements_ended")
 
 
 def a_disk_goes_back_to_before_a_shard(cluster):

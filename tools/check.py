@@ -367,6 +367,23 @@ def run_tool(command: list[str], inputs: Iterable[str]) -> list[str]:
     return lines if done.returncode != 0 else []
 
 
+def rule_packages(tree: Tree) -> Iterator[str]:
+    """build/packages.txt lists the package of each system header. Otherwise only machines that have it build torc."""
+    listed = set(re.sub(r"#.*", "", tree.get("build/packages.txt", "")).split()) | {"linux-libc-dev"}
+    places = {
+        f"/usr/include/{match.group(1)}": f"{path}:{number}"
+        for path, text in tree.items() if is_c(path)
+        for number, line in lines_of(text) if (match := re.match(r"#include <(.*)>", line))
+    }
+    if not places or shutil.which("dpkg-query") is None:
+        return
+    # The headers of the compiler and of the C library's architecture lie elsewhere, so they are not found.
+    owners = subprocess.run(["dpkg-query", "--search", *places], capture_output=True, text=True, check=False).stdout
+    for package, header in re.findall(r"^([^:\s]+)\S*: (/.*)$", owners, re.M):
+        if package not in listed:
+            yield f"{places[header]}: {header} comes from the package {package}: add it to build/packages.txt"
+
+
 def rule_clang_format(tree: Tree) -> list[str]:
     """C is formatted by .clang-format."""
     sources = [path for path in tree if is_c(path)]

@@ -40,6 +40,10 @@ ALERT = ("monitor/alerts.yml", "  - alert: TorcSlow")
 
 # Rule: (good trees, bad trees).
 SAMPLES = {
+    "packages": (
+        [{"a/x.c": "#include <zmq.h>\n#include <stdbool.h>\n", "build/packages.txt": "libzmq3-dev # Messages.\n"}],
+        [{"a/x.c": "#include <zmq.h>\n", "build/packages.txt": "gcc # Not libzmq3-dev.\n"}],
+    ),
     "guards": (
         [{"ring/ring.h": f"/* ring */\n{GUARD}int x;\n#endif /* TORC_RING_RING_H */\n"}],
         [

@@ -62,7 +62,8 @@ static void a_node_is_cut_off_and_replaced(void)
     hosts_await_log(2, "event=group_leaderless .*no majority");
     hosts_await_log(HOSTS_ANY,
                     "event=replacement_ordered .* of_node=2 .* silent for replace_after");
-    hosts_await_log(HOSTS_ANY, "event=members_changed .* 2 .leaves.");
+    /* A node looks at the map once a second, and may miss the steps of a quick replacement. */
+    hosts_await_log(HOSTS_ANY, "event=members_changed .* on_nodes=\"[^2]*\" before=\".*2");
     shell(0,
           "for i in $(seq 600); do '%s' node list --json --nodes " HOSTS_ADDRESS(
               1) " | "

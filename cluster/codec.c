@@ -129,6 +129,7 @@ static void map_message_build(const struct cluster_map *map, const struct base_a
     message->map.read_mode = map->read_mode;
     message->map.lease_ms = map->lease_ms;
     message->map.commit = map->commit;
+    message->map.access_version = map->access_version;
     if (map->feature_level >= CLUSTER_LEVEL_MOVES)
         map_message_moves(map, message);
     if (map->settings.version > 0)
@@ -275,6 +276,7 @@ static bool map_read_routes(const Torc__Wire__Map *message, struct cluster_map *
     ret_map->read_mode = message->read_mode;
     ret_map->lease_ms = message->lease_ms;
     ret_map->commit = message->commit;
+    ret_map->access_version = message->access_version;
     for (uint32_t i = 0; i < ret_map->node_count; i++) {
         if (!cluster_node_read(message->nodes[i], &ret_map->nodes[i]))
             return false;

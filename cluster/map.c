@@ -67,6 +67,7 @@ void cluster_map_copy(struct cluster_map *map, const struct cluster_map *from)
     map->feature_level = from->feature_level;
     map->limits = from->limits;
     map->settings = from->settings;
+    map->access_version = from->access_version;
     map->next_replica = from->next_replica;
     map->next_group = from->next_group;
     cluster_map_set_unasked(map, from->unasked, from->unasked_count);
@@ -394,6 +395,8 @@ const char *cluster_map_flaw(const struct cluster_map *map)
     if (map->settings.version > 0 && (map->feature_level < CLUSTER_LEVEL_GUARDS ||
                                       !cluster_map_limits_fit(&map->settings.first_limits)))
         return "the settings have changed below feature level 7, or the first limits fit nothing";
+    if (map->access_version > 0 && (map->feature_level < CLUSTER_LEVEL_ACCESS || map->version == 1))
+        return "there is an access record, in a first map or below feature level 9";
     flaw = protocols_flaw(map);
     if (flaw == NULL)
         flaw = members_flaw(map);

@@ -44,6 +44,8 @@ enum {
     CLUSTER_LEVEL_GUARDS = 7,
     /* From this one on, large values are stored in pieces (shard/machine/pieces.h). */
     CLUSTER_LEVEL_PIECES = 8,
+    /* From this one on, the placement group has an access record (access/record.h). */
+    CLUSTER_LEVEL_ACCESS = 9,
     CLUSTER_FORMER_NODES_MAX = 65536,
 };
 
@@ -163,8 +165,9 @@ struct cluster_map {
     uint32_t former_node_count;
     struct wire_limits limits;
     struct cluster_map_settings settings;
-    uint64_t next_replica; /* As next_group. */
-    uint32_t read_mode;    /* enum consensus_read_mode. */
+    uint64_t access_version; /* The version of the access record. 0: there is none. */
+    uint64_t next_replica;   /* As next_group. */
+    uint32_t read_mode;      /* enum consensus_read_mode. */
     /* How long the lease of a leader lasts, in groups that are made from this map. 0 in mode
      * QUORUM. */
     uint32_t lease_ms;

@@ -17,6 +17,7 @@ exports_files(
 package_group(
     name = "users",
     packages = [
+        "//access",
         "//admin/...",
         "//benchmarks/...",
         "//cluster/...",

@@ -130,6 +130,7 @@ const ProtobufCMessageDescriptor *wire_body_descriptor(enum wire_type type)
         return &torc__wire__place__descriptor;
     case WIRE_TYPE_RESULT:
     case WIRE_TYPE_BACKUP_REPLY:
+    case WIRE_TYPE_DENIED:
         return &torc__wire__result__descriptor;
     case WIRE_TYPE_STATUS_REQUEST:
         return &torc__wire__status_request__descriptor;
@@ -145,6 +146,10 @@ const ProtobufCMessageDescriptor *wire_body_descriptor(enum wire_type type)
         return &torc__wire__relay__descriptor;
     case WIRE_TYPE_MOVE:
         return &torc__wire__move__descriptor;
+    case WIRE_TYPE_ACCESS_REQUEST:
+        return &torc__wire__access_request__descriptor;
+    case WIRE_TYPE_ACCESS:
+        return &torc__wire__access_reply__descriptor;
     }
     TORC_ASSERT(!"a message type without a body");
     return NULL;

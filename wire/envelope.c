@@ -161,6 +161,12 @@ const char *wire_type_name(enum wire_type type)
         return "relay";
     case WIRE_TYPE_MOVE:
         return "move";
+    case WIRE_TYPE_ACCESS_REQUEST:
+        return "access_request";
+    case WIRE_TYPE_ACCESS:
+        return "access";
+    case WIRE_TYPE_DENIED:
+        return "denied";
     }
     return "unknown";
 }

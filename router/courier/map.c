@@ -15,19 +15,23 @@ static void take_nodes(struct router_map *map, const struct cluster_map *from)
     memcpy(map->nodes, from->nodes, map->node_count * sizeof(*map->nodes));
 }
 
+static struct router_map_group row_of(const struct cluster_map_group *group)
+{
+    struct router_map_group row = {.id = group->id};
+    for (uint32_t i = 0; i < group->replica_count; i++) {
+        if (group->replicas[i].voter)
+            row.voters[row.voter_count++] = group->replicas[i].node;
+    }
+    return row;
+}
+
 static void take_groups(struct router_map *map, const struct cluster_map *from)
 {
     map->group_count = from->group_count - 1; /* The first is the placement group. */
     map->groups = base_alloc_zero(map->allocator, map->group_count * sizeof(*map->groups));
-    for (size_t i = 0; i < map->group_count; i++) {
-        const struct cluster_map_group *group = &from->groups[i + 1];
-        struct router_map_group *row = &map->groups[i];
-        row->id = group->id;
-        for (uint32_t r = 0; r < group->replica_count; r++) {
-            if (group->replicas[r].voter)
-                row->voters[row->voter_count++] = group->replicas[r].node;
-        }
-    }
+    map->placement = row_of(&from->groups[0]);
+    for (size_t i = 0; i < map->group_count; i++)
+        map->groups[i] = row_of(&from->groups[i + 1]);
 }
 
 static void take_ring(struct router_map *map, const struct cluster_map *from)
@@ -81,6 +85,7 @@ static struct router_map *make_tables(const struct cluster_map *from)
     map->version = from->version;
     map->feature_level = from->feature_level;
     map->limits = from->limits;
+    map->access_version = from->access_version;
     map->is_loading = cluster_map_is_loading(from);
     take_nodes(map, from);
     take_groups(map, from);

@@ -36,6 +36,8 @@ struct router_map {
     size_t node_count;
     struct router_map_group *groups; /* Ascending by id, without the placement group. */
     size_t group_count;
+    struct router_map_group placement; /* Its leader takes changes of the access record. */
+    uint64_t access_version;           /* The version of that record. 0: there is none. */
     struct ring *ring;
     struct wire_limits limits;
     bool is_loading; /* The map has the loading mark. */

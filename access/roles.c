@@ -1,0 +1,100 @@
+#include "access/roles.h"
+
+#include "access/change.h"
+
+enum {
+    CLIENT = 1 << ACCESS_ROLE_CLIENT,
+    READER = 1 << ACCESS_ROLE_READER,
+    ROUTER = 1 << ACCESS_ROLE_ROUTER,
+    VIEWER = 1 << ACCESS_ROLE_VIEWER,
+    ADMIN = 1 << ACCESS_ROLE_ADMIN,
+};
+
+struct right {
+    unsigned roles;
+    const char *what;
+};
+
+static struct right place_right(const Torc__Wire__Place *place)
+{
+    if (place->change_case != TORC__WIRE__PLACE__CHANGE_CHANGE_ACCESS)
+        return (struct right){ADMIN, "change the cluster"};
+    if (access_change_has_keys(place->change_access))
+        return (struct right){ADMIN, "change access keys"};
+    return (struct right){ROUTER | ADMIN, "change users"};
+}
+
+/* The table. A type without a row is for nodes only, so a new type is closed until it gets one. */
+static struct right right_of(enum wire_type type, const ProtobufCMessage *body)
+{
+    switch (type) {
+    case WIRE_TYPE_MAP_REQUEST:
+        return (struct right){CLIENT | READER | ROUTER | VIEWER | ADMIN, "read the cluster map"};
+    case WIRE_TYPE_HELLO:
+    case WIRE_TYPE_REQUEST:
+        return (struct right){CLIENT | READER | ROUTER | ADMIN, "read or write data"};
+    case WIRE_TYPE_RELAY:
+        return (struct right){ROUTER | ADMIN, "publish or subscribe"};
+    case WIRE_TYPE_ACCESS_REQUEST:
+        if (((const Torc__Wire__AccessRequest *)body)->wants_keys)
+            return (struct right){ADMIN, "list access keys"};
+        return (struct right){ROUTER | ADMIN, "read users"};
+    case WIRE_TYPE_STATUS_REQUEST:
+        if (((const Torc__Wire__StatusRequest *)body)->vnode_rows != NULL)
+            return (struct right){ADMIN, "read the rows of a vnode"};
+        return (struct right){VIEWER | ADMIN, "read the status of nodes"};
+    case WIRE_TYPE_PLACE:
+        return place_right((const Torc__Wire__Place *)body);
+    case WIRE_TYPE_INIT:
+        return (struct right){ADMIN, "give nodes a first map"};
+    case WIRE_TYPE_BACKUP:
+        return (struct right){ADMIN, "back up or verify data"};
+    default:
+        return (struct right){0, "send the messages of nodes"};
+    }
+}
+
+bool access_needs_body(enum wire_type type)
+{
+    return type == WIRE_TYPE_ACCESS_REQUEST || type == WIRE_TYPE_STATUS_REQUEST ||
+           type == WIRE_TYPE_PLACE;
+}
+
+const char *access_denial(enum access_role role, const struct wire_envelope *envelope,
+                          const ProtobufCMessage *body)
+{
+    if (role == ACCESS_ROLE_CLUSTER)
+        return NULL;
+    if (!access_role_is_of_key(role))
+        return "send anything";
+    if (envelope->node != 0)
+        return "send in the name of a node";
+    struct right right = right_of(envelope->type, body);
+    return (right.roles & 1U << role) != 0 ? NULL : right.what;
+}
+
+bool access_role_writes(enum access_role role)
+{
+    return role == ACCESS_ROLE_CLUSTER || role == ACCESS_ROLE_ADMIN || role == ACCESS_ROLE_ROUTER ||
+           role == ACCESS_ROLE_CLIENT;
+}
+
+enum access_role access_caller_role(const struct access_caller *caller,
+                                    const struct access_record *record)
+{
+    if (caller->proof != ACCESS_PROOF_KEY)
+        return ACCESS_ROLE_CLUSTER;
+    const struct access_key *key = access_record_find_key(record, caller->key);
+    return key == NULL ? ACCESS_ROLE_NONE : key->role;
+}
+
+struct access_record access_record_for(const struct access_record *record, enum access_role role)
+{
+    bool reads_keys = role == ACCESS_ROLE_CLUSTER || role == ACCESS_ROLE_ADMIN;
+    bool reads_users = reads_keys || role == ACCESS_ROLE_ROUTER;
+    return (struct access_record){.version = record->version,
+                                  .key_count = reads_keys ? record->key_count : 0,
+                                  .user_count = reads_users ? record->user_count : 0,
+                                  .keys = record->keys,
+                                  .users = record->users};
+}

@@ -88,13 +88,7 @@ enum access_role access_caller_role(const struct access_caller *caller,
     return key == NULL ? ACCESS_ROLE_NONE : key->role;
 }
 
-struct access_record access_record_for(const struct access_record *record, enum access_role role)
+bool access_role_loads(enum access_role role)
 {
-    bool reads_keys = role == ACCESS_ROLE_CLUSTER || role == ACCESS_ROLE_ADMIN;
-    bool reads_users = reads_keys || role == ACCESS_ROLE_ROUTER;
-    return (struct access_record){.version = record->version,
-                                  .key_count = reads_keys ? record->key_count : 0,
-                                  .user_count = reads_users ? record->user_count : 0,
-                                  .keys = record->keys,
-                                  .users = record->users};
+    return role == ACCESS_ROLE_CLUSTER || role == ACCESS_ROLE_ADMIN;
 }

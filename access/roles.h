@@ -36,8 +36,7 @@ const char *access_denial(enum access_role role, const struct wire_envelope *env
                           const ProtobufCMessage *body);
 bool access_needs_body(enum wire_type type);
 bool access_role_writes(enum access_role role);
-
-/* The part of the record that the role may read. It borrows the memory of `record`. */
-struct access_record access_record_for(const struct access_record *record, enum access_role role);
+/* Whether the role may write while the cluster has the loading mark, as a restore does. */
+bool access_role_loads(enum access_role role);
 
 #endif /* TORC_ACCESS_ROLES_H */

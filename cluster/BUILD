@@ -52,6 +52,7 @@ cc_library(
     visibility = ["//visibility:public"],
     deps = [
         ":map",
+        "//access",
         "//base",
         "//wire:proto",
     ],

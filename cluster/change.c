@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "access/change.h"
 #include "base/version.h"
 #include "cluster/codec.h"
 #include "cluster/nodes.h"
@@ -446,6 +447,10 @@ const char *cluster_change_unknown(const Torc__Wire__Place *place)
     if (place->change_case == TORC__WIRE__PLACE__CHANGE__NOT_SET)
         return "torc " TORC_VERSION " does not know this change of the cluster map; a newer "
                "version may";
+    if (place->change_case == TORC__WIRE__PLACE__CHANGE_CHANGE_ACCESS &&
+        access_change_is_unknown(place->change_access))
+        return "torc " TORC_VERSION " does not know this change of keys or users; a newer version "
+               "may";
     if (place->change_case == TORC__WIRE__PLACE__CHANGE_RAISE_LEVEL &&
         place->raise_level->level > TORC_LEVEL_MAX)
         return "this feature level needs a newer version than torc " TORC_VERSION
@@ -456,6 +461,8 @@ const char *cluster_change_unknown(const Torc__Wire__Place *place)
 /* The lowest feature level at which a change does something. */
 static uint32_t level_of(Torc__Wire__Place__ChangeCase change)
 {
+    if (change == TORC__WIRE__PLACE__CHANGE_CHANGE_ACCESS)
+        return CLUSTER_LEVEL_ACCESS;
     if (change >= TORC__WIRE__PLACE__CHANGE_SET_LIMITS)
         return CLUSTER_LEVEL_GUARDS;
     if (change >= TORC__WIRE__PLACE__CHANGE_ADD_NODE)
@@ -519,4 +526,18 @@ enum torc_status cluster_change_apply(struct cluster_map *map, const Torc__Wire_
     default:
         return cluster_nodes_change(map, place, ret_text);
     }
+}
+
+enum torc_status cluster_change_access(struct cluster_map *map, struct access_record *record,
+                                       const Torc__Wire__ChangeAccess *change,
+                                       const char **ret_text)
+{
+    if (map->feature_level < CLUSTER_LEVEL_ACCESS) {
+        *ret_text = level_text;
+        return TORC_UNSUPPORTED;
+    }
+    enum torc_status status = access_change_apply(record, change, ret_text);
+    map->version += record->version != map->access_version;
+    map->access_version = record->version;
+    return status;
 }

@@ -107,7 +107,8 @@ enum torc_status {
     TORC_UNSUPPORTED = 18, /* The cluster's feature level is too low for the request. */
     TORC_CONDITION = 19,   /* A condition did not hold. */
     TORC_CLOSED = 20,      /* The handle was closed before the call was done. */
-    TORC_LOADING = 21      /* A restore of the cluster has begun, and has not ended. */
+    TORC_LOADING = 21,     /* A restore of the cluster has begun, and has not ended. */
+    TORC_DENIED = 22       /* The role of the access key does not allow the request. */
 };
 #endif
 
@@ -401,7 +402,7 @@ enum torc_outcome torc_reply_outcome(const struct torc_reply *reply);
  * TORC_OK: the request ran. For a request of one operation: the status of its result. Any other
  * status says why the request did not happen, or why that is unknown: TORC_CONDITION (a check did
  * not hold), TORC_TIMEOUT, TORC_UNKNOWN, TORC_CLOSED, TORC_UNSUPPORTED, TORC_TOO_LARGE,
- * TORC_INVALID, TORC_BUSY, TORC_DAMAGED, TORC_MALFORMED, TORC_LOADING.
+ * TORC_INVALID, TORC_BUSY, TORC_DAMAGED, TORC_MALFORMED, TORC_LOADING, TORC_DENIED.
  */
 enum torc_status torc_reply_status(const struct torc_reply *reply);
 /* Details behind the status: what the library has waited for, or which limit was passed. Never

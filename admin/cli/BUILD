@@ -7,6 +7,7 @@ cc_library(
     hdrs = glob(["*.h"]),
     visibility = [
         "//admin:__pkg__",
+        "//admin/access:__pkg__",
         "//admin/backup:__pkg__",
         "//admin/client:__pkg__",
         "//admin/console:__pkg__",

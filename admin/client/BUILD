@@ -6,6 +6,7 @@ cc_library(
     srcs = glob(["*.c"]),
     hdrs = glob(["*.h"]),
     visibility = [
+        "//admin/access:__pkg__",
         "//admin/backup:__pkg__",
         "//admin/console:__pkg__",
         "//admin/hot:__pkg__",

@@ -478,6 +478,7 @@ static void map_request_send(struct router_courier *courier, uint32_t peer, uint
     Torc__Wire__MapRequest request = TORC__WIRE__MAP_REQUEST__INIT;
     request.known_version = courier->map == NULL ? 0 : courier->map->version;
     request.subscribe = true;
+    request.key = router_courier_public_key(&courier->config);
     router_courier_send(courier, peer, node, WIRE_TYPE_MAP_REQUEST, &request.base);
 }
 

@@ -85,6 +85,8 @@ struct router_courier_sink {
     void *context;
 };
 
+enum { ROUTER_PUBLIC_KEY_SIZE = 32 };
+
 struct router_courier_config {
     struct wire_id cluster;
     struct wire_client_id client; /* Random, for each start of a process. */
@@ -98,7 +100,16 @@ struct router_courier_config {
     uint32_t probe_max_ms;
     uint32_t resend_ms; /* The first pause before the same leader gets another copy. It doubles. */
     size_t message_size_max; /* Payload of a REQUEST message. A larger request is sent alone. */
+    bool has_key; /* The process has an access key, with this public half: */
+    uint8_t public_key[ROUTER_PUBLIC_KEY_SIZE];
 };
+
+/* The key for HELLO and MAP_REQUEST. Empty if the process has none. */
+static inline ProtobufCBinaryData router_courier_public_key(struct router_courier_config *config)
+{
+    return (ProtobufCBinaryData){.len = config->has_key ? ROUTER_PUBLIC_KEY_SIZE : 0,
+                                 .data = config->public_key};
+}
 
 /* A message to send. The driver adds the head of the envelope. */
 struct router_message {

@@ -173,6 +173,18 @@ void router_group_update(struct router_courier *courier, struct router_group *gr
         leader_set(courier, group, ROUTER_NO_LEADER);
 }
 
+/* The role of the key may send no requests, so waiting for a leader is in vain. A write whose earlier copy
+ * may have run is left to its deadline. */
+static void deny_waiting(struct router_courier *courier, struct router_group *group)
+{
+    const struct router_outcome outcome = {
+        .type = ROUTER_REFUSED, .status = TORC_DENIED, .group = group->id};
+    while (group->waiting.first != NULL && !group->waiting.first->in_doubt) {
+        courier->counters.refused++;
+        router_request_finish(courier, group->waiting.first, &outcome, NULL);
+    }
+}
+
 void router_group_welcome(struct router_courier *courier, struct router_group *group,
                           const struct wire_envelope *envelope, const Torc__Wire__Welcome *welcome)
 {
@@ -186,6 +198,8 @@ void router_group_welcome(struct router_courier *courier, struct router_group *g
     if (welcome->credit > replica->credit)
         replica->credit = welcome->credit;
     group->is_refused |= welcome->status == TORC_FULL;
+    if (welcome->status == TORC_DENIED)
+        deny_waiting(courier, group);
     /* A new leader that does not serve yet sends no stamp. Without any stamp no request can get its
      * last time. */
     bool knows_time = welcome->stamp != 0 || group->stamp != 0;
@@ -560,6 +574,8 @@ static void hello_send(struct router_courier *courier, struct router_group *grou
     hello.group = group->id;
     hello.map_version = courier->map->version;
     hello.sequence = replica->sequence;
+    hello.key = router_courier_public_key(&courier->config);
+    hello.knows_access = courier->map->access_version > 0;
     replica->hello_wanted = false;
     replica->hello_at_us = courier->now_us;
     courier->counters.probes++;
@@ -643,6 +659,7 @@ static void message_send(struct router_courier *courier, struct router_group *gr
     Torc__Wire__Request head = TORC__WIRE__REQUEST__INIT;
     size_t start = courier->payloads.size;
     head.group = group->id;
+    head.knows_access = courier->map->access_version > 0;
     head.sequence = leader->sequence + 1;
     struct base_bytes large = {NULL, 0};
     while (large.data == NULL && group->waiting.first != NULL &&
@@ -785,6 +802,7 @@ static void stale_turn(struct router_courier *courier, struct router_group *grou
     Torc__Wire__Request head = TORC__WIRE__REQUEST__INIT;
     size_t start = courier->payloads.size;
     head.group = group->id;
+    head.knows_access = courier->map->access_version > 0;
     head.sequence = replica->sequence + 1;
     head.request_count = stale_copy(courier, group, group->waiting.first, replica, start);
     head.request_count += stale_copy(courier, group, group->sent.first, replica, start);

@@ -103,13 +103,14 @@ static void links_update(struct router_relay *relay)
 }
 
 /* The courier's message borrows the payload. */
-static void link_send(struct router_relay *relay, size_t index, const Torc__Wire__Relay *body,
+static void link_send(struct router_relay *relay, size_t index, Torc__Wire__Relay *body,
                       struct base_bytes payload)
 {
     TORC_ASSERT(index < relay->link_count);
     struct router_courier *courier = relay->courier;
     const struct cluster_map_node *node = &courier->map->nodes[index];
     uint32_t peer = router_courier_node_peer(courier, node);
+    body->knows_access = courier->map->access_version > 0;
     router_courier_send(courier, peer, node->id, WIRE_TYPE_RELAY, &body->base)->payload = payload;
 }
 

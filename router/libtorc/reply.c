@@ -206,7 +206,7 @@ static struct torc_reply *reply_of_answer(struct base_bytes ops, uint16_t op_cou
 /* Replaces a status that no refusal can have. It comes from a node, so it may be any number. */
 static enum torc_status checked_status(enum torc_status status)
 {
-    return (unsigned)status == TORC_OK || (unsigned)status > TORC_LOADING ? TORC_MALFORMED : status;
+    return (unsigned)status == TORC_OK || (unsigned)status > TORC_DENIED ? TORC_MALFORMED : status;
 }
 
 struct torc_reply *libtorc_reply_of(struct base_bytes ops, uint16_t op_count,

@@ -50,6 +50,27 @@ cc_library(
 )
 
 cc_library(
+    name = "access",
+    srcs = [
+        "access_file.c",
+        "audit.c",
+    ],
+    hdrs = [
+        "access_file.h",
+        "audit.h",
+    ],
+    deps = [
+        ":config",
+        "//access",
+        "//base",
+        "//base:log",
+        "//base:uv",
+        "//shard/node",
+        "//store/driver:note",
+    ],
+)
+
+cc_library(
     name = "processors",
     srcs = ["processors.c"],
     hdrs = ["processors.h"],
@@ -172,6 +193,7 @@ cc_library(
     hdrs = ["host.h"],
     visibility = ["//tests:__subpackages__"],
     deps = [
+        ":access",
         ":config",
         ":disk",
         ":events",

@@ -14,6 +14,8 @@
 #include "monitor/driver/endpoint.h"
 #include "net/net.h"
 #include "shard/node/health/clock_watch.h"
+#include "shard/driver/access_file.h"
+#include "shard/driver/audit.h"
 #include "shard/driver/disk.h"
 #include "shard/driver/events.h"
 #include "shard/driver/processors.h"
@@ -68,6 +70,7 @@ struct host {
     uint64_t logged_bytes, logged_before_bytes, flushed_bytes;
     bool disk_full; /* Less was free than needed at the last measurement. */
     struct shard_events *events;
+    struct shard_access_file *access_file;
     uint32_t map_nodes, map_groups; /* In the map that was logged last. */
     struct shard_processors processors;
     struct shard_clock_watch clocks;
@@ -312,6 +315,8 @@ static void take_turn(struct host *host)
     host->unmeasured_bytes += ready.log == NULL ? 0 : ready.log->bytes;
     host->logged_bytes += ready.log == NULL ? 0 : ready.log->bytes;
     shard_disk_submit(host->disk, &ready);
+    shard_access_file_follow(host->access_file);
+    shard_audit_log(host->config->node, &ready);
     follow_map(host);
     send_messages(host, &ready);
     uint64_t wait = ready.wake_at_ms > now ? ready.wake_at_ms - now : 0;
@@ -351,7 +356,7 @@ static void receive(struct host *host, uint64_t route, struct net_peer *peer,
             status = TORC_FOREIGN;
     }
     if (status == TORC_OK)
-        status = shard_node_receive(host->node, route, peer != NULL, &envelope, now);
+        status = shard_node_receive(host->node, NULL, route, peer != NULL, &envelope, now);
     if (status == TORC_OK && envelope.node != 0)
         watch_clocks(host, envelope.node, envelope.wall_ms, now);
     if (status == TORC_OK || status == TORC_STALE)
@@ -658,6 +663,7 @@ static void close_all(struct host *host)
     if (host->disk != NULL)
         shard_disk_free(host->disk, stopped);
     shard_events_free(host->events);
+    shard_access_file_free(host->access_file);
     shard_node_free(host->node);
     host_storage_close(&host->storage);
 }
@@ -678,6 +684,7 @@ static int run_once(const struct shard_driver_config *config)
         host.disk =
             shard_disk_new(host.storage.thread, &host.storage.pool, base_allocator_system());
         host.events = shard_events_new(host.node, (uint32_t)config->node, config->dir);
+        host.access_file = shard_access_file_open(&host.loop, config, host.node);
         open_handles(&host);
         base_log(BASE_LOG_INFO, "started", "node=%llu incarnation=%u listen=%s batch=%llu",
                  (unsigned long long)config->node, host.storage.superblock->incarnation,

@@ -355,14 +355,22 @@ static void sort_request(struct shard_service *service, const struct wire_reques
     }
 }
 
+static bool is_denied(const struct shard_request_batch *batch, const struct wire_request *request)
+{
+    return (batch->denies_loads && request->client.high == WIRE_LOADER_HIGH) ||
+           (batch->denies_writes && wire_request_writes(request));
+}
+
 /* Takes the writes and STALE reads of a message, answers what must be refused, and puts the other
- * reads into their lists. */
-static void sort_requests(struct shard_service *service, const struct shard_request_batch *batch,
-                          bool leads, uint64_t stamp, struct shard_turn *turn)
+ * reads into their lists. Returns the number of denied requests. */
+static uint32_t sort_requests(struct shard_service *service,
+                              const struct shard_request_batch *batch, bool leads, uint64_t stamp,
+                              struct shard_turn *turn)
 {
     struct shard_machine_info machine;
     shard_machine_info(service->machine, &machine);
     struct base_bytes rest = batch->requests;
+    uint32_t denied = 0;
     for (uint32_t i = 0; i < batch->request_count; i++) {
         struct wire_request request;
         enum torc_status status = wire_request_read(rest, &machine.settings.limits, &request);
@@ -370,10 +378,16 @@ static void sort_requests(struct shard_service *service, const struct shard_requ
                           ? request.encoded.size
                           : refuse_unreadable(service, rest, batch->route, status, turn);
         if (size == 0)
-            return;
+            break;
         rest = base_bytes_of(rest.data + size, rest.size - size);
         if (status != TORC_OK)
             continue;
+        if (is_denied(batch, &request)) {
+            service_answer_status(service, turn, batch->route, WIRE_REFUSED, request.number,
+                                  TORC_DENIED);
+            denied++;
+            continue;
+        }
         /* admit_write refuses a write itself, since a retry must first get its recorded answer. */
         if (!wire_request_ops_fit_level(&request, service->config.map->feature_level) &&
             !wire_request_writes(&request)) {
@@ -391,10 +405,12 @@ static void sort_requests(struct shard_service *service, const struct shard_requ
             service_answer_status(service, turn, batch->route, WIRE_NOT_LEADER, request.number,
                                   shard_service_leader_node(service));
     }
+    return denied;
 }
 
-void shard_service_request(struct shard_service *service, const struct shard_request_batch *batch,
-                           struct shard_clocks *clocks, struct shard_turn *turn)
+uint32_t shard_service_request(struct shard_service *service,
+                               const struct shard_request_batch *batch, struct shard_clocks *clocks,
+                               struct shard_turn *turn)
 {
     if (batch->request_count > 0 && batch->sequence <= UINT64_MAX - batch->request_count)
         shard_service_heard(service, batch->route, batch->sequence + batch->request_count - 1);
@@ -405,7 +421,7 @@ void shard_service_request(struct shard_service *service, const struct shard_req
     bool leads = service_follow_leadership(service, &info, turn) && machine.genesis;
     uint64_t stamp = leads ? service_next_stamp(service, clocks, turn->now_ms) : 0;
     service->usual_reads.count = service->quorum_reads.count = service->stale_reads.count = 0;
-    sort_requests(service, batch, leads, stamp, turn);
+    uint32_t denied = sort_requests(service, batch, leads, stamp, turn);
     service_reads_park_stale(service, batch->route, turn);
     if (service->usual_reads.count > 0)
         service_reads_take(service, &service->usual_reads, service->config.read_mode, batch->route,
@@ -413,6 +429,7 @@ void shard_service_request(struct shard_service *service, const struct shard_req
     if (service->quorum_reads.count > 0)
         service_reads_take(service, &service->quorum_reads, CONSENSUS_READ_QUORUM, batch->route,
                            turn);
+    return denied;
 }
 
 /* ---- The turn of the group ---- */

@@ -63,14 +63,17 @@ struct shard_request_batch { /* One REQUEST message. */
     uint64_t sequence;       /* Position of the first request in all requests from this route. */
     uint32_t request_count;
     struct base_bytes requests;
+    /* The sender's role may not send requests that write, or those of a loader (WIRE_LOADER_HIGH). */
+    bool denies_writes, denies_loads;
 };
 
 /* Takes the requests of a message. Each gets exactly one answer, now or later: its outcome, a
  * refusal, the node of the leader, or WIRE_NO_ANSWER. If bytes do not decode as a request, the rest
  * of the batch is ignored. Copies of a request that is under way get one answer, at the route of
- * the last copy. */
-void shard_service_request(struct shard_service *service, const struct shard_request_batch *batch,
-                           struct shard_clocks *clocks, struct shard_turn *turn);
+ * the last copy. Returns how many requests were refused with TORC_DENIED. */
+uint32_t shard_service_request(struct shard_service *service,
+                               const struct shard_request_batch *batch, struct shard_clocks *clocks,
+                               struct shard_turn *turn);
 
 /* A nearly full disk, because of which the group takes no writes that add data. */
 struct shard_shortage {

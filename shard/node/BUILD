@@ -18,6 +18,7 @@ cc_library(
         "//tests:__subpackages__",
     ],
     deps = [
+        "//access",
         "//base",
         "//cluster",
         "//monitor",

@@ -13,6 +13,11 @@ bool shard_node_disk_is_full(const struct shard_node *node)
     return node_room(node->health)->full;
 }
 
+const struct access_record *shard_node_access(const struct shard_node *node)
+{
+    return &node->core.access.record;
+}
+
 struct shard_speed shard_node_speed(const struct shard_node *node)
 {
     return node_speed(node->health);

@@ -156,6 +156,16 @@ void shard_node_level_stored(struct shard_node *node, uint32_t level, uint64_t n
     node_hand_on_map(node);
 }
 
+void shard_node_take_access(struct shard_node *node, const struct access_record *record)
+{
+    node_take_access(&node->core, record);
+}
+
+void shard_node_access_stored(struct shard_node *node, uint64_t version)
+{
+    node_access_stored(&node->core, version);
+}
+
 void shard_node_log_facts(struct shard_node *node, uint64_t bytes, uint64_t batches, uint64_t syncs)
 {
     node->status.log_bytes = bytes;
@@ -269,6 +279,7 @@ static uint64_t turn_parts(struct shard_node *node)
         node_births_turn(node->lifecycle);
         node_addresses_turn(core);
         node_map_turn(core, node_members_change(node->repair));
+        node_access_turn(core);
     }
     node_removed_answers_turn(node->groups);
     node_status_turn(&node->status);
@@ -319,6 +330,8 @@ static void finish_ready(struct shard_node *node, uint64_t wake_at_ms,
         node_pulse_submitted(node->health, ret_ready->log);
     ret_ready->send_count = node_finish_sends(core);
     ret_ready->sends = core->sends.list;
+    ret_ready->audit_count = node_finish_audits(core);
+    ret_ready->audits = core->audits.done;
     node_end_turn(core);
 }
 

@@ -40,6 +40,8 @@ struct shard_node_ready {
     size_t load_count;
     const struct shard_trim *trims; /* The log may drop entries up to these slots. */
     size_t trim_count;
+    const struct shard_audit *audits; /* For the process's log. */
+    size_t audit_count;
     /* Not 0: the driver marks the stored data with this feature level, then calls
      * shard_node_level_stored. */
     uint32_t level;
@@ -63,8 +65,10 @@ enum torc_status shard_node_new(const struct shard_node_config *config,
 void shard_node_free(struct shard_node *node); /* NULL is a no-op. */
 
 /* Takes a message; an answer goes to `route`. Returns TORC_OK, or why the message was refused and
- * counted. */
-enum torc_status shard_node_receive(struct shard_node *node, uint64_t route, bool on_dealer,
+ * counted. `caller` is what the connection proves about the sender. NULL: nothing, or the connection is
+ * one that this node has opened. */
+enum torc_status shard_node_receive(struct shard_node *node, const struct access_caller *caller,
+                                    uint64_t route, bool on_dealer,
                                     const struct wire_envelope *envelope, uint64_t now_ms);
 /* Tells that a log batch of a ready is durable; `batch` is its number in the log. */
 void shard_node_stored(struct shard_node *node, struct shard_log_batch *log, uint64_t batch,
@@ -76,6 +80,10 @@ void shard_node_loaded(struct shard_node *node, uint32_t group,
                        uint64_t now_ms);
 /* Tells that the stored data is durably marked with the feature level that a ready asked for. */
 void shard_node_level_stored(struct shard_node *node, uint32_t level, uint64_t now_ms);
+/* Gives the node the access record that an earlier process has stored. It keeps a copy. */
+void shard_node_take_access(struct shard_node *node, const struct access_record *record);
+/* Tells that this version of shard_node_access is durable in the node's file. */
+void shard_node_access_stored(struct shard_node *node, uint64_t version);
 /* Tells the size of the log, which the status and trimming need, and its counters. */
 void shard_node_log_facts(struct shard_node *node, uint64_t bytes, uint64_t batches,
                           uint64_t syncs);
@@ -115,6 +123,8 @@ bool shard_node_is_drained(const struct shard_node *node);
 
 /* The newest map that this node knows; version 0: none. The driver connects to its nodes. */
 const struct cluster_map *shard_node_map(const struct shard_node *node);
+/* The newest access record that this node knows. Valid until the next call that changes the node. */
+const struct access_record *shard_node_access(const struct shard_node *node);
 /* Where a node of that map is reached: at the address that it has announced, or else at the map's. Valid
  * until the next call that changes the node. */
 const char *shard_node_address_of(const struct shard_node *node, const struct cluster_map_node *of);

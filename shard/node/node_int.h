@@ -41,6 +41,24 @@ struct shard_node {
     struct consensus_entry *entries; /* Scratch for one received message. */
 };
 
+struct node_sender {                    /* Of the message that the node handles now. */
+    const struct access_caller *caller; /* Never NULL. */
+    enum access_role role;
+    uint64_t route;
+};
+
+/* admit.c */
+/* Checks the table of roles. TORC_DENIED: the message was refused, counted and answered. TORC_MALFORMED. */
+enum torc_status node_check_role(struct shard_node *node, const struct node_sender *sender,
+                                 const struct wire_envelope *envelope) TORC_MUST_CHECK;
+/* Whether users are stored and the sender may be a router that ignores them. Then the refusal is counted. */
+bool node_refuses_old_router(struct node_core *core, const struct node_sender *sender,
+                             bool knows_access);
+/* Begins the audit of a message, if it is a tool's change. Call it before the message is handled. */
+void node_audit_message(struct node_core *core, const struct node_sender *sender,
+                        const struct wire_envelope *envelope, const ProtobufCMessage *body);
+
+/* node.c */
 /* Tells the parts if the core has taken a new map. Call it after everything that may bring a map, and
  * before the next call of a part. */
 void node_hand_on_map(struct shard_node *node);

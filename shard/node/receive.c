@@ -65,9 +65,20 @@ static void receive_consensus(struct shard_node *node, struct node_peer *peer,
 
 /* ---- Greeting ---- */
 
-static void receive_hello(struct node_core *core, uint64_t route,
+/* Gives the sender of a HELLO or a subscription a place. False: the node has none for it. */
+static bool note_requester(struct node_core *core, const struct node_sender *sender,
+                           ProtobufCBinaryData key)
+{
+    struct node_requester *requester = node_requester_heard(core, sender->route);
+    if (requester != NULL)
+        node_note_caller(requester, sender->caller, key);
+    return requester != NULL;
+}
+
+static void receive_hello(struct node_core *core, const struct node_sender *sender,
                           const struct wire_envelope *envelope, const Torc__Wire__Hello *hello)
 {
+    uint64_t route = sender->route;
     Torc__Wire__Welcome welcome = TORC__WIRE__WELCOME__INIT;
     welcome.group = hello->group;
     welcome.map_version = core->map.version;
@@ -81,8 +92,10 @@ static void receive_hello(struct node_core *core, uint64_t route,
     }
     const struct node_replica *replica =
         hello->group == 0 ? NULL : node_find_replica(core, hello->group);
-    if (hello->group != 0 && node_requester_heard(core, route) == NULL) {
+    if (hello->group != 0 && !note_requester(core, sender, hello->key)) {
         welcome.status = TORC_FULL;
+    } else if (hello->group != 0 && node_refuses_old_router(core, sender, hello->knows_access)) {
+        welcome.status = TORC_UNSUPPORTED;
     } else if (replica != NULL && replica->service != NULL) {
         struct shard_machine_info info;
         shard_machine_info(shard_service_machine(replica->service), &info);
@@ -108,12 +121,12 @@ static void refuse_request(struct node_core *core, uint64_t route, uint32_t grou
 }
 
 /* A requester without a place gets the map too. It needs the map to learn why it is refused. */
-static void receive_map_request(struct node_core *core, uint64_t route,
+static void receive_map_request(struct node_core *core, const struct node_sender *sender,
                                 const Torc__Wire__MapRequest *request)
 {
-    node_send_map(core, route, request->known_version);
-    if (request->subscribe)
-        node_subscribe(core, route);
+    node_send_map(core, sender->route, request->known_version);
+    if (request->subscribe && note_requester(core, sender, request->key))
+        node_subscribe(core, sender->route);
 }
 
 BASE_COUNTER(shard_node_counters, request_messages, "request_messages", TOTAL, "messages",
@@ -122,11 +135,12 @@ BASE_COUNTER(shard_node_counters, requests, "requests", TOTAL, "requests",
              "The requests in those messages, with retries.");
 
 /* TORC_STALE: the message has arrived before. */
-static enum torc_status receive_request(struct shard_node *node, uint64_t route,
+static enum torc_status receive_request(struct shard_node *node, const struct node_sender *sender,
                                         const struct wire_envelope *envelope,
                                         const Torc__Wire__Request *body)
 {
     struct node_core *core = &node->core;
+    uint64_t route = sender->route;
     struct node_requester *requester = node_requester_heard(core, route);
     if (requester != NULL && !TORC_MUTANT(REQUEST_TWICE) &&
         !wire_window_take(&requester->window, envelope->incarnation, envelope->number)) {
@@ -135,7 +149,8 @@ static enum torc_status receive_request(struct shard_node *node, uint64_t route,
     }
     struct node_replica *replica = node_find_replica(core, body->group);
     if (requester == NULL || replica == NULL || replica->service == NULL ||
-        replica->consensus == NULL || replica->is_damaged || core->greeting) {
+        replica->consensus == NULL || replica->is_damaged || core->greeting ||
+        node_refuses_old_router(core, sender, body->knows_access)) {
         refuse_request(core, route, body->group);
         return TORC_OK;
     }
@@ -145,19 +160,24 @@ static enum torc_status receive_request(struct shard_node *node, uint64_t route,
     struct shard_request_batch batch = {.route = route,
                                         .sequence = body->sequence,
                                         .request_count = body->request_count,
-                                        .requests = envelope->payload};
-    shard_service_request(replica->service, &batch, &core->clocks, &core->turn);
+                                        .requests = envelope->payload,
+                                        .denies_writes = !access_role_writes(sender->role),
+                                        .denies_loads = !access_role_loads(sender->role)};
+    if (shard_service_request(replica->service, &batch, &core->clocks, &core->turn) > 0)
+        node_audit_denial(core, sender->caller, batch.denies_writes ? "write" : "restore a backup");
     if (shard_service_leads(replica->service))
         node_hot_sample(node->hot, body->group, envelope->payload, core->now_ms);
     node_wake_replica(replica);
     return TORC_OK;
 }
 
-static enum torc_status receive_relay(struct shard_node *node, uint64_t route,
+static enum torc_status receive_relay(struct shard_node *node, const struct node_sender *sender,
                                       const Torc__Wire__Relay *body, struct base_bytes payload)
 {
+    if (node_refuses_old_router(&node->core, sender, body->knows_access))
+        return TORC_DENIED;
     enum torc_status status =
-        shard_relay_receive(&node->relay, route, body, payload, node->core.now_ms);
+        shard_relay_receive(&node->relay, sender->route, body, payload, node->core.now_ms);
     node->core.counters.refused_malformed += status == TORC_MALFORMED;
     return status;
 }
@@ -185,7 +205,7 @@ static bool is_from_peer(enum wire_type type)
 {
     return type == WIRE_TYPE_CONSENSUS || type == WIRE_TYPE_WELCOME || type == WIRE_TYPE_MAP ||
            type == WIRE_TYPE_RESULT || type == WIRE_TYPE_TRANSACTION || type == WIRE_TYPE_MOVE ||
-           type == WIRE_TYPE_SNAPSHOT;
+           type == WIRE_TYPE_SNAPSHOT || type == WIRE_TYPE_ACCESS;
 }
 
 /* Whether the type answers a question of this node. Such messages count only on the connection that
@@ -193,7 +213,8 @@ static bool is_from_peer(enum wire_type type)
  * name of a peer. */
 static bool is_answer(enum wire_type type)
 {
-    return type == WIRE_TYPE_WELCOME || type == WIRE_TYPE_MAP || type == WIRE_TYPE_RESULT;
+    return type == WIRE_TYPE_WELCOME || type == WIRE_TYPE_MAP || type == WIRE_TYPE_RESULT ||
+           type == WIRE_TYPE_ACCESS;
 }
 
 static enum torc_status receive_from_peer(struct shard_node *node, struct node_peer *peer,
@@ -218,24 +239,29 @@ static enum torc_status receive_from_peer(struct shard_node *node, struct node_p
         node_handle_welcome(&node->core, peer, (const Torc__Wire__Welcome *)body);
     else if (envelope->type == WIRE_TYPE_MAP)
         node_handle_map(&node->core, peer->id, (const Torc__Wire__MapReply *)body);
+    else if (envelope->type == WIRE_TYPE_ACCESS)
+        node_handle_access(&node->core, (const Torc__Wire__AccessReply *)body, envelope->payload);
     else
         node_handle_result(&node->core, (const Torc__Wire__Result *)body);
     return TORC_OK;
 }
 
-static enum torc_status dispatch(struct shard_node *node, struct node_peer *peer, uint64_t route,
+static enum torc_status dispatch(struct shard_node *node, struct node_peer *peer,
+                                 const struct node_sender *sender,
                                  const struct wire_envelope *envelope, const ProtobufCMessage *body)
 {
     if (is_from_peer(envelope->type))
         return receive_from_peer(node, peer, envelope, body);
+    uint64_t route = sender->route;
+    node_audit_message(&node->core, sender, envelope, body);
     switch (envelope->type) {
     case WIRE_TYPE_REQUEST:
-        return receive_request(node, route, envelope, (const Torc__Wire__Request *)body);
+        return receive_request(node, sender, envelope, (const Torc__Wire__Request *)body);
     case WIRE_TYPE_HELLO:
-        receive_hello(&node->core, route, envelope, (const Torc__Wire__Hello *)body);
+        receive_hello(&node->core, sender, envelope, (const Torc__Wire__Hello *)body);
         return TORC_OK;
     case WIRE_TYPE_MAP_REQUEST:
-        receive_map_request(&node->core, route, (const Torc__Wire__MapRequest *)body);
+        receive_map_request(&node->core, sender, (const Torc__Wire__MapRequest *)body);
         return TORC_OK;
     case WIRE_TYPE_INIT:
         node_handle_init(node->lifecycle, route, envelope, (const Torc__Wire__Init *)body);
@@ -247,9 +273,13 @@ static enum torc_status dispatch(struct shard_node *node, struct node_peer *peer
         node_handle_backup(node->backups, route, (const Torc__Wire__Backup *)body);
         return TORC_OK;
     case WIRE_TYPE_RELAY:
-        return receive_relay(node, route, (const Torc__Wire__Relay *)body, envelope->payload);
+        return receive_relay(node, sender, (const Torc__Wire__Relay *)body, envelope->payload);
     case WIRE_TYPE_STATUS_REQUEST:
         node_handle_status(&node->status, route, (const Torc__Wire__StatusRequest *)body);
+        return TORC_OK;
+    case WIRE_TYPE_ACCESS_REQUEST:
+        node_handle_access_request(&node->core, peer, route,
+                                   (const Torc__Wire__AccessRequest *)body);
         return TORC_OK;
     default:
         node->core.counters.refused_malformed++;
@@ -275,15 +305,13 @@ static bool is_anonymous_look(const struct wire_envelope *envelope)
            (envelope->type == WIRE_TYPE_STATUS_REQUEST || envelope->type == WIRE_TYPE_MAP_REQUEST);
 }
 
-enum torc_status shard_node_receive(struct shard_node *node, uint64_t route, bool on_dealer,
-                                    const struct wire_envelope *envelope, uint64_t now_ms)
+static enum torc_status receive_admitted(struct shard_node *node, const struct node_sender *sender,
+                                         bool on_dealer, const struct wire_envelope *envelope)
 {
     struct node_core *core = &node->core;
-    TORC_ASSERT(now_ms >= core->now_ms);
-    node_set_time(core, now_ms);
     if (memcmp(&envelope->cluster, &core->config.cluster, sizeof(envelope->cluster)) != 0 &&
         !is_anonymous_look(envelope)) {
-        answer_stranger(core, route, on_dealer, envelope);
+        answer_stranger(core, sender->route, on_dealer, envelope);
         core->counters.refused_foreign++;
         return TORC_FOREIGN;
     }
@@ -319,7 +347,20 @@ enum torc_status shard_node_receive(struct shard_node *node, uint64_t route, boo
         core->counters.refused_malformed++;
         return status;
     }
-    status = dispatch(node, peer, route, envelope, body);
+    status = dispatch(node, peer, sender, envelope, body);
     node_hand_on_map(node);
     return status;
+}
+
+enum torc_status shard_node_receive(struct shard_node *node, const struct access_caller *caller,
+                                    uint64_t route, bool on_dealer,
+                                    const struct wire_envelope *envelope, uint64_t now_ms)
+{
+    static const struct access_caller plain;
+    TORC_ASSERT(now_ms >= node->core.now_ms);
+    node_set_time(&node->core, now_ms);
+    struct node_sender sender = {.caller = caller == NULL ? &plain : caller, .route = route};
+    sender.role = access_caller_role(sender.caller, &node->core.access.record);
+    enum torc_status status = node_check_role(node, &sender, envelope);
+    return status == TORC_OK ? receive_admitted(node, &sender, on_dealer, envelope) : status;
 }

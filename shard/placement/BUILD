@@ -13,6 +13,7 @@ cc_library(
         "//tests:__subpackages__",
     ],
     deps = [
+        "//access",
         "//base",
         "//cluster",
         "//shard/group",

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "access/codec.h"
 #include "base/assert.h"
 #include "base/hash.h"
 #include "shard/machine/flushed.h"
@@ -10,8 +11,9 @@
 #include "cluster/codec.h"
 
 /*
- * The group has two rows: its applied slot and barrier, stored as in data groups
+ * The group has up to three rows: its applied slot and barrier, stored as in data groups
  * (shard/machine/keys.h), and
+ *     'g' group32 'k'    the encoded access record, once the map names a version of it
  *     'g' group32 'm'    the encoded map
  * An entry is
  *     u8 kind, then the encoded Map (kind 1) or Place (kind 2)
@@ -19,6 +21,7 @@
 enum { PLACEMENT_ENTRY_MAP = 1, PLACEMENT_ENTRY_PLACE = 2 };
 
 static const uint8_t map_key[] = {'g', 0, 0, 0, 0, 'm'};
+static const uint8_t access_key[] = {'g', 0, 0, 0, 0, 'k'};
 
 /* A proposed change that is not applied yet. */
 struct placement_pending {
@@ -33,7 +36,8 @@ struct shard_placement {
     struct base_pool *pool;
     struct shard_group *group;
     struct cluster_map map;
-    struct shard_state state; /* The placement group does not use its clock. */
+    struct access_record access; /* Invariant: its version is the map's access_version. */
+    struct shard_state state;    /* The placement group does not use its clock. */
     /* A change is in `pending` until its entry is applied. Then its result is in `results` until
      * the caller takes it. Together they have at most SHARD_PLACEMENT_PENDING_MAX items. */
     struct placement_pending pending[SHARD_PLACEMENT_PENDING_MAX]; /* In the order of slots. */
@@ -69,6 +73,20 @@ static enum torc_status read_map(struct store_kv *kv, struct shard_placement *pl
     return status == TORC_OK ? TORC_OK : TORC_DAMAGED;
 }
 
+static enum torc_status read_access(struct store_kv *kv, struct shard_placement *placement)
+{
+    struct store_value row;
+    if (placement->map.access_version == 0)
+        return TORC_OK;
+    if (store_kv_get(kv, NULL, base_bytes_of(access_key, sizeof(access_key)), &row) != TORC_OK)
+        return TORC_DAMAGED;
+    enum torc_status status = access_record_decode(row.bytes, &placement->access);
+    store_value_release(&row);
+    return status == TORC_OK && placement->access.version == placement->map.access_version
+               ? TORC_OK
+               : TORC_DAMAGED;
+}
+
 enum torc_status shard_placement_new(struct store_kv *kv, struct base_pool *pool,
                                      const struct base_allocator *allocator,
                                      struct shard_placement **ret_placement)
@@ -78,9 +96,12 @@ enum torc_status shard_placement_new(struct store_kv *kv, struct base_pool *pool
     placement->kv = kv;
     placement->pool = pool;
     cluster_map_init(&placement->map, allocator);
+    access_record_init(&placement->access, allocator);
     enum torc_status status = read_state(kv, &placement->state);
     if (status == TORC_OK)
         status = read_map(kv, placement);
+    if (status == TORC_OK)
+        status = read_access(kv, placement);
     if (status != TORC_OK) {
         shard_placement_free(placement);
         return status;
@@ -94,6 +115,7 @@ void shard_placement_free(struct shard_placement *placement)
     if (placement == NULL)
         return;
     cluster_map_fini(&placement->map);
+    access_record_fini(&placement->access);
     base_free(placement->allocator, placement, sizeof(*placement));
 }
 
@@ -108,6 +130,11 @@ void shard_placement_attach(struct shard_placement *placement, struct shard_grou
 const struct cluster_map *shard_placement_map(const struct shard_placement *placement)
 {
     return &placement->map;
+}
+
+const struct access_record *shard_placement_access(const struct shard_placement *placement)
+{
+    return &placement->access;
 }
 
 uint64_t shard_placement_applied(const struct shard_placement *placement)
@@ -152,7 +179,10 @@ static enum torc_status apply_place(struct shard_placement *placement, struct ba
     if (place == NULL)
         return TORC_MALFORMED;
     *ret_id = place->id;
-    enum torc_status status = cluster_change_apply(&placement->map, place, ret_text);
+    enum torc_status status = place->change_case == TORC__WIRE__PLACE__CHANGE_CHANGE_ACCESS
+                                  ? cluster_change_access(&placement->map, &placement->access,
+                                                          place->change_access, ret_text)
+                                  : cluster_change_apply(&placement->map, place, ret_text);
     torc__wire__place__free_unpacked(place, NULL);
     return status;
 }
@@ -171,6 +201,15 @@ static void put_map(struct shard_placement *placement, struct store_batch *batch
     cluster_map_encode(&placement->map, placement->allocator, &encoded);
     store_batch_put(batch, base_bytes_of(map_key, sizeof(map_key)), encoded);
     base_free(placement->allocator, (void *)(uintptr_t)encoded.data, encoded.size);
+}
+
+static void put_access(struct shard_placement *placement, struct store_batch *batch)
+{
+    struct base_builder encoded = base_builder_empty(placement->allocator);
+    access_record_encode(&placement->access, &encoded);
+    store_batch_put(batch, base_bytes_of(access_key, sizeof(access_key)),
+                    base_builder_bytes(&encoded));
+    base_builder_fini(&encoded);
 }
 
 static void add_result(struct shard_placement *placement, struct placement_pending pending,
@@ -203,7 +242,7 @@ static enum torc_status apply_entry(struct shard_placement *placement,
                                     const struct shard_apply *apply, struct store_batch *batch)
 {
     TORC_ASSERT(apply->slot == placement->state.slot + 1);
-    uint64_t version = placement->map.version, id = 0;
+    uint64_t version = placement->map.version, access_version = placement->access.version, id = 0;
     enum torc_status status = TORC_UNKNOWN;
     const char *text = "another leader took over; ask again";
     if (apply->effective) {
@@ -228,6 +267,8 @@ static enum torc_status apply_entry(struct shard_placement *placement,
     put_state(placement, batch);
     if (placement->map.version != version)
         put_map(placement, batch);
+    if (placement->access.version != access_version)
+        put_access(placement, batch);
     finish_pending(placement, apply->slot, id, status, text);
     return TORC_OK;
 }
@@ -281,14 +322,16 @@ void shard_placement_lead(struct shard_placement *placement)
  * about it. NULL: the change may be proposed. TORC_TOO_LARGE, TORC_MALFORMED. */
 static enum torc_status check_place(struct base_bytes bytes, const char **ret_unknown)
 {
-    if (bytes.size > SHARD_PLACEMENT_CHANGE_SIZE_MAX)
+    bool is_large = bytes.size > SHARD_PLACEMENT_CHANGE_SIZE_MAX;
+    if (bytes.size > ACCESS_ENCODED_SIZE_MAX)
         return TORC_TOO_LARGE;
     Torc__Wire__Place *place = torc__wire__place__unpack(NULL, bytes.size, bytes.data);
     if (place == NULL)
-        return TORC_MALFORMED;
+        return is_large ? TORC_TOO_LARGE : TORC_MALFORMED;
+    bool fits = !is_large || place->change_case == TORC__WIRE__PLACE__CHANGE_CHANGE_ACCESS;
     *ret_unknown = cluster_change_unknown(place);
     torc__wire__place__free_unpacked(place, NULL);
-    return TORC_OK;
+    return fits ? TORC_OK : TORC_TOO_LARGE;
 }
 
 static enum torc_status propose(struct shard_placement *placement, struct base_bytes place,

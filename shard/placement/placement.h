@@ -1,6 +1,6 @@
 /*
  * shard/placement/placement -- the state machine of the placement group. Its state is the cluster
- * map, and its entries change the map.
+ * map and the access record, and its entries change them.
  *
  * The first entry is the first map itself: `torc-admin init` has every node of the new cluster
  * write it into slot 1 of its log. All later entries are encoded Place messages. If a change does
@@ -13,6 +13,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "access/record.h"
 #include "shard/group/group.h"
 #include "cluster/map.h"
 #include "shard/group/turn.h"
@@ -22,7 +23,8 @@ struct shard_placement; /* Opaque. */
 
 enum {
     SHARD_PLACEMENT_PENDING_MAX = 256, /* Changes that are not yet answered. */
-    /* Size of one change. New targets for all vnodes fit. */
+    /* Size of one change. New targets for all vnodes fit. A change of the access record may have
+     * ACCESS_ENCODED_SIZE_MAX. */
     SHARD_PLACEMENT_CHANGE_SIZE_MAX = 1 << 19,
 };
 
@@ -39,6 +41,8 @@ void shard_placement_attach(struct shard_placement *placement, struct shard_grou
 /* The map as of the last entry applied here. Version 0: no map was applied yet. Borrowed until the
  * next turn. */
 const struct cluster_map *shard_placement_map(const struct shard_placement *placement);
+const struct access_record *
+shard_placement_access(const struct shard_placement *placement); /* Likewise. */
 uint64_t shard_placement_applied(const struct shard_placement *placement);
 struct base_generation shard_placement_barrier(const struct shard_placement *placement);
 uint64_t shard_placement_hash(const struct shard_placement *placement);

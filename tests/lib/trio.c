@@ -70,6 +70,11 @@ struct trio {
         uint32_t group; /* 0: no answer named an owner, so the first map's counts. */
         uint64_t epoch;
     } learned[1 << TRIO_VNODE_BITS]; /* By vnode: the owner that an answer or a newer map named. */
+    const struct access_caller *caller;
+    struct base_builder last_bytes; /* The newest message to the client. Empty: it was taken. */
+    struct wire_envelope last;
+    struct shard_audit audit;
+    uint64_t audit_count;
     uint64_t now_ms;
     struct trio_message *queue;
     size_t queue_count, queue_capacity;
@@ -414,6 +419,7 @@ void trio_free(struct trio *trio)
     torc__wire__welcome__free_unpacked(trio->welcome, NULL);
     cluster_map_fini(&trio->map);
     wire_arena_free(trio->arena);
+    base_builder_fini(&trio->last_bytes);
     counting_fini(&trio->counting);
     free(trio);
 }
@@ -528,6 +534,9 @@ static void deliver(struct trio *trio, const struct trio_message *message)
     if (envelope.type == trio->lost && message->from != 0 && message->to != 0)
         return;
     if (message->to == 0) {
+        trio->last_bytes.allocator = base_allocator_system(); /* Not in trio_memory. */
+        memcpy(base_builder_resize(&trio->last_bytes, message->size), message->bytes,
+               message->size);
         client_receive(trio, &envelope);
         return;
     }
@@ -536,8 +545,10 @@ static void deliver(struct trio *trio, const struct trio_message *message)
     if (to->node == NULL || cut)
         return;
     enum torc_status status =
-        shard_node_receive(to->node, message->route, message->on_dealer, &envelope, trio->now_ms);
-    TORC_ASSERT(status == TORC_OK || status == TORC_STALE || status == TORC_FOREIGN);
+        shard_node_receive(to->node, message->from == 0 ? trio->caller : NULL, message->route,
+                           message->on_dealer, &envelope, trio->now_ms);
+    TORC_ASSERT(status == TORC_OK || status == TORC_STALE || status == TORC_FOREIGN ||
+                (status == TORC_DENIED && message->from == 0));
 }
 
 static void turn(struct trio *trio, uint32_t id)
@@ -570,6 +581,9 @@ static void turn(struct trio *trio, uint32_t id)
         TORC_ASSERT((large != NULL) == (!back && send->message.size >= SHARD_SEND_LARGE_SIZE));
         base_free(trio->allocator, large, send->message.size);
     }
+    trio->audit_count += ready.audit_count;
+    if (ready.audit_count > 0)
+        trio->audit = ready.audits[ready.audit_count - 1];
     /* A correct node sleeps after some turns. One that never does has a timer that it forgot to
      * move on. */
     host->restless_turns = ready.wake_at_ms <= trio->now_ms ? host->restless_turns + 1 : 0;
@@ -652,8 +666,29 @@ enum torc_status trio_receive(struct trio *trio, uint32_t node, bool on_dealer,
         envelope.cluster = trio->cluster;
     if (envelope.number == 0)
         envelope.number = ++trio->client_number;
-    return shard_node_receive(trio->hosts[node - 1].node, on_dealer ? 0 : TRIO_CLIENT_ROUTE,
-                              on_dealer, &envelope, trio->now_ms);
+    return shard_node_receive(trio->hosts[node - 1].node, trio->caller,
+                              on_dealer ? 0 : TRIO_CLIENT_ROUTE, on_dealer, &envelope,
+                              trio->now_ms);
+}
+
+void trio_call_as(struct trio *trio, const struct access_caller *caller)
+{
+    trio->caller = caller;
+}
+
+const struct wire_envelope *trio_take_message(struct trio *trio)
+{
+    if (trio->last_bytes.size == 0)
+        return NULL;
+    TORC_ASSERT(wire_envelope_read(base_builder_bytes(&trio->last_bytes), &trio->last) == TORC_OK);
+    trio->last_bytes.size = 0;
+    return &trio->last;
+}
+
+uint64_t trio_audits(const struct trio *trio, struct shard_audit *ret_newest)
+{
+    *ret_newest = trio->audit;
+    return trio->audit_count;
 }
 
 const struct trio_result *trio_result(const struct trio *trio)

@@ -116,6 +116,12 @@ size_t trio_memory(const struct trio *trio);
  * zero. `on_dealer`: the message arrives on a connection that the node opened. */
 enum torc_status trio_receive(struct trio *trio, uint32_t id, bool on_dealer,
                               struct wire_envelope envelope);
+/* From now on, the client's connection proves this. Borrowed. NULL: nothing, as at first. */
+void trio_call_as(struct trio *trio, const struct access_caller *caller);
+/* Returns the newest message to the client since the last call, or NULL. Valid until the trio runs. */
+const struct wire_envelope *trio_take_message(struct trio *trio);
+/* Returns how many audits the nodes have had so far, and the newest one. */
+uint64_t trio_audits(const struct trio *trio, struct shard_audit *ret_newest);
 /* Sends a message from the client. */
 void trio_send(struct trio *trio, uint32_t id, enum wire_type type, const ProtobufCMessage *body);
 const struct trio_result *trio_result(const struct trio *trio);

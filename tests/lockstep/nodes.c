@@ -167,7 +167,8 @@ static void deliver(struct world *world, const struct world_message *message)
     }
     struct world_host *host = &world->hosts[message->to];
     uint64_t route = message->from == LOCKSTEP_CLIENT ? CLIENT_ROUTE : message->from;
-    status = shard_node_receive(host->node, route, message->is_answer, &envelope, world->now_ms);
+    status =
+        shard_node_receive(host->node, NULL, route, message->is_answer, &envelope, world->now_ms);
     TORC_ASSERT(status != TORC_MALFORMED);
     host->wake_at_ms = 0;
 }

@@ -509,8 +509,9 @@ bool host_receive(struct sim *sim, struct sim_host *host, const struct sim_head 
                   const struct wire_envelope *envelope)
 {
     struct store_sim_kv_counters before = store_sim_kv_counters(host->kv);
-    enum torc_status status = shard_node_receive(host->node, head->on_dealer ? 0 : head->route,
-                                                 head->on_dealer, envelope, host_now_ms(sim, host));
+    enum torc_status status =
+        shard_node_receive(host->node, NULL, head->on_dealer ? 0 : head->route, head->on_dealer,
+                           envelope, host_now_ms(sim, host));
     sim_trace(sim, "receive", host->index, head->from, envelope->type, (uint64_t)status);
     if (has_met_damage(host, &before)) {
         retire(sim, host);

@@ -97,7 +97,7 @@ static void deliver(struct traffic_cluster *cluster, const struct message *messa
     TORC_ASSERT(status == TORC_OK);
     if (is_node(cluster, message->to)) {
         struct node_host *host = &cluster->nodes[message->to - 1];
-        (void)shard_node_receive(host->node, message->from + 1, message->is_answer, &envelope,
+        (void)shard_node_receive(host->node, NULL, message->from + 1, message->is_answer, &envelope,
                                  cluster->now_ms);
         host->wake_at_ms = 0;
     } else if (message->to != 0) {

@@ -18,6 +18,7 @@ cc_library(
         "//tests/unit/shard:__pkg__",
     ],
     deps = [
+        "//access",
         "//base",
         "//cluster",
         "//shard/group",

@@ -55,6 +55,10 @@ struct node_requester {
     bool subscribes;
     uint64_t map_version; /* The newest map that a subscriber was sent. */
     struct wire_window window;
+    /* From its last HELLO or subscription, for `torc-admin access list`: */
+    bool is_plain, names_key;
+    uint8_t key[ACCESS_KEY_SIZE];
+    char address[SHARD_CALLER_ADDRESS_SIZE];
 };
 
 struct node_requesters {
@@ -79,6 +83,25 @@ struct node_addresses {
     uint64_t version,
         stored_version; /* Counts the changes of `known`; the count that is flushed. */
     uint64_t at_ms;     /* The next step is due then. */
+};
+
+struct node_access {
+    struct access_record record; /* The newest that the node knows. It is in force. */
+    uint64_t stored_version;     /* The driver has synced this version to the node's file. */
+    uint64_t ask_at_ms; /* While the map names a newer version: the next peer is asked then. */
+    uint32_t ask_count;
+};
+
+struct node_open_audit { /* A change whose answer has not been sent. */
+    uint64_t route, id;
+    struct shard_audit audit;
+};
+
+struct node_audits {
+    struct node_open_audit *open; /* The oldest first. */
+    size_t open_count, open_capacity;
+    struct shard_audit *done; /* For the next ready. */
+    size_t done_count, done_capacity, denial_count;
 };
 
 struct node_sends {
@@ -138,6 +161,8 @@ struct node_core {
     bool has_flushed_map;   /* The row is never deleted, so the disk need not be asked again. */
     uint64_t nodes_version; /* Older maps may have other nodes or addresses. */
     struct node_level level;
+    struct node_access access;
+    struct node_audits audits;
     uint32_t place_node;   /* The leader of group 0 that the last answer named; 0: none. */
     uint32_t place_rounds; /* How often this node has asked for a change of the map. */
 
@@ -184,6 +209,19 @@ void node_peer_heard(struct node_core *node, struct node_peer *peer, uint64_t wa
 void node_note_witness(struct node_core *node, const struct wire_envelope *envelope);
 /* Call it for a message that is not for this incarnation of the node. */
 void node_note_incarnation(struct node_core *node, const struct wire_envelope *envelope);
+
+/* audit.c */
+/* Notes a change that a tool asks for. The next answer with this route and id is its outcome. */
+void node_audit_begin(struct node_core *node, uint64_t route, uint64_t id,
+                      const struct access_caller *caller, const char *what);
+void node_audit_answer(struct node_core *node, uint64_t route, const Torc__Wire__Result *result);
+/* Counts and notes that the caller may not do `what`. */
+void node_audit_denial(struct node_core *node, const struct access_caller *caller,
+                       const char *what);
+/* Returns how many audits have ended since the last call. They stay valid in `audits.done` until the next
+ * message is received or sent. */
+size_t node_finish_audits(struct node_core *node);
+void node_free_audits(struct node_core *node);
 
 /* send.c */
 /* Queues a message to the node `to`, or to the route if `to` is 0. */
@@ -319,6 +357,24 @@ void node_take_brought_map(struct node_core *node, const struct wire_envelope *e
 /* Asks a peer for a newer map if that is due. The node must have a map. */
 void node_map_turn(struct node_core *node, bool members_change);
 
+/* access.c */
+/* Takes a copy of the record if it is newer than the node's. */
+void node_take_access(struct node_core *node, const struct access_record *record);
+void node_access_stored(struct node_core *node, uint64_t version);
+/* Tells all peers the version of the node's record. */
+void node_announce_access(struct node_core *node);
+void node_handle_access(struct node_core *node, const Torc__Wire__AccessReply *reply,
+                        struct base_bytes payload);
+/* The sender's role must allow the request. `peer` is NULL unless the sender is one. */
+void node_handle_access_request(struct node_core *node, const struct node_peer *peer,
+                                uint64_t route, const Torc__Wire__AccessRequest *request);
+/* Notes how a requester is connected, and the key that it says it has. */
+void node_note_caller(struct node_requester *requester, const struct access_caller *caller,
+                      ProtobufCBinaryData key);
+/* Asks a peer for the record, if the map names a newer one and that is due. */
+void node_access_turn(struct node_core *node);
+uint64_t node_access_wake_at(const struct node_core *node);
+
 /* setup.c */
 /* Reads the stored map, and begins the greeting. node_groups_new sets the callbacks of `turn`. */
 void node_core_init(struct node_core *node, const struct shard_node_config *config,
@@ -328,7 +384,7 @@ void node_core_fini(struct node_core *node);
 void node_set_time(struct node_core *node, uint64_t now_ms);
 /* The next multiple of the interval. Timers that are due together share a turn. */
 uint64_t node_next_tick(const struct node_core *node, uint32_t interval_ms);
-/* When the core next asks for a map, or sends one to subscribers. */
+/* When the core next asks for a map or the access record, or sends a map to subscribers. */
 uint64_t node_core_wake_at(const struct node_core *node);
 
 /* turn.c */

@@ -65,6 +65,8 @@ static void end_message(struct node_core *node, uint8_t *at, uint32_t to, uint64
 void node_send(struct node_core *node, uint32_t to, uint64_t route, enum wire_type type,
                const ProtobufCMessage *body, struct base_bytes payload)
 {
+    if (type == WIRE_TYPE_RESULT || type == WIRE_TYPE_BACKUP_REPLY)
+        node_audit_answer(node, route, (const Torc__Wire__Result *)body);
     size_t body_size = protobuf_c_message_get_packed_size(body);
     uint8_t *at = begin_message(node, to, WIRE_ENVELOPE_SIZE + body_size + payload.size);
     protobuf_c_message_pack(body, at + WIRE_ENVELOPE_SIZE);

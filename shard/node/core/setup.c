@@ -27,6 +27,7 @@ void node_core_init(struct node_core *node, const struct shard_node_config *conf
         .allocator = allocator, .pool = pool, .now_ms = now_ms, .work_max = config->work_max};
     node->turn.log = node_take_batch(node);
     cluster_map_init(&node->map, allocator);
+    access_record_init(&node->access.record, allocator);
     node_level_init(node);
     node_read_map_hint(node);
     node_addresses_init(node);
@@ -43,6 +44,8 @@ void node_core_fini(struct node_core *node)
                     sizeof(*node->turn.loads));
     node_free_sends(node);
     node_level_free(node);
+    node_free_audits(node);
+    access_record_fini(&node->access.record);
     cluster_addresses_fini(&node->addresses.known);
     cluster_map_fini(&node->map);
     node_requesters_free(node);
@@ -60,5 +63,6 @@ uint64_t node_next_tick(const struct node_core *node, uint32_t interval_ms)
 
 uint64_t node_core_wake_at(const struct node_core *node)
 {
-    return base_earlier(node->map_at_ms, node->requesters.push_at_ms);
+    return base_earlier(base_earlier(node->map_at_ms, node->requesters.push_at_ms),
+                        node_access_wake_at(node));
 }

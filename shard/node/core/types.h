@@ -8,6 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "access/roles.h"
 #include "base/bytes.h"
 #include "shard/group/group.h"
 #include "shard/settings/list.h"
@@ -36,6 +37,7 @@ struct shard_node_config {
     size_t snapshot_chunk_bytes;                    /* 0: the default. */
     uint32_t restless_groups_max; /* With more groups than this, the node lets idle ones rest. */
     uint64_t seed;
+    bool has_key, checks_keys; /* The node has the cluster key; it listens with it. For tools. */
 };
 
 enum { SHARD_SEND_LARGE_SIZE = 64 << 10 }; /* See shard_node_take_message. */
@@ -44,6 +46,19 @@ struct shard_send { /* A whole message (wire/envelope.h). */
     uint32_t node;  /* To this peer; or 0: */
     uint64_t route; /* back to where a message came from. */
     struct base_bytes message;
+};
+
+enum { SHARD_CALLER_ADDRESS_SIZE = 48, SHARD_AUDIT_WHAT_SIZE = 512, SHARD_AUDIT_TEXT_SIZE = 192 };
+
+/* A change that a tool has asked for, or a message that was denied. */
+struct shard_audit {
+    enum access_proof proof;
+    enum access_role role;
+    char key_name[ACCESS_KEY_NAME_SIZE];     /* "": the caller has no key of the record. */
+    char address[SHARD_CALLER_ADDRESS_SIZE]; /* "": unknown. */
+    char what[SHARD_AUDIT_WHAT_SIZE];        /* With TORC_DENIED: words that follow "may not". */
+    enum torc_status status;
+    char text[SHARD_AUDIT_TEXT_SIZE]; /* Why a change was refused. */
 };
 
 struct shard_trim {

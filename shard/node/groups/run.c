@@ -222,12 +222,23 @@ static void step(struct node_core *node, struct node_replica *replica)
         "its state or a chosen entry does not decode: it has stopped; " BASE_ADVICE_REPLICA);
 }
 
+static void take_access(struct node_core *node, const struct shard_placement *placement)
+{
+    const struct access_record *record = shard_placement_access(placement);
+    if (record->version <= node->access.record.version)
+        return;
+    node_take_access(node, record);
+    if (shard_placement_leader_node(placement) == node->config.id)
+        node_announce_access(node);
+}
+
 void node_run_replica(struct node_core *node, struct node_replica *replica,
                       struct consensus_info *ret_info)
 {
     step(node, replica);
     if (replica->placement != NULL) {
         send_placement_results(node, replica->placement);
+        take_access(node, replica->placement);
         const struct cluster_map *map = shard_placement_map(replica->placement);
         if (map->version > node->map.version)
             node_take_map(node, map);

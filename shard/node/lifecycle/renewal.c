@@ -79,6 +79,9 @@ static struct obstacle find_obstacle(const struct node_core *node)
         return (struct obstacle){TORC_BUSY, 0, "it has only just started"};
     if (node->map.version == 0 && node->replica_count > 0)
         return (struct obstacle){TORC_BUSY, 0, "it has replicas, and waits for the map"};
+    /* Another first map would come without the users, and so open the cluster to everybody. */
+    if (node->access.record.version > 0 || node->map.access_version > 0)
+        return (struct obstacle){TORC_EXISTS, 0, "access keys or users were stored"};
     for (size_t i = 0; i < node->replica_count; i++) {
         struct obstacle found = check_replica(node, node->replicas[i]);
         if (found.status != TORC_OK)

@@ -51,6 +51,7 @@ torc_unit_test(
         ],
     )
     for name in [
+        "node/core/access_test",
         "node/core/addresses_test",
         "node/groups/answer_for_removed_test",
         "node/lifecycle/births_test",

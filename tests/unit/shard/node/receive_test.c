@@ -184,9 +184,9 @@ Test(node_receive, status_and_map_need_no_cluster_id)
                               WIRE_TYPE_REQUEST,        WIRE_TYPE_HELLO,       WIRE_TYPE_INIT};
     for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
         struct wire_envelope envelope = {.type = types[i], .incarnation = 1, .number = i + 1};
-        cr_assert_eq(
-            shard_node_receive(trio_node(trio, 1), TRIO_CLIENT_ROUTE, false, &envelope, 1 << 20),
-            i < 2 ? TORC_OK : TORC_FOREIGN);
+        cr_assert_eq(shard_node_receive(trio_node(trio, 1), NULL, TRIO_CLIENT_ROUTE, false,
+                                        &envelope, 1 << 20),
+                     i < 2 ? TORC_OK : TORC_FOREIGN);
     }
     trio_free(trio);
 }

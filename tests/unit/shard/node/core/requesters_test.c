@@ -26,7 +26,7 @@ static enum torc_status receive(uint64_t route, enum wire_type type, const Proto
     struct wire_envelope envelope = {
         .type = type, .cluster = trio_map(trio)->cluster, .incarnation = 1, .number = 1};
     envelope.body = base_bytes_of(packed, protobuf_c_message_pack(body, packed));
-    return shard_node_receive(node, route, false, &envelope, now_ms);
+    return shard_node_receive(node, NULL, route, false, &envelope, now_ms);
 }
 
 /* Each route sends the same message every time. */

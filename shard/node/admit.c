@@ -1,0 +1,152 @@
+/*
+ * Refuses what a caller may not send, and describes the changes that tools ask for, for the audit.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "access/codec.h"
+#include "shard/node/node_int.h"
+
+/* ---- Roles ---- */
+
+/* Routers and libtorc wait for a WELCOME, and tools for whatever answers their question. */
+static void send_denial(struct shard_node *node, uint64_t route,
+                        const struct wire_envelope *envelope, const struct access_key *key,
+                        const char *what)
+{
+    const ProtobufCMessage *body;
+    if (envelope->type == WIRE_TYPE_HELLO && envelope->node == 0 &&
+        wire_body_read(node->arena, envelope, &body) == TORC_OK) {
+        Torc__Wire__Welcome welcome = TORC__WIRE__WELCOME__INIT;
+        welcome.group = ((const Torc__Wire__Hello *)body)->group;
+        welcome.status = TORC_DENIED;
+        node_send(&node->core, 0, route, WIRE_TYPE_WELCOME, &welcome.base, base_bytes_of(NULL, 0));
+        return;
+    }
+    char text[SHARD_AUDIT_TEXT_SIZE];
+    snprintf(text, sizeof(text), "the key '%s' has the role %s, which may not %s", key->name,
+             access_role_name(key->role), what);
+    Torc__Wire__Result result = TORC__WIRE__RESULT__INIT;
+    result.status = TORC_DENIED;
+    result.text = text;
+    node_send(&node->core, 0, route, WIRE_TYPE_DENIED, &result.base, base_bytes_of(NULL, 0));
+}
+
+enum torc_status node_check_role(struct shard_node *node, const struct node_sender *sender,
+                                 const struct wire_envelope *envelope)
+{
+    struct node_core *core = &node->core;
+    const ProtobufCMessage *body = NULL;
+    if (sender->role == ACCESS_ROLE_CLUSTER)
+        return TORC_OK;
+    if (sender->role != ACCESS_ROLE_NONE && access_needs_body(envelope->type) &&
+        wire_body_read(node->arena, envelope, &body) != TORC_OK) {
+        core->counters.refused_malformed++;
+        return TORC_MALFORMED;
+    }
+    const char *what = access_denial(sender->role, envelope, body);
+    if (what == NULL)
+        return TORC_OK;
+    node_audit_denial(core, sender->caller, what);
+    const struct access_key *key =
+        access_record_find_key(&core->access.record, sender->caller->key);
+    if (key != NULL) /* A revoked key gets no answer. */
+        send_denial(node, sender->route, envelope, key, what);
+    return TORC_DENIED;
+}
+
+/* On a plain connection nothing tells an old router from an old libtorc, so both are refused. The node
+ * waits until its map has the record's version: a new router says knows_access once it has that map. */
+bool node_refuses_old_router(struct node_core *core, const struct node_sender *sender,
+                             bool knows_access)
+{
+    if (knows_access || core->access.record.user_count == 0 || core->map.access_version == 0)
+        return false;
+    if (sender->role != ACCESS_ROLE_ROUTER && sender->caller->proof != ACCESS_PROOF_NONE)
+        return false;
+    node_audit_denial(core, sender->caller,
+                      "serve clients with a version that ignores the stored users");
+    return true;
+}
+
+/* ---- The audit ---- */
+
+enum { NAMED_MAX = 8, NAME_SIZE_MAX = 64 }; /* Of each list in a change of the access record. */
+
+static void add_name(struct base_builder *what, size_t index, struct base_bytes name)
+{
+    base_builder_text(what, index == 0 ? " " : ",");
+    for (size_t i = 0; i < name.size && i < NAME_SIZE_MAX; i++)
+        base_builder_format(what, "%c",
+                            name.data[i] > ' ' && name.data[i] <= '~' ? name.data[i] : '?');
+}
+
+static void add_count(struct base_builder *what, const char *verb, size_t count)
+{
+    if (count > 0)
+        base_builder_format(what, count > NAMED_MAX ? " %s(%zu)" : " %s", verb, count);
+}
+
+/* Names the keys and the users, and never shows rules: they have the hashes of passwords. */
+static void describe_access(struct base_builder *what, const Torc__Wire__ChangeAccess *change)
+{
+    add_count(what, "revoke_keys", change->n_revoke_keys);
+    for (size_t i = 0; i < change->n_revoke_keys && i < NAMED_MAX; i++)
+        add_name(what, i, base_bytes_text(change->revoke_keys[i]));
+    add_count(what, "add_keys", change->n_add_keys);
+    for (size_t i = 0; i < change->n_add_keys && i < NAMED_MAX; i++) {
+        const Torc__Wire__AccessKey *key = change->add_keys[i];
+        add_name(what, i, base_bytes_text(key->name));
+        base_builder_format(what, ":%s", access_role_name((enum access_role)key->role));
+    }
+    add_count(what, "delete_all_users", change->deletes_all_users != 0);
+    add_count(what, "delete_users", change->n_delete_users);
+    for (size_t i = 0; i < change->n_delete_users && i < NAMED_MAX; i++)
+        add_name(what, i, base_bytes_of(change->delete_users[i].data, change->delete_users[i].len));
+    add_count(what, "set_users", change->n_set_users);
+    for (size_t i = 0; i < change->n_set_users && i < NAMED_MAX; i++)
+        add_name(what, i, access_user_read(change->set_users[i]).name);
+}
+
+/* The change has the name of its field in wire/torc.proto. */
+static void describe_place(struct base_builder *what, const Torc__Wire__Place *place)
+{
+    const ProtobufCFieldDescriptor *field =
+        protobuf_c_message_descriptor_get_field(&torc__wire__place__descriptor, place->change_case);
+    base_builder_text(what, field == NULL ? "unknown" : field->name);
+    if (place->change_case == TORC__WIRE__PLACE__CHANGE_CHANGE_ACCESS)
+        describe_access(what, place->change_access);
+    else if (place->change_case == TORC__WIRE__PLACE__CHANGE_RAISE_LEVEL)
+        base_builder_format(what, " %u", place->raise_level->level);
+    else if (place->change_case == TORC__WIRE__PLACE__CHANGE_ADD_GROUP)
+        base_builder_format(what, " %u", place->add_group->id);
+    else if (place->change_case == TORC__WIRE__PLACE__CHANGE_REMOVE_GROUP)
+        base_builder_format(what, " %u", place->remove_group->id);
+    else if (place->change_case == TORC__WIRE__PLACE__CHANGE_ADD_NODE &&
+             place->add_node->node != NULL)
+        base_builder_format(what, " %u", place->add_node->node->id);
+    else if (place->change_case == TORC__WIRE__PLACE__CHANGE_SET_NODE_STATE)
+        base_builder_format(what, " %u", place->set_node_state->node);
+}
+
+void node_audit_message(struct node_core *core, const struct node_sender *sender,
+                        const struct wire_envelope *envelope, const ProtobufCMessage *body)
+{
+    const Torc__Wire__Place *place = (const Torc__Wire__Place *)body;
+    const Torc__Wire__Backup *backup = (const Torc__Wire__Backup *)body;
+    const Torc__Wire__Init *init = (const Torc__Wire__Init *)body;
+    if (envelope->node != 0)
+        return;
+    if (envelope->type == WIRE_TYPE_INIT && init->running_hash == 0 && init->renewal == NULL)
+        node_audit_begin(core, sender->route, 0, sender->caller, "init");
+    if (envelope->type == WIRE_TYPE_BACKUP && backup->step == TORC__WIRE__BACKUP__STEP__HOLD)
+        node_audit_begin(core, sender->route, backup->id, sender->caller, "backup");
+    if (envelope->type != WIRE_TYPE_PLACE ||
+        (place->change_case == TORC__WIRE__PLACE__CHANGE_ANNOUNCE_ADDRESSES && place->id == 0))
+        return; /* The second has no answer, and only passes on what nodes have announced. */
+    struct base_builder what = base_builder_empty(core->allocator);
+    describe_place(&what, place);
+    *base_builder_grow(&what, 1) = '\0';
+    node_audit_begin(core, sender->route, place->id, sender->caller, (const char *)what.data);
+    base_builder_fini(&what);
+}

@@ -113,7 +113,7 @@ static void *group_hold(void *context)
 {
     struct shard_moves *moves = context;
     struct moves_scan *scan = base_alloc(moves->allocator, sizeof(*scan));
-    *scan = (struct moves_scan){.moves = moves, .hold.asks_twice = true};
+    *scan = (struct moves_scan){.moves = moves, .hold.reads_later = true};
     return scan;
 }
 

@@ -205,6 +205,8 @@ static enum torc_status cache_try_get(struct store_kv *kv, struct store_hold *ho
                                       struct base_bytes key, struct store_value *ret_value)
 {
     struct cache *cache = cache_of(kv);
+    if (hold != NULL && hold->reads_later) /* Only the fetcher keeps a row for certain. */
+        return store_kv_try_get(cache->below, hold, key, ret_value);
     uint64_t hash = base_hash_seeded(key, cache->seed);
     uint64_t position;
     expected_load(cache);

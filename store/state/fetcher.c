@@ -328,15 +328,18 @@ static enum torc_status fetcher_try_get(struct store_kv *kv, struct store_hold *
     if (row != NULL)
         return try_held(hold, row, ret_value);
     enum torc_status status = get_cached_for(fetcher, hold, key, ret_value);
-    if (status == TORC_OK || (status == TORC_NOT_FOUND && !hold->asks_twice))
+    if (!hold->reads_later &&
+        (status == TORC_OK || (status == TORC_NOT_FOUND && !hold->asks_twice)))
         return status;
-    hold->was_refused = refuses(fetcher, hold);
+    hold->was_refused = status != TORC_OK && refuses(fetcher, hold);
     if (hold->was_refused)
         return TORC_IO;
     row = row_new(fetcher, key, status == TORC_IO ? ROW_MISSING : ROW_KEPT);
     hold_add(hold, row);
     if (status == TORC_IO)
         flight_begin(row);
+    else if (status == TORC_OK)
+        row_set(row, ret_value->bytes);
     return status;
 }
 

@@ -122,6 +122,9 @@ struct store_hold {
     /* Set by the caller: it will ask for each row again, so the hold keeps even that a key has no row,
      * which no cache remembers. */
     bool asks_twice;
+    /* Set by the caller: it will read the rows in a later turn without asking again. So the hold also keeps
+     * the rows that are in memory now, which a cache may drop meanwhile. */
+    bool reads_later;
     /* Set by the caller: it does not need the rows yet, so even one that is in memory may be fetched. */
     bool is_early;
     /* The rest is for store/state/fetcher.c. */

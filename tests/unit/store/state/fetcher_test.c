@@ -228,6 +228,23 @@ Test(fetcher, few_fetches_start_at_once)
     end();
 }
 
+/* A flush may take a row out of memory while the hold waits for its other rows. */
+Test(fetcher, a_hold_that_reads_later_keeps_cached_rows)
+{
+    struct store_hold hold = {.reads_later = true};
+    begin(ROOM);
+    put("a", "1");
+    store_sim_kv_faults_set(below, (struct store_sim_kv_faults){0});
+    cr_assert_str_eq(get(&hold, "a"), "1");
+    cr_assert_str_eq(get(&hold, "b"), "absent");
+    store_sim_kv_faults_set(below, (struct store_sim_kv_faults){.miss_ppm = ALL});
+    cr_assert_str_eq(get(NULL, "a"), "1");
+    cr_assert_str_eq(get(NULL, "b"), "absent");
+    cr_assert_eq(store_fetcher_stats(kv).waited_for, 0);
+    store_hold_release(&hold);
+    end();
+}
+
 /* Otherwise each new key of a prefetched entry would be looked up twice. */
 Test(fetcher, a_hold_that_asks_twice_keeps_absence)
 {

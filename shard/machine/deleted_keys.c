@@ -200,6 +200,20 @@ void shard_deleted_keys_add_vnode(struct shard_run *run, uint32_t vnode)
         hash_add(run, vnode_hash(vnode), shard_vnode_state(run->machine, vnode)->deleted);
 }
 
+void shard_deleted_keys_name(struct shard_needs *needs)
+{
+    const struct shard_deleted_keys *keys = needs->machine->deleted_keys;
+    uint64_t earlier_count = needs->deletion_count++;
+    uint64_t number = (keys == NULL ? 0 : keys->end) + earlier_count;
+    bool begins_page = number % PAGE_ITEMS == 0;
+    uint8_t key[PAGE_KEY_SIZE];
+    if (!shard_is_guarded(needs->machine) || (earlier_count > 0 && !begins_page))
+        return;
+    shard_needs_row(needs, page_key(needs->machine, number, key));
+    if (begins_page && number >= ITEMS_MAX)
+        shard_needs_row(needs, page_key(needs->machine, number - ITEMS_MAX, key));
+}
+
 /* ---- Loading after a restart ---- */
 
 static enum torc_status page_load(struct shard_machine *machine, struct base_bytes key,

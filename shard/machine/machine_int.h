@@ -209,6 +209,7 @@ struct shard_needs {
     struct store_hold *hold;         /* Gets the rows that are not in memory. */
     uint64_t clock;                  /* About the clock at which the operations will run. */
     uint64_t pieces_size;            /* Bytes of the pieces that were named. */
+    uint64_t deletion_count;         /* Deletions that were named. */
     bool is_missing;                 /* A row is not in memory. */
 };
 
@@ -362,6 +363,8 @@ void shard_deleted_keys_add(struct shard_run *run, struct base_bytes key, uint64
 /* A vnode has come from another group: any of its keys may have been deleted up to its deletion
  * clock. */
 void shard_deleted_keys_add_vnode(struct shard_run *run, uint32_t vnode);
+/* Names the pages of the list that one more deletion of the entry will write or drop. */
+void shard_deleted_keys_name(struct shard_needs *needs);
 /* Returns a clock after which the key was certainly not deleted. */
 uint64_t shard_deleted_keys_last(const struct shard_machine *machine, uint32_t vnode,
                                  struct base_bytes key);

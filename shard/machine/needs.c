@@ -99,20 +99,21 @@ static void index_name(struct shard_needs *needs, const struct named_key *named,
     shard_needs_row(needs, base_bytes_of(at, size));
 }
 
-/* A deletion writes the row of the key's vnode. */
-static void vnode_name(struct shard_needs *needs, const struct named_key *named)
+/* A deletion writes the row of the key's vnode, and the list of deleted keys. */
+static void deletion_rows_name(struct shard_needs *needs, const struct named_key *named)
 {
     const struct shard_machine_config *config = &needs->machine->config;
     uint8_t key[SHARD_KEY_VNODE_SIZE];
     shard_key_vnode_write(key, config->group, ring_vnode(named->token, config->vnode_bits));
     shard_needs_row(needs, base_bytes_of(key, sizeof(key)));
+    shard_deleted_keys_name(needs);
 }
 
 void shard_needs_deletion(struct shard_needs *needs, struct base_bytes key)
 {
     struct named_key named = key_name(needs, key);
     index_name(needs, &named, named.stored.expiry_ms);
-    vnode_name(needs, &named);
+    deletion_rows_name(needs, &named);
 }
 
 /* ---- Clients' operations ---- */
@@ -139,7 +140,7 @@ static void key_op_name(struct shard_needs *needs, const struct wire_op *op)
     index_name(needs, &named, named.stored.expiry_ms);
     index_name(needs, &named, new_expiry_ms(needs, op));
     if (op->type == WIRE_OP_DELETE && named.stored.version != 0)
-        vnode_name(needs, &named);
+        deletion_rows_name(needs, &named);
 }
 
 void shard_needs_request(struct shard_needs *needs, const struct wire_request *stored)
@@ -190,7 +191,7 @@ static void change_name(struct shard_needs *needs, const struct shard_change *ch
     }
     index_name(needs, &named, named.stored.expiry_ms);
     if (change->deleted)
-        vnode_name(needs, &named);
+        deletion_rows_name(needs, &named);
     else
         index_name(needs, &named, change->data.expiry_ms);
 }
@@ -253,7 +254,7 @@ static void removal_name(struct shard_needs *needs, struct base_bytes value)
     for (size_t cursor = 0; shard_removal_key_next(value, &cursor, &key, &expiry_ms);) {
         struct named_key named = key_name(needs, key);
         index_name(needs, &named, expiry_ms);
-        vnode_name(needs, &named);
+        deletion_rows_name(needs, &named);
     }
 }
 

@@ -30,7 +30,7 @@ enum {
     /* For each step. A loop that iterated itself would wait over a thousand times. It does wait for the
      * vnodes and request records of a replica that starts, and for rows that have left the tiny caches
      * between the naming and the applying. How many those are depends on the timing. */
-    WAITS_MAX = 300,
+    WAITS_MAX = 150,
 };
 
 static struct cluster cluster;

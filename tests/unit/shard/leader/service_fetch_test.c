@@ -128,6 +128,29 @@ Test(service, an_entry_waits_for_its_rows)
     bench_end(bench);
 }
 
+/* Deletions also write the pages of the list of deleted keys. */
+Test(service, deletions_name_all_their_rows)
+{
+    struct bench *bench = bench_begin_cold();
+    bench->map.feature_level = SHARD_LEVEL_PIECES;
+    for (int i = 0; i < 20; i++) {
+        char key[] = {'k', (char)('a' + i), '\0'};
+        set_cold(bench, false);
+        add(bench, put(key, "v"));
+        send(bench);
+        rig_run(&bench->rig, 100);
+        set_cold(bench, true);
+        uint64_t deletion =
+            add(bench, (struct wire_op){.type = WIRE_OP_DELETE, .key = base_bytes_text(key)});
+        send(bench);
+        for (int round = 0; round < 4; round++)
+            rows_come(bench);
+        cr_assert_eq(status_of(bench, deletion), WIRE_DONE);
+    }
+    cr_assert_eq(waits_of(bench), 0);
+    bench_end(bench);
+}
+
 /* A replica asks for the rows of an entry before that is decided, and lets go of them if it never is. */
 Test(service, an_accepted_entry_is_prefetched)
 {

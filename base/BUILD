@@ -85,6 +85,7 @@ package_group(
         "//shard/driver/...",
         "//store/driver/...",
         "//tests/...",
+        "//tls",
     ],
 )
 

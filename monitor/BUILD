@@ -36,5 +36,5 @@ exports_files(
         "alerts.yml",
         "dashboard.json",
     ],
-    visibility = ["//tests/cluster/monitor:__pkg__"],
+    visibility = ["//tests/cluster:__subpackages__"],
 )

@@ -119,3 +119,18 @@ groups:
         annotations:
           summary: "The clock of {{ $labels.instance }} is {{ $value | humanizeDuration }} off the others"
           runbook_url: docs/run/alerts.md#torcclockwrong
+
+      - alert: TorcCertificateExpires
+        expr: (torc_tls_expiry_timestamp_seconds > 0) - time() < 14 * 86400
+        labels: {severity: ticket}
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} has {{ $value | humanizeDuration }} left"
+          runbook_url: docs/run/alerts.md#torccertificateexpires
+
+      - alert: TorcCertificateNotLoaded
+        expr: torc_tls_reload_ok == 0
+        for: 2m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The TLS files of {{ $labels.instance }} are wrong, and older ones are in force"
+          runbook_url: docs/run/alerts.md#torccertificatenotloaded

@@ -128,6 +128,9 @@ bool router_connection_written(struct router *router, uint32_t connection);
 /* Tells how many written bytes the client has not received yet, whether the driver or the operating
  * system has them. True: as above. */
 bool router_connection_unread(struct router *router, uint32_t connection, size_t size);
+/* Tells how many bytes the driver holds for the connection, such as the state of TLS. They count
+ * toward clients_size_max. */
+void router_connection_holds(struct router *router, uint32_t slot, size_t size);
 /* Tells that the client has closed its sending side. Its commands are still run and answered. Then
  * the connection is closed. */
 void router_connection_ended(struct router *router, uint32_t slot);

@@ -165,6 +165,8 @@ bool router_connection_written(struct router *router, uint32_t slot)
     struct router_connection *connection = router_connection_at(router, slot);
     TORC_ASSERT(connection->is_writing);
     connection->is_writing = false;
+    connection->write_lingers = false;
+    connection->served_us = router->now_us;
     router->stats.bytes_out += connection->writing.size;
     base_builder_clear(&connection->writing);
     connection->unread = SIZE_MAX; /* The client has read some since the last report. */

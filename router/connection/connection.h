@@ -106,6 +106,11 @@ struct router_connection {
     struct router_call *first_call, *last_call; /* In the order of their commands. */
     uint32_t call_count;
     size_t counted_size; /* Its part of router->clients_size. */
+    size_t driver_size;  /* router_connection_holds. */
+
+    /* The idle timeout: idle.c. */
+    uint64_t served_us; /* When the client last read replies, or was seen waiting for some. */
+    bool write_lingers; /* A sweep has met the write that is under way. */
 
     struct router_subscriber subscriber;
 
@@ -159,6 +164,7 @@ struct router {
     struct router_connection *watched_first, *watched_last; /* In the order of report_at_us. */
     uint32_t *slow_readers;
     size_t slow_reader_capacity;
+    uint64_t idle_swept_us;
 
     /* The queue for room: admission.c. */
     struct router_connection *room_first, *room_last;
@@ -217,6 +223,12 @@ void router_input_resume(struct router *router);
 /* Holds commands back until `until_us`. Never shortens or weakens an earlier pause. */
 void router_pause(struct router *router, enum router_pause pause, uint64_t until_us);
 void router_pause_end(struct router *router);
+
+/* ---- idle.c ---- */
+
+/* Closes the idle clients, if router_idle_wake_at_us has come. */
+void router_idle_sweep(struct router *router);
+uint64_t router_idle_wake_at_us(const struct router *router);
 
 /* ---- admission.c ---- */
 

@@ -18,7 +18,7 @@ static size_t held_size(const struct router_connection *connection)
                   connection->transactions_size + router_resp_size(&connection->resp);
     if (first != NULL && first->work != NULL)
         size += first->type->work_size(first->work);
-    return size + connection->subscriber.size;
+    return size + connection->subscriber.size + connection->driver_size;
 }
 
 void router_memory_count(struct router *router, struct router_connection *connection)
@@ -26,6 +26,13 @@ void router_memory_count(struct router *router, struct router_connection *connec
     size_t size = router_is_closed(connection) ? 0 : held_size(connection);
     router->clients_size = router->clients_size - connection->counted_size + size;
     connection->counted_size = size;
+}
+
+void router_connection_holds(struct router *router, uint32_t slot, size_t size)
+{
+    struct router_connection *connection = router_connection_at(router, slot);
+    connection->driver_size = size;
+    router_memory_count(router, connection);
 }
 
 /* NULL: no client that may be closed holds more than ROUTER_EVICT_MIN. */
@@ -65,7 +72,7 @@ static size_t connection_size(const struct router_connection *connection)
                   connection->name.capacity;
     for (const struct router_call *call = connection->first_call; call != NULL; call = call->next)
         size += sizeof(*call) + call->out.capacity + call->words.capacity + call->state.capacity;
-    return size + connection->subscriber.size;
+    return size + connection->subscriber.size + connection->driver_size;
 }
 
 size_t router_memory_clients(const struct router *router)

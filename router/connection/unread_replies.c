@@ -80,6 +80,7 @@ static bool needs_watch(const struct router *router, const struct router_connect
     if (router_is_closed(connection))
         return false;
     return router_unread_size(connection) > router->config.client_output_pause ||
+           connection->write_lingers ||
            (connection->state != ROUTER_CONNECTION_OPEN && connection->is_writing);
 }
 
@@ -136,6 +137,8 @@ bool router_connection_unread(struct router *router, uint32_t slot, size_t size)
     /* Without a write under way the client has nothing to receive: its replies wait for an earlier
      * command. */
     bool still = connection->is_writing && size == connection->unread;
+    if (size != connection->unread && connection->unread != SIZE_MAX)
+        connection->served_us = router->now_us;
     connection->unread = size;
     connection->reports_unchanged = still ? before + 1 : 0;
     if (connection->reports_unchanged >= REPORTS_MAX &&

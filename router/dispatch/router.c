@@ -84,6 +84,7 @@ void router_turn(struct router *router, uint64_t now_us, uint64_t unix_us)
 void router_ready(struct router *router, struct router_ready *ret_ready)
 {
     router->action_count = 0;
+    router_idle_sweep(router);
     router_transactions_resume(router);
     router_connections_settle(router);
     router_admit_waiting(router);
@@ -100,6 +101,8 @@ void router_ready(struct router *router, struct router_ready *ret_ready)
         ret_ready->wake_at_us = pubsub_at_us;
     ret_ready->warning = router_courier_warning(router->courier);
     router_unread_ask(router, ret_ready);
+    if (router_idle_wake_at_us(router) < ret_ready->wake_at_us)
+        ret_ready->wake_at_us = router_idle_wake_at_us(router);
     if (router->turn_large_delayed || router->resumes_first != NULL)
         ret_ready->wake_at_us = router->now_us;
     if (router->pause != ROUTER_PAUSE_NOTHING && router->pause_until_us < ret_ready->wake_at_us)

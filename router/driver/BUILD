@@ -13,6 +13,7 @@ cc_library(
         "//base:settings",
         "//router/courier",
         "//router/settings",
+        "//tls",
     ],
 )
 
@@ -30,6 +31,36 @@ cc_library(
     ],
 )
 
+# Keeps the TLS files loaded.
+cc_library(
+    name = "certificate",
+    srcs = ["certificate.c"],
+    hdrs = ["certificate.h"],
+    visibility = ["//tests:__subpackages__"],
+    deps = [
+        "//base",
+        "//base:log",
+        "//base:uv",
+        "//tls",
+    ],
+)
+
+# Clients of the TLS port before the core knows them.
+cc_library(
+    name = "handshakes",
+    srcs = ["handshakes.c"],
+    hdrs = ["handshakes.h"],
+    visibility = ["//tests:__subpackages__"],
+    deps = [
+        ":certificate",
+        "//base",
+        "//base:log",
+        "//base:uv",
+        "//net:tcp",
+        "//tls",
+    ],
+)
+
 # The sockets of connected clients.
 cc_library(
     name = "clients",
@@ -37,11 +68,14 @@ cc_library(
     hdrs = ["clients.h"],
     visibility = ["//tests:__subpackages__"],
     deps = [
+        ":handshakes",
         ":listener",
         "//base",
         "//base:log",
         "//base:uv",
+        "//monitor",
         "//router",
+        "//tls",
     ],
 )
 

@@ -8,6 +8,8 @@
 
 #include "base/assert.h"
 #include "base/log.h"
+#include "monitor/page.h"
+#include "router/driver/handshakes.h"
 #include "router/driver/listener.h"
 
 enum {
@@ -19,7 +21,12 @@ enum {
     TURN_SIZE = 1024 * 1024,
     KEEPALIVE_S = 300,
     ADDRESS_SIZE = NET_TCP_ADDRESS_SIZE,
+    PLAIN_SIZE = READ_SIZE + TLS_RECORD_SIZE_MAX, /* The most that one read decrypts to. */
+    /* Handshakes beyond clients_max, so that a full router can send its error through TLS. */
+    HANDSHAKES_SPARE = 8,
 };
+
+enum port { PORT_PLAIN, PORT_TLS, PORT_COUNT };
 
 struct client {
     uv_tcp_t tcp;
@@ -30,17 +37,23 @@ struct client {
     struct base_bytes unwritten; /* The rest of a reply, behind the piece in `write`. */
     uint64_t turn;               /* The turn in which it was last read. */
     size_t turn_read;            /* The bytes that were read in that turn. */
+    struct tls_stream *tls;      /* NULL on the plain port. */
+    struct base_builder records; /* With TLS: the piece that is being written, encrypted. */
 };
 
 struct router_clients {
     struct router_clients_config config;
     uv_loop_t *loop;
-    struct router_listener *listener; /* Valid until accepts_no_more. */
-    bool accepts_no_more;
+    struct router_listener *listeners[PORT_COUNT]; /* NULL: the port is not open, or no longer. */
+    struct router_certificate *certificate;        /* NULL without TLS. */
+    struct router_handshakes *handshakes;          /* NULL unless the TLS port is open. */
+    struct router_handshakes_counts handshake_counts; /* The last ones, once it is closed. */
+    uint32_t count, tls_count;                        /* Clients that the core knows. */
     struct router *router;
     struct client **by_connection; /* NULL: there is no such connection. */
     /* All clients share it, since the core takes the bytes at once. */
     uint8_t *read_buffer;
+    uint8_t *plain_buffer;      /* The same for decrypted bytes. */
     char address[ADDRESS_SIZE]; /* The address on which it listens. */
     uint64_t turn;
     size_t turn_read; /* Bytes read from all clients in this turn. */
@@ -67,13 +80,33 @@ static void peer_address(const uv_tcp_t *tcp, char text[ADDRESS_SIZE])
 
 static void on_client_closed(uv_handle_t *handle)
 {
-    free(handle->data);
+    struct client *client = handle->data;
+    tls_stream_free(client->tls);
+    base_builder_fini(&client->records);
+    free(client);
+}
+
+/* Writes the last bytes for a client, as far as its socket takes them at once. */
+static void write_last(struct client *client, struct base_bytes bytes)
+{
+    uv_buf_t buffer = uv_buf_init((char *)bytes.data, (unsigned)bytes.size);
+    if (bytes.size > 0)
+        uv_try_write((uv_stream_t *)&client->tcp, &buffer, 1);
 }
 
 static void client_close(struct client *client)
 {
-    if (client->registered)
-        client->owner->by_connection[client->connection] = NULL;
+    struct router_clients *clients = client->owner;
+    if (client->registered) {
+        clients->by_connection[client->connection] = NULL;
+        clients->count--;
+        clients->tls_count -= client->tls != NULL;
+    }
+    /* Behind half a record the client could not read the notice. */
+    if (client->tls != NULL && client->records.size == 0) {
+        tls_stream_end(client->tls, &client->records);
+        write_last(client, base_builder_bytes(&client->records));
+    }
     client->registered = false;
     uv_close((uv_handle_t *)&client->tcp, on_client_closed);
 }
@@ -108,10 +141,37 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
         return;
     struct router_room room = router_connection_room(clients->router, client->connection);
     size_t most = PIECE_SIZE - client->turn_read;
-    if (room.size > READ_SIZE)
+    if (room.size > READ_SIZE && client->tls == NULL)
         *buffer = uv_buf_init((char *)room.data, (unsigned)(room.size < most ? room.size : most));
     else
         *buffer = uv_buf_init((char *)clients->read_buffer, READ_SIZE);
+}
+
+static void log_tls_failure(const struct client *client)
+{
+    char address[ADDRESS_SIZE];
+    peer_address(&client->tcp, address);
+    base_log(BASE_LOG_WARN, "tls_failed", "client=%s why=\"%s\"", address,
+             tls_stream_failure(client->tls));
+}
+
+/* Hands all commands in `records` to the core, also if the core is about to pause the client. */
+static void read_records(struct client *client, struct base_bytes records)
+{
+    struct router_clients *clients = client->owner;
+    struct router_room room = router_connection_room(clients->router, client->connection);
+    uint8_t *plain = room.size >= PLAIN_SIZE ? room.data : clients->plain_buffer;
+    size_t size;
+    enum tls_step step = tls_stream_decrypt(client->tls, records, plain, &size);
+    if (size > 0)
+        router_connection_bytes(clients->router, client->connection, base_bytes_of(plain, size));
+    if (step == TLS_ENDED) {
+        uv_read_stop((uv_stream_t *)&client->tcp);
+        router_connection_ended(clients->router, client->connection);
+    } else if (step == TLS_FAILED) {
+        log_tls_failure(client);
+        client_failed(client, UV_EPROTO);
+    }
 }
 
 static void on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffer)
@@ -124,8 +184,11 @@ static void on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffer)
     if (count > 0) {
         client->turn_read += (size_t)count;
         clients->turn_read += (size_t)count;
-        router_connection_bytes(clients->router, client->connection,
-                                base_bytes_of(buffer->base, (size_t)count));
+        struct base_bytes bytes = base_bytes_of(buffer->base, (size_t)count);
+        if (client->tls != NULL)
+            read_records(client, bytes);
+        else
+            router_connection_bytes(clients->router, client->connection, bytes);
         return;
     }
     if (count != UV_EOF && !client_failed(client, (int)count))
@@ -134,12 +197,44 @@ static void on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffer)
     router_connection_ended(clients->router, client->connection);
 }
 
-static void refuse(struct client *client)
+/* ---- New clients ---- */
+
+static void refuse(struct client *client, struct base_bytes error)
 {
-    struct base_bytes text = router_refusal();
-    uv_buf_t buffer = uv_buf_init((char *)text.data, (unsigned)text.size);
-    uv_try_write((uv_stream_t *)&client->tcp, &buffer, 1);
+    if (client->tls == NULL)
+        write_last(client, error);
+    else if (tls_stream_encrypt(client->tls, error, &client->records) == TLS_DONE)
+        write_last(client, base_builder_bytes(&client->records));
+    client->records.size = 0;
     client_close(client);
+}
+
+/* Tells the core what a TLS client holds in the driver. */
+static void count_memory(const struct client *client)
+{
+    router_connection_holds(client->owner->router, client->connection,
+                            TLS_STREAM_MEMORY + client->records.capacity);
+}
+
+/* Handshakes have descriptors too, and must leave those that the router needs for nodes. */
+static void limit_handshakes(struct router_clients *clients)
+{
+    if (clients->handshakes != NULL)
+        router_handshakes_limit(clients->handshakes,
+                                clients->config.clients_max - clients->count + HANDSHAKES_SPARE);
+}
+
+/* The core frees memory only by closing large clients. So idle TLS clients may take only half. */
+static bool has_memory_for_tls(const struct router_clients *clients)
+{
+    size_t most = clients->config.clients_size_max / 2 / TLS_STREAM_MEMORY;
+    if (clients->tls_count < most)
+        return true;
+    base_log(BASE_LOG_WARN, "tls_full",
+             "clients=%zu why=\"TLS clients may take half of clients_size_max\" remedy=\"raise "
+             "memory or clients_size_max, or add a router\"",
+             most);
+    return false;
 }
 
 static bool client_open(struct client *client)
@@ -151,12 +246,15 @@ static bool client_open(struct client *client)
     return router_connection_opened(client->owner->router, &peer, &client->connection) == TORC_OK;
 }
 
-static void on_client(void *context, int fd)
+/* Takes over the socket, and the stream if it is not NULL. */
+static void client_add(void *context, int fd, struct tls_stream *tls)
 {
     struct router_clients *clients = context;
     struct client *client = calloc(1, sizeof(*client));
     TORC_ASSERT(client != NULL);
     client->owner = clients;
+    client->tls = tls;
+    client->records = base_builder_empty(base_allocator_system());
     uv_tcp_init(clients->loop, &client->tcp);
     client->tcp.data = client;
     int failed = uv_tcp_open(&client->tcp, fd);
@@ -164,13 +262,30 @@ static void on_client(void *context, int fd)
     uv_tcp_nodelay(&client->tcp, 1);
     uv_tcp_keepalive(&client->tcp, 1, KEEPALIVE_S);
     clients->config.on_event(clients->config.context);
-    if (!client_open(client)) {
-        refuse(client);
+    if ((tls != NULL && !has_memory_for_tls(clients)) || !client_open(client)) {
+        refuse(client, router_refusal());
         return;
     }
     client->registered = true;
     clients->by_connection[client->connection] = client;
+    clients->count++;
+    clients->tls_count += tls != NULL;
+    if (tls != NULL)
+        count_memory(client);
     uv_read_start((uv_stream_t *)&client->tcp, on_alloc, on_read);
+}
+
+static void on_client(void *context, int fd)
+{
+    client_add(context, fd, NULL);
+    limit_handshakes(context);
+}
+
+static void on_tls_client(void *context, int fd)
+{
+    struct router_clients *clients = context;
+    router_handshakes_add(clients->handshakes, fd);
+    limit_handshakes(clients);
 }
 
 static struct base_bytes on_refusal(void *context)
@@ -183,15 +298,43 @@ static struct base_bytes on_refusal(void *context)
 
 static void on_written(uv_write_t *write, int status);
 
-/* Begins to write the next piece of client->unwritten. on_written runs at its end. */
-static int write_piece(struct client *client)
+/* Takes the next piece from client->unwritten, as the socket is to get it. Returns 0 or an error. */
+static int piece_take(struct client *client, uv_buf_t *ret_piece)
 {
     struct base_bytes left = client->unwritten;
-    size_t size = left.size < PIECE_SIZE ? left.size : PIECE_SIZE;
-    uv_buf_t buffer = uv_buf_init((char *)left.data, (unsigned)size);
-    client->unwritten = base_bytes_of(left.data + size, left.size - size);
+    struct base_bytes piece =
+        base_bytes_of(left.data, left.size < PIECE_SIZE ? left.size : PIECE_SIZE);
+    client->unwritten = base_bytes_of(left.data + piece.size, left.size - piece.size);
+    if (client->tls != NULL) {
+        client->records.size = 0;
+        if (tls_stream_encrypt(client->tls, piece, &client->records) != TLS_DONE) {
+            log_tls_failure(client);
+            return UV_EPROTO;
+        }
+        piece = base_builder_bytes(&client->records);
+    }
+    *ret_piece = uv_buf_init((char *)piece.data, (unsigned)piece.size);
+    return 0;
+}
+
+/* Begins to write a piece. on_written runs at its end. */
+static int piece_write(struct client *client, uv_buf_t piece)
+{
+    if (client->tls != NULL)
+        count_memory(client);
     client->write.data = client;
-    return uv_write(&client->write, (uv_stream_t *)&client->tcp, &buffer, 1, on_written);
+    return uv_write(&client->write, (uv_stream_t *)&client->tcp, &piece, 1, on_written);
+}
+
+/* Ends a ROUTER_WRITE that took more than one attempt, or that has failed. */
+static void write_end(struct client *client, int error)
+{
+    if (client->tls != NULL) {
+        base_builder_fini(&client->records);
+        count_memory(client);
+    }
+    if (error == 0 || client_failed(client, error))
+        (void)router_connection_written(client->owner->router, client->connection);
 }
 
 static void on_written(uv_write_t *write, int status)
@@ -201,14 +344,15 @@ static void on_written(uv_write_t *write, int status)
         return; /* It was closed meanwhile. */
     struct router_clients *clients = client->owner;
     if (status == 0 && client->unwritten.size > 0) {
-        status = write_piece(client);
+        uv_buf_t piece;
+        status = piece_take(client, &piece);
+        if (status == 0)
+            status = piece_write(client, piece);
         if (status == 0)
             return;
     }
     clients->config.on_event(clients->config.context);
-    /* on_event has made sure that router_ready follows. */
-    if (status == 0 || client_failed(client, status))
-        (void)router_connection_written(clients->router, client->connection);
+    write_end(client, status); /* on_event has made sure that router_ready follows. */
 }
 
 /* Writes what the socket accepts at once, and the rest in pieces later. True: call router_ready
@@ -216,16 +360,22 @@ static void on_written(uv_write_t *write, int status)
 static bool client_write(struct router_clients *clients, struct client *client,
                          struct base_bytes bytes)
 {
-    size_t size = bytes.size < PIECE_SIZE ? bytes.size : PIECE_SIZE;
-    uv_buf_t buffer = uv_buf_init((char *)bytes.data, (unsigned)size);
-    int written = uv_try_write((uv_stream_t *)&client->tcp, &buffer, 1);
-    size_t done = written > 0 ? (size_t)written : 0;
-    if (done == bytes.size)
-        return router_connection_written(clients->router, client->connection);
-    client->unwritten = base_bytes_of(bytes.data + done, bytes.size - done);
-    int error = write_piece(client);
-    if (error != 0 && client_failed(client, error))
-        (void)router_connection_written(clients->router, client->connection);
+    uv_buf_t piece;
+    client->unwritten = bytes;
+    int error = piece_take(client, &piece);
+    if (error == 0) {
+        int written = uv_try_write((uv_stream_t *)&client->tcp, &piece, 1);
+        size_t done = written > 0 ? (size_t)written : 0;
+        if (done == piece.len && client->unwritten.size == 0) {
+            if (client->tls != NULL)
+                base_builder_fini(&client->records);
+            return router_connection_written(clients->router, client->connection);
+        }
+        /* If nothing of this piece is left, the next one follows in the next turn. */
+        error = piece_write(client, uv_buf_init(piece.base + done, (unsigned)(piece.len - done)));
+    }
+    if (error != 0)
+        write_end(client, error);
     return error != 0;
 }
 
@@ -295,6 +445,60 @@ bool router_clients_report_unread(struct router_clients *clients, const uint32_t
 
 /* ---- Beginning and end ---- */
 
+static bool is_set(const char *address)
+{
+    return address != NULL && address[0] != '\0';
+}
+
+/* Handshakes get an eighth of the clients' memory. */
+static size_t handshakes_size_max(const struct router_clients *clients)
+{
+    return clients->certificate != NULL ? clients->config.clients_size_max / 8 : 0;
+}
+
+static enum torc_status open_port(struct router_clients *clients, enum port port,
+                                  const char *address, char text[ROUTER_CLIENTS_TEXT_SIZE])
+{
+    struct router_listener_config listener = {.address = address,
+                                              .on_client =
+                                                  port == PORT_TLS ? on_tls_client : on_client,
+                                              .on_refusal = on_refusal,
+                                              .context = clients};
+    return router_listener_new(clients->loop, &listener, text, &clients->listeners[port]);
+}
+
+static enum torc_status open_tls(struct router_clients *clients,
+                                 char text[ROUTER_CLIENTS_TEXT_SIZE])
+{
+    enum torc_status status =
+        router_certificate_new(clients->loop, &clients->config.tls, text, &clients->certificate);
+    if (status == TORC_OK)
+        status = open_port(clients, PORT_TLS, clients->config.tls_listen, text);
+    if (status != TORC_OK)
+        return status;
+    size_t running_max = handshakes_size_max(clients) / TLS_HANDSHAKE_MEMORY;
+    struct router_handshakes_config handshakes = {.certificate = clients->certificate,
+                                                  .running_max = running_max > 0 ? running_max : 1,
+                                                  .timeout_ms = ROUTER_HANDSHAKE_TIMEOUT_MS,
+                                                  .patience_ms = ROUTER_HANDSHAKE_PATIENCE_MS,
+                                                  .on_done = client_add,
+                                                  .context = clients};
+    clients->handshakes = router_handshakes_new(clients->loop, &handshakes);
+    clients->plain_buffer = malloc(PLAIN_SIZE);
+    TORC_ASSERT(clients->plain_buffer != NULL);
+    base_log(BASE_LOG_INFO, "tls_started", "tls=%s",
+             router_listener_address(clients->listeners[PORT_TLS]));
+    return TORC_OK;
+}
+
+static void close_ports(struct router_clients *clients)
+{
+    router_clients_stop_accepting(clients);
+    if (clients->certificate != NULL)
+        router_certificate_close(clients->certificate);
+    clients->certificate = NULL;
+}
+
 enum torc_status router_clients_new(uv_loop_t *loop, const struct router_clients_config *config,
                                     char text[ROUTER_CLIENTS_TEXT_SIZE],
                                     struct router_clients **ret_clients)
@@ -303,16 +507,20 @@ enum torc_status router_clients_new(uv_loop_t *loop, const struct router_clients
     TORC_ASSERT(clients != NULL);
     clients->config = *config;
     clients->loop = loop;
-    struct router_listener_config listener = {.address = config->listen,
-                                              .on_client = on_client,
-                                              .on_refusal = on_refusal,
-                                              .context = clients};
-    enum torc_status status = router_listener_new(loop, &listener, text, &clients->listener);
+    bool has_plain = is_set(config->listen) || !is_set(config->tls_listen);
+    enum torc_status status = TORC_OK;
+    if (has_plain)
+        status = open_port(clients, PORT_PLAIN, config->listen, text);
+    if (status == TORC_OK && is_set(config->tls_listen))
+        status = open_tls(clients, text);
     if (status != TORC_OK) {
+        close_ports(clients);
         free(clients);
         return status;
     }
-    memcpy(clients->address, router_listener_address(clients->listener), sizeof(clients->address));
+    memcpy(clients->address,
+           router_listener_address(clients->listeners[has_plain ? PORT_PLAIN : PORT_TLS]),
+           sizeof(clients->address));
     clients->by_connection = calloc(config->clients_max, sizeof(struct client *));
     clients->read_buffer = malloc(READ_SIZE);
     TORC_ASSERT(clients->by_connection != NULL && clients->read_buffer != NULL);
@@ -325,6 +533,27 @@ const char *router_clients_address(const struct router_clients *clients)
     return clients->address;
 }
 
+size_t router_clients_core_size_max(const struct router_clients *clients)
+{
+    return clients->config.clients_size_max - handshakes_size_max(clients);
+}
+
+void router_clients_metrics(const struct router_clients *clients, struct monitor_page *page)
+{
+    const struct router_certificate *certificate = clients->certificate;
+    struct router_handshakes_counts counts = clients->handshakes != NULL
+                                                 ? router_handshakes_counts(clients->handshakes)
+                                                 : clients->handshake_counts;
+    int64_t expiry_s =
+        certificate != NULL ? tls_context_expiry_s(router_certificate_context(certificate)) : 0;
+    monitor_page_add(page, MONITOR_tls_expiry_timestamp_seconds,
+                     expiry_s > 0 ? (uint64_t)expiry_s : 0);
+    monitor_page_add(page, MONITOR_tls_reload_ok,
+                     certificate == NULL || router_certificate_is_fresh(certificate));
+    monitor_page_add_by(page, MONITOR_tls_handshakes_total, "done", counts.done);
+    monitor_page_add_by(page, MONITOR_tls_handshakes_total, "failed", counts.failed);
+}
+
 void router_clients_set_router(struct router_clients *clients, struct router *router)
 {
     clients->router = router;
@@ -332,14 +561,21 @@ void router_clients_set_router(struct router_clients *clients, struct router *ro
 
 void router_clients_stop_accepting(struct router_clients *clients)
 {
-    if (!clients->accepts_no_more)
-        router_listener_close(clients->listener);
-    clients->accepts_no_more = true;
+    for (size_t port = 0; port < PORT_COUNT; port++) {
+        if (clients->listeners[port] != NULL)
+            router_listener_close(clients->listeners[port]);
+        clients->listeners[port] = NULL;
+    }
+    if (clients->handshakes != NULL) {
+        clients->handshake_counts = router_handshakes_counts(clients->handshakes);
+        router_handshakes_close(clients->handshakes);
+    }
+    clients->handshakes = NULL;
 }
 
 void router_clients_close(struct router_clients *clients)
 {
-    router_clients_stop_accepting(clients);
+    close_ports(clients);
     for (uint32_t i = 0; i < clients->config.clients_max; i++) {
         if (clients->by_connection[i] != NULL)
             client_close(clients->by_connection[i]);
@@ -352,5 +588,6 @@ void router_clients_free(struct router_clients *clients)
         return;
     free(clients->by_connection);
     free(clients->read_buffer);
+    free(clients->plain_buffer);
     free(clients);
 }

@@ -1,6 +1,7 @@
 /*
  * router/driver/clients -- the sockets of Redis clients. It accepts them, hands their bytes to the
- * core, and carries out the core's actions.
+ * core, and carries out the core's actions. It decrypts and encrypts the bytes of the TLS port, so the
+ * core sees only plain ones.
  */
 #ifndef TORC_ROUTER_DRIVER_CLIENTS_H
 #define TORC_ROUTER_DRIVER_CLIENTS_H
@@ -13,28 +14,38 @@
 
 #include "base/status.h"
 #include "router/router.h"
+#include "tls/context.h"
 
 struct router_clients; /* Opaque. */
 
-enum { ROUTER_CLIENTS_TEXT_SIZE = 256 };
+enum { ROUTER_CLIENTS_TEXT_SIZE = TLS_TEXT_SIZE };
 
 struct router_clients_config {
-    const char *listen; /* "127.0.0.1:7379" */
+    /* "127.0.0.1:7379". One of the two may be NULL or empty, and then has no port. */
+    const char *listen, *tls_listen;
+    struct tls_context_config tls; /* Its texts are borrowed until router_clients_close. */
     uint32_t clients_max;
+    size_t clients_size_max; /* The setting. It limits the number of TLS clients and handshakes. */
     /* Called before each call of the core. It must call router_turn, once in a turn, and make sure
      * that router_ready is called before the loop waits. */
     void (*on_event)(void *context);
     void *context;
 };
 
-/* Listens for clients. Call router_clients_set_router before the loop runs. The texts of `config`
- * are borrowed until the call returns. TORC_INVALID: `listen` is no address. TORC_LOCKED: the
- * address is in use. TORC_IO: the system refused it. `text` then says what is wrong. */
+/* Listens for clients. Call router_clients_set_router before the loop runs. The addresses are
+ * borrowed until the call returns. TORC_INVALID: an address or a TLS file is wrong. TORC_LOCKED: an
+ * address is in use. TORC_IO: the system refused it. `text` then says what is wrong, and the loop
+ * must run to free the rest. With TLS, SIGHUP is taken as in router/driver/certificate.h. */
 enum torc_status router_clients_new(uv_loop_t *loop, const struct router_clients_config *config,
                                     char text[ROUTER_CLIENTS_TEXT_SIZE],
                                     struct router_clients **ret_clients) TORC_MUST_CHECK;
-/* "127.0.0.1:7379", with the real port. Valid until router_clients_free. */
+/* "127.0.0.1:7379", with the real port: the plain one if there is one, else that of TLS. Valid until
+ * router_clients_free. */
 const char *router_clients_address(const struct router_clients *clients);
+/* The part of clients_size_max that is left for the core when handshakes have theirs. */
+size_t router_clients_core_size_max(const struct router_clients *clients);
+/* Adds the metrics of TLS, also if it is off. */
+void router_clients_metrics(const struct router_clients *clients, struct monitor_page *page);
 /* Sets the core that gets the clients' bytes. It is borrowed until router_clients_free. */
 void router_clients_set_router(struct router_clients *clients, struct router *router);
 /* Carries out the actions of a router_ready. True: call router_ready again in this turn. */

@@ -10,6 +10,10 @@
 
 static const char *const levels[] = {"debug", "info", "warn", "error", NULL};
 static const char *const log_formats[] = {"logfmt", "json", NULL};
+static const char *const auth_clients[] = {[TLS_AUTH_CLIENTS_NO] = "no",
+                                           [TLS_AUTH_CLIENTS_YES] = "yes",
+                                           [TLS_AUTH_CLIENTS_OPTIONAL] = "optional",
+                                           NULL};
 
 static const char *check_seed(const char *text)
 {
@@ -22,8 +26,19 @@ static const char *check_seed(const char *text)
 static const char *check_listen(const char *text)
 {
     const char *colon = strrchr(text, ':');
+    if (text[0] == '\0')
+        return NULL;
     return colon != NULL && colon > text && colon[1] != '\0' ? NULL
                                                              : "an address such as 127.0.0.1:7379";
+}
+
+struct tls_context_config router_driver_tls(const struct router_driver_config *config)
+{
+    return (struct tls_context_config){.cert_file = config->tls_cert_file,
+                                       .key_file = config->tls_key_file,
+                                       .ca_cert_file = config->tls_ca_cert_file,
+                                       .auth_clients =
+                                           (enum tls_auth_clients)config->tls_auth_clients};
 }
 
 /* ---- Memory ---- */

@@ -9,10 +9,14 @@
 
 #include "base/settings.h"
 #include "router/settings/list.h"
+#include "tls/context.h"
 
 struct router_driver_config {
     ROUTER_SETTINGS(BASE_SETTING_FIELD, BASE_SETTING_FIELD, BASE_SETTING_FIELD)
 };
+
+/* The settings of TLS. The texts belong to `config`. */
+struct tls_context_config router_driver_tls(const struct router_driver_config *config);
 
 /* Logs the budget and its parts. */
 void router_driver_log_memory(const struct router_driver_config *config);

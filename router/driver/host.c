@@ -303,6 +303,7 @@ static void write_metrics(void *context, struct monitor_page *page)
 {
     const struct host *host = context;
     router_metrics(host->router, page);
+    router_clients_metrics(host->clients, page);
     monitor_page_add(page, MONITOR_groups_unreachable, host->events.unreachable_count);
     monitor_page_add_histogram(page, MONITOR_loop_turn_seconds, NULL, &host->turn_times);
 }
@@ -368,6 +369,8 @@ static bool open_net(struct host *host)
 static bool listen_allowed(const struct host *host)
 {
     char address[SETTING_SIZE_MAX];
+    if (host->config->resp_listen[0] == '\0')
+        return true;
     snprintf(address, sizeof(address), "tcp://%s", host->config->resp_listen);
     const char *flaw = net_address_flaw(address, host->config->insecure);
     if (flaw != NULL)
@@ -384,7 +387,10 @@ static bool listen_allowed(const struct host *host)
 static bool open_clients(struct host *host)
 {
     struct router_clients_config config = {.listen = host->config->resp_listen,
+                                           .tls_listen = host->config->resp_tls_listen,
+                                           .tls = router_driver_tls(host->config),
                                            .clients_max = host->config->clients_max,
+                                           .clients_size_max = host->config->clients_size_max,
                                            .on_event = on_event,
                                            .context = host};
     char text[ROUTER_CLIENTS_TEXT_SIZE];
@@ -440,6 +446,7 @@ static void make_router(struct host *host)
         .setting_count = host->setting_count,
     };
     give_settings(config, &router);
+    router.clients_size_max = router_clients_core_size_max(host->clients);
     entropy(&router.courier.client, sizeof(router.courier.client));
     entropy(&router.courier.seed, sizeof(router.courier.seed));
     host->router = router_new(base_allocator_system(), &router, now_us());

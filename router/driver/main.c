@@ -1,6 +1,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 
 #include "base/descriptors.h"
 #include "base/hangup.h"
@@ -14,20 +15,79 @@
 
 enum { CHECK_ADDRESS_SIZE_MAX = 1024 };
 
+/* `may_be_open`: other machines may reach the address. `remedy` is added if they must not. */
+static void check_address(const struct base_settings *settings, const char *name, const char *value,
+                          bool may_be_open, const char *remedy, struct base_settings_error *flaws)
+{
+    char address[CHECK_ADDRESS_SIZE_MAX];
+    snprintf(address, sizeof(address), "tcp://%s", value);
+    if (net_address_flaw(address, true /* insecure */) != NULL)
+        base_settings_flaw(settings, flaws, name, NULL,
+                           "must be an address such as 127.0.0.1:7379 or [::1]:7379, with an IP "
+                           "address of this machine. Only this setting takes no host name: seeds "
+                           "may be names, and clients may connect by a name");
+    else if (net_address_flaw(address, may_be_open) != NULL)
+        base_settings_flaw(settings, flaws, name, "insecure",
+                           "is refused: it can be reached from other machines, and %s", remedy);
+}
+
 static void check_listen(const struct base_settings *settings,
                          const struct router_driver_config *config,
                          struct base_settings_error *flaws)
 {
-    char address[CHECK_ADDRESS_SIZE_MAX];
-    snprintf(address, sizeof(address), "tcp://%s", config->resp_listen);
-    const char *flaw = net_address_flaw(address, config->insecure);
-    if (net_address_flaw(address, true /* insecure */) != NULL)
+    if (config->resp_listen[0] != '\0')
+        check_address(settings, "resp.listen", config->resp_listen, config->insecure,
+                      "has no encryption: listen on 127.0.0.1 or [::1], use resp.tls_listen, or "
+                      "set insecure: true",
+                      flaws);
+    else if (config->resp_tls_listen[0] == '\0')
         base_settings_flaw(settings, flaws, "resp.listen", NULL,
-                           "must be an address such as 127.0.0.1:7379 or [::1]:7379, with an IP "
-                           "address of this machine. Only this setting takes no host name: seeds "
-                           "may be names, and clients may connect by a name");
-    else if (flaw != NULL)
-        base_settings_flaw(settings, flaws, "resp.listen", "insecure", "is refused: %s", flaw);
+                           "must be an address such as 127.0.0.1:7379, unless resp.tls_listen is "
+                           "set");
+    if (config->resp_tls_listen[0] != '\0')
+        check_address(settings, "resp.tls_listen", config->resp_tls_listen,
+                      config->insecure || config->tls_auth_clients == TLS_AUTH_CLIENTS_YES,
+                      "asks for no certificate: set tls-auth-clients: yes, or insecure: true",
+                      flaws);
+}
+
+static void check_tls_files(const struct base_settings *settings,
+                            const struct tls_context_config *files,
+                            struct base_settings_error *flaws, struct base_settings_error *notes)
+{
+    struct tls_context *context;
+    struct timespec now;
+    char text[TLS_TEXT_SIZE];
+    if (tls_context_load(files, text, &context) != TORC_OK) {
+        base_settings_flaw(settings, flaws, "resp.tls_listen", NULL, "cannot be served: %s", text);
+        return;
+    }
+    clock_gettime(CLOCK_REALTIME, &now);
+    if (!tls_context_is_current(context, now.tv_sec, text))
+        base_settings_flaw(settings, notes, "resp.tls_listen", NULL,
+                           "will be refused by clients: %s", text);
+    tls_context_free(context);
+}
+
+static void check_tls(const struct base_settings *settings,
+                      const struct router_driver_config *config, struct base_settings_error *flaws,
+                      struct base_settings_error *notes)
+{
+    struct tls_context_config files = router_driver_tls(config);
+    if (config->resp_tls_listen[0] == '\0') {
+        if (files.cert_file[0] != '\0')
+            base_settings_flaw(settings, notes, "tls-cert-file", NULL,
+                               "has no effect without resp.tls_listen");
+    } else if (files.cert_file[0] == '\0' || files.key_file[0] == '\0') {
+        base_settings_flaw(settings, flaws, "resp.tls_listen", NULL,
+                           "needs the settings tls-cert-file and tls-key-file");
+    } else if (files.auth_clients != TLS_AUTH_CLIENTS_NO && files.ca_cert_file[0] == '\0') {
+        base_settings_flaw(settings, flaws, "tls-auth-clients", "resp.tls_listen",
+                           "needs tls-ca-cert-file, the authorities of the clients' certificates. "
+                           "If clients have none, set tls-auth-clients: no");
+    } else {
+        check_tls_files(settings, &files, flaws, notes);
+    }
 }
 
 /* A wrong seed is only a warning if another seed is right. */
@@ -51,6 +111,7 @@ static void check(const struct base_settings *settings, const void *target,
 {
     const struct router_driver_config *config = target;
     check_listen(settings, config, flaws);
+    check_tls(settings, config, flaws, notes);
     monitor_endpoint_check(settings, config->http_listen, config->insecure, flaws);
     check_seeds(settings, config, flaws, notes);
 }
@@ -78,7 +139,8 @@ int main(int argc, char **argv)
         signal(SIGPIPE, SIG_IGN);
         base_log_open_queued((enum base_log_level)config.log_level,
                              (enum base_log_format)config.log_format);
-        base_hangup_log();
+        if (config.resp_tls_listen[0] == '\0') /* Else SIGHUP loads the TLS files again. */
+            base_hangup_log();
         base_scheduling_batch();
         base_heap_fit(config.memory);
         router_driver_log_memory(&config);

@@ -25,8 +25,23 @@
         "nodes from them. With several seeds it can start while one of them is down.",             \
         .check = check_seed)                                                                       \
     DRIVER(char *, resp_listen, "resp.listen", STRING, 0, 0, "127.0.0.1:7379",                     \
-        "The address to which Redis clients connect. If the port is *, the system chooses one.",   \
+        "The address to which Redis clients connect without TLS. If the port is *, the system "    \
+        "chooses one. Empty: the router has only resp.tls_listen.",                                \
         .check = check_listen)                                                                     \
+    DRIVER(char *, resp_tls_listen, "resp.tls_listen", STRING, 0, 0, "",                           \
+        "The address to which Redis clients connect with TLS. Empty: there is no such port.",      \
+        .check = check_listen)                                                                     \
+    DRIVER(char *, tls_cert_file, "tls-cert-file", STRING, 0, 0, "",                               \
+        "A PEM file with the router's certificate, followed by those of intermediate "             \
+        "authorities. The router loads the TLS files again when they change.")                     \
+    DRIVER(char *, tls_key_file, "tls-key-file", STRING, 0, 0, "",                                 \
+        "A PEM file with the private key of that certificate, without a passphrase.")              \
+    DRIVER(char *, tls_ca_cert_file, "tls-ca-cert-file", STRING, 0, 0, "",                         \
+        "A PEM file with the authorities that sign the certificates of clients.")                  \
+    DRIVER(int, tls_auth_clients, "tls-auth-clients", ENUM, 0, 0, "yes",                           \
+        "Whether a TLS client needs a certificate. optional: it needs none, but one that it "      \
+        "shows must be valid.",                                                                    \
+        .names = auth_clients)                                                                     \
     DRIVER(char *, http_listen, "http.listen", STRING, 0, 0, "",                                   \
         "The IP address and port of /metrics, /healthz and /readyz, such as 127.0.0.1:9379. If "   \
         "the port is *, the system chooses one. Empty: they are not served.")                      \
@@ -96,6 +111,9 @@
     /* These have the names of Redis, since tools ask for them with CONFIG GET. */                 \
     ROUTER(uint32_t, databases, "databases", INTEGER, 1, BASE_DATABASES_MAX, "16",                 \
         "How many databases clients can SELECT. Keys of further databases stay stored.")           \
+    ROUTER(uint32_t, idle_timeout_s, "timeout", INTEGER, 0, INT32_MAX, "0",                        \
+        "The router closes a client that has sent and read nothing for so many seconds, unless "   \
+        "it is subscribed or waits for a command. 0: never.")                                      \
     ROUTER(uint32_t, script_time_max_ms, "busy-reply-threshold", INTEGER, 1, 3600000, "5000",      \
         "A script is stopped after so many milliseconds, and then has done nothing.")              \
     ROUTER(int64_t, slowlog_slower_than_us, "slowlog-log-slower-than",                             \

@@ -20,6 +20,7 @@ enum {
     CONFIG_MAXMEMORY_POLICY,
     CONFIG_SLOWLOG_SLOWER,
     CONFIG_SLOWLOG_LENGTH,
+    CONFIG_TIMEOUT,
     CONFIG_SCRIPT_TIME,
     CONFIG_SCRIPT_TIME_OLD_NAME,
     CONFIG_COUNT,
@@ -49,6 +50,7 @@ static const struct {
     {"maxmemory-policy", "noeviction", "') - no key is evicted", NULL},
     {"slowlog-log-slower-than", NULL, NULL, &ranges.slowlog_slower_than_us},
     {"slowlog-max-len", NULL, NULL, &ranges.slowlog_entries_max},
+    {"timeout", NULL, NULL, &ranges.idle_timeout_s},
     {"busy-reply-threshold", NULL, NULL, &ranges.script_time_max_ms},
     {"lua-time-limit", NULL, NULL, &ranges.script_time_max_ms},
 };
@@ -71,6 +73,7 @@ static const char *changeable_value(const struct router *router, size_t which,
         return changeable[which].fixed;
     const int64_t values[CONFIG_COUNT] = {
         [CONFIG_DATABASES] = router->config.databases,
+        [CONFIG_TIMEOUT] = router->config.idle_timeout_s,
         [CONFIG_SLOWLOG_SLOWER] = slowlog->slower_than_us,
         [CONFIG_SLOWLOG_LENGTH] = (int64_t)slowlog->entries_max,
         [CONFIG_SCRIPT_TIME] = router->config.script_time_max_ms,
@@ -223,6 +226,8 @@ void router_local_config_set(struct router_local *local)
     }
     if (change.wanted[CONFIG_SLOWLOG_SLOWER])
         slowlog->slower_than_us = change.values[CONFIG_SLOWLOG_SLOWER];
+    if (change.wanted[CONFIG_TIMEOUT])
+        local->router->config.idle_timeout_s = (uint32_t)change.values[CONFIG_TIMEOUT];
     if (change.wanted[CONFIG_SLOWLOG_LENGTH])
         router_slowlog_resize(slowlog, (size_t)change.values[CONFIG_SLOWLOG_LENGTH]);
     router_local_ok(local);

@@ -1,6 +1,11 @@
 load("@rules_cc//cc:defs.bzl", "cc_binary")
 load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
 
+exports_files(
+    ["watched.py"],
+    visibility = ["//tests/cluster:__subpackages__"],
+)
+
 cc_binary(
     name = "old_init",
     testonly = True,

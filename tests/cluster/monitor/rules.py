@@ -83,6 +83,11 @@ CASES = [
       'torc_log_sync_seconds_bucket{le="0.25"}': rising((1000, 3600)),
       'torc_log_sync_seconds_bucket{le="+Inf"}': rising((1000, 3600))}, [1200, 2700], [1260, 2400]),
     ("TorcClockWrong", {"torc_clock_offset_seconds": fault(2, -2.5)}, *around(120)),
+    # It has 14 days left after 10 minutes, and is renewed after 40.
+    ("TorcCertificateExpires",
+     {"torc_tls_expiry_timestamp_seconds": steps((14 * 86400 + 599, 2400), (90 * 86400, 1200))}, *around(0)),
+    ("TorcCertificateExpires", {"torc_tls_expiry_timestamp_seconds": steady(0)}, *NEVER),
+    ("TorcCertificateNotLoaded", {"torc_tls_reload_ok": fault(1, 0)}, *around(120)),
 ]
 
 

@@ -164,6 +164,7 @@ cc_library(
         "connection/admission_test",
         "connection/call_test",
         "connection/connection_test",
+        "connection/idle_test",
         "connection/input_test",
         "connection/memory_test",
         "connection/unread_replies_test",

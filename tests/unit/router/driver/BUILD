@@ -44,3 +44,18 @@ torc_unit_test(
         "//tests/unit/router:courier_world",
     ],
 )
+
+[
+    torc_unit_test(
+        name = name,
+        deps = [
+            "//router/driver:handshakes",
+            "//tests/lib:logged",
+            "//tests/unit/tls:rig",
+        ],
+    )
+    for name in [
+        "certificate_test",
+        "handshakes_test",
+    ]
+]

@@ -1,0 +1,68 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+
+package(default_visibility = [":users"])
+
+# libtorc must not use this module: its users would need OpenSSL.
+package_group(
+    name = "users",
+    packages = [
+        "//admin/...",
+        "//devcluster/...",
+        "//router/driver",
+        "//tests/...",
+    ],
+)
+
+cc_library(
+    name = "openssl",
+    linkopts = [
+        "-lssl",
+        "-lcrypto",
+    ],
+    visibility = ["//tests:__subpackages__"],
+)
+
+cc_library(
+    name = "pem",
+    srcs = ["pem.c"],
+    hdrs = [
+        "pem.h",
+        "text.h",
+    ],
+    visibility = ["//tests:__subpackages__"],
+    deps = [
+        ":openssl",
+        "//base",
+    ],
+)
+
+# The server's side of TLS connections.
+cc_library(
+    name = "tls",
+    srcs = [
+        "context.c",
+        "context_int.h",
+        "stream.c",
+    ],
+    hdrs = [
+        "context.h",
+        "stream.h",
+    ],
+    deps = [
+        ":openssl",
+        ":pem",
+        "//base",
+    ],
+)
+
+# Makes authorities and certificates.
+cc_library(
+    name = "issue",
+    srcs = ["issue.c"],
+    hdrs = ["issue.h"],
+    deps = [
+        ":openssl",
+        ":pem",
+        "//base",
+    ],
+)

@@ -1,0 +1,123 @@
+#include "tls/pem.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <openssl/err.h>
+#include <openssl/pem.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/assert.h"
+
+const char *tls_pem_reason(void)
+{
+    const char *reason = ERR_reason_error_string(ERR_peek_error());
+    ERR_clear_error();
+    return reason != NULL ? reason : "OpenSSL gives no reason";
+}
+
+/* Returns NULL, or what is wrong. */
+static const char *copy_file(int fd, BIO *to)
+{
+    struct stat status;
+    char piece[4096];
+    ssize_t count;
+    size_t size = 0;
+    if (fstat(fd, &status) != 0 || !S_ISREG(status.st_mode))
+        return "it is no regular file";
+    while (size <= TLS_PEM_SIZE_MAX && (count = read(fd, piece, sizeof(piece))) > 0) {
+        int written = BIO_write(to, piece, (int)count);
+        TORC_ASSERT(written == count);
+        size += (size_t)count;
+    }
+    OPENSSL_cleanse(piece, sizeof(piece));
+    if (size > TLS_PEM_SIZE_MAX)
+        return "it is larger than 1MiB";
+    return count < 0 ? strerrordesc_np(errno) : NULL;
+}
+
+/* Returns the bytes of the file in memory that is wiped when it is freed. */
+static BIO *read_file(const char *role, const char *path, char text[TLS_TEXT_SIZE])
+{
+    BIO *bytes = BIO_new(BIO_s_secmem());
+    TORC_ASSERT(bytes != NULL);
+    BIO_set_mem_eof_return(bytes, 0);
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    const char *flaw = fd < 0 ? strerrordesc_np(errno) : copy_file(fd, bytes);
+    if (fd >= 0)
+        close(fd);
+    ERR_clear_error();
+    if (flaw == NULL)
+        return bytes;
+    (void)snprintf(text, TLS_TEXT_SIZE, "%s %s cannot be read: %s", role, path, flaw);
+    BIO_free(bytes);
+    return NULL;
+}
+
+/* The type is OpenSSL's pem_password_cb. NOLINTNEXTLINE(readability-non-const-parameter) */
+static int refuse_passphrase(char *buffer, int size, int writing, void *asked)
+{
+    (void)buffer;
+    (void)size;
+    (void)writing;
+    *(bool *)asked = true;
+    return -1;
+}
+
+STACK_OF(X509) * tls_pem_certificates(const char *role, const char *path, char text[TLS_TEXT_SIZE])
+{
+    BIO *bytes = read_file(role, path, text);
+    if (bytes == NULL)
+        return NULL;
+    STACK_OF(X509) *all = sk_X509_new_null();
+    bool asked = false;
+    for (X509 *one;
+         (one = PEM_read_bio_X509_AUX(bytes, NULL, refuse_passphrase, &asked)) != NULL;) {
+        int count = sk_X509_push(all, one);
+        TORC_ASSERT(count > 0);
+    }
+    BIO_free(bytes);
+    bool at_end = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
+    const char *reason = tls_pem_reason();
+    if (at_end && sk_X509_num(all) > 0)
+        return all;
+    if (at_end)
+        (void)snprintf(text, TLS_TEXT_SIZE,
+                       "%s %s has no certificate: expected PEM, with a line BEGIN CERTIFICATE",
+                       role, path);
+    else
+        (void)snprintf(text, TLS_TEXT_SIZE, "%s %s is damaged or cut short in certificate %d: %s",
+                       role, path, sk_X509_num(all) + 1, reason);
+    tls_pem_certificates_free(all);
+    return NULL;
+}
+
+void tls_pem_certificates_free(STACK_OF(X509) * certificates)
+{
+    sk_X509_pop_free(certificates, X509_free);
+}
+
+EVP_PKEY *tls_pem_key(const char *role, const char *path, char text[TLS_TEXT_SIZE])
+{
+    BIO *bytes = read_file(role, path, text);
+    if (bytes == NULL)
+        return NULL;
+    bool asked = false;
+    EVP_PKEY *key = PEM_read_bio_PrivateKey(bytes, NULL, refuse_passphrase, &asked);
+    BIO_free(bytes);
+    ERR_clear_error();
+    if (key == NULL && asked)
+        (void)snprintf(text, TLS_TEXT_SIZE,
+                       "%s %s is encrypted: write it without a passphrase, with `openssl pkey -in "
+                       "OLD -out NEW`, and give that file mode 0600",
+                       role, path);
+    else if (key == NULL)
+        (void)snprintf(text, TLS_TEXT_SIZE,
+                       "%s %s has no complete private key: expected PEM, with a line such as BEGIN "
+                       "PRIVATE KEY",
+                       role, path);
+    return key;
+}

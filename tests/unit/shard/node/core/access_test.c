@@ -205,6 +205,26 @@ Test(node_access, a_reader_only_reads)
     cr_assert(trio_request(trio, leader, 3, &get, 100, &answer) && answer.bytes[0] == '1');
 }
 
+/* Only an admin's requests may pass the loading mark. */
+Test(node_access, only_an_admin_is_a_loader)
+{
+    uint8_t request[128];
+    size_t size = wire_request_begin(request, sizeof(request),
+                                     (struct wire_client_id){WIRE_LOADER_HIGH, 1}, 1, 1, 0);
+    size += wire_op_write(request + size, sizeof(request) - size,
+                          &(struct wire_op){.type = WIRE_OP_GET, .key = base_bytes_text("k")});
+    wire_request_end(request, size, 1);
+    const struct wire_envelope envelope = {.type = WIRE_TYPE_REQUEST,
+                                           .body = BODY("\x08\x01\x10\x01\x20\x01"),
+                                           .payload = base_bytes_of(request, size)};
+    const enum access_role roles[] = {ACCESS_ROLE_ADMIN, ACCESS_ROLE_CLIENT, ACCESS_ROLE_ROUTER};
+    for (size_t i = 0; i < 3; i++) {
+        trio_call_as(trio, &callers[roles[i]]);
+        cr_assert_eq(trio_receive(trio, 1, false, envelope), TORC_OK);
+        cr_assert_eq(shard_node_counters(trio_node(trio, 1))->denied, i);
+    }
+}
+
 /* A router changes users, and gets them without the keys. The audit names the user and not the rules. */
 Test(node_access, a_router_reads_and_changes_users)
 {
@@ -292,6 +312,50 @@ Test(node_access, the_record_outlives_all_processes)
     trio_retire(trio, 1);
     trio_run(trio, 20);
     cr_assert(!trio_is_retired(trio, 1) && trio_result(trio)->status == TORC_EXISTS);
+}
+
+/* A new replica of the placement group gets the record with its snapshot, and can change it. */
+Test(node_access, a_snapshot_has_the_record)
+{
+    uint32_t node = 1 + trio_leader(trio, 0) % TRIO_NODES;
+    uint64_t old = cluster_map_replica_on(&trio_newest_map(trio)->groups[0], node)->id;
+    Torc__Wire__ReplaceReplicas replace = TORC__WIRE__REPLACE_REPLICAS__INIT;
+    replace.replicas = &old;
+    replace.nodes = &node;
+    replace.n_replicas = replace.n_nodes = 1;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_REPLACE_REPLICAS;
+    place.replace_replicas = &replace;
+    trio_change(trio, &place);
+    trio_run(trio, 15000);
+    const struct cluster_map_replica *now =
+        cluster_map_replica_on(&trio_newest_map(trio)->groups[0], node);
+    cr_assert(now != NULL && now->id != old && now->voter);
+    trio_lose(trio, WIRE_TYPE_ACCESS);
+    cr_assert_eq(revoke_key(ACCESS_ROLE_READER), TORC_OK);
+    trio_run(trio, 500);
+    cr_assert(version_on(node) == 6 && shard_node_access(trio_node(trio, node))->key_count == 4);
+}
+
+/* A node lists the callers that it would refuse if it checked keys. */
+Test(node_access, callers_without_a_known_key_are_listed)
+{
+    Torc__Wire__Hello hello = TORC__WIRE__HELLO__INIT;
+    hello.group = 1;
+    for (size_t i = 0; i < 3; i++) { /* No key, an unknown one, and one of the record. */
+        if (i > 0)
+            hello.key = (ProtobufCBinaryData){ACCESS_KEY_SIZE, callers[i - 1].key};
+        cr_assert_not_null(trio_hello(trio, 1, &hello));
+        cr_assert_eq(give(1, 0, WIRE_TYPE_ACCESS_REQUEST, base_bytes_text("\x10\x01\x18\x01")),
+                     TORC_OK);
+        trio_run(trio, 2);
+        struct base_bytes body = trio_take_message(trio)->body;
+        Torc__Wire__AccessReply *reply =
+            torc__wire__access_reply__unpack(NULL, body.size, body.data);
+        cr_assert_eq(reply->n_keyless, i < 2);
+        cr_assert(i == 2 || reply->keyless[0]->key.len == i * ACCESS_KEY_SIZE);
+        torc__wire__access_reply__free_unpacked(reply, NULL);
+    }
 }
 
 static void take_random_step(struct base_prng *prng)

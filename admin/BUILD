@@ -7,6 +7,8 @@ cc_binary(
     deps = [
         "//admin/backup",
         "//admin/cli",
+        "//admin/client",
+        "//admin/cluster",
         "//admin/console",
         "//admin/hot",
         "//admin/init",

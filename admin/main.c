@@ -1,12 +1,17 @@
 /* torc-admin: the operator's command line. */
+#include <pthread.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "admin/backup/commands.h"
 #include "admin/cli/json.h"
 #include "admin/cli/options.h"
 #include "admin/cli/report.h"
+#include "admin/client/call.h"
+#include "admin/client/keys.h"
+#include "admin/cluster/commands.h"
 #include "admin/console/console.h"
 #include "admin/hot/commands.h"
 #include "admin/init/init.h"
@@ -46,6 +51,10 @@ static const struct command commands[] = {
     {"dev admin", "-- COMMAND: another command (below) about it", dev_admin_main, false},
     {"format", "make a node's data directory", admin_format_main, false},
     {"init", "make a new, empty cluster of formatted nodes", admin_init_main, false},
+    {"cluster adopt", "make and add the keys of a running cluster", admin_cluster_adopt_main, true},
+    {"cluster keys", "make the key files of a new cluster", admin_cluster_keys_main, false},
+    {"cluster keygen", "make one key file, such as the next cluster key", admin_cluster_keygen_main,
+     false},
     {"status", "nodes, shards, leaders, lag", admin_status_main, true},
     {"console", "a web page: ring, nodes, rates, problems, timeline", admin_console_main, true},
     {"key", "where a key lives, its size, version and expiry", admin_key_main, true},
@@ -241,9 +250,28 @@ static int dev_admin_main(int argc, char **argv)
                         dev_commands(names));
 }
 
+static int main_argc;
+static char **main_argv;
+
+/* No command can go on without an answer that its role does not get. Several threads may get here at once:
+ * the first one ends the process, and the others wait for that. */
+static void on_denied(const char *text)
+{
+    static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+    pthread_mutex_lock(&mutex);
+    int code = admin_json_end(main_argc, main_argv, admin_fail("%s", text));
+    fflush(stdout);
+    _exit(code);
+}
+
 int main(int argc, char **argv)
 {
     /* Keeps lines in order when both streams go into one file or pipe. */
     setvbuf(stdout, NULL, _IOLBF, 0);
+    if (argc > 1 && strcmp(argv[1], "dev") == 0) /* They name another cluster. */
+        admin_keys_ignore_environment();
+    main_argc = argc;
+    main_argv = argv;
+    admin_caller_on_denied(on_denied);
     return admin_json_end(argc, argv, command_run(argc - 1, argv + 1));
 }

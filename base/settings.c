@@ -105,6 +105,22 @@ void base_settings_derive_with(struct base_settings *settings, void (*derive)(vo
     settings_derive(settings);
 }
 
+void base_settings_supply_with(struct base_settings *settings,
+                               void (*supply)(struct base_settings *settings, const void *target))
+{
+    settings->supply = supply;
+}
+
+void base_settings_supply(struct base_settings *settings, const char *name, const char *text)
+{
+    char buffer[SETTINGS_TEXT_SIZE_MAX];
+    size_t i = settings_item_find(settings, name);
+    if (i < settings->count && settings->origins[i].kind == SETTINGS_ORIGIN_NONE &&
+        settings_value_set(&settings->items[i], settings->target + settings->items[i].offset, text,
+                           buffer, sizeof(buffer)) == NULL)
+        settings->origins[i].kind = SETTINGS_ORIGIN_PRESET;
+}
+
 void base_settings_free(struct base_settings *settings)
 {
     if (settings == NULL)

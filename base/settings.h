@@ -88,6 +88,12 @@ struct base_settings *base_settings_new(const struct base_settings_item *items, 
 /* Has `derive` compute the sizes that are "auto": now, and after each later change of a setting.
  * When it is called they are 0 in the target. It may leave one at 0, which is then shown as "auto". */
 void base_settings_derive_with(struct base_settings *settings, void (*derive)(void *target));
+/* Has base_settings_start call `supply` when all given values are read. It may call base_settings_supply. */
+void base_settings_supply_with(struct base_settings *settings,
+                               void (*supply)(struct base_settings *settings, const void *target));
+/* Gives a required setting a default. Does nothing if the setting has a value, if there is no such setting,
+ * or if the text is invalid. */
+void base_settings_supply(struct base_settings *settings, const char *name, const char *text);
 /* Also frees the strings and lists in the target. NULL is a no-op. */
 void base_settings_free(struct base_settings *settings);
 

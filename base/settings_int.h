@@ -33,7 +33,8 @@ struct base_settings {
     char file[SETTINGS_FILE_NAME_SIZE]; /* The file that the line numbers refer to. */
     /* The file could not be read to its end, so missing settings may be in the rest of it. */
     bool cut;
-    void (*derive)(void *target); /* May be NULL. */
+    void (*derive)(void *target);                                       /* May be NULL. */
+    void (*supply)(struct base_settings *settings, const void *target); /* May be NULL. */
 };
 
 /* ---- settings_value.c: `at` points to the value in the target ---- */

@@ -204,6 +204,8 @@ static enum torc_status values_take(struct base_settings *settings, int argc, ch
         if (assignment != NULL)
             good &= print_errors(base_settings_set(settings, assignment, &error), &error);
     }
+    if (settings->supply != NULL)
+        settings->supply(settings, settings->target);
     if (!settings->cut)
         good &= print_errors(base_settings_complete(settings, &error), &error);
     return good ? TORC_OK : TORC_INVALID;

@@ -7,6 +7,7 @@ package_group(
     packages = [
         "//admin/...",
         "//benchmarks/...",
+        "//devcluster/...",
         "//http",
         "//monitor/driver",
         "//router/driver/...",
@@ -36,6 +37,57 @@ cc_library(
     ],
 )
 
+# Key files and cluster.yaml.
+cc_library(
+    name = "key",
+    srcs = [
+        "cluster_file.c",
+        "fields.c",
+        "key.c",
+        "keys.c",
+        "small_file.c",
+    ],
+    hdrs = [
+        "cluster_file.h",
+        "fields.h",
+        "key.h",
+        "keys.h",
+        "small_file.h",
+    ],
+    visibility = [":users"],
+    deps = [
+        ":address",
+        "//base",
+        "//base:zmq",
+    ],
+)
+
+# Checks and loads the keys of nodes and routers.
+cc_library(
+    name = "key_settings",
+    srcs = ["key_settings.c"],
+    hdrs = ["key_settings.h"],
+    visibility = [":users"],
+    deps = [
+        ":key",
+        ":net",
+        "//base",
+        "//base:log",
+        "//base:settings",
+    ],
+)
+
+# Tells how the handshakes of a socket end.
+cc_library(
+    name = "handshakes",
+    srcs = ["handshakes.c"],
+    hdrs = ["handshakes.h"],
+    visibility = ["//tests/unit/net:__pkg__"],
+    deps = [
+        "//base:zmq",
+    ],
+)
+
 # Creates all ZeroMQ sockets.
 cc_library(
     name = "socket",
@@ -43,6 +95,7 @@ cc_library(
     hdrs = ["socket.h"],
     visibility = ["//tests:__subpackages__"],
     deps = [
+        ":key",
         "//base",
         "//base:zmq",
     ],
@@ -68,6 +121,8 @@ cc_library(
     visibility = ["//tests:__subpackages__"],
     deps = [
         ":address",
+        ":handshakes",
+        ":key",
         ":lookup",
         ":socket",
         "//base",
@@ -101,13 +156,19 @@ cc_library(
 # ZeroMQ in a libuv loop.
 cc_library(
     name = "net",
-    srcs = ["net.c"],
+    srcs = [
+        "gate.c",
+        "gate.h",
+        "net.c",
+    ],
     hdrs = ["net.h"],
     visibility = [":users"],
     deps = [
         ":address",
         ":backlog",
         ":dial",
+        ":handshakes",
+        ":key",
         ":probe",
         ":routes",
         ":socket",
@@ -128,6 +189,8 @@ cc_library(
         ":address",
         ":backlog",
         ":dial",
+        ":handshakes",
+        ":key",
         ":probe",
         ":socket",
         "//base",

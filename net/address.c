@@ -9,8 +9,8 @@
 static const char shape_flaw[] =
     "expected tcp://IP:PORT, for example tcp://127.0.0.1:7401 or tcp://[::1]:7401";
 static const char open_flaw[] =
-    "it can be reached from other machines, and there are no keys yet: listen on 127.0.0.1 or "
-    "[::1], or set insecure: true";
+    "it can be reached from other machines, and nothing guards it (see docs/run/security.md): "
+    "listen on 127.0.0.1 or [::1], or set insecure: true";
 
 static bool port_is_valid(const char *port)
 {

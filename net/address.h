@@ -9,8 +9,8 @@
 enum { NET_ADDRESS_HOST_SIZE = 254, NET_ADDRESS_PORT_SIZE = 6 };
 
 /* Returns NULL if a process may listen on the address. Otherwise returns what is wrong and what is
- * expected, in static text. There are no keys or users yet, so only loopback addresses are allowed,
- * unless `insecure` is set. */
+ * expected, in static text. Only loopback addresses are allowed, unless `insecure` is set. A caller
+ * that guards the port by other means passes true too. */
 const char *net_address_flaw(const char *address, bool insecure);
 
 /* True if the address can be connected to: tcp://HOST:PORT. HOST may be a name that does not

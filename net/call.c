@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "net/address.h"
 #include "net/dial.h"
+#include "net/handshakes.h"
 #include "net/probe.h"
 #include "net/socket.h"
 
@@ -20,6 +21,14 @@ enum {
     CALL_ADDRESS_SIZE = NET_DIAL_ADDRESS_SIZE,
 };
 
+struct connection {
+    void *socket; /* NULL: there is no connection. */
+    void *events;
+    struct net_dial *dial;
+    uint32_t incarnation;
+    uint64_t number; /* The number of the last message. */
+};
+
 struct net_client {
     void *context;
     char address[CALL_ADDRESS_SIZE];
@@ -28,12 +37,17 @@ struct net_client {
     struct wire_arena *arena;
     uint32_t node; /* 0: any. */
     enum net_silence silence;
+    enum net_refusal refusal;
+    bool has_keys;
+    struct net_keys keys;
+    struct connection connection;
 };
 
 /* A request that waits for its answer. */
 struct call {
-    void *socket;
+    void *socket, *events;
     struct net_dial *dial;
+    size_t copies; /* How often the question was sent. */
     struct wire_envelope question;
     enum wire_type answer_type;
     uint64_t resend_at_ms; /* 0: not sent yet, because there is no connection. */
@@ -63,10 +77,30 @@ enum torc_status net_client_open(const char *address, const struct wire_id *clus
     return TORC_OK;
 }
 
+void net_client_use_keys(struct net_client *client, const struct net_keys *keys)
+{
+    TORC_ASSERT(client->connection.socket == NULL);
+    client->has_keys = keys != NULL;
+    if (keys != NULL)
+        client->keys = *keys;
+}
+
+static void connection_close(struct connection *connection)
+{
+    if (connection->socket == NULL)
+        return;
+    net_dial_free(connection->dial);
+    net_handshakes_close(connection->events, connection->socket);
+    zmq_close(connection->socket);
+    *connection = (struct connection){0};
+}
+
 void net_client_close(struct net_client *client)
 {
     if (client == NULL)
         return;
+    connection_close(&client->connection);
+    explicit_bzero(&client->keys.own, sizeof(client->keys.own));
     zmq_msg_close(&client->answer);
     zmq_ctx_term(client->context);
     wire_arena_free(client->arena);
@@ -83,17 +117,68 @@ enum net_silence net_client_silence(const struct net_client *client)
     return client->silence;
 }
 
-/* Connects with a new random identity, so that no message for an earlier connection can arrive. */
+enum net_refusal net_client_refusal(const struct net_client *client)
+{
+    return client->refusal;
+}
+
+/* The new socket has a new routing id, so no message for an earlier connection can arrive. A client without
+ * keys watches its handshakes too, so that it can tell that the node wants one. */
+static void connection_open(struct net_client *client)
+{
+    struct connection *connection = &client->connection;
+    char error[NET_KEY_ERROR_SIZE];
+    if (client->has_keys)
+        (void)net_keys_reload(&client->keys, false /* is_node */, error);
+    ssize_t drawn = getrandom(&connection->incarnation, sizeof(connection->incarnation), 0);
+    TORC_ASSERT(drawn == (ssize_t)sizeof(connection->incarnation));
+    connection->incarnation |= 1;
+    connection->socket = net_socket_dealer(client->context, CALL_QUEUE_MAX, CALL_MESSAGE_SIZE_MAX);
+    TORC_ASSERT(connection->socket != NULL);
+    connection->events = net_handshakes_open(client->context, connection->socket);
+    TORC_ASSERT(connection->events != NULL);
+    const struct net_dial_config config = {.socket = connection->socket,
+                                           .events = connection->events,
+                                           .keys = client->has_keys ? &client->keys : NULL,
+                                           .message_size_max = CALL_MESSAGE_SIZE_MAX};
+    connection->dial = net_dial_new(&config, client->address, clock_ms(CLOCK_MONOTONIC));
+}
+
+/* Whether nothing has happened on a kept connection since its last answer. */
+static bool connection_is_quiet(const struct connection *connection)
+{
+    zmq_pollitem_t items[] = {{.socket = connection->socket, .events = ZMQ_POLLIN},
+                              {.socket = connection->events, .events = ZMQ_POLLIN}};
+    return zmq_poll(items, 2, 0) == 0;
+}
+
 static void call_open(struct net_client *client, struct call *call)
 {
-    uint64_t identity = 0;
-    ssize_t drawn = getrandom(&identity, sizeof(identity), 0);
-    TORC_ASSERT(drawn == (ssize_t)sizeof(identity));
-    call->question.incarnation = (uint32_t)identity | 1;
-    call->socket =
-        net_socket_dealer(client->context, CALL_QUEUE_MAX, CALL_MESSAGE_SIZE_MAX, identity, 0);
-    TORC_ASSERT(call->socket != NULL);
-    call->dial = net_dial_new(call->socket, client->address, clock_ms(CLOCK_MONOTONIC));
+    struct connection *connection = &client->connection;
+    if (connection->socket != NULL && !connection_is_quiet(connection))
+        connection_close(connection);
+    if (connection->socket == NULL)
+        connection_open(client);
+    call->socket = connection->socket;
+    call->events = connection->events;
+    call->dial = connection->dial;
+    call->question.incarnation = connection->incarnation;
+    call->question.number = connection->number;
+}
+
+static void call_close(struct net_client *client, const struct call *call, enum torc_status status)
+{
+    client->refusal = net_dial_refusal(call->dial, clock_ms(CLOCK_MONOTONIC));
+    client->silence = call->wrong_node                          ? NET_SILENCE_WRONG_NODE
+                      : client->refusal != NET_REFUSAL_NONE     ? NET_SILENCE_REFUSED
+                      : net_dial_is_unresolved(call->dial)      ? NET_SILENCE_UNRESOLVED
+                      : net_dial_address_count(call->dial) == 0 ? NET_SILENCE_NAME_SERVER
+                                                                : NET_SILENCE_NODE;
+    client->connection.number = call->question.number;
+    if (client->has_keys && status == TORC_OK && call->copies == 1)
+        (void)net_dial_step(call->dial, clock_ms(CLOCK_MONOTONIC)); /* Reads the last events. */
+    else
+        connection_close(&client->connection);
 }
 
 /* Each copy has a higher number, so the receiver does not drop it as a duplicate. */
@@ -106,10 +191,12 @@ static void call_send(struct call *call, uint64_t now_ms)
     zmq_msg_t message;
     zmq_msg_init_size(&message, wire_envelope_size(&call->question));
     wire_envelope_write(&call->question, zmq_msg_data(&message));
-    if (zmq_msg_send(&message, call->socket, ZMQ_DONTWAIT) < 0)
+    if (zmq_msg_send(&message, call->socket, ZMQ_DONTWAIT) < 0) {
         zmq_msg_close(&message);
-    else
-        call->resend_at_ms = now_ms + CALL_RESEND_MS;
+        return;
+    }
+    call->copies++;
+    call->resend_at_ms = now_ms + CALL_RESEND_MS;
 }
 
 /* Reads messages until one is the answer. TORC_STALE: none yet. TORC_TIMEOUT: none can come. */
@@ -126,7 +213,8 @@ static enum torc_status call_take(struct call *call, zmq_msg_t *message,
                 return TORC_TIMEOUT; /* The name was looked up only a moment ago. */
             net_dial_move_on(call->dial);
         } else if (status == TORC_NEWER ||
-                   (status == TORC_OK && ret_answer->type == call->answer_type)) {
+                   (status == TORC_OK && (ret_answer->type == call->answer_type ||
+                                          ret_answer->type == WIRE_TYPE_DENIED))) {
             return status;
         }
     }
@@ -137,14 +225,15 @@ static enum torc_status call_take(struct call *call, zmq_msg_t *message,
 static void call_wait(struct call *call, uint64_t now_ms, uint64_t deadline_ms)
 {
     bool sent = call->resend_at_ms > now_ms;
-    zmq_pollitem_t item = {.socket = call->socket,
-                           .events = (short)(sent ? ZMQ_POLLIN : ZMQ_POLLIN | ZMQ_POLLOUT)};
+    zmq_pollitem_t items[] = {
+        {.socket = call->socket, .events = (short)(sent ? ZMQ_POLLIN : ZMQ_POLLIN | ZMQ_POLLOUT)},
+        {.socket = call->events, .events = ZMQ_POLLIN}};
     uint64_t until_ms = net_dial_step(call->dial, now_ms);
     if (sent && call->resend_at_ms < until_ms)
         until_ms = call->resend_at_ms;
     if (deadline_ms < until_ms)
         until_ms = deadline_ms;
-    zmq_poll(&item, 1, (long)(until_ms - now_ms));
+    zmq_poll(items, 2, (long)(until_ms - now_ms));
 }
 
 /* Without a connection, a send fails, and zmq_poll returns when there is one. */
@@ -182,16 +271,13 @@ enum torc_status net_client_call(struct net_client *client, enum wire_type type,
     TORC_ASSERT(client->node == 0 || answer_type != WIRE_TYPE_MAP); /* A probe gets a MAP too. */
     call_open(client, &call);
     enum torc_status status = call_run(&call, &client->answer, timeout_ms, &answer);
-    client->silence = call.wrong_node                          ? NET_SILENCE_WRONG_NODE
-                      : net_dial_is_unresolved(call.dial)      ? NET_SILENCE_UNRESOLVED
-                      : net_dial_address_count(call.dial) == 0 ? NET_SILENCE_NAME_SERVER
-                                                               : NET_SILENCE_NODE;
-    net_dial_free(call.dial);
-    zmq_close(call.socket);
+    call_close(client, &call, status);
     base_free(base_allocator_system(), packed, size + 1);
     if (status == TORC_OK)
         status = wire_body_read(client->arena, &answer, ret_body);
     if (status == TORC_OK)
         *ret_answer = answer;
-    return status;
+    return status == TORC_OK && answer.type == WIRE_TYPE_DENIED && answer_type != WIRE_TYPE_DENIED
+               ? TORC_DENIED
+               : status;
 }

@@ -9,6 +9,8 @@
  *   name is looked up again.
  * - Protocol errors: if another program has answered at the address, libzmq gives up for good. This
  *   module tries again.
+ * - Keys: a dialer has several ways to shake hands: one for each public half in the cluster file, and during
+ *   the rollout a plain one. When a handshake fails, it tries the next way at once.
  */
 #ifndef TORC_NET_DIAL_H
 #define TORC_NET_DIAL_H
@@ -17,12 +19,24 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "net/keys.h"
+
 struct net_dial; /* Opaque. */
 
 enum { NET_DIAL_ADDRESS_SIZE = 320 }; /* Size of the longest address. */
 
+struct net_dial_config {
+    void *socket;
+    /* The socket's events (net/handshakes.h). Call net_dial_step when there are some. Only a dialer without
+     * keys may have NULL, and it then never learns of a refusal. */
+    void *events;
+    const struct net_keys *keys; /* NULL: plain. Borrowed; they may change between two steps. */
+    uint32_t message_size_max;
+};
+
 /* Starts to connect the socket. `address` must pass net_address_is_peer. */
-struct net_dial *net_dial_new(void *socket, const char *address, uint64_t now_ms);
+struct net_dial *net_dial_new(const struct net_dial_config *config, const char *address,
+                              uint64_t now_ms);
 /* Does what is due, and returns the time of the next call. This may consume the readable event of
  * the socket's descriptor, so check ZMQ_EVENTS afterwards. */
 uint64_t net_dial_step(struct net_dial *dial, uint64_t now_ms);
@@ -35,6 +49,8 @@ bool net_dial_is_connected(struct net_dial *dial);
 size_t net_dial_address_count(const struct net_dial *dial);
 /* Whether the last lookup of the name has found nothing. */
 bool net_dial_is_unresolved(const struct net_dial *dial);
+/* Why the node has refused each way twice since the last connection, or keeps a handshake waiting. */
+enum net_refusal net_dial_refusal(const struct net_dial *dial, uint64_t now_ms);
 /* Call it before closing the socket. Never waits. NULL is a no-op. */
 void net_dial_free(struct net_dial *dial);
 

@@ -13,6 +13,8 @@
 #include "net/address.h"
 #include "net/backlog.h"
 #include "net/dial.h"
+#include "net/gate.h"
+#include "net/handshakes.h"
 #include "net/probe.h"
 #include "net/routes.h"
 #include "net/socket.h"
@@ -27,6 +29,7 @@ enum {
     NET_TROUBLE_MS = 10000, /* Least time between two reports about one peer. */
     /* Smaller messages, such as heartbeats, do not count for queue_size_max. */
     NET_COUNTED_SIZE_MIN = 256,
+    NET_RELOAD_MS = 1000, /* Time between two readings of the cluster file. */
 };
 
 /*
@@ -48,6 +51,8 @@ struct net_watch {
 
 struct net_peer {
     struct net_watch watch;
+    struct net_watch events; /* Its handshakes. socket NULL: the process has no keys. */
+    unsigned watches_open;
     struct net_dial *dial; /* Keeps the socket connected. */
     struct net_backlog *backlog;
     char address[NET_ADDRESS_SIZE];
@@ -61,7 +66,8 @@ struct net_peer {
     uint64_t heard_ms;   /* The last answer of the expected node. */
     uint64_t probed_ms;
     uint64_t dialed_ms; /* When the peer last had no connection, or was told to move on. */
-    enum { NET_UNTROUBLED, NET_UNRESOLVED, NET_WRONG_NODE } reported;
+    enum net_trouble { NET_UNTROUBLED, NET_UNRESOLVED, NET_WRONG_NODE, NET_REFUSED } reported;
+    enum net_refusal reported_refusal;
     uint64_t report_at_ms; /* The next report may be made then. */
 };
 
@@ -73,15 +79,21 @@ struct net {
     void *context;
     struct net_watch router; /* socket NULL: there is no ROUTER. */
     struct net_peer *peers;
-    uint32_t last_dealer; /* Number of the newest DEALER. */
-    size_t turn_size;     /* Total size of the answers delivered in this turn. */
-    bool delivered;       /* Any message was delivered since the last turn. */
+    struct net_keys *keys;                 /* NULL: there are none. */
+    char reload_error[NET_KEY_ERROR_SIZE]; /* Empty: the last reading went well. */
+    bool reload_error_is_new;
+    struct net_gate *gate; /* NULL: the ROUTER is plain. */
+    struct net_watch gate_watches[NET_GATE_SOCKETS];
+    struct net_sender sender; /* The sender of `request`. */
+    const zmq_msg_t *request; /* The request that is being delivered. */
+    size_t turn_size;         /* Total size of the answers delivered in this turn. */
+    bool delivered;           /* Any message was delivered since the last turn. */
     struct net_routes *routes;
     char address[NET_ADDRESS_SIZE];
     uv_prepare_t prepare;
     uv_check_t check;
     uv_idle_t idle;
-    uv_timer_t dial;
+    uv_timer_t dial, reload;
     struct net_counters counters;
     bool closing;
     unsigned handles_open;
@@ -98,6 +110,20 @@ static void skip_parts(void *socket, zmq_msg_t *part)
         ;
 }
 
+/* With keys, the name of a route is the sender's key and then its identity. So a route never changes its
+ * key, and net_answer knows whom it sends to. Returns 0 if the identity is too long. */
+static uint64_t route_of(struct net *net, struct base_bytes identity)
+{
+    uint8_t name[NET_IDENTITY_SIZE_MAX];
+    if (net->gate == NULL)
+        return net_routes_of(net->routes, identity);
+    if (identity.size > sizeof(name) - NET_KEY_SIZE)
+        return 0;
+    memcpy(name, net->sender.key.bytes, NET_KEY_SIZE);
+    memcpy(name + NET_KEY_SIZE, identity.data, identity.size);
+    return net_routes_of(net->routes, base_bytes_of(name, NET_KEY_SIZE + identity.size));
+}
+
 /* Delivers one message. On the ROUTER, it has two parts: the sender's identity and the message. On
  * a DEALER, it has only the message. */
 static bool receive_one(struct net *net, struct net_watch *watch, struct net_peer *peer)
@@ -111,8 +137,15 @@ static bool receive_one(struct net *net, struct net_watch *watch, struct net_pee
     }
     uint64_t route = 0;
     bool whole = true;
+    /* Never ask a plain ROUTER for the key: there the peer itself can supply one. */
+    if (peer == NULL && net->gate != NULL &&
+        !net_gate_lets_in(net->gate, &part, uv_now(net->loop), &net->sender)) {
+        skip_parts(watch->socket, &part);
+        zmq_msg_close(&part);
+        return true;
+    }
     if (peer == NULL) {
-        route = net_routes_of(net->routes, base_bytes_of(zmq_msg_data(&part), zmq_msg_size(&part)));
+        route = route_of(net, base_bytes_of(zmq_msg_data(&part), zmq_msg_size(&part)));
         whole = route != 0 && zmq_msg_more(&part) &&
                 zmq_msg_recv(&part, watch->socket, ZMQ_DONTWAIT) >= 0;
     }
@@ -128,13 +161,33 @@ static bool receive_one(struct net *net, struct net_watch *watch, struct net_pee
         net->counters.received_bytes += message.size;
         net->delivered = true;
         net->turn_size += peer == NULL ? 0 : message.size;
+        net->request = peer == NULL ? &part : NULL;
         if (peer == NULL)
             net->callbacks.on_request(net->callbacks.context, route, message);
         else
             net->callbacks.on_answer(net->callbacks.context, peer, message);
+        net->request = NULL;
     }
     zmq_msg_close(&part);
     return true;
+}
+
+const struct net_sender *net_sender(const struct net *net)
+{
+    TORC_ASSERT(net->request != NULL);
+    return &net->sender;
+}
+
+const char *net_sender_address(const struct net *net)
+{
+    TORC_ASSERT(net->request != NULL);
+    const char *address = zmq_msg_gets(net->request, "Peer-Address");
+    return address != NULL ? address : "";
+}
+
+static bool gate_has_work(const struct net *net)
+{
+    return net->gate_watches[0].may_have_messages || net->gate_watches[1].may_have_messages;
 }
 
 static bool turn_is_full(const struct net *net)
@@ -172,6 +225,9 @@ static void on_check(uv_check_t *check)
     struct net *net = check->data;
     uv_idle_stop(&net->idle);
     net->turn_size = 0;
+    if (gate_has_work(net))
+        net->gate_watches[0].may_have_messages = net->gate_watches[1].may_have_messages =
+            net_gate_step(net->gate, uv_now(net->loop));
     if (net->router.socket != NULL)
         receive_all(net, &net->router, NULL);
     for (struct net_peer *peer = net->peers; peer != NULL; peer = peer->next)
@@ -202,7 +258,7 @@ static void on_idle(uv_idle_t *idle)
 static void on_prepare(uv_prepare_t *prepare)
 {
     struct net *net = prepare->data;
-    bool readable = net->router.socket != NULL && is_readable(&net->router);
+    bool readable = gate_has_work(net) || (net->router.socket != NULL && is_readable(&net->router));
     for (struct net_peer *peer = net->peers; peer != NULL && !readable; peer = peer->next)
         readable = !peer->closing && is_readable(&peer->watch);
     if (readable)
@@ -217,7 +273,7 @@ static void on_poll(uv_poll_t *poll, int status, int events)
     watch->may_have_messages = true; /* on_check reads the socket. */
 }
 
-static void watch_socket(struct net *net, struct net_watch *watch)
+static void watch_socket(struct net *net, struct net_watch *watch, uv_poll_cb on_readable)
 {
     int fd = -1;
     size_t size = sizeof(fd);
@@ -228,23 +284,73 @@ static void watch_socket(struct net *net, struct net_watch *watch)
     failed = uv_poll_init(net->loop, &watch->poll, fd);
     TORC_ASSERT(failed == 0);
     watch->poll.data = watch;
-    uv_poll_start(&watch->poll, UV_READABLE, on_poll);
+    uv_poll_start(&watch->poll, UV_READABLE, on_readable);
     net->handles_open++;
+}
+
+/* ---- The cluster file ---- */
+
+static void on_dial(uv_timer_t *timer);
+
+static void tell_key_event(const struct net *net, enum net_key_event event, const char *text)
+{
+    if (net->callbacks.on_key_event != NULL)
+        net->callbacks.on_key_event(net->callbacks.context, event, text);
+}
+
+static void on_reload(uv_timer_t *timer)
+{
+    struct net *net = timer->data;
+    char text[NET_KEY_ERROR_SIZE];
+    enum net_keys_change change = net_keys_reload(net->keys, net->router.socket != NULL, text);
+    if (change == NET_KEYS_KEPT) {
+        /* An error is reported at its second reading, since an editor may be writing the file. */
+        bool same = strcmp(text, net->reload_error) == 0;
+        if (same && net->reload_error_is_new)
+            tell_key_event(net, NET_KEY_EVENT_RELOAD_FAILED, text);
+        net->reload_error_is_new = !same;
+        memcpy(net->reload_error, text, sizeof(text));
+        return;
+    }
+    bool mended = net->reload_error[0] != '\0' && !net->reload_error_is_new;
+    net->reload_error[0] = '\0';
+    if (change == NET_KEYS_SAME && !mended)
+        return;
+    size_t size = 0;
+    for (size_t i = 0; i < net->keys->file.key_count; i++) {
+        char hex[NET_KEY_TEXT_SIZE];
+        size += (size_t)snprintf(text + size, sizeof(text) - size, "%s%s", i == 0 ? "" : ",",
+                                 net_key_text(&net->keys->file.keys[i], hex));
+    }
+    tell_key_event(net, NET_KEY_EVENT_RELOADED, text);
+    uv_timer_start(&net->dial, on_dial, 0, 0);
 }
 
 /* ---- Lifecycle ---- */
 
+/* Returns false and sets errno on failure. */
+static bool make_router(struct net *net)
+{
+    void *socket =
+        net_socket_router(net->context, net->config.queue_max, net->config.message_size_max);
+    net->router.socket = socket;
+    if (socket == NULL || !net_keys_guard_listener(net->keys))
+        return socket != NULL;
+    net_socket_spread(socket, true /* is_router */);
+    net->gate = net_gate_new(net->context, socket, net->keys, &net->callbacks, &net->counters);
+    return net->gate != NULL;
+}
+
 static enum torc_status bind_router(struct net *net, char text[NET_TEXT_SIZE])
 {
     const char *listen = net->config.listen;
-    const char *flaw = net_address_flaw(listen, net->config.insecure);
+    const char *flaw =
+        net_address_flaw(listen, net->config.insecure || net_keys_guard_listener(net->keys));
     if (flaw != NULL) {
         snprintf(text, NET_TEXT_SIZE, "cannot listen on %s: %s", listen, flaw);
         return TORC_INVALID;
     }
-    net->router.socket =
-        net_socket_router(net->context, net->config.queue_max, net->config.message_size_max);
-    if (net->router.socket == NULL || net_socket_bind(net->router.socket, listen) != 0) {
+    if (!make_router(net) || net_socket_bind(net->router.socket, listen) != 0) {
         int error = errno;
         snprintf(text, NET_TEXT_SIZE, "cannot listen on %s: %s", listen,
                  error == EADDRINUSE ? "the port is taken by another process"
@@ -260,6 +366,7 @@ static enum torc_status bind_router(struct net *net, char text[NET_TEXT_SIZE])
 static void free_peer(struct net_peer *peer)
 {
     net_dial_free(peer->dial);
+    net_handshakes_close(peer->events.socket, peer->watch.socket);
     zmq_close(peer->watch.socket);
     net_backlog_release(peer->backlog);
     base_free(base_allocator_system(), peer, sizeof(*peer));
@@ -267,6 +374,7 @@ static void free_peer(struct net_peer *peer)
 
 static void free_net(struct net *net)
 {
+    net_gate_free(net->gate);
     if (net->router.socket != NULL)
         zmq_close(net->router.socket);
     while (net->peers != NULL) {
@@ -276,6 +384,10 @@ static void free_net(struct net *net)
     }
     zmq_ctx_term(net->context);
     net_routes_free(net->routes);
+    if (net->keys != NULL) {
+        explicit_bzero(net->keys, sizeof(*net->keys));
+        base_free(base_allocator_system(), net->keys, sizeof(*net->keys));
+    }
     base_free(base_allocator_system(), net, sizeof(*net));
 }
 
@@ -288,8 +400,14 @@ enum torc_status net_open(uv_loop_t *loop, const struct net_config *config,
     net->config = *config;
     net->callbacks = *callbacks;
     net->loop = loop;
-    net->context = zmq_ctx_new();
-    TORC_ASSERT(net->context != NULL);
+    if (config->keys != NULL) {
+        net->keys = base_alloc(base_allocator_system(), sizeof(*net->keys));
+        *net->keys = *config->keys;
+        /* The owner may have read the file long ago. If this fails, on_reload says so. */
+        char error[NET_KEY_ERROR_SIZE];
+        (void)net_keys_reload(net->keys, config->listen != NULL, error);
+    }
+    net->context = net_socket_context(net->keys != NULL, config->listen != NULL);
     net->routes = net_routes_new(NET_ROUTES_MAX);
     if (config->listen != NULL) {
         enum torc_status status = bind_router(net, text);
@@ -297,15 +415,23 @@ enum torc_status net_open(uv_loop_t *loop, const struct net_config *config,
             free_net(net);
             return status;
         }
-        watch_socket(net, &net->router);
+        watch_socket(net, &net->router, on_poll);
     }
-    net->config.listen = NULL; /* Borrowed only for this call. */
+    for (size_t i = 0; net->gate != NULL && i < NET_GATE_SOCKETS; i++) {
+        net->gate_watches[i].socket = net_gate_socket(net->gate, i);
+        watch_socket(net, &net->gate_watches[i], on_poll);
+    }
+    net->config.listen = NULL; /* Both are borrowed only for this call. */
+    net->config.keys = NULL;
     uv_prepare_init(loop, &net->prepare);
     uv_check_init(loop, &net->check);
     uv_idle_init(loop, &net->idle);
     uv_timer_init(loop, &net->dial);
-    net->handles_open += 4;
-    net->prepare.data = net->check.data = net->idle.data = net->dial.data = net;
+    uv_timer_init(loop, &net->reload);
+    net->handles_open += 5;
+    net->prepare.data = net->check.data = net->idle.data = net->dial.data = net->reload.data = net;
+    if (net->keys != NULL)
+        uv_timer_start(&net->reload, on_reload, NET_RELOAD_MS, NET_RELOAD_MS);
     uv_prepare_start(&net->prepare, on_prepare);
     uv_check_start(&net->check, on_check);
     *ret_net = net;
@@ -344,11 +470,16 @@ void net_close(struct net *net, void (*closed)(void *context), void *context)
     uv_close((uv_handle_t *)&net->check, on_handle_closed);
     uv_close((uv_handle_t *)&net->idle, on_handle_closed);
     uv_close((uv_handle_t *)&net->dial, on_handle_closed);
+    uv_close((uv_handle_t *)&net->reload, on_handle_closed);
+    for (size_t i = 0; net->gate != NULL && i < NET_GATE_SOCKETS; i++)
+        uv_close((uv_handle_t *)&net->gate_watches[i].poll, on_watch_closed);
     if (net->router.socket != NULL)
         uv_close((uv_handle_t *)&net->router.poll, on_watch_closed);
     for (struct net_peer *peer = net->peers; peer != NULL; peer = peer->next) {
         if (!peer->closing)
             uv_close((uv_handle_t *)&peer->watch.poll, on_watch_closed);
+        if (!peer->closing && peer->events.socket != NULL)
+            uv_close((uv_handle_t *)&peer->events.poll, on_watch_closed);
     }
 }
 
@@ -387,15 +518,23 @@ static void report_trouble(struct net *net, struct net_peer *peer, bool connecte
     char why[NET_TEXT_SIZE] =
         "its host name does not resolve: correct the name, or the name server";
     bool unresolved = !connected && net_dial_is_unresolved(peer->dial);
+    enum net_refusal refusal = net_dial_refusal(peer->dial, now_ms);
+    enum net_trouble trouble = unresolved                    ? NET_UNRESOLVED
+                               : refusal != NET_REFUSAL_NONE ? NET_REFUSED
+                               : peer->wrong_node != 0       ? NET_WRONG_NODE
+                                                             : NET_UNTROUBLED;
     if (connected && peer->wrong_node == 0)
         peer->reported = NET_UNTROUBLED;
-    if ((!unresolved && peer->wrong_node == 0) || net->report == NULL ||
-        peer->reported == (unresolved ? NET_UNRESOLVED : NET_WRONG_NODE) ||
+    if (trouble == NET_UNTROUBLED || net->report == NULL ||
+        (peer->reported == trouble && peer->reported_refusal == refusal) ||
         now_ms < peer->report_at_ms)
         return;
-    peer->reported = unresolved ? NET_UNRESOLVED : NET_WRONG_NODE;
+    peer->reported = trouble;
+    peer->reported_refusal = refusal;
     peer->report_at_ms = now_ms + NET_TROUBLE_MS;
-    if (!unresolved)
+    if (trouble == NET_REFUSED)
+        snprintf(why, sizeof(why), "the node there %s", net_refusal_text(refusal));
+    if (trouble == NET_WRONG_NODE)
         snprintf(why, sizeof(why),
                  "node %u of this or another cluster answers there instead of node %u: a host name "
                  "is looked up again; if node %u has another address, run `torc-admin node address "
@@ -423,6 +562,32 @@ static void on_dial(uv_timer_t *timer)
         uv_timer_start(&net->dial, on_dial, next_ms - now_ms, 0);
 }
 
+/* The step of the dialer reads all events, and so arms the descriptor again. */
+static void on_handshake(uv_poll_t *poll, int status, int events)
+{
+    (void)status;
+    (void)events;
+    const struct net_watch *watch = poll->data;
+    uv_timer_start(&watch->net->dial, on_dial, 0, 0);
+}
+
+/* Returns false if the process has no descriptors left. */
+static bool open_dealer(struct net *net, struct net_dial_config *ret_config)
+{
+    void *socket =
+        net_socket_dealer(net->context, net->config.queue_max, net->config.message_size_max);
+    *ret_config = (struct net_dial_config){
+        .socket = socket, .keys = net->keys, .message_size_max = net->config.message_size_max};
+    if (socket == NULL || net->keys == NULL)
+        return socket != NULL;
+    if (net->router.socket != NULL)
+        net_socket_spread(socket, false /* is_router */);
+    ret_config->events = net_handshakes_open(net->context, socket);
+    if (ret_config->events == NULL)
+        zmq_close(socket);
+    return ret_config->events != NULL;
+}
+
 struct net_peer *net_connect(struct net *net, const char *address, void *owner)
 {
     TORC_ASSERT(!net->closing); /* Otherwise the new socket would never be closed. */
@@ -432,19 +597,21 @@ struct net_peer *net_connect(struct net *net, const char *address, void *owner)
     }
     if (strlen(address) >= NET_ADDRESS_SIZE || !net_address_is_peer(address))
         return NULL;
-    void *socket =
-        net_socket_dealer(net->context, net->config.queue_max, net->config.message_size_max,
-                          net->config.identity, ++net->last_dealer);
-    if (socket == NULL)
+    struct net_dial_config dial;
+    if (!open_dealer(net, &dial))
         return NULL;
     struct net_peer *peer = base_alloc_zero(base_allocator_system(), sizeof(*peer));
     memcpy(peer->address, address, strlen(address) + 1);
     peer->owner = owner;
     peer->heard_ms = peer->dialed_ms = uv_now(net->loop);
-    peer->watch.socket = socket;
+    peer->watch.socket = dial.socket;
+    peer->events.socket = dial.events;
     peer->backlog = net_backlog_new();
-    peer->dial = net_dial_new(socket, address, uv_now(net->loop));
-    watch_socket(net, &peer->watch);
+    peer->dial = net_dial_new(&dial, address, uv_now(net->loop));
+    watch_socket(net, &peer->watch, on_poll);
+    if (dial.events != NULL)
+        watch_socket(net, &peer->events, on_handshake);
+    peer->watches_open = dial.events != NULL ? 2 : 1;
     uv_timer_start(&net->dial, on_dial, 0, 0);
     peer->next = net->peers;
     net->peers = peer;
@@ -489,6 +656,11 @@ uint64_t net_peer_silence_ms(const struct net_peer *peer)
     return peer->expects ? uv_now(peer->watch.net->loop) - peer->heard_ms : 0;
 }
 
+enum net_refusal net_peer_refusal(const struct net_peer *peer)
+{
+    return net_dial_refusal(peer->dial, uv_now(peer->watch.net->loop));
+}
+
 void net_report_troubles(struct net *net,
                          void (*report)(void *context, const char *address, const char *why))
 {
@@ -497,9 +669,12 @@ void net_report_troubles(struct net *net,
 
 static void on_peer_closed(uv_handle_t *handle)
 {
-    struct net_watch *watch = handle->data;
-    struct net *net = watch->net;
-    struct net_peer *gone = (struct net_peer *)watch; /* net_watch is its first member. */
+    struct net_peer *gone = handle->data;
+    struct net *net = gone->watch.net;
+    if (--gone->watches_open > 0) {
+        handle_closed(net);
+        return;
+    }
     for (struct net_peer **at = &net->peers; *at != NULL; at = &(*at)->next) {
         if (*at == gone) {
             *at = gone->next;
@@ -514,7 +689,10 @@ void net_disconnect(struct net *net, struct net_peer *peer)
 {
     TORC_ASSERT(!net->closing && !peer->closing);
     peer->closing = true;
+    peer->watch.poll.data = peer->events.poll.data = peer;
     uv_close((uv_handle_t *)&peer->watch.poll, on_peer_closed);
+    if (peer->events.socket != NULL)
+        uv_close((uv_handle_t *)&peer->events.poll, on_peer_closed);
 }
 
 /* ---- Sending ---- */
@@ -595,6 +773,15 @@ enum torc_status net_answer(struct net *net, uint64_t route, struct base_bytes m
     if (identity.size == 0) {
         net->counters.dropped_route++;
         return TORC_NOT_FOUND;
+    }
+    if (net->gate != NULL) { /* See route_of. */
+        struct net_key key;
+        memcpy(key.bytes, identity.data, NET_KEY_SIZE);
+        identity = base_bytes_of(identity.data + NET_KEY_SIZE, identity.size - NET_KEY_SIZE);
+        if (!net_gate_admits(net->gate, &key)) {
+            net->counters.dropped_key++;
+            return TORC_NOT_FOUND;
+        }
     }
     net->router.may_have_messages = true;
     if (zmq_send(net->router.socket, identity.data, identity.size, ZMQ_DONTWAIT | ZMQ_SNDMORE) < 0)

@@ -9,6 +9,9 @@
  * The owner passes each message to its core, and lets the core act in on_turn. If a queue is full,
  * net drops the message and counts it: it never waits, and every protocol above must retry.
  *
+ * With keys, all connections use CURVE. net itself admits the keys that the cluster file lists, and asks
+ * the owner about any other.
+ *
  * Ownership: callbacks borrow the delivered messages, and send functions copy their message.
  * Everything runs on the loop's thread.
  *
@@ -28,6 +31,7 @@
 #include "base/bytes.h"
 #include "base/counters.h"
 #include "base/status.h"
+#include "net/keys.h"
 #include "wire/envelope.h"
 
 struct net;      /* Opaque. */
@@ -38,6 +42,23 @@ struct net_peer; /* Opaque. The connection to one address. */
  * was silent for longest is forgotten. */
 enum { NET_ROUTES_MAX = 16384, NET_TEXT_SIZE = 256 };
 
+/* The sender of a message on the ROUTER. */
+struct net_sender {
+    enum net_sender_kind {
+        NET_SENDER_PLAIN,   /* The ROUTER listens without keys, so it may be anybody. */
+        NET_SENDER_CLUSTER, /* It has a key that the cluster file lists. */
+        NET_SENDER_ACCESS,  /* It has another key, which `admits` has just accepted. */
+    } kind;
+    struct net_key key; /* All zero for NET_SENDER_PLAIN. */
+};
+
+/* Events for the owner's log. */
+enum net_key_event {
+    NET_KEY_EVENT_REFUSED, /* The ROUTER has refused somebody. At most once in 10 s for each reason. */
+    NET_KEY_EVENT_RELOADED,      /* The cluster file lists other keys. The text has them. */
+    NET_KEY_EVENT_RELOAD_FAILED, /* It has changed for the worse, and the old content stays. */
+};
+
 struct net_callbacks {
     /* A message arrived on the ROUTER. */
     void (*on_request)(void *context, uint64_t route, struct base_bytes message);
@@ -45,13 +66,19 @@ struct net_callbacks {
     void (*on_answer)(void *context, struct net_peer *peer, struct base_bytes message);
     /* All waiting messages were delivered. May be NULL. */
     void (*on_turn)(void *context);
+    /* Whether an access key gets in. libzmq cannot close the connection of one peer, so net asks at the
+     * handshake, and again for each message from that key or to it. NULL: no access key does. */
+    bool (*admits)(void *context, const struct net_key *key);
+    /* May be NULL. */
+    void (*on_key_event)(void *context, enum net_key_event event, const char *text);
     void *context;
 };
 
 struct net_config {
     /* Such as "tcp://127.0.0.1:7401". Port "*": any free port. NULL: no ROUTER. */
     const char *listen;
-    uint64_t identity;  /* Identity of the DEALERs, unique for each run of each process. */
+    /* NULL: all connections are plain. net keeps a copy, and reads the cluster file again each second. */
+    const struct net_keys *keys;
     uint32_t queue_max; /* Messages that may wait for one peer or requester. */
     /* While so many bytes wait for one peer, net_send and net_send_given drop all but small messages.
      * 0: no limit. */
@@ -60,7 +87,7 @@ struct net_config {
     /* A turn ends after the answer that exceeds this total size; the next turn delivers the rest.
      * 0: no limit. */
     size_t turn_size_max;
-    bool insecure; /* Allows `listen` addresses that other machines can reach. */
+    bool insecure; /* Allows plain listening on an address that other machines can reach. */
 };
 
 /* clang-format off */
@@ -71,6 +98,9 @@ struct net_config {
     X(sent_bytes, NULL, TOTAL, "bytes", "Size of the messages that were sent.")                    \
     X(dropped_full, NULL, TOTAL, "messages", "Dropped because a queue was full.")                  \
     X(dropped_route, NULL, TOTAL, "messages", "Dropped because the requester is gone.")            \
+    X(dropped_key, NULL, TOTAL, "messages", "Dropped because their key is no longer admitted.")    \
+    X(refused_handshakes, NULL, TOTAL, "connections",                                              \
+      "Connections that were refused for a missing, wrong or unknown key.")                        \
     X(malformed, NULL, TOTAL, "messages",                                                          \
       "Received messages that were dropped because they had the wrong number of parts, or the "    \
       "sender's identity was too long.")
@@ -94,6 +124,10 @@ void net_close(struct net *net, void (*closed)(void *context), void *context);
 /* The bound address, with the actual port. Valid until net_close. */
 const char *net_address(const struct net *net);
 
+/* Only during on_request: the sender of the message, and its IP address ("" if it is unknown). */
+const struct net_sender *net_sender(const struct net *net);
+const char *net_sender_address(const struct net *net);
+
 /* Connects to an address in the background, and reconnects forever (net/dial.h). Returns the same
  * object for the same address. NULL: this is not an address. net_peer_owner returns `owner`. */
 struct net_peer *net_connect(struct net *net, const char *address, void *owner);
@@ -105,6 +139,8 @@ void net_peer_expect(struct net_peer *peer, const struct wire_id *cluster, uint3
 void net_peer_heard(struct net_peer *peer, const struct wire_envelope *answer);
 /* For how long the expected node has not answered. 0: no node is expected. */
 uint64_t net_peer_silence_ms(const struct net_peer *peer);
+/* Why the node refuses the handshake. Only a process with keys can tell. */
+enum net_refusal net_peer_refusal(const struct net_peer *peer);
 /* From now on, calls `report` with the context of the callbacks when a peer cannot be reached for a reason
  * that an operator can mend: once, when that begins. `why` says what to do, and has no quotes. */
 void net_report_troubles(struct net *net,
@@ -120,7 +156,8 @@ enum torc_status net_send_made(struct net *net, struct net_peer *peer, size_t si
                                void (*make)(void *context, uint8_t *at), void *context);
 /* Sends a message without a copy. `memory` is from malloc; net frees it, whatever the status. */
 enum torc_status net_send_given(struct net *net, struct net_peer *peer, void *memory, size_t size);
-/* Sends an answer along a route. TORC_FULL, TORC_NOT_FOUND: dropped and counted. */
+/* Sends an answer along a route. TORC_FULL, TORC_NOT_FOUND: dropped and counted. The latter also if
+ * the route's key is no longer admitted. */
 enum torc_status net_answer(struct net *net, uint64_t route, struct base_bytes message);
 
 const struct net_counters *net_counters(const struct net *net);

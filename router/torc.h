@@ -137,6 +137,11 @@ struct torc_options {
     uint32_t timeout_ms;      /* For calls without one. 0: 5000. At most 50,000. */
     uint32_t inflight_max;    /* Calls under way at the same time. 0: 4096. At most 1,000,000. */
     size_t inflight_size_max; /* Bytes of their keys and values. 0: 256 MiB. */
+    /* For a cluster with keys. The cluster file also stands in for `cluster` if that is NULL, and for the
+     * seeds if there are none. */
+    uint32_t key_rollout; /* 1 or 2, while keys are being turned on: also dial without the key. */
+    const char *cluster_file; /* The path of cluster.yaml, which is read again when it changes. */
+    const char *key_file;     /* The path of an access key. Both are NULL, or neither. */
 };
 
 enum { TORC_TEXT_SIZE = 256 };

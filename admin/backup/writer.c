@@ -52,6 +52,11 @@ struct admin_writer *admin_writer_new(const struct cluster_map *map)
         if (cluster_node_has_address(node))
             seeds[options.seed_count++] = node->address;
     }
+    if (admin_keys() != NULL) {
+        options.key_file = admin_keys_path();
+        options.cluster_file = admin_keys()->cluster_path;
+        options.key_rollout = admin_keys()->rollout;
+    }
     struct torc *torc;
     if (libtorc_open(&options, map->feature_level >= CLUSTER_LEVEL_GUARDS, text, &torc) !=
         TORC_OK) {

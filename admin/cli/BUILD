@@ -10,6 +10,7 @@ cc_library(
         "//admin/access:__pkg__",
         "//admin/backup:__pkg__",
         "//admin/client:__pkg__",
+        "//admin/cluster:__pkg__",
         "//admin/console:__pkg__",
         "//admin/hot:__pkg__",
         "//admin/init:__pkg__",

@@ -13,7 +13,7 @@
 
 /* ---- Commands in texts ---- */
 
-enum { CLUSTER_OPTIONS_MAX = 2 }; /* --nodes and --dir. */
+enum { CLUSTER_OPTIONS_MAX = 5 }; /* --nodes, --dir, and the three for keys. */
 
 static struct cluster_option {
     const char *name, *value;

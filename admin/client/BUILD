@@ -6,8 +6,10 @@ cc_library(
     srcs = glob(["*.c"]),
     hdrs = glob(["*.h"]),
     visibility = [
+        "//admin:__pkg__",
         "//admin/access:__pkg__",
         "//admin/backup:__pkg__",
+        "//admin/cluster:__pkg__",
         "//admin/console:__pkg__",
         "//admin/hot:__pkg__",
         "//admin/init:__pkg__",
@@ -28,6 +30,7 @@ cc_library(
         "//cluster",
         "//cluster:map",
         "//net:call",
+        "//net:key",
         "//ring",
         "//wire:envelope",
         "//wire:op",

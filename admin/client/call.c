@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "admin/cli/report.h"
+#include "admin/client/keys.h"
 #include "base/alloc.h"
 #include "net/call.h"
 
@@ -18,6 +19,13 @@ struct admin_caller {
     struct net_client *client; /* Connected to `address`, or NULL. */
     char address[CALL_ADDRESS_SIZE];
 };
+
+static void (*on_denied)(const char *text);
+
+void admin_caller_on_denied(void (*denied)(const char *text))
+{
+    on_denied = denied;
+}
 
 struct admin_caller *admin_caller_new(const struct wire_id *cluster)
 {
@@ -42,7 +50,10 @@ static enum torc_status caller_connect(struct admin_caller *caller, const char *
     net_client_close(caller->client);
     caller->client = NULL;
     snprintf(caller->address, sizeof(caller->address), "%s", address);
-    return net_client_open(address, &caller->cluster, &caller->client);
+    enum torc_status status = net_client_open(address, &caller->cluster, &caller->client);
+    if (status == TORC_OK)
+        net_client_use_keys(caller->client, admin_keys());
+    return status;
 }
 
 enum torc_status admin_caller_ask(struct admin_caller *caller,
@@ -54,8 +65,11 @@ enum torc_status admin_caller_ask(struct admin_caller *caller,
     if (status != TORC_OK)
         return status;
     net_client_expect(caller->client, question->node);
-    return net_client_call(caller->client, question->type, question->body, question->payload,
-                           question->answer_type, question->timeout_ms, ret_answer, &body);
+    status = net_client_call(caller->client, question->type, question->body, question->payload,
+                             question->answer_type, question->timeout_ms, ret_answer, &body);
+    if (status == TORC_DENIED && on_denied != NULL)
+        on_denied(((const Torc__Wire__Result *)body)->text);
+    return status;
 }
 
 enum torc_status admin_caller_ask_map(struct admin_caller *caller, const char *address,
@@ -89,9 +103,25 @@ const char *admin_caller_failure(const struct admin_caller *caller, enum torc_st
         [NET_SILENCE_UNRESOLVED] = ADMIN_UNRESOLVED,
         [NET_SILENCE_NAME_SERVER] = ADMIN_UNRESOLVED " in time",
     };
-    return status == TORC_TIMEOUT && caller->client != NULL
-               ? silences[net_client_silence(caller->client)]
-               : torc_status_text(status);
+    if (status != TORC_TIMEOUT || caller->client == NULL)
+        return torc_status_text(status);
+    enum net_silence silence = net_client_silence(caller->client);
+    return silence == NET_SILENCE_REFUSED ? net_refusal_text(net_client_refusal(caller->client))
+                                          : silences[silence];
+}
+
+enum net_refusal admin_failure_refusal(const char *failure)
+{
+    int refusal = NET_REFUSAL_STRANGER;
+    while (refusal != NET_REFUSAL_NONE &&
+           strcmp(failure, net_refusal_text((enum net_refusal)refusal)) != 0)
+        refusal--;
+    return (enum net_refusal)refusal;
+}
+
+bool admin_failure_is_of_key(const char *failure)
+{
+    return admin_failure_refusal(failure) >= NET_REFUSAL_CLOSED;
 }
 
 bool admin_failure_is_of_name(const char *failure)
@@ -101,7 +131,7 @@ bool admin_failure_is_of_name(const char *failure)
 
 /* ---- Many nodes at once ---- */
 
-/* Each caller needs about ten file descriptors, and a process may have only 1,024. */
+/* Each caller needs about twelve file descriptors, and a process may have only 1,024. */
 enum { ASKERS_MAX = 48 };
 
 struct askers {

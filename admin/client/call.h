@@ -7,6 +7,7 @@
 #include <protobuf-c/protobuf-c.h>
 
 #include "base/status.h"
+#include "net/keys.h"
 #include "wire/envelope.h"
 #include "wire/torc.pb-c.h"
 
@@ -16,6 +17,9 @@ struct admin_caller;
  * (STATUS, MAP). */
 struct admin_caller *admin_caller_new(const struct wire_id *cluster);
 void admin_caller_free(struct admin_caller *caller); /* NULL is a no-op. */
+
+/* From now on, a caller that gets TORC_DENIED first hands the node's text to `denied`, on its own thread. */
+void admin_caller_on_denied(void (*denied)(const char *text));
 
 struct admin_question {
     const char *address; /* "tcp://127.0.0.1:7380" */
@@ -51,6 +55,10 @@ enum torc_status admin_caller_ask_map(struct admin_caller *caller, const char *a
 /* Says why the last question has failed with `status`, in words that follow "the node at ADDRESS", such as
  * "does not answer" (static memory). */
 const char *admin_caller_failure(const struct admin_caller *caller, enum torc_status status);
+/* Returns the refusal that such a text names, if any. */
+enum net_refusal admin_failure_refusal(const char *failure);
+/* Whether such a text says that the node refuses the handshake. It has its remedy then. */
+bool admin_failure_is_of_key(const char *failure);
 /* Whether such a text says that a host name does not resolve. The node may be well then. */
 bool admin_failure_is_of_name(const char *failure);
 #define ADMIN_NAME_HELP "check the name, and the name server of this machine"

@@ -13,6 +13,8 @@
 
 enum { MAP_TIMEOUT_MS = 2000 };
 
+_Static_assert((int)NET_CLUSTER_SEED_SIZE <= (int)ADMIN_TARGET_ADDRESS_SIZE, "a seed fits");
+
 int admin_command_line_read(const struct admin_usage *usage, const char *json_help, int argc,
                             char **argv, struct admin_command_line *ret_line)
 {
@@ -69,10 +71,24 @@ static int addresses_read(const char *text, struct admin_target *target)
 int admin_target_find(const struct admin_target_options *options, struct admin_target *ret_target)
 {
     memset(ret_target, 0, sizeof(*ret_target));
+    int code = admin_keys_load(options->nodes == NULL ? options->dir : NULL);
+    const struct net_keys *keys = admin_keys();
+    if (code != 0)
+        return code;
+    if (keys != NULL)
+        memcpy(ret_target->cluster.bytes, keys->file.cluster, WIRE_ID_SIZE);
     if (options->nodes != NULL)
         return addresses_read(options->nodes, ret_target);
+    if (keys != NULL && options->dir == NULL) {
+        for (; ret_target->count < keys->file.seed_count; ret_target->count++)
+            memcpy(ret_target->addresses[ret_target->count], keys->file.seeds[ret_target->count],
+                   NET_CLUSTER_SEED_SIZE);
+        return 0;
+    }
     struct admin_dev dev;
-    int code = admin_dev_need(options->dir == NULL ? ".torc" : options->dir, &dev);
+    code = admin_dev_need(options->dir == NULL ? ".torc" : options->dir, &dev);
+    if (code == 0 && options->dir == NULL)
+        code = admin_keys_load(dev.dir);
     if (code != 0)
         return code;
     ret_target->dev = true;
@@ -237,6 +253,8 @@ int admin_target_map(struct admin_target *target, Torc__Wire__Map **ret_map)
                           "%s",
                           mapless, ADMIN_MAPLESS_HELP);
     for (size_t i = 0; newest == NULL && i < target->count; i++) {
+        if (admin_failure_refusal(all[i].failure) != NET_REFUSAL_NONE)
+            return admin_fail("the node at %s %s", all[i].address, all[i].failure);
         if (admin_failure_is_of_name(all[i].failure))
             return admin_fail(
                 "the node at %s %s, and no other node that was asked answers; " ADMIN_NAME_HELP,

@@ -1,12 +1,13 @@
 /*
- * admin/client/target -- finds the cluster that a command is about: by the nodes of --nodes, or by the
- * directory of a dev cluster.
+ * admin/client/target -- finds the cluster that a command is about: by the nodes of --nodes, by the
+ * directory of a dev cluster, or by a cluster file.
  */
 #ifndef TORC_ADMIN_CLIENT_TARGET_H
 #define TORC_ADMIN_CLIENT_TARGET_H
 
 #include "admin/cli/options.h"
 #include "admin/client/call.h"
+#include "admin/client/keys.h"
 #include "base/advice.h"
 #include "wire/torc.pb-c.h"
 
@@ -34,10 +35,14 @@ struct admin_target_options {
      &(options).nodes,                                                                             \
      0,                                                                                            \
      0},                                                                                           \
-    {                                                                                              \
-        "--dir", ADMIN_OPTION_CLUSTER, "DIR", "a dev cluster's directory (.torc)", &(options).dir, \
-            0, 0                                                                                   \
-    }
+        {"--dir",                                                                                  \
+         ADMIN_OPTION_CLUSTER,                                                                     \
+         "DIR",                                                                                    \
+         "a dev cluster's directory (.torc)",                                                      \
+         &(options).dir,                                                                           \
+         0,                                                                                        \
+         0},                                                                                       \
+        ADMIN_KEY_OPTIONS
 
 /* The command line of a command whose only options are --nodes, --dir and --json. */
 struct admin_command_line {
@@ -50,7 +55,7 @@ struct admin_command_line {
 int admin_command_line_read(const struct admin_usage *usage, const char *json_help, int argc,
                             char **argv, struct admin_command_line *ret_line);
 
-/* Returns 0, or 2 after it has printed what is wrong. */
+/* Also loads the keys (admin_keys_load). Returns 0, or 2 after it has printed what is wrong. */
 int admin_target_find(const struct admin_target_options *options, struct admin_target *ret_target);
 
 /* Advice if no node answers at the given addresses. */

@@ -329,6 +329,7 @@ int admin_init_main(int argc, char **argv)
          1, 1 << CLUSTER_VNODE_BITS_MAX},
         {"--lease", ADMIN_OPTION_NUMBER, "MS", ADMIN_LEASE_HELP, &lease_ms, 10,
          CLUSTER_LEASE_MS_MAX},
+        ADMIN_KEY_OPTIONS,
         ADMIN_PROTOCOL_OPTIONS(protocols),
         ADMIN_LIMIT_OPTIONS(limits),
         {"--yes", ADMIN_OPTION_FLAG, NULL,
@@ -357,6 +358,12 @@ int admin_init_main(int argc, char **argv)
     if (code >= 0)
         return code;
     static struct admin_map_spec spec;
+    char listed[33];
+    code = admin_keys_load(NULL /* dev_dir */);
+    if (code != 0)
+        return code;
+    if (cluster == NULL && admin_keys() != NULL)
+        cluster = admin_id_text(admin_keys()->file.cluster, WIRE_ID_SIZE, listed);
     if (cluster == NULL || !admin_id_read(cluster, strlen(cluster), &spec.cluster))
         return admin_refuse(
             "--cluster must be the cluster's id, the 32 hexadecimal digits that the "

@@ -97,10 +97,14 @@ static int ask_node(const struct cluster_map *map, const char *address,
     struct admin_status_node asked = status.nodes[0];
     if (asked.reply != NULL && memcmp(&status.cluster, &map->cluster, WIRE_ID_SIZE) != 0)
         asked = (struct admin_status_node){.address = address, .reason = "is of another cluster"};
-    int code = asked.reply == NULL && admin_failure_is_of_name(asked.reason)
-                   ? admin_fail("the node at %s %s: " ADMIN_NAME_HELP, address, asked.reason)
-               : moved != NULL ? check_moved(moved, &asked, ret_node)
-                               : check_answer(map, &asked, ret_node);
+    int code =
+        asked.reply == NULL && admin_failure_is_of_name(asked.reason)
+            ? admin_fail("the node at %s %s: " ADMIN_NAME_HELP, address, asked.reason)
+        : asked.reply == NULL && admin_failure_is_of_key(asked.reason)
+            ? admin_fail("the node at %s %s. A node without a map admits only the cluster key",
+                         address, asked.reason)
+        : moved != NULL ? check_moved(moved, &asked, ret_node)
+                        : check_answer(map, &asked, ret_node);
     admin_status_free(&status);
     return code;
 }

@@ -316,7 +316,9 @@ static void silent_judge(const struct admin_status *status, const struct admin_s
         return;
     const struct about silent = of_node(ADMIN_NODE_SILENT, node->id);
     const char *other = other_address(status, node->id);
-    if (admin_failure_is_of_name(node->reason))
+    if (admin_failure_is_of_key(node->reason))
+        problem_add(health, silent, "node %u at %s %s", node->id, node->address, node->reason);
+    else if (admin_failure_is_of_name(node->reason))
         problem_add(
             health, silent,
             "node %u at %s %s: " ADMIN_NAME_HELP

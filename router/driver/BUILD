@@ -11,6 +11,7 @@ cc_library(
         "//base:cgroup",
         "//base:log",
         "//base:settings",
+        "//net:key_settings",
         "//router/courier",
         "//router/settings",
         "//tls",

@@ -93,10 +93,17 @@ void router_driver_log_memory(const struct router_driver_config *config)
 static const struct base_settings_item items[] = {
     ROUTER_SETTINGS(BASE_SETTING_ITEM, BASE_SETTING_ITEM, BASE_SETTING_ITEM)};
 
+static void supply(struct base_settings *settings, const void *target)
+{
+    const struct router_driver_config *config = target;
+    net_key_settings_supply(settings, config->cluster_file);
+}
+
 struct base_settings *router_driver_settings(struct router_driver_config *config)
 {
     struct base_settings *settings =
         base_settings_new(items, sizeof(items) / sizeof(items[0]), config);
     base_settings_derive_with(settings, derive);
+    base_settings_supply_with(settings, supply);
     return settings;
 }

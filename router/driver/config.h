@@ -8,11 +8,13 @@
 #include <stdint.h>
 
 #include "base/settings.h"
+#include "net/key_settings.h"
 #include "router/settings/list.h"
 #include "tls/context.h"
 
 struct router_driver_config {
     ROUTER_SETTINGS(BASE_SETTING_FIELD, BASE_SETTING_FIELD, BASE_SETTING_FIELD)
+    const struct net_keys *keys; /* From key_file and cluster_file. NULL: the router has none. */
 };
 
 /* The settings of TLS. The texts belong to `config`. */

@@ -351,12 +351,13 @@ static void settings_free(struct host *host)
 
 static bool open_net(struct host *host)
 {
-    struct net_config config = {.queue_max = QUEUE_MAX,
+    struct net_config config = {.keys = host->config->keys,
+                                .queue_max = QUEUE_MAX,
                                 .message_size_max = MESSAGE_SIZE_MAX,
                                 .turn_size_max = ANSWERS_SIZE_MAX};
-    struct net_callbacks callbacks = {.on_answer = on_answer, .context = host};
+    struct net_callbacks callbacks = {
+        .on_answer = on_answer, .on_key_event = net_key_settings_log, .context = host};
     char text[NET_TEXT_SIZE];
-    entropy(&config.identity, sizeof(config.identity));
     if (net_open(&host->loop, &config, &callbacks, text, &host->net) == TORC_OK) {
         net_report_troubles(host->net, on_trouble);
         return true;
@@ -447,6 +448,9 @@ static void make_router(struct host *host)
     };
     give_settings(config, &router);
     router.clients_size_max = router_clients_core_size_max(host->clients);
+    router.courier.has_key = config->keys != NULL;
+    if (router.courier.has_key)
+        memcpy(router.courier.public_key, config->keys->own.public_half.bytes, NET_KEY_SIZE);
     entropy(&router.courier.client, sizeof(router.courier.client));
     entropy(&router.courier.seed, sizeof(router.courier.seed));
     host->router = router_new(base_allocator_system(), &router, now_us());

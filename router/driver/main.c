@@ -7,6 +7,7 @@
 #include "base/hangup.h"
 #include "base/heap.h"
 #include "base/log.h"
+#include "base/program.h"
 #include "base/scheduling.h"
 #include "monitor/driver/endpoint.h"
 #include "net/address.h"
@@ -105,6 +106,14 @@ static void check_seeds(const struct base_settings *settings,
                            config->seeds.count - good, config->seeds.count);
 }
 
+static struct net_key_settings key_settings(const struct router_driver_config *config)
+{
+    return (struct net_key_settings){.key_file = config->key_file,
+                                     .cluster_file = config->cluster_file,
+                                     .rollout = config->key_rollout,
+                                     .cluster = config->cluster};
+}
+
 /* Checks the settings before every start, and for --check-config. */
 static void check(const struct base_settings *settings, const void *target,
                   struct base_settings_error *flaws, struct base_settings_error *notes)
@@ -114,6 +123,8 @@ static void check(const struct base_settings *settings, const void *target,
     check_tls(settings, config, flaws, notes);
     monitor_endpoint_check(settings, config->http_listen, config->insecure, flaws);
     check_seeds(settings, config, flaws, notes);
+    const struct net_key_settings keys = key_settings(config);
+    net_key_settings_check(settings, &keys, flaws);
 }
 
 static const char usage[] = "torc-router --config FILE [--set NAME=VALUE]... [--check-config]\n\n"
@@ -125,8 +136,21 @@ static const char usage[] = "torc-router --config FILE [--set NAME=VALUE]... [--
 static const char *const commands[] = {"help", NULL};
 static const struct base_settings_program program = {"torc-router", usage, commands, check};
 
-/* Descriptors that clients cannot have: for the loop, the log, and two for each node. */
-enum { OTHER_DESCRIPTORS = 64 };
+/* Descriptors that clients cannot have: for the loop, the log, and two for each node; with keys, four. */
+enum { OTHER_DESCRIPTORS = 64, OTHER_DESCRIPTORS_WITH_KEYS = 128 };
+
+static int run(struct router_driver_config *config, const struct base_settings *settings)
+{
+    char who[128];
+    snprintf(who, sizeof(who), "id=%s", config->id);
+    const struct net_key_settings keys = key_settings(config);
+    if (!net_key_settings_load(&keys, who, &config->keys))
+        return BASE_EXIT_USAGE;
+    config->clients_max = (uint32_t)base_descriptors_fit(
+        config->keys != NULL ? OTHER_DESCRIPTORS_WITH_KEYS : OTHER_DESCRIPTORS, "clients_max",
+        config->clients_max);
+    return config->clients_max > 0 ? router_host_run(config, settings) : 1;
+}
 
 int main(int argc, char **argv)
 {
@@ -144,9 +168,7 @@ int main(int argc, char **argv)
         base_scheduling_batch();
         base_heap_fit(config.memory);
         router_driver_log_memory(&config);
-        config.clients_max =
-            (uint32_t)base_descriptors_fit(OTHER_DESCRIPTORS, "clients_max", config.clients_max);
-        code = config.clients_max > 0 ? router_host_run(&config, settings) : 1;
+        code = run(&config, settings);
     }
     base_settings_free(settings);
     return code;

@@ -48,6 +48,15 @@
     DRIVER(bool, insecure, "insecure", BOOL, 0, 0, "false",                                        \
         "Allow addresses that other machines can reach. Everyone who reaches them can read and "   \
         "write all data.")                                                                         \
+    DRIVER(char *, cluster_file, "cluster_file", STRING, 0, 0, "",                                 \
+        "The file cluster.yaml, with the public half of the cluster key. It supplies cluster and " \
+        "seeds unless they are set. The router reads it again when it changes. Empty: the router " \
+        "uses no keys.")                                                                           \
+    DRIVER(char *, key_file, "key_file", STRING, 0, 0, "",                                         \
+        "The file with the router's access key. It must have mode 0600.")                          \
+    DRIVER(uint64_t, key_rollout, "key_rollout", INTEGER, 0, 2, "0",                               \
+        "Only while keys are being turned on. 1 or 2: the router dials with its key, and then "    \
+        "without.")                                                                                \
     DRIVER(int, log_level, "log.level", ENUM, 0, 0, "info",                                        \
         "The lowest level of lines in the log. The log goes to standard error.",                   \
         .names = levels)                                                                           \

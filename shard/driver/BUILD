@@ -17,6 +17,7 @@ cc_library(
         "//base:cgroup",
         "//base:log",
         "//base:settings",
+        "//net:key_settings",
         "//shard/settings",
     ],
 )
@@ -58,8 +59,10 @@ cc_library(
     hdrs = [
         "access_file.h",
         "audit.h",
+        "caller.h",
     ],
     deps = [
+        "//net",
         ":config",
         "//access",
         "//base",
@@ -108,6 +111,7 @@ cc_library(
     hdrs = ["refusal.h"],
     visibility = ["//tests:__subpackages__"],
     deps = [
+        ":access",
         ":config",
         "//base",
         "//base:log",
@@ -235,6 +239,7 @@ cc_binary(
         ":rebuild",
         "//base:heap",
         "//base:log",
+        "//base:program",
         "//base:scheduling",
         "//monitor/driver",
     ],

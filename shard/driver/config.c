@@ -54,6 +54,15 @@ uint64_t shard_driver_log_size_min(uint64_t segment_size, uint64_t flush_bytes)
     return SHARD_LOG_SEGMENTS_MIN * segment_size + SHARD_LOG_FLUSHES_MIN * flush_bytes;
 }
 
+struct net_key_settings shard_driver_key_settings(const struct shard_driver_config *config)
+{
+    return (struct net_key_settings){.key_file = config->key_file,
+                                     .cluster_file = config->cluster_file,
+                                     .rollout = config->key_rollout,
+                                     .cluster = config->cluster,
+                                     .is_node = true};
+}
+
 /* ---- Memory ---- */
 
 /* Gives a setting that is auto its share of the budget. A setting that was given replaces the share. */
@@ -100,10 +109,17 @@ void shard_driver_log_memory(const struct shard_driver_config *config)
 static const struct base_settings_item items[] = {
     SHARD_SETTINGS(BASE_SETTING_ITEM, BASE_SETTING_ITEM, BASE_SETTING_ITEM, BASE_SETTING_ITEM)};
 
+static void supply(struct base_settings *settings, const void *target)
+{
+    const struct shard_driver_config *config = target;
+    net_key_settings_supply(settings, config->cluster_file);
+}
+
 struct base_settings *shard_driver_settings(struct shard_driver_config *config)
 {
     struct base_settings *settings =
         base_settings_new(items, sizeof(items) / sizeof(items[0]), config);
     base_settings_derive_with(settings, derive);
+    base_settings_supply_with(settings, supply);
     return settings;
 }

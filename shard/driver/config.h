@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #include "base/settings.h"
+#include "net/key_settings.h"
 #include "shard/settings/list.h"
 #include "shard/settings/memory.h"
 
@@ -22,8 +23,11 @@ enum {
 
 struct shard_driver_config {
     SHARD_SETTINGS(BASE_SETTING_FIELD, BASE_SETTING_FIELD, BASE_SETTING_FIELD, BASE_SETTING_FIELD)
-    struct shard_memory split; /* The parts of `memory`. Single settings replace theirs. */
+    struct shard_memory split;   /* The parts of `memory`. Single settings replace theirs. */
+    const struct net_keys *keys; /* From key_file and cluster_file. NULL: the node has none. */
 };
+
+struct net_key_settings shard_driver_key_settings(const struct shard_driver_config *config);
 
 /* Returns how many bytes must be free on a disk of this size. With less the node counts as full. */
 uint64_t shard_driver_free_size_min(const struct shard_driver_config *config, uint64_t disk_bytes);

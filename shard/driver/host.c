@@ -16,6 +16,7 @@
 #include "shard/node/health/clock_watch.h"
 #include "shard/driver/access_file.h"
 #include "shard/driver/audit.h"
+#include "shard/driver/caller.h"
 #include "shard/driver/disk.h"
 #include "shard/driver/events.h"
 #include "shard/driver/processors.h"
@@ -355,8 +356,12 @@ static void receive(struct host *host, uint64_t route, struct net_peer *peer,
         if (find_peer(host, envelope.node) != peer)
             status = TORC_FOREIGN;
     }
-    if (status == TORC_OK)
-        status = shard_node_receive(host->node, NULL, route, peer != NULL, &envelope, now);
+    if (status == TORC_OK) {
+        /* A node dials only those who have the cluster key, or nodes that check no keys. */
+        const struct access_caller caller =
+            peer != NULL ? (struct access_caller){0} : shard_caller_of(host->net, &envelope);
+        status = shard_node_receive(host->node, &caller, route, peer != NULL, &envelope, now);
+    }
     if (status == TORC_OK && envelope.node != 0)
         watch_clocks(host, envelope.node, envelope.wall_ms, now);
     if (status == TORC_OK || status == TORC_STALE)
@@ -374,6 +379,12 @@ static void on_request(void *context, uint64_t route, struct base_bytes message)
 static void on_answer(void *context, struct net_peer *peer, struct base_bytes message)
 {
     receive(context, 0, peer, message);
+}
+
+static bool admits(void *context, const struct net_key *key)
+{
+    const struct host *host = context;
+    return access_record_find_key(shard_node_access(host->node), key->bytes) != NULL;
 }
 
 static void on_trouble(void *context, const char *address, const char *why)
@@ -556,6 +567,8 @@ static bool open_node(struct host *host)
                                      .entries_max = 1,
                                      .entry_bytes_max =
                                          SHARD_LOG_BATCH_SIZE_MAX - STORE_RECORD_HEADER_SIZE,
+                                     .has_key = config->keys != NULL,
+                                     .checks_keys = net_keys_guard_listener(config->keys),
                                      .restless_groups_max = 32};
     give_settings(config, &node);
     memcpy(node.cluster.bytes, superblock->cluster_id, WIRE_ID_SIZE);
@@ -580,15 +593,19 @@ static bool open_node(struct host *host)
 
 static bool open_net(struct host *host)
 {
-    struct net_config config = {
-        .listen = host->config->listen,
-        .identity = (uint64_t)host->config->node << 32 | host->storage.superblock->incarnation,
-        .queue_max = HOST_QUEUE_MAX,
-        .queue_size_max = host->config->split.memory_other / HOST_QUEUE_SHARE,
-        .message_size_max = 64 << 20,
-        .insecure = host->config->insecure};
-    struct net_callbacks callbacks = {
-        .on_request = on_request, .on_answer = on_answer, .on_turn = on_net_turn, .context = host};
+    struct net_config config = {.listen = host->config->listen,
+                                .keys = host->config->keys,
+                                .queue_max = HOST_QUEUE_MAX,
+                                .queue_size_max =
+                                    host->config->split.memory_other / HOST_QUEUE_SHARE,
+                                .message_size_max = 64 << 20,
+                                .insecure = host->config->insecure};
+    struct net_callbacks callbacks = {.on_request = on_request,
+                                      .on_answer = on_answer,
+                                      .on_turn = on_net_turn,
+                                      .admits = admits,
+                                      .on_key_event = net_key_settings_log,
+                                      .context = host};
     char text[NET_TEXT_SIZE];
     enum torc_status status = net_open(&host->loop, &config, &callbacks, text, &host->net);
     if (status != TORC_OK)
@@ -601,7 +618,7 @@ static bool open_net(struct host *host)
                      : "");
     else
         net_report_troubles(host->net, on_trouble);
-    if (status == TORC_OK && host->config->insecure)
+    if (status == TORC_OK && host->config->insecure && !net_keys_guard_listener(config.keys))
         base_log(BASE_LOG_WARN, "insecure",
                  "node=%llu why=\"anybody who can connect to %s can read and write all data\" "
                  "remedy=\"let only trusted machines connect\"",

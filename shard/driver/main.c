@@ -1,10 +1,12 @@
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/hangup.h"
 #include "base/heap.h"
 #include "base/log.h"
+#include "base/program.h"
 #include "base/scheduling.h"
 #include "monitor/driver/endpoint.h"
 #include "net/address.h"
@@ -31,7 +33,8 @@ static void check_listen(const struct base_settings *settings,
                          const struct shard_driver_config *config,
                          struct base_settings_error *flaws)
 {
-    const char *flaw = net_address_flaw(config->listen, config->insecure);
+    bool guarded = config->key_file[0] != '\0' && config->key_rollout != NET_ROLLOUT_DIAL;
+    const char *flaw = net_address_flaw(config->listen, config->insecure || guarded);
     if (net_address_flaw(config->listen, true /* insecure */) != NULL)
         base_settings_flaw(settings, flaws, "listen", NULL,
                            "must be an address such as tcp://127.0.0.1:7401 or tcp://[::1]:7401, "
@@ -40,6 +43,20 @@ static void check_listen(const struct base_settings *settings,
                            "`node add`, `node address` and a router's seeds may be a name");
     else if (flaw != NULL)
         base_settings_flaw(settings, flaws, "listen", "insecure", "is refused: %s", flaw);
+}
+
+/* Copies of a data directory travel, and a rebuild empties it. */
+static void check_keys(const struct base_settings *settings,
+                       const struct shard_driver_config *config, struct base_settings_error *flaws)
+{
+    const struct net_key_settings given = shard_driver_key_settings(config);
+    net_key_settings_check(settings, &given, flaws);
+    char dir[PATH_MAX], key[PATH_MAX];
+    if (config->dir != NULL && realpath(config->dir, dir) != NULL &&
+        realpath(config->key_file, key) != NULL && strncmp(key, dir, strlen(dir)) == 0 &&
+        key[strlen(dir)] == '/')
+        base_settings_flaw(settings, flaws, "key_file", "dir",
+                           "must lie outside the data directory");
 }
 
 static void check_log_size(const struct base_settings *settings,
@@ -77,6 +94,7 @@ static void check(const struct base_settings *settings, const void *target,
     char text[STORE_DIRECTORY_TEXT_SIZE];
     check_timing(settings, config, flaws);
     check_listen(settings, config, flaws);
+    check_keys(settings, config, flaws);
     monitor_endpoint_check(settings, config->http_listen, config->insecure, flaws);
     (void)notes;
     enum torc_status status = TORC_OK;
@@ -105,6 +123,14 @@ static const char usage[] =
 static const char *const commands[] = {"format", "help", NULL};
 static const struct base_settings_program program = {"torc-shard", usage, commands, check};
 
+static bool load_keys(struct shard_driver_config *config)
+{
+    char who[32];
+    snprintf(who, sizeof(who), "node=%llu", (unsigned long long)config->node);
+    const struct net_key_settings given = shard_driver_key_settings(config);
+    return net_key_settings_load(&given, who, &config->keys);
+}
+
 int main(int argc, char **argv)
 {
     base_hangup_block();
@@ -122,7 +148,7 @@ int main(int argc, char **argv)
         base_scheduling_batch();
         base_heap_fit(config.split.memory_budget);
         shard_driver_log_memory(&config);
-        code = shard_host_run(&config);
+        code = load_keys(&config) ? shard_host_run(&config) : BASE_EXIT_USAGE;
     }
     base_settings_free(settings);
     return code;

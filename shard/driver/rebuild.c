@@ -257,6 +257,7 @@ static void *run(void *context)
         choose_address(rebuild, turn, address);
         if (net_client_open(address, &rebuild->cluster, &client) != TORC_OK)
             continue;
+        net_client_use_keys(client, rebuild->config->keys);
         pause_ms = ask(rebuild, client);
         net_client_close(client);
     }

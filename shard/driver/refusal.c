@@ -19,6 +19,8 @@
 #include "base/wording.h"
 #include "monitor/driver/endpoint.h"
 #include "net/net.h"
+#include "shard/driver/access_file.h"
+#include "shard/driver/caller.h"
 #include "shard/driver/rebuild.h"
 #include "store/driver/damage.h"
 #include "store/driver/directory.h"
@@ -46,6 +48,7 @@ struct refusal {
     struct net *net;
     struct monitor_endpoint *endpoint; /* NULL without http.listen. */
     struct shard_rebuild *rebuild;     /* NULL: only an operator repairs this node. */
+    struct access_record access;       /* From the file. This node learns of no later change. */
     uv_timer_t look;
     struct wire_arena *arena;
     uint64_t number; /* Number of the last message sent. */
@@ -247,6 +250,19 @@ static bool is_answered(const struct refusal *refusal, const struct wire_envelop
                                                   refusal->superblock->incarnation);
 }
 
+static bool admits(void *context, const struct net_key *key)
+{
+    const struct refusal *refusal = context;
+    return access_record_find_key(&refusal->access, key->bytes) != NULL;
+}
+
+static bool is_denied(const struct refusal *refusal, const struct wire_envelope *envelope,
+                      const ProtobufCMessage *body)
+{
+    const struct access_caller caller = shard_caller_of(refusal->net, envelope);
+    return access_denial(access_caller_role(&caller, &refusal->access), envelope, body) != NULL;
+}
+
 static void on_request(void *context, uint64_t route, struct base_bytes message)
 {
     struct refusal *refusal = context;
@@ -254,7 +270,8 @@ static void on_request(void *context, uint64_t route, struct base_bytes message)
     const ProtobufCMessage *body;
     if (refusal->ended || wire_envelope_read(message, &envelope) != TORC_OK ||
         !is_answered(refusal, &envelope) ||
-        wire_body_read(refusal->arena, &envelope, &body) != TORC_OK)
+        wire_body_read(refusal->arena, &envelope, &body) != TORC_OK ||
+        is_denied(refusal, &envelope, body))
         return;
     if (envelope.type == WIRE_TYPE_STATUS_REQUEST)
         answer_status(refusal, route, (const Torc__Wire__StatusRequest *)body);
@@ -363,12 +380,14 @@ static void close_net(struct refusal *refusal)
 static bool run(struct refusal *refusal)
 {
     struct net_config net = {.listen = refusal->config->listen,
-                             .identity = (uint64_t)refusal->superblock->node << 32 |
-                                         refusal->superblock->incarnation,
+                             .keys = refusal->config->keys,
                              .queue_max = REFUSAL_QUEUE_MAX,
                              .message_size_max = REFUSAL_MESSAGE_SIZE_MAX,
                              .insecure = refusal->config->insecure};
-    struct net_callbacks callbacks = {.on_request = on_request, .context = refusal};
+    struct net_callbacks callbacks = {.on_request = on_request,
+                                      .admits = admits,
+                                      .on_key_event = net_key_settings_log,
+                                      .context = refusal};
     char text[NET_TEXT_SIZE];
     uv_loop_init(&refusal->loop);
     enum torc_status status = net_open(&refusal->loop, &net, &callbacks, text, &refusal->net);
@@ -451,7 +470,10 @@ int shard_refusal_run(const struct shard_driver_config *config)
     if (!good)
         refuse(config, "its superblock cannot be written: check the disk, and that the data "
                        "directory can be written to, then start the node again");
+    access_record_init(&refusal.access, base_allocator_system());
+    shard_access_file_read(config, &refusal.access);
     good = good && run(&refusal);
+    access_record_fini(&refusal.access);
     if (rebuild != NULL && refusal.ended)
         good = refusal.ended = shard_rebuild_empty_directory(rebuild);
     shard_rebuild_free(rebuild);

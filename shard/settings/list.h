@@ -21,7 +21,8 @@
     DRIVER(uint64_t, node, "node", INTEGER, 1, UINT32_MAX, NULL,                                   \
         "This node's number in the cluster; the data directory was formatted for it.")             \
     DRIVER(uint8_t[BASE_SETTINGS_ID_SIZE], cluster, "cluster", ID, 0, 0, NULL,                     \
-        "The cluster's id; the data directory was formatted for it.")                              \
+        "The cluster's id; the data directory was formatted for it. cluster_file can "            \
+        "supply it.")                                                                              \
     DRIVER(char *, dir, "dir", STRING, 0, 0, NULL,                                                 \
         "The data directory, made by `torc-shard format`.")                                        \
     DRIVER(char *, listen, "listen", STRING, 0, 0, "tcp://127.0.0.1:7401",                         \
@@ -31,9 +32,17 @@
     DRIVER(char *, http_listen, "http.listen", STRING, 0, 0, "",                                   \
         "The IP address and port of /metrics, /healthz and /readyz, such as 127.0.0.1:9401. If "   \
         "the port is *, the system chooses one. Empty: they are not served.")                      \
+    DRIVER(char *, cluster_file, "cluster_file", STRING, 0, 0, "",                                 \
+        "The file cluster.yaml, with the public half of the cluster key. The node reads it again " \
+        "when it changes. Empty: the node uses no keys.")                                          \
+    DRIVER(char *, key_file, "key_file", STRING, 0, 0, "",                                         \
+        "The file with the cluster key. It must have mode 0600, and lie outside dir.")             \
+    DRIVER(uint64_t, key_rollout, "key_rollout", INTEGER, 0, 2, "0",                               \
+        "Only while keys are being turned on. 1: the node dials with its key and then without, "   \
+        "and listens without. 2: it dials in both ways, and listens with its key.")                \
     DRIVER(bool, insecure, "insecure", BOOL, 0, 0, "false",                                        \
-        "Allow addresses that other machines can reach. Whoever reaches them can read and write "  \
-        "everything.")                                                                             \
+        "Allow addresses that other machines can reach for http.listen, and for listen without "   \
+        "keys. Without keys, whoever reaches listen can read and write everything.")               \
     DRIVER(int, log_level, "log.level", ENUM, 0, 0, "info",                                        \
         "Log lines below this level are left out. The log goes to standard error.",                \
         .names = levels)                                                                           \

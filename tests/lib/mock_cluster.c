@@ -90,7 +90,8 @@ static void node_open(struct mock_cluster *cluster, uint32_t at)
     struct mock_node *node = &cluster->nodes[at];
     struct net_config config = {
         .listen = "tcp://127.0.0.1:*", .queue_max = 100, .message_size_max = 1 << 20};
-    struct net_callbacks callbacks = {on_request, on_answer, NULL, node};
+    struct net_callbacks callbacks = {
+        .on_request = on_request, .on_answer = on_answer, .context = node};
     char text[NET_TEXT_SIZE];
     *node = (struct mock_node){.cluster = cluster, .id = at + 1};
     enum torc_status status = net_open(&cluster->loop, &config, &callbacks, text, &node->net);

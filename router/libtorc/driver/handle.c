@@ -12,6 +12,7 @@
 
 #include "base/assert.h"
 #include "base/thread.h"
+#include "net/fields.h"
 #include "router/courier/courier.h"
 #include "router/libtorc/driver/io.h"
 #include "router/libtorc/queue.h"
@@ -198,6 +199,42 @@ static const char *options_error(struct torc_options *options, struct wire_id *r
     return NULL;
 }
 
+struct keying {
+    struct net_keys keys;
+    char cluster[2 * WIRE_ID_SIZE + 1];
+    const char *seeds[NET_CLUSTER_SEEDS_MAX];
+    char error[NET_KEY_ERROR_SIZE];
+};
+
+/* Reads the files that the options name, and fills in what the cluster file stands in for. Returns what is
+ * wrong, or NULL. */
+static const char *keys_error(struct torc_options *options, struct keying *keying)
+{
+    const struct net_cluster_file *file = &keying->keys.file;
+    struct wire_id cluster;
+    if (options->key_file == NULL && options->cluster_file == NULL && options->key_rollout == 0)
+        return NULL;
+    if (options->key_file == NULL || options->cluster_file == NULL)
+        return "key_file and cluster_file: both are wanted";
+    if (options->key_rollout > NET_ROLLOUT_LISTEN)
+        return "key_rollout: at most 2";
+    if (net_keys_load(options->key_file, options->cluster_file,
+                      (enum net_rollout)options->key_rollout, keying->error,
+                      &keying->keys) != TORC_OK)
+        return keying->error;
+    if (options->cluster == NULL)
+        options->cluster = net_fields_hex(file->cluster, WIRE_ID_SIZE, keying->cluster);
+    if (read_cluster(options->cluster, &cluster) &&
+        memcmp(cluster.bytes, file->cluster, WIRE_ID_SIZE) != 0)
+        return "cluster: cluster_file names another one";
+    if (options->seed_count == 0) {
+        for (; options->seed_count < file->seed_count; options->seed_count++)
+            keying->seeds[options->seed_count] = file->seeds[options->seed_count];
+        options->seeds = keying->seeds;
+    }
+    return NULL;
+}
+
 static void torc_free(struct torc *torc)
 {
     libtorc_io_free(torc->io);
@@ -229,10 +266,12 @@ static struct torc *torc_new(const struct torc_options *options)
 }
 
 static enum torc_status open_io(struct torc *torc, const struct torc_options *options,
-                                const struct wire_id *cluster, bool is_loader, char *text)
+                                const struct wire_id *cluster, const struct net_keys *keys,
+                                bool is_loader, char *text)
 {
     struct libtorc_io_config config = {
         .is_loader = is_loader,
+        .keys = options->key_file != NULL ? keys : NULL,
         .cluster = *cluster,
         .seeds = (const char *const *)torc->seeds,
         .seed_count = torc->seed_count,
@@ -263,23 +302,22 @@ static enum torc_status start_thread(struct torc *torc, char *text)
     return TORC_NO_MEMORY;
 }
 
-enum torc_status libtorc_open(const struct torc_options *options, bool is_loader, char *text,
-                              struct torc **ret_torc)
+static enum torc_status open_with(const struct torc_options *options, struct keying *keying,
+                                  bool is_loader, char *text, struct torc **ret_torc)
 {
-    char unwanted[TORC_TEXT_SIZE];
     struct torc_options read;
     struct wire_id cluster;
     const char *error_text = "struct_size: sizeof(struct torc_options) is wanted";
-    if (text == NULL)
-        text = unwanted;
     if (libtorc_struct_read(options, options->struct_size, &read, sizeof(read)))
+        error_text = keys_error(&read, keying);
+    if (error_text == NULL)
         error_text = options_error(&read, &cluster);
     if (error_text != NULL) {
-        snprintf(text, TORC_TEXT_SIZE, "%s", error_text);
+        snprintf(text, TORC_TEXT_SIZE, "%.*s", TORC_TEXT_SIZE - 1, error_text);
         return TORC_INVALID;
     }
     struct torc *torc = torc_new(&read);
-    enum torc_status status = open_io(torc, &read, &cluster, is_loader, text);
+    enum torc_status status = open_io(torc, &read, &cluster, &keying->keys, is_loader, text);
     if (status == TORC_OK)
         status = start_thread(torc, text);
     if (status != TORC_OK) {
@@ -288,6 +326,19 @@ enum torc_status libtorc_open(const struct torc_options *options, bool is_loader
     }
     *ret_torc = torc;
     return TORC_OK;
+}
+
+enum torc_status libtorc_open(const struct torc_options *options, bool is_loader, char *text,
+                              struct torc **ret_torc)
+{
+    char unwanted[TORC_TEXT_SIZE];
+    struct keying *keying = calloc(1, sizeof(*keying));
+    TORC_ASSERT(keying != NULL);
+    enum torc_status status =
+        open_with(options, keying, is_loader, text != NULL ? text : unwanted, ret_torc);
+    explicit_bzero(keying, sizeof(*keying));
+    free(keying);
+    return status;
 }
 
 enum torc_status torc_open(const struct torc_options *options, char *text, struct torc **ret_torc)

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/random.h>
 #include <time.h>
 #include <uv.h>
@@ -131,10 +132,31 @@ static void on_answer(void *context, struct net_peer *net_peer, struct base_byte
 
 /* ---- The turn ---- */
 
+/* The courier knows only that no node has answered. If one refuses the handshake, that is the better text. */
+static void explain_timeout(const struct libtorc_io *io, struct libtorc_call *call)
+{
+    for (uint32_t i = 0; i < io->peer_count; i++) {
+        const struct net_peer *peer = io->peers[i].net;
+        if (peer == NULL || net_peer_refusal(peer) == NET_REFUSAL_NONE)
+            continue;
+        char text[NET_KEY_ERROR_SIZE];
+        snprintf(text, sizeof(text), "the node at %s %s",
+                 router_courier_peer_address(libtorc_client_courier(io->client), i),
+                 net_refusal_text(net_peer_refusal(peer)));
+        enum torc_outcome outcome = torc_reply_outcome(call->reply);
+        torc_reply_free(call->reply);
+        call->reply = libtorc_reply_failed(outcome, TORC_TIMEOUT, text);
+        return;
+    }
+}
+
 static void tell_done(struct libtorc_io *io)
 {
-    for (struct libtorc_call *call; (call = libtorc_client_done(io->client)) != NULL;)
+    for (struct libtorc_call *call; (call = libtorc_client_done(io->client)) != NULL;) {
+        if (call->reply != NULL && torc_reply_status(call->reply) == TORC_TIMEOUT)
+            explain_timeout(io, call);
         io->config.done(io->config.context, call);
+    }
 }
 
 static void close_calls(struct libtorc_io *io, struct libtorc_list *calls)
@@ -202,10 +224,10 @@ static void entropy(void *at, size_t size)
 
 static enum torc_status open_net(struct libtorc_io *io, char *text)
 {
-    struct net_config config = {.queue_max = QUEUE_MAX, .message_size_max = MESSAGE_SIZE_MAX};
+    struct net_config config = {
+        .keys = io->config.keys, .queue_max = QUEUE_MAX, .message_size_max = MESSAGE_SIZE_MAX};
     struct net_callbacks callbacks = {.on_answer = on_answer, .context = io};
     char net_text[NET_TEXT_SIZE];
-    entropy(&config.identity, sizeof(config.identity));
     enum torc_status status = net_open(&io->loop, &config, &callbacks, net_text, &io->net);
     if (status == TORC_OK)
         return TORC_OK;
@@ -228,6 +250,9 @@ static void make_client(struct libtorc_io *io)
         .inflight_size_max = io->config.inflight_size_max,
         .message_size_max = PAYLOAD_SIZE_MAX,
     };
+    config.has_key = io->config.keys != NULL;
+    if (config.has_key)
+        memcpy(config.public_key, io->config.keys->own.public_half.bytes, NET_KEY_SIZE);
     entropy(&config.client, sizeof(config.client));
     if (io->config.is_loader)
         config.client.high = WIRE_LOADER_HIGH;

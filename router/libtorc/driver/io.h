@@ -8,6 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "net/keys.h"
 #include "router/libtorc/call.h"
 #include "wire/envelope.h"
 
@@ -19,7 +20,8 @@ struct libtorc_io_config {
     size_t seed_count;
     uint32_t timeout_ms, inflight_max;
     size_t inflight_size_max;
-    bool is_loader; /* See wire_client_is_loader. */
+    const struct net_keys *keys; /* NULL: none. Borrowed only for libtorc_io_new. */
+    bool is_loader;              /* See wire_client_is_loader. */
     /* All three functions run on the loop's thread. `take` returns the new calls, in every turn.
      * False ends the loop. */
     bool (*take)(void *context, struct libtorc_list *ret_calls);

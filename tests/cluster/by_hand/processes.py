@@ -76,13 +76,14 @@ class Cluster:
         settings = {"cluster": self.id, "seeds": seeds, "resp.listen": f"{self.net}.200:{self.port}"}
         self.launch("router", ROUTER, {**settings, **self.router_settings}, stderr)
 
-    def create(self, count=3, named=False, shards=3, stderr=None):
+    def create(self, count=3, named=False, shards=3, stderr=None, after_init=lambda: None):
         addresses = {node: self.name(node) if named else self.at(node) for node in range(1, count + 1)}
         for node in addresses:
             self.resolve(node, node)
             self.start(node, node, stderr)
         listed = ",".join(f"{node}={address}={self.storages[node]}" for node, address in addresses.items())
         self.admin("init", "--cluster", self.id, "--shards", shards, nodes=[listed], expect=0)
+        after_init()
         self.start_router(list(addresses.values()), stderr)
         wait_until(self.serves, "the new cluster serves")
 
@@ -141,11 +142,11 @@ class Cluster:
         wait_until(lambda: re.search(pattern, self.log(key)), f"{key} logs {pattern}")
 
 
-def run(*cases):
+def run(*cases, kind=Cluster):
     """Runs the cases that the command line names, or all, each with a cluster of its own."""
     by_name = {case.__name__: case for case in cases}
     for name in sys.argv[1:] or by_name:
-        cluster, began = Cluster(), time.monotonic()
+        cluster, began = kind(), time.monotonic()
         try:
             by_name[name](cluster)
             print(f"{name}: passed in {time.monotonic() - began:.0f} s")

@@ -7,3 +7,12 @@ torc_fuzz_test(
     corpus = glob(["corpus/address/*"]),
     deps = ["//net:address"],
 )
+
+torc_fuzz_test(
+    name = "key_files_fuzz",
+    corpus = glob(["corpus/key_files/*"]),
+    deps = [
+        "//net:address",
+        "//net:key",
+    ],
+)

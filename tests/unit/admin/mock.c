@@ -310,7 +310,8 @@ static void *serve(void *context)
     struct mock *mock = context;
     struct net_config config = {
         .listen = "tcp://127.0.0.1:*", .queue_max = 100, .message_size_max = 1 << 20};
-    struct net_callbacks callbacks = {on_request, on_answer, NULL, mock};
+    struct net_callbacks callbacks = {
+        .on_request = on_request, .on_answer = on_answer, .context = mock};
     char text[NET_TEXT_SIZE];
     uv_loop_init(&mock->loop);
     uv_async_init(&mock->loop, &mock->stop, on_stop);

@@ -141,3 +141,53 @@ torc_unit_test(
     name = "tcp_test",
     deps = ["//net:tcp"],
 )
+
+torc_unit_test(
+    name = "key_test",
+    deps = ["//net:key"],
+)
+
+torc_unit_test(
+    name = "gate_test",
+    size = "medium",
+    deps = [
+        ":endpoint",
+        "//base:zmq",
+        "//net:handshakes",
+        "//net:socket",
+    ],
+)
+
+torc_unit_test(
+    name = "cluster_file_test",
+    deps = ["//net:key"],
+)
+
+torc_unit_test(
+    name = "keys_test",
+    deps = ["//net:key"],
+)
+
+torc_unit_test(
+    name = "fields_test",
+    deps = ["//net:key"],
+)
+
+torc_unit_test(
+    name = "small_file_test",
+    deps = ["//net:key"],
+)
+
+torc_unit_test(
+    name = "handshakes_test",
+    deps = [
+        "//base:zmq",
+        "//net:handshakes",
+        "//net:socket",
+    ],
+)
+
+torc_unit_test(
+    name = "key_settings_test",
+    deps = ["//net:key_settings"],
+)

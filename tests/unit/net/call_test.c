@@ -17,9 +17,11 @@ struct server {
     pthread_barrier_t ready;
     struct net *net;
     enum how how;
-    uint64_t questions, numbers_seen;
+    uint64_t questions, numbers_seen, route;
     char address[NET_TEXT_SIZE];
 };
+
+static const struct net_keys *server_keys;
 
 static void answer(struct server *server, uint64_t route, enum wire_type type, uint64_t id)
 {
@@ -51,6 +53,7 @@ static void on_request(void *context, uint64_t route, struct base_bytes message)
     uint64_t id = ((const Torc__Wire__StatusRequest *)body)->id;
     wire_arena_free(arena);
     server->questions++;
+    server->route = route;
     server->numbers_seen |= UINT64_C(1) << question.number % 64;
     if (server->how == HOW_IGNORE_TWO && server->questions <= 2)
         return;
@@ -88,9 +91,12 @@ static void on_stop(uv_async_t *stop)
 static void *serve(void *context)
 {
     struct server *server = context;
-    struct net_config config = {
-        .listen = "tcp://127.0.0.1:*", .queue_max = 100, .message_size_max = 1 << 20};
-    struct net_callbacks callbacks = {on_request, on_answer, on_turn, server};
+    struct net_config config = {.listen = "tcp://127.0.0.1:*",
+                                .keys = server_keys,
+                                .queue_max = 100,
+                                .message_size_max = 1 << 20};
+    struct net_callbacks callbacks = {
+        .on_request = on_request, .on_answer = on_answer, .on_turn = on_turn, .context = server};
     char text[NET_TEXT_SIZE];
     uv_loop_init(&server->loop);
     uv_async_init(&server->loop, &server->stop, on_stop);
@@ -245,4 +251,27 @@ Test(net_call, call_ends_at_its_deadline_without_a_name_server)
     cr_assert_eq(name_server_waiting(), 1);
     name_server_release();
     server_stop(&server);
+}
+
+/* A client with keys shakes hands once for many calls, but gives up a connection on which an answer may still
+ * come. */
+Test(net_call, a_client_with_keys_keeps_its_connection)
+{
+    struct net_keys keys = {.own = net_key_pair_new(), .file.key_count = 1};
+    keys.file.keys[0] = keys.own.public_half;
+    server_keys = &keys;
+    struct server server;
+    server_start(&server, HOW_IGNORE_TWO);
+    struct net_client *client = client_open(server.address);
+    net_client_use_keys(client, &keys);
+    enum { CALLS = 20 };
+    for (uint64_t id = 1, answered; id <= CALLS; id++) {
+        cr_assert_eq(ask(client, id, 20000, &answered), TORC_OK);
+        cr_assert_eq(answered, id);
+    }
+    net_client_close(client);
+    server_stop(&server);
+    /* Each connection has the next route. On a slow machine, more than the first call may be repeated. */
+    cr_assert_geq(server.route, 2);
+    cr_assert_leq(server.route, 1 + server.questions - CALLS);
 }

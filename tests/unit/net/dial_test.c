@@ -58,8 +58,8 @@ TEST_BODY(net_dial, each_address_of_a_name_is_tried, endpoint_setup, endpoint_te
 {
     struct endpoint server = {.echo = true}, client = {0};
     char address[NET_TEXT_SIZE];
-    endpoint_open(&server, "tcp://127.0.0.1:*", 1);
-    endpoint_open(&client, NULL, 2);
+    endpoint_open(&server, "tcp://127.0.0.1:*");
+    endpoint_open(&client, NULL);
     name_server_set("127.0.0.2", "127.0.0.1");
     rename_host(&server, "node.test", address);
     exchange(&client, net_connect(client.net, address, NULL));
@@ -72,8 +72,8 @@ TEST_BODY(net_dial, a_node_that_moved_is_found, endpoint_setup, endpoint_teardow
 {
     struct endpoint server = {.echo = true}, moved = {.echo = true}, client = {0};
     char address[NET_TEXT_SIZE], other[NET_TEXT_SIZE];
-    endpoint_open(&server, "tcp://127.0.0.1:*", 1);
-    endpoint_open(&client, NULL, 2);
+    endpoint_open(&server, "tcp://127.0.0.1:*");
+    endpoint_open(&client, NULL);
     name_server_set("127.0.0.1", NULL);
     rename_host(&server, "node.test", address);
     rename_host(&server, "127.0.0.2", other);
@@ -81,7 +81,7 @@ TEST_BODY(net_dial, a_node_that_moved_is_found, endpoint_setup, endpoint_teardow
     exchange(&client, peer);
     endpoint_close(&server);
     ENDPOINT_RUN_UNTIL(net_send(client.net, peer, base_bytes_text("lost")) == TORC_FULL);
-    endpoint_open(&moved, other, 3);
+    endpoint_open(&moved, other);
     name_server_set("127.0.0.2", NULL);
     exchange(&client, peer);
     endpoint_close(&client);
@@ -104,7 +104,7 @@ TEST_BODY(net_dial, node_is_found_after_another_program_answered, endpoint_setup
     cr_assert_eq(listen(listener, 8), 0);
     cr_assert_eq(getsockname(listener, (struct sockaddr *)&any, &size), 0);
     snprintf(address, sizeof(address), "tcp://127.0.0.1:%u", ntohs(any.sin_port));
-    endpoint_open(&client, NULL, 2);
+    endpoint_open(&client, NULL);
     struct net_peer *peer = net_connect(client.net, address, NULL);
     ENDPOINT_RUN_UNTIL((fd = accept(listener, NULL, NULL)) >= 0);
     cr_assert_eq(send(fd, greeting, sizeof(greeting), MSG_NOSIGNAL), (ssize_t)sizeof(greeting));
@@ -112,7 +112,7 @@ TEST_BODY(net_dial, node_is_found_after_another_program_answered, endpoint_setup
     ENDPOINT_RUN_UNTIL(recv(fd, rest, sizeof(rest), MSG_DONTWAIT) == 0 || errno == ECONNRESET);
     close(fd);
     close(listener);
-    endpoint_open(&server, address, 1);
+    endpoint_open(&server, address);
     exchange(&client, peer);
     endpoint_close(&client);
     endpoint_close(&server);

@@ -1,5 +1,6 @@
 #include "tests/unit/net/endpoint.h"
 
+#include <stdio.h>
 #include <string.h>
 
 uv_loop_t endpoint_loop;
@@ -40,6 +41,8 @@ static void on_request(void *context, uint64_t route, struct base_bytes message)
     keep(endpoint, message);
     endpoint->requests++;
     endpoint->route = route;
+    endpoint->sender = *net_sender(endpoint->net);
+    snprintf(endpoint->sender_address, NET_TEXT_SIZE, "%s", net_sender_address(endpoint->net));
     if (endpoint->echo)
         cr_assert_eq(net_answer(endpoint->net, route, message), TORC_OK);
 }
@@ -65,6 +68,20 @@ static void on_turn(void *context)
     endpoint->turns++;
 }
 
+static bool admits(void *context, const struct net_key *key)
+{
+    const struct endpoint *endpoint = context;
+    return endpoint->admitted != NULL && net_key_equal(endpoint->admitted, key);
+}
+
+static void on_key_event(void *context, enum net_key_event event, const char *text)
+{
+    (void)event;
+    struct endpoint *endpoint = context;
+    endpoint->key_events++;
+    snprintf(endpoint->key_text, sizeof(endpoint->key_text), "%s", text);
+}
+
 static void on_closed(void *context)
 {
     ((struct endpoint *)context)->closed = true;
@@ -72,30 +89,35 @@ static void on_closed(void *context)
 
 /* ---- Lifecycle ---- */
 
-enum torc_status endpoint_try_open(struct endpoint *endpoint, const char *listen, uint64_t identity,
+enum torc_status endpoint_try_open(struct endpoint *endpoint, const char *listen,
                                    char text[NET_TEXT_SIZE])
 {
     struct net_config config = {.listen = listen,
-                                .identity = identity,
+                                .keys = endpoint->keys,
                                 .queue_max = ENDPOINT_QUEUE_MAX,
                                 .message_size_max = ENDPOINT_MESSAGE_SIZE_MAX,
                                 .queue_size_max = endpoint->queue_size_max,
                                 .turn_size_max = endpoint->turn_size_max};
-    struct net_callbacks callbacks = {on_request, on_answer, on_turn, endpoint};
+    struct net_callbacks callbacks = {.on_request = on_request,
+                                      .on_answer = on_answer,
+                                      .on_turn = on_turn,
+                                      .admits = admits,
+                                      .on_key_event = on_key_event,
+                                      .context = endpoint};
     return net_open(&endpoint_loop, &config, &callbacks, text, &endpoint->net);
 }
 
-void endpoint_open(struct endpoint *endpoint, const char *listen, uint64_t identity)
+void endpoint_open(struct endpoint *endpoint, const char *listen)
 {
     char text[NET_TEXT_SIZE] = "";
-    cr_assert_eq(endpoint_try_open(endpoint, listen, identity, text), TORC_OK, "%s", text);
+    cr_assert_eq(endpoint_try_open(endpoint, listen, text), TORC_OK, "%s", text);
 }
 
 struct net_peer *endpoint_open_pair(struct endpoint *server, struct endpoint *client)
 {
     server->echo = true;
-    endpoint_open(server, "tcp://127.0.0.1:*", 1);
-    endpoint_open(client, NULL, 2);
+    endpoint_open(server, "tcp://127.0.0.1:*");
+    endpoint_open(client, NULL);
     struct net_peer *peer = net_connect(client->net, net_address(server->net), client);
     cr_assert_not_null(peer);
     ENDPOINT_RUN_UNTIL(net_send(client->net, peer, base_bytes_text("hello")) == TORC_OK);

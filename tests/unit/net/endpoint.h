@@ -22,6 +22,12 @@ struct endpoint {
     struct net_peer *answer_from;
     uint8_t last[ENDPOINT_MESSAGE_SIZE_MAX];
     size_t last_size;
+    const struct net_keys *keys;
+    const struct net_key *admitted; /* The one access key that gets in. May be NULL. */
+    struct net_sender sender;       /* The sender of the last request. */
+    char sender_address[NET_TEXT_SIZE];
+    uint64_t key_events;
+    char key_text[NET_KEY_ERROR_SIZE]; /* The text of the last event. */
     bool echo, disconnect, closed;
 };
 
@@ -31,9 +37,9 @@ void endpoint_setup(void);
 /* All endpoints must be closed. */
 void endpoint_teardown(void);
 
-enum torc_status endpoint_try_open(struct endpoint *endpoint, const char *listen, uint64_t identity,
+enum torc_status endpoint_try_open(struct endpoint *endpoint, const char *listen,
                                    char text[NET_TEXT_SIZE]);
-void endpoint_open(struct endpoint *endpoint, const char *listen, uint64_t identity);
+void endpoint_open(struct endpoint *endpoint, const char *listen);
 /* Opens a server, and a client that has got an answer from it. */
 struct net_peer *endpoint_open_pair(struct endpoint *server, struct endpoint *client);
 void endpoint_close(struct endpoint *endpoint);

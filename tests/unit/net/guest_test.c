@@ -101,7 +101,7 @@ TEST_BODY(net_guest, oversized_message_is_not_delivered, endpoint_setup, endpoin
 TEST_BODY(net_guest, message_of_several_parts_is_a_counted_drop, endpoint_setup, endpoint_teardown)
 {
     struct endpoint server = {0};
-    endpoint_open(&server, "tcp://127.0.0.1:*", 1);
+    endpoint_open(&server, "tcp://127.0.0.1:*");
     void *context = zmq_ctx_new(), *guest = guest_open(context, &server);
     cr_assert_eq(zmq_send(guest, "one", 3, ZMQ_SNDMORE), 3);
     cr_assert_eq(zmq_send(guest, "two", 3, ZMQ_SNDMORE), 3);
@@ -201,7 +201,7 @@ TEST_BODY(net_guest, heartbeats_are_answered, endpoint_setup, endpoint_teardown)
     struct endpoint server = {0};
     struct zmtp zmtp = {.size = 0};
     uint8_t heard[SPEECH_SIZE_MAX];
-    endpoint_open(&server, "tcp://127.0.0.1:*", 1);
+    endpoint_open(&server, "tcp://127.0.0.1:*");
     int fd = open_speaker(&server, "older", 5);
     ENDPOINT_RUN_UNTIL(server.requests == 1);
     while (recv(fd, heard, sizeof(heard), 0) > 0)

@@ -58,10 +58,10 @@ TEST_BODY(net, a_turn_is_bounded_in_bytes, endpoint_setup, endpoint_teardown)
     enum { MESSAGES = 200 };
     struct endpoint servers[2] = {{0}}, client = {.turn_size_max = 2 * strlen("work")};
     struct net_peer *peers[2];
-    endpoint_open(&client, NULL, 2);
+    endpoint_open(&client, NULL);
     for (uint64_t i = 0; i < 2; i++) {
         servers[i].echo = true;
-        endpoint_open(&servers[i], "tcp://127.0.0.1:*", 3 + i);
+        endpoint_open(&servers[i], "tcp://127.0.0.1:*");
         peers[i] = net_connect(client.net, net_address(servers[i].net), NULL);
         ENDPOINT_RUN_UNTIL(net_send(client.net, peers[i], text_of("hello")) == TORC_OK);
     }
@@ -80,8 +80,8 @@ TEST_BODY(net, a_turn_is_bounded_in_bytes, endpoint_setup, endpoint_teardown)
 TEST_BODY(net, a_given_message_is_sent_and_freed, endpoint_setup, endpoint_teardown)
 {
     struct endpoint server = {.echo = true}, client = {0};
-    endpoint_open(&client, NULL, 2);
-    endpoint_open(&server, "tcp://127.0.0.1:*", 3);
+    endpoint_open(&client, NULL);
+    endpoint_open(&server, "tcp://127.0.0.1:*");
     struct net_peer *absent = net_connect(client.net, "tcp://127.0.0.1:1", NULL);
     cr_assert_eq(net_send_given(client.net, absent, strdup("lost"), strlen("lost")), TORC_FULL);
     struct net_peer *peer = net_connect(client.net, net_address(server.net), NULL);
@@ -105,7 +105,7 @@ TEST_BODY(net, a_queue_is_bounded_in_bytes, endpoint_setup, endpoint_teardown)
     cr_assert_eq(zmq_bind(deaf, "tcp://127.0.0.1:*"), 0);
     cr_assert_eq(zmq_getsockopt(deaf, ZMQ_LAST_ENDPOINT, address, &address_size), 0);
     struct endpoint client = {.queue_size_max = 4 * (size_t)SIZE};
-    endpoint_open(&client, NULL, 1);
+    endpoint_open(&client, NULL);
     struct net_peer *peer = net_connect(client.net, address, NULL);
     ENDPOINT_RUN_UNTIL(net_send(client.net, peer, text_of("hello")) == TORC_OK);
     int taken = 0;
@@ -122,7 +122,7 @@ TEST_BODY(net, a_queue_is_bounded_in_bytes, endpoint_setup, endpoint_teardown)
 TEST_BODY(net, connect_gives_one_peer_per_address, endpoint_setup, endpoint_teardown)
 {
     struct endpoint client = {0};
-    endpoint_open(&client, NULL, 1);
+    endpoint_open(&client, NULL);
     struct net_peer *peer = net_connect(client.net, "tcp://127.0.0.1:1", NULL);
     cr_assert_not_null(peer);
     cr_assert_eq(net_connect(client.net, "tcp://127.0.0.1:1", NULL), peer);
@@ -156,7 +156,7 @@ TEST_BODY(net, two_names_of_a_node_are_two_connections, endpoint_setup, endpoint
 TEST_BODY(net, send_to_an_absent_peer_is_a_counted_drop, endpoint_setup, endpoint_teardown)
 {
     struct endpoint client = {0};
-    endpoint_open(&client, NULL, 1);
+    endpoint_open(&client, NULL);
     struct net_peer *peer = net_connect(client.net, "tcp://127.0.0.1:1", NULL);
     for (int i = 0; i < 5; i++)
         cr_assert_eq(net_send(client.net, peer, text_of("lost")), TORC_FULL);
@@ -233,7 +233,7 @@ TEST_BODY(net, peer_reconnects_to_a_restarted_server, endpoint_setup, endpoint_t
     snprintf(address, sizeof(address), "%s", net_address(server.net));
     endpoint_close(&server);
     ENDPOINT_RUN_UNTIL(net_send(client.net, peer, text_of("lost")) == TORC_FULL);
-    endpoint_open(&restarted, address, 3);
+    endpoint_open(&restarted, address);
     ENDPOINT_RUN_UNTIL(net_send(client.net, peer, text_of("found")) == TORC_OK);
     ENDPOINT_RUN_UNTIL(client.answers == 2);
     endpoint_close(&client);
@@ -245,11 +245,11 @@ TEST_BODY(net, open_explains_a_bad_address, endpoint_setup, endpoint_teardown)
 {
     struct endpoint server = {0}, second = {0};
     char text[NET_TEXT_SIZE];
-    endpoint_open(&server, "tcp://127.0.0.1:*", 1);
-    cr_assert_eq(endpoint_try_open(&second, net_address(server.net), 2, text), TORC_LOCKED);
+    endpoint_open(&server, "tcp://127.0.0.1:*");
+    cr_assert_eq(endpoint_try_open(&second, net_address(server.net), text), TORC_LOCKED);
     cr_assert_not_null(strstr(text, net_address(server.net)));
     cr_assert_not_null(strstr(text, "taken"));
-    cr_assert_eq(endpoint_try_open(&second, "tcp://0.0.0.0:*", 2, text), TORC_INVALID);
+    cr_assert_eq(endpoint_try_open(&second, "tcp://0.0.0.0:*", text), TORC_INVALID);
     cr_assert_not_null(strstr(text, "tcp://0.0.0.0:*"));
     cr_assert_not_null(strstr(text, "insecure"));
     endpoint_close(&server);
@@ -266,8 +266,8 @@ TEST_BODY(net, listens_on_ipv6_too, endpoint_setup, endpoint_teardown)
     if (!there)
         cr_skip("this machine has no [::1]");
     struct endpoint server = {.echo = true}, client = {0};
-    endpoint_open(&server, "tcp://[::1]:*", 1);
-    endpoint_open(&client, NULL, 2);
+    endpoint_open(&server, "tcp://[::1]:*");
+    endpoint_open(&client, NULL);
     struct net_peer *peer = net_connect(client.net, net_address(server.net), NULL);
     ENDPOINT_RUN_UNTIL(net_send(client.net, peer, text_of("hello")) == TORC_OK);
     ENDPOINT_RUN_UNTIL(client.answers == 1);

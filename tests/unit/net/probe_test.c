@@ -58,8 +58,7 @@ static struct net *open_net(const char *listen, void *context)
 {
     struct net *net;
     char text[NET_TEXT_SIZE];
-    const struct net_config config = {
-        .listen = listen, .identity = 1, .queue_max = 16, .message_size_max = 4096};
+    const struct net_config config = {.listen = listen, .queue_max = 16, .message_size_max = 4096};
     const struct net_callbacks callbacks = {
         .on_request = on_request, .on_answer = on_answer, .context = context};
     cr_assert_eq(net_open(&endpoint_loop, &config, &callbacks, text, &net), TORC_OK, "%s", text);

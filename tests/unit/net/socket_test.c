@@ -40,7 +40,7 @@ Test(net, sockets_are_bounded)
 {
     void *context = zmq_ctx_new();
     void *router = net_socket_router(context, 7, 1000);
-    void *dealer = net_socket_dealer(context, 7, 1000, 5, 1);
+    void *dealer = net_socket_dealer(context, 7, 1000);
     assert_bounded(router);
     assert_bounded(dealer);
     assert_input_never_stops(router);
@@ -55,18 +55,18 @@ Test(net, sockets_are_bounded)
     zmq_ctx_term(context);
 }
 
-/* Each DEALER of each process has a different routing id, and libzmq accepts it even if it contains
- * zero bytes. */
+/* Each DEALER has a different routing id, of one fixed and 16 random bytes. */
 Test(net, sockets_have_unique_routing_ids)
 {
-    enum { DEALERS = 4, NAME_SIZE = 16 };
+    enum { DEALERS = 4, NAME_SIZE = 17 };
     void *context = zmq_ctx_new();
     uint8_t names[DEALERS][NAME_SIZE] = {{0}};
     for (uint32_t i = 0; i < DEALERS; i++) {
-        void *dealer = net_socket_dealer(context, 7, 1000, i / 2, i % 2);
+        void *dealer = net_socket_dealer(context, 7, 1000);
         size_t size = NAME_SIZE;
         cr_assert_not_null(dealer);
         cr_assert_eq(zmq_getsockopt(dealer, ZMQ_ROUTING_ID, names[i], &size), 0);
+        cr_assert_eq(size, NAME_SIZE);
         for (uint32_t j = 0; j < i; j++)
             cr_assert_neq(memcmp(names[i], names[j], size), 0);
         zmq_close(dealer);

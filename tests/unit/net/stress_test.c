@@ -87,10 +87,8 @@ static void count_turn(void *context)
 static void open_side(struct endpoint *endpoint, const char *listen, struct net_callbacks callbacks)
 {
     char text[NET_TEXT_SIZE];
-    struct net_config config = {.listen = listen,
-                                .identity = 7,
-                                .queue_max = QUEUE_MAX,
-                                .message_size_max = MESSAGE_SIZE_MAX};
+    struct net_config config = {
+        .listen = listen, .queue_max = QUEUE_MAX, .message_size_max = MESSAGE_SIZE_MAX};
     callbacks.context = endpoint;
     TORC_ASSERT(uv_loop_init(&endpoint->loop) == 0);
     TORC_ASSERT(net_open(&endpoint->loop, &config, &callbacks, text, &endpoint->net) == TORC_OK);

@@ -43,3 +43,8 @@ torc_unit_test(
     name = "target_test",
     deps = ["//admin/client"],
 )
+
+torc_unit_test(
+    name = "keys_test",
+    deps = ["//admin/client"],
+)

@@ -30,7 +30,7 @@ static void write_metrics(void *context, struct monitor_page *page)
 
 static void prepare(void)
 {
-    const struct net_config nowhere = {.identity = 1, .queue_max = 1, .message_size_max = 1024};
+    const struct net_config nowhere = {.queue_max = 1, .message_size_max = 1024};
     char text[NET_TEXT_SIZE];
     uv_loop_init(&loop);
     cr_assert_eq(net_open(&loop, &nowhere, &(struct net_callbacks){0}, text, &net), TORC_OK);

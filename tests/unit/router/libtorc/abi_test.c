@@ -15,7 +15,7 @@ SIZE(torc_bytes, 16);
 AT(torc_bytes, data, 0);
 AT(torc_bytes, size, 8);
 
-SIZE(torc_options, 56);
+SIZE(torc_options, 80);
 AT(torc_options, struct_size, 0);
 AT(torc_options, cluster, 8);
 AT(torc_options, seeds, 16);
@@ -24,6 +24,9 @@ AT(torc_options, completion, 32);
 AT(torc_options, timeout_ms, 36);
 AT(torc_options, inflight_max, 40);
 AT(torc_options, inflight_size_max, 48);
+AT(torc_options, key_rollout, 56);
+AT(torc_options, cluster_file, 64);
+AT(torc_options, key_file, 72);
 
 SIZE(torc_counters, 64);
 AT(torc_counters, calls, 0);

@@ -239,8 +239,8 @@ TEST_BODY(shard_driver_host, a_peer_answers_only_for_itself, set_up, tear_down)
     foreign.status = TORC_FOREIGN;
     start(&process);
     endpoint_setup();
-    endpoint_open(&peers[0], "tcp://127.0.0.1:*", 1);
-    endpoint_open(&peers[1], "tcp://127.0.0.1:*", 3);
+    endpoint_open(&peers[0], "tcp://127.0.0.1:*");
+    endpoint_open(&peers[1], "tcp://127.0.0.1:*");
     send_first_map(&process, peers, &cluster);
     ENDPOINT_RUN_UNTIL(peers[0].requests > 0);
     welcome_as(&peers[0], &cluster, 3, &longer_log);

@@ -1,0 +1,70 @@
+#include "admin/client/keys.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "admin/cli/report.h"
+
+struct admin_key_options admin_key_options;
+
+static struct net_keys keys;
+static char key_path[PATH_MAX]; /* Empty: there are no keys. */
+
+static void take_variable(const char *name, const char **option)
+{
+    const char *value = getenv(name);
+    if (*option == NULL && value != NULL && value[0] != '\0')
+        *option = value;
+}
+
+int admin_keys_load(const char *dev_dir)
+{
+    struct admin_key_options given = admin_key_options;
+    char error[NET_KEY_ERROR_SIZE], dev_key[PATH_MAX], dev_cluster[PATH_MAX];
+    key_path[0] = '\0';
+    if (dev_dir == NULL) {
+        take_variable("TORC_KEY_FILE", &given.key_file);
+        take_variable("TORC_CLUSTER_FILE", &given.cluster_file);
+        take_variable("TORC_KEY_ROLLOUT", &given.rollout);
+    } else {
+        snprintf(dev_key, sizeof(dev_key), "%s/keys/cluster.key", dev_dir);
+        snprintf(dev_cluster, sizeof(dev_cluster), "%s/keys/cluster.yaml", dev_dir);
+        if (access(dev_cluster, F_OK) == 0) {
+            given.key_file = given.key_file != NULL ? given.key_file : dev_key;
+            given.cluster_file = given.cluster_file != NULL ? given.cluster_file : dev_cluster;
+        }
+    }
+    const char *rollout = given.rollout != NULL ? given.rollout : "0";
+    if (strlen(rollout) != 1 || strchr("012", rollout[0]) == NULL)
+        return admin_refuse("--key-rollout (or TORC_KEY_ROLLOUT) must be 0, 1 or 2");
+    if (given.key_file == NULL && given.cluster_file == NULL && rollout[0] == '0')
+        return 0;
+    if (given.key_file == NULL || given.cluster_file == NULL)
+        return admin_refuse("%s is missing; keys need both a key file and a cluster file",
+                            given.key_file == NULL ? "--key-file (or TORC_KEY_FILE)"
+                                                   : "--cluster-file (or TORC_CLUSTER_FILE)");
+    if (net_keys_load(given.key_file, given.cluster_file, (enum net_rollout)(rollout[0] - '0'),
+                      error, &keys) != TORC_OK)
+        return admin_refuse("%s", error);
+    snprintf(key_path, sizeof(key_path), "%s", given.key_file);
+    return 0;
+}
+
+const struct net_keys *admin_keys(void)
+{
+    return key_path[0] != '\0' ? &keys : NULL;
+}
+
+const char *admin_keys_path(void)
+{
+    return key_path[0] != '\0' ? key_path : NULL;
+}
+
+void admin_keys_ignore_environment(void)
+{
+    unsetenv("TORC_KEY_FILE");
+    unsetenv("TORC_CLUSTER_FILE");
+    unsetenv("TORC_KEY_ROLLOUT");
+}

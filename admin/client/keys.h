@@ -1,0 +1,43 @@
+/*
+ * admin/client/keys -- the keys with which this process dials. A command talks to one cluster, so there is
+ * one set, and all callers use it.
+ */
+#ifndef TORC_ADMIN_CLIENT_KEYS_H
+#define TORC_ADMIN_CLIENT_KEYS_H
+
+#include "admin/cli/options.h"
+#include "net/keys.h"
+
+/* NULL: not given. */
+struct admin_key_options {
+    const char *key_file, *cluster_file, *rollout;
+};
+extern struct admin_key_options admin_key_options; /* The command line fills them in. */
+/* clang-format off */
+#define ADMIN_KEY_OPTIONS                                                                          \
+    {"--cluster-file", ADMIN_OPTION_CLUSTER, "FILE",                                               \
+     "cluster.yaml of a cluster with keys (TORC_CLUSTER_FILE)",                                    \
+     &admin_key_options.cluster_file, 0, 0},                                                       \
+    {"--key-file", ADMIN_OPTION_CLUSTER, "FILE",                                                   \
+     "an access key, or the cluster key (TORC_KEY_FILE)",                                          \
+     &admin_key_options.key_file, 0, 0},                                                           \
+    {"--key-rollout", ADMIN_OPTION_CLUSTER, "N",                                                   \
+     "1 or 2: also dial without the key (TORC_KEY_ROLLOUT)",                                       \
+     &admin_key_options.rollout, 0, 0}
+/* clang-format on */
+
+/*
+ * Reads the files. Call it before any caller exists. The environment stands in for a missing option, but not
+ * for the dev cluster in `dev_dir` (NULL: another cluster): that has its keys in DIR/keys, or none. Returns
+ * 0, or 2 after it has printed what is wrong.
+ */
+int admin_keys_load(const char *dev_dir);
+/* NULL: the process dials plain. */
+const struct net_keys *admin_keys(void);
+/* The path of the key file, for libtorc. NULL: there is none. */
+const char *admin_keys_path(void);
+
+/* Keeps the variables of the environment from this process and its children. */
+void admin_keys_ignore_environment(void);
+
+#endif /* TORC_ADMIN_CLIENT_KEYS_H */

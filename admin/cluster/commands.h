@@ -1,0 +1,11 @@
+/*
+ * admin/cluster/commands -- `cluster adopt`, `cluster keys` and `cluster keygen`.
+ */
+#ifndef TORC_ADMIN_CLUSTER_COMMANDS_H
+#define TORC_ADMIN_CLUSTER_COMMANDS_H
+
+int admin_cluster_adopt_main(int argc, char **argv);
+int admin_cluster_keys_main(int argc, char **argv);
+int admin_cluster_keygen_main(int argc, char **argv);
+
+#endif /* TORC_ADMIN_CLUSTER_COMMANDS_H */

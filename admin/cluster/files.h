@@ -1,0 +1,27 @@
+/*
+ * admin/cluster/files -- the directory with a cluster's first keys: cluster.yaml, cluster.key, router.key and
+ * admin.key.
+ */
+#ifndef TORC_ADMIN_CLUSTER_FILES_H
+#define TORC_ADMIN_CLUSTER_FILES_H
+
+#include "net/cluster_file.h"
+
+struct admin_cluster_files {
+    struct net_cluster_file cluster;
+    struct net_key router, admin;
+};
+
+/*
+ * Makes the directory and those files that it lacks, and never changes one. So it can be repeated after a
+ * crash. files->cluster has the id and the seeds before the call, and the file's content after it. Returns 0,
+ * or the exit status after it has printed what is wrong, such as a directory of another cluster.
+ */
+int admin_cluster_files_make(const char *dir, struct admin_cluster_files *files);
+/* Prints which file goes where. */
+void admin_cluster_files_print(const char *dir);
+
+/* Reads a key file, or makes it if there is none. Returns as admin_cluster_files_make does. */
+int admin_cluster_key_make(const char *path, struct net_key *ret_key);
+
+#endif /* TORC_ADMIN_CLUSTER_FILES_H */

@@ -1,0 +1,23 @@
+/*
+ * net/small_file -- reads and makes key files and cluster.yaml as wholes.
+ */
+#ifndef TORC_NET_SMALL_FILE_H
+#define TORC_NET_SMALL_FILE_H
+
+#include <sys/types.h>
+
+#include "net/key.h"
+
+struct net_small_file {
+    uint8_t bytes[16 << 10];
+    size_t size;
+    mode_t mode; /* Only the permissions. */
+};
+
+/* Both return as net_key_file_read and net_key_file_write do. */
+enum torc_status net_small_file_read(const char *path, char error[NET_KEY_ERROR_SIZE],
+                                     struct net_small_file *ret_file) TORC_MUST_CHECK;
+enum torc_status net_small_file_make(const char *path, struct base_bytes content, mode_t mode,
+                                     char error[NET_KEY_ERROR_SIZE]) TORC_MUST_CHECK;
+
+#endif /* TORC_NET_SMALL_FILE_H */

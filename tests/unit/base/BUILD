@@ -16,6 +16,8 @@ torc_unit_test(
 
 torc_unit_test(name = "bytes_test")
 
+torc_unit_test(name = "glob_test")
+
 torc_unit_test(
     name = "cgroup_test",
     deps = [

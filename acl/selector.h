@@ -21,7 +21,7 @@ struct acl_selector { /* All zero: it allows nothing. */
     struct acl_list rules;           /* On commands, with their signs. */
     struct acl_list keys;            /* Patterns. `kind` has the bits of acl_key_use. */
     struct acl_list channels;        /* Patterns. */
-    bool allowed[ACL_COMMAND_COUNT]; /* What the rules come to. acl_selector_settle sets it. */
+    bool allowed[ACL_COMMAND_COUNT]; /* acl_selector_settle derives it from the rules. */
 };
 
 /* A command that a client wants to run. */

@@ -3,7 +3,7 @@
 #include "acl/password.h"
 #include "base/assert.h"
 
-enum { SHOWN_SIZE_MAX = 256 }; /* Of a rule in an error. */
+enum { SHOWN_SIZE_MAX = 256 }; /* An error shows so much of a rule. */
 
 static const char born_mark[] = "born=";
 

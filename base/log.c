@@ -1,5 +1,7 @@
 #include "base/log.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <pthread.h>
 #include <stdarg.h>
 #include <stdbool.h>
@@ -19,7 +21,8 @@ static enum base_log_format log_format = BASE_LOG_LOGFMT;
 static int log_fd = STDERR_FILENO;
 static struct base_log_limit limit; /* Only with a queue. */
 static pthread_mutex_t limit_lock = PTHREAD_MUTEX_INITIALIZER;
-static struct base_log_queue *log_queue; /* NULL: each thread writes its lines itself. */
+static struct base_log_queue *log_queue;   /* NULL: each thread writes its lines itself. */
+static struct base_log_queue *audit_queue; /* NULL: there is no audit file. */
 
 void base_log_open(enum base_log_level level, int fd)
 {
@@ -101,7 +104,9 @@ static bool limit_admits(enum base_log_level level, const char *event)
 
 void base_log(enum base_log_level level, const char *event, const char *format, ...)
 {
-    if (level < log_level || !limit_admits(level, event))
+    bool is_audit = audit_queue != NULL && strncmp(event, "audit_", strlen("audit_")) == 0;
+    struct base_log_queue *queue = is_audit ? audit_queue : log_queue;
+    if (!is_audit && (level < log_level || !limit_admits(level, event)))
         return;
     char line[BASE_LOG_LINE_SIZE_MAX];
     size_t used = begin_line(line, level, event);
@@ -113,8 +118,8 @@ void base_log(enum base_log_level level, const char *event, const char *format, 
         va_end(arguments);
     }
     used = end_line(line, used);
-    if (log_queue != NULL) {
-        base_log_queue_add(log_queue, line, used, level == BASE_LOG_ERROR /* urgent */);
+    if (queue != NULL) {
+        base_log_queue_add(queue, line, used, level == BASE_LOG_ERROR /* urgent */);
         return;
     }
     ssize_t written = write(log_fd, line, used);
@@ -125,6 +130,8 @@ void base_log_flush(void)
 {
     if (log_queue != NULL)
         base_log_queue_flush(log_queue);
+    if (audit_queue != NULL)
+        base_log_queue_flush(audit_queue);
 }
 
 static size_t report_dropped(char line[BASE_LOG_LINE_SIZE_MAX], uint64_t count)
@@ -190,9 +197,25 @@ void base_log_open_queued(enum base_log_level level, enum base_log_format format
         stderr = queued;
 }
 
+bool base_log_open_audit(const char *path)
+{
+    /* Without O_NONBLOCK, a named pipe without a reader would hold up the start. */
+    int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NONBLOCK, 0600);
+    if (fd < 0)
+        return false;
+    if (fcntl(fd, F_SETFL, O_APPEND) == 0)
+        audit_queue = base_log_queue_new(fd, report_dropped);
+    if (audit_queue != NULL)
+        return true;
+    close(fd);
+    errno = EAGAIN;
+    return false;
+}
+
 uint64_t base_log_dropped(void)
 {
-    return log_queue == NULL ? 0 : base_log_queue_dropped(log_queue);
+    return (log_queue == NULL ? 0 : base_log_queue_dropped(log_queue)) +
+           (audit_queue == NULL ? 0 : base_log_queue_dropped(audit_queue));
 }
 
 static bool needs_no_quotes(unsigned char c)

@@ -11,6 +11,7 @@
 #ifndef TORC_BASE_LOG_H
 #define TORC_BASE_LOG_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -25,6 +26,10 @@ void base_log_open(enum base_log_level level, int fd);
  * `log_dropped` counts the lines that were lost. Each event above the level debug gets a rate limit
  * (base/log_limit.h). Call it once, and do not fork afterwards. */
 void base_log_open_queued(enum base_log_level level, enum base_log_format format);
+/* From now on, the events whose names begin with "audit_" are appended to this file instead, whatever their
+ * level, and without a rate limit. A new file gets mode 0600. Call it once, before any thread logs. False: the
+ * file cannot be opened, and errno says why. */
+bool base_log_open_audit(const char *path);
 /* Logs how many lines the rate limit has suppressed. Call it about once a second. */
 void base_log_suppressed(void);
 /* Counts all lines that the queue has lost so far. */

@@ -42,6 +42,23 @@ struct router_setting { /* For CONFIG GET. */
     const char *name, *value;
 };
 
+enum router_audit_type {
+    ROUTER_AUDIT_COMMAND, /* An administrative command has ended. */
+    ROUTER_AUDIT_LOGIN,
+    ROUTER_AUDIT_DENIED, /* A login or a command is denied, or a client is closed for its user's sake. */
+};
+
+/* A record says who did what, from where, and with what outcome. It never has a value or a password. */
+struct router_audit {
+    enum router_audit_type type;
+    uint64_t client; /* CLIENT ID. */
+    const char *address;
+    struct base_bytes user;
+    const char *action;       /* "login", "close", or the name of a command. */
+    struct base_bytes object; /* The key, channel, user or parameter. It may be empty. */
+    const char *outcome;      /* One word. */
+};
+
 enum { ROUTER_REPLIES_SIZE_MAX = 32 << 20 };
 
 struct router_config {
@@ -56,6 +73,11 @@ struct router_config {
     uint32_t process_id;      /* For INFO. */
     /* A monotonic clock that ends slices of scripts. NULL: counted work does, which is repeatable. */
     uint64_t (*script_clock_us)(void);
+    /* Fills up to 256 bytes for ACL GENPASS, the only reply that is not repeatable. NULL: it is refused. */
+    void (*entropy)(void *at, size_t size);
+    /* Gets each record for the audit log, and must not call the router. NULL: there is no such log. */
+    void (*audit)(const void *context, const struct router_audit *record);
+    const void *audit_context;
     const struct router_setting *settings;
     size_t setting_count;
 };

@@ -20,6 +20,8 @@ cc_library(
         "//tests:__subpackages__",
     ],
     deps = [
+        "//access",
+        "//acl",
         "//base",
         "//monitor",
         "//ring",

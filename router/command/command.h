@@ -62,6 +62,14 @@ typedef enum router_begun router_begin_function(struct router *router,
 
 enum router_script_source { ROUTER_NO_SCRIPT, ROUTER_SCRIPT_BY_TEXT, ROUTER_SCRIPT_BY_SHA };
 
+/* Which words behind a command's name need a permission for channels. */
+enum router_channels {
+    ROUTER_NO_CHANNELS,
+    ROUTER_ONE_CHANNEL,
+    ROUTER_ALL_CHANNELS,
+    ROUTER_CHANNEL_PATTERNS,
+};
+
 enum router_command_flags {
     /* Redis's names, as COMMAND INFO shows them. */
     ROUTER_FLAG_WRITE = 1 << 0,
@@ -85,8 +93,6 @@ enum router_command_flags {
     ROUTER_FLAG_WHILE_PAUSED = 1 << 15, /* CLIENT PAUSE does not hold it back. */
     ROUTER_FLAG_SETS_REPLIES = 1 << 16, /* It changes whether commands have replies. So its
                                            function calls router_local_begin_reply itself. */
-    ROUTER_FLAG_NO_KEYSPACE = 1 << 17,  /* Not in the ACL category keyspace, unlike the others of
-                                           its group. */
 };
 
 struct router_command {
@@ -113,11 +119,13 @@ struct router_command {
     int16_t arity; /* Words, the name included; negative: at least so many. */
     uint32_t flags;
     int8_t first_key, last_key, key_step; /* As in COMMAND INFO; 0: no keys; last -1: to the end. */
-    /* How it uses its keys, in the terms of COMMAND GETKEYSANDFLAGS. NULL: as its flags say. */
+    /* How it uses its keys, in the terms of COMMAND GETKEYSANDFLAGS. NULL: as its flags say.
+     * A user needs to read a key for `access`, and to write it for `insert`, `update` and `delete`. */
     const char *key_access;
     const char *second_key_access; /* NULL: the same. */
     /* The same for commands where that depends on the words. */
     const char *(*key_access_of)(const struct base_bytes *args, size_t arg_count, size_t key);
+    enum router_channels channels;
     /* Replaces passwords among the words, so that SLOWLOG does not show them. */
     void (*hide_passwords)(struct base_bytes *args, size_t arg_count);
 
@@ -173,6 +181,10 @@ struct router_key_words {
 };
 struct router_key_words router_command_keys(const struct router_command *command,
                                             const struct base_bytes *args, size_t arg_count);
+/* How the command uses the key with this index, in the terms of Redis's key specifications, separated by
+ * blanks. */
+const char *router_command_key_access(const struct router_command *command,
+                                      const struct base_bytes *args, size_t arg_count, size_t key);
 /* Whether the router replies without a node. */
 static inline bool router_command_is_local(const struct router_command *command)
 {

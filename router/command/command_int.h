@@ -36,6 +36,7 @@ struct router_command_state {
     struct monitor_histogram call_times[ROUTER_CLASS_COUNT];
     struct router_scripts *scripts;
     struct router_transactions *transactions; /* Only router/transaction looks into it. */
+    struct router_users *users;               /* router/command/users/users.h */
     struct base_builder key;                  /* For router_key_in. */
     struct base_prng prng;                    /* For RANDOMKEY. */
     bool scan_is_dense; /* The last page of SCAN ended in the vnode in which it began. */

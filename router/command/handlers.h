@@ -40,6 +40,8 @@ const char *router_bitfield_key_access(const struct base_bytes *args, size_t arg
 const char *router_bitop_key_access(const struct base_bytes *args, size_t arg_count, size_t key);
 const char *router_set_key_access(const struct base_bytes *args, size_t arg_count, size_t key);
 
+void router_acl_hide_passwords(struct base_bytes *args, size_t arg_count);
+void router_config_hide_passwords(struct base_bytes *args, size_t arg_count);
 void router_auth_hide_passwords(struct base_bytes *args, size_t arg_count);
 void router_hello_hide_passwords(struct base_bytes *args, size_t arg_count);
 

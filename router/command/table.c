@@ -129,6 +129,18 @@ struct router_key_words router_command_keys(const struct router_command *command
     return (struct router_key_words){.first = 3, .count = valid ? (size_t)count : 0, .step = 1};
 }
 
+const char *router_command_key_access(const struct router_command *command,
+                                      const struct base_bytes *args, size_t arg_count, size_t key)
+{
+    if (key == 1 && command->second_key_access != NULL)
+        return command->second_key_access;
+    if (command->key_access_of != NULL)
+        return command->key_access_of(args, arg_count, key);
+    if (command->key_access != NULL)
+        return command->key_access;
+    return (command->flags & ROUTER_FLAG_WRITE) != 0 ? "RW access update" : "RO access";
+}
+
 struct base_bytes router_command_shown(struct base_bytes word, size_t max)
 {
     if (word.size > max)

@@ -32,6 +32,7 @@ cc_library(
         "//tests:__subpackages__",
     ],
     deps = [
+        "//acl",
         "//base",
         "//router/courier",
         "//router/resp",

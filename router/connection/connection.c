@@ -2,21 +2,12 @@
 
 #include <string.h>
 
+#include "acl/user.h"
 #include "base/assert.h"
 #include "router/connection/call.h"
 #include "router/resp/reply.h"
 
-enum {
-    ARGUMENT_SIZE_MAX = 64 << 20, /* Values have a lower limit, and their error names it. */
-    COMMAND_SIZE_MAX = 128 << 20,
-    REPLY_SIZE_FIRST = 2 << 20, /* The first value of reply_size_mean. */
-};
-
-static const struct router_resp_limits resp_limits = {
-    .args_max = ROUTER_RESP_ARGS_MAX,
-    .bulk_size_max = ARGUMENT_SIZE_MAX,
-    .command_size_max = COMMAND_SIZE_MAX,
-};
+enum { REPLY_SIZE_FIRST = 2 << 20 }; /* The first value of reply_size_mean. */
 
 void router_connection_touch(struct router *router, struct router_connection *connection)
 {
@@ -62,7 +53,9 @@ static struct router_connection *connection_new(struct router *router,
     address_copy(connection->address, peer->address);
     address_copy(connection->local, peer->local);
     connection->opened_us = connection->heard_us = router->now_us;
-    router_resp_init(&connection->resp, allocator, &resp_limits);
+    const struct router_resp_limits limits = router_login_limits(router->first_login);
+    router_resp_init(&connection->resp, allocator, &limits);
+    router_login_reset(router, connection);
     connection->input = base_builder_empty(allocator);
     connection->backlog.allocator = allocator;
     connection->output = base_builder_empty(allocator);
@@ -106,6 +99,7 @@ void router_connection_free(struct router *router, struct router_connection *con
     if (connection->next != NULL)
         connection->next->previous = connection->previous;
     router_subscriptions_end(&router->subscriptions, &connection->subscriber);
+    acl_user_release(connection->user);
     router_resp_fini(&connection->resp);
     base_builder_fini(&connection->input);
     router_backlog_clear(&connection->backlog);

@@ -22,6 +22,7 @@
 #include "router/resp/resp.h"
 #include "router/router.h"
 
+struct acl_user;
 struct router_call;
 struct router_command;
 struct router_command_state;
@@ -41,6 +42,13 @@ enum router_wait {
     ROUTER_WAIT_PAUSE,   /* CLIENT PAUSE holds it back. */
     ROUTER_WAIT_RELAY,   /* SUBSCRIBE or PUBLISH waits for the nodes that relay messages. */
     ROUTER_WAIT_REPLIES, /* It runs alone, so all earlier calls must end first. */
+    ROUTER_WAIT_LOGIN,   /* A login has just failed, or the router does not know the users yet. */
+};
+
+enum router_login {
+    ROUTER_LOGIN_DONE,      /* The client has logged in, or came while `default` was open. */
+    ROUTER_LOGIN_MISSING,   /* It is a stranger, and may only log in. */
+    ROUTER_LOGIN_UNDECIDED, /* The router does not know the users yet. */
 };
 
 /* The state between MULTI and EXEC. */
@@ -68,6 +76,13 @@ struct router_connection {
     const char *close_reason; /* For the log: which limit the client broke. NULL: none. */
     char address[ROUTER_PEER_ADDRESS_SIZE], local[ROUTER_PEER_ADDRESS_SIZE];
     uint64_t opened_us, heard_us; /* When the client came, and when it last sent something. */
+
+    /* Its user: login.c. */
+    enum router_login login;
+    struct acl_user *user;    /* The connection holds a reference. NULL: no users are stored. */
+    uint64_t login_by_us;     /* A stranger is closed then. */
+    uint64_t paused_until_us; /* After a failed login. */
+    uint64_t waits_until_us;  /* The end of ROUTER_WAIT_LOGIN. */
 
     /* Input. */
     bool reading;     /* The driver reads its socket. */
@@ -151,6 +166,12 @@ struct router {
     enum router_pause pause;
     uint64_t pause_until_us; /* BASE_NEVER: until CLIENT UNPAUSE. */
 
+    /* Users: router/command/users/users.h. */
+    bool is_guarded;               /* Users are stored, or may be. So commands are checked. */
+    enum router_login first_login; /* A new connection gets it. */
+    struct acl_user *default_user; /* NULL: no users are stored, or they are unknown. */
+    uint64_t logins_at_us;         /* When router_logins_look has something to do. */
+
     struct router_connection **slots; /* By number; NULL: free. clients_max of them. */
     uint32_t *slots_free;             /* A stack. */
     uint32_t slots_free_count;
@@ -217,6 +238,19 @@ void router_input_run(struct router *router, struct router_connection *connectio
 void router_input_resume_later(struct router *router, struct router_connection *connection);
 /* Called when a turn begins. Those connections go on. */
 void router_input_resume(struct router *router);
+
+/* ---- login.c ---- */
+
+struct router_resp_limits router_login_limits(enum router_login login);
+void router_login_set(struct router *router, struct router_connection *connection,
+                      enum router_login login, struct acl_user *user);
+/* Gives the connection the user and the login of a new one. */
+void router_login_reset(struct router *router, struct router_connection *connection);
+/* Has its next command wait, at most until then. */
+void router_login_wait(struct router *router, struct router_connection *connection,
+                       uint64_t until_us);
+/* Ends such waits, and closes the strangers whose time is over. */
+void router_logins_look(struct router *router);
 
 /* ---- pause.c ---- */
 

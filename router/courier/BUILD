@@ -19,6 +19,7 @@ cc_library(
         "relay.h",
         "seed_answers.h",
         "sweep.h",
+        "users.h",
     ],
     copts = TORC_CORE_COPTS,
     textual_hdrs = ["router_courier_counters.inc"],
@@ -28,6 +29,7 @@ cc_library(
         "//tests:__subpackages__",
     ],
     deps = [
+        "//access",
         "//base",
         "//cluster:map",
         "//ring",

@@ -30,6 +30,7 @@ struct router_courier *router_courier_new(const struct base_allocator *allocator
     courier->config = *config;
     courier->addresses.allocator = allocator;
     courier->sink = sink;
+    access_record_init(&courier->users.record, allocator);
     courier->prng = base_prng_seeded(config->seed);
     router_cluster_choice_init(&courier->choice, &config->cluster);
     courier->by_number = base_hash_table_empty(allocator);
@@ -76,6 +77,7 @@ void router_courier_free(struct router_courier *courier)
     base_builder_fini(&courier->bodies);
     base_builder_fini(&courier->payloads);
     wire_arena_free(courier->arena);
+    access_record_fini(&courier->users.record);
     cluster_addresses_fini(&courier->addresses);
     router_map_free(courier->first_map);
     router_map_free(courier->map);
@@ -99,12 +101,11 @@ const char *router_courier_warning(struct router_courier *courier)
 
 const char *router_courier_trouble(const struct router_courier *courier)
 {
-    return courier->map != NULL && !courier->choice.stopped
-               ? NULL
-               : router_cluster_choice_text(&courier->choice);
+    if (courier->map != NULL && !courier->choice.stopped)
+        return NULL;
+    const char *trouble = courier->choice.stopped ? NULL : router_users_trouble(courier);
+    return trouble != NULL ? trouble : router_cluster_choice_text(&courier->choice);
 }
-
-static void first_map_adopt(struct router_courier *courier);
 
 void router_courier_turn(struct router_courier *courier, uint64_t now_us)
 {
@@ -114,10 +115,10 @@ void router_courier_turn(struct router_courier *courier, uint64_t now_us)
     courier->bodies.size = 0;
     base_builder_clear(&courier->payloads);
     courier->turn_large = 0;
-    while (courier->request_count > 0 &&
-           (courier->deadlines[0]->deadline_us <= now_us || courier->choice.stopped))
+    while (courier->request_count > 0 && (courier->deadlines[0]->deadline_us <= now_us ||
+                                          courier->choice.stopped || courier->users.holds_map))
         router_request_fail(courier, courier->deadlines[0]);
-    first_map_adopt(courier);
+    router_courier_adopt_first_map(courier);
 }
 
 uint64_t router_courier_now_us(const struct router_courier *courier)
@@ -295,6 +296,7 @@ static void map_forget(struct router_courier *courier)
     router_map_free(courier->first_map);
     router_map_free(courier->map);
     cluster_addresses_fini(&courier->addresses);
+    router_users_forget(courier);
     courier->first_map = NULL;
     courier->map = NULL;
     courier->groups = NULL;
@@ -309,10 +311,11 @@ static void map_forget(struct router_courier *courier)
 
 /* Begins to use the first map, once all seeds have answered or had time to. One of them may know an
  * older cluster with the same id. */
-static void first_map_adopt(struct router_courier *courier)
+void router_courier_adopt_first_map(struct router_courier *courier)
 {
     struct router_map *map = courier->first_map;
-    if (map == NULL || !router_seed_answers_suffice(&courier->seed_answers, courier->now_us))
+    if (map == NULL || !router_seed_answers_suffice(&courier->seed_answers, courier->now_us) ||
+        !router_users_admit_first_map(courier))
         return;
     courier->first_map = NULL;
     map_adopt(courier, map);
@@ -365,6 +368,7 @@ static void map_reply_take(struct router_courier *courier, const Torc__Wire__Map
         courier->counters.messages_rejected++;
         return;
     }
+    router_users_hear(courier, reply->access_version);
     if (reply->map != NULL) /* NULL: the node has no newer map. */
         map_take(courier, reply->map);
     addresses_take(courier, reply);
@@ -427,10 +431,12 @@ void router_courier_receive(struct router_courier *courier, const struct wire_en
         courier->counters.messages_rejected++;
         return;
     }
+    if (router_users_receive(courier, envelope, body))
+        return;
     struct router_group *group = NULL;
     if (envelope->type == WIRE_TYPE_MAP) {
         map_reply_take(courier, (const Torc__Wire__MapReply *)body, known);
-        first_map_adopt(courier);
+        router_courier_adopt_first_map(courier);
     } else if (envelope->type == WIRE_TYPE_WELCOME) {
         const Torc__Wire__Welcome *welcome = (const Torc__Wire__Welcome *)body;
         router_courier_map_version(courier, envelope->node, welcome->map_version);
@@ -515,7 +521,7 @@ static void map_turn(struct router_courier *courier)
             courier->map_at_us = now_us + MAP_RETRY_US;
         }
         router_courier_wake(courier, courier->map_at_us);
-        if (courier->first_map != NULL)
+        if (courier->first_map != NULL && now_us < courier->seed_answers.end_us)
             router_courier_wake(courier, courier->seed_answers.end_us);
         return;
     }
@@ -567,6 +573,7 @@ size_t router_courier_messages(struct router_courier *courier,
         return 0;
     }
     map_turn(courier);
+    router_users_send(courier);
     if (courier->unrouted.count > 0 && courier->map != NULL) {
         if (courier->now_us >= courier->unrouted_at_us)
             router_requests_reroute(courier, false /* all */);

@@ -93,6 +93,7 @@ struct router_courier_config {
     uint64_t seed;                /* Only spreads the probes of several routers over time. */
     const char *const *seeds;     /* Addresses of nodes. They may repeat. */
     size_t seed_count;
+    bool fetches_users; /* For a router: router/courier/users.h. Without it no users are known. */
     ROUTER_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_SKIP, BASE_SETTING_FIELD)
     /* The first pause between two rounds in which all replicas are asked for the leader. It grows to
      * probe_max_ms. */
@@ -100,7 +101,7 @@ struct router_courier_config {
     uint32_t probe_max_ms;
     uint32_t resend_ms; /* The first pause before the same leader gets another copy. It doubles. */
     size_t message_size_max; /* Payload of a REQUEST message. A larger request is sent alone. */
-    bool has_key; /* The process has an access key, with this public half: */
+    bool has_key;            /* The process has an access key, with this public half: */
     uint8_t public_key[ROUTER_PUBLIC_KEY_SIZE];
 };
 

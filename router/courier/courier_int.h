@@ -17,6 +17,7 @@
 #include "value/cost.h"
 #include "router/courier/cluster_choice.h"
 #include "router/courier/seed_answers.h"
+#include "router/courier/users.h"
 #include "wire/body.h"
 
 enum {
@@ -159,6 +160,33 @@ struct router_peer {
     char address[ROUTER_ADDRESS_SIZE_MAX];
 };
 
+/* The users, and the change under way: users.c. */
+struct router_users_copy {
+    struct access_record record;
+    uint64_t serial;
+    uint64_t heard_version; /* The newest record that a node has said it has. */
+    bool holds_map, is_released;
+    uint64_t fetch_at_us;
+    uint32_t fetch_node; /* A node that has a newer record; 0: none is known. */
+    size_t fetch_count;  /* Chooses the node otherwise. */
+
+    enum {
+        ROUTER_USERS_IDLE,
+        ROUTER_USERS_SENDING,
+        ROUTER_USERS_FETCHING, /* The change has its status, and waits for the newer record. */
+        ROUTER_USERS_ENDED,
+    } phase;
+    struct router_users_change change;
+    struct router_users_result result;
+    char text[256];
+    uint64_t base_version;
+    uint64_t first_id, last_id; /* Each copy of the change has an id of its own. */
+    size_t unanswered_count;
+    uint64_t send_at_us;
+    uint32_t leader_node; /* It leads the placement group; 0: unknown. */
+    size_t voter_count;   /* Chooses the node otherwise. */
+};
+
 struct router_courier {
     const struct base_allocator *allocator;
     struct router_courier_config config;
@@ -181,6 +209,8 @@ struct router_courier {
     size_t map_refreshed;   /* Subscriptions so far. Chooses the node for the next one. */
     uint32_t map_ask_node;  /* A node with a newer map; 0: none is known. */
     uint64_t map_ask_at_us; /* When that node may be asked. */
+
+    struct router_users_copy users;
 
     uint64_t number_last, serial_last;
     size_t recipient_count, request_count, bytes_size; /* Under way. */
@@ -208,6 +238,23 @@ struct router_courier {
     size_t message_count, message_capacity;
     struct router_courier_counters counters;
 };
+
+/* courier.c: begins to use the first map, if it is time. */
+void router_courier_adopt_first_map(struct router_courier *courier);
+
+/* users.c */
+/* A node of the served cluster has this version of the record. */
+void router_users_hear(struct router_courier *courier, uint64_t version);
+/* Whether the first map may be used now. The caller then adopts it. */
+bool router_users_admit_first_map(struct router_courier *courier);
+/* Why the first map is not used, if that is for the users' sake. Else NULL. */
+const char *router_users_trouble(const struct router_courier *courier);
+/* The courier changes to another cluster with the same id. */
+void router_users_forget(struct router_courier *courier);
+/* Takes an ACCESS, or the answer to a change. False: the message is neither. */
+bool router_users_receive(struct router_courier *courier, const struct wire_envelope *envelope,
+                          const ProtobufCMessage *body);
+void router_users_send(struct router_courier *courier);
 
 /* deadlines.c: both take O(log requests). */
 void router_deadlines_add(struct router_courier *courier, struct router_request *request);

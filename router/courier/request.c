@@ -849,7 +849,7 @@ static const char *fail_reason(const struct router_courier *courier,
         break;
     }
     if (courier->map == NULL)
-        return router_cluster_choice_text(&courier->choice);
+        return router_courier_trouble(courier);
     if (request->group != NULL && request->group->leader == ROUTER_NO_LEADER &&
         request->group->is_refused)
         return "a node serves 4096 routers and libtorc programs, and refuses more until one ends";
@@ -869,12 +869,14 @@ void router_request_fail(struct router_courier *courier, struct router_request *
     bool may_happen = request->writes &&
                       (request->in_doubt || request->state == ROUTER_REQUEST_SENT) &&
                       !TORC_MUTANT(NOTHING_DONE_EARLY);
-    bool refused = courier->choice.stopped && !may_happen;
+    bool refused = (courier->choice.stopped || courier->users.holds_map) && !may_happen;
     struct router_outcome outcome = {
         .type = may_happen ? ROUTER_UNKNOWN
                 : refused  ? ROUTER_REFUSED
                            : ROUTER_NOTHING_DONE,
-        .status = refused ? TORC_FOREIGN : TORC_OK,
+        .status = !refused                  ? TORC_OK
+                  : courier->choice.stopped ? TORC_FOREIGN
+                                            : TORC_LOADING,
         .reason = fail_reason(courier, request),
         .group = request->group == NULL ? 0 : request->group->id,
     };

@@ -23,7 +23,6 @@ enum {
     MAY_WRITE = ROUTER_FLAG_MAY_WRITE,
     WHILE_PAUSED = ROUTER_FLAG_WHILE_PAUSED,
     SETS_REPLIES = ROUTER_FLAG_SETS_REPLIES,
-    NO_KEYSPACE = ROUTER_FLAG_NO_KEYSPACE,
 };
 
 /* NOLINTBEGIN(bugprone-macro-parentheses): initializers cannot stand in parentheses. */

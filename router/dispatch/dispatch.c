@@ -4,6 +4,7 @@
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
 #include "router/command/local/pubsub.h"
+#include "router/command/users/users.h"
 #include "router/dispatch/commands.h"
 #include "router/dispatch/dispatch_int.h"
 #include "router/script/script.h"
@@ -78,7 +79,9 @@ static enum router_begun begin(struct router *router, struct router_connection *
     if (walks)
         return router_walk_begin(router, connection, command);
     if (command->local != NULL)
-        return router_local_begin(router, connection, command);
+        return router_sets_requirepass(&(struct router_words){command, resp->args, resp->arg_count})
+                   ? router_requirepass_begin(router, connection, command)
+                   : router_local_begin(router, connection, command);
     if (command->plan != NULL || command->computation != NULL)
         return router_key_begin(router, connection, command);
     if ((command->begin == NULL || is_exec(command)) &&
@@ -93,18 +96,22 @@ static enum router_begun begin(struct router *router, struct router_connection *
 
 /* ---- Commands ---- */
 
-/* Replies the error of a command with a wrong number of words. */
-static void malformed(struct router *router, struct router_connection *connection,
-                      const struct router_command *command)
+/* Replies the error in router->scratch to a command that does not begin. `command` NULL: it is unknown. */
+static void reject(struct router *router, struct router_connection *connection,
+                   const struct router_command *command)
 {
+    static const char aborted[] = "EXECABORT Transaction discarded because of: ";
+    struct base_builder *text = &router->scratch;
     connection->multi.failed = true;
-    if (is_exec(command))
+    if (command != NULL && is_exec(command)) {
+        size_t size = text->size;
         router_multi_discard(connection);
-    router->scratch.size = 0;
-    base_builder_format(&router->scratch, "%s wrong number of arguments for '%s' command",
-                        is_exec(command) ? "EXECABORT Transaction discarded because of:" : "ERR",
-                        command->name);
+        base_builder_grow(text, strlen(aborted));
+        memmove(text->data + strlen(aborted), text->data, size);
+        memcpy(text->data, aborted, strlen(aborted));
+    }
     router_fail(router, connection);
+    router_reply_end(connection);
 }
 
 /* Counts a command that has its reply or is under way. */
@@ -121,13 +128,17 @@ static bool run(struct router *router, struct router_connection *connection)
     router->scratch.size = 0;
     const struct router_command *command =
         router_command_find_words(&router_commands, resp->args, resp->arg_count, &router->scratch);
-    if (command == NULL) {
-        connection->multi.failed = true;
-        router_fail(router, connection);
-        router_reply_end(connection);
-    } else if (!router_command_arity_fits(command, resp->arg_count)) {
-        malformed(router, connection, command);
-        router_reply_end(connection);
+    bool fits = command != NULL && router_command_arity_fits(command, resp->arg_count);
+    enum router_entry entry = router->is_guarded
+                                  ? router_guard_enter(router, connection, fits ? command : NULL)
+                                  : ROUTER_ENTERS;
+    if (entry == ROUTER_WAITS_OUTSIDE)
+        return false;
+    if (command != NULL && !fits)
+        base_builder_format(&router->scratch, "%swrong number of arguments for '%s' command",
+                            is_exec(command) ? "" : "ERR ", command->name);
+    if (!fits || entry == ROUTER_TURNED_AWAY) {
+        reject(router, connection, command);
     } else {
         enum router_begun begun = begin(router, connection, command);
         if (begun == ROUTER_BEGUN_LATER)

@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "router/command/local/pubsub.h"
+#include "router/command/users/users.h"
 #include "router/connection/call.h"
 #include "router/connection/connection.h"
 #include "router/dispatch/dispatch.h"
@@ -37,6 +38,7 @@ struct router *router_new(const struct base_allocator *allocator,
     router_courier_turn(router->courier, now_us);
     router->relay = router_relay_new(router->courier);
     router->subscriptions = router_subscriptions_empty(allocator, config->courier.seed);
+    router_users_init(router);
     return router;
 }
 
@@ -60,6 +62,7 @@ void router_free(struct router *router)
     base_array_free(allocator, router->actions, &router->action_capacity, sizeof(*router->actions));
     base_array_free(allocator, router->slow_readers, &router->slow_reader_capacity,
                     sizeof(*router->slow_readers));
+    router_users_fini(router);
     router_command_state_free(router->command_state);
     base_builder_fini(&router->scratch);
     base_builder_fini(&router->discarded);
@@ -83,12 +86,14 @@ void router_turn(struct router *router, uint64_t now_us, uint64_t unix_us)
 
 void router_ready(struct router *router, struct router_ready *ret_ready)
 {
+    router_users_turn(router);
     router->action_count = 0;
     router_idle_sweep(router);
     router_transactions_resume(router);
     router_connections_settle(router);
     router_admit_waiting(router);
     uint64_t transactions_at_us = router_transactions_start(router);
+    router_changes_turn(router);
     router_memory_evict(router);
     uint64_t pubsub_at_us = router_pubsub_send(router);
     ret_ready->message_count = router_courier_messages(router->courier, &ret_ready->messages);
@@ -97,6 +102,8 @@ void router_ready(struct router *router, struct router_ready *ret_ready)
     ret_ready->wake_at_us = router_courier_wake_at_us(router->courier);
     if (transactions_at_us < ret_ready->wake_at_us)
         ret_ready->wake_at_us = transactions_at_us;
+    if (router->logins_at_us < ret_ready->wake_at_us)
+        ret_ready->wake_at_us = router->logins_at_us;
     if (pubsub_at_us < ret_ready->wake_at_us)
         ret_ready->wake_at_us = pubsub_at_us;
     ret_ready->warning = router_courier_warning(router->courier);

@@ -80,6 +80,17 @@ cc_library(
     ],
 )
 
+# Logs logins, denials and administrative commands.
+cc_library(
+    name = "audit",
+    srcs = ["audit.c"],
+    hdrs = ["audit.h"],
+    deps = [
+        "//base:log",
+        "//router",
+    ],
+)
+
 # Logs silent nodes, unreachable shards and timeouts.
 cc_library(
     name = "events",
@@ -98,6 +109,7 @@ cc_library(
     hdrs = ["host.h"],
     visibility = ["//tests:__subpackages__"],
     deps = [
+        ":audit",
         ":config",
         ":clients",
         ":events",

@@ -17,6 +17,7 @@
 #include "monitor/driver/endpoint.h"
 #include "net/address.h"
 #include "net/net.h"
+#include "router/driver/audit.h"
 #include "router/driver/clients.h"
 #include "router/driver/events.h"
 #include "router/router.h"
@@ -433,6 +434,7 @@ static void make_router(struct host *host)
                 .cluster = host->cluster,
                 .seeds = (const char *const *)config->seeds.items,
                 .seed_count = config->seeds.count,
+                .fetches_users = true,
                 .probe_ms = PROBE_MS,
                 .probe_max_ms = PROBE_MAX_MS,
                 .resend_ms = RESEND_MS,
@@ -443,6 +445,9 @@ static void make_router(struct host *host)
         .resp_address = router_clients_address(host->clients),
         .process_id = (uint32_t)getpid(),
         .script_clock_us = now_us,
+        .entropy = entropy,
+        .audit = router_audit_log,
+        .audit_context = config->id,
         .settings = host->settings,
         .setting_count = host->setting_count,
     };
@@ -535,7 +540,8 @@ int router_host_run(const struct router_driver_config *config, const struct base
     settings_copy(&host, settings);
     make_identity(&host);
     router_events_init(&host.events, config->id);
-    if (open_clients(&host) && open_net(&host) && open_endpoint(&host)) {
+    if (router_audit_open(config->id, config->audit_file) && open_clients(&host) &&
+        open_net(&host) && open_endpoint(&host)) {
         make_router(&host);
         open_handles(&host);
         base_log(BASE_LOG_INFO, "started", "id=%s resp=%s seeds=%zu", config->id,

@@ -42,6 +42,9 @@ static enum router_resp_status fail(struct router_resp *resp, const char *text)
 static enum router_resp_status fail_limit(struct router_resp *resp, const char *what,
                                           const char *limit, size_t max)
 {
+    if (resp->is_unauthenticated)
+        return fail(resp, resp->args_left == 0 ? "Protocol error: unauthenticated multibulk length"
+                                               : "Protocol error: unauthenticated bulk length");
     snprintf(resp->error_text, sizeof(resp->error_text), "Protocol error: %s (the limit %s is %zu)",
              what, limit, max);
     return fail(resp, resp->error_text);

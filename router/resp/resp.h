@@ -10,6 +10,7 @@
 #ifndef TORC_ROUTER_RESP_RESP_H
 #define TORC_ROUTER_RESP_RESP_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -34,11 +35,12 @@ enum router_resp_status {
     ROUTER_RESP_ERROR,   /* The rest of the stream cannot be read: reply `error`, then close. */
 };
 
-/* Open, so that it can be embedded. The caller reads `args`, `arg_count` and `error`; the rest
- * belongs to resp.c. */
+/* Open, so that it can be embedded. The caller reads `args`, `arg_count` and `error`, and may
+ * change `limits` and `is_unauthenticated` between calls. The rest belongs to resp.c. */
 struct router_resp {
     const struct base_allocator *allocator;
     struct router_resp_limits limits;
+    bool is_unauthenticated; /* The limits are low for that reason, and the errors say so. */
 
     struct base_bytes *args; /* After COMMAND, until the next call: in the input, or in `words`. */
     size_t arg_count;

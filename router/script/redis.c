@@ -121,7 +121,10 @@ static int check_command(lua_State *lua)
     if (config->is_command != NULL &&
         !config->is_command(args_in(&vm->out), (size_t)lua_gettop(lua)))
         return raise_error(lua, "ERR Invalid command passed to redis.acl_check_cmd()");
-    return return_true(lua);
+    const struct router_script_input *input = &vm->run->input;
+    lua_pushboolean(lua, input->allows == NULL || input->allows(input->context, args_in(&vm->out),
+                                                                (size_t)lua_gettop(lua)));
+    return 1;
 }
 
 static int error_reply(lua_State *lua)

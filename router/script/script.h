@@ -76,6 +76,9 @@ struct router_script_input {
     size_t key_count, word_count;
     unsigned protocol; /* Protocol of the script's own reply: 2 or 3. */
     uint32_t seed;     /* The run begins as after math.randomseed(seed). */
+    /* For redis.acl_check_cmd: whether the script's user may run a command. NULL: it may run all. */
+    bool (*allows)(const void *context, const struct base_bytes *args, size_t arg_count);
+    const void *context;
 };
 
 enum router_script_state {

@@ -2,6 +2,8 @@
 
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
+#include "router/command/users/users.h"
+#include "router/courier/users.h"
 #include "router/resp/number.h"
 #include "router/resp/reply.h"
 #include "router/transaction/execute.h"
@@ -41,6 +43,21 @@ static bool fail(struct router *router, const char *text)
     return false;
 }
 
+/* For redis.acl_check_cmd. */
+static bool allows(const void *context, const struct base_bytes *args, size_t arg_count)
+{
+    const struct router_batch *batch = context;
+    struct router *router = batch->router;
+    if (batch->current->user == NULL)
+        return true;
+    router->scratch.size = 0;
+    const struct router_words words = {
+        router_command_find_words(router_table(router), args, arg_count, &router->scratch), args,
+        arg_count};
+    return words.command != NULL && router_command_arity_fits(words.command, arg_count) &&
+           router_guard_judge(router, batch->current->user, &words).denial == ACL_ALLOWED;
+}
+
 /* False: the error is in router->scratch. */
 static bool begin(const struct router_execution *execution)
 {
@@ -73,6 +90,8 @@ static bool begin(const struct router_execution *execution)
                           .key_count = (size_t)key_count,
                           .word_count = statement->arg_count - FIRST_KEY,
                           .protocol = execution->protocol,
+                          .allows = allows,
+                          .context = execution->batch,
                           .seed = (uint32_t)base_prng_next(&router->command_state->prng)});
     router_transactions_of(router)->run_count++;
     return true;
@@ -80,14 +99,38 @@ static bool begin(const struct router_execution *execution)
 
 /* ---- The script's commands ---- */
 
-static const char *refusal_of(const struct router_eval *eval, const struct router_command *command)
+/* A script may name any key, so the check of its declared keys is not enough. */
+static const char *denial_of(const struct router_batch *batch, const struct router_command *command)
 {
+    static const char *const texts[] = {
+        [ACL_DENIED_COMMAND] =
+            "ERR The user executing the script can't run this command or subcommand",
+        [ACL_DENIED_KEY] =
+            "ERR The user executing the script can't access at least one of the keys "
+            "mentioned in the command arguments",
+        [ACL_DENIED_CHANNEL] = "ERR The user executing the script can't publish to the channel "
+                               "mentioned in the command",
+    };
+    const struct router_words words = {command, batch->eval.step.args, batch->eval.step.arg_count};
+    if (!router_users_are_known(batch->router) && router_guard_needs_users(&words))
+        return ROUTER_USERS_UNKNOWN;
+    return texts[router_guard_check(batch->router, batch->current->call->connection,
+                                    batch->current->user, &words, ROUTER_IN_SCRIPT)];
+}
+
+static const char *refusal_of(const struct router_batch *batch,
+                              const struct router_command *command)
+{
+    const struct router_eval *eval = &batch->eval;
     if (command == NULL)
         return "ERR Unknown Redis command called from script";
     if (!router_command_arity_fits(command, eval->step.arg_count))
         return "ERR Wrong number of args calling Redis command from script";
     if ((command->flags & ROUTER_FLAG_NOSCRIPT) != 0 || command->begin != NULL)
         return "ERR This Redis command is not allowed from script";
+    const char *denial = batch->router->is_guarded ? denial_of(batch, command) : NULL;
+    if (denial != NULL)
+        return denial;
     if (eval->read_only && (command->flags & (ROUTER_FLAG_WRITE | ROUTER_FLAG_AFTER_COMMIT)) != 0)
         return "ERR Write commands are not allowed from read-only scripts.";
     return NULL;
@@ -118,7 +161,7 @@ static enum router_progress call(struct router_batch *batch)
         .arg_count = eval->step.arg_count,
         .database = eval->database,
     };
-    const char *refusal = refusal_of(eval, statement.command);
+    const char *refusal = refusal_of(batch, statement.command);
     if (refusal != NULL) {
         router_reply_error(&eval->reply, refusal);
     } else if ((statement.command->flags & ROUTER_FLAG_AFTER_COMMIT) != 0) {
@@ -228,6 +271,9 @@ enum router_progress router_eval_run(const struct router_execution *execution)
     if (eval->killed)
         return abandon(batch,
                        base_bytes_text("-ERR Script killed by user with SCRIPT KILL...\r\n"));
+    if (router_courier_holds_map(
+            router->courier)) /* The router serves nobody until it has ended. */
+        return abandon(batch, base_bytes_text("-" ROUTER_USERS_UNKNOWN "\r\n"));
     if (is_out_of_time(router, eval))
         return abandon(
             batch, base_bytes_text("-BUSY Script ran for longer than the limit "

@@ -2,6 +2,7 @@
 
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
+#include "router/command/users/users.h"
 #include "router/resp/reply.h"
 #include "router/transaction/scheduler.h"
 #include "router/transaction/transaction.h"
@@ -14,7 +15,9 @@ enum router_begun router_multi_queue(struct router *router, struct router_connec
     const uint32_t subscribes = ROUTER_FLAG_PUBSUB | ROUTER_FLAG_NOSCRIPT;
     bool allowed = (command->flags & subscribes) != subscribes &&
                    (command->flags & (ROUTER_FLAG_NO_MULTI | ROUTER_FLAG_SETS_REPLIES)) == 0 &&
-                   command->begin == NULL;
+                   command->begin == NULL &&
+                   !router_guard_bars_from_multi(
+                       router, &(struct router_words){command, resp->args, resp->arg_count});
     if (!allowed || connection->queued.size > router->config.transaction_size_max) {
         multi->failed = true;
         return router_fail_text(

@@ -5,6 +5,7 @@
 #include "router/command/handlers.h"
 #include "router/command/key/executor.h"
 #include "router/command/local/local.h"
+#include "router/command/users/users.h"
 #include "router/resp/reply.h"
 
 enum { LOCAL_REPLIES_SIZE_MAX = 16 << 20 }; /* An EXEC makes them all in one turn. */
@@ -28,7 +29,42 @@ void router_statement_run_local(struct router *router, struct router_connection 
     if (statement->command->refusal != NULL)
         router_local_fail(&local, statement->command->refusal);
     else
-        statement->command->local(&local);
+        router_local_run(&local);
+}
+
+/* ---- Rights ---- */
+
+#define NO_LONGER                                                                                  \
+    "NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC "   \
+    "call. This command is no longer allowed for the following reason: no permission to "
+
+/* Checks the queued commands again, since the user may have changed. A denied one only replies an error,
+ * and none of its keys is read. */
+static void exec_check(struct router *router, struct router_transaction *transaction)
+{
+    static const struct router_command denied[] = {
+        [ACL_ALLOWED] = {.name = "", .refusal = "ERR Command not allowed inside a transaction"},
+        [ACL_DENIED_COMMAND] = {.name = "",
+                                .refusal = NO_LONGER "execute the command or subcommand"},
+        [ACL_DENIED_KEY] = {.name = "", .refusal = NO_LONGER "touch the specified keys"},
+        [ACL_DENIED_CHANNEL] = {.name = "",
+                                .refusal =
+                                    NO_LONGER "access one of the channels used as arguments"},
+    };
+    const struct router_connection *connection = transaction->call->connection;
+    uint8_t database = connection->database; /* A denied SELECT must not change it. */
+    for (size_t i = 0; i < transaction->statements.count; i++) {
+        struct router_statement *statement = &transaction->statements.list[i];
+        const struct router_words words = {statement->command, statement->args,
+                                           statement->arg_count};
+        enum acl_denial denial =
+            router_guard_check(router, connection, transaction->user, &words, ROUTER_IN_MULTI);
+        statement->database = database;
+        if (denial != ACL_ALLOWED || router_guard_bars_from_multi(router, &words))
+            statement->command = &denied[denial];
+        else if (statement->command->local == router_local_select)
+            (void)router_database_read(router, statement->args[1], &database);
+    }
 }
 
 /* ---- What a transaction needs ---- */
@@ -135,6 +171,7 @@ void router_transaction_free(struct router *router, struct router_transaction *t
         transaction->previous;
     transaction->call->connection->transactions_size -= transaction->counted_size;
     transaction->call->work = NULL;
+    acl_user_release(transaction->user);
     router_statements_fini(&transaction->statements);
     base_builder_fini(&transaction->watches);
     base_builder_fini(&transaction->last_keys);
@@ -155,6 +192,7 @@ void router_transaction_new(struct router *router, struct router_connection *con
         .statements = router_statements_take(router_table(router), &connection->queued),
         .watches = is_exec ? connection->watches : empty,
         .is_exec = is_exec,
+        .user = acl_user_hold(connection->user),
         .deadline_us = router_deadline_us(router),
         .batch_count_max = ROUTER_BATCH_COUNT_MAX,
         .last_keys = empty,
@@ -173,6 +211,8 @@ void router_transaction_new(struct router *router, struct router_connection *con
                                 transaction->statements.list_size + transaction->watches.capacity;
     connection->transactions_size += transaction->counted_size;
     router->stats.transactions++;
+    if (is_exec && transaction->user != NULL)
+        exec_check(router, transaction);
     analyse(router, transaction);
 }
 

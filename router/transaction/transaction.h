@@ -41,6 +41,9 @@ struct router_transaction {
     struct base_builder watches; /* Encoded CHECKs. */
     bool watch_failed;           /* One of them has failed in the commit of an earlier run. */
     bool is_exec;
+    /* The client's user when the transaction began. It holds a reference, so all its runs have the same
+     * rights, whoever else is in the batch. NULL: no users were stored. */
+    struct acl_user *user;
     unsigned traits;
     uint64_t deadline_us;
     size_t counted_size; /* Its part of connection->transactions_size. */

@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 #include "ring/ring.h"
-#include "router/command/glob.h"
+#include "base/glob.h"
 #include "router/command/empty_key.h"
 
 enum {
@@ -104,7 +104,7 @@ bool router_walk_is_wanted(const struct router_walk *walk, uint64_t token, struc
 {
     if (walk->no_type || (walk->bounded && token >= walk->bound))
         return false;
-    return !walk->matching || router_glob_match(base_builder_bytes(&walk->pattern), key);
+    return !walk->matching || base_glob_match(base_builder_bytes(&walk->pattern), key);
 }
 
 /* ---- Answers ---- */

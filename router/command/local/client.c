@@ -6,6 +6,7 @@
 #include "base/search.h"
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
+#include "router/command/users/users.h"
 #include "router/resp/number.h"
 #include "router/resp/reply.h"
 #include "router/resp/word.h"
@@ -102,9 +103,8 @@ static void describe_flags(const struct router_connection *connection, struct ba
         base_builder_text(text, "N");
 }
 
-/* Appends a line of CLIENT LIST. */
-static void describe(const struct router *router, const struct router_connection *connection,
-                     struct base_builder *text)
+void router_client_describe(const struct router *router, const struct router_connection *connection,
+                            struct base_builder *text)
 {
     size_t replies = connection->writing.size + connection->held_size;
     size_t memory = sizeof(*connection) + connection->input.capacity + connection->backlog.size +
@@ -132,9 +132,10 @@ static void describe(const struct router *router, const struct router_connection
                         connection->input.capacity - connection->input.size,
                         connection->queued.size, connection->output.capacity,
                         connection->output.size, (unsigned)connection->call_count, replies, memory);
-    base_builder_format(text, " events=%s%s cmd=%s user=default redir=-1 resp=%u\n",
-                        connection->reading ? "r" : "", connection->is_writing ? "w" : "", command,
-                        connection->protocol);
+    base_builder_format(text, " events=%s%s cmd=%s user=", connection->reading ? "r" : "",
+                        connection->is_writing ? "w" : "", command);
+    base_builder_append(text, router_user_name(connection));
+    base_builder_format(text, " redir=-1 resp=%u\n", connection->protocol);
 }
 
 /* The connections that are not closed, by rising id. The caller frees the list, which has
@@ -179,7 +180,7 @@ static bool list_ids(struct router_local *local, struct router_connection *const
         const struct router_connection *connection =
             find_id(list, local->router->connection_count, id);
         if (connection != NULL)
-            describe(local->router, connection, text);
+            router_client_describe(local->router, connection, text);
     }
     return true;
 }
@@ -203,7 +204,7 @@ static bool list_text(struct router_local *local, struct router_connection *cons
         if (is_too_long(router, text))
             break;
         if (has_type(list[i], type))
-            describe(router, list[i], text);
+            router_client_describe(router, list[i], text);
     }
     return true;
 }
@@ -224,7 +225,7 @@ void router_local_client_info(struct router_local *local)
 {
     struct base_builder *text = &local->router->scratch;
     text->size = 0;
-    describe(local->router, local->connection, text);
+    router_client_describe(local->router, local->connection, text);
     router_reply_verbatim(local->out, local->connection->protocol, base_builder_bytes(text));
 }
 
@@ -232,8 +233,8 @@ void router_local_client_info(struct router_local *local)
 
 /* Conditions of CLIENT KILL. It closes the connections that fit all of them. */
 struct kill_filter {
-    int64_t id;                               /* 0: any. */
-    const struct base_bytes *address, *local; /* NULL: any. */
+    int64_t id;                                      /* 0: any. */
+    const struct base_bytes *address, *local, *user; /* NULL: any. */
     enum client_type type;
     bool skips_self;
 };
@@ -252,7 +253,8 @@ static bool kill_option(struct router_local *local, const struct base_bytes *wor
         return read_type(local, words[1], &filter->type);
     }
     if (router_word_is(words[0], "user")) {
-        bool known = base_bytes_equal(words[1], base_bytes_text("default"));
+        bool known = router_users_find(local->router, words[1]) != NULL;
+        filter->user = &words[1];
         if (!known)
             router_local_fail_word(local, "ERR No such user '", words[1], "'");
         return known;
@@ -289,6 +291,8 @@ static bool filter_fits(const struct kill_filter *filter,
 {
     return connection->state < ROUTER_CONNECTION_KILLED && has_type(connection, filter->type) &&
            (filter->id == 0 || (int64_t)connection->id == filter->id) &&
+           (filter->user == NULL ||
+            base_bytes_equal(*filter->user, router_user_name(connection))) &&
            (filter->address == NULL ||
             base_bytes_equal(*filter->address, base_bytes_text(connection->address))) &&
            (filter->local == NULL ||

@@ -3,7 +3,8 @@
  */
 #include <string.h>
 
-#include "router/command/glob.h"
+#include "acl/command.h"
+#include "base/glob.h"
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
 #include "router/resp/reply.h"
@@ -166,19 +167,6 @@ void router_local_command_docs(struct router_local *local)
 
 /* ---- COMMAND GETKEYS, COMMAND GETKEYSANDFLAGS ---- */
 
-/* How the command uses a key, in the terms of Redis's key specifications, separated by blanks. */
-static const char *key_access(const struct router_command *command, const struct base_bytes *args,
-                              size_t arg_count, size_t key)
-{
-    if (key == 1 && command->second_key_access != NULL)
-        return command->second_key_access;
-    if (command->key_access_of != NULL)
-        return command->key_access_of(args, arg_count, key);
-    if (command->key_access != NULL)
-        return command->key_access;
-    return (command->flags & ROUTER_FLAG_WRITE) != 0 ? "RW access update" : "RO access";
-}
-
 static void reply_key(struct base_bytes key, const char *access, unsigned protocol,
                       struct base_builder *out)
 {
@@ -232,8 +220,8 @@ static void reply_keys(struct router_local *local, bool with_access)
     for (size_t i = 0; i < keys.count; i++) {
         struct base_bytes key = args[keys.first + i * keys.step];
         if (with_access)
-            reply_key(key, key_access(command, args, arg_count, i), local->connection->protocol,
-                      local->out);
+            reply_key(key, router_command_key_access(command, args, arg_count, i),
+                      local->connection->protocol, local->out);
         else
             router_reply_bulk(local->out, key);
     }
@@ -251,35 +239,11 @@ void router_local_command_getkeysandflags(struct router_local *local)
 
 /* ---- COMMAND LIST ---- */
 
-/* Whether a command is in an ACL category of Redis. Derived from its flags and group. */
-static bool is_in_category(const struct router_command *command, struct base_bytes category)
+static bool is_in_category(const struct router_command *command, struct base_bytes name)
 {
-    static const struct {
-        const char *category;
-        uint32_t flag;
-    } by_flag[] = {
-        {"write", ROUTER_FLAG_WRITE},     {"read", ROUTER_FLAG_READONLY},
-        {"admin", ROUTER_FLAG_ADMIN},     {"fast", ROUTER_FLAG_FAST},
-        {"dangerous", ROUTER_FLAG_ADMIN}, {"pubsub", ROUTER_FLAG_PUBSUB},
-    };
-    static const char *const by_group[] = {"string", "bitmap", "connection", "scripting"};
-    for (size_t i = 0; i < sizeof(by_flag) / sizeof(by_flag[0]); i++) {
-        if (router_word_is(category, by_flag[i].category))
-            return (command->flags & by_flag[i].flag) != 0;
-    }
-    if (router_word_is(category, "slow"))
-        return (command->flags & ROUTER_FLAG_FAST) == 0;
-    if (router_word_is(category, "transaction"))
-        return strcmp(command->group, "transactions") == 0;
-    if (router_word_is(category, "keyspace"))
-        return strcmp(command->group, "generic") == 0 &&
-               (command->flags & ROUTER_FLAG_NO_KEYSPACE) == 0;
-    for (size_t i = 0; i < sizeof(by_group) / sizeof(by_group[0]); i++) {
-        if (router_word_is(category, by_group[i]))
-            return strcmp(command->group, by_group[i]) == 0 &&
-                   !router_command_is_container(command);
-    }
-    return false;
+    size_t category = acl_category_find(name);
+    return category < ACL_CATEGORY_COUNT &&
+           acl_command_is_in(acl_command_find(base_bytes_text(command->name)), category);
 }
 
 enum list_filter { LIST_ALL, LIST_MODULE, LIST_CATEGORY, LIST_PATTERN, LIST_FILTERS };
@@ -293,7 +257,7 @@ static bool is_listed(const struct router_command *command, enum list_filter fil
     case LIST_CATEGORY:
         return is_in_category(command, word);
     case LIST_PATTERN:
-        return router_glob_match_nocase(word, base_bytes_text(command->name));
+        return base_glob_match_nocase(word, base_bytes_text(command->name));
     default:
         return false; /* There are no modules. */
     }

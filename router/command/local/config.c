@@ -4,9 +4,10 @@
  */
 #include <stdio.h>
 
-#include "router/command/glob.h"
+#include "base/glob.h"
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
+#include "router/command/users/users.h"
 #include "router/resp/number.h"
 #include "router/resp/reply.h"
 #include "router/resp/word.h"
@@ -23,6 +24,8 @@ enum {
     CONFIG_TIMEOUT,
     CONFIG_SCRIPT_TIME,
     CONFIG_SCRIPT_TIME_OLD_NAME,
+    CONFIG_ACL_LOG_LENGTH,
+    CONFIG_ACL_CHANNELS,
     CONFIG_COUNT,
 };
 
@@ -53,6 +56,8 @@ static const struct {
     {"timeout", NULL, NULL, &ranges.idle_timeout_s},
     {"busy-reply-threshold", NULL, NULL, &ranges.script_time_max_ms},
     {"lua-time-limit", NULL, NULL, &ranges.script_time_max_ms},
+    {"acllog-max-len", NULL, NULL, &(const struct range){0, ROUTER_DENIALS_MAX}},
+    {"acl-pubsub-default", "resetchannels", "') - give a user its channels with allchannels", NULL},
 };
 
 /* Returns the index in `changeable`. CONFIG_COUNT: there is no such parameter. */
@@ -78,6 +83,7 @@ static const char *changeable_value(const struct router *router, size_t which,
         [CONFIG_SLOWLOG_LENGTH] = (int64_t)slowlog->entries_max,
         [CONFIG_SCRIPT_TIME] = router->config.script_time_max_ms,
         [CONFIG_SCRIPT_TIME_OLD_NAME] = router->config.script_time_max_ms,
+        [CONFIG_ACL_LOG_LENGTH] = (int64_t)router_users_of(router)->denials_max,
     };
     memory[router_number_write(values[which], memory)] = '\0';
     return memory;
@@ -99,7 +105,7 @@ static size_t config_matches(const struct router_local *local, const char *name,
 {
     for (size_t i = 2; i < local->arg_count; i++) {
         bool pattern = is_pattern(local->args[i]);
-        if (pattern ? !router_glob_match_nocase(local->args[i], base_bytes_text(name))
+        if (pattern ? !base_glob_match_nocase(local->args[i], base_bytes_text(name))
                     : !router_word_is(local->args[i], name))
             continue;
         if (out != NULL) {
@@ -116,7 +122,9 @@ static size_t config_write(const struct router_local *local, struct base_builder
 {
     const struct router_config *config = &local->router->config;
     char text[ROUTER_NUMBER_SIZE_MAX + 1];
-    size_t count = 0;
+    const struct acl_user *first = local->router->default_user;
+    bool has_password = first != NULL && first->passwords.count > 0;
+    size_t count = config_matches(local, "requirepass", has_password ? ROUTER_HIDDEN : "", out);
     for (size_t i = 0; i < CONFIG_COUNT; i++)
         count += config_matches(local, changeable[i].name, changeable_value(local->router, i, text),
                                 out);
@@ -201,7 +209,7 @@ static bool check_value(struct router_local *local, const struct base_bytes *pai
     return true;
 }
 
-/* Sets all parameters, or none if one is wrong. */
+/* Sets all parameters, or none if one is wrong. router/command/users/change.c sets requirepass. */
 void router_local_config_set(struct router_local *local)
 {
     struct router_slowlog *slowlog = &local->router->command_state->slowlog;
@@ -230,6 +238,8 @@ void router_local_config_set(struct router_local *local)
         local->router->config.idle_timeout_s = (uint32_t)change.values[CONFIG_TIMEOUT];
     if (change.wanted[CONFIG_SLOWLOG_LENGTH])
         router_slowlog_resize(slowlog, (size_t)change.values[CONFIG_SLOWLOG_LENGTH]);
+    if (change.wanted[CONFIG_ACL_LOG_LENGTH])
+        router_users_of(local->router)->denials_max = (size_t)change.values[CONFIG_ACL_LOG_LENGTH];
     router_local_ok(local);
 }
 

@@ -8,9 +8,30 @@
 /* The lines of each HELP, up to a NULL. reply_lines adds the first line and the last two, which are
  * the same for all. */
 static const char *const acl[] = {
-    "LIST",   "    Show users details in config file format.",
-    "USERS",  "    List all the registered usernames.",
-    "WHOAMI", "    Return the current connection username.",
+    "CAT [<category>]",
+    "    List the categories, or the commands of one.",
+    "DELUSER <username> [<username> ...]",
+    "    Delete users from the cluster, and close their connections.",
+    "DRYRUN <username> <command> [<arg> ...]",
+    "    Tell whether the user may run the command, without running it.",
+    "GENPASS [<bits>]",
+    "    Return a random password of 256 bits, or of <bits>.",
+    "GETUSER <username>",
+    "    Return the rules of the user.",
+    "LIST",
+    "    Show users details in config file format.",
+    "LOAD",
+    "    Refused. Use torc-admin user load.",
+    "LOG [<count> | RESET]",
+    "    List what this router has denied last, or forget it.",
+    "SAVE",
+    "    Refused. The cluster stores each change at once.",
+    "SETUSER <username> [<rule> ...]",
+    "    Create or change a user of the cluster.",
+    "USERS",
+    "    List all the registered usernames.",
+    "WHOAMI",
+    "    Return the current connection username.",
     NULL,
 };
 

@@ -2,6 +2,8 @@
 
 #include <stdio.h>
 
+#include "router/command/handlers.h"
+#include "router/command/users/users.h"
 #include "router/resp/number.h"
 #include "router/resp/reply.h"
 
@@ -81,6 +83,24 @@ static size_t words_size(const struct router_resp *resp)
     return size;
 }
 
+void router_local_run(struct router_local *local)
+{
+    const struct router_command *command = local->command;
+    struct router *router = local->router;
+    uint64_t errors = router->stats.errors;
+    command->local(local);
+    if ((command->flags & ROUTER_FLAG_ADMIN) == 0 || !router_users_are_stored(router))
+        return;
+    bool has_failed = router->stats.errors > errors;
+    /* Only the name of a parameter that exists is sure to be no secret. */
+    bool has_object = command->local == router_local_config_set && !has_failed;
+    router_audit(router, local->connection,
+                 (struct router_audit){.user = router_user_name(local->connection),
+                                       .action = command->name,
+                                       .object = has_object ? local->args[2] : base_bytes_text(""),
+                                       .outcome = has_failed ? "error" : "ok"});
+}
+
 static void run(struct router *router, struct router_connection *connection,
                 const struct router_command *command)
 {
@@ -93,7 +113,7 @@ static void run(struct router *router, struct router_connection *connection,
     };
     if ((command->flags & ROUTER_FLAG_SETS_REPLIES) == 0)
         router_local_begin_reply(&local);
-    command->local(&local);
+    router_local_run(&local);
 }
 
 enum router_begun router_local_begin(struct router *router, struct router_connection *connection,

@@ -32,6 +32,9 @@ struct router_local {
 /* Runs a LOCAL command. connection->resp has its words. */
 router_begin_function router_local_begin;
 
+/* Calls the command's function, and audits an administrative command. */
+void router_local_run(struct router_local *local);
+
 void router_local_ok(struct router_local *local);
 void router_local_fail(struct router_local *local, const char *text);
 /* An error with a word of the client in it. */
@@ -51,6 +54,10 @@ void router_local_begin_reply(struct router_local *local);
 /* Sets the connection's name. An empty name removes it. False: the error was replied. In
  * client.c. */
 bool router_client_set_name(struct router_local *local, struct base_bytes name);
+
+/* Appends a line of CLIENT LIST. In client.c. */
+void router_client_describe(const struct router *router, const struct router_connection *connection,
+                            struct base_builder *text);
 
 /* Forgets the queued commands and the watched keys. In multi.c. */
 void router_multi_discard(struct router_connection *connection);

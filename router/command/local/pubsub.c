@@ -1,6 +1,6 @@
 #include "router/command/local/pubsub.h"
 
-#include "router/command/glob.h"
+#include "base/glob.h"
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
 #include "router/resp/reply.h"
@@ -123,7 +123,7 @@ static const struct router_topic *pattern_next(const struct router_link **cursor
     while (*cursor != NULL) {
         const struct router_topic *pattern = (*cursor)->item;
         *cursor = (*cursor)->next;
-        if (router_glob_match(pattern->name, channel))
+        if (base_glob_match(pattern->name, channel))
             return pattern;
     }
     return NULL;

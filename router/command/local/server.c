@@ -1,6 +1,6 @@
 /*
  * router/command/local/server -- small commands about the server. Most of them always have the same
- * reply, since a router has no replicas, files or modules, and one user.
+ * reply, since a router has no replicas, files or modules.
  */
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
@@ -72,24 +72,7 @@ void router_local_replicaof(struct router_local *local)
                                  "replicate all data by themselves");
 }
 
-/* ---- Users, modules, functions ---- */
-
-void router_local_acl_whoami(struct router_local *local)
-{
-    router_reply_bulk_text(local->out, "default");
-}
-
-void router_local_acl_users(struct router_local *local)
-{
-    router_reply_array(local->out, 1);
-    router_reply_bulk_text(local->out, "default");
-}
-
-void router_local_acl_list(struct router_local *local)
-{
-    router_reply_array(local->out, 1);
-    router_reply_bulk_text(local->out, "user default on nopass ~* &* +@all");
-}
+/* ---- Modules and functions ---- */
 
 void router_local_module_list(struct router_local *local)
 {

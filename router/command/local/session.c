@@ -4,6 +4,7 @@
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
 #include "router/command/local/pubsub.h"
+#include "router/command/users/users.h"
 #include "router/resp/number.h"
 #include "router/resp/reply.h"
 #include "router/resp/word.h"
@@ -46,6 +47,7 @@ void router_local_reset(struct router_local *local)
     connection->replies_off = false;
     connection->database = 0;
     router_multi_discard(connection);
+    router_login_reset(local->router, connection);
     connection->protocol = ROUTER_PROTOCOL_2;
     base_builder_clear(&connection->name);
     router_subscriptions_end(&local->router->subscriptions, &connection->subscriber);
@@ -69,48 +71,7 @@ void router_local_select(struct router_local *local)
         router_local_ok(local);
 }
 
-/* ---- Users ---- */
-
-/* The only user is `default`. As in a Redis without passwords, any password is accepted. */
-static bool check_user(struct router_local *local, struct base_bytes name)
-{
-    if (base_bytes_equal(name, base_bytes_text("default")))
-        return true;
-    router_local_fail(local, "WRONGPASS invalid username-password pair or user is disabled.");
-    return false;
-}
-
-void router_local_auth(struct router_local *local)
-{
-    if (local->arg_count > 3)
-        router_local_fail(local, "ERR syntax error");
-    else if (local->arg_count == 2)
-        router_local_fail(local,
-                          "ERR AUTH <password> called without any password configured for the "
-                          "default user. Are you sure your configuration is correct?");
-    else if (check_user(local, local->args[1]))
-        router_local_ok(local);
-}
-
-static const char hidden[] = "(redacted)";
-
-void router_auth_hide_passwords(struct base_bytes *args, size_t arg_count)
-{
-    for (size_t i = 1; arg_count <= 3 && i < arg_count; i++)
-        args[i] = base_bytes_text(hidden);
-}
-
 /* ---- HELLO ---- */
-
-void router_hello_hide_passwords(struct base_bytes *args, size_t arg_count)
-{
-    for (size_t i = 2; i + 1 < arg_count; i++) {
-        bool password = router_word_is(args[i], "AUTH") && i + 2 < arg_count;
-        if (password)
-            args[i + 1] = args[i + 2] = base_bytes_text(hidden);
-        i += password ? 2 : router_word_is(args[i], "SETNAME");
-    }
-}
 
 static void reply_hello(struct router_local *local)
 {
@@ -139,7 +100,7 @@ static bool hello_options(struct router_local *local)
     for (size_t i = 2; i < local->arg_count; i++) {
         size_t left = local->arg_count - i - 1;
         if (router_word_is(local->args[i], "AUTH") && left >= 2) {
-            if (!check_user(local, local->args[i + 1]))
+            if (!router_login(local, local->args[i + 1], local->args[i + 2]))
                 return false;
             i += 2;
         } else if (router_word_is(local->args[i], "SETNAME") && left >= 1) {
@@ -162,7 +123,14 @@ void router_local_hello(struct router_local *local)
         router_local_fail(local, "ERR Protocol version is not an integer or out of range");
     } else if (version != ROUTER_PROTOCOL_2 && version != ROUTER_PROTOCOL_3) {
         router_local_fail(local, "NOPROTO unsupported protocol version");
-    } else if (hello_options(local)) {
+    } else if (!hello_options(local)) {
+        return;
+    } else if (connection->login == ROUTER_LOGIN_MISSING) {
+        router_local_fail(local, "NOAUTH HELLO must be called with the client already "
+                                 "authenticated, otherwise the HELLO AUTH <user> <pass> option can "
+                                 "be used to authenticate the client and select the RESP protocol "
+                                 "version at the same time");
+    } else {
         connection->protocol = (unsigned)version;
         reply_hello(local);
     }

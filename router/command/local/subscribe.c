@@ -1,7 +1,7 @@
 /*
  * router/command/local/subscribe -- commands that change and list the subscriptions of this router.
  */
-#include "router/command/glob.h"
+#include "base/glob.h"
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
 #include "router/resp/reply.h"
@@ -88,7 +88,7 @@ void router_local_pubsub_channels(struct router_local *local)
     size_t count = 0;
     for (; at != NULL; at = at->next) {
         const struct router_topic *channel = at->item;
-        if (local->arg_count == 3 && !router_glob_match(local->args[2], channel->name))
+        if (local->arg_count == 3 && !base_glob_match(local->args[2], channel->name))
             continue;
         router_reply_bulk(&names, channel->name);
         count++;

@@ -35,6 +35,7 @@ void node_send_map(struct node_core *node, uint64_t route, uint64_t known_versio
     reply.first_entry_hash = birth.hash;
     reply.heard_node = node->map.witness.node;
     reply.version = node->map.version;
+    reply.access_version = node->access.record.version;
     struct cluster_addresses_message addresses;
     cluster_addresses_write(&node->addresses.known, &addresses);
     reply.addresses = addresses.pointers;

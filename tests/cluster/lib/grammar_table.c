@@ -15,12 +15,22 @@
 #define SCRIPT_WORDS "{2 %k %k %v|2 %k %k %i|2 %k %k %v %v|3 %k %k %k %f|-1|9 %k|abc}"
 #define SHA          "{3fed5f8f0f6177b7248b5f6400068d88da6bf751|7785B4015AD2B4D94177FD1F7461FC9B741C5F7C|%v}"
 #define SERVER       "a server's own state, in which router and Redis differ in every field"
+#define USERS        "needs users, with which tests/cluster/users/beside_redis.py compares it"
 #define SUBSCRIBES   "several replies to one command, which compare_test.c compares"
 
 static const struct grammar grammars[] = {
     {"acl", "?{FOO|%v}", GRAMMAR_SAME, GRAMMAR_EXACT},
+    {"acl|cat", "?{string|DANGEROUS|%v|a b}", GRAMMAR_ERRORS, GRAMMAR_ANY},
+    {"acl|deluser", USERS, GRAMMAR_SAME, GRAMMAR_NEVER},
+    {"acl|dryrun", USERS, GRAMMAR_SAME, GRAMMAR_NEVER},
+    {"acl|genpass", "?{1|4096|4097|%i|a b}", GRAMMAR_ERRORS, GRAMMAR_ANY},
+    {"acl|getuser", "{default|%v}", GRAMMAR_SAME, GRAMMAR_ANY},
     {"acl|help", "", GRAMMAR_ERRORS, GRAMMAR_ANY},
     {"acl|list", "", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"acl|load", SERVER, GRAMMAR_SAME, GRAMMAR_NEVER},
+    {"acl|log", USERS, GRAMMAR_SAME, GRAMMAR_NEVER},
+    {"acl|save", SERVER, GRAMMAR_SAME, GRAMMAR_NEVER},
+    {"acl|setuser", USERS, GRAMMAR_SAME, GRAMMAR_NEVER},
     {"acl|users", "", GRAMMAR_SAME, GRAMMAR_ANY},
     {"acl|whoami", "", GRAMMAR_SAME, GRAMMAR_ANY},
     {"append", "%k %v", GRAMMAR_SAME, GRAMMAR_ANY},

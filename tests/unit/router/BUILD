@@ -27,7 +27,6 @@ package(default_visibility = ["//visibility:private"])
         "command/computed/bitop_test",
         "command/computed/lcs_test",
         "command/empty_key_test",
-        "command/glob_test",
         "command/key/crc64_test",
         "command/key/dump_lzf_test",
         "command/key/dump_test",
@@ -84,6 +83,20 @@ torc_unit_test(
         "//router/courier",
         "//shard/node",
         "//tests/lib:simple_map",
+    ],
+)
+
+torc_unit_test(
+    name = "command/users/users_test",
+    deps = [
+        ":small_router",
+        "//access",
+        "//acl",
+        "//router",
+        "//tests/lib:counting",
+        "//tests/lib:simple_map",
+        "//wire:body",
+        "//wire:proto",
     ],
 )
 

@@ -93,8 +93,7 @@ static bool is_listed(const char *words, const char *name)
     return found;
 }
 
-/* The categories of a command follow from its flags and its group. As in Redis, containers have
- * only those of flags. */
+/* As in Redis, a container lacks the categories of its subcommands. */
 Test(local_command, list_is_filtered)
 {
     cr_assert(is_listed("COMMAND LIST", "client"));

@@ -1,0 +1,138 @@
+/*
+ * router/command/users/users -- the users that a router admits (docs/run/users.md).
+ *
+ *     users.c    makes them from the courier's copy of the access record, and closes clients that lose rights
+ *     guard.c    checks commands
+ *     login.c    AUTH
+ *     acl.c      the subcommands of ACL that only read
+ *     change.c   ACL SETUSER, ACL DELUSER and CONFIG SET requirepass
+ *     denials.c  ACL LOG
+ */
+#ifndef TORC_ROUTER_COMMAND_USERS_USERS_H
+#define TORC_ROUTER_COMMAND_USERS_USERS_H
+
+#include "acl/user.h"
+#include "router/command/command_int.h"
+
+/* Clients see this in place of a password. */
+#define ROUTER_HIDDEN "(redacted)"
+#define ROUTER_USERS_UNKNOWN                                                                       \
+    "LOADING this router does not know yet whether the cluster has users; see its log"
+
+enum { ROUTER_DENIALS_MAX = 4096 }; /* The highest acllog-max-len. */
+
+struct router_users {
+    uint64_t serial; /* The courier's, when the list was made. */
+    /* Ascending by name. It has `default` even if that is not stored. */
+    struct acl_user **list;
+    size_t count;
+    uint16_t *commands; /* The number in acl/command.h for each row of the table. */
+
+    struct router_change *first_change, *last_change; /* change.c. Only the first is under way. */
+
+    struct router_denial **denials; /* denials.c. The newest first. */
+    size_t denial_count, denial_capacity, denials_max;
+};
+
+static inline struct router_users *router_users_of(const struct router *router)
+{
+    return router->command_state->users;
+}
+
+static inline bool router_users_are_known(const struct router *router)
+{
+    return router->first_login != ROUTER_LOGIN_UNDECIDED;
+}
+
+static inline bool router_users_are_stored(const struct router *router)
+{
+    return router->default_user != NULL;
+}
+
+static inline struct base_bytes router_user_name(const struct router_connection *connection)
+{
+    return connection->user != NULL ? base_builder_bytes(&connection->user->name)
+                                    : base_bytes_text(ACL_DEFAULT_NAME);
+}
+
+/* ---- users.c ---- */
+
+void router_users_init(struct router *router);
+/* After the connections are freed. */
+void router_users_fini(struct router *router);
+/* Takes new users from the courier. Call it before the turn's commands are settled. */
+void router_users_turn(struct router *router);
+/* NULL: there is none. Valid until the next router_users_turn. */
+struct acl_user *router_users_find(const struct router *router, struct base_bytes name);
+/* The command's number in acl/command.h. */
+size_t router_users_command(const struct router *router, const struct router_command *command);
+/* Fills in the client, and hands the record to the driver's audit log. */
+void router_audit(const struct router *router, const struct router_connection *connection,
+                  struct router_audit record);
+
+/* ---- guard.c ---- */
+
+/* Where a command is run, in the words of ACL LOG. */
+enum router_context { ROUTER_AT_TOP, ROUTER_IN_MULTI, ROUTER_IN_SCRIPT };
+
+struct router_words {
+    const struct router_command *command; /* The number of words fits it. */
+    const struct base_bytes *args;
+    size_t arg_count;
+};
+
+/* Has no side effect. */
+struct acl_verdict router_guard_judge(const struct router *router, const struct acl_user *user,
+                                      const struct router_words *words);
+/* The same, and records a denial. `user` NULL: no users are stored, so all is allowed. */
+enum acl_denial router_guard_check(struct router *router,
+                                   const struct router_connection *connection,
+                                   const struct acl_user *user, const struct router_words *words,
+                                   enum router_context context);
+/* Whether the command must not run while the users are unknown. Commands on keys need not wait here: the
+ * courier sends none of that time (router/courier/users.h). */
+bool router_guard_needs_users(const struct router_words *words);
+/* Whether the command must not be in a transaction. A change cannot be part of a commit, and one EXEC could
+ * try any number of passwords without a pause. */
+bool router_guard_bars_from_multi(const struct router *router, const struct router_words *words);
+
+enum router_entry {
+    ROUTER_ENTERS,
+    ROUTER_WAITS_OUTSIDE, /* The connection waits, or is closed. */
+    ROUTER_TURNED_AWAY,   /* The error is in router->scratch. */
+};
+/* Decides about a client's next command, while router->is_guarded. `command` NULL: it is unknown or
+ * malformed, and only gets an error. */
+enum router_entry router_guard_enter(struct router *router, struct router_connection *connection,
+                                     const struct router_command *command);
+
+/* ---- login.c ---- */
+
+/* False: the error was replied. */
+bool router_login(struct router_local *local, struct base_bytes name, struct base_bytes password);
+/* Whether the command is AUTH, or HELLO with AUTH. */
+bool router_is_login(const struct router_words *words);
+
+/* ---- change.c ---- */
+
+/* Whether the command is a CONFIG SET that names requirepass. */
+bool router_sets_requirepass(const struct router_words *words);
+router_begin_function router_requirepass_begin;
+/* Ends the change under way if it has a result, and begins the next. */
+void router_changes_turn(struct router *router);
+/* Whether the change under way is one of this connection. */
+bool router_change_is_of(const struct router *router, const struct router_connection *connection);
+
+/* ---- denials.c ---- */
+
+struct router_denied {
+    const char *reason; /* "command", "key", "channel" or "auth". */
+    enum router_context context;
+    struct base_bytes object, user;
+};
+void router_denials_add(struct router *router, const struct router_connection *connection,
+                        const struct router_denied *denied);
+/* Keeps the newest `count`. */
+void router_denials_trim(struct router *router, size_t count);
+
+#endif /* TORC_ROUTER_COMMAND_USERS_USERS_H */

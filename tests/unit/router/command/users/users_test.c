@@ -1,0 +1,340 @@
+/*
+ * A whole router with users. The test plays the only node, so it can delay and lose answers, and it owns the clock.
+ */
+#include "acl/user.h"
+
+#include <criterion/criterion.h>
+#include <stdio.h>
+
+#include "access/change.h"
+#include "access/codec.h"
+#include "tests/lib/simple_map.h"
+#include "tests/unit/router/small_router.h"
+
+enum { CLIENTS = 4, TEXT_SIZE = 4096, MS = 1000 };
+
+static struct world {
+    struct counting counting;
+    struct router *router;
+    uint64_t now_us, map_version;
+    struct access_record record; /* The node's. */
+    char replies[CLIENTS][TEXT_SIZE];
+    bool has_old_map;
+    bool closed[CLIENTS];
+    size_t sent[WIRE_TYPE_DENIED + 1]; /* How many messages of each type. */
+    Torc__Wire__Place *place;          /* The last one. */
+} world;
+
+static void begin(void)
+{
+    struct router_config config = small_config();
+    config.courier.fetches_users = true;
+    world.now_us = 1;
+    world.router = router_new(counting_init(&world.counting), &config, world.now_us);
+    access_record_init(&world.record, base_allocator_system());
+}
+
+static void end(void)
+{
+    router_free(world.router);
+    counting_fini(&world.counting);
+    access_record_fini(&world.record);
+    torc__wire__place__free_unpacked(world.place, NULL);
+}
+
+TestSuite(router_users, .init = begin, .fini = end);
+
+/* Ends the turn, and begins the next one so much later. */
+static void turn(uint64_t time_us)
+{
+    struct router_ready ready;
+    router_ready(world.router, &ready);
+    router_check(world.router);
+    for (size_t i = 0; i < ready.message_count; i++) {
+        const struct router_message *message = &ready.messages[i];
+        world.sent[message->type]++;
+        if (message->type == WIRE_TYPE_PLACE) {
+            torc__wire__place__free_unpacked(world.place, NULL);
+            world.place = torc__wire__place__unpack(NULL, message->body.size, message->body.data);
+        }
+    }
+    for (size_t i = 0; i < ready.action_count; i++) {
+        struct router_action action = ready.actions[i];
+        char *text = world.replies[action.connection];
+        world.closed[action.connection] |= action.type == ROUTER_CLOSE;
+        if (action.type != ROUTER_WRITE)
+            continue;
+        snprintf(text + strlen(text), TEXT_SIZE - strlen(text), "%.*s", (int)action.bytes.size,
+                 (const char *)action.bytes.data);
+        (void)router_connection_written(world.router, action.connection);
+    }
+    world.now_us += time_us;
+    router_turn(world.router, world.now_us, 0);
+}
+
+static void pass(unsigned ms)
+{
+    for (unsigned i = 0; i < ms; i++)
+        turn(MS);
+}
+
+static void say(uint32_t client, const char *lines)
+{
+    small_send(world.router, client, lines);
+    turn(0);
+}
+
+/* The replies since the last call must begin so. "" stands for none. */
+static void expect(uint32_t client, const char *beginning)
+{
+    char *text = world.replies[client];
+    cr_assert(strncmp(text, beginning, strlen(beginning)) == 0 && (*beginning != 0 || *text == 0),
+              "got '%s', expected '%s'", text, beginning);
+    text[0] = '\0';
+}
+
+/* ---- The node ---- */
+
+static void receive(enum wire_type type, const ProtobufCMessage *body, struct base_bytes payload)
+{
+    uint8_t packed[TEXT_SIZE];
+    cr_assert_leq(protobuf_c_message_get_packed_size(body), sizeof(packed));
+    const struct wire_envelope envelope = {
+        .type = type,
+        .cluster = {{7}},
+        .storage = {{1}},
+        .node = 1,
+        .incarnation = 1,
+        .body = base_bytes_of(packed, protobuf_c_message_pack(body, packed)),
+        .payload = payload};
+    router_receive(world.router, &envelope);
+    turn(0);
+}
+
+static void send_map(void)
+{
+    struct cluster_map map;
+    Torc__Wire__MapReply reply = TORC__WIRE__MAP_REPLY__INIT;
+    simple_map_init(&map, 1 /* nodes */, 1 /* shards */, 1 /* vnode bits */);
+    map.feature_level = CLUSTER_LEVEL_ACCESS;
+    map.access_version = world.has_old_map ? 0 : world.record.version;
+    reply.access_version = world.record.version;
+    map.version = reply.version = ++world.map_version;
+    reply.map = simple_map_message(&map);
+    receive(WIRE_TYPE_MAP, &reply.base, base_bytes_of(NULL, 0));
+    torc__wire__map__free_unpacked(reply.map, NULL);
+    cluster_map_fini(&map);
+}
+
+static void send_record(const struct access_record *record)
+{
+    struct base_builder bytes = base_builder_empty(base_allocator_system());
+    Torc__Wire__AccessReply reply = TORC__WIRE__ACCESS_REPLY__INIT;
+    reply.version = record->version;
+    access_record_encode(record, &bytes);
+    receive(WIRE_TYPE_ACCESS, &reply.base, base_builder_bytes(&bytes));
+    base_builder_fini(&bytes);
+}
+
+/* As another router would. */
+static void store(const char *name, const char *text)
+{
+    Torc__Wire__AccessUser user =
+        access_user_message(&(struct access_user){base_bytes_text(name), base_bytes_text(text)});
+    Torc__Wire__AccessUser *list = &user;
+    Torc__Wire__ChangeAccess change = TORC__WIRE__CHANGE_ACCESS__INIT;
+    const char *why;
+    change.version = world.record.version;
+    change.set_users = &list;
+    change.n_set_users = 1;
+    cr_assert_eq(access_change_apply(&world.record, &change, &why), TORC_OK);
+}
+
+static enum torc_status apply_place(void)
+{
+    const char *why;
+    return access_change_apply(&world.record, world.place->change_access, &why);
+}
+
+static void answer_place(void)
+{
+    Torc__Wire__Result result = TORC__WIRE__RESULT__INIT;
+    result.id = world.place->id;
+    result.status = apply_place();
+    receive(WIRE_TYPE_RESULT, &result.base, base_bytes_of(NULL, 0));
+    send_record(&world.record);
+}
+
+static void start(void)
+{
+    send_map();
+    if (world.record.version > 0)
+        send_record(&world.record);
+}
+
+/* ---- A router that starts ---- */
+
+Test(router_users, without_a_record_no_message_asks_for_one)
+{
+    uint32_t client = small_open(world.router);
+    say(client, "SET a b\r\nCONFIG SET slowlog-max-len 1\r\n");
+    start();
+    pass(500);
+    cr_assert_eq(world.sent[WIRE_TYPE_ACCESS_REQUEST] + world.sent[WIRE_TYPE_PLACE], 0);
+    cr_assert_eq(router_courier_inflight(router_courier(world.router)), 1);
+    pass(501);
+    cr_assert_not_null(strstr(world.replies[client], "\r\n+OK\r\n"));
+}
+
+Test(router_users, without_a_map_nobody_administers)
+{
+    uint32_t client = small_open(world.router);
+    say(client, "PING\r\nEVAL \"return redis.call('slowlog', 'len')\" 0\r\n");
+    pass(5);
+    expect(client, "+PONG\r\n-LOADING");
+    say(client, "CLIENT LIST\r\nAUTH a\r\nPUBLISH a b\r\nHELLO 2\r\n");
+    pass(990);
+    expect(client, "");
+    pass(50);
+    const char *at = world.replies[client];
+    for (int i = 0; i < 3; i++, at = strchr(at, '\n') + 1)
+        cr_assert_eq(strncmp(at, "-LOADING", strlen("-LOADING")), 0, "%s", at);
+    cr_assert_eq(at[0], '*');
+}
+
+Test(router_users, commands_from_before_the_users_were_known_reach_no_node)
+{
+    uint32_t clients[CLIENTS];
+    for (size_t i = 0; i < CLIENTS; i++)
+        clients[i] = small_open(world.router);
+    say(clients[0], "SET a b\r\nMSET c d e f\r\n");
+    say(clients[1], "FLUSHALL\r\nGET a\r\n");
+    say(clients[2], "EVAL \"while true do end\" 0\r\n");
+    say(clients[3], "AUTH u x\r\nACL WHOAMI\r\n");
+    store("default", "off");
+    store("u", "on nopass +acl");
+    send_map();
+    cr_assert_null(router_courier_map(router_courier(world.router)));
+    send_record(&world.record);
+    pass(10);
+    cr_assert_not_null(router_courier_map(router_courier(world.router)));
+    cr_assert_eq(router_courier_inflight(router_courier(world.router)), 0);
+    cr_assert_not_null(strstr(world.replies[clients[1]], "\r\n-NOAUTH"));
+    for (size_t i = 0; i < 3; i++)
+        expect(clients[i], "-LOADING");
+    expect(clients[3], "+OK\r\n$1\r\nu\r\n");
+}
+
+Test(router_users, a_map_from_before_the_users_opens_nothing)
+{
+    uint32_t client = small_open(world.router);
+    store("default", "off");
+    world.has_old_map = true;
+    send_map();
+    say(client, "ACL USERS\r\n");
+    expect(client, "");
+    send_record(&world.record);
+    expect(client, "-NOAUTH");
+}
+
+Test(router_users, an_older_record_is_never_taken)
+{
+    const struct access_record older = {.version = 1};
+    store("u", "on");
+    store("default", "off");
+    start();
+    send_record(&older);
+    uint32_t client = small_open(world.router);
+    say(client, "PING\r\n");
+    expect(client, "-NOAUTH");
+}
+
+/* ---- Logins ---- */
+
+Test(router_users, a_failure_pauses_and_a_stranger_has_ten_seconds)
+{
+    store("default", "off");
+    store("u", "on nopass +ping");
+    start();
+    uint32_t stranger = small_open(world.router), user = small_open(world.router);
+    say(user, "AUTH v x\r\nAUTH u x\r\n");
+    cr_assert_null(strstr(world.replies[user], "+OK"));
+    expect(user, "-WRONGPASS");
+    pass(99);
+    expect(user, "");
+    pass(2);
+    expect(user, "+OK\r\n");
+    pass(9800);
+    say(stranger, "RESET\r\n");
+    cr_assert_not(world.closed[stranger]);
+    pass(200);
+    cr_assert(world.closed[stranger] && !world.closed[user]);
+}
+
+Test(router_users, a_new_user_of_the_same_name_is_another_user)
+{
+    store("u", "born=1 on nopass +ping");
+    start();
+    uint32_t client = small_open(world.router);
+    say(client, "AUTH u x\r\n");
+    store("u", "born=1 off +ping");
+    send_record(&world.record);
+    cr_assert_not(world.closed[client]);
+    store("u", "born=4 on nopass +ping");
+    send_record(&world.record);
+    cr_assert(world.closed[client]);
+}
+
+/* ---- Changes ---- */
+
+static void expect_stored(const char *name, const char *text)
+{
+    const struct access_user *user = access_record_find_user(&world.record, base_bytes_text(name));
+    cr_assert(user != NULL && base_bytes_equal(user->rules, base_bytes_text(text)));
+}
+
+Test(router_users, a_change_starts_again_from_a_newer_record)
+{
+    start();
+    uint32_t client = small_open(world.router);
+    say(client, "ACL SETUSER u +get\r\nACL USERS\r\n");
+    store("u", "born=1 on +set");
+    answer_place();
+    expect(client, "");
+    answer_place();
+    expect(client, "+OK\r\n*2\r\n");
+    expect_stored("u", "born=1 on resetchannels -@all +set +get");
+}
+
+Test(router_users, a_change_whose_answer_is_lost_is_made_once)
+{
+    start();
+    uint32_t client = small_open(world.router);
+    say(client, "ACL SETUSER u (+get)\r\n");
+    cr_assert_eq(apply_place(), TORC_OK);
+    send_record(&world.record);
+    pass(301);
+    answer_place();
+    expect(client, "+OK");
+    expect_stored("u", "born=1 off resetchannels -@all (resetchannels -@all +get)");
+
+    say(client, "ACL SETUSER u on\r\n");
+    cr_assert_eq(apply_place(), TORC_OK);
+    store("u", "born=1 off");
+    pass(301);
+    answer_place();
+    expect(client, "-UNKNOWN");
+    expect_stored("u", "born=1 off");
+}
+
+Test(router_users, a_change_without_an_answer_has_an_unknown_outcome)
+{
+    start();
+    uint32_t client = small_open(world.router), gone = small_open(world.router);
+    say(client, "ACL DELUSER u\r\n");
+    say(gone, "CONFIG SET requirepass x\r\n");
+    router_connection_closed(world.router, gone);
+    pass(1001);
+    expect(client, "-UNKNOWN");
+    say(client, "ACL SETUSER u\r\n"); /* The router is freed with it. */
+}

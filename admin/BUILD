@@ -18,6 +18,7 @@ cc_binary(
         "//admin/shards",
         "//admin/status",
         "//admin/txn",
+        "//admin/user",
         "//admin/verify",
         "//base:program",
         "//devcluster",

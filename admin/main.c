@@ -27,6 +27,7 @@
 #include "admin/status/inspect.h"
 #include "admin/status/show.h"
 #include "admin/txn/commands.h"
+#include "admin/user/commands.h"
 #include "admin/verify/verify.h"
 #include "base/program.h"
 #include "devcluster/dev.h"
@@ -83,6 +84,10 @@ static const struct command commands[] = {
     {"txn list", "transactions over several shards that are under way", admin_txn_list_main, true},
     {"txn show", "ID: one of them, with its locks", admin_txn_show_main, true},
     {"hot", "the busiest keys and shards", admin_hot_main, true},
+    {"user list", "the users of Redis clients", admin_user_list_main, true},
+    {"user set", "NAME RULE...: create or change a user", admin_user_set_main, true},
+    {"user delete", "NAME: delete a user", admin_user_delete_main, true},
+    {"user load", "FILE: replace the users by those of an ACL file", admin_user_load_main, true},
     {"backup", "copy one instant of all keys into a directory", admin_backup_main, true},
     {"restore", "fill an empty cluster from a backup", admin_restore_main, true},
     {"loading end", "open a cluster whose restore will not be finished", admin_loading_end_main,

@@ -7,6 +7,7 @@ cc_library(
     hdrs = ["archive.h"],
     visibility = ["//tests:__subpackages__"],
     deps = [
+        "//access",
         "//admin/cli",
         "//base",
         "//base:jansson",
@@ -30,6 +31,8 @@ cc_library(
     ],
     deps = [
         ":archive",
+        "//access",
+        "//admin/access:record",
         "//admin/cli",
         "//admin/client",
         "//admin/settings",

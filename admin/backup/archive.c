@@ -10,13 +10,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "access/codec.h"
 #include "admin/cli/progress.h"
 #include "admin/cli/report.h"
 #include "base/alloc.h"
 #include "base/hash.h"
 
 enum {
-    FORMAT = 1,
+    FORMAT_OF_KEYS = 1,
+    FORMAT_WITH_USERS = 2, /* An older tool would restore the keys, and leave them open to all. */
     BLOCK_HEAD_SIZE = 12,
     RECORD_HEAD_SIZE = 16,
     BLOCK_SIZE_WANTED = 1 << 20,
@@ -24,6 +26,7 @@ enum {
 };
 
 #define KEYS         "keys.torc"
+#define USERS        "users.torc"
 #define MANIFEST     "backup.json"
 #define NEW_MANIFEST "backup.json.new"
 
@@ -34,19 +37,28 @@ static uint64_t chain(uint8_t *block, size_t size, uint64_t before)
     return base_hash(base_bytes_of(block, size));
 }
 
-/* The chain begins with the texts of the manifest, so it covers them too. */
+/* The chain begins with the texts of the manifest, so it covers them too. It also covers the users, so
+ * a manifest cannot lose them unnoticed. */
 static uint64_t chain_start(const struct admin_manifest *manifest)
 {
     return base_hash_seeded(base_bytes_text(manifest->taken),
-                            base_hash(base_bytes_text(manifest->cluster)));
+                            base_hash(base_bytes_text(manifest->cluster)) ^
+                                manifest->users_checksum);
 }
 
 json_t *admin_manifest_json(const struct admin_manifest *manifest)
 {
-    return json_pack("{s:i, s:s, s:s, s:I, s:I, s:o}", "format", FORMAT, "cluster",
-                     manifest->cluster, "taken", manifest->taken, "keys",
-                     (json_int_t)manifest->keys, "bytes", (json_int_t)manifest->bytes, "checksum",
-                     json_sprintf("%016" PRIx64, manifest->checksum));
+    json_t *json = json_pack("{s:i, s:s, s:s, s:I, s:I, s:o}", "format",
+                             manifest->users > 0 ? FORMAT_WITH_USERS : FORMAT_OF_KEYS, "cluster",
+                             manifest->cluster, "taken", manifest->taken, "keys",
+                             (json_int_t)manifest->keys, "bytes", (json_int_t)manifest->bytes,
+                             "checksum", json_sprintf("%016" PRIx64, manifest->checksum));
+    if (manifest->users > 0) {
+        json_object_set_new(json, "users", json_integer((json_int_t)manifest->users));
+        json_object_set_new(json, "users_checksum",
+                            json_sprintf("%016" PRIx64, manifest->users_checksum));
+    }
+    return json;
 }
 
 /* ---- Writing ---- */
@@ -64,7 +76,7 @@ static bool is_unused(const char *dir)
     for (const struct dirent *entry; unused && (entry = readdir(listing)) != NULL;) {
         const char *name = entry->d_name;
         unused = name[0] == '.' || strcmp(name, "lost+found") == 0 || strcmp(name, KEYS) == 0 ||
-                 strcmp(name, NEW_MANIFEST) == 0;
+                 strcmp(name, USERS) == 0 || strcmp(name, NEW_MANIFEST) == 0;
     }
     if (listing != NULL)
         closedir(listing);
@@ -86,9 +98,31 @@ bool admin_archive_create(struct admin_archive *archive, const char *dir)
                    is_taken ? "is being written by another backup" : "is not empty");
         return false;
     }
+    unlinkat(archive->dir_fd, USERS, 0);
     int fd = openat(archive->dir_fd, KEYS, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     archive->file = fd < 0 ? NULL : fdopen(fd, "w");
     return archive->file != NULL || fail_write(archive);
+}
+
+bool admin_archive_set_users(struct admin_archive *archive, const struct access_record *record)
+{
+    const struct access_record users = {
+        .version = record->version, .user_count = record->user_count, .users = record->users};
+    struct base_builder bytes = base_builder_empty(base_allocator_system());
+    if (users.user_count == 0)
+        return true;
+    access_record_encode(&users, &bytes);
+    archive->manifest.users = users.user_count;
+    archive->manifest.users_checksum = base_hash(base_builder_bytes(&bytes));
+    int fd = openat(archive->dir_fd, USERS, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    FILE *file = fd < 0 ? NULL : fdopen(fd, "w");
+    bool good = (file != NULL && fwrite(bytes.data, bytes.size, 1, file) == 1 &&
+                 fflush(file) == 0 && fsync(fd) == 0) ||
+                fail_write(archive);
+    if (file != NULL)
+        fclose(file);
+    base_builder_fini(&bytes);
+    return good;
 }
 
 static bool write_block(struct admin_archive *archive)
@@ -156,8 +190,10 @@ bool admin_archive_finish(struct admin_archive *archive)
 
 void admin_archive_close(struct admin_archive *archive)
 {
-    if (archive->file != NULL && !archive->is_finished)
+    if (archive->file != NULL && !archive->is_finished) {
         unlinkat(archive->dir_fd, KEYS, 0);
+        unlinkat(archive->dir_fd, USERS, 0);
+    }
     if (archive->file != NULL)
         fclose(archive->file);
     if (archive->dir_fd >= 0)
@@ -171,21 +207,25 @@ bool admin_archive_manifest(const char *dir, struct admin_manifest *ret_manifest
 {
     char path[PATH_MAX];
     json_error_t error;
-    const char *cluster, *taken, *checksum;
-    json_int_t keys, bytes;
+    const char *cluster, *taken, *checksum, *users_checksum = "0";
+    json_int_t keys, bytes, users = 0;
     snprintf(path, sizeof(path), "%s/" MANIFEST, dir);
     json_t *json = json_load_file(path, JSON_REJECT_DUPLICATES, &error);
     bool good = false;
-    if (json_integer_value(json_object_get(json, "format")) > FORMAT) {
+    if (json_integer_value(json_object_get(json, "format")) > FORMAT_WITH_USERS) {
         admin_fail("a newer torc has made the backup in %s; restore it with that version", dir);
-    } else if (json == NULL || json_unpack_ex(json, &error, 0, "{s:s, s:s, s:I, s:I, s:s}",
-                                              "cluster", &cluster, "taken", &taken, "keys", &keys,
-                                              "bytes", &bytes, "checksum", &checksum) != 0) {
+    } else if (json == NULL ||
+               json_unpack_ex(json, &error, 0, "{s:s, s:s, s:I, s:I, s:s, s?I, s?s}", "cluster",
+                              &cluster, "taken", &taken, "keys", &keys, "bytes", &bytes, "checksum",
+                              &checksum, "users", &users, "users_checksum", &users_checksum) != 0) {
         admin_fail("%s holds no finished backup (" MANIFEST ": %s)", dir, error.text);
     } else {
-        *ret_manifest = (struct admin_manifest){.keys = (uint64_t)keys,
-                                                .bytes = (uint64_t)bytes,
-                                                .checksum = strtoull(checksum, NULL, 16)};
+        *ret_manifest = (struct admin_manifest){
+            .keys = (uint64_t)keys,
+            .bytes = (uint64_t)bytes,
+            .checksum = strtoull(checksum, NULL, 16),
+            .users = (uint64_t)users,
+            .users_checksum = users == 0 ? 0 : strtoull(users_checksum, NULL, 16)};
         snprintf(ret_manifest->cluster, sizeof(ret_manifest->cluster), "%.*s",
                  (int)strspn(cluster, "0123456789abcdef"), cluster);
         snprintf(ret_manifest->taken, sizeof(ret_manifest->taken), "%.*s",
@@ -193,6 +233,42 @@ bool admin_archive_manifest(const char *dir, struct admin_manifest *ret_manifest
         good = true;
     }
     json_decref(json);
+    return good;
+}
+
+bool admin_archive_users(const char *dir, const struct admin_manifest *manifest,
+                         struct access_record *record)
+{
+    char path[PATH_MAX];
+    struct base_builder bytes = base_builder_empty(base_allocator_system());
+    if (manifest->users == 0)
+        return true;
+    snprintf(path, sizeof(path), "%s/" USERS, dir);
+    FILE *file = fopen(path, "re");
+    if (file == NULL) {
+        admin_fail("%s cannot be read: %s", path, strerror(errno));
+        return false;
+    }
+    uint8_t *room = base_builder_resize(&bytes, ACCESS_ENCODED_SIZE_MAX + 1);
+    bytes.size = fread(room, 1, bytes.size, file);
+    bool good = base_hash(base_builder_bytes(&bytes)) == manifest->users_checksum &&
+                access_record_decode(base_builder_bytes(&bytes), record) == TORC_OK &&
+                record->user_count == manifest->users;
+    if (!good)
+        admin_fail("%s is damaged: it is not the file that " MANIFEST
+                   " describes; use another copy of the backup",
+                   path);
+    fclose(file);
+    base_builder_fini(&bytes);
+    return good;
+}
+
+static bool has_its_users(const char *dir, const struct admin_manifest *manifest)
+{
+    struct access_record record;
+    access_record_init(&record, base_allocator_system());
+    bool good = admin_archive_users(dir, manifest, &record);
+    access_record_fini(&record);
     return good;
 }
 
@@ -250,6 +326,8 @@ bool admin_archive_read(const char *dir, const struct admin_manifest *manifest, 
 {
     char path[PATH_MAX];
     struct admin_progress progress;
+    if (!has_its_users(dir, manifest))
+        return false;
     snprintf(path, sizeof(path), "%s/" KEYS, dir);
     struct reader reader = {.file = fopen(path, "re"),
                             .block = base_builder_empty(base_allocator_system()),

@@ -9,6 +9,7 @@
 #include <jansson.h>
 #include <stdbool.h>
 
+#include "access/record.h"
 #include "base/builder.h"
 #include "base/bytes.h"
 
@@ -23,6 +24,7 @@ typedef bool (*admin_record_taker)(void *context, const struct admin_record *rec
 struct admin_manifest {
     char cluster[33], taken[32];    /* The cluster's id, and the time as "2026-01-02T03:04:05Z". */
     uint64_t keys, bytes, checksum; /* These describe the file of keys. */
+    uint64_t users, users_checksum; /* These describe the file of users. 0 users: there is none. */
 };
 
 json_t *admin_manifest_json(const struct admin_manifest *manifest);
@@ -40,15 +42,20 @@ struct admin_archive {
 
 /* The directory must be missing, empty, or left by a backup that did not finish. Close the archive in any case. */
 bool admin_archive_create(struct admin_archive *archive, const char *dir);
+/* Writes and syncs the users of the record, if it has some. Call it before the first key is added. */
+bool admin_archive_set_users(struct admin_archive *archive, const struct access_record *record);
 bool admin_archive_add(struct admin_archive *archive, const struct admin_record *record);
-/* Syncs the keys and reads them back from the disk. Only then writes the manifest. */
+/* Syncs the keys and reads all back from the disk. Only then writes the manifest. */
 bool admin_archive_finish(struct admin_archive *archive);
-/* Deletes the keys unless the archive was finished. */
+/* Deletes the files unless the archive was finished. */
 void admin_archive_close(struct admin_archive *archive);
 
 /* ---- Reading ---- */
 
 bool admin_archive_manifest(const char *dir, struct admin_manifest *ret_manifest);
+/* Replaces `record` by the users of the backup, if it has some. */
+bool admin_archive_users(const char *dir, const struct admin_manifest *manifest,
+                         struct access_record *record);
 /* Checks every byte, and gives each record to `take` (or NULL). Shows its progress under `label`. */
 bool admin_archive_read(const char *dir, const struct admin_manifest *manifest, const char *label,
                         admin_record_taker take, void *context);

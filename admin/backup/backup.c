@@ -5,6 +5,7 @@
 #include <signal.h>
 #include <time.h>
 
+#include "admin/access/record.h"
 #include "admin/backup/commands.h"
 #include "admin/backup/cut.h"
 #include "admin/backup/spread.h"
@@ -46,6 +47,24 @@ static bool take_record(void *context, const struct admin_record *record)
 }
 
 /* Returns the exit status, or TRY_AGAIN with the reason in the cut. */
+static int copy_users(struct backup *backup)
+{
+    char text[ADMIN_PLACE_TEXT_SIZE];
+    struct access_record record;
+    int code = TRY_AGAIN;
+    if (backup->view.map.access_version == 0)
+        return 0;
+    access_record_init(&record, base_allocator_system());
+    const Torc__Wire__Map *map = backup->view.status.map;
+    if (map != NULL && admin_access_read(map, &record, text) == TORC_OK)
+        code = admin_archive_set_users(&backup->archive, &record) ? 0 : 1;
+    else
+        snprintf(backup->cut.failure, sizeof(backup->cut.failure), "no node has sent the users");
+    access_record_fini(&record);
+    return code;
+}
+
+/* The same for the keys. */
 static int copy(struct backup *backup)
 {
     struct admin_cut *cut = &backup->cut;
@@ -74,8 +93,11 @@ static int try_once(struct backup *backup)
 {
     int code = 2;
     if (admin_archive_create(&backup->archive, backup->dir)) {
-        code = copy(backup);
-        admin_cut_end(&backup->cut);
+        code = copy_users(backup);
+        if (code == 0) {
+            code = copy(backup);
+            admin_cut_end(&backup->cut);
+        }
     }
     if (code == 0 && !admin_archive_finish(&backup->archive))
         code = 1;
@@ -133,6 +155,8 @@ static void report(const struct backup *backup, bool json)
     printf("%s is verified: %s keys (%s) of cluster %s, as of %s.\n", backup->dir,
            admin_count(manifest->keys, keys), admin_bytes(manifest->bytes, bytes),
            manifest->cluster, manifest->taken);
+    if (manifest->users > 0)
+        printf("Users in it, with the hashes of their passwords: %" PRIu64 ".\n", manifest->users);
     if (missing > 0)
         printf("WARNING: its keys are spread unevenly over the ring, as if about %s were missing "
                "(docs/run/upgrading.md#holes-from-earlier-versions).\n",
@@ -163,7 +187,8 @@ int admin_backup_main(int argc, char **argv)
         "on\n"
         "this machine. Then it reads the copy back and verifies it. The backup has every write "
         "that\n"
-        "was acknowledged before, and each transaction whole or not at all.\n"
+        "was acknowledged before, and each transaction whole or not at all. It also has the "
+        "users.\n"
         "\n"
         "Exit status:\n"
         "  0  the backup is complete and verified\n"
@@ -171,6 +196,7 @@ int admin_backup_main(int argc, char **argv)
         "  2  the command line is wrong, or the directory cannot be used\n"
         "\n"
         "Fields of --json: format, cluster, taken (UTC), keys, bytes, checksum, and\n"
+        "  users    only if the backup has users: so many. users_checksum is that of their file\n"
         "  held_ms  requests waited at most so long for the cut\n"
         "  summed   all rows were compared with the sums that the shards keep\n"
         "  missing  only with --check, if the backup seems to have a hole: about so many keys\n",

@@ -4,6 +4,8 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "access/codec.h"
+#include "admin/access/record.h"
 #include "admin/backup/commands.h"
 #include "admin/backup/writer.h"
 #include "admin/cli/agree.h"
@@ -15,7 +17,7 @@
 
 struct restore {
     const char *dir;
-    bool overwrite, agreed, json;
+    bool overwrite, keeps_users, agreed, json;
     struct admin_manifest manifest;
     struct admin_view view;
     char source[CLUSTER_SOURCE_SIZE]; /* Names the backup in the loading mark. */
@@ -44,6 +46,11 @@ static bool check_record(void *context, const struct admin_record *record)
     return false;
 }
 
+static bool sets_users(const struct restore *restore)
+{
+    return restore->manifest.users > 0 && !restore->keeps_users;
+}
+
 /* Whether this cluster may take the backup. `count` is the number of its keys. */
 static int check_target(const struct restore *restore, uint64_t count)
 {
@@ -64,10 +71,17 @@ static int check_target(const struct restore *restore, uint64_t count)
         return admin_fail("the cluster has %s keys, so nothing was restored. Restore into a new "
                           "cluster, or add --overwrite to write the backup's keys over them",
                           admin_count(count, number));
+    if (sets_users(restore) && map->feature_level < CLUSTER_LEVEL_ACCESS)
+        return admin_fail("the backup has users, which need feature level %d, so nothing was "
+                          "restored. Run `torc-admin upgrade` first, or add --keep-users",
+                          CLUSTER_LEVEL_ACCESS);
     FILE *out = restore->json ? stderr : stdout;
     fprintf(out, "%s keys of cluster %s, as of %s, go into cluster %s, which has %s.\n",
             admin_count(manifest->keys, keys), manifest->cluster, manifest->taken, cluster,
             count == 0 ? "none" : admin_count(count, number));
+    if (sets_users(restore))
+        fprintf(out, "The users of the backup (%" PRIu64 ") replace those of the cluster.\n",
+                manifest->users);
     if (restore->marks)
         fputs("Clients get the error LOADING until the restore has ended.\n", out);
     else
@@ -113,6 +127,30 @@ static int prepare(struct restore *restore, struct admin_writer *writer, uint64_
     return code;
 }
 
+/* Comes before the keys, so that they are never open to all. */
+static int users_restore(const struct restore *restore)
+{
+    static Torc__Wire__AccessUser users[ACCESS_USERS_MAX], *list[ACCESS_USERS_MAX];
+    char text[ADMIN_PLACE_TEXT_SIZE] = "no node answers";
+    struct access_record record;
+    uint64_t version;
+    access_record_init(&record, base_allocator_system());
+    int code = admin_archive_users(restore->dir, &restore->manifest, &record) ? 0 : 1;
+    for (size_t i = 0; i < record.user_count; i++) {
+        users[i] = access_user_message(&record.users[i]);
+        list[i] = &users[i];
+    }
+    Torc__Wire__ChangeAccess change = TORC__WIRE__CHANGE_ACCESS__INIT;
+    change.deletes_all_users = true;
+    change.set_users = list;
+    change.n_set_users = record.user_count;
+    const Torc__Wire__Map *map = restore->view.status.map;
+    if (code == 0 && (map == NULL || admin_access_change(map, &change, text, &version) != TORC_OK))
+        code = admin_fail("the users are not restored: %s", text);
+    access_record_fini(&record);
+    return code;
+}
+
 static int fill(struct restore *restore, struct admin_writer *writer)
 {
     char number[ADMIN_NUMBER_SIZE];
@@ -126,7 +164,8 @@ static int fill(struct restore *restore, struct admin_writer *writer)
         code = prepare(restore, writer, count);
     if (code != 0)
         return code;
-    if (!admin_archive_read(restore->dir, manifest, "restoring", admin_writer_put, writer) ||
+    if ((sets_users(restore) && users_restore(restore) != 0) ||
+        !admin_archive_read(restore->dir, manifest, "restoring", admin_writer_put, writer) ||
         !admin_writer_count(writer, &count))
         return admin_fail("the restore is not complete; %s", again);
     if (count < restore->lasting)
@@ -153,6 +192,8 @@ int admin_restore_main(int argc, char **argv)
         ADMIN_TARGET_OPTIONS(where),
         {"--overwrite", ADMIN_OPTION_FLAG, NULL,
          "also if the cluster has keys; those not in the backup stay", &restore.overwrite, 0, 0},
+        {"--keep-users", ADMIN_OPTION_FLAG, NULL, "do not replace the users by those of the backup",
+         &restore.keeps_users, 0, 0},
         ADMIN_YES_OPTION(restore.agreed),
         {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &restore.json, 0, 0},
     };
@@ -162,7 +203,8 @@ int admin_restore_main(int argc, char **argv)
         "of\n"
         "nodes, shards and replicas: `torc-admin init` makes it. Clients get the error LOADING "
         "until\n"
-        "the end. If the command is interrupted, run it again.\n"
+        "the end. If the command is interrupted, run it again. If the backup has users, they\n"
+        "replace those of the cluster.\n"
         "\n"
         "Exit status:\n"
         "  0  all keys are restored\n"

@@ -20,6 +20,7 @@ cc_library(
         "//admin/shards:__pkg__",
         "//admin/status:__pkg__",
         "//admin/txn:__pkg__",
+        "//admin/user:__pkg__",
         "//admin/verify:__pkg__",
         "//devcluster:__pkg__",
         "//devcluster/data:__pkg__",

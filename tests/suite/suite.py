@@ -23,7 +23,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 LIST = "tests/suite/suite.def"
 UNITS = ("string", "incr", "expire", "keyspace", "scan", "bitops", "bitfield", "dump", "protocol", "multi",
-         "scripting", "pubsub", "other")
+         "scripting", "pubsub", "other", "auth", "acl", "acl-v2")
 UNIT_TIME_MAX_S = 600
 COLUMNS = ("tests", "passed", "other types", "listed", "unexpected")
 
@@ -84,6 +84,7 @@ def cluster(port: int) -> Iterator[None]:
     with tempfile.TemporaryDirectory(prefix="torc-suite-") as directory:
         try:
             run(admin, "dev", "up", "--detach", "--no-load", "--dir", directory, "--port", str(port))
+            os.environ.update(TORC_ADMIN=str(admin), TORC_DIR=directory)
             yield
         finally:
             subprocess.run([admin, "dev", "down", "--dir", directory], capture_output=True)

@@ -3,6 +3,8 @@
 #
 #     passed|failed|skipped <TAB> name <TAB> detail
 #
+# TORC_ADMIN and TORC_DIR in the environment name torc-admin and the cluster's directory.
+#
 # The tests and their helpers are Redis's own. This file replaces the part that hands out the tests,
 # because that part does not name the tests of a skipped block, and lets one failure spoil later tests.
 
@@ -10,6 +12,9 @@ set ::skipped_names [lassign $argv router_port unit_file]
 
 # These tests start, stop or replicate servers, read their files, or need gigabytes.
 set ::skipped_tags {external:skip needs:repl large-memory}
+# The tests of users want a server of their own only for its users. load_users gives them that.
+set ::has_users [regexp {/(auth|acl|acl-v2)$} $unit_file]
+if {$::has_users} {set ::skipped_tags {needs:repl large-memory}}
 # These tests have such a tag from their block, and do not need it.
 set ::included_names {{Test * availability *} {Redis.*repl*} {PRNG is seeded randomly *} {BITFIELD_RO *}}
 
@@ -58,6 +63,42 @@ proc ::redis::__dispatch__ {id method args} {
     return -code $status $reply
 }
 
+# Gives the cluster the users of a server that starts with these settings, and waits until the router has them.
+proc load_users {overrides} {
+    set lines {}
+    if {[dict exists $overrides aclfile]} {
+        set lines [split [exec cat [dict get $overrides dir]/[dict get $overrides aclfile]] \n]
+    } elseif {[dict exists $overrides user]} {
+        set lines [list "user [dict get $overrides user]"]
+    } elseif {[dict exists $overrides requirepass]} {
+        set lines [list "user default on >[dict get $overrides requirepass] ~* &* +@all"]
+    }
+    if {[lsearch $lines {user default *}] < 0} {lappend lines {user default on nopass ~* &* +@all}}
+    set marker loaded[incr ::load_count]
+    lappend lines "user $marker on nopass"
+    exec $::env(TORC_ADMIN) user load - --yes --dir $::env(TORC_DIR) << [join $lines \n]
+    set client [redis $::host $::port]
+    while {[catch {$client auth $marker any}]} {}
+    exec $::env(TORC_ADMIN) user delete $marker --dir $::env(TORC_DIR)
+    while {![catch {$client hello}]} {after 10}
+    $client close
+}
+
+rename run_external_server_test redis_run_external_server_test
+proc run_external_server_test {code overrides} {
+    if {$::has_users} {
+        load_users {}
+        set prelude [list load_users $overrides]
+        if {[dict exists $overrides requirepass]} {
+            append prelude {; lset ::servers end [dict replace [lindex $::servers end] config {requirepass 1}]}
+        }
+        set code "$prelude; reconnect; $code"
+        set overrides {}
+    }
+    uplevel 1 [list redis_run_external_server_test $code $overrides]
+    if {![llength $::servers]} {load_users {}}
+}
+
 proc waitForBgrewriteaof {client} {}
 
 proc run_solo {name code} {
@@ -67,6 +108,7 @@ proc run_solo {name code} {
 # A failed test may leave an open MULTI, unread replies, subscribers, a short limit for scripts, and
 # the keys that its last line would have deleted.
 proc clean_up {code old_clients} {
+    if {$::has_users} return ;# The next tests need the connections with their logins.
     foreach id [array names ::redis::fd] {
         set client ::redis::redisHandle$id
         if {$id ni $old_clients && $client ne [srv client]} {$client close}

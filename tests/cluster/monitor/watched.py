@@ -103,5 +103,4 @@ class Prometheus:
 
 def run(kind, *cases):
     """Does what processes.run does, with another class of clusters."""
-    processes.Cluster = kind
-    processes.run(*cases)
+    processes.run(*cases, kind=kind)

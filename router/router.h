@@ -135,6 +135,9 @@ void router_ready(struct router *router, struct router_ready *ret_ready);
 enum torc_status router_connection_opened(struct router *router, const struct router_peer *peer,
                                           uint32_t *ret_connection) TORC_MUST_CHECK;
 struct base_bytes router_refusal(void);
+/* Returns the error for a new client that may come in only with a password, if the router would ask it
+ * for none. Size 0: it would have to log in. */
+struct base_bytes router_refusal_while_open(const struct router *router);
 /* Returns memory for the rest of a large argument. If the driver reads the socket into it, and
  * passes these bytes to router_connection_bytes in the next call, they are not copied. Valid until
  * the next call. Size 0: no argument is large, so read to any memory. */

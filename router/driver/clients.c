@@ -237,6 +237,28 @@ static bool has_memory_for_tls(const struct router_clients *clients)
     return false;
 }
 
+/* Returns the error for a TLS client of another machine that would get in without proving anything.
+ * Size 0: it may come in. */
+static struct base_bytes protection_error(const struct client *client)
+{
+    char address[ADDRESS_SIZE];
+    peer_address(&client->tcp, address);
+    const char *host = strncmp(address, "[::ffff:", 8) == 0 ? address + 8 : address;
+    bool is_local = strncmp(host, "127.0.0.1:", 10) == 0 || strncmp(host, "127.0.0.1]", 10) == 0 ||
+                    strncmp(address, "[::1]", 5) == 0;
+    if (is_local || client->owner->config.insecure ||
+        tls_stream_has_client_certificate(client->tls))
+        return base_bytes_of(NULL, 0);
+    struct base_bytes error = router_refusal_while_open(client->owner->router);
+    if (error.size > 0)
+        base_log(
+            BASE_LOG_WARN, "tls_failed",
+            "client=%s why=\"it is on another machine, and the router knows no password to ask "
+            "it for\"",
+            address);
+    return error;
+}
+
 static bool client_open(struct client *client)
 {
     char address[ADDRESS_SIZE], local[ADDRESS_SIZE];
@@ -262,8 +284,9 @@ static void client_add(void *context, int fd, struct tls_stream *tls)
     uv_tcp_nodelay(&client->tcp, 1);
     uv_tcp_keepalive(&client->tcp, 1, KEEPALIVE_S);
     clients->config.on_event(clients->config.context);
-    if ((tls != NULL && !has_memory_for_tls(clients)) || !client_open(client)) {
-        refuse(client, router_refusal());
+    struct base_bytes error = tls != NULL ? protection_error(client) : base_bytes_of(NULL, 0);
+    if (error.size > 0 || (tls != NULL && !has_memory_for_tls(clients)) || !client_open(client)) {
+        refuse(client, error.size > 0 ? error : router_refusal());
         return;
     }
     client->registered = true;

@@ -24,6 +24,7 @@ struct router_clients_config {
     /* "127.0.0.1:7379". One of the two may be NULL or empty, and then has no port. */
     const char *listen, *tls_listen;
     struct tls_context_config tls; /* Its texts are borrowed until router_clients_close. */
+    bool insecure; /* TLS clients of other machines need neither a certificate nor a password. */
     uint32_t clients_max;
     size_t clients_size_max; /* The setting. It limits the number of TLS clients and handshakes. */
     /* Called before each call of the core. It must call router_turn, once in a turn, and make sure

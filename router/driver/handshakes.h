@@ -2,7 +2,7 @@
  * router/driver/handshakes -- the clients of the TLS port, from their connection to the end of their
  * handshake. The core does not know them yet.
  *
- * Anybody can begin a handshake, and it takes about a millisecond and up to TLS_HANDSHAKE_MEMORY. So
+ * Anybody can begin a handshake, and it takes milliseconds and up to TLS_HANDSHAKE_MEMORY. So
  * handshakes get 2 ms of each turn of the loop, only `running_max` have memory at a time, and the
  * others wait in the order of their arrival.
  */

@@ -16,9 +16,9 @@
 
 enum { CHECK_ADDRESS_SIZE_MAX = 1024 };
 
-/* `may_be_open`: other machines may reach the address. `remedy` is added if they must not. */
+/* `may_be_open`: other machines may reach the address. */
 static void check_address(const struct base_settings *settings, const char *name, const char *value,
-                          bool may_be_open, const char *remedy, struct base_settings_error *flaws)
+                          bool may_be_open, struct base_settings_error *flaws)
 {
     char address[CHECK_ADDRESS_SIZE_MAX];
     snprintf(address, sizeof(address), "tcp://%s", value);
@@ -29,7 +29,9 @@ static void check_address(const struct base_settings *settings, const char *name
                            "may be names, and clients may connect by a name");
     else if (net_address_flaw(address, may_be_open) != NULL)
         base_settings_flaw(settings, flaws, name, "insecure",
-                           "is refused: it can be reached from other machines, and %s", remedy);
+                           "is refused: it can be reached from other machines, and has no "
+                           "encryption: listen on 127.0.0.1 or [::1], use resp.tls_listen, or set "
+                           "insecure: true");
 }
 
 static void check_listen(const struct base_settings *settings,
@@ -37,19 +39,14 @@ static void check_listen(const struct base_settings *settings,
                          struct base_settings_error *flaws)
 {
     if (config->resp_listen[0] != '\0')
-        check_address(settings, "resp.listen", config->resp_listen, config->insecure,
-                      "has no encryption: listen on 127.0.0.1 or [::1], use resp.tls_listen, or "
-                      "set insecure: true",
-                      flaws);
+        check_address(settings, "resp.listen", config->resp_listen, config->insecure, flaws);
     else if (config->resp_tls_listen[0] == '\0')
         base_settings_flaw(settings, flaws, "resp.listen", NULL,
                            "must be an address such as 127.0.0.1:7379, unless resp.tls_listen is "
                            "set");
+    /* router/driver/clients.c checks each client of another machine. */
     if (config->resp_tls_listen[0] != '\0')
-        check_address(settings, "resp.tls_listen", config->resp_tls_listen,
-                      config->insecure || config->tls_auth_clients == TLS_AUTH_CLIENTS_YES,
-                      "asks for no certificate: set tls-auth-clients: yes, or insecure: true",
-                      flaws);
+        check_address(settings, "resp.tls_listen", config->resp_tls_listen, true, flaws);
 }
 
 static void check_tls_files(const struct base_settings *settings,

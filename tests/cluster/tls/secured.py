@@ -42,7 +42,7 @@ class Cluster(watched.Cluster):
         self.start_router([self.at(1)])
         watched.processes.wait_until(lambda: self.listens(201), "the router listens")
 
-    def connect(self, name=None, version=ssl.TLSVersion.TLSv1_3, receive_buffer=None):
+    def connect(self, name=None, version=ssl.TLSVersion.TLSv1_3, receive_buffer=None, source="127.0.0.1"):
         """Returns a TLS socket, on which an end without TLS's notice is an error. `name`: its certificate."""
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         context.load_verify_locations(self.dir / "ca.crt")
@@ -54,6 +54,7 @@ class Cluster(watched.Cluster):
         plain.settimeout(60)
         if receive_buffer:
             plain.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, receive_buffer)
+        plain.bind((source, 0))
         plain.connect(self.tls)
         return context.wrap_socket(plain, server_hostname=self.tls[0], suppress_ragged_eofs=False)
 

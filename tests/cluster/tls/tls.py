@@ -196,6 +196,31 @@ def certificates_admit_clients(cluster):
     wait_until(lambda: is_admitted(cluster, "stranger"), "the new authority counts")
 
 
+def other_machines_need_a_password(cluster):
+    """The router takes every address but 127.0.0.1 for another machine."""
+    def answer(name=None):
+        with cluster.connect(name, source=f"{cluster.net}.77") as client:
+            try:
+                client.sendall(b"PING\r\n")
+            except (ssl.SSLError, ConnectionError):
+                pass
+            return client.recv(1000).split()[0]
+
+    cluster.issue("client", "ca")
+    cluster.start_alone(**{"tls-auth-clients": "optional"})
+    assert answer() == b"-LOADING"
+    cluster.stop("router")
+    cluster.create(count=1, shards=1)
+    assert answer() == b"-DENIED" and answer("client") == b"+PONG"
+    cluster.wait_logged("router", "event=tls_failed .*another machine")
+    owner = cluster.tls_client()
+    assert owner.config_set("requirepass", "secret") and answer() == b"-NOAUTH"
+    assert owner.config_set("requirepass", "") and answer() == b"-DENIED"
+    cluster.stop("router")
+    cluster.start_alone(insecure=True)
+    wait_until(lambda: answer() == b"+PONG", "an insecure router lets everybody in")
+
+
 def limits_hold(cluster):
     cluster.start_alone(clients_max=2)
     clients = [cluster.connect() for _ in range(2)]
@@ -233,8 +258,8 @@ def wrong_settings_are_explained(cluster):
     check(2, "needs tls-ca-cert-file", **{"tls-auth-clients": "yes", "tls-ca-cert-file": ""})
     check(2, "unless resp.tls_listen is set", **{"resp.listen": "", "resp.tls_listen": ""})
     check(2, "resp.tls_listen .*must be an address", **{"resp.tls_listen": "localhost:1"})
-    check(2, "resp.tls_listen .*other machines", **{"resp.tls_listen": "0.0.0.0:1"})
-    check(0, "", **{"resp.tls_listen": "0.0.0.0:1", "tls-auth-clients": "yes"})
+    check(2, "other machines.*use resp.tls_listen", **{"resp.listen": "0.0.0.0:1"})
+    check(0, "", **{"resp.tls_listen": "0.0.0.0:1"})
     check(0, "has no effect", **{"resp.tls_listen": ""})
     check(0, "has expired at", **{"tls-cert-file": "expired.crt"})
 
@@ -246,4 +271,5 @@ def wrong_settings_are_explained(cluster):
     assert is_admitted(cluster)
 
 
-watched.run(Cluster, clients_are_served, certificates_admit_clients, limits_hold, wrong_settings_are_explained)
+watched.run(Cluster, clients_are_served, certificates_admit_clients, other_machines_need_a_password, limits_hold,
+            wrong_settings_are_explained)

@@ -10,8 +10,12 @@ cc_library(
         "//tests:__subpackages__",
     ],
     deps = [
+        "//access",
+        "//acl",
+        "//admin/access:record",
         "//admin/cli",
         "//admin/client",
+        "//admin/cluster",
         "//admin/init",
         "//admin/nodes",
         "//admin/settings",
@@ -21,5 +25,7 @@ cc_library(
         "//base:jansson",
         "//devcluster/data",
         "//ring",
+        "//tls:issue",
+        "//tls:probe",
     ],
 )

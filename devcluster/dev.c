@@ -11,6 +11,7 @@
 #include "admin/cli/options.h"
 #include "admin/cli/report.h"
 #include "admin/client/dev_file.h"
+#include "admin/client/keys.h"
 #include "devcluster/ready.h"
 #include "devcluster/run_file.h"
 #include "devcluster/supervisor.h"
@@ -75,7 +76,8 @@ static void ps_print(const struct admin_dev *dev, const struct admin_run *run)
         char name[ADMIN_DEV_NAME_SIZE], address[ADMIN_DEV_ADDRESS_SIZE], log[PATH_MAX], pid[16];
         bool router = admin_dev_is_router(dev, i), alive = admin_run_alive(dev, run, i);
         if (router)
-            snprintf(address, sizeof(address), "127.0.0.1:%u (RESP)", dev->port);
+            snprintf(address, sizeof(address), "127.0.0.1:%u (%s)", dev->port,
+                     dev->secure ? "TLS" : "RESP");
         else
             admin_dev_address(dev, i, address);
         char http[16] = "-";
@@ -150,6 +152,9 @@ int admin_dev_restart_main(int argc, char **argv)
                             "is r1",
                             argv[1], dev.dir, dev.node_count);
     snprintf(request, sizeof(request), "restart %s", argv[1]);
+    code = admin_keys_load(dev.dir);
+    if (code != 0)
+        return code;
     if (admin_supervisor_ask(&dev, request, ASK_RESTART_MS, reason) != 0) {
         if (reason[0] == '\0')
             return admin_fail(

@@ -11,6 +11,8 @@
 #include "base/assert.h"
 #include "devcluster/ping.h"
 #include "devcluster/run_file.h"
+#include "devcluster/secure.h"
+#include "devcluster/supervisor.h"
 
 enum {
     VNODE_COUNT = 4096,
@@ -54,9 +56,9 @@ static bool process_ended(const struct admin_dev *dev, size_t index)
     return true;
 }
 
-static bool any_ended(const struct admin_dev *dev)
+static bool any_ended(const struct admin_dev *dev, bool with_router)
 {
-    for (size_t i = 0; i < admin_dev_process_count(dev); i++) {
+    for (size_t i = 0; i < (with_router ? admin_dev_process_count(dev) : dev->node_count); i++) {
         if (process_ended(dev, i))
             return true;
     }
@@ -73,7 +75,7 @@ struct start {
 static bool should_give_up(void *context)
 {
     struct start *start = context;
-    start->reported = start->reported || any_ended(start->dev);
+    start->reported = start->reported || any_ended(start->dev, !start->dev->secure);
     return *start->stop != 0 || start->reported;
 }
 
@@ -135,15 +137,30 @@ static void target_make(const struct admin_dev *dev, struct admin_target *ret_ta
         admin_dev_address(dev, i, ret_target->addresses[ret_target->count++]);
 }
 
+static bool router_answers(const struct admin_dev *dev)
+{
+    return dev->secure ? admin_secure_ping(dev, PING_MS) : admin_ping(dev->port, PING_MS);
+}
+
+static int secure_router_start(const struct admin_dev *dev)
+{
+    char reason[ADMIN_CONTROL_TEXT_SIZE];
+    if (admin_secure_admit_router(dev) != 0)
+        return 1;
+    if (admin_supervisor_ask(dev, "restart r1", ADMIN_STOP_MS_MAX, reason) != 0)
+        return admin_fail("the supervisor does not start the router: %s", reason);
+    return 0;
+}
+
 int admin_dev_wait_all(const struct admin_dev *dev, uint64_t deadline_ms,
                        const volatile sig_atomic_t *stop)
 {
     static struct admin_target target;
     static struct admin_status status;
     target_make(dev, &target);
-    for (;;) {
+    for (bool has_router = !dev->secure;;) {
         char flaw[1024];
-        if (any_ended(dev))
+        if (any_ended(dev, has_router))
             return 1;
         /* Shards may have been added or removed since the cluster was made, so the map counts. */
         admin_status_discover(&target, &status);
@@ -153,7 +170,10 @@ int admin_dev_wait_all(const struct admin_dev *dev, uint64_t deadline_ms,
         admin_status_free(&status);
         if (foreign)
             return 1;
-        if (served && admin_ping(dev->port, PING_MS))
+        if (served && !has_router && secure_router_start(dev) != 0)
+            return 1;
+        has_router = has_router || served;
+        if (served && router_answers(dev))
             return 0;
         if (*stop != 0)
             return admin_fail("interrupted before the cluster served");
@@ -199,7 +219,7 @@ int admin_dev_wait_process(const struct admin_dev *dev, size_t index, uint64_t d
         if (process_ended(dev, index))
             return 1;
         if (admin_dev_is_router(dev, index)) {
-            answers = admin_ping(dev->port, PING_MS);
+            answers = router_answers(dev);
         } else {
             admin_status_gather(&target, &status);
             answers = status.nodes[0].reply != NULL;

@@ -14,7 +14,8 @@ int admin_dev_initialise(struct admin_dev *dev, uint64_t deadline_ms,
                          const volatile sig_atomic_t *stop);
 
 /*
- * Waits until every group has a leader that serves, and the router answers PING. Returns 0. Returns
+ * Waits until every group has a leader that serves, and the router answers. The router of a secure cluster
+ * is started in between (devcluster/secure.h). Returns 0. Returns
  * 1 after it has printed the reason if a process ends, a node has another storage id than the one
  * that was formatted for it, the deadline (admin_now_ms) passes, or *stop becomes non-zero.
  */

@@ -17,6 +17,7 @@
 #include "admin/cli/report.h"
 #include "base/assert.h"
 #include "base/cgroup.h"
+#include "devcluster/secure.h"
 
 enum { PROGRAM_OUTPUT_SIZE_MAX = 16384 };
 
@@ -252,6 +253,25 @@ static void seeds_write(const struct admin_dev *dev, FILE *out)
     }
 }
 
+static void path_write(const struct admin_dev *dev, FILE *out, const char *name, const char *file)
+{
+    char path[PATH_MAX];
+    admin_dev_file_path(dev, file, path);
+    quoted_write(out, name, path);
+}
+
+static void security_write(const struct admin_dev *dev, bool router, FILE *out)
+{
+    path_write(dev, out, "cluster_file", ADMIN_SECURE_CLUSTER_FILE);
+    path_write(dev, out, "key_file", router ? ADMIN_SECURE_ROUTER_KEY : ADMIN_SECURE_CLUSTER_KEY);
+    if (!router)
+        return;
+    (void)fputs("resp.listen: ''\ntls-auth-clients: 'no'\n", out);
+    path_write(dev, out, "tls-cert-file", ADMIN_SECURE_TLS_CERT);
+    path_write(dev, out, "tls-key-file", ADMIN_SECURE_TLS_KEY);
+    path_write(dev, out, "tls-ca-cert-file", ADMIN_SECURE_CA_CERT);
+}
+
 static void settings_write(const struct admin_dev *dev, size_t index, FILE *out)
 {
     fputs("# Written anew by every `torc-admin dev up`.\n", out);
@@ -260,7 +280,8 @@ static void settings_write(const struct admin_dev *dev, size_t index, FILE *out)
     fprintf(out, "memory: %" PRIu64 "MiB\n",
             base_cgroup_budget("", (uint32_t)admin_dev_process_count(dev)) >> 20);
     if (admin_dev_is_router(dev, index)) {
-        fprintf(out, "id: r1\nresp.listen: '127.0.0.1:%u'\n", dev->port);
+        (void)fprintf(out, "id: r1\nresp.%s: '127.0.0.1:%u'\n",
+                      dev->secure ? "tls_listen" : "listen", dev->port);
         seeds_write(dev, out);
     } else {
         char address[ADMIN_DEV_ADDRESS_SIZE], dir[PATH_MAX];
@@ -269,6 +290,8 @@ static void settings_write(const struct admin_dev *dev, size_t index, FILE *out)
         admin_dev_path(dev, index, "", dir);
         quoted_write(out, "dir", dir);
     }
+    if (dev->secure)
+        security_write(dev, admin_dev_is_router(dev, index), out);
 }
 
 int admin_dev_write_settings(const struct admin_dev *dev)

@@ -28,6 +28,7 @@ struct supervisor {
     struct admin_run run;
     /* Time of the next start. BASE_NEVER: none is planned. */
     uint64_t respawn_at_ms[ADMIN_DEV_PROCESSES_MAX];
+    bool has_run[ADMIN_DEV_PROCESSES_MAX];
     uint16_t http_ports[ADMIN_DEV_PROCESSES_MAX]; /* Reserved. 0: the process gets none. */
     int signal_fd, control_fd;
     int front_fd; /* Closes when the caller ends. -1 if detached. */
@@ -155,6 +156,7 @@ static bool process_start(struct supervisor *supervisor, size_t index, char *ret
     }
     argv[argc] = NULL;
     supervisor->run.http_ports[index] = port;
+    supervisor->has_run[index] = true;
     supervisor->respawn_at_ms[index] = BASE_NEVER;
     supervisor->run.processes[index] = admin_process_start(argv, log, ret_error, error_size);
     admin_run_store(supervisor->dev, &supervisor->run);
@@ -222,8 +224,10 @@ static void restart(struct supervisor *supervisor, const char *name, char *answe
                     size_t answer_size)
 {
     size_t index = stop(supervisor, name, answer, answer_size);
+    bool again = index != SIZE_MAX && supervisor->has_run[index];
     if (index != SIZE_MAX && process_start(supervisor, index, answer, answer_size)) {
-        say("%s started again (pid %d)", name, (int)supervisor->run.processes[index].pid);
+        if (again)
+            say("%s started again (pid %d)", name, (int)supervisor->run.processes[index].pid);
         snprintf(answer, answer_size, "ok");
     }
 }
@@ -293,7 +297,9 @@ static void supervise(struct supervisor *supervisor)
 static bool processes_start(struct supervisor *supervisor, int report_fd)
 {
     char error[PATH_MAX + 128] = "";
-    for (size_t i = 0; i < admin_dev_process_count(supervisor->dev); i++) {
+    size_t count = supervisor->plan->router_waits ? supervisor->dev->node_count
+                                                  : admin_dev_process_count(supervisor->dev);
+    for (size_t i = 0; i < count; i++) {
         if (!process_start(supervisor, i, error, sizeof(error))) {
             admin_supervisor_stop(supervisor->dev, &supervisor->run, SIZE_MAX, stderr);
             break;

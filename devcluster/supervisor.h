@@ -26,6 +26,7 @@ struct admin_supervisor_plan {
     const char *shard_binary, *router_binary;
     struct admin_texts shard_sets, router_sets; /* "--set" values for each kind of process. */
     bool respawn;
+    bool router_waits; /* The router starts only on the request "restart r1". */
     bool http;     /* Each process gets a port for http.listen, if its program knows the setting. */
     bool detached; /* The supervisor logs to DIR/supervisor.log, and outlives the caller. */
 };

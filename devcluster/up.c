@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "admin/cli/report.h"
+#include "admin/client/keys.h"
 #include "admin/client/target.h"
 #include "admin/init/map.h"
 #include "devcluster/data/dataset.h"
@@ -16,6 +17,7 @@
 #include "devcluster/dev.h"
 #include "devcluster/ready.h"
 #include "devcluster/run_file.h"
+#include "devcluster/secure.h"
 #include "devcluster/start.h"
 #include "devcluster/supervisor.h"
 #include "ring/token.h"
@@ -27,11 +29,9 @@ enum {
     STOP_ASK_MS = 2 * ADMIN_STOP_MS_MAX + 10000
 };
 
-#define SHELL_PLAIN "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_+.:/-"
-
 struct up {
     const char *dir, *load_file;
-    bool detach, no_load, respawn, keep_level;
+    bool detach, no_load, respawn, keep_level, secure;
     uint64_t port, nodes, shards, lease_ms, segment_size; /* 0: not given. */
     struct admin_protocol_options protocol_options;
     struct admin_protocols protocols;
@@ -86,6 +86,7 @@ static int dev_choose(struct up *up)
         up->dev.shard_count = (uint32_t)(up->shards == 0 ? 3 : up->shards);
         up->dev.lease_ms = (uint32_t)up->lease_ms;
         up->dev.protocols = up->protocols;
+        up->dev.secure = up->secure;
         up->dev.segment_size = up->segment_size;
         return 0;
     case ADMIN_DEV_FOUND:
@@ -100,6 +101,11 @@ static int dev_choose(struct up *up)
     if (up->segment_size != 0)
         return admin_refuse("--segment-size can only be given at the first start in a directory; "
                             "leave it out");
+    if (up->secure && !up->dev.secure)
+        return admin_refuse(
+            "the cluster in %s was made without --secure, which cannot change; leave "
+            "--secure away, or make another cluster in another --dir",
+            up->dev.dir);
     int code = option_keep("--port", up->port, up->dev.port);
     if (code == 0)
         code = option_keep("--nodes", up->nodes, up->dev.node_count);
@@ -179,6 +185,10 @@ static int processes_start(struct up *up)
     code = admin_dev_check_ports(&up->dev);
     if (code == 0)
         code = up->fresh ? admin_dev_format(&up->dev, &binaries) : admin_dev_check_dirs(&up->dev);
+    if (code == 0 && up->dev.secure)
+        code = admin_secure_make_files(&up->dev);
+    if (code == 0)
+        code = admin_keys_load(up->dev.dir);
     if (code == 0)
         code = admin_dev_write_settings(&up->dev);
     if (code == 0)
@@ -192,6 +202,7 @@ static int processes_start(struct up *up)
     plan.shard_binary = binaries.shard;
     plan.router_binary = binaries.router;
     plan.respawn = up->respawn;
+    plan.router_waits = up->dev.secure;
     plan.http = !is_set(&up->sets, "http.listen=");
     plan.detached = up->detach;
     up->supervisor = admin_supervisor_start(&plan, lock_fd);
@@ -236,8 +247,12 @@ static struct admin_load_target load_target(const struct admin_dev *dev, struct 
 {
     for (uint32_t i = 0; i < dev->node_count; i++)
         seeds->list[i] = admin_dev_address(dev, i, seeds->text[i]);
-    return (struct admin_load_target){
-        .cluster = dev->cluster, .seeds = seeds->list, .seed_count = dev->node_count};
+    return (struct admin_load_target){.cluster = dev->cluster,
+                                      .seeds = seeds->list,
+                                      .seed_count = dev->node_count,
+                                      .cluster_file =
+                                          admin_keys() != NULL ? admin_keys()->cluster_path : NULL,
+                                      .key_file = admin_keys_path()};
 }
 
 static int dataset_load(const struct up *up, const struct admin_dataset *dataset,
@@ -275,7 +290,7 @@ static void sample_keep(struct up *up, struct base_bytes key)
         return;
     memcpy(up->sample_key, key.data, key.size);
     up->sample_key[key.size] = '\0';
-    if (strspn(up->sample_key, SHELL_PLAIN) != key.size)
+    if (strspn(up->sample_key, ADMIN_SHELL_PLAIN) != key.size)
         up->sample_key[0] = '\0';
 }
 
@@ -328,6 +343,17 @@ static int data_load(struct up *up)
 
 /* ---- Running ---- */
 
+static void client_hint_print(const struct admin_dev *dev, const char *command,
+                              const char *argument)
+{
+    printf("  ");
+    if (dev->secure)
+        admin_secure_print_client(dev, stdout);
+    else
+        printf("redis-cli -p %u", dev->port);
+    printf(" %s %s\n", command, argument);
+}
+
 static void hints_print(const struct up *up)
 {
     unsigned port = up->dev.port;
@@ -343,17 +369,20 @@ static void hints_print(const struct up *up)
         printf("its shards run Raft, unless they were added with --consensus paxos\n");
     if (up->dev.protocols.commit == CLUSTER_COMMIT_THREE_PHASE)
         printf("warning: " ADMIN_THREE_PHASE_WARNING "\n");
+    if (up->dev.secure)
+        printf("its processes use keys; clients need TLS with " ADMIN_SECURE_CA_CERT
+               ", and the password in the file `" ADMIN_SECURE_PASSWORD "`\n");
     printf("\nto try:\n");
     if (up->sample_key[0] != '\0')
-        printf("  redis-cli -p %u get %s\n", port, up->sample_key);
+        client_hint_print(&up->dev, "get", up->sample_key);
+    client_hint_print(&up->dev, "incr", "visits");
+    client_hint_print(&up->dev, "scan", "0");
     const char *separator = strcmp(up->dir, ".torc") == 0 ? "" : " --dir ";
     const char *dir = separator[0] == '\0' ? "" : up->dir;
-    printf("  redis-cli -p %u incr visits\n"
-           "  redis-cli -p %u scan 0\n"
-           "  ./dev status%s%s\n"
+    printf("  ./dev status%s%s\n"
            "  ./dev admin%s%s -- key visits\n"
            "  ./dev ps%s%s      then kill -9 one, look at status, ./dev restart ID%s%s\n",
-           port, port, separator, dir, separator, dir, separator, dir, separator, dir);
+           separator, dir, separator, dir, separator, dir, separator, dir);
     printf("  ./dev console%s%s      prints the address of a web page about the cluster\n",
            separator, dir);
     if (up->detach)
@@ -455,6 +484,8 @@ int admin_dev_up_main(int argc, char **argv)
         {"--dir", ADMIN_OPTION_CLUSTER, "DIR", "where the cluster lives (.torc); made when missing",
          &up.dir, 0, 0},
         {"--detach", ADMIN_OPTION_FLAG, NULL, "return when the cluster serves", &up.detach, 0, 0},
+        {"--secure", ADMIN_OPTION_FLAG, NULL,
+         "make the cluster with keys, TLS and a password; it keeps them", &up.secure, 0, 0},
         {"--port", ADMIN_OPTION_NUMBER, "P", "RESP port (7379); node i has port P + i", &up.port,
          1024, 65535 - ADMIN_DEV_NODES_MAX},
         {"--nodes", ADMIN_OPTION_NUMBER, "N", "nodes: torc-shard processes (3)", &up.nodes, 1,
@@ -490,6 +521,7 @@ int admin_dev_up_main(int argc, char **argv)
         "A process that ends stays down, and why is said, unless --respawn.\n",
         "  torc-admin dev up\n"
         "  torc-admin dev up --detach --no-load --dir ../cluster --port 8379\n"
+        "  torc-admin dev up --secure --dir ../secure --port 8379\n"
         "  torc-admin dev up --load pairs.tsv --shards 6\n"
         "  torc-admin dev up --consensus raft --dir ../raft --port 8379\n"
         "  torc-admin dev up --set log.level=debug\n",

@@ -66,3 +66,15 @@ cc_library(
         "//base",
     ],
 )
+
+# A client for tools that wait until a router serves.
+cc_library(
+    name = "probe",
+    srcs = ["probe.c"],
+    hdrs = ["probe.h"],
+    deps = [
+        ":openssl",
+        ":pem",
+        "//base",
+    ],
+)

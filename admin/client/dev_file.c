@@ -12,6 +12,8 @@
 #include "cluster/map.h"
 
 enum { DEV_FILE_VERSION = 1 };
+/* Older versions of torc must refuse a secure cluster: they would start it without keys. */
+enum { DEV_FILE_VERSION_SECURE = 2 };
 
 static const char *const phase_names[] = {"formatting", "formatted", "ready"};
 
@@ -118,6 +120,10 @@ int admin_dev_store(const struct admin_dev *dev)
                   "shards", (int)dev->shard_count, "lease_ms", (int)dev->lease_ms, "consensus",
                   admin_consensus_name(dev->protocols.consensus), "commit",
                   admin_commit_name(dev->protocols.commit), "nodes", nodes);
+    if (dev->secure) {
+        json_object_set_new(json, "version", json_integer(DEV_FILE_VERSION_SECURE));
+        json_object_set_new(json, "secure", json_true());
+    }
     int code = admin_dev_store_json(dev, "cluster.json", json, true);
     json_decref(json);
     return code;
@@ -140,7 +146,8 @@ static const char *dev_read(json_t *json, struct admin_dev *dev)
                     "lease_ms", &lease_ms, "consensus", &consensus, "commit", &commit, "nodes",
                     &nodes) != 0)
         return "a field is missing or of another type";
-    if (version != DEV_FILE_VERSION)
+    dev->secure = json_is_true(json_object_get(json, "secure"));
+    if (version != (dev->secure ? DEV_FILE_VERSION_SECURE : DEV_FILE_VERSION))
         return "it was written by another version";
     size_t node_count = json_array_size(nodes);
     if (node_count < 1 || node_count > ADMIN_DEV_NODES_MAX || shards < 1 ||

@@ -41,6 +41,8 @@ static struct torc *handle_open(const struct admin_load_target *target)
                                    .cluster = target->cluster,
                                    .seeds = target->seeds,
                                    .seed_count = target->seed_count,
+                                   .cluster_file = target->cluster_file,
+                                   .key_file = target->key_file,
                                    .completion = TORC_COMPLETE_BY_DISPATCH,
                                    .timeout_ms = TIMEOUT_MS,
                                    .inflight_max = INFLIGHT_MAX,

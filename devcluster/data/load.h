@@ -19,6 +19,7 @@ struct admin_load_target {
     const char *cluster;      /* The cluster's id. */
     const char *const *seeds; /* Addresses of nodes. */
     size_t seed_count;
+    const char *cluster_file, *key_file; /* NULL: the cluster has no keys. */
 };
 
 struct admin_load_result {

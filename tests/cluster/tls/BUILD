@@ -18,3 +18,21 @@ sh_test(
     ],
     tags = ["process"],
 )
+
+[
+    sh_test(
+        name = name,
+        size = "medium",
+        srcs = ["dev_secure.py"],
+        args = args,
+        data = CLUSTER_BINARIES + ["//tests/cluster/by_hand:processes.py"],
+        tags = [
+            "exclusive",
+            "process",
+        ] + tags,
+    )
+    for name, args, tags in [
+        ("dev_secure_test", [], []),
+        ("dev_secure_nodes_test", ["nodes"], ["long"]),
+    ]
+]

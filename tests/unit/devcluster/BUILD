@@ -17,6 +17,7 @@ torc_unit_test(
         "http_port_test",
         "process_test",
         "run_file_test",
+        "secure_test",
         "start_test",
         "supervisor_test",
     ]

@@ -23,12 +23,14 @@ cc_library(
         deps = [
             ":rig",
             "//tls:pem",
+            "//tls:probe",
         ],
     )
     for name in [
         "context_test",
         "issue_test",
         "pem_test",
+        "probe_test",
         "stream_test",
     ]
 ]

@@ -93,6 +93,10 @@ enum router_command_flags {
     ROUTER_FLAG_WHILE_PAUSED = 1 << 15, /* CLIENT PAUSE does not hold it back. */
     ROUTER_FLAG_SETS_REPLIES = 1 << 16, /* It changes whether commands have replies. So its
                                            function calls router_local_begin_reply itself. */
+    ROUTER_FLAG_LOGS_IN = 1 << 17,
+    ROUTER_FLAG_MAY_LOG_IN = 1 << 18, /* It has the option AUTH. */
+    ROUTER_FLAG_CONFIGURES =
+        1 << 19, /* Its words are parameters and values, such as requirepass. */
 };
 
 struct router_command {

@@ -97,6 +97,12 @@ static inline bool router_is_too_large(const struct router_outcome *outcome)
     return outcome->type == ROUTER_REFUSED && outcome->status == TORC_TOO_LARGE;
 }
 
+/* ---- describe.c ---- */
+
+/* Appends a line of CLIENT LIST. */
+void router_client_describe(const struct router *router, const struct router_connection *connection,
+                            struct base_builder *text);
+
 /* ---- database.c ---- */
 
 /* A client's key as nodes know it. Valid as long as `name`, and until the next call. */

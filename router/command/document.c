@@ -49,7 +49,7 @@ static const char introduction[] =
     "| RDB snapshots and the append-only file | every write is synced; `torc-admin backup` "
     "[takes backups](../run/backups.md) |\n"
     "| Redis replicas and the replication stream | shards replicate by consensus |\n"
-    "| users (ACL SETUSER), MONITOR, CLIENT TRACKING, DEBUG | an error |\n"
+    "| MONITOR, CLIENT TRACKING, DEBUG | an error |\n"
     "| keyspace notifications | nothing is published |\n"
     "| the Lua debugger, `lua-enable-deprecated-api` | an error |\n"
     "| `errorstats` and `rdb_changes_since_last_save` in INFO | left out |\n"

@@ -241,6 +241,7 @@ void router_input_resume(struct router *router);
 
 /* ---- login.c ---- */
 
+struct base_bytes router_user_name(const struct router_connection *connection);
 struct router_resp_limits router_login_limits(enum router_login login);
 void router_login_set(struct router *router, struct router_connection *connection,
                       enum router_login login, struct acl_user *user);

@@ -14,6 +14,12 @@ enum {
     LOOK_PAUSE_US = 20 * 1000, /* A look at the deadlines takes time for each connection. */
 };
 
+struct base_bytes router_user_name(const struct router_connection *connection)
+{
+    return connection->user != NULL ? base_builder_bytes(&connection->user->name)
+                                    : base_bytes_text(ACL_DEFAULT_NAME);
+}
+
 struct router_resp_limits router_login_limits(enum router_login login)
 {
     bool is_stranger = login == ROUTER_LOGIN_MISSING;

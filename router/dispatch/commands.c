@@ -23,6 +23,9 @@ enum {
     MAY_WRITE = ROUTER_FLAG_MAY_WRITE,
     WHILE_PAUSED = ROUTER_FLAG_WHILE_PAUSED,
     SETS_REPLIES = ROUTER_FLAG_SETS_REPLIES,
+    LOGS_IN = ROUTER_FLAG_LOGS_IN,
+    MAY_LOG_IN = ROUTER_FLAG_MAY_LOG_IN,
+    CONFIGURES = ROUTER_FLAG_CONFIGURES,
 };
 
 /* NOLINTBEGIN(bugprone-macro-parentheses): initializers cannot stand in parentheses. */

@@ -2,7 +2,6 @@
 
 #include <stdio.h>
 
-#include "router/command/handlers.h"
 #include "router/command/users/users.h"
 #include "router/resp/number.h"
 #include "router/resp/reply.h"
@@ -93,7 +92,7 @@ void router_local_run(struct router_local *local)
         return;
     bool has_failed = router->stats.errors > errors;
     /* Only the name of a parameter that exists is sure to be no secret. */
-    bool has_object = command->local == router_local_config_set && !has_failed;
+    bool has_object = (command->flags & ROUTER_FLAG_CONFIGURES) != 0 && !has_failed;
     router_audit(router, local->connection,
                  (struct router_audit){.user = router_user_name(local->connection),
                                        .action = command->name,

@@ -55,9 +55,8 @@ void router_local_begin_reply(struct router_local *local);
  * client.c. */
 bool router_client_set_name(struct router_local *local, struct base_bytes name);
 
-/* Appends a line of CLIENT LIST. In client.c. */
-void router_client_describe(const struct router *router, const struct router_connection *connection,
-                            struct base_builder *text);
+/* Logs the client in. False: the error was replied. In login.c. */
+bool router_login(struct router_local *local, struct base_bytes name, struct base_bytes password);
 
 /* Forgets the queued commands and the watched keys. In multi.c. */
 void router_multi_discard(struct router_connection *connection);

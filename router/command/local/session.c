@@ -4,7 +4,6 @@
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
 #include "router/command/local/pubsub.h"
-#include "router/command/users/users.h"
 #include "router/resp/number.h"
 #include "router/resp/reply.h"
 #include "router/resp/word.h"

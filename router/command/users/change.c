@@ -285,8 +285,8 @@ enum router_begun router_acl_deluser_begin(struct router *router,
 
 bool router_sets_requirepass(const struct router_words *words)
 {
-    for (size_t i = 2; words->command->local == router_local_config_set && i < words->arg_count;
-         i += 2) {
+    for (size_t i = 2;
+         (words->command->flags & ROUTER_FLAG_CONFIGURES) != 0 && i < words->arg_count; i += 2) {
         if (router_word_is(words->args[i], "requirepass"))
             return true;
     }

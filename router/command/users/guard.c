@@ -2,9 +2,9 @@
  * router/command/users/guard -- decides whether a client may run a command.
  */
 #include "acl/words.h"
-#include "router/command/handlers.h"
 #include "router/command/users/users.h"
 #include "router/courier/users.h"
+#include "router/resp/word.h"
 
 enum { STRANGER_UNREAD_MAX = 64 << 10 };
 
@@ -79,18 +79,29 @@ enum acl_denial router_guard_check(struct router *router,
     return verdict.denial;
 }
 
+/* Whether the command is AUTH, or HELLO with AUTH. */
+static bool is_login(const struct router_words *words)
+{
+    if ((words->command->flags & ROUTER_FLAG_MAY_LOG_IN) == 0)
+        return (words->command->flags & ROUTER_FLAG_LOGS_IN) != 0;
+    for (size_t i = 2; i < words->arg_count; i += 2) { /* SETNAME has one word behind it. */
+        if (router_word_is(words->args[i], "AUTH"))
+            return true;
+    }
+    return false;
+}
+
 bool router_guard_needs_users(const struct router_words *words)
 {
     const struct router_command *command = words->command;
     return command->refusal == NULL &&
            ((command->flags & (ROUTER_FLAG_ADMIN | ROUTER_FLAG_AFTER_COMMIT)) != 0 ||
-            router_is_login(words));
+            is_login(words));
 }
 
 bool router_guard_bars_from_multi(const struct router *router, const struct router_words *words)
 {
-    return router_sets_requirepass(words) ||
-           (router_users_are_stored(router) && router_is_login(words));
+    return router_sets_requirepass(words) || (router_users_are_stored(router) && is_login(words));
 }
 
 /* ---- A client's next command ---- */

@@ -3,10 +3,10 @@
  *
  *     users.c    makes them from the courier's copy of the access record, and closes clients that lose rights
  *     guard.c    checks commands
- *     login.c    AUTH
- *     acl.c      the subcommands of ACL that only read
  *     change.c   ACL SETUSER, ACL DELUSER and CONFIG SET requirepass
- *     denials.c  ACL LOG
+ *     denials.c  keeps the entries of ACL LOG
+ *
+ * AUTH and the subcommands of ACL that only read are in ../local/.
  */
 #ifndef TORC_ROUTER_COMMAND_USERS_USERS_H
 #define TORC_ROUTER_COMMAND_USERS_USERS_H
@@ -47,12 +47,6 @@ static inline bool router_users_are_known(const struct router *router)
 static inline bool router_users_are_stored(const struct router *router)
 {
     return router->default_user != NULL;
-}
-
-static inline struct base_bytes router_user_name(const struct router_connection *connection)
-{
-    return connection->user != NULL ? base_builder_bytes(&connection->user->name)
-                                    : base_bytes_text(ACL_DEFAULT_NAME);
 }
 
 /* ---- users.c ---- */
@@ -106,13 +100,6 @@ enum router_entry {
 enum router_entry router_guard_enter(struct router *router, struct router_connection *connection,
                                      const struct router_command *command);
 
-/* ---- login.c ---- */
-
-/* False: the error was replied. */
-bool router_login(struct router_local *local, struct base_bytes name, struct base_bytes password);
-/* Whether the command is AUTH, or HELLO with AUTH. */
-bool router_is_login(const struct router_words *words);
-
 /* ---- change.c ---- */
 
 /* Whether the command is a CONFIG SET that names requirepass. */
@@ -124,6 +111,14 @@ void router_changes_turn(struct router *router);
 bool router_change_is_of(const struct router *router, const struct router_connection *connection);
 
 /* ---- denials.c ---- */
+
+/* An entry of ACL LOG. */
+struct router_denial {
+    uint64_t count, last_us;
+    const char *reason;
+    enum router_context context;
+    struct base_builder object, user, client;
+};
 
 struct router_denied {
     const char *reason; /* "command", "key", "channel" or "auth". */

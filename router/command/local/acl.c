@@ -1,11 +1,12 @@
 /*
- * router/command/users/acl -- the subcommands of ACL that only read this router's copy of the users.
+ * router/command/local/acl -- the subcommands of ACL that change no user.
  */
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
 #include "router/command/users/users.h"
 #include "router/resp/number.h"
 #include "router/resp/reply.h"
+#include "router/resp/word.h"
 
 void router_local_acl_whoami(struct router_local *local)
 {
@@ -181,5 +182,61 @@ void router_local_acl_genpass(struct router_local *local)
                 base_builder_format(text, "%02x", piece[i]);
         }
         router_reply_bulk(local->out, base_bytes_of(text->data, digit_count));
+    }
+}
+
+/* ---- LOG ---- */
+
+static void reply_seconds(struct router_local *local, uint64_t us)
+{
+    struct base_builder *text = &local->router->scratch;
+    text->size = 0;
+    base_builder_format(text, "%llu.%03u", (unsigned long long)(us / 1000000),
+                        (unsigned)(us / 1000 % 1000));
+    if (local->connection->protocol == ROUTER_PROTOCOL_2)
+        router_reply_bulk(local->out, base_builder_bytes(text));
+    else
+        base_builder_format(local->out, ",%.*s\r\n", (int)text->size, (const char *)text->data);
+}
+
+static void reply_denial(struct router_local *local, const struct router_denial *denial)
+{
+    static const char *const contexts[] = {"toplevel", "multi", "lua"};
+    struct base_builder *out = local->out;
+    router_reply_map(out, local->connection->protocol, 7);
+    router_reply_bulk_text(out, "count");
+    router_reply_integer(out, (int64_t)denial->count);
+    router_reply_bulk_text(out, "reason");
+    router_reply_bulk_text(out, denial->reason);
+    router_reply_bulk_text(out, "context");
+    router_reply_bulk_text(out, contexts[denial->context]);
+    router_reply_bulk_text(out, "object");
+    router_reply_bulk(out, base_builder_bytes(&denial->object));
+    router_reply_bulk_text(out, "username");
+    router_reply_bulk(out, base_builder_bytes(&denial->user));
+    router_reply_bulk_text(out, "age-seconds");
+    reply_seconds(local, local->router->now_us - denial->last_us);
+    router_reply_bulk_text(out, "client-info");
+    router_reply_bulk(out, base_builder_bytes(&denial->client));
+}
+
+void router_local_acl_log(struct router_local *local)
+{
+    enum { SHOWN_PRESET = 10 };
+    const struct router_users *users = router_users_of(local->router);
+    int64_t wanted = SHOWN_PRESET;
+    if (local->arg_count > 3) {
+        router_local_fail_subcommand(local, "ACL");
+    } else if (local->arg_count == 3 && router_word_is(local->args[2], "reset")) {
+        router_denials_trim(local->router, 0);
+        router_local_ok(local);
+    } else if (local->arg_count == 3 && !router_number_read(local->args[2], &wanted)) {
+        router_local_fail(local, "ERR value is not an integer or out of range");
+    } else {
+        size_t count = wanted < 0 ? 0 : (size_t)wanted;
+        count = count < users->denial_count ? count : users->denial_count;
+        router_reply_array(local->out, count);
+        for (size_t i = 0; i < count; i++)
+            reply_denial(local, users->denials[i]);
     }
 }

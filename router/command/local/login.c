@@ -1,5 +1,5 @@
 /*
- * router/command/users/login -- AUTH, and the same in HELLO.
+ * router/command/local/login -- AUTH, and the same in HELLO.
  */
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
@@ -57,17 +57,6 @@ void router_local_auth(struct router_local *local)
                           "default user. Are you sure your configuration is correct?");
     else if (router_login(local, name, local->args[local->arg_count - 1]))
         router_local_ok(local);
-}
-
-bool router_is_login(const struct router_words *words)
-{
-    if (words->command->local != router_local_hello)
-        return words->command->local == router_local_auth;
-    for (size_t i = 2; i < words->arg_count; i += 2) { /* SETNAME has one word behind it. */
-        if (router_word_is(words->args[i], "AUTH"))
-            return true;
-    }
-    return false;
 }
 
 /* ---- SLOWLOG ---- */

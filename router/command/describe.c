@@ -1,0 +1,58 @@
+/*
+ * router/command/describe -- the line about a client in CLIENT LIST and ACL LOG.
+ */
+#include "router/command/command_int.h"
+
+static void describe_flags(const struct router_connection *connection, struct base_builder *text)
+{
+    size_t start = text->size;
+    if (router_subscriber_count(&connection->subscriber) > 0)
+        base_builder_text(text, "P");
+    if (connection->multi.open)
+        base_builder_text(text, "x");
+    if (connection->wait == ROUTER_WAIT_PAUSE)
+        base_builder_text(text, "b");
+    if (connection->state == ROUTER_CONNECTION_KILLED)
+        base_builder_text(text, "A");
+    else if (connection->state == ROUTER_CONNECTION_CLOSING)
+        base_builder_text(text, "c");
+    if (connection->no_evict)
+        base_builder_text(text, "e");
+    if (text->size == start)
+        base_builder_text(text, "N");
+}
+
+void router_client_describe(const struct router *router, const struct router_connection *connection,
+                            struct base_builder *text)
+{
+    size_t replies = connection->writing.size + connection->held_size;
+    size_t memory = sizeof(*connection) + connection->input.capacity + connection->backlog.size +
+                    connection->output.capacity + connection->writing.capacity +
+                    connection->name.capacity + connection->held_size + connection->subscriber.size;
+    const char *command = "NULL";
+    if (connection->last_command != NULL)
+        command = connection->last_command->name;
+    base_builder_format(text,
+                        "id=%llu addr=%s laddr=%s fd=%u name=", (unsigned long long)connection->id,
+                        connection->address, connection->local, (unsigned)connection->slot);
+    base_builder_append(text, base_builder_bytes(&connection->name));
+    base_builder_format(text, " age=%llu idle=%llu flags=",
+                        (unsigned long long)(router->now_us - connection->opened_us) / 1000000,
+                        (unsigned long long)(router->now_us - connection->heard_us) / 1000000);
+    describe_flags(connection, text);
+    base_builder_format(text, " db=%u sub=%zu psub=%zu", (unsigned)connection->database,
+                        connection->subscriber.topics[ROUTER_CHANNEL].count,
+                        connection->subscriber.topics[ROUTER_PATTERN].count);
+    base_builder_format(text,
+                        " ssub=0 multi=%d qbuf=%zu qbuf-free=%zu argv-mem=0 "
+                        "multi-mem=%zu rbs=%zu rbp=0 obl=%zu oll=%u omem=%zu tot-mem=%zu",
+                        connection->multi.open ? (int)connection->multi.count : -1,
+                        connection->input.size + connection->backlog.size,
+                        connection->input.capacity - connection->input.size,
+                        connection->queued.size, connection->output.capacity,
+                        connection->output.size, (unsigned)connection->call_count, replies, memory);
+    base_builder_format(text, " events=%s%s cmd=%s user=", connection->reading ? "r" : "",
+                        connection->is_writing ? "w" : "", command);
+    base_builder_append(text, router_user_name(connection));
+    base_builder_format(text, " redir=-1 resp=%u\n", connection->protocol);
+}

@@ -4,6 +4,7 @@ torc_unit_test(
     name = "archive_test",
     data = ["//tests/released:backups"],
     deps = [
+        "//acl",
         "//admin/backup:archive",
         "//tests/lib:scratch",
     ],

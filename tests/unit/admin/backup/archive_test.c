@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "acl/user.h"
 #include "tests/lib/scratch.h"
 
 static char dir[SCRATCH_PATH_SIZE];
@@ -105,4 +106,50 @@ Test(admin_archive, the_first_format_stays_readable)
     cr_assert(admin_archive_manifest(released, &manifest) &&
               admin_archive_read(released, &manifest, "reading", take_released, &count));
     cr_assert_eq(count, 3);
+}
+
+static const char with_users[] = "tests/released/backup-2";
+
+/* Every later version has to read this backup, and has to understand the stored rules in it. */
+Test(admin_archive, the_second_format_stays_readable)
+{
+    struct access_record record;
+    int count = 0;
+    access_record_init(&record, base_allocator_system());
+    cr_assert(admin_archive_manifest(with_users, &manifest) &&
+              admin_archive_read(with_users, &manifest, "reading", take_released, &count) &&
+              admin_archive_users(with_users, &manifest, &record));
+    cr_assert(count == 3 && record.user_count == 2);
+    for (size_t i = 0; i < record.user_count; i++) {
+        struct acl_user *user =
+            acl_user_new(base_allocator_system(), record.users[i].name, record.users[i].rules);
+        bool is_shop = base_bytes_equal(record.users[i].name, base_bytes_text("shop"));
+        cr_assert(acl_user_admits(user, base_bytes_text("abc")));
+        cr_assert_eq(user->selector_count, is_shop ? 2 : 1);
+        cr_assert_eq(user->selectors[0].allowed[acl_command_find(base_bytes_text("keys"))],
+                     !is_shop);
+        acl_user_release(user);
+    }
+    access_record_fini(&record);
+}
+
+/* Otherwise a restore would leave the keys open to all. */
+Test(admin_archive, users_cannot_be_lost_unnoticed)
+{
+    const struct access_user user = {base_bytes_text("default"), base_bytes_text("off")};
+    struct admin_archive archive;
+    cr_assert(
+        admin_archive_create(&archive, scratch_make(dir)) &&
+        admin_archive_set_users(
+            &archive, &(struct access_record){.version = 1, .user_count = 1, .users = &user}) &&
+        admin_archive_finish(&archive));
+    admin_archive_close(&archive);
+    cr_assert(admin_archive_manifest(dir, &manifest) && is_whole() && chdir(dir) == 0);
+    manifest.users = manifest.users_checksum = 0;
+    cr_assert_not(is_whole());
+    cr_assert(admin_archive_manifest(dir, &manifest) && truncate("users.torc", 2) == 0);
+    cr_assert_not(is_whole());
+    cr_assert(unlink("users.torc") == 0);
+    cr_assert_not(is_whole());
+    scratch_remove(dir);
 }

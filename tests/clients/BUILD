@@ -49,3 +49,27 @@ cc_binary(
         ("node_frameworks_test", "node.sh", ["frameworks/frameworks"]),
     ]
 ]
+
+# The same over TLS and as a user. Debian's hiredis has no TLS.
+[
+    torc_cluster_test(
+        name = name + "_secure_test",
+        size = "large",
+        srcs = ["conduct.c"],
+        args = [
+            "--secure",
+            "$(location %s)" % driver,
+        ] + words,
+        data = [driver] + data,
+        tags = ["long"],
+        deps = ["//tests/cluster/lib:redis"],
+    )
+    for name, driver, words, data in [
+        ("redis_cli", "redis_cli.sh", [], []),
+        ("redis_py", "redis_py.py", [], []),
+        ("ioredis", "node.sh", ["node/ioredis"], NODE),
+        ("node_redis", "node.sh", ["node/node_redis"], NODE),
+        ("python_frameworks", "frameworks/frameworks.py", [], []),
+        ("node_frameworks", "node.sh", ["frameworks/frameworks"], glob(["frameworks/*"])),
+    ]
+]

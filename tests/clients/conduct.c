@@ -11,10 +11,14 @@
  * It ends with 0 when all was as it must be.
  *
  * With --also-redis before PROGRAM, the driver then runs against redis-server, if that is installed.
+ *
+ * With --secure instead, the cluster is secure. The environment then has CLIENT_CA_FILE, CLIENT_USER and
+ * CLIENT_PASSWORD, and the driver has to use TLS and that user.
  */
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -126,18 +130,39 @@ static void run_on_redis(const struct cluster *cluster, const char **arguments, 
     redis_stop(pid);
 }
 
+/* The driver does not learn the password of `default`, so it cannot pass without its user. */
+static void user_make(const struct cluster *cluster)
+{
+    static char output[OUTPUT_SIZE];
+    static const char script[] =
+        "REDISCLI_AUTH=$(cat \"$0/password\") redis-cli --tls --cacert \"$CLIENT_CA_FILE\" -p $1 "
+        "ACL SETUSER $CLIENT_USER on \">$CLIENT_PASSWORD\" allkeys allchannels allcommands";
+    char ca_file[SCRATCH_PATH_SIZE + 16], port[8];
+    (void)snprintf(ca_file, sizeof(ca_file), "%s/ca.crt", cluster->dir);
+    (void)snprintf(port, sizeof(port), "%u", cluster->port);
+    CLUSTER_CHECK(setenv("CLIENT_CA_FILE", ca_file, 1) == 0 &&
+                  setenv("CLIENT_USER", "app", 1) == 0 &&
+                  setenv("CLIENT_PASSWORD", "opensesame", 1) == 0);
+    const char *arguments[] = {"/bin/sh", "-c", script, cluster->dir, port, NULL};
+    if (cluster_program(output, sizeof(output), arguments) != 0 || strcmp(output, "OK\n") != 0)
+        cluster_fail("ACL SETUSER: %s", output);
+}
+
 int main(int argc, char **argv)
 {
     static struct cluster cluster;
     const char *arguments[ARGUMENTS_MAX + 2] = {NULL};
     bool also_redis = argc > 1 && strcmp(argv[1], "--also-redis") == 0;
-    size_t first = also_redis ? 2 : 1, count = (size_t)argc - first;
+    bool secure = argc > 1 && strcmp(argv[1], "--secure") == 0;
+    size_t first = also_redis || secure ? 2 : 1, count = (size_t)argc - first;
     CLUSTER_CHECK(count >= 1 && count <= ARGUMENTS_MAX);
     for (size_t i = 0; i < count; i++)
         arguments[i] = argv[first + i];
     if (!is_here(arguments, count))
         return 0;
-    cluster_start(&cluster, &(struct cluster_options){0});
+    cluster_start(&cluster, &(struct cluster_options){.secure = secure});
+    if (secure)
+        user_make(&cluster);
     run(&cluster, arguments, count, cluster.port);
     if (also_redis && redis_installed())
         run_on_redis(&cluster, arguments, count);

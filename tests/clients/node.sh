@@ -13,6 +13,7 @@ skip() {
 }
 
 if [[ $what != check ]]; then
+    [[ -z ${CLIENT_CA_FILE:-} ]] || export NODE_EXTRA_CA_CERTS=$CLIENT_CA_FILE
     exec env NODE_PATH="$packages/node_modules" node --preserve-symlinks-main "$source/$library.js" "$what"
 fi
 

@@ -12,13 +12,21 @@ if [[ $port == check ]]; then
     exit 0
 fi
 
+server=(-p "$port")
+if [[ -n ${CLIENT_USER:-} ]]; then
+    server+=(--tls --cacert "$CLIENT_CA_FILE" --user "$CLIENT_USER")
+    export REDISCLI_AUTH=$CLIENT_PASSWORD
+fi
+# redis-benchmark does not read REDISCLI_AUTH.
+readonly benchmark=(redis-benchmark "${server[@]}" ${REDISCLI_AUTH:+-a "$REDISCLI_AUTH"})
+
 fail() {
     echo "redis_cli.sh: $*" >&2
     exit 1
 }
 
 cli() {
-    redis-cli -p "$port" "$@"
+    redis-cli "${server[@]}" "$@"
 }
 
 # same WANTED GOT
@@ -97,7 +105,7 @@ transactions() {
 
 messages() {
     local heard pid lines
-    exec {heard}< <(exec timeout 20 redis-cli -p "$port" SUBSCRIBE news </dev/null)
+    exec {heard}< <(exec timeout 20 redis-cli "${server[@]}" SUBSCRIBE news </dev/null)
     pid=$!
     mapfile -t -n 3 -u "$heard" lines
     same "subscribe news 1" "${lines[*]}"
@@ -110,7 +118,7 @@ messages() {
 
 # The requests are counted exactly: without -r all of them name one key.
 benchmark() {
-    redis-benchmark -p "$port" -q -n 20000 -c 20 -P 16 -t ping,set,get,incr,mset >"$scratch/said" ||
+    "${benchmark[@]}" -q -n 20000 -c 20 -P 16 -t ping,set,get,incr,mset >"$scratch/said" ||
         fail "redis-benchmark: $(cat "$scratch/said")"
     tr '\r' '\n' <"$scratch/said" | grep 'per second' || fail "redis-benchmark did nothing"
     same 20000 "$(cli GET counter:__rand_int__)"
@@ -126,7 +134,11 @@ add() {
     *"nothing was done"*) ;;
     UNKNOWN* | *"Server closed the connection"* | *"Connection reset"*) unknown=$((unknown + 1)) ;;
     "Could not connect"*) ;;
-    *) fail "INCR: $said" ;;
+    *)
+        # A router that dies in a handshake or a login causes many other texts.
+        [[ -n ${CLIENT_USER:-} && $1 == load:router ]] || fail "INCR: $said"
+        unknown=$((unknown + 1))
+        ;;
     esac
 }
 
@@ -167,7 +179,7 @@ load() {
 # exactly unless it says that it does not know of one.
 benchmark_kill() {
     local line pid
-    redis-benchmark -p "$port" -q -n 60000 -c 16 INCR over >"$scratch/said" 2>&1 </dev/null &
+    "${benchmark[@]}" -q -n 60000 -c 16 INCR over >"$scratch/said" 2>&1 </dev/null &
     pid=$!
     until [[ $(cli GET over) -gt 1000 ]]; do
         kill -0 "$pid" || fail "redis-benchmark: $(tr '\r' '\n' <"$scratch/said" | tail -3)"

@@ -2,6 +2,7 @@
 """redis-py against a router; conduct.c says how this is run."""
 
 import concurrent.futures
+import os
 import sys
 import threading
 import time
@@ -17,6 +18,13 @@ BIG = 1 << 20
 VALUE_SIZE_MAX = 8 << 20
 WORKERS = 4
 MORE = 200  # Acknowledged writes after what happened has happened.
+
+
+def connect(**options):
+    if "CLIENT_USER" in os.environ:
+        options.update(ssl=True, ssl_ca_certs=os.environ["CLIENT_CA_FILE"], ssl_check_hostname=True)
+        options.update(username=os.environ["CLIENT_USER"], password=os.environ["CLIENT_PASSWORD"])
+    return redis.Redis(port=int(sys.argv[1]), decode_responses=True, **options)
 
 
 def start_up(db):
@@ -114,7 +122,7 @@ def locks(db: "redis.Redis[str]") -> None:
 
 
 def databases(db: "redis.Redis[str]") -> None:
-    other = redis.Redis(port=int(sys.argv[1]), db=3, decode_responses=True)
+    other = connect(db=3)
     assert db.set("where", 0) and other.set("where", 3) and other.keys() == ["where"]
     assert other.rename("where", "moved") and other.move("moved", 0) and other.flushdb()
     assert db.mget("where", "moved") == ["0", "3"]
@@ -191,7 +199,7 @@ class Load:
 def main():
     if sys.argv[1] == "check":
         return
-    db = redis.Redis(port=int(sys.argv[1]), decode_responses=True)
+    db = connect()
     print("redis-py", redis.__version__)
     for test in (start_up, pipeline, scan, big_values, expiry, transactions, scripts, locks, databases, messages):
         begun = time.monotonic()

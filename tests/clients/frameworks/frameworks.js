@@ -10,7 +10,8 @@ const Redis = require("ioredis");
 const { createClient } = require("redis");
 
 const HOST = "127.0.0.1";
-const url = `redis://${HOST}:${process.argv[2]}/1`;
+const { CLIENT_USER, CLIENT_PASSWORD } = process.env;
+const url = `${CLIENT_USER ? `rediss://${CLIENT_USER}:${CLIENT_PASSWORD}@` : "redis://"}${HOST}:${process.argv[2]}/1`;
 
 const times = (count, call) => Promise.all(Array.from({ length: count }, () => call()));
 

@@ -3,6 +3,7 @@
 
 import concurrent.futures
 import importlib.metadata
+import os
 import sys
 from collections.abc import Callable
 from typing import Any
@@ -25,6 +26,9 @@ except ImportError:
     sys.exit(0)
 
 URL = f"redis://127.0.0.1:{sys.argv[1]}/1"
+if "CLIENT_USER" in os.environ:
+    URL = URL.replace("redis://", "rediss://{CLIENT_USER}:{CLIENT_PASSWORD}@".format_map(os.environ))
+    os.environ["SSL_CERT_FILE"] = os.environ["CLIENT_CA_FILE"]
 
 
 def in_threads(count: int, function: Callable[[], Any]) -> list[Any]:

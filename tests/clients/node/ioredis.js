@@ -4,6 +4,7 @@
 const Redis = require("ioredis");
 
 const port = Number(process.argv[2]);
+const { CLIENT_USER: username, CLIENT_PASSWORD: password } = process.env;
 let redis;
 
 require("./matrix.js").run({
@@ -13,7 +14,7 @@ require("./matrix.js").run({
     async connect(protocol) {
         // Otherwise it sends again what it had no answer to, and an INCR could count twice. With
         // autoResendUnfulfilledCommands: false such a call would never end.
-        redis = new Redis({ port, protocol, maxRetriesPerRequest: 0 });
+        redis = new Redis({ port, protocol, username, password, tls: username && {}, maxRetriesPerRequest: 0 });
         redis.on("error", () => {}); // Each call says itself what became of it.
         redis.defineCommand("add", { numberOfKeys: 1, lua: "return redis.call('incrby', KEYS[1], ARGV[1])" });
         await redis.ping();

@@ -4,6 +4,7 @@
 const { createClient, defineScript, WatchError } = require("redis");
 
 const port = Number(process.argv[2]);
+const { CLIENT_USER: username, CLIENT_PASSWORD: password } = process.env;
 let client;
 
 const add = defineScript({
@@ -20,7 +21,7 @@ require("./matrix.js").run({
     connectionLost: (error) => /Socket closed|ECONNREFUSED|ECONNRESET|EPIPE/.test(error.message),
 
     async connect(protocol) {
-        client = createClient({ RESP: protocol, socket: { port }, scripts: { add } });
+        client = createClient({ RESP: protocol, username, password, socket: { port, tls: !!username }, scripts: { add } });
         client.on("error", () => {}); // Each call says itself what became of it.
         await client.connect();
     },

@@ -353,6 +353,8 @@ int cluster_try_up(struct cluster *cluster, char *output, size_t output_size)
         arguments[count++] = fixed[i];
     if (cluster->options.respawn)
         arguments[count++] = "--respawn";
+    if (cluster->options.secure)
+        arguments[count++] = "--secure";
     if (cluster->options.keep_level)
         arguments[count++] = "--keep-level";
     if (cluster->options.lease_ms != NULL) {

@@ -43,6 +43,7 @@ struct cluster_options {
     const char *sets[CLUSTER_SETS_MAX]; /* "name=value". The last is NULL. */
     const char *shard_binary;           /* Runs instead of torc-shard, unless NULL. */
     bool respawn;
+    bool secure;              /* With keys, TLS and a password. */
     bool keep_level;          /* Keep the cluster's present feature level. */
     const char *segment_size; /* Size of log segments in bytes. NULL: the default. */
     const char *lease_ms;     /* Duration of leader leases. NULL: no leases. */

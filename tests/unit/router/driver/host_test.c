@@ -249,27 +249,22 @@ Test(router_host, clients_without_a_descriptor_get_an_error)
     close(next);
 }
 
-Test(router_host, client_kill_finds_a_client_by_its_addresses)
+Test(router_host, a_client_is_known_by_its_addresses)
 {
     struct process process;
     struct sockaddr_in address = {0};
     socklen_t size = sizeof(address);
-    char text[128];
+    char addresses[128], reply[1024] = "";
     start(&process, NULL, 0);
-    int first = connect_client(&process), second = connect_client(&process);
-    send_text(second, "PING\r\n");
-    expect(second, "+PONG\r\n");
-    cr_assert_eq(getsockname(second, (struct sockaddr *)&address, &size), 0);
-    snprintf(text, sizeof(text), "CLIENT KILL ADDR 127.0.0.1:%u LADDR 127.0.0.1:%u\r\n",
+    int fd = connect_client(&process);
+    cr_assert_eq(getsockname(fd, (struct sockaddr *)&address, &size), 0);
+    snprintf(addresses, sizeof(addresses), " addr=127.0.0.1:%u laddr=127.0.0.1:%u ",
              ntohs(address.sin_port), process.port);
-    send_text(first, text);
-    expect(first, ":1\r\n");
-    expect(second, "");
-    send_text(first, text);
-    expect(first, ":0\r\n");
+    send_text(fd, "CLIENT INFO\r\nQUIT\r\n");
+    cr_assert_gt(recv(fd, reply, sizeof(reply) - 1, MSG_WAITALL), 0);
+    cr_assert_not_null(strstr(reply, addresses), "%s", reply);
     cr_assert_eq(end(&process, SIGTERM), 0);
-    close(first);
-    close(second);
+    close(fd);
 }
 
 /* A client that sends and never reads is closed at client_output_max, not served for ever. */

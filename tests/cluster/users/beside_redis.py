@@ -17,7 +17,8 @@ from talk import Client, address, pairs  # noqa: E402
 
 NAMES = ["a", "ab", "b", "ba", "c"]
 PATTERNS = ["a", "a*", "*a", "b?", "[bc]", "*b*"]
-WRONG = ["+nosuch", "+@nosuch", "-get|a", "+config|nosuch", "+config|get|a", "%X~a", "%", "#12", "(", ")", "foo",
+# No "(" alone: if another selector follows, Redis 7.0 drops the words before that, and torc refuses them.
+WRONG = ["+nosuch", "+@nosuch", "-get|a", "+config|nosuch", "+config|get|a", "%X~a", "%", "#12", ")", "foo",
          "+get|", "(on)", "!" + 64 * "0"]
 # K is a key or a channel. These commands have the same replies in both.
 RUN = ["get K", "set K 1", "set K 2 get", "mget K K", "mset K 1 K 2", "del K K", "exists K", "incr K", "copy K K",

@@ -175,7 +175,8 @@ static size_t open_nodes_print(const Torc__Wire__Map *map)
 {
     static struct admin_access_survey survey;
     size_t count = 0;
-    admin_access_survey(map, false /* wants_callers */, &survey);
+    admin_access_survey(map, true /* wants_callers: only then a node says how it listens */,
+                        &survey);
     for (size_t i = 0; i < survey.count; i++) {
         const struct admin_access_node *node = &survey.nodes[i];
         if (node->reply != NULL && node->reply->checks_keys)

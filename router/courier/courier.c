@@ -121,6 +121,12 @@ void router_courier_turn(struct router_courier *courier, uint64_t now_us)
     router_courier_adopt_first_map(courier);
 }
 
+bool router_courier_knows_access(const struct router_courier *courier)
+{
+    return courier->users.heard_version > 0 ||
+           (courier->map != NULL && courier->map->access_version > 0);
+}
+
 uint64_t router_courier_now_us(const struct router_courier *courier)
 {
     return courier->now_us;

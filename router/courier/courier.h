@@ -161,6 +161,10 @@ void router_courier_turn(struct router_courier *courier, uint64_t now_us);
 /* The time of the present turn. */
 uint64_t router_courier_now_us(const struct router_courier *courier);
 
+/* The value of `knows_access` in messages: a map or a node has named an access record. Until then messages
+ * have the same bytes as those of older versions. */
+bool router_courier_knows_access(const struct router_courier *courier);
+
 /* ---- Operations ---- */
 
 /* Whether there is room for `count` more operations with `size` bytes of keys and values in all. */

@@ -200,6 +200,8 @@ void router_group_welcome(struct router_courier *courier, struct router_group *g
     group->is_refused |= welcome->status == TORC_FULL;
     if (welcome->status == TORC_DENIED)
         deny_waiting(courier, group);
+    if (welcome->status == TORC_UNSUPPORTED) /* Its MAP tells that it has an access record. */
+        courier->map_ask_node = envelope->node;
     /* A new leader that does not serve yet sends no stamp. Without any stamp no request can get its
      * last time. */
     bool knows_time = welcome->stamp != 0 || group->stamp != 0;
@@ -575,7 +577,7 @@ static void hello_send(struct router_courier *courier, struct router_group *grou
     hello.map_version = courier->map->version;
     hello.sequence = replica->sequence;
     hello.key = router_courier_public_key(&courier->config);
-    hello.knows_access = courier->map->access_version > 0;
+    hello.knows_access = router_courier_knows_access(courier);
     replica->hello_wanted = false;
     replica->hello_at_us = courier->now_us;
     courier->counters.probes++;
@@ -659,7 +661,7 @@ static void message_send(struct router_courier *courier, struct router_group *gr
     Torc__Wire__Request head = TORC__WIRE__REQUEST__INIT;
     size_t start = courier->payloads.size;
     head.group = group->id;
-    head.knows_access = courier->map->access_version > 0;
+    head.knows_access = router_courier_knows_access(courier);
     head.sequence = leader->sequence + 1;
     struct base_bytes large = {NULL, 0};
     while (large.data == NULL && group->waiting.first != NULL &&
@@ -802,7 +804,7 @@ static void stale_turn(struct router_courier *courier, struct router_group *grou
     Torc__Wire__Request head = TORC__WIRE__REQUEST__INIT;
     size_t start = courier->payloads.size;
     head.group = group->id;
-    head.knows_access = courier->map->access_version > 0;
+    head.knows_access = router_courier_knows_access(courier);
     head.sequence = replica->sequence + 1;
     head.request_count = stale_copy(courier, group, group->waiting.first, replica, start);
     head.request_count += stale_copy(courier, group, group->sent.first, replica, start);

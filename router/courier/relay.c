@@ -110,7 +110,7 @@ static void link_send(struct router_relay *relay, size_t index, Torc__Wire__Rela
     struct router_courier *courier = relay->courier;
     const struct cluster_map_node *node = &courier->map->nodes[index];
     uint32_t peer = router_courier_node_peer(courier, node);
-    body->knows_access = courier->map->access_version > 0;
+    body->knows_access = router_courier_knows_access(courier);
     router_courier_send(courier, peer, node->id, WIRE_TYPE_RELAY, &body->base)->payload = payload;
 }
 

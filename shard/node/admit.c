@@ -55,12 +55,12 @@ enum torc_status node_check_role(struct shard_node *node, const struct node_send
     return TORC_DENIED;
 }
 
-/* On a plain connection nothing tells an old router from an old libtorc, so both are refused. The node
- * waits until its map has the record's version: a new router says knows_access once it has that map. */
+/* On a plain connection nothing tells an old router from an old libtorc, so both are refused. Only the
+ * node's record counts: after a crash, its map may be from before the first user. */
 bool node_refuses_old_router(struct node_core *core, const struct node_sender *sender,
                              bool knows_access)
 {
-    if (knows_access || core->access.record.user_count == 0 || core->map.access_version == 0)
+    if (knows_access || core->access.record.user_count == 0)
         return false;
     if (sender->role != ACCESS_ROLE_ROUTER && sender->caller->proof != ACCESS_PROOF_NONE)
         return false;
@@ -71,7 +71,8 @@ bool node_refuses_old_router(struct node_core *core, const struct node_sender *s
 
 /* ---- The audit ---- */
 
-enum { NAMED_MAX = 8, NAME_SIZE_MAX = 64 }; /* Of each list in a change of the access record. */
+/* The audit names so many items of each list in a change of the access record. */
+enum { NAMED_MAX = 8, NAME_SIZE_MAX = 64 };
 
 static void add_name(struct base_builder *what, size_t index, struct base_bytes name)
 {

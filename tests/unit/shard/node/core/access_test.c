@@ -270,6 +270,18 @@ Test(node_access, routers_that_ignore_users_are_refused)
     }
 }
 
+/* After a crash, a node's file may have users although its map names no record. */
+Test(node_access_level, the_file_alone_keeps_old_routers_out, .fini = tear_down)
+{
+    serve_at(CLUSTER_LEVEL_ACCESS);
+    const struct access_user user = {base_bytes_text("default"), base_bytes_text("off")};
+    shard_node_take_access(trio_node(trio, 1),
+                           &(struct access_record){.version = 1, .users = &user, .user_count = 1});
+    Torc__Wire__Hello hello = TORC__WIRE__HELLO__INIT;
+    hello.group = 1;
+    cr_assert_eq(trio_hello(trio, 1, &hello)->status, TORC_UNSUPPORTED);
+}
+
 /* ---- The record ---- */
 
 /* Below level 9 nothing is stored, and without a record no node sends a message about it. */

@@ -20,7 +20,7 @@ enum {
     ACCESS_KEY_SIZE = 32,      /* A public key of CURVE. */
     ACCESS_KEY_NAME_SIZE = 64, /* With its NUL. */
     ACCESS_USER_NAME_SIZE_MAX = 256,
-    ACCESS_RULES_SIZE_MAX = 64 << 10, /* Of one user. */
+    ACCESS_RULES_SIZE_MAX = 64 << 10, /* The rules of one user. */
     ACCESS_USERS_SIZE_MAX = 1 << 20,  /* The names and rules of all users together. */
 };
 

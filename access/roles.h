@@ -14,7 +14,7 @@ enum access_proof {
     ACCESS_PROOF_KEY,         /* It has the secret half of `key`, which is no cluster key. */
 };
 
-/* What the connection proves about the sender of a message. All zero: nothing. */
+/* The sender of a message, as far as its connection proves it. All zero: the connection is plain. */
 struct access_caller {
     enum access_proof proof;
     uint8_t key[ACCESS_KEY_SIZE]; /* Only with ACCESS_PROOF_KEY. */

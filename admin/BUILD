@@ -5,6 +5,7 @@ cc_binary(
     srcs = ["main.c"],
     visibility = ["//visibility:public"],
     deps = [
+        "//admin/access",
         "//admin/backup",
         "//admin/cli",
         "//admin/client",

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "admin/access/commands.h"
 #include "admin/backup/commands.h"
 #include "admin/cli/json.h"
 #include "admin/cli/options.h"
@@ -84,6 +85,9 @@ static const struct command commands[] = {
     {"txn list", "transactions over several shards that are under way", admin_txn_list_main, true},
     {"txn show", "ID: one of them, with its locks", admin_txn_show_main, true},
     {"hot", "the busiest keys and shards", admin_hot_main, true},
+    {"access list", "the access keys, and which nodes have them", admin_access_list_main, true},
+    {"access add", "NAME: admit an access key with a role", admin_access_add_main, true},
+    {"access revoke", "NAME: refuse an access key from now on", admin_access_revoke_main, true},
     {"user list", "the users of Redis clients", admin_user_list_main, true},
     {"user set", "NAME RULE...: create or change a user", admin_user_set_main, true},
     {"user delete", "NAME: delete a user", admin_user_delete_main, true},

@@ -245,6 +245,7 @@ cc_library(
     visibility = [
         "//net:__pkg__",
         "//router/driver:__pkg__",
+        "//tests/cluster/access:__pkg__",
         "//tests/cluster/requesters:__pkg__",
         "//tests/unit/net:__pkg__",
     ],

@@ -17,3 +17,22 @@ cc_library(
         "//cluster:map",
     ],
 )
+
+# `access add`, `access revoke` and `access list`.
+cc_library(
+    name = "access",
+    srcs = [
+        "keys.c",
+        "list.c",
+    ],
+    hdrs = ["commands.h"],
+    visibility = ["//admin:__pkg__"],
+    deps = [
+        ":record",
+        "//access",
+        "//admin/cli",
+        "//admin/client",
+        "//base:jansson",
+        "//net:key",
+    ],
+)

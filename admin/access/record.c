@@ -7,7 +7,7 @@
 #include "access/codec.h"
 #include "admin/cli/report.h"
 
-enum { ASK_MS = 2000, PAUSE_MS = 50, PATIENCE_MS = 5000 };
+enum { ASK_MS = 1000, PAUSE_MS = 50, PATIENCE_MS = 5000 };
 
 static struct wire_id cluster_of(const Torc__Wire__Map *map)
 {
@@ -73,6 +73,14 @@ void admin_access_survey_fini(struct admin_access_survey *survey)
 bool admin_access_has_confirmed(const struct admin_access_node *node, uint64_t version)
 {
     return node->reply != NULL && node->reply->stored_version >= version;
+}
+
+const char *admin_access_obstacle(const struct admin_access_node *node, uint64_t version)
+{
+    if (node->reply == NULL)
+        return "does not answer";
+    return node->reply->version < version ? "has not got the change from its peers"
+                                          : "obeys the change, but has not stored it (see its log)";
 }
 
 bool admin_access_await(const Torc__Wire__Map *map, uint64_t version,

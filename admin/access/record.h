@@ -26,6 +26,8 @@ void admin_access_survey(const Torc__Wire__Map *map, bool wants_callers,
 void admin_access_survey_fini(struct admin_access_survey *survey);
 /* Whether the node has this version or a newer one in its file. */
 bool admin_access_has_confirmed(const struct admin_access_node *node, uint64_t version);
+/* Why the node has not confirmed the version, in words that follow "it" (static memory). */
+const char *admin_access_obstacle(const struct admin_access_node *node, uint64_t version);
 /* Surveys the nodes until all that answer have confirmed the version, for a few seconds at most. Returns
  * whether all nodes have. */
 bool admin_access_await(const Torc__Wire__Map *map, uint64_t version,

@@ -24,12 +24,22 @@ static const char *cluster_text(const struct admin_status *status, char buffer[3
                : admin_id_text(status->cluster.bytes, WIRE_ID_SIZE, buffer);
 }
 
-/* Returns what is dangerous about the way that the cluster was made, or NULL. */
-static const char *warning_of(const struct admin_status *status)
+enum { WARNINGS_MAX = 2 };
+
+/* Lists what is dangerous about the way that the cluster is set up. Returns the count. */
+static size_t warnings_of(const struct admin_status *status, const char *ret_texts[WARNINGS_MAX])
 {
-    return status->map != NULL && status->map->commit == CLUSTER_COMMIT_THREE_PHASE
-               ? ADMIN_THREE_PHASE_WARNING
-               : NULL;
+    size_t count = 0;
+    bool has_unguarded_users = false;
+    for (size_t i = 0; i < status->count; i++)
+        has_unguarded_users |=
+            status->nodes[i].reply != NULL && status->nodes[i].reply->has_unguarded_users;
+    if (status->map != NULL && status->map->commit == CLUSTER_COMMIT_THREE_PHASE)
+        ret_texts[count++] = ADMIN_THREE_PHASE_WARNING;
+    if (has_unguarded_users)
+        ret_texts[count++] = "users are stored, but nodes listen without keys: whoever reaches a "
+                             "node's port needs no password (docs/run/keys.md)";
+    return count;
 }
 
 /* Maps from before feature levels have 0. */
@@ -225,8 +235,9 @@ static void health_print(const struct admin_status *status, FILE *out)
         fprintf(out, "  and %zu more\n", health.left_out);
     for (size_t i = 0; i < health.note_count; i++)
         admin_print(out, "  note: %s\n", health.notes[i]);
-    if (warning_of(status) != NULL)
-        fprintf(out, "  warning: %s\n", warning_of(status));
+    const char *warnings[WARNINGS_MAX];
+    for (size_t i = 0, count = warnings_of(status, warnings); i < count; i++)
+        fprintf(out, "  warning: %s\n", warnings[i]);
 }
 
 void admin_status_print(const struct admin_status *status, FILE *out)
@@ -409,7 +420,11 @@ static json_t *notes_json(const struct admin_health *health)
 
 static json_t *warnings_json(const struct admin_status *status)
 {
-    return warning_of(status) == NULL ? json_array() : json_pack("[s]", warning_of(status));
+    const char *warnings[WARNINGS_MAX];
+    json_t *list = json_array();
+    for (size_t i = 0, count = warnings_of(status, warnings); i < count; i++)
+        json_array_append_new(list, json_string(warnings[i]));
+    return list;
 }
 
 static json_t *group_json(const struct admin_status *status, uint32_t group)

@@ -233,6 +233,7 @@ cc_binary(
         "//tests:__subpackages__",
     ],
     deps = [
+        ":access",
         ":config",
         ":format",
         ":host",

@@ -1,5 +1,6 @@
 #include "shard/driver/audit.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -7,6 +8,18 @@
 #include "base/log.h"
 
 enum { WHO_SIZE = ACCESS_KEY_NAME_SIZE + SHARD_CALLER_ADDRESS_SIZE + 64 };
+
+bool shard_audit_open(uint64_t node, const char *path)
+{
+    char quoted[SHARD_AUDIT_WHAT_SIZE];
+    if (path[0] == '\0' || base_log_open_audit(path))
+        return true;
+    const char *why = strerror(errno);
+    base_log(BASE_LOG_ERROR, "no_audit_file",
+             "node=%" PRIu64 " path=%s why=\"%s\" remedy=\"correct the setting audit.file\"", node,
+             base_log_quote(quoted, sizeof(quoted), path, strlen(path)), why);
+    return false;
+}
 
 /* No access key can have a name with parentheses. */
 static const char *key_name(const struct shard_audit *audit)

@@ -7,6 +7,8 @@
 
 #include "shard/node/node.h"
 
+/* Opens the file of the setting audit.file, unless `path` is empty. False: it has logged why it cannot. */
+bool shard_audit_open(uint64_t node, const char *path);
 void shard_audit_log(uint64_t node, const struct shard_node_ready *ready);
 
 #endif /* TORC_SHARD_DRIVER_AUDIT_H */

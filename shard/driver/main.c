@@ -10,6 +10,7 @@
 #include "base/scheduling.h"
 #include "monitor/driver/endpoint.h"
 #include "net/address.h"
+#include "shard/driver/audit.h"
 #include "shard/driver/config.h"
 #include "shard/driver/format.h"
 #include "shard/driver/host.h"
@@ -148,7 +149,8 @@ int main(int argc, char **argv)
         base_scheduling_batch();
         base_heap_fit(config.split.memory_budget);
         shard_driver_log_memory(&config);
-        code = load_keys(&config) ? shard_host_run(&config) : BASE_EXIT_USAGE;
+        bool starts = load_keys(&config) && shard_audit_open(config.node, config.audit_file);
+        code = starts ? shard_host_run(&config) : BASE_EXIT_USAGE;
     }
     base_settings_free(settings);
     return code;

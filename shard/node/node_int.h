@@ -41,7 +41,8 @@ struct shard_node {
     struct consensus_entry *entries; /* Scratch for one received message. */
 };
 
-struct node_sender {                    /* Of the message that the node handles now. */
+/* The sender of the message that the node handles now. */
+struct node_sender {
     const struct access_caller *caller; /* Never NULL. */
     enum access_role role;
     uint64_t route;

@@ -49,6 +49,9 @@
     DRIVER(int, log_format, "log.format", ENUM, 0, 0, "logfmt",                                    \
         "json: each line of the log is one JSON object, with the same fields.",                    \
         .names = log_formats)                                                                      \
+    DRIVER(char *, audit_file, "audit.file", STRING, 0, 0, "",                                     \
+        "The file to which the node appends the changes that tools and routers ask for, without "  \
+        "a rate limit. Empty: they go to the log.")                                                \
     DRIVER(uint64_t, memory, "memory", SIZE, BASE_MEMORY_MIN, UINT64_C(1) << 40, "auto",           \
         "Memory of the whole process, without the page cache. auto: half of the container's "      \
         "limit, or of the machine. The other sizes that are auto follow from it.")                 \

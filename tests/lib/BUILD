@@ -70,7 +70,10 @@ cc_library(
 cc_library(
     name = "trio",
     testonly = True,
-    srcs = ["trio.c"],
+    srcs = [
+        "trio.c",
+        "trio_look.c",
+    ],
     hdrs = ["trio.h"],
     deps = [
         ":counting",

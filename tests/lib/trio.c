@@ -5,10 +5,10 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/builder.h"
 #include "base/hash.h"
 #include "base/hlc.h"
 #include "cluster/codec.h"
-#include "monitor/page.h"
 #include "ring/token.h"
 #include "shard/placement/placement.h"
 #include "tests/sim/store/sim_kv.h"
@@ -897,23 +897,6 @@ struct shard_node *trio_node(struct trio *trio, uint32_t node)
     return trio->hosts[node - 1].node;
 }
 
-double trio_metric(struct trio *trio, uint32_t node, const char *series)
-{
-    struct monitor_page page;
-    struct base_builder text = base_builder_empty(base_allocator_system());
-    char start[128];
-    monitor_page_init(&page, base_allocator_system());
-    shard_node_metrics(trio_node(trio, node), &page);
-    monitor_page_finish(&page, &text);
-    *base_builder_grow(&text, 1) = '\0';
-    snprintf(start, sizeof(start), "\n%s ", series);
-    const char *line = strstr((const char *)text.data, start);
-    TORC_ASSERT(line != NULL);
-    double value = strtod(line + strlen(start), NULL);
-    base_builder_fini(&text);
-    return value;
-}
-
 uint32_t trio_group_of(struct trio *trio, const char *key)
 {
     uint64_t token = ring_token(base_bytes_text(key), TRIO_VNODE_BITS);
@@ -996,17 +979,6 @@ bool trio_request_stale(struct trio *trio, uint32_t node, uint64_t number, const
 }
 
 /* ---- State of the groups ---- */
-
-uint32_t trio_leader(struct trio *trio, uint32_t group)
-{
-    for (uint32_t id = 1; id <= TRIO_NODES; id++) {
-        struct consensus_info info;
-        if (trio->hosts[id - 1].node != NULL &&
-            shard_node_replica_info(trio->hosts[id - 1].node, group, &info) && info.serving)
-            return id;
-    }
-    return 0;
-}
 
 bool trio_run_until_serving(struct trio *trio, uint64_t ms)
 {

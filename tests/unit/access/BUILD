@@ -13,6 +13,8 @@ package(default_visibility = ["//visibility:private"])
     for name in [
         "change_test",
         "codec_test",
+        "record_test",
+        "roles_test",
     ]
 ]
 

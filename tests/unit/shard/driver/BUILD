@@ -97,3 +97,20 @@ torc_unit_test(
         "map_events_test",
     ]
 ]
+
+[
+    torc_unit_test(
+        name = name,
+        deps = [
+            "//access",
+            "//shard/driver:host",
+            "//store/driver:note",
+            "//tests/lib:logged",
+            "//tests/lib:scratch",
+        ],
+    )
+    for name in [
+        "access_file_test",
+        "audit_test",
+    ]
+]

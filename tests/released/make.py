@@ -166,6 +166,21 @@ def swap_databases(port: int) -> dict[str, str]:
     return {"3": "3", "9": "0"}
 
 
+def store_access(cluster: Cluster, port: int) -> tuple[list[list[str]], dict[str, str]]:
+    """Leaves a key of each role, and users with passwords. Returns both. The user `default` stays open."""
+    keys = []
+    for role in ("client", "reader", "router", "viewer", "admin", "revoked"):
+        public = hashlib.sha256(role.encode()).hexdigest()  # This key has no known secret half.
+        cluster.admin("access", "add", role, "--role", role.replace("revoked", "admin"), "--public-key", public)
+        keys.append([role, public])
+    cluster.admin("access", "revoke", keys.pop()[0])
+    users = {"ann": "first password", "bob": "second password"}
+    for name, password in users.items():
+        rules = [b"on", b">" + password.encode(), b"~key:*", b"&news", b"+@read", b"(%W~own:* +set)"]
+        assert Client(port).run([[b"ACL", b"SETUSER", name.encode(), *rules]]) == [b"OK"]
+    return keys, users
+
+
 def weights(shards):
     return [word for shard, weight in shards.items() for word in ("--weight", f"{shard}={weight}")]
 
@@ -225,6 +240,7 @@ def make(commit, port, directory):
     cluster.admin("limits", "--key-size-max", "8KiB", "--yes")  # Settings in the map and in the logs.
     databases = swap_databases(port)
     writers = [write_keys(port)]
+    access_keys, users = store_access(cluster, port)
     replace_replicas(cluster)
     added = add_shards(cluster)  # Before the load, because vnodes move slowly beside clients.
     load = Load(port)
@@ -249,6 +265,8 @@ def make(commit, port, directory):
         "counters": {key: value for writer in writers for key, value in writer.counters.items()},
         "together": {key: value for writer in writers for key, value in writer.together.items()},
         "databases": databases,
+        "access_keys": access_keys,
+        "users": users,
         "removed": [removed, closing, ready],
     }
 

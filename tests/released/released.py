@@ -3,6 +3,7 @@
 
 released.py port ARCHIVE -         prints the RESP port of the archived cluster
 released.py removed ARCHIVE -      prints the shards whose removal had begun, one a line
+released.py keys ARCHIVE -         prints the access keys, as lines of `torc-admin access list`
 released.py unpack ARCHIVE DIR     unpacks the cluster's data to DIR, the folder of a development cluster
 released.py check ARCHIVE -        compares the replies of the router on that port with the manifest
 
@@ -37,6 +38,8 @@ class Client:
             return int(rest)
         if kind == b"+":
             return rest
+        if line.startswith((b"-NOPERM", b"-WRONGPASS")):
+            return line.split()[0]
         raise AssertionError(f"reply {line!r}")
 
     def run(self, commands):
@@ -88,6 +91,11 @@ def check(archive):
         found = client.run([[b"SELECT", database.encode()], [b"GET", b"which"], [b"DBSIZE"]])
         expect("the database", database, found, [b"OK", value.encode(), 1])
 
+    for name, password in wanted.get("users", {}).items():
+        logins = [[b"AUTH", name.encode(), text.encode()] for text in ("wrong", password)]
+        found = Client(wanted["port"]).run([*logins, [b"EXISTS", b"key:0"], [b"EXISTS", b"other"]])
+        expect("the user", name, found, [b"-WRONGPASS", b"OK", 1, b"-NOPERM"])
+
     for flaw in flaws[:20]:
         print(flaw)
     if flaws:
@@ -103,6 +111,9 @@ def main():
     elif command == "removed":
         for shard in manifest(archive).get("removed", []):
             print(shard)
+    elif command == "keys":
+        for role, public in sorted(manifest(archive)["access_keys"]):
+            print(f"{role:6}  {role:6}  {public}")
     elif command == "unpack":
         with tarfile.open(archive) as tar:
             tar.extractall(directory)

@@ -19,7 +19,8 @@ enum {
     WAIT_MS = 60000,
     LEVEL_MOVES = 2,
     LEVEL_CLOSES = 3,
-    LEVEL_PROTOCOLS = 6
+    LEVEL_PROTOCOLS = 6,
+    LEVEL_ACCESS = 9
 };
 
 struct released {
@@ -136,6 +137,22 @@ static void end_removals(struct released *released, uint32_t level)
     }
 }
 
+/* The cluster must have the archive's access keys, and not the one that was revoked. */
+static void check_access_keys(const struct released *released)
+{
+    static char listed[OUTPUT_SIZE];
+    const char *words[] = {"access", "list", NULL}, *none[] = {NULL};
+    int code = cluster_ask(&released->cluster, listed, sizeof(listed), words, none);
+    script(released, "keys", "");
+    if ((code != 0 && code != 3 /* unconfirmed */) || strstr(listed, output) == NULL ||
+        strstr(listed, "revoked") != NULL)
+        cluster_fail("access list:\n%s\nexpected:\n%s", listed, output);
+    CLUSTER_CHECK(!cluster_log_says(&released->cluster, "s1", "event=access_file_damaged"));
+    (void)cluster_ask(&released->cluster, output, sizeof(output), (const char *[]){"status", NULL},
+                      none);
+    CLUSTER_CHECK(strstr(output, "warning: users are stored") != NULL);
+}
+
 /* Runs `shard add` for a shard of Raft. Returns its exit status. */
 static int add_raft_shard(const struct released *released)
 {
@@ -191,6 +208,8 @@ int main(int argc, char **argv)
     if (level >= LEVEL_MOVES)
         end_moves(&released);
     end_removals(&released, level);
+    if (level >= LEVEL_ACCESS)
+        check_access_keys(&released);
     if (level == TORC_LEVEL_MAX) { /* The data has the newest level already. */
         check(&released);
         CLUSTER_CHECK(upgrade(&released, NULL) == 0);

@@ -100,6 +100,7 @@ cc_library(
         "log_json.c",
         "log_limit.c",
         "log_queue.c",
+        "notify.c",
         "process_events.c",
     ],
     hdrs = [
@@ -109,6 +110,7 @@ cc_library(
         "log_json.h",
         "log_limit.h",
         "log_queue.h",
+        "notify.h",
         "process_events.h",
     ],
     visibility = [":shells"],

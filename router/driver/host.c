@@ -12,6 +12,7 @@
 
 #include "base/assert.h"
 #include "base/log.h"
+#include "base/notify.h"
 #include "base/version.h"
 #include "cluster/addresses.h"
 #include "monitor/driver/endpoint.h"
@@ -547,6 +548,7 @@ int router_host_run(const struct router_driver_config *config, const struct base
         open_handles(&host);
         base_log(BASE_LOG_INFO, "started", "id=%s resp=%s seeds=%zu", config->id,
                  router_clients_address(host.clients), config->seeds.count);
+        base_notify_started();
         uv_run(&host.loop, UV_RUN_DEFAULT);
         base_log(BASE_LOG_INFO, "stopped", "id=%s", config->id);
         code = 0;

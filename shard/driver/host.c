@@ -9,6 +9,7 @@
 #include "base/advice.h"
 #include "base/assert.h"
 #include "base/log.h"
+#include "base/notify.h"
 #include "base/process_events.h"
 #include "cluster/addresses.h"
 #include "monitor/driver/endpoint.h"
@@ -706,6 +707,7 @@ static int run_once(const struct shard_driver_config *config)
         base_log(BASE_LOG_INFO, "started", "node=%llu incarnation=%u listen=%s batch=%llu",
                  (unsigned long long)config->node, host.storage.superblock->incarnation,
                  net_address(host.net), (unsigned long long)host.storage.recovered_batch);
+        base_notify_started();
         follow_map(&host);
         uv_run(&host.loop, UV_RUN_DEFAULT);
         if (host.draining)

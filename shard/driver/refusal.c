@@ -14,6 +14,7 @@
 #include "base/advice.h"
 #include "base/alloc.h"
 #include "base/log.h"
+#include "base/notify.h"
 #include "base/troubles.h"
 #include "base/version.h"
 #include "base/wording.h"
@@ -362,6 +363,7 @@ static void serve(struct refusal *refusal)
     base_log(BASE_LOG_INFO, "started", "node=%u incarnation=%u listen=%s state=refused",
              refusal->superblock->node, refusal->superblock->incarnation,
              net_address(refusal->net));
+    base_notify_started();
     uv_run(&refusal->loop, UV_RUN_DEFAULT);
     uv_close((uv_handle_t *)&refusal->look, NULL);
     uv_close((uv_handle_t *)&refusal->terminate, NULL);

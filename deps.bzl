@@ -17,3 +17,18 @@ def torc_deps():
     native.local_repository(name = "rules_java", path = "build/rules_java")
     native.local_repository(name = "remote_coverage_tools", path = "build/remote_coverage_tools")
     native.new_local_repository(name = "liblzf", path = "/usr/src/liblzf", build_file_content = _LIBLZF_BUILD)
+
+def _folder_impl(ctx):
+    folder = ctx.path(Label("//:deps.bzl")).dirname.get_child("build").get_child(ctx.name)
+    for entry in folder.readdir():
+        if entry.basename != "WORKSPACE":
+            ctx.symlink(entry, entry.basename)
+
+# A folder of build/. local_repository would look for it in the workspace that uses torc.
+_folder = repository_rule(implementation = _folder_impl, local = True)
+
+def libtorc_deps():
+    """For the WORKSPACE of a program that uses @torc//:libtorc. Declares only what that has not declared."""
+    for name in ["rules_cc", "rules_java", "remote_coverage_tools"]:
+        if not native.existing_rule(name):
+            _folder(name = name)

@@ -111,7 +111,8 @@ genrule(
         "torc.pb-c.c",
         "torc.pb-c.h",
     ],
-    cmd = "protoc-c --proto_path=. --c_out=$(RULEDIR)/.. $<",
+    # The root of this repository is not "." when another workspace builds libtorc.
+    cmd = "protoc-c --proto_path=$$(dirname $$(dirname $<)) --c_out=$(RULEDIR)/.. $<",
 )
 
 # The schema as generated C code. The generator's code does not meet our warnings and checks.

@@ -1,6 +1,6 @@
 load("@rules_cc//cc:defs.bzl", "cc_binary", "cc_import", "cc_library")
 load("//:torc.bzl", "TORC_CORE_COPTS")
-load("//router/libtorc:defs.bzl", "torc_archives")
+load("//router/libtorc:defs.bzl", "torc_archives", "torc_for_workspaces")
 
 package(default_visibility = ["//visibility:private"])
 
@@ -101,4 +101,14 @@ cc_binary(
     linkshared = True,
     visibility = ["//tests:__subpackages__"],
     deps = [":whole"],
+)
+
+# "manual", since it compiles everything a second time.
+torc_for_workspaces(
+    name = "for_workspaces",
+    archive = ":static",
+    header = "//router:installed_h",
+    libraries_of = "//router/libtorc/driver:torc",
+    tags = ["manual"],
+    visibility = ["//:__pkg__"],
 )

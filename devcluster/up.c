@@ -379,14 +379,16 @@ static void hints_print(const struct up *up)
     client_hint_print(&up->dev, "scan", "0");
     const char *separator = strcmp(up->dir, ".torc") == 0 ? "" : " --dir ";
     const char *dir = separator[0] == '\0' ? "" : up->dir;
-    printf("  ./dev status%s%s\n"
-           "  ./dev admin%s%s -- key visits\n"
-           "  ./dev ps%s%s      then kill -9 one, look at status, ./dev restart ID%s%s\n",
-           separator, dir, separator, dir, separator, dir, separator, dir);
-    printf("  ./dev console%s%s      prints the address of a web page about the cluster\n",
+    /* An installed torc-admin has no ./dev. */
+    const char *dev = getenv("TORC_DEV") != NULL ? "./dev" : "torc-admin dev";
+    printf("  %s status%s%s\n", dev, separator, dir);
+    printf("  %s admin%s%s -- key visits\n", dev, separator, dir);
+    printf("  %s ps%s%s      then kill -9 one, look at status, %s restart ID%s%s\n", dev, separator,
+           dir, dev, separator, dir);
+    printf("  %s console%s%s      prints the address of a web page about the cluster\n", dev,
            separator, dir);
     if (up->detach)
-        printf("\n./dev down%s%s ends it\n", separator, dir);
+        printf("\n%s down%s%s ends it\n", dev, separator, dir);
     else
         printf("\nCtrl-C ends it\n");
     fflush(stdout);

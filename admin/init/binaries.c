@@ -25,8 +25,8 @@ static bool binary_find(const char *exe_dir, const char *name, const char *built
             return true;
         }
     }
-    admin_refuse("there is no %s: not at %s, %s or %s; build it (./dev build), or set TORC_BIN_DIR "
-                 "to the directory that holds it",
+    admin_refuse("there is no %s: not at %s, %s or %s; install the package torc-server, build "
+                 "it (./dev build), or set TORC_BIN_DIR to the directory that holds it",
                  name, places[0], places[1], places[2]);
     return false;
 }

@@ -29,3 +29,13 @@ exports_files(
     ],
     visibility = ["//tests:__subpackages__"],
 )
+
+# The pages that the package torc-admin has.
+filegroup(
+    name = "packaged",
+    srcs = glob([
+        "run/*.md",
+        "use/*.md",
+    ]),
+    visibility = ["//tests:__subpackages__"],
+)

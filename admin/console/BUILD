@@ -1,5 +1,11 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
 
+# The Debian packages pass this notice on.
+exports_files(
+    ["page/uplot/LICENSE"],
+    visibility = ["//tests:__subpackages__"],
+)
+
 # The command `console`, with the files of its page.
 cc_library(
     name = "console",

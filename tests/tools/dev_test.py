@@ -271,6 +271,9 @@ class DevTest(unittest.TestCase):
             (["dev", "build", "//a:x"], "no arguments"),
             (["dev", "install"], "PREFIX"),
             (["dev", "install", "/proc/none"], "cannot be written"),
+            (["dev", "package"], "DIR"),
+            (["dev", "package", "--out"], "DIR"),
+            (["dev", "package", "/proc/none"], "cannot be written"),
             (["dev", "coverage", "nonsense"], "no module nonsense"),
             (["dev", "coverage", "--sim-seeds"], "needs a number"),
         ):

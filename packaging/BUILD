@@ -1,0 +1,9 @@
+package(default_visibility = ["//visibility:private"])
+
+# For the tests of the scripts here.
+filegroup(
+    name = "files",
+    testonly = True,
+    srcs = glob(["**"]),
+    visibility = ["//tests:__subpackages__"],
+)

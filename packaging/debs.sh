@@ -1,0 +1,166 @@
+#!/bin/bash
+# debs.sh ROOT BUILT DIR -- makes the Debian packages in DIR, and prints their paths. ROOT is the source
+# tree, and BUILT the directory of the built files. `./dev package DIR` fills in both. It needs no root.
+#
+# It runs install.sh, moves the files to the places that Debian wants, and deals them out to the packages.
+set -euo pipefail
+
+if (($# != 3)); then
+    echo "usage: debs.sh ROOT BUILT DIR" >&2
+    exit 2
+fi
+umask 022
+mkdir -p "$3"
+root=$(cd "$1" && pwd) built=$(cd "$2" && pwd) out=$(cd "$3" && pwd)
+packages=(torc-server torc-admin libtorc0 libtorc-dev)
+maintainer="${DEBFULLNAME:-torc maintainers} <${DEBEMAIL:-maintainers@torc.invalid}>"
+architecture=$(dpkg --print-architecture)
+lib=usr/lib/$(gcc -print-multiarch)
+
+# Many commits have the same TORC_VERSION. The commit's time makes apt see the later one as an upgrade.
+version=$(sed -n 's/^#define TORC_VERSION "\(.*\)"$/\1/p' "$root/base/version.h")
+if [[ -e $root/.git ]]; then
+    : "${SOURCE_DATE_EPOCH:=$(git -C "$root" log -1 --format=%ct)}"
+    version+=+git$(TZ=UTC git -C "$root" log -1 --abbrev=8 --date=format-local:%Y%m%d%H%M%S --format=%cd.%h)
+    [[ -z $(git -C "$root" status --porcelain --untracked-files=no) ]] || version+=+changes
+fi
+export SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(date +%s)}
+version=${TORC_PACKAGE_VERSION:-$version}
+dpkg --validate-version -- "$version" || exit 2
+
+work=$(mktemp -d)
+trap 'wait; rm -rf "$work"' EXIT
+cd "$work"
+
+# Installs everything into all/, as Debian lays it out.
+lay_out() {
+    "$root/packaging/install.sh" "$root" "$built" all/usr
+    cd all
+    install -d "$lib" etc/torc var/lib/torc usr/share/doc/torc-admin
+    mv usr/lib/{libtorc.*,pkgconfig,cmake} "$lib"
+    sed -i -e 's|^prefix=.*|prefix=/usr|' -e "s|^libdir=.*|libdir=\${prefix}/${lib#usr/}|" "$lib/pkgconfig/torc.pc"
+    sed -i 's|/\.\./include|/../../include|' "$lib/cmake/torc/torc-config.cmake"
+    rm -r usr/lib/systemd # These units name the scratch folder.
+    install -D -m 644 -t lib/systemd/system "$root"/packaging/*.service
+    mv usr/share/zsh/{site-functions,vendor-completions}
+    install -D -m 644 -t usr/share/doc/torc-admin/run "$root"/docs/run/*.md
+    install -D -m 644 -t usr/share/doc/torc-admin/use "$root"/docs/use/*.md
+    # The programs keep their symbols, so that perf and core dumps name functions.
+    strip --strip-debug usr/bin/* "$lib/libtorc.a"
+    strip --strip-unneeded "$lib"/libtorc.so.*.*
+    chmod 644 "$lib"/libtorc.so.*.*
+    local link
+    while read -r link; do
+        ln -s "$(readlink "$link").gz" "$link.gz"
+        rm "$link"
+    done < <(find usr/share/man -type l)
+    find usr/share/man -type f -exec gzip -9n {} +
+    cd ..
+}
+
+# deal PACKAGE PATTERN... -- moves these files from all/ into the package.
+deal() {
+    local package=$1 pattern path
+    shift
+    for pattern in "$@"; do
+        for path in all/$pattern; do
+            install -d "$(dirname "debian/$package/${path#all/}")"
+            mv "$path" "debian/$package/${path#all/}"
+        done
+    done
+}
+
+# deal_program PACKAGE NAME -- moves a program, its manual page and its completion.
+deal_program() {
+    deal "$1" "usr/bin/$2" "usr/share/man/man1/$2.1.gz" "usr/share/bash-completion/completions/$2" \
+        "usr/share/zsh/vendor-completions/_$2"
+}
+
+# The programs contain code of these packages, whose licences want their notices passed on.
+contained=(librocksdb-dev liblzf-dev liblua5.1-0-dev lua-bitop-dev uthash-dev libxxhash-dev)
+
+write_documents() {
+    local package=$1 doc=debian/$1/usr/share/doc/$1 other
+    install -d "$doc"
+    printf 'torc (%s) bookworm; urgency=medium\n\n  * Built from the source tree, whose CHANGELOG.md lists the changes.\n\n -- %s  %s\n' \
+        "$version" "$maintainer" "$(date -uR -d "@$SOURCE_DATE_EPOCH")" | gzip -9n >"$doc/changelog.gz"
+    {
+        echo "torc has no licence yet. This package grants none."
+        echo "torc contains code of other projects. Their notices follow; not each applies to each package."
+        printf '\n==== uPlot ====\n\n'
+        cat "$root/admin/console/page/uplot/LICENSE"
+        for other in "${contained[@]}"; do
+            printf '\n==== %s ====\n\n' "$other"
+            cat "/usr/share/doc/$other/copyright" 2>/dev/null || echo "See the Debian package $other."
+        done
+    } >"$doc/copyright"
+}
+
+# Prints the dependencies on the shared libraries that a package's files need.
+libraries_of() {
+    local files
+    mapfile -t files < <(find "debian/$1" -type f \( -path '*/bin/*' -o -name 'libtorc.so.*' \))
+    ((${#files[@]} > 0)) || return 0
+    dpkg-shlibdeps -O --warnings=0 "${files[@]}" | sed -n 's/^shlibs:Depends=//p'
+}
+
+# Prints the packages that a program needs to link with libtorc.a.
+static_needs() {
+    sed -n 's/^Libs.private://p' "debian/libtorc-dev/$lib/pkgconfig/torc.pc" | tr ' ' '\n' |
+        sed -n "/^-lpthread$/d; s|^-l\(.*\)|/$lib/lib\1.so|p" | xargs dpkg-query --search |
+        cut -d: -f1 | sort -u | paste -sd, | sed 's/,/, /g'
+}
+
+make_package() {
+    local package=$1 tree=debian/$1 libraries size
+    libraries=$(libraries_of "$package")
+    write_documents "$package"
+    sed -n "s/^$package: //p" "$root/packaging/debian/lintian-overrides" >"$package.overrides"
+    [[ ! -s $package.overrides ]] || install -D -m 644 "$package.overrides" "$tree/usr/share/lintian/overrides/$package"
+    (cd "$tree" && find . -path ./DEBIAN -prune -o -type f -printf '%P\0' | sort -z | xargs -0 md5sum) >"$tree/DEBIAN/md5sums"
+    size=$(du -sk --apparent-size "$tree" | cut -f1)
+    {
+        printf '%s\n' "Package: $package" "Source: torc" "Version: $version" "Architecture: $architecture" \
+            "Maintainer: $maintainer" "Installed-Size: $size" "Priority: optional"
+        sed -n "/^Package: $package$/,/^$/p" "$root/packaging/debian/control" |
+            sed -e '/^Package: /d' -e '/^$/d' -e "s/@LIBRARIES@/$libraries/" -e "s/@VERSION@/$version/" -e "s/@STATIC@/$static/"
+    } >"$tree/DEBIAN/control"
+    # The default, xz, is too slow for the test that CI runs.
+    dpkg-deb --root-owner-group -Zgzip -z6 --build "$tree" "$package.deb" >/dev/null
+}
+
+lay_out
+deal_program torc-server torc-shard
+deal_program torc-server torc-router
+deal torc-server lib/systemd usr/share/torc etc/torc var/lib/torc
+deal_program torc-admin torc-admin
+deal torc-admin usr/share/doc/torc-admin
+deal libtorc0 "$lib/libtorc.so.*"
+deal libtorc-dev "$lib/*" usr/include usr/share/man/man3
+left=$(find all ! -type d)
+if [[ -n $left ]]; then
+    echo "debs.sh: no package has these files: $left" >&2
+    exit 1
+fi
+
+(cd debian && install -d "${packages[@]/%//DEBIAN}")
+for script in postinst postrm; do
+    install -m 755 "$root/packaging/debian/torc-server.$script" "debian/torc-server/DEBIAN/$script"
+done
+echo "libtorc 0 libtorc0 (>= $version)" >debian/libtorc0/DEBIAN/shlibs
+echo "activate-noawait ldconfig" >debian/libtorc0/DEBIAN/triggers
+printf 'Source: torc\n\nPackage: torc-server\nArchitecture: any\n' >debian/control # dpkg-shlibdeps wants one.
+static=$(static_needs)
+
+jobs=()
+for package in "${packages[@]}"; do
+    make_package "$package" &
+    jobs+=($!)
+done
+for job in "${jobs[@]}"; do
+    wait "$job"
+done
+for package in "${packages[@]}"; do
+    mv "$package.deb" "$out/${package}_${version}_$architecture.deb"
+    echo "$out/${package}_${version}_$architecture.deb"
+done

@@ -1,0 +1,36 @@
+load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+
+# The Debian packages and `./dev install`.
+[
+    sh_test(
+        name = name,
+        size = size,
+        srcs = [script],
+        args = cases,
+        data = CLUSTER_BINARIES + [
+            "packaged.py",
+            "program.c",
+            "systemctl.py",
+            "//admin/console:page/uplot/LICENSE",
+            "//base:version.h",
+            "//docs:man",
+            "//docs:packaged",
+            "//monitor:alerts.yml",
+            "//monitor:dashboard.json",
+            "//packaging:files",
+            "//router:torc.h",
+            "//router/libtorc:install.sh",
+            "//router/libtorc:libtorc.a",
+            "//router/libtorc:libtorc.so.0",
+            "//router/libtorc:torc.pc.in",
+        ],
+        tags = ["process"] + tags,
+    )
+    for name, size, script, cases, tags in [
+        ("unpacked_test", "medium", "unpacked.py", [], []),
+        ("tools_test", "large", "tools.py", ["lintian", "systemd_analyze", "cmake", "zsh"], ["long"]),
+        ("system_test", "large", "system.py", [], ["long"]),
+        # "external": it reads the last commit, of which Bazel does not know.
+        ("bazel_test", "large", "tools.py", ["bazel"], ["external", "long"]),
+    ]
+]

@@ -56,7 +56,7 @@ const char *admin_read_ask(struct admin_caller *caller, const struct admin_readi
     request.group = reading->group;
     request.request_count = 1;
     request.knows_access = true; /* A tool serves no clients, so users do not concern it. */
-    request.sequence = 1; /* This sender sends only one request. */
+    request.sequence = 1;        /* This sender sends only one request. */
     struct admin_question question = {.address = reading->address,
                                       .type = WIRE_TYPE_REQUEST,
                                       .body = &request.base,

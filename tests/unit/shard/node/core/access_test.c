@@ -72,8 +72,8 @@ static void serve_at(uint32_t level)
     trio_init(trio);
     cr_assert(trio_run_until_serving(trio, 5000));
     trio_raise_level(trio, level);
-    for (uint8_t role = 0; role <= ACCESS_ROLE_ADMIN; role++)
-        callers[role] = (struct access_caller){ACCESS_PROOF_KEY, {role}, "10.0.0.7"};
+    for (unsigned role = 0; role <= ACCESS_ROLE_ADMIN; role++)
+        callers[role] = (struct access_caller){ACCESS_PROOF_KEY, {(uint8_t)role}, "10.0.0.7"};
 }
 
 static void set_up(void)

@@ -13,7 +13,9 @@ package(default_visibility = ["//visibility:private"])
     for name in [
         "command_test",
         "file_test",
+        "password_test",
         "user_test",
+        "words_test",
     ]
 ]
 

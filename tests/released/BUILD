@@ -24,7 +24,7 @@ load("//tests/cluster:defs.bzl", "torc_cluster_test")
         "5e8edb1",
         "3047073",
         "81d0bf0",
-        "LEVEL9",
+        "57f6818",
     ]
 ]
 

@@ -100,7 +100,8 @@ static void *serve(void *context)
 {
     struct endpoint *endpoint = context;
     open_side(endpoint, "tcp://127.0.0.1:*",
-              (struct net_callbacks){on_request, ignore_answer, count_turn, 0});
+              (struct net_callbacks){
+                  .on_request = on_request, .on_answer = ignore_answer, .on_turn = count_turn});
     snprintf(endpoint->address, sizeof(endpoint->address), "%s", net_address(endpoint->net));
     pthread_barrier_wait(endpoint->ready);
     uv_run(&endpoint->loop, UV_RUN_DEFAULT);
@@ -187,7 +188,9 @@ int main(void)
     TORC_ASSERT(pthread_create(&thread, NULL, serve, &server) == 0);
     pthread_barrier_wait(&ready);
 
-    open_side(&client, NULL, (struct net_callbacks){refuse_request, on_answer, on_turn, 0});
+    open_side(&client, NULL,
+              (struct net_callbacks){
+                  .on_request = refuse_request, .on_answer = on_answer, .on_turn = on_turn});
     client.peer = net_connect(client.net, server.address, NULL);
     TORC_ASSERT(client.peer != NULL);
     uv_timer_init(&client.loop, &client.connecting);

@@ -32,6 +32,7 @@ cc_library(
     deps = [
         ":archive",
         "//access",
+        "//acl",
         "//admin/access:record",
         "//admin/cli",
         "//admin/client",

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "access/codec.h"
+#include "acl/user.h"
 #include "admin/access/record.h"
 #include "admin/backup/commands.h"
 #include "admin/backup/writer.h"
@@ -127,26 +128,34 @@ static int prepare(struct restore *restore, struct admin_writer *writer, uint64_
     return code;
 }
 
-/* Comes before the keys, so that they are never open to all. */
+/* Comes before the keys, so that they are never open to all. If the backup lacks `default`, the cluster keeps
+ * its own: deleting that user would remove the cluster's password. */
 static int users_restore(const struct restore *restore)
 {
-    static Torc__Wire__AccessUser users[ACCESS_USERS_MAX], *list[ACCESS_USERS_MAX];
+    static Torc__Wire__AccessUser users[ACCESS_USERS_MAX + 1], *list[ACCESS_USERS_MAX + 1];
+    const struct base_bytes name = base_bytes_text(ACL_DEFAULT_NAME);
+    const Torc__Wire__Map *map = restore->view.status.map;
     char text[ADMIN_PLACE_TEXT_SIZE] = "no node answers";
-    struct access_record record;
+    struct access_record record, present;
     uint64_t version;
     access_record_init(&record, base_allocator_system());
+    access_record_init(&present, base_allocator_system());
     int code = admin_archive_users(restore->dir, &restore->manifest, &record) ? 0 : 1;
-    for (size_t i = 0; i < record.user_count; i++) {
-        users[i] = access_user_message(&record.users[i]);
-        list[i] = &users[i];
-    }
+    bool is_read = code == 0 && map != NULL && admin_access_read(map, &present, text) == TORC_OK;
+    const struct access_user *kept = access_record_find_user(&record, name) == NULL
+                                         ? access_record_find_user(&present, name)
+                                         : NULL;
     Torc__Wire__ChangeAccess change = TORC__WIRE__CHANGE_ACCESS__INIT;
     change.deletes_all_users = true;
     change.set_users = list;
-    change.n_set_users = record.user_count;
-    const Torc__Wire__Map *map = restore->view.status.map;
-    if (code == 0 && (map == NULL || admin_access_change(map, &change, text, &version) != TORC_OK))
+    change.n_set_users = record.user_count + (kept != NULL);
+    for (size_t i = 0; i < change.n_set_users; i++) {
+        users[i] = access_user_message(i < record.user_count ? &record.users[i] : kept);
+        list[i] = &users[i];
+    }
+    if (code == 0 && (!is_read || admin_access_change(map, &change, text, &version) != TORC_OK))
         code = admin_fail("the users are not restored: %s", text);
+    access_record_fini(&present);
     access_record_fini(&record);
     return code;
 }

@@ -194,5 +194,13 @@ def users_survive_a_restore(cluster):
         1, "OK"]
     assert Client(address(cluster)).all(["MULTI"], ["AUTH", "default", ""], ["EXEC"])[2] == ["OK"]
 
+    # A backup whose `default` was open must not take the password of another cluster away.
+    cluster.admin("user", "set", "guest", "--", "on", expect=0)
+    cluster.admin("backup", cluster.dir / "open", expect=0)
+    set_password(cluster, "default")
+    mine = users_of(cluster)
+    cluster.admin("restore", cluster.dir / "open", "--overwrite", "--yes", expect=0)
+    assert users_of(cluster) == mine and "nopass" not in mine["default"]
+
 
 run(all_routers_have_the_users, users_survive_a_restore)

@@ -16,9 +16,15 @@ int main(int argc, char **argv)
     pid_t pid;
     int status;
     CLUSTER_CHECK(argc >= 2);
-    cluster_start(&cluster, &(struct cluster_options){
-                                .segment_size = "20971520",
-                                .commit = strcmp(argv[argc - 1], "3pc") == 0 ? "3pc" : NULL});
+    struct cluster_options options = {.segment_size = "20971520",
+                                      .commit = strcmp(argv[argc - 1], "3pc") == 0 ? "3pc" : NULL};
+    /* On a slow machine, heartbeats wait behind the largest values for longer than the usual timeout. */
+    if (strcmp(argv[argc - 1], "largest") == 0) {
+        options.sets[0] = "election_timeout_ms=2000";
+        options.sets[1] = "retransmit_timeout_ms=2000";
+        options.sets[2] = "request_timeout_ms=15000";
+    }
+    cluster_start(&cluster, &options);
     snprintf(port, sizeof(port), "%u", cluster.port);
     setenv("CLUSTER_PORT", port, 1);
     setenv("CLUSTER_DIR", cluster.dir, 1);

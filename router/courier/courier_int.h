@@ -166,6 +166,7 @@ struct router_users_copy {
     uint64_t serial;
     uint64_t heard_version; /* The newest record that a node has said it has. */
     bool holds_map, is_released;
+    bool is_denied; /* See router_courier_users_are_denied. */
     uint64_t fetch_at_us;
     uint32_t fetch_node; /* A node that has a newer record; 0: none is known. */
     size_t fetch_count;  /* Chooses the node otherwise. */

@@ -33,6 +33,17 @@ static bool is_behind(const struct router_users_copy *users, const struct router
            users->record.version < users->heard_version;
 }
 
+bool router_courier_users_are_denied(const struct router_courier *courier)
+{
+    return courier->users.is_denied;
+}
+
+static void set_denied(struct router_users_copy *users, bool is_denied)
+{
+    users->serial += users->is_denied != is_denied;
+    users->is_denied = is_denied;
+}
+
 /* ---- The first map ---- */
 
 bool router_users_admit_first_map(struct router_courier *courier)
@@ -78,7 +89,7 @@ void router_users_forget(struct router_courier *courier)
     access_record_fini(&users->record);
     access_record_init(&users->record, courier->allocator);
     users->serial += courier->config.fetches_users;
-    users->holds_map = false;
+    users->holds_map = users->is_denied = false;
     users->heard_version = 0;
     users->change.deadline_us = 0;
 }
@@ -290,13 +301,21 @@ static bool result_take(struct router_courier *courier, const struct wire_envelo
 bool router_users_receive(struct router_courier *courier, const struct wire_envelope *envelope,
                           const ProtobufCMessage *body)
 {
-    bool is_result = envelope->type == WIRE_TYPE_RESULT;
-    if (!courier->config.fetches_users || (!is_result && envelope->type != WIRE_TYPE_ACCESS) ||
-        !is_from_map(courier, envelope))
+    struct router_users_copy *users = &courier->users;
+    if (!courier->config.fetches_users || !is_from_map(courier, envelope))
         return false;
-    if (is_result)
+    if (envelope->type == WIRE_TYPE_RESULT)
         return result_take(courier, envelope, (const Torc__Wire__Result *)body);
+    /* A denial does not name its question. But a key with the role router gets none at all. */
+    if (envelope->type == WIRE_TYPE_DENIED) {
+        set_denied(users, courier->map != NULL && is_behind(users, courier->map));
+        return true;
+    }
+    if (envelope->type != WIRE_TYPE_ACCESS)
+        return false;
     bool fits = record_take(courier, envelope, (const Torc__Wire__AccessReply *)body);
+    if (!is_behind(users, newest_map(courier)))
+        set_denied(users, false);
     router_courier_adopt_first_map(courier);
     return fits;
 }

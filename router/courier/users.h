@@ -23,6 +23,10 @@ const struct access_record *router_courier_users(const struct router_courier *co
 /* Changes whenever the result of router_courier_users does. */
 uint64_t router_courier_users_serial(const struct router_courier *courier);
 
+/* Whether the copy is out of date, and the role of the router's key may not read a newer one. A change of
+ * the result also changes the serial. */
+bool router_courier_users_are_denied(const struct router_courier *courier);
+
 bool router_courier_holds_map(const struct router_courier *courier);
 /* Only while it does, and when no operation is under way. */
 void router_courier_release_map(struct router_courier *courier);

@@ -87,10 +87,18 @@ void router_acl_hide_passwords(struct base_bytes *args, size_t arg_count)
     hide_from(args, arg_count, 2);
 }
 
+/* torc refuses all but the first. Tools for Redis send them anyway. */
+static bool is_secret_parameter(struct base_bytes name)
+{
+    return router_word_is(name, "requirepass") || router_word_is(name, "masterauth") ||
+           router_word_is(name, "tls-key-file-pass") ||
+           router_word_is(name, "tls-client-key-file-pass");
+}
+
 void router_config_hide_passwords(struct base_bytes *args, size_t arg_count)
 {
     for (size_t i = 2; i + 1 < arg_count; i++) {
-        if (router_word_is(args[i], "requirepass"))
+        if (is_secret_parameter(args[i]))
             args[++i] = base_bytes_text(ROUTER_HIDDEN);
     }
 }

@@ -167,6 +167,10 @@ enum router_entry router_guard_enter(struct router *router, struct router_connec
         return wait_until(router, connection, connection->paused_until_us);
     if (command == NULL)
         return ROUTER_ENTERS;
+    /* The old users may include one that was deleted, or lack the first password. */
+    if (router_courier_users_are_denied(router->courier))
+        return turn_away(router, "LOADING the access key of this router may not read the users: "
+                                 "give it the role router");
     return router_users_are_known(router) ? enter_known(router, connection, &words)
                                           : enter_unknown(router, connection, &words);
 }

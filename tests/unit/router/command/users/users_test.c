@@ -186,6 +186,34 @@ Test(router_users, without_a_record_no_message_asks_for_one)
     cr_assert_not_null(strstr(world.replies[client], "\r\n+OK\r\n"));
 }
 
+/* The role of the router's key changes while the router runs, and then the cluster gets a password. */
+Test(router_users, a_router_that_may_not_read_newer_users_serves_nobody)
+{
+    Torc__Wire__Result denial = TORC__WIRE__RESULT__INIT;
+    denial.status = TORC_DENIED;
+    start();
+    uint32_t client = small_open(world.router);
+    store("default", "off");
+    send_map();
+    receive(WIRE_TYPE_DENIED, &denial.base, base_bytes_of(NULL, 0));
+    say(client, "GET a\r\n");
+    expect(client, "-LOADING the access key");
+    send_record(&world.record);
+    client = small_open(world.router);
+    say(client, "GET a\r\n");
+    expect(client, "-NOAUTH");
+}
+
+Test(router_users, the_slow_log_hides_the_secrets_of_refused_parameters)
+{
+    start();
+    uint32_t client = small_open(world.router);
+    say(client, "CONFIG SET slowlog-log-slower-than 0\r\nCONFIG SET masterauth secret\r\n");
+    world.replies[client][0] = '\0';
+    say(client, "SLOWLOG GET\r\n");
+    cr_assert_not_null(strstr(world.replies[client], "masterauth\r\n$10\r\n(redacted)"));
+}
+
 Test(router_users, without_a_map_nobody_administers)
 {
     uint32_t client = small_open(world.router);

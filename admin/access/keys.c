@@ -155,7 +155,7 @@ int admin_access_add_main(int argc, char **argv)
         "  client  reads and writes through libtorc\n"
         "  reader  only reads through libtorc\n"
         "  router  runs torc-router\n"
-        "  viewer  runs status, console and other commands that show no values\n"
+        "  viewer  runs status, console, hot and other commands that read no data\n"
         "  admin   runs all commands\n"
         "\n"
         "Exit status:\n"

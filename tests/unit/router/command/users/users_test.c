@@ -208,10 +208,12 @@ Test(router_users, the_slow_log_hides_the_secrets_of_refused_parameters)
 {
     start();
     uint32_t client = small_open(world.router);
-    say(client, "CONFIG SET slowlog-log-slower-than 0\r\nCONFIG SET masterauth secret\r\n");
+    say(client, "CONFIG SET slowlog-log-slower-than 0 slowlog-max-len 8\r\nCONFIG SET masterauth "
+                "secret\r\n");
     world.replies[client][0] = '\0';
     say(client, "SLOWLOG GET\r\n");
-    cr_assert_not_null(strstr(world.replies[client], "masterauth\r\n$10\r\n(redacted)"));
+    cr_assert_not_null(strstr(world.replies[client], "masterauth\r\n$10\r\n(redacted)"), "%s",
+                       world.replies[client]);
 }
 
 Test(router_users, without_a_map_nobody_administers)

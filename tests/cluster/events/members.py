@@ -61,6 +61,20 @@ def a_disk_goes_back_to_before_a_shard(cluster):
     cluster.wait_problem_ends("replica_lost")
 
 
+def a_replica_is_rebuilt_on_its_own_node(cluster):
+    cluster.settings = {"rebuild_rate_max": "64KiB"}  # The copy would take half a minute.
+    cluster.create(shards=1)
+    cluster.client().mset({f"key{i}": os.urandom(10000) for i in range(200)})
+    cluster.admin("replica", "replace", 1, 3, "--yes", "--detach", expect=0)
+    cluster.wait_logged(3, "event=snapshot_begins node=3 group=1")
+    cluster.wait_problem("group_degraded")
+    cluster.stop(1, 2)
+    cluster.settings = {}
+    for node in 1, 2:
+        cluster.start(node, node)
+    cluster.wait_problem_ends("group_degraded")
+
+
 def a_removed_node_starts_in_the_place_of_its_successor(cluster):
     cluster.create(count=1, shards=1)
     for node in 2, 3:
@@ -163,6 +177,7 @@ run(
     the_sender_of_a_snapshot_dies,
     a_shard_that_is_ahead_catches_up,
     a_disk_goes_back_to_before_a_shard,
+    a_replica_is_rebuilt_on_its_own_node,
     a_cut_link_splits_three_phase_commit,
     a_second_init_does_not_finish,
     a_removed_node_starts_in_the_place_of_its_successor,

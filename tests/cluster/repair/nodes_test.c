@@ -71,13 +71,11 @@ static void replace_a_wiped_node(void)
     hosts_kill(3);
     hosts_format(3, 6);
     shell_admin(0, "node replace 3 --with " HOSTS_ADDRESS(3) " --yes --detach");
-    shell_await_problem("group_degraded", CLUSTER_ANY, true);
     restart_during_a_copy(3);
     shell_await_problem("node_copying", 6, true);
     shell_await("status", " left");
     shell_admin(0, "node replace 3 --with " HOSTS_ADDRESS(3));
     shell_await_problem("node_copying", 6, false);
-    shell_await_problem("group_degraded", CLUSTER_ANY, false);
     shell_await("status", "is healthy");
 }
 

@@ -195,7 +195,7 @@ def users_survive_a_restore(cluster):
     assert Client(address(cluster)).all(["MULTI"], ["AUTH", "default", ""], ["EXEC"])[2] == ["OK"]
 
     # A backup whose `default` was open must not take the password of another cluster away.
-    cluster.admin("user", "set", "guest", "--", "on", expect=0)
+    cluster.admin("user", "set", "guest", "on", expect=0)
     cluster.admin("backup", cluster.dir / "open", expect=0)
     set_password(cluster, "default")
     mine = users_of(cluster)

@@ -461,6 +461,8 @@ const char *cluster_change_unknown(const Torc__Wire__Place *place)
 /* The lowest feature level at which a change does something. */
 static uint32_t level_of(Torc__Wire__Place__ChangeCase change)
 {
+    if (change >= TORC__WIRE__PLACE__CHANGE_LABEL_NODE)
+        return CLUSTER_LEVEL_PLACES;
     if (change == TORC__WIRE__PLACE__CHANGE_CHANGE_ACCESS)
         return CLUSTER_LEVEL_ACCESS;
     if (change >= TORC__WIRE__PLACE__CHANGE_SET_LIMITS)

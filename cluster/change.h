@@ -12,6 +12,7 @@
  *   below CLUSTER_LEVEL_GUARDS     the limits stay as they are, there is no loading mark, and
  *                                  ADD_GROUP does not note which command added the group
  *   below CLUSTER_LEVEL_ACCESS     there is no access record
+ *   below CLUSTER_LEVEL_PLACES     there are no hosts and zones, and an address has at most 63 bytes
  *   at every level                 a change that this version does not know changes nothing
  */
 #ifndef TORC_CLUSTER_CHANGE_H

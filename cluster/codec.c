@@ -100,6 +100,8 @@ static void map_message_build(const struct cluster_map *map, const struct base_a
         node->address = map->nodes[i].address;
         node->state = map->nodes[i].state;
         node->joined = map->nodes[i].joined;
+        node->host = map->nodes[i].host;
+        node->zone = map->nodes[i].zone;
     }
     message->groups = base_alloc(allocator, map->group_count * sizeof(*message->groups));
     message->group_list = base_alloc(allocator, map->group_count * sizeof(*message->group_list));
@@ -130,6 +132,7 @@ static void map_message_build(const struct cluster_map *map, const struct base_a
     message->map.lease_ms = map->lease_ms;
     message->map.commit = map->commit;
     message->map.access_version = map->access_version;
+    message->map.preferred_zone = (char *)(uintptr_t)map->preferred_zone;
     if (map->feature_level >= CLUSTER_LEVEL_MOVES)
         map_message_moves(map, message);
     if (map->settings.version > 0)
@@ -169,15 +172,25 @@ static bool id_read(ProtobufCBinaryData bytes, struct wire_id *ret_id)
     return true;
 }
 
+static bool text_read(const char *text, char *ret_text, size_t size)
+{
+    size_t length = strlen(text);
+    if (length >= size)
+        return false;
+    memcpy(ret_text, text, length + 1);
+    return true;
+}
+
 bool cluster_node_read(const Torc__Wire__Node *message, struct cluster_map_node *ret_node)
 {
-    size_t address_size = strlen(message->address);
-    if (address_size == 0 || address_size >= CLUSTER_ADDRESS_SIZE)
+    if (message->address[0] == '\0' ||
+        !text_read(message->address, ret_node->address, CLUSTER_ADDRESS_SIZE) ||
+        !text_read(message->host, ret_node->host, CLUSTER_HOST_SIZE) ||
+        !text_read(message->zone, ret_node->zone, CLUSTER_ZONE_SIZE))
         return false;
     ret_node->id = message->id;
     ret_node->state = (enum cluster_node_state)message->state;
     ret_node->joined = message->joined != 0;
-    memcpy(ret_node->address, message->address, address_size + 1);
     return id_read(message->storage, &ret_node->storage);
 }
 
@@ -288,7 +301,8 @@ static bool map_read_routes(const Torc__Wire__Map *message, struct cluster_map *
     size_t vnodes = message->ring->n_owners;
     memcpy(ret_map->owners, message->ring->owners, vnodes * sizeof(*ret_map->owners));
     memcpy(ret_map->epochs, message->ring->epochs, vnodes * sizeof(*ret_map->epochs));
-    return settings_read(message->settings, &ret_map->settings);
+    return text_read(message->preferred_zone, ret_map->preferred_zone, CLUSTER_ZONE_SIZE) &&
+           settings_read(message->settings, &ret_map->settings);
 }
 
 /* Replaces the map by the new one if that is good. */

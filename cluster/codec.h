@@ -36,7 +36,7 @@ enum torc_status cluster_map_read_routes(const Torc__Wire__Map *message,
 Torc__Wire__Limits cluster_limits_message(const struct wire_limits *limits);
 struct wire_limits cluster_limits_read(const Torc__Wire__Limits *message);
 
-/* Reads a node. False: its address or storage id has a wrong size. */
+/* Reads a node. False: its address, a label or its storage id has a wrong size. */
 bool cluster_node_read(const Torc__Wire__Node *message, struct cluster_map_node *ret_node);
 /* Reads a group. False: it has too many replicas. Nothing else is checked, since the other rules
  * need the whole map: see cluster_map_flaw. */

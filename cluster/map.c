@@ -77,6 +77,7 @@ void cluster_map_copy(struct cluster_map *map, const struct cluster_map *from)
     map->lease_ms = from->lease_ms;
     map->commit = from->commit;
     map->birth = from->birth;
+    memcpy(map->preferred_zone, from->preferred_zone, sizeof(map->preferred_zone));
 }
 
 void cluster_map_set_unasked(struct cluster_map *map, const uint32_t *ids, uint32_t count)
@@ -317,6 +318,17 @@ bool cluster_source_fits(const char *source)
     return source[size] == '\0' && size < CLUSTER_SOURCE_SIZE;
 }
 
+bool cluster_label_fits(const char *label, size_t size)
+{
+    for (size_t i = 0; i < size; i++) {
+        char c = label[i];
+        if (!((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+              c == '.' || c == '-' || c == '_'))
+            return c == '\0';
+    }
+    return false;
+}
+
 const char *cluster_map_route_flaw(const struct cluster_map *map)
 {
     if (map->version == 0 || map->owners == NULL)
@@ -379,6 +391,24 @@ static const char *protocols_flaw(const struct cluster_map *map)
     return NULL;
 }
 
+static const char *places_flaw(const struct cluster_map *map)
+{
+    bool has_labels = map->preferred_zone[0] != '\0';
+    bool labels_fit = cluster_label_fits(map->preferred_zone, CLUSTER_ZONE_SIZE);
+    for (const struct cluster_map_node *node = map->nodes; node < map->nodes + map->node_count;
+         node++) {
+        has_labels |= node->host[0] != '\0' || node->zone[0] != '\0';
+        labels_fit &= cluster_label_fits(node->host, CLUSTER_HOST_SIZE) &&
+                      cluster_label_fits(node->zone, CLUSTER_ZONE_SIZE);
+        if (map->feature_level < CLUSTER_LEVEL_PLACES &&
+            strlen(node->address) >= CLUSTER_SHORT_ADDRESS_SIZE)
+            return "an address of more than 63 bytes needs feature level 10";
+    }
+    if (has_labels && map->feature_level < CLUSTER_LEVEL_PLACES)
+        return "hosts and zones need feature level 10";
+    return labels_fit ? NULL : "a host or a zone may have only letters, digits, '.', '-' and '_'";
+}
+
 const char *cluster_map_flaw(const struct cluster_map *map)
 {
     const char *flaw = cluster_map_route_flaw(map);
@@ -400,6 +430,8 @@ const char *cluster_map_flaw(const struct cluster_map *map)
     flaw = protocols_flaw(map);
     if (flaw == NULL)
         flaw = members_flaw(map);
+    if (flaw == NULL)
+        flaw = places_flaw(map);
     if (flaw == NULL && map->feature_level >= CLUSTER_LEVEL_MOVES)
         flaw = targets_flaw(map);
     return flaw == NULL && map->feature_level >= CLUSTER_LEVEL_CLOSES ? closing_flaw(map) : flaw;

@@ -25,7 +25,10 @@ enum {
     /* In a new group. The others are room for the time while a replica is being replaced. */
     CLUSTER_NEW_REPLICAS_MAX = CLUSTER_REPLICAS_MAX - 2,
     CLUSTER_VNODE_BITS_MAX = 16,
-    CLUSTER_ADDRESS_SIZE = 64,
+    CLUSTER_ADDRESS_SIZE = 256,
+    CLUSTER_SHORT_ADDRESS_SIZE = 64, /* The limit below CLUSTER_LEVEL_PLACES. */
+    CLUSTER_HOST_SIZE = 256,         /* Holds every name that DNS allows. */
+    CLUSTER_ZONE_SIZE = 64,
     CLUSTER_SOURCE_SIZE = 128,
     CLUSTER_PLACEMENT_GROUP = 0,
     CLUSTER_LEASE_MS_MAX = 60000, /* After a leader has died, its group has none for so long. */
@@ -46,6 +49,8 @@ enum {
     CLUSTER_LEVEL_PIECES = 8,
     /* From this one on, the placement group has an access record (access/record.h). */
     CLUSTER_LEVEL_ACCESS = 9,
+    /* From this one on, nodes have hosts and zones, and may have long addresses. */
+    CLUSTER_LEVEL_PLACES = 10,
     CLUSTER_FORMER_NODES_MAX = 65536,
 };
 
@@ -75,6 +80,9 @@ struct cluster_map_node {
     char address[CLUSTER_ADDRESS_SIZE]; /* "tcp://127.0.0.1:7401" */
     enum cluster_node_state state;
     bool joined; /* It was not in the first map, so its peers bring it a map. */
+    /* Where it runs. "": unknown. See cluster_label_fits. */
+    char host[CLUSTER_HOST_SIZE];
+    char zone[CLUSTER_ZONE_SIZE];
 };
 
 struct cluster_map_replica {
@@ -172,6 +180,7 @@ struct cluster_map {
      * QUORUM. */
     uint32_t lease_ms;
     uint32_t commit; /* enum cluster_commit. No change of the map changes it. */
+    char preferred_zone[CLUSTER_ZONE_SIZE]; /* Leaders go there. "": there is none. */
     const struct base_allocator *allocator;
 };
 
@@ -221,6 +230,9 @@ static inline bool cluster_map_is_loading(const struct cluster_map *map)
 }
 /* Whether the text fits into the loading mark, and is safe to print. */
 bool cluster_source_fits(const char *source);
+/* Whether the text may be a host or a zone: it fits into `size` bytes, and has only letters, digits, '.',
+ * '-' and '_'. So a label needs no quotes in a table, a log line or a command. The empty text fits. */
+bool cluster_label_fits(const char *label, size_t size);
 /* The lowest feature level at which a group may run these protocols. 0: this version does not know
  * one of them. */
 uint32_t cluster_protocols_level(uint32_t consensus, uint32_t commit);

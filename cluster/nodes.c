@@ -161,14 +161,23 @@ static enum torc_status report_members(struct change *change, const Torc__Wire__
 
 /* ---- Nodes ---- */
 
+/* Below CLUSTER_LEVEL_PLACES some replicas may run a version that does not see labels. All replicas must
+ * get the same result, so this version does not look at the labels either. */
+static bool new_node_read(const struct cluster_map *map, Torc__Wire__Node message,
+                          struct cluster_map_node *ret_node)
+{
+    if (map->feature_level < CLUSTER_LEVEL_PLACES)
+        message.host = message.zone = "";
+    return cluster_node_read(&message, ret_node) && cluster_node_has_address(ret_node);
+}
+
 static enum torc_status add_node(struct change *change, const Torc__Wire__AddNode *add)
 {
     struct cluster_map *map = &change->map;
     struct cluster_map_node node = {0};
-    if (add->node == NULL || !cluster_node_read(add->node, &node) ||
-        !cluster_node_has_address(&node))
+    if (add->node == NULL || !new_node_read(map, *add->node, &node))
         return refuse(change, TORC_INVALID,
-                      "a node needs a storage id, and an address of at most 63 bytes");
+                      "a node needs a storage id, and an address of at most 255 bytes");
     const struct cluster_map_node *known = node_of(map, node.id);
     if (known != NULL && memcmp(&known->storage, &node.storage, sizeof(node.storage)) == 0)
         return TORC_OK; /* It was added before. */
@@ -215,7 +224,7 @@ static enum torc_status set_address(struct change *change, const Torc__Wire__Set
     if (node == NULL)
         return refuse(change, TORC_NOT_FOUND, no_node);
     if (strlen(set->address) >= sizeof(node->address))
-        return refuse(change, TORC_INVALID, "an address has at most 63 bytes");
+        return refuse(change, TORC_INVALID, "an address has at most 255 bytes");
     change->changed = strcmp(node->address, set->address) != 0;
     memcpy(node->address, set->address, strlen(set->address) + 1);
     return TORC_OK;

@@ -10,7 +10,7 @@
 #include "base/alloc.h"
 #include "net/call.h"
 
-enum { CALL_ADDRESS_SIZE = 128 };
+enum { CALL_ADDRESS_SIZE = 256 };
 
 #define ADMIN_UNRESOLVED "has a host name that does not resolve"
 

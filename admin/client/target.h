@@ -11,7 +11,7 @@
 #include "base/advice.h"
 #include "wire/torc.pb-c.h"
 
-enum { ADMIN_TARGET_NODES_MAX = 256, ADMIN_TARGET_ADDRESS_SIZE = 128 };
+enum { ADMIN_TARGET_NODES_MAX = 256, ADMIN_TARGET_ADDRESS_SIZE = 256 };
 
 struct admin_target {
     struct wire_id cluster; /* All zero: unknown, and any cluster may answer. */

@@ -47,7 +47,7 @@ struct router_courier; /* Opaque. */
 enum { ROUTER_TIMEOUT_MS_MAX = 50000 };
 
 /* Size of the address of a seed, with its NUL. Addresses in cluster maps are shorter. */
-enum { ROUTER_ADDRESS_SIZE_MAX = 128 };
+enum { ROUTER_ADDRESS_SIZE_MAX = 256 };
 _Static_assert((int)CLUSTER_ADDRESS_SIZE <= (int)ROUTER_ADDRESS_SIZE_MAX,
                "peers have room for both");
 

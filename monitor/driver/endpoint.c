@@ -23,21 +23,22 @@ struct monitor_endpoint {
     uint64_t metrics_round;
 };
 
-void monitor_endpoint_check(const struct base_settings *settings, const char *listen, bool insecure,
-                            struct base_settings_error *flaws)
+void monitor_endpoint_check(const struct base_settings *settings, const char *listen,
+                            bool may_be_open, struct base_settings_error *flaws)
 {
     char address[ADDRESS_SIZE];
     if (listen[0] == '\0')
         return;
     snprintf(address, sizeof(address), "tcp://%s", listen);
-    const char *flaw = net_address_flaw(address, insecure);
     if (net_address_flaw(address, true /* insecure */) != NULL)
         base_settings_flaw(
             settings, flaws, "http.listen", NULL,
             "must be empty, or an address such as 127.0.0.1:9401 or [::1]:9401: an IP "
             "address of this machine and a port, without http://");
-    else if (flaw != NULL)
-        base_settings_flaw(settings, flaws, "http.listen", "insecure", "is refused: %s", flaw);
+    else if (net_address_flaw(address, may_be_open) != NULL)
+        base_settings_flaw(settings, flaws, "http.listen", "http.remote",
+                           "is refused: it can be reached from other machines, and has no login: "
+                           "listen on 127.0.0.1 or [::1], or set http.remote: true");
 }
 
 /* ---- Metrics ---- */

@@ -29,9 +29,10 @@ struct monitor_endpoint_config {
     void *context;
 };
 
-/* Adds a flaw to `flaws` unless the process may listen on this value of http.listen. */
-void monitor_endpoint_check(const struct base_settings *settings, const char *listen, bool insecure,
-                            struct base_settings_error *flaws);
+/* Adds a flaw to `flaws` unless the process may listen on this value of http.listen.
+ * `may_be_open`: other machines may reach the address. */
+void monitor_endpoint_check(const struct base_settings *settings, const char *listen,
+                            bool may_be_open, struct base_settings_error *flaws);
 
 /* False: the process cannot listen, and a log line says why. *ret_endpoint is NULL if the setting is
  * empty. */

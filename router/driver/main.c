@@ -118,7 +118,8 @@ static void check(const struct base_settings *settings, const void *target,
     const struct router_driver_config *config = target;
     check_listen(settings, config, flaws);
     check_tls(settings, config, flaws, notes);
-    monitor_endpoint_check(settings, config->http_listen, config->insecure, flaws);
+    monitor_endpoint_check(settings, config->http_listen, config->http_remote || config->insecure,
+                           flaws);
     check_seeds(settings, config, flaws, notes);
     const struct net_key_settings keys = key_settings(config);
     net_key_settings_check(settings, &keys, flaws);

@@ -45,6 +45,8 @@
     DRIVER(char *, http_listen, "http.listen", STRING, 0, 0, "",                                   \
         "The IP address and port of /metrics, /healthz and /readyz, such as 127.0.0.1:9379. If "   \
         "the port is *, the system chooses one. Empty: they are not served.")                      \
+    DRIVER(bool, http_remote, "http.remote", BOOL, 0, 0, "false",                                  \
+        "Allow an address that other machines can reach for http.listen, and for nothing else.")   \
     DRIVER(bool, insecure, "insecure", BOOL, 0, 0, "false",                                        \
         "Allow addresses that other machines can reach. Everyone who reaches them can read and "   \
         "write all data.")                                                                         \

@@ -96,7 +96,8 @@ static void check(const struct base_settings *settings, const void *target,
     check_timing(settings, config, flaws);
     check_listen(settings, config, flaws);
     check_keys(settings, config, flaws);
-    monitor_endpoint_check(settings, config->http_listen, config->insecure, flaws);
+    monitor_endpoint_check(settings, config->http_listen, config->http_remote || config->insecure,
+                           flaws);
     (void)notes;
     enum torc_status status = TORC_OK;
     if (config->dir != NULL && config->dir[0] == '\0')

@@ -32,6 +32,8 @@
     DRIVER(char *, http_listen, "http.listen", STRING, 0, 0, "",                                   \
         "The IP address and port of /metrics, /healthz and /readyz, such as 127.0.0.1:9401. If "   \
         "the port is *, the system chooses one. Empty: they are not served.")                      \
+    DRIVER(bool, http_remote, "http.remote", BOOL, 0, 0, "false",                                  \
+        "Allow an address that other machines can reach for http.listen, and for nothing else.")   \
     DRIVER(char *, cluster_file, "cluster_file", STRING, 0, 0, "",                                 \
         "The file cluster.yaml, with the public half of the cluster key. The node reads it again " \
         "when it changes. Empty: the node uses no keys.")                                          \

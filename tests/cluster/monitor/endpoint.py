@@ -158,12 +158,18 @@ def a_wrong_address_is_explained(cluster):
         for value, more, status, words in (
             ("9401", ["--check-config"], 2, "such as 127.0.0.1:9401"),
             ("http://127.0.0.1:9401", ["--check-config"], 2, "without http://"),
-            ("0.0.0.0:9401", ["--check-config"], 2, "insecure: true"),
+            ("0.0.0.0:9401", ["--check-config"], 2, "http.remote: true"),
             (busy, [], 1, f"cannot listen on {busy}: address already in use"),
         ):
             command = [binary, "--config", cluster.dir / f"{key}.yaml", "--set", f"http.listen={value}", *more]
             done = subprocess.run(command, capture_output=True, text=True, timeout=60)
             assert done.returncode == status and words in done.stderr and "http.listen" in done.stderr, done
+        check = [binary, "--config", cluster.dir / f"{key}.yaml", "--check-config", "--set", "http.listen=0.0.0.0:9401"]
+        other = "listen=tcp://0.0.0.0:7401" if key == 1 else "resp.listen=0.0.0.0:7379"
+        for settings, status in (["insecure=true"], 0), (["http.remote=true"], 0), (["http.remote=true", other], 2):
+            more = [word for setting in settings for word in ("--set", setting)]
+            done = subprocess.run(check + more, capture_output=True, text=True, timeout=60)
+            assert done.returncode == status, done
 
 
 def dev_up_gives_ports_to_programs_that_know_the_setting(cluster):

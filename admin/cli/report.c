@@ -13,7 +13,7 @@
 
 /* ---- Commands in texts ---- */
 
-enum { CLUSTER_OPTIONS_MAX = 5 }; /* --nodes, --dir, and the three for keys. */
+enum { CLUSTER_OPTIONS_MAX = 6 }; /* --nodes, --dir, and the four for keys. */
 
 static struct cluster_option {
     const char *name, *value;
@@ -116,10 +116,10 @@ static char *text_complete(const char *plain)
 }
 
 /* Rewords the text before it completes the commands, so that the values of their options stay. */
-static void text_show(FILE *out, const char *before, const char *text, const char *after)
+static void text_show(FILE *out, const char *text, const char *after)
 {
     char *worded = base_wording_for_operators(text), *complete = text_complete(worded);
-    fprintf(out, "%s%s%s", before, complete, after);
+    fprintf(out, "%s%s", complete, after);
     free(complete);
     free(worded);
 }
@@ -130,12 +130,13 @@ void admin_print(FILE *out, const char *format, ...)
     va_start(arguments, format);
     char *text = text_format(format, arguments);
     va_end(arguments);
-    text_show(out, "", text, "");
+    text_show(out, text, "");
     free(text);
 }
 
 /* ---- Errors ---- */
 
+const char *admin_program = "torc-admin";
 static char said[ADMIN_SAID_SIZE];
 
 static void say(const char *format, va_list arguments)
@@ -143,7 +144,8 @@ static void say(const char *format, va_list arguments)
     char *text = text_format(format, arguments), *complete = text_complete(text);
     snprintf(said, sizeof(said), "%s", complete);
     fflush(stdout);
-    text_show(stderr, "torc-admin: ", text, "\n");
+    fprintf(stderr, "%s: ", admin_program);
+    text_show(stderr, text, "\n");
     free(complete);
     free(text);
 }

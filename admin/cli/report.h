@@ -32,6 +32,8 @@ const char *admin_command_begin(const char *text, size_t *ret_replaced);
 /* Prints a text, and completes the commands in it as described above. */
 void admin_print(FILE *out, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
+extern const char *admin_program; /* "torc-admin", unless another program sets its own name. */
+
 /*
  * Print "torc-admin: TEXT" to standard error, and return the exit status. admin_fail returns 1:
  * something did not work. admin_refuse returns 2: the command line or a file was wrong, and nothing

@@ -1,5 +1,6 @@
 #include "admin/client/keys.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,6 +12,7 @@ struct admin_key_options admin_key_options;
 
 static struct net_keys keys;
 static char key_path[PATH_MAX]; /* Empty: there are no keys. */
+static bool needs_cluster_key;
 
 static void take_variable(const char *name, const char **option)
 {
@@ -19,15 +21,52 @@ static void take_variable(const char *name, const char **option)
         *option = value;
 }
 
+const char *admin_keys_profile(void)
+{
+    const char *profile = admin_key_options.profile;
+    take_variable("TORC_PROFILE", &profile);
+    return profile;
+}
+
+void admin_keys_need_cluster_key(void)
+{
+    needs_cluster_key = true;
+}
+
+/* Fills in the files that `given` lacks. `profile` may be NULL. */
+static int take_profile(const char *profile, struct admin_key_options *given)
+{
+    static char key_file[PATH_MAX], cluster_file[PATH_MAX];
+    if (profile == NULL || (given->key_file != NULL && given->cluster_file != NULL))
+        return 0;
+    snprintf(cluster_file, sizeof(cluster_file), "%s/cluster.yaml", profile);
+    if (access(cluster_file, F_OK) != 0)
+        return admin_refuse("%s is no profile: %s: %s; --profile (or TORC_PROFILE) must be the "
+                            "directory that `cluster new` made",
+                            profile, cluster_file, strerror(errno));
+    snprintf(key_file, sizeof(key_file), "%s/admin.key", profile);
+    if (needs_cluster_key || access(key_file, F_OK) != 0)
+        snprintf(key_file, sizeof(key_file), "%s/cluster.key", profile);
+    given->key_file = given->key_file != NULL ? given->key_file : key_file;
+    given->cluster_file = given->cluster_file != NULL ? given->cluster_file : cluster_file;
+    return 0;
+}
+
 int admin_keys_load(const char *dev_dir)
 {
     struct admin_key_options given = admin_key_options;
     char error[NET_KEY_ERROR_SIZE], dev_key[PATH_MAX], dev_cluster[PATH_MAX];
     key_path[0] = '\0';
+    if (dev_dir != NULL && given.profile != NULL)
+        return admin_refuse("--profile and --dir name two clusters; give one of them");
+    if (take_profile(given.profile, &given) != 0)
+        return 2;
     if (dev_dir == NULL) {
         take_variable("TORC_KEY_FILE", &given.key_file);
         take_variable("TORC_CLUSTER_FILE", &given.cluster_file);
         take_variable("TORC_KEY_ROLLOUT", &given.rollout);
+        if (take_profile(admin_keys_profile(), &given) != 0)
+            return 2;
     } else {
         snprintf(dev_key, sizeof(dev_key), "%s/keys/cluster.key", dev_dir);
         snprintf(dev_cluster, sizeof(dev_cluster), "%s/keys/cluster.yaml", dev_dir);
@@ -64,6 +103,7 @@ const char *admin_keys_path(void)
 
 void admin_keys_ignore_environment(void)
 {
+    unsetenv("TORC_PROFILE");
     unsetenv("TORC_KEY_FILE");
     unsetenv("TORC_CLUSTER_FILE");
     unsetenv("TORC_KEY_ROLLOUT");

@@ -10,11 +10,14 @@
 
 /* NULL: not given. */
 struct admin_key_options {
-    const char *key_file, *cluster_file, *rollout;
+    const char *profile, *key_file, *cluster_file, *rollout;
 };
 extern struct admin_key_options admin_key_options; /* The command line fills them in. */
 /* clang-format off */
 #define ADMIN_KEY_OPTIONS                                                                          \
+    {"--profile", ADMIN_OPTION_CLUSTER, "DIR",                                                     \
+     "the directory that `cluster new` made; it has the cluster file and the keys (TORC_PROFILE)", \
+     &admin_key_options.profile, 0, 0},                                                            \
     {"--cluster-file", ADMIN_OPTION_CLUSTER, "FILE",                                               \
      "cluster.yaml of a cluster with keys (TORC_CLUSTER_FILE)",                                    \
      &admin_key_options.cluster_file, 0, 0},                                                       \
@@ -26,10 +29,17 @@ extern struct admin_key_options admin_key_options; /* The command line fills the
      &admin_key_options.rollout, 0, 0}
 /* clang-format on */
 
+/* The directory of --profile or TORC_PROFILE. NULL: there is none. */
+const char *admin_keys_profile(void);
+/* Has admin_keys_load take a profile's cluster key instead of its admin key. A command needs that if it asks
+ * nodes without a map, since those admit no other key. */
+void admin_keys_need_cluster_key(void);
+
 /*
- * Reads the files. Call it before any caller exists. The environment stands in for a missing option, but not
- * for the dev cluster in `dev_dir` (NULL: another cluster): that has its keys in DIR/keys, or none. Returns
- * 0, or 2 after it has printed what is wrong.
+ * Reads the files. Call it before any caller exists. The first of these that names a file counts: its own
+ * option, --profile, its own variable, TORC_PROFILE. The variables do not apply to the dev cluster in
+ * `dev_dir` (NULL: another cluster): that has its keys in DIR/keys, or none. Returns 0, or 2 after it has
+ * printed what is wrong.
  */
 int admin_keys_load(const char *dev_dir);
 /* NULL: the process dials plain. */

@@ -17,7 +17,7 @@ enum {
     NET_CLUSTER_ID_SIZE = 16,
     NET_CLUSTER_KEYS_MAX = 4,
     NET_CLUSTER_SEEDS_MAX = 32,
-    NET_CLUSTER_SEED_SIZE = 128,
+    NET_CLUSTER_SEED_SIZE = 256,
 };
 
 struct net_cluster_file {

@@ -68,7 +68,7 @@ static const char *read_value(struct reader *reader)
     char value[NET_FIELD_SIZE];
     int quote = skip(reader, '"') ? '"' : skip(reader, '\'') ? '\'' : 0;
     if (!read_word(reader, ",]\"'", value) || (quote != 0 && !skip(reader, quote)))
-        return "expected a value of at most 127 characters, without blanks";
+        return "expected a value of at most 255 characters, without blanks";
     return reader->take(reader->context, reader->name, value);
 }
 

@@ -13,7 +13,7 @@
 
 #include "base/bytes.h"
 
-enum { NET_FIELD_SIZE = 128 }; /* Names and values are shorter. */
+enum { NET_FIELD_SIZE = 256 }; /* Names and values are shorter. */
 
 /* Gets a value, or one element of a list. Returns NULL, or what is wrong (static memory). */
 typedef const char *net_field_taker(void *context, const char *name, const char *value);

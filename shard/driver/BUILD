@@ -17,6 +17,8 @@ cc_library(
         "//base:cgroup",
         "//base:log",
         "//base:settings",
+        "//cluster:map",
+        "//net:address",
         "//net:key_settings",
         "//shard/settings",
     ],
@@ -29,6 +31,7 @@ cc_library(
     visibility = ["//tests:__subpackages__"],
     deps = [
         ":config",
+        "//net:key",
         "//store/driver:directory",
         "//store/driver:rocks",
     ],
@@ -101,6 +104,21 @@ cc_library(
         "//store/driver:note",
         "//store/driver:renewal",
         "//store/driver:rocks",
+    ],
+)
+
+cc_library(
+    name = "identity",
+    srcs = ["identity.c"],
+    hdrs = ["identity.h"],
+    visibility = ["//tests:__subpackages__"],
+    deps = [
+        ":config",
+        ":format",
+        ":rebuild",
+        "//base:log",
+        "//shard/node",
+        "//store/driver:directory",
     ],
 )
 
@@ -201,6 +219,7 @@ cc_library(
         ":config",
         ":disk",
         ":events",
+        ":identity",
         ":processors",
         ":refusal",
         ":renewal",
@@ -237,6 +256,7 @@ cc_binary(
         ":config",
         ":format",
         ":host",
+        ":identity",
         ":rebuild",
         "//base:heap",
         "//base:log",

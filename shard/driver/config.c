@@ -2,10 +2,13 @@
 
 #include <stddef.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/cgroup.h"
 #include "base/log.h"
+#include "cluster/addresses.h"
+#include "net/address.h"
 
 /* Free space that `state.free_size_min: auto` asks for: a tenth of the disk, at most 2 GiB.
  * Compactions need up to that. */
@@ -20,6 +23,33 @@ static const char *check_address(const char *text)
     return strncmp(text, "tcp://", 6) == 0 && strrchr(text, ':') > text + 5
                ? NULL
                : "an address such as tcp://127.0.0.1:7401";
+}
+
+static const char *check_advertise(const char *text)
+{
+    return text[0] == '\0' || (net_address_is_peer(text) && cluster_address_is_valid(text))
+               ? NULL
+               : "an address such as tcp://db1.example.com:7401, of at most 255 bytes";
+}
+
+static const char *check_host(const char *text)
+{
+    return cluster_label_fits(text, CLUSTER_HOST_SIZE)
+               ? NULL
+               : "a name of at most 255 letters, digits, '.', '-' and '_'";
+}
+
+static const char *check_zone(const char *text)
+{
+    return cluster_label_fits(text, CLUSTER_ZONE_SIZE)
+               ? NULL
+               : "a name of at most 63 letters, digits, '.', '-' and '_'";
+}
+
+static const char *check_port(const char *text)
+{
+    unsigned long port = text[strspn(text, "0123456789")] == '\0' ? strtoul(text, NULL, 10) : 0;
+    return port >= 1 && port <= UINT16_MAX ? NULL : "a list of ports, such as [7401, 7402]";
 }
 
 /* False: the text is no size, or too large. */

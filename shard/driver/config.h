@@ -23,6 +23,8 @@ enum {
 
 struct shard_driver_config {
     SHARD_SETTINGS(BASE_SETTING_FIELD, BASE_SETTING_FIELD, BASE_SETTING_FIELD, BASE_SETTING_FIELD)
+    /* The setting `node` was not given. `node` then has the directory's number: see identity.h. */
+    bool may_change_node;
     struct shard_memory split;   /* The parts of `memory`. Single settings replace theirs. */
     const struct net_keys *keys; /* From key_file and cluster_file. NULL: the node has none. */
 };

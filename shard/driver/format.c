@@ -7,30 +7,32 @@
 
 #include "base/program.h"
 #include "base/version.h"
+#include "net/cluster_file.h"
 #include "shard/driver/config.h"
-#include "store/driver/directory.h"
 #include "store/driver/rocks.h"
 
 static const char usage[] =
-    "Usage: torc-shard format --dir DIR --cluster HEX32 --node N [--segment-size BYTES]\n"
+    "Usage: torc-shard format --dir DIR --cluster HEX32 [--node N] [--segment-size BYTES]\n"
     "\n"
-    "Makes the data directory DIR for node N of the cluster, and prints its storage id.\n"
+    "Makes the data directory DIR for a node of the cluster, and prints its storage id.\n"
     "DIR must be empty, or not exist yet; nothing is ever formatted twice.\n"
     "\n"
     "Options:\n"
     "  --dir DIR             the data directory; the folder that it is in must exist\n"
     "  --cluster HEX32       the cluster's id: 32 hexadecimal digits, the same for all its nodes\n"
-    "  --node N              the node's number in the cluster, from 1 on\n"
+    "  --cluster-file FILE   takes the id from the file cluster.yaml, instead of --cluster\n"
+    "  --node N              the node's number in the cluster, from 1 on. Without it,\n"
+    "                        `torc-admin init`, `node add` or `node replace` gives the node one\n"
     "  --segment-size BYTES  of the log's files (67108864)\n"
     "  -h, --help            this text\n"
     "\n"
     "Example:\n"
-    "  torc-shard format --dir /var/lib/torc --node 1 \\\n"
-    "                    --cluster 5f0c2e1d4b3a69788796a5b4c3d2e1f0\n"
+    "  torc-shard format --dir /var/lib/torc --cluster 5f0c2e1d4b3a69788796a5b4c3d2e1f0\n"
     "\n"
     "Exit status: 0; 1, the directory was not made; 2, the command line is wrong.\n";
 
 enum {
+    FORMAT_BLOCK_SIZE = 512,
     FORMAT_SEGMENT_SIZE_MIN = 20 << 20, /* Holds the largest batch with the stamps of its blocks. */
     FORMAT_SEGMENT_SIZE_MAX = 1 << 30,
 };
@@ -76,6 +78,7 @@ static bool read_number(const char *text, uint64_t min, uint64_t max, uint64_t *
 
 static const struct option options[] = {{"dir", required_argument, NULL, 'd'},
                                         {"cluster", required_argument, NULL, 'c'},
+                                        {"cluster-file", required_argument, NULL, 'f'},
                                         {"node", required_argument, NULL, 'n'},
                                         {"segment-size", required_argument, NULL, 's'},
                                         {"help", no_argument, NULL, 'h'},
@@ -99,6 +102,19 @@ static int complain_of(const char *word, bool known)
     return complain(text, word);
 }
 
+/* False: that was reported. */
+static bool read_id_from(const char *path, uint8_t *ret_id)
+{
+    struct net_cluster_file file;
+    char error[NET_KEY_ERROR_SIZE];
+    if (net_cluster_file_read(path, error, &file) != TORC_OK) {
+        complain("--cluster-file is refused: ", error);
+        return false;
+    }
+    memcpy(ret_id, file.cluster, STORE_ID_SIZE);
+    return true;
+}
+
 /* Returns 0 to go on, or the exit status + 1. */
 static int parse(int argc, char **argv, struct format_arguments *ret)
 {
@@ -111,6 +127,8 @@ static int parse(int argc, char **argv, struct format_arguments *ret)
             ret->dir = optarg;
         else if (option == 'c' && !(cluster = read_id(optarg, ret->options.cluster_id)))
             return complain("--cluster wants 32 hexadecimal digits, not ", optarg) + 1;
+        else if (option == 'f' && !(cluster = read_id_from(optarg, ret->options.cluster_id)))
+            return BASE_EXIT_USAGE + 1;
         else if (option == 'n' && !read_number(optarg, 1, UINT32_MAX, &node))
             return complain("--node wants a number from 1 to 4294967295, not ", optarg) + 1;
         else if (option == 's' && !read_number(optarg, FORMAT_SEGMENT_SIZE_MIN,
@@ -127,11 +145,9 @@ static int parse(int argc, char **argv, struct format_arguments *ret)
         return complain("every value has its option in front, such as --dir DIR; not so ",
                         argv[optind]) +
                1;
-    if (ret->dir == NULL || !cluster || node == 0)
-        return complain("all of --dir, --cluster and --node are needed; missing is ",
-                        ret->dir == NULL ? "--dir"
-                        : !cluster       ? "--cluster"
-                                         : "--node") +
+    if (ret->dir == NULL || !cluster)
+        return complain("both --dir and --cluster are needed; missing is ",
+                        ret->dir == NULL ? "--dir" : "--cluster") +
                1;
     ret->options.node = (uint32_t)node;
     ret->options.segment_size = segment_size;
@@ -150,23 +166,34 @@ enum torc_status shard_format_make_state(void *context, const char *state_path)
     return status;
 }
 
+bool shard_format_directory(const char *path, struct store_directory_format_options wanted,
+                            struct store_superblock *ret_superblock,
+                            char text[STORE_DIRECTORY_TEXT_SIZE])
+{
+    struct shard_format_error error = {0};
+    wanted.feature_level = TORC_LEVEL_MIN;
+    wanted.block_size = FORMAT_BLOCK_SIZE;
+    wanted.make_state = shard_format_make_state;
+    wanted.context = &error;
+    if (store_directory_format(path, &wanted, ret_superblock, text, STORE_DIRECTORY_TEXT_SIZE) ==
+        TORC_OK)
+        return true;
+    size_t size = strlen(text);
+    if (error.text[0] != '\0')
+        snprintf(text + size, STORE_DIRECTORY_TEXT_SIZE - size, ": %s", error.text);
+    return false;
+}
+
 int shard_driver_format(int argc, char **argv)
 {
-    struct shard_format_error state_error = {0};
-    struct format_arguments arguments = {.options = {.feature_level = TORC_LEVEL_MIN,
-                                                     .block_size = 512,
-                                                     .make_state = shard_format_make_state,
-                                                     .context = &state_error}};
+    struct format_arguments arguments = {0};
     int code = parse(argc, argv, &arguments);
     if (code != 0)
         return code - 1;
     struct store_superblock superblock;
     char text[STORE_DIRECTORY_TEXT_SIZE];
-    enum torc_status status =
-        store_directory_format(arguments.dir, &arguments.options, &superblock, text, sizeof(text));
-    if (status != TORC_OK) {
-        fprintf(stderr, "torc-shard format: %s%s%s\n", text,
-                state_error.text[0] == '\0' ? "" : ": ", state_error.text);
+    if (!shard_format_directory(arguments.dir, arguments.options, &superblock, text)) {
+        fprintf(stderr, "torc-shard format: %s\n", text);
         return 1;
     }
     printf("storage=");

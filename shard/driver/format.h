@@ -6,12 +6,19 @@
 #define TORC_SHARD_DRIVER_FORMAT_H
 
 #include "base/status.h"
+#include "store/driver/directory.h"
 
 enum { SHARD_DRIVER_SEGMENT_SIZE = 64 << 20 }; /* Default size of the log's files. */
 
 /* argv[0] is "format". Prints "storage=HEX32" and returns 0, or says what is wrong on standard
  * error and returns 2 (the command line) or 1 (the directory). */
 int shard_driver_format(int argc, char **argv);
+
+/* Makes a data directory for the cluster, the node and the segment size of `wanted`. False: `text` says
+ * why not. */
+bool shard_format_directory(const char *path, struct store_directory_format_options wanted,
+                            struct store_superblock *ret_superblock,
+                            char text[STORE_DIRECTORY_TEXT_SIZE]);
 
 struct shard_format_error {
     char text[512]; /* Why the state could not be made; else empty. */

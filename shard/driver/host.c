@@ -20,6 +20,7 @@
 #include "shard/driver/caller.h"
 #include "shard/driver/disk.h"
 #include "shard/driver/events.h"
+#include "shard/driver/identity.h"
 #include "shard/driver/processors.h"
 #include "shard/driver/refusal.h"
 #include "shard/driver/renewal.h"
@@ -81,6 +82,7 @@ struct host {
         uint64_t noticed_ms, missed_ms;
     } gap;
     uint64_t clock_log_at_ms; /* The next line about a clock may be logged then. */
+    uint32_t given_number;    /* The node starts again with this number. 0: it keeps its own. */
     int exit_code;
 };
 
@@ -164,7 +166,7 @@ static void log_removal(struct host *host, const struct cluster_map *map)
         base_log(BASE_LOG_ERROR, "removed",
                  "node=%llu why=\"this node was removed from the cluster, or another node has "
                  "replaced it: it never takes part again\" remedy=\"stop it, and delete its data "
-                 "directory; to use this machine again, format a node with a new number, and run "
+                 "directory; to use this machine again, format a new directory, and run "
                  "`torc-admin node add ADDRESS`\"",
                  (unsigned long long)host->config->node);
     host->removed = removed;
@@ -321,6 +323,9 @@ static void take_turn(struct host *host)
     shard_audit_log(host->config->node, &ready);
     follow_map(host);
     send_messages(host, &ready);
+    host->given_number = ready.number;
+    if (ready.number != 0)
+        stop(host, host->draining ? 0 : HOST_EXIT_RENEWED);
     uint64_t wait = ready.wake_at_ms > now ? ready.wake_at_ms - now : 0;
     uv_update_time(&host->loop);
     uv_timer_start(&host->wake, on_wake, wait, 0);
@@ -550,11 +555,13 @@ static bool keeps_row(void *context, struct base_bytes state_key)
 _Static_assert((int)NET_ROUTES_MAX >= 4 * (int)SHARD_NODE_REQUESTERS_MAX,
                "peers, tools and refused requesters need routes too");
 
-static bool open_node(struct host *host)
+static bool open_node(struct host *host, const struct cluster_map_witness *witness)
 {
     const struct shard_driver_config *config = host->config;
     const struct store_superblock *superblock = host->storage.superblock;
     struct shard_node_config node = {.id = (uint32_t)config->node,
+                                     .may_change_id = config->may_change_node,
+                                     .witness = *witness,
                                      .incarnation = superblock->incarnation,
                                      .recovered_batch = host->storage.recovered_batch,
                                      .lease_max_ms = superblock->lease_max_ms,
@@ -572,6 +579,7 @@ static bool open_node(struct host *host)
                                      .checks_keys = net_keys_guard_listener(config->keys),
                                      .restless_groups_max = 32};
     give_settings(config, &node);
+    shard_identity_place(config, &node);
     memcpy(node.cluster.bytes, superblock->cluster_id, WIRE_ID_SIZE);
     memcpy(node.storage.bytes, superblock->storage_id, WIRE_ID_SIZE);
     /* The seed spreads elections. Storage ids are random, and each start has a new incarnation. */
@@ -666,7 +674,8 @@ static void close_handle(uv_handle_t *handle, void *context)
         uv_close(handle, NULL);
 }
 
-static void close_all(struct host *host)
+/* Leaves the storage open, so that the directory stays locked. */
+static void close_node(struct host *host)
 {
     monitor_endpoint_close(host->endpoint);
     if (host->net != NULL) {
@@ -683,12 +692,12 @@ static void close_all(struct host *host)
     shard_events_free(host->events);
     shard_access_file_free(host->access_file);
     shard_node_free(host->node);
-    host_storage_close(&host->storage);
 }
 
 /* Starts the node and runs it to its end. Returns the exit status, or less than 0 if the process
- * has to start the node again. */
-static int run_once(const struct shard_driver_config *config)
+ * has to start the node again. `witness` lasts from one start to the next: a node that restarts for a
+ * number must not forget that its cluster exists. */
+static int run_once(struct shard_driver_config *config, struct cluster_map_witness *witness)
 {
     if (!shard_renewal_finish(config))
         return HOST_EXIT_REFUSED;
@@ -696,7 +705,7 @@ static int run_once(const struct shard_driver_config *config)
         return shard_refusal_run(config);
     struct host host = {.config = config, .exit_code = HOST_EXIT_REFUSED};
     uv_loop_init(&host.loop);
-    if (host_storage_open(&host.storage, config) && open_node(&host) && open_net(&host) &&
+    if (host_storage_open(&host.storage, config) && open_node(&host, witness) && open_net(&host) &&
         open_endpoint(&host)) {
         host.logged_bytes = HOST_FLUSH_SIZE; /* The start may have replayed deletes: flush them. */
         host.disk =
@@ -707,25 +716,38 @@ static int run_once(const struct shard_driver_config *config)
         base_log(BASE_LOG_INFO, "started", "node=%llu incarnation=%u listen=%s batch=%llu",
                  (unsigned long long)config->node, host.storage.superblock->incarnation,
                  net_address(host.net), (unsigned long long)host.storage.recovered_batch);
+        if (config->node == 0)
+            base_log(
+                BASE_LOG_INFO, "no_number",
+                "node=0 why=\"the data directory is new\" remedy=\"run `torc-admin init` for a "
+                "new cluster, else `node add` or `node replace`\"");
         base_notify_started();
         follow_map(&host);
         uv_run(&host.loop, UV_RUN_DEFAULT);
+        *witness = host.given_number != 0 ? shard_node_map(host.node)->witness
+                                          : (struct cluster_map_witness){0};
         if (host.draining)
             shard_events_look(host.events, now_ms());
-        base_log(BASE_LOG_INFO, "stopped", "node=%llu status=%d", (unsigned long long)config->node,
-                 host.exit_code);
+        if (host.given_number == 0)
+            base_log(BASE_LOG_INFO, "stopped", "node=%llu status=%d",
+                     (unsigned long long)config->node, host.exit_code);
     }
     if (host.storage.full) /* A supervisor may start the node again: there may be room by then. */
         host.exit_code = HOST_EXIT_FULL;
-    close_all(&host);
+    close_node(&host);
+    if (host.given_number != 0 &&
+        !shard_identity_store(config, host.storage.directory, host.given_number))
+        host.exit_code = HOST_EXIT_REFUSED;
+    host_storage_close(&host.storage);
     return host.exit_code;
 }
 
-int shard_host_run(const struct shard_driver_config *config)
+int shard_host_run(struct shard_driver_config *config)
 {
+    struct cluster_map_witness witness = {0};
     int exit_code;
     do {
-        exit_code = run_once(config);
+        exit_code = run_once(config, &witness);
     } while (exit_code < 0);
     return exit_code;
 }

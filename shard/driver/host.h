@@ -8,7 +8,7 @@
 #include "shard/driver/config.h"
 
 /* Runs until SIGTERM or SIGINT, or until the node cannot go on. Hands leadership over before it
- * stops. Returns the exit status. */
-int shard_host_run(const struct shard_driver_config *config);
+ * stops. Returns the exit status. Sets config->node when a tool gives the node a number. */
+int shard_host_run(struct shard_driver_config *config);
 
 #endif /* TORC_SHARD_DRIVER_HOST_H */

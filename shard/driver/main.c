@@ -14,6 +14,7 @@
 #include "shard/driver/config.h"
 #include "shard/driver/format.h"
 #include "shard/driver/host.h"
+#include "shard/driver/identity.h"
 #include "shard/driver/rebuild.h"
 #include "store/driver/directory.h"
 
@@ -76,6 +77,19 @@ static void check_log_size(const struct base_settings *settings,
                            base_settings_size(config->flush_bytes, flush));
 }
 
+static void check_identity(const struct base_settings *settings,
+                           const struct shard_driver_config *config,
+                           struct base_settings_error *flaws)
+{
+    if (config->format_if_empty && config->node != 0)
+        base_settings_flaw(settings, flaws, "format_if_empty", "node",
+                           "is refused together with the setting node: a wiped disk must not come "
+                           "back under its old number");
+    if (config->host_ports.count > SHARD_HOST_PORTS_MAX)
+        base_settings_flaw(settings, flaws, "host_ports", NULL, "must have at most %d ports",
+                           SHARD_HOST_PORTS_MAX);
+}
+
 static enum torc_status inspect(const struct shard_driver_config *config,
                                 struct store_superblock *ret_superblock,
                                 char text[STORE_DIRECTORY_TEXT_SIZE])
@@ -96,6 +110,7 @@ static void check(const struct base_settings *settings, const void *target,
     check_timing(settings, config, flaws);
     check_listen(settings, config, flaws);
     check_keys(settings, config, flaws);
+    check_identity(settings, config, flaws);
     monitor_endpoint_check(settings, config->http_listen, config->http_remote || config->insecure,
                            flaws);
     (void)notes;
@@ -103,7 +118,7 @@ static void check(const struct base_settings *settings, const void *target,
     if (config->dir != NULL && config->dir[0] == '\0')
         base_settings_flaw(settings, flaws, "dir", NULL,
                            "must be the data directory that `torc-shard format` made");
-    else if (config->dir != NULL)
+    else if (config->dir != NULL && !shard_identity_will_format(config))
         status = inspect(config, &superblock, text);
     if (status == TORC_NOT_FOUND) /* No other setting can be the cause. */
         base_settings_flaw(settings, flaws, "dir", NULL, "is refused: %s", text);
@@ -113,12 +128,11 @@ static void check(const struct base_settings *settings, const void *target,
 }
 
 static const char usage[] =
-    "torc-shard format --dir DIR --cluster HEX32 --node N\n"
+    "torc-shard format --dir DIR --cluster HEX32\n"
     "       torc-shard --config FILE [--set NAME=VALUE]... [--check-config]\n\n"
     "Runs one node of a torc cluster until SIGTERM or SIGINT. Its data directory is made once, by\n"
     "`torc-shard format` (which has its own --help).\n\n"
     "Example of FILE:\n"
-    "  node: 1\n"
     "  cluster: 5f0c2e1d4b3a69788796a5b4c3d2e1f0\n"
     "  dir: /var/lib/torc\n"
     "  listen: tcp://127.0.0.1:7401\n";
@@ -149,8 +163,9 @@ int main(int argc, char **argv)
         base_hangup_log();
         base_scheduling_batch();
         base_heap_fit(config.split.memory_budget);
+        bool starts = shard_identity_load(&config);
         shard_driver_log_memory(&config);
-        bool starts = load_keys(&config) && shard_audit_open(config.node, config.audit_file);
+        starts = starts && load_keys(&config) && shard_audit_open(config.node, config.audit_file);
         code = starts ? shard_host_run(&config) : BASE_EXIT_USAGE;
     }
     base_settings_free(settings);

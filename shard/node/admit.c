@@ -139,7 +139,8 @@ void node_audit_message(struct node_core *core, const struct node_sender *sender
     if (envelope->node != 0)
         return;
     if (envelope->type == WIRE_TYPE_INIT && init->running_hash == 0 && init->renewal == NULL)
-        node_audit_begin(core, sender->route, 0, sender->caller, "init");
+        node_audit_begin(core, sender->route, 0, sender->caller,
+                         init->give_number == NULL ? "init" : "give_number");
     if (envelope->type == WIRE_TYPE_BACKUP && backup->step == TORC__WIRE__BACKUP__STEP__HOLD)
         node_audit_begin(core, sender->route, backup->id, sender->caller, "backup");
     if (envelope->type != WIRE_TYPE_PLACE ||

@@ -13,10 +13,10 @@ _Static_assert((int)SHARD_RELAY_LISTENERS_MAX >= (int)SHARD_NODE_REQUESTERS_MAX,
 /* Whether replicas can run with this timing. A node without replicas refuses it too. */
 static bool timing_fits(const struct shard_node_config *config)
 {
-    const struct consensus_member self = {.replica = 1, .node = config->id, .voter = true};
+    const struct consensus_member self = {.replica = 1, .node = 1, .voter = true};
     struct consensus_config consensus;
     shard_group_consensus_config(&(struct shard_group_config){.replica = 1,
-                                                              .node = config->id,
+                                                              .node = self.node,
                                                               .incarnation = config->incarnation,
                                                               .members = &self,
                                                               .member_count = 1,
@@ -320,6 +320,7 @@ static void finish_ready(struct shard_node *node, uint64_t wake_at_ms,
                                            .trims = core->log.trims,
                                            .trim_count = core->log.trim_count,
                                            .level = node_level_ask(core),
+                                           .number = node_given_number(node->lifecycle),
                                            .wake_at_ms = wake_at_ms,
                                            .work = core->turn.work,
                                            .work_last = core->turn.work_last,

@@ -52,6 +52,9 @@ struct shard_node_ready {
     /* Not NULL: nothing else is ready, now or later. The driver stores this and ends the node.
      * While it is stored, no later process of this node takes part in anything. */
     const struct shard_renewal *renewal;
+    /* Not 0: a tool has given the node this number. The driver sends the messages, ends the node, stores
+     * the number, and starts the node again with the witness of shard_node_map. */
+    uint32_t number;
 };
 
 /* Builds the replicas that recovery found.

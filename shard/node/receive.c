@@ -305,6 +305,13 @@ static bool is_anonymous_look(const struct wire_envelope *envelope)
            (envelope->type == WIRE_TYPE_STATUS_REQUEST || envelope->type == WIRE_TYPE_MAP_REQUEST);
 }
 
+/* Whether a node without a number takes the message: a tool looks at the node, or gives it a number. */
+static bool needs_no_number(const struct wire_envelope *envelope)
+{
+    return envelope->type == WIRE_TYPE_STATUS_REQUEST || envelope->type == WIRE_TYPE_MAP_REQUEST ||
+           (envelope->type == WIRE_TYPE_INIT && envelope->node == 0);
+}
+
 static enum torc_status receive_admitted(struct shard_node *node, const struct node_sender *sender,
                                          bool on_dealer, const struct wire_envelope *envelope)
 {
@@ -316,7 +323,8 @@ static enum torc_status receive_admitted(struct shard_node *node, const struct n
         return TORC_FOREIGN;
     }
     node_note_witness(core, envelope);
-    if (!wire_envelope_is_for(envelope, core->config.id, core->config.incarnation)) {
+    if (!wire_envelope_is_for(envelope, core->config.id, core->config.incarnation) ||
+        (core->config.id == 0 && !needs_no_number(envelope))) {
         node_note_incarnation(core, envelope);
         core->counters.refused_repeated++;
         return TORC_STALE;

@@ -18,17 +18,35 @@
 
 /* clang-format off */
 #define SHARD_SETTINGS(DRIVER, NODE, SHARD, TIMING)                                                \
-    DRIVER(uint64_t, node, "node", INTEGER, 1, UINT32_MAX, NULL,                                   \
-        "This node's number in the cluster; the data directory was formatted for it.")             \
+    DRIVER(uint64_t, node, "node", INTEGER, 0, UINT32_MAX, "0",                                    \
+        "The number that the data directory must have. 0: any; a directory without one gets it "   \
+        "from `torc-admin init`, `node add` or `node replace`.")                                   \
     DRIVER(uint8_t[BASE_SETTINGS_ID_SIZE], cluster, "cluster", ID, 0, 0, NULL,                     \
         "The cluster's id; the data directory was formatted for it. cluster_file can "            \
         "supply it.")                                                                              \
     DRIVER(char *, dir, "dir", STRING, 0, 0, NULL,                                                 \
         "The data directory, made by `torc-shard format`.")                                        \
+    DRIVER(bool, format_if_empty, "format_if_empty", BOOL, 0, 0, "false",                          \
+        "Format dir, without a number, if it exists and is empty. For containers: a disk that "    \
+        "is not mounted looks empty too, and the node then starts as a new one.")                  \
     DRIVER(char *, listen, "listen", STRING, 0, 0, "tcp://127.0.0.1:7401",                         \
         "The IP address and port on which this node listens. Other nodes, routers and tools may "  \
         "reach it by a host name.",                                                                \
         .check = check_address)                                                                    \
+    DRIVER(char *, advertise, "advertise", STRING, 0, 0, "",                                       \
+        "The address that `torc-admin init`, `node add` and `node replace` put into the cluster "  \
+        "map. It may have a host name. Empty: the address by which the tool reached the node.",    \
+        .check = check_advertise)                                                                  \
+    DRIVER(char *, host, "host", STRING, 0, 0, "",                                                 \
+        "The machine on which the node runs. Empty: the machine's host name.",                     \
+        .check = check_host)                                                                       \
+    DRIVER(char *, zone, "zone", STRING, 0, 0, "",                                                 \
+        "The zone of that machine, such as a rack or a data centre. Empty: it has none.",          \
+        .check = check_zone)                                                                       \
+    DRIVER(struct base_settings_list, host_ports, "host_ports", LIST, 0, 0, "",                    \
+        "The ports of all nodes on this machine, so that `torc-admin init` and `node add` need "   \
+        "the address of only one of them.",                                                        \
+        .check = check_port)                                                                       \
     DRIVER(char *, http_listen, "http.listen", STRING, 0, 0, "",                                   \
         "The IP address and port of /metrics, /healthz and /readyz, such as 127.0.0.1:9401. If "   \
         "the port is *, the system chooses one. Empty: they are not served.")                      \

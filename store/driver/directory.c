@@ -197,6 +197,17 @@ enum torc_status store_directory_format(const char *path,
     return status;
 }
 
+bool store_directory_is_empty(const char *path)
+{
+    char found[256];
+    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0)
+        return false;
+    bool is_empty = first_entry(fd, found, sizeof found) && found[0] == '\0';
+    close(fd);
+    return is_empty;
+}
+
 /* --- Open --- */
 
 static const char *const parts[] = {"log", "state"};
@@ -272,6 +283,11 @@ static enum torc_status check_expectation(const struct explainer *explainer,
                        "setting cluster, or dir",
                        expected, found);
     }
+    if (expectation->node != 0 && superblock->node == 0)
+        return explain(explainer, TORC_FOREIGN,
+                       "was formatted without a number: expected node %u, found none; remove the "
+                       "setting node, and `torc-admin init` or `node add` gives the node a number",
+                       expectation->node);
     if (expectation->node != 0 && superblock->node != expectation->node)
         return explain(explainer, TORC_FOREIGN,
                        "belongs to another node: expected node %u, found node %u; change the "

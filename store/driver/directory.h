@@ -26,7 +26,7 @@ struct store_directory;
 
 struct store_directory_format_options {
     uint8_t cluster_id[STORE_ID_SIZE];
-    uint32_t node;
+    uint32_t node; /* 0: the node gets its number later. */
     uint32_t feature_level;
     uint32_t block_size;   /* 512, unless the device writes larger blocks atomically. */
     uint64_t segment_size; /* 64 MiB, unless configured. */
@@ -46,6 +46,9 @@ enum torc_status store_directory_format(const char *path,
                                         const struct store_directory_format_options *options,
                                         struct store_superblock *ret_superblock, char *text,
                                         size_t text_size);
+
+/* Whether `path` is a directory that has nothing but the lost+found of a volume. */
+bool store_directory_is_empty(const char *path);
 
 struct store_directory_expectation {
     uint32_t node;              /* 0: any node. */

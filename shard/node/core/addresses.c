@@ -105,7 +105,11 @@ static const char *take_own(struct node_core *node, const Torc__Wire__AnnounceAd
     const struct cluster_address *before =
         cluster_addresses_find(&node->addresses.known, node->config.id);
     if (!cluster_address_is_valid(message->own))
-        return "an address must be such as tcp://10.0.0.4:7380, in at most 63 bytes";
+        return "an address must be such as tcp://10.0.0.4:7380, in at most 255 bytes";
+    /* Earlier versions would drop the announcement, and the map would refuse the address. */
+    if (strlen(message->own) >= CLUSTER_SHORT_ADDRESS_SIZE &&
+        node->map.feature_level < CLUSTER_LEVEL_PLACES)
+        return "an address of more than 63 bytes needs feature level 10";
     if (self == NULL || !cluster_node_has_address(self))
         return "this node was removed from the cluster";
     if (before != NULL && strcmp(before->address, message->own) == 0 &&

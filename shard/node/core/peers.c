@@ -101,17 +101,18 @@ void node_peer_heard(struct node_core *node, struct node_peer *peer, uint64_t wa
 }
 
 /* A node without a map notes that another node spoke to it. That node must have a map, or it would
- * not know this address: so the cluster exists. If it even names a higher incarnation of this node,
- * the data of this node was lost. */
+ * not know this address: so the cluster exists. The message may be for any number, because a wiped disk
+ * has lost its number too. If the sender knows an incarnation that this directory never had under that
+ * number, the data of the node at this address was lost. */
 void node_note_witness(struct node_core *node, const struct wire_envelope *envelope)
 {
     struct cluster_map_witness *witness = &node->map.witness;
-    if (node->map.version > 0 || envelope->node == 0 || envelope->node == node->config.id ||
-        envelope->to_node != node->config.id)
+    if (node->map.version > 0 || envelope->node == 0 || envelope->to_node == 0)
         return;
+    uint32_t incarnation = envelope->to_node == node->config.id ? node->config.incarnation : 0;
     witness->node = envelope->node;
     witness->storage = envelope->storage;
-    witness->knew_earlier_life |= envelope->to_incarnation > node->config.incarnation;
+    witness->knew_earlier_life |= envelope->to_incarnation > incarnation;
 }
 
 /* Takes the peer's new incarnation from a message that is refused because it is for an earlier

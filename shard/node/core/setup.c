@@ -30,6 +30,8 @@ void node_core_init(struct node_core *node, const struct shard_node_config *conf
     access_record_init(&node->access.record, allocator);
     node_level_init(node);
     node_read_map_hint(node);
+    if (node->map.version == 0)
+        node->map.witness = config->witness;
     node_addresses_init(node);
     node_greet(node);
 }

@@ -10,14 +10,24 @@
 
 #include "access/roles.h"
 #include "base/bytes.h"
+#include "cluster/map.h"
 #include "shard/group/group.h"
 #include "shard/settings/list.h"
 #include "shard/settings/memory.h"
 #include "wire/envelope.h"
 
+enum { SHARD_HOST_PORTS_MAX = 128 };
+
 struct shard_node_config {
     struct wire_id cluster, storage;
-    uint32_t id, incarnation;
+    uint32_t id, incarnation; /* Id 0: the node has no number yet, and waits for one. */
+    bool may_change_id;       /* No setting fixes the number, so a tool may give the node one. */
+    /* What the node had heard before it restarted for a new number. */
+    struct cluster_map_witness witness;
+    /* The settings of the same names. The labels pass cluster_label_fits. "": there is none. */
+    char host[CLUSTER_HOST_SIZE], zone[CLUSTER_ZONE_SIZE], advertise[CLUSTER_ADDRESS_SIZE];
+    uint32_t host_ports[SHARD_HOST_PORTS_MAX];
+    size_t host_port_count;
     uint64_t recovered_batch; /* The last batch that the log read back. */
     uint64_t lease_max_ms;    /* The longest lease that an earlier process may have granted. */
     uint32_t level;           /* Feature level of the stored data; 0: the lowest. */

@@ -1,5 +1,6 @@
 /*
- * Takes the first map from `torc-admin init` (docs/adr/0011-birth-of-a-cluster.md).
+ * Takes the node's number from a tool, and the first map from `torc-admin init`
+ * (docs/adr/0011-birth-of-a-cluster.md).
  */
 #include <string.h>
 
@@ -8,6 +9,47 @@
 #include "base/version.h"
 #include "cluster/codec.h"
 #include "shard/node/lifecycle/lifecycle_int.h"
+
+/* ---- The number ---- */
+
+/* Returns NULL if this node may take the number; else the reason, for people. Votes and promises carry the
+ * number, so it may change only while the node has made none. */
+static const char *number_flaw(const struct node_core *node, const Torc__Wire__GiveNumber *give)
+{
+    if (give->storage.len != WIRE_ID_SIZE ||
+        memcmp(give->storage.data, node->config.storage.bytes, WIRE_ID_SIZE) != 0)
+        return "the number is for another data directory than this node has";
+    if (give->node == 0)
+        return "a node's number is at least 1";
+    if (give->node == node->config.id)
+        return NULL;
+    if (!node->config.may_change_id)
+        return "the setting `node` fixes this node's number: remove that setting, and start the "
+               "node again";
+    if (node->map.version > 0 || node->level.held.version > 0 || node->replica_count > 0 ||
+        node->log.durable_batch > 0)
+        return "this node has been part of a cluster, so it keeps its number";
+    return NULL;
+}
+
+/* TORC_OK only says that the node restarts. Its status has the number once that is durable. */
+static void take_number(struct node_lifecycle *lifecycle, uint64_t route,
+                        const Torc__Wire__GiveNumber *give)
+{
+    struct node_core *node = lifecycle->node;
+    const char *flaw = number_flaw(node, give);
+    if (flaw == NULL && give->node != node->config.id)
+        lifecycle->given_number = give->node;
+    node_send_result(node, route, 0, flaw == NULL ? TORC_OK : TORC_INVALID,
+                     flaw == NULL ? "" : flaw, 0);
+}
+
+uint32_t node_given_number(const struct node_lifecycle *lifecycle)
+{
+    return lifecycle->given_number;
+}
+
+/* ---- The first map ---- */
 
 /* Returns NULL if this node may take the map as its first one; else the reason, for people. */
 static const char *init_flaw(const struct node_core *node, const struct cluster_map *map)
@@ -103,12 +145,18 @@ void node_handle_init(struct node_lifecycle *lifecycle, uint64_t route,
                       const struct wire_envelope *envelope, const Torc__Wire__Init *init)
 {
     struct node_core *node = lifecycle->node;
+    if (lifecycle->given_number != 0)
+        return; /* A map would be for the old number. The sender asks again after the restart. */
     if (init->running_hash != 0) {
         node_take_brought_map(node, envelope, init);
         return;
     }
     if (envelope->node != 0) { /* Only `torc-admin init` sends a first map, or takes one back. */
         node->counters.refused_foreign++;
+        return;
+    }
+    if (init->give_number != NULL) {
+        take_number(lifecycle, route, init->give_number);
         return;
     }
     if (init->renewal != NULL) {

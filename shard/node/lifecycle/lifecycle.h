@@ -28,6 +28,8 @@ uint64_t node_lifecycle_wake_at(const struct node_lifecycle *lifecycle);
 /* init.c */
 void node_handle_init(struct node_lifecycle *lifecycle, uint64_t route,
                       const struct wire_envelope *envelope, const Torc__Wire__Init *init);
+/* The number with which the node has to start again. 0: it keeps its number. */
+uint32_t node_given_number(const struct node_lifecycle *lifecycle);
 
 /* renewal.c */
 /* Gives up the first map if `torc-admin init` has asked for that and no client ever wrote to this

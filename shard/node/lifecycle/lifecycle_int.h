@@ -58,6 +58,7 @@ struct node_lifecycle {
     uint64_t closing_at_ms;
     struct node_removals removals;
     struct node_renewal renewal;
+    uint32_t given_number; /* See node_given_number. */
 };
 
 static inline struct node_replica_lifecycle *node_replica_lifecycle(const struct node_core *node,

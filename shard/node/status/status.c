@@ -279,6 +279,18 @@ static void list_counters(const struct node_core *node, struct status_counters *
 
 enum { REFUSAL_SHOWN_MS = 10000 }; /* Refused requesters try again every few seconds. */
 
+static void fill_identity(struct shard_node_config *config, Torc__Wire__StatusReply *reply)
+{
+    reply->node = config->id;
+    reply->storage = (ProtobufCBinaryData){.len = WIRE_ID_SIZE, .data = config->storage.bytes};
+    reply->incarnation = config->incarnation;
+    reply->host = config->host;
+    reply->zone = config->zone;
+    reply->advertise = config->advertise;
+    reply->host_ports = config->host_ports;
+    reply->n_host_ports = config->host_port_count;
+}
+
 /* `rows` and `txns` may be NULL. */
 static void reply_send(const struct node_status *facts, uint64_t route, uint64_t id,
                        Torc__Wire__VnodeRows *rows, const Torc__Wire__TxnsRequest *txns, bool hot)
@@ -301,10 +313,7 @@ static void reply_send(const struct node_status *facts, uint64_t route, uint64_t
         message.pointers[i] = &message.list[i];
     Torc__Wire__StatusReply reply = TORC__WIRE__STATUS_REPLY__INIT;
     reply.id = id;
-    reply.node = node->config.id;
-    reply.storage = (ProtobufCBinaryData){.len = WIRE_ID_SIZE,
-                                          .data = (uint8_t *)(uintptr_t)node->config.storage.bytes};
-    reply.incarnation = node->config.incarnation;
+    fill_identity(&node->config, &reply);
     reply.map_version = node->map.version;
     reply.n_replicas = message.count;
     reply.replicas = message.pointers;

@@ -1,0 +1,87 @@
+#include "shard/driver/identity.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/assert.h"
+#include "base/log.h"
+#include "shard/driver/format.h"
+#include "shard/driver/rebuild.h"
+
+/* ---- The number ---- */
+
+static bool refuse(const struct shard_driver_config *config, const char *text)
+{
+    char quoted[2 * STORE_DIRECTORY_TEXT_SIZE];
+    base_log(BASE_LOG_ERROR, "refused", "node=%" PRIu64 " dir=\"%s\" why=%s", config->node,
+             config->dir, base_log_quote(quoted, sizeof(quoted), text, strlen(text)));
+    return false;
+}
+
+bool shard_identity_will_format(const struct shard_driver_config *config)
+{
+    return config->format_if_empty && store_directory_is_empty(config->dir);
+}
+
+bool shard_identity_load(struct shard_driver_config *config)
+{
+    struct store_superblock superblock;
+    char text[STORE_DIRECTORY_TEXT_SIZE];
+    if (shard_identity_will_format(config)) {
+        struct store_directory_format_options options = {.segment_size = SHARD_DRIVER_SEGMENT_SIZE};
+        memcpy(options.cluster_id, config->cluster, STORE_ID_SIZE);
+        if (!shard_format_directory(config->dir, options, &superblock, text))
+            return refuse(config, text);
+        base_log(BASE_LOG_INFO, "formatted",
+                 "node=0 dir=\"%s\" why=\"the directory was empty, and format_if_empty is set\"",
+                 config->dir);
+    }
+    const struct store_directory_expectation expectation = shard_rebuild_expectation(config);
+    if (store_directory_inspect(config->dir, &expectation, &superblock, text, sizeof(text)) !=
+        TORC_OK)
+        return refuse(config, text);
+    config->may_change_node = config->node == 0;
+    config->node = superblock.node;
+    return true;
+}
+
+bool shard_identity_store(struct shard_driver_config *config, struct store_directory *directory,
+                          uint32_t number)
+{
+    struct store_superblock *superblock = store_directory_superblock(directory);
+    TORC_ASSERT(config->may_change_node && number != 0);
+    superblock->node = number;
+    if (store_superblock_update(store_directory_device(directory), superblock) != TORC_OK)
+        return refuse(config, "the superblock cannot be written");
+    base_log(BASE_LOG_INFO, "numbered", "node=%" PRIu32 " before=%" PRIu64, number, config->node);
+    config->node = number;
+    return true;
+}
+
+/* ---- The place ---- */
+
+void shard_identity_label(const char *name, char ret_label[CLUSTER_HOST_SIZE])
+{
+    snprintf(ret_label, CLUSTER_HOST_SIZE, "%s", name);
+    for (char *at = ret_label; *at != '\0'; at++) {
+        const char alone[] = {*at, '\0'};
+        if (!cluster_label_fits(alone, sizeof(alone)))
+            *at = '-';
+    }
+}
+
+void shard_identity_place(const struct shard_driver_config *config, struct shard_node_config *node)
+{
+    char machine[CLUSTER_HOST_SIZE] = "";
+    (void)gethostname(machine, sizeof(machine) - 1); /* If it fails, the host is unknown. */
+    shard_identity_label(config->host[0] != '\0' ? config->host : machine, node->host);
+    snprintf(node->zone, sizeof(node->zone), "%s", config->zone);
+    snprintf(node->advertise, sizeof(node->advertise), "%s", config->advertise);
+    TORC_ASSERT(config->host_ports.count <= SHARD_HOST_PORTS_MAX);
+    node->host_port_count = config->host_ports.count;
+    for (size_t i = 0; i < config->host_ports.count; i++)
+        node->host_ports[i] = (uint32_t)strtoul(config->host_ports.items[i], NULL, 10);
+}

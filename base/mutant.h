@@ -147,6 +147,10 @@
     X(MEMBERS_FROM_BIRTH, "a new replica takes the members in the map for the first ones")         \
     X(MEMBER_DELETED_EARLY, "a node deletes a replica that its group has not removed")             \
     X(SUCCESSOR_ON_OLD_ROWS, "a successor is built before the deletion of old rows is flushed")    \
+    X(HOSTS_UNCOUNTED, "planners do not count the replicas of a group on a host")                  \
+    X(ZONES_UNCOUNTED, "planners do not count the replicas of a group in a zone")                  \
+    X(REPAIR_ANYWHERE, "a repair takes a node without regard to hosts and zones")                  \
+    X(HEIR_TAKES_ALL, "a node that replaces another one gets replicas that do not fit there")      \
     X(SWAP_NOT_MOVED, "a group ignores the table of databases in a vnode that it gets")            \
     X(SWAP_LOCKS_NOTHING, "requests run while a swap of databases is prepared")                    \
     X(SWAP_BETWEEN_PARTS, "a transaction commits with parts from before and after a swap")         \

@@ -40,6 +40,7 @@ cc_library(
         "nodes.c",
         "repair.c",
         "settings.c",
+        "spread.c",
     ],
     hdrs = [
         "change.h",
@@ -47,6 +48,7 @@ cc_library(
         "nodes.h",
         "repair.h",
         "settings.h",
+        "spread.h",
     ],
     copts = TORC_CORE_COPTS,
     visibility = ["//visibility:public"],

@@ -6,6 +6,7 @@
 #include "cluster/leaders.h"
 
 #include <stdbool.h>
+#include <string.h>
 
 #include "base/assert.h"
 
@@ -83,6 +84,27 @@ void cluster_leaders_plan(struct cluster_leader_choice *shards, size_t shard_cou
     }
 }
 
+bool cluster_leaders_are_wanted_on(const struct cluster_map *map,
+                                   const struct cluster_map_node *node)
+{
+    return map->preferred_zone[0] != '\0' && strcmp(node->zone, map->preferred_zone) == 0;
+}
+
+void cluster_leaders_keep_to_zone(const struct cluster_map *map,
+                                  struct cluster_leader_choice *choice)
+{
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < choice->candidate_count; i++) {
+        if (cluster_leaders_are_wanted_on(map, &map->nodes[choice->candidates[i]]))
+            choice->candidates[kept++] = choice->candidates[i];
+    }
+    if (kept == 0)
+        return;
+    choice->candidate_count = kept;
+    if (!cluster_leaders_are_wanted_on(map, &map->nodes[choice->leader]))
+        choice->leader = choice->candidates[0];
+}
+
 /* Chooses the voter whose node leads the fewest so far. That leaves the plan little to do. */
 static struct cluster_leader_choice first_choice(const struct cluster_map *map,
                                                  const struct cluster_map_group *group,
@@ -98,6 +120,7 @@ static struct cluster_leader_choice first_choice(const struct cluster_map *map,
             choice.leader = at;
         choice.candidates[choice.candidate_count++] = at;
     }
+    cluster_leaders_keep_to_zone(map, &choice);
     return choice;
 }
 

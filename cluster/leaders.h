@@ -19,8 +19,15 @@ struct cluster_leader_choice {
 /* Changes the leaders of at most CLUSTER_GROUPS_MAX shards until the node with the most leads as few as
  * the candidates allow, and so on for the other nodes. Leaders that are spread so already stay. */
 void cluster_leaders_plan(struct cluster_leader_choice *shards, size_t shard_count);
+/* Keeps only the candidates in the map's preferred zone, if the choice has any there. One of them then
+ * becomes the leader. */
+void cluster_leaders_keep_to_zone(const struct cluster_map *map,
+                                  struct cluster_leader_choice *choice);
+/* Whether the node is in the map's preferred zone. */
+bool cluster_leaders_are_wanted_on(const struct cluster_map *map,
+                                   const struct cluster_map_node *node);
 /* Gives each group of the map, in its order, the id of a node that should lead it. Every node finds the
- * same for the same members. 0: the group is the placement group, or has no voter on an active node. */
+ * same for the same members and zones. 0: the group is the placement group, or has no voter on an active node. */
 void cluster_leaders_prefer(const struct base_allocator *allocator, const struct cluster_map *map,
                             uint32_t *ret_nodes);
 

@@ -4,7 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/mutant.h"
 #include "cluster/codec.h"
+#include "cluster/spread.h"
 
 /* A change works on a copy of the map, which replaces the map only if all of the change succeeds. */
 struct change {
@@ -74,24 +76,50 @@ const char *cluster_group_replace(struct cluster_map_group *group, uint32_t at, 
     return NULL;
 }
 
-/* Orders a successor on `node` for each replica that has the id or the node of `which`. */
-static enum torc_status replace(struct change *change, struct cluster_map_replica which,
+/* Orders a successor on `node` for replica number `at` of the group. */
+static enum torc_status replace(struct change *change, struct cluster_map_group *group, uint32_t at,
                                 uint32_t node)
+{
+    uint64_t order = group->order;
+    const char *obstacle = cluster_group_replace(group, at, node, &change->map.next_replica);
+    change->changed |= group->order != order;
+    return obstacle == NULL ? TORC_OK : refuse(change, TORC_CONDITION, obstacle);
+}
+
+static enum torc_status replace_by_id(struct change *change, uint64_t replica, uint32_t node)
 {
     struct cluster_map *map = &change->map;
     for (struct cluster_map_group *group = map->groups; group < map->groups + map->group_count;
          group++) {
         for (uint32_t i = 0; i < group->replica_count; i++) {
-            if (group->replicas[i].id != which.id && group->replicas[i].node != which.node)
-                continue;
-            uint64_t order = group->order;
-            const char *obstacle = cluster_group_replace(group, i, node, &map->next_replica);
-            if (obstacle != NULL)
-                return refuse(change, TORC_CONDITION, obstacle);
-            change->changed |= group->order != order;
+            if (group->replicas[i].id == replica)
+                return replace(change, group, i, node);
         }
     }
-    return TORC_OK;
+    return TORC_OK; /* It has left already. */
+}
+
+/* Gives the heir successors of the old node's replicas. Those that would break the rule for hosts and zones
+ * there are left to cluster_repair_plan. Below CLUSTER_LEVEL_PLACES no node has a label, so the heir gets all
+ * of them, as it does in older versions. */
+static enum torc_status bequeath(struct change *change, uint32_t old, uint32_t heir)
+{
+    struct cluster_map *map = &change->map;
+    struct cluster_spread spread;
+    cluster_spread_init(&spread, map);
+    uint32_t from = cluster_spread_position(map, old), to = cluster_spread_position(map, heir);
+    enum torc_status status = TORC_OK;
+    for (uint32_t g = 0; g < map->group_count && status == TORC_OK; g++) {
+        struct cluster_map_group *group = &map->groups[g];
+        const struct cluster_spread_set set = cluster_spread_set_of(map, group);
+        if (cluster_spread_set_has(&set, from) &&
+            (cluster_spread_judge(&spread, &set, from, to) != CLUSTER_SPREAD_BREAKS ||
+             TORC_MUTANT(HEIR_TAKES_ALL)))
+            status =
+                replace(change, group,
+                        (uint32_t)(cluster_map_replica_on(group, old) - group->replicas), heir);
+    }
+    return status;
 }
 
 static enum torc_status replace_replicas(struct change *change,
@@ -110,7 +138,7 @@ static enum torc_status replace_replicas(struct change *change,
         if (node->state != CLUSTER_NODE_ACTIVE)
             return refuse(change, TORC_CONDITION,
                           "the node is being drained, and gets no replicas");
-        status = replace(change, (struct cluster_map_replica){.id = list->replicas[i]}, node->id);
+        status = replace_by_id(change, list->replicas[i], node->id);
     }
     return status;
 }
@@ -200,7 +228,7 @@ static enum torc_status add_node(struct change *change, const Torc__Wire__AddNod
     node.joined = true;
     cluster_map_add_node(map, &node);
     change->changed = true;
-    return replace(change, (struct cluster_map_replica){.node = add->replaces}, node.id);
+    return add->replaces == 0 ? TORC_OK : bequeath(change, add->replaces, node.id);
 }
 
 static enum torc_status set_state(struct change *change, const Torc__Wire__SetNodeState *set)
@@ -230,6 +258,47 @@ static enum torc_status set_address(struct change *change, const Torc__Wire__Set
     return TORC_OK;
 }
 
+/* ---- Labels ---- */
+
+#define LABEL_TEXT "may have only letters, digits, '.', '-' and '_', and at most "
+
+static void set_label(struct change *change, char *label, const char *text)
+{
+    change->changed |= strcmp(label, text) != 0;
+    memcpy(label, text, strlen(text) + 1);
+}
+
+static enum torc_status label_node(struct change *change, const Torc__Wire__LabelNode *label)
+{
+    struct cluster_map_node *node = node_of(&change->map, label->node);
+    if (node == NULL)
+        return refuse(change, TORC_NOT_FOUND, no_node);
+    if (!cluster_label_fits(label->host, CLUSTER_HOST_SIZE))
+        return refuse(change, TORC_INVALID, "a host " LABEL_TEXT "255 of them");
+    if (!cluster_label_fits(label->zone, CLUSTER_ZONE_SIZE))
+        return refuse(change, TORC_INVALID, "a zone " LABEL_TEXT "63 of them");
+    if (label->host[0] != '\0')
+        set_label(change, node->host, label->host);
+    if (label->sets_zone)
+        set_label(change, node->zone, label->zone);
+    return TORC_OK;
+}
+
+static enum torc_status prefer_zone(struct change *change, const Torc__Wire__PreferZone *prefer)
+{
+    struct cluster_map *map = &change->map;
+    bool is_known = prefer->zone[0] == '\0';
+    for (uint32_t i = 0; i < map->node_count; i++)
+        is_known |= strcmp(map->nodes[i].zone, prefer->zone) == 0;
+    if (!is_known)
+        return refuse(change, TORC_NOT_FOUND,
+                      "no node is in this zone; `torc-admin node list` shows the zones");
+    set_label(change, map->preferred_zone, prefer->zone);
+    return TORC_OK;
+}
+
+/* ---- Any of them ---- */
+
 void cluster_nodes_drop_removed(struct cluster_map *map)
 {
     for (uint32_t i = map->node_count; i-- > 0;) {
@@ -240,8 +309,6 @@ void cluster_nodes_drop_removed(struct cluster_map *map)
             cluster_map_remove_node(map, map->nodes[i].id);
     }
 }
-
-/* ---- Any of them ---- */
 
 static enum torc_status apply(struct change *change, const Torc__Wire__Place *place)
 {
@@ -256,6 +323,10 @@ static enum torc_status apply(struct change *change, const Torc__Wire__Place *pl
         return replace_replicas(change, place->replace_replicas);
     case TORC__WIRE__PLACE__CHANGE_REPORT_MEMBERS:
         return report_members(change, place->report_members);
+    case TORC__WIRE__PLACE__CHANGE_LABEL_NODE:
+        return label_node(change, place->label_node);
+    case TORC__WIRE__PLACE__CHANGE_PREFER_ZONE:
+        return prefer_zone(change, place->prefer_zone);
     default:
         return refuse(change, TORC_INVALID, "this is no change of the map");
     }

@@ -8,7 +8,8 @@
 #include "cluster/map.h"
 #include "wire/torc.pb-c.h"
 
-/* Applies AddNode, SetNodeState, SetNodeAddress, ReplaceReplicas or ReportMembers. */
+/* Applies AddNode, SetNodeState, SetNodeAddress, ReplaceReplicas, ReportMembers, LabelNode or
+ * PreferZone. */
 enum torc_status cluster_nodes_change(struct cluster_map *map, const Torc__Wire__Place *place,
                                       const char **ret_text) TORC_MUST_CHECK;
 

@@ -1,6 +1,7 @@
 #include "cluster/repair.h"
 
 #include "base/assert.h"
+#include "base/mutant.h"
 #include "cluster/nodes.h"
 
 /* Time for a node that has just started to get the newest map, and for the status to show the fault. */
@@ -8,15 +9,14 @@ enum { LOST_WAIT_MS_MAX = 15000 };
 
 struct plan {
     const struct cluster_map *map;
+    const struct cluster_spread *spread;
     const enum cluster_liveness *liveness;
     uint32_t loads[CLUSTER_MAP_NODES_MAX]; /* Replicas that each node will have. */
 };
 
 static uint32_t position(const struct plan *plan, uint32_t node)
 {
-    const struct cluster_map_node *found = cluster_map_find_node(plan->map, node);
-    TORC_ASSERT(found != NULL);
-    return (uint32_t)(found - plan->map->nodes);
+    return cluster_spread_position(plan->map, node);
 }
 
 static void count_loads(struct plan *plan)
@@ -29,13 +29,15 @@ static void count_loads(struct plan *plan)
     }
 }
 
-static bool has_majority(const struct plan *plan, const struct cluster_map_group *group)
+bool cluster_repair_has_majority(const struct cluster_map *map,
+                                 const enum cluster_liveness *liveness,
+                                 const struct cluster_map_group *group)
 {
     uint32_t voters = 0, living = 0;
     for (uint32_t i = 0; i < group->replica_count; i++) {
         voters += group->replicas[i].voter;
         living += group->replicas[i].voter &&
-                  plan->liveness[position(plan, group->replicas[i].node)] <= CLUSTER_FULL;
+                  liveness[cluster_spread_position(map, group->replicas[i].node)] <= CLUSTER_FULL;
     }
     return living > voters / 2;
 }
@@ -45,19 +47,31 @@ static bool must_leave(const struct plan *plan, uint32_t at)
     return plan->map->nodes[at].state != CLUSTER_NODE_ACTIVE || plan->liveness[at] == CLUSTER_DEAD;
 }
 
-/* Returns the position of the best node for another replica of the group; node_count: there is none. */
-static uint32_t best_node(const struct plan *plan, const struct cluster_map_group *group)
+static bool can_take(const struct plan *plan, uint32_t at)
 {
-    uint32_t count = plan->map->node_count, best = count;
+    return plan->liveness[at] == CLUSTER_ALIVE && !must_leave(plan, at);
+}
+
+/* Returns the position of the best node for a successor of the replica; node_count: there is none. */
+static uint32_t best_node(const struct plan *plan, const struct cluster_map_group *group,
+                          const struct cluster_map_replica *replica)
+{
+    const struct cluster_spread_set set = cluster_spread_set_of(plan->map, group);
+    uint32_t count = plan->map->node_count, best = count, from = position(plan, replica->node);
+    enum cluster_spread_move best_move = CLUSTER_SPREAD_KEEPS;
     for (uint32_t at = 0; at < count; at++) {
-        const struct cluster_map_replica *there =
-            cluster_map_replica_on(group, plan->map->nodes[at].id);
-        if (plan->liveness[at] != CLUSTER_ALIVE || must_leave(plan, at))
+        if (!can_take(plan, at) || cluster_spread_set_has(&set, at))
             continue;
-        if (there != NULL && there->fate == CLUSTER_LEAVES)
-            return at; /* That replica stays after all, and nothing is copied. */
-        if (there == NULL && (best == count || plan->loads[at] < plan->loads[best]))
+        enum cluster_spread_move move = cluster_spread_judge(plan->spread, &set, from, at);
+        if (move == CLUSTER_SPREAD_BREAKS && !TORC_MUTANT(REPAIR_ANYWHERE))
+            continue;
+        if (cluster_map_replica_on(group, plan->map->nodes[at].id) != NULL)
+            return at; /* The replica that was to leave this node stays, and nothing is copied. */
+        if (best == count || move > best_move ||
+            (move == best_move && plan->loads[at] < plan->loads[best])) {
             best = at;
+            best_move = move;
+        }
     }
     return best;
 }
@@ -76,14 +90,23 @@ bool cluster_repair_is_under_way(const struct cluster_map_group *group)
     return false;
 }
 
-enum cluster_obstacle cluster_repair_obstacle(const struct cluster_map *map,
+enum cluster_obstacle cluster_repair_obstacle(const struct cluster_spread *spread,
                                               const enum cluster_liveness *liveness,
-                                              const struct cluster_map_group *group)
+                                              const struct cluster_map_group *group,
+                                              const struct cluster_map_replica *replica)
 {
-    const struct plan plan = {.map = map, .liveness = liveness};
-    if (!has_majority(&plan, group))
+    const struct plan plan = {.map = spread->map, .spread = spread, .liveness = liveness};
+    TORC_ASSERT(replica->fate != CLUSTER_LEAVES);
+    if (!cluster_repair_has_majority(plan.map, liveness, group))
         return CLUSTER_NO_MAJORITY;
-    return best_node(&plan, group) == map->node_count ? CLUSTER_NO_NODE : CLUSTER_NO_OBSTACLE;
+    if (best_node(&plan, group, replica) < plan.map->node_count)
+        return CLUSTER_NO_OBSTACLE;
+    const struct cluster_spread_set set = cluster_spread_set_of(plan.map, group);
+    for (uint32_t at = 0; at < plan.map->node_count; at++) {
+        if (can_take(&plan, at) && !cluster_spread_set_has(&set, at))
+            return CLUSTER_NO_PLACE;
+    }
+    return CLUSTER_NO_NODE;
 }
 
 /* Makes the step if the group can take it. `to` is a position among the nodes. */
@@ -94,7 +117,7 @@ static bool try_step(struct plan *plan, const struct cluster_map_group *group,
     struct cluster_map_group trial = *group;
     uint64_t next_replica = plan->map->next_replica;
     if (to == plan->map->node_count || replica->fate == CLUSTER_LEAVES ||
-        !has_majority(plan, group) ||
+        !cluster_repair_has_majority(plan->map, plan->liveness, group) ||
         cluster_group_replace(&trial, (uint32_t)(replica - group->replicas),
                               plan->map->nodes[to].id, &next_replica) != NULL)
         return false;
@@ -104,35 +127,68 @@ static bool try_step(struct plan *plan, const struct cluster_map_group *group,
     return true;
 }
 
+/* Plans a successor for one replica of the group that needs one. */
+static bool repair_group(struct plan *plan, const struct cluster_map_group *group,
+                         struct cluster_replacement *ret_step)
+{
+    const struct cluster_map_replica *needy[CLUSTER_REPLICAS_MAX];
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < group->replica_count; i++) {
+        uint32_t at = position(plan, group->replicas[i].node);
+        if (group->replicas[i].fate == CLUSTER_LEAVES || !must_leave(plan, at))
+            continue;
+        /* If there is only one free node, a replica that is gone needs it most. */
+        uint32_t place = count++;
+        for (; place > 0 && plan->liveness[at] > CLUSTER_FULL; place--)
+            needy[place] = needy[place - 1];
+        needy[place] = &group->replicas[i];
+    }
+    /* The rule may leave no node for the first replica, but one for another. */
+    for (uint32_t i = 0; i < count; i++) {
+        if (try_step(plan, group, needy[i], best_node(plan, group, needy[i]), ret_step))
+            return true;
+    }
+    return false;
+}
+
 size_t cluster_repair_plan(const struct cluster_map *map, const enum cluster_liveness *liveness,
                            struct cluster_replacement *ret_steps, size_t max)
 {
-    struct plan plan = {.map = map, .liveness = liveness};
+    struct cluster_spread spread;
+    struct plan plan = {.map = map, .spread = &spread, .liveness = liveness};
     size_t count = 0;
+    cluster_spread_init(&spread, map);
     count_loads(&plan);
-    for (uint32_t g = 0; g < map->group_count && count < max; g++) {
-        const struct cluster_map_group *group = &map->groups[g];
-        const struct cluster_map_replica *first = NULL;
-        for (uint32_t i = 0; i < group->replica_count; i++) {
-            uint32_t at = position(&plan, group->replicas[i].node);
-            /* If there is only one free node, a replica that is gone needs it most. */
-            if (group->replicas[i].fate != CLUSTER_LEAVES && must_leave(&plan, at) &&
-                (first == NULL || liveness[at] > CLUSTER_FULL))
-                first = &group->replicas[i];
-        }
-        count += first != NULL &&
-                 try_step(&plan, group, first, best_node(&plan, group), &ret_steps[count]);
-    }
+    for (uint32_t g = 0; g < map->group_count && count < max; g++)
+        count += repair_group(&plan, &map->groups[g], &ret_steps[count]);
     return count;
+}
+
+/* Whether the rule lets the group's replica go from one node to the other. If the move of another of its
+ * replicas would mend a violation, the new node is kept for that one. */
+static bool may_give(const struct plan *plan, const struct cluster_map_group *group, uint32_t from,
+                     uint32_t to)
+{
+    const struct cluster_spread_set set = cluster_spread_set_of(plan->map, group);
+    if (!cluster_spread_set_has(&set, from))
+        return false;
+    enum cluster_spread_move move = cluster_spread_judge(plan->spread, &set, from, to);
+    for (uint32_t i = 0; i < set.count; i++) {
+        if (cluster_spread_judge(plan->spread, &set, set.nodes[i], to) == CLUSTER_SPREAD_MENDS)
+            return move == CLUSTER_SPREAD_MENDS;
+    }
+    return move == CLUSTER_SPREAD_KEEPS;
 }
 
 size_t cluster_share_plan(const struct cluster_map *map, const enum cluster_liveness *liveness,
                           uint32_t node, struct cluster_replacement *ret_steps)
 {
-    struct plan plan = {.map = map, .liveness = liveness};
+    struct cluster_spread spread;
+    struct plan plan = {.map = map, .spread = &spread, .liveness = liveness};
     bool planned[CLUSTER_GROUPS_MAX] = {false};
     uint32_t to = position(&plan, node);
     size_t count = 0;
+    cluster_spread_init(&spread, map);
     count_loads(&plan);
     /* Replicas that have to leave their nodes may need this one, and cluster_repair_plan places them. */
     for (uint32_t g = 0; g < map->group_count; g++) {
@@ -153,7 +209,7 @@ size_t cluster_share_plan(const struct cluster_map *map, const enum cluster_live
                g-- > 0) { /* The placement group comes last, since it has no load to share. */
             const struct cluster_map_replica *replica =
                 cluster_map_replica_on(&map->groups[g], map->nodes[from].id);
-            found = !planned[g] && replica != NULL &&
+            found = !planned[g] && replica != NULL && may_give(&plan, &map->groups[g], from, to) &&
                     try_step(&plan, &map->groups[g], replica, to, &ret_steps[count]);
             planned[g] |= found;
         }

@@ -1,11 +1,12 @@
 /*
  * cluster/repair -- plans which replicas get successors, and on which nodes. The same input gives the
  * same plan. A plan has at most one step for each group, so the map accepts all of it at once.
+ * No step breaks the rule for hosts and zones (cluster/spread.h).
  */
 #ifndef TORC_CLUSTER_REPAIR_H
 #define TORC_CLUSTER_REPAIR_H
 
-#include "cluster/map.h"
+#include "cluster/spread.h"
 
 enum cluster_liveness { /* Arrays of these have the order of the map's nodes. */
                         CLUSTER_ALIVE = 0,
@@ -19,7 +20,12 @@ struct cluster_replacement {
     uint32_t node; /* Gets the successor. */
 };
 
-enum cluster_obstacle { CLUSTER_NO_OBSTACLE = 0, CLUSTER_NO_MAJORITY, CLUSTER_NO_NODE };
+enum cluster_obstacle {
+    CLUSTER_NO_OBSTACLE = 0,
+    CLUSTER_NO_MAJORITY,
+    CLUSTER_NO_NODE,
+    CLUSTER_NO_PLACE, /* Only nodes that would break the rule for hosts and zones are free. */
+};
 
 /* How long a replica that is lost or damaged waits for its successor. A silent node may come back
  * whole, so its replicas wait for all of replace_after. A lost replica does not. */
@@ -28,10 +34,16 @@ uint64_t cluster_repair_lost_wait_ms(uint64_t replace_after_ms);
 /* Whether a replica of the group joins, leaves or is rebuilt. */
 bool cluster_repair_is_under_way(const struct cluster_map_group *group);
 
-/* Says what keeps a replica of the group from getting a successor on another node. */
-enum cluster_obstacle cluster_repair_obstacle(const struct cluster_map *map,
+/* Whether most voters of the group are on nodes that live. */
+bool cluster_repair_has_majority(const struct cluster_map *map,
+                                 const enum cluster_liveness *liveness,
+                                 const struct cluster_map_group *group);
+
+/* Says what keeps a replica that does not leave yet from getting a successor on another node. */
+enum cluster_obstacle cluster_repair_obstacle(const struct cluster_spread *spread,
                                               const enum cluster_liveness *liveness,
-                                              const struct cluster_map_group *group);
+                                              const struct cluster_map_group *group,
+                                              const struct cluster_map_replica *replica);
 
 /* Plans successors for replicas on nodes that are dead or not active, each on the living node with the
  * fewest replicas. Returns the number of steps, at most `max`. */

@@ -62,8 +62,7 @@ static int check_view(struct replacement *job, struct admin_view *view)
         view->liveness[i] = CLUSTER_DEAD;
     }
     for (uint32_t g = 0; g < view->map.group_count; g++) {
-        if (cluster_repair_obstacle(&view->map, view->liveness, &view->map.groups[g]) ==
-            CLUSTER_NO_MAJORITY)
+        if (!cluster_repair_has_majority(&view->map, view->liveness, &view->map.groups[g]))
             return admin_fail("without %s, group %u has no majority; first start the nodes that "
                               "`torc-admin dev ps` shows as down",
                               job->name, view->map.groups[g].id);

@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "cluster/codec.h"
+#include "cluster/spread.h"
 #include "ring/planner.h"
 
 const struct wire_limits admin_map_limits_preset = {
@@ -40,17 +41,57 @@ uint32_t admin_map_level_min(const struct admin_map_spec *spec)
     return cluster_protocols_level(consensus_of(spec), spec->protocols.commit);
 }
 
-/* Puts the replicas of a group on consecutive nodes, beginning with nodes[first_node]. */
-static void fill_group(const struct admin_map_spec *spec, uint32_t first_node,
-                       struct cluster_map *map, struct cluster_map_group *group)
+/* What the nodes have got so far, by their position. */
+struct loads {
+    uint32_t replicas[CLUSTER_MAP_NODES_MAX];
+    uint32_t firsts[CLUSTER_MAP_NODES_MAX]; /* The first replica of a shard is its first leader. */
+};
+
+static struct cluster_spread_set consecutive_nodes(const struct admin_map_spec *spec,
+                                                   uint32_t group)
 {
-    group->consensus = consensus_of(spec);
-    group->replica_count = spec->replica_count;
-    for (uint32_t i = 0; i < spec->replica_count; i++)
-        group->replicas[i] = (struct cluster_map_replica){
-            .id = map->next_replica++,
-            .node = spec->nodes[(first_node + i) % spec->node_count].id,
-            .voter = true};
+    struct cluster_spread_set set = {.count = spec->replica_count};
+    for (uint32_t i = 0; i < set.count; i++)
+        set.nodes[i] = ((group == 0 ? 0 : group - 1) + i) % spec->node_count;
+    return set;
+}
+
+static struct cluster_spread_set emptiest_nodes(const struct admin_map_spec *spec,
+                                                const struct cluster_spread *spread, uint32_t group,
+                                                struct loads *loads)
+{
+    struct cluster_spread_set set;
+    bool is_chosen = cluster_spread_choose(spread, loads->replicas, spec->replica_count, &set);
+    TORC_ASSERT(is_chosen); /* The rule always leaves room for a group. */
+    for (uint32_t i = 0; i < set.count; i++) {
+        uint32_t node = set.nodes[i];
+        loads->replicas[node]++;
+        if (loads->firsts[node] < loads->firsts[set.nodes[0]]) {
+            set.nodes[i] = set.nodes[0];
+            set.nodes[0] = node;
+        }
+    }
+    loads->firsts[set.nodes[0]] += group != CLUSTER_PLACEMENT_GROUP;
+    return set;
+}
+
+static void fill_groups(const struct admin_map_spec *spec, struct cluster_map *map)
+{
+    struct loads loads = {{0}, {0}};
+    struct cluster_spread spread;
+    cluster_spread_init(&spread, map);
+    bool is_restricted = cluster_spread_restricts(&spread, spec->replica_count);
+    for (uint32_t id = 0; id < map->group_count; id++) {
+        const struct cluster_spread_set set =
+            is_restricted ? emptiest_nodes(spec, &spread, id, &loads) : consecutive_nodes(spec, id);
+        struct cluster_map_group *group = &map->groups[id];
+        group->id = id;
+        group->consensus = consensus_of(spec);
+        group->replica_count = set.count;
+        for (uint32_t i = 0; i < set.count; i++)
+            group->replicas[i] = (struct cluster_map_replica){
+                .id = map->next_replica++, .node = map->nodes[set.nodes[i]].id, .voter = true};
+    }
 }
 
 /* Every vnode is at its target, so nothing moves. */
@@ -83,10 +124,9 @@ static void fill_map(const struct admin_map_spec *spec, struct cluster_map *map)
     map->next_replica = 1;
     map->next_group = spec->shard_count + 1;
     memcpy(map->nodes, spec->nodes, spec->node_count * sizeof(*map->nodes));
-    for (uint32_t i = 0; i <= spec->shard_count; i++) {
-        map->groups[i].id = i;
-        fill_group(spec, i == 0 ? 0 : i - 1, map, &map->groups[i]);
-    }
+    for (uint32_t i = 0; i < map->node_count && map->feature_level < CLUSTER_LEVEL_PLACES; i++)
+        map->nodes[i].host[0] = map->nodes[i].zone[0] = '\0';
+    fill_groups(spec, map);
     fill_ring(spec, map);
 }
 

@@ -43,10 +43,11 @@ uint32_t admin_map_level_min(const struct admin_map_spec *spec);
 
 /*
  * Makes the first map. The same spec gives the same map, to the byte, so a repeated `init` changes
- * nothing. Group 0 is on the first replica_count nodes. The replicas of each shard are on
- * consecutive nodes, and each shard begins one node after the previous one. Returns NULL, or what
- * is wrong with the spec (static memory). Nodes accept every map that this makes, since it follows
- * the rules of cluster/map.h.
+ * nothing. Each group gets the nodes with the fewest replicas that keep the rule for hosts and zones
+ * (cluster/spread.h). If that rule forbids nothing, the map is that of earlier versions: group 0 is on
+ * the first replica_count nodes, the replicas of each shard are on consecutive nodes, and each shard
+ * begins one node after the previous one. Returns NULL, or what is wrong with the spec (static memory).
+ * Nodes accept every map that this makes, since it follows the rules of cluster/map.h.
  */
 const char *admin_map_make(const struct admin_map_spec *spec, Torc__Wire__Map **ret_map);
 void admin_map_free(Torc__Wire__Map *map);

@@ -68,21 +68,38 @@ static bool replica_blocks(const struct admin_view *view, uint32_t group,
                  group, id, group, id);
 }
 
-static void find_blocker(const struct admin_view *view, const struct cluster_map_group *group,
-                         uint32_t leaver, struct admin_goal_rest *rest)
+static bool lacks_node(const struct admin_view *view, const struct cluster_spread *spread,
+                       const struct cluster_map_group *group, uint32_t leaver,
+                       struct admin_goal_rest *rest)
 {
-    if (lacks_leader(view, &view->map.groups[0], rest) || lacks_leader(view, group, rest))
-        return;
     const struct cluster_map_replica *leaving = cluster_map_replica_on(group, leaver);
-    if (leaving != NULL && leaving->fate != CLUSTER_LEAVES &&
-        cluster_repair_obstacle(&view->map, view->liveness, group) == CLUSTER_NO_NODE) {
-        block(rest,
-              "no node can take the replica of group %u from node %u: each other one has a replica "
-              "of it already, does not answer, is full or is drained. `torc-admin node add "
-              "ADDRESS` adds a node",
-              group->id, leaver);
+    if (leaving == NULL || leaving->fate == CLUSTER_LEAVES)
+        return false;
+    enum cluster_obstacle obstacle =
+        cluster_repair_obstacle(spread, view->liveness, group, leaving);
+    if (obstacle == CLUSTER_NO_PLACE)
+        return block(
+            rest,
+            "on each free node, the replica of group %u from node %u would be one too many "
+            "for its host or zone. Start the nodes that are down, add one, or run "
+            "`torc-admin replica replace %u %u --to NODE --force`",
+            group->id, leaver, group->id, leaver);
+    return obstacle == CLUSTER_NO_NODE &&
+           block(rest,
+                 "no node can take the replica of group %u from node %u: each other one has a "
+                 "replica "
+                 "of it already, does not answer, is full or is drained. `torc-admin node add "
+                 "ADDRESS` adds a node",
+                 group->id, leaver);
+}
+
+static void find_blocker(const struct admin_view *view, const struct cluster_spread *spread,
+                         const struct cluster_map_group *group, uint32_t leaver,
+                         struct admin_goal_rest *rest)
+{
+    if (lacks_leader(view, &view->map.groups[0], rest) || lacks_leader(view, group, rest) ||
+        lacks_node(view, spread, group, leaver, rest))
         return;
-    }
     bool has_learner = false;
     for (uint32_t i = 0; i < group->replica_count; i++)
         has_learner |= group->replicas[i].fate == CLUSTER_STAYS && !group->replicas[i].voter;
@@ -101,12 +118,14 @@ static void find_blocker(const struct admin_view *view, const struct cluster_map
 void admin_goal_rest(const struct admin_view *view, const struct admin_goal *goal,
                      struct admin_goal_rest *ret_rest)
 {
+    struct cluster_spread spread;
+    cluster_spread_init(&spread, &view->map);
     memset(ret_rest, 0, sizeof(*ret_rest));
     for (uint32_t g = 0; g < view->map.group_count; g++) {
         if (!has_to_change(&view->map.groups[g], goal))
             continue;
         ret_rest->groups++;
-        find_blocker(view, &view->map.groups[g], goal->leaver, ret_rest);
+        find_blocker(view, &spread, &view->map.groups[g], goal->leaver, ret_rest);
     }
     if (ret_rest->groups == 0 && goal->joiner != 0 && admin_view_node(view, goal->joiner) == NULL) {
         ret_rest->groups = 1;

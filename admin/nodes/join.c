@@ -195,8 +195,7 @@ static void describe_replacement(const struct admin_order *order, uint32_t old,
         if (replica == NULL || replica->fate == CLUSTER_LEAVES)
             continue;
         count++;
-        leaderless +=
-            cluster_repair_obstacle(&view->map, view->liveness, group) == CLUSTER_NO_MAJORITY;
+        leaderless += !cluster_repair_has_majority(&view->map, view->liveness, group);
     }
     fprintf(admin_order_out(order),
             "Node %u, which %s, leaves the cluster for good. Node %u at %s gets its %u replicas.\n",

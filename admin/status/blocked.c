@@ -28,16 +28,17 @@ static enum cluster_liveness liveness_of(const struct admin_status *status,
     return reply != NULL && reply->disk_full ? CLUSTER_FULL : CLUSTER_ALIVE;
 }
 
-static struct admin_blocked blocked_on(const struct cluster_map *map,
+static struct admin_blocked blocked_on(const struct cluster_spread *spread,
                                        const enum cluster_liveness *liveness, uint32_t node)
 {
+    const struct cluster_map *map = spread->map;
     struct admin_blocked blocked = {.node = node};
     for (uint32_t g = 0; g < map->group_count; g++) {
         const struct cluster_map_group *group = &map->groups[g];
         const struct cluster_map_replica *replica = cluster_map_replica_on(group, node);
         if (replica == NULL || replica->fate == CLUSTER_LEAVES)
             continue; /* A replica that leaves has its successor. */
-        enum cluster_obstacle obstacle = cluster_repair_obstacle(map, liveness, group);
+        enum cluster_obstacle obstacle = cluster_repair_obstacle(spread, liveness, group, replica);
         if (obstacle != CLUSTER_NO_OBSTACLE && blocked.replicas++ == 0) {
             blocked.group = group->id;
             blocked.obstacle = obstacle;
@@ -51,18 +52,20 @@ size_t admin_blocked_find(const struct admin_status *status,
 {
     enum cluster_liveness liveness[CLUSTER_MAP_NODES_MAX];
     struct cluster_map map;
+    struct cluster_spread spread;
     size_t leader, count = 0;
     if (admin_status_leader(status, CLUSTER_PLACEMENT_GROUP, &leader) == NULL)
         return 0;
     cluster_map_init(&map, base_allocator_system());
     if (cluster_map_read(status->map, &map) != TORC_OK)
         return 0;
+    cluster_spread_init(&spread, &map);
     for (uint32_t i = 0; i < map.node_count; i++)
         liveness[i] = liveness_of(status, status->nodes[leader].reply, map.nodes[i].id);
     for (uint32_t i = 0; i < map.node_count; i++) {
         if (liveness[i] != CLUSTER_DEAD && map.nodes[i].state == CLUSTER_NODE_ACTIVE)
             continue;
-        ret_blocked[count] = blocked_on(&map, liveness, map.nodes[i].id);
+        ret_blocked[count] = blocked_on(&spread, liveness, map.nodes[i].id);
         count += ret_blocked[count].replicas > 0;
     }
     cluster_map_fini(&map);

@@ -488,17 +488,20 @@ static void voters_judge(const Torc__Wire__Map *map, struct admin_health *health
 
 static void replacements_judge(const struct admin_status *status, struct admin_health *health)
 {
+    static const char *const reasons[] = {
+        [CLUSTER_NO_MAJORITY] = "has no majority; start its nodes",
+        [CLUSTER_NO_NODE] = "finds no node that answers, has room and has no replica of it yet; "
+                            "`torc-admin node add ADDRESS` adds one",
+        [CLUSTER_NO_PLACE] = "would have too many replicas on one host or in one zone; bring the "
+                             "missing nodes back, or add one (docs/run/zones.md)",
+    };
     struct admin_blocked list[CLUSTER_MAP_NODES_MAX];
     size_t count = admin_blocked_find(status, list);
     for (const struct admin_blocked *blocked = list; blocked < list + count; blocked++)
         problem_add(health, of_replica(ADMIN_REPLACEMENT_BLOCKED, blocked->node, blocked->group),
                     "the cluster cannot move %u %s from node %u to other nodes: group %u %s",
                     blocked->replicas, blocked->replicas == 1 ? "replica" : "replicas",
-                    blocked->node, blocked->group,
-                    blocked->obstacle == CLUSTER_NO_MAJORITY
-                        ? "has no majority; start its nodes"
-                        : "finds no node that answers, has room and has no replica of it yet; "
-                          "`torc-admin node add ADDRESS` adds one");
+                    blocked->node, blocked->group, reasons[blocked->obstacle]);
 }
 
 static bool has_problem(const struct admin_health *health, enum admin_code code)

@@ -306,15 +306,15 @@ static void log_replacements(struct shard_events *events, uint64_t now_ms)
             base_log(BASE_LOG_INFO, "replacement_unblocked", "node=%u after_s=%u", events->id,
                      news.seconds);
         else
-            base_log(
-                BASE_LOG_WARN, "replacement_blocked",
-                "node=%u of_node=%u replicas=%u for_s=%u why=\"%s\" remedy=\"%s\"", events->id,
-                facts->blocked_node, facts->blocked_count, news.seconds,
-                facts->lacks_majority
-                    ? "a shard of that node has no majority, so its members cannot change"
-                    : "no other node that answers and has room lacks a replica of these shards",
-                facts->lacks_majority ? "bring back the missing nodes"
-                                      : "bring the node back, or run `torc-admin node add`");
+            base_log(BASE_LOG_WARN, "replacement_blocked",
+                     "node=%u of_node=%u replicas=%u for_s=%u why=\"%s\" remedy=\"%s\"", events->id,
+                     facts->blocked_node, facts->blocked_count, news.seconds,
+                     facts->lacks_majority
+                         ? "a shard of that node has no majority, so its members cannot change"
+                         : "no other node that answers and has room lacks a replica of these "
+                           "shards, and keeps the rule for hosts and zones",
+                     facts->lacks_majority ? "bring back the missing nodes"
+                                           : "bring the node back, or run `torc-admin node add`");
     }
 }
 

@@ -40,7 +40,7 @@ const struct shard_replacement_facts *node_replacement_facts(const struct node_r
 static enum cluster_liveness liveness_at(const struct cluster_map *map,
                                          const enum cluster_liveness *liveness, uint32_t node)
 {
-    return liveness[cluster_map_find_node(map, node) - map->nodes];
+    return liveness[cluster_spread_position(map, node)];
 }
 
 /* Counts the replicas on dead nodes that cannot get a successor. */
@@ -48,6 +48,8 @@ static void note_blocked(struct node_repair *repair, const enum cluster_liveness
 {
     const struct cluster_map *map = &repair->node->map;
     struct shard_replacement_facts *facts = &repair->repairs.facts;
+    struct cluster_spread spread;
+    cluster_spread_init(&spread, map);
     for (uint32_t g = 0; g < map->group_count; g++) {
         const struct cluster_map_group *group = &map->groups[g];
         for (uint32_t i = 0; i < group->replica_count; i++) {
@@ -55,7 +57,8 @@ static void note_blocked(struct node_repair *repair, const enum cluster_liveness
             if (replica->fate == CLUSTER_LEAVES ||
                 liveness_at(map, liveness, replica->node) != CLUSTER_DEAD)
                 continue;
-            enum cluster_obstacle obstacle = cluster_repair_obstacle(map, liveness, group);
+            enum cluster_obstacle obstacle =
+                cluster_repair_obstacle(&spread, liveness, group, replica);
             if (obstacle != CLUSTER_NO_OBSTACLE && facts->blocked_count++ == 0) {
                 facts->blocked_node = replica->node;
                 facts->lacks_majority = obstacle == CLUSTER_NO_MAJORITY;

@@ -61,10 +61,13 @@ Test(cluster_repair, a_drain_ends_or_has_an_obstacle)
                          leaves[steps[i].node] || liveness[steps[i].node - 1] != CLUSTER_ALIVE;
             }
         }
+        struct cluster_spread spread;
+        cluster_spread_init(&spread, &map);
         for (uint32_t i = 0; i < 3 * map.group_count; i++)
             wrong |=
                 leaves[map.groups[i / 3].replicas[i % 3].node] &&
-                cluster_repair_obstacle(&map, liveness, &map.groups[i / 3]) == CLUSTER_NO_OBSTACLE;
+                cluster_repair_obstacle(&spread, liveness, &map.groups[i / 3],
+                                        &map.groups[i / 3].replicas[i % 3]) == CLUSTER_NO_OBSTACLE;
         cr_assert_not(wrong, "round %d", round);
         cluster_map_fini(&map);
     }

@@ -30,6 +30,7 @@ cc_library(
         "//base:jansson",
         "//cluster",
         "//cluster:map",
+        "//net:address",
         "//net:call",
         "//net:key",
         "//ring",

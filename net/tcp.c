@@ -48,7 +48,7 @@ static bool address_read(const char *text, struct sockaddr_storage *ret_address)
 }
 
 /* Returns a listening socket, or -1 with errno. */
-static int socket_listen(const struct sockaddr_storage *address, int backlog)
+static int socket_listen(const struct sockaddr_storage *address, int backlog, bool shared)
 {
     const int one = 1, zero = 0;
     bool six = address->ss_family == AF_INET6;
@@ -57,6 +57,7 @@ static int socket_listen(const struct sockaddr_storage *address, int backlog)
     if (fd < 0)
         return -1;
     if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(one)) == 0 &&
+        (!shared || setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &one, sizeof(one)) == 0) &&
         (!six || setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &zero, sizeof(zero)) == 0) &&
         bind(fd, (const struct sockaddr *)address, size) == 0 && listen(fd, backlog) == 0)
         return fd;
@@ -66,15 +67,16 @@ static int socket_listen(const struct sockaddr_storage *address, int backlog)
     return -1;
 }
 
-enum torc_status net_tcp_listen(const char *address, int backlog, char text[NET_TCP_TEXT_SIZE],
-                                struct net_tcp_listener *ret_listener)
+static enum torc_status listen_on(const char *address, int backlog, bool shared,
+                                  char text[NET_TCP_TEXT_SIZE],
+                                  struct net_tcp_listener *ret_listener)
 {
     struct sockaddr_storage bound;
     if (!address_read(address, &bound)) {
         snprintf(text, NET_TCP_TEXT_SIZE, "%s: not an address such as 127.0.0.1:7379", address);
         return TORC_INVALID;
     }
-    int fd = socket_listen(&bound, backlog);
+    int fd = socket_listen(&bound, backlog, shared);
     if (fd < 0) {
         int error = errno;
         snprintf(text, NET_TCP_TEXT_SIZE, "cannot listen on %s: %s", address,
@@ -86,4 +88,17 @@ enum torc_status net_tcp_listen(const char *address, int backlog, char text[NET_
     if (getsockname(fd, (struct sockaddr *)&bound, &size) == 0)
         net_tcp_address_write(&bound, ret_listener->address);
     return TORC_OK;
+}
+
+enum torc_status net_tcp_listen(const char *address, int backlog, char text[NET_TCP_TEXT_SIZE],
+                                struct net_tcp_listener *ret_listener)
+{
+    return listen_on(address, backlog, false /* shared */, text, ret_listener);
+}
+
+enum torc_status net_tcp_listen_shared(const char *address, int backlog,
+                                       char text[NET_TCP_TEXT_SIZE],
+                                       struct net_tcp_listener *ret_listener)
+{
+    return listen_on(address, backlog, true /* shared */, text, ret_listener);
 }

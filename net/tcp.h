@@ -20,6 +20,11 @@ struct net_tcp_listener {
  * refused it. `text` then says what is wrong. */
 enum torc_status net_tcp_listen(const char *address, int backlog, char text[NET_TCP_TEXT_SIZE],
                                 struct net_tcp_listener *ret_listener) TORC_MUST_CHECK;
+/* The same with SO_REUSEPORT: further sockets of this kind and this user may have the address, and the
+ * system deals the connections out to them. */
+enum torc_status net_tcp_listen_shared(const char *address, int backlog,
+                                       char text[NET_TCP_TEXT_SIZE],
+                                       struct net_tcp_listener *ret_listener) TORC_MUST_CHECK;
 
 /* Writes an address like "127.0.0.1:7379" or "[::1]:7379". */
 void net_tcp_address_write(const struct sockaddr_storage *address, char text[NET_TCP_ADDRESS_SIZE]);

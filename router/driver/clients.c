@@ -483,6 +483,7 @@ static enum torc_status open_port(struct router_clients *clients, enum port port
                                   const char *address, char text[ROUTER_CLIENTS_TEXT_SIZE])
 {
     struct router_listener_config listener = {.address = address,
+                                              .reuse_port = clients->config.reuse_port,
                                               .on_client =
                                                   port == PORT_TLS ? on_tls_client : on_client,
                                               .on_refusal = on_refusal,

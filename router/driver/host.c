@@ -391,6 +391,7 @@ static bool open_clients(struct host *host)
 {
     struct router_clients_config config = {.listen = host->config->resp_listen,
                                            .tls_listen = host->config->resp_tls_listen,
+                                           .reuse_port = host->config->resp_reuse_port,
                                            .tls = router_driver_tls(host->config),
                                            .insecure = host->config->insecure,
                                            .clients_max = host->config->clients_max,

@@ -124,7 +124,9 @@ enum torc_status router_listener_new(uv_loop_t *loop, const struct router_listen
                                      struct router_listener **ret_listener)
 {
     struct net_tcp_listener socket;
-    enum torc_status status = net_tcp_listen(config->address, BACKLOG, text, &socket);
+    enum torc_status status = config->reuse_port
+                                  ? net_tcp_listen_shared(config->address, BACKLOG, text, &socket)
+                                  : net_tcp_listen(config->address, BACKLOG, text, &socket);
     if (status != TORC_OK)
         return status;
     struct router_listener *listener = calloc(1, sizeof(*listener));

@@ -8,6 +8,7 @@
 #ifndef TORC_ROUTER_DRIVER_LISTENER_H
 #define TORC_ROUTER_DRIVER_LISTENER_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 #include <uv.h>
@@ -22,6 +23,7 @@ enum { ROUTER_LISTENER_TEXT_SIZE = NET_TCP_TEXT_SIZE };
 
 struct router_listener_config {
     const char *address; /* "127.0.0.1:7379", "[::1]:7379". Port *: the system chooses one. */
+    bool reuse_port;     /* See net_tcp_listen_shared. */
     /* A client has connected. `fd` is its non-blocking socket, which on_client has to close. */
     void (*on_client)(void *context, int fd);
     /* Returns the error for a client for which there is no free descriptor. The listener sends it,

@@ -31,6 +31,9 @@
     DRIVER(char *, resp_tls_listen, "resp.tls_listen", STRING, 0, 0, "",                           \
         "The address to which Redis clients connect with TLS. Empty: there is no such port.",      \
         .check = check_listen)                                                                     \
+    DRIVER(bool, resp_reuse_port, "resp.reuse_port", BOOL, 0, 0, "false",                          \
+        "Routers of one user that all have this setting may listen on the same ports, and the "    \
+        "system deals new clients out to them (SO_REUSEPORT).")                                    \
     DRIVER(char *, tls_cert_file, "tls-cert-file", STRING, 0, 0, "",                               \
         "A PEM file with the router's certificate, followed by those of intermediate "             \
         "authorities. The router loads the TLS files again when they change.")                     \

@@ -18,6 +18,17 @@ Test(tcp, an_address_has_one_listener)
     close(second.fd);
 }
 
+Test(tcp, an_address_is_shared_only_if_all_agree)
+{
+    struct net_tcp_listener first, second;
+    char text[NET_TCP_TEXT_SIZE];
+    cr_assert_eq(net_tcp_listen_shared("127.0.0.1:*", 1, text, &first), TORC_OK);
+    cr_assert_eq(net_tcp_listen(first.address, 1, text, &second), TORC_LOCKED);
+    cr_assert_eq(net_tcp_listen_shared(first.address, 1, text, &second), TORC_OK);
+    close(first.fd);
+    close(second.fd);
+}
+
 Test(tcp, other_texts_are_no_addresses)
 {
     static const char *const texts[] = {

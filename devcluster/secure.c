@@ -1,11 +1,10 @@
 #include "devcluster/secure.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "access/codec.h"
@@ -15,6 +14,7 @@
 #include "admin/client/target.h"
 #include "admin/cluster/files.h"
 #include "base/assert.h"
+#include "net/small_file.h"
 #include "tls/issue.h"
 #include "tls/probe.h"
 
@@ -66,15 +66,6 @@ int admin_secure_make_files(const struct admin_dev *dev)
 
 /* ---- The password ---- */
 
-static void password_make(char password[PASSWORD_SIZE])
-{
-    uint8_t bytes[32];
-    ssize_t got = getrandom(bytes, sizeof(bytes), 0);
-    TORC_ASSERT(got == (ssize_t)sizeof(bytes));
-    for (size_t i = 0; i < sizeof(bytes); i++)
-        (void)snprintf(password + 2 * i, 3, "%02x", bytes[i]);
-}
-
 /* Reads the first line of the file. False: it is missing, empty or too long. */
 static bool password_read(const struct admin_dev *dev, char password[PASSWORD_SIZE])
 {
@@ -92,21 +83,11 @@ static bool password_read(const struct admin_dev *dev, char password[PASSWORD_SI
 /* The file has no line end, so that programs can take all of it. */
 static int password_write(const struct admin_dev *dev, const char *password)
 {
-    char path[PATH_MAX], temporary[PATH_MAX];
+    char path[PATH_MAX], error[NET_KEY_ERROR_SIZE];
     admin_dev_file_path(dev, ADMIN_SECURE_PASSWORD, path);
-    admin_dev_file_path(dev, ADMIN_SECURE_PASSWORD ".XXXXXX", temporary);
-    ssize_t size = (ssize_t)strlen(password);
-    int fd = mkostemp(temporary, O_CLOEXEC);
-    if (fd >= 0)
-        errno = ENOSPC; /* The reason of a short write. */
-    bool written = fd >= 0 && write(fd, password, (size_t)size) == size && fsync(fd) == 0 &&
-                   rename(temporary, path) == 0;
-    int code = written ? 0 : admin_fail("%s cannot be written: %s", path, strerror(errno));
-    if (fd >= 0 && !written)
-        (void)unlink(temporary);
-    if (fd >= 0)
-        close(fd);
-    return code;
+    enum torc_status status = net_small_file_replace(path, base_bytes_text(password),
+                                                     S_IRUSR | S_IWUSR, NULL /* owner */, error);
+    return status == TORC_OK ? 0 : admin_fail("%s", error);
 }
 
 /* Appends the rules of `default` with this password alone. `stored` may be NULL. */
@@ -173,7 +154,7 @@ static int plan_password(struct admission *plan, const struct admin_dev *dev,
     if (stored != NULL && !plan->password_is_new)
         return 0;
     if (plan->password_is_new)
-        password_make(plan->password);
+        admin_cluster_password_make(plan->password);
     int code = rules_make(stored, plan->password, &plan->rules);
     torc__wire__access_user__init(&plan->user);
     plan->user.name = (ProtobufCBinaryData){name.size, (uint8_t *)name.data};
@@ -262,14 +243,7 @@ static void path_print(const struct admin_dev *dev, const char *name, FILE *out)
 {
     char path[PATH_MAX];
     admin_dev_file_path(dev, name, path);
-    if (path[strspn(path, ADMIN_SHELL_PLAIN)] == '\0') {
-        (void)fputs(path, out);
-        return;
-    }
-    (void)fputc('\'', out);
-    for (const char *at = path; *at != '\0'; at++)
-        (void)fprintf(out, *at == '\'' ? "'\\%c'" : "%c", *at);
-    (void)fputc('\'', out);
+    admin_word_write(path, out);
 }
 
 /* The password goes through the environment, since other users can read a process's arguments. */

@@ -57,8 +57,11 @@ static bool sync_directory_of(char *path)
     return synced;
 }
 
-enum torc_status net_small_file_make(const char *path, struct base_bytes content, mode_t mode,
-                                     char error[NET_KEY_ERROR_SIZE])
+/* `publish` gives the finished file its name: rename, or link, which fails if the name is taken. */
+static enum torc_status write_whole(const char *path, struct base_bytes content, mode_t mode,
+                                    const struct net_file_owner *owner,
+                                    int (*publish)(const char *from, const char *to),
+                                    char error[NET_KEY_ERROR_SIZE])
 {
     char temporary[PATH_MAX + sizeof(".XXXXXX")];
     snprintf(temporary, sizeof(temporary), "%s.XXXXXX", path);
@@ -68,11 +71,24 @@ enum torc_status net_small_file_make(const char *path, struct base_bytes content
         return TORC_IO;
     }
     errno = ENOSPC; /* A short write sets none. */
-    /* Unlike rename, link fails if the name is taken. */
     bool made = write(fd, content.data, content.size) == (ssize_t)content.size &&
-                fchmod(fd, mode) == 0 && fsync(fd) == 0 && link(temporary, path) == 0;
+                (owner == NULL || fchown(fd, owner->user, owner->group) == 0) &&
+                fchmod(fd, mode) == 0 && fsync(fd) == 0 && publish(temporary, path) == 0;
     enum torc_status status = made ? TORC_OK : fail("make", path, error);
     close(fd);
     unlink(temporary);
     return status == TORC_OK && !sync_directory_of(temporary) ? fail("sync", path, error) : status;
+}
+
+enum torc_status net_small_file_make(const char *path, struct base_bytes content, mode_t mode,
+                                     char error[NET_KEY_ERROR_SIZE])
+{
+    return write_whole(path, content, mode, NULL /* owner */, link, error);
+}
+
+enum torc_status net_small_file_replace(const char *path, struct base_bytes content, mode_t mode,
+                                        const struct net_file_owner *owner,
+                                        char error[NET_KEY_ERROR_SIZE])
+{
+    return write_whole(path, content, mode, owner, rename, error);
 }

@@ -20,4 +20,13 @@ enum torc_status net_small_file_read(const char *path, char error[NET_KEY_ERROR_
 enum torc_status net_small_file_make(const char *path, struct base_bytes content, mode_t mode,
                                      char error[NET_KEY_ERROR_SIZE]) TORC_MUST_CHECK;
 
+struct net_file_owner {
+    uid_t user;
+    gid_t group;
+};
+/* As net_small_file_make, but a file that exists is replaced. `owner` may be NULL: the process. */
+enum torc_status net_small_file_replace(const char *path, struct base_bytes content, mode_t mode,
+                                        const struct net_file_owner *owner,
+                                        char error[NET_KEY_ERROR_SIZE]) TORC_MUST_CHECK;
+
 #endif /* TORC_NET_SMALL_FILE_H */

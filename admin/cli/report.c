@@ -43,8 +43,7 @@ const char *admin_command_begin(const char *text, size_t *ret_replaced)
     return "";
 }
 
-/* Writes a word as a shell takes it, in quotes if it needs them. */
-static void word_write(const char *word, FILE *out)
+void admin_word_write(const char *word, FILE *out)
 {
     static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
                                 "/._-:,=+@%";
@@ -82,7 +81,7 @@ static void command_write(const char *command, size_t size, FILE *out)
         if (!needs_option(command, size, &cluster_options[i]))
             continue;
         fprintf(out, " %s ", cluster_options[i].name);
-        word_write(cluster_options[i].value, out);
+        admin_word_write(cluster_options[i].value, out);
     }
 }
 

@@ -29,6 +29,9 @@ void admin_cluster_option_add(const char *name, const char *value);
  */
 const char *admin_command_begin(const char *text, size_t *ret_replaced);
 
+/* Writes a word as a shell takes it, in quotes if it needs them. */
+void admin_word_write(const char *word, FILE *out);
+
 /* Prints a text, and completes the commands in it as described above. */
 void admin_print(FILE *out, const char *format, ...) __attribute__((format(printf, 2, 3)));
 

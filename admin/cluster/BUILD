@@ -7,6 +7,7 @@ cc_library(
     hdrs = glob(["*.h"]),
     visibility = [
         "//admin:__pkg__",
+        "//admin/setup:__pkg__",
         "//devcluster:__pkg__",
         "//tests:__subpackages__",
     ],
@@ -20,5 +21,6 @@ cc_library(
         "//cluster",
         "//net:address",
         "//net:key",
+        "//tls:issue",
     ],
 )

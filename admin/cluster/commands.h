@@ -1,9 +1,12 @@
 /*
- * admin/cluster/commands -- `cluster adopt`, `cluster keys` and `cluster keygen`.
+ * admin/cluster/commands -- `cluster new`, `cert`, `invite`, `adopt`, `keys` and `keygen`.
  */
 #ifndef TORC_ADMIN_CLUSTER_COMMANDS_H
 #define TORC_ADMIN_CLUSTER_COMMANDS_H
 
+int admin_cluster_new_main(int argc, char **argv);
+int admin_cluster_cert_main(int argc, char **argv);
+int admin_cluster_invite_main(int argc, char **argv);
 int admin_cluster_adopt_main(int argc, char **argv);
 int admin_cluster_keys_main(int argc, char **argv);
 int admin_cluster_keygen_main(int argc, char **argv);

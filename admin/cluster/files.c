@@ -4,10 +4,13 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/random.h>
 #include <sys/stat.h>
 
 #include "admin/cli/report.h"
 #include "admin/client/target.h"
+#include "base/assert.h"
+#include "net/fields.h"
 
 int admin_cluster_key_make(const char *path, struct net_key *ret_key)
 {
@@ -74,4 +77,12 @@ void admin_cluster_files_print(const char *dir)
            "  router.key    for the routers (key_file)\n"
            "  admin.key     for torc-admin (--key-file)\n",
            dir);
+}
+
+void admin_cluster_password_make(char password[ADMIN_CLUSTER_PASSWORD_SIZE])
+{
+    uint8_t bytes[ADMIN_CLUSTER_PASSWORD_SIZE / 2];
+    ssize_t got = getrandom(bytes, sizeof(bytes), 0);
+    TORC_ASSERT(got == (ssize_t)sizeof(bytes));
+    net_fields_hex(bytes, sizeof(bytes), password);
 }

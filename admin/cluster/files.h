@@ -24,4 +24,8 @@ void admin_cluster_files_print(const char *dir);
 /* Reads a key file, or makes it if there is none. Returns as admin_cluster_files_make does. */
 int admin_cluster_key_make(const char *path, struct net_key *ret_key);
 
+enum { ADMIN_CLUSTER_PASSWORD_SIZE = 65 };
+/* Draws a password of 256 bits, as hexadecimal digits. */
+void admin_cluster_password_make(char password[ADMIN_CLUSTER_PASSWORD_SIZE]);
+
 #endif /* TORC_ADMIN_CLUSTER_FILES_H */

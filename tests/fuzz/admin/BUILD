@@ -8,3 +8,9 @@ torc_fuzz_test(
         "//tests/lib:scratch",
     ],
 )
+
+torc_fuzz_test(
+    name = "invite_fuzz",
+    corpus = glob(["corpus/invite/*"]),
+    deps = ["//admin/cluster"],
+)

@@ -21,6 +21,9 @@ Test(net_small_file, a_file_is_whole)
     cr_assert_eq(net_small_file_read(path, error, &file), TORC_OK);
     cr_assert(file.size == 3 && file.mode == S_IRUSR);
     cr_assert_eq(net_small_file_make(path, base_bytes_text("d"), S_IRUSR, error), TORC_EXISTS);
+    cr_assert_eq(net_small_file_replace(path, base_bytes_text("d"), S_IRWXU, NULL, error), TORC_OK);
+    cr_assert_eq(net_small_file_read(path, error, &file), TORC_OK);
+    cr_assert(file.size == 1 && file.mode == S_IRWXU);
     snprintf(pattern, sizeof(pattern), "%s.*", path);
     cr_assert_eq(glob(pattern, 0, NULL, &found), GLOB_NOMATCH);
     unlink(path);

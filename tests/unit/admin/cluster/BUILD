@@ -4,3 +4,16 @@ torc_unit_test(
     name = "files_test",
     deps = ["//admin/cluster"],
 )
+
+torc_unit_test(
+    name = "hosts_test",
+    deps = ["//admin/cluster"],
+)
+
+torc_unit_test(
+    name = "invite_test",
+    deps = [
+        "//admin/cluster",
+        "//tests/lib:scratch",
+    ],
+)

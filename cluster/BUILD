@@ -35,6 +35,7 @@ cc_library(
 cc_library(
     name = "cluster",
     srcs = [
+        "balance.c",
         "change.c",
         "leaders.c",
         "nodes.c",
@@ -43,6 +44,7 @@ cc_library(
         "spread.c",
     ],
     hdrs = [
+        "balance.h",
         "change.h",
         "leaders.h",
         "nodes.h",

@@ -53,6 +53,11 @@ struct change {
     Torc__Wire__MoveSettings moves;
     Torc__Wire__CloseGroup close;
     Torc__Wire__ReturnGroup back;
+    Torc__Wire__LabelNode label;
+    Torc__Wire__PreferZone prefer;
+    Torc__Wire__AddNode join;
+    Torc__Wire__Node node;
+    char texts[3][CLUSTER_HOST_SIZE + 2];
     Torc__Wire__Group group;
     Torc__Wire__Replica replica, *replica_list;
     Torc__Wire__VnodeOwner rows[ITEMS_MAX], *row_list[ITEMS_MAX];
@@ -136,9 +141,58 @@ static void take_return(struct input *input, const struct cluster_map *map, stru
     change->place.return_group = &change->back;
 }
 
+/* Most labels are empty or one of three letters, so that nodes share them. */
+static char *take_label(struct input *input, char *text)
+{
+    static const size_t sizes[] = {0, 1, 1, 1, 1, 1, CLUSTER_ZONE_SIZE - 1, CLUSTER_HOST_SIZE - 1};
+    size_t size = take_near(input, sizes[take(input) % 8]) % (CLUSTER_HOST_SIZE + 2);
+    memset(text, (int)(take_near(input, 'a' + take(input) % 3) % 256), size);
+    text[size] = '\0';
+    return text;
+}
+
+/* The changes that carry labels. */
+static void take_labelled(struct input *input, const struct cluster_map *map, struct change *change)
+{
+    char *host = take_label(input, change->texts[0]), *zone = take_label(input, change->texts[1]);
+    uint32_t known = map->nodes[take(input) % map->node_count].id;
+    uint32_t unused = map->node_count + map->former_node_count + 1;
+    switch (take(input) % 3) {
+    case 0:
+        change->label = (Torc__Wire__LabelNode){.node = (uint32_t)take_near(input, known),
+                                                .host = host,
+                                                .sets_zone = take(input) % 2,
+                                                .zone = zone};
+        change->place.change_case = TORC__WIRE__PLACE__CHANGE_LABEL_NODE;
+        change->place.label_node = &change->label;
+        return;
+    case 1:
+        change->prefer = (Torc__Wire__PreferZone){.zone = zone};
+        change->place.change_case = TORC__WIRE__PLACE__CHANGE_PREFER_ZONE;
+        change->place.prefer_zone = &change->prefer;
+        return;
+    default:
+        snprintf(change->texts[2], sizeof(change->texts[2]), "tcp://127.0.0.1:%u", 7000 + unused);
+        change->storage[0] = (uint8_t)unused;
+        change->node = (Torc__Wire__Node){.id = (uint32_t)take_near(input, unused),
+                                          .storage = {WIRE_ID_SIZE, change->storage},
+                                          .address = change->texts[2],
+                                          .host = host,
+                                          .zone = zone};
+        change->join =
+            (Torc__Wire__AddNode){.node = &change->node, .replaces = take(input) % 2 * known};
+        change->place.change_case = TORC__WIRE__PLACE__CHANGE_ADD_NODE;
+        change->place.add_node = &change->join;
+    }
+}
+
 static void take_change(struct input *input, const struct cluster_map *map, struct change *change)
 {
     torc__wire__place__init(&change->place);
+    if (map->feature_level >= CLUSTER_LEVEL_ACCESS && take(input) % 2 == 0) {
+        take_labelled(input, map, change);
+        return;
+    }
     change->place.change_case = (Torc__Wire__Place__ChangeCase)(take(input) % 11);
     switch (change->place.change_case) {
     case TORC__WIRE__PLACE__CHANGE_MARK_USED:
@@ -213,7 +267,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     static struct change change;
     struct input input = {data, size};
     struct cluster_map map, before;
-    map_make(&map, 1 + take(&input) % CLUSTER_LEVEL_CLOSES);
+    static const uint32_t levels[] = {1,
+                                      CLUSTER_LEVEL_MOVES,
+                                      CLUSTER_LEVEL_CLOSES,
+                                      CLUSTER_LEVEL_PLACES,
+                                      CLUSTER_LEVEL_PLACES - 1,
+                                      CLUSTER_LEVEL_PLACES};
+    map_make(&map, levels[take(&input) % 6]);
     cluster_map_init(&before, base_allocator_system());
     while (input.size > 0) {
         const char *text = NULL;

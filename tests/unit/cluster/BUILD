@@ -1,11 +1,25 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
 load("//tests:defs.bzl", "torc_purity_test", "torc_unit_test")
 
 package(default_visibility = ["//visibility:private"])
+
+cc_library(
+    name = "random_map",
+    testonly = True,
+    srcs = ["random_map.c"],
+    hdrs = ["random_map.h"],
+    deps = [
+        "//base",
+        "//cluster",
+        "//tests/lib:simple_map",
+    ],
+)
 
 [
     torc_unit_test(
         name = name,
         deps = [
+            ":random_map",
             "//cluster",
             "//tests/lib:counting",
             "//tests/lib:simple_map",
@@ -13,6 +27,7 @@ package(default_visibility = ["//visibility:private"])
     )
     for name in [
         "addresses_test",
+        "balance_test",
         "change_test",
         "codec_test",
         "leaders_test",
@@ -20,6 +35,7 @@ package(default_visibility = ["//visibility:private"])
         "nodes_test",
         "repair_test",
         "settings_test",
+        "spread_test",
     ]
 ]
 

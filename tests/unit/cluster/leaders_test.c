@@ -89,3 +89,18 @@ Test(leaders, preferred_ones_are_even_over_the_active_nodes)
     cr_assert(nodes[0] == 0 && nodes[3] == 0 && counts[1] == 0 && counts[2] == 3 && counts[3] == 3);
     cluster_map_fini(&map);
 }
+
+/* A shard without a voter in the preferred zone still gets a leader. */
+Test(leaders, a_preferred_zone_leads_evenly)
+{
+    struct cluster_map map;
+    uint32_t nodes[8], counts[5] = {0};
+    simple_map_init(&map, 4, 7, 4);
+    map.preferred_zone[0] = map.nodes[1].zone[0] = map.nodes[3].zone[0] = 'x';
+    map.groups[3].replicas[1].voter = map.groups[3].replicas[3].voter = false;
+    cluster_leaders_prefer(base_allocator_system(), &map, nodes);
+    for (size_t g = 1; g < 8; g++)
+        counts[nodes[g]]++;
+    cr_assert(counts[2] == 3 && counts[4] == 3 && (nodes[3] == 1 || nodes[3] == 3));
+    cluster_map_fini(&map);
+}

@@ -5,6 +5,7 @@
 
 #include "base/prng.h"
 #include "tests/lib/simple_map.h"
+#include "tests/unit/cluster/random_map.h"
 
 enum { NODES_MAX = 9, SHARDS_MAX = 30 };
 
@@ -86,4 +87,69 @@ Test(cluster_repair, a_new_node_gets_its_share)
         cr_assert_eq(cluster_share_plan(&map, liveness, map.node_count, steps), 0);
         cluster_map_fini(&map);
     }
+}
+
+/* While all nodes live, the rule never blocks a drain that leaves enough nodes. */
+Test(cluster_repair, a_drain_keeps_the_rule_and_ends)
+{
+    const enum cluster_liveness liveness[NODES_MAX] = {CLUSTER_ALIVE};
+    struct base_prng prng = base_prng_seeded(3);
+    for (int round = 0; round < 1000; round++) {
+        random_map_draw(&map, &prng, NODES_MAX, SHARDS_MAX);
+        unsigned drained = 0, used = 0;
+        for (uint32_t spare = map.node_count - map.groups[0].replica_count; spare > 0; spare--) {
+            uint32_t at = (uint32_t)base_prng_range(&prng, 0, map.node_count - 1);
+            map.nodes[at].state = CLUSTER_NODE_DRAINING;
+            drained |= 1U << at;
+        }
+        for (size_t count; (count = cluster_repair_plan(&map, liveness, steps, SHARDS_MAX)) > 0;)
+            random_map_carry_out(&map, steps, count);
+        for (uint32_t g = 0; g < map.group_count; g++)
+            used |= random_map_nodes_of(&map.groups[g]);
+        cr_assert_eq(used & drained, 0, "round %d", round);
+        cluster_map_fini(&map);
+    }
+}
+
+Test(cluster_repair, a_share_keeps_the_rule)
+{
+    const enum cluster_liveness liveness[NODES_MAX] = {CLUSTER_ALIVE};
+    struct base_prng prng = base_prng_seeded(4);
+    size_t total = 0;
+    for (int round = 0; round < 1000; round++) {
+        random_map_draw(&map, &prng, NODES_MAX, SHARDS_MAX);
+        size_t count = cluster_share_plan(&map, liveness, 1, steps);
+        random_map_carry_out(&map, steps, count);
+        total += count;
+        cluster_map_fini(&map);
+    }
+    cr_assert_gt(total, 500);
+}
+
+/* Nodes 1 and 2 are one host, 3 and 4 the next, and so on. Each group is on nodes 1, 3 and 5. */
+Test(cluster_repair, a_dead_host_is_not_rebuilt_on_the_others)
+{
+    enum cluster_liveness liveness[NODES_MAX] = {CLUSTER_DEAD, CLUSTER_DEAD};
+    struct cluster_spread spread;
+    simple_map_init(&map, 6, 1, 1);
+    for (uint32_t i = 0; i < 6; i++) {
+        struct cluster_map_group *group = &map.groups[i / 3];
+        map.nodes[i].host[0] = (char)('a' + i / 2);
+        group->replicas[i % 3] = group->replicas[i % 3 * 2];
+        group->replicas[i % 3].used = true;
+        group->replica_count = 3;
+    }
+    cluster_spread_init(&spread, &map);
+    cr_assert_eq(cluster_repair_plan(&map, liveness, steps, SHARDS_MAX), 0);
+    cr_assert_eq(cluster_repair_obstacle(&spread, liveness, &map.groups[1], map.groups[1].replicas),
+                 CLUSTER_NO_PLACE);
+    liveness[1] = CLUSTER_ALIVE;
+    cr_assert_eq(cluster_repair_plan(&map, liveness, steps, SHARDS_MAX), 2);
+    cr_assert(steps[0].node == 2 && steps[1].node == 2);
+    /* The operator gives the host up. */
+    liveness[1] = CLUSTER_DEAD;
+    map.nodes[0].state = map.nodes[1].state = CLUSTER_NODE_REMOVED;
+    cr_assert_eq(cluster_repair_plan(&map, liveness, steps, SHARDS_MAX), 2);
+    cr_assert(steps[0].node == 4 && steps[1].node == 6);
+    cluster_map_fini(&map);
 }

@@ -65,8 +65,9 @@ static uint64_t places_hash(const struct cluster_map *map)
     for (uint32_t g = 0; g < map->group_count; g++) {
         for (uint32_t i = 0; i < map->groups[g].replica_count; i++) {
             const struct cluster_map_replica *replica = &map->groups[g].replicas[i];
-            const uint64_t words[] = {hash, replica->id,
-                                      cluster_map_find_node(map, replica->node)->state};
+            const struct cluster_map_node *node = cluster_map_find_node(map, replica->node);
+            const uint64_t words[] = {hash, replica->id, node->state,
+                                      cluster_leaders_are_wanted_on(map, node)};
             hash = base_hash(base_bytes_of(words, sizeof(words)));
         }
     }

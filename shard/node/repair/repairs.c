@@ -4,7 +4,11 @@
  *   - The leader of the placement group does so for replicas on nodes that are drained or removed,
  *     or that it has not heard for replace_after (cluster/repair.h).
  *   - Every node does so for its own replicas that are lost, after a shorter wait.
+ *
+ * Every node also keeps its host and zone in the map up to date, since the plans depend on them.
  */
+#include <string.h>
+
 #include "cluster/repair.h"
 #include "shard/node/repair/repair_int.h"
 
@@ -146,6 +150,29 @@ static void order(struct node_core *node, uint32_t to, const struct cluster_repl
     node_place(node, to, &place);
 }
 
+static bool differs(const char *setting, const char *label)
+{
+    return setting[0] != '\0' && strcmp(setting, label) != 0;
+}
+
+/* Asks again until the map has the settings. An empty setting leaves the label to `torc-admin node zone`. */
+static void report_labels(struct node_core *node)
+{
+    const struct cluster_map_node *self = cluster_map_find_node(&node->map, node->config.id);
+    if (node->map.feature_level < CLUSTER_LEVEL_PLACES || self == NULL ||
+        !(differs(node->config.host, self->host) || differs(node->config.zone, self->zone)))
+        return;
+    Torc__Wire__LabelNode label = TORC__WIRE__LABEL_NODE__INIT;
+    label.node = self->id;
+    label.host = node->config.host;
+    label.sets_zone = node->config.zone[0] != '\0';
+    label.zone = node->config.zone;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_LABEL_NODE;
+    place.label_node = &label;
+    node_place(node, node_place_target(node), &place);
+}
+
 uint64_t node_repairs_turn(struct node_repair *repair)
 {
     struct node_core *node = repair->node;
@@ -153,6 +180,7 @@ uint64_t node_repairs_turn(struct node_repair *repair)
     if (node->now_ms < repair->repairs.at_ms)
         return repair->repairs.at_ms;
     repair->repairs.at_ms = node_next_tick(node, REPAIRS_INTERVAL_MS);
+    report_labels(node);
     size_t count = plan_for_cluster(repair, list);
     if (count > 0)
         order(node, node->config.id, list, count);

@@ -5,11 +5,11 @@
 
 static bool has_to_change(const struct cluster_map_group *group, const struct admin_goal *goal)
 {
-    bool has_joiner = cluster_map_replica_on(group, goal->joiner) != NULL;
+    bool must_rest = goal->all_groups || cluster_map_replica_on(group, goal->joiner) != NULL;
     for (uint32_t i = 0; i < group->replica_count; i++) {
         const struct cluster_map_replica *replica = &group->replicas[i];
         if (replica->node == goal->leaver ||
-            (has_joiner && (!replica->voter || replica->fate != CLUSTER_STAYS)))
+            (must_rest && (!replica->voter || replica->fate != CLUSTER_STAYS)))
             return true;
         for (size_t j = 0; j < goal->step_count; j++) {
             if (goal->steps[j].replica == replica->id)

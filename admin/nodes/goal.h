@@ -9,6 +9,7 @@
 struct admin_goal {  /* Zero in a field asks for nothing. */
     uint32_t leaver; /* This node has no replica. */
     uint32_t joiner; /* This node has the map, and no change is under way in its groups. */
+    bool all_groups; /* No change is under way in any group. */
     const struct cluster_replacement *steps; /* These replicas are gone. */
     size_t step_count;
 };

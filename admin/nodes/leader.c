@@ -1,11 +1,14 @@
 /*
- * The commands `leader transfer` and `leader balance`. The map does not say who leads, so they ask the
- * present leaders directly, and look whether the wanted ones have taken over.
+ * The commands `leader transfer`, `leader balance` and `leader prefer`. The map does not say who leads, so
+ * they ask the present leaders directly, and look whether the wanted ones have taken over.
  */
+#include <string.h>
+
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 #include "admin/client/view.h"
 #include "admin/nodes/commands.h"
+#include "admin/nodes/rule.h"
 #include "cluster/leaders.h"
 
 enum { TRANSFER_MS_MAX = 15000, LOOK_INTERVAL_MS = 200 };
@@ -70,6 +73,7 @@ choice_of(const struct admin_view *view, const struct cluster_map_group *group, 
             choice.candidates[choice.candidate_count++] =
                 position(&view->map, group->replicas[i].node);
     }
+    cluster_leaders_keep_to_zone(&view->map, &choice);
     return choice;
 }
 
@@ -222,6 +226,15 @@ static int balance(struct admin_view *view, struct transfers *plan)
     return code != 0 ? code : check_all_are_led(view);
 }
 
+static void print_result(const struct transfers *plan, bool json)
+{
+    if (json)
+        admin_json_print(json_pack("{s:I}", "moved", (json_int_t)plan->count));
+    else
+        printf("Done: %zu %s another leader.\n", plan->count,
+               plan->count == 1 ? "shard has" : "shards have");
+}
+
 static int run(const struct admin_usage *usage, int argc, char **argv)
 {
     static struct admin_view view;
@@ -234,11 +247,8 @@ static int run(const struct admin_usage *usage, int argc, char **argv)
     if (code == 0)
         code =
             line.positional_count == 0 ? balance(&view, &plan) : transfer(&view, argv + 1, &plan);
-    if (code == 0 && line.json)
-        admin_json_print(json_pack("{s:I}", "moved", (json_int_t)plan.count));
-    else if (code == 0)
-        printf("Done: %zu %s another leader.\n", plan.count,
-               plan.count == 1 ? "shard has" : "shards have");
+    if (code == 0)
+        print_result(&plan, line.json);
     admin_view_close(&view);
     return code;
 }
@@ -258,7 +268,75 @@ int admin_leader_balance_main(int argc, char **argv)
     static const struct admin_usage usage = {
         "torc-admin leader balance [OPTIONS]",
         "Spreads the leaders of the shards evenly over the nodes, at once. No data moves.\n"
-        "Nodes do that by themselves too, but not while a node is down.\n" LEADER_HELP,
+        "Nodes do that by themselves too, but not while a node is down. If a zone is preferred,\n"
+        "its nodes lead all shards that they can.\n" LEADER_HELP,
         "  torc-admin leader balance --nodes tcp://10.0.0.1:7380\n", 0, 0};
     return run(&usage, argc, argv);
+}
+
+/* Returns 0 once the view has a map that prefers the zone. */
+static int prefer(struct admin_view *view, char *zone, FILE *out)
+{
+    char text[ADMIN_PLACE_TEXT_SIZE];
+    if (admin_rule_check_level(&view->map) != 0)
+        return 1;
+    Torc__Wire__PreferZone change = TORC__WIRE__PREFER_ZONE__INIT;
+    Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
+    change.zone = zone;
+    place.id = 1;
+    place.change_case = TORC__WIRE__PLACE__CHANGE_PREFER_ZONE;
+    place.prefer_zone = &change;
+    if (admin_place(view->status.map, &place, ADMIN_PLACE_TIMEOUT_MS, text) != TORC_OK)
+        return admin_fail("%s", text);
+    if (zone[0] == '\0')
+        fputs("No zone is preferred.\n", out);
+    else
+        fprintf(out, "Zone %s is preferred.\n", zone);
+    admin_view_refresh(view);
+    if (strcmp(view->map.preferred_zone, zone) == 0)
+        return 0;
+    return admin_fail(
+        "the nodes that answer do not have that in their maps, so no leader has moved. "
+        "`torc-admin leader balance` moves them");
+}
+
+int admin_leader_prefer_main(int argc, char **argv)
+{
+    static const struct admin_usage usage = {
+        "torc-admin leader prefer ZONE|--none [OPTIONS]",
+        "Lets the nodes of ZONE lead all shards that have a replica there, such as the zone of "
+        "the\n"
+        "clients. The leaders move at once, and return by themselves after a failure. While the "
+        "zone\n"
+        "is down, other nodes lead. `leader transfer` still overrides it for a "
+        "shard.\n" LEADER_HELP,
+        "  torc-admin leader prefer rack-a --nodes tcp://10.0.0.1:7380\n"
+        "  torc-admin leader prefer --none\n",
+        0, 1};
+    static struct admin_view view;
+    static struct transfers plan;
+    struct admin_target_options where = {NULL, NULL};
+    bool none = false, json = false;
+    const struct admin_option options[] = {
+        {"--none", ADMIN_OPTION_FLAG, NULL, "prefer no zone any more", &none, 0, 0},
+        ADMIN_TARGET_OPTIONS(where),
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
+    };
+    size_t count;
+    int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
+                                  &count);
+    if (code >= 0)
+        return code;
+    char *zone = count == 1 ? argv[1] : "";
+    if (none == (zone[0] != '\0'))
+        return admin_refuse("give either the name of a zone, or --none");
+    code = admin_view_open(&view, &where);
+    if (code == 0)
+        code = prefer(&view, zone, json ? stderr : stdout);
+    if (code == 0)
+        code = balance(&view, &plan);
+    if (code == 0)
+        print_result(&plan, json);
+    admin_view_close(&view);
+    return code;
 }

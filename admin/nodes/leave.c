@@ -6,6 +6,7 @@
 #include "admin/cli/report.h"
 #include "admin/nodes/commands.h"
 #include "admin/nodes/order.h"
+#include "admin/nodes/rule.h"
 
 static int set_state(struct admin_order *order, uint32_t node, enum cluster_node_state state)
 {
@@ -56,6 +57,7 @@ static void describe(const struct admin_order *order, const struct cluster_map_n
         fprintf(out, "gives its %u %s", replicas,
                 replicas == 1 ? "replica to another node" : "replicas to other nodes");
     fputs(state == CLUSTER_NODE_REMOVED ? ", and leaves the cluster for good.\n" : ".\n", out);
+    admin_rule_warn(out, &order->view.map, node->id, NULL);
 }
 
 static int empty(struct admin_order *order, const struct cluster_map_node *node,

@@ -2,6 +2,7 @@
  * The commands `node list` and `replica list`. Each function for a row prints it, or adds it to a JSON array.
  */
 #include <inttypes.h>
+#include <string.h>
 
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
@@ -12,8 +13,28 @@ struct node_load {
     uint32_t replicas, leaders;
 };
 
+/* The widths of the columns for labels. 0: no node has that label, so the column is left out. */
+struct widths {
+    int host, zone;
+};
+
+static int widen(int width, const char *label)
+{
+    int needed = (int)strlen(label);
+    needed = needed > 0 && needed < 4 ? 4 : needed; /* The heading. */
+    return needed > width ? needed : width;
+}
+
+static void print_labels(struct widths widths, const char *host, const char *zone)
+{
+    if (widths.host > 0)
+        printf("%-*s  ", widths.host, host[0] == '\0' ? "-" : host);
+    if (widths.zone > 0)
+        printf("%-*s  ", widths.zone, zone[0] == '\0' ? "-" : zone);
+}
+
 static void node_row(const struct admin_view *view, uint32_t at, struct node_load load,
-                     json_t *rows)
+                     struct widths widths, json_t *rows)
 {
     char free[ADMIN_NUMBER_SIZE];
     const struct cluster_map_node *node = &view->map.nodes[at];
@@ -28,16 +49,18 @@ static void node_row(const struct admin_view *view, uint32_t at, struct node_loa
                                             : "up";
     if (rows != NULL) {
         json_array_append_new(
-            rows, json_pack("{s:I, s:s, s:s, s:s, s:I, s:I, s:o}", "node", (json_int_t)node->id,
-                            "address", node->address, "state", state, "health", health, "replicas",
-                            (json_int_t)load.replicas, "leaders", (json_int_t)load.leaders,
-                            "disk_free_bytes",
-                            reply == NULL ? json_null()
-                                          : json_integer((json_int_t)reply->disk_free_bytes)));
+            rows,
+            json_pack("{s:I, s:s, s:s, s:s, s:s, s:s, s:I, s:I, s:o}", "node", (json_int_t)node->id,
+                      "address", node->address, "host", node->host, "zone", node->zone, "state",
+                      state, "health", health, "replicas", (json_int_t)load.replicas, "leaders",
+                      (json_int_t)load.leaders, "disk_free_bytes",
+                      reply == NULL ? json_null()
+                                    : json_integer((json_int_t)reply->disk_free_bytes)));
         return;
     }
-    printf("%4u  %-24s %-8s  %-6s  %8u  %7u", node->id, node->address, state, health, load.replicas,
-           load.leaders);
+    printf("%4u  %-24s ", node->id, node->address);
+    print_labels(widths, node->host, node->zone);
+    printf("%-8s  %-6s  %8u  %7u", state, health, load.replicas, load.leaders);
     if (reply != NULL)
         printf("  %10s  %7u  %7u", admin_bytes(reply->disk_free_bytes, free), reply->disk_ms,
                reply->link_ms);
@@ -58,11 +81,18 @@ static void list_nodes(const struct admin_view *view, json_t *rows)
             load->leaders += leader == &group->replicas[i];
         }
     }
-    if (rows == NULL)
-        printf("node  %-24s state     health  replicas  leaders   disk free  sync ms  link ms\n",
-               "address");
+    struct widths widths = {0, 0};
+    for (uint32_t at = 0; at < map->node_count; at++) {
+        widths.host = widen(widths.host, map->nodes[at].host);
+        widths.zone = widen(widths.zone, map->nodes[at].zone);
+    }
+    if (rows == NULL) {
+        printf("node  %-24s ", "address");
+        print_labels(widths, "host", "zone");
+        printf("state     health  replicas  leaders   disk free  sync ms  link ms\n");
+    }
     for (uint32_t at = 0; at < map->node_count; at++)
-        node_row(view, at, loads[at], rows);
+        node_row(view, at, loads[at], widths, rows);
 }
 
 static const char *replica_state(const struct admin_view *view,
@@ -148,8 +178,9 @@ int admin_node_list_main(int argc, char **argv)
         "Lists the nodes, with the time of a sync of their logs and of a round trip to their "
         "peers.\n" LIST_EXIT_HELP "\n"
         "Fields of --json, in nodes[]: node, address, replicas, leaders, disk_free_bytes, and\n"
-        "  state   active, draining, drained or leaving\n"
-        "  health  up, slow, full or silent\n",
+        "  host, zone  where the node runs; empty if that is unknown\n"
+        "  state       active, draining, drained or leaving\n"
+        "  health      up, slow, full or silent\n",
         "  torc-admin node list --nodes tcp://10.0.0.1:7380\n", 0, 0};
     return run(&usage, "nodes", list_nodes, argc, argv);
 }

@@ -19,10 +19,18 @@ enum {
 int admin_order_main(const struct admin_usage *usage, const struct admin_option *own,
                      int (*run)(struct admin_order *order), int argc, char **argv)
 {
+    return admin_order_main_with_two(usage, NULL, own, run, argc, argv);
+}
+
+int admin_order_main_with_two(const struct admin_usage *usage, const struct admin_option *first,
+                              const struct admin_option *second,
+                              int (*run)(struct admin_order *order), int argc, char **argv)
+{
     static struct admin_order order = {.patience_s = PATIENCE_S_DEFAULT};
     struct admin_target_options where = {NULL, NULL};
     struct admin_option options[] = {
-        own == NULL ? (struct admin_option){0} : *own,
+        first == NULL ? (struct admin_option){0} : *first,
+        second == NULL ? (struct admin_option){0} : *second,
         ADMIN_TARGET_OPTIONS(where),
         ADMIN_YES_OPTION(order.agreed),
         {"--detach", ADMIN_OPTION_FLAG, NULL, "do not wait until it is done", &order.detach, 0, 0},
@@ -30,11 +38,13 @@ int admin_order_main(const struct admin_usage *usage, const struct admin_option 
          &order.patience_s, 1, 86400},
         {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &order.json, 0, 0},
     };
-    options[0].target =
-        options[0].type == ADMIN_OPTION_FLAG ? (void *)&order.flag : (void *)&order.text;
-    size_t first = own == NULL, count;
-    int code = admin_options_read(usage, options + first,
-                                  sizeof(options) / sizeof(options[0]) - first, argc, argv, &count);
+    size_t absent = (size_t)(first == NULL) + (second == NULL);
+    for (size_t i = absent; i < 2; i++)
+        options[i].target =
+            options[i].type == ADMIN_OPTION_FLAG ? (void *)&order.flag : (void *)&order.text;
+    int code =
+        admin_options_read(usage, options + absent, sizeof(options) / sizeof(options[0]) - absent,
+                           argc, argv, &order.argument_count);
     if (code >= 0)
         return code;
     order.arguments = argv + 1;

@@ -27,8 +27,9 @@ enum { ADMIN_EXIT_BLOCKED = 3 };
 struct admin_order {
     struct admin_view view;
     char **arguments;
-    const char *text; /* The value of the command's own option; NULL: not given. */
-    bool flag;        /* The same, if that option is a flag. */
+    size_t argument_count;
+    const char *text; /* The value of the command's own option with a value; NULL: not given. */
+    bool flag;        /* The command's own flag was given. */
     bool agreed, detach, json;
     uint64_t patience_s, began_ms;
 };
@@ -36,6 +37,11 @@ struct admin_order {
 /* Runs a command. `own` is its one own option, without a target; or NULL. */
 int admin_order_main(const struct admin_usage *usage, const struct admin_option *own,
                      int (*run)(struct admin_order *order), int argc, char **argv);
+
+/* The same for a command that has both an option with a value and a flag. */
+int admin_order_main_with_two(const struct admin_usage *usage, const struct admin_option *first,
+                              const struct admin_option *second,
+                              int (*run)(struct admin_order *order), int argc, char **argv);
 
 /* The stream for text that is meant for people. */
 FILE *admin_order_out(const struct admin_order *order);

@@ -7,6 +7,29 @@
 #include "admin/nodes/order.h"
 #include "admin/nodes/remaining.h"
 
+/* Returns 0, or 1 after it has printed that the move would break the rule for hosts and zones. */
+static int check_rule(const struct admin_order *order, const struct cluster_map_group *group,
+                      const struct cluster_map_node *from, const struct cluster_map_node *to)
+{
+    const struct cluster_map *map = &order->view.map;
+    const struct cluster_spread_set set = cluster_spread_set_of(map, group);
+    uint32_t from_at = (uint32_t)(from - map->nodes), to_at = (uint32_t)(to - map->nodes);
+    struct cluster_spread spread;
+    cluster_spread_init(&spread, map);
+    if (to == from || !cluster_spread_set_has(&set, from_at) ||
+        cluster_spread_judge(&spread, &set, from_at, to_at) != CLUSTER_SPREAD_BREAKS)
+        return 0;
+    if (!order->flag)
+        return admin_fail(
+            "shard %u would have too many replicas on the host or in the zone of node "
+            "%u. Choose another node with --to, or add --force",
+            group->id, to->id);
+    fprintf(admin_order_out(order),
+            "WARNING: shard %u then has too many replicas on the host or in the zone of node %u.\n",
+            group->id, to->id);
+    return 0;
+}
+
 static int replace(struct admin_order *order)
 {
     static const char result[] = "The successor votes.";
@@ -40,6 +63,8 @@ static int replace(struct admin_order *order)
     if (view->liveness[to - view->map.nodes] != CLUSTER_ALIVE)
         return admin_fail(
             "node %u does not answer, or its disk is full; choose another one with --to", to->id);
+    if (check_rule(order, group, from, to) != 0)
+        return 1;
     if (to == from)
         fprintf(admin_order_out(order),
                 "Node %u deletes its replica of shard %u, and copies it again. The shard has one "
@@ -67,8 +92,13 @@ int admin_replica_replace_main(int argc, char **argv)
         "NODE", "where the successor is built (on the same node)",
         NULL,   0,
         0};
+    static const struct admin_option force = {
+        "--force", ADMIN_OPTION_FLAG,
+        NULL,      "even if a host or zone then has too many replicas of the shard",
+        NULL,      0,
+        0};
     static const struct admin_usage usage = {
-        "torc-admin replica replace GROUP NODE [--to NODE] [OPTIONS]",
+        "torc-admin replica replace GROUP NODE [--to NODE] [--force] [OPTIONS]",
         "Gives the replica of SHARD on NODE a successor, which gets a copy from the shard's "
         "leader.\n"
         "That repairs a damaged replica, or moves one. Shard 0 keeps the cluster map.\n"
@@ -79,5 +109,5 @@ int admin_replica_replace_main(int argc, char **argv)
         "  torc-admin replica replace 3 2\n"
         "  torc-admin replica replace 3 2 --to 5 --nodes tcp://10.0.0.1:7380\n",
         2, 2};
-    return admin_order_main(&usage, &to, replace, argc, argv);
+    return admin_order_main_with_two(&usage, &to, &force, replace, argc, argv);
 }

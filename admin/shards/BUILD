@@ -13,6 +13,6 @@ cc_library(
         "//admin/cli",
         "//admin/client",
         "//base",
-        "//cluster:map",
+        "//cluster",
     ],
 )

@@ -84,6 +84,7 @@ struct additions {
     uint32_t count, replica_count;
     uint32_t consensus; /* enum cluster_consensus. 0 until it is chosen, unless it was given. */
     uint64_t command;   /* Random, and not 0. Tells this command's shards from those of others. */
+    bool may_crowd, is_crowded; /* --force was given; it was needed. */
 };
 
 int admin_shard_level_check(const Torc__Wire__Map *map)
@@ -110,10 +111,58 @@ static int consensus_choose(const Torc__Wire__Map *map, struct additions *additi
                       map->feature_level, admin_consensus_name(additions->consensus), level);
 }
 
+/* Raises the limits of the rule by the least step, first for zones. False: they forbid nothing any more. */
+static bool loosen(struct cluster_spread *rule, uint32_t size)
+{
+    struct cluster_spread_limit *limit = &rule->limits[size];
+    if (limit->zone < size)
+        limit->zone++;
+    else if (limit->host < size)
+        limit->host++;
+    else
+        return false;
+    return true;
+}
+
+static int refuse_for_nodes(const struct admin_shard_nodes *nodes, uint32_t replica_count,
+                            bool force_helps)
+{
+    if (force_helps)
+        admin_fail("the nodes that can take a replica are on too few hosts or in too few zones. "
+                   "Start or repair the nodes below, or add --force");
+    else
+        admin_fail("%u replicas need %u nodes, and fewer can take one. Start or repair the nodes "
+                   "below, or give a lower number with --replicas",
+                   replica_count, replica_count);
+    for (size_t j = 0; j < nodes->count; j++) {
+        if (nodes->items[j].obstacle != NULL)
+            fprintf(stderr, "  node %u takes no replica: it %s\n", nodes->items[j].id,
+                    nodes->items[j].obstacle);
+    }
+    return 1;
+}
+
+static int additions_place(const struct admin_status *status, struct additions *additions)
+{
+    static struct admin_shard_nodes nodes;
+    admin_shard_nodes_read(status, &nodes);
+    for (uint32_t i = 0; i < additions->count; i++) {
+        struct addition *addition = &additions->items[i];
+        addition->id = status->map->next_group + i;
+        while (!admin_shard_nodes_choose(&nodes, additions->replica_count, addition->nodes)) {
+            if (!loosen(&nodes.rule, additions->replica_count))
+                return refuse_for_nodes(&nodes, additions->replica_count, false /* force_helps */);
+            additions->is_crowded = true;
+        }
+    }
+    return additions->is_crowded && !additions->may_crowd
+               ? refuse_for_nodes(&nodes, additions->replica_count, true /* force_helps */)
+               : 0;
+}
+
 /* Chooses nodes for all new shards. Returns 0, or 1 after it has printed what is wrong. */
 static int additions_plan(const struct admin_status *status, struct additions *additions)
 {
-    static struct admin_shard_nodes nodes;
     const Torc__Wire__Map *map = status->map;
     if (additions->replica_count == 0) { /* As many replicas as the newest shard keeps. */
         const Torc__Wire__Group *newest = map->groups[map->n_groups - 1];
@@ -122,24 +171,7 @@ static int additions_plan(const struct admin_status *status, struct additions *a
     }
     if (additions->replica_count > ADMIN_SHARD_REPLICAS_MAX)
         additions->replica_count = ADMIN_SHARD_REPLICAS_MAX;
-    admin_shard_nodes_read(status, &nodes);
-    for (uint32_t i = 0; i < additions->count; i++) {
-        struct addition *addition = &additions->items[i];
-        addition->id = map->next_group + i;
-        if (admin_shard_nodes_choose(&nodes, additions->replica_count, addition->nodes))
-            continue;
-        admin_fail("%u replicas need %u nodes, and fewer can take one. Start or repair the nodes "
-                   "below, or "
-                   "give a lower number with --replicas",
-                   additions->replica_count, additions->replica_count);
-        for (size_t j = 0; j < nodes.count; j++) {
-            if (nodes.items[j].obstacle != NULL)
-                fprintf(stderr, "  node %u takes no replica: it %s\n", nodes.items[j].id,
-                        nodes.items[j].obstacle);
-        }
-        return 1;
-    }
-    return 0;
+    return additions_place(status, additions);
 }
 
 static void additions_print(const struct additions *additions, FILE *out)
@@ -152,6 +184,11 @@ static void additions_print(const struct additions *additions, FILE *out)
             fprintf(out, " %u", additions->items[i].nodes[j]);
         fprintf(out, " (%s)\n", admin_consensus_name(additions->consensus));
     }
+    if (additions->is_crowded)
+        admin_print(
+            out,
+            "WARNING: that is too many replicas on one host or in one zone. `torc-admin replica "
+            "balance` moves them once all nodes are back\n");
     if (additions->replica_count < SAFE_REPLICAS)
         fprintf(
             out,
@@ -312,6 +349,7 @@ int admin_shard_add_main(int argc, char **argv)
     struct add_options add_options = {.timeout_s = TIMEOUT_S_DEFAULT};
     uint64_t count = 1, replicas = 0;
     const char *consensus = NULL;
+    bool force = false;
     const struct admin_option options[] = {
         ADMIN_TARGET_OPTIONS(add_options.where),
         {"--count", ADMIN_OPTION_NUMBER, "N", "how many shards (1)", &count, 1, ADD_COUNT_MAX},
@@ -319,6 +357,8 @@ int admin_shard_add_main(int argc, char **argv)
          &replicas, 1, ADMIN_SHARD_REPLICAS_MAX},
         {"--consensus", ADMIN_OPTION_TEXT, "NAME", "paxos or raft, for ever (as `init` chose)",
          &consensus, 0, 0},
+        {"--force", ADMIN_OPTION_FLAG, NULL,
+         "even if too few hosts or zones are up to keep replicas apart", &force, 0, 0},
         ADMIN_YES_OPTION(add_options.agreed),
         {"--detach", ADMIN_OPTION_FLAG, NULL, "do not wait until they serve", &add_options.detach,
          0, 0},
@@ -352,7 +392,8 @@ int admin_shard_add_main(int argc, char **argv)
                                   &none);
     if (code >= 0)
         return code;
-    additions = (struct additions){.count = (uint32_t)count, .replica_count = (uint32_t)replicas};
+    additions = (struct additions){
+        .count = (uint32_t)count, .replica_count = (uint32_t)replicas, .may_crowd = force};
     ssize_t drawn = getrandom(&additions.command, sizeof(additions.command), 0);
     TORC_ASSERT(drawn == (ssize_t)sizeof(additions.command));
     additions.command |= 1;

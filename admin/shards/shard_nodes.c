@@ -1,7 +1,8 @@
 #include "admin/shards/shard_nodes.h"
 
+#include <stdio.h>
+
 #include "base/assert.h"
-#include "cluster/map.h"
 
 static const char *obstacle_of(const struct admin_status *status, uint32_t id)
 {
@@ -31,41 +32,30 @@ void admin_shard_nodes_read(const struct admin_status *status, struct admin_shar
                 node.replica_count += map->groups[g]->replicas[r]->node == node.id;
         }
         ret_nodes->items[ret_nodes->count++] = node;
+        struct cluster_map_node *place = &ret_nodes->places[i];
+        place->state = (enum cluster_node_state)map->nodes[i]->state;
+        snprintf(place->host, sizeof(place->host), "%s", map->nodes[i]->host);
+        snprintf(place->zone, sizeof(place->zone), "%s", map->nodes[i]->zone);
     }
-}
-
-/* Returns the node with the fewest replicas that can take one and was not chosen yet, or NULL. */
-static struct admin_shard_node *node_next(struct admin_shard_nodes *nodes, const uint32_t *chosen,
-                                          uint32_t chosen_count)
-{
-    struct admin_shard_node *best = NULL;
-    for (size_t i = 0; i < nodes->count; i++) {
-        struct admin_shard_node *node = &nodes->items[i];
-        bool free = node->obstacle == NULL;
-        for (uint32_t j = 0; j < chosen_count; j++)
-            free = free && chosen[j] != node->id;
-        if (free && (best == NULL || node->replica_count < best->replica_count ||
-                     (node->replica_count == best->replica_count && node->id < best->id)))
-            best = node;
-    }
-    return best;
+    ret_nodes->map =
+        (struct cluster_map){.nodes = ret_nodes->places, .node_count = (uint32_t)ret_nodes->count};
+    cluster_spread_init(&ret_nodes->rule, &ret_nodes->map);
 }
 
 bool admin_shard_nodes_choose(struct admin_shard_nodes *nodes, uint32_t replica_count,
                               uint32_t ret_ids[ADMIN_SHARD_REPLICAS_MAX])
 {
-    struct admin_shard_node *chosen[ADMIN_SHARD_REPLICAS_MAX];
-    uint32_t ids[ADMIN_SHARD_REPLICAS_MAX];
+    uint32_t costs[CLUSTER_MAP_NODES_MAX];
+    struct cluster_spread_set chosen;
     TORC_ASSERT(replica_count > 0 && replica_count <= ADMIN_SHARD_REPLICAS_MAX);
+    for (size_t i = 0; i < nodes->count; i++)
+        costs[i] = nodes->items[i].obstacle == NULL ? nodes->items[i].replica_count
+                                                    : CLUSTER_SPREAD_UNUSABLE;
+    if (!cluster_spread_choose(&nodes->rule, costs, replica_count, &chosen))
+        return false;
     for (uint32_t i = 0; i < replica_count; i++) {
-        chosen[i] = node_next(nodes, ids, i);
-        if (chosen[i] == NULL)
-            return false;
-        ids[i] = chosen[i]->id;
-    }
-    for (uint32_t i = 0; i < replica_count; i++) {
-        ret_ids[i] = ids[i];
-        chosen[i]->replica_count++;
+        ret_ids[i] = nodes->items[chosen.nodes[i]].id;
+        nodes->items[chosen.nodes[i]].replica_count++;
     }
     return true;
 }

@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "admin/client/status.h"
+#include "cluster/spread.h"
 
 enum { ADMIN_SHARD_REPLICAS_MAX = 7 };
 
@@ -18,9 +19,13 @@ struct admin_shard_node {
     const char *obstacle; /* Why the node takes no new replica, for people, or NULL. */
 };
 
-struct admin_shard_nodes {
+struct admin_shard_nodes { /* It points into itself. */
     struct admin_shard_node items[ADMIN_TARGET_NODES_MAX];
     size_t count;
+    struct cluster_spread rule;
+    /* What the rule reads of the map: the states and labels of the same nodes. */
+    struct cluster_map map;
+    struct cluster_map_node places[ADMIN_TARGET_NODES_MAX];
 };
 
 /* Lists the nodes of the status' map, with their replicas. A node takes no new replica if it does
@@ -28,9 +33,9 @@ struct admin_shard_nodes {
 void admin_shard_nodes_read(const struct admin_status *status, struct admin_shard_nodes *ret_nodes);
 
 /*
- * Chooses the nodes of one more shard: those with the fewest replicas, and the lower id on a tie.
- * Counts the new replicas in `nodes`, for the next call. Returns false and chooses nothing if fewer
- * than replica_count nodes can take a replica.
+ * Chooses the nodes of one more shard: those with the fewest replicas that keep the rule, and the lower id
+ * on a tie. Counts the new replicas in `nodes`, for the next call.
+ * Returns false and chooses nothing if too few nodes can take a replica.
  */
 bool admin_shard_nodes_choose(struct admin_shard_nodes *nodes, uint32_t replica_count,
                               uint32_t ret_ids[ADMIN_SHARD_REPLICAS_MAX]);

@@ -10,6 +10,8 @@ static void fill(const struct admin_shard_node *items, size_t count)
 {
     memcpy(nodes.items, items, count * sizeof(*items));
     nodes.count = count;
+    nodes.map = (struct cluster_map){.nodes = nodes.places, .node_count = (uint32_t)count};
+    cluster_spread_init(&nodes.rule, &nodes.map);
 }
 
 /* The nodes with the fewest replicas are chosen, and the lower id on a tie. Each choice counts for
@@ -37,6 +39,18 @@ Test(shard_nodes, obstacles_are_passed_over)
     cr_assert(admin_shard_nodes_choose(&nodes, 2, ids));
     cr_assert_eq(ids[0], 2);
     cr_assert_eq(ids[1], 3);
+}
+
+/* The two emptiest nodes share a host, so only one of them is chosen. */
+Test(shard_nodes, a_host_gets_one_replica)
+{
+    const struct admin_shard_node items[] = {{1, 0, NULL}, {2, 0, NULL}, {3, 9, NULL}};
+    nodes.places[0].host[0] = nodes.places[1].host[0] = 'a';
+    fill(items, 3);
+    cr_assert(admin_shard_nodes_choose(&nodes, 2, ids));
+    cr_assert(ids[0] == 1 && ids[1] == 3);
+    nodes.items[2].obstacle = "does not answer";
+    cr_assert_not(admin_shard_nodes_choose(&nodes, 2, ids));
 }
 
 /* Replicas of all groups count. A node's own status decides whether it can take another one. */

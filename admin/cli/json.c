@@ -1,6 +1,5 @@
 #include "admin/cli/json.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #include "admin/cli/report.h"
@@ -21,6 +20,17 @@ void admin_json_write(json_t *json, size_t flags, FILE *out)
 void admin_json_print(json_t *json)
 {
     admin_json_write(json, JSON_COMPACT, stdout);
+}
+
+json_t *admin_json_number(bool is_known, uint64_t number)
+{
+    return is_known ? json_integer((json_int_t)number) : json_null();
+}
+
+json_t *admin_json_label(const char *label)
+{
+    json_t *json = label[0] == '\0' ? NULL : json_string(label);
+    return json == NULL ? json_null() : json;
 }
 
 json_t *admin_json_escaped(struct base_bytes bytes)

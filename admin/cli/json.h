@@ -6,6 +6,8 @@
 #define TORC_ADMIN_CLI_JSON_H
 
 #include <jansson.h>
+#include <stdbool.h>
+#include <stdint.h>
 #include <stdio.h>
 
 #include "base/bytes.h"
@@ -14,6 +16,10 @@
 void admin_json_write(json_t *json, size_t flags, FILE *out);
 /* Does the same on standard output, in one line. */
 void admin_json_print(json_t *json);
+
+/* Return null for a number that is not known, and for an empty host or zone. */
+json_t *admin_json_number(bool is_known, uint64_t number);
+json_t *admin_json_label(const char *label);
 
 enum { ADMIN_ESCAPED_SIZE_MAX = 128 };
 /* Returns a string of so many bytes at most. Keys may have any bytes, which neither JSON nor a terminal

@@ -349,3 +349,29 @@ const char *admin_status_flaw(const struct admin_status *status, uint32_t shard_
     }
     return NULL;
 }
+
+uint64_t admin_status_counter(const Torc__Wire__StatusReply *reply, const char *name)
+{
+    for (size_t i = 0; i < reply->n_counters; i++) {
+        if (strcmp(reply->counters[i]->name, name) == 0)
+            return reply->counters[i]->value;
+    }
+    return 0;
+}
+
+const Torc__Wire__ReplicaStatus *admin_status_size(const struct admin_status *status,
+                                                   uint32_t group)
+{
+    const Torc__Wire__ReplicaStatus *best = NULL;
+    for (size_t i = 0; i < status->count; i++) {
+        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
+        for (size_t j = 0; reply != NULL && j < reply->n_replicas; j++) {
+            const Torc__Wire__ReplicaStatus *replica = reply->replicas[j];
+            if (replica->group == group && replica->knows_keys &&
+                (best == NULL || replica->applied > best->applied ||
+                 (replica->applied == best->applied && replica->knows_bytes)))
+                best = replica;
+        }
+    }
+    return best;
+}

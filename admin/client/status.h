@@ -68,6 +68,13 @@ const Torc__Wire__ReplicaStatus *admin_status_leader(const struct admin_status *
 const char *admin_status_flaw(const struct admin_status *status, uint32_t shard_count, char *buffer,
                               size_t buffer_size);
 
+/* Returns 0 if the node has no such counter, as a node of an earlier version may. */
+uint64_t admin_status_counter(const Torc__Wire__StatusReply *reply, const char *name);
+/* Returns the replica that tells the size of a group: of those that know it, the one that has applied the
+ * most. So a group has a size without a leader, and with a leader of an earlier version. NULL: none knows it. */
+const Torc__Wire__ReplicaStatus *admin_status_size(const struct admin_status *status,
+                                                   uint32_t group);
+
 /* The highest group that any replica reports or the map has. */
 uint32_t admin_status_group_max(const struct admin_status *status);
 

@@ -21,6 +21,7 @@ cc_library(
         "//base:log",
         "//cluster",
         "//cluster:map",
+        "//net:address",
         "//ring",
         "//wire:op",
         "//wire:proto",

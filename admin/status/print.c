@@ -7,6 +7,7 @@
 #include "admin/cli/protocols.h"
 #include "admin/cli/report.h"
 #include "admin/status/health.h"
+#include "admin/status/places.h"
 #include "admin/status/rebuilds.h"
 #include "admin/status/show.h"
 #include "base/version.h"
@@ -24,57 +25,27 @@ static const char *cluster_text(const struct admin_status *status, char buffer[3
                : admin_id_text(status->cluster.bytes, WIRE_ID_SIZE, buffer);
 }
 
-enum { WARNINGS_MAX = 2 };
-
-/* Lists what is dangerous about the way that the cluster is set up. Returns the count. */
-static size_t warnings_of(const struct admin_status *status, const char *ret_texts[WARNINGS_MAX])
+/* Lists what is dangerous about the way that the cluster is set up, apart from its hosts and zones. */
+static json_t *warnings_of(const struct admin_status *status)
 {
-    size_t count = 0;
+    json_t *warnings = json_array();
     bool has_unguarded_users = false;
     for (size_t i = 0; i < status->count; i++)
         has_unguarded_users |=
             status->nodes[i].reply != NULL && status->nodes[i].reply->has_unguarded_users;
     if (status->map != NULL && status->map->commit == CLUSTER_COMMIT_THREE_PHASE)
-        ret_texts[count++] = ADMIN_THREE_PHASE_WARNING;
+        json_array_append_new(warnings, json_string(ADMIN_THREE_PHASE_WARNING));
     if (has_unguarded_users)
-        ret_texts[count++] = "users are stored, but nodes listen without keys: whoever reaches a "
-                             "node's port needs no password (docs/run/keys.md)";
-    return count;
+        json_array_append_new(
+            warnings, json_string("users are stored, but nodes listen without keys: whoever "
+                                  "reaches a node's port needs no password (docs/run/keys.md)"));
+    return warnings;
 }
 
 /* Maps from before feature levels have 0. */
 static uint32_t feature_level_of(const Torc__Wire__Map *map)
 {
     return map->feature_level == 0 ? TORC_LEVEL_MIN : map->feature_level;
-}
-
-/* Returns 0 if the node has no such counter, as a node of an earlier version may. */
-static uint64_t counter_of(const Torc__Wire__StatusReply *reply, const char *name)
-{
-    for (size_t i = 0; i < reply->n_counters; i++) {
-        if (strcmp(reply->counters[i]->name, name) == 0)
-            return reply->counters[i]->value;
-    }
-    return 0;
-}
-
-/* Returns the replica that tells the size of a group: of those that know it, the one that has applied the
- * most. So a group has a size without a leader, and with a leader of an earlier version. NULL: none knows it. */
-static const Torc__Wire__ReplicaStatus *size_source(const struct admin_status *status,
-                                                    uint32_t group)
-{
-    const Torc__Wire__ReplicaStatus *best = NULL;
-    for (size_t i = 0; i < status->count; i++) {
-        const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
-        for (size_t j = 0; reply != NULL && j < reply->n_replicas; j++) {
-            const Torc__Wire__ReplicaStatus *replica = reply->replicas[j];
-            if (replica->group == group && replica->knows_keys &&
-                (best == NULL || replica->applied > best->applied ||
-                 (replica->applied == best->applied && replica->knows_bytes)))
-                best = replica;
-        }
-    }
-    return best;
 }
 
 /* ---- Printing ---- */
@@ -113,12 +84,12 @@ static void node_print(const struct admin_status_node *node, FILE *out)
 static void memory_print(const Torc__Wire__StatusReply *reply, FILE *out)
 {
     char resident[ADMIN_NUMBER_SIZE], budget[ADMIN_NUMBER_SIZE];
-    if (reply == NULL || counter_of(reply, "memory_budget") == 0)
+    if (reply == NULL || admin_status_counter(reply, "memory_budget") == 0)
         return;
-    uint64_t resident_bytes = counter_of(reply, "memory_resident");
+    uint64_t resident_bytes = admin_status_counter(reply, "memory_resident");
     fprintf(out, "memory of node %u: %s resident, of a budget of %s\n", reply->node,
             resident_bytes == 0 ? "?" : admin_bytes(resident_bytes, resident),
-            admin_bytes(counter_of(reply, "memory_budget"), budget));
+            admin_bytes(admin_status_counter(reply, "memory_budget"), budget));
 }
 
 /* Prints how far the background read of the node's files has come. */
@@ -180,7 +151,7 @@ static void sizes_print(const struct admin_status *status, FILE *out)
 {
     char keys[ADMIN_NUMBER_SIZE], bytes[ADMIN_NUMBER_SIZE];
     uint32_t group_max = admin_status_group_max(status), known = 1;
-    while (known <= group_max && size_source(status, known) == NULL)
+    while (known <= group_max && admin_status_size(status, known) == NULL)
         known++;
     if (known > group_max)
         return;
@@ -188,7 +159,7 @@ static void sizes_print(const struct admin_status *status, FILE *out)
     for (uint32_t group = 1; group <= group_max; group++) {
         if (!admin_status_has_group(status, group))
             continue;
-        const Torc__Wire__ReplicaStatus *size = size_source(status, group);
+        const Torc__Wire__ReplicaStatus *size = admin_status_size(status, group);
         fprintf(out, "%5u  %14s  %16s\n", group, size == NULL ? "?" : admin_count(size->keys, keys),
                 size == NULL || !size->knows_bytes ? "?" : admin_bytes(size->bytes, bytes));
     }
@@ -235,15 +206,13 @@ static void health_print(const struct admin_status *status, FILE *out)
         fprintf(out, "  and %zu more\n", health.left_out);
     for (size_t i = 0; i < health.note_count; i++)
         admin_print(out, "  note: %s\n", health.notes[i]);
-    const char *warnings[WARNINGS_MAX];
-    for (size_t i = 0, count = warnings_of(status, warnings); i < count; i++)
-        fprintf(out, "  warning: %s\n", warnings[i]);
 }
 
 void admin_status_print(const struct admin_status *status, FILE *out)
 {
     char buffer[33];
     const char *cluster = cluster_text(status, buffer);
+    json_t *warnings = warnings_of(status), *places = admin_places_judge(status->map, warnings);
     fprintf(out, "cluster %s\n\n", cluster == NULL ? "?" : cluster);
     fprintf(out, " node  %-24s %-14s %10s  %11s  %6s  %-32s  %10s  %10s\n", "address", "up", "log",
             "incarnation", "epoch", "storage", "disk free", "needed");
@@ -253,6 +222,7 @@ void admin_status_print(const struct admin_status *status, FILE *out)
         memory_print(status->nodes[i].reply, out);
     for (size_t i = 0; i < status->count; i++)
         scrub_print(status->nodes[i].reply, out);
+    admin_places_print(places, out);
     fprintf(out, "\nshard  node  %-9s  %-10s  %10s  %10s  %8s\n", "role", "ballot", "chosen",
             "applied", "lag");
     uint32_t group_max = admin_status_group_max(status);
@@ -279,14 +249,13 @@ void admin_status_print(const struct admin_status *status, FILE *out)
         moves_print(status->map, out);
     }
     health_print(status, out);
+    for (size_t i = 0; i < json_array_size(warnings); i++)
+        admin_print(out, "  warning: %s\n", json_string_value(json_array_get(warnings, i)));
+    json_decref(warnings);
+    json_decref(places);
 }
 
 /* ---- For programs ---- */
-
-static json_t *number_json(bool is_known, uint64_t number)
-{
-    return is_known ? json_integer((json_int_t)number) : json_null();
-}
 
 /* For a list of counters: sets each in `json` to its field of `from`. */
 #define COUNTER_SET(field, name, ...)                                                              \
@@ -364,9 +333,24 @@ static json_t *node_json(const struct admin_status_node *node)
     node_counters_add(json, reply);
     static const char *const memory[] = {"memory_resident", "memory_budget"};
     for (size_t i = 0; i < sizeof(memory) / sizeof(memory[0]); i++) {
-        if (counter_of(reply, memory[i]) == 0)
+        if (admin_status_counter(reply, memory[i]) == 0)
             json_object_set_new(json, memory[i], json_null());
     }
+    return json;
+}
+
+/* Adds the host and zone that the map has for node number `at` of the status. Returns `json`. */
+static json_t *labels_add(json_t *json, const struct admin_status *status, size_t at)
+{
+    const char *host = "", *zone = "";
+    for (size_t i = 0; status->map != NULL && i < status->map->n_nodes; i++) {
+        if (status->map->nodes[i]->id == admin_status_node_id(&status->nodes[at])) {
+            host = status->map->nodes[i]->host;
+            zone = status->map->nodes[i]->zone;
+        }
+    }
+    json_object_set_new(json, "host", admin_json_label(host));
+    json_object_set_new(json, "zone", admin_json_label(zone));
     return json;
 }
 
@@ -401,11 +385,12 @@ static json_t *problem_details_json(const struct admin_health *health)
         const struct admin_problem *problem = &health->problems[i];
         const struct admin_code_row *row = admin_code_row(problem->code);
         json_array_append_new(
-            list, json_pack("{s:s, s:o, s:o, s:s, s:o, s:s, s:s}", "code", row->code, "node",
-                            number_json(problem->node != ADMIN_NO_NODE, problem->node), "group",
-                            number_json(problem->group != ADMIN_NO_GROUP, problem->group), "health",
-                            admin_health_name(problem->state), "text", text_json(problem->text),
-                            "advice", row->advice, "manual", row->manual));
+            list,
+            json_pack("{s:s, s:o, s:o, s:s, s:o, s:s, s:s}", "code", row->code, "node",
+                      admin_json_number(problem->node != ADMIN_NO_NODE, problem->node), "group",
+                      admin_json_number(problem->group != ADMIN_NO_GROUP, problem->group), "health",
+                      admin_health_name(problem->state), "text", text_json(problem->text), "advice",
+                      row->advice, "manual", row->manual));
     }
     return list;
 }
@@ -415,15 +400,6 @@ static json_t *notes_json(const struct admin_health *health)
     json_t *list = json_array();
     for (size_t i = 0; i < health->note_count; i++)
         json_array_append_new(list, text_json(health->notes[i]));
-    return list;
-}
-
-static json_t *warnings_json(const struct admin_status *status)
-{
-    const char *warnings[WARNINGS_MAX];
-    json_t *list = json_array();
-    for (size_t i = 0, count = warnings_of(status, warnings); i < count; i++)
-        json_array_append_new(list, json_string(warnings[i]));
     return list;
 }
 
@@ -440,15 +416,16 @@ static json_t *group_json(const struct admin_status *status, uint32_t group)
         }
     }
     const Torc__Wire__Group *mapped = admin_status_map_group(status, group);
-    const Torc__Wire__ReplicaStatus *size = size_source(status, group);
+    const Torc__Wire__ReplicaStatus *size = admin_status_size(status, group);
     return json_pack(
         "{s:I, s:s?, s:o, s:o, s:o, s:o, s:o}", "group", (json_int_t)group, "consensus",
         mapped == NULL ? NULL : admin_consensus_name(mapped->consensus), "leader",
         leader == NULL ? json_null()
                        : json_integer((json_int_t)status->nodes[leader_node].reply->node),
         "keys", size == NULL ? json_null() : json_integer((json_int_t)size->keys),
-        "estimated_bytes", size == NULL ? json_null() : number_json(size->knows_bytes, size->bytes),
-        "replicas", replicas, "missing", missing_json(status, group));
+        "estimated_bytes",
+        size == NULL ? json_null() : admin_json_number(size->knows_bytes, size->bytes), "replicas",
+        replicas, "missing", missing_json(status, group));
 }
 
 void admin_status_print_json(const struct admin_status *status, FILE *out)
@@ -458,23 +435,25 @@ void admin_status_print_json(const struct admin_status *status, FILE *out)
     const char *cluster = cluster_text(status, buffer);
     json_t *nodes = json_array(), *groups = json_array();
     for (size_t i = 0; i < status->count; i++)
-        json_array_append_new(nodes, node_json(&status->nodes[i]));
+        json_array_append_new(nodes, labels_add(node_json(&status->nodes[i]), status, i));
     uint32_t group_max = admin_status_group_max(status);
     for (uint32_t group = 0; group <= group_max; group++) {
         if (admin_status_has_group(status, group))
             json_array_append_new(groups, group_json(status, group));
     }
     admin_health_judge(status, &health);
-    json_t *json = json_pack("{s:o, s:o, s:o, s:s, s:o, s:o, s:o, s:s?}", "cluster",
-                             cluster == NULL ? json_null() : json_string(cluster), "nodes", nodes,
-                             "groups", groups, "health", admin_health_name(health.state),
-                             "problems", problems_json(&health), "notes", notes_json(&health),
-                             "warnings", warnings_json(status), "commit",
-                             status->map == NULL ? NULL : admin_commit_name(status->map->commit));
+    json_t *warnings = warnings_of(status);
+    json_t *json =
+        json_pack("{s:o, s:o, s:o, s:s, s:o, s:o, s:o, s:s?}", "cluster",
+                  cluster == NULL ? json_null() : json_string(cluster), "nodes", nodes, "groups",
+                  groups, "health", admin_health_name(health.state), "problems",
+                  problems_json(&health), "notes", notes_json(&health), "warnings", warnings,
+                  "commit", status->map == NULL ? NULL : admin_commit_name(status->map->commit));
     json_object_set_new(json, "problem_details", problem_details_json(&health));
     json_object_set_new(json, "problems_left_out", json_integer((json_int_t)health.left_out));
     json_object_set_new(json, "feature_level",
                         status->map == NULL ? json_null()
                                             : json_integer(feature_level_of(status->map)));
+    json_object_update_new(json, admin_places_judge(status->map, warnings));
     admin_json_write(json, JSON_INDENT(2), out);
 }

@@ -12,13 +12,19 @@ load("//tests:defs.bzl", "torc_unit_test")
     ]
 ]
 
-torc_unit_test(
-    name = "blocked_test",
-    deps = [
-        "//admin/status",
-        "//tests/lib:simple_map",
-    ],
-)
+[
+    torc_unit_test(
+        name = name,
+        deps = [
+            "//admin/status",
+            "//tests/lib:simple_map",
+        ],
+    )
+    for name in [
+        "blocked_test",
+        "places_test",
+    ]
+]
 
 torc_unit_test(
     name = "show_test",

@@ -15,6 +15,7 @@ cc_binary(
         "//admin/init",
         "//admin/nodes",
         "//admin/rebalance",
+        "//admin/rehearse",
         "//admin/settings",
         "//admin/shards",
         "//admin/status",

@@ -6,6 +6,7 @@
 
 /* Time for a node that has just started to get the newest map, and for the status to show the fault. */
 enum { LOST_WAIT_MS_MAX = 15000 };
+enum { RATE_PER_PROCESSOR = 8 << 20 };
 
 struct plan {
     const struct cluster_map *map;
@@ -79,6 +80,11 @@ static uint32_t best_node(const struct plan *plan, const struct cluster_map_grou
 uint64_t cluster_repair_lost_wait_ms(uint64_t replace_after_ms)
 {
     return replace_after_ms < LOST_WAIT_MS_MAX ? replace_after_ms : LOST_WAIT_MS_MAX;
+}
+
+uint64_t cluster_repair_rate(uint64_t rate_max, uint64_t processors)
+{
+    return rate_max != 0 ? rate_max : RATE_PER_PROCESSOR * (processors == 0 ? 1 : processors);
 }
 
 bool cluster_repair_is_under_way(const struct cluster_map_group *group)

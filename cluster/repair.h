@@ -31,6 +31,13 @@ enum cluster_obstacle {
  * whole, so its replicas wait for all of replace_after. A lost replica does not. */
 uint64_t cluster_repair_lost_wait_ms(uint64_t replace_after_ms);
 
+enum {
+    CLUSTER_REPAIR_RECEIVERS_MAX = 2
+}; /* Replicas on one node that receive snapshots at once. */
+/* Returns the bytes of snapshots that a node sends in a second while it serves clients. `rate_max` is its
+ * setting rebuild_rate_max. `processors` is 0 if their number is unknown. */
+uint64_t cluster_repair_rate(uint64_t rate_max, uint64_t processors);
+
 /* Whether a replica of the group joins, leaves or is rebuilt. */
 bool cluster_repair_is_under_way(const struct cluster_map_group *group);
 

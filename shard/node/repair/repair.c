@@ -5,6 +5,9 @@
 
 #include "shard/node/repair/repair_int.h"
 
+BASE_COUNTER(shard_node_counters, rebuild_rate_max, "rebuild_rate_max", GAUGE, "bytes",
+             "The setting rebuild_rate_max.");
+
 struct node_repair *node_repair_new(struct node_core *node, struct node_groups *groups,
                                     struct node_health *health, struct node_lifecycle *lifecycle)
 {
@@ -15,6 +18,7 @@ struct node_repair *node_repair_new(struct node_core *node, struct node_groups *
                              .health = health,
                              .lifecycle = lifecycle,
                              .repairs = {.followed_ms = node->now_ms, .whole_ms = node->now_ms}};
+    node->counters.rebuild_rate_max = node->config.rebuild_rate_max;
     return repair;
 }
 

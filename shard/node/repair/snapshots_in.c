@@ -6,10 +6,10 @@
  */
 #include "base/assert.h"
 #include "base/troubles.h"
+#include "cluster/repair.h"
 #include "shard/node/repair/repair_int.h"
 
 enum {
-    RECEIVERS_MAX = 2,
     WINDOW_CHUNKS = 8,
     LOAD_AFTER_BYTES = 8 << 20,
     FLUSH_INTERVAL_MS = 250, /* Small groups that end at about the same time share a flush. */
@@ -241,11 +241,11 @@ uint64_t node_snapshots_in_turn(struct node_repair *repair)
             receiving++;
             repair->in.busy_sender = rebuild->sender.node;
         } else {
-            rebuild->sender.replica = 0; /* A late offer would exceed RECEIVERS_MAX. */
+            rebuild->sender.replica = 0; /* A late offer would make too many receivers. */
         }
     }
-    if (receiving < RECEIVERS_MAX)
-        ask_in_turn(repair, RECEIVERS_MAX - receiving);
+    if (receiving < CLUSTER_REPAIR_RECEIVERS_MAX)
+        ask_in_turn(repair, CLUSTER_REPAIR_RECEIVERS_MAX - receiving);
     if (flushing > 0 && node->now_ms >= repair->in.flush_at_ms) {
         repair->in.flush_at_ms = node->now_ms + FLUSH_INTERVAL_MS;
         store_kv_flush(node->kv);

@@ -5,14 +5,14 @@
  * at a rate that follows its processors, because a client's request may wait behind each chunk.
  */
 #include "base/assert.h"
+#include "cluster/repair.h"
 #include "shard/node/repair/repair_int.h"
 
 enum {
     CLIENTS_RECENT_MS = 1000,
     CLIENTS_CHUNK_DIVISOR = 4,
     WHOLE_ROW_CHUNKS = 4, /* A row with more bytes than so many chunks is sent in pieces. */
-    RATE_BESIDE_CLIENTS = 8 << 20, /* Bytes a second for each processor. */
-    BURST_US = 2000, /* The sender may make up for so much time in which it sent nothing. */
+    BURST_US = 2000,      /* The sender may make up for so much time in which it sent nothing. */
 };
 
 void node_send_snapshot(struct node_core *node, const struct node_replica *from,
@@ -143,10 +143,9 @@ static bool gives_way(const struct node_repair *repair)
 static uint64_t rate(const struct node_repair *repair)
 {
     const struct node_core *node = repair->node;
-    if (node->config.rebuild_rate_max != 0 || !gives_way(repair))
+    if (!gives_way(repair))
         return node->config.rebuild_rate_max;
-    uint64_t processors = node->turn.processors.count;
-    return RATE_BESIDE_CLIENTS * (processors == 0 ? 1 : processors);
+    return cluster_repair_rate(node->config.rebuild_rate_max, node->turn.processors.count);
 }
 
 static void send_chunk(struct node_repair *repair, struct node_sending *sending)

@@ -100,6 +100,7 @@ def each_role_has_its_rights(cluster):
     assert forge(cluster, "admin", 2).endswith("has the role admin, which may not send in the name of a node")
 
     wait_told(cluster, "viewer", "healthy", "status")
+    wait_told(cluster, "viewer", "No shard would stop", "rehearse", "--lose", 2)
     wait_told(cluster, "admin", "agree", "verify")
     wait_told(cluster, "admin", "uses the key 'admin' itself", "access", "revoke", "admin")
     for name, *words in [

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/builder.h"
 #include "base/hash.h"
 #include "base/log.h"
 #include "base/version.h"
@@ -31,11 +32,15 @@ enum {
     TEXT_SIZE = 256,
 };
 
-/* The contents of the file DIR/peers end after the last address. */
 struct peers {
     uint8_t birth[8]; /* The hash of struct cluster_map_birth. */
     char addresses[CLUSTER_MAP_NODES_MAX][CLUSTER_ADDRESS_SIZE];
 };
+
+/* The file DIR/peers has the birth, and then each address with its NUL, filled up with NULs to a multiple
+ * of this size. Earlier versions expect this size for each. They never meet a longer address, because only
+ * feature level 10 has such. */
+enum { SLOT_SIZE = CLUSTER_SHORT_ADDRESS_SIZE };
 
 static const struct store_note peers_note = {"peers", UINT64_C(0x315352454550) /* "PEERS1" */};
 
@@ -71,20 +76,31 @@ static size_t peers_of(const struct cluster_map *map, uint64_t node, struct peer
     return count;
 }
 
+static size_t filled_size(size_t length)
+{
+    return (length / SLOT_SIZE + 1) * SLOT_SIZE;
+}
+
 bool shard_rebuild_keep_peers(const struct shard_driver_config *config,
                               const struct cluster_map *map)
 {
     struct peers peers;
     struct base_bytes stored;
     size_t count = peers_of(map, config->node, &peers);
-    struct base_bytes wanted =
-        base_bytes_of(&peers, sizeof(peers.birth) + count * CLUSTER_ADDRESS_SIZE);
+    struct base_builder contents = base_builder_empty(base_allocator_system());
+    base_builder_append(&contents, base_bytes_of(peers.birth, sizeof(peers.birth)));
+    for (size_t i = 0; i < count; i++)
+        base_builder_append(
+            &contents, base_bytes_of(peers.addresses[i], filled_size(strlen(peers.addresses[i]))));
+    const struct base_bytes wanted = base_builder_bytes(&contents);
     bool is_kept = false;
     if (store_note_read(config->dir, &peers_note, &stored) == TORC_OK) {
         is_kept = base_bytes_equal(stored, wanted);
         store_note_free(stored);
     }
-    return is_kept || store_note_write(config->dir, &peers_note, wanted);
+    is_kept = is_kept || store_note_write(config->dir, &peers_note, wanted);
+    base_builder_fini(&contents);
+    return is_kept;
 }
 
 /* Returns their number. */
@@ -94,13 +110,16 @@ static size_t read_peers(const char *dir, struct peers *ret_peers)
     size_t count = 0;
     if (store_note_read(dir, &peers_note, &stored) != TORC_OK)
         return 0;
-    if (stored.size >= sizeof(ret_peers->birth) && stored.size <= sizeof(*ret_peers)) {
-        memcpy(ret_peers, stored.data, stored.size);
-        count = (stored.size - sizeof(ret_peers->birth)) / CLUSTER_ADDRESS_SIZE;
+    size_t at = sizeof(ret_peers->birth);
+    if (stored.size >= at)
+        memcpy(ret_peers->birth, stored.data, at);
+    while (at < stored.size && count < CLUSTER_MAP_NODES_MAX) {
+        const char *address = (const char *)stored.data + at;
+        size_t length = strnlen(address, stored.size - at);
+        snprintf(ret_peers->addresses[count++], CLUSTER_ADDRESS_SIZE, "%.*s", (int)length, address);
+        at += filled_size(length);
     }
     store_note_free(stored);
-    for (size_t i = 0; i < count; i++)
-        ret_peers->addresses[i][CLUSTER_ADDRESS_SIZE - 1] = '\0';
     return count;
 }
 

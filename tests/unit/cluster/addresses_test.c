@@ -64,8 +64,11 @@ Test(cluster_addresses, bad_announcements_are_ignored)
     cr_assert_not(hear(1, "", 1, 0));
     cr_assert_not(hear(1, "replaced:1", 1, 0));
     cr_assert_not(hear(1, "tcp://a\n:1", 1, 0));
-    cr_assert_not(
-        hear(1, "tcp://aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa:1", 1, 0));
+    char name[CLUSTER_ADDRESS_SIZE + 1];
+    snprintf(name, sizeof(name), "tcp://%0248d:1", 0);
+    cr_assert_not(hear(1, name, 1, 0));
+    snprintf(name, sizeof(name), "tcp://%0247d:1", 0);
+    cr_assert(cluster_address_is_valid(name));
     for (uint32_t id = 1; id <= CLUSTER_MAP_NODES_MAX + 1; id++)
         cr_assert_eq(cluster_addresses_put(&table, &(struct cluster_address){.node = id}),
                      id <= CLUSTER_MAP_NODES_MAX);

@@ -73,7 +73,8 @@ static void write_net(const struct net_counters *net, struct monitor_page *page)
 static void write_metrics(struct monitor_endpoint *endpoint)
 {
     const struct monitor_endpoint_config *config = &endpoint->config;
-    const char *const build[] = {config->node != 0 ? "node" : "router", endpoint->id, TORC_VERSION};
+    const char *const build[] = {config->router == NULL ? "node" : "router", endpoint->id,
+                                 TORC_VERSION};
     struct monitor_page page;
     monitor_page_init(&page, base_allocator_system());
     monitor_page_add_by_all(&page, MONITOR_build_info, build, 1);
@@ -132,13 +133,13 @@ bool monitor_endpoint_open(uv_loop_t *loop, const struct monitor_endpoint_config
     endpoint->config = *config;
     endpoint->started_us = clock_us(CLOCK_REALTIME);
     endpoint->metrics = endpoint->text = base_builder_empty(base_allocator_system());
-    if (config->node != 0)
+    if (config->router == NULL)
         snprintf(endpoint->id, sizeof(endpoint->id), "%" PRIu64, config->node);
     else
         snprintf(endpoint->id, sizeof(endpoint->id), "%s", config->router);
     const struct http_server_config server = {
         .address = config->listen, .timeout_ms = TIMEOUT_MS, .answer = answer, .context = endpoint};
-    const char *field = config->node != 0 ? "node" : "id";
+    const char *field = config->router == NULL ? "node" : "id";
     char text[NET_TCP_TEXT_SIZE], id[2 * ID_SIZE];
     base_log_quote(id, sizeof(id), endpoint->id, strlen(endpoint->id));
     if (http_server_open(loop, &server, text, &endpoint->server) != TORC_OK) {

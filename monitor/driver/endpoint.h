@@ -19,8 +19,8 @@ struct monitor_endpoint; /* Opaque. */
 /* The endpoint borrows all pointers until it is closed. */
 struct monitor_endpoint_config {
     const char *listen; /* The setting. NULL or "": there is no endpoint. */
-    uint64_t node;      /* The node's number. 0: the process is a router. */
-    const char *router; /* The router's id. */
+    uint64_t node;      /* The node's number. 0: it has none yet. */
+    const char *router; /* The router's id. NULL: the process is a node. */
     uint64_t memory_budget;
     const struct net *net;
     /* Returns NULL if the process is ready, or else the reason. */

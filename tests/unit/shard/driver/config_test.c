@@ -58,7 +58,6 @@ Test(shard_driver_config, units_and_nesting_are_read)
 Test(shard_driver_config, a_missing_setting_is_named)
 {
     static const char *const texts[][2] = {
-        {"cluster: 00112233445566778899aabbccddeeff\ndir: data\n", "node"},
         {"node: 1\ndir: data\n", "cluster"},
         {"node: 1\ncluster: 00112233445566778899aabbccddeeff\n", "dir"},
     };
@@ -76,7 +75,11 @@ Test(shard_driver_config, a_missing_setting_is_named)
 Test(shard_driver_config, wrong_values_are_refused)
 {
     static const char *const lines[][2] = {
-        {"node: 0\n", "shard.yaml:1:7"},
+        {"host: a b\n", "at most 255 letters"},
+        {"zone: a/b\n", "at most 63 letters"},
+        {"advertise: db1:7401\n", "such as tcp://db1.example.com:7401"},
+        {"advertise: tcp://*:7401\n", "such as tcp://db1.example.com:7401"},
+        {"host_ports: [7401, 65536]\n", "a list of ports"},
         {"node: 4294967296\n", "shard.yaml:1:7"},
         {"cluster: 12\n", "shard.yaml:1:10"},
         {"listen: 127.0.0.1:7401\n", "an address such as tcp://127.0.0.1:7401"},

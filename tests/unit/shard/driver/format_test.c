@@ -121,7 +121,7 @@ TEST_BODY(shard_driver_format, wrong_arguments_are_refused, set_up, tear_down)
         {{"--dir", dir, "--cluster", CLUSTER, "--node", "4294967296"}, "a number from 1"},
         {{"--dir", dir, "--cluster", CLUSTER, "--node", "2x"}, "a number from 1"},
         {{"--dir", dir, "--cluster", CLUSTER, "--node", "-1"}, "a number from 1"},
-        {{"--dir", dir, "--cluster", CLUSTER}, "are needed"},
+        {{"--dir", dir, "--cluster-file", dir}, "--cluster-file is refused"},
         {{"--dir", dir, "--node", "2"}, "are needed"},
         {{"--cluster", CLUSTER, "--node", "2"}, "are needed"},
         {{"--dir", dir, "--cluster", CLUSTER, "--node", "2", "more"}, "not so more"},

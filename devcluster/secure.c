@@ -1,14 +1,13 @@
 #include "devcluster/secure.h"
 
-#include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "access/codec.h"
 #include "acl/user.h"
+#include "admin/access/admission.h"
 #include "admin/access/record.h"
 #include "admin/cli/report.h"
 #include "admin/client/target.h"
@@ -18,7 +17,7 @@
 #include "tls/issue.h"
 #include "tls/probe.h"
 
-enum { AUTHORITY_DAYS = 3650, CERTIFICATE_DAYS = 365, PASSWORD_SIZE = 256, NAME_SIZE = 64 };
+enum { AUTHORITY_DAYS = 3650, CERTIFICATE_DAYS = 365, NAME_SIZE = 64 };
 
 /* ---- Files ---- */
 
@@ -66,18 +65,11 @@ int admin_secure_make_files(const struct admin_dev *dev)
 
 /* ---- The password ---- */
 
-/* Reads the first line of the file. False: it is missing, empty or too long. */
-static bool password_read(const struct admin_dev *dev, char password[PASSWORD_SIZE])
+static bool password_read(const struct admin_dev *dev, char password[ADMIN_PASSWORD_SIZE])
 {
     char path[PATH_MAX];
     admin_dev_file_path(dev, ADMIN_SECURE_PASSWORD, path);
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    ssize_t size = fd >= 0 ? read(fd, password, PASSWORD_SIZE - 1) : 0;
-    if (fd >= 0)
-        close(fd);
-    password[size > 0 && size < PASSWORD_SIZE - 1 ? size : 0] = '\0';
-    password[strcspn(password, "\n")] = '\0';
-    return password[0] != '\0';
+    return admin_password_read(path, password);
 }
 
 /* The file has no line end, so that programs can take all of it. */
@@ -90,109 +82,53 @@ static int password_write(const struct admin_dev *dev, const char *password)
     return status == TORC_OK ? 0 : admin_fail("%s", error);
 }
 
-/* Appends the rules of `default` with this password alone. `stored` may be NULL. */
-static int rules_make(const struct access_user *stored, const char *password,
-                      struct base_builder *out)
-{
-    char rule[PASSWORD_SIZE + 1];
-    (void)snprintf(rule, sizeof(rule), ">%s", password);
-    const struct base_bytes rules[] = {base_bytes_text("on"), base_bytes_text("resetpass"),
-                                       base_bytes_text(rule)};
-    struct acl_change change = {.text = stored ? stored->rules : base_bytes_text(ACL_DEFAULT_TEXT),
-                                .rules = rules,
-                                .rule_count = sizeof(rules) / sizeof(rules[0])};
-    if (acl_rules_apply(&change, out))
-        return 0;
-    return admin_fail("the user default cannot get a password: %.*s", (int)out->size, out->data);
-}
-
 /* ---- The access record ---- */
 
-struct admission {
-    Torc__Wire__ChangeAccess change;
-    struct access_key keys[2];
-    Torc__Wire__AccessKey key_messages[2], *key_list[2];
-    Torc__Wire__AccessUser user, *user_list;
-    struct base_builder rules;
-    char password[PASSWORD_SIZE];
-    bool password_is_new;
-};
-
 /* Plans to add the key in keys/NAME.key, unless the record has it. */
-static int plan_key(struct admission *plan, const struct admin_dev *dev,
-                    const struct access_record *record, enum access_role role)
+static int plan_key(struct admin_admission *plan, const struct admin_dev *dev,
+                    enum access_role role)
 {
-    size_t at = plan->change.n_add_keys;
-    struct access_key *key = &plan->keys[at];
     struct net_key public_half;
     char name[NAME_SIZE], path[PATH_MAX];
     (void)snprintf(name, sizeof(name), "keys/%s.key", access_role_name(role));
     admin_dev_file_path(dev, name, path);
     int code = admin_cluster_key_make(path, &public_half);
-    if (code != 0 || access_record_find_key(record, public_half.bytes) != NULL)
-        return code;
-    *key = (struct access_key){.role = role};
-    memcpy(key->key, public_half.bytes, ACCESS_KEY_SIZE);
-    (void)snprintf(key->name, sizeof(key->name), "%s", access_role_name(role));
-    for (unsigned i = 2; access_record_find_key_name(record, key->name) != NULL; i++)
-        (void)snprintf(key->name, sizeof(key->name), "%s-%u", access_role_name(role), i);
-    if (record->version > 0)
-        printf("the cluster lacks the key in %s, and gets it as `%s`\n", path, key->name);
-    plan->key_messages[at] = access_key_message(key);
-    plan->key_list[at] = &plan->key_messages[at];
-    plan->change.add_keys = plan->key_list;
-    plan->change.n_add_keys++;
-    return 0;
-}
-
-static int plan_password(struct admission *plan, const struct admin_dev *dev,
-                         const struct access_record *record)
-{
-    struct base_bytes name = base_bytes_text(ACL_DEFAULT_NAME);
-    const struct access_user *stored = access_record_find_user(record, name);
-    plan->password_is_new = !password_read(dev, plan->password);
-    if (stored != NULL && !plan->password_is_new)
-        return 0;
-    if (plan->password_is_new)
-        admin_cluster_password_make(plan->password);
-    int code = rules_make(stored, plan->password, &plan->rules);
-    torc__wire__access_user__init(&plan->user);
-    plan->user.name = (ProtobufCBinaryData){name.size, (uint8_t *)name.data};
-    plan->user.rules = (ProtobufCBinaryData){plan->rules.size, plan->rules.data};
-    plan->user_list = &plan->user;
-    plan->change.set_users = &plan->user_list;
-    plan->change.n_set_users = 1;
+    const char *added = code != 0 ? NULL : admin_admission_add_key(plan, &public_half, role);
+    if (added != NULL && plan->record->version > 0)
+        printf("the cluster lacks the key in %s, and gets it as `%s`\n", path, added);
     return code;
 }
 
 /* A new password is written last. After a crash its file is missing, and the next start sets another. */
-static int admit(struct admission *plan, const struct admin_dev *dev, const Torc__Wire__Map *map,
-                 struct access_record *record)
+static int admit(struct admin_admission *plan, const struct admin_dev *dev,
+                 const Torc__Wire__Map *map)
 {
     static struct admin_access_survey survey;
-    char text[ADMIN_PLACE_TEXT_SIZE];
+    char text[ADMIN_PLACE_TEXT_SIZE], password[ADMIN_PASSWORD_SIZE];
     uint64_t version;
-    if (admin_access_read(map, record, text) != TORC_OK)
-        return admin_fail("the keys and users of the cluster cannot be read: %s", text);
-    int code = plan_key(plan, dev, record, ACCESS_ROLE_ROUTER);
-    if (code == 0 && record->version == 0)
-        code = plan_key(plan, dev, record, ACCESS_ROLE_ADMIN);
-    if (code == 0)
-        code = plan_password(plan, dev, record);
+    bool password_is_new = !password_read(dev, password);
+    if (password_is_new)
+        admin_cluster_password_make(password);
+    int code = plan_key(plan, dev, ACCESS_ROLE_ROUTER);
+    if (code == 0 && plan->record->version == 0)
+        code = plan_key(plan, dev, ACCESS_ROLE_ADMIN);
+    if (code == 0 && (password_is_new ||
+                      !access_record_find_user(plan->record, base_bytes_text(ACL_DEFAULT_NAME))))
+        code = admin_admission_set_password(plan, password);
     if (code != 0 || plan->change.n_add_keys + plan->change.n_set_users == 0)
         return code;
     if (admin_access_change(map, &plan->change, text, &version) != TORC_OK)
         return admin_fail("the router's key and the password cannot be stored: %s", text);
     (void)admin_access_await(map, version, &survey); /* A late node refuses the router meanwhile. */
     admin_access_survey_fini(&survey);
-    return plan->password_is_new ? password_write(dev, plan->password) : 0;
+    return password_is_new ? password_write(dev, password) : 0;
 }
 
 int admin_secure_admit_router(const struct admin_dev *dev)
 {
     static struct admin_target target;
-    struct admission plan = {.change = TORC__WIRE__CHANGE_ACCESS__INIT,
-                             .rules = base_builder_empty(base_allocator_system())};
+    char text[ADMIN_PLACE_TEXT_SIZE];
+    struct admin_admission plan;
     struct access_record record;
     Torc__Wire__Map *map;
     int code = admin_target_find(&(struct admin_target_options){.dir = dev->dir}, &target);
@@ -201,9 +137,13 @@ int admin_secure_admit_router(const struct admin_dev *dev)
     if (code != 0)
         return code;
     access_record_init(&record, base_allocator_system());
-    code = admit(&plan, dev, map, &record);
+    if (admin_access_read(map, &record, text) != TORC_OK)
+        code = admin_fail("the keys and users of the cluster cannot be read: %s", text);
+    admin_admission_init(&plan, &record);
+    if (code == 0)
+        code = admit(&plan, dev, map);
+    admin_admission_fini(&plan);
     access_record_fini(&record);
-    base_builder_fini(&plan.rules);
     torc__wire__map__free_unpacked(map, NULL);
     return code;
 }
@@ -217,7 +157,7 @@ static bool begins_with(const char *text, const char *word)
 
 bool admin_secure_ping(const struct admin_dev *dev, unsigned timeout_ms)
 {
-    char ca_cert[PATH_MAX], password[PASSWORD_SIZE], question[2 * PASSWORD_SIZE];
+    char ca_cert[PATH_MAX], password[ADMIN_PASSWORD_SIZE], question[2 * ADMIN_PASSWORD_SIZE];
     char text[TLS_TEXT_SIZE];
     admin_dev_file_path(dev, ADMIN_SECURE_CA_CERT, ca_cert);
     (void)password_read(dev, password);
@@ -238,20 +178,11 @@ bool admin_secure_ping(const struct admin_dev *dev, unsigned timeout_ms)
            begins_with(text, "+OK");
 }
 
-/* Prints the path of a file of the cluster as one word of a shell. */
-static void path_print(const struct admin_dev *dev, const char *name, FILE *out)
-{
-    char path[PATH_MAX];
-    admin_dev_file_path(dev, name, path);
-    admin_word_write(path, out);
-}
-
-/* The password goes through the environment, since other users can read a process's arguments. */
 void admin_secure_print_client(const struct admin_dev *dev, FILE *out)
 {
-    (void)fputs("REDISCLI_AUTH=$(cat ", out);
-    path_print(dev, ADMIN_SECURE_PASSWORD, out);
-    (void)fputs(") redis-cli --tls --cacert ", out);
-    path_print(dev, ADMIN_SECURE_CA_CERT, out);
+    char password[PATH_MAX], ca_cert[PATH_MAX];
+    admin_dev_file_path(dev, ADMIN_SECURE_PASSWORD, password);
+    admin_dev_file_path(dev, ADMIN_SECURE_CA_CERT, ca_cert);
+    admin_admission_print_client(password, ca_cert, out);
     (void)fprintf(out, " -p %u", dev->port);
 }

@@ -18,6 +18,25 @@ cc_library(
     ],
 )
 
+# The first keys and the password of a cluster.
+cc_library(
+    name = "admission",
+    srcs = ["admission.c"],
+    hdrs = ["admission.h"],
+    visibility = [
+        "//admin/init:__pkg__",
+        "//devcluster:__pkg__",
+        "//tests:__subpackages__",
+    ],
+    deps = [
+        ":record",
+        "//access",
+        "//acl",
+        "//admin/cli",
+        "//net:key",
+    ],
+)
+
 # `access add`, `access revoke` and `access list`.
 cc_library(
     name = "access",

@@ -38,6 +38,10 @@ static uint32_t consensus_of(const struct admin_map_spec *spec)
 
 uint32_t admin_map_level_min(const struct admin_map_spec *spec)
 {
+    for (uint32_t i = 0; i < spec->node_count; i++) {
+        if (strlen(spec->nodes[i].address) >= CLUSTER_SHORT_ADDRESS_SIZE)
+            return CLUSTER_LEVEL_PLACES;
+    }
     return cluster_protocols_level(consensus_of(spec), spec->protocols.commit);
 }
 

@@ -36,9 +36,11 @@ struct admin_map_spec {
     uint64_t made_ms;          /* Unix time to record for the cluster's `init`. 0: now. */
     /* The caller has just formatted the nodes, so they cannot have lost a cluster's data. */
     bool just_formatted;
+    /* The tool has chosen the numbers, so a node without a map gives up another one. */
+    bool chooses_numbers;
 };
 
-/* The lowest feature level at which the protocols of the spec run. */
+/* The lowest feature level that has the protocols and the addresses of the spec. */
 uint32_t admin_map_level_min(const struct admin_map_spec *spec);
 
 /*

@@ -188,6 +188,9 @@ static bool find_map(struct renewal *renewal)
             renewal->birth = answer.birth;
             renewal->made_ms = answer.made_ms;
         }
+        if (answer.state == TORC__WIRE__RENEWAL_STATE__MAPLESS &&
+            (answer.node == 0 || spec->chooses_numbers))
+            answer.node = spec->nodes[i].id; /* It gets this number with the new map. */
         if (answer.status != TORC_OK || !is_meant(&answer, &spec->nodes[i]))
             return false;
     }

@@ -35,12 +35,16 @@ static void node_ask(struct admin_caller *caller, const struct cluster_map_node 
     }
     Torc__Wire__StatusReply *reply =
         torc__wire__status_reply__unpack(NULL, envelope.body.size, envelope.body.data);
-    if (reply == NULL || reply->storage.len != WIRE_ID_SIZE) {
+    if (reply == NULL || reply->storage.len != WIRE_ID_SIZE ||
+        !cluster_label_fits(reply->host, CLUSTER_HOST_SIZE) ||
+        !cluster_label_fits(reply->zone, CLUSTER_ZONE_SIZE)) {
         ret_answer->status = TORC_MALFORMED;
     } else {
         ret_answer->cluster = envelope.cluster;
         memcpy(ret_answer->storage.bytes, reply->storage.data, WIRE_ID_SIZE);
         ret_answer->node = reply->node;
+        snprintf(ret_answer->host, sizeof(ret_answer->host), "%s", reply->host);
+        snprintf(ret_answer->zone, sizeof(ret_answer->zone), "%s", reply->zone);
         ret_answer->initialised = reply->initialised;
         ret_answer->uptime_ms = reply->uptime_ms;
         ret_answer->level_max = reply->level_max == 0 ? TORC_LEVEL_MIN : reply->level_max;
@@ -64,17 +68,24 @@ static void birth_ask(struct admin_caller *caller, const struct cluster_map_node
     torc__wire__map_reply__free_unpacked(reply, NULL);
 }
 
+struct asking {
+    const struct admin_map_spec *spec;
+    struct admin_survey_answer *answers;
+};
+
+static void both_ask(struct admin_caller *caller, size_t index, void *context)
+{
+    const struct asking *asking = context;
+    node_ask(caller, &asking->spec->nodes[index], &asking->answers[index]);
+    if (asking->answers[index].status == TORC_OK)
+        birth_ask(caller, &asking->spec->nodes[index], &asking->answers[index]);
+}
+
 void admin_survey_ask(const struct admin_map_spec *spec, struct admin_survey_answer *ret_answers)
 {
     /* Without a cluster id, nodes of other clusters answer too, and the report can name them. */
     static const struct wire_id any;
-    struct admin_caller *caller = admin_caller_new(&any);
-    for (uint32_t i = 0; i < spec->node_count; i++) {
-        node_ask(caller, &spec->nodes[i], &ret_answers[i]);
-        if (ret_answers[i].status == TORC_OK)
-            birth_ask(caller, &spec->nodes[i], &ret_answers[i]);
-    }
-    admin_caller_free(caller);
+    admin_ask_each(&any, spec->node_count, both_ask, &(struct asking){spec, ret_answers});
 }
 
 uint32_t admin_survey_level(const struct admin_map_spec *spec,
@@ -95,12 +106,14 @@ bool admin_survey_has_old_node(const struct admin_map_spec *spec,
     for (uint32_t i = 0; i < spec->node_count; i++) {
         if (answers[i].level_max == 0 || answers[i].level_max >= admin_map_level_min(spec))
             continue;
+        bool is_long = admin_map_level_min(spec) == CLUSTER_LEVEL_PLACES;
         snprintf(ret_text, text_size,
-                 "Raft and three-phase commit need feature level %u, and node %u at %s runs levels "
-                 "up to %u. Start a newer torc-shard there, or leave out --consensus and --commit. "
-                 "No node has changed",
+                 "%s need feature level %u, and node %u at %s runs levels up to %u. Start a newer "
+                 "torc-shard there, or %s. No node has changed",
+                 is_long ? "addresses of more than 63 bytes" : "Raft and three-phase commit",
                  admin_map_level_min(spec), spec->nodes[i].id, spec->nodes[i].address,
-                 answers[i].level_max);
+                 answers[i].level_max,
+                 is_long ? "use shorter names" : "leave out --consensus and --commit");
         return true;
     }
     return false;
@@ -143,6 +156,7 @@ static bool node_flaw(const struct admin_map_spec *spec, uint32_t at,
     const struct cluster_map_node *node = &spec->nodes[at];
     const struct admin_survey_answer *answer = &answers[at];
     char found[33], given[33];
+    bool takes_number = !answer->initialised && (answer->node == 0 || spec->chooses_numbers);
     if (answer->status != TORC_OK)
         snprintf(buffer, buffer_size, "%s",
                  answer->failure != NULL          ? answer->failure
@@ -152,7 +166,7 @@ static bool node_flaw(const struct admin_map_spec *spec, uint32_t at,
         snprintf(buffer, buffer_size, "was formatted for cluster %s; given was cluster %s",
                  admin_id_text(answer->cluster.bytes, WIRE_ID_SIZE, found),
                  admin_id_text(spec->cluster.bytes, WIRE_ID_SIZE, given));
-    else if (answer->node != node->id)
+    else if (answer->node != node->id && !takes_number)
         snprintf(buffer, buffer_size, "node %u answers at this address", answer->node);
     else if (!id_equal(&answer->storage, &node->storage))
         snprintf(buffer, buffer_size, "its storage id is %s; given was %s",

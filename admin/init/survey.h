@@ -1,6 +1,6 @@
 /*
  * admin/init/survey -- checks the nodes before `init` sends any of them a map: does each node answer,
- * and do its node id and storage id match the ones given?
+ * and do its number and storage id match the ones given? A node without a number fits any.
  *
  * If some nodes accepted a map and others refused it, another map could not correct that. So this
  * finds all flaws first, and reports them together.
@@ -19,7 +19,8 @@ struct admin_survey_answer { /* The answer of one node of the spec. */
     enum torc_status status; /* TORC_OK: the other fields are set. */
     const char *failure;     /* From admin_caller_failure. NULL: the status says all. */
     struct wire_id cluster, storage;
-    uint32_t node;
+    uint32_t node; /* 0: it has no number yet. */
+    char host[CLUSTER_HOST_SIZE], zone[CLUSTER_ZONE_SIZE];
     bool initialised;        /* The node has a map. */
     uint64_t made_ms, birth; /* Birth of its cluster. 0: unknown. */
     uint64_t uptime_ms;
@@ -40,7 +41,7 @@ enum admin_survey_verdict {
     ADMIN_SURVEY_FLAWED, /* Something that was given is wrong. */
 };
 
-/* Asks every node of the spec once, one after the other. */
+/* Asks every node of the spec once. */
 void admin_survey_ask(const struct admin_map_spec *spec, struct admin_survey_answer *ret_answers);
 /* Compares the answers with the spec. Unless all nodes are as given, *ret_text names every node
  * that is not, with what was given and what was found. The text is cut if it is too long. */
@@ -52,8 +53,8 @@ enum admin_survey_verdict admin_survey_judge(const struct admin_map_spec *spec,
 uint32_t admin_survey_level(const struct admin_map_spec *spec,
                             const struct admin_survey_answer *answers);
 
-/* Returns true, and says so in *ret_text, if a node that has answered cannot run the protocols of
- * the spec. */
+/* Returns true, and says so in *ret_text, if a node that has answered cannot run the feature level
+ * that the spec needs. */
 bool admin_survey_has_old_node(const struct admin_map_spec *spec,
                                const struct admin_survey_answer *answers, char *ret_text,
                                size_t text_size);

@@ -5,127 +5,71 @@
 
 #include "admin/cli/agree.h"
 #include "admin/cli/report.h"
+#include "admin/client/numbers.h"
 #include "admin/nodes/commands.h"
+#include "admin/nodes/newcomers.h"
 #include "admin/nodes/order.h"
 
-enum { ASK_TRIES = 3 }; /* The operator may have started the node a moment ago. */
+enum { NUMBER_MS = 30000, TEXT_SIZE = 1024 };
 
 #define BALANCE_ADVICE "It gets its share of the leaders within a minute or two."
 
-static int check_answer(const struct cluster_map *map, const struct admin_status_node *asked,
-                        struct cluster_map_node *ret_node)
+static const struct cluster_map_node *in_map(const struct cluster_map *map,
+                                             const struct admin_found *found)
 {
-    char cluster[33];
-    const Torc__Wire__StatusReply *reply = asked->reply;
-    admin_id_text(map->cluster.bytes, WIRE_ID_SIZE, cluster);
-    uint32_t unused = map->nodes[map->node_count - 1].id;
-    while (unused == 0 || cluster_map_had_node(map, unused))
-        unused++;
-    for (const struct cluster_map_node *node = map->nodes;
-         reply == NULL && node < map->nodes + map->node_count; node++) {
-        if (node->joined && strcmp(node->address, asked->address) == 0)
-            return admin_fail("node %u has joined at %s, and %s. Start it, and the cluster goes "
-                              "on. If it is lost, start a new node with the number %u, and run "
-                              "`torc-admin node replace %u --with ADDRESS`",
-                              node->id, node->address, asked->reason, unused, node->id);
-    }
-    if (reply == NULL || reply->storage.len != WIRE_ID_SIZE)
-        return admin_fail("the node at %s %s. A new node needs `torc-shard format --dir DIR "
-                          "--cluster %s --node %u`, and must run",
-                          asked->address, reply == NULL ? asked->reason : "has no storage id",
-                          cluster, unused);
-    ret_node->id = reply->node;
-    memcpy(ret_node->storage.bytes, reply->storage.data, WIRE_ID_SIZE);
-    const struct cluster_map_node *known = cluster_map_find_node(map, reply->node);
-    if (known != NULL && memcmp(&known->storage, &ret_node->storage, WIRE_ID_SIZE) == 0)
+    return cluster_map_find_node(map, found->node.id);
+}
+
+/* `replaces` may have the address. */
+static int check_address(const struct cluster_map *map, const char *address, uint32_t replaces)
+{
+    const struct cluster_map_node *owner = admin_newcomer_owner(map, address);
+    if (owner != NULL && owner->id != replaces)
+        return admin_fail("that is the address of node %u; `torc-admin node replace %u --with %s` "
+                          "puts the new node in its place",
+                          owner->id, owner->id, address);
+    if (strlen(address) >= CLUSTER_SHORT_ADDRESS_SIZE && map->feature_level < CLUSTER_LEVEL_PLACES)
+        return admin_fail("%s has more than %d bytes, which needs feature level %d. `torc-admin "
+                          "upgrade` raises it",
+                          address, CLUSTER_SHORT_ADDRESS_SIZE - 1, CLUSTER_LEVEL_PLACES);
+    return 0;
+}
+
+/* The number comes before the change of the map. If the command ends in between, the next one finds the
+ * node with an unused number, and keeps that. */
+static int give_number(const struct cluster_map *map, const struct admin_found *found)
+{
+    char text[TEXT_SIZE], cluster[33];
+    const struct cluster_map_node *node = &found->node;
+    if (found->reply->node == node->id ||
+        admin_numbers_give(&map->cluster, &node, 1, admin_now_ms() + NUMBER_MS, text, sizeof(text)))
         return 0;
-    if (cluster_map_had_node(map, reply->node) || reply->initialised)
-        return admin_fail("the node at %s has %s. Stop it, and start it on an empty directory "
-                          "after `torc-shard format --dir DIR --cluster %s --node %u`",
-                          asked->address,
-                          reply->initialised ? "been part of a cluster"
-                                             : "a number that the cluster has used before",
-                          cluster, unused);
-    if (reply->trouble[0] != '\0')
-        return admin_fail("the node at %s: %s", asked->address, reply->trouble);
-    if (reply->level_max < map->feature_level)
-        return admin_fail("the node at %s runs torc %s, which is too old for feature level %u; "
-                          "install the version of the other nodes",
-                          asked->address, reply->version, map->feature_level);
-    return 0;
+    if (found->reply->node == 0)
+        return admin_fail("%s", text);
+    return admin_fail(
+        "%s. It cannot join as node %u, which is taken. It may also start on an empty "
+        "directory after `torc-shard format --dir DIR --cluster %s --node %u`",
+        text, found->reply->node, admin_id_text(map->cluster.bytes, WIRE_ID_SIZE, cluster),
+        node->id);
 }
 
-static int check_moved(const struct cluster_map_node *moved, const struct admin_status_node *asked,
-                       struct cluster_map_node *ret_node)
+/* Gives the node its number, and adds it to the map unless it is there. */
+static int take_in(struct admin_order *order, struct admin_found *found, uint32_t replaces)
 {
-    const Torc__Wire__StatusReply *reply = asked->reply;
-    if (reply == NULL)
-        return admin_fail(
-            "the node at %s %s. First start node %u there, with the data directory that it has and "
-            "the new address in its setting listen. Then run this command again",
-            asked->address, asked->reason, moved->id);
-    if (reply->node != moved->id)
-        return admin_fail("the node at %s is node %u, and not node %u", asked->address, reply->node,
-                          moved->id);
-    if (reply->storage.len != WIRE_ID_SIZE ||
-        memcmp(reply->storage.data, moved->storage.bytes, WIRE_ID_SIZE) != 0)
-        return admin_fail("the node at %s has another data directory than node %u had. Start it "
-                          "with that one; if that is lost, " BASE_ADVICE_LOST,
-                          asked->address, moved->id);
-    ret_node->id = moved->id;
-    ret_node->storage = moved->storage;
-    return 0;
-}
-
-/* Finds out which node runs at the address. It must be `moved`. If that is NULL, it is one of the map, or
- * may join. */
-static int ask_node(const struct cluster_map *map, const char *address,
-                    const struct cluster_map_node *moved, struct cluster_map_node *ret_node)
-{
-    static struct admin_target target = {.count = 1};
-    static struct admin_status status;
-    *ret_node = (struct cluster_map_node){0};
-    if (strncmp(address, "tcp://", 6) != 0 || strlen(address) >= CLUSTER_ADDRESS_SIZE)
-        return admin_refuse(
-            "'%s' is not an address; it must be such as tcp://10.0.0.4:7380, in at most %d bytes",
-            address, CLUSTER_ADDRESS_SIZE - 1);
-    memcpy(ret_node->address, address, strlen(address));
-    memcpy(target.addresses[0], ret_node->address, CLUSTER_ADDRESS_SIZE);
-    /* The target has no cluster id, so that a node of another cluster answers too. */
-    for (int i = 0; i < ASK_TRIES && status.nodes[0].reply == NULL; i++)
-        admin_status_gather(&target, &status);
-    struct admin_status_node asked = status.nodes[0];
-    if (asked.reply != NULL && memcmp(&status.cluster, &map->cluster, WIRE_ID_SIZE) != 0)
-        asked = (struct admin_status_node){.address = address, .reason = "is of another cluster"};
-    int code =
-        asked.reply == NULL && admin_failure_is_of_name(asked.reason)
-            ? admin_fail("the node at %s %s: " ADMIN_NAME_HELP, address, asked.reason)
-        : asked.reply == NULL && admin_failure_is_of_key(asked.reason)
-            ? admin_fail("the node at %s %s. A node without a map admits only the cluster key",
-                         address, asked.reason)
-        : moved != NULL ? check_moved(moved, &asked, ret_node)
-                        : check_answer(map, &asked, ret_node);
-    admin_status_free(&status);
-    return code;
-}
-
-static int add_to_map(struct admin_order *order, struct cluster_map_node *node, uint32_t replaces)
-{
-    const struct cluster_map *map = &order->view.map;
-    for (uint32_t i = 0; i < map->node_count; i++) {
-        if (map->nodes[i].id != replaces && strcmp(map->nodes[i].address, node->address) == 0)
-            return admin_fail("that is the address of node %u; `torc-admin node replace %u --with "
-                              "%s` puts the new node in its place",
-                              map->nodes[i].id, map->nodes[i].id, node->address);
-    }
-    if (!admin_agree(order->agreed, "Go on?"))
-        return 1;
+    struct cluster_map_node *node = &found->node;
+    int code = give_number(&order->view.map, found);
+    if (code != 0 || in_map(&order->view.map, found) != NULL)
+        return code;
     Torc__Wire__Node message = TORC__WIRE__NODE__INIT;
     Torc__Wire__AddNode add = TORC__WIRE__ADD_NODE__INIT;
     Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
     message.id = node->id;
     message.address = node->address;
     message.storage = (ProtobufCBinaryData){WIRE_ID_SIZE, node->storage.bytes};
+    if (order->view.map.feature_level >= CLUSTER_LEVEL_PLACES) {
+        message.host = node->host;
+        message.zone = node->zone;
+    }
     add.node = &message;
     add.replaces = replaces;
     place.change_case = TORC__WIRE__PLACE__CHANGE_ADD_NODE;
@@ -135,35 +79,80 @@ static int add_to_map(struct admin_order *order, struct cluster_map_node *node, 
 
 /* ---- node add ---- */
 
-static int add(struct admin_order *order)
+static int describe_additions(const struct admin_order *order,
+                              const struct admin_discovery *discovery)
+{
+    const struct cluster_map *map = &order->view.map;
+    for (size_t i = 0; i < discovery->count; i++) {
+        const struct cluster_map_node *known = in_map(map, &discovery->found[i]);
+        if (known != NULL && known->state != CLUSTER_NODE_ACTIVE)
+            return admin_fail("node %u is drained; first run `torc-admin node drain %u --cancel`",
+                              known->id, known->id);
+        if (known == NULL && check_address(map, discovery->found[i].node.address, 0) != 0)
+            return 1;
+    }
+    for (size_t i = 0; i < discovery->count; i++) {
+        const struct cluster_map_node *node = &discovery->found[i].node;
+        fprintf(admin_order_out(order), "Node %u at %s%s%s%s%s %s the cluster%s.\n", node->id,
+                node->address, node->host[0] == '\0' ? "" : " on the host ", node->host,
+                node->zone[0] == '\0' ? "" : " in the zone ", node->zone,
+                in_map(map, &discovery->found[i]) == NULL ? "joins" : "is in",
+                order->flag ? "" : ", and gets its share of the replicas");
+    }
+    return 0;
+}
+
+/* A plan cannot use the groups that an earlier one still changes, so the nodes get their shares in turn. */
+static int give_shares(struct admin_order *order, const struct admin_discovery *discovery)
 {
     static struct cluster_replacement steps[CLUSTER_GROUPS_MAX];
     const struct admin_view *view = &order->view;
-    struct cluster_map_node node;
-    int code = ask_node(&view->map, order->arguments[0], NULL, &node);
-    if (code != 0)
-        return code;
-    struct admin_goal goal = {.joiner = node.id, .steps = steps};
-    bool is_new = cluster_map_find_node(&view->map, node.id) == NULL;
-    if (!is_new && cluster_map_find_node(&view->map, node.id)->state != CLUSTER_NODE_ACTIVE)
-        return admin_fail("node %u is drained; first run `torc-admin node drain %u --cancel`",
-                          node.id, node.id);
-    fprintf(admin_order_out(order), "Node %u at %s %s the cluster%s.\n", node.id, node.address,
-            is_new ? "joins" : "is in", order->flag ? "" : ", and gets its share of the replicas");
-    code =
-        is_new ? add_to_map(order, &node, 0 /* replaces */) : !admin_agree(order->agreed, "Go on?");
+    int code = 0;
+    for (size_t i = 0; i < discovery->count && code == 0; i++) {
+        struct admin_goal goal = {.joiner = discovery->found[i].node.id, .steps = steps};
+        goal.step_count = cluster_share_plan(&view->map, view->liveness, goal.joiner, steps);
+        code = admin_order_steps(order, &goal);
+        if (code == 0 && (!order->detach || i + 1 < discovery->count))
+            code = admin_order_wait(order, &goal);
+    }
+    return code;
+}
+
+static int add_found(struct admin_order *order, struct admin_discovery *discovery)
+{
+    int code = describe_additions(order, discovery);
+    if (code != 0 || !admin_agree(order->agreed, "Go on?"))
+        return 1;
+    for (size_t i = 0; i < discovery->count && code == 0; i++)
+        code = take_in(order, &discovery->found[i], 0 /* replaces */);
     /* A node that the others cannot reach must get no replicas. */
-    if (code == 0 && admin_view_node(view, node.id) == NULL)
-        code = admin_order_wait(order, &goal);
+    for (size_t i = 0; i < discovery->count && code == 0; i++) {
+        const struct admin_goal goal = {.joiner = discovery->found[i].node.id};
+        if (admin_view_node(&order->view, goal.joiner) == NULL || (order->flag && !order->detach))
+            code = admin_order_wait(order, &goal);
+    }
+    if (code == 0 && !order->flag)
+        code = give_shares(order, discovery);
     if (code != 0)
         return code;
-    if (order->flag)
-        return admin_order_finish(order, &goal, "The node is in the cluster.");
-    goal.step_count = cluster_share_plan(&view->map, view->liveness, node.id, steps);
-    code = admin_order_steps(order, &goal);
-    return code != 0
-               ? code
-               : admin_order_finish(order, &goal, "The node's replicas vote. " BALANCE_ADVICE);
+    if (discovery->count > 1)
+        return admin_order_report(order, order->flag
+                                             ? "The nodes are in the cluster."
+                                             : "The nodes' replicas vote. They get their "
+                                               "share of the leaders within a minute or two.");
+    return admin_order_report(order, order->flag ? "The node is in the cluster."
+                                                 : "The node's replicas vote. " BALANCE_ADVICE);
+}
+
+static int add(struct admin_order *order)
+{
+    static struct admin_discovery discovery;
+    int code = admin_newcomers_find(&order->view.map, order->arguments[0], true /* whole_machine */,
+                                    &discovery);
+    if (code == 0)
+        code = add_found(order, &discovery);
+    admin_discovery_free(&discovery);
+    return code;
 }
 
 int admin_node_add_main(int argc, char **argv)
@@ -174,11 +163,15 @@ int admin_node_add_main(int argc, char **argv)
         "torc-admin node add ADDRESS [--empty] [OPTIONS]",
         "Adds the node at ADDRESS to the cluster, and moves replicas to it from the nodes that "
         "have\n"
-        "the most. It must run, newly formatted with the cluster's id and an unused "
-        "number.\n" ADMIN_ORDER_HELP,
+        "the most. It must run, newly formatted with the cluster's id, and gets an unused number.\n"
+        "The other new nodes of its machine (its setting host_ports) join with it, one after the\n"
+        "other; --detach then leaves only the last one to the cluster. ADDRESS may be a bare host\n"
+        "name: the port is then that of the cluster file's first seed, or 7401.\n" ADMIN_ORDER_HELP,
+        "  torc-admin node add db4 --profile prod\n"
         "  torc-admin node add tcp://10.0.0.4:7380 --nodes tcp://10.0.0.1:7380\n"
         "  torc-admin node add tcp://10.0.0.4:7380 --empty --yes\n",
         1, 1};
+    admin_keys_need_cluster_key();
     return admin_order_main(&usage, &empty, add, argc, argv);
 }
 
@@ -225,18 +218,13 @@ static uint32_t silent_heir(const struct admin_view *view, uint32_t old)
     return 0;
 }
 
-static int replace(struct admin_order *order)
+/* `old` is NULL if that node has left the cluster. */
+static int replace_with(struct admin_order *order, const struct cluster_map_node *old,
+                        struct admin_found *found)
 {
     const struct admin_view *view = &order->view;
-    struct cluster_map_node node;
-    if (order->text == NULL)
-        return admin_refuse("--with ADDRESS is missing: the address of the new node");
-    bool has_left = admin_view_names_former_node(view, order->arguments[0]);
-    const struct cluster_map_node *old =
-        has_left ? NULL : admin_view_named_node(view, order->arguments[0]);
-    int code = has_left || old != NULL ? ask_node(&view->map, order->text, NULL, &node) : 2;
-    if (code != 0)
-        return code;
+    const struct cluster_map_node node = found->node;
+    bool has_left = old == NULL;
     const struct admin_goal goal = {.leaver = has_left ? 0 : old->id, .joiner = node.id};
     bool is_new = cluster_map_find_node(&view->map, node.id) == NULL;
     if (is_new && has_left)
@@ -257,11 +245,32 @@ static int replace(struct admin_order *order)
                           old->id, heir, heir, node.address);
     if (is_new) {
         describe_replacement(order, old->id, &node);
-        code = add_to_map(order, &node, old->id);
+        if (check_address(&view->map, node.address, old->id) != 0 ||
+            !admin_agree(order->agreed, "Go on?"))
+            return 1;
     }
+    int code = take_in(order, found, old->id);
     return code != 0
                ? code
                : admin_order_finish(order, &goal, "The new node's replicas vote. " BALANCE_ADVICE);
+}
+
+static int replace(struct admin_order *order)
+{
+    static struct admin_discovery discovery;
+    const struct admin_view *view = &order->view;
+    if (order->text == NULL)
+        return admin_refuse("--with ADDRESS is missing: the address of the new node");
+    bool has_left = admin_view_names_former_node(view, order->arguments[0]);
+    const struct cluster_map_node *old =
+        has_left ? NULL : admin_view_named_node(view, order->arguments[0]);
+    if (!has_left && old == NULL)
+        return 2;
+    int code = admin_newcomers_find(&view->map, order->text, false /* whole_machine */, &discovery);
+    if (code == 0)
+        code = replace_with(order, old, &discovery.found[0]);
+    admin_discovery_free(&discovery);
+    return code;
 }
 
 int admin_node_replace_main(int argc, char **argv)
@@ -275,11 +284,12 @@ int admin_node_replace_main(int argc, char **argv)
         "torc-admin node replace ID --with ADDRESS [OPTIONS]",
         "Puts a new node in the place of node ID, which is dead or has lost its data. The new "
         "node\n"
-        "must run, newly formatted with the cluster's id and an unused number. It gets a copy of\n"
+        "must run, newly formatted with the cluster's id. It gets an unused number, and a copy of\n"
         "each of the old node's replicas from their shards, which go on "
         "serving.\n" ADMIN_ORDER_HELP,
         "  torc-admin node replace 2 --with tcp://10.0.0.4:7380 --nodes tcp://10.0.0.1:7380\n", 1,
         1};
+    admin_keys_need_cluster_key();
     return admin_order_main(&usage, &with, replace, argc, argv);
 }
 
@@ -289,7 +299,8 @@ static int set_address(struct admin_order *order)
 {
     struct cluster_map_node node;
     const struct cluster_map_node *named = admin_view_named_node(&order->view, order->arguments[0]);
-    int code = named == NULL ? 2 : ask_node(&order->view.map, order->arguments[1], named, &node);
+    int code =
+        named == NULL ? 2 : admin_moved_find(&order->view.map, order->arguments[1], named, &node);
     if (code != 0)
         return code;
     fprintf(admin_order_out(order), "Node %u moves from %s to %s.\n", node.id, named->address,

@@ -308,6 +308,35 @@ static const char *other_address(const struct admin_status *status, uint32_t id)
     return NULL;
 }
 
+/* Whether a node without a number answers at the address. */
+static bool is_new_at(const struct admin_status *status, const char *address)
+{
+    for (size_t i = 0; i < status->count; i++) {
+        const struct admin_status_node *node = &status->nodes[i];
+        if (node->reply != NULL && node->reply->node == 0 && strcmp(node->address, address) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* If the map has a node at this address, silent_judge reports that one. */
+static void numberless_judge(const struct admin_status *status,
+                             const struct admin_status_node *node, struct admin_health *health)
+{
+    const struct about about = of_node(ADMIN_NODE_MAPLESS, ADMIN_NO_NODE);
+    if (status->map == NULL)
+        problem_add(
+            health, about,
+            "the node at %s is new, and waits for `torc-admin init` or `torc-admin node add "
+            "%s`",
+            node->address, node->address);
+    else if (node->id == 0 || state_of(status->map, node->id) == CLUSTER_NODE_REMOVED)
+        problem_add(health, about,
+                    "the node at %s is new, and waits for `torc-admin node add %s` or `torc-admin "
+                    "node replace ID --with %s`",
+                    node->address, node->address, node->address);
+}
+
 static void silent_judge(const struct admin_status *status, const struct admin_status_node *node,
                          struct admin_health *health)
 {
@@ -329,6 +358,12 @@ static void silent_judge(const struct admin_status *status, const struct admin_s
                     "node %u runs at %s, but the cluster looks for it at %s: if it has moved, run "
                     "`torc-admin node address %u %s`",
                     node->id, other, node->address, node->id, other);
+    else if (is_new_at(status, node->address) && can_be_replaced(status, node->id))
+        problem_add(health, silent,
+                    "node %u at %s does not answer, but a new node with an empty data directory "
+                    "does. If the disk is only not mounted, mount it and start the node again. If "
+                    "the data is lost, run `torc-admin node replace %u --with %s`",
+                    node->id, node->address, node->id, node->address);
     else if (!can_be_replaced(status, node->id))
         problem_add(health, silent,
                     "node %u at %s %s: start it again with its data; if it ends, the last lines of "
@@ -409,6 +444,10 @@ static void node_judge(const struct admin_status *status, const struct admin_sta
     uint32_t id = admin_status_node_id(node);
     if (node->younger)
         return; /* births_judge reports this node. */
+    if (node->reply != NULL && id == 0) {
+        numberless_judge(status, node, health);
+        return;
+    }
     if (state_of(status->map, id) != CLUSTER_NODE_ACTIVE && replicas_on(status->map, id) > 0)
         problem_add(health, of_node(ADMIN_GROUP_MISPLACED, id),
                     "node %u%s gives its replicas up, and still has %u; `torc-admin node drain %u` "

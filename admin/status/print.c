@@ -70,6 +70,10 @@ static void node_print(const struct admin_status_node *node, FILE *out)
         fprintf(out, "%5s  %-24s %s\n", id, node->address, node->reason);
         return;
     }
+    if (reply->node == 0) {
+        fprintf(out, "%5s  %-24s is new, and has no number yet\n", "-", node->address);
+        return;
+    }
     /* Nodes of earlier versions do not report their disk. */
     bool disk_known = reply->disk_needed_bytes > 0;
     fprintf(out, "%5u  %-24s %-14s %10s  %11u  %6" PRIu64 "  %s  %10s  %10s%s\n", reply->node,
@@ -96,7 +100,7 @@ static void memory_print(const Torc__Wire__StatusReply *reply, FILE *out)
 static void scrub_print(const Torc__Wire__StatusReply *reply, FILE *out)
 {
     char ended[ADMIN_NUMBER_SIZE], left[ADMIN_NUMBER_SIZE];
-    if (reply == NULL || reply->scrub_interval_ms == 0)
+    if (reply == NULL || reply->node == 0 || reply->scrub_interval_ms == 0)
         return;
     fprintf(out, "files of node %u last read in full: %s", reply->node,
             admin_date(reply->scrubbed_ms, "not yet", ended));
@@ -330,6 +334,8 @@ static json_t *node_json(const struct admin_status_node *node)
         (int)reply->initialised, "disk_full", (int)reply->disk_full, "trouble",
         text_json(reply->trouble), "scrub_interval_ms", (json_int_t)reply->scrub_interval_ms,
         "scrubbed_ms", (json_int_t)reply->scrubbed_ms, "slow", (int)reply->slow);
+    if (reply->node == 0)
+        json_object_set_new(json, "node", json_null());
     node_counters_add(json, reply);
     static const char *const memory[] = {"memory_resident", "memory_budget"};
     for (size_t i = 0; i < sizeof(memory) / sizeof(memory[0]); i++) {

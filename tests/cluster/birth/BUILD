@@ -1,5 +1,5 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
-load("//tests/cluster:defs.bzl", "torc_cluster_test")
+load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES", "torc_cluster_test")
 
 # A cluster that is made by hand, with `format` and `init`, as on several machines.
 cc_library(
@@ -54,3 +54,25 @@ torc_cluster_test(
     alone = False,
     deps = [":operator"],
 )
+
+# Nodes that are formatted without numbers.
+[
+    sh_test(
+        name = name,
+        size = "medium",
+        srcs = ["no_numbers.py"],
+        args = cases,
+        data = CLUSTER_BINARIES + [
+            "//tests/cluster/by_hand:libnames.so",
+            "//tests/cluster/by_hand:processes.py",
+        ],
+        tags = ["process"] + tags,
+    )
+    for name, cases, tags in [
+        ("no_numbers_test", ["a_new_node_waits", "machines_join"], []),
+        ("profile_test", ["init_is_killed_at_each_step"], []),
+        ("no_numbers_wiped_test", ["a_wiped_node_founds_no_cluster", "clones_are_refused"], ["long"]),
+        ("no_numbers_renew_test", ["an_empty_cluster_is_made_anew", "an_unsent_map_is_given_up"], ["long"]),
+        ("long_addresses_test", ["long_names_work_everywhere"], ["long"]),
+    ]
+]

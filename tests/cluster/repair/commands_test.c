@@ -14,7 +14,7 @@ static void mistakes_change_nothing(void)
     SHELL_SAYS(shell_admin(2, "node drain 9"), "no node '9'");
     SHELL_SAYS(shell_admin(2, "node drain 4294967297"), "no node");
     SHELL_SAYS(shell_admin(2, "node replace 1"), "--with ADDRESS is missing");
-    SHELL_SAYS(shell_admin(2, "node add 127.0.0.1"), "not an address");
+    SHELL_SAYS(shell_admin(2, "node add 127.0.0.1:0"), "not an address");
     SHELL_SAYS(shell_admin(2, "leader transfer 7 1"), "no shard '7'");
     SHELL_SAYS(shell_admin(1, "node drain 1"), "--yes");
     SHELL_SAYS(shell_admin(1, "node remove 1 --dead --yes"), "is not dead");

@@ -1,0 +1,262 @@
+#include "admin/client/discover.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "admin/cli/report.h"
+#include "admin/client/keys.h"
+#include "cluster/addresses.h"
+#include "net/address.h"
+
+enum { ASK_MS = 2000, PAUSE_MS = 100, CLONE_QUESTIONS = 4 };
+
+#define SCHEME       "tcp://"
+#define DEFAULT_PORT ":7401"
+
+/* Without a cluster id, nodes of other clusters answer too, and a message can name them. */
+static const struct wire_id any_cluster;
+
+/* ---- Addresses ---- */
+
+static const char *default_port(void)
+{
+    const struct net_keys *keys = admin_keys();
+    return keys != NULL && keys->file.seed_count > 0 ? strrchr(keys->file.seeds[0], ':')
+                                                     : DEFAULT_PORT;
+}
+
+bool admin_address_complete(const char *text, size_t size, char ret_address[CLUSTER_ADDRESS_SIZE])
+{
+    if (size >= strlen(SCHEME) && strncmp(text, SCHEME, strlen(SCHEME)) == 0) {
+        text += strlen(SCHEME);
+        size -= strlen(SCHEME);
+    }
+    if (size == 0 || size >= CLUSTER_ADDRESS_SIZE)
+        return false;
+    bool has_port = text[size - 1] != ']' && memchr(text, ':', size) != NULL;
+    return snprintf(ret_address, CLUSTER_ADDRESS_SIZE, SCHEME "%.*s%s", (int)size, text,
+                    has_port ? "" : default_port()) < CLUSTER_ADDRESS_SIZE &&
+           net_address_is_peer(ret_address);
+}
+
+static int insert(struct admin_discovery *discovery, size_t at, const char *address, bool is_named)
+{
+    if (discovery->count == CLUSTER_MAP_NODES_MAX)
+        return admin_refuse("a cluster has at most %d nodes", CLUSTER_MAP_NODES_MAX);
+    struct admin_found *found = &discovery->found[at];
+    memmove(found + 1, found, (discovery->count++ - at) * sizeof(*found));
+    *found = (struct admin_found){.is_named = is_named};
+    snprintf(found->reached, sizeof(found->reached), "%s", address);
+    return 0;
+}
+
+int admin_discovery_add(struct admin_discovery *discovery, const char *text, size_t size)
+{
+    char address[CLUSTER_ADDRESS_SIZE];
+    if (!admin_address_complete(text, size, address))
+        return admin_refuse("'%.*s' is not an address; it must be such as db4, db4:7401 or "
+                            "tcp://10.0.0.4:7401, in at most %d bytes",
+                            (int)size, text, CLUSTER_ADDRESS_SIZE - 1);
+    return insert(discovery, discovery->count, address, true /* is_named */);
+}
+
+/* ---- One node ---- */
+
+/* Returns NULL, and sets *ret_failure, if no status with a storage id has come. */
+static Torc__Wire__StatusReply *ask_status(struct admin_caller *caller, const char *address,
+                                           struct wire_envelope *ret_answer,
+                                           const char **ret_failure)
+{
+    Torc__Wire__StatusRequest request = TORC__WIRE__STATUS_REQUEST__INIT;
+    const struct admin_question question = {.address = address,
+                                            .type = WIRE_TYPE_STATUS_REQUEST,
+                                            .body = &request.base,
+                                            .answer_type = WIRE_TYPE_STATUS,
+                                            .timeout_ms = ASK_MS};
+    enum torc_status status = admin_caller_ask(caller, &question, ret_answer);
+    Torc__Wire__StatusReply *reply =
+        status != TORC_OK
+            ? NULL
+            : torc__wire__status_reply__unpack(NULL, ret_answer->body.size, ret_answer->body.data);
+    if (reply != NULL && reply->storage.len == WIRE_ID_SIZE)
+        return reply;
+    torc__wire__status_reply__free_unpacked(reply, NULL);
+    *ret_failure = status == TORC_OK ? "gives an answer that cannot be read"
+                                     : admin_caller_failure(caller, status);
+    return NULL;
+}
+
+static bool has_storage(const Torc__Wire__StatusReply *reply, const struct wire_id *storage)
+{
+    return reply != NULL && memcmp(reply->storage.data, storage->bytes, WIRE_ID_SIZE) == 0;
+}
+
+/* Fills found->node from the reply. Returns NULL, or the failure. */
+static const char *describe(struct admin_caller *caller, struct admin_found *found)
+{
+    const Torc__Wire__StatusReply *reply = found->reply;
+    struct cluster_map_node *node = &found->node;
+    const char *address = reply->advertise[0] != '\0' ? reply->advertise : found->reached;
+    if (!cluster_label_fits(reply->host, CLUSTER_HOST_SIZE) ||
+        !cluster_label_fits(reply->zone, CLUSTER_ZONE_SIZE) || !cluster_address_is_valid(address) ||
+        !net_address_is_peer(address))
+        return "reports a host, a zone or an address that is not valid";
+    node->id = reply->node;
+    memcpy(node->storage.bytes, reply->storage.data, WIRE_ID_SIZE);
+    snprintf(node->address, sizeof(node->address), "%s", address);
+    snprintf(node->host, sizeof(node->host), "%s", reply->host);
+    snprintf(node->zone, sizeof(node->zone), "%s", reply->zone);
+    if (reply->initialised || strcmp(address, found->reached) == 0)
+        return NULL;
+    /* A wrong address must not get into the map. */
+    struct wire_envelope answer;
+    const char *failure;
+    Torc__Wire__StatusReply *there = ask_status(caller, address, &answer, &failure);
+    bool is_there = has_storage(there, &node->storage);
+    torc__wire__status_reply__free_unpacked(there, NULL);
+    return is_there ? NULL : "does not answer at the address of its setting `advertise`";
+}
+
+static void ask_node(struct admin_caller *caller, size_t index, void *context)
+{
+    struct admin_found *found = (struct admin_found *)context + index;
+    struct wire_envelope answer;
+    if (found->reply != NULL)
+        return;
+    found->reply = ask_status(caller, found->reached, &answer, &found->failure);
+    if (found->reply == NULL)
+        return;
+    found->cluster = answer.cluster;
+    found->failure = describe(caller, found);
+    if (found->failure != NULL) {
+        torc__wire__status_reply__free_unpacked(found->reply, NULL);
+        found->reply = NULL;
+    }
+}
+
+/* ---- Clones ---- */
+
+/*
+ * Asks the two addresses in turn. One process numbers all its messages in one sequence, and has one
+ * uptime, so both only rise from answer to answer. Two processes count apart, and have started at
+ * different moments.
+ */
+int admin_refuse_clone(const char *address, const char *other, const struct wire_id *storage)
+{
+    struct admin_caller *callers[2] = {admin_caller_new(&any_cluster),
+                                       admin_caller_new(&any_cluster)};
+    uint64_t number = 0, uptime_ms = 0;
+    bool both_answer = true, is_clone = false;
+    for (int i = 0; i < CLONE_QUESTIONS && both_answer; i++) {
+        struct wire_envelope answer;
+        const char *failure;
+        Torc__Wire__StatusReply *reply =
+            ask_status(callers[i % 2], i % 2 == 0 ? address : other, &answer, &failure);
+        both_answer = has_storage(reply, storage);
+        if (both_answer) {
+            is_clone |= answer.number <= number || reply->uptime_ms < uptime_ms;
+            number = answer.number;
+            uptime_ms = reply->uptime_ms;
+        }
+        torc__wire__status_reply__free_unpacked(reply, NULL);
+    }
+    admin_caller_free(callers[0]);
+    admin_caller_free(callers[1]);
+    if (!is_clone)
+        return 0;
+    return admin_fail("the nodes at %s and %s have the same storage id, so one data directory is a "
+                      "copy of the other. Stop the node with the copy, empty its directory, format "
+                      "it, and start it again",
+                      address, other);
+}
+
+static int drop_repeated(struct admin_discovery *discovery)
+{
+    for (size_t i = discovery->count; i-- > 0;) {
+        struct admin_found *found = &discovery->found[i], *first = discovery->found;
+        while (first < found && !has_storage(first->reply, &found->node.storage))
+            first++;
+        if (found->reply == NULL || first == found)
+            continue;
+        if (admin_refuse_clone(first->reached, found->reached, &found->node.storage) != 0)
+            return 1;
+        first->is_named |= found->is_named;
+        torc__wire__status_reply__free_unpacked(found->reply, NULL);
+        memmove(found, found + 1, (--discovery->count - i) * sizeof(*found));
+    }
+    return 0;
+}
+
+/* ---- All nodes ---- */
+
+static bool is_listed(const struct admin_discovery *discovery, const char *address)
+{
+    for (size_t i = 0; i < discovery->count; i++) {
+        const struct admin_found *found = &discovery->found[i];
+        if (strcmp(found->reached, address) == 0 ||
+            (found->reply != NULL && strcmp(found->node.address, address) == 0))
+            return true;
+    }
+    return false;
+}
+
+/* Lists the other nodes of the machine behind found[at]. */
+static int add_machine(struct admin_discovery *discovery, size_t at)
+{
+    const struct admin_found *found = &discovery->found[at];
+    int host_size = (int)(strrchr(found->node.address, ':') - found->node.address), code = 0;
+    for (size_t i = 0; i < found->reply->n_host_ports && code == 0; i++) {
+        char address[CLUSTER_ADDRESS_SIZE];
+        if (snprintf(address, sizeof(address), "%.*s:%u", host_size, found->node.address,
+                     found->reply->host_ports[i]) >= (int)sizeof(address) ||
+            !net_address_is_peer(address))
+            return admin_fail("the node at %s has the port %u in its setting host_ports, which "
+                              "gives no valid address",
+                              found->reached, found->reply->host_ports[i]);
+        if (!is_listed(discovery, address))
+            code = insert(discovery, ++at, address, false /* is_named */);
+    }
+    return code;
+}
+
+/* Returns a node that may answer later, or NULL. A wrong key stays wrong. */
+static const struct admin_found *awaited(const struct admin_discovery *discovery)
+{
+    for (size_t i = 0; i < discovery->count; i++) {
+        const struct admin_found *found = &discovery->found[i];
+        if (found->reply == NULL && !admin_failure_is_of_key(found->failure))
+            return found;
+    }
+    return NULL;
+}
+
+int admin_discover(struct admin_discovery *discovery, bool whole_machines, uint64_t deadline_ms)
+{
+    for (bool has_told = false;;) {
+        size_t count = discovery->count;
+        admin_ask_each(&any_cluster, count, ask_node, discovery->found);
+        for (size_t i = 0; whole_machines && i < discovery->count; i++) {
+            const struct admin_found *found = &discovery->found[i];
+            int code = found->is_named && found->reply != NULL ? add_machine(discovery, i) : 0;
+            if (code != 0)
+                return code;
+        }
+        if (discovery->count > count)
+            continue;
+        const struct admin_found *silent = awaited(discovery);
+        if (silent == NULL || admin_now_ms() >= deadline_ms)
+            return drop_repeated(discovery);
+        if (!has_told && deadline_ms > admin_now_ms() + ASK_MS)
+            fprintf(stderr, "waiting for the node at %s, which %s\n", silent->reached,
+                    silent->failure);
+        has_told = true;
+        admin_sleep_ms(PAUSE_MS);
+    }
+}
+
+void admin_discovery_free(struct admin_discovery *discovery)
+{
+    for (size_t i = 0; i < discovery->count; i++)
+        torc__wire__status_reply__free_unpacked(discovery->found[i].reply, NULL);
+    discovery->count = 0;
+}

@@ -1,0 +1,123 @@
+#include "admin/client/numbers.h"
+
+#include <string.h>
+
+#include "admin/cli/report.h"
+
+enum { ASK_MS = 2000, PAUSE_MS = 50, FAILURE_SIZE = 160 };
+
+/* ---- Choosing ---- */
+
+const struct cluster_map_node *admin_map_node_with(const struct cluster_map *map,
+                                                   const struct wire_id *storage)
+{
+    for (uint32_t i = 0; i < map->node_count; i++) {
+        if (memcmp(&map->nodes[i].storage, storage, WIRE_ID_SIZE) == 0)
+            return &map->nodes[i];
+    }
+    return NULL;
+}
+
+/* Returns 0 if the node is free to get any number. */
+static uint32_t bound_number(const struct admin_found *found, const struct cluster_map *map)
+{
+    if (found->reply->initialised)
+        return found->reply->node;
+    const struct cluster_map_node *known = admin_map_node_with(map, &found->node.storage);
+    return known == NULL ? 0 : known->id;
+}
+
+static bool is_unused(const struct admin_discovery *discovery, const struct cluster_map *map,
+                      uint32_t number)
+{
+    for (size_t i = 0; i < discovery->count; i++) {
+        if (discovery->found[i].node.id == number)
+            return false;
+    }
+    return number != 0 && !cluster_map_had_node(map, number);
+}
+
+void admin_numbers_choose(struct admin_discovery *discovery, const struct cluster_map *map)
+{
+    struct admin_found *first = discovery->found, *end = first + discovery->count;
+    for (struct admin_found *found = first; found < end; found++)
+        found->node.id = found->reply == NULL ? 0 : bound_number(found, map);
+    for (struct admin_found *found = first; found < end; found++) {
+        if (found->reply != NULL && found->node.id == 0 &&
+            is_unused(discovery, map, found->reply->node))
+            found->node.id = found->reply->node;
+    }
+    uint32_t next = 1;
+    for (struct admin_found *found = first; found < end; found++) {
+        for (; found->reply != NULL && found->node.id == 0; next++)
+            found->node.id = is_unused(discovery, map, next) ? next : 0;
+    }
+}
+
+/* ---- Giving ---- */
+
+struct giving {
+    const struct cluster_map_node *const *nodes;
+    uint64_t deadline_ms;
+    char failures[CLUSTER_MAP_NODES_MAX][FAILURE_SIZE]; /* "": the node runs with its number. */
+};
+
+/* Asks once. Returns false if another try may help. The node accepts the number before it has stored it.
+ * Only its next start answers under that number. */
+static bool try_to_give(struct admin_caller *caller, const struct cluster_map_node *node,
+                        char ret_failure[FAILURE_SIZE])
+{
+    struct wire_id storage = node->storage;
+    Torc__Wire__GiveNumber give = TORC__WIRE__GIVE_NUMBER__INIT;
+    Torc__Wire__Init init = TORC__WIRE__INIT__INIT;
+    give.storage = (ProtobufCBinaryData){WIRE_ID_SIZE, storage.bytes};
+    give.node = node->id;
+    init.give_number = &give;
+    const struct admin_question question = {.address = node->address,
+                                            .type = WIRE_TYPE_INIT,
+                                            .body = &init.base,
+                                            .answer_type = WIRE_TYPE_RESULT,
+                                            .timeout_ms = ASK_MS};
+    struct wire_envelope answer;
+    enum torc_status status = admin_caller_ask(caller, &question, &answer);
+    Torc__Wire__Result *result =
+        status != TORC_OK ? NULL
+                          : torc__wire__result__unpack(NULL, answer.body.size, answer.body.data);
+    if (result == NULL) {
+        snprintf(ret_failure, FAILURE_SIZE, "it %s",
+                 status == TORC_OK ? "gives an answer that cannot be read"
+                                   : admin_caller_failure(caller, status));
+        return status != TORC_TIMEOUT;
+    }
+    bool is_refused = result->status != TORC_OK, has_number = answer.node == node->id;
+    const char *refusal = result->text[0] != '\0' ? result->text : "it refuses";
+    snprintf(ret_failure, FAILURE_SIZE, "%s",
+             is_refused   ? refusal
+             : has_number ? ""
+                          : "it has not started again in time");
+    torc__wire__result__free_unpacked(result, NULL);
+    return is_refused || has_number;
+}
+
+static void give_number(struct admin_caller *caller, size_t index, void *context)
+{
+    struct giving *giving = context;
+    while (!try_to_give(caller, giving->nodes[index], giving->failures[index]) &&
+           admin_now_ms() < giving->deadline_ms)
+        admin_sleep_ms(PAUSE_MS);
+}
+
+bool admin_numbers_give(const struct wire_id *cluster, const struct cluster_map_node *const *nodes,
+                        size_t count, uint64_t deadline_ms, char *ret_text, size_t text_size)
+{
+    struct giving giving = {.nodes = nodes, .deadline_ms = deadline_ms};
+    admin_ask_each(cluster, count, give_number, &giving);
+    for (size_t i = 0; i < count; i++) {
+        if (giving.failures[i][0] == '\0')
+            continue;
+        snprintf(ret_text, text_size, "the node at %s does not take the number %u: %s",
+                 nodes[i]->address, nodes[i]->id, giving.failures[i]);
+        return false;
+    }
+    return true;
+}

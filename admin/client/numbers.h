@@ -1,0 +1,27 @@
+/*
+ * admin/client/numbers -- chooses the numbers of new nodes, and has the nodes store them
+ * (docs/understand/identity.md).
+ */
+#ifndef TORC_ADMIN_CLIENT_NUMBERS_H
+#define TORC_ADMIN_CLIENT_NUMBERS_H
+
+#include "admin/client/discover.h"
+
+/* The node of the map that has this data directory, or NULL. */
+const struct cluster_map_node *admin_map_node_with(const struct cluster_map *map,
+                                                   const struct wire_id *storage);
+
+/*
+ * Sets node.id of each node that has answered: to the map's number for its storage id; else to its own
+ * number, if neither the map nor an earlier node has had that; else to the lowest unused one. So a command
+ * that is run again after a crash chooses the same numbers. A node with a map always keeps its own. `map`
+ * may be empty.
+ */
+void admin_numbers_choose(struct admin_discovery *discovery, const struct cluster_map *map);
+
+/* Has each node store its `id`, and waits until it runs with that number. False: `ret_text` says why a node
+ * has not by `deadline_ms` (admin_now_ms). */
+bool admin_numbers_give(const struct wire_id *cluster, const struct cluster_map_node *const *nodes,
+                        size_t count, uint64_t deadline_ms, char *ret_text, size_t text_size);
+
+#endif /* TORC_ADMIN_CLIENT_NUMBERS_H */

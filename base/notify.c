@@ -1,6 +1,7 @@
 #include "base/notify.h"
 
 #include <errno.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
@@ -43,8 +44,12 @@ static const char *send_ready(const char *name)
 
 void base_notify_started(void)
 {
+    static bool is_reported; /* torc-setup ends after the first report, and its socket with it. */
     const char *name = getenv("NOTIFY_SOCKET");
-    const char *why = name == NULL || name[0] == '\0' ? NULL : send_ready(name);
+    if (is_reported || name == NULL || name[0] == '\0')
+        return;
+    const char *why = send_ready(name);
     if (why != NULL)
         base_log(BASE_LOG_WARN, "notify_failed", "why=\"cannot send to NOTIFY_SOCKET: %s\"", why);
+    is_reported = why == NULL;
 }

@@ -10,7 +10,7 @@
 
 #include "tests/lib/logged.h"
 
-/* Each call sends one datagram to an abstract socket. tests/cluster/packages has one with a path. */
+/* Only the first call sends a datagram, to an abstract socket. tests/cluster/packages has one with a path. */
 Test(notify, reaches_an_abstract_socket)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
@@ -25,8 +25,8 @@ Test(notify, reaches_an_abstract_socket)
     for (int i = 0; i < 2; i++) {
         char got[32] = {0};
         base_notify_started();
-        cr_assert_eq(recv(fd, got, sizeof(got) - 1, 0), 7);
-        cr_assert_str_eq(got, "READY=1");
+        cr_assert_eq(recv(fd, got, sizeof(got) - 1, 0), i == 0 ? 7 : -1);
+        cr_assert_str_eq(got, i == 0 ? "READY=1" : "");
         cr_assert_eq(recv(fd, got, sizeof(got), 0), -1);
     }
     LOGGED_EXPECT(0, "notify_failed");

@@ -26,3 +26,14 @@ cc_binary(
         "//devcluster",
     ],
 )
+
+cc_binary(
+    name = "torc-setup",
+    srcs = ["//admin/setup:main.c"],
+    visibility = ["//visibility:public"],
+    deps = [
+        "//admin/cli",
+        "//admin/setup",
+        "//base:program",
+    ],
+)

@@ -132,6 +132,7 @@ make_package() {
 lay_out
 deal_program torc-server torc-shard
 deal_program torc-server torc-router
+deal_program torc-server torc-setup
 deal torc-server lib/systemd usr/share/torc etc/torc var/lib/torc
 deal_program torc-admin torc-admin
 deal torc-admin usr/share/doc/torc-admin

@@ -16,6 +16,7 @@ from pathlib import Path
 PROGRAMS = {
     "torc-shard": "run a node of a torc cluster",
     "torc-router": "serve Redis clients from a torc cluster",
+    "torc-setup": "set up a machine for a torc cluster",
     "torc-admin": "inspect and change a torc cluster",
 }
 # One blank parts an option from the name of its value. At least two follow an option without a value.
@@ -71,7 +72,8 @@ def commands_of(program: Path) -> list[Command]:
         listed.append((words, summary))
     # A server names its few commands only in its usage lines.
     usage = text.partition("\n\n")[0]
-    listed += [(word, "") for word in re.findall(rf"{program.name} ([a-z]+) ", usage)]
+    if len(listed) == 1:
+        listed += [(word, "") for word in re.findall(rf"{program.name} ([a-z]+) ", usage)]
     commands = []
     for words, summary in listed:
         text = output_of(program, *words.split(), "--help")

@@ -13,10 +13,10 @@ umask 022 # The servers run as other users.
 "$root/router/libtorc/install.sh" "$@"
 prefix=$(cd "$3" && pwd)
 
-# torc-admin looks for the other two beside itself. install unlinks the old file, so a server that runs
+# Both tools look for the servers beside themselves. install unlinks the old file, so a server that runs
 # keeps its program.
 install -D -m 755 -t "$prefix/bin" \
-    "$built/shard/driver/torc-shard" "$built/router/driver/torc-router" "$built/admin/torc-admin"
+    "$built/shard/driver/torc-shard" "$built/router/driver/torc-router" "$built"/admin/torc-{admin,setup}
 "$root/packaging/from_help.py" "$prefix"
 install -D -m 644 -t "$prefix/share/torc" \
     "$root"/packaging/{node,router}.yaml "$root"/monitor/{alerts.yml,dashboard.json}

@@ -18,6 +18,7 @@ cc_library(
         "//admin/rebalance:__pkg__",
         "//admin/rehearse:__pkg__",
         "//admin/settings:__pkg__",
+        "//admin/setup:__pkg__",
         "//admin/shards:__pkg__",
         "//admin/status:__pkg__",
         "//admin/txn:__pkg__",

@@ -301,7 +301,7 @@ int admin_cluster_new_main(int argc, char **argv)
         {"--hosts", ADMIN_OPTION_TEXT, "HOSTS",
          "names or IP addresses of the machines that will run nodes, with commas between",
          &request.hosts, 0, 0},
-        {"--port", ADMIN_OPTION_NUMBER, "PORT", "of the first node on each host (7401)",
+        {"--port", ADMIN_OPTION_NUMBER, "PORT", "the port of the first node on each host (7401)",
          &request.port, 1024, ADMIN_HOST_PORT_MAX},
         CERTIFICATE_OPTIONS(request),
     };

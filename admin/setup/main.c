@@ -1,0 +1,257 @@
+/* torc-setup: sets up one machine from an invite, and starts and stops its processes. */
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "admin/cli/json.h"
+#include "admin/cli/report.h"
+#include "admin/setup/install.h"
+#include "admin/setup/run.h"
+#include "base/program.h"
+
+enum {
+    INVITE_SIZE_MAX = 256 << 10,
+    PROCESSES_MAX = ADMIN_SETUP_NODES_MAX + ADMIN_SETUP_ROUTERS_MAX,
+    EXIT_STOPPED = 3,
+};
+
+static struct admin_setup_machine machine;
+
+static int machine_find(const char *dir)
+{
+    if (dir != NULL && admin_setup_absolute("--dir", &dir) != 0)
+        return 2;
+    return admin_setup_machine_find(dir, &machine);
+}
+
+/* The lock lasts until this process has ended, and the `torc-shard format` that it may have started. So a run
+ * that follows a killed one does not meet that child. */
+static int lock(void)
+{
+    /* NOLINTNEXTLINE(android-cloexec-open): children inherit it on purpose. */
+    int fd = open(machine.etc, O_RDONLY | O_DIRECTORY);
+    if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) == 0)
+        return 0;
+    if (fd >= 0)
+        printf("waiting for another torc-setup in %s\n", machine.etc);
+    if (fd < 0 || flock(fd, LOCK_EX) != 0)
+        return admin_fail("cannot lock %s: %s", machine.etc, strerror(errno));
+    return 0;
+}
+
+/* ---- Setting up ---- */
+
+/* Stops after the last line, so that a paste needs no Ctrl-D. `path` may be NULL. */
+static int invite_read(const char *path, struct admin_invite *invite)
+{
+    static char text[INVITE_SIZE_MAX];
+    char error[NET_KEY_ERROR_SIZE];
+    bool is_input = path == NULL || strcmp(path, "-") == 0;
+    FILE *in = is_input ? stdin : fopen(path, "re");
+    if (in == NULL)
+        return admin_refuse("cannot read the invite %s: %s (--help lists the commands)", path,
+                            strerror(errno));
+    if (isatty(fileno(in)))
+        fprintf(stderr, "Paste the invite, or press Ctrl-C and see `torc-setup --help`.\n");
+    size_t size = 0, line = 0;
+    for (int byte; size < sizeof(text) - 1 && (byte = getc(in)) != EOF;) {
+        text[size++] = (char)byte;
+        if (byte == '\n' && strncmp(text + line, ADMIN_INVITE_END, strlen(ADMIN_INVITE_END)) == 0)
+            break;
+        line = byte == '\n' ? size : line;
+    }
+    if (!is_input)
+        fclose(in);
+    if (!admin_invite_parse(base_bytes_of(text, size), error, invite))
+        return admin_refuse("%s is no invite: %s. Give the whole file `invite` of the directory "
+                            "that `torc-admin cluster new` made, as in `torc-setup <prod/invite`",
+                            is_input ? "the standard input" : path, error);
+    return 0;
+}
+
+static const struct admin_usage setup_usage = {
+    "torc-setup [OPTIONS] [INVITE]\n"
+    "       torc-setup status | start | stop | restart [PROCESS]... [--dir DIR]",
+    "Sets up this machine for a torc cluster. It reads an invite of `torc-admin cluster new` from\n"
+    "the file INVITE or from standard input, writes keys and settings, formats empty data\n"
+    "directories, starts the nodes and routers, and waits until they listen. If systemd runs, "
+    "they\n"
+    "are its units.\n\n"
+    "Run it again at any time: to finish a run that was cut off, to install a new invite, to add\n"
+    "processes, or to mend a wiped disk. Options keep their last values, except --dir. It "
+    "restarts\n"
+    "no process that serves, and keeps the files that you have edited.\n\n"
+    "Commands (each has --help):\n"
+    "  status   which processes run\n"
+    "  start    start those that do not run\n"
+    "  stop     stop them\n"
+    "  restart  stop and start one after the other\n\n"
+    "Exit status: 0, it worked; 1, something did not work; 2, it refused, and changed nothing.\n",
+    "  ssh a sudo torc-setup --nodes 4 --routers 2 <prod/invite\n"
+    "  torc-setup --dir ~/torc prod/invite\n",
+    0, 1};
+
+static int setup_main(int argc, char **argv)
+{
+    static struct admin_invite invite;
+    struct admin_setup_wishes wishes;
+    struct admin_setup_writer writer = {.notes = machine.notes};
+    const char *dir = NULL;
+    struct admin_option options[ADMIN_SETUP_OPTIONS + 3] = {
+        [ADMIN_SETUP_OPTIONS] =
+            {"--dir", ADMIN_OPTION_TEXT, "DIR",
+             "keep all files in DIR, and run the processes as yourself, without "
+             "systemd; it needs no root",
+             &dir, 0, 0},
+        {"--dry-run", ADMIN_OPTION_FLAG, NULL, "only print what would be done", &writer.dry_run, 0,
+         0},
+        {"--force", ADMIN_OPTION_FLAG, NULL,
+         "replace edited files too, and accept an older invite or another --host", &writer.force, 0,
+         0}};
+    size_t count;
+    admin_setup_wishes_init(&wishes, options);
+    int code = admin_options_read(&setup_usage, options, sizeof(options) / sizeof(options[0]), argc,
+                                  argv, &count);
+    if (code >= 0)
+        return code;
+    if (machine_find(dir) != 0 || invite_read(count == 1 ? argv[1] : NULL, &invite) != 0)
+        return 2;
+    if (!writer.dry_run &&
+        (admin_setup_make_dir(machine.etc, NULL /* owner */) != 0 || lock() != 0))
+        return 1;
+    return admin_setup_install(&machine, &writer, &wishes, &invite);
+}
+
+/* ---- status, start, stop, restart ---- */
+
+enum verb { STATUS, START, STOP, RESTART, VERBS };
+static const char *const verbs[] = {"status", "start", "stop", "restart"};
+
+static struct admin_setup_process processes[PROCESSES_MAX];
+static size_t process_count;
+
+static bool is_among(const char *name, char *const *names, size_t count)
+{
+    size_t i = 0;
+    while (i < count && strcmp(names[i], name) != 0)
+        i++;
+    return i < count;
+}
+
+/* Finds the processes that have settings, nodes first. With names, it takes only those. */
+static int processes_find(char *const *names, size_t name_count)
+{
+    static const struct admin_setup_wishes none;
+    const unsigned most[] = {ADMIN_SETUP_NODES_MAX, ADMIN_SETUP_ROUTERS_MAX};
+    char all[PROCESSES_MAX * sizeof(processes[0].name)] = "";
+    for (enum admin_setup_kind kind = 0; kind < ADMIN_SETUP_KINDS; kind++) {
+        for (unsigned number = 1; number <= most[kind]; number++) {
+            struct admin_setup_process *process = &processes[process_count];
+            admin_setup_process_of(&machine, &none, kind, number, process);
+            if (access(process->settings, F_OK) != 0)
+                continue;
+            admin_text_add(all, sizeof(all), " %s", process->name);
+            process_count += name_count == 0 || is_among(process->name, names, name_count);
+        }
+    }
+    if (all[0] == '\0')
+        return admin_refuse(
+            "%s has no settings of a node or router; give the --dir of the setup, or "
+            "set up this machine with `torc-setup <INVITE`",
+            machine.etc);
+    if (name_count > 0 && process_count != name_count)
+        return admin_refuse("name some of these processes, each once, or none for all:%s", all);
+    return 0;
+}
+
+static int status_print(bool json)
+{
+    json_t *list = json_array();
+    int code = 0;
+    for (size_t i = 0; i < process_count; i++) {
+        const struct admin_setup_process *process = &processes[i];
+        bool runs = admin_setup_runs(&machine, process);
+        code = runs ? code : EXIT_STOPPED;
+        json_array_append_new(list, json_pack("{ss sb ss? ss?}", "name", process->name, "runs",
+                                              runs, "unit", machine.systemd ? process->unit : NULL,
+                                              "log", machine.systemd ? NULL : process->log));
+        if (!json)
+            printf("%-10s %-8s %s%s\n", process->name, runs ? "runs" : "stopped",
+                   machine.systemd ? "journalctl -u " : "",
+                   machine.systemd ? process->unit : process->log);
+    }
+    if (json)
+        admin_json_print(json_pack("{so}", "processes", list));
+    else
+        json_decref(list);
+    return code;
+}
+
+static int change(enum verb verb, const struct admin_setup_process *process)
+{
+    static const char *const done[] = {NULL, "runs", "is stopped", "has restarted"};
+    if ((verb != START && admin_setup_stop(&machine, process) != 0) ||
+        (verb != STOP && admin_setup_start(&machine, process, false /* at_boot */) != 0))
+        return 1;
+    printf("%s %s\n", process->name, done[verb]);
+    return 0;
+}
+
+static int verb_main(enum verb verb, int argc, char **argv)
+{
+    static const char *const descriptions[] = {
+        "Lists the processes of this machine, or those named, with their logs.\n\n"
+        "Exit status: 0, all run; 3, one does not; 2, the command line is wrong.\n",
+        "Starts the processes of this machine, or those named, and waits until they listen.\n",
+        "Stops the processes of this machine, or those named, and waits until they have ended.\n",
+        "Stops and starts the processes of this machine, or those named, one after the other. "
+        "Wait\n"
+        "for `torc-admin status --check` before you go to the next machine.\n"};
+    const char *dir = NULL;
+    bool json = false;
+    const struct admin_option options[] = {
+        {"--dir", ADMIN_OPTION_TEXT, "DIR", "the directory of a setup with --dir", &dir, 0, 0},
+        {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0}};
+    char synopsis[64], examples[128];
+    snprintf(synopsis, sizeof(synopsis), "torc-setup %s [PROCESS]... [--dir DIR]", verbs[verb]);
+    snprintf(examples, sizeof(examples),
+             "  sudo torc-setup %s\n  torc-setup %s node-2 --dir ~/torc\n", verbs[verb],
+             verbs[verb]);
+    const struct admin_usage usage = {synopsis, descriptions[verb], examples, 0, PROCESSES_MAX};
+    size_t count;
+    int code = admin_options_read(&usage, options, verb == STATUS ? 2 : 1, argc, argv, &count);
+    if (code >= 0)
+        return code;
+    if (machine_find(dir) != 0 || processes_find(argv + 1, count) != 0)
+        return 2;
+    if (verb == STATUS)
+        return status_print(json);
+    code = lock();
+    /* Routers stop first, while nodes still answer their last commands. A restart ends at a failure, since
+     * the same cause would keep the other processes down too. */
+    for (size_t i = 0; i < process_count && (code == 0 || (verb != RESTART && i > 0)); i++)
+        code |= change(verb, &processes[verb == STOP ? process_count - 1 - i : i]);
+    return code;
+}
+
+int main(int argc, char **argv)
+{
+    setvbuf(stdout, NULL, _IOLBF, 0);
+    admin_program = "torc-setup";
+    umask(S_IWGRP | S_IWOTH); /* The servers' users must get through the directories. */
+    signal(SIGCHLD, SIG_DFL); /* A parent that ignores it would hide how children end. */
+    if (argc == 2 && base_program_asks_version(argv[1]))
+        return base_program_print_version(admin_program);
+    /* A command may follow --dir. */
+    int at = argc > 3 && strcmp(argv[1], "--dir") == 0 ? 3 : 1;
+    for (enum verb verb = 0; at < argc && verb < VERBS; verb++) {
+        if (strcmp(argv[at], verbs[verb]) != 0)
+            continue;
+        memmove(argv + 2, argv + 1, (size_t)(at - 1) * sizeof(argv[0]));
+        return admin_json_end(argc, argv, verb_main(verb, argc - 1, argv + 1));
+    }
+    return setup_main(argc, argv);
+}

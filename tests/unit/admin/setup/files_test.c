@@ -1,0 +1,43 @@
+#include "admin/setup/files.h"
+
+#include "tests/unit/admin/setup/fixture.h"
+
+static struct admin_setup_file files[2];
+
+static void write_pair(const char *key, const char *certificate)
+{
+    files[0] = (struct admin_setup_file){.content = base_bytes_text(key),
+                                         .owner = &machine.users[0].owner};
+    files[1] = (struct admin_setup_file){.content = base_bytes_text(certificate)};
+    admin_setup_path(files[0].path, "%s/key", dir);
+    admin_setup_path(files[1].path, "%s/crt", dir);
+    cr_assert_eq(admin_setup_files_write(&writer, files, 2), 0);
+}
+
+Test(admin_setup_files, its_own_are_replaced_and_mended)
+{
+    struct stat facts;
+    fixture_begin("");
+    write_pair("k1", "c1");
+    cr_assert_eq(chmod("key", 0644), 0);
+    write_pair("k1", "c2");
+    cr_assert(files[0].outcome == ADMIN_SETUP_SAME && files[1].outcome == ADMIN_SETUP_WRITTEN);
+    cr_assert(file_is("crt", "c2") && stat("key", &facts) == 0 && (facts.st_mode & 0777) == 0600);
+    writer.dry_run = true;
+    write_pair("k3", "c3");
+    cr_assert(files[0].outcome == ADMIN_SETUP_WRITTEN && file_is("key", "k1"));
+}
+
+/* A new key beside the operator's certificate would not fit it. */
+Test(admin_setup_files, an_edited_one_stays_with_its_partner)
+{
+    fixture_begin("");
+    write_pair("k1", "c1");
+    scratch_write(dir, "crt", "mine");
+    write_pair("k2", "c2");
+    cr_assert(files[0].outcome == ADMIN_SETUP_KEPT && files[1].outcome == ADMIN_SETUP_KEPT);
+    cr_assert(file_is("key", "k1") && file_is("crt", "mine"));
+    writer.force = true;
+    write_pair("k2", "c2");
+    cr_assert(file_is("key", "k2") && file_is("crt", "c2") && file_is("crt.old", "mine"));
+}

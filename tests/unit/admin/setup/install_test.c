@@ -1,0 +1,58 @@
+#include "admin/setup/install.h"
+
+#include "net/tcp.h"
+#include "tests/unit/admin/setup/fixture.h"
+
+/* A dry run, without nodes unless the test wants some. */
+static int install(struct admin_setup_wishes given)
+{
+    writer.dry_run = true;
+    given.nodes = given.nodes == ADMIN_SETUP_UNSET ? 0 : given.nodes;
+    return admin_setup_install(&machine, &writer, &given, &invite);
+}
+
+static int port_take(void)
+{
+    struct net_tcp_listener listener;
+    char text[NET_TCP_TEXT_SIZE];
+    cr_assert_eq(net_tcp_listen_shared("127.0.0.1:*", 1, text, &listener), TORC_OK);
+    wishes.listen = "127.0.0.1";
+    wishes.resp_port = strtoul(strchr(listener.address, ':') + 1, NULL, 10);
+    return listener.fd;
+}
+
+Test(admin_setup_install, a_port_that_another_router_shares_is_refused)
+{
+    fixture_begin("");
+    int fd = port_take();
+    cr_assert_eq(install(wishes), 2);
+    close(fd);
+    cr_assert(install(wishes) == 0 && access("router-1.yaml", F_OK) != 0);
+}
+
+Test(admin_setup_install, an_older_invite_and_fewer_processes_are_refused)
+{
+    fixture_begin("");
+    close(port_take());
+    scratch_write(dir, ".setup/invite-made", "5\n");
+    invite.made_ms = 4;
+    cr_assert_eq(install(wishes), 2);
+    invite.made_ms = 5;
+    cr_assert_eq(install(wishes), 0);
+    scratch_write(dir, "router-2.yaml", "");
+    cr_assert_eq(install(wishes), 2);
+}
+
+/* The node would come back as a new one, and the cluster would have lost its replicas. */
+Test(admin_setup_install, a_node_does_not_leave_its_data_behind)
+{
+    fixture_begin("");
+    scratch_write(dir, "node-1.yaml", "");
+    scratch_write(dir, ".setup/options", "--nodes=1\n--routers=0\n--data=old\n");
+    wishes.nodes = 1;
+    wishes.data = (struct admin_texts){{"new"}, 1};
+    cr_assert_eq(mkdir("old", S_IRWXU), 0);
+    cr_assert_eq(install(wishes), 0);
+    scratch_write(dir, "old/superblock.0", "");
+    cr_assert_eq(install(wishes), 2);
+}

@@ -1,0 +1,48 @@
+#include "admin/setup/wishes.h"
+
+#include "tests/unit/admin/setup/fixture.h"
+
+Test(admin_setup_wishes, an_option_keeps_its_last_value)
+{
+    struct base_builder text = base_builder_empty(base_allocator_system());
+    fixture_begin("");
+    struct admin_setup_wishes next = wishes;
+    wishes.nodes = 2;
+    wishes.zone = "rack-1";
+    wishes.data = (struct admin_texts){{"a disk//node/"}, 1};
+    cr_assert_eq(admin_setup_wishes_complete(&wishes, &earlier, &invite), 0);
+    admin_setup_wishes_write(&wishes, &text);
+    cr_assert_eq(admin_setup_note(&writer, "options", base_builder_bytes(&text)), 0);
+    base_builder_fini(&text);
+    cr_assert_eq(admin_setup_wishes_read(".setup/options", &earlier), 0);
+    next.routers = 3;
+    cr_assert_eq(admin_setup_wishes_complete(&next, &earlier, &invite), 0);
+    cr_assert(next.nodes == 2 && next.routers == 3 && next.memory == ADMIN_SETUP_UNSET);
+    cr_assert_str_eq(next.zone, "rack-1");
+    cr_assert_str_eq(next.listen, "127.0.0.1");
+    char path[PATH_MAX], real[PATH_MAX];
+    cr_assert_str_eq(next.data.items[0],
+                     admin_setup_path(path, "%s/a disk/node", realpath(dir, real)));
+}
+
+Test(admin_setup_wishes, wrong_ones_are_refused)
+{
+    fixture_begin("");
+    struct admin_setup_wishes wrong[8];
+    for (size_t i = 0; i < 8; i++)
+        wrong[i] = wishes;
+    wrong[0].nodes = wrong[0].routers = 0;
+    wrong[1].memory = 511 << 20;
+    wrong[2].zone = "a'b";
+    wrong[3].host = "a:7401";
+    wrong[4].listen = "localhost";
+    wrong[5].resp_port = 22401;
+    wrong[6].data = (struct admin_texts){{"a", "b"}, 2};
+    wrong[7].data = (struct admin_texts){{"a\nb"}, 1};
+    for (size_t i = 0; i < 8; i++)
+        cr_assert_eq(admin_setup_wishes_complete(&wrong[i], &earlier, &invite), 2, "%zu", i);
+    invite.files[ADMIN_INVITE_CLUSTER_KEY].size = 0;
+    cr_assert(admin_setup_wishes_complete(&wishes, &earlier, &invite) == 0 && wishes.nodes == 0);
+    wishes.nodes = 1;
+    cr_assert_eq(admin_setup_wishes_complete(&wishes, &earlier, &invite), 2);
+}

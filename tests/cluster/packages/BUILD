@@ -8,9 +8,11 @@ load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
         srcs = [script],
         args = cases,
         data = CLUSTER_BINARIES + [
+            "machines.py",
             "packaged.py",
             "program.c",
             "systemctl.py",
+            "//admin:torc-setup",
             "//admin/console:page/uplot/LICENSE",
             "//base:version.h",
             "//docs:man",
@@ -28,6 +30,10 @@ load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
     )
     for name, size, script, cases, tags in [
         ("unpacked_test", "medium", "unpacked.py", [], []),
+        ("first_cluster_test", "medium", "first_cluster.py", ["as_a_user"], []),
+        ("killed_test", "large", "first_cluster.py", ["killed_at_each_step"], ["long"]),
+        # It measures how soon the cluster serves.
+        ("life_test", "large", "first_cluster.py", ["life_of_a_cluster"], ["exclusive", "long"]),
         ("tools_test", "large", "tools.py", ["lintian", "systemd_analyze", "cmake", "zsh"], ["long"]),
         ("system_test", "large", "system.py", [], ["long"]),
         # "external": it reads the last commit, of which Bazel does not know.

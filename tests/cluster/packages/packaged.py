@@ -8,6 +8,8 @@ import tempfile
 import time
 from pathlib import Path
 
+import redis
+
 ROOT = Path.cwd()  # The runfiles have sources and built files in the same place.
 PROGRAM = ROOT / "tests/cluster/packages/program.c"
 NAMES = ["torc-server", "torc-admin", "libtorc0", "libtorc-dev"]
@@ -19,6 +21,21 @@ def run(*words, expect=0, env=None, **options):
                           stderr=subprocess.STDOUT, env={**os.environ, **(env or {})}, **options)
     assert done.returncode == expect, f"{words} ended with {done.returncode}:\n{done.stdout}"
     return done.stdout
+
+
+def wait_until(condition, what):
+    deadline = time.monotonic() + 60
+    while not condition():
+        assert time.monotonic() < deadline, f"not within 60 s: {what}"
+        time.sleep(0.05)
+
+
+def succeeds(function, *arguments):
+    try:
+        return function(*arguments)
+    except (redis.RedisError, AssertionError) as error:
+        print(error)
+        return False
 
 
 def make(folder, **env):
@@ -45,6 +62,14 @@ def need(*programs):
         if shutil.which(program) is None:
             print(f"SKIPPED: there is no {program}")
             sys.exit(0)
+
+
+def has_overlays(folder):
+    """Whether this process can mount an overlay of all files. It leaves the folders upper, work and root."""
+    for name in ("upper", "work", "root"):
+        (folder / name).mkdir(mode=0o755)
+    words = "unshare --mount --net mount -t overlay overlay -o lowerdir=/,upperdir=upper,workdir=work root".split()
+    return subprocess.run(words, cwd=folder).returncode == 0
 
 
 def run_cases(*cases):

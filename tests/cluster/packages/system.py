@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Installs, upgrades and purges the packages, with the commands of docs/run/packages.md. It needs root.
+"""Installs, upgrades and purges the packages, on a machine whose units torc-setup has started. It needs root.
 
 All that happens in an overlay of this machine's files, so the machine itself does not change. The overlay has its own
 mounts, processes and network, and systemctl.py stands in for systemd.
@@ -8,7 +8,6 @@ mounts, processes and network, and systemctl.py stands in for systemd.
 import os
 import re
 import shutil
-import subprocess
 import sys
 
 sys.path.insert(0, "tests/cluster/packages")
@@ -23,7 +22,7 @@ mount --rbind /dev root/dev
 mount -t tmpfs tmpfs root/run
 mount -t tmpfs tmpfs root/etc/apt # Without sources, apt fetches nothing.
 ip link set lo up
-for host in 1 2 3; do ip address add "10.0.0.$host/32" dev lo; done
+ip address add 10.0.0.1/32 dev lo
 exec chroot root env -i PATH=/test:/usr/sbin:/usr/bin:/sbin:/bin DEBIAN_FRONTEND=noninteractive \\
     bash -euxo pipefail -c "$2"
 """
@@ -34,16 +33,27 @@ apt-get install --yes --no-install-recommends ./old/*.deb
 [[ -z $(find /etc/torc /var/lib/torc -mindepth 1) && -z $(find /etc/systemd -name 'torc-*') ]]
 """
 
-# These commands follow those of the manual, while the cluster runs.
+SET_UP = """
+mkdir -p /run/systemd/system
+torc-admin cluster new prod --hosts 10.0.0.1
+torc-setup --nodes 3 --data /srv/disk-1 <prod/invite
+[[ $(cd /etc/systemd/system/multi-user.target.wants; echo torc-*) == "$(echo torc-{node@{1,2,3},router@1}.service)" ]]
+grep -x 'ReadWritePaths="-/srv/disk-1"' /etc/systemd/system/torc-node@1.service.d/torc-setup.conf
+said=$(systemd-analyze verify --man=no torc-node@1.service 2>&1 || ! command -v systemd-analyze)
+[[ $said != *torc* ]]
+torc-admin init --profile prod --yes
+"""
+
+# These commands run while the cluster does.
 AFTERWARDS = """
 pids=$(for file in /run/torc-*.pid; do cat "$file"; echo; done)
-client() { REDISCLI_AUTH=$(cat prod/password) redis-cli --tls --cacert tls.crt -h 10.0.0.1 -p 7379 "$@"; }
+client() { REDISCLI_AUTH=$(cat prod/password) redis-cli --tls --cacert prod/ca.crt -h 10.0.0.1 -p 7379 "$@"; }
 unharmed() { kill -0 $pids; [[ $(client GET greeting) == hello ]]; }
 for _ in {1..60}; do [[ $(client SET greeting hello) != OK ]] || break; sleep 1; done
 unharmed
 [[ $(stat -c %U /proc/$(cat /run/torc-node@1.pid)) == torc ]]
 [[ $(stat -c %U /proc/$(cat /run/torc-router@1.pid)) == torc-router ]]
-for denied in "torc-router /etc/torc/cluster.key" "torc-router /var/lib/torc/node-1" "torc /etc/torc/router.key" \\
+for denied in "torc-router /etc/torc/cluster.key" "torc-router /var/lib/torc/node-2" "torc /etc/torc/router.key" \\
     "torc /etc/torc/tls.key" "nobody /etc/torc/cluster.key"; do
     runuser -u ${denied% *} -- test -e ${denied#* } -a ! -r ${denied#* }
 done
@@ -65,10 +75,10 @@ dpkg --purge torc-server torc-admin libtorc0 libtorc-dev
 unharmed
 [[ $(kept) == "$before" && ! -e /usr/bin/torc-shard && ! -e /lib/systemd/system/torc-node@.service ]]
 
-kill $pids
-for pid in $pids; do while [[ -e /proc/$pid/exe ]]; do sleep 0.1; done; done
 dpkg --install new/*.deb
-for unit in torc-node@{1,2,3} torc-router@1; do systemctl enable --now $unit; done
+torc-setup restart
+torc-setup status
+for pid in $pids; do [[ ! -e /proc/$pid/exe ]]; done
 for _ in {1..60}; do [[ $(client GET greeting) != hello ]] || exit 0; sleep 1; done
 exit 1
 """
@@ -83,10 +93,7 @@ def enter(folder, script):
 def make_overlay(folder):
     """Returns the folder whose files the overlay has in place of the machine's."""
     packaged.need("unshare", "ip", "dpkg")
-    for name in ("upper", "work", "root"):
-        (folder / name).mkdir(mode=0o755)
-    words = "unshare --mount --net mount -t overlay overlay -o lowerdir=/,upperdir=upper,workdir=work root".split()
-    if subprocess.run(words, cwd=folder).returncode != 0:
+    if not packaged.has_overlays(folder):
         print("SKIPPED: it needs root, and a kernel that can mount an overlay of /")
         sys.exit(0)
     if os.path.exists("/etc/torc") or os.path.exists("/var/lib/torc"):
@@ -110,17 +117,6 @@ def containerfile(folder):
         torc-admin format --dir /var/lib/torc/node-1 --node 1 --cluster {"1" * 32}""")
 
 
-def commands_of_the_manual():
-    """Returns its blocks of commands as one script. The block for a node runs for all three."""
-    page = (packaged.ROOT / "docs/run/packages.md").read_text().partition("## A first cluster")[2].partition("\n## ")[0]
-    script = ""
-    for block in re.findall(r"^ *```sh\n(.*?)^ *```", page, re.M | re.S):
-        first = "node=1 address=10.0.0.1"
-        for node in (1, 2, 3) if first in block else (1,):
-            script += block.replace(first, f"node={node} address=10.0.0.{node}")
-    return script
-
-
 def life_of_the_packages(folder):
     test = make_overlay(folder) / "test"
     test.mkdir()
@@ -128,7 +124,7 @@ def life_of_the_packages(folder):
     packaged.make(test / "new", TORC_PACKAGE_VERSION="2")
     shutil.copy(packaged.PROGRAM, test)
     shutil.copy(packaged.PROGRAM.parent / "systemctl.py", test / "systemctl")
-    enter(folder, INSTALL + commands_of_the_manual() + AFTERWARDS)
+    enter(folder, INSTALL + SET_UP + AFTERWARDS)
 
 
 packaged.run_cases(containerfile, life_of_the_packages)

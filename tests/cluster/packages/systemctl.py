@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Plays systemd's part in starting a unit. As a program it takes `enable --now UNIT`, and runs it as its user.
+"""Plays systemd's part in starting a unit. As a program it takes the commands that torc-setup gives.
 
 It heeds ExecStart, Type, User and UMask, and none of the lines that confine or restart a process.
 """
@@ -7,6 +7,7 @@ It heeds ExecStart, Type, User and UMask, and none of the lines that confine or 
 import os
 import select
 import shlex
+import signal
 import socket
 import subprocess
 import sys
@@ -42,16 +43,32 @@ def start(unit, socket_path, log, root="", **options):
     return process
 
 
-def main():
-    assert sys.argv[1:3] == ["enable", "--now"], sys.argv
-    name = sys.argv[3]
-    unit, log_path = read_unit("/lib/systemd/system", name), Path(f"/run/{name}.log")
-    with open(log_path, "ab") as log:
-        process = start(unit, "/run/notify", log, user=unit["User"], group=unit["Group"], extra_groups=[])
-    if process.poll() is not None:
-        sys.exit(log_path.read_text())
-    Path(f"/run/{name}.pid").write_text(str(process.pid))
+def is_active(name):
+    pid_file = Path(f"/run/{name}.pid")
+    return pid_file.exists() and os.path.exists(f"/proc/{pid_file.read_text()}/exe")
+
+
+def main(verb, name=""):
+    assert verb in ("daemon-reload", "enable", "is-active", "start", "stop"), verb
+    if verb == "enable":
+        link = Path(f"/etc/systemd/system/multi-user.target.wants/{name}.service")
+        link.parent.mkdir(parents=True, exist_ok=True)
+        link.unlink(missing_ok=True)
+        link.symlink_to(f"/lib/systemd/system/{name.split('@')[0]}@.service")
+    elif verb == "is-active":
+        sys.exit(0 if is_active(name) else 3)
+    elif verb == "stop" and is_active(name):
+        os.kill(int(Path(f"/run/{name}.pid").read_text()), signal.SIGTERM)
+        while is_active(name):
+            time.sleep(0.05)
+    elif verb == "start" and not is_active(name):
+        unit, log_path = read_unit("/lib/systemd/system", name), Path(f"/run/{name}.log")
+        with open(log_path, "ab") as log:
+            process = start(unit, "/run/notify", log, user=unit["User"], group=unit["Group"], extra_groups=[])
+        if process.poll() is not None:
+            sys.exit(log_path.read_text())
+        Path(f"/run/{name}.pid").write_text(str(process.pid))
 
 
 if __name__ == "__main__":
-    main()
+    main(*sys.argv[1:])

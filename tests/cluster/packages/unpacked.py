@@ -10,21 +10,13 @@ import socket
 import subprocess
 import sys
 import tempfile
-import time
 
 import redis
 
 sys.path.insert(0, "tests/cluster/packages")
 import packaged  # noqa: E402
 import systemctl  # noqa: E402
-from packaged import run  # noqa: E402
-
-
-def wait_until(condition, what):
-    deadline = time.monotonic() + 60
-    while not condition():
-        assert time.monotonic() < deadline, f"not within 60 s: {what}"
-        time.sleep(0.05)
+from packaged import run, succeeds, wait_until  # noqa: E402
 
 
 def check_packages(packages):
@@ -46,6 +38,7 @@ def check_help(root):
     for name, wanted in (
         ("torc-admin", ['.SS "node replace"', r"\fB\-\-with\fR \fIADDRESS\fR", r"\fB\-\-yes\fR" + "\n"]),
         ("torc-shard", ['.SS "format"', r"\fBelection_timeout_ms\fR"]),
+        ("torc-setup", ['.SS "restart"', r"\fB\-\-routers\fR \fIN\fR"]),
         ("torc-router", [r"\fBresp.listen\fR", r"\fB\-\-check\-config\fR" + "\n"]),
     ):
         page = gzip.decompress((root / f"usr/share/man/man1/{name}.1.gz").read_bytes()).decode()
@@ -56,6 +49,8 @@ def check_help(root):
         ("torc-admin node replace 2 --wi", "--with"),
         ("torc-admin node replace 2 --with --", ""),
         ("torc-admin --v", "--version"),
+        ("torc-setup sta", "status start"),
+        ("torc-setup --dr", "--dry-run"),
         ("torc-shard f", "format"),
         ("torc-shard format --seg", "--segment-size"),
         ("torc-router --config x --ch", "--check-config"),
@@ -153,14 +148,6 @@ def start_router(machine):
     socket.create_connection((host, machine.port)).close()
     return redis.Redis(host, machine.port, password="a password", ssl=True, ssl_ca_certs=str(etc / "tls.crt"),
                        socket_timeout=60)
-
-
-def succeeds(function, *arguments):
-    try:
-        return function(*arguments)
-    except (redis.RedisError, AssertionError) as error:
-        print(error)
-        return False
 
 
 def write_from_c(machine):

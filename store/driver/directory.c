@@ -95,6 +95,58 @@ static bool file_exists(int directory_fd, const char *name)
 
 /* --- Format --- */
 
+static bool is_of_format(const char *name)
+{
+    return strcmp(name, "lock") == 0 || strcmp(name, "log") == 0 || strcmp(name, "state") == 0 ||
+           strcmp(name, "superblock.0") == 0;
+}
+
+/* Returns the entries of a directory below `fd`. NULL: errno has the reason. */
+static DIR *list_open(int fd, const char *name)
+{
+    int list_fd = openat(fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    return list_fd < 0 ? NULL : fdopendir(list_fd);
+}
+
+/* Whether the directory has the remains of a format that did not end, and nothing else. A format makes an
+ * empty lock first, and superblock.1 last. Each start writes into the lock and makes a file in log/, so no
+ * node has ever used such a directory. */
+static bool is_unfinished(int fd)
+{
+    struct stat lock;
+    if (fstatat(fd, "lock", &lock, AT_SYMLINK_NOFOLLOW) != 0 || lock.st_size != 0)
+        return false;
+    const struct dirent *entry;
+    DIR *top = list_open(fd, "."), *log = list_open(fd, "log");
+    bool is_so = top != NULL && (log != NULL || !file_exists(fd, "log"));
+    while (is_so && (entry = readdir(top)) != NULL)
+        is_so = is_of_file_system(entry->d_name) || is_of_format(entry->d_name);
+    while (is_so && log != NULL && (entry = readdir(log)) != NULL)
+        is_so = is_of_file_system(entry->d_name);
+    if (top != NULL)
+        closedir(top);
+    if (log != NULL)
+        closedir(log);
+    return is_so;
+}
+
+/* The lock goes last, so that a crash leaves the directory unfinished. What cannot be deleted stays, and
+ * the format then finds the directory not empty. */
+static void clear_unfinished(int fd)
+{
+    const struct dirent *entry;
+    DIR *state = list_open(fd, "state");
+    while (state != NULL && (entry = readdir(state)) != NULL)
+        (void)unlinkat(dirfd(state), entry->d_name, 0);
+    if (state != NULL)
+        closedir(state);
+    (void)unlinkat(fd, "superblock.0", 0);
+    (void)unlinkat(fd, "state", AT_REMOVEDIR);
+    (void)unlinkat(fd, "log", AT_REMOVEDIR);
+    if (fsync(fd) == 0)
+        (void)unlinkat(fd, "lock", 0);
+}
+
 static enum torc_status draw_storage_id(const struct explainer *explainer,
                                         struct store_superblock *superblock)
 {
@@ -155,6 +207,11 @@ static enum torc_status format_at(const struct explainer *explainer, int fd,
                                   struct store_superblock *superblock)
 {
     char found[256];
+    /* A format that still runs looks like one that was killed. */
+    if (flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+        return explain(explainer, TORC_EXISTS, "is being formatted by another process");
+    if (is_unfinished(fd))
+        clear_unfinished(fd);
     if (!first_entry(fd, found, sizeof found))
         return explain(explainer, TORC_IO, "cannot be read: %s", strerror(errno));
     if (found[0] != '\0')
@@ -203,7 +260,7 @@ bool store_directory_is_empty(const char *path)
     int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0)
         return false;
-    bool is_empty = first_entry(fd, found, sizeof found) && found[0] == '\0';
+    bool is_empty = (first_entry(fd, found, sizeof found) && found[0] == '\0') || is_unfinished(fd);
     close(fd);
     return is_empty;
 }

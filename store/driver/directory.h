@@ -38,7 +38,7 @@ struct store_directory_format_options {
 
 /*
  * Formats `path`, which must be an empty directory or not exist in an existing directory. The
- * lost+found of a volume does not count. Draws a random storage id. TORC_EXISTS: the directory is
+ * lost+found of a volume does not count, nor do the remains of a format that was killed. Draws a random storage id. TORC_EXISTS: the directory is
  * not empty; nothing changed. TORC_INVALID: an option is out of range. TORC_IO, or the status of
  * make_state.
  */
@@ -47,7 +47,7 @@ enum torc_status store_directory_format(const char *path,
                                         struct store_superblock *ret_superblock, char *text,
                                         size_t text_size);
 
-/* Whether `path` is a directory that has nothing but the lost+found of a volume. */
+/* Whether `path` is a directory that store_directory_format takes as empty. */
 bool store_directory_is_empty(const char *path);
 
 struct store_directory_expectation {

@@ -318,3 +318,31 @@ Test(directory, missing_parts_are_refused, .init = set_up)
     cr_assert_eq(unlink(part("superblock.1")), 0);
     expect_refusal(TORC_DAMAGED, "found neither");
 }
+
+static enum torc_status die_in_state(void *context, const char *state_path)
+{
+    (void)context;
+    (void)state_path;
+    close(open(part("state/CURRENT"), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+    return TORC_IO;
+}
+
+/* A format that has ended early can be repeated. A directory that a node has opened is never taken for
+ * that, whatever it has lost. */
+Test(directory, an_unfinished_format_counts_as_empty, .init = set_up)
+{
+    struct store_superblock superblock;
+    options.make_state = die_in_state;
+    cr_assert_eq(store_directory_format(path, &options, &superblock, text, sizeof text), TORC_IO);
+    cr_assert(store_directory_is_empty(path));
+    options.make_state = NULL;
+    format();
+    cr_assert_neq(access(part("state/CURRENT"), F_OK), 0);
+    cr_assert_not(store_directory_is_empty(path));
+    cr_assert_eq(open_again(), TORC_OK, "%s", text);
+    store_directory_close(directory);
+    cr_assert(unlink(part("superblock.0")) == 0 && unlink(part("superblock.1")) == 0);
+    cr_assert_not(store_directory_is_empty(path));
+    cr_assert_eq(store_directory_format(path, &options, &superblock, text, sizeof text),
+                 TORC_EXISTS);
+}

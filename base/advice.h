@@ -6,8 +6,8 @@
 
 /* Ends a message about a node whose data directory is lost for good. */
 #define BASE_ADVICE_LOST                                                                           \
-    "start a newly formatted node with a new number, and run `torc-admin node replace ID --with "  \
-    "ADDRESS` (see docs/run/repair.md)"
+    "start a newly formatted node, and run `torc-admin node replace ID --with ADDRESS` (see "      \
+    "docs/run/repair.md)"
 
 /* Ends a message about one replica that is lost for good. */
 #define BASE_ADVICE_REPLICA                                                                        \

@@ -327,9 +327,9 @@ static void numberless_judge(const struct admin_status *status,
     if (status->map == NULL)
         problem_add(
             health, about,
-            "the node at %s is new, and waits for `torc-admin init` or `torc-admin node add "
-            "%s`",
-            node->address, node->address);
+            "the node at %s is new, and waits for `init` of a new cluster, or for `node add` or "
+            "`node replace` of one that exists",
+            node->address);
     else if (node->id == 0 || state_of(status->map, node->id) == CLUSTER_NODE_REMOVED)
         problem_add(health, about,
                     "the node at %s is new, and waits for `torc-admin node add %s` or `torc-admin "

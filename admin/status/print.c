@@ -88,7 +88,7 @@ static void node_print(const struct admin_status_node *node, FILE *out)
 static void memory_print(const Torc__Wire__StatusReply *reply, FILE *out)
 {
     char resident[ADMIN_NUMBER_SIZE], budget[ADMIN_NUMBER_SIZE];
-    if (reply == NULL || admin_status_counter(reply, "memory_budget") == 0)
+    if (reply == NULL || reply->node == 0 || admin_status_counter(reply, "memory_budget") == 0)
         return;
     uint64_t resident_bytes = admin_status_counter(reply, "memory_resident");
     fprintf(out, "memory of node %u: %s resident, of a budget of %s\n", reply->node,

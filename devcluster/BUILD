@@ -25,6 +25,7 @@ cc_library(
         ":process",
         "//access",
         "//acl",
+        "//admin/access:admission",
         "//admin/access:record",
         "//admin/cli",
         "//admin/client",

@@ -27,6 +27,8 @@ struct trio_host {
     struct store_kv *kv;
     struct wire_id storage;
     uint32_t incarnation;
+    bool is_renumbered; /* It runs as `number`, and not under its place in the trio. */
+    uint32_t number, given_number;
     struct trio_record *disk;
     size_t disk_count, disk_capacity;
     /* By group: the disk no longer has entries up to this slot. */
@@ -332,7 +334,7 @@ const char *trio_start_fails(struct trio *trio, uint32_t id)
     struct shard_node_config config = trio->config;
     config.cluster = trio->cluster;
     config.storage = host->storage;
-    config.id = id;
+    config.id = host->is_renumbered ? host->number : id;
     config.incarnation = host->incarnation;
     config.recovered_batch = host->batch;
     config.level = host->level;
@@ -343,6 +345,17 @@ const char *trio_start_fails(struct trio *trio, uint32_t id)
                        trio->now_ms + TRIO_WALL_OFFSET_MS, &text, &host->node);
     shard_recovery_free(recovery);
     return status == TORC_OK ? NULL : text;
+}
+
+void trio_renumber(struct trio *trio, uint32_t id, uint32_t number)
+{
+    trio->hosts[id - 1].is_renumbered = true;
+    trio->hosts[id - 1].number = number;
+}
+
+uint32_t trio_given_number(const struct trio *trio, uint32_t id)
+{
+    return trio->hosts[id - 1].given_number;
 }
 
 void trio_mark_lose(struct trio *trio, uint32_t id, bool loses)
@@ -564,6 +577,7 @@ static void turn(struct trio *trio, uint32_t id)
         trio_kill(trio, id);
         return;
     }
+    host->given_number = ready.number;
     if (ready.renewal != NULL) {
         host->retired = true;
         trio_kill(trio, id);

@@ -81,6 +81,10 @@ void trio_mark_lose(struct trio *trio, uint32_t id, bool loses);
 void trio_disk_empty(struct trio *trio, uint32_t id);
 /* Replaces a dead node's data directory by a new, formatted one. */
 void trio_format(struct trio *trio, uint32_t id);
+/* From its next start on, the node runs under this number, or under none if that is 0. */
+void trio_renumber(struct trio *trio, uint32_t id, uint32_t number);
+/* Returns the number with which the node's last turn wanted to start again, or 0. */
+uint32_t trio_given_number(const struct trio *trio, uint32_t id);
 /* Damages the record on a dead node which says that it has a replica of the group. */
 void trio_disk_rot(struct trio *trio, uint32_t id, uint32_t group);
 /* Damages the newest entry of the group on a dead node. */

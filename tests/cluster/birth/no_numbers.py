@@ -168,7 +168,7 @@ def a_wiped_node_founds_no_cluster(cluster):
     cluster.wipe("2a")
     text = cluster.init("2a", "--yes", expect=1)
     assert "the cluster exists, and this node's data was lost" in text, text
-    assert "clients have written to it" in cluster.init("1a 2a 3a", "--yes", expect=1)
+    assert "another node or data directory answers" in cluster.init("1a 2a 3a", "--yes", expect=1)
     assert cluster.number("2a") == 0 and cluster.serves()
     assert "is the address of node 2" in cluster.admin("node", "add", cluster.address("2a"), "--yes", expect=1)[1]
 
@@ -184,7 +184,7 @@ def a_wiped_node_founds_no_cluster(cluster):
     assert sorted(cluster.listed()) == [1, 3, 4]
     wait_until(cluster.is_healthy, "the new node has its replicas")
     cluster.stop("1a")
-    wait_until(lambda: cluster.serves(), "nodes 3 and 4 serve")
+    wait_until(cluster.serves, "nodes 3 and 4 serve")
 
 
 def clones_are_refused(cluster):

@@ -55,6 +55,7 @@ torc_unit_test(
         "node/core/addresses_test",
         "node/groups/answer_for_removed_test",
         "node/lifecycle/births_test",
+        "node/lifecycle/init_test",
         "node/core/level_test",
         "node/core/map_test",
         "node/repair/member_step_test",

@@ -4,3 +4,11 @@ torc_unit_test(
     name = "record_test",
     deps = ["//admin/access:record"],
 )
+
+torc_unit_test(
+    name = "admission_test",
+    deps = [
+        "//admin/access:admission",
+        "//tests/lib:scratch",
+    ],
+)

@@ -48,3 +48,13 @@ torc_unit_test(
     name = "keys_test",
     deps = ["//admin/client"],
 )
+
+torc_unit_test(
+    name = "discover_test",
+    deps = ["//admin/client"],
+)
+
+torc_unit_test(
+    name = "numbers_test",
+    deps = ["//admin/client"],
+)

@@ -1,12 +1,19 @@
 load("//tests:defs.bzl", "torc_unit_test")
 
-torc_unit_test(
-    name = "binaries_test",
-    deps = [
-        "//admin/init",
-        "//tests/lib:scratch",
-    ],
-)
+[
+    torc_unit_test(
+        name = name,
+        deps = [
+            "//admin/init",
+            "//tests/lib:scratch",
+        ],
+    )
+    for name in [
+        "binaries_test",
+        "profile_test",
+        "saved_test",
+    ]
+]
 
 [
     torc_unit_test(
@@ -17,6 +24,8 @@ torc_unit_test(
         "compare_test",
         "init_test",
         "map_test",
+        "nodes_test",
+        "send_test",
         "survey_test",
     ]
 ]

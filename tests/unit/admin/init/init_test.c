@@ -3,8 +3,6 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include "admin/cli/report.h"
-
 #define CLUSTER "00112233445566778899aabbccddeeff"
 #define NODE_1  "1=tcp://127.0.0.1:1=11111111111111111111111111111111"
 
@@ -53,27 +51,4 @@ Test(init, weak_clusters_are_warned_of)
     const char *text = warnings(3, (const uint32_t[]){1, 2, 4}, 3);
     cr_assert_not_null(strstr(text, "node 3 is not among"), "%s", text);
     cr_assert_null(strstr(text, "replica"), "%s", text);
-}
-
-static bool always(void *context)
-{
-    (*(unsigned *)context)++;
-    return true;
-}
-
-/* Without an answer, `init` gives up at the deadline and names the node. A request to stop ends it
- * earlier. */
-Test(init, no_answer_is_an_error_that_names_the_node)
-{
-    static struct admin_map_spec spec = {
-        .node_count = 1, .shard_count = 1, .replica_count = 1, .vnode_count = 16};
-    unsigned asked = 0;
-    char reason[512];
-    spec.nodes[0] =
-        (struct cluster_map_node){.id = 7, .storage = {{7}}, .address = "tcp://127.0.0.1:1"};
-    cr_assert_eq(admin_init_send(&spec, admin_now_ms(), NULL, NULL, reason, sizeof(reason)), 1);
-    cr_assert_str_eq(reason, "node 7 at tcp://127.0.0.1:1: does not answer");
-    uint64_t deadline_ms = admin_now_ms() + 60000;
-    cr_assert_eq(admin_init_send(&spec, deadline_ms, always, &asked, reason, sizeof(reason)), 1);
-    cr_assert_eq(asked, 1);
 }

@@ -157,3 +157,28 @@ Test(survey, a_long_report_is_cut)
     cr_assert_eq(admin_survey_judge(&spec, answers, small, sizeof(small)), ADMIN_SURVEY_FLAWED);
     cr_assert_eq(strlen(small), sizeof(small) - 1);
 }
+
+/* A node without a map may have no number. It may have another one only if the tool chooses the numbers. */
+Test(survey, a_node_without_a_map_takes_a_number)
+{
+    fill();
+    answers[0].node = 0;
+    cr_assert_eq(judge(), ADMIN_SURVEY_FITS);
+    answers[0].node = 9;
+    cr_assert_eq(judge(), ADMIN_SURVEY_FLAWED);
+    spec.chooses_numbers = true;
+    cr_assert_eq(judge(), ADMIN_SURVEY_FITS);
+    answers[0].initialised = true;
+    cr_assert_eq(judge(), ADMIN_SURVEY_FLAWED);
+}
+
+Test(survey, an_old_node_takes_no_long_address)
+{
+    fill();
+    answers[2].level_max = CLUSTER_LEVEL_PLACES - 1;
+    snprintf(spec.nodes[0].address, CLUSTER_ADDRESS_SIZE, "tcp://%055d:1", 0);
+    cr_assert_not(admin_survey_has_old_node(&spec, answers, text, sizeof(text)));
+    snprintf(spec.nodes[0].address, CLUSTER_ADDRESS_SIZE, "tcp://%056d:1", 0);
+    cr_assert(admin_survey_has_old_node(&spec, answers, text, sizeof(text)));
+    cr_assert_not_null(strstr(text, "more than 63 bytes need feature level 10"), "%s", text);
+}

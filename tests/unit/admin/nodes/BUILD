@@ -4,3 +4,8 @@ torc_unit_test(
     name = "goal_test",
     deps = ["//admin/nodes"],
 )
+
+torc_unit_test(
+    name = "newcomers_test",
+    deps = ["//admin/nodes"],
+)

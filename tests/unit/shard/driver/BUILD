@@ -114,3 +114,11 @@ torc_unit_test(
         "audit_test",
     ]
 ]
+
+torc_unit_test(
+    name = "identity_test",
+    deps = [
+        "//shard/driver:identity",
+        "//tests/lib:scratch",
+    ],
+)

@@ -171,3 +171,17 @@ Test(node_addresses, a_peer_that_only_answers_is_silent)
     cr_assert_eq(status->n_silent_peers, 1);
     cr_assert_eq(status->silent_peers[0]->node, 2);
 }
+
+/* Earlier versions would drop the announcement of a long address. */
+Test(node_addresses, a_long_address_needs_its_level)
+{
+    char name[CLUSTER_ADDRESS_SIZE];
+    snprintf(name, sizeof(name), "tcp://%0247d:1", 0);
+    cr_assert_eq(tell(1, name), TORC_INVALID);
+    trio_raise_level(trio, CLUSTER_LEVEL_PLACES);
+    trio_run(trio, 3000);
+    cr_assert_eq(tell(1, name), TORC_OK);
+    trio_run(trio, 5000);
+    cr_assert_str_eq(in_map(1), name);
+    cr_assert_str_eq(dialed(3, 1), name);
+}

@@ -45,12 +45,6 @@ uint32_t admin_map_level_min(const struct admin_map_spec *spec)
     return cluster_protocols_level(consensus_of(spec), spec->protocols.commit);
 }
 
-/* What the nodes have got so far, by their position. */
-struct loads {
-    uint32_t replicas[CLUSTER_MAP_NODES_MAX];
-    uint32_t firsts[CLUSTER_MAP_NODES_MAX]; /* The first replica of a shard is its first leader. */
-};
-
 static struct cluster_spread_set consecutive_nodes(const struct admin_map_spec *spec,
                                                    uint32_t group)
 {
@@ -60,34 +54,41 @@ static struct cluster_spread_set consecutive_nodes(const struct admin_map_spec *
     return set;
 }
 
+/* `loads` has the replicas of each node so far. A tie goes to the zone, and then to the host, with the most
+ * nodes of that load. Otherwise these would be left for one group, which cannot take them all. */
 static struct cluster_spread_set emptiest_nodes(const struct admin_map_spec *spec,
-                                                const struct cluster_spread *spread, uint32_t group,
-                                                struct loads *loads)
+                                                const struct cluster_spread *spread,
+                                                uint32_t *loads)
 {
-    struct cluster_spread_set set;
-    bool is_chosen = cluster_spread_choose(spread, loads->replicas, spec->replica_count, &set);
-    TORC_ASSERT(is_chosen); /* The rule always leaves room for a group. */
-    for (uint32_t i = 0; i < set.count; i++) {
-        uint32_t node = set.nodes[i];
-        loads->replicas[node]++;
-        if (loads->firsts[node] < loads->firsts[set.nodes[0]]) {
-            set.nodes[i] = set.nodes[0];
-            set.nodes[0] = node;
+    enum { RANKS = CLUSTER_MAP_NODES_MAX + 1 };
+    uint32_t costs[CLUSTER_MAP_NODES_MAX];
+    for (uint32_t at = 0; at < spec->node_count; at++) {
+        costs[at] = (loads[at] + 1) * RANKS * RANKS;
+        for (uint32_t other = 0; other < spec->node_count; other++) {
+            if (loads[other] == loads[at])
+                costs[at] -=
+                    (spread->zone_count > 0 && spread->zones[other] == spread->zones[at] ? RANKS
+                                                                                         : 0) +
+                    (spread->hosts[other] == spread->hosts[at] ? 1U : 0U);
         }
     }
-    loads->firsts[set.nodes[0]] += group != CLUSTER_PLACEMENT_GROUP;
+    struct cluster_spread_set set;
+    bool is_chosen = cluster_spread_choose(spread, costs, spec->replica_count, &set);
+    TORC_ASSERT(is_chosen); /* The rule always leaves room for a group. */
+    for (uint32_t i = 0; i < set.count; i++)
+        loads[set.nodes[i]]++;
     return set;
 }
 
 static void fill_groups(const struct admin_map_spec *spec, struct cluster_map *map)
 {
-    struct loads loads = {{0}, {0}};
+    uint32_t loads[CLUSTER_MAP_NODES_MAX] = {0};
     struct cluster_spread spread;
     cluster_spread_init(&spread, map);
     bool is_restricted = cluster_spread_restricts(&spread, spec->replica_count);
     for (uint32_t id = 0; id < map->group_count; id++) {
         const struct cluster_spread_set set =
-            is_restricted ? emptiest_nodes(spec, &spread, id, &loads) : consecutive_nodes(spec, id);
+            is_restricted ? emptiest_nodes(spec, &spread, loads) : consecutive_nodes(spec, id);
         struct cluster_map_group *group = &map->groups[id];
         group->id = id;
         group->consensus = consensus_of(spec);

@@ -9,6 +9,7 @@
 #include "admin/nodes/commands.h"
 #include "admin/nodes/newcomers.h"
 #include "admin/nodes/order.h"
+#include "admin/nodes/rule.h"
 
 enum { NUMBER_MS = 30000, TEXT_SIZE = 1024 };
 
@@ -98,23 +99,27 @@ static int describe_additions(const struct admin_order *order,
                 node->zone[0] == '\0' ? "" : " in the zone ", node->zone,
                 in_map(map, &discovery->found[i]) == NULL ? "joins" : "is in",
                 order->flag ? "" : ", and gets its share of the replicas");
+        admin_rule_warn(admin_order_out(order), map, 0 /* leaver */, node);
     }
     return 0;
+}
+
+static int give_share(struct admin_order *order, uint32_t node, bool waits)
+{
+    static struct cluster_replacement steps[CLUSTER_GROUPS_MAX];
+    struct admin_goal goal = {.joiner = node, .steps = steps};
+    goal.step_count = cluster_share_plan(&order->view.map, order->view.liveness, node, steps);
+    int code = admin_order_steps(order, &goal);
+    return code == 0 && waits ? admin_order_wait(order, &goal) : code;
 }
 
 /* A plan cannot use the groups that an earlier one still changes, so the nodes get their shares in turn. */
 static int give_shares(struct admin_order *order, const struct admin_discovery *discovery)
 {
-    static struct cluster_replacement steps[CLUSTER_GROUPS_MAX];
-    const struct admin_view *view = &order->view;
     int code = 0;
-    for (size_t i = 0; i < discovery->count && code == 0; i++) {
-        struct admin_goal goal = {.joiner = discovery->found[i].node.id, .steps = steps};
-        goal.step_count = cluster_share_plan(&view->map, view->liveness, goal.joiner, steps);
-        code = admin_order_steps(order, &goal);
-        if (code == 0 && (!order->detach || i + 1 < discovery->count))
-            code = admin_order_wait(order, &goal);
-    }
+    for (size_t i = 0; i < discovery->count && code == 0; i++)
+        code = give_share(order, discovery->found[i].node.id,
+                          !order->detach || i + 1 < discovery->count);
     return code;
 }
 
@@ -151,6 +156,8 @@ static int add(struct admin_order *order)
                                     &discovery);
     if (code == 0)
         code = add_found(order, &discovery);
+    if (code == 0)
+        admin_rule_advise(admin_order_out(order), &order->view.map);
     admin_discovery_free(&discovery);
     return code;
 }
@@ -194,6 +201,7 @@ static void describe_replacement(const struct admin_order *order, uint32_t old,
             "Node %u, which %s, leaves the cluster for good. Node %u at %s gets its %u replicas.\n",
             old, admin_view_node(view, old) == NULL ? "does not answer" : "STILL RUNS", node->id,
             node->address, count);
+    admin_rule_warn(admin_order_out(order), &view->map, old, node);
     if (leaderless > 0)
         fprintf(
             admin_order_out(order),
@@ -218,6 +226,26 @@ static uint32_t silent_heir(const struct admin_view *view, uint32_t old)
     return 0;
 }
 
+/* When a machine is replaced node by node, repair may give its first new node the replicas of all the old ones.
+ * So wherever the rule narrows the choice, the new node then gets its share, as after `node add`. */
+static int finish_replacement(struct admin_order *order, const struct admin_goal *goal,
+                              const char *result)
+{
+    if (order->detach)
+        return admin_order_report(order, result);
+    int code = admin_order_wait(order, goal);
+    const struct cluster_map *map = &order->view.map;
+    const struct cluster_map_node *node = cluster_map_find_node(map, goal->joiner);
+    struct cluster_spread spread;
+    cluster_spread_init(&spread, map);
+    uint64_t began_ms = order->began_ms;
+    if (code == 0 && node != NULL && node->state == CLUSTER_NODE_ACTIVE &&
+        cluster_spread_restricts(&spread, cluster_spread_set_of(map, &map->groups[0]).count))
+        code = give_share(order, goal->joiner, true /* waits */);
+    order->began_ms = began_ms;
+    return code != 0 ? code : admin_order_report(order, result);
+}
+
 /* `old` is NULL if that node has left the cluster. */
 static int replace_with(struct admin_order *order, const struct cluster_map_node *old,
                         struct admin_found *found)
@@ -232,7 +260,7 @@ static int replace_with(struct admin_order *order, const struct cluster_map_node
             "node %s has left the cluster already; `torc-admin node add %s` adds the new one",
             order->arguments[0], node.address);
     if (has_left)
-        return admin_order_finish(order, &goal, "The old node had left already.");
+        return finish_replacement(order, &goal, "The old node had left already.");
     if (!is_new && old->state != CLUSTER_NODE_REMOVED)
         return admin_fail("node %u at %s is in the cluster already; `torc-admin node remove %u%s` "
                           "moves the replicas of node %u to the nodes that have the fewest",
@@ -252,7 +280,7 @@ static int replace_with(struct admin_order *order, const struct cluster_map_node
     int code = take_in(order, found, old->id);
     return code != 0
                ? code
-               : admin_order_finish(order, &goal, "The new node's replicas vote. " BALANCE_ADVICE);
+               : finish_replacement(order, &goal, "The new node's replicas vote. " BALANCE_ADVICE);
 }
 
 static int replace(struct admin_order *order)

@@ -37,20 +37,34 @@ static void warn_of_limits(FILE *out, const struct cluster_spread *before,
             new.zone, size, old.zone);
 }
 
+/* Counts the replicas of the leaver that the joiner cannot take. */
+static uint32_t count_misfits(const struct cluster_spread *after, uint32_t leaver, uint32_t joiner)
+{
+    const struct cluster_map *map = after->map;
+    uint32_t from = cluster_spread_position(map, leaver), to = cluster_spread_position(map, joiner);
+    uint32_t count = 0;
+    for (uint32_t g = 0; g < map->group_count; g++) {
+        const struct cluster_spread_set set = cluster_spread_set_of(map, &map->groups[g]);
+        count += cluster_spread_set_has(&set, from) &&
+                 cluster_spread_judge(after, &set, from, to) == CLUSTER_SPREAD_BREAKS;
+    }
+    return count;
+}
+
 void admin_rule_warn(FILE *out, const struct cluster_map *map, uint32_t leaver,
                      const struct cluster_map_node *joiner)
 {
-    static struct cluster_map_node nodes[CLUSTER_MAP_NODES_MAX];
-    struct cluster_map later = {.nodes = nodes}; /* The limits depend only on the nodes. */
-    for (uint32_t i = 0; i < map->node_count; i++) {
-        if (map->nodes[i].id != leaver)
-            nodes[later.node_count++] = map->nodes[i];
-    }
-    if (joiner != NULL && later.node_count < CLUSTER_MAP_NODES_MAX &&
-        map->feature_level >= CLUSTER_LEVEL_PLACES)
-        nodes[later.node_count++] = *joiner;
-    else if (joiner != NULL)
-        return; /* The map has no labels, or refuses the node. */
+    if (map->feature_level < CLUSTER_LEVEL_PLACES ||
+        (joiner != NULL &&
+         (map->node_count == CLUSTER_MAP_NODES_MAX || cluster_map_had_node(map, joiner->id))))
+        return; /* The map has no labels, or does not get the node. */
+    struct cluster_map later;
+    cluster_map_init(&later, map->allocator);
+    cluster_map_copy(&later, map);
+    if (leaver != 0)
+        later.nodes[cluster_spread_position(&later, leaver)].state = CLUSTER_NODE_REMOVED;
+    if (joiner != NULL)
+        cluster_map_add_node(&later, joiner);
     struct cluster_spread before, after;
     cluster_spread_init(&before, map);
     cluster_spread_init(&after, &later);
@@ -65,6 +79,14 @@ void admin_rule_warn(FILE *out, const struct cluster_map *map, uint32_t leaver,
         fputs("WARNING: zones no longer count then, because ", out);
         print_spoiler(out, joiner);
     }
+    uint32_t misfits =
+        leaver != 0 && joiner != NULL ? count_misfits(&after, leaver, joiner->id) : 0;
+    if (misfits > 0)
+        fprintf(
+            out,
+            "%u of these replicas would be too many for its host or zone, and go to other nodes.\n",
+            misfits);
+    cluster_map_fini(&later);
 }
 
 uint32_t admin_rule_violations(const struct cluster_map *map)

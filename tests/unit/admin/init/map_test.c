@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "cluster/balance.h"
 #include "cluster/codec.h"
 
 static struct admin_map_spec spec;
@@ -113,4 +114,55 @@ Test(map, wrong_specs_are_refused)
     spec_fill(3, 3, 3);
     spec.nodes[2].storage = spec.nodes[0].storage;
     cr_assert_not_null(strstr(admin_map_make(&spec, &map), "same storage id"));
+}
+
+/* Each letter is the label of a node. */
+static void read_labelled(const char *hosts, const char *zones, uint32_t shards, uint32_t level,
+                          struct cluster_map *ret_map)
+{
+    Torc__Wire__Map *map;
+    spec_fill((uint32_t)strlen(hosts), shards, 3);
+    spec.feature_level = level;
+    for (uint32_t i = 0; i < spec.node_count; i++) {
+        spec.nodes[i].host[0] = hosts[i];
+        spec.nodes[i].zone[0] = zones == NULL ? '\0' : zones[i];
+    }
+    cr_assert_null(admin_map_make(&spec, &map));
+    cluster_map_init(ret_map, base_allocator_system());
+    cr_assert_eq(cluster_map_read(map, ret_map), TORC_OK);
+    admin_map_free(map);
+}
+
+/* No group breaks the rule, and `replica balance` finds nothing to even out. */
+Test(map, replicas_are_apart_and_even)
+{
+    static const char *const labels[][2] = {{"aaaabbbbcccc", NULL}, {"aaaabbc", NULL},
+                                            {"aaabbb", NULL},       {"aabbccdd", NULL},
+                                            {"aaaaaa", "xxyyzz"},   {"aabbccdd", "xxxxyyzz"},
+                                            {"abcdef", "xxxyyy"},   {"aaabbcdde", NULL}};
+    static const enum cluster_liveness liveness[CLUSTER_MAP_NODES_MAX];
+    static struct cluster_replacement steps[CLUSTER_GROUPS_MAX];
+    for (size_t i = 0; i < sizeof(labels) / sizeof(labels[0]); i++) {
+        for (uint32_t shards = 1; shards <= 24; shards++) {
+            struct cluster_map map;
+            read_labelled(labels[i][0], labels[i][1], shards, CLUSTER_LEVEL_PLACES, &map);
+            cr_assert_eq(cluster_balance_plan(&map, liveness, steps), 0, "%s, %u shards",
+                         labels[i][0], shards);
+            cluster_map_fini(&map);
+        }
+    }
+}
+
+/* So it is with one host, with a host for each node, and below the level of labels. */
+Test(map, replicas_are_consecutive_where_the_rule_forbids_nothing)
+{
+    static const char *const hosts[] = {"aaaaaa", "abcdef", "aabbcc"};
+    for (uint32_t i = 0; i < 3; i++) {
+        struct cluster_map map;
+        read_labelled(hosts[i], NULL, 8, CLUSTER_LEVEL_PLACES - (i == 2), &map);
+        for (uint32_t r = 0; r < 3 * map.group_count; r++)
+            cr_assert_eq(map.groups[r / 3].replicas[r % 3].node,
+                         1 + ((r < 3 ? 0 : r / 3 - 1) + r % 3) % 6);
+        cluster_map_fini(&map);
+    }
 }

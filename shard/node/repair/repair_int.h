@@ -35,7 +35,10 @@ struct node_repairs {
     uint64_t at_ms;
     uint64_t followed_ms; /* The node last did not lead the placement group then. */
     uint64_t whole_ms;    /* The node last had no lost replica then. */
-    uint32_t last;        /* Position in the map of the last group with a lost replica. */
+    /* The dead nodes at the last plan, if the rule for hosts and zones blocked a repair. Otherwise 0. */
+    uint32_t awaited_count;
+    uint64_t grace_until_ms; /* One of them has come back, so no node counts as dead until then. */
+    uint32_t last;           /* Position in the map of the last group with a lost replica. */
     struct shard_replacement_facts facts;
 };
 

@@ -12,7 +12,7 @@
 #include "cluster/repair.h"
 #include "shard/node/repair/repair_int.h"
 
-enum { REPAIRS_INTERVAL_MS = 500, REPAIRS_MAX = 256 };
+enum { REPAIRS_INTERVAL_MS = 500, REPAIRS_MAX = 256, GRACE_MS_MAX = 60000 };
 
 static bool is_overdue(const struct node_core *node, uint64_t since_ms, uint64_t wait_ms)
 {
@@ -47,12 +47,14 @@ static enum cluster_liveness liveness_at(const struct cluster_map *map,
     return liveness[cluster_spread_position(map, node)];
 }
 
-/* Counts the replicas on dead nodes that cannot get a successor. */
-static void note_blocked(struct node_repair *repair, const enum cluster_liveness *liveness)
+/* Counts the replicas on dead nodes that cannot get a successor. Returns true if the rule for hosts and zones
+ * blocks one of them. */
+static bool note_blocked(struct node_repair *repair, const enum cluster_liveness *liveness)
 {
     const struct cluster_map *map = &repair->node->map;
     struct shard_replacement_facts *facts = &repair->repairs.facts;
     struct cluster_spread spread;
+    bool lacks_place = false;
     cluster_spread_init(&spread, map);
     for (uint32_t g = 0; g < map->group_count; g++) {
         const struct cluster_map_group *group = &map->groups[g];
@@ -63,12 +65,32 @@ static void note_blocked(struct node_repair *repair, const enum cluster_liveness
                 continue;
             enum cluster_obstacle obstacle =
                 cluster_repair_obstacle(&spread, liveness, group, replica);
+            lacks_place |= obstacle == CLUSTER_NO_PLACE;
             if (obstacle != CLUSTER_NO_OBSTACLE && facts->blocked_count++ == 0) {
                 facts->blocked_node = replica->node;
                 facts->lacks_majority = obstacle == CLUSTER_NO_MAJORITY;
             }
         }
     }
+    return lacks_place;
+}
+
+/* The nodes of a host or zone come back one by one. Without a grace, the first of them would get the replicas
+ * of all the others. Returns the number of nodes that count as dead. */
+static uint32_t grant_grace(struct node_repair *repair, enum cluster_liveness *liveness)
+{
+    const struct node_core *node = repair->node;
+    uint32_t dead = 0;
+    for (uint32_t i = 0; i < node->map.node_count; i++)
+        dead += liveness[i] == CLUSTER_DEAD;
+    if (dead < repair->repairs.awaited_count)
+        repair->repairs.grace_until_ms =
+            node->now_ms + base_earlier(node->config.replace_after_ms, GRACE_MS_MAX);
+    if (node->now_ms >= repair->repairs.grace_until_ms)
+        return dead;
+    for (uint32_t i = 0; i < node->map.node_count; i++)
+        liveness[i] = liveness[i] == CLUSTER_DEAD ? CLUSTER_SILENT : liveness[i];
+    return 0;
 }
 
 static void note_order(struct node_repair *repair, uint32_t of_node, size_t count, const char *why)
@@ -89,6 +111,7 @@ static size_t plan_for_cluster(struct node_repair *repair, struct cluster_replac
     facts->blocked_count = 0;
     if (!facts->is_planner) {
         repair->repairs.followed_ms = node->now_ms;
+        repair->repairs.awaited_count = 0;
         return 0;
     }
     enum cluster_liveness liveness[CLUSTER_MAP_NODES_MAX];
@@ -97,9 +120,10 @@ static size_t plan_for_cluster(struct node_repair *repair, struct cluster_replac
         liveness[i] = liveness_of(repair, node->map.nodes[i].id);
         any |= liveness[i] == CLUSTER_DEAD || node->map.nodes[i].state != CLUSTER_NODE_ACTIVE;
     }
+    uint32_t dead = grant_grace(repair, liveness);
+    repair->repairs.awaited_count = any && note_blocked(repair, liveness) ? dead : 0;
     if (!any)
         return 0;
-    note_blocked(repair, liveness);
     size_t count = cluster_repair_plan(&node->map, liveness, list, REPAIRS_MAX);
     if (count > 0) {
         uint32_t from = cluster_map_find_replica(&node->map, list[0].replica)->node;

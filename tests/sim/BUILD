@@ -38,6 +38,7 @@ cc_library(
         "check_rows.c",
         "check_scan.c",
         "check_snapshots.c",
+        "check_spread.c",
         "check_state.c",
         "check_pieces.c",
         "check_sums.c",
@@ -59,6 +60,7 @@ cc_library(
         "fault_moves.c",
         "fault_nodes.c",
         "fault_repairs.c",
+        "fault_zones.c",
         "faults.c",
         "figures.c",
         "host.c",
@@ -123,6 +125,7 @@ cc_library(
         "stream.h",
         "trace.h",
         "witness.h",
+        "zones.h",
     ],
     deps = [
         "//base",
@@ -145,6 +148,7 @@ cc_library(
         "//store/log:superblock",
         "//tests/history",
         "//tests/history:cycles",
+        "//tests/unit/cluster:random_map",
         "//wire:body",
         "//wire:envelope",
         "//wire:op",
@@ -296,6 +300,22 @@ torc_program_test(
         "1",
         "--seeds",
         "1..100",
+    ],
+    tags = ["harness"],
+    deps = [
+        ":command",
+        "//paxos",
+    ],
+)
+
+# Nodes on hosts and in zones that fail together.
+torc_program_test(
+    name = "zones_test",
+    srcs = ["main.c"],
+    args = [
+        "--zones",
+        "--seeds",
+        "1..30",
     ],
     tags = ["harness"],
     deps = [

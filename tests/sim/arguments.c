@@ -27,6 +27,8 @@ static const char help[] =
     "protocols\n"
     "  --consensus NAME      paxos (the default), raft, or mixed: each group has one of the two\n"
     "  --commit NAME         2pc (the default), or 3pc, which some faults break\n"
+    "hosts and zones\n"
+    "  --zones               five nodes on hosts and in zones, with repairs\n"
     "smaller runs\n"
     "  --faults LIST         only these kinds, with commas between them; or none, or all\n"
     "  --nodes N  --replicas R  --groups G  --routers R  --clients C\n"
@@ -89,6 +91,7 @@ struct option {
 #define AT(field) offsetof(struct sim_arguments, field)
 
 static const struct option flags[] = {{"--trace", AT(trace), 0, 0},
+                                      {"--zones", AT(narrowing.zones), 0, 0},
                                       {"--twice", AT(twice), 0, 0},
                                       {"--shrink", AT(shrink), 0, 0},
                                       {"--keep-going", AT(keep_going), 0, 0}};

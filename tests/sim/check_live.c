@@ -235,6 +235,8 @@ bool check_at_rest(struct sim *sim)
         if (!group_at_rest(sim, g))
             return false;
     }
+    if (zones_are_wanted(sim) && !zones_are_at_rest(sim, moves_map(sim)))
+        return false;
     return check_moves_at_rest(sim);
 }
 

@@ -47,6 +47,8 @@ void check_node_map(struct sim *sim, struct sim_host *host)
         sim_fail(sim, "map", "node %u has another content of map %llu than others", host->id,
                  (unsigned long long)map->version);
     ledger->maps[map->version] = hash;
+    if (zones_are_wanted(sim))
+        check_spread_map(sim, map);
 }
 
 static bool has_group(const struct router_map *map, uint32_t group)

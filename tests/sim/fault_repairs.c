@@ -48,6 +48,10 @@ static void add_node(struct sim *sim, const struct cluster_map *map)
     }
     if (node.id == 0)
         return;
+    struct cluster_map_node labels = {0};
+    zones_label(sim, node.id - 1, labels.host, labels.zone);
+    node.host = labels.host;
+    node.zone = labels.zone;
     add.node = &node;
     Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
     place.change_case = TORC__WIRE__PLACE__CHANGE_ADD_NODE;
@@ -57,11 +61,11 @@ static void add_node(struct sim *sim, const struct cluster_map *map)
     map_change(sim, &place);
 }
 
-static void set_state(struct sim *sim)
+void repairs_set_state(struct sim *sim, uint32_t node, enum cluster_node_state state)
 {
     Torc__Wire__SetNodeState set = TORC__WIRE__SET_NODE_STATE__INIT;
-    set.node = 1 + (uint32_t)(sim->options.seed % sim->options.nodes);
-    set.state = (uint32_t)sim_draw(sim, CLUSTER_NODE_ACTIVE, CLUSTER_NODE_REMOVED);
+    set.node = node;
+    set.state = state;
     Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
     place.change_case = TORC__WIRE__PLACE__CHANGE_SET_NODE_STATE;
     place.set_node_state = &set;
@@ -87,6 +91,7 @@ static void replace_replica(struct sim *sim, const struct cluster_map *map)
     Torc__Wire__Place place = TORC__WIRE__PLACE__INIT;
     place.change_case = TORC__WIRE__PLACE__CHANGE_REPLACE_REPLICAS;
     place.replace_replicas = &replace;
+    check_spread_excuse(sim, old.id); /* As with --force. */
     sim_trace(sim, "replace replica", SIM_TOOL, group->id, old.id, node);
     map_change(sim, &place);
 }
@@ -128,7 +133,9 @@ void repairs_continue(struct sim *sim)
         if (kind < 4)
             add_node(sim, map);
         else if (kind < 6)
-            set_state(sim);
+            repairs_set_state(
+                sim, 1 + (uint32_t)(sim->options.seed % sim->options.nodes),
+                (enum cluster_node_state)sim_draw(sim, CLUSTER_NODE_ACTIVE, CLUSTER_NODE_REMOVED));
         else if (kind < 9)
             stop_node(sim, kind == 6);
         else if (kind == 9)
@@ -136,6 +143,9 @@ void repairs_continue(struct sim *sim)
         else
             replace_replica(sim, map);
         sim_happened(sim, SIM_FAULT_repairs);
+        if (zones_are_wanted(sim) &&
+            moves_map(sim) != NULL) /* The node with `map` may have stopped. */
+            zones_continue(sim, moves_map(sim));
     }
     uint64_t pause_us = sim->healed
                             ? RETRY_US

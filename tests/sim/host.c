@@ -185,6 +185,7 @@ static struct shard_node_config node_config(const struct sim *sim, const struct 
     config.cluster = sim->cluster;
     memcpy(config.storage.bytes, host->superblock.storage_id, WIRE_ID_SIZE);
     config.id = host->id;
+    zones_label(sim, host->index, config.host, config.zone);
     config.incarnation = host->superblock.incarnation;
     config.recovered_batch = batch;
     config.lease_max_ms = host->superblock.lease_max_ms;

@@ -69,7 +69,7 @@ static const char all_checkers[] =
     "agreement amnesiac answers assertion ballots birth bounds chosen clock codec copies counters "
     "coverage credit deadline delivery durable effects expiry handover idle lease library "
     "linearizability liveness log map members order own ownership promises reads recovery resp "
-    "room routes scan snapshots pieces sums trimming words work "
+    "room routes scan snapshots pieces spread sums trimming words work "
     "bank expiring hot model progress serial skew swaps watch";
 
 static const struct known_bug *find(const struct known_bug *bugs, size_t count, const char *name)
@@ -151,6 +151,13 @@ static void *share(size_t size)
     return memory;
 }
 
+/* These bugs show only in runs with --zones. */
+static bool is_of_zones(const struct mutant *mutant)
+{
+    return mutant->other >= TORC_MUTANT_HOSTS_UNCOUNTED &&
+           mutant->other <= TORC_MUTANT_HEIR_TAKES_ALL;
+}
+
 /* Returns true if a seed belongs to the first half of the search. For bugs of repairs and of moves these
  * are the runs that have them, and for bugs of transactions those with several groups.
  * For other bugs they are the runs with neither, which change less often. */
@@ -161,6 +168,8 @@ static bool is_tried_first(const struct mutant *mutant, uint64_t seed)
     bool moves = (options.faults >> SIM_FAULT_moves & 1) != 0;
     bool repairs = (options.faults >> SIM_FAULT_repairs & 1) != 0;
     const struct known_bug *bug = FIND(known, mutant->name);
+    if (is_of_zones(mutant))
+        return true;
     if (mutant->other >= TORC_MUTANT_SWAP_NOT_MOVED &&
         mutant->other <= TORC_MUTANT_DATABASE_IGNORED)
         return mutant->other == TORC_MUTANT_SWAP_NOT_MOVED ? moves : options.groups > 1;
@@ -192,7 +201,8 @@ static _Noreturn void run_seeds(const struct mutant *mutant, struct verdict *ver
 {
     static struct sim_tally tally;
     const struct sim_arguments arguments = {.commit = "a mutant",
-                                            .narrowing.consensus = options->consensus};
+                                            .narrowing.consensus = options->consensus,
+                                            .narrowing.zones = is_of_zones(mutant)};
     dup2(fileno(errors), STDERR_FILENO);
     torc_mutant = (enum torc_mutant)mutant->other;
     paxos_mutant = (enum paxos_mutant)mutant->consensus;

@@ -181,3 +181,9 @@
 {"FLOOR_WITHOUT_LEARNERS", "durable trimming", 1},
 {"MEMBER_DELETED_EARLY", "ownership", 1},
 {"FETCH_MISSES_WRITE", "agreement sums reads own expiry " EFFECTS, 117},
+
+/* Hosts and zones. The seeds are those of runs with --zones. */
+{"HOSTS_UNCOUNTED", "spread", 0},
+{"ZONES_UNCOUNTED", "spread", 0},
+{"REPAIR_ANYWHERE", "spread", 0},
+{"HEIR_TAKES_ALL", "spread", 0},

@@ -165,12 +165,12 @@ static void draw_moves(struct sim_options *options)
         options->faults |= UINT64_C(1) << SIM_FAULT_handovers;
 }
 
-static void draw_repairs(struct sim_options *options)
+void sim_options_draw_repairs(struct sim_options *options, bool always)
 {
     struct base_prng drawn = base_prng_seeded(options->seed ^ UINT64_C(0x726570616972));
     struct base_prng *prng = &drawn;
     struct shard_node_config *node = &options->node;
-    if (!chance(prng, REPAIRS_PER_MILLE))
+    if (!chance(prng, REPAIRS_PER_MILLE) && !always)
         return;
     options->faults |= UINT64_C(1) << SIM_FAULT_repairs;
     options->nodes = SIM_NODES_MAX;
@@ -232,7 +232,7 @@ void sim_options_draw(struct sim_options *options, uint64_t seed)
     draw_limits(options);
     draw_faults(options);
     draw_moves(options);
-    draw_repairs(options);
+    sim_options_draw_repairs(options, false /* always */);
     draw_wrong_clock(options);
 }
 

@@ -37,6 +37,7 @@ static void make_single_map(struct sim *sim, const struct sim_host *host,
     ret_map->read_mode = CONSENSUS_READ_QUORUM;
     ret_map->limits = sim->options.limits;
     ret_map->nodes[0] = *cluster_map_find_node(moves_map(sim), host->id);
+    ret_map->nodes[0].host[0] = ret_map->nodes[0].zone[0] = '\0';
     memcpy(ret_map->nodes[0].storage.bytes, host->superblock.storage_id, WIRE_ID_SIZE);
     for (uint32_t g = 0; g < 2; g++) {
         ret_map->groups[g] = (struct cluster_map_group){

@@ -13,6 +13,7 @@
  *   client.h   clients; stream.h: over RESP   coverage.h  how often everything happened
  *   keys.h     what clients know of keys      trace.h     the events, for people
  *   jobs/      transactions over RESP         protocol.h  how Multi-Paxos and Raft differ
+ *   zones.h    hosts and zones
  *
  * world.c runs the phases: the birth of the cluster, faults under load, and rest. After the last
  * fault every request must end, every key must be readable, and all replicas must reach the same
@@ -32,6 +33,7 @@
 #include "tests/sim/moves.h"
 #include "tests/sim/router.h"
 #include "tests/sim/trace.h"
+#include "tests/sim/zones.h"
 #include "wire/body.h"
 
 struct ledger;
@@ -119,6 +121,7 @@ struct sim {
     struct ledger *ledger;
     struct history_set histories;
     struct sim_moves moves;
+    struct sim_zones zones;
     struct sim_owner owners[SIM_VNODES_MAX];
     struct sim_state *states[SIM_GROUPS_MAX]; /* By slot. */
     size_t states_capacity[SIM_GROUPS_MAX];

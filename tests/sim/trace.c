@@ -50,6 +50,8 @@ static const struct trace_kind {
     {"vnode leaves", TRACE_WORK, {"group", "vnode", NULL}},
     {"targets", TRACE_COURSE, {"vnodes", "the first", "to group"}},
     {"add group", TRACE_COURSE, {"group", NULL, NULL}},
+    {"place fails", TRACE_COURSE, {"place", "of", NULL}},
+    {"planned moves", TRACE_COURSE, {"count", "share_of", NULL}},
     {"add node", TRACE_COURSE, {"node", "replaces", NULL}},
     {"node state", TRACE_COURSE, {"node", "state", NULL}},
     {"replace replica", TRACE_COURSE, {"group", "replica", "successor on node"}},

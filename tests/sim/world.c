@@ -202,6 +202,7 @@ void sim_init(struct sim *sim, const struct sim_options *options, struct sim_cov
     sim->cluster.bytes[0] = 0xC1;
     sim->arena = wire_arena_new(sim->allocator, WORLD_ARENA_SIZE);
     history_set_init(&sim->histories, sim->allocator);
+    zones_draw(sim);
     for (uint32_t i = 0; i < options->nodes; i++) {
         snprintf(sim->addresses[i], CLUSTER_ADDRESS_SIZE, "tcp://127.0.0.1:%u", 7001 + i);
         sim->seeds[i] = sim->addresses[i];
@@ -224,6 +225,7 @@ void sim_init(struct sim *sim, const struct sim_options *options, struct sim_cov
 
 void sim_fini(struct sim *sim)
 {
+    check_spread_fini(sim);
     for (uint32_t i = 0; i < sim->options.routers; i++)
         sim_router_free(sim, &sim->routers[i]);
     for (uint32_t i = 0; i < sim->options.nodes; i++)
@@ -377,6 +379,8 @@ uint64_t sim_run(struct sim *sim)
     jobs_ask_final(sim);
     reach_rest(sim);
     sim->coverage->nodes_left += moves_map(sim)->former_node_count;
+    if (zones_are_wanted(sim))
+        check_spread_end(sim);
     check_owners(sim);
     check_moves(sim);
     check_rows(sim);

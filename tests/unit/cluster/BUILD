@@ -8,6 +8,7 @@ cc_library(
     testonly = True,
     srcs = ["random_map.c"],
     hdrs = ["random_map.h"],
+    visibility = ["//tests/sim:__pkg__"],
     deps = [
         "//base",
         "//cluster",

@@ -68,15 +68,17 @@ tagged() { # tagged TAG -- prints a query for the tests in $all that have the ta
     echo "attr(tags, '[\\[ ]$1[,\\]]', \$all)"
 }
 
-# labels_of TAG... -- prints the labels of tests with one of the tags. Omits long tests without --long.
-# A test with the tag `quick` is in that tier alone.
+# labels_of BASE TAG... -- prints the labels of tests with one of the tags. Without --long it omits long
+# tests, and with sanitizers also slow ones. A test with the tag `quick` is in that tier alone.
 labels_of() {
-    local expression="" tag
+    local base=$1 expression="" tag
+    shift
     for tag in "$@"; do
         expression+="${expression:+ + }$(tagged "$tag")"
     done
     expression="($expression)"
     ((long)) || expression+=" - $(tagged long)"
+    ((long)) || [[ $base == plain ]] || expression+=" - $(tagged slow)"
     [[ " $* " == *" quick "* ]] || expression+=" - $(tagged quick)"
     tests_with "let all = tests(${targets[*]/%/ +} set()) in $expression"
 }
@@ -125,7 +127,7 @@ run_tier() {
     local tier=$1 base=$2 jobs=$3 started=$SECONDS labels status=0
     local passed_before=$passed failed_before=$failed skipped_before=${#skips[@]}
     shift 3
-    labels=$(labels_of "$@")
+    labels=$(labels_of "$base" "$@")
     [[ -n $labels ]] || return 0
     printf '%s\n' "$labels" >"$work/labels"
     # Build everything first, because a compiler that runs beside a test could make it miss a deadline.
@@ -156,7 +158,7 @@ run_tier() {
         "$(minutes $((SECONDS - started)))" "$(minutes "$built")"
 }
 
-# Checks the house rules, and runs the tests of the tools.
+# Checks the house rules. With --all it also runs the tests of the tools.
 run_checks() {
     local started=$SECONDS passed_before=$passed failed_before=$failed word rule
     tools/check.py >"$work/said" 2>&1 || true
@@ -170,6 +172,7 @@ run_checks() {
     ((passed > passed_before)) || fail_one checks "tools/check.py did not run"
     local script
     for script in tests/tools/*_test.py; do
+        ((all)) || break
         if "$script" >"$work/said" 2>&1; then
             passed=$((passed + $(sed -n 's/^Ran \([0-9]*\) tests.*/\1/p' "$work/said")))
         else
@@ -187,7 +190,7 @@ run_build() {
     if ((all)); then
         printf '%s\n' "${targets[@]}"
     else
-        labels_of "${unit_tags[@]}" purity quick
+        labels_of plain "${unit_tags[@]}" purity quick
     fi >"$work/labels"
     if ! bazel build "${bazel_flags[@]}" --keep_going --ui_event_filters=-info --target_pattern_file="$work/labels"; then
         fail_one build "${targets[*]}"

@@ -77,8 +77,7 @@ PROTOCOLS = [
     "raft",
 ]
 
-# For each protocol: ten thousand seeds in two halves, which run in parallel, and fifty thousand more
-# for --long.
+# For each protocol: three thousand seeds, and up to sixty thousand for --long.
 [torc_program_test(
     name = "%s_seeds_%s_test" % (protocol, part),
     size = "large" if part == "long" else "medium",
@@ -92,9 +91,8 @@ PROTOCOLS = [
     tags = ["harness"] + (["long"] if part == "long" else []),
     deps = [":world"],
 ) for protocol in PROTOCOLS for part, seeds in [
-    ("low", "1..5000"),
-    ("high", "5001..10000"),
-    ("long", "10001..60000"),
+    ("low", "1..3000"),
+    ("long", "3001..60000"),
 ]]
 
 # Seeds that once found a bug.

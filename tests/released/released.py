@@ -21,8 +21,9 @@ BATCH = 500  # Commands that are sent before their replies are read.
 
 
 def manifest(archive):
+    """Stops at the manifest. A search by name would decompress the whole archive."""
     with tarfile.open(archive) as tar:
-        return json.load(tar.extractfile("manifest.json"))
+        return json.load(tar.extractfile(next(member for member in tar if member.name == "manifest.json")))
 
 
 class Client:

@@ -134,14 +134,19 @@ class DevTest(unittest.TestCase):
             "//a:smoke": {"tags": ["process", "quick"], "log": synthesis(100, 100)},
             "//a:kill": {"tags": ["process"], "log": synthesis(1000, 1000)},
         }
-        self.assertEqual(self.last_line(tests, 0, ()), "113 passed, 0 failed")
+        self.assertEqual(self.last_line(tests, 0, ()), "111 passed, 0 failed")
         self.assertEqual(self.last_line(tests, 0, ("--all",)), "1124 passed, 0 failed")
+
+    def test_a_slow_test_gets_sanitizers_only_with_long(self):
+        tests = {"//a:x_test": {"tags": ["unit", "slow"], "log": synthesis(3, 3)}}
+        self.assertEqual(self.last_line(tests, 0), "3 passed, 0 failed")
+        self.assertEqual(self.last_line(tests, 0, ("--long", "//a:all")), "6 passed, 0 failed")
 
     def test_continuous_integration_runs_what_a_newcomer_runs_and_then_all(self):
         scenario = {"tests": {"//a:x_test": {"tags": ["unit"], "log": synthesis(3, 3)}}}
         commands = (["dev", "test"], ["dev", "test", "--all"])
         plain = [self.run_in(command, scenario).stdout.splitlines()[-1] for command in commands]
-        self.assertEqual(plain, ["6 passed, 0 failed", "10 passed, 0 failed"])
+        self.assertEqual(plain, ["4 passed, 0 failed", "10 passed, 0 failed"])
         output = self.run_in([".ci/run"], scenario, CI="true").stdout
         self.assertEqual(re.findall(r"(?m)^\d+ passed.*", output), plain)
 
@@ -176,8 +181,8 @@ class DevTest(unittest.TestCase):
 
     def test_a_bazel_that_dies_without_output_fails(self):
         tests = {"//a:x": {"tags": ["purity"]}}
-        self.assertEqual(self.last_line(tests, 1, (), dies=37), "3 passed, 1 failed")
-        self.assertEqual(self.last_line(tests, 1, (), dies=0), "3 passed, 1 failed")
+        self.assertEqual(self.last_line(tests, 1, (), dies=37), "1 passed, 1 failed")
+        self.assertEqual(self.last_line(tests, 1, (), dies=0), "1 passed, 1 failed")
 
     def test_a_bazel_that_fails_although_all_tests_pass_fails(self):
         tests = {"//a:x": {"tags": ["process"]}}
@@ -207,14 +212,14 @@ class DevTest(unittest.TestCase):
 
     def test_the_whole_tree_adds_the_house_rules_and_their_tests(self):
         tests = {"//a:x": {"tags": ["purity"]}}
-        self.assertEqual(self.last_line(tests, 0, ()), "4 passed, 0 failed")
+        self.assertEqual(self.last_line(tests, 0, ("--all",)), "4 passed, 0 failed")
         self.script("tools/check.py", "#!/bin/bash\necho PASSED a-rule\necho FAILED b-rule\nexit 1\n")
-        self.assertEqual(self.last_line(tests, 1, ()), "4 passed, 1 failed")
+        self.assertEqual(self.last_line(tests, 1, ("--all",)), "4 passed, 1 failed")
         self.script("tools/check.py", "#!/bin/bash\nexit 1\n")
-        self.assertEqual(self.last_line(tests, 1, ()), "3 passed, 1 failed")
+        self.assertEqual(self.last_line(tests, 1, ("--all",)), "3 passed, 1 failed")
         self.script("tools/check.py", "#!/bin/bash\necho PASSED a-rule\n")
         self.script("tests/tools/a_test.py", "#!/bin/bash\nexit 1\n")
-        self.assertEqual(self.last_line(tests, 1, ()), "2 passed, 1 failed")
+        self.assertEqual(self.last_line(tests, 1, ("--all",)), "2 passed, 1 failed")
 
     def test_ci_ends_with_the_status_of_the_tests(self):
         good = {"tests": {"//a:x": {"tags": ["process"]}}}

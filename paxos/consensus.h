@@ -200,6 +200,9 @@ enum consensus_event_type {
     CONSENSUS_INSTALLED, /* The snapshot is durable. Its slot is above the applied one. */
     CONSENSUS_REST,      /* Allows or forbids the group to rest while this replica leads. */
     CONSENSUS_WAKE,      /* Ends a rest, because another replica's node fell silent or came back. */
+    /* Messages may take long now. The timeouts for elections and for sending again become the configured
+     * ones plus u.stretch_ms. Leases keep their length. */
+    CONSENSUS_STRETCH,
 };
 
 enum consensus_read_mode {
@@ -234,6 +237,7 @@ struct consensus_event {
             const struct consensus_members *members;
         } installed;
         bool may_rest;
+        uint32_t stretch_ms;
         uint64_t heard_ms; /* CONSENSUS_WAKE: when that node was last heard. */
     } u;
 };

@@ -222,6 +222,20 @@ static void canvass_begin(struct replica *replica)
         ask_voters(replica);
 }
 
+void replica_stretch(struct replica *replica, uint32_t stretch_ms)
+{
+    struct consensus_config *config = &replica->config;
+    if (stretch_ms > replica->stretch_ms)
+        replica->election_at_ms += stretch_ms - replica->stretch_ms;
+    config->election_timeout_ms = config->election_timeout_ms - replica->stretch_ms + stretch_ms;
+    config->retransmit_timeout_ms =
+        config->retransmit_timeout_ms - replica->stretch_ms + stretch_ms;
+    replica->stretch_ms = stretch_ms;
+    /* The spread is drawn again, since the spread of a longer timeout would delay the next failover. */
+    replica->silence_max_ms = config->election_timeout_ms +
+                              base_prng_range(&replica->prng, 0, config->election_timeout_ms / 3);
+}
+
 void replica_election_tick(struct replica *replica)
 {
     if (!replica_stands(replica))

@@ -178,6 +178,9 @@ enum torc_status replica_step(struct consensus *machine, const struct consensus_
     case CONSENSUS_WAKE:
         replica_rest_wake(replica, event->u.heard_ms);
         return TORC_OK;
+    case CONSENSUS_STRETCH:
+        replica_stretch(replica, event->u.stretch_ms);
+        return TORC_OK;
     }
     TORC_ASSERT(!"an event of no known type");
     return TORC_OK;

@@ -179,6 +179,8 @@ struct replica {
     /* Bit mask of the members that agreed to the canvass, or gave their vote. */
     uint32_t yes_votes;
     uint64_t resend_at_ms; /* When a candidate repeats unanswered messages. */
+    uint32_t
+        stretch_ms; /* The part of the timeouts in `config` that CONSENSUS_STRETCH has added. */
     /* The generation of the leader that asked this replica to take over. */
     struct base_generation handover;
 
@@ -373,6 +375,7 @@ void replica_election_now(struct replica *replica);
 void replica_vote_begin(struct replica *replica, struct base_generation handover);
 /* Counts a vote for this candidate, which leads if the votes are enough. */
 void replica_count_vote(struct replica *replica, uint32_t from);
+void replica_stretch(struct replica *replica, uint32_t stretch_ms);
 void replica_election_tick(struct replica *replica);
 void replica_election_persisted(struct replica *replica);
 enum torc_status replica_on_canvass(struct replica *replica, uint32_t from,

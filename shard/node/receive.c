@@ -355,6 +355,8 @@ static enum torc_status receive_admitted(struct shard_node *node, const struct n
         core->counters.refused_malformed++;
         return status;
     }
+    if (core->config.has_key)
+        shard_stretch_note(&core->stretch, envelope->payload.size, core->now_ms);
     status = dispatch(node, peer, sender, envelope, body);
     node_hand_on_map(node);
     return status;

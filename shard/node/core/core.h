@@ -16,6 +16,7 @@
 #include "shard/machine/records.h"
 #include "shard/node/core/counters.h"
 #include "shard/node/core/replica.h"
+#include "shard/node/core/stretch.h"
 #include "shard/node/core/types.h"
 #include "wire/body.h"
 #include "wire/dedup.h"
@@ -140,6 +141,7 @@ struct node_core {
     uint64_t fatal_expected, fatal_found;
 
     uint64_t now_ms, wall_ms;
+    struct shard_stretch stretch;
     struct shard_clocks clocks;
     char no_time[WIRE_NO_TIME_TEXT_SIZE]; /* shard_clocks_explain, as of the last replies. */
 

@@ -15,6 +15,7 @@ struct node_leader { /* The leader of a group that has no replica here. */
 
 struct node_replica_groups { /* Each replica with consensus has one. */
     bool may_rest;           /* As consensus was last told. */
+    uint32_t stretch_ms;     /* The same. */
     /* While it rests: when its next turn is due, so that no turn of the node has to ask. */
     bool rests;
     uint64_t rests_until_ms;

@@ -203,6 +203,12 @@ static void step(struct node_core *node, struct node_replica *replica)
         node_tell_replica(node, replica,
                           (struct consensus_event){.type = CONSENSUS_REST, .u.may_rest = may_rest});
     replica->groups->may_rest = may_rest;
+    uint32_t stretch_ms = shard_stretch_ms(&node->stretch, node->now_ms);
+    if (stretch_ms != replica->groups->stretch_ms)
+        node_tell_replica(
+            node, replica,
+            (struct consensus_event){.type = CONSENSUS_STRETCH, .u.stretch_ms = stretch_ms});
+    replica->groups->stretch_ms = stretch_ms;
     node_tell_replica(node, replica, (struct consensus_event){.type = CONSENSUS_TICK});
     node_replica_runs(replica);
     for (int round = 0; round < NODE_ROUNDS_MAX; round++) {

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""With keys and the timeouts that docs/run/keys.md advises, values of 8 MiB cause no election."""
+"""With keys and the default timeouts, values of 8 MiB cause no election once the nodes have seen the first ones."""
 
 import os
 import re
@@ -14,7 +14,7 @@ CLIENTS, ROUNDS = 6, 4
 
 
 def large_values(cluster):
-    cluster.settings.update(memory="1GiB", leader_balance=False, election_timeout_ms=2000, retransmit_timeout_ms=2000)
+    cluster.settings.update(memory="1GiB", leader_balance=False)
     cluster.router_settings.update(memory="1GiB", request_timeout_ms=50000)
     cluster.create_keyed()
     wait_until(cluster.is_healthy, "all replicas have caught up")
@@ -24,14 +24,15 @@ def large_values(cluster):
         """Leaves out the shards that a node has handed over because its disk was slow."""
         return sum(len(re.findall("event=leads_no_more .* in time", cluster.log(node))) for node in (1, 2, 3))
 
-    def work(number):
+    def work(number, rounds):
         client = cluster.client()
-        for i in range(ROUNDS):
+        for i in range(rounds):
             assert client.set(f"large{number}-{i % 3}", value) and client.get(f"large{number}-{i % 3}") == value
 
-    before, began = elections(), time.monotonic()
     with ThreadPoolExecutor(CLIENTS) as pool:
-        list(pool.map(work, range(CLIENTS)))
+        list(pool.map(work, range(CLIENTS), [1] * CLIENTS))
+        before, began = elections(), time.monotonic()
+        list(pool.map(work, range(CLIENTS), [ROUNDS] * CLIENTS))
     print(f"{CLIENTS * ROUNDS} values in {time.monotonic() - began:.1f} s; {elections() - before} elections")
     assert elections() == before
 

@@ -1,0 +1,52 @@
+/* Timeouts that CONSENSUS_STRETCH has made longer, with both protocols. */
+#include "tests/unit/paxos/rule.h"
+
+#define RULE(name) RULE_OF(election, name, NONE, CONSENSUS_PAXOS, CONSENSUS_RAFT)
+
+enum { STRETCH_MS = 20 * RIG_ELECTION_MS };
+
+static void stretch(struct rig *rig, uint32_t ms)
+{
+    struct consensus_event event = {.type = CONSENSUS_STRETCH, .u.stretch_ms = ms};
+    cr_assert_eq(rig_step(rig, event), TORC_OK);
+}
+
+/* The stretch also moves the deadline that is running, and the follower still stands in the end. */
+RULE(a_follower_waits_longer)
+{
+    rig_start(rig, NULL);
+    rig_receive(rig, 2, rig_heartbeat(rig_generation(1, 2), 1, 0));
+    stretch(rig, STRETCH_MS);
+    rig_tick(rig, STRETCH_MS);
+    bool waited = rig_info(rig).role == CONSENSUS_FOLLOWER;
+    rig_tick(rig, 2 * (uint64_t)RIG_ELECTION_MS);
+    return waited && rig_info(rig).role == CONSENSUS_CANDIDATE;
+}
+
+/* A leader that hears no follower neither steps down nor sends its entry again before the longer timeout. */
+RULE(a_leader_waits_longer)
+{
+    rig_start(rig, NULL);
+    rig_accepted(rig, 3, rig_serve(rig), 1, 1);
+    stretch(rig, STRETCH_MS);
+    rig_propose(rig, "a");
+    rig_sync(rig);
+    rig_forget_messages(rig);
+    rig_tick(rig, STRETCH_MS);
+    bool waited = rig_info(rig).role == CONSENSUS_LEADER &&
+                  consensus_counters(rig->machine)->retransmitted == 0;
+    rig_tick(rig, RIG_ELECTION_MS);
+    return waited && rig_info(rig).role == CONSENSUS_FOLLOWER;
+}
+
+/* A leader that was elected during a stretch is afterwards missed as quickly as any other. */
+RULE(nothing_is_left_of_a_stretch)
+{
+    rig_start(rig, NULL);
+    stretch(rig, STRETCH_MS);
+    rig_receive(rig, 2, rig_heartbeat(rig_generation(1, 2), 1, 0));
+    stretch(rig, 0);
+    rig_receive(rig, 2, rig_heartbeat(rig_generation(1, 2), 2, 0));
+    rig_tick(rig, RIG_ELECTION_MS + RIG_ELECTION_MS / 3);
+    return rig_info(rig).role == CONSENSUS_CANDIDATE;
+}

@@ -10,7 +10,7 @@
  * and reads "done" from its standard input when that has happened. Its other lines are for the log.
  * It ends with 0 when all was as it must be.
  *
- * With --also-redis before PROGRAM, the driver then runs against redis-server, if that is installed.
+ * With --also-redis before PROGRAM, the driver then runs against redis-server too.
  *
  * With --secure instead, the cluster is secure. The environment then has CLIENT_CA_FILE, CLIENT_USER and
  * CLIENT_PASSWORD, and the driver has to use TLS and that user.
@@ -164,7 +164,7 @@ int main(int argc, char **argv)
     if (secure)
         user_make(&cluster);
     run(&cluster, arguments, count, cluster.port);
-    if (also_redis && redis_installed())
+    if (also_redis)
         run_on_redis(&cluster, arguments, count);
     cluster_wait_converged(&cluster, WAIT_MS);
     cluster_stop(&cluster);

@@ -171,10 +171,6 @@ int main(void)
 {
     static struct cluster cluster;
     static struct peer torc, redis;
-    if (!redis_installed()) {
-        printf("SKIPPED: redis-server is not installed\n");
-        return 0;
-    }
     cluster_start(&cluster, &(struct cluster_options){0});
     struct dialling to_torc = {&torc, cluster.port}, to_redis = {&redis, 0};
     pid_t pid = redis_start(cluster.scratch, &to_redis.port);

@@ -622,10 +622,6 @@ int main(int argc, char **argv)
 {
     static struct cluster cluster;
     uint64_t wanted = read_options(argc, argv);
-    if (!redis_installed()) {
-        printf("SKIPPED: redis-server is not installed\n");
-        return 0;
-    }
     if (grammar_missing() != NULL)
         cluster_fail("no generator for %s: grammar_table.c and command.c differ",
                      grammar_missing());

@@ -12,14 +12,11 @@
 
 #include "tests/cluster/lib/cluster.h"
 
-#define REDIS_SERVER "/usr/bin/redis-server"
+/* Debian's package redis-server starts a service, and has only a link to this file of redis-tools. The
+ * program is the server when it is started under that name. */
+#define REDIS_SERVER "/usr/bin/redis-check-rdb"
 
 enum { WAIT_MS = 20000 };
-
-bool redis_installed(void)
-{
-    return access(REDIS_SERVER, X_OK) == 0;
-}
 
 static uint16_t free_port(void)
 {

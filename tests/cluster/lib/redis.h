@@ -21,7 +21,6 @@ struct redis_peer {
     char bytes[REDIS_REPLY_MAX];
 };
 
-bool redis_installed(void);
 /* Starts redis-server on a free port, with its files in `dir`. It ends with the test. */
 pid_t redis_start(const char *dir, uint16_t *ret_port);
 void redis_stop(pid_t pid);

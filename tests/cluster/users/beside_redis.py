@@ -7,7 +7,6 @@ TORC_SEED (1) and TORC_ROUNDS (150) choose them.
 import os
 import random
 import re
-import shutil
 import subprocess
 import sys
 
@@ -123,14 +122,12 @@ def compare(cluster, addresses):
 
 def same_as_redis(cluster):
     cluster.create(count=1)
+    # tests/cluster/lib/redis.c says why the executable has another name.
     words = ["redis-server", "--bind", address(cluster, 201)[0], "--port", str(cluster.port), "--save", ""]
     cluster.running["redis"] = subprocess.Popen(words + ["--protected-mode", "no"], cwd=cluster.dir,
-                                                stdout=subprocess.DEVNULL)
+                                                executable="redis-check-rdb", stdout=subprocess.DEVNULL)
     wait_until(lambda: cluster.listens(201), "redis-server listens")
     compare(cluster, [address(cluster), address(cluster, 201)])
 
 
-if shutil.which("redis-server") is None:
-    print("SKIPPED: redis-server is not installed")
-else:
-    run(same_as_redis)
+run(same_as_redis)

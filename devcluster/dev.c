@@ -63,6 +63,8 @@ static json_t *process_json(const struct admin_dev *dev, const struct admin_run 
         json_object_set_new(json, "addr", json_string(admin_dev_address(dev, index, address)));
         json_object_set_new(json, "dir", json_string(dir));
     }
+    char zone[ADMIN_DEV_NAME_SIZE];
+    json_object_set_new(json, "zone", json_pack("s?", admin_dev_zone(dev, index, zone)));
     uint16_t http = run->http_ports[index];
     json_object_set_new(json, "http", http == 0 ? json_null() : json_sprintf("127.0.0.1:%u", http));
     return json;
@@ -70,8 +72,8 @@ static json_t *process_json(const struct admin_dev *dev, const struct admin_run 
 
 static void ps_print(const struct admin_dev *dev, const struct admin_run *run)
 {
-    printf("%-4s %-7s %-8s %8s  %-24s %-16s %s\n", "id", "role", "state", "pid", "address", "http",
-           "log");
+    printf("%-4s %-7s %-8s %8s  %-24s %-16s %slog\n", "id", "role", "state", "pid", "address",
+           "http", dev->zone_count > 0 ? "zone " : "");
     for (size_t i = 0; i < admin_dev_process_count(dev); i++) {
         char name[ADMIN_DEV_NAME_SIZE], address[ADMIN_DEV_ADDRESS_SIZE], log[PATH_MAX], pid[16];
         bool router = admin_dev_is_router(dev, i), alive = admin_run_alive(dev, run, i);
@@ -85,8 +87,11 @@ static void ps_print(const struct admin_dev *dev, const struct admin_run *run)
             snprintf(http, sizeof(http), "127.0.0.1:%u", run->http_ports[i]);
         snprintf(pid, sizeof(pid), alive ? "%d" : "-", (int)run->processes[i].pid);
         admin_dev_path(dev, i, ".log", log);
-        printf("%-4s %-7s %-8s %8s  %-24s %-16s %s\n", admin_dev_name(dev, i, name),
-               router ? "router" : "node", alive ? "running" : "down", pid, address, http, log);
+        printf("%-4s %-7s %-8s %8s  %-24s %-16s ", admin_dev_name(dev, i, name),
+               router ? "router" : "node", alive ? "running" : "down", pid, address, http);
+        if (dev->zone_count > 0)
+            printf("%-4s ", router ? "-" : admin_dev_zone(dev, i, name));
+        printf("%s\n", log);
     }
     if (!admin_process_runs(run->supervisor, NULL))
         printf("no supervisor runs\n");

@@ -284,11 +284,13 @@ static void settings_write(const struct admin_dev *dev, size_t index, FILE *out)
                       dev->secure ? "tls_listen" : "listen", dev->port);
         seeds_write(dev, out);
     } else {
-        char address[ADMIN_DEV_ADDRESS_SIZE], dir[PATH_MAX];
+        char address[ADMIN_DEV_ADDRESS_SIZE], dir[PATH_MAX], zone[ADMIN_DEV_NAME_SIZE];
         fprintf(out, "node: %u\n", admin_dev_node_id(dev, index));
         quoted_write(out, "listen", admin_dev_address(dev, index, address));
         admin_dev_path(dev, index, "", dir);
         quoted_write(out, "dir", dir);
+        if (admin_dev_zone(dev, index, zone) != NULL)
+            quoted_write(out, "zone", zone);
     }
     if (dev->secure)
         security_write(dev, admin_dev_is_router(dev, index), out);

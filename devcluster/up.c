@@ -32,7 +32,7 @@ enum {
 struct up {
     const char *dir, *load_file;
     bool detach, no_load, respawn, keep_level, secure;
-    uint64_t port, nodes, shards, lease_ms, segment_size; /* 0: not given. */
+    uint64_t port, nodes, shards, zones, lease_ms, segment_size; /* 0: not given. */
     struct admin_protocol_options protocol_options;
     struct admin_protocols protocols;
     struct admin_texts sets;
@@ -63,6 +63,13 @@ static int change_refuse(const char *option, const char *made_with)
                         option, made_with, option);
 }
 
+static int addition_refuse(const struct admin_dev *dev, const char *option)
+{
+    return admin_refuse("the cluster in %s was made without %s, which cannot change; leave %s "
+                        "away, or make another cluster in another --dir",
+                        dev->dir, option, option);
+}
+
 static int option_keep(const char *option, uint64_t given, uint64_t made_with)
 {
     char number[ADMIN_NUMBER_SIZE];
@@ -88,6 +95,10 @@ static int dev_choose(struct up *up)
         up->dev.protocols = up->protocols;
         up->dev.secure = up->secure;
         up->dev.segment_size = up->segment_size;
+        up->dev.zone_count = (uint32_t)up->zones;
+        if (up->dev.zone_count > up->dev.node_count)
+            return admin_refuse("%u zones need at least as many nodes; give --nodes %u",
+                                up->dev.zone_count, up->dev.zone_count);
         return 0;
     case ADMIN_DEV_FOUND:
         break;
@@ -102,15 +113,16 @@ static int dev_choose(struct up *up)
         return admin_refuse("--segment-size can only be given at the first start in a directory; "
                             "leave it out");
     if (up->secure && !up->dev.secure)
-        return admin_refuse(
-            "the cluster in %s was made without --secure, which cannot change; leave "
-            "--secure away, or make another cluster in another --dir",
-            up->dev.dir);
+        return addition_refuse(&up->dev, "--secure");
+    if (up->zones != 0 && up->dev.zone_count == 0)
+        return addition_refuse(&up->dev, "--zones");
     int code = option_keep("--port", up->port, up->dev.port);
     if (code == 0)
         code = option_keep("--nodes", up->nodes, up->dev.node_count);
     if (code == 0)
         code = option_keep("--shards", up->shards, up->dev.shard_count);
+    if (code == 0)
+        code = option_keep("--zones", up->zones, up->dev.zone_count);
     if (code == 0)
         code = option_keep("--lease", up->lease_ms, up->dev.lease_ms);
     if (code == 0)
@@ -362,6 +374,8 @@ static void hints_print(const struct up *up)
         "%s\n",
         up->dev.node_count, up->dev.shard_count, admin_dev_replica_count(&up->dev), port,
         up->dev.dir);
+    if (up->dev.zone_count > 1)
+        printf("its nodes are in the zones z1 to z%u\n", up->dev.zone_count);
     if (up->dev.lease_ms > 0)
         printf("reads are answered under leases of %u ms: they trust the clocks\n",
                up->dev.lease_ms);
@@ -494,6 +508,8 @@ int admin_dev_up_main(int argc, char **argv)
          ADMIN_DEV_NODES_MAX},
         {"--shards", ADMIN_OPTION_NUMBER, "S", "shards, of 3 replicas each (3)", &up.shards, 1,
          ADMIN_DEV_SHARDS_MAX},
+        {"--zones", ADMIN_OPTION_NUMBER, "Z", "spread the nodes over the zones z1 to zZ (no zones)",
+         &up.zones, 1, ADMIN_DEV_NODES_MAX},
         {"--lease", ADMIN_OPTION_NUMBER, "MS", ADMIN_LEASE_HELP, &up.lease_ms, 10,
          CLUSTER_LEASE_MS_MAX},
         ADMIN_PROTOCOL_OPTIONS(up.protocol_options),
@@ -525,6 +541,7 @@ int admin_dev_up_main(int argc, char **argv)
         "  torc-admin dev up --detach --no-load --dir ../cluster --port 8379\n"
         "  torc-admin dev up --secure --dir ../secure --port 8379\n"
         "  torc-admin dev up --load pairs.tsv --shards 6\n"
+        "  torc-admin dev up --nodes 6 --zones 3 --dir ../zones --port 8379\n"
         "  torc-admin dev up --consensus raft --dir ../raft --port 8379\n"
         "  torc-admin dev up --set log.level=debug\n",
         0, 0};

@@ -64,6 +64,15 @@ const char *admin_dev_address(const struct admin_dev *dev, size_t index,
     return buffer;
 }
 
+const char *admin_dev_zone(const struct admin_dev *dev, size_t index,
+                           char buffer[ADMIN_DEV_NAME_SIZE])
+{
+    if (dev->zone_count == 0 || admin_dev_is_router(dev, index))
+        return NULL;
+    (void)snprintf(buffer, ADMIN_DEV_NAME_SIZE, "z%u", (uint8_t)(index % dev->zone_count + 1));
+    return buffer;
+}
+
 void admin_dev_file_path(const struct admin_dev *dev, const char *name, char buffer[PATH_MAX])
 {
     int size = snprintf(buffer, PATH_MAX, "%s/%s", dev->dir, name);
@@ -120,6 +129,8 @@ int admin_dev_store(const struct admin_dev *dev)
                   "shards", (int)dev->shard_count, "lease_ms", (int)dev->lease_ms, "consensus",
                   admin_consensus_name(dev->protocols.consensus), "commit",
                   admin_commit_name(dev->protocols.commit), "nodes", nodes);
+    if (dev->zone_count > 0)
+        json_object_set_new(json, "zones", json_integer(dev->zone_count));
     if (dev->secure) {
         json_object_set_new(json, "version", json_integer(DEV_FILE_VERSION_SECURE));
         json_object_set_new(json, "secure", json_true());
@@ -139,12 +150,13 @@ static bool is_id(const char *text)
 static const char *dev_read(json_t *json, struct admin_dev *dev)
 {
     int version, port, shards, lease_ms = 0; /* Older files lack lease_ms and the protocols. */
+    int zones = 0;
     const char *phase, *cluster, *consensus = "paxos", *commit = "2pc";
     json_t *nodes;
-    if (json_unpack(json, "{s:i, s:s, s:s, s:i, s:i, s?i, s?s, s?s, s:o}", "version", &version,
+    if (json_unpack(json, "{s:i, s:s, s:s, s:i, s:i, s?i, s?s, s?s, s:o, s?i}", "version", &version,
                     "phase", &phase, "cluster", &cluster, "port", &port, "shards", &shards,
                     "lease_ms", &lease_ms, "consensus", &consensus, "commit", &commit, "nodes",
-                    &nodes) != 0)
+                    &nodes, "zones", &zones) != 0)
         return "a field is missing or of another type";
     dev->secure = json_is_true(json_object_get(json, "secure"));
     if (version != (dev->secure ? DEV_FILE_VERSION_SECURE : DEV_FILE_VERSION))
@@ -152,7 +164,7 @@ static const char *dev_read(json_t *json, struct admin_dev *dev)
     size_t node_count = json_array_size(nodes);
     if (node_count < 1 || node_count > ADMIN_DEV_NODES_MAX || shards < 1 ||
         shards > ADMIN_DEV_SHARDS_MAX || port < 1 || port > 65535 - ADMIN_DEV_NODES_MAX ||
-        lease_ms < 0 || lease_ms > CLUSTER_LEASE_MS_MAX)
+        lease_ms < 0 || lease_ms > CLUSTER_LEASE_MS_MAX || zones < 0 || zones > (int)node_count)
         return "a field is out of range";
     if (!admin_consensus_find(consensus, &dev->protocols.consensus) ||
         !admin_commit_find(commit, &dev->protocols.commit))
@@ -168,6 +180,7 @@ static const char *dev_read(json_t *json, struct admin_dev *dev)
     memcpy(dev->cluster, cluster, ADMIN_ID_TEXT_SIZE);
     dev->port = (uint16_t)port;
     dev->shard_count = (uint32_t)shards;
+    dev->zone_count = (uint32_t)zones;
     dev->lease_ms = (uint32_t)lease_ms;
     dev->node_count = (uint32_t)node_count;
     for (size_t i = 0; i < node_count; i++) {

@@ -37,6 +37,7 @@ struct admin_dev {
     enum admin_dev_phase phase;
     char cluster[ADMIN_ID_TEXT_SIZE];
     uint32_t node_count, shard_count;
+    uint32_t zone_count; /* 0: the nodes have no zones. */
     uint16_t port;     /* The router's RESP port. Node i has port + i. */
     uint32_t lease_ms; /* Duration of leader leases. 0: no leases. */
     struct admin_protocols protocols;
@@ -63,6 +64,10 @@ uint32_t admin_dev_node_id(const struct admin_dev *dev, size_t index);
 /* Writes the address of a node, such as "tcp://127.0.0.1:7380". Returns buffer. */
 const char *admin_dev_address(const struct admin_dev *dev, size_t index,
                               char buffer[ADMIN_DEV_ADDRESS_SIZE]);
+/* Writes the zone of a node, "z1" and so on, and returns buffer. The nodes take the zones in turn. Returns NULL
+ * for the router, and in a cluster without zones. */
+const char *admin_dev_zone(const struct admin_dev *dev, size_t index,
+                           char buffer[ADMIN_DEV_NAME_SIZE]);
 /* Writes the path DIR/NAME and the suffix: ".log", ".yaml", or "" for the data directory. */
 void admin_dev_path(const struct admin_dev *dev, size_t index, const char *suffix,
                     char buffer[PATH_MAX]);

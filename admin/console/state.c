@@ -3,10 +3,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/cli/json.h"
 #include "admin/cli/protocols.h"
 #include "admin/cli/report.h"
 #include "admin/rebalance/moves.h"
 #include "admin/status/health.h"
+#include "admin/status/places.h"
 #include "base/assert.h"
 
 enum { MOVES_SHOWN_MAX = 64 };
@@ -30,11 +32,6 @@ json_t *admin_console_text(const char *text)
     }
     free(shown);
     return json;
-}
-
-static json_t *number_or_null(bool is_known, uint64_t number)
-{
-    return is_known ? json_integer((json_int_t)number) : json_null();
 }
 
 static void number_set(json_t *object, const char *name, uint64_t number)
@@ -109,6 +106,8 @@ static json_t *node_json(const struct admin_status *status, const struct cluster
                              : node->state == CLUSTER_NODE_DRAINING ? "draining"
                                                                     : "leaving",
                              "answers", reply != NULL);
+    json_object_set_new(json, "host", admin_json_label(node->host));
+    json_object_set_new(json, "zone", admin_json_label(node->zone));
     if (reply != NULL)
         reply_add(json, reply);
     deadline_add(json, status, node->id, at_ms);
@@ -141,7 +140,7 @@ static json_t *shard_json(const struct admin_view *view, const struct cluster_ma
         admin_consensus_name(group->consensus), "leader",
         leader == NULL ? json_null() : json_integer(view->status.nodes[at].reply->node), "keys",
         size == NULL ? json_null() : json_integer((json_int_t)size->keys), "bytes",
-        size == NULL ? json_null() : number_or_null(size->knows_bytes, size->bytes), "replicas",
+        size == NULL ? json_null() : admin_json_number(size->knows_bytes, size->bytes), "replicas",
         replicas);
 }
 
@@ -197,8 +196,8 @@ static void health_add(json_t *state, const struct admin_status *status)
         json_array_append_new(
             problems,
             json_pack("{s:s, s:o, s:o, s:s, s:o, s:o, s:s}", "code", row->code, "node",
-                      number_or_null(problem->node != ADMIN_NO_NODE, problem->node), "shard",
-                      number_or_null(problem->group != ADMIN_NO_GROUP, problem->group), "health",
+                      admin_json_number(problem->node != ADMIN_NO_NODE, problem->node), "shard",
+                      admin_json_number(problem->group != ADMIN_NO_GROUP, problem->group), "health",
                       admin_health_name(problem->state), "text", admin_console_text(problem->text),
                       "advice", admin_console_text(row->advice), "manual", row->manual));
     }
@@ -208,6 +207,17 @@ static void health_add(json_t *state, const struct admin_status *status)
     json_object_set_new(state, "problems", problems);
     json_object_set_new(state, "notes", notes);
     number_set(state, "problems_left_out", health.left_out);
+}
+
+static void places_add(json_t *state, const struct admin_view *view)
+{
+    json_t *warnings = json_array();
+    json_decref(admin_places_judge(view->status.map, warnings));
+    for (size_t i = 0; i < json_array_size(warnings); i++)
+        json_array_set_new(warnings, i,
+                           admin_console_text(json_string_value(json_array_get(warnings, i))));
+    json_object_set_new(state, "warnings", warnings);
+    json_object_set_new(state, "preferred_zone", admin_json_label(view->map.preferred_zone));
 }
 
 json_t *admin_console_state(const struct admin_view *view, uint64_t at_ms)
@@ -224,5 +234,6 @@ json_t *admin_console_state(const struct admin_view *view, uint64_t at_ms)
                               "shards", shards, "ring", ring_json(view));
     TORC_ASSERT(state != NULL);
     health_add(state, &view->status);
+    places_add(state, view);
     return state;
 }

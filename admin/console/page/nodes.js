@@ -1,4 +1,4 @@
-// The nodes, with their replicas, leaders and free space.
+// The nodes by zone, with their replicas, leaders and free space.
 
 import { el, show } from "./dom.js";
 import { UNKNOWN, bytes, count, duration, plural } from "./format.js";
@@ -15,6 +15,23 @@ const NUMBERED_CHIPS_MAX = 60;
 function replicasByNode(cluster) {
   const placed = cluster.shards.flatMap((shard) => shard.replicas.map((replica) => ({ shard, replica })));
   return groupBy(placed, ({ replica }) => replica.node);
+}
+
+/**
+ * The zones by name, each with its nodes. The nodes without a zone come last, under null.
+ * @param {Cluster} cluster
+ */
+function nodesByZone({nodes})
+{
+    return [...groupBy(nodes, (node) => node.zone) ].sort(
+        ([ a ], [ b ]) => (a === null || b === null ? Number(a === null) - Number(b === null)
+                                                    : a.localeCompare(b, "en", {numeric : true})));
+}
+
+/** @param {Cluster} cluster */
+function hasZones({nodes})
+{
+    return nodes.some((node) => node.zone !== null);
 }
 
 /** @param {Placed} placed */
@@ -70,15 +87,21 @@ function freeSpace(node) {
 export function nodeTable(cluster) {
   const byNode = replicasByNode(cluster);
   const areFew = [...byNode.values()].every((replicas) => replicas.length <= CHIPS_IN_ROW_MAX);
-  return table(["Node", "State", areFew ? "Replicas" : "#Replicas", "#Leads", "#Disk free"], cluster.nodes.map((node) => {
-    const replicas = byNode.get(node.node) || [];
-    return [
-      el("strong", String(node.node), { title: node.address }),
-      statePill(node, cluster),
-      areFew ? chips(replicas) : count(replicas.length),
-      count(ledCount(replicas)),
-      freeSpace(node),
-    ];
+  const zoned = hasZones(cluster);
+  const heads = [
+      ...(zoned ? [ "Zone" ] : []), "Node", "State", areFew ? "Replicas" : "#Replicas", "#Leads",
+      "#Disk free"
+  ];
+  return table(heads, nodesByZone(cluster).flatMap(([, nodes ]) => nodes).map((node) => {
+      const replicas = byNode.get(node.node) || [];
+      return [
+          ...(zoned ? [ node.zone || UNKNOWN ] : []),
+          el("strong", String(node.node), {title : node.address}),
+          statePill(node, cluster),
+          areFew ? chips(replicas) : count(replicas.length),
+          count(ledCount(replicas)),
+          freeSpace(node),
+      ];
   }));
 }
 
@@ -99,20 +122,48 @@ function facts(node) {
 }
 
 /**
+ * @param {ClusterNode} node
+ * @param {Placed[]} replicas
+ * @param {Cluster} cluster
+ */
+function card(node, replicas, cluster)
+{
+    return el("section.card.node", [
+        el("div.head", [ el("h2", `Node ${node.node}`), statePill(node, cluster) ]),
+        el("p.faint.mono", node.address),
+        node.host === null ? null : el("p.faint.mono", `host ${node.host}`),
+        node.answers ? facts(node) : remark("It does not answer. The overview says what to do."),
+        el("h3", `${plural(replicas.length, "replica")}, leads ${count(ledCount(replicas))}`),
+        chips(replicas),
+    ]);
+}
+
+/**
+ * @param {string | null} zone
+ * @param {ClusterNode[]} nodes
+ * @param {Cluster} cluster
+ */
+function zoneHead(zone, nodes, cluster)
+{
+    const answering = nodes.filter((node) => node.answers).length;
+    return el("div.zone", [
+        el("h2", zone === null ? "No zone" : `Zone ${zone}`),
+        el("span.faint", `${count(answering)} of ${plural(nodes.length, "node")} answering`),
+        zone !== null && zone === cluster.preferred_zone ? pill("change", "preferred for leaders")
+                                                         : null,
+    ]);
+}
+
+/**
  * @param {import("./types.js").Report} report
  * @param {Cluster} cluster
  */
 export function showNodes(report, cluster) {
   const byNode = replicasByNode(cluster);
-  const cards = cluster.nodes.map((node) => {
-    const replicas = byNode.get(node.node) || [];
-    return el("section.card.node", [
-      el("div.head", [el("h2", `Node ${node.node}`), statePill(node, cluster)]),
-      el("p.faint.mono", node.address),
-      node.answers ? facts(node) : remark("It does not answer. The overview says what to do."),
-      el("h3", `${plural(replicas.length, "replica")}, leads ${count(ledCount(replicas))}`),
-      chips(replicas),
-    ]);
-  });
-  show("nodes", [...cards, chipLegend()]);
+  const zones = nodesByZone(cluster).flatMap(
+      ([ zone,
+         nodes ]) => [hasZones(cluster) ? zoneHead(zone, nodes, cluster) : null,
+                      ...nodes.map((node) => card(node, byNode.get(node.node) || [], cluster)),
+  ]);
+  show("nodes", [...zones, chipLegend() ]);
 }

@@ -1,4 +1,4 @@
-// The present problems with their advice, and the notes.
+// The present problems with their advice, the warnings and the notes.
 
 import { el, show } from "./dom.js";
 import { clock, count, duration } from "./format.js";
@@ -32,10 +32,15 @@ function card(problems, nowMs) {
 }
 
 /** @param {import("./types.js").Cluster} cluster */
-export function showProblems({ problems, problems_left_out: leftOut, notes, at_ms: nowMs }) {
-  show("problems", [
-    ...[...groupBy(problems, (problem) => problem.code).values()].map((group) => card(group, nowMs)),
-    leftOut === 0 ? null : remark(`${count(leftOut)} further problems of these kinds are not listed.`),
-    ...notes.map((note) => el("p.card.note.live", sentence(`${note}.`))),
-  ]);
+export function showProblems(
+    {problems, problems_left_out : leftOut, warnings, notes, at_ms : nowMs})
+{
+    show("problems", [
+        ...[...groupBy(problems, (problem) => problem.code).values()].map((group) =>
+                                                                              card(group, nowMs)),
+        leftOut === 0 ? null
+                      : remark(`${count(leftOut)} further problems of these kinds are not listed.`),
+        ...warnings.map((warning) => el("p.card.note.live.degraded", sentence(`${warning}.`))),
+        ...notes.map((note) => el("p.card.note.live", sentence(`${note}.`))),
+    ]);
 }

@@ -19,6 +19,8 @@
  * @property {Problem[]} problems
  * @property {number} problems_left_out
  * @property {string[]} notes
+ * @property {string[]} warnings About hosts and zones.
+ * @property {string | null} preferred_zone
  * @property {ClusterNode[]} nodes
  * @property {Shard[]} shards Ascending, with shard 0.
  * @property {Ring} ring
@@ -37,9 +39,11 @@
  */
 
 /**
- * @typedef {object} ClusterNode A silent node has only the first four fields, and two that only timeline.c reads.
+ * @typedef {object} ClusterNode A silent node has only the first six fields, and two that only timeline.c reads.
  * @property {number} node
  * @property {string} address
+ * @property {string | null} host
+ * @property {string | null} zone
  * @property {string} state active, draining or leaving.
  * @property {boolean} answers
  * @property {string} version

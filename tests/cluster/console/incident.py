@@ -154,6 +154,21 @@ def replacements_say_who_wanted_them(cluster, page):
     page.keep_picture("replacements")
 
 
+def nodes_stand_in_their_zones(cluster, page):
+    """Node 3 is dead by now."""
+    page.open("nodes")
+    assert page.text("#nodes .zone") == ""
+    for node, zone in ((4, "east"), (1, "west"), (2, "east")):
+        cluster.admin("node", "zone", node, zone, expect=0)
+    cluster.admin("leader", "prefer", "west", expect=0)
+    order = r"Zone east\s+2 of 2 nodes.*Node 2.*Node 4.*Zone west.*preferred.*Node 1.*No zone\s+0 of 1 node.*Node 3"
+    page.wait_for("#nodes", order)
+    page.keep_picture("zones")
+    page.open("overview")
+    page.wait_for("#node-rows tbody", r"east\s+2.*east\s+4.*west\s+1")
+    page.wait_for("#problems", "would not survive the loss of zone east.*node 3 has no zone")
+
+
 def many_shards_fit_a_narrow_screen(page):
     page.run(Path(__file__).with_name("large.js").read_text())
     page.emulate(width=360, scheme="dark")
@@ -188,6 +203,7 @@ def incident(cluster):
         stop.set()
         nodes_die(cluster, page, address, token)
         replacements_say_who_wanted_them(cluster, page)
+        nodes_stand_in_their_zones(cluster, page)
         many_shards_fit_a_narrow_screen(page)
         assert page.errors() == []
 

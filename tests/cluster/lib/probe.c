@@ -167,6 +167,27 @@ uint64_t probe_longest_pause(struct probe *probe, uint64_t from_ns, uint64_t to_
     return longest_ns;
 }
 
+static int time_compare(const void *a, const void *b)
+{
+    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
+    return (x > y) - (x < y);
+}
+
+uint64_t probe_latency(struct probe *probe, uint64_t from_ns, unsigned percent)
+{
+    static uint64_t times_ns[RECORDS_MAX];
+    size_t count = 0;
+    pthread_mutex_lock(&probe->lock);
+    for (size_t i = 0; i < probe->record_count; i++) {
+        if (probe->records[i].sent_ns >= from_ns)
+            times_ns[count++] = probe->records[i].done_ns - probe->records[i].sent_ns;
+    }
+    pthread_mutex_unlock(&probe->lock);
+    CLUSTER_CHECK(count > 0 && percent <= 100);
+    qsort(times_ns, count, sizeof(*times_ns), time_compare);
+    return times_ns[(count - 1) * percent / 100];
+}
+
 uint64_t probe_underway(struct probe *probe)
 {
     pthread_mutex_lock(&probe->lock);

@@ -24,6 +24,9 @@ uint64_t probe_first_after(struct probe *probe, uint64_t time_ns);
 /* Returns the longest time between two acknowledgements, of which the later came after `from_ns`
  * and the earlier before `to_ns`. */
 uint64_t probe_longest_pause(struct probe *probe, uint64_t from_ns, uint64_t to_ns);
+/* Returns the time within which so many percent of the writes were acknowledged that were sent from `from_ns` on.
+ * There must be some. */
+uint64_t probe_latency(struct probe *probe, uint64_t from_ns, unsigned percent);
 /* Return the number of writes in flight, and of writes whose outcome stays unknown. */
 uint64_t probe_underway(struct probe *probe);
 uint64_t probe_unknown(struct probe *probe);

@@ -5,6 +5,8 @@ cc_library(
     name = "support",
     testonly = True,
     srcs = [
+        "delay.c",
+        "delay.h",
         "hosts.c",
         "shell.c",
     ],

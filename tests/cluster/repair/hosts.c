@@ -7,11 +7,13 @@
 #include <unistd.h>
 
 #include "tests/cluster/lib/beside.h"
+#include "tests/cluster/repair/delay.h"
 
 #define ID "7c1f0e2d3b4a59687796a5b4c3d2e1f0"
 
 static char dir[SCRATCH_PATH_SIZE], storages[HOSTS_COUNT + 1][CLUSTER_ID_DIGITS + 1];
 static const char *node_settings;
+static bool has_zones;
 static pid_t pids[HOSTS_COUNT + 1]; /* The first is the router. */
 
 static bool write_text(const char *path, const char *text)
@@ -54,6 +56,30 @@ static void make_network(void)
           HOSTS_COUNT);
 }
 
+/* Routes the packets between zones through the delay, after which they take their usual way. The rule for local
+ * addresses must come after these rules, or packets to the router would not be delayed. With early
+ * demultiplexing, the kernel would find their socket first, and then refuse to forward them. */
+static void move_zones_apart(unsigned delay_ms)
+{
+    delay_start("far", delay_ms);
+    shell(0, "cd /proc/sys/net/ipv4; echo 0 > ip_early_demux; cd conf; echo 1 > far/accept_local;"
+             " for f in */rp_filter; do echo 0 > $f; done;"
+             " ip address add 10.77.0.2/32 dev far; ip link set far txqueuelen 4096 up;"
+             " ip route add default dev far src 10.77.0.2 table 7;"
+             " ip rule add pref 100 lookup local; ip rule del pref 0");
+    for (unsigned from = 0; from <= HOSTS_COUNT; from++) {
+        char device[8] = "lo", rules[512] = "";
+        if (from != 0)
+            snprintf(device, sizeof(device), "to%u", from);
+        for (unsigned to = 0; to <= HOSTS_COUNT; to++) {
+            if (from != to && (from == 0 || to == 0 || HOSTS_ZONE(from) != HOSTS_ZONE(to)))
+                snprintf(rules + strlen(rules), sizeof(rules) - strlen(rules),
+                         "ip rule add pref 10 iif %s to 10.77.%u.2 lookup 7; ", device, to);
+        }
+        shell(0, "%s", rules);
+    }
+}
+
 void hosts_start(unsigned host)
 {
     char line[3 * SCRATCH_PATH_SIZE], log[SCRATCH_PATH_SIZE + 16];
@@ -82,6 +108,9 @@ void hosts_format(unsigned host, unsigned node)
              "cluster: '" ID
              "'\nnode: %u\ndir: '%s/s%u'\nlisten: 'tcp://10.77.%u.2:7380'\ninsecure: true\n%s",
              node, dir, host, host, node_settings);
+    if (has_zones)
+        snprintf(settings + strlen(settings), sizeof(settings) - strlen(settings),
+                 "host: host%u\nzone: z%u\n", host, HOSTS_ZONE(host));
     scratch_write(dir, name, settings);
     hosts_start(host);
 }
@@ -101,26 +130,43 @@ void hosts_pause(unsigned host, bool pauses)
     CLUSTER_CHECK(kill(pids[host], pauses ? SIGSTOP : SIGCONT) == 0);
 }
 
-void hosts_begin(const char *settings)
+static void make_cluster(unsigned count, const char *settings, const char *router_settings)
 {
-    make_network();
+    char nodes[512] = "", router[1024];
     scratch_make(dir);
     node_settings = settings;
-    for (unsigned host = 1; host <= 3; host++)
+    for (unsigned host = 1; host <= count; host++) {
         hosts_format(host, host);
-    shell(0, "'%s' init --cluster " ID " --nodes 1=%s=%s,2=%s=%s,3=%s=%s", cluster_admin_binary(),
-          HOSTS_ADDRESS(1), storages[1], HOSTS_ADDRESS(2), storages[2], HOSTS_ADDRESS(3),
-          storages[3]);
+        snprintf(nodes + strlen(nodes), sizeof(nodes) - strlen(nodes),
+                 ",%u=tcp://10.77.%u.2:7380=%s", host, host, storages[host]);
+    }
+    shell(0, "'%s' init --cluster " ID " --nodes %s", cluster_admin_binary(), nodes + 1);
     /* The router has to go on when its only seed leaves. */
-    scratch_write(dir, "router.yaml",
-                  "cluster: '" ID
-                  "'\nresp.listen: '127.0.0.1:7379'\nseeds: ['" HOSTS_ADDRESS(1) "']\n");
+    snprintf(router, sizeof(router),
+             "cluster: '" ID
+             "'\nresp.listen: '127.0.0.1:7379'\nseeds: ['" HOSTS_ADDRESS(1) "']\n%s",
+             router_settings);
+    scratch_write(dir, "router.yaml", router);
     hosts_start(0);
     shell_aim("--nodes", HOSTS_ADDRESS(3));
     shell(0,
           "for i in $(seq 300); do redis-cli -p %d dbsize 2>&1 | grep -qx 0 && exit; sleep 0.1; "
           "done; false",
           HOSTS_RESP_PORT);
+}
+
+void hosts_begin(const char *settings)
+{
+    make_network();
+    make_cluster(3, settings, "");
+}
+
+void hosts_begin_in_zones(const char *settings, const char *router_settings, unsigned delay_ms)
+{
+    make_network();
+    move_zones_apart(delay_ms);
+    has_zones = true;
+    make_cluster(HOSTS_COUNT, settings, router_settings);
 }
 
 void hosts_end(void)
@@ -141,6 +187,17 @@ void hosts_drop(unsigned from, unsigned to)
 {
     shell(0, "nft add rule ip test drops ip saddr 10.77.%u.2 ip daddr 10.77.%u.2 counter drop",
           from, to);
+}
+
+void hosts_cut_off(unsigned zone)
+{
+    char set[128] = "";
+    for (unsigned host = zone; host <= HOSTS_COUNT; host += HOSTS_ZONES)
+        snprintf(set + strlen(set), sizeof(set) - strlen(set), "10.77.%u.2,", host);
+    shell(0,
+          "nft 'add rule ip test drops ip saddr {%s} ip daddr != {%s} counter drop;"
+          " add rule ip test drops ip saddr != {%s} ip daddr {%s} counter drop'",
+          set, set, set, set);
 }
 
 void hosts_heal(void)

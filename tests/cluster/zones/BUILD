@@ -1,0 +1,28 @@
+load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES", "torc_cluster_test")
+
+torc_cluster_test(
+    name = "cut_test",
+    tags = ["long"],
+    deps = [
+        "//tests/cluster/lib:probe",
+        "//tests/cluster/lib:workload",
+        "//tests/cluster/repair:support",
+    ],
+)
+
+torc_cluster_test(
+    name = "dev_test",
+    alone = False,
+    deps = ["//tests/cluster/repair:support"],
+)
+
+sh_test(
+    name = "rehearse_test",
+    size = "medium",
+    srcs = ["rehearse.py"],
+    data = CLUSTER_BINARIES + [
+        "//tests/cluster/by_hand:libnames.so",
+        "//tests/cluster/by_hand:processes.py",
+    ],
+    tags = ["process"],
+)

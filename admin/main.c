@@ -65,7 +65,7 @@ static const struct command commands[] = {
      false},
     {"status", "nodes, shards, leaders, lag", admin_status_main, true},
     {"console", "a web page: ring, nodes, rates, problems, timeline", admin_console_main, true},
-    {"rehearse", "what the loss of a node, host or zone would do", admin_rehearse_main, true},
+    {"rehearse", "foretell the effects of losing a node, host or zone", admin_rehearse_main, true},
     {"key", "where a key lives, its size, version and expiry", admin_key_main, true},
     {"explain", "KEY: which shard has it, and whether it moves", admin_explain_main, true},
     {"verify", "walk over all keys: each in the one right shard", admin_verify_main, true},

@@ -38,8 +38,8 @@ struct admin_dev {
     char cluster[ADMIN_ID_TEXT_SIZE];
     uint32_t node_count, shard_count;
     uint32_t zone_count; /* 0: the nodes have no zones. */
-    uint16_t port;     /* The router's RESP port. Node i has port + i. */
-    uint32_t lease_ms; /* Duration of leader leases. 0: no leases. */
+    uint16_t port;       /* The router's RESP port. Node i has port + i. */
+    uint32_t lease_ms;   /* Duration of leader leases. 0: no leases. */
     struct admin_protocols protocols;
     bool secure;           /* It was made with --secure: devcluster/secure.h. */
     uint64_t segment_size; /* For a first start. 0: the default. Not in the file. */

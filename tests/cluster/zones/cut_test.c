@@ -9,7 +9,6 @@
  * for 30 s, and prints its figures in the last line.
  */
 #include <string.h>
-#include <unistd.h>
 
 #include "tests/cluster/lib/probe.h"
 #include "tests/cluster/lib/workload.h"
@@ -81,16 +80,21 @@ static bool zone_leads(void *zone)
     return leads;
 }
 
+static bool all_written_since(void *time_ns)
+{
+    bool all = true;
+    for (size_t i = 0; i < SHARDS; i++)
+        all &= probe_first_after(probes[i], *(uint64_t *)time_ns) != 0;
+    return all;
+}
+
 /* Waits until every shard has taken a write that is sent from now on. Returns the longest time since `from_ns`
  * in which a shard has acknowledged none. */
 static uint64_t await_writes(uint64_t from_ns)
 {
     uint64_t now_ns = cluster_now_ns(), longest_ns = 0;
+    cluster_wait(all_written_since, &now_ns, WAIT_MS, "every shard takes a write");
     for (size_t i = 0; i < SHARDS; i++) {
-        while (probe_first_after(probes[i], now_ns) == 0) {
-            CLUSTER_CHECK(cluster_now_ns() - now_ns < (uint64_t)WAIT_MS * MS_NS);
-            usleep(PROBE_INTERVAL_MS * 1000);
-        }
         uint64_t pause_ns = probe_longest_pause(probes[i], from_ns, UINT64_MAX);
         longest_ns = pause_ns > longest_ns ? pause_ns : longest_ns;
     }

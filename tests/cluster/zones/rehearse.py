@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""What `rehearse` foretells happens: a node dies, then a zone, and then one node too many."""
+"""The forecasts of `rehearse` come true: a node dies, then a zone, and then one node too many."""
 
 import json
 import os

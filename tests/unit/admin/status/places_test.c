@@ -61,7 +61,7 @@ Test(places, a_good_placement_has_no_warning)
     SAYS("zone z: node 3\npreferred zone for leaders: y\n");
 }
 
-/* Nobody expects a cluster on loopback to survive its machine. */
+/* A cluster on loopback is not meant to survive its machine. */
 Test(places, a_shared_host_is_a_warning_beyond_loopback)
 {
     cr_assert_eq(judge("aaaa", "    "), 0);

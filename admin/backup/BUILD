@@ -40,6 +40,7 @@ cc_library(
         "//base",
         "//base:jansson",
         "//cluster:map",
+        "//net:key",
         "//ring",
         "//router/libtorc/driver:torc",
         "//shard/machine",

@@ -201,6 +201,42 @@ void admin_archive_close(struct admin_archive *archive)
     base_builder_fini(&archive->block);
 }
 
+/* ---- Deleting ---- */
+
+static const char *const file_names[] = {MANIFEST, NEW_MANIFEST, USERS, KEYS};
+enum { FILE_COUNT = sizeof(file_names) / sizeof(file_names[0]) };
+
+bool admin_archive_has_only_its_files(const char *dir)
+{
+    struct stat facts;
+    DIR *listing = lstat(dir, &facts) == 0 && S_ISDIR(facts.st_mode) ? opendir(dir) : NULL;
+    bool known = listing != NULL;
+    for (const struct dirent *entry; known && (entry = readdir(listing)) != NULL;) {
+        known = strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0;
+        for (size_t i = 0; i < FILE_COUNT; i++)
+            known = known || strcmp(entry->d_name, file_names[i]) == 0;
+    }
+    if (listing != NULL)
+        closedir(listing);
+    return known;
+}
+
+bool admin_archive_delete(const char *dir)
+{
+    int fd = open(dir, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    if (fd < 0 && errno == ENOENT)
+        return true;
+    bool good = fd >= 0;
+    for (size_t i = 0; good && i < FILE_COUNT; i++)
+        good = unlinkat(fd, file_names[i], 0) == 0 || errno == ENOENT;
+    good = good && rmdir(dir) == 0;
+    if (!good)
+        admin_fail("%s cannot be deleted: %s", dir, strerror(errno));
+    if (fd >= 0)
+        close(fd);
+    return good;
+}
+
 /* ---- Reading ---- */
 
 bool admin_archive_manifest(const char *dir, struct admin_manifest *ret_manifest)

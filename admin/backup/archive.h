@@ -50,6 +50,13 @@ bool admin_archive_finish(struct admin_archive *archive);
 /* Deletes the files unless the archive was finished. */
 void admin_archive_close(struct admin_archive *archive);
 
+/* ---- Deleting ---- */
+
+/* False, without a message: `dir` is a link or no directory, or has something that no backup has. */
+bool admin_archive_has_only_its_files(const char *dir);
+/* Deletes the files of a backup, finished or not, and then `dir`, which may be missing. Follows no link. */
+bool admin_archive_delete(const char *dir);
+
 /* ---- Reading ---- */
 
 bool admin_archive_manifest(const char *dir, struct admin_manifest *ret_manifest);

@@ -3,21 +3,29 @@
  */
 #include <inttypes.h>
 #include <signal.h>
+#include <string.h>
 #include <time.h>
 
 #include "admin/access/record.h"
 #include "admin/backup/commands.h"
 #include "admin/backup/cut.h"
+#include "admin/backup/metrics.h"
+#include "admin/backup/rotation.h"
 #include "admin/backup/spread.h"
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 
-enum { TRIES_MAX = 8, RETRY_PAUSE_MS = 500, TRY_AGAIN = -1 };
+enum { TRIES_MAX = 8, RETRY_PAUSE_MS = 500, TRY_AGAIN = -1, EXIT_UNTIDY = 3 };
 
 struct backup {
-    const char *dir;
-    uint64_t mib_per_second; /* 0: no limit. */
+    const char *dir;          /* The archive's directory. */
+    const char *metrics_file; /* NULL: none. */
+    uint64_t mib_per_second;  /* 0: no limit. */
+    uint64_t keep;            /* 0: the backup belongs to no rotation. */
     uint64_t began_ms;
+    int64_t taken_s;
+    struct admin_rotation rotation;
+    json_t *deleted; /* Names of older backups. */
     struct admin_view view;
     struct admin_cut cut;
     struct admin_archive archive;
@@ -73,6 +81,7 @@ static int copy(struct backup *backup)
     struct tm utc;
     const char *flaw;
     clock_gettime(CLOCK_REALTIME, &now);
+    backup->taken_s = now.tv_sec;
     strftime(manifest->taken, sizeof(manifest->taken), "%Y-%m-%dT%H:%M:%SZ",
              gmtime_r(&now.tv_sec, &utc));
     admin_id_text(backup->view.map.cluster.bytes, WIRE_ID_SIZE, manifest->cluster);
@@ -131,6 +140,43 @@ static int make(struct backup *backup)
     }
 }
 
+/* Follows a good backup. `given` is the directory of the command line. Returns the exit status. */
+static int finish(struct backup *backup, const char *given)
+{
+    const struct admin_manifest *manifest = &backup->archive.manifest;
+    if (backup->keep > 0) {
+        if (!admin_rotation_add(&backup->rotation, manifest))
+            return 1;
+        backup->dir = backup->rotation.newest;
+    }
+    bool noted = backup->metrics_file == NULL ||
+                 admin_backup_metrics_write(backup->metrics_file, given, backup->taken_s);
+    bool pruned = backup->keep == 0 || admin_rotation_prune(&backup->rotation, manifest->cluster,
+                                                            backup->keep, backup->deleted);
+    return noted && pruned ? 0 : EXIT_UNTIDY;
+}
+
+static int take(struct backup *backup, const struct admin_target_options *where)
+{
+    const char *given = backup->dir;
+    int code = 2;
+    /* Trouble with this file must not cost a backup. */
+    if (backup->metrics_file != NULL)
+        (void)admin_backup_metrics_begin(backup->metrics_file, given);
+    if (backup->keep == 0 || admin_rotation_open(&backup->rotation, given)) {
+        backup->dir = backup->keep == 0 ? given : backup->rotation.unfinished;
+        code = admin_view_open(&backup->view, where);
+        if (code == 0)
+            code = make(backup);
+        admin_view_close(&backup->view);
+    }
+    if (code == 0)
+        code = finish(backup, given);
+    if (backup->keep > 0)
+        admin_rotation_close(&backup->rotation);
+    return code;
+}
+
 static bool note_key(void *context, const struct admin_record *record)
 {
     admin_spread_add(context, record->key);
@@ -149,12 +195,19 @@ static void report(const struct backup *backup, bool json)
             json_object_set_new(result, "summed", json_boolean(!backup->cut.lacks_sums));
         if (missing > 0)
             json_object_set_new(result, "missing", json_integer((json_int_t)missing));
+        if (backup->keep > 0) {
+            json_object_set_new(result, "name", json_string(strrchr(backup->dir, '/') + 1));
+            json_object_set(result, "deleted", backup->deleted);
+        }
         admin_json_print(result);
         return;
     }
     printf("%s is verified: %s keys (%s) of cluster %s, as of %s.\n", backup->dir,
            admin_count(manifest->keys, keys), admin_bytes(manifest->bytes, bytes),
            manifest->cluster, manifest->taken);
+    for (size_t i = 0; i < json_array_size(backup->deleted); i++)
+        printf("Deleted the older backup %s.\n",
+               json_string_value(json_array_get(backup->deleted, i)));
     if (manifest->users > 0)
         printf("Users in it, with the hashes of their passwords: %" PRIu64 ".\n", manifest->users);
     if (missing > 0)
@@ -168,6 +221,42 @@ static void report(const struct backup *backup, bool json)
                "be missing unnoticed. `torc-admin upgrade` begins the sums.\n");
 }
 
+static const struct admin_usage usage = {
+    "torc-admin backup DIRECTORY [OPTIONS]",
+    "Copies all keys of a running cluster, as they were at one instant, into a new directory "
+    "on\n"
+    "this machine. Then it reads the copy back and verifies it. The backup has every write "
+    "that\n"
+    "was acknowledged before, and each transaction whole or not at all. It also has the "
+    "users.\n"
+    "\n"
+    "With --keep, the backup gets a new numbered and dated directory in DIRECTORY. Once it is\n"
+    "verified, the command deletes the oldest of this cluster's backups there, so that N stay.\n"
+    "\n"
+    "Exit status:\n"
+    "  0  the backup is complete and verified\n"
+    "  1  there is no complete backup\n"
+    "  2  the command line is wrong, or the directory cannot be used\n"
+    "  3  as 0, but an old backup could not be deleted, or the metrics file not be written\n"
+    "\n"
+    "Fields of --json: format, cluster, taken (UTC), keys, bytes, checksum, and\n"
+    "  users    only if the backup has users: so many. users_checksum is that of their file\n"
+    "  held_ms  requests waited at most so long for the cut\n"
+    "  summed   all rows were compared with the sums that the shards keep\n"
+    "  missing  only with --check, if the backup seems to have a hole: about so many keys\n"
+    "  name     only with --keep: the new directory. deleted lists the names of the deleted ones\n",
+    "  torc-admin backup /backups/monday --nodes tcp://10.0.0.1:7380\n"
+    "  torc-admin backup /backups/monday --check\n"
+    "  torc-admin backup /backups --keep 7 --nodes tcp://10.0.0.1:7380\n",
+    1, 1};
+
+/* The suffix also keeps a mistyped path from replacing another file. */
+static bool is_metrics_name(const char *path)
+{
+    const char *dot = strrchr(path, '.');
+    return dot != NULL && strcmp(dot, ".prom") == 0;
+}
+
 int admin_backup_main(int argc, char **argv)
 {
     static struct backup backup;
@@ -177,49 +266,36 @@ int admin_backup_main(int argc, char **argv)
         ADMIN_TARGET_OPTIONS(where),
         {"--rate", ADMIN_OPTION_NUMBER, "MIB", "copy at most so many MiB a second (no limit)",
          &backup.mib_per_second, 1, 1 << 20},
+        {"--keep", ADMIN_OPTION_NUMBER, "N", "add a backup to DIRECTORY, and keep the newest N",
+         &backup.keep, 1, 100000},
+        {"--metrics-file", ADMIN_OPTION_TEXT, "FILE",
+         "write the time of a good backup to FILE, for node_exporter", &backup.metrics_file, 0, 0},
         {"--check", ADMIN_OPTION_FLAG, NULL,
          "only verify the backup that is there; needs no cluster", &check, 0, 0},
         {"--json", ADMIN_OPTION_FLAG, NULL, "for programs", &json, 0, 0},
     };
-    static const struct admin_usage usage = {
-        "torc-admin backup DIRECTORY [OPTIONS]",
-        "Copies all keys of a running cluster, as they were at one instant, into a new directory "
-        "on\n"
-        "this machine. Then it reads the copy back and verifies it. The backup has every write "
-        "that\n"
-        "was acknowledged before, and each transaction whole or not at all. It also has the "
-        "users.\n"
-        "\n"
-        "Exit status:\n"
-        "  0  the backup is complete and verified\n"
-        "  1  there is no complete backup\n"
-        "  2  the command line is wrong, or the directory cannot be used\n"
-        "\n"
-        "Fields of --json: format, cluster, taken (UTC), keys, bytes, checksum, and\n"
-        "  users    only if the backup has users: so many. users_checksum is that of their file\n"
-        "  held_ms  requests waited at most so long for the cut\n"
-        "  summed   all rows were compared with the sums that the shards keep\n"
-        "  missing  only with --check, if the backup seems to have a hole: about so many keys\n",
-        "  torc-admin backup /backups/monday --nodes tcp://10.0.0.1:7380\n"
-        "  torc-admin backup /backups/monday --check\n",
-        1, 1};
     size_t count;
     int code = admin_options_read(&usage, options, sizeof(options) / sizeof(options[0]), argc, argv,
                                   &count);
     if (code >= 0)
         return code;
+    if (check && (backup.keep > 0 || backup.metrics_file != NULL))
+        return admin_refuse("--check makes no backup, so it takes neither --keep nor "
+                            "--metrics-file. Give it the directory of one backup");
+    if (backup.metrics_file != NULL && !is_metrics_name(backup.metrics_file))
+        return admin_refuse("the name of --metrics-file must end in .prom, such as "
+                            "torc-backup.prom: node_exporter reads no other files");
     backup.dir = argv[1];
+    backup.deleted = json_array();
     if (check) {
         struct admin_manifest *manifest = &backup.archive.manifest;
         code = !admin_archive_manifest(backup.dir, manifest) ||
                !admin_archive_read(backup.dir, manifest, "verifying", note_key, &backup.spread);
     } else {
-        code = admin_view_open(&backup.view, &where);
-        if (code == 0)
-            code = make(&backup);
-        admin_view_close(&backup.view);
+        code = take(&backup, &where);
     }
-    if (code == 0)
+    if (code == 0 || code == EXIT_UNTIDY)
         report(&backup, json);
+    json_decref(backup.deleted);
     return code;
 }

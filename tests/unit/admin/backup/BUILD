@@ -27,3 +27,20 @@ torc_unit_test(
         "//ring",
     ],
 )
+
+torc_unit_test(
+    name = "metrics_test",
+    deps = [
+        "//admin/backup",
+        "//net:key",
+        "//tests/lib:scratch",
+    ],
+)
+
+torc_unit_test(
+    name = "rotation_test",
+    deps = [
+        "//admin/backup",
+        "//tests/lib:scratch",
+    ],
+)

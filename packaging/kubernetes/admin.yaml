@@ -1,0 +1,53 @@
+# A pod in which `kubectl exec` runs torc-admin. It has no volume, so it can start on any machine when others fail.
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: torc-admin
+spec:
+  replicas: 1
+  strategy: {type: Recreate}
+  selector:
+    matchLabels: {app.kubernetes.io/name: torc, app.kubernetes.io/component: admin}
+  template:
+    metadata:
+      labels: {app.kubernetes.io/name: torc, app.kubernetes.io/component: admin}
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      shareProcessNamespace: true
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 737
+        runAsGroup: 737
+        fsGroup: 737
+        seccompProfile: {type: RuntimeDefault}
+      containers:
+        - name: admin
+          image: torc
+          command: [sh, -ec, 'install -m 600 /secrets/* /profile; touch /profile/.ready; exec sleep infinity']
+          env:
+            - {name: TORC_PROFILE, value: /profile}
+          readinessProbe:
+            exec: {command: [test, -e, /profile/.ready]}
+          resources:
+            requests: {cpu: 10m, memory: 64Mi}
+            limits: {memory: 1Gi}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: secrets, mountPath: /secrets, readOnly: true}
+            - {name: profile, mountPath: /profile}
+      volumes:
+        - name: secrets
+          projected:
+            defaultMode: 0440
+            sources:
+              - configMap: {name: torc-cluster}
+              - configMap: {name: torc-first-map, optional: true}
+              - secret: {name: torc-admin}
+              - secret: {name: torc-node}
+              - secret: {name: torc-router}
+        - name: profile
+          emptyDir: {medium: Memory}

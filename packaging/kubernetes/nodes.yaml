@@ -1,0 +1,143 @@
+# The nodes. docs/run/kubernetes.md is the manual.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: torc-node
+data:
+  node.yaml: |
+    dir: /var/lib/torc
+    # A pod on an empty volume is a new node, and waits for `init`, `node add` or `node replace`.
+    format_if_empty: true
+    listen: tcp://*:7401
+    cluster_file: /etc/torc/cluster.yaml
+    key_file: /keys/cluster.key
+    http.listen: 0.0.0.0:9401
+    http.remote: true
+---
+# Gives each pod a name that outlives its IP address.
+apiVersion: v1
+kind: Service
+metadata:
+  name: torc-nodes
+spec:
+  clusterIP: None
+  # A node becomes ready only after its peers have reached it.
+  publishNotReadyAddresses: true
+  selector: {app.kubernetes.io/name: torc, app.kubernetes.io/component: node}
+  ports:
+    - {name: torc, port: 7401}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: torc-node
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app.kubernetes.io/name: torc, app.kubernetes.io/component: node}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: torc-node
+spec:
+  replicas: 3
+  serviceName: torc-nodes
+  # No node becomes ready without a majority, so the first pod must not hold up the others.
+  podManagementPolicy: Parallel
+  # Before a rollout stops the next node, name servers forget the old address of the last one.
+  minReadySeconds: 30
+  selector:
+    matchLabels: {app.kubernetes.io/name: torc, app.kubernetes.io/component: node}
+  template:
+    metadata:
+      labels: {app.kubernetes.io/name: torc, app.kubernetes.io/component: node}
+    spec:
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {app.kubernetes.io/name: torc, app.kubernetes.io/component: node}
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          # DoNotSchedule is safer, but starts no pod unless the machines have this label.
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {app.kubernetes.io/name: torc, app.kubernetes.io/component: node}
+      automountServiceAccountToken: false
+      # The Service `torc` would set variables that begin with TORC_.
+      enableServiceLinks: false
+      # As process 1, a node would not get SIGTERM while it reads its log.
+      shareProcessNamespace: true
+      # A node hands its leaders over within 2 s, and then writes its state to disk.
+      terminationGracePeriodSeconds: 60
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 737
+        runAsGroup: 737
+        fsGroup: 737
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      containers:
+        - name: node
+          image: torc
+          # A mounted Secret belongs to root, and its group can read it. torc takes only a key with mode 0600.
+          command: [sh, -ec, 'install -m 600 /secrets/cluster.key /keys; exec torc-shard "$@"', sh]
+          args:
+            - --config
+            - /etc/torc/node.yaml
+            - --set
+            - advertise=tcp://$(POD).torc-nodes.$(NAMESPACE).svc:7401
+            - --set
+            - host=$(HOST)
+            - --set
+            - zone=$(ZONE)
+          env:
+            - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+            - {name: HOST, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+            - {name: ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
+          ports:
+            - {name: torc, containerPort: 7401}
+            - {name: http, containerPort: 9401}
+          # There is no liveness probe. It could kill a node that reads a long log, again and again.
+          readinessProbe:
+            httpGet: {path: /readyz, port: http}
+            periodSeconds: 2
+            timeoutSeconds: 2
+          # The node takes half of the memory limit, and leaves the rest to the page cache.
+          # A limit on the processor would stall heartbeats.
+          resources:
+            requests: {cpu: "1", memory: 4Gi}
+            limits: {memory: 4Gi}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/torc}
+            - {name: settings, mountPath: /etc/torc, readOnly: true}
+            - {name: secrets, mountPath: /secrets, readOnly: true}
+            - {name: keys, mountPath: /keys}
+      volumes:
+        - name: settings
+          projected:
+            sources:
+              - configMap: {name: torc-node}
+              - configMap: {name: torc-cluster}
+        - name: secrets
+          projected:
+            defaultMode: 0440
+            sources:
+              - secret: {name: torc-node}
+        - name: keys
+          emptyDir: {medium: Memory}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: {storage: 50Gi}

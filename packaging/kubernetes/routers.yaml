@@ -1,0 +1,113 @@
+# The routers. nodes.yaml explains the lines that both files have.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: torc-router
+data:
+  router.yaml: |
+    cluster_file: /etc/torc/cluster.yaml
+    key_file: /keys/router.key
+    resp.listen: ""
+    resp.tls_listen: 0.0.0.0:7379
+    # The router reads these two from the Secret itself, so that it notices a new certificate.
+    tls-cert-file: /secrets/tls.crt
+    tls-key-file: /secrets/tls.key
+    tls-auth-clients: no
+    http.listen: 0.0.0.0:9379
+    http.remote: true
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: torc
+spec:
+  selector: {app.kubernetes.io/name: torc, app.kubernetes.io/component: router}
+  ports:
+    - {name: resp, port: 7379}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: torc-router
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app.kubernetes.io/name: torc, app.kubernetes.io/component: router}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: torc-router
+spec:
+  replicas: 2
+  selector:
+    matchLabels: {app.kubernetes.io/name: torc, app.kubernetes.io/component: router}
+  template:
+    metadata:
+      labels: {app.kubernetes.io/name: torc, app.kubernetes.io/component: router}
+    spec:
+      topologySpreadConstraints:
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {app.kubernetes.io/name: torc, app.kubernetes.io/component: router}
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {app.kubernetes.io/name: torc, app.kubernetes.io/component: router}
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      shareProcessNamespace: true
+      # This covers preStop and the setting drain_timeout_ms.
+      terminationGracePeriodSeconds: 30
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 738
+        runAsGroup: 738
+        fsGroup: 738
+        seccompProfile: {type: RuntimeDefault}
+      containers:
+        - name: router
+          image: torc
+          command: [sh, -ec, 'install -m 600 /secrets/router.key /keys; exec torc-router "$@"', sh]
+          args: [--config, /etc/torc/router.yaml, --set, id=$(POD)]
+          env:
+            - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+          ports:
+            - {name: resp, containerPort: 7379}
+            - {name: http, containerPort: 9379}
+          readinessProbe:
+            httpGet: {path: /readyz, port: http}
+            periodSeconds: 2
+            timeoutSeconds: 2
+          lifecycle:
+            # New clients still arrive until all machines have taken the pod out of the Service.
+            preStop:
+              exec: {command: [sleep, "5"]}
+          resources:
+            requests: {cpu: "1", memory: 2Gi}
+            limits: {memory: 2Gi}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: settings, mountPath: /etc/torc, readOnly: true}
+            - {name: secrets, mountPath: /secrets, readOnly: true}
+            - {name: keys, mountPath: /keys}
+      volumes:
+        - name: settings
+          projected:
+            sources:
+              - configMap: {name: torc-router}
+              - configMap: {name: torc-cluster}
+        - name: secrets
+          projected:
+            defaultMode: 0440
+            sources:
+              - secret: {name: torc-router}
+              - secret: {name: torc-tls}
+        - name: keys
+          emptyDir: {medium: Memory}

@@ -134,3 +134,22 @@ groups:
         annotations:
           summary: "The TLS files of {{ $labels.instance }} are wrong, and older ones are in force"
           runbook_url: docs/run/alerts.md#torccertificatenotloaded
+
+      # A time in the future, from a wrong clock, would hide that later backups fail.
+      - alert: TorcBackupOld
+        expr: abs(time() - (torc_backup_timestamp_seconds > 0)) > 26 * 3600
+        labels: {severity: ticket}
+        annotations:
+          summary: "The last good backup in {{ $labels.directory }} on {{ $labels.instance }} is {{ $value | humanizeDuration }} old"
+          runbook_url: docs/run/alerts.md#torcbackupold
+
+      # The metric comes from node_exporter, so it lacks the cluster's job.
+      - alert: TorcBackupMissing
+        expr: >-
+          torc_backup_timestamp_seconds == 0
+          or (count by (job) (torc_groups) unless on () torc_backup_timestamp_seconds)
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: "No good backup is known ({{ $labels.job }})"
+          runbook_url: docs/run/alerts.md#torcbackupmissing

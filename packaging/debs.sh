@@ -41,7 +41,7 @@ lay_out() {
     sed -i -e 's|^prefix=.*|prefix=/usr|' -e "s|^libdir=.*|libdir=\${prefix}/${lib#usr/}|" "$lib/pkgconfig/torc.pc"
     sed -i 's|/\.\./include|/../../include|' "$lib/cmake/torc/torc-config.cmake"
     rm -r usr/lib/systemd # These units name the scratch folder.
-    install -D -m 644 -t lib/systemd/system "$root"/packaging/*.service
+    install -D -m 644 -t lib/systemd/system "$root"/packaging/*.{service,timer}
     mv usr/share/zsh/{site-functions,vendor-completions}
     install -D -m 644 -t usr/share/doc/torc-admin/run "$root"/docs/run/*.md
     install -D -m 644 -t usr/share/doc/torc-admin/use "$root"/docs/use/*.md
@@ -130,6 +130,7 @@ make_package() {
 }
 
 lay_out
+deal torc-admin 'lib/systemd/system/torc-backup.*' usr/share/torc/kubernetes
 deal_program torc-server torc-shard
 deal_program torc-server torc-router
 deal_program torc-server torc-setup
@@ -145,8 +146,9 @@ if [[ -n $left ]]; then
 fi
 
 (cd debian && install -d "${packages[@]/%//DEBIAN}")
-for script in postinst postrm; do
-    install -m 755 "$root/packaging/debian/torc-server.$script" "debian/torc-server/DEBIAN/$script"
+for package in torc-server torc-admin; do
+    install -m 755 "$root/packaging/debian/$package.postinst" "debian/$package/DEBIAN/postinst"
+    install -m 755 "$root/packaging/debian/postrm" "debian/$package/DEBIAN/postrm"
 done
 echo "libtorc 0 libtorc0 (>= $version)" >debian/libtorc0/DEBIAN/shlibs
 echo "activate-noawait ldconfig" >debian/libtorc0/DEBIAN/triggers

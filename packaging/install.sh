@@ -20,11 +20,12 @@ install -D -m 755 -t "$prefix/bin" \
 "$root/packaging/from_help.py" "$prefix"
 install -D -m 644 -t "$prefix/share/torc" \
     "$root"/packaging/{node,router}.yaml "$root"/monitor/{alerts.yml,dashboard.json}
+install -D -m 644 -t "$prefix/share/torc/kubernetes" "$root"/packaging/kubernetes/*.yaml
 install -D -m 644 -t "$prefix/lib/cmake/torc" "$root/packaging/torc-config.cmake"
 
 # systemd needs quotes around blanks and a second % for each one, and sed a backslash before & and |.
 quoted=$(sed -e 's/%/%%/g' -e 's/[&|\\]/\\&/g' <<<"$prefix")
 install -d "$prefix/lib/systemd/system"
-for unit in torc-node@.service torc-router@.service; do
+for unit in torc-node@.service torc-router@.service torc-backup.{service,timer}; do
     sed -E "s|^ExecStart=/usr(\S+)|ExecStart=\"$quoted\1\"|" "$root/packaging/$unit" >"$prefix/lib/systemd/system/$unit"
 done

@@ -33,3 +33,12 @@ filegroup(
     srcs = glob(["backup-*/*"]),
     visibility = ["//tests:__subpackages__"],
 )
+
+# A cluster of feature level 3, for the test of docs/run/copying.md.
+exports_files(
+    [
+        "c16b9f9.tar.xz",
+        "released.py",
+    ],
+    visibility = ["//tests/cluster/backups:__pkg__"],
+)

@@ -118,7 +118,8 @@ def faults_raise_alerts(cluster):
             threading.Thread(target=write_until, args=(over, one.client()), daemon=True).start()
         processes.wait_until(lambda: get(prometheus.address, "/-/ready")[0] == 200, "Prometheus is ready")
         processes.wait_until(lambda: len(prometheus.ask("query", query="torc_ready == 1")["result"]) == 7, "scrapes")
-        processes.wait_until(lambda: not prometheus.firing(), "healthy clusters have no alert")
+        unsaved = {("TorcBackupMissing", job) for job in jobs}
+        processes.wait_until(lambda: prometheus.firing() == unsaved, "healthy clusters lack only backups")
         machines_fail(cluster, pair, prometheus)
         nodes_fail(cluster, prometheus)
         dashboard_finds_data(prometheus, since)

@@ -11,6 +11,7 @@ from pathlib import Path
 from watched import ALERTS, program
 
 STEP_S = 30
+BACKUP = 'torc_backup_timestamp_seconds{job="node"}'
 
 
 def steps(*parts):
@@ -90,6 +91,19 @@ CASES = [
     ("TorcCertificateNotLoaded", {"torc_tls_reload_ok": fault(1, 0)}, *around(120)),
 ]
 
+# The times of these cases are in minutes, so that promtool needs few steps for a day.
+SLOW_CASES = [
+    # One backup is taken after an hour, and the next after 30.
+    ("TorcBackupOld", {BACKUP: steps((0, 60), (3600, 29 * 60), (30 * 3600, 60))},
+     [0, 27 * 60, 30 * 60], [27 * 60 + 30, 29 * 60]),
+    ("TorcBackupOld", {BACKUP: steps((0, 30 * 60))}, [29 * 60], []),
+    # The clock of the backup was 30 hours ahead.
+    ("TorcBackupOld", {BACKUP: steps((30 * 3600, 60))}, [], [0]),
+    ("TorcBackupMissing", {BACKUP: steps((0, 120), (7200, 120))}, [30, 120, 210], [60, 90]),
+    # Prometheus gets the metric only after two hours.
+    ("TorcBackupMissing", {"torc_groups": steps((4, 240)), BACKUP: "_ _ _ _ 1 1 1 1"}, [30, 120, 210], [60, 90]),
+]
+
 
 def labelled(series):
     name, _, labels = series.rstrip("}").partition("{")
@@ -97,14 +111,14 @@ def labelled(series):
     return f"{name}{{{','.join(filter(None, labels))}}}"
 
 
-def case_of(alert, series, silent, firing):
+def case_of(unit, alert, series, silent, firing):
     query = f'count(ALERTS{{alertname="{alert}",alertstate="firing"}}) or vector(0)'
     return {
         "name": alert,
-        "interval": f"{STEP_S}s",
+        "interval": f"{STEP_S}{unit}",
         "input_series": [{"series": labelled(name), "values": values} for name, values in series.items()],
         "promql_expr_test": [
-            {"expr": query, "eval_time": f"{at}s", "exp_samples": [{"labels": "{}", "value": int(at in firing)}]}
+            {"expr": query, "eval_time": f"{at}{unit}", "exp_samples": [{"labels": "{}", "value": int(at in firing)}]}
             for at in silent + firing
         ],
     }
@@ -113,16 +127,17 @@ def case_of(alert, series, silent, firing):
 def main():
     rules = ALERTS.read_text()
     alerts = re.findall(r"- alert: (\w+)", rules)
-    assert set(alerts) == {alert for alert, _, _, firing in CASES if firing}
+    assert set(alerts) == {alert for alert, _, _, firing in CASES + SLOW_CASES if firing}
     assert re.findall(r"runbook_url: (.*)", rules) == [f"docs/run/alerts.md#{alert.lower()}" for alert in alerts]
     assert re.findall(r"^### (.*)", Path("docs/run/alerts.md").read_text(), flags=re.M) == alerts
 
     subprocess.run([program("promtool"), "check", "rules", "--lint-fatal", ALERTS], check=True)
-    with tempfile.NamedTemporaryFile("w", dir=os.environ.get("TEST_TMPDIR")) as file:
-        tests = [case_of(*case) for case in CASES]
-        json.dump({"rule_files": [str(ALERTS.resolve())], "evaluation_interval": f"{STEP_S}s", "tests": tests}, file)
-        file.flush()
-        subprocess.run([program("promtool"), "test", "rules", file.name], check=True)
+    for cases, unit in (CASES, "s"), (SLOW_CASES, "m"):
+        with tempfile.NamedTemporaryFile("w", dir=os.environ.get("TEST_TMPDIR")) as file:
+            tests, step = [case_of(unit, *case) for case in cases], f"{STEP_S}{unit}"
+            json.dump({"rule_files": [str(ALERTS.resolve())], "evaluation_interval": step, "tests": tests}, file)
+            file.flush()
+            subprocess.run([program("promtool"), "test", "rules", file.name], check=True)
 
 
 main()

@@ -44,6 +44,26 @@ said=$(systemd-analyze verify --man=no torc-node@1.service 2>&1 || ! command -v 
 torc-admin init --profile prod --yes
 """
 
+# The commands of docs/run/backups.md go in the place of PAGE. A function plays systemctl for a service that ends.
+BACKUPS = """
+line() { sed -n "s/^$1=//p" /lib/systemd/system/torc-backup.service; }
+systemctl() {
+    [[ $* != "enable --now torc-backup.timer" ]] || return 0
+    [[ $* == "start torc-backup.service" ]]
+    install -d -o $(line User) /var/lib/$(line StateDirectory)
+    runuser -u $(line User) -- env $(line Environment) sh -c "umask $(line UMask); $(line ExecStart)"
+}
+mkdir -p /var/lib/prometheus/node-exporter
+PAGE
+for _ in {1..7}; do systemctl start torc-backup.service; done
+unset -f systemctl
+[[ $(ls /var/backups/torc | cut -c1-6 | xargs) == "$(echo 00000{2..8})" ]]
+[[ $(line ReadWritePaths) == -/var/backups/torc ]]
+runuser -u nobody -- grep -x 'torc_backup_timestamp_seconds{.*} [1-9][0-9]*' /var/lib/prometheus/node-exporter/*.prom
+runuser -u nobody -- test ! -r /var/backups/torc -a ! -r /etc/torc/backup.key
+runuser -u torc-backup -- test ! -r /etc/torc/cluster.key
+"""
+
 # These commands run while the cluster does.
 AFTERWARDS = """
 pids=$(for file in /run/torc-*.pid; do cat "$file"; echo; done)
@@ -66,7 +86,7 @@ said=$(torc-admin dev up --detach --no-load --port 8379)
 [[ $said == *"torc-admin dev console"* && $said != *./dev* ]]
 torc-admin dev down
 
-kept() { find /etc/torc /var/lib/torc/node-*/super* -type f -exec stat -c '%n %U %a %i' {} + | sort; }
+kept() { find /etc/torc /var/backups/torc /var/lib/torc/node-*/super* -type f -exec stat -c '%n %U %a %i' {} + | sort; }
 before=$(kept)
 dpkg --install new/*.deb
 [[ $(dpkg-query -W -f '${Version}' torc-server) == 2 ]]
@@ -124,7 +144,9 @@ def life_of_the_packages(folder):
     packaged.make(test / "new", TORC_PACKAGE_VERSION="2")
     shutil.copy(packaged.PROGRAM, test)
     shutil.copy(packaged.PROGRAM.parent / "systemctl.py", test / "systemctl")
-    enter(folder, INSTALL + SET_UP + AFTERWARDS)
+    page = (packaged.ROOT / "docs/run/backups.md").read_text().partition("## A backup every day")[2]
+    commands = "".join(re.findall(r"^```sh\n(.*?)^```", page, re.M | re.S))
+    enter(folder, INSTALL + SET_UP + BACKUPS.replace("PAGE", commands) + AFTERWARDS)
 
 
 packaged.run_cases(containerfile, life_of_the_packages)

@@ -27,6 +27,8 @@ def check_packages(packages):
     assert "libssl3" in depends["torc-server"] and "libssl3" not in depends["libtorc0"], depends
     version = run("dpkg-deb", "--field", packages["libtorc0"], "Version").strip()
     assert f"libtorc0 (= {version})" in depends["libtorc-dev"], depends
+    contents = run("dpkg-deb", "--contents", packages["torc-admin"])
+    assert all(name in contents for name in ("torc-backup.service", "torc-backup.timer", "kubernetes/nodes.yaml"))
     for path in packages.values():
         for line in run("dpkg-deb", "--contents", path).splitlines():
             assert re.match(r"(drwxr-xr-x|-rwxr-xr-x|-rw-r--r--|lrwxrwxrwx) root/root ", line), line

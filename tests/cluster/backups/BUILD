@@ -1,0 +1,34 @@
+load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+
+# `backup --keep` with its metric and alerts.
+sh_test(
+    name = "keep_test",
+    size = "medium",
+    srcs = ["keep.py"],
+    data = CLUSTER_BINARIES + [
+        "//monitor:alerts.yml",
+        "//tests/cluster/by_hand:libnames.so",
+        "//tests/cluster/by_hand:processes.py",
+        "//tests/cluster/clocks:libwrong_clock.so",
+        "//tests/cluster/monitor:watched.py",
+    ],
+    tags = ["process"],
+)
+
+# The commands of docs/run/copying.md, as a reader types them.
+sh_test(
+    name = "copying_test",
+    size = "large",
+    srcs = ["copying.py"],
+    data = CLUSTER_BINARIES + [
+        "//docs:packaged",
+        "//tests/cluster/by_hand:libnames.so",
+        "//tests/cluster/by_hand:processes.py",
+        "//tests/released:c16b9f9.tar.xz",
+        "//tests/released:released.py",
+    ],
+    tags = [
+        "long",
+        "process",
+    ],
+)

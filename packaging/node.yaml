@@ -1,7 +1,7 @@
 # Settings of the unit torc-node@1. Copy this file to /etc/torc/node-1.yaml. torc-shard(1) lists all settings.
 
-# The node's number in the cluster. Its data directory was formatted for it.
-node: 1
+# Only for a data directory that was formatted with --node. Otherwise torc-admin gives the node its number.
+#node: 1
 # The unit may write only to /var/lib/torc/node-N, where N follows the @ in its name.
 dir: /var/lib/torc/node-1
 # An IP address of this machine, or * for all. Each node of a machine needs its own port.

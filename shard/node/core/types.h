@@ -22,7 +22,7 @@ struct shard_node_config {
     struct wire_id cluster, storage;
     uint32_t id, incarnation; /* Id 0: the node has no number yet, and waits for one. */
     bool may_change_id;       /* No setting fixes the number, so a tool may give the node one. */
-    /* What the node had heard before it restarted for a new number. */
+    /* The witness that the node had noted before it restarted for a new number. */
     struct cluster_map_witness witness;
     /* The settings of the same names. The labels pass cluster_label_fits. "": there is none. */
     char host[CLUSTER_HOST_SIZE], zone[CLUSTER_ZONE_SIZE], advertise[CLUSTER_ADDRESS_SIZE];

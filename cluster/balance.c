@@ -65,7 +65,8 @@ static void mend(struct plan *plan, struct cluster_spread_set *goal)
 
 struct search { /* Breadth first, for nodes to which a replica can be passed on. */
     bool reached[CLUSTER_MAP_NODES_MAX];
-    uint32_t givers[CLUSTER_MAP_NODES_MAX], groups[CLUSTER_MAP_NODES_MAX]; /* Of the last move. */
+    /* The move that has reached each node. */
+    uint32_t givers[CLUSTER_MAP_NODES_MAX], groups[CLUSTER_MAP_NODES_MAX];
     uint32_t queue[CLUSTER_MAP_NODES_MAX], count;
 };
 

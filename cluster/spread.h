@@ -25,7 +25,7 @@ struct cluster_spread {
     /* For each node, the position of the first node with the same label. A node without the label has its
      * own position. */
     uint32_t hosts[CLUSTER_MAP_NODES_MAX], zones[CLUSTER_MAP_NODES_MAX];
-    uint32_t host_count, zone_count; /* Of the active nodes. zone_count 0: zones do not count. */
+    uint32_t host_count, zone_count; /* Active nodes only. zone_count 0: zones do not count. */
     /* The id of an active node that keeps zones from counting: it has no zone, or another one than an
      * earlier node of its host. 0: zones count, or no active node has one. */
     uint32_t zone_spoiler;

@@ -23,7 +23,7 @@ struct admin_shard_nodes { /* It points into itself. */
     struct admin_shard_node items[ADMIN_TARGET_NODES_MAX];
     size_t count;
     struct cluster_spread rule;
-    /* What the rule reads of the map: the states and labels of the same nodes. */
+    /* The rule reads only the states and labels of the nodes, so this map has nothing else. */
     struct cluster_map map;
     struct cluster_map_node places[ADMIN_TARGET_NODES_MAX];
 };

@@ -183,7 +183,7 @@
 {"FETCH_MISSES_WRITE", "agreement sums reads own expiry " EFFECTS, 117},
 
 /* Hosts and zones. The seeds are those of runs with --zones. */
-{"HOSTS_UNCOUNTED", "spread", 0},
-{"ZONES_UNCOUNTED", "spread", 0},
-{"REPAIR_ANYWHERE", "spread", 0},
-{"HEIR_TAKES_ALL", "spread", 0},
+{"HOSTS_UNCOUNTED", "spread", 1},
+{"ZONES_UNCOUNTED", "spread", 25},
+{"REPAIR_ANYWHERE", "spread", 7},
+{"HEIR_TAKES_ALL", "spread", 15},

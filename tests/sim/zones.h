@@ -11,7 +11,7 @@
 struct sim;
 
 struct sim_zones {
-    uint32_t machines[SIM_NODES_MAX]; /* Of each node. */
+    uint32_t machines[SIM_NODES_MAX]; /* The machine of each node. */
     uint32_t machine_count;
     uint32_t zone_count;      /* The machines take turns with the zones. 0: there are none. */
     struct cluster_map *maps; /* By version. Version 0: no node was seen with that map. */

@@ -91,7 +91,7 @@ def alerts_follow_the_backups(cluster, backups):
 
 
 def a_killed_run_costs_nothing(cluster, backups, names):
-    """Nor does a second run while it stands still."""
+    """A second run is refused while the first one stands still."""
     before, unfinished = backups.time(), backups.dir / ".torc-unfinished/keys.torc"
     cluster.client().mset({f"large{i}": os.urandom(100_000) for i in range(50)})
     cluster.running["backup"] = backups.start("--rate", "1")

@@ -152,7 +152,7 @@ def life_of_a_cluster():
         began = time.monotonic()
         step()
         all_become_ready()
-        print(f"{step.__name__}: passed in {time.monotonic() - began:.0f} s; errors so far: {writer.errors}", flush=True)
+        print(f"{step.__name__}: passed in {time.monotonic() - began:.0f} s; errors: {writer.errors}", flush=True)
     writer.wait_for_writes()
     writer.check()
     type_in("admin verify")

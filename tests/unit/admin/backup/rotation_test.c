@@ -77,7 +77,7 @@ Test(admin_rotation, numbers_outgrow_six_digits)
     cr_assert(is_backup(NAME(1000000, 2026)) && is_backup(NAME(1000001, 2026)));
 }
 
-/* What is not a backup of this cluster's rotation is not deleted, and takes the place of no backup. */
+/* Only the backups that the rotation has made of this cluster count, and only those are deleted. */
 Test(admin_rotation, other_things_stay_and_do_not_count)
 {
     add("aa", 2026, 9);

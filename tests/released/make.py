@@ -191,6 +191,13 @@ def replace_replicas(cluster: Cluster) -> None:
     cluster.admin("replica", "replace", "1", "2", "--yes")
 
 
+def label_nodes(cluster: Cluster) -> None:
+    """Leaves a zone for each node in the map, beside its host, and a preferred zone."""
+    for node in (1, 2, 4):
+        cluster.run("admin", "--", "node", "zone", str(node), f"zone-{node}")
+    cluster.run("admin", "--", "leader", "prefer", "zone-2")
+
+
 def add_shards(cluster):
     """Adds a shard that has vnodes, and three that have given theirs away again. The last has a single replica.
     The first two run Raft."""
@@ -242,6 +249,7 @@ def make(commit, port, directory):
     writers = [write_keys(port)]
     access_keys, users = store_access(cluster, port)
     replace_replicas(cluster)
+    label_nodes(cluster)
     added = add_shards(cluster)  # Before the load, because vnodes move slowly beside clients.
     load = Load(port)
     remove_shards(cluster, added)

@@ -20,7 +20,8 @@ enum {
     LEVEL_MOVES = 2,
     LEVEL_CLOSES = 3,
     LEVEL_PROTOCOLS = 6,
-    LEVEL_ACCESS = 9
+    LEVEL_ACCESS = 9,
+    LEVEL_PLACES = 10
 };
 
 struct released {
@@ -153,6 +154,17 @@ static void check_access_keys(const struct released *released)
     CLUSTER_CHECK(strstr(output, "warning: users are stored") != NULL);
 }
 
+/* The map must have the zones that make.py has set. */
+static void check_zones(const struct released *released)
+{
+    const char *none[] = {NULL};
+    (void)cluster_ask(&released->cluster, output, sizeof(output), (const char *[]){"status", NULL},
+                      none);
+    if (strstr(output, "zone-1") == NULL || strstr(output, "zone-4") == NULL ||
+        strstr(output, "preferred zone for leaders: zone-2") == NULL)
+        cluster_fail("status:\n%s", output);
+}
+
 /* Runs `shard add` for a shard of Raft. Returns its exit status. */
 static int add_raft_shard(const struct released *released)
 {
@@ -210,6 +222,8 @@ int main(int argc, char **argv)
     end_removals(&released, level);
     if (level >= LEVEL_ACCESS)
         check_access_keys(&released);
+    if (level >= LEVEL_PLACES)
+        check_zones(&released);
     if (level == TORC_LEVEL_MAX) { /* The data has the newest level already. */
         check(&released);
         CLUSTER_CHECK(upgrade(&released, NULL) == 0);

@@ -1,9 +1,6 @@
 #include "admin/backup/metrics.h"
 
-#include <errno.h>
 #include <inttypes.h>
-#include <limits.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "admin/cli/report.h"
@@ -13,8 +10,7 @@
 
 #define METRIC "torc_backup_timestamp_seconds"
 
-/* False: the file exists or cannot be made. */
-static bool make(const char *path, const char *dir, int64_t taken_s)
+bool admin_backup_metrics_write(const char *path, const char *dir, int64_t taken_s)
 {
     char error[NET_KEY_ERROR_SIZE];
     struct base_builder text = base_builder_empty(base_allocator_system());
@@ -26,7 +22,8 @@ static bool make(const char *path, const char *dir, int64_t taken_s)
         base_builder_format(&text, is_plain ? "%c" : "%%%02X", *at);
     }
     base_builder_format(&text, "\"} %" PRId64 "\n", taken_s);
-    enum torc_status status = net_small_file_make(path, base_builder_bytes(&text), 0644, error);
+    enum torc_status status =
+        net_small_file_replace(path, base_builder_bytes(&text), 0644, NULL /* owner */, error);
     if (status != TORC_OK)
         admin_fail("--metrics-file: %s", error);
     base_builder_fini(&text);
@@ -35,20 +32,5 @@ static bool make(const char *path, const char *dir, int64_t taken_s)
 
 bool admin_backup_metrics_begin(const char *path, const char *dir)
 {
-    return access(path, F_OK) == 0 || make(path, dir, 0);
-}
-
-bool admin_backup_metrics_write(const char *path, const char *dir, int64_t taken_s)
-{
-    char next[PATH_MAX + sizeof(".new")]; /* node_exporter reads only names that end in .prom. */
-    snprintf(next, sizeof(next), "%s.new", path);
-    unlink(next);
-    if (!make(next, dir, taken_s))
-        return false;
-    /* If a power cut undoes the rename, the backup only seems older than it is. */
-    if (rename(next, path) == 0)
-        return true;
-    admin_fail("--metrics-file: cannot replace %s: %s", path, strerror(errno));
-    unlink(next);
-    return false;
+    return access(path, F_OK) == 0 || admin_backup_metrics_write(path, dir, 0);
 }

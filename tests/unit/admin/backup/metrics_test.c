@@ -23,7 +23,6 @@ Test(admin_backup_metrics, only_a_good_backup_changes_the_time)
     cr_assert(chdir(scratch_make(dir)) == 0);
     cr_assert(admin_backup_metrics_begin("a.prom", "/a \"\\\n\xff"));
     cr_assert(has("\ntorc_backup_timestamp_seconds{directory=\"/a %22%5C%0A%FF\"} 0\n"));
-    scratch_write(dir, "a.prom.new", "left by a killed process");
     cr_assert(admin_backup_metrics_write("a.prom", "/b", 17));
     cr_assert(admin_backup_metrics_begin("a.prom", "/b"));
     cr_assert(has("{directory=\"/b\"} 17\n"));

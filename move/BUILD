@@ -64,3 +64,10 @@ cc_library(
         "//base",
     ],
 )
+
+# tests/models checks that the functions named in docs/models/README.md are in these files.
+filegroup(
+    name = "sources",
+    srcs = glob(["*.c"]),
+    visibility = ["//tests/models:__pkg__"],
+)

@@ -40,3 +40,10 @@ cc_library(
     visibility = [":users"],
     deps = ["//base"],
 )
+
+# tests/models checks that the functions named in docs/models/README.md are in these files.
+filegroup(
+    name = "sources",
+    srcs = glob(["*.c"]),
+    visibility = ["//tests/models:__pkg__"],
+)

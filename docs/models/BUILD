@@ -7,6 +7,10 @@ exports_files(
         "install.pml",
         "lease.pml",
         "log.pml",
+        "recover_log.pml",
+        "recover_moves.pml",
+        "recover_nodes.pml",
+        "recover_txns.pml",
     ],
     visibility = ["//tests/models:__pkg__"],
 )

@@ -2,6 +2,7 @@
 # check.sh MODEL.pml FLAGS -- one exhaustive search, in a directory of its own. Prints a line:
 #   states N errors E unreached U seconds S complete|INCOMPLETE
 # unreached: transitions that no state has, ends of processes aside.
+# PAN_FLAGS replaces the compiler's flags for optimization, compression and the limit of memory.
 set -euo pipefail
 
 model=$(readlink -f "$1")
@@ -16,7 +17,8 @@ spin $flags -a "$model" >said 2>&1 || {
     cat said
     exit 1
 }
-gcc -O2 -w -DSAFETY -DCOLLAPSE -DVECTORSZ=2048 -DMEMLIM=4000 -o pan pan.c
+# shellcheck disable=SC2086
+gcc ${PAN_FLAGS:--O2 -DCOLLAPSE -DMEMLIM=4000} -w -DSAFETY -DVECTORSZ=2048 -o pan pan.c
 started=$SECONDS
 ./pan -m500000 >pan.out 2>&1 || true
 states=$(sed -nE 's/^ *([0-9.e+]+) states, stored.*/\1/p' pan.out | head -1)

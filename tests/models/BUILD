@@ -1,24 +1,36 @@
 # Searches the models of docs/models completely, without and with planted bugs.
-sh_test(
-    name = "models_test",
+[sh_test(
+    name = name,
     size = "large",
     srcs = ["models_test.sh"],
-    args = ["$(location //docs/models:check.sh)"],
+    args = [
+        "$(location //docs/models:check.sh)",
+        part,
+    ],
     data = [
         "//docs/models:README.md",
         "//docs/models:check.sh",
         "//docs/models:install.pml",
         "//docs/models:lease.pml",
         "//docs/models:log.pml",
+        "//docs/models:recover_log.pml",
+        "//docs/models:recover_moves.pml",
+        "//docs/models:recover_nodes.pml",
+        "//docs/models:recover_txns.pml",
+        "//move:sources",
         "//paxos:sources",
         "//shard/node:sources",
         "//shard/snapshot:sources",
         "//store/state:sources",
         "//store/driver:sources",
+        "//txn:sources",
     ],
-    # Takes two minutes. The result can only change with a model, or with a function that it names.
+    # Each takes up to two minutes. The result can only change with a model, or with a function that it names.
     tags = [
         "harness",
         "long",
     ],
-)
+) for name, part in [
+    ("models_test", "replication"),
+    ("recovery_test", "recovery"),
+]]

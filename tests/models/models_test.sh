@@ -1,7 +1,7 @@
 #!/bin/bash
-# models_test.sh CHECK -- searches the models of docs/models completely, and expects no error. With each
-# planted bug, the search must find an error. Also checks that the functions exist which the README and
-# the models name.
+# models_test.sh CHECK replication|recovery -- searches these models of docs/models completely, and expects
+# no error. With each planted bug, the search must find an error. Also checks that the functions exist which
+# the README and the models name.
 set -uo pipefail
 
 check=$1
@@ -33,29 +33,66 @@ finds() {
     [[ $said == *" errors 1 "* ]] || fail "$1 $2: the planted bug is not found"
 }
 
-holds log.pml -DNB=3
-# In these runs, no candidate has a lower ballot from which it could step down.
-holds log.pml "-DNB=3 -DTHIRD=2" 4
-holds log.pml "-DNB=2 -DNC=2" 8
-holds log.pml "-DNB=3 -DS=1 -DNC=2"
-holds log.pml "-DNB=4 -DS=1 -DNC=1"
-for bug in BLIND WRONGVAL FORGETCHOSEN NOBARRIER EARLYREAD; do
-    finds log.pml "-DNB=3 -DBUG_$bug"
-done
-for bug in UNSYNCED_PROMISE UNSYNCED_ACCEPT UNLOGGED REPLAY; do
-    finds log.pml "-DNB=3 -DS=1 -DNC=1 -DBUG_$bug"
-done
-holds lease.pml -DTHIRD=2
-holds lease.pml -DTHIRD=0
-for bug in ANSWER DRIFT ROUND FORGET BOOT KEEP ANYHAND; do
-    finds lease.pml "-DBUG_$bug"
-done
-holds install.pml -DK=2
-holds install.pml "-DK=3 -DFLAT"
-for bug in UNMARKED LATE_MARKER MARKER_IGNORED MARKER_SLOT UNCLEARED CLEARED_ONCE UNDRAINED UNFENCED OVERLAP \
-    BEHIND REORDER UNFINISHED UNJOINED UNFLUSHED TRIM_APPLIED CACHE_KEPT CACHE_ABSENT; do
-    finds install.pml "-DBUG_$bug"
-done
+search_replication() {
+    holds log.pml -DNB=3
+    # In these runs, no candidate has a lower ballot from which it could step down.
+    holds log.pml "-DNB=3 -DTHIRD=2" 4
+    holds log.pml "-DNB=2 -DNC=2" 8
+    holds log.pml "-DNB=3 -DS=1 -DNC=2"
+    holds log.pml "-DNB=4 -DS=1 -DNC=1"
+    for bug in BLIND WRONGVAL FORGETCHOSEN NOBARRIER EARLYREAD; do
+        finds log.pml "-DNB=3 -DBUG_$bug"
+    done
+    for bug in UNSYNCED_PROMISE UNSYNCED_ACCEPT UNLOGGED REPLAY; do
+        finds log.pml "-DNB=3 -DS=1 -DNC=1 -DBUG_$bug"
+    done
+    holds lease.pml -DTHIRD=2
+    holds lease.pml -DTHIRD=0
+    for bug in ANSWER DRIFT ROUND FORGET BOOT KEEP ANYHAND; do
+        finds lease.pml "-DBUG_$bug"
+    done
+    holds install.pml -DK=2
+    holds install.pml "-DK=3 -DFLAT"
+    for bug in UNMARKED LATE_MARKER MARKER_IGNORED MARKER_SLOT UNCLEARED CLEARED_ONCE UNDRAINED UNFENCED OVERLAP \
+        BEHIND REORDER UNFINISHED UNJOINED UNFLUSHED TRIM_APPLIED CACHE_KEPT CACHE_ABSENT; do
+        finds install.pml "-DBUG_$bug"
+    done
+}
+
+search_recovery() {
+    export PAN_FLAGS="-O1 -DMEMLIM=1000"
+    holds recover_log.pml ""
+    holds recover_nodes.pml ""
+    holds recover_moves.pml -DG=3
+    holds recover_moves.pml "-DG=2 -DNR=2"
+    holds recover_txns.pml ""
+    # These searches end sooner than an optimizing compiler.
+    PAN_FLAGS="-O0 -DMEMLIM=1000"
+    for bug in LAST_GENERATION UP_TO_GAP UNDECIDED_TIME DECIDED_ONLY; do
+        finds recover_log.pml "-DBUG_$bug"
+    done
+    for bug in DELETES_GO_ON TOOL_ENDS_HOLD NAMES_THE_LOST NOT_STOPPED RELATIVE_JUMP SAME_NUMBER OLD_RUN_OBEYED \
+        LOST_RETURNS NOTE_UNSYNCED FORCE_UNSYNCED NEW_ID MAP_ALONE RETIRED_UNSYNCED; do
+        finds recover_nodes.pml "-DBUG_$bug"
+    done
+    finds recover_nodes.pml -DNEVER_SERVES
+    for bug in ONLY_PAUSED EARLY_REPORT LEAVING_IS_WHOLE OLDER_UNLISTED STARTS_EMPTY SEALED_LOSES NEXT_EPOCH \
+        CLAIM_STAYS SERVES_EARLY EARLY_OPEN; do
+        finds recover_moves.pml "-DBUG_$bug"
+    done
+    finds recover_moves.pml "-DG=2 -DNR=2 -DBUG_LIST_IN_TOOL"
+    for bug in UNDRAINED UNACKNOWLEDGED LAST_ENTRY_TIME TIME_RENEWED PREPARES_GO_ON LATE_MESSAGES NEXT_GENERATION \
+        TABLES_DIFFER; do
+        finds recover_txns.pml "-DBUG_$bug"
+    done
+    finds recover_txns.pml "-DNO_SWAP -DBUG_UNDRAINED"
+}
+
+case $2 in
+replication) search_replication ;;
+recovery) search_recovery ;;
+*) fail "no models are called $2" ;;
+esac
 
 # defined NAME FILE -- succeeds if FILE defines the function. A call or a declaration is not enough.
 defined() {
@@ -70,7 +107,7 @@ named=0
 # The backquotes belong to the Markdown text.
 # shellcheck disable=SC2016
 while IFS='|' read -r _ left right _; do
-    if [[ $left =~ \`([a-z]+\.pml)\` ]]; then
+    if [[ $left =~ \`([a-z_]+\.pml)\` ]]; then
         model=${BASH_REMATCH[1]}
         sources=$(grep -oE '[a-z]+/' <<<"$right")
         continue

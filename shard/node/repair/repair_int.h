@@ -38,6 +38,7 @@ struct node_repairs {
     /* The dead nodes at the last plan, if the rule for hosts and zones blocked a repair. Otherwise 0. */
     uint32_t awaited_count;
     uint64_t grace_until_ms; /* One of them has come back, so no node counts as dead until then. */
+    uint64_t idle_hash;      /* The map and liveness for which the last plan was empty. 0: none. */
     uint32_t last;           /* Position in the map of the last group with a lost replica. */
     struct shard_replacement_facts facts;
 };

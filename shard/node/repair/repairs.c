@@ -9,6 +9,7 @@
  */
 #include <string.h>
 
+#include "base/hash.h"
 #include "cluster/repair.h"
 #include "shard/node/repair/repair_int.h"
 
@@ -108,8 +109,9 @@ static size_t plan_for_cluster(struct node_repair *repair, struct cluster_replac
     struct consensus_info info;
     struct shard_replacement_facts *facts = &repair->repairs.facts;
     facts->is_planner = node_replica_info(node, CLUSTER_PLACEMENT_GROUP, &info) && info.serving;
-    facts->blocked_count = 0;
     if (!facts->is_planner) {
+        facts->blocked_count = 0;
+        repair->repairs.idle_hash = 0;
         repair->repairs.followed_ms = node->now_ms;
         repair->repairs.awaited_count = 0;
         return 0;
@@ -121,11 +123,19 @@ static size_t plan_for_cluster(struct node_repair *repair, struct cluster_replac
         any |= liveness[i] == CLUSTER_DEAD || node->map.nodes[i].state != CLUSTER_NODE_ACTIVE;
     }
     uint32_t dead = grant_grace(repair, liveness);
+    /* A zone may be down for days, and each plan then tries all nodes for all groups in vain. */
+    uint64_t hash = base_hash_seeded(
+        base_bytes_of(liveness, node->map.node_count * sizeof(*liveness)), node->map.version);
+    if (hash == repair->repairs.idle_hash)
+        return 0;
+    repair->repairs.idle_hash = hash;
+    facts->blocked_count = 0;
     repair->repairs.awaited_count = any && note_blocked(repair, liveness) ? dead : 0;
     if (!any)
         return 0;
     size_t count = cluster_repair_plan(&node->map, liveness, list, REPAIRS_MAX);
     if (count > 0) {
+        repair->repairs.idle_hash = 0; /* The order may get lost. */
         uint32_t from = cluster_map_find_replica(&node->map, list[0].replica)->node;
         note_order(
             repair, from, count,

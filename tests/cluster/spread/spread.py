@@ -95,7 +95,8 @@ def labels_change(cluster):
 
 def a_machine_is_replaced(cluster):
     """Repair gives the first new node all replicas of the dead machine. The second one still gets its share."""
-    cluster.settings["replace_after"] = "2s"
+    # With a shorter time, one node may count as dead before the other one counts as silent.
+    cluster.settings["replace_after"] = "7s"
     cluster.create_six(shards=5)
     assert cluster.is_apart() and set(cluster.column("replicas").values()) == {3}
     before = cluster.replicas()

@@ -268,32 +268,38 @@ static void print_command(const struct install *install, const char *before, con
     printf("\n");
 }
 
+static void print_wiped(const struct install *install, const struct admin_setup_process *node)
+{
+    char address[NET_CLUSTER_SEED_SIZE];
+    if (admin_host_address(install->wishes->host, admin_setup_port(install->wishes, node), address))
+        printf("%s was empty, so %s is a new node. If its disk was only not mounted, stop\n"
+               "the node, mount the disk, and start it again. If a cluster has lost a node there:\n"
+               "  torc-admin node replace NUMBER --with %s --profile PROFILE\n",
+               node->dir, node->name, address);
+}
+
 static void print_next_steps(const struct install *install)
 {
     const struct admin_setup_wishes *wishes = install->wishes;
     char address[NET_CLUSTER_SEED_SIZE];
-    bool has_new = false, has_wiped = false;
+    bool has_new = false;
     for (const struct step *step = install->steps; step < install->steps + install->count; step++) {
-        has_new = has_new || step->is_formatted;
-        has_wiped = has_wiped || (step->is_formatted && !step->is_new);
+        has_new = has_new || (step->is_formatted && step->is_new);
+        if (step->is_formatted && !step->is_new)
+            print_wiped(install, &step->process);
     }
     if (wishes->host != NULL && wishes->routers > 0 &&
         admin_host_port(&install->invite->cluster, wishes->host) == 0)
-        printf(
-            "note: the invite's hosts lack %s. If its certificate does too, clients refuse these "
-            "routers:\n  torc-admin cluster cert --hosts %s --profile PROFILE\n",
-            wishes->host, wishes->host);
-    if (has_wiped)
-        printf("note: a data directory was empty, so its node is a new one. If its disk was only "
-               "not mounted, stop\nthe node, mount the disk, and start it again.\n");
+        printf("note: the invite's hosts lack %s. If its certificate does too, clients refuse "
+               "these routers:\n  torc-admin cluster cert --hosts %s --profile PROFILE\n",
+               wishes->host, wishes->host);
     if (has_new && admin_host_address(wishes->host, (unsigned)wishes->port, address))
         printf(
             "New nodes wait for one of these commands, on the machine that has the profile:\n"
             "  torc-admin init --profile PROFILE  # for a new cluster, when all hosts are set up\n"
             "  torc-admin node add %s --profile PROFILE  # to join a running cluster\n"
-            "  torc-admin node replace NUMBER --with HOST:PORT --profile PROFILE  # for a lost "
-            "node\n",
-            address);
+            "  torc-admin node replace NUMBER --with %s --profile PROFILE  # for a lost node\n",
+            address, address);
     if (install->needs_restart)
         print_command(install, "The changes need a restart, on one machine at a time:", "restart");
     if (has_new && !install->machine->systemd)

@@ -17,7 +17,7 @@ from pathlib import Path
 import redis
 
 import packaged
-from packaged import run, wait_until
+from packaged import run, succeeds, wait_until
 
 HOSTS = "abcde"
 HOME = Path("/run/home")  # The folder of the case. Users other than root cannot reach its real path.
@@ -198,7 +198,8 @@ class Load(threading.Thread):
             time.sleep(0.005)
 
     def move(self, host):
-        """Returns when the writes go there, and succeed."""
+        """Waits for the routers there, as a load balancer does. Returns when the writes go there, and succeed."""
+        wait_until(lambda: succeeds(client(host).get, "count") is not False, f"{host} serves")
         self.host, before = host, len(self.acknowledged)
         wait_until(lambda: len(self.acknowledged) > before + 20, f"writes through {host}")
 

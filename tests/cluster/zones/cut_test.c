@@ -6,7 +6,7 @@
  *     cut_test --measure DELAY_MS [SETTING=VALUE...]
  *
  * does the same with another delay and other settings, and allows any outage. It first watches the whole cluster
- * for 30 s, and prints its figures in the last line.
+ * for 20 s, and prints its figures in the last line.
  */
 #include <string.h>
 
@@ -128,7 +128,7 @@ static void watch(char *ret_text, size_t text_size)
     shell(0, "sleep 3");
     json_int_t rounds = count_rounds();
     uint64_t from_ns = cluster_now_ns();
-    shell(0, "sleep 30");
+    shell(0, "sleep 20");
     for (size_t i = 0; i < SHARDS; i++) {
         uint64_t own_ns = probe_latency(probes[i], from_ns, 99);
         median_ns += probe_latency(probes[i], from_ns, 50) / SHARDS;
@@ -136,6 +136,8 @@ static void watch(char *ret_text, size_t text_size)
     }
     snprintf(ret_text, text_size, "write_p50_ms=%.1f write_p99_ms=%.1f needless_elections=%lld ",
              (double)median_ns / MS_NS, (double)slow_ns / MS_NS, count_rounds() - rounds);
+    /* A leader that hands its shard over causes an election too. These lines tell the two apart. */
+    shell(0, "cd '%s'; date -u; grep -hE 'event=(leads|node_slow)' s?.log | sort", hosts_dir());
 }
 
 static void begin(unsigned delay_ms, char **assignments)

@@ -124,7 +124,6 @@ static uint64_t cut_off(unsigned zone, struct workload *workload)
 static void watch(char *ret_text, size_t text_size)
 {
     uint64_t median_ns = 0, slow_ns = 0;
-    shell_admin(0, "leader balance");
     shell(0, "sleep 3");
     json_int_t rounds = count_rounds();
     uint64_t from_ns = cluster_now_ns();
@@ -142,7 +141,9 @@ static void watch(char *ret_text, size_t text_size)
 
 static void begin(unsigned delay_ms, char **assignments)
 {
-    static char nodes[SETTINGS_SIZE] = "replace_after: 4s\n", router[SETTINGS_SIZE];
+    /* The hand-overs of the automatic balance would count as needless elections. */
+    static char nodes[SETTINGS_SIZE] = "replace_after: 4s\nleader_balance: false\n";
+    static char router[SETTINGS_SIZE];
     for (; *assignments != NULL; assignments++) {
         const char *text = *assignments, *value = strchr(text, '=');
         CLUSTER_CHECK(value != NULL);
@@ -166,7 +167,6 @@ int main(int argc, char **argv)
                                                                           .threads = 6,
                                                                           .registers = 24,
                                                                           .counters = 6,
-                                                                          .once_percent = 10,
                                                                           .timeout_ms = 20000,
                                                                           .pause_us = 2000,
                                                                           .ops_per_key_max = 20000,

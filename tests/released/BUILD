@@ -25,6 +25,7 @@ load("//tests/cluster:defs.bzl", "torc_cluster_test")
         "3047073",
         "81d0bf0",
         "57f6818",
+        "7232ca0",
     ]
 ]
 

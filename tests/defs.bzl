@@ -2,6 +2,27 @@
 
 load("@rules_cc//cc:defs.bzl", "cc_binary", "cc_test")
 
+# Each of these needs seconds of a processor, and up to minutes with the sanitizers. They get the tag `slow`.
+SLOW = [
+    "tests/lockstep:faults_test",
+    "tests/traffic:traffic_test",
+    "tests/unit/benchmarks:allocations_test",
+    "tests/unit/history:check_test",
+    "tests/unit/move:mover_speed_test",
+    "tests/unit/shard:machine/machine_random_test",
+    "tests/unit/shard:machine/work_test",
+    "tests/unit/shard:node/backup/verify_test",
+    "tests/unit/shard:node/groups/three_phase_test",
+    "tests/unit/shard:node/health/balance_test",
+    "tests/unit/shard:node/lifecycle/removals_test",
+    "tests/unit/shard:node/lifecycle/renewal_random_test",
+    "tests/unit/shard:node/repair/repair_test",
+    "tests/unit/shard:node/sizes_test",
+    "tests/unit/shard:renewal_planted_test",
+    "tests/unit/store/driver:rot_test",
+    "tests/unit/txn:protocol_test",
+]
+
 def torc_unit_test(name, srcs = None, deps = [], size = "small", tags = [], data = [], args = []):
     """A Criterion suite: tests/unit/MODULE/X_test.c tests MODULE/X.c."""
     cc_test(
@@ -10,7 +31,7 @@ def torc_unit_test(name, srcs = None, deps = [], size = "small", tags = [], data
         args = ["-j1", "--short-filename"] + args,
         data = data,
         size = size,
-        tags = ["unit"] + tags,
+        tags = ["unit"] + tags + (["slow"] if native.package_name() + ":" + name in SLOW else []),
         deps = deps + ["//base", "//base:criterion", "//tests/lib:test_body"],
     )
 

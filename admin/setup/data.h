@@ -10,8 +10,7 @@
 
 /* Changes nothing. Refuses a directory that is neither empty nor a node of this cluster. One whose
  * formatting by an earlier run was cut off counts as empty. */
-int admin_setup_data_look(const struct admin_setup_machine *machine,
-                          const struct admin_setup_process *node,
+int admin_setup_data_look(const struct admin_setup_process *node,
                           const struct net_cluster_file *cluster, bool *ret_is_empty);
 
 /* Formats the directory if it is empty, and then sets *ret_formatted. Stops a node that has lost it. */

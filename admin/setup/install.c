@@ -106,11 +106,11 @@ static int check_data(const struct install *install, const struct admin_setup_pr
     }
     const struct net_cluster_file *cluster = &install->invite->cluster;
     admin_setup_process_of(install->machine, &install->earlier, node->kind, node->number, &before);
-    if (admin_setup_data_look(install->machine, node, cluster, &is_empty) != 0)
+    if (admin_setup_data_look(node, cluster, &is_empty) != 0)
         return 2;
     if (!is_empty || strcmp(before.dir, node->dir) == 0 || access(node->settings, F_OK) != 0)
         return 0;
-    if (admin_setup_data_look(install->machine, &before, cluster, &was_empty) == 0 && was_empty)
+    if (admin_setup_data_look(&before, cluster, &was_empty) == 0 && was_empty)
         return 0;
     return admin_refuse("%s has its data in %s, and would start without it. Stop it, move the data "
                         "to %s, and repeat this command",

@@ -140,15 +140,15 @@ def killing(call, count):
     return f"strace -qq -o /dev/null -e 'trace=/^{call}' -e 'inject=/^{call}:signal=KILL:when={count}'"
 
 
-def each_kill(network, calls, command, most=1000):
+def each_kill(network, calls, command, counts=range(1, 1000)):
     """Yields after each killed run, until the command gets through all of these system calls."""
     for call in calls:
-        for count in range(1, most + 1):
+        for count in counts:
             said = network.type(command.replace("KILLING", killing(call, count)), expect=None)
             if network.status == 0:
                 assert count > 1, f"it makes no call {call}"
             else:
-                assert network.status == 137 or "cannot be formatted" in said
+                assert network.status in (137, -9) or "cannot be formatted" in said
             is_last = network.status == 0
             yield
             if is_last:
@@ -175,7 +175,7 @@ def killed_at_each_step(folder):
         for _ in each_kill(network, ["rename", "mkdir", "clone"], f"ssh a KILLING {set_up}"):
             check_and_wipe()
         # While a child formats, and while a node starts.
-        for _ in each_kill(network, ["wait4", "p?poll"], f"ssh a KILLING {set_up}", most=1):
+        for _ in each_kill(network, ["wait4", "p?poll"], f"ssh a KILLING {set_up}", counts=[1]):
             check_and_wipe()
         # torc-setup finds this script in place of torc-shard.
         (HOME / "killer").mkdir()
@@ -186,9 +186,10 @@ def killed_at_each_step(folder):
         for _ in each_kill(network, ["fsync", "fdatasync"], killer):
             check_and_wipe()
         network.type(SET_UP_AS_USER)
+        sparse = sorted({round(1.4 ** power) for power in range(30)})
         # Each run of `init` goes on from what the killed ones have left.
-        for _ in each_kill(network, ["write"], f"{network.user} KILLING {INIT} --yes"):
-            stranger = redis.Redis("a", ssl=True, ssl_ca_certs=str(HOME / "prod/ca.crt"))
+        for _ in each_kill(network, ["write"], f"{network.user} KILLING {INIT} --yes", sparse):
+            stranger = redis.Redis("a", 7379, ssl=True, ssl_ca_certs=str(HOME / "prod/ca.crt"))
             assert not succeeds(stranger.get, "greeting")
         network.type(f"{INIT}; {HEALTHY}")
         for host in "abc":

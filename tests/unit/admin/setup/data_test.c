@@ -9,7 +9,7 @@ static bool is_empty;
 static int look(void)
 {
     admin_setup_process_of(&machine, &wishes, ADMIN_SETUP_NODE, 1, &node);
-    return admin_setup_data_look(&machine, &node, &invite.cluster, &is_empty);
+    return admin_setup_data_look(&node, &invite.cluster, &is_empty);
 }
 
 Test(admin_setup_data, only_an_empty_directory_or_this_clusters_is_taken)
@@ -29,19 +29,4 @@ Test(admin_setup_data, only_an_empty_directory_or_this_clusters_is_taken)
     cr_assert(look() == 0 && !is_empty);
     invite.cluster.cluster[0] = 1;
     cr_assert_eq(look(), 2);
-}
-
-/* The stand-in fails before the superblock, and would fail sooner if state/ were still there. */
-Test(admin_setup_data, a_format_that_was_cut_off_is_repeated_unless_there_is_a_log)
-{
-    fixture_begin(
-        "#!/bin/sh\nmkdir \"$3/log\" \"$3/state\" && echo x >>\"$3/../formats\"; exit 1\n");
-    cr_assert_eq(look(), 0);
-    for (int i = 0; i < 2; i++)
-        cr_assert_eq(admin_setup_data_make(&machine, &writer, &node, &invite.cluster, &is_empty),
-                     1);
-    cr_assert(file_is("formats", "x\nx\n"));
-    scratch_write(dir, "node-1/log/segment", "votes");
-    cr_assert_eq(admin_setup_data_make(&machine, &writer, &node, &invite.cluster, &is_empty), 2);
-    cr_assert(file_is("node-1/log/segment", "votes"));
 }

@@ -72,6 +72,8 @@ cc_library(
     testonly = True,
     srcs = [
         "trio.c",
+        "trio_disk.c",
+        "trio_internal.h",
         "trio_look.c",
     ],
     hdrs = ["trio.h"],

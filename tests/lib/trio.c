@@ -11,88 +11,9 @@
 #include "cluster/codec.h"
 #include "ring/token.h"
 #include "shard/placement/placement.h"
+#include "tests/lib/trio_internal.h"
 #include "tests/sim/store/sim_kv.h"
 #include "wire/body.h"
-
-enum { TRIO_GROUPS_MAX = 64, TRIO_VNODE_BITS = 6, TRIO_POOL_SIZE = 64 * 1024 * 1024 };
-
-struct trio_record { /* A record on the node's disk. */
-    struct store_record record;
-    uint8_t *payload;
-};
-
-struct trio_host {
-    struct shard_node *node; /* NULL while the node is dead or retired. */
-    struct base_pool pool;
-    struct store_kv *kv;
-    struct wire_id storage;
-    uint32_t incarnation;
-    bool is_renumbered; /* It runs as `number`, and not under its place in the trio. */
-    uint32_t number, given_number;
-    struct trio_record *disk;
-    size_t disk_count, disk_capacity;
-    /* By group: the disk no longer has entries up to this slot. */
-    uint64_t trimmed[TRIO_GROUPS_MAX];
-    uint64_t batch;
-    size_t saved_count;
-    uint64_t saved_batch;
-    uint32_t saved_incarnation;
-    bool isolated, holds;
-    /* Log batches that wait for trio_disk_hold(false). */
-    struct shard_log_batch *held[TRIO_HELD_MAX];
-    uint32_t held_count;
-    /* Feature level that marks the data, and the one that waits to be stored. 0: none. */
-    uint32_t level, held_level;
-    bool loses_marks;
-    const char *fatal;
-    char fatal_text[512];
-    bool retired;
-    uint32_t restless_turns; /* Consecutive turns that asked for the next one at once. */
-};
-
-enum { TRIO_LOADS_MAX = 16, TRIO_RESTLESS_MAX = 50 };
-
-struct trio_message {
-    uint32_t from, to; /* Node ids. 0: the client. */
-    /* Route by which the receiver answers: the sender's node id, or TRIO_CLIENT_ROUTE. */
-    uint64_t route;
-    bool on_dealer; /* An answer, which arrives on the connection that the receiver opened. */
-    uint8_t *bytes;
-    size_t size;
-};
-
-struct trio {
-    struct counting counting;
-    const struct base_allocator *allocator;
-    struct trio_host hosts[TRIO_NODES];
-    uint32_t group_count;
-    struct wire_id cluster;
-    struct cluster_map map;
-    struct {
-        uint32_t group; /* 0: no answer named an owner, so the first map's counts. */
-        uint64_t epoch;
-    } learned[1 << TRIO_VNODE_BITS]; /* By vnode: the owner that an answer or a newer map named. */
-    const struct access_caller *caller;
-    struct base_builder last_bytes; /* The newest message to the client. Empty: it was taken. */
-    struct wire_envelope last;
-    struct shard_audit audit;
-    uint64_t audit_count;
-    uint64_t now_ms;
-    struct trio_message *queue;
-    size_t queue_count, queue_capacity;
-    uint64_t client_number, sequence;
-    struct trio_answer answer;
-    uint64_t answers, done;
-    struct trio_result result;
-    Torc__Wire__StatusReply *status;
-    Torc__Wire__Welcome *welcome;
-    enum wire_type lost;
-    uint64_t sent[UINT8_MAX + 1], sent_to_a_life[UINT8_MAX + 1];
-    uint64_t loads, syncs;
-    size_t largest;
-    struct shard_node_config config;
-    struct wire_arena *arena;
-};
 
 enum { TRIO_WALL_OFFSET_MS = 1000000 };
 
@@ -109,178 +30,7 @@ static struct shard_timing timing(void)
                                  .reads_max = 256};
 }
 
-/* ---- Disk ---- */
-
-static void disk_write(struct trio *trio, struct trio_host *host, struct shard_log_batch *log)
-{
-    for (size_t i = 0; i < log->record_count; i++) {
-        host->disk = base_array_reserve(trio->allocator, host->disk, &host->disk_capacity,
-                                        host->disk_count + 1, sizeof(*host->disk));
-        struct trio_record *kept = &host->disk[host->disk_count++];
-        *kept = (struct trio_record){.record = log->records[i]};
-        if (log->records[i].payload.size == 0)
-            continue;
-        kept->payload = base_alloc(trio->allocator, log->records[i].payload.size);
-        memcpy(kept->payload, log->records[i].payload.data, log->records[i].payload.size);
-        kept->record.payload.data = kept->payload;
-    }
-    host->batch++;
-    trio->syncs++;
-}
-
-static void disk_store(struct trio *trio, struct trio_host *host, struct shard_log_batch *log)
-{
-    disk_write(trio, host, log);
-    shard_node_stored(host->node, log, host->batch, trio->now_ms);
-}
-
-static void disk_mark(struct trio *trio, struct trio_host *host, uint32_t level)
-{
-    host->level = level;
-    shard_node_level_stored(host->node, level, trio->now_ms);
-}
-
-void trio_disk_hold(struct trio *trio, uint32_t node, bool holds)
-{
-    struct trio_host *host = &trio->hosts[node - 1];
-    host->holds = holds;
-    for (uint32_t i = 0; i < host->held_count; i++)
-        disk_store(trio, host, host->held[i]);
-    host->held_count = 0;
-    if (host->held_level != 0)
-        disk_mark(trio, host, host->held_level);
-    host->held_level = 0;
-}
-
-static bool disk_keeps(const struct trio_host *host, const struct store_record *record)
-{
-    bool entry = record->kind == STORE_RECORD_ENTRY || record->kind == STORE_RECORD_LEARNED;
-    return !entry || record->slot > host->trimmed[record->group];
-}
-
-uint64_t trio_trimmed(const struct trio *trio, uint32_t node, uint32_t group)
-{
-    return trio->hosts[node - 1].trimmed[group];
-}
-
-/* ---- Processes and their data ---- */
-
-static void disk_cut(struct trio *trio, struct trio_host *host, size_t count)
-{
-    TORC_ASSERT(host->node == NULL);
-    while (host->disk_count > count) {
-        struct trio_record *last = &host->disk[--host->disk_count];
-        base_free(trio->allocator, last->payload, last->record.payload.size);
-    }
-}
-
-void trio_disk_save(struct trio *trio, uint32_t id)
-{
-    struct trio_host *host = &trio->hosts[id - 1];
-    host->saved_count = host->disk_count;
-    host->saved_batch = host->batch;
-    host->saved_incarnation = host->incarnation;
-}
-
-void trio_disk_restore(struct trio *trio, uint32_t id)
-{
-    struct trio_host *host = &trio->hosts[id - 1];
-    disk_cut(trio, host, host->saved_count);
-    host->batch = host->saved_batch;
-    host->incarnation = host->saved_incarnation;
-}
-
-void trio_disk_empty(struct trio *trio, uint32_t id)
-{
-    disk_cut(trio, &trio->hosts[id - 1], 0);
-}
-
-void trio_format(struct trio *trio, uint32_t id)
-{
-    struct trio_host *host = &trio->hosts[id - 1];
-    trio_disk_empty(trio, id);
-    store_kv_close(host->kv);
-    host->kv = store_sim_kv_new(trio->allocator, id);
-    host->incarnation = 0;
-    host->level = 0;
-    trio_storage_change(trio, id);
-}
-
-void trio_disk_rot(struct trio *trio, uint32_t id, uint32_t group)
-{
-    struct trio_host *host = &trio->hosts[id - 1];
-    TORC_ASSERT(host->node == NULL);
-    for (size_t i = 0; i < host->disk_count; i++) {
-        struct trio_record *kept = &host->disk[i];
-        if (kept->record.kind != STORE_RECORD_REPLICA || kept->record.group != group)
-            continue;
-        base_free(trio->allocator, kept->payload, kept->record.payload.size);
-        kept->payload = NULL;
-        kept->record.payload = base_bytes_of(NULL, 0);
-        /* The log reports a record that it cannot read as this kind. */
-        kept->record.kind = STORE_RECORD_DAMAGE;
-    }
-}
-
-void trio_disk_damage(struct trio *trio, uint32_t id, uint32_t group)
-{
-    struct trio_host *host = &trio->hosts[id - 1];
-    TORC_ASSERT(host->node == NULL);
-    for (size_t i = host->disk_count; i-- > 0;) {
-        struct store_record *record = &host->disk[i].record;
-        if (record->kind != STORE_RECORD_ENTRY || record->group != group)
-            continue;
-        record->kind = STORE_RECORD_DAMAGE;
-        return;
-    }
-}
-
-struct base_bytes trio_disk_birth(struct trio *trio, uint32_t id, uint32_t group)
-{
-    const struct trio_host *host = &trio->hosts[id - 1];
-    for (size_t i = 0; i < host->disk_count; i++) {
-        const struct store_record *record = &host->disk[i].record;
-        if (record->kind == STORE_RECORD_REPLICA && record->group == group)
-            return record->payload;
-    }
-    return base_bytes_of(NULL, 0);
-}
-
-void trio_storage_change(struct trio *trio, uint32_t id)
-{
-    TORC_ASSERT(trio->hosts[id - 1].node == NULL);
-    trio->hosts[id - 1].storage.bytes[0] ^= 0x80;
-}
-
-/* Loads the newest record of each slot from load->first on. Ends before the first missing slot. */
-static void disk_load(struct trio *trio, struct trio_host *host, const struct shard_load *load)
-{
-    struct consensus_entry entries[64];
-    uint32_t count = 0;
-    for (uint64_t slot = load->first; slot <= load->last && count < 64; slot++) {
-        const struct store_record *found = NULL;
-        for (size_t i = 0; i < host->disk_count; i++) {
-            const struct store_record *record = &host->disk[i].record;
-            bool entry = record->kind == STORE_RECORD_ENTRY || record->kind == STORE_RECORD_LEARNED;
-            if (entry && record->group == load->group && record->slot == slot &&
-                disk_keeps(host, record))
-                found = record;
-        }
-        if (found == NULL)
-            break;
-        entries[count] = (struct consensus_entry){.slot = slot,
-                                                  .generation = found->generation,
-                                                  .origin = found->origin,
-                                                  .kind = (enum consensus_entry_kind)found->tag};
-        if (consensus_entry_has_value(entries[count].kind))
-            entries[count].value = base_buffer_copy(&host->pool, found->payload);
-        count++;
-    }
-    trio->loads += count > 0;
-    shard_node_loaded(host->node, load->group, entries, count, trio->now_ms);
-    for (uint32_t i = 0; i < count; i++)
-        base_buffer_unref(entries[i].value);
-}
+/* ---- Processes ---- */
 
 static struct shard_node_config config_usual(void)
 {
@@ -308,7 +58,7 @@ static void note_loadable(const struct trio_host *host, struct shard_recovery *r
         for (size_t at = 0; at < host->disk_count; at++) {
             const struct store_record *record = &host->disk[at].record;
             bool entry = record->kind == STORE_RECORD_ENTRY || record->kind == STORE_RECORD_LEARNED;
-            if (entry && record->group == group && disk_keeps(host, record) &&
+            if (entry && record->group == group && trio_host_keeps(host, record) &&
                 (first == 0 || record->slot < first))
                 first = record->slot;
         }
@@ -328,7 +78,7 @@ const char *trio_start_fails(struct trio *trio, uint32_t id)
     host->incarnation++;
     struct shard_recovery *recovery = shard_recovery_new(host->kv, &host->pool, trio->allocator);
     for (size_t i = 0; i < host->disk_count; i++)
-        if (disk_keeps(host, &host->disk[i].record))
+        if (trio_host_keeps(host, &host->disk[i].record))
             shard_recovery_record(recovery, &host->disk[i].record);
     note_loadable(host, recovery);
     struct shard_node_config config = trio->config;
@@ -613,14 +363,14 @@ static void turn(struct trio *trio, uint32_t id)
         TORC_ASSERT(host->held_count < TRIO_HELD_MAX);
         host->held[host->held_count++] = ready.log;
     } else if (ready.log != NULL) {
-        disk_store(trio, host, ready.log);
+        trio_host_store(trio, host, ready.log);
     }
     if (ready.level != 0 && host->holds)
         host->held_level = ready.level;
     else if (ready.level != 0 && !host->loses_marks)
-        disk_mark(trio, host, ready.level);
+        trio_host_mark(trio, host, ready.level);
     for (size_t i = 0; i < load_count; i++)
-        disk_load(trio, host, &loads[i]);
+        trio_host_load(trio, host, &loads[i]);
     shard_node_check(host->node);
 }
 

@@ -23,7 +23,7 @@ enum { ROUTER_CLIENTS_TEXT_SIZE = TLS_TEXT_SIZE };
 struct router_clients_config {
     /* "127.0.0.1:7379". One of the two may be NULL or empty, and then has no port. */
     const char *listen, *tls_listen;
-    bool reuse_port; /* Other routers may listen on both too. */
+    bool reuse_port;               /* Other routers may listen on both too. */
     struct tls_context_config tls; /* Its texts are borrowed until router_clients_close. */
     bool insecure; /* TLS clients of other machines need neither a certificate nor a password. */
     uint32_t clients_max;

@@ -9,3 +9,11 @@ torc_unit_test(
     name = "newcomers_test",
     deps = ["//admin/nodes"],
 )
+
+torc_unit_test(
+    name = "rule_test",
+    deps = [
+        "//admin/nodes",
+        "//tests/lib:simple_map",
+    ],
+)

@@ -46,7 +46,7 @@ static enum torc_status give(uint32_t id, uint32_t meant, uint32_t number)
 
 Test(node_init, a_node_takes_a_number_for_its_storage_id)
 {
-    strcpy(trio_config(trio)->host, "db1");
+    memcpy(trio_config(trio)->host, "db1", sizeof("db1"));
     restart_as(1, 0);
     cr_assert_eq(trio_status(trio, 1)->node, 0);
     cr_assert_str_eq(trio_status(trio, 1)->host, "db1");

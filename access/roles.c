@@ -49,6 +49,8 @@ static struct right right_of(enum wire_type type, const ProtobufCMessage *body)
         return (struct right){ADMIN, "give nodes a first map"};
     case WIRE_TYPE_BACKUP:
         return (struct right){ADMIN, "back up or verify data"};
+    case WIRE_TYPE_RECOVER:
+        return (struct right){ADMIN, "recover from a lost majority"};
     default:
         return (struct right){0, "send the messages of nodes"};
     }

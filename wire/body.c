@@ -150,6 +150,10 @@ const ProtobufCMessageDescriptor *wire_body_descriptor(enum wire_type type)
         return &torc__wire__access_request__descriptor;
     case WIRE_TYPE_ACCESS:
         return &torc__wire__access_reply__descriptor;
+    case WIRE_TYPE_RECOVER:
+        return &torc__wire__recover__descriptor;
+    case WIRE_TYPE_RECOVER_REPLY:
+        return &torc__wire__recover_reply__descriptor;
     }
     TORC_ASSERT(!"a message type without a body");
     return NULL;

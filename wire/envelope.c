@@ -167,6 +167,10 @@ const char *wire_type_name(enum wire_type type)
         return "access";
     case WIRE_TYPE_DENIED:
         return "denied";
+    case WIRE_TYPE_RECOVER:
+        return "recover";
+    case WIRE_TYPE_RECOVER_REPLY:
+        return "recover_reply";
     }
     return "unknown";
 }

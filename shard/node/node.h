@@ -33,6 +33,9 @@ struct shard_node; /* Opaque. */
 struct monitor_page;
 
 struct shard_node_ready {
+    /* Not empty: the node's part in a recovery (docs/adr/0039) has changed. The driver syncs these bytes
+     * before it does anything else with this ready, also if `fatal` is set. */
+    struct base_bytes note;
     const struct shard_send *sends;
     size_t send_count;
     struct shard_log_batch *log;    /* The driver writes and syncs this; NULL: nothing. */

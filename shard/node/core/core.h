@@ -93,6 +93,32 @@ struct node_access {
     uint32_t ask_count;
 };
 
+struct node_stopped { /* A replica that a recovery has stopped. */
+    uint32_t group;
+    uint32_t number; /* The last run that has stopped it. */
+    uint64_t replica;
+    bool has_time; /* FORCE has begun to change its state, whose time was `time_ms`. */
+    uint64_t time_ms;
+};
+
+/* What the node has promised to runs of `torc-admin recover`. The driver keeps it in a file. */
+struct node_note {
+    uint32_t number;  /* The last run. 0: there was none. */
+    uint32_t lost_in; /* Not 0: this recovery has left the node out. */
+    uint64_t run;
+    struct wire_id *survivors; /* Their storage ids. */
+    size_t survivor_count, survivors_capacity;
+    struct node_stopped *stopped; /* Ascending by group. */
+    size_t stopped_count, stopped_capacity;
+};
+
+struct node_fence {
+    struct node_note note;
+    uint32_t hold; /* The note's number until the map says that this recovery has ended. Else 0. */
+    bool is_unsaved;           /* The next ready has the note. */
+    struct base_bytes encoded; /* The note in the last ready. */
+};
+
 struct node_open_audit { /* A change whose answer has not been sent. */
     uint64_t route, id;
     struct shard_audit audit;
@@ -164,6 +190,7 @@ struct node_core {
     uint64_t nodes_version; /* Older maps may have other nodes or addresses. */
     struct node_level level;
     struct node_access access;
+    struct node_fence fence;
     struct node_audits audits;
     uint32_t place_node;   /* The leader of group 0 that the last answer named; 0: none. */
     uint32_t place_rounds; /* How often this node has asked for a change of the map. */
@@ -173,6 +200,41 @@ struct node_core {
     struct node_log log;
     struct node_sends sends;
 };
+
+/* Whether a recovery is under way. Then the node deletes no replica, and its leaders propose no step of a
+ * move, no PREPARE, and no change of members or of the map. */
+static inline bool node_holds(const struct node_core *node)
+{
+    return node->fence.hold != 0;
+}
+
+/* note.c */
+/* `ret_note` must be zeroed. TORC_DAMAGED: the bytes are no note. */
+enum torc_status node_note_decode(struct base_bytes bytes, const struct base_allocator *allocator,
+                                  struct node_note *ret_note) TORC_MUST_CHECK;
+struct base_bytes node_note_encode(const struct node_note *note, /* The caller frees the bytes. */
+                                   const struct base_allocator *allocator);
+void node_note_fini(struct node_note *note, const struct base_allocator *allocator);
+bool node_note_has_survivor(const struct node_note *note, const struct wire_id *storage);
+/* NULL: the note has no replica of the group. */
+struct node_stopped *node_note_find(const struct node_note *note, uint32_t group);
+
+/* fence.c */
+/* Takes the note of an earlier process. TORC_DAMAGED: it does not decode. */
+enum torc_status node_fence_init(struct node_core *node, struct base_bytes note) TORC_MUST_CHECK;
+void node_fence_free(struct node_core *node);
+/* Replaces the note, and owns the new one. */
+void node_set_note(struct node_core *node, const struct node_note *note);
+/* Adds the replica to the note, or replaces the one of its group. */
+void node_note_stopped(struct node_core *node, const struct node_stopped *stopped);
+/* Returns the encoded note if it has changed since the last call. Valid until the next call. */
+struct base_bytes node_finish_note(struct node_core *node);
+/* Call it for each new map. */
+void node_update_hold(struct node_core *node);
+/* Whether a recovery has left out the node with this id and storage id. */
+bool node_shuts_out(const struct node_core *node, uint32_t id, const struct wire_id *storage);
+/* Ends the node for good, unless it has survived this recovery, or has joined the cluster after it. */
+void node_retire(struct node_core *node, uint32_t recovery);
 
 /* log.c */
 struct shard_log_batch *node_take_batch(struct node_core *node);
@@ -229,6 +291,13 @@ void node_free_audits(struct node_core *node);
 /* Queues a message to the node `to`, or to the route if `to` is 0. */
 void node_send(struct node_core *node, uint32_t to, uint64_t route, enum wire_type type,
                const ProtobufCMessage *body, struct base_bytes payload);
+/* Answers a step of a recovery. Sets `id` in the reply. */
+void node_send_recover_reply(struct node_core *node, uint64_t route,
+                             const Torc__Wire__Recover *request, Torc__Wire__RecoverReply *reply);
+/* The same for an answer that has only a status and a text. */
+void node_send_recover_status(struct node_core *node, uint64_t route,
+                              const Torc__Wire__Recover *request, enum torc_status status,
+                              const char *text);
 /* Returns the outbox in which groups collect their messages to a peer. NULL: there is no such peer. */
 struct shard_codec_outbox *node_outbox(struct node_core *node, uint32_t peer_id);
 /* Adds the pulse to the next message of consensus to the peer, with this node's times of then. */

@@ -67,6 +67,9 @@ struct node_replica {
     uint64_t replica; /* Its id. */
     bool dirty;       /* It has work for the next turn. */
     uint64_t trimmed; /* The log was told to drop entries up to this slot. */
+    /* A recovery has stopped it. It gets no messages and no ticks, but applies decided entries. */
+    bool is_stopped;
+    uint32_t unstored_count; /* Batches with its records that are not durable yet. */
 
     /* All parts read these fields. lifecycle/ sets the first one, and groups/ the others. */
     struct cluster_birth birth;
@@ -96,6 +99,9 @@ struct node_replica *node_find_replica(const struct node_core *node, uint32_t gr
 struct node_replica *node_add_replica(struct node_core *node, uint32_t group, uint64_t replica);
 /* Changes the state. Aborts if the diagram above has no such arrow. */
 void node_replica_enter(struct node_replica *replica, enum node_replica_state state);
+
+/* Stops the replica for a recovery, or lets a forced one go on. */
+void node_set_stopped(struct node_core *node, struct node_replica *replica, bool is_stopped);
 
 /* Has the replica run in the next turn. */
 void node_wake_replica(struct node_replica *replica);

@@ -129,6 +129,23 @@ static void send_outbox(struct node_core *node, struct node_peer *peer)
     shard_codec_outbox_clear(peer->outbox);
 }
 
+void node_send_recover_reply(struct node_core *node, uint64_t route,
+                             const Torc__Wire__Recover *request, Torc__Wire__RecoverReply *reply)
+{
+    reply->id = request->id;
+    node_send(node, 0, route, WIRE_TYPE_RECOVER_REPLY, &reply->base, base_bytes_of(NULL, 0));
+}
+
+void node_send_recover_status(struct node_core *node, uint64_t route,
+                              const Torc__Wire__Recover *request, enum torc_status status,
+                              const char *text)
+{
+    Torc__Wire__RecoverReply reply = TORC__WIRE__RECOVER_REPLY__INIT;
+    reply.status = (uint32_t)status;
+    reply.text = (char *)(uintptr_t)text;
+    node_send_recover_reply(node, route, request, &reply);
+}
+
 struct shard_codec_outbox *node_outbox(struct node_core *node, uint32_t peer_id)
 {
     struct node_peer *peer = node_find_peer(node, peer_id);

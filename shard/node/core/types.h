@@ -31,6 +31,8 @@ struct shard_node_config {
     uint64_t recovered_batch; /* The last batch that the log read back. */
     uint64_t lease_max_ms;    /* The longest lease that an earlier process may have granted. */
     uint32_t level;           /* Feature level of the stored data; 0: the lowest. */
+    /* The last `note` of an earlier process's ready. Empty: there was none. Borrowed for the start. */
+    struct base_bytes note;
     SHARD_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_FIELD, BASE_SETTING_FIELD, BASE_SETTING_SKIP)
     struct shard_timing timing;
     struct shard_memory memory; /* For STATUS, and for the records if records_bytes_max is 0. */

@@ -31,12 +31,21 @@ void node_take_installed_state(struct node_core *node, struct node_replica *repl
                                const struct snapshot_start *start);
 /* Ends the replica, and answers all clients that still wait for it. */
 void node_end_replica(struct node_groups *groups, struct node_replica *replica);
+/* Starts consensus and state anew from the rows in the store and from `boot`. The replica must be stopped,
+ * and all its records durable. Statuses of node_start_replica, after which the replica has a trouble. */
+enum torc_status node_restart_replica(struct node_groups *groups, struct node_replica *replica,
+                                      const struct consensus_boot *boot) TORC_MUST_CHECK;
 /* When the replica's next turn is due. */
 uint64_t node_replica_wake_at(const struct node_core *node, const struct node_replica *replica);
 /* Runs one turn of a replica with consensus: its timers, its requests and its decided entries. The
  * replica may find that it is damaged, and that of the placement group may bring a new map. */
 void node_run_replica(struct node_core *node, struct node_replica *replica,
                       struct consensus_info *ret_info);
+
+/* settle.c */
+/* Answers REPORT or SETTLE of the run for which the node holds. */
+void node_settle_receive(struct node_core *node, uint64_t route,
+                         const Torc__Wire__Recover *request);
 
 /* leaders.c */
 void node_receive_transaction(struct node_core *node, const Torc__Wire__Transaction *body,

@@ -69,6 +69,8 @@ Test(wire, body_of_each_type)
                   {WIRE_TYPE_ACCESS_REQUEST, "torc.wire.AccessRequest"},
                   {WIRE_TYPE_ACCESS, "torc.wire.AccessReply"},
                   {WIRE_TYPE_DENIED, "torc.wire.Result"},
+                  {WIRE_TYPE_RECOVER, "torc.wire.Recover"},
+                  {WIRE_TYPE_RECOVER_REPLY, "torc.wire.RecoverReply"},
                   {WIRE_TYPE_BACKUP_REPLY, "torc.wire.Result"}};
     for (size_t i = 0; i < sizeof(bodies) / sizeof(bodies[0]); i++)
         cr_assert_str_eq(wire_body_descriptor(bodies[i].type)->name, bodies[i].name);

@@ -145,6 +145,7 @@ struct consensus_boot {
     uint32_t lease_wait_ms;
     bool installing;    /* The replica begins as after CONSENSUS_INSTALL. */
     uint64_t round_min; /* A predecessor on this node may have used generations up to this round. */
+    bool stands_at_once; /* Its first tick starts an election, because no leader can exist. */
 };
 
 /* ---- Messages ---- */

@@ -41,6 +41,8 @@ struct shard_group {
     bool entry_lent;                   /* The caller is applying the first entry of the queue. */
     bool lacks_rows;                   /* That entry cannot be applied in this turn. */
     uint64_t marked;                   /* Last decided mark that was given to the log. */
+    uint64_t logged_seq,
+        stored_seq; /* The last persist_seq given to the log, and the last durable one. */
     uint64_t pause_slot, resume_at_ms; /* See shard_group_pause_after. BASE_NEVER: no pause. */
     uint64_t wake_at;
     enum torc_status trouble; /* Why the group has stopped. TORC_OK: it has not. */
@@ -136,6 +138,8 @@ enum torc_status shard_group_step(struct shard_group *group, const struct consen
     TORC_ASSERT(!group->reads_lent);
     if (group->trouble != TORC_OK)
         return TORC_DAMAGED;
+    if (event->type == CONSENSUS_PERSISTED)
+        group->stored_seq = event->u.persisted_seq;
     return consensus_step(group->consensus, event);
 }
 
@@ -198,6 +202,7 @@ static void collect_records(struct shard_group *group, const struct consensus_re
 {
     if (ready->persist_seq == 0)
         return;
+    group->logged_seq = ready->persist_seq;
     for (uint32_t i = 0; i < ready->record_count; i++) {
         const struct consensus_entry *entry = &ready->records[i].entry;
         struct store_record record = {.kind = record_kind(ready->records[i].kind),
@@ -507,6 +512,12 @@ void shard_group_end(struct shard_group *group)
 bool shard_group_is_stalled(const struct shard_group *group)
 {
     return group->stall != TORC_OK;
+}
+
+bool shard_group_is_idle(const struct shard_group *group)
+{
+    return group->stored_seq == group->logged_seq && group->queue_count == 0 &&
+           group->batch_slot == 0;
 }
 
 void shard_group_check(const struct shard_group *group)

@@ -137,6 +137,9 @@ void shard_group_end(struct shard_group *group);
 bool shard_group_is_stalled(const struct shard_group *group);
 /* Says why: TORC_BUSY, or TORC_FULL if the disk has no room. TORC_OK: the group is not stalled. */
 enum torc_status shard_group_stall(const struct shard_group *group);
+/* Whether the group has finished the work of its last turn: all its records are durable, and all its decided
+ * entries are applied and written. */
+bool shard_group_is_idle(const struct shard_group *group);
 /* Aborts if an invariant is broken. Linear cost. */
 void shard_group_check(const struct shard_group *group);
 

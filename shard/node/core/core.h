@@ -99,6 +99,7 @@ struct node_stopped { /* A replica that a recovery has stopped. */
     uint64_t replica;
     bool has_time; /* FORCE has begun to change its state, whose time was `time_ms`. */
     uint64_t time_ms;
+    uint64_t kept; /* Not 0: FORCE has begun to apply its entries up to this slot. */
 };
 
 /* What the node has promised to runs of `torc-admin recover`. The driver keeps it in a file. */
@@ -115,6 +116,7 @@ struct node_note {
 struct node_fence {
     struct node_note note;
     uint32_t hold; /* The note's number until the map says that this recovery has ended. Else 0. */
+    uint32_t shut_out_count;   /* Nodes of the map that this node does not hear. */
     bool is_unsaved;           /* The next ready has the note. */
     struct base_bytes encoded; /* The note in the last ready. */
 };
@@ -216,25 +218,35 @@ struct base_bytes node_note_encode(const struct node_note *note, /* The caller f
                                    const struct base_allocator *allocator);
 void node_note_fini(struct node_note *note, const struct base_allocator *allocator);
 bool node_note_has_survivor(const struct node_note *note, const struct wire_id *storage);
+void node_note_add_survivor(struct node_note *note, const struct base_allocator *allocator,
+                            const uint8_t storage[WIRE_ID_SIZE]);
 /* NULL: the note has no replica of the group. */
-struct node_stopped *node_note_find(const struct node_note *note, uint32_t group);
+const struct node_stopped *node_note_find(const struct node_note *note, uint32_t group);
+/* Adds the replica, or replaces the one of its group. */
+void node_note_put(struct node_note *note, const struct base_allocator *allocator,
+                   const struct node_stopped *stopped);
 
 /* fence.c */
 /* Takes the note of an earlier process. TORC_DAMAGED: it does not decode. */
 enum torc_status node_fence_init(struct node_core *node, struct base_bytes note) TORC_MUST_CHECK;
 void node_fence_free(struct node_core *node);
-/* Replaces the note, and owns the new one. */
-void node_set_note(struct node_core *node, const struct node_note *note);
+/* Notes a new run. Each of the survivors has WIRE_ID_SIZE bytes. */
+void node_note_run(struct node_core *node, const Torc__Wire__Recover *fence);
 /* Adds the replica to the note, or replaces the one of its group. */
 void node_note_stopped(struct node_core *node, const struct node_stopped *stopped);
+/* Returns what the note says about the replica, or NULL. Valid until the note changes. */
+const struct node_stopped *node_stopped_of(const struct node_core *node,
+                                           const struct node_replica *replica);
 /* Returns the encoded note if it has changed since the last call. Valid until the next call. */
 struct base_bytes node_finish_note(struct node_core *node);
 /* Call it for each new map. */
 void node_update_hold(struct node_core *node);
 /* Whether a recovery has left out the node with this id and storage id. */
 bool node_shuts_out(const struct node_core *node, uint32_t id, const struct wire_id *storage);
-/* Ends the node for good, unless it has survived this recovery, or has joined the cluster after it. */
-void node_retire(struct node_core *node, uint32_t recovery);
+/* Ends the node for good if a peer's Welcome.lost_in is news to it. */
+void node_told_lost(struct node_core *node, uint32_t recovery);
+/* Ends the node for good, and returns true, if this newer map shows that a recovery has left it out. */
+bool node_retires_for(struct node_core *node, const struct cluster_map *map);
 
 /* log.c */
 struct shard_log_batch *node_take_batch(struct node_core *node);

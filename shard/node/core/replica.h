@@ -69,7 +69,6 @@ struct node_replica {
     uint64_t trimmed; /* The log was told to drop entries up to this slot. */
     /* A recovery has stopped it. It gets no messages and no ticks, but applies decided entries. */
     bool is_stopped;
-    uint32_t unstored_count; /* Batches with its records that are not durable yet. */
 
     /* All parts read these fields. lifecycle/ sets the first one, and groups/ the others. */
     struct cluster_birth birth;

@@ -31,10 +31,12 @@ void node_take_installed_state(struct node_core *node, struct node_replica *repl
                                const struct snapshot_start *start);
 /* Ends the replica, and answers all clients that still wait for it. */
 void node_end_replica(struct node_groups *groups, struct node_replica *replica);
-/* Starts consensus and state anew from the rows in the store and from `boot`. The replica must be stopped,
- * and all its records durable. Statuses of node_start_replica, after which the replica has a trouble. */
-enum torc_status node_restart_replica(struct node_groups *groups, struct node_replica *replica,
-                                      const struct consensus_boot *boot) TORC_MUST_CHECK;
+/* Whether a stopped replica is a follower that has nothing left to store or to apply. */
+bool node_replica_is_at_rest(const struct node_replica *replica);
+/* Starts consensus and state of a stopped replica anew, from its rows and from the entries that it has not
+ * applied. Those up to `decided` count as decided. The group must be idle. If the state does not open, the
+ * node ends. */
+void node_restart_replica(struct node_core *node, struct node_replica *replica, uint64_t decided);
 /* When the replica's next turn is due. */
 uint64_t node_replica_wake_at(const struct node_core *node, const struct node_replica *replica);
 /* Runs one turn of a replica with consensus: its timers, its requests and its decided entries. The

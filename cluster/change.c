@@ -6,6 +6,7 @@
 #include "base/version.h"
 #include "cluster/codec.h"
 #include "cluster/nodes.h"
+#include "cluster/recovery.h"
 #include "cluster/settings.h"
 
 /* Epochs and orders from outside must be lower, so that the next ones never overflow. */
@@ -272,16 +273,6 @@ static enum torc_status close_group(struct cluster_map *map, const Torc__Wire__C
     return TORC_OK;
 }
 
-static void unlist_unasked(struct cluster_map *map, uint32_t id)
-{
-    uint32_t ids[CLUSTER_UNASKED_MAX], count = 0;
-    for (uint32_t i = 0; i < map->unasked_count; i++) {
-        if (map->unasked[i] != id)
-            ids[count++] = map->unasked[i];
-    }
-    cluster_map_set_unasked(map, ids, count);
-}
-
 static bool is_unasked(const struct cluster_map *map, uint32_t id)
 {
     return id > 0 && id < map->next_group && cluster_map_find_group(map, id) == NULL &&
@@ -310,7 +301,7 @@ static enum torc_status return_group(struct cluster_map *map, const Torc__Wire__
     for (uint32_t i = 0; i < group.replica_count; i++)
         group.replicas[i].used = true;
     cluster_map_add_group(map, &group);
-    unlist_unasked(map, group.id);
+    cluster_map_unlist_unasked(map, group.id);
     if (cluster_map_flaw(map) != NULL) {
         cluster_map_remove_group(map, group.id);
         cluster_map_set_unasked(map, unasked, unasked_count);
@@ -522,6 +513,8 @@ enum torc_status cluster_change_apply(struct cluster_map *map, const Torc__Wire_
         return return_group(map, place->return_group, ret_text);
     case TORC__WIRE__PLACE__CHANGE_MARK_ALL_USED:
         return mark_all_used(map, place->mark_all_used);
+    case TORC__WIRE__PLACE__CHANGE_RECOVER_OPEN:
+        return cluster_recovery_end(map, place->recover_open, ret_text);
     case TORC__WIRE__PLACE__CHANGE__NOT_SET:
         *ret_text = cluster_change_unknown(place);
         return TORC_UNSUPPORTED;

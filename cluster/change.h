@@ -12,7 +12,7 @@
  *   below CLUSTER_LEVEL_GUARDS     the limits stay as they are, there is no loading mark, and
  *                                  ADD_GROUP does not note which command added the group
  *   below CLUSTER_LEVEL_ACCESS     there is no access record
- *   below CLUSTER_LEVEL_PLACES     there are no hosts and zones, and an address has at most 63 bytes
+ *   below CLUSTER_LEVEL_PLACES     there are no hosts, zones and recoveries, and an address has at most 63 bytes
  *   at every level                 a change that this version does not know changes nothing
  */
 #ifndef TORC_CLUSTER_CHANGE_H
@@ -48,7 +48,7 @@ const char *cluster_change_unknown(const Torc__Wire__Place *place);
  */
 enum torc_status cluster_change_apply(struct cluster_map *map, const Torc__Wire__Place *place,
                                       const char **ret_text) TORC_MUST_CHECK;
-/* The same for CHANGE_ACCESS, which the function above refuses. It changes the record that belongs to the
+/* The same for CHANGE_ACCESS. The function above refuses it, and RECOVER_MEMBERS (cluster/recovery.h). It changes the record that belongs to the
  * map, with the statuses of access/change.h, and the map gets the record's version. */
 enum torc_status cluster_change_access(struct cluster_map *map, struct access_record *record,
                                        const Torc__Wire__ChangeAccess *change,

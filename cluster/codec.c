@@ -13,6 +13,8 @@ struct map_message {
     Torc__Wire__Limits limits, first_limits;
     Torc__Wire__MapSettings settings;
     Torc__Wire__MoveSettings moves;
+    Torc__Wire__MapRecovery recovery;
+    Torc__Wire__RecoveryReport report;
     Torc__Wire__Node *nodes, **node_list;
     Torc__Wire__Group *groups, **group_list;
     Torc__Wire__Replica *replicas, **replica_list;
@@ -84,6 +86,25 @@ static void map_message_settings(const struct cluster_map *map, struct map_messa
     message->map.settings = &message->settings;
 }
 
+static void map_message_recovery(const struct cluster_map *map, struct map_message *message)
+{
+    const struct cluster_map_report *report = &map->recovery.report;
+    torc__wire__map_recovery__init(&message->recovery);
+    torc__wire__recovery_report__init(&message->report);
+    message->report.ended_ms = report->ended_ms;
+    message->report.n_groups = message->report.n_times_ms = report->group_count;
+    message->report.groups = report->groups;
+    message->report.times_ms = report->times_ms;
+    message->report.n_listed = report->listed_count;
+    message->report.listed = report->listed;
+    message->report.n_lost = report->lost_count;
+    message->report.lost = report->lost;
+    message->recovery.begun = map->recovery.begun;
+    message->recovery.ended = map->recovery.ended;
+    message->recovery.report = &message->report;
+    message->map.recovery = &message->recovery;
+}
+
 static void map_message_build(const struct cluster_map *map, const struct base_allocator *allocator,
                               struct map_message *message)
 {
@@ -100,6 +121,7 @@ static void map_message_build(const struct cluster_map *map, const struct base_a
         node->address = map->nodes[i].address;
         node->state = map->nodes[i].state;
         node->joined = map->nodes[i].joined;
+        node->lost = map->nodes[i].lost;
         node->host = map->nodes[i].host;
         node->zone = map->nodes[i].zone;
     }
@@ -137,6 +159,8 @@ static void map_message_build(const struct cluster_map *map, const struct base_a
         map_message_moves(map, message);
     if (map->settings.version > 0)
         map_message_settings(map, message);
+    if (map->recovery.begun > 0)
+        map_message_recovery(map, message);
 }
 
 static void map_message_free(const struct cluster_map *map, const struct base_allocator *allocator,
@@ -191,6 +215,7 @@ bool cluster_node_read(const Torc__Wire__Node *message, struct cluster_map_node 
     ret_node->id = message->id;
     ret_node->state = (enum cluster_node_state)message->state;
     ret_node->joined = message->joined != 0;
+    ret_node->lost = message->lost != 0;
     return id_read(message->storage, &ret_node->storage);
 }
 
@@ -275,7 +300,35 @@ static bool settings_read(const Torc__Wire__MapSettings *message,
     return true;
 }
 
-/* Reads everything but the fields of map_read_moves. */
+bool cluster_report_read(const Torc__Wire__RecoveryReport *message, struct cluster_map *map)
+{
+    if (message == NULL || message->n_groups > CLUSTER_GROUPS_MAX ||
+        message->n_times_ms != message->n_groups || message->n_lost > CLUSTER_MAP_NODES_MAX ||
+        message->n_listed > (size_t)1 << map->vnode_bits)
+        return false;
+    cluster_map_set_report(map, &(struct cluster_map_report){
+                                    .ended_ms = message->ended_ms,
+                                    .group_count = (uint32_t)message->n_groups,
+                                    .listed_count = (uint32_t)message->n_listed,
+                                    .lost_count = (uint32_t)message->n_lost,
+                                    .groups = message->groups,
+                                    .times_ms = message->times_ms,
+                                    .listed = message->listed,
+                                    .lost = message->lost,
+                                });
+    return true;
+}
+
+static bool recovery_read(const Torc__Wire__MapRecovery *message, struct cluster_map *ret_map)
+{
+    if (message == NULL)
+        return true;
+    ret_map->recovery.begun = message->begun;
+    ret_map->recovery.ended = message->ended;
+    return message->begun > 0 && cluster_report_read(message->report, ret_map);
+}
+
+/* Reads everything but the fields of map_read_moves and recovery_read. */
 static bool map_read_routes(const Torc__Wire__Map *message, struct cluster_map *ret_map)
 {
     if (!map_sizes_fit(message) || !id_read(message->cluster, &ret_map->cluster))
@@ -322,7 +375,8 @@ enum torc_status cluster_map_read(const Torc__Wire__Map *message, struct cluster
     struct cluster_map read;
     cluster_map_init(&read, map->allocator);
     bool good = message != NULL && map_read_routes(message, &read) &&
-                map_read_moves(message, &read) && cluster_map_flaw(&read) == NULL;
+                map_read_moves(message, &read) && recovery_read(message->recovery, &read) &&
+                cluster_map_flaw(&read) == NULL;
     return replace(map, &read, good);
 }
 

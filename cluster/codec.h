@@ -29,7 +29,7 @@ enum torc_status cluster_map_read(const Torc__Wire__Map *message,
 
 /* Does the same for a client, which needs nodes, groups, limits and owners. It may be older than the
  * cluster, so it ignores everything else: a read mode that it does not know does not concern it.
- * Targets, orders and `moves` stay zero. */
+ * Targets, orders, `moves` and `recovery` stay zero. */
 enum torc_status cluster_map_read_routes(const Torc__Wire__Map *message,
                                          struct cluster_map *map) TORC_MUST_CHECK;
 
@@ -41,6 +41,9 @@ bool cluster_node_read(const Torc__Wire__Node *message, struct cluster_map_node 
 /* Reads a group. False: it has too many replicas. Nothing else is checked, since the other rules
  * need the whole map: see cluster_map_flaw. */
 bool cluster_group_read(const Torc__Wire__Group *message, struct cluster_map_group *ret_group);
+
+/* Replaces the map's report. False: there is no message, or a list has a wrong size. */
+bool cluster_report_read(const Torc__Wire__RecoveryReport *message, struct cluster_map *map);
 
 /* Makes the message of a group. It points to `replicas` and `list`, which the caller provides. */
 void cluster_group_message(const struct cluster_map_group *group, Torc__Wire__Group *ret_group,

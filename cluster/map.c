@@ -27,6 +27,7 @@ void cluster_map_fini(struct cluster_map *map)
     base_free(allocator, map->orders, vnode_count(map) * sizeof(*map->orders));
     base_free(allocator, map->unasked, map->unasked_count * sizeof(*map->unasked));
     base_free(allocator, map->former_nodes, map->former_node_count * sizeof(*map->former_nodes));
+    cluster_map_set_report(map, &(struct cluster_map_report){0});
     cluster_map_init(map, allocator);
 }
 
@@ -78,19 +79,49 @@ void cluster_map_copy(struct cluster_map *map, const struct cluster_map *from)
     map->commit = from->commit;
     map->birth = from->birth;
     memcpy(map->preferred_zone, from->preferred_zone, sizeof(map->preferred_zone));
+    map->recovery.begun = from->recovery.begun;
+    map->recovery.ended = from->recovery.ended;
+    cluster_map_set_report(map, &from->recovery.report);
+}
+
+/* Returns NULL for an empty list. */
+static void *copy_list(const struct cluster_map *map, const void *items, size_t size)
+{
+    return size == 0 ? NULL : memcpy(base_alloc(map->allocator, size), items, size);
+}
+
+void cluster_map_set_report(struct cluster_map *map, const struct cluster_map_report *report)
+{
+    struct cluster_map_report *own = &map->recovery.report;
+    TORC_ASSERT(report != own);
+    base_free(map->allocator, own->groups, own->group_count * sizeof(*own->groups));
+    base_free(map->allocator, own->times_ms, own->group_count * sizeof(*own->times_ms));
+    base_free(map->allocator, own->listed, own->listed_count * sizeof(*own->listed));
+    base_free(map->allocator, own->lost, own->lost_count * sizeof(*own->lost));
+    *own = *report;
+    own->groups = copy_list(map, own->groups, own->group_count * sizeof(*own->groups));
+    own->times_ms = copy_list(map, own->times_ms, own->group_count * sizeof(*own->times_ms));
+    own->listed = copy_list(map, own->listed, own->listed_count * sizeof(*own->listed));
+    own->lost = copy_list(map, own->lost, own->lost_count * sizeof(*own->lost));
 }
 
 void cluster_map_set_unasked(struct cluster_map *map, const uint32_t *ids, uint32_t count)
 {
-    uint32_t *copy = NULL;
     TORC_ASSERT(count <= CLUSTER_UNASKED_MAX);
-    if (count > 0) {
-        copy = base_alloc(map->allocator, count * sizeof(*copy));
-        memcpy(copy, ids, count * sizeof(*copy));
-    }
+    uint32_t *copy = copy_list(map, ids, count * sizeof(*ids));
     base_free(map->allocator, map->unasked, map->unasked_count * sizeof(*map->unasked));
     map->unasked = copy;
     map->unasked_count = count;
+}
+
+void cluster_map_unlist_unasked(struct cluster_map *map, uint32_t id)
+{
+    uint32_t ids[CLUSTER_UNASKED_MAX], count = 0;
+    for (uint32_t i = 0; i < map->unasked_count; i++) {
+        if (map->unasked[i] != id)
+            ids[count++] = map->unasked[i];
+    }
+    cluster_map_set_unasked(map, ids, count);
 }
 
 /* Allocates uninitialised groups in place of the present ones, and returns those. The caller copies
@@ -409,6 +440,37 @@ static const char *places_flaw(const struct cluster_map *map)
     return labels_fit ? NULL : "a host or a zone may have only letters, digits, '.', '-' and '_'";
 }
 
+static bool is_ascending(const uint32_t *ids, uint32_t count)
+{
+    for (uint32_t i = 1; i < count; i++) {
+        if (ids[i] <= ids[i - 1])
+            return false;
+    }
+    return true;
+}
+
+static const char *recovery_flaw(const struct cluster_map *map)
+{
+    const struct cluster_map_recovery *recovery = &map->recovery;
+    const struct cluster_map_report *report = &recovery->report;
+    if (recovery->begun > 0 && (map->feature_level < CLUSTER_LEVEL_PLACES || map->version == 1))
+        return "a recovery has begun, in a first map or below feature level 10";
+    if (recovery->begun > CLUSTER_RECOVERIES_MAX || recovery->ended > recovery->begun)
+        return "the number of a recovery is too high";
+    for (const struct cluster_map_node *node = map->nodes; node < map->nodes + map->node_count;
+         node++) {
+        if (node->lost && (recovery->begun == 0 || node->state != CLUSTER_NODE_REMOVED))
+            return "a node is lost without a recovery, or is lost and not removed";
+    }
+    if (!is_ascending(report->groups, report->group_count) ||
+        !is_ascending(report->listed, report->listed_count) ||
+        !is_ascending(report->lost, report->lost_count))
+        return "a list in the report of a recovery is not in ascending order";
+    if (report->listed_count > 0 && report->listed[report->listed_count - 1] >= vnode_count(map))
+        return "the report of a recovery lists a vnode that the ring does not have";
+    return NULL;
+}
+
 const char *cluster_map_flaw(const struct cluster_map *map)
 {
     const char *flaw = cluster_map_route_flaw(map);
@@ -432,6 +494,8 @@ const char *cluster_map_flaw(const struct cluster_map *map)
         flaw = members_flaw(map);
     if (flaw == NULL)
         flaw = places_flaw(map);
+    if (flaw == NULL)
+        flaw = recovery_flaw(map);
     if (flaw == NULL && map->feature_level >= CLUSTER_LEVEL_MOVES)
         flaw = targets_flaw(map);
     return flaw == NULL && map->feature_level >= CLUSTER_LEVEL_CLOSES ? closing_flaw(map) : flaw;
@@ -498,6 +562,12 @@ const struct cluster_map_replica *cluster_map_replica_on(const struct cluster_ma
             return &group->replicas[i];
     }
     return NULL;
+}
+
+bool cluster_map_is_place(const struct cluster_map *map, const struct cluster_map_replica *replica)
+{
+    return !replica->used && replica->fate == CLUSTER_STAYS &&
+           cluster_map_find_node(map, replica->node)->lost;
 }
 
 uint32_t cluster_map_members(const struct cluster_map_group *group,

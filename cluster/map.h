@@ -49,9 +49,13 @@ enum {
     CLUSTER_LEVEL_PIECES = 8,
     /* From this one on, the placement group has an access record (access/record.h). */
     CLUSTER_LEVEL_ACCESS = 9,
-    /* From this one on, nodes have hosts and zones, and may have long addresses. */
+    /* From this one on, nodes have hosts and zones, and may have long addresses. A cluster can
+     * recover from a lost majority. */
     CLUSTER_LEVEL_PLACES = 10,
     CLUSTER_FORMER_NODES_MAX = 65536,
+    /* The highest number of a recovery. With higher group ids, the owners of all vnodes might not
+     * fit into one change. */
+    CLUSTER_RECOVERIES_MAX = 4095,
 };
 
 /* How the replicas of a group agree. A group keeps its protocol for life. The numbers are stored. */
@@ -80,6 +84,7 @@ struct cluster_map_node {
     char address[CLUSTER_ADDRESS_SIZE]; /* "tcp://127.0.0.1:7401" */
     enum cluster_node_state state;
     bool joined; /* It was not in the first map, so its peers bring it a map. */
+    bool lost;   /* A recovery has left it out. It is REMOVED, and has no address. */
     /* Where it runs. "": unknown. See cluster_label_fits. */
     char host[CLUSTER_HOST_SIZE];
     char zone[CLUSTER_ZONE_SIZE];
@@ -147,6 +152,22 @@ struct cluster_map_settings {
 #define CLUSTER_LOADING_TEXT                                                                       \
     "a restore into this cluster has not ended; `torc-admin status` says how to finish it"
 
+/* What a recovery may have lost. The lists are ascending, and belong to the map. */
+struct cluster_map_report {
+    uint64_t ended_ms; /* Unix time. */
+    uint32_t group_count, listed_count, lost_count;
+    uint32_t *groups;   /* The shards that were forced. */
+    uint64_t *times_ms; /* For each of them: later writes may be lost. 0: any write may be. */
+    uint32_t *listed;   /* Vnodes that may lack keys of any age. */
+    uint32_t *lost;     /* The nodes that were left out. */
+};
+
+/* The numbers of the last recoveries from a lost majority (cluster/recovery.h). 0: there was none. */
+struct cluster_map_recovery {
+    uint32_t begun, ended;
+    struct cluster_map_report report; /* Of the recovery `ended`. */
+};
+
 struct cluster_map {
     struct cluster_map_birth birth;
     struct cluster_map_witness witness; /* Only while the version is 0. */
@@ -181,6 +202,7 @@ struct cluster_map {
     uint32_t lease_ms;
     uint32_t commit; /* enum cluster_commit. No change of the map changes it. */
     char preferred_zone[CLUSTER_ZONE_SIZE]; /* Leaders go there. "": there is none. */
+    struct cluster_map_recovery recovery;
     const struct base_allocator *allocator;
 };
 
@@ -205,12 +227,17 @@ void cluster_map_remove_node(struct cluster_map *map, uint32_t id);
 /* Appends copies of the ids to the former nodes. */
 void cluster_map_add_former_nodes(struct cluster_map *map, const uint32_t *ids, uint32_t count);
 bool cluster_map_had_node(const struct cluster_map *map, uint32_t id); /* Now or formerly. */
-/* The address of a dead node whose successor has taken its real one: this, then its id. */
+/* The address of a lost node, and of a dead one whose successor has taken its real one: this, then
+ * its id. */
 #define CLUSTER_NO_ADDRESS "replaced:"
 bool cluster_node_has_address(const struct cluster_map_node *node);
 
 /* At most CLUSTER_UNASKED_MAX, ascending; copied. */
 void cluster_map_set_unasked(struct cluster_map *map, const uint32_t *ids, uint32_t count);
+/* Takes the id out of `unasked`, if it is there. */
+void cluster_map_unlist_unasked(struct cluster_map *map, uint32_t id);
+/* Replaces the report by a copy of `report`, which must not be the map's own. */
+void cluster_map_set_report(struct cluster_map *map, const struct cluster_map_report *report);
 /* Whether the group was removed after it had closed its log. Then it owns nothing, no other group
  * waits for one of its transactions, and its data may be deleted. */
 bool cluster_map_has_closed(const struct cluster_map *map, uint32_t id);
@@ -250,6 +277,10 @@ struct cluster_map_replica *cluster_map_find_replica(struct cluster_map *map, ui
 /* The group's replica on a node; NULL when it has none there. */
 const struct cluster_map_replica *cluster_map_replica_on(const struct cluster_map_group *group,
                                                          uint32_t node);
+
+/* Whether the replica only keeps a place on a lost node: it was never built, and never will be. The
+ * group wants a successor for it. */
+bool cluster_map_is_place(const struct cluster_map *map, const struct cluster_map_replica *replica);
 
 /* Writes the members of a group in the form that consensus takes. Returns their count. */
 uint32_t cluster_map_members(const struct cluster_map_group *group,

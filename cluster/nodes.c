@@ -28,6 +28,8 @@ static struct cluster_map_node *node_of(struct cluster_map *map, uint32_t id)
 }
 
 static const char no_node[] = "the cluster has no such node; `torc-admin node list` shows them";
+static const char lost_node[] = "a recovery has left this node out, and it never returns; "
+                                "`torc-admin node replace` gives its place to a new node";
 
 /* ---- Replicas ---- */
 
@@ -189,6 +191,11 @@ static enum torc_status report_members(struct change *change, const Torc__Wire__
 
 /* ---- Nodes ---- */
 
+void cluster_node_drop_address(struct cluster_map_node *node)
+{
+    snprintf(node->address, sizeof(node->address), CLUSTER_NO_ADDRESS "%" PRIu32, node->id);
+}
+
 /* Below CLUSTER_LEVEL_PLACES some replicas may run a version that does not see labels. All replicas must
  * get the same result, so this version does not look at the labels either. */
 static bool new_node_read(const struct cluster_map *map, Torc__Wire__Node message,
@@ -223,9 +230,10 @@ static enum torc_status add_node(struct change *change, const Torc__Wire__AddNod
     if (old != NULL)
         old->state = CLUSTER_NODE_REMOVED;
     if (old != NULL && strcmp(old->address, node.address) == 0)
-        snprintf(old->address, sizeof(old->address), CLUSTER_NO_ADDRESS "%" PRIu32, old->id);
+        cluster_node_drop_address(old);
     node.state = CLUSTER_NODE_ACTIVE;
     node.joined = true;
+    node.lost = false;
     cluster_map_add_node(map, &node);
     change->changed = true;
     return add->replaces == 0 ? TORC_OK : bequeath(change, add->replaces, node.id);
@@ -240,6 +248,8 @@ static enum torc_status set_state(struct change *change, const Torc__Wire__SetNo
     if (node == NULL)
         return refuse(change, TORC_NOT_FOUND, no_node);
     change->changed = (uint32_t)node->state != set->state;
+    if (change->changed && node->lost)
+        return refuse(change, TORC_CONDITION, lost_node);
     if (change->changed && !cluster_node_has_address(node))
         return refuse(change, TORC_CONDITION, "another node has replaced this one at its address");
     node->state = (enum cluster_node_state)set->state;
@@ -251,6 +261,8 @@ static enum torc_status set_address(struct change *change, const Torc__Wire__Set
     struct cluster_map_node *node = node_of(&change->map, set->node);
     if (node == NULL)
         return refuse(change, TORC_NOT_FOUND, no_node);
+    if (node->lost)
+        return refuse(change, TORC_CONDITION, lost_node);
     if (strlen(set->address) >= sizeof(node->address))
         return refuse(change, TORC_INVALID, "an address has at most 255 bytes");
     change->changed = strcmp(node->address, set->address) != 0;

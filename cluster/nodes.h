@@ -18,6 +18,9 @@ enum torc_status cluster_nodes_change(struct cluster_map *map, const Torc__Wire_
 const char *cluster_group_replace(struct cluster_map_group *group, uint32_t at, uint32_t node,
                                   uint64_t *next_replica);
 
+/* Gives the node the address CLUSTER_NO_ADDRESS, so that nobody connects to it any more. */
+void cluster_node_drop_address(struct cluster_map_node *node);
+
 /* Lets removed nodes leave the map once they have no replica. Does not raise the version. */
 void cluster_nodes_drop_removed(struct cluster_map *map);
 

@@ -9,6 +9,7 @@
 #include "shard/machine/keys.h"
 #include "cluster/change.h"
 #include "cluster/codec.h"
+#include "cluster/recovery.h"
 
 /*
  * The group has up to three rows: its applied slot and barrier, stored as in data groups
@@ -179,10 +180,14 @@ static enum torc_status apply_place(struct shard_placement *placement, struct ba
     if (place == NULL)
         return TORC_MALFORMED;
     *ret_id = place->id;
-    enum torc_status status = place->change_case == TORC__WIRE__PLACE__CHANGE_CHANGE_ACCESS
-                                  ? cluster_change_access(&placement->map, &placement->access,
-                                                          place->change_access, ret_text)
-                                  : cluster_change_apply(&placement->map, place, ret_text);
+    struct cluster_map *map = &placement->map;
+    enum torc_status status;
+    if (place->change_case == TORC__WIRE__PLACE__CHANGE_CHANGE_ACCESS)
+        status = cluster_change_access(map, &placement->access, place->change_access, ret_text);
+    else if (place->change_case == TORC__WIRE__PLACE__CHANGE_RECOVER_MEMBERS)
+        status = cluster_recovery_begin(map, &placement->access, place->recover_members, ret_text);
+    else
+        status = cluster_change_apply(map, place, ret_text);
     torc__wire__place__free_unpacked(place, NULL);
     return status;
 }

@@ -127,6 +127,17 @@ bool move_vnode_deleted(struct move_vnode *vnode)
     return true;
 }
 
+bool move_vnode_settle(struct move_vnode *vnode, uint64_t owner_epoch)
+{
+    if (owner_epoch == 0 ? vnode->state == MOVE_AWAY || vnode->state == MOVE_LEAVING
+                         : owner_epoch <= vnode->epoch)
+        return false;
+    enter(vnode, owner_epoch == 0 ? MOVE_LEAVING : MOVE_OWNED);
+    if (owner_epoch != 0)
+        vnode->epoch = owner_epoch;
+    return true;
+}
+
 enum move_answer move_vnode_answer(const struct move_vnode *vnode, const struct move_copy *copy)
 {
     if (vnode->epoch >= copy->order)

@@ -85,6 +85,10 @@ bool move_vnode_refused(struct move_vnode *vnode, const struct move_copy *copy);
 
 /* Notes that the last rows of a leaving vnode are deleted. */
 bool move_vnode_deleted(struct move_vnode *vnode);
+/* Ends any move of the vnode in a recovery from a lost majority. If `owner_epoch` is not 0, the group
+ * owns the vnode at that epoch, with the rows that it has. Otherwise it deletes these, and keeps its
+ * epoch as evidence for a later run. */
+bool move_vnode_settle(struct move_vnode *vnode, uint64_t owner_epoch);
 
 /* A destination's answer to a source about a copy. It follows from the destination's log alone, so
  * it stays true. */

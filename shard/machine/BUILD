@@ -23,6 +23,7 @@ cc_library(
         "pieces.h",
         "prepared.h",
         "records.h",
+        "recover.h",
         "settings.h",
         "sums.h",
         "vnodes.h",

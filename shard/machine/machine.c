@@ -51,7 +51,7 @@ static enum torc_status records_load(struct shard_machine *machine)
  * of torc knows: this one would ignore what they say. Reads one row of each kind. */
 static enum torc_status letters_check(struct shard_machine *machine)
 {
-    static const char known[] = "acfilmnopqrsvw"; /* shard/machine/machine.h has the list. */
+    static const char known[] = "acfilmnopqrsvwx"; /* shard/machine/machine.h has the list. */
     uint8_t first[SHARD_KEY_STATE_SIZE], end[SHARD_KEY_SPACE_SIZE];
     shard_key_state_write(first, machine->config.group);
     shard_key_space_end_write(end, 'g', machine->config.group);
@@ -85,6 +85,8 @@ static enum torc_status machine_load(struct shard_machine *machine)
         status = letters_check(machine);
     if (status == TORC_OK)
         status = shard_settings_open(machine);
+    if (status == TORC_OK)
+        status = shard_loss_open(machine);
     if (status == TORC_OK)
         status = shard_vnodes_open(machine);
     if (status == TORC_OK)
@@ -160,6 +162,7 @@ void shard_machine_close(struct shard_machine *machine)
     shard_txn_close(machine);
     shard_deleted_keys_close(machine);
     shard_vnodes_close(machine);
+    shard_loss_close(machine);
     shard_sums_free(machine->sums);
     shard_machine_drop_lookahead(machine);
     shard_removal_end(machine);

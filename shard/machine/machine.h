@@ -22,6 +22,7 @@
  *     'g' group32 'f' attempt            finished attempt: committed or aborted
  *     'g' group32 'm' group32            mark: all earlier attempts of that coordinator are over
  *     'g' group32 'c' attempt            attempt that this group committed: the participants
+ *     'g' group32 'x'                    the last recovery: see shard/machine/recover.h
  *     'g' group32 's' ...                the sums of the other rows: see shard/machine/sums.h
  *     'g' group32 'n', 'g' group32 'i'   not the machine's: see shard/snapshot/start.h
  *
@@ -92,6 +93,7 @@ enum shard_outcome_kind {
     SHARD_TXN_PRECOMMIT, /* The attempt is pre-committed, unless it had ended. */
     SHARD_VNODE_MOVES,   /* An entry about the moving vnode `number` was applied. It did nothing if
                            the vnode was not in the state that the entry needs. */
+    SHARD_RECOVERY,      /* An entry RECOVER of the run `number` was applied. */
 };
 struct shard_outcome {
     enum shard_outcome_kind kind;
@@ -111,7 +113,7 @@ void shard_outcomes_clear(struct shard_outcomes *outcomes);
 /* Frees the memory of an empty list if it is more than keep_max bytes. */
 void shard_outcomes_trim(struct shard_outcomes *outcomes, size_t keep_max);
 /* Gets the outcome at *cursor, which starts as 0. Returns false at the end. The leader's own
- * operations have outcomes only if they are about transactions or moving vnodes. */
+ * operations have outcomes only if they are about transactions, moving vnodes or a recovery. */
 bool shard_outcomes_next(const struct shard_outcomes *outcomes, size_t *cursor,
                          struct shard_outcome *ret_outcome);
 

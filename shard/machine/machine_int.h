@@ -18,6 +18,7 @@
 #include "shard/machine/machine.h"
 #include "shard/machine/merge.h"
 #include "shard/machine/records.h"
+#include "shard/machine/recover.h"
 #include "shard/machine/vnodes.h"
 #include "value/cost.h"
 #include "value/op.h"
@@ -77,6 +78,7 @@ struct shard_machine {
 
     struct shard_state state;
     struct shard_settings settings;
+    struct shard_loss loss;
     /* The states of all vnodes, in pages. A page is NULL until the group has one of its vnodes: among
      * many groups, each has few. */
     struct shard_vnode_state **vnode_pages;
@@ -390,6 +392,16 @@ shard_run_function shard_swap_run;
 /* The number of request records in the value of a MOVE, which must fit (shard_move_fits). */
 uint32_t shard_move_records(struct base_bytes value);
 shard_run_function shard_move_run;
+/* Deletes the keys that the seal of the vnode has left open. */
+void shard_move_open_delete(struct shard_run *run, uint32_t vnode);
+
+/* ---- recover.c ---- */
+
+/* TORC_OK, TORC_DAMAGED, TORC_NEWER. */
+enum torc_status shard_loss_open(struct shard_machine *machine) TORC_MUST_CHECK;
+void shard_loss_close(struct shard_machine *machine);
+shard_fits_function shard_recover_fits;
+shard_run_function shard_recover_run;
 
 /* ---- first_count.c ---- */
 

@@ -171,7 +171,7 @@ static void open_put(struct shard_run *run, const struct move_entry *entry)
     shard_run_put(run, base_bytes_of(key, sizeof(key)), base_bytes_of(value, size));
 }
 
-static void open_delete(struct shard_run *run, uint32_t vnode)
+void shard_move_open_delete(struct shard_run *run, uint32_t vnode)
 {
     uint8_t key[SHARD_KEY_VNODE_SIZE];
     shard_key_open_write(key, run->machine->config.group, vnode);
@@ -337,7 +337,7 @@ static enum torc_status step_finish(struct shard_run *run, const struct move_ent
         return TORC_OK;
     case MOVE_ENTRY_ACTIVATED:
     case MOVE_ENTRY_REFUSED:
-        open_delete(run, entry->vnode);
+        shard_move_open_delete(run, entry->vnode);
         return TORC_OK;
     case MOVE_ENTRY_GIVE_UP:
         shard_arrivals_end(&run->machine->arrivals, entry->vnode);

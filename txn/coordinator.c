@@ -357,6 +357,16 @@ void txn_coordinator_abandon(struct txn_coordinator *coordinator, const struct t
     own->answer_size = answer.size;
 }
 
+void txn_coordinator_abort_voting(struct txn_coordinator *coordinator)
+{
+    for (size_t i = 0; i < coordinator->txn_count; i++) {
+        if (coordinator->txns[i]->state != TXN_VOTING)
+            continue;
+        coordinator->txns[i]->state = TXN_REFUSED;
+        coordinator->txns[i]->refused_by = 0;
+    }
+}
+
 void txn_coordinator_asked(struct txn_coordinator *coordinator, const struct txn_attempt *attempt,
                            uint32_t group)
 {

@@ -146,6 +146,8 @@ void txn_coordinator_acknowledged(struct txn_coordinator *coordinator,
  * NO with this answer. */
 void txn_coordinator_abandon(struct txn_coordinator *coordinator, const struct txn_attempt *attempt,
                              struct base_bytes answer);
+/* Aborts all attempts that still wait for a vote. Their transactions try again. */
+void txn_coordinator_abort_voting(struct txn_coordinator *coordinator);
 /* A participant asks how an attempt ended. The next turn answers if this leader knows. */
 void txn_coordinator_asked(struct txn_coordinator *coordinator, const struct txn_attempt *attempt,
                            uint32_t group);

@@ -275,6 +275,12 @@ bool txn_three_phase_receive(struct txn_three_phase *phases, const struct txn_me
     return false;
 }
 
+void txn_three_phase_acknowledge(struct txn_three_phase *phases, const struct txn_message *commit)
+{
+    TORC_ASSERT(txn_participant_state(phases->participant, &commit->attempt) != TXN_PREPARED);
+    answer(phases, commit, TXN_SAYS_ACKNOWLEDGE);
+}
+
 /* ---- The log ---- */
 
 void txn_three_phase_proposed(struct txn_three_phase *phases, const struct txn_attempt *attempt)

@@ -65,6 +65,8 @@ bool txn_three_phase_message_is_valid(const struct txn_message *message);
 /* Takes a valid message for which txn_message_is_three_phase holds, or any COMMIT. Returns true if
  * it shows a split that was not known. */
 bool txn_three_phase_receive(struct txn_three_phase *phases, const struct txn_message *message);
+/* As txn_voter_acknowledge. The answer goes to the sender, which need not be the coordinator. */
+void txn_three_phase_acknowledge(struct txn_three_phase *phases, const struct txn_message *commit);
 /* The requested entry was proposed, so it is not requested again. */
 void txn_three_phase_proposed(struct txn_three_phase *phases, const struct txn_attempt *attempt);
 /* A DO_COMMIT entry has committed the attempt. Call it before the next turn. */

@@ -252,6 +252,12 @@ void txn_voter_end(struct txn_voter *voter, const struct txn_attempt *attempt, e
     }
 }
 
+void txn_voter_acknowledge(struct txn_voter *voter, const struct txn_attempt *attempt)
+{
+    TORC_ASSERT(txn_participant_state(voter->participant, attempt) != TXN_PREPARED);
+    item_of(voter, attempt)->acknowledge = true;
+}
+
 static void give_way(struct txn_voter *voter, struct item *item)
 {
     txn_locks_release(voter->claims, &item->claim);

@@ -68,6 +68,8 @@ void txn_voter_refuse(struct txn_voter *voter, const struct txn_attempt *attempt
                       struct base_bytes answer);
 /* The coordinator says how an attempt ended: TXN_COMMITTED or TXN_ABORTED. */
 void txn_voter_end(struct txn_voter *voter, const struct txn_attempt *attempt, enum txn_state end);
+/* Acknowledges a commit without applying it. Only for a recovery, in which the PREPARE was lost. */
+void txn_voter_acknowledge(struct txn_voter *voter, const struct txn_attempt *attempt);
 /* Votes AGAIN for all attempts of that coordinating group that wait for locks. */
 void txn_voter_drop_waiting(struct txn_voter *voter, uint32_t group);
 

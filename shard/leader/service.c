@@ -213,7 +213,7 @@ static enum torc_status begin_transaction(struct shard_service *service,
                                           const struct wire_request *request, uint64_t stamp,
                                           uint64_t now_ms)
 {
-    if (service->leadership.stage != SHARD_ACTS)
+    if (service->leadership.stage != SHARD_ACTS || service_hold(service) != 0)
         return TORC_BUSY;
     uint64_t last_ms = base_hlc_to_ms(request->last_time), stamp_ms = base_hlc_to_ms(stamp);
     uint64_t left_ms = last_ms > stamp_ms ? last_ms - stamp_ms : 0;
@@ -299,6 +299,7 @@ static void stop_leading(struct shard_service *service, struct shard_turn *turn)
     shard_transactions_retire(service->txns);
     (void)shard_reservations_expire(service->reservations, BASE_NEVER);
     shard_moves_retire(service->moves);
+    service_recover_reset(service);
     service->timed_slot = 0;
     service_waiting_refuse(service, &service->waiting, turn);
     service_waiting_refuse(service, &service->blocked, turn);
@@ -361,6 +362,15 @@ static bool is_denied(const struct shard_request_batch *batch, const struct wire
            (batch->denies_writes && wire_request_writes(request));
 }
 
+/* A forced shard may still claim vnodes that other shards own, so it serves nobody before RECOVER.
+ * admit_write checks the level of a write itself, since a retry must first get its recorded answer. */
+static bool comes_too_early(const struct shard_service *service, const struct wire_request *request)
+{
+    return shard_machine_loss(service->machine)->waits ||
+           (!wire_request_ops_fit_level(request, service->config.map->feature_level) &&
+            !wire_request_writes(request));
+}
+
 /* Takes the writes and STALE reads of a message, answers what must be refused, and puts the other
  * reads into their lists. Returns the number of denied requests. */
 static uint32_t sort_requests(struct shard_service *service,
@@ -388,9 +398,7 @@ static uint32_t sort_requests(struct shard_service *service,
             denied++;
             continue;
         }
-        /* admit_write refuses a write itself, since a retry must first get its recorded answer. */
-        if (!wire_request_ops_fit_level(&request, service->config.map->feature_level) &&
-            !wire_request_writes(&request)) {
+        if (comes_too_early(service, &request)) {
             service_answer_status(service, turn, batch->route, WIRE_BUSY, request.number, 0);
             continue;
         }
@@ -499,6 +507,8 @@ static void take_outcomes(struct shard_service *service, struct shard_turn *turn
             requeue(service, &outcome, turn);
         else if (outcome.kind == SHARD_VNODE_MOVES)
             shard_moves_applied(service->moves, (uint32_t)outcome.number);
+        else if (outcome.kind == SHARD_RECOVERY)
+            service_recover_applied(service, outcome.number);
         else
             shard_transactions_applied(service->txns, &outcome);
         bool unlocks = outcome.kind == SHARD_TXN_END || outcome.kind == SHARD_TXN_COMMIT;

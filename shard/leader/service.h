@@ -22,6 +22,7 @@
 #include "shard/leader/clock.h"
 #include "shard/group/group.h"
 #include "shard/machine/machine.h"
+#include "shard/machine/recover.h"
 #include "cluster/map.h"
 #include "shard/group/turn.h"
 #include "shard/leader/transactions.h"
@@ -42,6 +43,8 @@ struct shard_service_config {
     size_t waiting_bytes_max; /* Size of the writes that wait. 0: SHARD_WAITING_MAX. */
     size_t move_chunk_bytes;  /* See shard_moves_new. */
     const struct cluster_map *map; /* Newest map that the node has. Borrowed. */
+    /* The number of the recovery for which the node holds, or 0. Borrowed. NULL: there never is one. */
+    const uint32_t *hold;
     uint64_t seed;                 /* Randomizes the pauses of transactions. */
 };
 
@@ -110,6 +113,19 @@ enum torc_status shard_service_transaction(struct shard_service *service,
 /* Takes a message about a moving vnode from another leader. Statuses of shard_moves_receive. */
 enum torc_status shard_service_move(struct shard_service *service,
                                     const struct move_message *message);
+
+/* The last recovery that has ended for this shard. Messages between leaders name it, and a leader must
+ * not get one with a lower number than its own: the sender's state may have been set back since. */
+uint32_t shard_service_recovery(const struct shard_service *service);
+/* While the node holds: whether the shard's vnodes and table of databases stay as they are until it
+ * settles. TORC_NOT_LEADER, TORC_BUSY: *ret_text says why not (static memory). */
+enum torc_status shard_service_drained(const struct shard_service *service,
+                                       const char **ret_text) TORC_MUST_CHECK;
+/* Has a drained shard log RECOVER, and returns TORC_BUSY until that is applied. Ignores the two numbers
+ * in `settlement`. Also TORC_TOO_LARGE, and the statuses above. */
+enum torc_status shard_service_settle(struct shard_service *service,
+                                      const struct shard_settlement *settlement,
+                                      const char **ret_text) TORC_MUST_CHECK;
 
 /* The requester has sent all requests up to this position. Those that did not arrive are lost and
  * use no credit. Requesters past SHARD_SERVICE_ROUTES_MAX are ignored. */

@@ -1,7 +1,7 @@
 /*
  * shard/leader/service_int -- shared by the files of the service: service.c (requests, leadership
  * and outcomes), service_turn.c (the leader's turn), service_clock.c, service_locks.c,
- * service_reads.c and service_fetch.c.
+ * service_reads.c, service_fetch.c and service_recover.c.
  */
 #ifndef TORC_SHARD_LEADER_SERVICE_INT_H
 #define TORC_SHARD_LEADER_SERVICE_INT_H
@@ -84,6 +84,13 @@ struct service_route {
     uint64_t sequence; /* Position up to which the requester has sent requests. */
 };
 
+enum service_recover_stage { /* service_recover.c has the diagram. */
+                             SERVICE_UNMARKED = 0,
+                             SERVICE_MARKING,
+                             SERVICE_DRAINING,
+                             SERVICE_SETTLING,
+};
+
 struct shard_service {
     const struct base_allocator *allocator;
     struct base_pool *pool;
@@ -139,6 +146,10 @@ struct shard_service {
     uint64_t clock_ahead_ms; /* See shard_service_clock_ahead_ms. As of the last stamp. */
     struct shard_upkeep upkeep;
     struct shard_shortage shortage;
+    struct {
+        uint32_t hold; /* The parts of the leader were last told of this one. */
+        enum service_recover_stage stage;
+    } recover;
     bool pool_full;   /* The last turn got no buffer for an entry. */
     bool window_full; /* In the last turn, consensus refused an entry of upkeep or moves. */
 
@@ -226,6 +237,18 @@ enum torc_status service_fetch_apply(struct shard_service *service,
 /* Asks for the rows of entries that the replica has accepted. Call it after the group's turn. */
 void service_fetch_ahead(struct shard_service *service, uint64_t now_ms);
 void service_fetch_release(struct shard_service *service);
+
+/* service_recover.c */
+
+/* The number of the recovery for which the node holds, or 0. */
+uint32_t service_hold(const struct shard_service *service);
+/* Tells the parts of the leader if that number has changed. Call it before they act. */
+void service_follow_hold(struct shard_service *service, uint64_t now_ms);
+/* Call it when the leadership ends, or when queued requests were dropped. */
+void service_recover_reset(struct shard_service *service);
+/* Queues the mark if it is due. Call it while the parts may act. */
+void service_recover_turn(struct shard_service *service);
+void service_recover_applied(struct shard_service *service, uint64_t number);
 
 /* service_walks.c */
 

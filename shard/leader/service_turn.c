@@ -171,6 +171,7 @@ static void propose_waiting(struct shard_service *service, struct shard_clocks *
         if (status != TORC_OK) {
             refuse_all_but_transactions(service, turn);
             shard_moves_dropped(service->moves);
+            service_recover_reset(service);
         }
         if (!TORC_MUTANT(TXN_ROOM_UNHEARD))
             shard_transactions_room(service->txns);
@@ -294,7 +295,8 @@ static bool is_closing(const struct shard_service *service)
 static void begin_to_act(struct shard_service *service, uint64_t now_ms)
 {
     service->leadership.stage = SHARD_ACTS;
-    shard_moves_lead(service->moves, service->leadership.generation, now_ms);
+    if (service->recover.hold == 0)
+        shard_moves_lead(service->moves, service->leadership.generation, now_ms);
     shard_transactions_lead(service->txns, now_ms);
 }
 
@@ -310,6 +312,7 @@ static void lead_parts(struct shard_service *service, const struct shard_clocks 
                                      .context = &at};
     service->upkeep.closes = is_closing(service);
     service->upkeep.now_ms = turn->now_ms;
+    service_recover_turn(service);
     lead_moves(service, clocks, turn, &sink);
     if (!shard_moves_wants_quiet(service->moves))
         shard_upkeep_turn(&service->upkeep, service_next_stamp(service, clocks, turn->now_ms),
@@ -332,6 +335,7 @@ void shard_service_lead(struct shard_service *service, struct shard_clocks *cloc
         service->linger.until_ms = 0;
     service_walks_turn(service, turn);
     bool leads = service_follow_leadership(service, &info, turn);
+    service_follow_hold(service, turn->now_ms);
     if (!leads || !may_act(service, &info))
         service_reads_resume(service, false /* acts */, turn);
     if (!leads)

@@ -225,6 +225,30 @@ void shard_transactions_refuse_data(struct shard_transactions *txns, bool refuse
     txns->refuses_data = refuse;
 }
 
+void shard_transactions_hold(struct shard_transactions *txns, bool is_held)
+{
+    txns->is_held = is_held;
+    if (!is_held || !acts(txns))
+        return;
+    /* A group that has voted YES may be set back to before its PREPARE. */
+    txn_coordinator_abort_voting(txns->coordinator);
+    txns->wake_at_ms = 0;
+}
+
+void shard_transactions_drain(struct shard_transactions *txns, bool drains)
+{
+    txns->drains = drains;
+}
+
+static bool is_lost_commit(const struct shard_transactions *txns, const struct txn_message *message)
+{
+    if (!txns->drains || message->type != TXN_SAYS_COMMIT)
+        return false;
+    enum txn_state state =
+        txn_participant_state(shard_machine_participant(txns->machine), &message->attempt);
+    return state == TXN_UNSEEN || state == TXN_ABORTED;
+}
+
 /* Votes NO. The coordinator passes the answer on to the client. */
 static void refuse_part(struct shard_transactions *txns, const struct txn_message *message,
                         enum wire_answer_status status, uint64_t detail)
@@ -302,7 +326,10 @@ static enum torc_status receive_three_phase(struct shard_transactions *txns,
     if (!acts(txns))
         return TORC_OK;
     txns->wake_at_ms = 0;
-    txns->splits += txn_three_phase_receive(txns->three_phase, message);
+    if (is_lost_commit(txns, message))
+        txn_three_phase_acknowledge(txns->three_phase, message);
+    else
+        txns->splits += txn_three_phase_receive(txns->three_phase, message);
     return TORC_OK;
 }
 
@@ -331,7 +358,10 @@ enum torc_status shard_transactions_receive(struct shard_transactions *txns,
     case TXN_SAYS_COMMIT:
         if (txns->three_phase != NULL)
             return receive_three_phase(txns, message);
-        txn_voter_end(txns->voter, &message->attempt, TXN_COMMITTED);
+        if (is_lost_commit(txns, message))
+            txn_voter_acknowledge(txns->voter, &message->attempt);
+        else
+            txn_voter_end(txns->voter, &message->attempt, TXN_COMMITTED);
         return TORC_OK;
     case TXN_SAYS_ABORT:
         txn_voter_end(txns->voter, &message->attempt, TXN_ABORTED);
@@ -393,6 +423,7 @@ void shard_transactions_applied(struct shard_transactions *txns,
     case SHARD_LOCKED:
     case SHARD_DEFERRED:
     case SHARD_VNODE_MOVES:
+    case SHARD_RECOVERY:
         TORC_ASSERT(!"an outcome of a transaction");
     }
 }
@@ -457,9 +488,9 @@ static bool propose_prepare(struct shard_transactions *txns, const struct txn_vo
 }
 
 /* Whether the part may lock its keys now. It may not in a vnode that is about to leave and waits
- * for its locks to go, nor in one that is about to come, which the group does not own yet, nor if other requests come first. Then the
- * coordinator tries again after a pause, as if the attempt had ended: an attempt that waited here
- * would keep its locks in other groups. */
+ * for its locks to go, nor in one that is about to come, which the group does not own yet, nor if other requests come
+ * first, nor during a recovery. Then the coordinator tries again after a pause, as if the attempt had
+ * ended: an attempt that waited here would keep its locks in other groups. */
 static bool may_prepare(struct shard_transactions *txns, const struct txn_voter_action *action,
                         const struct shard_leader_sink *sink)
 {
@@ -467,7 +498,7 @@ static bool may_prepare(struct shard_transactions *txns, const struct txn_voter_
     enum torc_status status = txn_entry_prepare_read(action->bytes, &entry);
     TORC_ASSERT(status == TORC_OK); /* receive_prepare wrote it. */
     struct wire_request request = txns_read_kept(entry.request);
-    if (!shard_moves_keep_locks_off(txns->moves, &request) &&
+    if (!txns->is_held && !shard_moves_keep_locks_off(txns->moves, &request) &&
         !shard_moves_await(txns->moves, &request) &&
         (sink->may_lock == NULL || sink->may_lock(sink->context, &request)))
         return true;

@@ -75,6 +75,12 @@ enum torc_status shard_transactions_receive(struct shard_transactions *txns,
 /* From now on, transactions may commit in the entry of their own PREPARE
  * (docs/understand/two-phase-commit.md). */
 void shard_transactions_allow_decide(struct shard_transactions *txns);
+/* While a recovery holds the leader, it prepares no attempt. Call it at the start of each run. */
+void shard_transactions_hold(struct shard_transactions *txns, bool is_held);
+/* While `drains` is set, acknowledges the commit of an attempt that the group has not prepared: the
+ * PREPARE was lost, and the coordinator would wait for ever. Only a leader that knows of all the group's
+ * prepared attempts may do that. */
+void shard_transactions_drain(struct shard_transactions *txns, bool drains);
 /* While `refuse` is set, votes NO for parts that add data (WIRE_REFUSED, TORC_FULL). */
 void shard_transactions_refuse_data(struct shard_transactions *txns, bool refuse);
 

@@ -31,6 +31,7 @@ struct shard_transactions {
     bool wants_room; /* The log had no room for a request in the last turn. */
     bool may_decide; /* All replicas know TXN_DECIDE. */
     bool met_lock;
+    bool is_held, drains;
     bool refuses_data; /* The disk of a replica is nearly full. */
 };
 

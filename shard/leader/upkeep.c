@@ -121,7 +121,7 @@ void shard_upkeep_turn(struct shard_upkeep *upkeep, uint64_t stamp,
     }
     bool expired = machine.next_expiry_ms != 0 && machine.next_expiry_ms <= base_hlc_to_ms(stamp);
     bool clock_behind = base_hlc_to_ms(machine.clock) < machine.next_expiry_ms;
-    if (machine.settings.version < upkeep->map->settings.version)
+    if (machine.settings.version < upkeep->map->settings.version && !upkeep->is_held)
         propose_settings(upkeep, sink);
     else if (upkeep->tick_wanted || (expired && clock_behind))
         propose_tick(upkeep, sink);
@@ -129,6 +129,7 @@ void shard_upkeep_turn(struct shard_upkeep *upkeep, uint64_t stamp,
         propose_count(upkeep, sink);
     else if (expired)
         propose_removal(upkeep, sink);
-    else if (upkeep->closes && !machine.closed && shard_machine_is_unused(upkeep->machine))
+    else if (upkeep->closes && !upkeep->is_held && !machine.closed &&
+             shard_machine_is_unused(upkeep->machine))
         propose_close(upkeep, sink);
 }

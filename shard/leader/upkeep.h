@@ -26,6 +26,7 @@ struct shard_upkeep {
     const struct cluster_map *map;
     struct shard_machine *machine;
     bool closes;      /* The cluster map wants to remove the group. */
+    bool is_held;     /* A recovery is under way, so the map may be one that was set back. */
     bool tick_wanted; /* A read found a key that has expired now, but not by the group's clock. */
     uint64_t slot;    /* Slot of the last proposed entry. 0: none under this leadership. */
     uint64_t now_ms;  /* The monotonic clock at this turn. */

@@ -40,12 +40,13 @@ static uint32_t leader_of(const struct node_groups *groups, const struct node_re
     return 0;
 }
 
-/* Returns the replica of a data group if it runs here, else NULL. */
+/* Returns the replica of a data group if it runs here, else NULL. One that a recovery has stopped does
+ * not know the leader. */
 static struct node_replica *find_running(const struct node_core *node, uint32_t group)
 {
     struct node_replica *replica = node_find_replica(node, group);
-    return replica == NULL || replica->service == NULL || replica->consensus == NULL ? NULL
-                                                                                     : replica;
+    bool runs = replica != NULL && replica->service != NULL && replica->consensus != NULL;
+    return runs && !replica->is_stopped ? replica : NULL;
 }
 
 /* Gives a message to the replica, and counts the split that it may show. */
@@ -61,6 +62,21 @@ static enum torc_status take_transaction(struct node_core *node, struct node_rep
         node->counters.split_committed_in = message->from;
     }
     return status;
+}
+
+/* Returns the number that the message gets: see shard_service_recovery. */
+static uint32_t recovery_of(const struct node_core *node,
+                            const struct shard_leader_message *message)
+{
+    const struct node_replica *sender = find_running(
+        node, message->move != NULL ? message->move->from : message->transaction->from);
+    return sender == NULL ? node->map.recovery.ended : shard_service_recovery(sender->service);
+}
+
+/* Whether the replica may get a message with this number. */
+static bool listens(const struct node_replica *replica, uint32_t recovery)
+{
+    return replica != NULL && recovery >= shard_service_recovery(replica->service);
 }
 
 /* ---- Sending ---- */
@@ -105,19 +121,23 @@ void node_leader_says(struct node_groups *groups, const struct shard_leader_mess
 {
     struct node_core *node = groups->node;
     struct node_replica *replica = find_running(node, message->to);
-    uint32_t leader = leader_of(groups, replica, message->to);
+    uint32_t leader = leader_of(groups, replica, message->to),
+             recovery = recovery_of(node, message);
     if (cluster_map_has_closed(&node->map, message->to)) {
         node_answer_for_removed(groups, message);
     } else if (replica != NULL && leader == node->config.id) {
-        deliver_here(node, replica, message);
+        if (listens(replica, recovery))
+            deliver_here(node, replica, message);
     } else if (message->move != NULL) {
         struct shard_codec_move encoded;
         shard_codec_move_init(&encoded, message->move);
+        encoded.body.recovery = recovery;
         send_to_leader(node, message->to, leader, WIRE_TYPE_MOVE, &encoded.body.base,
                        message->move->entry);
     } else {
         struct shard_codec_transaction encoded;
         shard_codec_transaction_init(&encoded, message->transaction);
+        encoded.body.recovery = recovery;
         send_to_leader(node, message->to, replica == NULL ? 0 : leader, WIRE_TYPE_TRANSACTION,
                        &encoded.body.base, message->transaction->payload);
     }
@@ -140,7 +160,7 @@ void node_receive_transaction(struct node_core *node, const Torc__Wire__Transact
 {
     struct txn_message message;
     struct node_replica *replica = find_running(node, body->to);
-    if (replica == NULL || node->greeting) {
+    if (!listens(replica, body->recovery) || node->greeting) {
         node->counters.refused_replica++;
         return;
     }
@@ -156,7 +176,7 @@ void node_receive_move(struct node_groups *groups, const struct node_peer *peer,
     struct node_core *node = groups->node;
     struct move_message message;
     struct node_replica *replica = find_running(node, body->to);
-    if (replica == NULL || node->greeting) {
+    if (!listens(replica, body->recovery) || node->greeting) {
         node->counters.refused_replica++;
         return;
     }

@@ -151,6 +151,18 @@
     X(ZONES_UNCOUNTED, "planners do not count the replicas of a group in a zone")                  \
     X(REPAIR_ANYWHERE, "a repair takes a node without regard to hosts and zones")                  \
     X(HEIR_TAKES_ALL, "a node that replaces another one gets replicas that do not fit there")      \
+    X(RECOVER_NOTE_FORGOTTEN, "a node forgets the note of its fence when it starts")               \
+    X(RECOVER_RETIRED_FORGOTTEN, "a lost node forgets that it has retired")                        \
+    X(RECOVER_FORCE_UNFLUSHED, "a replica counts as forced before its state is flushed")           \
+    X(RECOVER_TIME_RENEWED, "a forced shard takes its time anew")                                  \
+    X(RECOVER_MOVES_GO_ON, "vnodes move while their leaders hold")                                 \
+    X(RECOVER_UNACKNOWLEDGED, "a shard that lost its PREPARE ignores the commit")                  \
+    X(RECOVER_UNDRAINED, "a shard reports while it has prepared attempts")                         \
+    X(RECOVER_SERVES_EARLY, "a forced shard serves before its entry RECOVER")                      \
+    X(RECOVER_OLDER_UNLISTED, "a vnode that goes back to an earlier owner is not listed")          \
+    X(RECOVER_LIST_IN_TOOL, "a run does not know which vnodes an earlier run has listed")          \
+    X(RECOVER_CLAIM_STAYS, "a shard keeps a vnode that another one has won")                       \
+    X(RECOVER_TABLES_DIFFER, "each shard keeps its table of databases")                            \
     X(SWAP_NOT_MOVED, "a group ignores the table of databases in a vnode that it gets")            \
     X(SWAP_LOCKS_NOTHING, "requests run while a swap of databases is prepared")                    \
     X(SWAP_BETWEEN_PARTS, "a transaction commits with parts from before and after a swap")         \

@@ -65,8 +65,9 @@ const char *admin_duration(uint64_t ms, char buffer[ADMIN_NUMBER_SIZE]);
 /* Writes a Unix time as "2026-01-02T03:04:05Z". Returns `unknown` instead if the time is 0, or no date. */
 const char *admin_date(uint64_t unix_ms, const char *unknown, char buffer[ADMIN_NUMBER_SIZE]);
 
-/* Returns the time of CLOCK_MONOTONIC. */
+/* Return the times of CLOCK_MONOTONIC and of CLOCK_REALTIME. */
 uint64_t admin_now_ms(void);
+uint64_t admin_unix_ms(void);
 /* Waits. A signal ends the wait early. */
 void admin_sleep_ms(unsigned ms);
 

@@ -2,7 +2,6 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "admin/cli/report.h"
 #include "admin/client/births.h"
@@ -48,13 +47,6 @@ static bool node_send(struct admin_caller *caller, const struct cluster_map_node
     if (result != NULL)
         torc__wire__result__free_unpacked(result, NULL);
     return good;
-}
-
-static uint64_t unix_ms(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 }
 
 /* Nodes that start need some seconds, even if the caller's deadline is shorter. */
@@ -185,7 +177,7 @@ static enum outcome new_map_send(const struct admin_map_spec *spec,
     static struct admin_map_spec levelled;
     Torc__Wire__Init first = TORC__WIRE__INIT__INIT;
     first.made_ms =
-        admin_survey_made_ms(spec, answers, spec->made_ms != 0 ? spec->made_ms : unix_ms());
+        admin_survey_made_ms(spec, answers, spec->made_ms != 0 ? spec->made_ms : admin_unix_ms());
     levelled = *spec;
     for (uint32_t i = 0; i < spec->node_count; i++) {
         memcpy(levelled.nodes[i].host, answers[i].host, CLUSTER_HOST_SIZE);

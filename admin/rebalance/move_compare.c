@@ -2,7 +2,6 @@
 
 #include <jansson.h>
 #include <string.h>
-#include <time.h>
 
 #include "admin/cli/json.h"
 #include "admin/cli/options.h"
@@ -182,13 +181,6 @@ static void rows_compare(struct reader *old_rows, struct reader *new_rows, uint6
     }
 }
 
-static uint64_t unix_ms(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
-
 /* Returns 0, or 1 after it has printed which shard could not be read. */
 static int copies_compare(const struct admin_target *target, const struct admin_status *status,
                           struct comparison *comparison)
@@ -197,7 +189,7 @@ static int copies_compare(const struct admin_target *target, const struct admin_
     int code = 0;
     reader_begin(&old_rows, target, status, comparison->from, comparison->vnode);
     reader_begin(&new_rows, target, status, comparison->to, comparison->vnode);
-    rows_compare(&old_rows, &new_rows, unix_ms(), comparison);
+    rows_compare(&old_rows, &new_rows, admin_unix_ms(), comparison);
     if (old_rows.problem != NULL || new_rows.problem != NULL)
         code = admin_fail("vnode %u cannot be read in shard %u: %s", comparison->vnode,
                           old_rows.problem != NULL ? comparison->from : comparison->to,

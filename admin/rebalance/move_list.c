@@ -1,7 +1,6 @@
 #include "admin/rebalance/move_list.h"
 
 #include <stdlib.h>
-#include <time.h>
 
 #include "admin/cli/json.h"
 #include "admin/cli/options.h"
@@ -200,13 +199,6 @@ static void list_print_json(const struct admin_status *status, const struct admi
     admin_json_print(json);
 }
 
-static uint64_t unix_ms(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
-
 /* ---- The command ---- */
 
 int admin_move_list_main(int argc, char **argv)
@@ -258,7 +250,7 @@ int admin_move_list_main(int argc, char **argv)
     if (line.json) {
         list_print_json(&status, &moves, &faults);
     } else {
-        admin_move_list_print(&moves, unix_ms(), stdout);
+        admin_move_list_print(&moves, admin_unix_ms(), stdout);
         faults_print(&faults, moves.left, stdout);
         past_print(&status, stdout);
     }

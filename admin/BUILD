@@ -15,6 +15,7 @@ cc_binary(
         "//admin/init",
         "//admin/nodes",
         "//admin/rebalance",
+        "//admin/recover",
         "//admin/rehearse",
         "//admin/settings",
         "//admin/shards",

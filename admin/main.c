@@ -22,6 +22,7 @@
 #include "admin/rebalance/move_list.h"
 #include "admin/rebalance/rebalance.h"
 #include "admin/rebalance/ring_plan.h"
+#include "admin/recover/commands.h"
 #include "admin/rehearse/commands.h"
 #include "admin/settings/commands.h"
 #include "admin/settings/upgrade.h"
@@ -105,6 +106,7 @@ static const struct command commands[] = {
     {"user load", "FILE: replace the users by those of an ACL file", admin_user_load_main, true},
     {"backup", "copy one instant of all keys into a directory", admin_backup_main, true},
     {"restore", "fill an empty cluster from a backup", admin_restore_main, true},
+    {"recover", "serve again after a majority is lost for good", admin_recover_main, true},
     {"loading end", "open a cluster whose restore will not be finished", admin_loading_end_main,
      true},
     {"limits", "show or change the largest key, value and request", admin_limits_main, true},

@@ -58,7 +58,10 @@ cc_library(
         "vnode.h",
     ],
     copts = TORC_CORE_COPTS,
-    visibility = [":users"],
+    visibility = [
+        ":users",
+        "//admin/recover:__pkg__",
+    ],
     deps = [
         ":pace",
         "//base",

@@ -300,6 +300,17 @@ const Torc__Wire__ReplicaStatus *admin_status_leader(const struct admin_status *
     return leader;
 }
 
+bool admin_status_has_unfinished_recovery(const struct admin_status *status)
+{
+    const Torc__Wire__MapRecovery *recovery = status->map == NULL ? NULL : status->map->recovery;
+    uint32_t ended = recovery == NULL ? 0 : recovery->ended;
+    for (size_t i = 0; i < status->count; i++) {
+        if (status->nodes[i].reply != NULL && status->nodes[i].reply->hold > ended)
+            return true;
+    }
+    return recovery != NULL && recovery->begun > ended;
+}
+
 uint32_t admin_status_group_max(const struct admin_status *status)
 {
     uint32_t group_max = 0;

@@ -75,6 +75,9 @@ uint64_t admin_status_counter(const Torc__Wire__StatusReply *reply, const char *
 const Torc__Wire__ReplicaStatus *admin_status_size(const struct admin_status *status,
                                                    uint32_t group);
 
+/* Whether `torc-admin recover` has begun a recovery, and the newest map does not say that it has ended. */
+bool admin_status_has_unfinished_recovery(const struct admin_status *status);
+
 /* The highest group that any replica reports or the map has. */
 uint32_t admin_status_group_max(const struct admin_status *status);
 

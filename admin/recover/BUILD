@@ -3,10 +3,56 @@ load("@rules_cc//cc:defs.bzl", "cc_library")
 # One run of a recovery, as a state machine without I/O. The simulator drives it too.
 cc_library(
     name = "run",
-    hdrs = ["run.h"],
+    srcs = [
+        "plan.c",
+        "questions.c",
+        "round.c",
+        "run.c",
+        "run_int.h",
+        "survey.c",
+        "verdict.c",
+    ],
+    hdrs = [
+        "plan.h",
+        "round.h",
+        "run.h",
+        "survey.h",
+        "verdict.h",
+    ],
     visibility = ["//tests:__subpackages__"],
     deps = [
+        "//base",
+        "//cluster",
         "//cluster:map",
+        "//move",
         "//wire:proto",
+    ],
+)
+
+# The command `recover`.
+cc_library(
+    name = "recover",
+    srcs = [
+        "drive.c",
+        "print.c",
+        "recover.c",
+    ],
+    hdrs = [
+        "commands.h",
+        "drive.h",
+        "print.h",
+    ],
+    visibility = [
+        "//admin:__pkg__",
+        "//tests:__subpackages__",
+    ],
+    deps = [
+        ":run",
+        "//access",
+        "//admin/cli",
+        "//admin/client",
+        "//base",
+        "//base:jansson",
+        "//wire:body",
     ],
 )

@@ -9,21 +9,9 @@
 #ifndef TORC_ADMIN_RECOVER_RUN_H
 #define TORC_ADMIN_RECOVER_RUN_H
 
-#include "cluster/map.h"
-#include "wire/torc.pb-c.h"
+#include "admin/recover/plan.h"
 
 struct admin_recover_run;
-struct admin_recover_plan; /* admin/recover/plan.h */
-
-/* What the operator has said. */
-struct admin_recover_wish {
-    const uint32_t *lost; /* Ids of nodes. */
-    size_t lost_count;
-    const uint32_t *empty; /* Ids of groups that may begin empty if no replica of them is left. */
-    size_t empty_count;
-    /* No survivor may have heard a lost node for so long, nor for the duration of a lease. */
-    uint64_t silence_ms;
-};
 
 struct admin_recover_config {
     const struct base_allocator *allocator;
@@ -72,5 +60,7 @@ const char *admin_recover_run_text(struct admin_recover_run *run);
 const struct admin_recover_plan *admin_recover_run_plan(const struct admin_recover_run *run);
 /* The newest map that the run has seen. After DONE it has the report of what may be lost. */
 const struct cluster_map *admin_recover_run_map(const struct admin_recover_run *run);
+/* The newest access record that the run has seen. NULL: there is none. Valid until the next answer. */
+const Torc__Wire__AccessRecord *admin_recover_run_access(const struct admin_recover_run *run);
 
 #endif /* TORC_ADMIN_RECOVER_RUN_H */

@@ -5,7 +5,7 @@
 #include "admin/cli/report.h"
 #include "admin/rehearse/commands.h"
 #include "admin/rehearse/forecast.h"
-#include "admin/rehearse/loss.h"
+#include "admin/client/loss.h"
 
 /* The values are exit statuses. */
 enum outcome { HEALS = 0, STAYS_DEGRADED = 3, STOPS = 4 };
@@ -130,7 +130,9 @@ static void print_text(const struct rehearsal *rehearsal)
     if (forecast->wait_count > 0)
         print_waits(forecast);
     if (forecast->stop_count > 0)
-        printf("\nThe cluster would not survive this loss (docs/run/nodes.md#a-lost-majority).\n");
+        printf("\nThe cluster would not survive this loss. If the nodes stayed away, only "
+               "torc-admin recover or a\nbackup would help, and writes could be lost "
+               "(docs/run/nodes.md#a-lost-majority).\n");
     else if (forecast->full_count > 0)
         printf("\nThe cluster would serve, but the disks would not hold the new replicas.\n");
     else if (forecast->wait_count > 0)

@@ -20,7 +20,7 @@ enum {
 
 #define NO_MAJORITY_HELP                                                                           \
     "No node can be replaced or removed without a majority: if the data of most nodes is gone, "   \
-    "see docs/run/nodes.md#a-lost-majority"
+    "`torc-admin recover --lost NODES` prints a plan (docs/run/nodes.md#a-lost-majority)"
 
 const char *admin_health_name(enum admin_health_state state)
 {
@@ -287,6 +287,16 @@ static uint32_t state_of(const Torc__Wire__Map *map, uint32_t id)
     return CLUSTER_NODE_ACTIVE;
 }
 
+/* Whether a recovery has left the node out. Its replicas in the map only keep places for successors. */
+static bool is_lost(const Torc__Wire__Map *map, uint32_t id)
+{
+    for (size_t i = 0; map != NULL && i < map->n_nodes; i++) {
+        if (map->nodes[i]->id == id)
+            return map->nodes[i]->lost;
+    }
+    return false;
+}
+
 static uint32_t replicas_on(const Torc__Wire__Map *map, uint32_t id)
 {
     uint32_t count = 0;
@@ -448,7 +458,8 @@ static void node_judge(const struct admin_status *status, const struct admin_sta
         numberless_judge(status, node, health);
         return;
     }
-    if (state_of(status->map, id) != CLUSTER_NODE_ACTIVE && replicas_on(status->map, id) > 0)
+    if (state_of(status->map, id) != CLUSTER_NODE_ACTIVE && replicas_on(status->map, id) > 0 &&
+        !is_lost(status->map, id))
         problem_add(health, of_node(ADMIN_GROUP_MISPLACED, id),
                     "node %u%s gives its replicas up, and still has %u; `torc-admin node drain %u` "
                     "follows that, and says what blocks it",
@@ -512,12 +523,19 @@ static void voters_judge(const Torc__Wire__Map *map, struct admin_health *health
 {
     for (size_t g = 0; map != NULL && g < map->n_groups; g++) {
         const Torc__Wire__Group *group = map->groups[g];
-        size_t voters = 0, wanted = 0;
+        size_t voters = 0, wanted = 0, places = 0;
         for (size_t i = 0; i < group->n_replicas; i++) {
             voters += group->order == 0 || group->replicas[i]->voter;
             wanted += group->replicas[i]->fate != CLUSTER_LEAVES;
+            places += group->replicas[i]->fate != CLUSTER_LEAVES && !group->replicas[i]->voter &&
+                      is_lost(map, group->replicas[i]->node);
         }
-        if (voters < wanted)
+        if (voters < wanted && places > 0)
+            problem_add(health, of_group(ADMIN_GROUP_DEGRADED, group->id),
+                        "shard %u has %zu of its %zu voters since a recovery, and grows back on "
+                        "nodes that have no replica of it: stop no node until it has",
+                        group->id, voters, wanted);
+        else if (voters < wanted)
             problem_add(health, of_group(ADMIN_GROUP_DEGRADED, group->id),
                         "shard %u has %zu of its %zu voters, because a new replica does not vote "
                         "yet: stop no node until it does",
@@ -635,12 +653,22 @@ static void loading_judge(const struct admin_status *status, struct admin_health
         problem_add(health, outage(of_cluster(ADMIN_RESTORE_UNFINISHED)), "%s", text);
 }
 
+static void recovery_judge(const struct admin_status *status, struct admin_health *health)
+{
+    if (admin_status_has_unfinished_recovery(status))
+        problem_add(health, outage(of_cluster(ADMIN_RECOVERY_UNFINISHED)),
+                    "a recovery from a lost majority has not ended, so transactions over several "
+                    "shards wait, and some shards may not serve. If `torc-admin recover` no longer "
+                    "runs, repeat it");
+}
+
 void admin_health_judge(const struct admin_status *status, struct admin_health *ret_health)
 {
     ret_health->state = ADMIN_HEALTHY;
     ret_health->count = ret_health->left_out = ret_health->note_count = 0;
     births_judge(status, ret_health);
     loading_judge(status, ret_health);
+    recovery_judge(status, ret_health);
     if (admin_health_is_known(status))
         groups_judge(status, ret_health);
     else

@@ -58,3 +58,11 @@ torc_unit_test(
     name = "numbers_test",
     deps = ["//admin/client"],
 )
+
+torc_unit_test(
+    name = "loss_test",
+    deps = [
+        "//admin/client",
+        "//tests/lib:simple_map",
+    ],
+)

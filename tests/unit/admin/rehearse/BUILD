@@ -1,15 +1,9 @@
 load("//tests:defs.bzl", "torc_unit_test")
 
-[
-    torc_unit_test(
-        name = name,
-        deps = [
-            "//admin/rehearse",
-            "//tests/lib:simple_map",
-        ],
-    )
-    for name in [
-        "forecast_test",
-        "loss_test",
-    ]
-]
+torc_unit_test(
+    name = "forecast_test",
+    deps = [
+        "//admin/rehearse",
+        "//tests/lib:simple_map",
+    ],
+)

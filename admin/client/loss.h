@@ -1,8 +1,8 @@
 /*
- * admin/rehearse/loss -- finds the nodes that the operator means by a node's number, a host or a zone.
+ * admin/client/loss -- finds the nodes that the operator means by a node's number, a host or a zone.
  */
-#ifndef TORC_ADMIN_REHEARSE_LOSS_H
-#define TORC_ADMIN_REHEARSE_LOSS_H
+#ifndef TORC_ADMIN_CLIENT_LOSS_H
+#define TORC_ADMIN_CLIENT_LOSS_H
 
 #include "cluster/map.h"
 
@@ -14,4 +14,4 @@
 int admin_loss_add(const struct cluster_map *map, const char *names,
                    bool lost[CLUSTER_MAP_NODES_MAX]);
 
-#endif /* TORC_ADMIN_REHEARSE_LOSS_H */
+#endif /* TORC_ADMIN_CLIENT_LOSS_H */

@@ -1,4 +1,4 @@
-#include "admin/rehearse/loss.h"
+#include "admin/client/loss.h"
 
 #include <criterion/criterion.h>
 #include <criterion/redirect.h>

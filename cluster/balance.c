@@ -32,7 +32,7 @@ static void read_groups(struct plan *plan)
     for (uint32_t g = 0; g < plan->map->group_count; g++) {
         const struct cluster_map_group *group = &plan->map->groups[g];
         const struct cluster_spread_set set = cluster_spread_set_of(plan->map, group);
-        bool may_move = !group->closing && !cluster_repair_is_under_way(group);
+        bool may_move = !group->closing && !cluster_repair_is_under_way(plan->map, group);
         for (const uint32_t *at = set.nodes; at < set.nodes + set.count; at++) {
             plan->loads[*at]++;
             may_move &= is_active(plan, *at) && plan->liveness[*at] <= CLUSTER_FULL;

@@ -375,7 +375,7 @@ enum torc_status cluster_map_read(const Torc__Wire__Map *message, struct cluster
     struct cluster_map read;
     cluster_map_init(&read, map->allocator);
     bool good = message != NULL && map_read_routes(message, &read) &&
-                map_read_moves(message, &read) && recovery_read(message->recovery, &read) &&
+                recovery_read(message->recovery, &read) && map_read_moves(message, &read) &&
                 cluster_map_flaw(&read) == NULL;
     return replace(map, &read, good);
 }

@@ -62,12 +62,13 @@ static void take_members(struct cluster_map *map, const struct cluster_map_group
 {
     for (const struct cluster_map_replica *member = log->replicas;
          member < log->replicas + log->replica_count; member++) {
-        /* The node joined in entries that are lost. The group's leader will remove this member. */
+        /* Such a node joined in entries that are lost. No new node may get its number. */
         if (!cluster_map_had_node(map, member->node) &&
             map->node_count + map->former_node_count < CLUSTER_FORMER_NODES_MAX)
             cluster_map_add_former_nodes(map, &member->node, 1);
-        if (cluster_map_find_node(map, member->node) == NULL)
-            continue;
+        const struct cluster_map_node *node = cluster_map_find_node(map, member->node);
+        if (node == NULL || (node->lost && !member->voter))
+            continue; /* The group's leader will remove this member. */
         const struct cluster_map_replica *known = cluster_map_find_replica(map, member->id);
         group->replicas[group->replica_count++] = (struct cluster_map_replica){
             .id = member->id,

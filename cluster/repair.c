@@ -87,10 +87,13 @@ uint64_t cluster_repair_rate(uint64_t rate_max, uint64_t processors)
     return rate_max != 0 ? rate_max : RATE_PER_PROCESSOR * (processors == 0 ? 1 : processors);
 }
 
-bool cluster_repair_is_under_way(const struct cluster_map_group *group)
+bool cluster_repair_is_under_way(const struct cluster_map *map,
+                                 const struct cluster_map_group *group)
 {
     for (uint32_t i = 0; i < group->replica_count; i++) {
-        if (!group->replicas[i].voter || group->replicas[i].fate != CLUSTER_STAYS)
+        const struct cluster_map_replica *replica = &group->replicas[i];
+        if ((!replica->voter || replica->fate != CLUSTER_STAYS) &&
+            !cluster_map_is_place(map, replica))
             return true;
     }
     return false;

@@ -38,8 +38,10 @@ enum {
  * setting rebuild_rate_max. `processors` is 0 if their number is unknown. */
 uint64_t cluster_repair_rate(uint64_t rate_max, uint64_t processors);
 
-/* Whether a replica of the group joins, leaves or is rebuilt. */
-bool cluster_repair_is_under_way(const struct cluster_map_group *group);
+/* Whether a replica of the group joins, leaves or is rebuilt. A place on a lost node does not count: it may
+ * wait for a new node for a long time. */
+bool cluster_repair_is_under_way(const struct cluster_map *map,
+                                 const struct cluster_map_group *group);
 
 /* Whether most voters of the group are on nodes that live. */
 bool cluster_repair_has_majority(const struct cluster_map *map,

@@ -3,13 +3,15 @@
 #include <stdarg.h>
 #include <string.h>
 
-static bool has_to_change(const struct cluster_map_group *group, const struct admin_goal *goal)
+static bool has_to_change(const struct cluster_map *map, const struct cluster_map_group *group,
+                          const struct admin_goal *goal)
 {
     bool must_rest = goal->all_groups || cluster_map_replica_on(group, goal->joiner) != NULL;
+    if (must_rest && cluster_repair_is_under_way(map, group))
+        return true;
     for (uint32_t i = 0; i < group->replica_count; i++) {
         const struct cluster_map_replica *replica = &group->replicas[i];
-        if (replica->node == goal->leaver ||
-            (must_rest && (!replica->voter || replica->fate != CLUSTER_STAYS)))
+        if (replica->node == goal->leaver)
             return true;
         for (size_t j = 0; j < goal->step_count; j++) {
             if (goal->steps[j].replica == replica->id)
@@ -102,12 +104,14 @@ static void find_blocker(const struct admin_view *view, const struct cluster_spr
         return;
     bool has_learner = false;
     for (uint32_t i = 0; i < group->replica_count; i++)
-        has_learner |= group->replicas[i].fate == CLUSTER_STAYS && !group->replicas[i].voter;
+        has_learner |= group->replicas[i].fate == CLUSTER_STAYS && !group->replicas[i].voter &&
+                       !cluster_map_is_place(&view->map, &group->replicas[i]);
     const char *waits = admin_view_replica(view, admin_view_leader(view, group))->change_obstacle;
     for (uint32_t i = 0; i < group->replica_count; i++) {
         const struct cluster_map_replica *replica = &group->replicas[i];
         bool is_needed = !replica->voter || (!has_learner && waits[0] != '\0');
         if (replica->fate == CLUSTER_STAYS && is_needed &&
+            !cluster_map_is_place(&view->map, replica) &&
             replica_blocks(view, group->id, replica, rest))
             return;
     }
@@ -122,7 +126,7 @@ void admin_goal_rest(const struct admin_view *view, const struct admin_goal *goa
     cluster_spread_init(&spread, &view->map);
     memset(ret_rest, 0, sizeof(*ret_rest));
     for (uint32_t g = 0; g < view->map.group_count; g++) {
-        if (!has_to_change(&view->map.groups[g], goal))
+        if (!has_to_change(&view->map, &view->map.groups[g], goal))
             continue;
         ret_rest->groups++;
         find_blocker(view, &spread, &view->map.groups[g], goal->leaver, ret_rest);

@@ -219,6 +219,7 @@ static uint32_t silent_heir(const struct admin_view *view, uint32_t old)
              leaving != NULL && leaving->fate == CLUSTER_LEAVES && i < group->replica_count; i++) {
             const struct cluster_map_replica *other = &group->replicas[i];
             if (other->fate == CLUSTER_STAYS && !other->voter &&
+                !cluster_map_is_place(&view->map, other) &&
                 admin_view_node(view, other->node) == NULL)
                 return other->node;
         }

@@ -40,6 +40,7 @@ static void node_row(const struct admin_view *view, uint32_t at, struct node_loa
     const struct cluster_map_node *node = &view->map.nodes[at];
     const Torc__Wire__StatusReply *reply = view->replies[at];
     const char *state = node->state == CLUSTER_NODE_ACTIVE    ? "active"
+                        : node->lost                          ? "lost"
                         : node->state == CLUSTER_NODE_REMOVED ? "leaving"
                         : load.replicas > 0                   ? "draining"
                                                               : "drained";

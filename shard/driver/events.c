@@ -98,6 +98,8 @@ static void log_silence(struct shard_events *events, uint64_t now_ms)
     unsigned heard = 0;
     for (uint32_t i = 0; i < map->node_count; i++) {
         uint64_t silence_ms = shard_node_silence_ms(events->node, map->nodes[i].id);
+        if (map->nodes[i].lost)
+            continue;
         base_conditions_note(&events->silent, map->nodes[i].id, silence_ms >= SILENCE_MS,
                              silence_ms, now_ms);
         heard += map->nodes[i].id != events->id && silence_ms < SILENCE_MS;

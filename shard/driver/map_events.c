@@ -125,7 +125,7 @@ static void log_replacements(struct shard_map_events *events, const struct clust
 {
     unsigned count = 0;
     for (uint32_t i = 0; i < map->group_count; i++)
-        count += cluster_repair_is_under_way(&map->groups[i]);
+        count += cluster_repair_is_under_way(map, &map->groups[i]);
     base_conditions_note(&events->replacements, 0, count > 0, 0, now_ms);
     for (struct base_news news; base_conditions_news(&events->replacements, now_ms, &news);) {
         if (news.has_ended)

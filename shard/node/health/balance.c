@@ -33,7 +33,7 @@ static bool is_troubled(const struct node_health *health, const struct node_peer
 static bool members_change(const struct cluster_map *map)
 {
     for (uint32_t g = 0; g < map->group_count; g++) {
-        if (cluster_repair_is_under_way(&map->groups[g]))
+        if (cluster_repair_is_under_way(map, &map->groups[g]))
             return true;
     }
     return false;

@@ -26,6 +26,17 @@ torc_fuzz_test(
     ],
 )
 
+torc_fuzz_test(
+    name = "recovery_fuzz",
+    corpus = glob(["corpus/recovery/*"]),
+    deps = [
+        "//cluster",
+        "//tests/fuzz:input",
+        "//tests/lib:simple_map",
+        "//wire:proto",
+    ],
+)
+
 torc_planted_bugs_test(
     name = "codec_bugs_test",
     bugs = {

@@ -34,6 +34,7 @@ cc_library(
         "leaders_test",
         "map_test",
         "nodes_test",
+        "recovery_test",
         "repair_test",
         "settings_test",
         "spread_test",

@@ -225,6 +225,8 @@ void admin_status_discover(const struct admin_target *target, struct admin_statu
         const Torc__Wire__Node *known = map_node_at(ret_status->map, node->address);
         if (known != NULL)
             node->id = known->id;
+        if (known != NULL && known->lost)
+            node->reason = "was left out by a recovery";
     }
 }
 
@@ -261,9 +263,14 @@ const Torc__Wire__Group *admin_status_map_group(const struct admin_status *statu
     return NULL;
 }
 
-bool admin_status_has_group(const struct admin_status *status, uint32_t group)
+uint32_t admin_status_group_after(const struct admin_status *status, uint32_t group)
 {
-    return status->map == NULL || group == 0 || admin_status_map_group(status, group) != NULL;
+    uint32_t next = status->map == NULL ? group + 1 : UINT32_MAX;
+    for (size_t i = 0; status->map != NULL && i < status->map->n_groups; i++) {
+        if (status->map->groups[i]->id > group && status->map->groups[i]->id < next)
+            next = status->map->groups[i]->id;
+    }
+    return next;
 }
 
 void admin_status_free(struct admin_status *status)
@@ -349,10 +356,10 @@ static void troubles_append(const struct admin_status *status, char *buffer, siz
 const char *admin_status_flaw(const struct admin_status *status, uint32_t shard_count, char *buffer,
                               size_t buffer_size)
 {
-    for (uint32_t group = 0; group <= shard_count; group++) {
+    for (uint32_t group = 0; group <= shard_count;
+         group = admin_status_group_after(status, group)) {
         size_t node;
-        if (!admin_status_has_group(status, group) ||
-            admin_status_leader(status, group, &node) != NULL)
+        if (admin_status_leader(status, group, &node) != NULL)
             continue;
         snprintf(buffer, buffer_size, "group %u has no leader that serves", group);
         troubles_append(status, buffer, buffer_size);

@@ -49,9 +49,9 @@ uint32_t admin_status_node_id(const struct admin_status_node *node);
 /* Why the node of a replica in the map does not report it (static memory). NULL: it does. */
 const char *admin_status_missing(const struct admin_status *status, uint32_t group,
                                  const Torc__Wire__Replica *replica);
-/* Whether the cluster has the group. Ids of removed groups are never used again. Without a map
- * every group may exist. */
-bool admin_status_has_group(const struct admin_status *status, uint32_t group);
+/* The cluster's next group, or UINT32_MAX. Removed groups leave gaps in the ids, and a recovery leaves
+ * large ones. Without a map every group may exist. */
+uint32_t admin_status_group_after(const struct admin_status *status, uint32_t group);
 /* The map's group; NULL when there is no map or no such group. */
 const Torc__Wire__Group *admin_status_map_group(const struct admin_status *status, uint32_t group);
 

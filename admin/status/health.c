@@ -511,10 +511,8 @@ bool admin_health_is_known(const struct admin_status *status)
 static void groups_judge(const struct admin_status *status, struct admin_health *health)
 {
     uint32_t group_max = admin_status_group_max(status);
-    for (uint32_t group = 0; group <= group_max; group++) {
-        if (admin_status_has_group(status, group))
-            group_judge(status, group, health);
-    }
+    for (uint32_t group = 0; group <= group_max; group = admin_status_group_after(status, group))
+        group_judge(status, group, health);
 }
 
 /* Reports shards whose new replicas do not vote yet. Between two steps of a rebuild no node reports

@@ -156,13 +156,12 @@ static void sizes_print(const struct admin_status *status, FILE *out)
     char keys[ADMIN_NUMBER_SIZE], bytes[ADMIN_NUMBER_SIZE];
     uint32_t group_max = admin_status_group_max(status), known = 1;
     while (known <= group_max && admin_status_size(status, known) == NULL)
-        known++;
+        known = admin_status_group_after(status, known);
     if (known > group_max)
         return;
     fprintf(out, "\nshard  %14s  %16s\n", "keys", "data (estimate)");
-    for (uint32_t group = 1; group <= group_max; group++) {
-        if (!admin_status_has_group(status, group))
-            continue;
+    for (uint32_t group = admin_status_group_after(status, 0); group <= group_max;
+         group = admin_status_group_after(status, group)) {
         const Torc__Wire__ReplicaStatus *size = admin_status_size(status, group);
         fprintf(out, "%5u  %14s  %16s\n", group, size == NULL ? "?" : admin_count(size->keys, keys),
                 size == NULL || !size->knows_bytes ? "?" : admin_bytes(size->bytes, bytes));
@@ -230,10 +229,8 @@ void admin_status_print(const struct admin_status *status, FILE *out)
     fprintf(out, "\nshard  node  %-9s  %-10s  %10s  %10s  %8s\n", "role", "ballot", "chosen",
             "applied", "lag");
     uint32_t group_max = admin_status_group_max(status);
-    for (uint32_t group = 0; group <= group_max; group++) {
+    for (uint32_t group = 0; group <= group_max; group = admin_status_group_after(status, group)) {
         size_t leader_node;
-        if (!admin_status_has_group(status, group))
-            continue;
         const Torc__Wire__ReplicaStatus *leader = admin_status_leader(status, group, &leader_node);
         for (size_t i = 0; i < status->count; i++) {
             const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
@@ -443,10 +440,8 @@ void admin_status_print_json(const struct admin_status *status, FILE *out)
     for (size_t i = 0; i < status->count; i++)
         json_array_append_new(nodes, labels_add(node_json(&status->nodes[i]), status, i));
     uint32_t group_max = admin_status_group_max(status);
-    for (uint32_t group = 0; group <= group_max; group++) {
-        if (admin_status_has_group(status, group))
-            json_array_append_new(groups, group_json(status, group));
-    }
+    for (uint32_t group = 0; group <= group_max; group = admin_status_group_after(status, group))
+        json_array_append_new(groups, group_json(status, group));
     admin_health_judge(status, &health);
     json_t *warnings = warnings_of(status);
     json_t *json =

@@ -88,8 +88,8 @@ Test(status, removed_groups_are_left_out, .init = set_up)
     map.n_groups = 2;
     status.map = &map;
     lead(0, 0, 2);
-    cr_assert(admin_status_has_group(&status, 2));
-    cr_assert_not(admin_status_has_group(&status, 1));
+    cr_assert_eq(admin_status_group_after(&status, 0), 2);
+    cr_assert_eq(admin_status_group_after(&status, 2), UINT32_MAX);
     cr_assert_str_eq(admin_status_flaw(&status, 2, flaw, sizeof(flaw)),
                      "group 2 has no leader that serves");
     map.n_groups = 1;

@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "base/hlc.h"
 #include "ring/token.h"
+#include "shard/machine/recover.h"
 #include "tests/fuzz/input.h"
 #include "tests/lib/machine_fixture.h"
 #include "txn/entry.h"
@@ -214,6 +215,26 @@ static void take_move(struct input *input, struct fixture *fixture)
     fixture_move(fixture, &entry);
 }
 
+/* Makes a RECOVER. Its shares and its table are usually valid. */
+static void take_recover(struct input *input, struct fixture *fixture)
+{
+    uint8_t shares[1 << FIXTURE_VNODE_BITS], table[16] = {0}, how = take(input);
+    struct base_builder request = base_builder_empty(fixture->allocator);
+    for (size_t i = 0; i < sizeof(shares); i++)
+        shares[i] = (uint8_t)take_near(input, take(input) % 3);
+    table[0] = take(input) % 4;
+    table[how % sizeof(table)] = take(input) % 2;
+    const struct shard_settlement settlement = {
+        .number = 1 + how % 4U,
+        .ended = take(input) % 3,
+        .clock = fixture->stamp + take(input),
+        .shares = base_bytes_of(shares, take_near(input, sizeof(shares)) % (sizeof(shares) + 1)),
+        .table = base_bytes_of(table, how / 64 == 0 ? 0 : 7 + (size_t)how / 64)};
+    shard_recover_write(&settlement, &request);
+    fixture_request_encoded(fixture, base_builder_bytes(&request));
+    base_builder_fini(&request);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static uint8_t request[2 * REQUEST_SIZE_MAX];
@@ -222,7 +243,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     fixture_init(&fixture);
     for (int i = 0; i < ENTRIES_MAX && input.size > 0; i++) {
         uint8_t what = take(&input);
-        if (what % 2 == 1 && what / 16 > 11) {
+        if (what == 251) {
+            take_recover(&input, &fixture);
+        } else if (what % 2 == 1 && what / 16 > 11) {
             take_move(&input, &fixture);
         } else {
             size_t used = what % 2 == 0 ? take_transaction(&input, &fixture, request)

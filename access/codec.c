@@ -76,7 +76,7 @@ void access_record_encode(const struct access_record *record, struct base_builde
     }
 }
 
-static bool read_record(const Torc__Wire__AccessRecord *message, struct access_record *record)
+bool access_record_read(const Torc__Wire__AccessRecord *message, struct access_record *record)
 {
     if (message->n_keys > ACCESS_KEYS_MAX || message->n_users > ACCESS_USERS_MAX)
         return false;
@@ -110,7 +110,7 @@ enum torc_status access_record_decode(struct base_bytes bytes, struct access_rec
         torc__wire__access_record__unpack(NULL, bytes.size, bytes.data);
     if (message == NULL)
         return TORC_MALFORMED;
-    bool is_good = read_record(message, record);
+    bool is_good = access_record_read(message, record);
     torc__wire__access_record__free_unpacked(message, NULL);
     return is_good ? TORC_OK : TORC_MALFORMED;
 }

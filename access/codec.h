@@ -21,6 +21,8 @@ void access_record_encode(const struct access_record *record, struct base_builde
  * a rule (access_record_flaw). `record` is then unchanged. */
 enum torc_status access_record_decode(struct base_bytes bytes,
                                       struct access_record *record) TORC_MUST_CHECK;
+/* Does the same with an unpacked message. False: it breaks a rule. */
+bool access_record_read(const Torc__Wire__AccessRecord *message, struct access_record *record);
 
 /* The messages borrow the bytes of the key and the user. */
 Torc__Wire__AccessKey access_key_message(const struct access_key *key);

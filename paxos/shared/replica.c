@@ -82,10 +82,10 @@ struct consensus *replica_create(const struct replica_protocol *protocol,
     replica->role = CONSENSUS_FOLLOWER;
     replica->election_at_ms = replica_random_deadline(replica, config->election_timeout_ms);
     replica->silence_max_ms = replica->election_at_ms - now_ms;
-    if (boot->stands_at_once)
-        replica->election_at_ms = now_ms;
     replica->widen_at_ms = BASE_NEVER;
     protocol->start(replica);
+    if (boot->stands_at_once)
+        replica->election_at_ms = now_ms;
     return &replica->base;
 }
 

@@ -149,6 +149,21 @@ cc_library(
     ],
 )
 
+# Keeps the note of the node's part in a recovery from a lost majority.
+cc_library(
+    name = "recovery_file",
+    srcs = ["recovery_file.c"],
+    hdrs = ["recovery_file.h"],
+    visibility = ["//tests:__subpackages__"],
+    deps = [
+        ":config",
+        "//base",
+        "//base:log",
+        "//shard/node",
+        "//store/driver:note",
+    ],
+)
+
 # A node that gives up its first map, and is made empty for another.
 cc_library(
     name = "renewal",
@@ -158,9 +173,11 @@ cc_library(
     deps = [
         ":config",
         ":format",
+        ":recovery_file",
         "//base:log",
         "//shard/node",
         "//store/driver:directory",
+        "//store/driver:note",
         "//store/driver:renewal",
     ],
 )
@@ -221,6 +238,7 @@ cc_library(
         ":events",
         ":identity",
         ":processors",
+        ":recovery_file",
         ":refusal",
         ":renewal",
         ":storage",
@@ -230,6 +248,7 @@ cc_library(
         "//monitor/driver",
         "//net",
         "//shard/node",
+        "//store/driver:note",
         "//store/state:cache",
     ],
 )

@@ -22,11 +22,13 @@
 #include "shard/driver/events.h"
 #include "shard/driver/identity.h"
 #include "shard/driver/processors.h"
+#include "shard/driver/recovery_file.h"
 #include "shard/driver/refusal.h"
 #include "shard/driver/renewal.h"
 #include "shard/driver/storage.h"
 #include "shard/node/node.h"
 #include "store/state/cache.h"
+#include "store/driver/note.h"
 #include "store/driver/rocks.h"
 
 enum {
@@ -303,6 +305,10 @@ static void take_turn(struct host *host)
         measure_disk(host);
     watch_clocks(host, (uint32_t)host->config->node, wall, now);
     shard_node_turn(host->node, now, wall, &ready);
+    if (ready.note.size > 0 && !shard_recovery_file_write(host->config, ready.note)) {
+        stop(host, HOST_EXIT_REFUSED);
+        return;
+    }
     if (ready.fatal != NULL) {
         log_refusal(host, &ready);
         stop(host, HOST_EXIT_REFUSED);
@@ -555,7 +561,8 @@ static bool keeps_row(void *context, struct base_bytes state_key)
 _Static_assert((int)NET_ROUTES_MAX >= 4 * (int)SHARD_NODE_REQUESTERS_MAX,
                "peers, tools and refused requesters need routes too");
 
-static bool open_node(struct host *host, const struct cluster_map_witness *witness)
+static bool open_node(struct host *host, const struct cluster_map_witness *witness,
+                      struct base_bytes note)
 {
     const struct shard_driver_config *config = host->config;
     const struct store_superblock *superblock = host->storage.superblock;
@@ -566,6 +573,7 @@ static bool open_node(struct host *host, const struct cluster_map_witness *witne
                                      .recovered_batch = host->storage.recovered_batch,
                                      .lease_max_ms = superblock->lease_max_ms,
                                      .level = superblock->feature_level,
+                                     .note = note,
                                      .memory = config->split,
                                      .leader_pool = &host->storage.leader_pool,
                                      .apply_bytes_max = 256 << 10,
@@ -697,16 +705,15 @@ static void close_node(struct host *host)
 /* Starts the node and runs it to its end. Returns the exit status, or less than 0 if the process
  * has to start the node again. `witness` lasts from one start to the next: a node that restarts for a
  * number must not forget that its cluster exists. */
-static int run_once(struct shard_driver_config *config, struct cluster_map_witness *witness)
+static int run_once(struct shard_driver_config *config, struct cluster_map_witness *witness,
+                    struct base_bytes note)
 {
-    if (!shard_renewal_finish(config))
-        return HOST_EXIT_REFUSED;
     if (shard_refusal_is_due(config))
         return shard_refusal_run(config);
     struct host host = {.config = config, .exit_code = HOST_EXIT_REFUSED};
     uv_loop_init(&host.loop);
-    if (host_storage_open(&host.storage, config) && open_node(&host, witness) && open_net(&host) &&
-        open_endpoint(&host)) {
+    if (host_storage_open(&host.storage, config) && open_node(&host, witness, note) &&
+        open_net(&host) && open_endpoint(&host)) {
         host.logged_bytes = HOST_FLUSH_SIZE; /* The start may have replayed deletes: flush them. */
         host.disk =
             shard_disk_new(host.storage.thread, &host.storage.pool, base_allocator_system());
@@ -747,7 +754,12 @@ int shard_host_run(struct shard_driver_config *config)
     struct cluster_map_witness witness = {0};
     int exit_code;
     do {
-        exit_code = run_once(config, &witness);
+        /* A lost node ends here, before a rebuild could empty its directory. */
+        struct base_bytes note;
+        if (!shard_renewal_finish(config) || !shard_recovery_file_read(config, &note))
+            return HOST_EXIT_REFUSED;
+        exit_code = run_once(config, &witness, note);
+        store_note_free(note);
     } while (exit_code < 0);
     return exit_code;
 }

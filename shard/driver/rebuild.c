@@ -176,6 +176,10 @@ static bool fetch_map(struct shard_rebuild *rebuild, struct net_client *client)
         log_obstacle(rebuild, "the cluster's map does not have this node and data directory");
         return false;
     }
+    if (self->lost) {
+        log_obstacle(rebuild, "a recovery has left this node out, so it keeps its data");
+        return false;
+    }
     rebuild->peer_count = peers_of(&rebuild->map, rebuild->config->node, &rebuild->peers);
     return true;
 }

@@ -149,6 +149,16 @@ static void answer_backup(struct refusal *refusal, uint64_t route,
     answer(refusal, route, WIRE_TYPE_BACKUP_REPLY, &result.base);
 }
 
+static void answer_recover(struct refusal *refusal, uint64_t route,
+                           const Torc__Wire__Recover *request)
+{
+    Torc__Wire__RecoverReply reply = TORC__WIRE__RECOVER_REPLY__INIT;
+    reply.id = request->id;
+    reply.status = refusal->renewal == NULL ? TORC_DAMAGED : TORC_CONDITION;
+    reply.text = (char *)(uintptr_t)refusal->trouble;
+    answer(refusal, route, WIRE_TYPE_RECOVER_REPLY, &reply.base);
+}
+
 /* ---- Another first map ---- */
 
 /* Replaces the note, or ends the process: after a failed write either note may be on the disk. */
@@ -284,6 +294,8 @@ static void on_request(void *context, uint64_t route, struct base_bytes message)
         answer_place(refusal, route, (const Torc__Wire__Place *)body);
     else if (envelope.type == WIRE_TYPE_BACKUP)
         answer_backup(refusal, route, (const Torc__Wire__Backup *)body);
+    else if (envelope.type == WIRE_TYPE_RECOVER)
+        answer_recover(refusal, route, (const Torc__Wire__Recover *)body);
     else if (envelope.type == WIRE_TYPE_INIT)
         answer_init(refusal, route, (const Torc__Wire__Init *)body);
 }

@@ -7,6 +7,8 @@
 #include "base/log.h"
 #include "base/version.h"
 #include "shard/driver/format.h"
+#include "shard/driver/recovery_file.h"
+#include "store/driver/note.h"
 #include "store/driver/renewal.h"
 
 /* Logs that the data directory could not be written to; errno has the reason. */
@@ -45,7 +47,9 @@ static enum torc_status reset(const struct shard_driver_config *config,
 {
     struct shard_format_error error = {0};
     enum torc_status status = store_renewal_reset(directory, shard_format_make_state, &error);
-    if (status == TORC_OK && !store_renewal_remove(config->dir))
+    /* The numbers of recoveries begin anew with the next first map. */
+    if (status == TORC_OK && (!store_note_remove(config->dir, SHARD_RECOVERY_FILE) ||
+                              !store_renewal_remove(config->dir)))
         status = TORC_IO;
     if (status != TORC_OK && error.text[0] != '\0')
         refuse(config, error.text);

@@ -65,6 +65,11 @@ enum torc_status shard_node_new(const struct shard_node_config *config,
     node->arena = wire_arena_new(allocator, NODE_ARENA_SIZE_MAX);
     node->entries = base_alloc(allocator, SHARD_CODEC_ENTRIES_MAX * sizeof(struct consensus_entry));
     node_hand_on_map(node);
+    if (node_fence_init(core, config->note) != TORC_OK) {
+        *ret_text = "the note of a recovery does not decode";
+        shard_node_free(node);
+        return TORC_DAMAGED;
+    }
     if (node_lifecycle_recover(node->lifecycle, recovery) != TORC_OK) {
         *ret_text = "the first record in a replica's log, or its state, does not decode, or the "
                     "state is older than the log";
@@ -73,6 +78,16 @@ enum torc_status shard_node_new(const struct shard_node_config *config,
     }
     *ret_node = node;
     return TORC_OK;
+}
+
+enum torc_status shard_node_check_note(struct base_bytes bytes,
+                                       const struct base_allocator *allocator)
+{
+    struct node_note note = {0};
+    enum torc_status status = node_note_decode(bytes, allocator, &note);
+    bool is_lost = note.lost_in != 0;
+    node_note_fini(&note, allocator);
+    return is_lost ? TORC_CLOSED : status;
 }
 
 /* Has the parts free their state of a replica that the core is about to free. */
@@ -314,7 +329,8 @@ static void finish_ready(struct shard_node *node, uint64_t wake_at_ms,
                          struct shard_node_ready *ret_ready)
 {
     struct node_core *core = &node->core;
-    *ret_ready = (struct shard_node_ready){.log = node_finish_batch(core),
+    *ret_ready = (struct shard_node_ready){.note = node_finish_note(core),
+                                           .log = node_finish_batch(core),
                                            .loads = core->turn.loads,
                                            .load_count = core->turn.load_count,
                                            .trims = core->log.trims,
@@ -323,10 +339,7 @@ static void finish_ready(struct shard_node *node, uint64_t wake_at_ms,
                                            .number = node_given_number(node->lifecycle),
                                            .wake_at_ms = wake_at_ms,
                                            .work = core->turn.work,
-                                           .work_last = core->turn.work_last,
-                                           .fatal = core->fatal,
-                                           .fatal_expected = core->fatal_expected,
-                                           .fatal_found = core->fatal_found};
+                                           .work_last = core->turn.work_last};
     if (ret_ready->log != NULL)
         node_pulse_submitted(node->health, ret_ready->log);
     ret_ready->send_count = node_finish_sends(core);
@@ -336,18 +349,26 @@ static void finish_ready(struct shard_node *node, uint64_t wake_at_ms,
     node_end_turn(core);
 }
 
+/* If the node has to end, makes the ready that says so, and returns true. */
+static bool ends(struct node_core *core, struct shard_node_ready *ret_ready)
+{
+    if (core->fatal == NULL)
+        return false;
+    *ret_ready = (struct shard_node_ready){.note = node_finish_note(core),
+                                           .fatal = core->fatal,
+                                           .fatal_expected = core->fatal_expected,
+                                           .fatal_found = core->fatal_found,
+                                           .wake_at_ms = core->now_ms};
+    return true;
+}
+
 void shard_node_turn(struct shard_node *node, uint64_t now_ms, uint64_t wall_ms,
                      struct shard_node_ready *ret_ready)
 {
     struct node_core *core = &node->core;
     node_begin_turn(core, now_ms, wall_ms);
-    if (core->fatal != NULL) {
-        *ret_ready = (struct shard_node_ready){.fatal = core->fatal,
-                                               .fatal_expected = core->fatal_expected,
-                                               .fatal_found = core->fatal_found,
-                                               .wake_at_ms = now_ms};
+    if (ends(core, ret_ready))
         return;
-    }
     const struct shard_renewal *given_up = node_renewal_turn(node->lifecycle);
     if (given_up != NULL) {
         *ret_ready = (struct shard_node_ready){.renewal = given_up, .wake_at_ms = now_ms};
@@ -360,7 +381,8 @@ void shard_node_turn(struct shard_node *node, uint64_t now_ms, uint64_t wall_ms,
         wake_at_ms = node_greeting_wake_at(core);
     node_send_collected(core);
     node_sweep_replicas(node);
-    finish_ready(node, wake_at_ms, ret_ready);
+    if (!ends(core, ret_ready)) /* A replica of the placement group may have brought a fatal map. */
+        finish_ready(node, wake_at_ms, ret_ready);
 }
 
 void *shard_node_take_message(struct shard_node *node, size_t index)

@@ -61,7 +61,7 @@ struct shard_node_ready {
 };
 
 /* Builds the replicas that recovery found.
- * TORC_OK; TORC_DAMAGED: a replica's birth record or state does not decode (*ret_text says which);
+ * TORC_OK; TORC_DAMAGED: the note, or a replica's birth record or state, does not decode (*ret_text says which);
  * TORC_INVALID: the timing breaks a rule of consensus. */
 enum torc_status shard_node_new(const struct shard_node_config *config,
                                 const struct shard_recovery *recovery, struct store_kv *kv,
@@ -69,6 +69,10 @@ enum torc_status shard_node_new(const struct shard_node_config *config,
                                 uint64_t now_ms, uint64_t wall_ms, const char **ret_text,
                                 struct shard_node **ret_node) TORC_MUST_CHECK;
 void shard_node_free(struct shard_node *node); /* NULL is a no-op. */
+/* Checks a stored `note` of a ready, before anything else is opened. TORC_CLOSED: a recovery has left the node
+ * out, so it would end at once with SHARD_LOST_TEXT. TORC_DAMAGED: the note does not decode. */
+enum torc_status shard_node_check_note(struct base_bytes bytes,
+                                       const struct base_allocator *allocator) TORC_MUST_CHECK;
 
 /* Takes a message; an answer goes to `route`. Returns TORC_OK, or why the message was refused and
  * counted. `caller` is what the connection proves about the sender. NULL: nothing, or the connection is

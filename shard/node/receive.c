@@ -1,11 +1,13 @@
 /*
  * Checks who sent a message, for whom, and whether it came before. Then hands it to its part.
  */
+#include <stdio.h>
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/mutant.h"
 #include "shard/node/node_int.h"
+#include "shard/node/recover/recover.h"
 
 /* ---- Consensus ---- */
 
@@ -25,7 +27,8 @@ static void receive_group_message(struct node_core *core, const struct node_peer
     struct node_replica *replica = node_find_replica(core, group);
     message->node = peer->id;
     if (replica == NULL || replica->consensus == NULL || replica->replica != message->to ||
-        is_elsewhere(replica, message->from, peer) || message->incarnation != peer->incarnation) {
+        replica->is_stopped || is_elsewhere(replica, message->from, peer) ||
+        message->incarnation != peer->incarnation) {
         core->counters.refused_replica++;
         return;
     }
@@ -75,6 +78,11 @@ static bool note_requester(struct node_core *core, const struct node_sender *sen
     return requester != NULL;
 }
 
+static uint32_t last_recovery(const struct node_core *core)
+{
+    return node_holds(core) ? core->fence.hold : core->map.recovery.begun;
+}
+
 static void receive_hello(struct node_core *core, const struct node_sender *sender,
                           const struct wire_envelope *envelope, const Torc__Wire__Hello *hello)
 {
@@ -90,13 +98,15 @@ static void receive_hello(struct node_core *core, const struct node_sender *send
         if (memcmp(&peer->storage, &envelope->storage, sizeof(peer->storage)) != 0)
             welcome.status = TORC_FOREIGN;
     }
+    if (envelope->node != 0 && node_shuts_out(core, envelope->node, &envelope->storage))
+        welcome.lost_in = last_recovery(core);
     const struct node_replica *replica =
         hello->group == 0 ? NULL : node_find_replica(core, hello->group);
     if (hello->group != 0 && !note_requester(core, sender, hello->key)) {
         welcome.status = TORC_FULL;
     } else if (hello->group != 0 && node_refuses_old_router(core, sender, hello->knows_access)) {
         welcome.status = TORC_UNSUPPORTED;
-    } else if (replica != NULL && replica->service != NULL) {
+    } else if (replica != NULL && replica->service != NULL && !replica->is_stopped) {
         struct shard_machine_info info;
         shard_machine_info(shard_service_machine(replica->service), &info);
         welcome.clock = info.clock;
@@ -149,8 +159,8 @@ static enum torc_status receive_request(struct shard_node *node, const struct no
     }
     struct node_replica *replica = node_find_replica(core, body->group);
     if (requester == NULL || replica == NULL || replica->service == NULL ||
-        replica->consensus == NULL || replica->is_damaged || core->greeting ||
-        node_refuses_old_router(core, sender, body->knows_access)) {
+        replica->consensus == NULL || replica->is_damaged || replica->is_stopped ||
+        core->greeting || node_refuses_old_router(core, sender, body->knows_access)) {
         refuse_request(core, route, body->group);
         return TORC_OK;
     }
@@ -196,6 +206,23 @@ static void receive_place(struct node_core *core, uint64_t route, const Torc__Wi
         return;
     }
     node_change_map(core, route, place);
+}
+
+/* The tool repeats each step many times, so the audit has only the message that begins a run. */
+static void receive_recover(struct shard_node *node, const struct node_sender *sender,
+                            const Torc__Wire__Recover *request)
+{
+    struct node_core *core = &node->core;
+    uint32_t noted = core->fence.note.number;
+    node_handle_recover(core, node->lifecycle, sender->route, request);
+    if (core->fence.note.number == noted)
+        return;
+    char what[SHARD_AUDIT_WHAT_SIZE];
+    Torc__Wire__Result result = TORC__WIRE__RESULT__INIT;
+    snprintf(what, sizeof(what), "recover %u", (unsigned)request->number);
+    result.id = request->id;
+    node_audit_begin(core, sender->route, request->id, sender->caller, what);
+    node_audit_answer(core, sender->route, &result);
 }
 
 /* ---- Dispatch ---- */
@@ -272,6 +299,9 @@ static enum torc_status dispatch(struct shard_node *node, struct node_peer *peer
     case WIRE_TYPE_BACKUP:
         node_handle_backup(node->backups, route, (const Torc__Wire__Backup *)body);
         return TORC_OK;
+    case WIRE_TYPE_RECOVER:
+        receive_recover(node, sender, (const Torc__Wire__Recover *)body);
+        return TORC_OK;
     case WIRE_TYPE_RELAY:
         return receive_relay(node, sender, (const Torc__Wire__Relay *)body, envelope->payload);
     case WIRE_TYPE_STATUS_REQUEST:
@@ -312,6 +342,54 @@ static bool needs_no_number(const struct wire_envelope *envelope)
            (envelope->type == WIRE_TYPE_INIT && envelope->node == 0);
 }
 
+/* Handles a message of a node that a recovery may have left out. Returns whether the message may go on, as one
+ * that is not from a peer.
+ *
+ * A lost node that starts is told by the answer to its greeting. One that was only cut off asks for the map
+ * every second, and is told then. A node that the map lacks may also have joined later, and bring a newer map. */
+static bool admit_shut_out(struct node_core *core, uint64_t route,
+                           const struct wire_envelope *envelope)
+{
+    if (envelope->type == WIRE_TYPE_MAP_REQUEST) {
+        Torc__Wire__Welcome welcome = TORC__WIRE__WELCOME__INIT;
+        welcome.lost_in = last_recovery(core);
+        node_send(core, 0, route, WIRE_TYPE_WELCOME, &welcome.base, base_bytes_of(NULL, 0));
+    }
+    bool may_be_new = !node_holds(core) && !cluster_map_had_node(&core->map, envelope->node);
+    return envelope->type == WIRE_TYPE_HELLO ||
+           (may_be_new &&
+            (envelope->type == WIRE_TYPE_MAP_REQUEST || envelope->type == WIRE_TYPE_INIT));
+}
+
+/* Checks the sender if it is a node. *ret_peer is NULL unless it is a peer. */
+static enum torc_status check_node(struct shard_node *node, uint64_t route, bool on_dealer,
+                                   const struct wire_envelope *envelope,
+                                   struct node_peer **ret_peer)
+{
+    struct node_core *core = &node->core;
+    *ret_peer = NULL;
+    if (envelope->node == 0)
+        return TORC_OK;
+    if (node_shuts_out(core, envelope->node, &envelope->storage)) {
+        bool goes_on = admit_shut_out(core, route, envelope);
+        core->counters.refused_foreign += !goes_on;
+        return goes_on ? TORC_OK : TORC_FOREIGN;
+    }
+    struct node_peer *peer = *ret_peer = node_find_peer(core, envelope->node);
+    if (peer == NULL)
+        return TORC_OK;
+    enum torc_status status = node_check_peer(core, peer, on_dealer, envelope);
+    if (status == TORC_OK) {
+        node_pulse_peer_heard(node->health, peer);
+        node_peer_heard(core, peer, envelope->wall_ms);
+    }
+    /* A greeting is answered in any case. The answer tells a node with the wrong storage why it
+     * is ignored, and a node whose disk is an older copy how much it has forgotten. Such a copy
+     * also repeats an incarnation, so its greeting looks stale. */
+    bool greets = envelope->type == WIRE_TYPE_HELLO && !TORC_MUTANT(GREETING_REFUSED);
+    return greets ? TORC_OK : status;
+}
+
 static enum torc_status receive_admitted(struct shard_node *node, const struct node_sender *sender,
                                          bool on_dealer, const struct wire_envelope *envelope)
 {
@@ -335,22 +413,12 @@ static enum torc_status receive_admitted(struct shard_node *node, const struct n
         core->counters.refused_malformed++;
         return TORC_MALFORMED;
     }
-    struct node_peer *peer = envelope->node == 0 ? NULL : node_find_peer(core, envelope->node);
-    if (peer != NULL) {
-        enum torc_status status = node_check_peer(core, peer, on_dealer, envelope);
-        if (status == TORC_OK) {
-            node_pulse_peer_heard(node->health, peer);
-            node_peer_heard(core, peer, envelope->wall_ms);
-        }
-        /* A greeting is answered in any case. The answer tells a node with the wrong storage why it
-         * is ignored, and a node whose disk is an older copy how much it has forgotten. Such a copy
-         * also repeats an incarnation, so its greeting looks stale. */
-        bool greets = envelope->type == WIRE_TYPE_HELLO && !TORC_MUTANT(GREETING_REFUSED);
-        if (status != TORC_OK && !greets)
-            return status;
-    }
+    struct node_peer *peer;
+    enum torc_status status = check_node(node, sender->route, on_dealer, envelope, &peer);
+    if (status != TORC_OK)
+        return status;
     const ProtobufCMessage *body;
-    enum torc_status status = wire_body_read(node->arena, envelope, &body);
+    status = wire_body_read(node->arena, envelope, &body);
     if (status != TORC_OK) {
         core->counters.refused_malformed++;
         return status;

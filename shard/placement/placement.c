@@ -200,21 +200,31 @@ static void put_state(struct shard_placement *placement, struct store_batch *bat
     store_batch_put(batch, base_bytes_of(key, sizeof(key)), base_bytes_of(value, sizeof(value)));
 }
 
-static void put_map(struct shard_placement *placement, struct store_batch *batch)
+static void put_map(const struct cluster_map *map, struct store_batch *batch)
 {
     struct base_bytes encoded;
-    cluster_map_encode(&placement->map, placement->allocator, &encoded);
+    cluster_map_encode(map, map->allocator, &encoded);
     store_batch_put(batch, base_bytes_of(map_key, sizeof(map_key)), encoded);
-    base_free(placement->allocator, (void *)(uintptr_t)encoded.data, encoded.size);
+    base_free(map->allocator, (void *)(uintptr_t)encoded.data, encoded.size);
 }
 
-static void put_access(struct shard_placement *placement, struct store_batch *batch)
+static void put_access(const struct access_record *record, struct store_batch *batch)
 {
-    struct base_builder encoded = base_builder_empty(placement->allocator);
-    access_record_encode(&placement->access, &encoded);
+    struct base_builder encoded = base_builder_empty(record->allocator);
+    access_record_encode(record, &encoded);
     store_batch_put(batch, base_bytes_of(access_key, sizeof(access_key)),
                     base_builder_bytes(&encoded));
     base_builder_fini(&encoded);
+}
+
+void shard_placement_put(struct store_batch *batch, const struct cluster_map *map,
+                         const struct access_record *record)
+{
+    struct cluster_map named = *map; /* It only borrows the arrays. */
+    named.access_version = record->version;
+    put_map(&named, batch);
+    if (record->version > 0)
+        put_access(record, batch);
 }
 
 static void add_result(struct shard_placement *placement, struct placement_pending pending,
@@ -271,9 +281,9 @@ static enum torc_status apply_entry(struct shard_placement *placement,
     placement->state.genesis = placement->map.version > 0;
     put_state(placement, batch);
     if (placement->map.version != version)
-        put_map(placement, batch);
+        put_map(&placement->map, batch);
     if (placement->access.version != access_version)
-        put_access(placement, batch);
+        put_access(&placement->access, batch);
     finish_pending(placement, apply->slot, id, status, text);
     return TORC_OK;
 }

@@ -53,6 +53,11 @@ void shard_placement_first_entry(const struct cluster_map *map,
                                  const struct base_allocator *allocator,
                                  struct base_bytes *ret_entry);
 
+/* Adds the rows with which a recovery replaces the group's state. The stored map names the record's version,
+ * even if `map` names another. */
+void shard_placement_put(struct store_batch *batch, const struct cluster_map *map,
+                         const struct access_record *record);
+
 struct shard_placement_result {
     uint64_t route, id; /* As given to shard_placement_change. */
     enum torc_status status;

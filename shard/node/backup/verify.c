@@ -59,6 +59,11 @@ static void approach(struct node_core *node, struct node_audit *place,
         refuse(answer, TORC_NOT_FOUND, "has no running replica of the shard");
         return;
     }
+    if (node_holds(node)) {
+        refuse(answer, TORC_NOT_FOUND,
+               "takes part in a recovery from a lost majority, which has not ended");
+        return;
+    }
     shard_group_info(replica->consensus, &info);
     if (request->step == TORC__WIRE__BACKUP__STEP__PAUSE) {
         pause_after(replica, info.applied, node->now_ms + PAUSE_MS_MAX);

@@ -13,6 +13,7 @@ cc_library(
         "//shard/node/groups:__pkg__",
         "//shard/node/health:__pkg__",
         "//shard/node/lifecycle:__pkg__",
+        "//shard/node/recover:__pkg__",
         "//shard/node/repair:__pkg__",
         "//shard/node/status:__pkg__",
         "//tests/unit/shard:__pkg__",

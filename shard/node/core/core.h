@@ -8,6 +8,7 @@
 #ifndef TORC_SHARD_NODE_CORE_CORE_H
 #define TORC_SHARD_NODE_CORE_CORE_H
 
+#include "base/builder.h"
 #include "base/deadline.h"
 #include "cluster/addresses.h"
 #include "cluster/map.h"
@@ -118,7 +119,7 @@ struct node_fence {
     uint32_t hold; /* The note's number until the map says that this recovery has ended. Else 0. */
     uint32_t shut_out_count;   /* Nodes of the map that this node does not hear. */
     bool is_unsaved;           /* The next ready has the note. */
-    struct base_bytes encoded; /* The note in the last ready. */
+    struct base_builder encoded; /* The note in the last ready. */
 };
 
 struct node_open_audit { /* A change whose answer has not been sent. */
@@ -214,8 +215,8 @@ static inline bool node_holds(const struct node_core *node)
 /* `ret_note` must be zeroed. TORC_DAMAGED: the bytes are no note. */
 enum torc_status node_note_decode(struct base_bytes bytes, const struct base_allocator *allocator,
                                   struct node_note *ret_note) TORC_MUST_CHECK;
-struct base_bytes node_note_encode(const struct node_note *note, /* The caller frees the bytes. */
-                                   const struct base_allocator *allocator);
+/* Appends the encoded note to `bytes`. */
+void node_note_encode(const struct node_note *note, struct base_builder *bytes);
 void node_note_fini(struct node_note *note, const struct base_allocator *allocator);
 bool node_note_has_survivor(const struct node_note *note, const struct wire_id *storage);
 void node_note_add_survivor(struct node_note *note, const struct base_allocator *allocator,
@@ -358,7 +359,7 @@ uint32_t node_place_leader(const struct node_core *node);
 /* Returns the node to ask for a change of the map: the known leader of the placement group, and
  * every second time the next of its replicas, in case the leader is another by now. */
 uint32_t node_place_target(struct node_core *node);
-/* Asks a node for a change of the map; it may be this one. */
+/* Asks a node for a change of the map; it may be this one. Does nothing while the node holds. */
 void node_place(struct node_core *node, uint32_t to, const Torc__Wire__Place *place);
 
 /* level.c */

@@ -40,8 +40,10 @@ void node_greet_new_peers(struct node_core *node)
 void node_greeting_turn(struct node_core *node)
 {
     bool waiting = false;
-    for (size_t i = 0; i < node->peer_count; i++)
-        waiting = waiting || !node->peers[i].welcomed;
+    for (size_t i = 0; i < node->peer_count; i++) {
+        const struct node_peer *peer = &node->peers[i];
+        waiting = waiting || (!peer->welcomed && !node_shuts_out(node, peer->id, &peer->storage));
+    }
     if (!waiting || node->now_ms >= node->greeting_until_ms) {
         node->greeting = false;
         node_wake_replicas(node);
@@ -73,6 +75,8 @@ void node_handle_welcome(struct node_core *node, struct node_peer *peer,
         node->fatal = "the cluster's map names another storage id for this node: this data "
                       "directory is not the one that was added to the cluster; name the right one "
                       "in `dir`; where that is gone: " BASE_ADVICE_LOST;
+    } else if (welcome->lost_in != 0) {
+        node_told_lost(node, welcome->lost_in);
     } else if (welcome->seen_batch > node->log.durable_batch) {
         node->fatal =
             "peers saw a longer log of this node as durable: this data directory is an older "

@@ -42,7 +42,7 @@ void node_map_put(struct store_batch *batch, const struct cluster_map *map)
 
 /* Writes the map for the next start of this node, which then knows the addresses of its peers. It is
  * never the truth for voting. A flush writes all of the state that is in memory, and while vnodes
- * move there are several maps a second: so only new addresses are worth one. */
+ * move there are several maps a second: so only new addresses, and the end of a hold, are worth one. */
 static void write_map_hint(struct node_core *node, bool flush)
 {
     struct store_batch *batch = store_batch_new(node->allocator);
@@ -72,6 +72,7 @@ void node_flush_map(struct node_core *node)
 static void note_new_map(struct node_core *node)
 {
     node->has_new_map = true;
+    node_update_hold(node);
     if (node->map_at_ms == BASE_NEVER)
         node_ask_for_map_now(node); /* The map may name the first peer. */
 }
@@ -116,16 +117,18 @@ void node_read_map_hint(struct node_core *node)
 void node_take_map(struct node_core *node, const struct cluster_map *map)
 {
     TORC_ASSERT(map->version > node->map.version || TORC_MUTANT(OLD_MAP_TAKEN));
-    if (!node_level_admits(node, map))
+    /* A lost node must not take the map, or it would delete the replicas that have the lost writes. */
+    if (node_retires_for(node, map) || !node_level_admits(node, map))
         return;
     struct cluster_map_birth birth = node_cluster_birth(node);
     bool nodes_change = !same_nodes(&node->map, map);
+    bool ends_recovery = map->recovery.ended != node->map.recovery.ended;
     cluster_map_copy(&node->map, map);
     node->map.birth = birth;
     node_rebuild_peers(node);
     if (nodes_change)
         node_greet_new_peers(node);
-    write_map_hint(node, nodes_change);
+    write_map_hint(node, nodes_change || ends_recovery);
     note_new_map(node);
     if (nodes_change)
         node->nodes_version = map->version;

@@ -108,13 +108,19 @@ void node_handle_map(struct node_core *node, uint32_t from, const Torc__Wire__Ma
 /* Returns the peer to ask in this interval. If the clocks of all nodes agree, each node is asked by one
  * other. So even a node without replicas hears from a peer. If it has lost its data, it learns in this
  * way that its cluster exists, and does not become a second one
- * (docs/adr/0011-birth-of-a-cluster.md). */
+ * (docs/adr/0011-birth-of-a-cluster.md). 0: all peers are lost. */
 static uint32_t map_peer(const struct node_core *node, uint32_t interval_ms)
 {
     size_t next = 0; /* Index of the first peer with a higher id. */
     while (next < node->peer_count && node->peers[next].id < node->config.id)
         next++;
-    return node->peers[(next + node->wall_ms / interval_ms) % node->peer_count].id;
+    for (size_t i = 0; i < node->peer_count; i++) {
+        const struct node_peer *peer =
+            &node->peers[(next + node->wall_ms / interval_ms + i) % node->peer_count];
+        if (!node_shuts_out(node, peer->id, &peer->storage))
+            return peer->id;
+    }
+    return 0;
 }
 
 /* Asks a peer for a newer map. Members of the placement group ask too: their replica may lag, or may
@@ -123,8 +129,9 @@ static void ask_for_map(struct node_core *node, uint32_t interval_ms)
 {
     Torc__Wire__MapRequest request = TORC__WIRE__MAP_REQUEST__INIT;
     request.known_version = node->map.version;
-    node_send(node, map_peer(node, interval_ms), 0, WIRE_TYPE_MAP_REQUEST, &request.base,
-              base_bytes_of(NULL, 0));
+    uint32_t to = map_peer(node, interval_ms);
+    if (to != 0)
+        node_send(node, to, 0, WIRE_TYPE_MAP_REQUEST, &request.base, base_bytes_of(NULL, 0));
 }
 
 void node_map_turn(struct node_core *node, bool members_change)
@@ -136,8 +143,10 @@ void node_map_turn(struct node_core *node, bool members_change)
         node->map_at_ms = BASE_NEVER;
     if (node->now_ms < node->map_at_ms)
         return;
-    /* Each step of a change of members waits for the map, so nodes ask more often meanwhile. */
-    uint32_t interval_ms = members_change ? MAP_BUSY_INTERVAL_MS : NODE_MAP_INTERVAL_MS;
+    /* Each step of a change of members waits for the map, and so does the end of a hold. So nodes ask more
+     * often meanwhile. */
+    uint32_t interval_ms =
+        members_change || node_holds(node) ? MAP_BUSY_INTERVAL_MS : NODE_MAP_INTERVAL_MS;
     node->map_at_ms = node->now_ms + interval_ms;
     node_flush_map(node);
     ask_for_map(node, interval_ms);

@@ -33,12 +33,35 @@ void node_send_result(struct node_core *node, uint64_t route, uint64_t id, enum 
         node_send(node, 0, route, WIRE_TYPE_RESULT, &result.base, base_bytes_of(NULL, 0));
 }
 
+/* Returns why the change may not be proposed here, or NULL. Only the noted run changes the map during its
+ * recovery. It may repeat its changes after the end. */
+static const char *recovery_refusal(const struct node_core *node, const Torc__Wire__Place *place)
+{
+    uint32_t number;
+    if (place->change_case == TORC__WIRE__PLACE__CHANGE_RECOVER_MEMBERS)
+        number = place->recover_members->number;
+    else if (place->change_case == TORC__WIRE__PLACE__CHANGE_RECOVER_OPEN)
+        number = place->recover_open->number;
+    else
+        return node_holds(node) ? "a recovery from a lost majority has not ended; `torc-admin "
+                                  "status` says how to finish it"
+                                : NULL;
+    return number != 0 && number == node->fence.note.number
+               ? NULL
+               : "the leader of shard 0 obeys another run of `torc-admin recover`";
+}
+
 void node_change_map(struct node_core *node, uint64_t route, const Torc__Wire__Place *place)
 {
     struct node_replica *replica = node_find_replica(node, CLUSTER_PLACEMENT_GROUP);
-    if (replica == NULL || replica->state != NODE_REPLICA_RUNNING) {
+    if (replica == NULL || replica->state != NODE_REPLICA_RUNNING || replica->is_stopped) {
         node_send_result(node, route, place->id, TORC_NOT_LEADER,
                          "this node has no replica of the placement group", 0);
+        return;
+    }
+    const char *refusal = recovery_refusal(node, place);
+    if (refusal != NULL && shard_placement_leader_node(replica->placement) == node->config.id) {
+        node_send_result(node, route, place->id, TORC_CONDITION, refusal, 0);
         return;
     }
     size_t size = torc__wire__place__get_packed_size(place);
@@ -71,6 +94,8 @@ uint32_t node_place_target(struct node_core *node)
 
 void node_place(struct node_core *node, uint32_t to, const Torc__Wire__Place *place)
 {
+    if (node_holds(node))
+        return;
     if (to == node->config.id)
         node_change_map(node, PLACE_SELF, place);
     else

@@ -99,6 +99,16 @@ void node_mark_damaged(struct node_core *node, uint32_t group)
     node->counters.damaged_group = group;
 }
 
+void node_set_stopped(struct node_core *node, struct node_replica *replica, bool is_stopped)
+{
+    replica->is_stopped = is_stopped;
+    node_set_passing_trouble(node, replica,
+                             is_stopped ? "`torc-admin recover` has stopped it: the recovery makes "
+                                          "it the only voter of its shard, or replaces it"
+                                        : NULL);
+    node_wake_replica(replica);
+}
+
 /* ---- Consensus ---- */
 
 void node_wake_replica(struct node_replica *replica)

@@ -46,6 +46,7 @@ void node_core_fini(struct node_core *node)
                     sizeof(*node->turn.loads));
     node_free_sends(node);
     node_level_free(node);
+    node_fence_free(node);
     node_free_audits(node);
     access_record_fini(&node->access.record);
     cluster_addresses_fini(&node->addresses.known);

@@ -52,6 +52,13 @@ struct shard_node_config {
     bool has_key, checks_keys; /* The node has the cluster key; it listens with it. For tools. */
 };
 
+/* Why a node ends, in this process and in every later one, once it knows that it is lost. */
+#define SHARD_LOST_TEXT                                                                            \
+    "a recovery has left this node out: the cluster went on without it after `torc-admin "         \
+    "recover`, so it never takes part again; nothing was deleted, and this data directory may "    \
+    "have writes that the cluster has lost; to use this machine again, format a new directory, "   \
+    "and run `torc-admin node add ADDRESS`"
+
 enum { SHARD_SEND_LARGE_SIZE = 64 << 10 }; /* See shard_node_take_message. */
 
 struct shard_send { /* A whole message (wire/envelope.h). */

@@ -10,6 +10,7 @@ cc_library(
     visibility = [
         "//shard/node:__pkg__",
         "//shard/node/lifecycle:__pkg__",
+        "//shard/node/recover:__pkg__",
         "//shard/node/repair:__pkg__",
         "//tests/unit/shard:__pkg__",
     ],

@@ -35,7 +35,7 @@ void node_end_replica(struct node_groups *groups, struct node_replica *replica);
 bool node_replica_is_at_rest(const struct node_replica *replica);
 /* Starts consensus and state of a stopped replica anew, from its rows and from the entries that it has not
  * applied. Those up to `decided` count as decided. The group must be idle. If the state does not open, the
- * node ends. */
+ * replica has a trouble that stays. */
 void node_restart_replica(struct node_core *node, struct node_replica *replica, uint64_t decided);
 /* When the replica's next turn is due. */
 uint64_t node_replica_wake_at(const struct node_core *node, const struct node_replica *replica);

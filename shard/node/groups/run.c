@@ -5,10 +5,14 @@
 #include "base/assert.h"
 #include "base/mutant.h"
 #include "base/troubles.h"
+#include "cluster/recovery.h"
 #include "shard/machine/first_count.h"
 #include "shard/node/groups/groups_int.h"
 
 enum { NODE_ROUNDS_MAX = 4 }; /* A group with more work than this in one turn waits for the next. */
+enum {
+    STOPPED_RETRY_MS = 5
+}; /* A stopped replica has no timers, and looks so often until it is at rest. */
 
 /* A replica keeps its buffers between turns, so that a steady load allocates nothing. Each kind of
  * buffer may keep so many bytes in all replicas together. */
@@ -94,12 +98,12 @@ static void add_first_term(const struct node_replica *replica, struct consensus_
 }
 
 /* Adds what the state store knows to what the log has. */
-static enum torc_status read_start(const struct node_groups *groups,
-                                   const struct node_replica *replica, struct consensus_boot *boot,
+static enum torc_status read_start(const struct node_core *node, const struct node_replica *replica,
+                                   struct consensus_boot *boot,
                                    struct consensus_members *ret_members)
 {
     struct snapshot_start start;
-    enum torc_status status = snapshot_start_read(groups->node->kv, replica->group, &start);
+    enum torc_status status = snapshot_start_read(node->kv, replica->group, &start);
     if (status != TORC_OK)
         return status;
     /* Once members have changed, the map no longer tells with which ones the log began. */
@@ -111,7 +115,9 @@ static enum torc_status read_start(const struct node_groups *groups,
         return TORC_DAMAGED;
     boot->applied = start.state.slot;
     boot->barrier = start.state.barrier;
-    boot->round_min = groups->round_min;
+    /* The log of a forced replica may have no record with the round of its barrier. */
+    if (boot->barrier.round >= cluster_recovery_base(1) && boot->round_min < boot->barrier.round)
+        boot->round_min = boot->barrier.round;
     add_first_term(replica, boot);
     if (boot->compacted < start.installed && !TORC_MUTANT(SNAPSHOT_OLD_LOG_SERVED))
         boot->compacted = start.installed;
@@ -129,7 +135,8 @@ enum torc_status node_start_replica(struct node_groups *groups, struct node_repl
         cluster_map_replica_on(&replica->birth.group, node->config.id);
     if (born == NULL || born->id != replica->replica)
         return TORC_DAMAGED;
-    enum torc_status status = read_start(groups, replica, &whole, &members);
+    whole.round_min = groups->round_min;
+    enum torc_status status = read_start(node, replica, &whole, &members);
     if (status != TORC_OK)
         return status;
     replica->groups = base_alloc_zero(node->allocator, sizeof(*replica->groups));
@@ -210,7 +217,8 @@ static void step(struct node_core *node, struct node_replica *replica)
             node, replica,
             (struct consensus_event){.type = CONSENSUS_STRETCH, .u.stretch_ms = stretch_ms});
     replica->groups->stretch_ms = stretch_ms;
-    node_tell_replica(node, replica, (struct consensus_event){.type = CONSENSUS_TICK});
+    if (!replica->is_stopped)
+        node_tell_replica(node, replica, (struct consensus_event){.type = CONSENSUS_TICK});
     node_replica_runs(replica);
     for (int round = 0; round < NODE_ROUNDS_MAX; round++) {
         lead(node, replica);
@@ -239,6 +247,31 @@ static void take_access(struct node_core *node, const struct shard_placement *pl
         node_announce_access(node);
 }
 
+static bool follows_nobody(const struct node_replica *replica)
+{
+    struct consensus_info info;
+    shard_group_info(replica->consensus, &info);
+    return info.role == CONSENSUS_FOLLOWER && info.leader == 0;
+}
+
+bool node_replica_is_at_rest(const struct node_replica *replica)
+{
+    return !replica->dirty && shard_group_is_idle(replica->consensus) && follows_nobody(replica);
+}
+
+/* Without ticks a leader would never step down, and a follower would name its leader for ever. So the replica
+ * starts anew, as soon as it loses nothing by that. */
+static void bring_to_rest(struct node_core *node, struct node_replica *replica)
+{
+    bool may_work = replica->state == NODE_REPLICA_RUNNING && !replica->trouble_stays;
+    bool is_idle = shard_group_is_idle(replica->consensus);
+    if (may_work && is_idle && !follows_nobody(replica))
+        node_restart_replica(node, replica, 0 /* no further entry is decided */);
+    replica->groups->rests = true;
+    replica->groups->rests_until_ms =
+        may_work && !is_idle ? node->now_ms + STOPPED_RETRY_MS : BASE_NEVER;
+}
+
 void node_run_replica(struct node_core *node, struct node_replica *replica,
                       struct consensus_info *ret_info)
 {
@@ -250,9 +283,11 @@ void node_run_replica(struct node_core *node, struct node_replica *replica,
         if (map->version > node->map.version)
             node_take_map(node, map);
     }
-    shard_group_info(replica->consensus, ret_info);
     replica->groups->rests = false;
-    if (!ret_info->resting ||
+    if (replica->is_stopped)
+        bring_to_rest(node, replica);
+    shard_group_info(replica->consensus, ret_info);
+    if (replica->is_stopped || !ret_info->resting ||
         (replica->service != NULL && shard_service_awaits_rows(replica->service)))
         return;
     replica->groups->rests_until_ms = node_replica_wake_at(node, replica);
@@ -276,12 +311,8 @@ uint64_t node_replica_wake_at(const struct node_core *node, const struct node_re
 
 /* ---- Another state ---- */
 
-bool node_give_up_state(struct node_core *node, struct node_replica *replica)
+static void close_state(struct node_core *node, struct node_replica *replica)
 {
-    struct consensus_event event = {.type = CONSENSUS_INSTALL, .now_ms = node->now_ms};
-    if (shard_group_step(replica->consensus, &event) != TORC_OK)
-        return false;
-    step(node, replica); /* Answers what an earlier leadership has left. */
     if (replica->placement != NULL)
         send_placement_results(node, replica->placement);
     node_send_collected(node); /* Answers to clients need the state. */
@@ -290,6 +321,15 @@ bool node_give_up_state(struct node_core *node, struct node_replica *replica)
     replica->service = NULL;
     replica->placement = NULL;
     node_replica_enter(replica, NODE_REPLICA_INSTALLING);
+}
+
+bool node_give_up_state(struct node_core *node, struct node_replica *replica)
+{
+    struct consensus_event event = {.type = CONSENSUS_INSTALL, .now_ms = node->now_ms};
+    if (shard_group_step(replica->consensus, &event) != TORC_OK)
+        return false;
+    step(node, replica); /* Answers what an earlier leadership has left. */
+    close_state(node, replica);
     node_wake_replica(replica);
     return true;
 }
@@ -309,6 +349,64 @@ void node_take_installed_state(struct node_core *node, struct node_replica *repl
             .u.installed = {start->state.slot, start->state.barrier, &start->members}});
     node_trim_replica(node, replica, start->state.slot);
     node_replica_enter(replica, NODE_REPLICA_RUNNING);
+}
+
+/* Makes a group from the rows in the store, and from the entries that the replica's old group has above them. */
+static enum torc_status renew_group(struct node_core *node, const struct node_replica *replica,
+                                    uint64_t decided, struct shard_group **ret_group)
+{
+    struct consensus_info info;
+    struct consensus_members members;
+    shard_group_info(replica->consensus, &info);
+    struct consensus_boot boot = {.generation = info.generation,
+                                  .decided = decided,
+                                  .compacted = info.compacted,
+                                  .round_min = info.round_max,
+                                  .stands_at_once = true};
+    enum torc_status status = read_start(node, replica, &boot, &members);
+    if (status != TORC_OK)
+        return status;
+    uint64_t last = decided != 0 ? decided : info.last;
+    size_t size = (last > boot.applied ? last - boot.applied : 1) * sizeof(struct consensus_entry);
+    struct consensus_entry *entries = base_alloc(node->allocator, size);
+    for (uint64_t slot = boot.applied + 1; slot <= last; slot++) {
+        const struct consensus_entry *entry = shard_group_entry_at(replica->consensus, slot);
+        if (entry != NULL)
+            entries[boot.entry_count++] = *entry;
+    }
+    boot.entries = entries;
+    struct shard_group_config config = group_config(node, replica, &members);
+    status = boot.installing ? TORC_DAMAGED
+                             : shard_group_new(&config, &boot, node->kv, node->allocator,
+                                               node->now_ms, ret_group);
+    base_free(node->allocator, entries, size);
+    return status;
+}
+
+/* The new group gets no tick before it is the only voter, and the tool has waited for all leases. */
+void node_restart_replica(struct node_core *node, struct node_replica *replica, uint64_t decided)
+{
+    struct shard_group *group = NULL;
+    TORC_ASSERT(replica->is_stopped && shard_group_is_idle(replica->consensus));
+    enum torc_status status = renew_group(node, replica, decided, &group);
+    shard_group_end(replica->consensus);
+    lead(node, replica); /* Finds that consensus has ended, and answers what is pending. */
+    if (replica->state == NODE_REPLICA_RUNNING)
+        close_state(node, replica);
+    if (status == TORC_OK) {
+        shard_group_free(replica->consensus);
+        replica->consensus = group;
+        *replica->groups = (struct node_replica_groups){0};
+        status = open_state(node, replica);
+    }
+    if (status == TORC_OK) {
+        node_replica_enter(replica, NODE_REPLICA_RUNNING);
+    } else {
+        shard_group_end(replica->consensus);
+        node_set_trouble(node, replica,
+                         "its state does not decode: it has stopped; " BASE_ADVICE_REPLICA);
+    }
+    node_wake_replica(replica);
 }
 
 /* ---- The end ---- */

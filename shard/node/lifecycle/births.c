@@ -18,6 +18,7 @@
 #include "base/hash.h"
 #include "base/mutant.h"
 #include "cluster/codec.h"
+#include "cluster/recovery.h"
 #include "shard/node/lifecycle/lifecycle_int.h"
 
 /* Returns whether the node would find a map after a crash. Without one it would know no other node
@@ -67,12 +68,12 @@ static void write_first_entry(struct node_core *node, struct node_replica *repli
     shard_log_batch_add(node->turn.log, node->allocator, &mark, NULL);
 }
 
-struct node_replica *node_begin_birth(struct node_core *node, const struct cluster_map *map,
-                                      const struct cluster_map_group *group,
-                                      struct base_buffer *first_entry)
+/* Does the work of node_begin_birth, and takes over the birth. */
+static struct node_replica *record_birth(struct node_core *node, const struct cluster_map *map,
+                                         struct cluster_birth birth,
+                                         struct base_buffer *first_entry)
 {
-    struct cluster_birth birth;
-    cluster_birth_of(map, group->id, node->allocator, &birth);
+    const struct cluster_map_group *group = &birth.group;
     if (group->id == CLUSTER_PLACEMENT_GROUP) {
         birth.first_entry_hash =
             first_entry == NULL ? map->birth.hash : base_hash(base_buffer_bytes(first_entry));
@@ -103,6 +104,15 @@ struct node_replica *node_begin_birth(struct node_core *node, const struct clust
     shard_log_batch_part(node->turn.log, node->allocator,
                          (struct shard_batch_part){replica->group, replica->replica, 0});
     return replica;
+}
+
+struct node_replica *node_begin_birth(struct node_core *node, const struct cluster_map *map,
+                                      const struct cluster_map_group *group,
+                                      struct base_buffer *first_entry)
+{
+    struct cluster_birth birth;
+    cluster_birth_of(map, group->id, node->allocator, &birth);
+    return record_birth(node, map, birth, first_entry);
 }
 
 /* ---- The start ---- */
@@ -165,6 +175,9 @@ enum torc_status node_recover_replica(struct node_lifecycle *lifecycle,
         cluster_birth_decode(recovered->birth, node->allocator, &replica->birth);
     if (status != TORC_OK)
         return TORC_DAMAGED;
+    const struct node_stopped *stopped = node_stopped_of(node, replica);
+    if (stopped != NULL && recovered->flushed < cluster_recovery_base(stopped->number))
+        node_set_stopped(node, replica, true); /* It was not forced. */
     struct consensus_boot boot = {.generation = recovered->promised,
                                   .decided = recovered->decided,
                                   .compacted = recovered->compacted,
@@ -186,6 +199,45 @@ enum torc_status node_recover_replica(struct node_lifecycle *lifecycle,
         node_count_replayed(node, STORE_RECORD_HEADER_SIZE + (value == NULL ? 0 : value->size));
     }
     return node_start_replica(lifecycle->groups, replica, &boot);
+}
+
+/* ---- An empty replica for a recovery ---- */
+
+/* The id needs no mark, because only one run gives it out. The note is synced before the record. */
+static void begin_empty(struct node_core *node, const struct cluster_map_group *group)
+{
+    struct cluster_birth birth; /* The birth of the placement group has no vnodes. */
+    cluster_birth_of(&node->map, CLUSTER_PLACEMENT_GROUP, node->allocator, &birth);
+    birth.group = *group;
+    struct node_replica *replica = record_birth(node, &node->map, birth, NULL);
+    if (replica == NULL)
+        return;
+    node_note_stopped(node, &(struct node_stopped){.group = replica->group,
+                                                   .replica = replica->replica,
+                                                   .number = node->fence.hold,
+                                                   .has_time = true});
+    node_set_stopped(node, replica, true);
+}
+
+struct node_replica *node_build_empty(struct node_lifecycle *lifecycle,
+                                      const struct cluster_map_group *group)
+{
+    struct node_core *node = lifecycle->node;
+    struct node_replica *replica = node_find_replica(node, group->id);
+    TORC_ASSERT(node_holds(node) && group->replica_count == 1);
+    if (replica != NULL && replica->replica == group->replicas[0].id &&
+        replica->state != NODE_REPLICA_ENDED) {
+        if (replica->state == NODE_REPLICA_UNMARKED)
+            start_empty(lifecycle, replica, &(struct consensus_boot){0});
+        return replica->consensus == NULL ? NULL : replica;
+    }
+    if (replica != NULL || node_has_remains(lifecycle, group->id))
+        node_discard(lifecycle, group->id);
+    else if (map_is_kept(node))
+        begin_empty(node, group);
+    else
+        node_flush_map(node);
+    return NULL;
 }
 
 /* ---- The mark ---- */
@@ -284,9 +336,11 @@ static bool advance_births(struct node_lifecycle *lifecycle)
 void node_births_turn(struct node_lifecycle *lifecycle)
 {
     struct node_core *node = lifecycle->node;
+    /* During a hold the map may be from before the recovery. The map that ends the hold begins births again. */
     if (node->now_ms >= lifecycle->births_at_ms)
-        lifecycle->births_at_ms =
-            advance_births(lifecycle) ? node->now_ms + NODE_PLACE_INTERVAL_MS : BASE_NEVER;
+        lifecycle->births_at_ms = !node_holds(node) && advance_births(lifecycle)
+                                      ? node->now_ms + NODE_PLACE_INTERVAL_MS
+                                      : BASE_NEVER;
 }
 
 void node_births_retry_by(struct node_lifecycle *lifecycle, uint64_t at_ms)

@@ -41,6 +41,11 @@ const struct shard_renewal *node_renewal_turn(struct node_lifecycle *lifecycle);
 void node_birth_stored(struct node_lifecycle *lifecycle, struct node_replica *replica);
 /* Builds the replicas that the map wants here, as far as that is due. */
 void node_births_turn(struct node_lifecycle *lifecycle);
+/* Takes the next step towards the one replica of `group`, which a recovery builds here without the map. Deletes
+ * the node's other replica of the group first. Returns the replica once it has consensus: it is stopped, and
+ * has no state. NULL: call again later. */
+struct node_replica *node_build_empty(struct node_lifecycle *lifecycle,
+                                      const struct cluster_map_group *group);
 /* Has births that wait try again no later than at this time. */
 void node_births_retry_by(struct node_lifecycle *lifecycle, uint64_t at_ms);
 

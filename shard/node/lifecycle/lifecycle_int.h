@@ -42,6 +42,7 @@ struct node_renewal {
 
 struct node_replica_lifecycle {
     uint64_t published; /* Version of its vnodes that the map was last told; 0: none. */
+    bool is_discarded;  /* See node_discard. */
     /* Only of the placement group, and only while it is BORN: */
     struct base_buffer *first_entry; /* Entry 1 of its log: the first map. */
     uint64_t init_route;             /* Where the answer to `torc-admin init` goes. */
@@ -78,6 +79,8 @@ bool node_is_made_by_init(const struct cluster_map_group *group);
 void node_add_removal(struct node_lifecycle *lifecycle, uint32_t group, uint64_t replica);
 /* Whether such data of the group is still here. Then no replica of it may be built. */
 bool node_has_remains(const struct node_lifecycle *lifecycle, uint32_t group);
+/* Deletes the node's replica of the group, or its remains, whatever the map says and although the node holds. */
+void node_discard(struct node_lifecycle *lifecycle, uint32_t group);
 /* Looks for rows of groups that have no replica here. */
 void node_removals_init(struct node_lifecycle *lifecycle);
 void node_removals_free(struct node_lifecycle *lifecycle);

@@ -23,7 +23,8 @@ bool node_replica_is_lost(const struct node_core *node, const struct cluster_map
         return false;
     const struct node_replica *replica = node_find_replica(node, group->id);
     if (replica != NULL && replica->replica >= here->id)
-        return replica->replica == here->id && replica->trouble_stays;
+        return replica->replica == here->id &&
+               (replica->trouble_stays || (replica->is_stopped && !node_holds(node)));
     /* `init` builds the first replicas of the placement group, and gives the node its map at the
      * same time. So a node that has a map had the replica, too. */
     return here->used || node_is_made_by_init(group);

@@ -151,12 +151,16 @@ static void follow_map(struct node_lifecycle *lifecycle)
     removals->map_version = node->map.version;
     removals->at_ms = node->now_ms;
     for (size_t i = 0; i < removals->count; i++) {
-        if (removals->list[i].stage == NODE_REMOVAL_WAITS && may_remove(node, &removals->list[i]))
+        if (removals->list[i].stage == NODE_REMOVAL_WAITS && !node_holds(node) &&
+            may_remove(node, &removals->list[i]))
             drop_log(node, &removals->list[i]);
     }
     for (size_t i = 0; i < node->replica_count; i++) {
         struct node_replica *replica = node->replicas[i];
-        if (!is_removed(&node->map, node->config.id, replica->group, replica->replica))
+        /* A recovery that does not end may need any replica in its next run. */
+        if (node_holds(node)
+                ? !node_replica_lifecycle(node, replica)->is_discarded
+                : !is_removed(&node->map, node->config.id, replica->group, replica->replica))
             continue;
         if (replica->group == CLUSTER_PLACEMENT_GROUP && !node_map_is_flushed(node)) {
             removals->map_version = 0; /* A crash would leave the node without a map: look again. */
@@ -166,6 +170,20 @@ static void follow_map(struct node_lifecycle *lifecycle)
         drop_log(node, find_removal(lifecycle, replica->group));
         node_end_replica(lifecycle->groups, replica);
     }
+}
+
+void node_discard(struct node_lifecycle *lifecycle, uint32_t group)
+{
+    struct node_core *node = lifecycle->node;
+    struct node_replica *replica = node_find_replica(node, group);
+    struct node_removal *removal = find_removal(lifecycle, group);
+    if (removal != NULL && removal->stage == NODE_REMOVAL_WAITS)
+        drop_log(node, removal);
+    else if (removal == NULL && replica != NULL)
+        node_replica_lifecycle(node, replica)->is_discarded = true;
+    else
+        return;
+    lifecycle->removals.map_version = 0; /* The next turn goes on. */
 }
 
 /* ---- Rows ---- */

@@ -111,6 +111,8 @@ static uint32_t busy_interval_ms(const struct node_core *node)
 uint64_t node_members_turn(struct node_repair *repair)
 {
     struct node_core *node = repair->node;
+    if (node_holds(node))
+        return BASE_NEVER;
     if (node->now_ms < repair->members_at_ms)
         return repair->members_at_ms;
     struct reports *reports = NULL;

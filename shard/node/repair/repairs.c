@@ -214,6 +214,11 @@ uint64_t node_repairs_turn(struct node_repair *repair)
     if (node->now_ms < repair->repairs.at_ms)
         return repair->repairs.at_ms;
     repair->repairs.at_ms = node_next_tick(node, REPAIRS_INTERVAL_MS);
+    if (node_holds(node)) {
+        repair->repairs.followed_ms = repair->repairs.whole_ms = node->now_ms;
+        repair->repairs.facts.is_planner = false;
+        return repair->repairs.at_ms;
+    }
     report_labels(node);
     size_t count = plan_for_cluster(repair, list);
     if (count > 0)

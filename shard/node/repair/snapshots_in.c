@@ -47,7 +47,7 @@ static void count_end(const struct node_core *node, struct node_replica *replica
 static bool needs_snapshot(const struct node_core *node, const struct node_replica *replica)
 {
     struct consensus_info info;
-    if (replica->consensus == NULL || replica->trouble_stays ||
+    if (replica->consensus == NULL || replica->trouble_stays || replica->is_stopped ||
         node->map.feature_level < CLUSTER_LEVEL_MEMBERS)
         return false;
     shard_group_info(replica->consensus, &info);
@@ -80,7 +80,8 @@ void node_repair_replica_ran(struct node_repair *repair, struct node_replica *re
     if (needed && !rebuild->is_needed)
         repair->in.at_ms = node->now_ms;
     rebuild->is_needed = needed;
-    node_set_passing_trouble(node, replica, passing_trouble(repair, replica, info));
+    if (!replica->is_stopped)
+        node_set_passing_trouble(node, replica, passing_trouble(repair, replica, info));
 }
 
 /* A load costs a flush and a file, too much for a small group. Simulated nodes have smaller chunks

@@ -118,6 +118,19 @@ cc_library(
 )
 
 cc_library(
+    name = "trio_recover",
+    testonly = True,
+    srcs = ["trio_recover.c"],
+    hdrs = ["trio_recover.h"],
+    deps = [
+        ":trio",
+        ":trio_map",
+        "//base",
+        "//cluster",
+    ],
+)
+
+cc_library(
     name = "scratch",
     testonly = True,
     srcs = ["scratch.c"],

@@ -88,6 +88,7 @@ const char *trio_start_fails(struct trio *trio, uint32_t id)
     config.incarnation = host->incarnation;
     config.recovered_batch = host->batch;
     config.level = host->level;
+    config.note = base_builder_bytes(&host->note);
     config.seed = id * 7919 + host->incarnation;
     const char *text = "";
     enum torc_status status =
@@ -159,6 +160,7 @@ struct trio *trio_new(uint32_t group_count)
         base_pool_init(&host->pool, trio->allocator, TRIO_POOL_SIZE);
         host->kv = store_sim_kv_new(trio->allocator, i + 1);
         host->storage.bytes[0] = (uint8_t)(0x50 + i);
+        host->note = base_builder_empty(trio->allocator);
         trio_start(trio, i + 1);
     }
     return trio;
@@ -174,6 +176,7 @@ void trio_free(struct trio *trio)
             base_free(trio->allocator, host->disk[r].payload, host->disk[r].record.payload.size);
         base_array_free(trio->allocator, host->disk, &host->disk_capacity, sizeof(*host->disk));
         base_pool_fini(&host->pool);
+        base_builder_fini(&host->note);
     }
     for (size_t i = 0; i < trio->queue_count; i++)
         base_free(trio->allocator, trio->queue[i].bytes, trio->queue[i].size);
@@ -321,6 +324,8 @@ static void turn(struct trio *trio, uint32_t id)
         return;
     struct shard_node_ready ready;
     shard_node_turn(host->node, trio->now_ms, trio->now_ms + TRIO_WALL_OFFSET_MS, &ready);
+    if (ready.note.size > 0)
+        trio_disk_note(trio, id, ready.note);
     if (ready.fatal != NULL) {
         snprintf(host->fatal_text, sizeof(host->fatal_text), "%s", ready.fatal);
         host->fatal = host->fatal_text;

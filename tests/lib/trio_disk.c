@@ -95,7 +95,14 @@ void trio_format(struct trio *trio, uint32_t id)
     host->kv = store_sim_kv_new(trio->allocator, id);
     host->incarnation = 0;
     host->level = 0;
+    base_builder_clear(&host->note);
     trio_storage_change(trio, id);
+}
+
+void trio_disk_note(struct trio *trio, uint32_t id, struct base_bytes note)
+{
+    base_builder_clear(&trio->hosts[id - 1].note);
+    base_builder_append(&trio->hosts[id - 1].note, note);
 }
 
 void trio_disk_rot(struct trio *trio, uint32_t id, uint32_t group)
@@ -147,7 +154,7 @@ void trio_storage_change(struct trio *trio, uint32_t id)
 /* Loads the newest record of each slot from load->first on. Ends before the first missing slot. */
 void trio_host_load(struct trio *trio, struct trio_host *host, const struct shard_load *load)
 {
-    struct consensus_entry entries[64];
+    struct consensus_entry entries[64] = {0};
     uint32_t count = 0;
     for (uint64_t slot = load->first; slot <= load->last && count < 64; slot++) {
         const struct store_record *found = NULL;

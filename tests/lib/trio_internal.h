@@ -37,6 +37,7 @@ struct trio_host {
     /* Feature level that marks the data, and the one that waits to be stored. 0: none. */
     uint32_t level, held_level;
     bool loses_marks;
+    struct base_builder note; /* The last note of a ready. */
     const char *fatal;
     char fatal_text[512];
     bool retired;

@@ -72,6 +72,17 @@ torc_fuzz_test(
     ],
 )
 
+torc_fuzz_test(
+    name = "recover_fuzz",
+    corpus = glob(["corpus/recover/*"]),
+    deps = [
+        "//cluster",
+        "//shard/node",
+        "//tests/fuzz:input",
+        "//tests/lib:trio_recover",
+    ],
+)
+
 torc_planted_bugs_test(
     name = "codec_bugs_test",
     bugs = {

@@ -83,6 +83,21 @@ torc_unit_test(
     ]
 ]
 
+[
+    torc_unit_test(
+        name = name,
+        deps = [
+            "//cluster",
+            "//tests/lib:trio_recover",
+            "//tests/sim/store:sim_kv",
+        ],
+    )
+    for name in [
+        "node/recover/force_test",
+        "node/recover/recover_test",
+    ]
+]
+
 torc_unit_test(
     name = "leader/transactions_test",
     deps = [
@@ -315,6 +330,7 @@ torc_purity_test(
         "//shard/node/health",
         "//shard/node/hot",
         "//shard/node/lifecycle",
+        "//shard/node/recover",
         "//shard/node/repair",
         "//shard/node/status",
     ],

@@ -3,6 +3,7 @@
  * the placement group what their logs say.
  */
 #include "base/assert.h"
+#include "cluster/repair.h"
 #include "shard/node/repair/member_step.h"
 #include "shard/node/repair/repair_int.h"
 
@@ -60,6 +61,19 @@ static void send_reports(struct node_core *node, struct reports *reports)
     node_place(node, node_place_target(node), &place);
 }
 
+/* No voter leaves while the group waits for a new replica, and a place on a lost node never becomes one. */
+static struct cluster_map_group without_places(const struct cluster_map *map,
+                                               const struct cluster_map_group *group)
+{
+    struct cluster_map_group rest = *group;
+    rest.replica_count = 0;
+    for (uint32_t i = 0; i < group->replica_count; i++) {
+        if (!cluster_map_is_place(map, &group->replicas[i]))
+            rest.replicas[rest.replica_count++] = group->replicas[i];
+    }
+    return rest;
+}
+
 /* Takes the next step. Returns what the group waits for, or NULL. */
 static const char *advance(struct node_repair *repair, struct node_replica *replica,
                            const struct cluster_map_group *wanted,
@@ -69,9 +83,10 @@ static const char *advance(struct node_repair *repair, struct node_replica *repl
     struct consensus_progress progress[CONSENSUS_MEMBERS_MAX];
     shard_group_progress(replica->consensus, progress);
     uint64_t lag_max = node->config.timing.window_entries_max / LAG_WINDOW_SHARE + 1;
+    const struct cluster_map_group reachable = without_places(&node->map, wanted);
     struct shard_member_step step = shard_member_step(&(struct shard_member_facts){
         .leader = replica->replica,
-        .wanted = wanted,
+        .wanted = &reachable,
         .members = shard_group_members(replica->consensus),
         .progress = progress,
         .caught_up_slot = info->decided > lag_max ? info->decided - lag_max : 1});
@@ -86,15 +101,6 @@ static const char *advance(struct node_repair *repair, struct node_replica *repl
     node_wake_replica(replica);
     return status == TORC_CONDITION ? "the voters that answer would be no majority after the change"
                                     : NULL;
-}
-
-static bool is_changing(const struct cluster_map_group *group)
-{
-    for (uint32_t i = 0; i < group->replica_count && group->order > 0; i++) {
-        if (!group->replicas[i].voter || group->replicas[i].fate != CLUSTER_STAYS)
-            return true;
-    }
-    return false;
 }
 
 /* Each step of a change waits for the next look, and a look costs more with more groups. */
@@ -123,7 +129,8 @@ uint64_t node_members_turn(struct node_repair *repair)
         struct node_replica *replica =
             wanted->order == 0 ? NULL : node_find_replica(node, wanted->id);
         struct consensus_info info;
-        repair->members_change |= is_changing(wanted);
+        repair->members_change |=
+            wanted->order > 0 && cluster_repair_is_under_way(&node->map, wanted);
         if (replica == NULL || replica->state != NODE_REPLICA_RUNNING)
             continue;
         shard_group_info(replica->consensus, &info);

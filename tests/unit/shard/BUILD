@@ -88,11 +88,13 @@ torc_unit_test(
         name = name,
         deps = [
             "//cluster",
+            "//shard/node:node_int",
             "//tests/lib:trio_recover",
             "//tests/sim/store:sim_kv",
         ],
     )
     for name in [
+        "node/groups/settle_test",
         "node/recover/force_test",
         "node/recover/recover_test",
     ]
@@ -298,6 +300,7 @@ torc_unit_test(
     srcs = [
         "leader/service_bench.h",
         "leader/service_fetch_test.c",
+        "leader/service_recover_test.c",
         "leader/service_test.c",
     ],
     deps = [
@@ -367,6 +370,7 @@ torc_purity_test(
         "machine/first_count_test",
         "machine/pieces_test",
         "machine/records_test",
+        "machine/recover_test",
         "machine/split_rows_test",
         "machine/sums_test",
         "machine/vnodes_test",

@@ -388,3 +388,21 @@ Test(coordinator, a_recovered_precommit_stays_open)
     cr_assert(bench.ready.action_count == 1 && count(&bench, TXN_SEND_COMMIT, 7) == 1);
     bench_end(&bench);
 }
+
+/* In a recovery a group may lose the PREPARE behind its YES. So no later vote may complete the attempt. */
+Test(coordinator, an_aborted_vote_counts_no_earlier_yes)
+{
+    struct bench bench;
+    bench_begin(&bench);
+    cr_assert_eq(begin(&bench), TORC_OK);
+    turn(&bench, 1);
+    vote(&bench, 1, 7, TXN_VOTE_YES);
+    txn_coordinator_abort_voting(bench.coordinator);
+    vote(&bench, 1, HOME, TXN_VOTE_YES);
+    turn(&bench, 2);
+    cr_assert_eq(count(&bench, TXN_SEND_ABORT, 7), 1);
+    cr_assert_eq(count(&bench, TXN_PROPOSE_COMMIT, 0), 0);
+    turn(&bench, 2 + PAUSE_MS);
+    cr_assert_eq(count(&bench, TXN_SEND_PREPARE, 7), 1);
+    bench_end(&bench);
+}

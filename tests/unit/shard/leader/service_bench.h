@@ -46,6 +46,7 @@ enum { MESSAGE_SIZE_MAX = 4 << 20 };
 static uint32_t vnodes_born = 1 << VNODE_BITS; /* Vnodes that the new group owns, from vnode 0. */
 static uint64_t work_max;                      /* The work of an entry. 0: the usual limit. */
 
+static uint32_t held_for; /* The recovery for which the node holds. */
 static bool has_fetcher;
 static uint32_t pending_max = PENDING_MAX;
 
@@ -91,7 +92,8 @@ static inline void bench_init(struct bench *bench, size_t pool_size, size_t entr
                                                                     : CONSENSUS_READ_QUORUM,
                                           .entries_max = 1,
                                           .entry_bytes_max = entry_bytes_max,
-                                          .map = &bench->map};
+                                          .map = &bench->map,
+                                          .hold = &held_for};
     cr_assert_eq(shard_service_new(&config, &bench->birth, bench->rig.kv, &bench->rig.pool,
                                    bench->rig.allocator, &bench->service),
                  TORC_OK);

@@ -77,6 +77,8 @@ void trio_disk_save(struct trio *trio, uint32_t id);
 void trio_disk_restore(struct trio *trio, uint32_t id);
 /* With `loses`, the disk never stores the feature level with which a node marks its data. */
 void trio_mark_lose(struct trio *trio, uint32_t id, bool loses);
+/* Adds a record to the log of a dead node. */
+void trio_disk_append(struct trio *trio, uint32_t id, struct store_record record);
 /* Replaces the note of a recovery with which the node starts. */
 void trio_disk_note(struct trio *trio, uint32_t id, struct base_bytes note);
 /* Deletes the log of a dead node. */

@@ -99,6 +99,13 @@ void trio_format(struct trio *trio, uint32_t id)
     trio_storage_change(trio, id);
 }
 
+void trio_disk_append(struct trio *trio, uint32_t id, struct store_record record)
+{
+    TORC_ASSERT(trio->hosts[id - 1].node == NULL);
+    disk_write(trio, &trio->hosts[id - 1],
+               &(struct shard_log_batch){.records = &record, .record_count = 1});
+}
+
 void trio_disk_note(struct trio *trio, uint32_t id, struct base_bytes note)
 {
     base_builder_clear(&trio->hosts[id - 1].note);

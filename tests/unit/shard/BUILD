@@ -90,12 +90,14 @@ torc_unit_test(
             "//cluster",
             "//shard/node:node_int",
             "//tests/lib:trio_recover",
+            "//tests/lib:trio_txn",
             "//tests/sim/store:sim_kv",
         ],
     )
     for name in [
         "node/groups/settle_test",
         "node/recover/force_test",
+        "node/recover/look_test",
         "node/recover/recover_test",
     ]
 ]

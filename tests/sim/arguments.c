@@ -27,8 +27,9 @@ static const char help[] =
     "protocols\n"
     "  --consensus NAME      paxos (the default), raft, or mixed: each group has one of the two\n"
     "  --commit NAME         2pc (the default), or 3pc, which some faults break\n"
-    "hosts and zones\n"
+    "scenarios\n"
     "  --zones               five nodes on hosts and in zones, with repairs\n"
+    "  --recover             a majority is lost for good, and `torc-admin recover` follows\n"
     "smaller runs\n"
     "  --faults LIST         only these kinds, with commas between them; or none, or all\n"
     "  --nodes N  --replicas R  --groups G  --routers R  --clients C\n"
@@ -92,6 +93,7 @@ struct option {
 
 static const struct option flags[] = {{"--trace", AT(trace), 0, 0},
                                       {"--zones", AT(narrowing.zones), 0, 0},
+                                      {"--recover", AT(narrowing.recover), 0, 0},
                                       {"--twice", AT(twice), 0, 0},
                                       {"--shrink", AT(shrink), 0, 0},
                                       {"--keep-going", AT(keep_going), 0, 0}};
@@ -195,6 +197,8 @@ static void check(const struct sim_arguments *arguments)
         refuse("--report is of a batch: give it with --seeds or --minutes");
     if (arguments->one && arguments->keep_going)
         refuse("--keep-going is for a batch: give it with --seeds or --minutes");
+    if (arguments->narrowing.zones && arguments->narrowing.recover)
+        refuse("--zones and --recover are two scenarios: give one of them");
     if (arguments->shrink && !arguments->one)
         refuse("--shrink needs one failing run: give it with --seed N");
     if (arguments->trace && !arguments->one)

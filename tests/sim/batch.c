@@ -332,8 +332,9 @@ static int conclude(const struct sim_arguments *arguments, const struct sim_tall
         return BATCH_INTERRUPTED;
     }
     char missing[BATCH_TEXT_SIZE];
-    if (!sim_narrowing_any(&arguments->narrowing) &&
-        sim_tally_missing(tally, missing, sizeof(missing)) > 0) {
+    struct sim_narrowing others = arguments->narrowing;
+    others.recover = false; /* The table has rows for such a batch. */
+    if (!sim_narrowing_any(&others) && sim_tally_missing(tally, missing, sizeof(missing)) > 0) {
         fprintf(stderr, "FAILED: never happened in %llu seeds:%s\n",
                 (unsigned long long)tally->seeds, missing);
         return 1;

@@ -19,20 +19,15 @@ static bool is_judged(const struct sim *sim)
     return (!has_errors || sim->options.wrong_clock_node != 0) && !sim_has(sim, SIM_FAULT_drift);
 }
 
-static uint64_t true_ms(const struct sim *sim)
-{
-    return (uint64_t)((int64_t)host_wall_ms(sim, &sim->hosts[0]) - sim->hosts[0].wall_error_ms);
-}
-
 void check_clock(struct sim *sim, uint32_t group, uint64_t clock)
 {
     if (group == CLUSTER_PLACEMENT_GROUP || !is_judged(sim) || clock == 0)
         return;
     uint64_t clock_ms = base_hlc_to_ms(clock);
     sim->coverage->clocks_judged++;
-    if (clock_ms > true_ms(sim) + CLOCK_SLACK_MS)
+    if (clock_ms > host_true_ms(sim) + CLOCK_SLACK_MS)
         sim_fail(sim, "clock", "group %u: its clock is %llu ms ahead of the true time", group,
-                 (unsigned long long)(clock_ms - true_ms(sim)));
+                 (unsigned long long)(clock_ms - host_true_ms(sim)));
 }
 
 static bool delays_messages(const struct sim *sim)
@@ -56,7 +51,7 @@ void check_clock_gone(struct sim *sim, const char *key, uint64_t end_us)
 
 void check_clock_ttl(struct sim *sim, const char *key, uint64_t clock, uint64_t asked_us)
 {
-    uint64_t asked_ms = true_ms(sim) - (sim->now_us - asked_us) / 1000;
+    uint64_t asked_ms = host_true_ms(sim) - (sim->now_us - asked_us) / 1000;
     if (is_judged(sim) && base_hlc_to_ms(clock) + slack_ms_of(sim) < asked_ms)
         sim_fail(sim, "clock", "the time to live of key %s counts from %llu ms before its write",
                  key, (unsigned long long)(asked_ms - base_hlc_to_ms(clock)));

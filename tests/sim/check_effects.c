@@ -218,6 +218,8 @@ void check_effects_applied(struct sim *sim, const struct sim_host *host, uint32_
         return;
     if (applied->moves)
         in->moved = slot;
+    if (sim->recovery.forced != 0)
+        return; /* A request may run again after its first execution was undone. */
     uint8_t key[SHARD_KEY_RECORDS_SIZE];
     struct store_value value;
     shard_key_records_write(key, group, slot);
@@ -290,7 +292,7 @@ void check_effects(struct sim *sim)
         const struct sim_key *key = &sim->keys[k];
         if (key->kind != SIM_KEY_COUNTER)
             continue;
-        if ((effects->unsure & bit_of(sim, key)) != 0) {
+        if ((effects->unsure & bit_of(sim, key)) != 0 || sim->recovery.forced != 0) {
             sim->coverage->effects_unsure++;
             continue;
         }

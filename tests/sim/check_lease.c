@@ -27,8 +27,9 @@ void check_lease(struct sim *sim, const struct sim_host *host, uint32_t group,
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
         const struct sim_host *other = &sim->hosts[i];
         struct consensus_info its;
-        if (other == host || other->node == NULL || !within_bound(sim, host, other) ||
-            !shard_node_replica_info(other->node, group, &its) || its.role != CONSENSUS_LEADER)
+        if (other == host || other->node == NULL || other->identity == SIM_LEFT_OUT ||
+            !within_bound(sim, host, other) || !shard_node_replica_info(other->node, group, &its) ||
+            its.role != CONSENSUS_LEADER)
             continue;
         bool other_holds = shard_node_lease_holds(other->node, group, host_now_ms(sim, other));
         int order = base_generation_compare(info->generation, its.generation);

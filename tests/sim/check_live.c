@@ -144,6 +144,8 @@ static bool has_lost_birth(const struct sim *sim, const struct sim_host *host, u
 /* Returns true if the node's replica must vote and catch up after the faults. */
 static bool must_take_part(const struct sim *sim, const struct sim_host *host, uint32_t group)
 {
+    if (recover_is_wanted(sim))
+        return !host->lost; /* There may be no node for a successor. */
     if (repairs_are_wanted(sim))
         return true; /* Lost replicas get successors. */
     return !host->lost && (host->damaged_groups >> group & 1) == 0 &&
@@ -160,14 +162,22 @@ static bool has_majority(const struct sim *sim, uint32_t group)
     return count > members->replica_count / 2;
 }
 
+/* Returns the members by the group's log, or NULL if they are not known. */
+static const struct consensus_members *members_of(struct sim *sim, uint32_t group)
+{
+    if (ledger_follows(sim, group))
+        return ledger_decided_members(sim->ledger, group, UINT64_MAX);
+    const struct sim_host *leader = host_leader(sim, group);
+    return leader == NULL ? NULL : shard_node_members(leader->node, group);
+}
+
 /* Returns true if the map and the log have the same members: whole voters, on active nodes. */
 static bool is_repaired(struct sim *sim, const struct cluster_map *map, uint32_t group)
 {
     const struct cluster_map_group *wanted =
         map == NULL ? NULL : cluster_map_find_group(map, group);
-    const struct consensus_members *members =
-        ledger_decided_members(sim->ledger, group, UINT64_MAX);
-    if (wanted == NULL || wanted->replica_count != sim->options.replicas ||
+    const struct consensus_members *members = members_of(sim, group);
+    if (wanted == NULL || members == NULL || wanted->replica_count != sim->options.replicas ||
         members->count != wanted->replica_count)
         return false;
     for (uint32_t i = 0; i < members->count; i++) {
@@ -186,9 +196,10 @@ static bool group_at_rest(struct sim *sim, uint32_t group)
     const struct cluster_map *map = moves_map(sim);
     if (map != NULL && cluster_map_has_closed(map, group))
         return nothing_is_left(sim, group, NULL);
-    if (repairs_are_wanted(sim) && !is_repaired(sim, map, group))
+    bool lacks_nodes = recover_is_wanted(sim) && check_recover_lacks_nodes(sim);
+    if (repairs_are_wanted(sim) && !lacks_nodes && !is_repaired(sim, map, group))
         return false;
-    if (!has_majority(sim, group))
+    if (!lacks_nodes && !has_majority(sim, group))
         return true;
     /* A group that is being removed must be gone first. Below this feature level removal works
      * without closing. */
@@ -237,15 +248,16 @@ bool check_at_rest(struct sim *sim)
     }
     if (zones_are_wanted(sim) && !zones_are_at_rest(sim, moves_map(sim)))
         return false;
-    return check_moves_at_rest(sim);
+    return check_recover_at_rest(sim) && check_moves_at_rest(sim);
 }
 
 static void report_members(struct sim *sim)
 {
     for (uint32_t g = 0; g <= sim->group_last; g++) {
         const struct cluster_map_group *group = &sim->groups[g];
+        const struct consensus_members *members = members_of(sim, g);
         fprintf(stderr, "group %u: voters %#x; in the map:", g,
-                ledger_voters(ledger_decided_members(sim->ledger, g, UINT64_MAX)));
+                members == NULL ? 0 : ledger_voters(members));
         for (const struct cluster_map_replica *at = group->replicas;
              at < group->replicas + group->replica_count; at++)
             fprintf(stderr, " %llu on %u%s%s%s;", (unsigned long long)at->id, at->node,

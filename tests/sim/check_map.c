@@ -21,9 +21,28 @@ static uint64_t hash_of(struct sim *sim, const struct cluster_map *map)
     return hash;
 }
 
-void check_node_map(struct sim *sim, struct sim_host *host)
+static void check_content(struct sim *sim, const struct sim_host *host,
+                          const struct cluster_map *map)
 {
     struct ledger *ledger = sim->ledger;
+    uint64_t base = sim_base_of(map->version), at = map->version - base;
+    size_t before = base > ledger->maps_base ? 0 : ledger->maps_capacity;
+    if (base < ledger->maps_base)
+        return;
+    ledger->maps_base = base;
+    ledger->maps = base_array_reserve(sim->allocator, ledger->maps, &ledger->maps_capacity,
+                                      (size_t)at + 1, sizeof(*ledger->maps));
+    for (size_t i = before; i < ledger->maps_capacity; i++)
+        ledger->maps[i] = 0;
+    uint64_t hash = hash_of(sim, map);
+    if (ledger->maps[at] != 0 && ledger->maps[at] != hash)
+        sim_fail(sim, "map", "node %u has another content of map %llu than others", host->id,
+                 (unsigned long long)map->version);
+    ledger->maps[at] = hash;
+}
+
+void check_node_map(struct sim *sim, struct sim_host *host)
+{
     const struct cluster_map *map = shard_node_map(host->node);
     if (map->version == host->map_version)
         return;
@@ -37,16 +56,8 @@ void check_node_map(struct sim *sim, struct sim_host *host)
                  host->id, map->feature_level, host->superblock.feature_level);
     host->map_version = map->version;
     sim->coverage->maps_taken++;
-    size_t before = ledger->maps_capacity;
-    ledger->maps = base_array_reserve(sim->allocator, ledger->maps, &ledger->maps_capacity,
-                                      (size_t)map->version + 1, sizeof(*ledger->maps));
-    for (size_t i = before; i < ledger->maps_capacity; i++)
-        ledger->maps[i] = 0;
-    uint64_t hash = hash_of(sim, map);
-    if (ledger->maps[map->version] != 0 && ledger->maps[map->version] != hash)
-        sim_fail(sim, "map", "node %u has another content of map %llu than others", host->id,
-                 (unsigned long long)map->version);
-    ledger->maps[map->version] = hash;
+    check_content(sim, host, map);
+    check_recover_map(sim, map);
     if (zones_are_wanted(sim))
         check_spread_map(sim, map);
 }

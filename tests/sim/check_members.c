@@ -56,7 +56,7 @@ void check_change_logged(struct sim *sim, const struct sim_host *host,
 void check_members(struct sim *sim, const struct sim_host *host, uint32_t group,
                    const struct consensus_info *info)
 {
-    if (info->changing || host->identity != SIM_GENUINE)
+    if (info->changing || host->identity != SIM_GENUINE || !ledger_follows(sim, group))
         return;
     const struct consensus_members *has = shard_node_members(host->node, group);
     const struct consensus_members *decided =

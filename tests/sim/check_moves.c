@@ -85,7 +85,7 @@ static void count_change(struct sim *sim, enum move_state before, enum move_stat
 
 static void note_owner(struct sim *sim, uint32_t group, uint32_t vnode)
 {
-    for (uint32_t g = 1; g < SIM_GROUPS_MAX; g++) {
+    for (uint32_t g = 1; g < SIM_GROUPS_MAX && !recover_is_under_way(sim); g++) {
         if (g != group && sim->moves.vnodes[g][vnode].state == MOVE_OWNED)
             sim_fail(sim, "ownership", "S15: vnode %u is owned by group %u and by group %u", vnode,
                      group, g);
@@ -124,7 +124,11 @@ void check_moves_applied(struct sim *sim, struct sim_host *host, uint32_t group,
 {
     const struct ledger_group *in = &sim->ledger->groups[group];
     uint64_t *looked = &sim->moves.seen[group];
-    if (host->identity != SIM_GENUINE || slot < in->effects || in->moved <= *looked)
+    /* The ledger does not know which entries of a recovery change vnodes. */
+    bool is_news =
+        sim->recovery.forced != 0 ? slot > *looked : slot >= in->effects && in->moved > *looked;
+    bool is_judged = !recover_is_under_way(sim);
+    if (host->identity != SIM_GENUINE || !is_news)
         return;
     *looked = slot;
     for (uint32_t vnode = 0; vnode < vnode_count(sim); vnode++) {
@@ -137,7 +141,8 @@ void check_moves_applied(struct sim *sim, struct sim_host *host, uint32_t group,
         if (now.state != before.state) {
             sim_trace(sim, change_names[now.state], host->index, group, vnode, now.epoch);
             count_change(sim, before.state, now.state);
-            check_epoch(sim, group, vnode, &before, &now);
+            if (is_judged)
+                check_epoch(sim, group, vnode, &before, &now);
             if (before.state == MOVE_OWNED)
                 sim->moves.clocks[vnode] = clock;
             if (now.state == MOVE_RECEIVING)
@@ -145,7 +150,7 @@ void check_moves_applied(struct sim *sim, struct sim_host *host, uint32_t group,
                     (struct sim_known_copy){now.copy, host->id, host->life};
             if (now.state == MOVE_SEALED)
                 check_sealed(sim, host, group, vnode);
-            if (before.state == MOVE_RECEIVING && now.state == MOVE_OWNED && alone)
+            if (before.state == MOVE_RECEIVING && now.state == MOVE_OWNED && alone && is_judged)
                 check_handover(sim, host, group, vnode, &now.copy);
         }
         if (now.state == MOVE_OWNED)

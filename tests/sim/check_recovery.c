@@ -190,10 +190,11 @@ void check_recovered(struct sim *sim, const struct sim_host *host)
             sim_fail(sim, "recovery", "node %u finds the unknown group %u", host->id,
                      recovered->group);
         found[recovered->group] = true;
-        check_replica(sim, host, recovered);
+        if (ledger_follows(sim, recovered->group))
+            check_replica(sim, host, recovered);
     }
     for (uint32_t g = 0; g <= sim->group_last; g++) {
-        if (!found[g])
+        if (!found[g] && ledger_follows(sim, g))
             check_missing(sim, host, g);
     }
     for (const struct ledger_found *at = sim->ledger->found; sim->ledger->found_count > 0;

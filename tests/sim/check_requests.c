@@ -91,7 +91,8 @@ static void check_answer(struct sim *sim, const struct sim_host *host, struct si
         request->answer = hash;
     else
         sim->coverage->answers_from_records++;
-    if (request->answer != hash)
+    bool may_be_undone = sim->recovery.forced != 0 && request->asked_us <= sim->recovery.lost_us;
+    if (request->answer != hash && !may_be_undone)
         sim_fail(sim, "answers", "request %llu of router %u is answered in two ways",
                  (unsigned long long)answer->number, router->index + 1);
 }

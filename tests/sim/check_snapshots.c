@@ -45,7 +45,7 @@ static void compare_rows(struct sim *sim, const struct sim_host *host, struct st
 {
     struct shard_state state = start_of(sim, kv, group).state;
     if (state.installing || state.slot == 0 || state.slot >= sim->states_capacity[group] ||
-        host->corrupt_groups != 0)
+        host->corrupt_groups != 0 || !ledger_follows(sim, group))
         return;
     uint64_t *known = &sim->states[group][state.slot].rows;
     if (*known == 0 && notes)
@@ -81,6 +81,8 @@ void check_snapshot_stage(struct sim *sim, struct sim_host *host, uint32_t group
                           enum snapshot_stage stage)
 {
     struct consensus_info info;
+    if (!ledger_follows(sim, group))
+        return;
     if (stage == SNAPSHOT_FLUSHING)
         compare_rows(sim, host, host->gather, group, false /* notes */);
     if (!shard_node_replica_info(host->node, group, &info) || info.installing)

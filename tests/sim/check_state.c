@@ -7,6 +7,7 @@
  */
 #include "shard/machine/keys.h"
 #include "tests/sim/checks.h"
+#include "tests/sim/ledger.h"
 #include "tests/sim/sim.h"
 
 enum { CHECK_UNMOVED_TURNS = 50 };
@@ -26,13 +27,18 @@ static bool read_state(struct sim_host *host, uint32_t group, struct shard_state
 static void compare(struct sim *sim, const struct sim_host *host, uint32_t group,
                     const struct shard_state *state)
 {
-    size_t before = sim->states_capacity[group];
+    uint64_t base = sim_base_of(state->slot), at = state->slot - base;
+    size_t before = base > sim->states_base[group] ? 0 : sim->states_capacity[group];
+    /* Below the base, a replica that is being forced applies entries that may never have been decided. */
+    if (base < sim->states_base[group] || (base == 0 && !ledger_follows(sim, group)))
+        return;
+    sim->states_base[group] = base;
     sim->states[group] =
-        base_array_reserve(sim->allocator, sim->states[group], &sim->states_capacity[group],
-                           state->slot + 1, sizeof(*sim->states[group]));
+        base_array_reserve(sim->allocator, sim->states[group], &sim->states_capacity[group], at + 1,
+                           sizeof(*sim->states[group]));
     for (size_t i = before; i < sim->states_capacity[group]; i++)
         sim->states[group][i] = (struct sim_state){0};
-    struct sim_state *slot = &sim->states[group][state->slot];
+    struct sim_state *slot = &sim->states[group][at];
     sim->coverage->states_compared += slot->known;
     if (slot->known && slot->hash != state->hash)
         sim_fail(sim, "agreement", "group %u, slot %llu: node %u has another state", group,
@@ -43,6 +49,8 @@ static void compare(struct sim *sim, const struct sim_host *host, uint32_t group
 
 void check_state(struct sim *sim, struct sim_host *host)
 {
+    if (host->identity == SIM_LEFT_OUT)
+        return;
     check_sums_trusted(sim, host);
     for (uint32_t g = 0; g <= sim->group_last; g++) {
         struct consensus_info info;
@@ -57,11 +65,12 @@ void check_state(struct sim *sim, struct sim_host *host)
             continue;
         if (state.slot == host->applied[g])
             continue;
-        if (state.slot < host->applied[g] || state.slot > info.decided)
+        bool is_forced = !ledger_follows(sim, g) && recover_is_under_way(sim);
+        if (state.slot < host->applied[g] || (state.slot > info.decided && !is_forced))
             sim_fail(sim, "agreement", "group %u on node %u: applied %llu after %llu, decided %llu",
                      g, host->id, (unsigned long long)state.slot,
                      (unsigned long long)host->applied[g], (unsigned long long)info.decided);
-        if (host->identity == SIM_GENUINE)
+        if (host->identity == SIM_GENUINE && ledger_follows(sim, g))
             check_applied(sim, host, g, &state);
         bool alone = state.slot == host->applied[g] + 1;
         host->applied[g] = state.slot;

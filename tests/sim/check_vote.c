@@ -15,6 +15,8 @@ static const char *flaw_of(const struct sim_host *host)
         return "runs on an old copy of its disk";
     case SIM_TAIL_LOST:
         return "lost what its disk had called durable";
+    case SIM_LEFT_OUT:
+        return "was left out by a recovery";
     }
     return "?";
 }

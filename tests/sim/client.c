@@ -251,7 +251,7 @@ void client_act(struct sim *sim, struct sim_client *client)
     client->asking = true;
     if (sim->healed)
         ask_final(sim, client);
-    else if (!jobs_ask(sim, client))
+    else if (!jobs_ask(sim, client) && !recover_is_ahead(sim))
         ask_burst(sim, client);
     if (client->stream->state == SIM_STREAM_OPEN)
         resp_client_flush(sim, client->stream);

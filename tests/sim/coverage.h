@@ -18,6 +18,9 @@ enum sim_need {
     /* Added to one of these: only batches with that --consensus have to take the path. */
     SIM_OF_PAXOS = 4,
     SIM_OF_RAFT = 8,
+    /* Batches with --recover have to take these paths, and no others. */
+    SIM_OF_RECOVER = 16,
+    SIM_RECOVER = SIM_BATCH | SIM_OF_RECOVER,
 };
 
 /* Three rows for each step of a vnode's way to another group. They count nodes that died during
@@ -33,6 +36,12 @@ enum sim_need {
 #define SIM_REPAIR_DEATHS_LIST(X, step, need)                                                      \
     X(leader_died_##step, need)                                                                    \
     X(member_died_##step, need)
+
+/* Two rows for each step of a recovery (enum admin_recover_step), in which the tool or a survivor was
+ * killed. fault_recover.c relies on their order. */
+#define SIM_RECOVER_DEATHS_LIST(X, step)                                                           \
+    X(tool_died_##step, SIM_RECOVER)                                                               \
+    X(survivor_died_##step, SIM_RECOVER)
 
 #define SIM_COVERAGE_LIST(X)                                                                       \
     SIM_FAULT_LIST(X)                                                                              \
@@ -147,6 +156,44 @@ enum sim_need {
     SIM_REPAIR_DEATHS_LIST(X, clearing, SIM_BATCH)                                                 \
     SIM_REPAIR_DEATHS_LIST(X, pulling, true)                                                       \
     SIM_REPAIR_DEATHS_LIST(X, flushing, true)                                                      \
+    /* Recoveries from a lost majority. */                                                         \
+    X(losses, SIM_RECOVER)                                                                         \
+    X(lost_in_move, SIM_RECOVER) /* The group was taking a copy of a vnode. */                     \
+    X(lost_in_seal, SIM_RECOVER) /* It had sealed a vnode. */                                      \
+    X(lost_in_transaction, SIM_RECOVER)                                                            \
+    X(lost_in_snapshot, SIM_RECOVER)                                                               \
+    X(lost_in_change, SIM_RECOVER) /* Of members. */                                               \
+    X(runs_done, SIM_RECOVER)      /* Of `torc-admin recover`. */                                  \
+    X(runs_refused, SIM_RECOVER)                                                                   \
+    X(runs_failed, SIM_RECOVER) /* Mostly for a later run. */                                      \
+    X(runs_given_up, false)     /* A step took too long. */                                        \
+    X(second_tools, SIM_RECOVER)                                                                   \
+    X(survivors_lost, SIM_RECOVER)                                                                 \
+    X(crashes_at_a_note, SIM_RECOVER)                                                              \
+    SIM_RECOVER_DEATHS_LIST(X, fence)                                                              \
+    SIM_RECOVER_DEATHS_LIST(X, choose)                                                             \
+    SIM_RECOVER_DEATHS_LIST(X, force)                                                              \
+    SIM_RECOVER_DEATHS_LIST(X, elect)                                                              \
+    SIM_RECOVER_DEATHS_LIST(X, members)                                                            \
+    SIM_RECOVER_DEATHS_LIST(X, drain)                                                              \
+    SIM_RECOVER_DEATHS_LIST(X, settle)                                                             \
+    SIM_RECOVER_DEATHS_LIST(X, open)                                                               \
+    SIM_RECOVER_DEATHS_LIST(X, spread)                                                             \
+    X(recoveries, SIM_RECOVER) /* They have ended. */                                              \
+    X(placements_forced, SIM_RECOVER)                                                              \
+    X(placements_spared, SIM_RECOVER)   /* Group 0 kept its majority. */                           \
+    X(shards_spared, SIM_RECOVER)       /* Some shard did. */                                      \
+    X(shards_without_time, SIM_RECOVER) /* Mostly because they began empty. */                     \
+    X(vnodes_listed, SIM_RECOVER)                                                                  \
+    X(writes_lost_late, SIM_RECOVER)   /* They ended after a reported time. */                     \
+    X(writes_lost_listed, SIM_RECOVER) /* Only the list of vnodes allows their loss. */            \
+    X(writes_in_recovery, SIM_RECOVER) /* Acknowledged between the loss and the opening. */        \
+    X(tables_compared, SIM_RECOVER)                                                                \
+    X(groups_regrown, SIM_RECOVER) /* Runs in which all forced groups got three replicas again. */ \
+    X(returns_in_recovery, SIM_RECOVER) /* Of lost nodes. */                                       \
+    X(returns_together, SIM_RECOVER)                                                               \
+    X(left_out_votes, SIM_RECOVER) /* Messages of consensus from such nodes. */                    \
+    X(nodes_retired, SIM_RECOVER)                                                                  \
     /* Transactions over RESP (jobs/). */                                                          \
     X(atomic_done, true)   /* EXEC, scripts, and commands on several keys. */                      \
     X(atomic_spread, true) /* ... whose keys belonged to several groups. */                        \

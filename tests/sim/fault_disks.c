@@ -22,7 +22,8 @@ enum {
 bool faults_may_forget(struct sim *sim, struct sim_host *host)
 {
     uint32_t doomed = 0;
-    if (host->identity != SIM_GENUINE)
+    /* After the loss of a majority, a group may have only one replica. */
+    if (host->identity != SIM_GENUINE || sim->recovery.lost_us != 0)
         return false;
     for (uint32_t i = 0; i < sim->options.nodes; i++)
         doomed += sim->hosts[i].may_forget;

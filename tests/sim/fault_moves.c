@@ -182,8 +182,8 @@ static void add_group(struct sim *sim, const struct cluster_map *map)
 {
     uint32_t nodes[SIM_NODES_MAX];
     Torc__Wire__AddGroup change = TORC__WIRE__ADD_GROUP__INIT;
-    if (map->next_group == SIM_GROUPS_MAX)
-        return;
+    if (map->next_group >= SIM_GROUPS_MAX)
+        return; /* Also after a recovery, whose ids are too large for the simulator's tables. */
     for (uint32_t i = 0; i < sim->options.replicas; i++)
         nodes[i] = map->nodes[(map->next_group + i) % map->node_count].id;
     change.id = map->next_group;
@@ -280,5 +280,6 @@ void moves_continue(struct sim *sim)
     }
     if (map != NULL && map->feature_level >= CLUSTER_LEVEL_MOVES)
         change_map(sim, map);
-    continue_after(sim, draw(sim, 1, draw(sim, 0, 3) == 0 ? 200000 : 5000000));
+    uint64_t most_us = draw(sim, 0, 3) == 0 ? 200000 : 5000000;
+    continue_after(sim, draw(sim, 1, recover_is_wanted(sim) ? most_us / RECOVER_HASTE : most_us));
 }

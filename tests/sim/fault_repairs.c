@@ -21,6 +21,8 @@ bool repairs_are_wanted(const struct sim *sim)
 
 uint32_t repairs_first_nodes(const struct sim *sim)
 {
+    if (recover_is_wanted(sim)) /* With more nodes, only some groups lose their majority. */
+        return sim->options.replicas + (uint32_t)(sim->options.seed / 5 % 3);
     return repairs_are_wanted(sim) ? sim->options.replicas : sim->options.nodes;
 }
 
@@ -46,7 +48,9 @@ static void add_node(struct sim *sim, const struct cluster_map *map)
         node.storage = (ProtobufCBinaryData){WIRE_ID_SIZE, host->superblock.storage_id};
         node.address = sim->addresses[host->index];
     }
-    if (node.id == 0)
+    /* Half of the runs with a recovery keep their new nodes for the time after the loss. */
+    bool keeps = recover_is_wanted(sim) && sim->recovery.lost_us == 0 && sim->options.seed % 2 == 0;
+    if (node.id == 0 || keeps)
         return;
     struct cluster_map_node labels = {0};
     zones_label(sim, node.id - 1, labels.host, labels.zone);
@@ -150,6 +154,8 @@ void repairs_continue(struct sim *sim)
     uint64_t pause_us = sim->healed
                             ? RETRY_US
                             : sim_draw(sim, 1, sim_chance(sim, 300) ? RETRY_US / 5 : PAUSE_US_MAX);
+    if (recover_is_ahead(sim))
+        pause_us = 1 + pause_us / RECOVER_HASTE;
     sim_push(sim, (struct sim_event){.at_us = sim->now_us + pause_us, .type = SIM_REPAIRS});
 }
 
@@ -197,7 +203,7 @@ bool repairs_note_steps(struct sim *sim, struct sim_host *host)
                              : STEP_NONE;
         enum snapshot_stage stage =
             info.installing ? shard_node_install_stage(host->node, g) : SNAPSHOT_NO_STAGE;
-        if (info.role != 0) {
+        if (info.role != 0 && ledger_follows(sim, g)) {
             check_rounds(sim, host, g, &info);
             check_snapshot_hides_log(sim, host, g, &info);
         }

@@ -125,6 +125,7 @@ void faults_heal(struct sim *sim)
         if (host->identity == SIM_GENUINE && host->node == NULL && !host->lost)
             host_start(sim, host);
     }
+    recover_heal(sim);
 }
 
 void faults_hand_over(struct sim *sim, uint32_t group)

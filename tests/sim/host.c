@@ -119,6 +119,11 @@ uint64_t host_wall_ms(const struct sim *sim, const struct sim_host *host)
     return (uint64_t)((int64_t)(HOST_WALL_MS + since_ms) + host->wall_error_ms);
 }
 
+uint64_t host_true_ms(const struct sim *sim)
+{
+    return (uint64_t)((int64_t)host_wall_ms(sim, &sim->hosts[0]) - sim->hosts[0].wall_error_ms);
+}
+
 void host_clock_set(struct sim *sim, struct sim_host *host, uint32_t rate)
 {
     host->clock_ms = run_ms(sim, host);
@@ -189,6 +194,7 @@ static struct shard_node_config node_config(const struct sim *sim, const struct 
     config.incarnation = host->superblock.incarnation;
     config.recovered_batch = batch;
     config.lease_max_ms = host->superblock.lease_max_ms;
+    config.note = base_bytes_of(host->note.bytes, host->note.size);
     config.level = host->superblock.feature_level;
     config.seed = sim->options.seed ^ (uint64_t)host->id << 32 ^ config.incarnation;
     return config;
@@ -294,7 +300,8 @@ void host_start(struct sim *sim, struct sim_host *host)
         shard_node_processors(host->node,
                               (struct move_processors){.count = 2, .busy_percent = 100});
     memset(host->seen_batch, 0, sizeof(host->seen_batch));
-    host->map_version = 0;
+    if (host->identity != SIM_LEFT_OUT)
+        host->map_version = 0;
     sim_trace(sim, "start", host->index, host->life, batch, config.incarnation);
     sim_note(sim, batch);
     host_turn_at(sim, host, sim->now_us);
@@ -345,6 +352,19 @@ static void plan_reads(struct sim *sim, struct sim_host *host)
         host_turn_at(sim, host, host->reads_end_us);
 }
 
+static void check_sent(struct sim *sim, const struct sim_host *host, const struct sim_head *head,
+                       const struct wire_envelope *envelope)
+{
+    if (host->identity == SIM_LEFT_OUT) {
+        check_left_out_sent(sim, host, envelope);
+        return;
+    }
+    check_vote(sim, host, envelope);
+    witness_sent(sim, host, envelope);
+    if (envelope->type == WIRE_TYPE_REPLY)
+        check_reply_sent(sim, host, head, envelope);
+}
+
 /* Sends the messages of a turn. Returns false if the node died meanwhile. */
 static bool send_all(struct sim *sim, struct sim_host *host, const struct shard_node_ready *ready)
 {
@@ -361,10 +381,7 @@ static bool send_all(struct sim *sim, struct sim_host *host, const struct shard_
         struct wire_envelope envelope;
         if (wire_envelope_read(send->message, &envelope) != TORC_OK)
             sim_fail(sim, "codec", "node %u made a message that does not decode", host->id);
-        check_vote(sim, host, &envelope);
-        witness_sent(sim, host, &envelope);
-        if (envelope.type == WIRE_TYPE_REPLY)
-            check_reply_sent(sim, host, &head, &envelope);
+        check_sent(sim, host, &head, &envelope);
         network_send(sim, head, send->message);
         if (faults_trip(sim, host, SIM_POINT_SENDING))
             return false;
@@ -407,6 +424,8 @@ static void note_info(struct sim *sim, struct sim_host *host)
             sim_trace(sim, "leads", host->index, g, info.generation.round, info.applied);
         }
         check_lease(sim, host, g, &info);
+        if (!ledger_follows(sim, g))
+            continue;
         if (sim_protocol_of(sim, g)->turned != NULL)
             sim_protocol_of(sim, g)->turned(sim, host, g, &info);
         /* Below log_size_max, logs keep every entry that a first member lacks. Only a replica that had
@@ -439,6 +458,10 @@ static bool take_turn(struct sim *sim, struct sim_host *host, uint64_t now_ms,
     if (has_met_damage(host, &before)) {
         disk_drop(sim, ret_ready->log);
         retire(sim, host);
+        return false;
+    }
+    if (ret_ready->note.size > 0 && !recover_store_note(sim, host, ret_ready->note)) {
+        disk_drop(sim, ret_ready->log);
         return false;
     }
     check_copies(sim, host);
@@ -498,6 +521,10 @@ void host_turn(struct sim *sim, struct sim_host *host)
     /* A turn takes some time, even if the next is wanted at once. */
     host_turn_at(sim, host, sim->now_us + (wait_us > 0 ? wait_us : 100));
     plan_reads(sim, host);
+    if (host->identity == SIM_LEFT_OUT) {
+        check_left_out_turned(sim, host);
+        return;
+    }
     note_info(sim, host);
     check_node_map(sim, host);
     if (host->turns++ % HOST_CHECK_TURNS == 0)
@@ -538,7 +565,8 @@ struct sim_host *host_leader(struct sim *sim, uint32_t group)
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
         struct consensus_info info;
         struct sim_host *host = &sim->hosts[i];
-        if (host->node != NULL && shard_node_replica_info(host->node, group, &info) && info.serving)
+        if (host->node != NULL && host->identity != SIM_LEFT_OUT &&
+            shard_node_replica_info(host->node, group, &info) && info.serving)
             return host;
     }
     return NULL;

@@ -39,6 +39,16 @@ enum sim_identity {
     SIM_WIPED,     /* An empty disk with another storage id. */
     SIM_OLD_COPY,  /* An old copy of its own disk. */
     SIM_TAIL_LOST, /* Its own, without the newest batches that the disk had called durable. */
+    SIM_LEFT_OUT,  /* Its own, but a recovery has given the node up. See check_recover.c. */
+};
+
+/* The file in which a node notes its part in a recovery. */
+struct sim_note {
+    uint8_t bytes[512];
+    size_t size;
+    uint32_t number;    /* The recovery. 0: none. */
+    uint32_t survivors; /* Bits of nodes. */
+    uint32_t members;   /* sim_recovery.members, when the node took the number. */
 };
 
 struct sim_host {
@@ -71,6 +81,7 @@ struct sim_host {
     struct store_sim_device *device;
     struct store_device interface;
     struct store_superblock superblock;
+    struct sim_note note;
     struct store_log *log; /* NULL: down. */
     struct store_kv *kv;
     /* In front of kv: fetcher reads kv, cache reads fetcher, gather reads cache. NULL: down. */
@@ -127,6 +138,7 @@ void host_init(struct sim *sim, uint32_t index);
 void host_fini(struct sim *sim, struct sim_host *host);
 uint64_t host_now_ms(const struct sim *sim, const struct sim_host *host);
 uint64_t host_wall_ms(const struct sim *sim, const struct sim_host *host);
+uint64_t host_true_ms(const struct sim *sim); /* What a right wall clock shows. */
 void host_clock_set(struct sim *sim, struct sim_host *host, uint32_t rate);
 
 void host_start(struct sim *sim, struct sim_host *host);

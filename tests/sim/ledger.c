@@ -82,6 +82,11 @@ void ledger_fini(struct sim *sim)
     sim->ledger = NULL;
 }
 
+bool ledger_follows(const struct sim *sim, uint32_t group)
+{
+    return group >= SIM_GROUPS_MAX || (sim->recovery.forced >> group & 1) == 0;
+}
+
 uint64_t ledger_value(enum consensus_entry_kind kind, struct base_generation origin,
                       struct base_bytes bytes)
 {

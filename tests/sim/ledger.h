@@ -174,6 +174,7 @@ struct ledger {
     struct ledger_effects effects;
     struct ledger_codec codec;
     uint64_t *maps; /* The hash of each version of the cluster map. 0: not seen yet. */
+    uint64_t maps_base; /* The version of maps[0]. See sim_base_of. */
     size_t maps_capacity;
     struct ledger_entry *entries; /* The entries of the message that witness.c looks at. */
     size_t entries_capacity;
@@ -183,6 +184,10 @@ void ledger_init(struct sim *sim);
 void ledger_fini(struct sim *sim);
 /* Adds the replicas of a group, as sim->groups names them. */
 void ledger_add_group(struct sim *sim, uint32_t group);
+
+/* Returns false once a recovery has named the group. Its log goes back then, and holds entries that no
+ * majority has decided. */
+bool ledger_follows(const struct sim *sim, uint32_t group);
 
 /* Returns the hash that stands for a value. Never 0. */
 uint64_t ledger_value(enum consensus_entry_kind kind, struct base_generation origin,

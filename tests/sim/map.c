@@ -73,8 +73,14 @@ void map_make(struct sim *sim)
 
 void map_tool_send(struct sim *sim, uint32_t to, enum wire_type type, const ProtobufCMessage *body)
 {
+    map_tool_send_as(sim, MAP_TOOL_LIFE, to, type, body);
+}
+
+void map_tool_send_as(struct sim *sim, uint32_t life, uint32_t to, enum wire_type type,
+                      const ProtobufCMessage *body)
+{
     size_t size = protobuf_c_message_get_packed_size(body);
-    uint8_t *packed = base_alloc(sim->allocator, size);
+    uint8_t *packed = base_alloc(sim->allocator, size + 1); /* A body may be empty. */
     protobuf_c_message_pack(body, packed);
     struct wire_envelope envelope = {.type = type,
                                      .cluster = sim->cluster,
@@ -86,16 +92,16 @@ void map_tool_send(struct sim *sim, uint32_t to, enum wire_type type, const Prot
         base_array_reserve(sim->allocator, sim->message, &sim->message_capacity, whole, 1);
     wire_envelope_write(&envelope, sim->message);
     network_send(sim,
-                 (struct sim_head){.from = SIM_TOOL, .to = to, .route = sim_route(SIM_TOOL, 1)},
+                 (struct sim_head){.from = SIM_TOOL, .to = to, .route = sim_route(SIM_TOOL, life)},
                  base_bytes_of(sim->message, whole));
-    base_free(sim->allocator, packed, size);
+    base_free(sim->allocator, packed, size + 1);
 }
 
 void map_change(struct sim *sim, Torc__Wire__Place *place)
 {
     place->id = ++sim->tool_number;
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
-        if (sim->hosts[i].node != NULL)
+        if (sim->hosts[i].node != NULL && sim->hosts[i].identity != SIM_LEFT_OUT)
             map_tool_send(sim, i, WIRE_TYPE_PLACE, &place->base);
     }
 }

@@ -70,7 +70,7 @@ static const char all_checkers[] =
     "coverage credit deadline delivery durable effects expiry handover idle lease library "
     "linearizability liveness log map members order own ownership promises reads recovery resp "
     "room routes scan snapshots pieces spread sums trimming words work "
-    "bank expiring hot model progress serial skew swaps watch";
+    "bank expiring hot journal model progress recover serial skew swaps watch";
 
 static const struct known_bug *find(const struct known_bug *bugs, size_t count, const char *name)
 {
@@ -158,6 +158,13 @@ static bool is_of_zones(const struct mutant *mutant)
            mutant->other <= TORC_MUTANT_HEIR_TAKES_ALL;
 }
 
+/* These show only in runs with --recover. */
+static bool is_of_recovery(const struct mutant *mutant)
+{
+    return mutant->other >= TORC_MUTANT_RECOVER_NOTE_FORGOTTEN &&
+           mutant->other <= TORC_MUTANT_RECOVER_TABLES_DIFFER;
+}
+
 /* Returns true if a seed belongs to the first half of the search. For bugs of repairs and of moves these
  * are the runs that have them, and for bugs of transactions those with several groups.
  * For other bugs they are the runs with neither, which change less often. */
@@ -168,7 +175,7 @@ static bool is_tried_first(const struct mutant *mutant, uint64_t seed)
     bool moves = (options.faults >> SIM_FAULT_moves & 1) != 0;
     bool repairs = (options.faults >> SIM_FAULT_repairs & 1) != 0;
     const struct known_bug *bug = FIND(known, mutant->name);
-    if (is_of_zones(mutant))
+    if (is_of_zones(mutant) || is_of_recovery(mutant))
         return true;
     if (mutant->other >= TORC_MUTANT_SWAP_NOT_MOVED &&
         mutant->other <= TORC_MUTANT_DATABASE_IGNORED)
@@ -202,7 +209,8 @@ static _Noreturn void run_seeds(const struct mutant *mutant, struct verdict *ver
     static struct sim_tally tally;
     const struct sim_arguments arguments = {.commit = "a mutant",
                                             .narrowing.consensus = options->consensus,
-                                            .narrowing.zones = is_of_zones(mutant)};
+                                            .narrowing.zones = is_of_zones(mutant),
+                                            .narrowing.recover = is_of_recovery(mutant)};
     dup2(fileno(errors), STDERR_FILENO);
     torc_mutant = (enum torc_mutant)mutant->other;
     paxos_mutant = (enum paxos_mutant)mutant->consensus;

@@ -1,5 +1,5 @@
 /* tests/sim/narrowing -- options of the command line that make runs smaller, or choose their
- * protocols or zones. Each replaces one part; the rest of a seed stays as it was drawn. */
+ * protocols or a scenario. Each replaces one part; the rest of a seed stays as it was drawn. */
 #ifndef TORC_TESTS_SIM_NARROWING_H
 #define TORC_TESTS_SIM_NARROWING_H
 
@@ -14,7 +14,8 @@ enum sim_consensus { SIM_PAXOS = 0, SIM_RAFT, SIM_MIXED, SIM_CONSENSUS_COUNT };
 struct sim_narrowing { /* 0: as drawn. */
     enum sim_consensus consensus;
     bool three_phase;
-    bool zones; /* See zones.h. */
+    bool zones;   /* See zones.h. */
+    bool recover; /* See recover.h. */
     uint32_t nodes, replicas, groups, routers, clients;
     uint32_t seconds;    /* How long faults happen. */
     uint64_t operations; /* Sent by all clients together before the faults end. */

@@ -183,7 +183,8 @@ static void give_to_router(struct sim *sim, struct sim_packet *packet,
 
 void network_deliver(struct sim *sim, struct sim_packet *packet)
 {
-    if (sim->cut[packet->head.from][packet->head.to] && !is_guarded(sim, &packet->head)) {
+    if ((sim->cut[packet->head.from][packet->head.to] && !is_guarded(sim, &packet->head)) ||
+        recover_drops(sim, &packet->head)) {
         sim->coverage->messages_lost++;
         sim_trace(sim, "cut", packet->head.to, packet->head.from, packet->bytes[5], packet->size);
         return;
@@ -201,6 +202,8 @@ void network_deliver(struct sim *sim, struct sim_packet *packet)
         give_to_node(sim, packet, &envelope);
     else if (packet->head.to != SIM_TOOL)
         give_to_router(sim, packet, &envelope);
+    else
+        tool_receive(sim, &packet->head, &envelope);
 }
 
 /* Also forgets when the last messages of slow links arrive, so that they hold up nothing after

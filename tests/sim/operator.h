@@ -25,6 +25,10 @@ void map_send(struct sim *sim);
 /* Sends a map to one node, as `init` does. */
 void map_send_first(struct sim *sim, uint32_t to, const struct cluster_map *map);
 void map_tool_send(struct sim *sim, uint32_t to, enum wire_type type, const ProtobufCMessage *body);
+/* The same for a tool that reads its answers. It has a life (sim_route) above MAP_TOOL_LIFE. */
+enum { MAP_TOOL_LIFE = 1 };
+void map_tool_send_as(struct sim *sim, uint32_t life, uint32_t to, enum wire_type type,
+                      const ProtobufCMessage *body);
 
 /* Asks all nodes for a change of the map. */
 void map_change(struct sim *sim, Torc__Wire__Place *place);

@@ -28,6 +28,12 @@ static const uint64_t unsure_faults =
 /* After these, the run is quiet for a while. They get a low weight, so that they leave time for the
  * others. */
 static const uint64_t quiet_faults = FAULT_BIT(wipes) | FAULT_BIT(old_copies);
+/* Runs with a recovery leave these out. Most of them damage a disk unnoticed, which the only replica of a
+ * forced group would not survive. The others expect a majority. */
+static const uint64_t faults_needing_majority =
+    FAULT_BIT(rot) | FAULT_BIT(state_rot) | FAULT_BIT(misdirected) | FAULT_BIT(lost_writes) |
+    FAULT_BIT(lying) | FAULT_BIT(wipes) | FAULT_BIT(old_copies) | FAULT_BIT(candidates) |
+    FAULT_BIT(usurpers) | FAULT_BIT(latecomers);
 #undef FAULT_BIT
 
 static uint64_t draw(struct base_prng *prng, uint64_t min, uint64_t max)
@@ -184,6 +190,22 @@ void sim_options_draw_repairs(struct sim_options *options, bool always)
     if (chance(prng, 600))
         node->timing.rest_interval_ms =
             node->timing.election_timeout_ms * (uint32_t)draw(prng, 1, 10);
+}
+
+void sim_options_draw_recovery(struct sim_options *options)
+{
+    struct base_prng drawn = base_prng_seeded(options->seed ^ UINT64_C(0x7265636F766572));
+    sim_options_draw_repairs(options, true /* always */);
+    options->faults = (options->faults & ~faults_needing_majority) | UINT64_C(1) << SIM_FAULT_moves;
+    options->groups = (uint32_t)draw(&drawn, 2, SIM_BORN_GROUPS_MAX);
+    options->vnode_bits = (uint32_t)draw(&drawn, 3, 4);
+    options->chaos_us = draw(&drawn, 1000000, 5000000); /* After the recovery. */
+    options->think_us_mean = options->clients * draw(&drawn, 5000, 20000);
+    options->node.replace_after_ms = draw(&drawn, 1000, 5000);
+    /* The journal compares the times in a report with the true time. */
+    options->wrong_clock_node = 0;
+    options->wall_error_ms_max = 50;
+    options->rate_min = options->rate_max = 1000;
 }
 
 /* In some runs with wrong clocks only one clock is wrong, by more than the run lasts. The others

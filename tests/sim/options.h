@@ -96,6 +96,8 @@ struct sim_options {
 void sim_options_draw(struct sim_options *options, uint64_t seed);
 /* The part of that which gives some runs repairs, or with `always` each run. */
 void sim_options_draw_repairs(struct sim_options *options, bool always);
+/* Changes the drawn options into those of a run with --recover. */
+void sim_options_draw_recovery(struct sim_options *options);
 void sim_options_print(const struct sim_options *options, FILE *out);
 
 #endif /* TORC_TESTS_SIM_OPTIONS_H */

@@ -220,6 +220,9 @@ bool sim_router_send_kept(struct sim *sim, struct sim_router *router)
 static void send_message(struct sim *sim, struct sim_router *router,
                          const struct router_message *message)
 {
+    const char *address = router_courier_peer_address(sim_router_courier(router), message->peer);
+    if (strncmp(address, CLUSTER_NO_ADDRESS, strlen(CLUSTER_NO_ADDRESS)) == 0)
+        return; /* A recovery has left the node out. */
     struct wire_envelope envelope = {.type = message->type,
                                      .cluster = sim->cluster,
                                      .incarnation = router->life,

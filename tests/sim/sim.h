@@ -13,7 +13,7 @@
  *   client.h   clients; stream.h: over RESP   coverage.h  how often everything happened
  *   keys.h     what clients know of keys      trace.h     the events, for people
  *   jobs/      transactions over RESP         protocol.h  how Multi-Paxos and Raft differ
- *   zones.h    hosts and zones
+ *   zones.h    hosts and zones                recover.h   a lost majority
  *
  * world.c runs the phases: the birth of the cluster, faults under load, and rest. After the last
  * fault every request must end, every key must be readable, and all replicas must reach the same
@@ -25,12 +25,14 @@
 #include "base/hash.h"
 #include "base/prng.h"
 #include "cluster/map.h"
+#include "cluster/recovery.h"
 #include "tests/history/text.h"
 #include "tests/sim/client.h"
 #include "tests/sim/coverage.h"
 #include "tests/sim/figures.h"
 #include "tests/sim/host.h"
 #include "tests/sim/moves.h"
+#include "tests/sim/recover.h"
 #include "tests/sim/router.h"
 #include "tests/sim/trace.h"
 #include "tests/sim/zones.h"
@@ -122,9 +124,11 @@ struct sim {
     struct history_set histories;
     struct sim_moves moves;
     struct sim_zones zones;
+    struct sim_recovery recovery;
     struct sim_owner owners[SIM_VNODES_MAX];
-    struct sim_state *states[SIM_GROUPS_MAX]; /* By slot. */
+    struct sim_state *states[SIM_GROUPS_MAX]; /* By slot, counted from states_base. */
     size_t states_capacity[SIM_GROUPS_MAX];
+    uint64_t states_base[SIM_GROUPS_MAX]; /* See sim_base_of. */
     uint32_t leaders[SIM_GROUPS_MAX]; /* Node ids. 0: none yet. */
     uint64_t clocks[SIM_GROUPS_MAX];  /* The highest clock of each group's states. */
     bool leader_changed;
@@ -158,6 +162,12 @@ uint64_t sim_draw(struct sim *sim, uint64_t min, uint64_t max);
 bool sim_chance(struct sim *sim, uint32_t per_mille);
 /* Adds a number to the run's hash. */
 void sim_note(struct sim *sim, uint64_t number);
+
+/* A recovery sets slots and versions to its base. Returns the last base at or below such a number. */
+static inline uint64_t sim_base_of(uint64_t number)
+{
+    return number & ~(cluster_recovery_base(1) - 1);
+}
 
 /* Returns true if the run has this kind of fault. */
 bool sim_has(const struct sim *sim, enum sim_fault fault);

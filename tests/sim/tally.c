@@ -65,6 +65,8 @@ void sim_tally_add(struct sim_tally *tally, const struct sim_tally *other)
 static bool is_missing(const struct sim_tally *tally, uint32_t row)
 {
     uint32_t need = rows[row].need;
+    if (((need & SIM_OF_RECOVER) != 0) != (tally->coverage.losses > 0))
+        return false;
     if (((need & SIM_OF_PAXOS) != 0 && tally->consensus != SIM_PAXOS) ||
         ((need & SIM_OF_RAFT) != 0 && tally->consensus != SIM_RAFT))
         return false;

@@ -148,6 +148,15 @@ static void print_reply(const struct sim *sim, const struct sim_head *head,
     putchar('\n');
 }
 
+static void print_recover_reply(const struct sim *sim, const struct sim_head *head,
+                                const Torc__Wire__RecoverReply *body)
+{
+    char place[8];
+    printf("%12llu %-4s . to tool: %s %s\n", (unsigned long long)sim->now_us,
+           sim_place_name(head->from, place), torc_status_text((enum torc_status)body->status),
+           body->text);
+}
+
 void sim_trace_message(struct sim *sim, const struct sim_head *head, struct base_bytes bytes)
 {
     struct wire_envelope envelope;
@@ -159,6 +168,8 @@ void sim_trace_message(struct sim *sim, const struct sim_head *head, struct base
         print_consensus(sim, head, (const Torc__Wire__Consensus *)body, envelope.payload);
     if (envelope.type == WIRE_TYPE_REQUEST)
         print_request(sim, head, (const Torc__Wire__Request *)body, envelope.payload);
+    if (envelope.type == WIRE_TYPE_RECOVER_REPLY)
+        print_recover_reply(sim, head, (const Torc__Wire__RecoverReply *)body);
     if (envelope.type == WIRE_TYPE_REPLY)
         print_reply(sim, head, (const Torc__Wire__Reply *)body, envelope.payload);
 }

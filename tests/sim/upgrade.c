@@ -15,7 +15,8 @@ enum {
 /* A mixed cluster may begin with Multi-Paxos alone, and get groups of Raft after its upgrade. */
 static bool may_begin_older(const struct sim *sim)
 {
-    return sim->options.narrowing.consensus != SIM_RAFT && !sim->options.narrowing.three_phase;
+    return sim->options.narrowing.consensus != SIM_RAFT && !sim->options.narrowing.three_phase &&
+           !sim->options.narrowing.recover;
 }
 
 bool upgrade_is_wanted(const struct sim *sim)

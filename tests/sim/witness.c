@@ -39,15 +39,18 @@ static void check_drop(struct sim *sim, const struct sim_host *host, uint32_t gr
 {
     struct ledger_replica *replica = ledger_replica(sim->ledger, group, host->index);
     replica->drop_logged = true;
-    sim->hosts[host->index].applied[group] = sim->hosts[host->index].damaged_slot[group] = 0;
     bool closed = cluster_map_has_closed(shard_node_map(host->node), group);
     for (uint32_t vnode = 0; vnode < 1u << sim->options.vnode_bits; vnode++)
         closed &= sim->moves.vnodes[group][vnode].state == MOVE_AWAY;
     if (!closed && !replica->damaged && check_is_member(sim, group, replica->id))
         sim_fail(sim, "ownership", "group %u: node %u deletes a replica that is still needed",
                  group, host->id);
-    sim->hosts[host->index].damaged_groups &=
-        ~(1u << group); /* The damage goes with the replica. */
+}
+
+static void note_drop(struct sim *sim, struct sim_host *host, uint32_t group)
+{
+    host->applied[group] = host->damaged_slot[group] = 0;
+    host->damaged_groups &= ~(1u << group); /* The damage goes with the replica. */
     sim->coverage->replicas_dropped++;
     sim_trace(sim, "drops replica", host->index, group, 0, 0);
 }
@@ -112,8 +115,13 @@ void witness_given(struct sim *sim, const struct sim_host *host,
 {
     if (host->identity != SIM_GENUINE)
         return;
-    for (size_t i = 0; i < batch->record_count; i++)
-        note_logged(sim, host, &batch->records[i]);
+    for (size_t i = 0; i < batch->record_count; i++) {
+        const struct store_record *record = &batch->records[i];
+        if (ledger_follows(sim, record->group))
+            note_logged(sim, host, record);
+        if (record->kind == STORE_RECORD_DROP)
+            note_drop(sim, &sim->hosts[host->index], record->group);
+    }
 }
 
 static void note_synced(struct sim *sim, const struct sim_host *host,
@@ -150,15 +158,17 @@ void witness_stored(struct sim *sim, const struct sim_host *host,
 {
     if (host->identity != SIM_GENUINE)
         return;
-    for (size_t i = 0; i < batch->record_count; i++)
-        note_synced(sim, host, &batch->records[i]);
+    for (size_t i = 0; i < batch->record_count; i++) {
+        if (ledger_follows(sim, batch->records[i].group))
+            note_synced(sim, host, &batch->records[i]);
+    }
     sim->ledger->batches[host->index] = number;
 }
 
 void witness_trimmed(struct sim *sim, const struct sim_host *host, uint32_t group, uint64_t slot)
 {
     struct ledger_replica *replica = ledger_replica(sim->ledger, group, host->index);
-    if (host->identity == SIM_GENUINE && slot > replica->trimmed) {
+    if (host->identity == SIM_GENUINE && ledger_follows(sim, group) && slot > replica->trimmed) {
         check_trimmed(sim, host, group, slot);
         replica->trimmed = slot;
     }
@@ -173,7 +183,7 @@ void witness_opening(struct sim *sim)
 
 void witness_found(struct sim *sim, const struct sim_host *host, const struct store_record *record)
 {
-    if (host->identity == SIM_GENUINE)
+    if (host->identity == SIM_GENUINE && ledger_follows(sim, record->group))
         check_found(sim, host, record);
 }
 
@@ -254,10 +264,12 @@ static void consensus_sent(struct sim *sim, const struct sim_host *host,
     size_t payload_at = 0;
     for (size_t i = 0; i < messages->n_messages; i++) {
         const Torc__Wire__GroupMessage *from = messages->messages[i];
+        const struct ledger_entry *entries = entries_of(sim, from, envelope->payload, &payload_at);
+        if (!ledger_follows(sim, from->group))
+            continue;
         if (ledger_replica(sim->ledger, from->group, host->index) == NULL)
             sim_fail(sim, "durable", "node %u sends a message of group %u, where it has no replica",
                      host->id, from->group);
-        const struct ledger_entry *entries = entries_of(sim, from, envelope->payload, &payload_at);
         struct consensus_message message = {.type = (uint8_t)from->type,
                                             .from = from->from,
                                             .to = from->to,
@@ -285,6 +297,6 @@ void witness_sent(struct sim *sim, const struct sim_host *host,
     check_durable_envelope(sim, host, envelope);
     if (envelope->type == WIRE_TYPE_CONSENSUS)
         consensus_sent(sim, host, envelope);
-    if (envelope->type == WIRE_TYPE_MOVE)
+    if (envelope->type == WIRE_TYPE_MOVE && !recover_is_under_way(sim))
         check_move_message(sim, host, envelope);
 }

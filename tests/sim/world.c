@@ -68,7 +68,8 @@ static void handle_host(struct sim *sim, const struct sim_event *event)
 {
     struct sim_host *host = &sim->hosts[event->place];
     if (event->type == SIM_RESTART) {
-        if (host->node == NULL && host->fatal == NULL && !host->lost)
+        if (host->node == NULL && host->fatal == NULL &&
+            (!host->lost || host->identity == SIM_LEFT_OUT))
             host_start(sim, host);
         return;
     }
@@ -320,7 +321,7 @@ static uint64_t slots_missed(const struct sim *sim)
             most = applied > most ? applied : most;
             least = applied < least ? applied : least;
         }
-        missed += most - least;
+        missed += most - (least > sim_base_of(most) ? least : sim_base_of(most));
     }
     return missed;
 }
@@ -373,6 +374,8 @@ static void reach_rest(struct sim *sim)
 uint64_t sim_run(struct sim *sim)
 {
     create_cluster(sim);
+    if (recover_is_wanted(sim))
+        recover_run(sim);
     run_faults(sim);
     faults_heal(sim);
     reach_rest(sim);
@@ -388,6 +391,9 @@ uint64_t sim_run(struct sim *sim)
     check_keys(sim);
     check_histories(sim);
     jobs_check(sim);
-    second_init_refused(sim);
+    if (recover_is_wanted(sim))
+        check_recover_end(sim);
+    else
+        second_init_refused(sim);
     return sim->hash;
 }

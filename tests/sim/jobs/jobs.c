@@ -13,6 +13,7 @@ static const struct workload {
     {"skew", skew_begin},    {"hot", hot_begin},      {"watch", flash_begin},
     {"model", model_begin},  {"swaps", swaps_begin},  {"expiring", expiring_begin},
 };
+static const struct workload journal = {"journal", journal_begin};
 enum { WORKLOAD_COUNT = sizeof(workloads) / sizeof(workloads[0]) };
 
 void jobs_init(struct sim *sim)
@@ -27,6 +28,7 @@ void jobs_fini(struct sim *sim)
 {
     struct sim_jobs *jobs = sim->jobs;
     lists_fini(sim);
+    journal_fini(sim);
     base_array_free(sim->allocator, jobs->hot.returned, &jobs->hot.capacity, sizeof(bool));
     base_array_free(sim->allocator, jobs->swaps.sides, &jobs->swaps.capacity, sizeof(uint8_t));
     base_array_free(sim->allocator, jobs->expiring.spans, &jobs->expiring.capacity,
@@ -77,8 +79,9 @@ static struct job *job_new(struct sim *sim, struct sim_client *client, uint32_t 
 bool jobs_ask(struct sim *sim, struct sim_client *client)
 {
     uint64_t most = sim->options.operations_max;
-    bool rushes = is_rush(sim);
-    if (!sim->routers[client->router].is_whole || (!rushes && !sim_chance(sim, sim->jobs->share)))
+    bool rushes = is_rush(sim), only_journal = recover_is_ahead(sim);
+    if (!sim->routers[client->router].is_whole ||
+        (!rushes && !only_journal && !sim_chance(sim, sim->jobs->share)))
         return false;
     uint64_t count = rushes || sim_chance(sim, 700) ? 1 : sim_draw(sim, 2, JOBS_PIPELINE_MAX);
     for (uint32_t i = 0; i < count && (most == 0 || sim->operations_asked < most);) {
@@ -87,6 +90,8 @@ bool jobs_ask(struct sim *sim, struct sim_client *client)
                                             : sim_draw(sim, 0, WORKLOAD_COUNT - 1)];
         if (rushes)
             workload = sim->jobs->rush;
+        else if (only_journal || (recover_is_wanted(sim) && sim_chance(sim, 200)))
+            workload = &journal;
         rushes = false; /* That workload may have nothing to send. */
         struct job *job = job_new(sim, client, i, workload->checker);
         job->workload = workload;
@@ -113,4 +118,5 @@ void jobs_ask_final(struct sim *sim)
 void jobs_check(struct sim *sim)
 {
     lists_check(sim);
+    journal_check(sim);
 }

@@ -94,6 +94,10 @@ struct job {
             uint64_t least_phase; /* The latest one in any reply before the step was sent. */
             uint32_t counter;
         } expiring;
+        struct {
+            uint32_t key, count;
+            uint64_t asked_us;
+        } journal;
     };
 };
 
@@ -134,6 +138,10 @@ struct sim_jobs {
         struct expiring_span *spans; /* By phase, then by counter. */
         size_t count, capacity;
     } expiring;
+    struct sim_journal {
+        struct journal_key *keys;
+        size_t count, capacity;
+    } journal;
     struct sim_model {
         bool busy, has_database;
         uint32_t generation, last_value;
@@ -174,6 +182,7 @@ bool bank_begin(struct job *job);
 bool expiring_begin(struct job *job);
 bool flash_begin(struct job *job);
 bool hot_begin(struct job *job);
+bool journal_begin(struct job *job);
 bool lists_begin(struct job *job);
 bool model_begin(struct job *job);
 bool skew_begin(struct job *job);
@@ -182,6 +191,12 @@ bool swaps_begin(struct job *job);
 void bank_final(struct job *job);
 void hot_final(struct job *job);
 void lists_final(struct job *job);
+
+/* Returns true if the limit on requests allows SWAPDB. */
+bool swaps_fit(const struct sim_options *options);
+
+void journal_check(struct sim *sim);
+void journal_fini(struct sim *sim);
 
 void lists_init(struct sim *sim);
 void lists_fini(struct sim *sim);

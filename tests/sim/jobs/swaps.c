@@ -171,7 +171,7 @@ static void swaps_send(struct job *job)
 }
 
 /* A swap is one request with an operation for each vnode. */
-static bool swap_fits(const struct sim_options *options)
+bool swaps_fit(const struct sim_options *options)
 {
     uint32_t size = (uint32_t)(WIRE_OP_HEADER_SIZE + BASE_KEY_TABLE_SIZE) << options->vnode_bits;
     return WIRE_REQUEST_HEADER_SIZE + size <= options->limits.request_size_max;
@@ -185,7 +185,7 @@ bool swaps_begin(struct job *job)
     job->swaps.pair = swaps->pair;
     if (job_rushes(job) && sim_chance(job->sim, 800)) {
         read_twice(job);
-    } else if (swap_fits(&job->sim->options) && sim_chance(job->sim, 200)) {
+    } else if (swaps_fit(&job->sim->options) && sim_chance(job->sim, 200)) {
         swaps_send(job);
     } else if (sim_chance(job->sim, 500)) {
         read_stamps(job, sim_chance(job->sim, 800));

@@ -152,7 +152,7 @@ struct cluster_map_settings {
 #define CLUSTER_LOADING_TEXT                                                                       \
     "a restore into this cluster has not ended; `torc-admin status` says how to finish it"
 
-/* What a recovery may have lost. The lists are ascending, and belong to the map. */
+/* Names the writes that a recovery may have lost. The lists are ascending, and belong to the map. */
 struct cluster_map_report {
     uint64_t ended_ms; /* Unix time. */
     uint32_t group_count, listed_count, lost_count;
@@ -165,7 +165,7 @@ struct cluster_map_report {
 /* The numbers of the last recoveries from a lost majority (cluster/recovery.h). 0: there was none. */
 struct cluster_map_recovery {
     uint32_t begun, ended;
-    struct cluster_map_report report; /* Of the recovery `ended`. */
+    struct cluster_map_report report; /* The report of the recovery `ended`. */
 };
 
 struct cluster_map {

@@ -126,7 +126,7 @@ static void set_replicas(struct cluster_map *map, const struct cluster_map_group
     take_members(map, log, group);
     if (model->id == group->id)
         let_surplus_leave(map, model, group);
-    /* Of a group that the map has lost, only the log tells the size, unless the log was forced. */
+    /* Only the log tells the size of a group that the map has lost, unless the log was forced. */
     if (model->id == group->id || log->replica_count == 1) {
         add_missing(map, model, false /* on lost nodes */, group);
         add_missing(map, model, true /* on lost nodes */, group);

@@ -106,20 +106,31 @@ cc_library(
 
 genrule(
     name = "proto_generate",
-    srcs = ["torc.proto"],
+    srcs = [
+        "map.proto",
+        "torc.proto",
+    ],
     outs = [
+        "map.pb-c.c",
+        "map.pb-c.h",
         "torc.pb-c.c",
         "torc.pb-c.h",
     ],
     # The root of this repository is not "." when another workspace builds libtorc.
-    cmd = "protoc-c --proto_path=$$(dirname $$(dirname $<)) --c_out=$(RULEDIR)/.. $<",
+    cmd = "protoc-c --proto_path=$$(dirname $$(dirname $(location torc.proto))) --c_out=$(RULEDIR)/.. $(SRCS)",
 )
 
 # The schema as generated C code. The generator's code does not meet our warnings and checks.
 cc_library(
     name = "proto",
-    srcs = ["torc.pb-c.c"],
-    hdrs = ["torc.pb-c.h"],
+    srcs = [
+        "map.pb-c.c",
+        "torc.pb-c.c",
+    ],
+    hdrs = [
+        "map.pb-c.h",
+        "torc.pb-c.h",
+    ],
     copts = [
         "-w",
         "-DNDEBUG",

@@ -38,9 +38,9 @@ struct shard_group {
     enum stage stage; /* STAGE_CONSENSUS between turns. */
     /* The caller has reads in the memory of consensus. A step would invalidate them. */
     bool reads_lent;
-    bool entry_lent;                   /* The caller is applying the first entry of the queue. */
-    bool lacks_rows;                   /* That entry cannot be applied in this turn. */
-    uint64_t marked;                   /* Last decided mark that was given to the log. */
+    bool entry_lent; /* The caller is applying the first entry of the queue. */
+    bool lacks_rows; /* That entry cannot be applied in this turn. */
+    uint64_t marked; /* Last decided mark that was given to the log. */
     uint64_t logged_seq,
         stored_seq; /* The last persist_seq given to the log, and the last durable one. */
     uint64_t pause_slot, resume_at_ms; /* See shard_group_pause_after. BASE_NEVER: no pause. */

@@ -45,7 +45,7 @@ struct shard_service_config {
     const struct cluster_map *map; /* Newest map that the node has. Borrowed. */
     /* The number of the recovery for which the node holds, or 0. Borrowed. NULL: there never is one. */
     const uint32_t *hold;
-    uint64_t seed;                 /* Randomizes the pauses of transactions. */
+    uint64_t seed; /* Randomizes the pauses of transactions. */
 };
 
 /* Opens the group's state in `kv`. `birth` has the vnodes for GENESIS. Borrows birth, kv, pool and

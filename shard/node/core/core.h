@@ -103,7 +103,7 @@ struct node_stopped { /* A replica that a recovery has stopped. */
     uint64_t kept; /* Not 0: FORCE has begun to apply its entries up to this slot. */
 };
 
-/* What the node has promised to runs of `torc-admin recover`. The driver keeps it in a file. */
+/* The node's promises to runs of `torc-admin recover`. The driver keeps them in a file. */
 struct node_note {
     uint32_t number;  /* The last run. 0: there was none. */
     uint32_t lost_in; /* Not 0: this recovery has left the node out. */
@@ -117,8 +117,8 @@ struct node_note {
 struct node_fence {
     struct node_note note;
     uint32_t hold; /* The note's number until the map says that this recovery has ended. Else 0. */
-    uint32_t shut_out_count;   /* Nodes of the map that this node does not hear. */
-    bool is_unsaved;           /* The next ready has the note. */
+    uint32_t shut_out_count;     /* Nodes of the map that this node does not hear. */
+    bool is_unsaved;             /* The next ready has the note. */
     struct base_builder encoded; /* The note in the last ready. */
 };
 

@@ -1,6 +1,6 @@
 /*
- * What follows from the note and from the map during and after a recovery: the hold, the nodes that are
- * never heard again, and the end of a node that was left out (docs/adr/0039-recovery-from-a-lost-majority.md).
+ * Derives from the note and the map whether the node holds and which nodes it never hears again. Ends a
+ * node that a recovery has left out (docs/adr/0039-recovery-from-a-lost-majority.md).
  */
 #include <string.h>
 

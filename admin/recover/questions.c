@@ -61,7 +61,7 @@ static Torc__Wire__Group *empty_group_of(const struct admin_recover_plan *plan, 
 {
     torc__wire__group__init(&empty->group);
     torc__wire__replica__init(&empty->replica);
-    empty->replica.id = cluster_recovery_base(plan->number) + 1 + at;
+    empty->replica.id = cluster_recovery_base(plan->number) + at;
     empty->replica.node = plan->groups[at].node;
     empty->replica.voter = true;
     empty->replicas[0] = &empty->replica;

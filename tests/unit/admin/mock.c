@@ -279,6 +279,8 @@ static void on_request(void *context, uint64_t route, struct base_bytes message)
     case WIRE_TYPE_PLACE:
         place_answer(mock, route, &question);
         break;
+    case WIRE_TYPE_RECOVER: /* It stays silent, as a node that is down does. */
+        break;
     default:
         cr_assert_fail("a question of type %s", wire_type_name(question.type));
     }

@@ -376,6 +376,34 @@ Test(health, facts_of_the_map_have_codes, .init = set_up)
     expect_code("node_address_wrong", 3, NONE, ADMIN_DEGRADED);
 }
 
+/* A node that still holds for a recovery which the newest map has ended is only behind. */
+Test(health, a_recovery_is_unfinished_until_the_map_says_otherwise, .init = set_up)
+{
+    static Torc__Wire__MapRecovery recovery = TORC__WIRE__MAP_RECOVERY__INIT;
+    replies[1].hold = 1;
+    expect_code("recovery_unfinished", ADMIN_NO_NODE, NONE, ADMIN_UNAVAILABLE);
+    map.recovery = &recovery;
+    recovery.begun = recovery.ended = 1;
+    admin_health_judge(&status, &health);
+    cr_assert_eq(health.state, ADMIN_HEALTHY);
+    recovery.begun = 2;
+    expect_code("recovery_unfinished", ADMIN_NO_NODE, NONE, ADMIN_UNAVAILABLE);
+}
+
+/* A lost node has no replicas that could be drained. */
+Test(health, a_place_on_a_lost_node_is_a_missing_voter, .init = set_up)
+{
+    Torc__Wire__Node *lost = &map_nodes(NODES)[2];
+    lost->state = CLUSTER_NODE_REMOVED;
+    lost->lost = true;
+    silence(3);
+    group.order = 1;
+    replicas[0].voter = replicas[1].voter = true;
+    expect_code("group_degraded", ADMIN_NO_NODE, 0, ADMIN_DEGRADED);
+    cr_assert_eq(health.count, 1);
+    cr_assert_not_null(strstr(health.problems[0].text, "2 of its 3 voters since a recovery"));
+}
+
 static void expect_hint(const char *command)
 {
     admin_health_judge(&status, &health);

@@ -78,9 +78,13 @@ static bool note_requester(struct node_core *core, const struct node_sender *sen
     return requester != NULL;
 }
 
-static uint32_t last_recovery(const struct node_core *core)
+/* Returns Welcome.lost_in for a sender that is shut out. A survivor may have left the map in the ordinary way. */
+static uint32_t lost_in(const struct node_core *core, const struct wire_envelope *envelope)
 {
-    return node_holds(core) ? core->fence.hold : core->map.recovery.begun;
+    const struct node_note *note = &core->fence.note;
+    if (note->number < core->map.recovery.begun)
+        return core->map.recovery.begun;
+    return node_note_has_survivor(note, &envelope->storage) ? 0 : note->number;
 }
 
 static void receive_hello(struct node_core *core, const struct node_sender *sender,
@@ -99,7 +103,7 @@ static void receive_hello(struct node_core *core, const struct node_sender *send
             welcome.status = TORC_FOREIGN;
     }
     if (envelope->node != 0 && node_shuts_out(core, envelope->node, &envelope->storage))
-        welcome.lost_in = last_recovery(core);
+        welcome.lost_in = lost_in(core, envelope);
     const struct node_replica *replica =
         hello->group == 0 ? NULL : node_find_replica(core, hello->group);
     if (hello->group != 0 && !note_requester(core, sender, hello->key)) {
@@ -346,19 +350,20 @@ static bool needs_no_number(const struct wire_envelope *envelope)
  * that is not from a peer.
  *
  * A lost node that starts is told by the answer to its greeting. One that was only cut off asks for the map
- * every second, and is told then. A node that the map lacks may also have joined later, and bring a newer map. */
+ * every second, and is told then. It gets the map too, which a node that was removed needs to learn of that.
+ * A node that the map lacks may also have joined later, and bring a newer map. */
 static bool admit_shut_out(struct node_core *core, uint64_t route,
                            const struct wire_envelope *envelope)
 {
     if (envelope->type == WIRE_TYPE_MAP_REQUEST) {
         Torc__Wire__Welcome welcome = TORC__WIRE__WELCOME__INIT;
-        welcome.lost_in = last_recovery(core);
-        node_send(core, 0, route, WIRE_TYPE_WELCOME, &welcome.base, base_bytes_of(NULL, 0));
+        welcome.lost_in = lost_in(core, envelope);
+        if (welcome.lost_in != 0)
+            node_send(core, 0, route, WIRE_TYPE_WELCOME, &welcome.base, base_bytes_of(NULL, 0));
     }
     bool may_be_new = !node_holds(core) && !cluster_map_had_node(&core->map, envelope->node);
-    return envelope->type == WIRE_TYPE_HELLO ||
-           (may_be_new &&
-            (envelope->type == WIRE_TYPE_MAP_REQUEST || envelope->type == WIRE_TYPE_INIT));
+    return envelope->type == WIRE_TYPE_HELLO || envelope->type == WIRE_TYPE_MAP_REQUEST ||
+           (may_be_new && envelope->type == WIRE_TYPE_INIT);
 }
 
 /* Checks the sender if it is a node. *ret_peer is NULL unless it is a peer. */

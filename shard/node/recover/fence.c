@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cluster/recovery.h"
+#include "shard/machine/flushed.h"
 #include "shard/node/recover/recover_int.h"
 
 /* ---- A new run ---- */
@@ -99,7 +100,9 @@ static struct node_outcome flush_stopped(struct node_core *node)
         if (!node_replica_is_at_rest(replica))
             return (struct node_outcome){TORC_BUSY, "its stopped replicas still apply entries"};
         shard_group_info(replica->consensus, &info);
-        is_flushed = is_flushed && node_replica_flushed(replica) >= info.applied;
+        /* The rows are ahead of the replica if an earlier run has stopped within FORCE. */
+        is_flushed =
+            is_flushed && shard_state_flushed_slot(node->kv, replica->group) >= info.applied;
     }
     if (is_flushed)
         return NODE_DONE;

@@ -61,7 +61,8 @@ uint64_t node_trim_turn(struct node_repair *repair)
     repair->trim_at_ms = node_next_tick(node, NODE_TRIM_INTERVAL_MS);
     for (size_t i = 0; i < node->replica_count; i++) {
         struct node_replica *replica = node->replicas[i];
-        if (replica->state != NODE_REPLICA_RUNNING)
+        /* The rows of a stopped replica may be ahead of it, while a recovery forces it. */
+        if (replica->state != NODE_REPLICA_RUNNING || replica->is_stopped)
             continue;
         uint64_t slot = trim_slot(repair, replica);
         if (slot <= replica->trimmed)

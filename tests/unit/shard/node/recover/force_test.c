@@ -116,6 +116,25 @@ Test(force, goes_on_after_a_crash)
     }
 }
 
+/* The next run also goes on if the tool has stopped after any FORCE, and the node has not. */
+Test(force, goes_on_after_the_tool_has_stopped)
+{
+    bool is_busy = true;
+    for (int count = 1; is_busy; count++) {
+        lose_majority(CLUSTER_CONSENSUS_PAXOS, 0);
+        must(1, trio_fence(trio, 1, ONE));
+        for (int i = 0; i < count; i++)
+            is_busy = trio_ask(trio, 1, trio_step(FORCE, 1))->status == TORC_BUSY;
+        shard_node_log_facts(trio_node(trio, 1), UINT64_MAX /* bytes */, 0, 0);
+        trio_run(trio, 1000);
+        must(1, trio_fence(trio, 2, ONE));
+        must(1, trio_step(FORCE, 2));
+        trio_open(trio, 1, 2, ONE);
+        check_serves(1);
+        trio_free(trio);
+    }
+}
+
 /* A forced replica waits neither for a lease nor for an election timeout. */
 Test(force, elects_at_once_despite_a_long_lease)
 {

@@ -19,10 +19,11 @@ static enum torc_status take_copy(struct cluster_map *map, struct cluster_map *c
 {
     if (flaw == NULL)
         flaw = cluster_map_flaw(copy);
-    if (flaw == NULL) {
+    /* A survivor that left the map during the hold would get no newer map, and hold for ever. */
+    if (flaw == NULL && copy->recovery.ended == copy->recovery.begun)
         cluster_nodes_drop_removed(copy);
+    if (flaw == NULL)
         cluster_map_copy(map, copy);
-    }
     cluster_map_fini(copy);
     return flaw == NULL ? TORC_OK : refuse(ret_text, TORC_INVALID, flaw);
 }

@@ -159,6 +159,18 @@ Test(cluster_recovery, the_ordinary_repair_fills_the_places)
     cr_assert_not_null(cluster_map_replica_on(&map.groups[1], 4));
 }
 
+/* Node 2 was being removed, and the logs have let go of its last replica. It needs the map of step 6. */
+Test(cluster_recovery, no_node_leaves_the_map_before_the_end)
+{
+    map.nodes[1].state = CLUSTER_NODE_REMOVED;
+    for (uint32_t g = 0; g < map.group_count; g++)
+        map.groups[g].replicas[1].fate = CLUSTER_LEAVES;
+    cr_assert_eq(force_all(1, 2), TORC_OK);
+    cr_assert_not_null(cluster_map_find_node(&map, 2));
+    cr_assert_eq(end_with(1, 1, 0), TORC_OK);
+    cr_assert_null(cluster_map_find_node(&map, 2));
+}
+
 Test(cluster_recovery, a_lost_node_never_returns)
 {
     Torc__Wire__SetNodeState state = {.node = 2, .state = CLUSTER_NODE_ACTIVE};

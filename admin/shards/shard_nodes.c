@@ -26,7 +26,7 @@ void admin_shard_nodes_read(const struct admin_status *status, struct admin_shar
         struct admin_shard_node node = {.id = map->nodes[i]->id,
                                         .obstacle = obstacle_of(status, map->nodes[i]->id)};
         if (map->nodes[i]->state != CLUSTER_NODE_ACTIVE)
-            node.obstacle = "is drained";
+            node.obstacle = map->nodes[i]->lost ? "was left out by a recovery" : "is drained";
         for (size_t g = 0; g < map->n_groups; g++) {
             for (size_t r = 0; r < map->groups[g]->n_replicas; r++)
                 node.replica_count += map->groups[g]->replicas[r]->node == node.id;

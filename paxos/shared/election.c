@@ -299,9 +299,14 @@ enum torc_status replica_on_refused(struct replica *replica, uint32_t from,
 {
     (void)from;
     bool mine = replica->role != CONSENSUS_FOLLOWER &&
-                base_generation_equal(message->generation, replica->generation) &&
-                replica->protocol->compare(message->other, replica->generation) > 0;
-    if (!mine)
+                base_generation_equal(message->generation, replica->generation);
+    /* During a change, the majority that won the canvass need not be enough for the votes. Such a candidate
+     * could begin again for ever, and refuse the canvass of the voter that is ahead of it. */
+    bool may_never_win = replica->role == CONSENSUS_CANDIDATE &&
+                         (message->flags & REPLICA_BEHIND) != 0 &&
+                         replica->voters != replica->decided_voters;
+    if (!mine ||
+        (replica->protocol->compare(message->other, replica->generation) <= 0 && !may_never_win))
         return TORC_STALE;
     bool led = replica->role == CONSENSUS_LEADER;
     replica_step_down(replica);

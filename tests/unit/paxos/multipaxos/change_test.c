@@ -79,6 +79,36 @@ Test(paxos_change, a_candidate_counts_among_reported_members)
     rig_fini(&rig);
 }
 
+/* The only old voter wins every canvass by itself. If it went on, it would refuse the canvass of the new voter for ever. */
+Test(paxos_change, a_candidate_that_is_behind_its_change_gives_way)
+{
+    static const struct consensus_members with_2 = {.count = 2,
+                                                    .list = {{1, 11, true}, {2, 12, true}}};
+    rig_init(&rig);
+    rig.members[1].voter = false;
+    rig.config.member_count = 2;
+    struct consensus_entry change = rig_change_entry(&rig, 1, rig_generation(1, 1), &with_2);
+    rig_start(&rig, &(struct consensus_boot){
+                        .generation = change.generation, .entries = &change, .entry_count = 1});
+    rig_tick(&rig, 3 * RIG_ELECTION_MS);
+    rig_sync(&rig);
+    struct base_generation ballot = rig_sent(&rig, PAXOS_PREPARE, 2)->generation;
+    rig_receive(&rig, 2,
+                (struct consensus_message){.type = REPLICA_REFUSED,
+                                           .generation = ballot,
+                                           .other = change.generation,
+                                           .decided = 1,
+                                           .flags = REPLICA_BEHIND});
+    rig_receive(&rig, 2,
+                (struct consensus_message){.type = REPLICA_CANVASS,
+                                           .generation = rig_generation(ballot.round + 1, 2),
+                                           .first = 2,
+                                           .last = 2,
+                                           .decided = 1});
+    cr_assert_eq(rig_sent(&rig, REPLICA_CANVASS_REPLY, 2)->flags, REPLICA_YES);
+    rig_fini(&rig);
+}
+
 /* Candidates that the own log does not list get promises, however many there are. */
 Test(paxos_change, a_replica_answers_strangers)
 {

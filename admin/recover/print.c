@@ -8,8 +8,9 @@
 enum { RANGES_SHOWN_MAX = 48, RANGES_IN_A_LINE = 8 };
 
 #define TIMES_HELP                                                                                 \
-    "A shard's time is that of the last write which its replica knows to be complete, or of its\n" \
-    "oldest lock. A shard that was idle has an early time, and may have lost nothing.\n"           \
+    "A shard's time is 2 s before the last write which its replica knows to be complete, or\n"     \
+    "before its oldest lock. A shard that was idle has an early time, and may have lost "          \
+    "nothing.\n"                                                                                   \
     "* A later write may be missing although it was acknowledged, or be there although it "        \
     "failed.\n"                                                                                    \
     "* A later transaction over several shards may be half applied, in any of its shards.\n"       \

@@ -330,6 +330,28 @@ torc_program_test(
     ],
 )
 
+# A majority is lost for good, and the operator recovers the cluster.
+sh_test(
+    name = "recover_test",
+    size = "medium",
+    srcs = [":sim"],
+    args = ["--recover --consensus mixed --seeds 1..40"],
+    tags = ["harness"],
+)
+
+# Seeds that once failed in a recovery. In 82 a shard's clock was ahead of the wall. In 312 a group of one voter got a second one,
+# and then elected no leader. In 1015 a deposed leader of group 0 applied its undecided entries.
+[
+    sh_test(
+        name = "recover_seed_%d_test" % seed,
+        size = "small",
+        srcs = [":sim"],
+        args = ["--recover --consensus %s --seed %d" % (consensus, seed)],
+        tags = ["harness"],
+    )
+    for seed, consensus in [(82, "mixed"), (312, "mixed"), (1015, "paxos")]
+]
+
 # Seeds that once found a bug.
 torc_program_test(
     name = "replay_test",

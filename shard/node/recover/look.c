@@ -20,9 +20,9 @@ uint64_t node_kept_slot(const struct node_core *node, const struct node_replica 
 {
     struct consensus_info info;
     shard_group_info(replica->consensus, &info);
-    /* A newer map proves that the undecided entries are outdated. */
-    if (replica->placement != NULL &&
-        shard_placement_map(replica->placement)->version < node->map.version)
+    /* Group 0 gets the newest map of any survivor instead. Its undecided entries may be those of a deposed
+     * leader, and would give a version of the map a second content. */
+    if (replica->placement != NULL)
         return info.decided;
     /* After a crash, the kept entries of an earlier FORCE may look decided. */
     const struct node_stopped *stopped =
@@ -58,7 +58,9 @@ uint64_t node_replica_time(const struct node_core *node, const struct node_repli
     const struct txn_prepared *prepared;
     for (size_t i = 0; (prepared = txn_participant_prepared(participant, i)) != NULL; i++)
         clock = base_earlier(clock, prepared->hold.since);
-    return base_hlc_to_ms(clock);
+    /* The stamps of a leader may be ahead of the right time by so much. */
+    uint64_t time_ms = base_hlc_to_ms(clock);
+    return time_ms > SHARD_CLOCK_ERROR_MS ? time_ms - SHARD_CLOCK_ERROR_MS : 0;
 }
 
 /* A leader that has lost its majority steps down only after a timeout. */

@@ -180,8 +180,7 @@ static void check_excused(struct sim *sim, const struct journal_write *write, ui
                           const char *what)
 {
     const struct sim_recovery *recovery = &sim->recovery;
-    bool has_errors = sim_has(sim, SIM_FAULT_clocks) || sim_has(sim, SIM_FAULT_jumps);
-    uint64_t ended_ms = write->ended_ms + (has_errors ? 2 * sim->options.wall_error_ms_max : 0);
+    uint64_t ended_ms = write->ended_ms;
     bool is_late = false, is_listed = recovery->listed[vnode_of(sim, number)];
     for (uint32_t g = 1; g <= sim->group_last; g++)
         is_late |=

@@ -1,5 +1,6 @@
 #include "admin/recover/verdict.h"
 
+#include "base/mutant.h"
 #include "move/vnode.h"
 
 /* What the reports say about one vnode. */
@@ -97,7 +98,8 @@ bool admin_recover_verdict_make(const struct cluster_map *map,
         /* A higher epoch shows that a later owner has served the vnode, and its copy is gone. */
         bool is_older =
             claims->highest_epoch > claims->whole_epoch || map->epochs[vnode] > claims->whole_epoch;
-        if (claims->whole == 0 || is_older || claims->was_listed)
+        if (claims->whole == 0 || (is_older && !TORC_MUTANT(RECOVER_OLDER_UNLISTED)) ||
+            (claims->was_listed && !TORC_MUTANT(RECOVER_LIST_IN_TOOL)))
             verdict.listed[verdict.listed_count++] = vnode;
     }
     base_free(map->allocator, all, count * sizeof(*all));

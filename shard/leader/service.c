@@ -366,7 +366,7 @@ static bool is_denied(const struct shard_request_batch *batch, const struct wire
  * admit_write checks the level of a write itself, since a retry must first get its recorded answer. */
 static bool comes_too_early(const struct shard_service *service, const struct wire_request *request)
 {
-    return shard_machine_loss(service->machine)->waits ||
+    return (shard_machine_loss(service->machine)->waits && !TORC_MUTANT(RECOVER_SERVES_EARLY)) ||
            (!wire_request_ops_fit_level(request, service->config.map->feature_level) &&
             !wire_request_writes(request));
 }

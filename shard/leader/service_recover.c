@@ -8,6 +8,7 @@
  * an empty RECOVER, once the map shows that all survivors hold. When the mark is applied, no entry of any
  * leader can move a vnode or prepare an attempt any more. From then on the leader's state is evidence.
  */
+#include "base/mutant.h"
 #include "shard/leader/service_int.h"
 
 uint32_t service_hold(const struct shard_service *service)
@@ -52,7 +53,7 @@ void service_follow_hold(struct shard_service *service, uint64_t now_ms)
     service_recover_reset(service);
     shard_transactions_hold(service->txns, hold != 0);
     shard_moves_retire(service->moves);
-    if (hold == 0 && service->leadership.stage == SHARD_ACTS)
+    if ((hold == 0 || TORC_MUTANT(RECOVER_MOVES_GO_ON)) && service->leadership.stage == SHARD_ACTS)
         shard_moves_lead(service->moves, service->leadership.generation, now_ms);
 }
 
@@ -102,6 +103,8 @@ static const char *drain_obstacle(const struct shard_service *service)
     if (service->recover.stage < SERVICE_DRAINING || !machine.genesis ||
         shard_group_is_stalled(service->group))
         return "the leader waits for its log";
+    if (TORC_MUTANT(RECOVER_UNDRAINED))
+        return NULL;
     if (machine.txn_prepared > 0)
         return "the shard has prepared transactions, and asks their coordinators";
     if (machine.txn_unfinished > 0)

@@ -295,7 +295,7 @@ static bool is_closing(const struct shard_service *service)
 static void begin_to_act(struct shard_service *service, uint64_t now_ms)
 {
     service->leadership.stage = SHARD_ACTS;
-    if (service->recover.hold == 0)
+    if (service->recover.hold == 0 || TORC_MUTANT(RECOVER_MOVES_GO_ON))
         shard_moves_lead(service->moves, service->leadership.generation, now_ms);
     shard_transactions_lead(service->txns, now_ms);
 }

@@ -242,7 +242,7 @@ void shard_transactions_drain(struct shard_transactions *txns, bool drains)
 
 static bool is_lost_commit(const struct shard_transactions *txns, const struct txn_message *message)
 {
-    if (!txns->drains || message->type != TXN_SAYS_COMMIT)
+    if (!txns->drains || message->type != TXN_SAYS_COMMIT || TORC_MUTANT(RECOVER_UNACKNOWLEDGED))
         return false;
     enum txn_state state =
         txn_participant_state(shard_machine_participant(txns->machine), &message->attempt);

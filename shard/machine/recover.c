@@ -1,5 +1,6 @@
 #include "shard/machine/recover.h"
 
+#include "base/mutant.h"
 #include "shard/machine/machine_int.h"
 #include "shard/machine/sums.h"
 
@@ -251,14 +252,15 @@ static enum torc_status settle(struct shard_run *run, const struct wire_op *op)
     enum torc_status status = table_read(machine, op->value, &table);
     TORC_ASSERT(status == TORC_OK);
     /* A shard that owns all vnodes swaps without a transaction, so it may have swapped since its report. */
-    if (machine->databases.swaps > table.swaps)
+    if (machine->databases.swaps > table.swaps || TORC_MUTANT(RECOVER_TABLES_DIFFER))
         table = machine->databases;
     clock_raise(run, base_get_le64(op->value.data), shares);
     for (uint32_t vnode = 0; vnode < vnode_count(machine) && status == TORC_OK; vnode++) {
         bool wins = shares[vnode] != SHARD_LOSES && !machine->state.closed;
         /* While the shard keeps its own vnodes and knows of no swap, no row of a table is stored. */
         bool has_no_table = table.swaps == 0 && shard_vnode_owned(machine, vnode);
-        vnode_settle(run, vnode, wins ? op->a << 32 : 0); /* cluster_recovery_base */
+        if (wins || !TORC_MUTANT(RECOVER_CLAIM_STAYS))
+            vnode_settle(run, vnode, wins ? op->a << 32 : 0); /* cluster_recovery_base */
         if (wins && !has_no_table)
             status = table_put(run, vnode, &table);
     }
@@ -279,7 +281,8 @@ enum torc_status shard_recover_run(struct shard_run *run, const struct wire_op *
                        &(struct shard_outcome){.kind = SHARD_RECOVERY, .number = op->a});
     /* A prepared attempt could commit in a vnode that the shard has lost, which stops the replica. */
     if (op->value.size == 0 || !is_new || !machine->state.genesis ||
-        txn_participant_prepared_count(machine->participant) > 0)
+        (txn_participant_prepared_count(machine->participant) > 0 &&
+         !TORC_MUTANT(RECOVER_UNDRAINED)))
         return TORC_OK;
     return settle(run, op);
 }

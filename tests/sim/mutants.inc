@@ -187,3 +187,19 @@
 {"ZONES_UNCOUNTED", "spread", 25},
 {"REPAIR_ANYWHERE", "spread", 7},
 {"HEIR_TAKES_ALL", "spread", 15},
+
+/* A lost majority. The seeds are those of runs with --recover. */
+{"RECOVER_NOTE_FORGOTTEN", "recover recovery journal ownership map", 19},
+{"RECOVER_RETIRED_FORGOTTEN", "recover", 1},
+{"RECOVER_FORCE_UNFLUSHED", "recover recovery durable journal", 6},
+{"RECOVER_TIME_RENEWED", "journal", 4},
+{"RECOVER_MOVES_GO_ON", "ownership handover journal recover", 203},
+{"RECOVER_UNACKNOWLEDGED", "recover", 52},
+{"RECOVER_UNDRAINED", "recover journal liveness", 188},
+{"RECOVER_CLAIM_STAYS", "ownership", 14},
+{"RECOVER_TABLES_DIFFER", "recover", 25},
+
+/* Runs hardly reach these rules. service_recover_test.c and verdict_test.c in tests/unit test them. */
+{"RECOVER_SERVES_EARLY", NULL, 0},
+{"RECOVER_OLDER_UNLISTED", NULL, 0},
+{"RECOVER_LIST_IN_TOOL", NULL, 0},

@@ -4,6 +4,7 @@
  */
 #include <string.h>
 
+#include "base/mutant.h"
 #include "shard/node/core/core.h"
 
 static bool is_node(const struct cluster_map_node *found, const struct wire_id *storage)
@@ -121,7 +122,9 @@ enum torc_status node_fence_init(struct node_core *node, struct base_bytes note)
     node->config.note = base_bytes_of(NULL, 0); /* It was only lent. */
     if (note.size > 0 && node_note_decode(note, node->allocator, &node->fence.note) != TORC_OK)
         return TORC_DAMAGED;
-    if (node->fence.note.lost_in != 0)
+    if (TORC_MUTANT(RECOVER_NOTE_FORGOTTEN) && node->fence.note.lost_in == 0)
+        node_note_fini(&node->fence.note, node->allocator);
+    if (node->fence.note.lost_in != 0 && !TORC_MUTANT(RECOVER_RETIRED_FORGOTTEN))
         retire(node, node->fence.note.lost_in);
     node_update_hold(node);
     return TORC_OK;

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "access/codec.h"
+#include "base/mutant.h"
 #include "cluster/recovery.h"
 #include "shard/machine/flushed.h"
 #include "shard/machine/recover.h"
@@ -79,10 +80,12 @@ static enum torc_status put_forced(struct node_core *node, const struct node_rep
         shard_placement_put(batch, &node->map, &node->access.record);
         return TORC_OK;
     }
-    const struct shard_force force = {.group = replica->group,
-                                      .number = node->fence.hold,
-                                      .ended = node->map.recovery.ended,
-                                      .time_ms = node_stopped_of(node, replica)->time_ms};
+    struct shard_force force = {.group = replica->group,
+                                .number = node->fence.hold,
+                                .ended = node->map.recovery.ended,
+                                .time_ms = node_stopped_of(node, replica)->time_ms};
+    if (TORC_MUTANT(RECOVER_TIME_RENEWED))
+        force.time_ms = node->wall_ms;
     return shard_loss_put_forced(node->allocator, node->kv, batch, &force);
 }
 
@@ -111,7 +114,10 @@ static struct node_outcome advance(struct node_core *node, struct node_replica *
     struct consensus_info info;
     if (!node_replica_is_at_rest(replica))
         return busy("its chosen replicas still apply entries");
-    if (shard_state_flushed_slot(node->kv, replica->group) >= base) {
+    bool is_written = snapshot_start_read(node->kv, replica->group, &start) == TORC_OK &&
+                      start.state.slot >= base;
+    if (shard_state_flushed_slot(node->kv, replica->group) >= base ||
+        (is_written && TORC_MUTANT(RECOVER_FORCE_UNFLUSHED))) {
         node_restart_replica(node, replica, 0 /* no further entry is decided */);
         if (!node_replica_is_usable(replica))
             return damaged();
@@ -120,8 +126,7 @@ static struct node_outcome advance(struct node_core *node, struct node_replica *
         node_set_stopped(node, replica, false);
         return NODE_DONE;
     }
-    if (snapshot_start_read(node->kv, replica->group, &start) == TORC_OK &&
-        start.state.slot >= base) {
+    if (is_written) {
         *flushes = true;
         return busy("it flushes its state");
     }
@@ -226,7 +231,7 @@ struct node_outcome node_force(struct node_core *node, struct node_lifecycle *li
         add_outcome(&outcome, force_chosen(node, request->groups[i], &flushes));
     for (size_t i = 0; i < request->n_empty; i++)
         add_outcome(&outcome, force_empty(node, lifecycle, request->empty[i], &flushes));
-    if (flushes)
+    if (flushes && !TORC_MUTANT(RECOVER_FORCE_UNFLUSHED))
         store_kv_flush(node->kv);
     return outcome;
 }

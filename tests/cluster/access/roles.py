@@ -90,7 +90,8 @@ def each_role_has_its_rights(cluster):
     assert "what=init outcome=done" in audit.read_text() and "audit_change" not in cluster.log(1)
 
     with Caller(cluster, "reader") as reader, Caller(cluster, "client") as client, Caller(cluster, "viewer") as viewer:
-        assert [reader.call("get"), reader.call("put"), reader.call("get")] == ["TORC_OK", "TORC_DENIED", "TORC_OK"]
+        answers = [reader.call("get"), reader.call("put"), reader.call("get")]
+        assert answers == ["TORC_OK", "TORC_DENIED", "TORC_OK"], answers
         assert [viewer.call("get"), viewer.call("put")] == ["TORC_DENIED"] * 2
         assert cluster.client().get("key1") == b"1"
         assert client.call("put") == "TORC_OK" and cluster.client().get("key1") == b"key1"

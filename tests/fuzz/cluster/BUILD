@@ -42,7 +42,7 @@ torc_planted_bugs_test(
     bugs = {
         "bits": "s/birth->vnodes.i. >= vnodes/birth->vnodes[i] >= vnodes * 1000/",
         "ring": "s/ring->n_owners == (size_t)1 << ring->vnode_bits/ring->n_owners > 0/",
-        "flaw": "s/ && cluster_map_flaw(&read) == NULL//",
+        "flaw": "s/cluster_map_flaw(&read) == NULL/true/",
     },
     core = "//cluster:codec.c",
     corpus = ":codec_corpus",

@@ -126,6 +126,7 @@ static const struct row {
     {WIRE_TYPE_PLACE, BODY("\xca\x01\x04\x1a\x00\x20\x01"), "a"}, /* add_keys, and users */
     {WIRE_TYPE_INIT, BODY(""), "a"},
     {WIRE_TYPE_BACKUP, BODY(""), "a"},
+    {WIRE_TYPE_RECOVER, BODY(""), "a"},
 };
 
 /* `role` is the one that the node's record gives the caller's key. */

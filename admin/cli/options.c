@@ -112,7 +112,7 @@ static int option_take(const struct admin_option *option, const char *value)
         uint64_t size;
         if (!base_settings_size_read(value, &size) || size < option->min || size > option->max)
             return admin_refuse(
-                "%s is '%s'; it must be a whole number of B, KiB or MiB from %s to %s",
+                "%s is '%s'; it must be a whole number of B, KiB, MiB or GiB from %s to %s",
                 option->name, value, base_settings_size(option->min, min),
                 base_settings_size(option->max, max));
         *(uint64_t *)option->target = size;

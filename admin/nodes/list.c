@@ -117,6 +117,12 @@ static const char *replica_state(const struct admin_view *view,
     return "up";
 }
 
+/* A recovery raises the ids of replicas by billions. */
+static int id_width(const struct admin_view *view)
+{
+    return view->map.recovery.begun > 0 ? 14 : 7;
+}
+
 static void replica_row(const struct admin_view *view, const struct cluster_map_group *group,
                         const struct cluster_map_replica *replica, json_t *rows)
 {
@@ -140,7 +146,8 @@ static void replica_row(const struct admin_view *view, const struct cluster_map_
                       note));
         return;
     }
-    printf("%5u  %4u  %7" PRIu64 "  %-7s  %s", group->id, replica->node, replica->id, role, state);
+    printf("%5u  %4u  %*" PRIu64 "  %-7s  %s", group->id, replica->node, id_width(view),
+           replica->id, role, state);
     if (copies)
         printf(", %u%%", status->rebuild->per_mille / 10);
     admin_print(stdout, "%s%s%s\n", leaves ? ", leaves" : "", note[0] == '\0' ? "" : ": ", note);
@@ -149,7 +156,7 @@ static void replica_row(const struct admin_view *view, const struct cluster_map_
 static void list_replicas(const struct admin_view *view, json_t *rows)
 {
     if (rows == NULL)
-        printf("shard  node  replica  role     state\n");
+        printf("shard  node  %*s  role     state\n", id_width(view), "replica");
     for (uint32_t g = 0; g < view->map.group_count; g++) {
         for (uint32_t i = 0; i < view->map.groups[g].replica_count; i++)
             replica_row(view, &view->map.groups[g], &view->map.groups[g].replicas[i], rows);

@@ -63,8 +63,8 @@ static int check_newcomer(const struct cluster_map *map, const struct admin_foun
             "ADDRESS`",
             owner->id, owner->address, failure, owner->id);
     if (failure != NULL)
-        return admin_fail("the node at %s %s. A new node needs `torc-shard format --dir DIR "
-                          "--cluster %s`, and must run",
+        return admin_fail("the node at %s %s. A new node must run: use `torc-setup` on its "
+                          "machine, or `torc-shard format --dir DIR --cluster %s` and start it",
                           found->reached, failure, cluster);
     const struct cluster_map_node *known = admin_map_node_with(map, &found->node.storage);
     if (known != NULL && cluster_node_has_address(known) &&

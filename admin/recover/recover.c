@@ -263,7 +263,7 @@ static const struct admin_usage usage = {
     "Without --apply it changes nothing: it prints a plan, which says what may be lost. --apply\n"
     "carries that plan out, and cannot be undone. The lost nodes must be switched off, and all\n"
     "other nodes must run. If the command is interrupted, repeat it. It refuses if every shard\n"
-    "has a majority. docs/run/nodes.md#a-lost-majority says more.\n"
+    "has a majority. docs/run/recover.md says more.\n"
     "\n"
     "Exit status:\n"
     "  0  the plan or the report is printed, or the recovery has ended\n"

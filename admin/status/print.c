@@ -58,7 +58,13 @@ static const char *role_name(uint32_t role)
                                     : "none";
 }
 
-static void node_print(const struct admin_status_node *node, FILE *out)
+/* Returns by how much the columns of versions and ballots are wider. A recovery raises these numbers by billions. */
+static int widening(const struct admin_status *status)
+{
+    return status->map != NULL && status->map->recovery != NULL ? 7 : 0;
+}
+
+static void node_print(const struct admin_status_node *node, int wider, FILE *out)
 {
     char storage[33], log[ADMIN_NUMBER_SIZE], uptime[ADMIN_NUMBER_SIZE], free[ADMIN_NUMBER_SIZE],
         needed[ADMIN_NUMBER_SIZE];
@@ -76,9 +82,9 @@ static void node_print(const struct admin_status_node *node, FILE *out)
     }
     /* Nodes of earlier versions do not report their disk. */
     bool disk_known = reply->disk_needed_bytes > 0;
-    fprintf(out, "%5u  %-24s %-14s %10s  %11u  %6" PRIu64 "  %s  %10s  %10s%s\n", reply->node,
+    fprintf(out, "%5u  %-24s %-14s %10s  %11u  %*" PRIu64 "  %s  %10s  %10s%s\n", reply->node,
             node->address, admin_duration(reply->uptime_ms, uptime),
-            admin_bytes(reply->log_bytes, log), reply->incarnation, reply->map_version,
+            admin_bytes(reply->log_bytes, log), reply->incarnation, 6 + wider, reply->map_version,
             admin_id_text(reply->storage.data, reply->storage.len, storage),
             disk_known ? admin_bytes(reply->disk_free_bytes, free) : "-",
             disk_known ? admin_bytes(reply->disk_needed_bytes, needed) : "-",
@@ -121,7 +127,7 @@ static const char *since_text(uint64_t since_ms, char *buffer, size_t buffer_siz
 
 static void replica_print(const Torc__Wire__StatusReply *reply,
                           const Torc__Wire__ReplicaStatus *replica,
-                          const Torc__Wire__ReplicaStatus *leader, FILE *out)
+                          const Torc__Wire__ReplicaStatus *leader, int wider, FILE *out)
 {
     char generation[48] = "-", since[48];
     if (replica->generation != NULL)
@@ -129,9 +135,10 @@ static void replica_print(const Torc__Wire__StatusReply *reply,
                  replica->generation->node, replica->generation->incarnation);
     uint64_t top = leader == NULL ? replica->decided : leader->decided;
     uint64_t lag = top > replica->applied ? top - replica->applied : 0;
-    admin_print(out, "%5u  %4u  %-9s  %-10s  %10" PRIu64 "  %10" PRIu64 "  %8" PRIu64 "%s%s%s\n",
-                replica->group, reply->node, role_name(replica->role), generation, replica->decided,
-                replica->applied, lag, replica->trouble[0] == '\0' ? "" : "  ", replica->trouble,
+    admin_print(out, "%5u  %4u  %-9s  %-*s  %*" PRIu64 "  %*" PRIu64 "  %8" PRIu64 "%s%s%s\n",
+                replica->group, reply->node, role_name(replica->role), 10 + wider, generation,
+                10 + wider, replica->decided, 10 + wider, replica->applied, lag,
+                replica->trouble[0] == '\0' ? "" : "  ", replica->trouble,
                 replica->trouble[0] == '\0'
                     ? ""
                     : since_text(replica->trouble_since_ms, since, sizeof(since)));
@@ -141,12 +148,13 @@ static void replica_print(const Torc__Wire__StatusReply *reply,
 static void missing_print(const struct admin_status *status, uint32_t id, FILE *out)
 {
     const Torc__Wire__Group *group = admin_status_map_group(status, id);
+    int width = 10 + widening(status);
     for (size_t i = 0; group != NULL && i < group->n_replicas; i++) {
         const Torc__Wire__Replica *replica = group->replicas[i];
         const char *reason = admin_status_missing(status, id, replica);
         if (reason != NULL)
-            fprintf(out, "%5u  %4u  %-9s  %-10s  %10s  %10s  %8s  its node %s\n", id, replica->node,
-                    "-", "-", "-", "-", "-", reason);
+            fprintf(out, "%5u  %4u  %-9s  %-*s  %*s  %*s  %8s  its node %s\n", id, replica->node,
+                    "-", width, "-", width, "-", width, "-", "-", reason);
     }
 }
 
@@ -216,18 +224,19 @@ void admin_status_print(const struct admin_status *status, FILE *out)
     char buffer[33];
     const char *cluster = cluster_text(status, buffer);
     json_t *warnings = warnings_of(status), *places = admin_places_judge(status->map, warnings);
+    int wider = widening(status);
     fprintf(out, "cluster %s\n\n", cluster == NULL ? "?" : cluster);
-    fprintf(out, " node  %-24s %-14s %10s  %11s  %6s  %-32s  %10s  %10s\n", "address", "up", "log",
-            "incarnation", "epoch", "storage", "disk free", "needed");
+    fprintf(out, " node  %-24s %-14s %10s  %11s  %*s  %-32s  %10s  %10s\n", "address", "up", "log",
+            "incarnation", 6 + wider, "epoch", "storage", "disk free", "needed");
     for (size_t i = 0; i < status->count; i++)
-        node_print(&status->nodes[i], out);
+        node_print(&status->nodes[i], wider, out);
     for (size_t i = 0; i < status->count; i++)
         memory_print(status->nodes[i].reply, out);
     for (size_t i = 0; i < status->count; i++)
         scrub_print(status->nodes[i].reply, out);
     admin_places_print(places, out);
-    fprintf(out, "\nshard  node  %-9s  %-10s  %10s  %10s  %8s\n", "role", "ballot", "chosen",
-            "applied", "lag");
+    fprintf(out, "\nshard  node  %-9s  %-*s  %*s  %*s  %8s\n", "role", 10 + wider, "ballot",
+            10 + wider, "chosen", 10 + wider, "applied", "lag");
     uint32_t group_max = admin_status_group_max(status);
     for (uint32_t group = 0; group <= group_max; group = admin_status_group_after(status, group)) {
         size_t leader_node;
@@ -236,7 +245,7 @@ void admin_status_print(const struct admin_status *status, FILE *out)
             const Torc__Wire__StatusReply *reply = status->nodes[i].reply;
             for (size_t j = 0; reply != NULL && j < reply->n_replicas; j++) {
                 if (reply->replicas[j]->group == group)
-                    replica_print(reply, reply->replicas[j], leader, out);
+                    replica_print(reply, reply->replicas[j], leader, wider, out);
             }
         }
         missing_print(status, group, out);

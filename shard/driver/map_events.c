@@ -53,13 +53,15 @@ static void log_nodes(const struct shard_map_events *events, const struct cluste
 }
 
 /* Writes the nodes of the replicas, such as "1, 2, 3 (leaves), 4 (joins)". */
-static const char *members_text(const struct cluster_map_group *group, char ret_text[MEMBERS_SIZE])
+static const char *members_text(const struct cluster_map *map,
+                                const struct cluster_map_group *group, char ret_text[MEMBERS_SIZE])
 {
     size_t size = 0;
     ret_text[0] = '\0';
     for (uint32_t i = 0; group != NULL && i < group->replica_count; i++) {
         const struct cluster_map_replica *replica = &group->replicas[i];
-        const char *note = replica->fate == CLUSTER_LEAVES     ? " (leaves)"
+        const char *note = cluster_map_is_place(map, replica)  ? " (lost)"
+                           : replica->fate == CLUSTER_LEAVES   ? " (leaves)"
                            : replica->fate == CLUSTER_REBUILDS ? " (is rebuilt)"
                            : replica->voter                    ? ""
                                                                : " (joins)";
@@ -75,15 +77,16 @@ static bool is_here(const struct shard_map_events *events, const struct cluster_
 }
 
 /* `old` is NULL for a new group, and `now` for a removed one. */
-static void log_members(const struct shard_map_events *events, const struct cluster_map_group *old,
-                        const struct cluster_map_group *now)
+static void log_members(const struct shard_map_events *events, const struct cluster_map *map,
+                        const struct cluster_map_group *old, const struct cluster_map_group *now)
 {
     char old_text[MEMBERS_SIZE], text[MEMBERS_SIZE];
     bool has_same_order = old != NULL && now != NULL && old->order == now->order;
     if ((has_same_order && old->reported_slot == now->reported_slot) ||
         (!is_here(events, old) && !is_here(events, now)))
         return;
-    if (strcmp(members_text(now, text), members_text(old, old_text)) == 0 && has_same_order)
+    if (strcmp(members_text(map, now, text), members_text(&events->before, old, old_text)) == 0 &&
+        has_same_order)
         return;
     base_log(BASE_LOG_INFO, "members_changed", "node=%u group=%u on_nodes=\"%s\" before=\"%s\"",
              events->node, now != NULL ? now->id : old->id, text, old_text);
@@ -94,10 +97,11 @@ static void log_changes(const struct shard_map_events *events, const struct clus
     const struct cluster_map *before = &events->before;
     log_nodes(events, map);
     for (uint32_t i = 0; i < map->group_count; i++)
-        log_members(events, cluster_map_find_group(before, map->groups[i].id), &map->groups[i]);
+        log_members(events, map, cluster_map_find_group(before, map->groups[i].id),
+                    &map->groups[i]);
     for (uint32_t i = 0; i < before->group_count; i++) {
         if (cluster_map_find_group(map, before->groups[i].id) == NULL)
-            log_members(events, &before->groups[i], NULL);
+            log_members(events, map, &before->groups[i], NULL);
     }
     if (map->feature_level > before->feature_level)
         base_log(BASE_LOG_INFO, "level_raised", "node=%u feature_level=%u", events->node,

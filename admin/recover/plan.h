@@ -7,7 +7,7 @@
 
 #include "admin/recover/survey.h"
 
-/* What the operator has said. */
+/* The operator's choices. */
 struct admin_recover_wish {
     const uint32_t *lost; /* Ids of nodes. */
     size_t lost_count;
@@ -64,7 +64,7 @@ struct admin_recover_plan { /* It is large. */
     /* Names the survivors, and the groups that lose their majority. It stays the same until the recovery
      * has ended, so that the operator can repeat the command. */
     uint32_t id;
-    uint32_t number;    /* Of the run. */
+    uint32_t number;    /* The run's number. */
     bool is_unfinished; /* An earlier run has begun, and no recovery has ended since. */
     uint32_t survivor_count, lost_count, group_count;
     uint32_t survivors[CLUSTER_MAP_NODES_MAX], lost[CLUSTER_MAP_NODES_MAX]; /* Ascending. */

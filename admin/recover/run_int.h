@@ -9,7 +9,7 @@
 #include "admin/recover/run.h"
 #include "admin/recover/verdict.h"
 
-/* What the present round asks. LOOK, CHOOSE and ELECT begin with LOOKS, and go on with MAP and ACCESS if a
+/* The topic of the present round. LOOK, CHOOSE and ELECT begin with LOOKS, and go on with MAP and ACCESS if a
  * survivor has newer ones than the run. MEMBERS and OPEN end with MAP. */
 enum admin_recover_topic {
     ADMIN_RECOVER_ASKS_LOOKS,

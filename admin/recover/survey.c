@@ -86,6 +86,20 @@ static bool can_elect(const struct admin_recover_survey *survey, const Torc__Wir
     return present > voters / 2;
 }
 
+/* A change that is not decided follows the decided entries directly. Only some replicas may have it, and these may
+ * refuse their votes to the others. So the members of each replica with the highest decided slot count. */
+static bool all_can_elect(const struct admin_recover_survey *survey,
+                          const Torc__Wire__ReplicaLook *best)
+{
+    for (uint32_t at = 0; at < survey->count; at++) {
+        const Torc__Wire__ReplicaLook *look = replica_at(survey, at, best->group->id).look;
+        if (look != NULL && look->usable && look->decided == best->decided &&
+            !can_elect(survey, look->group))
+            return false;
+    }
+    return true;
+}
+
 struct admin_recover_finding admin_recover_survey_judge(const struct admin_recover_survey *survey,
                                                         uint32_t group)
 {
@@ -101,7 +115,7 @@ struct admin_recover_finding admin_recover_survey_judge(const struct admin_recov
     }
     finding.lacks_majority =
         finding.leader.look == NULL &&
-        (finding.best.look == NULL || !can_elect(survey, finding.best.look->group));
+        (finding.best.look == NULL || !all_can_elect(survey, finding.best.look));
     return finding;
 }
 

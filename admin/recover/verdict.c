@@ -3,13 +3,13 @@
 #include "base/mutant.h"
 #include "move/vnode.h"
 
-/* What the reports say about one vnode. */
+/* The reports' claims on one vnode. */
 struct claims {
     uint32_t whole; /* The shard with the newest whole copy. 0: none has one. */
     uint64_t whole_epoch;
     uint32_t partial; /* The shard with the most rows. 0: none has a row. */
     uint64_t partial_rows;
-    uint64_t highest_epoch; /* Of any shard. */
+    uint64_t highest_epoch; /* The highest that any shard has. */
     bool was_listed;        /* By an unfinished earlier run. */
 };
 

@@ -51,6 +51,13 @@ Test(survey, the_members_of_the_best_log_count)
     cr_assert_not(lacks_majority(1));
 }
 
+/* Node 2 has an undecided change to five members. It cannot win, and may refuse its vote to node 1, whose log is shorter. */
+Test(survey, an_undecided_change_counts)
+{
+    replica_of(1, 1)->group->n_replicas = 3;
+    cr_assert(lacks_majority(1));
+}
+
 Test(survey, groups_that_the_map_has_lost_count_and_closed_ones_do_not)
 {
     uint32_t groups[CLUSTER_GROUPS_MAX];

@@ -103,11 +103,9 @@ static const char *drain_obstacle(const struct shard_service *service)
     if (service->recover.stage < SERVICE_DRAINING || !machine.genesis ||
         shard_group_is_stalled(service->group))
         return "the leader waits for its log";
-    if (TORC_MUTANT(RECOVER_UNDRAINED))
-        return NULL;
-    if (machine.txn_prepared > 0)
+    if (machine.txn_prepared > 0 && !TORC_MUTANT(RECOVER_UNDRAINED))
         return "the shard has prepared transactions, and asks their coordinators";
-    if (machine.txn_unfinished > 0)
+    if (machine.txn_unfinished > 0 && !TORC_MUTANT(RECOVER_UNDRAINED))
         return "other shards have not acknowledged all commits of this one";
     return NULL;
 }

@@ -340,7 +340,8 @@ sh_test(
 )
 
 # Seeds that once failed in a recovery. In 82 a shard's clock was ahead of the wall. In 312 a group of one voter got a second one,
-# and then elected no leader. In 1015 a deposed leader of group 0 applied its undecided entries.
+# and then elected no leader. In 552 the plan overlooked an undecided change of members. In 1015 a deposed leader of group 0 applied
+# its undecided entries.
 [
     sh_test(
         name = "recover_seed_%d_test" % seed,
@@ -349,7 +350,7 @@ sh_test(
         args = ["--recover --consensus %s --seed %d" % (consensus, seed)],
         tags = ["harness"],
     )
-    for seed, consensus in [(82, "mixed"), (312, "mixed"), (1015, "paxos")]
+    for seed, consensus in [(82, "mixed"), (312, "mixed"), (552, "mixed"), (1015, "paxos")]
 ]
 
 # Seeds that once found a bug.

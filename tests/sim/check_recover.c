@@ -63,6 +63,8 @@ bool check_recover_is_open(struct sim *sim)
             return false;
     }
     const struct cluster_map *map = moves_map(sim);
+    if (map == NULL)
+        return false;
     for (uint32_t i = 0; i < map->group_count; i++) {
         if (!has_majority(sim, map->groups[i].id))
             return false;

@@ -162,8 +162,8 @@ enum sim_need {
     X(lost_in_seal, SIM_RECOVER) /* It had sealed a vnode. */                                      \
     X(lost_in_transaction, SIM_RECOVER)                                                            \
     X(lost_in_snapshot, SIM_RECOVER)                                                               \
-    X(lost_in_change, SIM_RECOVER) /* Of members. */                                               \
-    X(runs_done, SIM_RECOVER)      /* Of `torc-admin recover`. */                                  \
+    X(lost_in_change, SIM_RECOVER) /* A change of members. */                                      \
+    X(runs_done, SIM_RECOVER)      /* Runs of `torc-admin recover`. */                             \
     X(runs_refused, SIM_RECOVER)                                                                   \
     X(runs_failed, SIM_RECOVER) /* Mostly for a later run. */                                      \
     X(runs_given_up, false)     /* A step took too long. */                                        \
@@ -190,7 +190,7 @@ enum sim_need {
     X(writes_in_recovery, SIM_RECOVER) /* Acknowledged between the loss and the opening. */        \
     X(tables_compared, SIM_RECOVER)                                                                \
     X(groups_regrown, SIM_RECOVER) /* Runs in which all forced groups got three replicas again. */ \
-    X(returns_in_recovery, SIM_RECOVER) /* Of lost nodes. */                                       \
+    X(returns_in_recovery, SIM_RECOVER) /* Lost nodes return. */                                   \
     X(returns_together, SIM_RECOVER)                                                               \
     X(left_out_votes, SIM_RECOVER) /* Messages of consensus from such nodes. */                    \
     X(nodes_retired, SIM_RECOVER)                                                                  \

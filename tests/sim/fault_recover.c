@@ -341,6 +341,23 @@ static void disturb(struct sim *sim, struct course *course)
 
 /* ---- The operator ---- */
 
+/* Survivors without replicas may have lost their maps in crashes. Then nothing is left to recover from, so the
+ * loss is taken back. */
+static void undo_total_loss(struct sim *sim)
+{
+    for (const struct sim_host *host = sim->hosts; host < sim->hosts + sim->options.nodes; host++) {
+        if (!host->lost && (host->node == NULL || host->map_version > 0))
+            return;
+    }
+    for (struct sim_host *host = sim->hosts; host < sim->hosts + sim->options.nodes; host++) {
+        if ((sim->recovery.victims >> host->index & 1) == 0)
+            continue;
+        host->lost = false;
+        fault_start_in(sim, host, STEP_US);
+    }
+    sim->recovery.victims = 0;
+}
+
 /* Returns true when the cluster is open, and no tool runs. */
 static bool operate(struct sim *sim, struct course *course)
 {
@@ -386,6 +403,7 @@ void recover_run(struct sim *sim)
         }
         sim_run_until(sim, sim->now_us + STEP_US);
         lose_unknown(sim);
+        undo_total_loss(sim);
     }
     sim->quiet_until_us = 0;
     sim->recovery.opened_us = sim->now_us;

@@ -138,7 +138,7 @@ void host_init(struct sim *sim, uint32_t index);
 void host_fini(struct sim *sim, struct sim_host *host);
 uint64_t host_now_ms(const struct sim *sim, const struct sim_host *host);
 uint64_t host_wall_ms(const struct sim *sim, const struct sim_host *host);
-uint64_t host_true_ms(const struct sim *sim); /* What a right wall clock shows. */
+uint64_t host_true_ms(const struct sim *sim); /* The time of a right wall clock. */
 void host_clock_set(struct sim *sim, struct sim_host *host, uint32_t rate);
 
 void host_start(struct sim *sim, struct sim_host *host);

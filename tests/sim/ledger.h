@@ -173,7 +173,7 @@ struct ledger {
     size_t found_count, found_capacity;
     struct ledger_effects effects;
     struct ledger_codec codec;
-    uint64_t *maps; /* The hash of each version of the cluster map. 0: not seen yet. */
+    uint64_t *maps;     /* The hash of each version of the cluster map. 0: not seen yet. */
     uint64_t maps_base; /* The version of maps[0]. See sim_base_of. */
     size_t maps_capacity;
     struct ledger_entry *entries; /* The entries of the message that witness.c looks at. */

@@ -189,7 +189,7 @@
 {"HEIR_TAKES_ALL", "spread", 15},
 
 /* A lost majority. The seeds are those of runs with --recover. */
-{"RECOVER_NOTE_FORGOTTEN", "recover recovery journal ownership map", 19},
+{"RECOVER_NOTE_FORGOTTEN", "recovery journal ownership map", 19},
 {"RECOVER_RETIRED_FORGOTTEN", "recover", 1},
 {"RECOVER_FORCE_UNFLUSHED", "recover recovery durable journal", 6},
 {"RECOVER_TIME_RENEWED", "journal", 4},

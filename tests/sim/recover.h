@@ -51,9 +51,9 @@ struct sim_recovery {
 
     struct sim_tool tools[SIM_TOOLS_MAX];
     uint32_t tool_lives;
-    char last_words[256]; /* Of the last run that has ended. */
+    char last_words[256]; /* The text of the last run that has ended. */
 
-    /* What the reports of all ended recoveries say together. */
+    /* The reports of all ended recoveries, merged. */
     uint32_t reported;                 /* The number of the last one. */
     uint32_t timed;                    /* Shards that have a time. */
     uint64_t times_ms[SIM_GROUPS_MAX]; /* The earliest time of each. */

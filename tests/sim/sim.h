@@ -129,8 +129,8 @@ struct sim {
     struct sim_state *states[SIM_GROUPS_MAX]; /* By slot, counted from states_base. */
     size_t states_capacity[SIM_GROUPS_MAX];
     uint64_t states_base[SIM_GROUPS_MAX]; /* See sim_base_of. */
-    uint32_t leaders[SIM_GROUPS_MAX]; /* Node ids. 0: none yet. */
-    uint64_t clocks[SIM_GROUPS_MAX];  /* The highest clock of each group's states. */
+    uint32_t leaders[SIM_GROUPS_MAX];     /* Node ids. 0: none yet. */
+    uint64_t clocks[SIM_GROUPS_MAX];      /* The highest clock of each group's states. */
     bool leader_changed;
 
     /* Reports. */

@@ -120,10 +120,9 @@ enum torc_status node_fence_init(struct node_core *node, struct base_bytes note)
 {
     node->fence.encoded = base_builder_empty(node->allocator);
     node->config.note = base_bytes_of(NULL, 0); /* It was only lent. */
-    if (note.size > 0 && node_note_decode(note, node->allocator, &node->fence.note) != TORC_OK)
+    if (note.size > 0 && !TORC_MUTANT(RECOVER_NOTE_FORGOTTEN) &&
+        node_note_decode(note, node->allocator, &node->fence.note) != TORC_OK)
         return TORC_DAMAGED;
-    if (TORC_MUTANT(RECOVER_NOTE_FORGOTTEN) && node->fence.note.lost_in == 0)
-        node_note_fini(&node->fence.note, node->allocator);
     if (node->fence.note.lost_in != 0 && !TORC_MUTANT(RECOVER_RETIRED_FORGOTTEN))
         retire(node, node->fence.note.lost_in);
     node_update_hold(node);

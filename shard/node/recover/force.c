@@ -80,12 +80,12 @@ static enum torc_status put_forced(struct node_core *node, const struct node_rep
         shard_placement_put(batch, &node->map, &node->access.record);
         return TORC_OK;
     }
-    struct shard_force force = {.group = replica->group,
-                                .number = node->fence.hold,
-                                .ended = node->map.recovery.ended,
-                                .time_ms = node_stopped_of(node, replica)->time_ms};
-    if (TORC_MUTANT(RECOVER_TIME_RENEWED))
-        force.time_ms = node->wall_ms;
+    const struct shard_force force = {.group = replica->group,
+                                      .number = node->fence.hold,
+                                      .ended = node->map.recovery.ended,
+                                      .time_ms = TORC_MUTANT(RECOVER_TIME_RENEWED)
+                                                     ? node->wall_ms
+                                                     : node_stopped_of(node, replica)->time_ms};
     return shard_loss_put_forced(node->allocator, node->kv, batch, &force);
 }
 

@@ -184,7 +184,7 @@ class Writers:
     def __init__(self, cluster, tag_count=None, transactions=False):
         """Without `tag_count`, each shard has one tag. With `transactions`, further threads write two tags at once."""
         self.cluster, self.writes, self.stopping = cluster, [], False
-        self.vnodes, self.shards = {}, {}  # Of each tag: its vnode, and the shards that own it at some time.
+        self.vnodes, self.shards = {}, {}  # Each tag's vnode, and the shards that own it at some time.
         wanted = tag_count or len(cluster.status()["groups"]) - 1
         for tag in (f"tag{number}" for number in itertools.count()):
             place = cluster.json("key", tag)

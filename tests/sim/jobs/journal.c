@@ -25,7 +25,7 @@ struct journal_write {
     uint64_t ended_us, ended_ms;
     enum history_outcome outcome;
     uint32_t groups; /* Bits of the shards that may have taken part. */
-    uint64_t epoch;  /* Of the key's vnode, when the client asked. */
+    uint64_t epoch;  /* The epoch of the key's vnode when the client asked. */
 };
 
 struct journal_key {

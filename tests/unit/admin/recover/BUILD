@@ -1,7 +1,7 @@
 load("@rules_cc//cc:defs.bzl", "cc_library")
 load("//tests:defs.bzl", "torc_unit_test")
 
-# What two survivors of five nodes have.
+# The answers of two survivors of five nodes.
 cc_library(
     name = "disaster",
     testonly = True,

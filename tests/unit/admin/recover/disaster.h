@@ -85,7 +85,7 @@ static inline void keep_majority(uint32_t group)
         replica_of(node, group)->group->n_replicas = 3;
 }
 
-/* What FENCE and FORCE do to a node. */
+/* The effects of FENCE and FORCE on a node. */
 static inline void fence(uint32_t node, uint32_t number, size_t survivor_count)
 {
     survivors[node - 1].look.number = survivors[node - 1].look.hold = number;

@@ -88,7 +88,7 @@ Test(verdict, without_rows_the_target_wins_unless_it_has_closed)
     cr_assert_not(admin_recover_verdict_make(&map, list, &verdict));
 }
 
-Test(verdict, what_an_unfinished_run_has_listed_stays_listed)
+Test(verdict, vnodes_of_an_unfinished_run_stay_listed)
 {
     static uint32_t listed[] = {0};
     has(2, MOVE_OWNED, UINT64_C(1) << 32, 5);

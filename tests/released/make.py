@@ -26,6 +26,7 @@ EXPIRY_MS = 4102444800000  # The year 2100.
 WAIT_S = 120
 KEYS = 1500
 WRITERS = 4
+PROCESS_OF_NODE = {1: "s1", 4: "s2", 5: "s3"}  # After the recovery.
 PAUSE_S = 0.03  # Between the writes of one writer, so that the archive stays small.
 
 
@@ -185,17 +186,31 @@ def weights(shards):
     return [word for shard, weight in shards.items() for word in ("--weight", f"{shard}={weight}")]
 
 
+def recover(cluster: Cluster) -> None:
+    """Leaves a note of a recovery on node 1, its report in the map, and a row about it in each shard."""
+    def applied() -> set[tuple[int, int]]:
+        groups = cluster.admin("status")["groups"]
+        return {(group["group"], replica["applied"]) for group in groups for replica in group["replicas"]}
+
+    wait("all replicas have all writes", lambda: len(applied()) == len(dict(applied())))
+    cluster.kill([cluster.running()[name] for name in ("s2", "s3")])
+    words = ["recover", "--lost", "2,3", "--silence", "3"]
+    wait("nodes 2 and 3 count as lost", lambda: b"Plan" in cluster.run("admin", "--", *words, check=False))
+    cluster.admin(*words, "--apply", cluster.admin(*words)["plan"], "--yes")
+
+
 def replace_replicas(cluster: Cluster) -> None:
-    """Leaves changes of members in the logs, installed snapshots in the states, and a former node in the map."""
+    """Leaves changes of members in the logs, installed snapshots in the states, and former nodes in the map."""
+    cluster.run("replace", "s2")
     cluster.run("replace", "s3")
-    cluster.admin("replica", "replace", "1", "2", "--yes")
+    cluster.admin("replica", "replace", "1", "4", "--yes")
 
 
 def label_nodes(cluster: Cluster) -> None:
     """Leaves a zone for each node in the map, beside its host, and a preferred zone."""
-    for node in (1, 2, 4):
+    for node in PROCESS_OF_NODE:
         cluster.run("admin", "--", "node", "zone", str(node), f"zone-{node}")
-    cluster.run("admin", "--", "leader", "prefer", "zone-2")
+    cluster.run("admin", "--", "leader", "prefer", "zone-4")
 
 
 def add_shards(cluster):
@@ -207,7 +222,7 @@ def add_shards(cluster):
     old = {1: 20, 2: 20, 3: 20}  # The new shards get few vnodes, which is quick.
     cluster.admin("rebalance", "--yes", *weights(old))
     cluster.admin("rebalance", "--yes", *weights({**old, **{item["shard"]: 0 for item in added[1:]}}))
-    cluster.admin("replica", "replace", str(added[0]["shard"]), "2", "--yes")  # Changes of members in a log of Raft.
+    cluster.admin("replica", "replace", str(added[0]["shard"]), "4", "--yes")  # Changes of members in a log of Raft.
     return added
 
 
@@ -215,7 +230,7 @@ def remove_shards(cluster, added):
     """Removes one shard, and begins to remove another, which cannot close. Returns when vnodes move to a third one."""
     grown, removed, ready, closing = (item["shard"] for item in added)
     # A shard cannot close while its only replica is down. That node also misses the removal of the other shard.
-    cluster.kill([cluster.running()[f"s{min(added[-1]['nodes'][0], 3)}"]])
+    cluster.kill([cluster.running()[PROCESS_OF_NODE[added[-1]["nodes"][0]]]])
     cluster.admin("shard", "remove", str(removed), "--yes")
     cluster.admin("rebalance", "--yes", "--detach", "--throttle", "200KiB", *weights({ready: 0, closing: 0}))
     cluster.admin("shard", "remove", str(closing), "--yes", "--detach")
@@ -248,6 +263,7 @@ def make(commit, port, directory):
     databases = swap_databases(port)
     writers = [write_keys(port)]
     access_keys, users = store_access(cluster, port)
+    recover(cluster)
     replace_replicas(cluster)
     label_nodes(cluster)
     added = add_shards(cluster)  # Before the load, because vnodes move slowly beside clients.

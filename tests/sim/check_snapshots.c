@@ -108,6 +108,18 @@ void check_snapshot_last_turn(struct sim *sim, struct sim_host *host)
     }
 }
 
+void check_snapshot_dropped(struct sim *sim, const struct sim_host *host, uint32_t group)
+{
+    if (!ledger_follows(sim, group) || (host->damaged_groups >> group & 1) != 0)
+        return;
+    struct ledger_replica *replica = ledger_replica(sim->ledger, group, host->index);
+    struct snapshot_start start;
+    if (snapshot_start_read(host->gather, group, &start) == TORC_OK &&
+        start.installed > replica->installed &&
+        shard_state_flushed_slot(host->kv, group) >= start.installed)
+        note_installed(replica, start.installed);
+}
+
 void check_snapshot_recovered(struct sim *sim, const struct sim_host *host, uint32_t group)
 {
     struct ledger_replica *replica = ledger_replica(sim->ledger, group, host->index);

@@ -274,6 +274,8 @@ void check_snapshot_stage(struct sim *sim, struct sim_host *host, uint32_t group
                           enum snapshot_stage stage);
 /* A node ends. Its last turn may have finished an installation that no check has seen yet. */
 void check_snapshot_last_turn(struct sim *sim, struct sim_host *host);
+/* The node deletes its replica, perhaps in the turn in which the replica has installed a snapshot. */
+void check_snapshot_dropped(struct sim *sim, const struct sim_host *host, uint32_t group);
 void check_snapshot_hides_log(struct sim *sim, const struct sim_host *host, uint32_t group,
                               const struct consensus_info *info);
 void check_snapshot_recovered(struct sim *sim, const struct sim_host *host, uint32_t group);

@@ -49,6 +49,7 @@ static void check_drop(struct sim *sim, const struct sim_host *host, uint32_t gr
 
 static void note_drop(struct sim *sim, struct sim_host *host, uint32_t group)
 {
+    check_snapshot_dropped(sim, host, group);
     host->applied[group] = host->damaged_slot[group] = 0;
     host->damaged_groups &= ~(1u << group); /* The damage goes with the replica. */
     sim->coverage->replicas_dropped++;

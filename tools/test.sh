@@ -229,7 +229,7 @@ if ((all)); then
     ((long == 0)) || run_tier threads tsan "$both" tsan
     in_base asan shutdown >/dev/null 2>&1 || true # The next tests need its memory.
     ((long == 0)) || in_base tsan shutdown >/dev/null 2>&1 || true
-    run_tier process plain 3 process # Most of them have the tag `exclusive`, and run alone.
+    run_tier process plain 4 process # They mostly wait. Those with the tag `exclusive` run alone.
 else
     echo "These were the quick tests. ./dev test --all adds sanitizers, clang-tidy, more seeds and more processes."
 fi

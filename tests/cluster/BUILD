@@ -38,6 +38,7 @@ torc_cluster_test(
 
 torc_cluster_test(
     name = "differential_test",
+    alone = False,
     deps = [
         "//router/command",
         "//router/dispatch",
@@ -49,6 +50,7 @@ torc_cluster_test(
 
 torc_cluster_test(
     name = "retention_test",
+    alone = False,
     deps = ["//base:jansson"],
 )
 
@@ -66,10 +68,14 @@ torc_cluster_test(
 
 torc_cluster_test(name = "descriptors_test")
 
-torc_cluster_test(name = "whole_pipeline_test")
+torc_cluster_test(
+    name = "whole_pipeline_test",
+    alone = False,
+)
 
 torc_cluster_test(
     name = "large_pipeline_test",
+    alone = False,
     deps = ["//base:jansson"],
 )
 
@@ -170,6 +176,7 @@ cc_binary(
 
 torc_cluster_test(
     name = "follower_reads_test",
+    alone = False,
     args = ["$(location :torc-shard-follower-reads)"],
     data = [":torc-shard-follower-reads"],
     deps = ["//tests/cluster/lib:workload"],
@@ -183,6 +190,7 @@ torc_cluster_test(
 
 torc_cluster_test(
     name = "garbage_test",
+    alone = False,
     deps = [
         "//base:jansson",
         "//tests/cluster/lib:workload",
@@ -205,6 +213,7 @@ LIBTORC_EXAMPLES = [
 
 torc_cluster_test(
     name = "libtorc_test",
+    alone = False,
     args = ["$(location %s)" % example for example in LIBTORC_EXAMPLES],
     data = LIBTORC_EXAMPLES,
     deps = [

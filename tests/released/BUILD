@@ -1,33 +1,16 @@
 load("//tests/cluster:defs.bzl", "torc_cluster_test")
 
 # Each format version has one archive.
-[
-    torc_cluster_test(
-        name = "released_%s_test" % commit,
-        srcs = ["released_test.c"],
-        args = [
-            "$(location released.py)",
-            "$(location %s.tar.xz)" % commit,
-        ],
-        data = [
-            "released.py",
-            "%s.tar.xz" % commit,
-        ],
-        deps = ["//store/driver:directory"],
-    )
-    for commit in [
-        "20d0a18",
-        "8134d34",
-        "c16b9f9",
-        "6d3fbb0",
-        "80db925",
-        "5e8edb1",
-        "3047073",
-        "81d0bf0",
-        "57f6818",
-        "7232ca0",
-    ]
-]
+ARCHIVES = glob(["*.tar.xz"])
+
+torc_cluster_test(
+    name = "released_test",
+    size = "large",
+    alone = False,
+    args = ["$(location %s)" % file for file in ["released.py"] + ARCHIVES],
+    data = ["released.py"] + ARCHIVES,
+    deps = ["//store/driver:directory"],
+)
 
 filegroup(
     name = "backups",

@@ -2,9 +2,9 @@
  * Opens the data directories of a released version. All data must be there, both before and after
  * the feature level is raised. Once it is raised, older versions must refuse the directories.
  *
- * Arguments: released.py and an archive. The script unpacks the archive, and compares the router's
+ * Arguments: released.py and archives. The script unpacks an archive, and compares the router's
  * replies with the archive's manifest. The cluster uses the port in the archive, because the stored
- * map contains the nodes' addresses.
+ * map contains the nodes' addresses. All archives have the same port, so they take turns.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -160,9 +160,17 @@ static void check_zones(const struct released *released)
     const char *none[] = {NULL};
     (void)cluster_ask(&released->cluster, output, sizeof(output), (const char *[]){"status", NULL},
                       none);
-    if (strstr(output, "zone-1") == NULL || strstr(output, "zone-4") == NULL ||
-        strstr(output, "preferred zone for leaders: zone-2") == NULL)
+    if (strstr(output, "zone-1") == NULL || strstr(output, "zone-5") == NULL ||
+        strstr(output, "preferred zone for leaders: zone-4") == NULL)
         cluster_fail("status:\n%s", output);
+}
+
+static void check_recovery(const struct released *released)
+{
+    const char *words[] = {"recover", NULL}, *arguments[] = {"--report", NULL};
+    if (cluster_ask(&released->cluster, output, sizeof(output), words, arguments) != 0 ||
+        strstr(output, "Lost nodes: 2, 3") == NULL || strstr(output, "is kept") == NULL)
+        cluster_fail("recover --report:\n%s", output);
 }
 
 /* Runs `shard add` for a shard of Raft. Returns its exit status. */
@@ -209,12 +217,11 @@ static void raise_by_start(struct released *released)
     cluster_stop(&released->cluster);
 }
 
-int main(int argc, char **argv)
+static void open_archive(const char *script_path, const char *archive)
 {
     static struct released released;
-    CLUSTER_CHECK(argc == 3);
-    released.script = argv[1];
-    released.archive = argv[2];
+    released = (struct released){.script = script_path, .archive = archive};
+    printf("%s\n", archive);
     start(&released, true);
     uint32_t level = level_of(&released);
     if (level >= LEVEL_MOVES)
@@ -222,15 +229,24 @@ int main(int argc, char **argv)
     end_removals(&released, level);
     if (level >= LEVEL_ACCESS)
         check_access_keys(&released);
-    if (level >= LEVEL_PLACES)
+    if (level >= LEVEL_PLACES) {
         check_zones(&released);
+        check_recovery(&released);
+    }
     if (level == TORC_LEVEL_MAX) { /* The data has the newest level already. */
         check(&released);
         CLUSTER_CHECK(upgrade(&released, NULL) == 0);
         cluster_stop(&released.cluster);
-        return 0;
+        return;
     }
     raise_by_command(&released, level);
     raise_by_start(&released);
+}
+
+int main(int argc, char **argv)
+{
+    CLUSTER_CHECK(argc >= 3);
+    for (int i = 2; i < argc; i++)
+        open_archive(argv[1], argv[i]);
     return 0;
 }

@@ -26,13 +26,10 @@ cc_binary(
             "processes.py",
             ":libnames.so",
         ],
-        tags = [
-            "exclusive",
-            "process",
-        ] + tags,
+        tags = ["process"] + tags,
     )
     for name, script, cases, tags in [
-        ("logs_test", "logs.py", [], []),
+        ("logs_test", "logs.py", [], ["exclusive"]),
         ("addresses_test", "addresses.py", ["all_nodes_move"], []),
         ("names_test", "addresses.py", ["names_are_exchanged"], ["long"]),
         ("addresses_long_test", "addresses.py", ["numbers_are_exchanged", "shard_serves_without_group_0"], ["long"]),

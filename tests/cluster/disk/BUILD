@@ -20,6 +20,7 @@ cc_library(
 
 torc_cluster_test(
     name = "full_disk_test",
+    alone = False,
     args = ["$(location :libsmall_disk.so)"],
     data = [":libsmall_disk.so"],
     deps = [":disks"],

@@ -24,21 +24,18 @@ cc_binary(
         srcs = [script],
         args = cases,
         data = KEYED_DATA + [":put"],
-        tags = [
-            "exclusive",
-            "process",
-        ] + tags,
+        tags = ["process"] + tags,
     )
     for name, script, cases, tags in [
         ("refusals_test", "refusals.py", [], []),
-        ("rollout_test", "rollout.py", ["keys_are_turned_on"], []),
-        ("rotation_test", "rollout.py", ["the_cluster_key_is_rotated"], ["long"]),
+        ("rollout_test", "rollout.py", ["keys_are_turned_on"], ["exclusive"]),
+        ("rotation_test", "rollout.py", ["the_cluster_key_is_rotated"], ["exclusive", "long"]),
         ("capture_test", "traffic.py", ["a_capture_shows_nothing_with_keys"], []),
         ("traffic_long_test", "traffic.py", [
             "a_capture_shows_data_without_keys",
             "a_damaged_node_is_rebuilt",
             "a_backup_is_restored",
         ], ["long"]),
-        ("large_test", "large.py", [], ["long"]),
+        ("large_test", "large.py", [], ["exclusive", "long"]),
     ]
 ]

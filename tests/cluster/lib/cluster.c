@@ -23,7 +23,7 @@ enum {
     OUTPUT_SIZE = 1 << 20,
     POLL_MS = 10,
     DOWN_MS_MAX = 30000,
-    PORT_FIRST = 20000,
+    PORT_FIRST = 24000, /* Above the ports of the archives in tests/released. */
     PORT_LAST = 30000,
     TAIL_BYTES = 3000,
     LIVE_MAX = 8,

@@ -2,6 +2,7 @@ load("//tests/cluster:defs.bzl", "torc_cluster_test")
 
 torc_cluster_test(
     name = "moves_test",
+    alone = False,
     deps = [
         "//admin/client",
         "//router/libtorc/driver:torc",

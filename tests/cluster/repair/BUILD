@@ -83,6 +83,7 @@ torc_cluster_test(
 
 torc_cluster_test(
     name = "backup_test",
+    alone = False,
     deps = [
         ":support",
         "//tests/cluster/lib:seeds",

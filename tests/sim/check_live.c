@@ -141,11 +141,21 @@ static bool has_lost_birth(const struct sim *sim, const struct sim_host *host, u
     return marked->used && marked->used_by != replica->birth_incarnation && !replica->has_begun;
 }
 
+/* A recovery gives up a replica that was not born yet. A node that is to leave does not build it again. */
+static bool stays_unborn(const struct sim *sim, const struct sim_host *host, uint32_t group)
+{
+    const struct cluster_map *map = moves_map(sim);
+    const struct cluster_map_node *node = map == NULL ? NULL : cluster_map_find_node(map, host->id);
+    struct consensus_info info;
+    return node != NULL && node->state != CLUSTER_NODE_ACTIVE && host->node != NULL &&
+           !shard_node_replica_info(host->node, group, &info);
+}
+
 /* Returns true if the node's replica must vote and catch up after the faults. */
 static bool must_take_part(const struct sim *sim, const struct sim_host *host, uint32_t group)
 {
-    if (recover_is_wanted(sim))
-        return !host->lost; /* There may be no node for a successor. */
+    if (recover_is_wanted(sim)) /* There may be no node for a successor. */
+        return !host->lost && !stays_unborn(sim, host, group);
     if (repairs_are_wanted(sim))
         return true; /* Lost replicas get successors. */
     return !host->lost && (host->damaged_groups >> group & 1) == 0 &&

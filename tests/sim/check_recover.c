@@ -38,6 +38,8 @@ void check_recover_map(struct sim *sim, const struct cluster_map *map)
         recovery->listed[report->listed[i]] = true;
         sim_trace(sim, "reported vnode", SIM_EVERYWHERE, report->listed[i], 0, 0);
     }
+    for (uint32_t vnode = 0; vnode < 1u << sim->options.vnode_bits; vnode++)
+        recovery->owners[vnode] |= 1u << map->owners[vnode];
     sim->coverage->vnodes_listed += report->listed_count;
 }
 

@@ -193,12 +193,14 @@ bool recover_store_note(struct sim *sim, struct sim_host *host, struct base_byte
     return !dies_at_note(sim, host);
 }
 
-/* A run also leaves out a node that has left the map, or that only a lost map has added. The operator
- * switches such a node off. */
+/* A run also leaves out a node that has left the map, that only a lost map has added, or that joins
+ * while the run fences. The operator switches such a node off. */
 static void lose_unknown(struct sim *sim)
 {
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
-        const struct sim_host *noted = &sim->hosts[i];
+        struct sim_host *noted = &sim->hosts[i];
+        if (noted->note.number > sim->recovery.reported)
+            noted->note.members = sim->recovery.members;
         for (uint32_t k = 0; k < sim->options.nodes && noted->note.number != 0 && !noted->lost;
              k++) {
             if (((noted->note.members & ~noted->note.survivors) >> k & 1) != 0)

@@ -58,6 +58,7 @@ struct sim_recovery {
     uint32_t timed;                    /* Shards that have a time. */
     uint64_t times_ms[SIM_GROUPS_MAX]; /* The earliest time of each. */
     bool listed[SIM_VNODES_MAX];
+    uint32_t owners[SIM_VNODES_MAX]; /* Bits of the shards to which they have given each vnode. */
 };
 
 /* fault_recover.c */

@@ -89,19 +89,21 @@ def each_role_has_its_rights(cluster):
                                  r'reader:reader" outcome=done')
     assert "what=init outcome=done" in audit.read_text() and "audit_change" not in cluster.log(1)
 
-    with Caller(cluster, "reader") as reader, Caller(cluster, "client") as client, Caller(cluster, "viewer") as viewer:
+    with Caller(cluster, "reader") as reader:
         answers = [reader.call("get"), reader.call("put"), reader.call("get")]
         assert answers == ["TORC_OK", "TORC_DENIED", "TORC_OK"], answers
+    # A viewer's handle is denied again and again, which uses up the rate limit of the event.
+    cluster.wait_logged(1, "event=access_denied .*key=reader role=reader from=127.*may not write")
+    with Caller(cluster, "client") as client, Caller(cluster, "viewer") as viewer:
         assert [viewer.call("get"), viewer.call("put")] == ["TORC_DENIED"] * 2
         assert cluster.client().get("key1") == b"1"
         assert client.call("put") == "TORC_OK" and cluster.client().get("key1") == b"key1"
-    cluster.wait_logged(1, "event=access_denied .*key=reader role=reader from=127.*may not write")
 
     assert forge(cluster, "admin", 0) == "status"
     assert forge(cluster, "admin", 2).endswith("has the role admin, which may not send in the name of a node")
 
     wait_told(cluster, "viewer", "healthy", "status")
-    wait_told(cluster, "viewer", "No shard would stop", "rehearse", "--lose", 2)
+    wait_told(cluster, "viewer", "Shards that would stop", "rehearse", "--lose", 1)
     wait_told(cluster, "admin", "agree", "verify")
     wait_told(cluster, "admin", "uses the key 'admin' itself", "access", "revoke", "admin")
     for name, *words in [

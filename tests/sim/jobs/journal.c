@@ -4,8 +4,8 @@
  * writes have lasted.
  *
  * A recovery may undo a write only if its report says so: the write ended after the time of a forced shard
- * in which it took part, or its vnode is listed. Nothing excuses a write that began after the last loss
- * of a node. Such a write also takes effect for all its keys or for none, and later reads agree on it.
+ * in which it took part or to which its vnode went back, or its vnode is listed. Nothing excuses a write that began after
+ * the last loss of a node. Such a write also takes effect for all its keys or for none, and later reads agree on it.
  */
 #include "tests/sim/jobs/jobs_int.h"
 
@@ -180,11 +180,11 @@ static void check_excused(struct sim *sim, const struct journal_write *write, ui
                           const char *what)
 {
     const struct sim_recovery *recovery = &sim->recovery;
-    uint64_t ended_ms = write->ended_ms;
+    uint32_t groups = write->groups | recovery->owners[vnode_of(sim, number)];
     bool is_late = false, is_listed = recovery->listed[vnode_of(sim, number)];
     for (uint32_t g = 1; g <= sim->group_last; g++)
         is_late |=
-            ((recovery->timed & write->groups) >> g & 1) != 0 && ended_ms >= recovery->times_ms[g];
+            ((recovery->timed & groups) >> g & 1) != 0 && write->ended_ms >= recovery->times_ms[g];
     if (write->asked_us > recovery->lost_us || (!is_late && !is_listed))
         sim_fail(sim, "journal",
                  "key " JOURNAL_KEY " of vnode %u %s, which no report allows; the write lasted "

@@ -28,7 +28,8 @@ Test(problems, released_codes_stay)
                      "clock_wrong cluster_id_shared cluster_unreachable copy_differs disk_full "
                      "disk_low group_clock_wrong group_degraded group_leaderless "
                      "group_misplaced link_down node_address_wrong node_copying node_inactive "
-                     "node_mapless node_removed node_silent node_slow replacement_blocked "
+                     "node_mapless node_removed node_silent node_slow recovery_unfinished "
+                     "replacement_blocked "
                      "replica_differs replica_lost requesters_refused restore_unfinished "
                      "state_damaged time_unknown transaction_old writes_refused ");
 }

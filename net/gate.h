@@ -26,7 +26,8 @@ void *net_gate_socket(const struct net_gate *gate, size_t index);
 /* Answers libzmq's questions and reads its events, but not without end. Returns true if more may wait. */
 bool net_gate_step(struct net_gate *gate, uint64_t now_ms);
 
-/* Finds the sender of a message from the ROUTER. False: drop the message; the gate has counted it. */
+/* Finds the sender of a message from the ROUTER. False: drop the message; the gate has counted it.
+ * Give it the part behind the identity. The identity lacks the key if ZMQ_EVENTS has fetched the message ahead. */
 bool net_gate_lets_in(struct net_gate *gate, const zmq_msg_t *message, uint64_t now_ms,
                       struct net_sender *ret_sender);
 /* Whether this key is admitted now. */

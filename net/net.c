@@ -137,17 +137,23 @@ static bool receive_one(struct net *net, struct net_watch *watch, struct net_pee
     }
     uint64_t route = 0;
     bool whole = true;
-    /* Never ask a plain ROUTER for the key: there the peer itself can supply one. */
-    if (peer == NULL && net->gate != NULL &&
-        !net_gate_lets_in(net->gate, &part, uv_now(net->loop), &net->sender)) {
-        skip_parts(watch->socket, &part);
-        zmq_msg_close(&part);
-        return true;
-    }
     if (peer == NULL) {
-        route = route_of(net, base_bytes_of(zmq_msg_data(&part), zmq_msg_size(&part)));
-        whole = route != 0 && zmq_msg_more(&part) &&
-                zmq_msg_recv(&part, watch->socket, ZMQ_DONTWAIT) >= 0;
+        zmq_msg_t identity;
+        zmq_msg_init(&identity);
+        zmq_msg_move(&identity, &part);
+        whole = zmq_msg_more(&identity) && zmq_msg_recv(&part, watch->socket, ZMQ_DONTWAIT) >= 0;
+        /* Never ask a plain ROUTER for the key: there the peer itself can supply one. */
+        bool is_kept_out = whole && net->gate != NULL &&
+                           !net_gate_lets_in(net->gate, &part, uv_now(net->loop), &net->sender);
+        if (whole && !is_kept_out)
+            route = route_of(net, base_bytes_of(zmq_msg_data(&identity), zmq_msg_size(&identity)));
+        zmq_msg_close(&identity);
+        whole = route != 0;
+        if (is_kept_out) {
+            skip_parts(watch->socket, &part);
+            zmq_msg_close(&part);
+            return true;
+        }
     }
     if (zmq_msg_more(&part)) {
         skip_parts(watch->socket, &part);

@@ -67,6 +67,7 @@ static void write_net(const struct net_counters *net, struct monitor_page *page)
     monitor_page_add_by(page, MONITOR_net_bytes_total, "out", net->sent_bytes);
     monitor_page_add_by(page, MONITOR_messages_dropped_total, "queue_full", net->dropped_full);
     monitor_page_add_by(page, MONITOR_messages_dropped_total, "requester_gone", net->dropped_route);
+    monitor_page_add_by(page, MONITOR_messages_dropped_total, "key", net->dropped_key);
     monitor_page_add_by(page, MONITOR_messages_dropped_total, "framing", net->malformed);
 }
 

@@ -62,6 +62,25 @@ TEST_BODY(net_gate, messages_carry_their_key, endpoint_setup, endpoint_teardown)
     }
 }
 
+/* A ROUTER that is asked for its events fetches a message ahead, and then gives the identity no properties. That
+ * happens after an answer that is sent outside of on_request, if the next message has arrived. */
+TEST_BODY(net_gate, a_busy_connection_loses_no_message, endpoint_setup, endpoint_teardown)
+{
+    enum { COUNT = 2000 };
+    make_keys();
+    struct net_peer *peer = endpoint_open_pair(&server, &client);
+    const struct net_counters *counters = net_counters(server.net);
+    uint64_t first = server.requests;
+    server.echo = false;
+    for (uint64_t sent = 1; sent <= COUNT; sent++) {
+        cr_assert_eq(net_send(client.net, peer, base_bytes_text("x")), TORC_OK);
+        ENDPOINT_RUN_UNTIL(((void)net_answer(server.net, server.route, base_bytes_text("y")),
+                            server.requests - first + counters->dropped_key == sent));
+        cr_assert_eq(counters->dropped_key, 0, "message %d", (int)sent);
+    }
+    close_both();
+}
+
 /* The limit on the size of a message is the same with and without encryption. */
 TEST_BODY(net_gate, the_largest_message_passes, endpoint_setup, endpoint_teardown)
 {

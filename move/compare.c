@@ -9,8 +9,9 @@
  */
 #include "move/mover_int.h"
 
-/* If the new owner has not answered for this time, the vnode counts as not comparable. Its leader
- * may be lost for a while, but the group may also have been removed. */
+/* A new owner that is silent may have lost its majority, and then the old copy may be the only whole one. So the
+ * rows are kept. Only where the group may have been removed without a trace, they count as not comparable after
+ * this time. */
 enum { COMPARE_SILENCE_MS = 60000 };
 
 void mover_compare_begin(struct move_mover *mover, struct mover_copy *copy)
@@ -88,7 +89,8 @@ void mover_compare_turn(struct move_mover *mover, struct mover_copy *copy,
     if (copy->heard)
         copy->silent_from_ms = turn->now_ms;
     copy->heard = false;
-    bool silent = !copy->counted && turn->now_ms - copy->silent_from_ms >= COMPARE_SILENCE_MS;
+    bool silent = !copy->counted && !turn->removed_groups_answer &&
+                  turn->now_ms - copy->silent_from_ms >= COMPARE_SILENCE_MS;
     if (copy->differs) {
         copy->pause_seen |= turn->paused;
         if (copy->pause_seen && !turn->paused)

@@ -94,6 +94,8 @@ struct move_turn {
     /* Begin no new copies. Keep the old copy of a moved vnode if the new one differs, or if the two
      * cannot be compared. */
     bool paused;
+    /* The node answers for every group that was removed. So a silent group still exists. */
+    bool removed_groups_answer;
     uint64_t bytes_max; /* The limit of move/pace.h, for all copies that the group sends. */
     struct move_processors processors;
     uint64_t request_ms; /* When the node last got a request, for any group. 0: not yet. */

@@ -346,6 +346,8 @@ void shard_moves_turn(struct shard_moves *moves, const struct shard_moves_turn *
         .disk_full = turn->disk_full,
         .clock_is_ahead = turn->clock_is_ahead,
         .paused = moves->map->moves.paused,
+        .removed_groups_answer =
+            moves->map->feature_level >= CLUSTER_LEVEL_CLOSES && moves->map->unasked_count == 0,
         .bytes_max = moves->map->moves.bytes_max,
         .processors = turn->processors,
         .request_ms = turn->request_ms,

@@ -284,6 +284,28 @@ Test(mover, a_pause_keeps_what_cannot_be_compared)
     world_free(world);
 }
 
+/* A silent destination may have lost its majority, so that the source has the only whole copy. */
+Test(mover, a_silent_destination_keeps_the_old_copy)
+{
+    for (int may_be_removed = 0; may_be_removed <= 1; may_be_removed++) {
+        struct world *world = calm_world();
+        struct group *from = &world->groups[0];
+        world->removed_groups_answer = !may_be_removed;
+        world->groups[1].loses = true; /* The comparison does not end. */
+        fill(world, from, 0);
+        order(world, 0, 2);
+        run(world, 500);
+        lead_again(world, from);
+        for (int second = 0; second < 200; second++) {
+            world->now_ms += 1000;
+            group_step(world, from);
+            world->message_count = 0;
+        }
+        cr_assert_eq(state_of(from, 0) == MOVE_SEALED, !may_be_removed);
+        world_free(world);
+    }
+}
+
 /* A destination that runs an older version does not count its rows. Then the source deletes its own
  * without a comparison. */
 Test(mover, older_versions_compare_nothing)

@@ -52,6 +52,7 @@ class Mode(NamedTuple):
 MODES = {
     "capacity": Mode("capacity", "quick rounds value"),
     "bulk": Mode("torc", "quick keys"),
+    "security": Mode("torc", "rounds value"),
     "cold": Mode("torc", "quick keys seconds value", value=1000),
     "protocols": Mode("redis", "value"),
     "transactions": Mode("redis", "seconds value"),
@@ -158,6 +159,8 @@ def make_parser() -> Parser:
     parser.add_argument("--capacity", action="store_true", help=capacity)
     bulk = "only measure how fast one connection loads keys of 1,000 bytes"
     parser.add_argument("--bulk", action="store_true", help=bulk)
+    security = "only measure what users, keys and TLS add to the servers' CPU time"
+    parser.add_argument("--security", action="store_true", help=security)
     size = "data for --move (512), --repair (2048) and --sizes (1430)"
     parser.add_argument("--size", type=positive, metavar="MIB", help=size)
     return parser

@@ -74,13 +74,13 @@ class Torc:
         self.consensus, self.commit = consensus, commit
         self.folder, self.port, self.lease_ms = folder, port, lease_ms
         self.name = "torc-lease" if lease_ms else "torc"
-        self.started = False
+        self.started = self.is_secure = False
         self.settings: list[str] = []  # NAME=VALUE, for the next start.
         self.env: dict[str, str] = {}  # If set, the nodes run with it, and do not count their syncs.
 
     def start(self) -> None:
         command = [ADMIN, "dev", "up", "--detach", "--no-load", "--dir", self.folder, "--port", str(self.port)]
-        command += ["--nodes", str(self.nodes), "--shards", str(self.nodes)]
+        command += ["--nodes", str(self.nodes), "--shards", str(self.nodes)] + (["--secure"] if self.is_secure else [])
         self.started = True
         lease = ["--lease", str(self.lease_ms)] if self.lease_ms else []
         protocols = ["--consensus", self.consensus, "--commit", self.commit, "--experimental"]

@@ -72,8 +72,8 @@ const char *net_refusal_text(enum net_refusal refusal)
         [NET_REFUSAL_PLAIN_NODE] =
             "listens without keys: while keys are being turned on, give a key rollout of 1",
         [NET_REFUSAL_KEYED_NODE] = "wants a key: give a key file and a cluster file",
-        [NET_REFUSAL_STRANGER] =
-            "does not admit this key: an operator has to add it (docs/run/keys.md)",
+        [NET_REFUSAL_STRANGER] = "does not admit this key: an operator has to add it "
+                                 "(docs/run/keys.md), unless the node is new and empty",
     };
     return texts[refusal];
 }

@@ -13,6 +13,18 @@ struct name {
     int size;
 };
 
+static bool is_name(const char *own, struct name name)
+{
+    return name.size > 0 && strlen(own) == (size_t)name.size &&
+           memcmp(own, name.text, (size_t)name.size) == 0;
+}
+
+static bool is_address(const char *own, struct name name)
+{
+    const char *scheme_end = strstr(own, "://");
+    return is_name(own, name) || (scheme_end != NULL && is_name(scheme_end + strlen("://"), name));
+}
+
 /* Returns whether any node has the name. */
 static bool find_nodes(const struct cluster_map *map, enum kind kind, struct name name,
                        bool ret_named[CLUSTER_MAP_NODES_MAX])
@@ -23,8 +35,7 @@ static bool find_nodes(const struct cluster_map *map, enum kind kind, struct nam
         const struct cluster_map_node *node = &map->nodes[at];
         (void)snprintf(number, sizeof(number), "%u", node->id);
         const char *own = kind == NODE ? number : kind == HOST ? node->host : node->zone;
-        ret_named[at] = name.size > 0 && strlen(own) == (size_t)name.size &&
-                        memcmp(own, name.text, (size_t)name.size) == 0;
+        ret_named[at] = is_name(own, name) || (kind == NODE && is_address(node->address, name));
         any |= ret_named[at];
     }
     return any;

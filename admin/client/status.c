@@ -5,6 +5,7 @@
 
 #include "admin/cli/report.h"
 #include "cluster/map.h"
+#include "cluster/recovery.h"
 
 enum { ROLE_LEADER = 3 };
 
@@ -154,11 +155,18 @@ static void hidden_nodes_ask(struct admin_status *status)
     nodes_ask(status, first, true /* by_id */);
 }
 
+/* Nodes that a recovery has left out may elect leaders among themselves, also at the addresses of present nodes. */
 static bool has_left(const Torc__Wire__Map *map, const struct admin_status_node *node)
 {
+    bool is_from_before = map != NULL && map->recovery != NULL && node->reply != NULL &&
+                          node->reply->map_version < cluster_recovery_base(map->recovery->begun);
+    for (size_t i = 0; is_from_before && i < map->n_nodes; i++) {
+        if (map->nodes[i]->id == node->reply->node)
+            return map->nodes[i]->lost;
+    }
     for (size_t i = 0; map != NULL && i < map->n_former_nodes; i++) {
         if (map->former_nodes[i] == admin_status_node_id(node))
-            return map_node_at(map, node->address) == NULL;
+            return is_from_before || map_node_at(map, node->address) == NULL;
     }
     return false;
 }

@@ -3,15 +3,21 @@
 #include <stdarg.h>
 #include <string.h>
 
-static bool has_to_change(const struct cluster_map *map, const struct cluster_map_group *group,
-                          const struct admin_goal *goal)
+static bool has_to_change(const struct admin_view *view, const struct cluster_spread *spread,
+                          const struct cluster_map_group *group, const struct admin_goal *goal)
 {
+    const struct cluster_map *map = &view->map;
     bool must_rest = goal->all_groups || cluster_map_replica_on(group, goal->joiner) != NULL;
     if (must_rest && cluster_repair_is_under_way(map, group))
         return true;
     for (uint32_t i = 0; i < group->replica_count; i++) {
         const struct cluster_map_replica *replica = &group->replicas[i];
         if (replica->node == goal->leaver)
+            return true;
+        /* The cluster is about to order a successor for this place of a recovery. */
+        if (goal->joiner != 0 && replica->fate != CLUSTER_LEAVES &&
+            cluster_map_is_place(map, replica) &&
+            cluster_repair_obstacle(spread, view->liveness, group, replica) == CLUSTER_NO_OBSTACLE)
             return true;
         for (size_t j = 0; j < goal->step_count; j++) {
             if (goal->steps[j].replica == replica->id)
@@ -126,7 +132,7 @@ void admin_goal_rest(const struct admin_view *view, const struct admin_goal *goa
     cluster_spread_init(&spread, &view->map);
     memset(ret_rest, 0, sizeof(*ret_rest));
     for (uint32_t g = 0; g < view->map.group_count; g++) {
-        if (!has_to_change(&view->map, &view->map.groups[g], goal))
+        if (!has_to_change(view, &spread, &view->map.groups[g], goal))
             continue;
         ret_rest->groups++;
         find_blocker(view, &spread, &view->map.groups[g], goal->leaver, ret_rest);

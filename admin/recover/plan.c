@@ -292,6 +292,8 @@ bool admin_recover_plan_make(const struct admin_recover_survey *survey,
             return false;
     }
     ret_plan->number = (uint32_t)number;
+    ret_plan->vnode_count = UINT32_C(1) << survey->map.vnode_bits;
+    ret_plan->incomplete_count = admin_recover_survey_incomplete(survey);
     ret_plan->id = id_of(&survey->map, ret_plan);
     return admin_recover_plan_choose(survey, wish, ret_plan);
 }

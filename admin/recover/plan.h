@@ -66,6 +66,8 @@ struct admin_recover_plan { /* It is large. */
     uint32_t id;
     uint32_t number;    /* The run's number. */
     bool is_unfinished; /* An earlier run has begun, and no recovery has ended since. */
+    uint32_t vnode_count,
+        incomplete_count; /* All vnodes, and those of which no whole copy is left. */
     uint32_t survivor_count, lost_count, group_count;
     uint32_t survivors[CLUSTER_MAP_NODES_MAX], lost[CLUSTER_MAP_NODES_MAX]; /* Ascending. */
     struct admin_recover_group groups[CLUSTER_GROUPS_MAX];                  /* All, ascending. */

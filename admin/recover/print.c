@@ -106,11 +106,14 @@ void admin_recover_plan_print(const struct admin_recover_plan *plan, FILE *out)
     list_print("Surviving nodes: ", plan->survivors, plan->survivor_count, out);
     bool has_shard = untouched_count < plan->group_count && groups_print(plan, out);
     list_print("These shards keep their majority: ", untouched, untouched_count, out);
+    if (plan->incomplete_count > 0)
+        fprintf(
+            out,
+            "\nAbout %u of the %u vnodes have no whole copy left. They may lack KEYS OF ANY AGE,\n"
+            "whatever the times above say. The report at the end lists them.\n",
+            plan->incomplete_count, plan->vnode_count);
     if (has_shard)
-        admin_print(
-            out, "\n" TIMES_HELP
-                 "* A vnode of which no whole copy is left may lack keys of any age. The report\n"
-                 "  at the end lists such vnodes, and has the final times.\n");
+        admin_print(out, "\n" TIMES_HELP "* The report at the end has the final times.\n");
     fprintf(out, "\nTransactions over several shards wait during the recovery, and a rebalance is "
                  "cancelled.\n");
     if (!plan->is_unfinished)
@@ -134,11 +137,12 @@ json_t *admin_recover_plan_json(const struct admin_recover_plan *plan)
         json_object_set_new(json, "empty", json_boolean(group->is_empty));
         json_array_append_new(groups, json);
     }
-    return json_pack("{s:s, s:o, s:b, s:o, s:o, s:o, s:o}", "outcome", "planned", "plan",
+    return json_pack("{s:s, s:o, s:b, s:o, s:o, s:o, s:o, s:I}", "outcome", "planned", "plan",
                      json_sprintf("%08x", plan->id), "unfinished", plan->is_unfinished, "lost",
                      list_json(plan->lost, plan->lost_count), "survivors",
                      list_json(plan->survivors, plan->survivor_count), "groups", groups,
-                     "untouched", list_json(untouched, list_untouched(plan, untouched)));
+                     "untouched", list_json(untouched, list_untouched(plan, untouched)),
+                     "incomplete_vnodes", (json_int_t)plan->incomplete_count);
 }
 
 /* ---- The report ---- */
@@ -245,13 +249,20 @@ void admin_recover_advice_print(const struct cluster_map *map,
                                 const struct admin_recover_plan *plan,
                                 const Torc__Wire__AccessRecord *access, FILE *out)
 {
-    size_t places = 0;
+    size_t places = 0, active = 0;
+    bool lacks_nodes = false;
+    for (uint32_t i = 0; i < map->node_count; i++)
+        active += map->nodes[i].state == CLUSTER_NODE_ACTIVE;
     for (uint32_t g = 0; g < map->group_count; g++) {
+        lacks_nodes |= map->groups[g].replica_count > active;
         for (uint32_t i = 0; i < map->groups[g].replica_count; i++)
             places += cluster_map_find_node(map, map->groups[g].replicas[i].node)->lost;
     }
     fprintf(out, "\nThe cluster serves again. What to do now:\n");
-    if (places > 0)
+    if (places > 0 && !lacks_nodes)
+        admin_print(out, "* Shards lack replicas, and grow back on the surviving nodes where hosts "
+                         "and zones allow.\n  Stop no node meanwhile.\n");
+    if (places > 0 && lacks_nodes)
         admin_print(out,
                     "* Shards lack replicas, and may have only one. Start new, empty nodes, and "
                     "run\n  `torc-admin node add ADDRESS` for each. The shards then grow back.\n");

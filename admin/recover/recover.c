@@ -19,7 +19,7 @@ enum {
     LOOK_MS = 5000,
     SILENCE_S = CLUSTER_LEASE_MS_MAX / 1000,
     SILENCE_S_MIN = 3, /* A node that lives may be silent for a second. */
-    NAME_SIZE = CLUSTER_HOST_SIZE + sizeof("host:"),
+    NAME_SIZE = CLUSTER_ADDRESS_SIZE + sizeof("host:"),
 };
 
 struct command {
@@ -160,8 +160,11 @@ static int make_plan(struct command *command)
     const struct admin_recover_plan *plan = admin_recover_run_plan(driver->run);
     if (!admin_recover_drive(driver, LOOK_MS, out_of(command))) {
         admin_fail("%s. All nodes that are not lost must take part: start the node with its data, "
-                   "or switch it off and add it to --lost",
-                   admin_recover_run_text(driver->run));
+                   "or switch it off and add it to --lost%s",
+                   admin_recover_run_text(driver->run),
+                   admin_status_has_unfinished_recovery(&command->view.status)
+                       ? ". A node that the unfinished recovery has left out must be in --lost"
+                       : "");
         return refused(command, ADMIN_RECOVER_SILENT_SURVIVOR);
     }
     enum admin_recover_step step = admin_recover_run_step(driver->run);
@@ -278,7 +281,8 @@ static const struct admin_usage usage = {
     "from\n"
     "              which on writes may be lost; null: writes of any age, or it is shard 0\n"
     "  planned:    plan (its id), unfinished (an earlier run has begun), survivors[], untouched[]\n"
-    "              (shards that keep their majority); groups[] also have node and empty\n"
+    "              (shards that keep their majority); incomplete_vnodes (how many have no whole\n"
+    "              copy left); groups[] also have node and empty\n"
     "  recovered:  recovery (its number), ended_ms, listed_vnodes[] (may lack keys of any age)\n"
     "  refused:    error, and reason: not_needed, ended, answers, heard, silent_survivor,\n"
     "              unfit_survivor, no_survivor, link_down, left_out, needs_empty, plan_changed,\n"
@@ -315,7 +319,8 @@ int admin_recover_main(int argc, char **argv)
     command.timeout_s = 120;
     const struct admin_option options[] = {
         {"--lost", ADMIN_OPTION_TEXTS, "NODES",
-         "the lost nodes: numbers, hosts or zones, with commas", &command.lost_names, 0, 0},
+         "the lost nodes: numbers, addresses, hosts or zones, with commas", &command.lost_names, 0,
+         0},
         {"--empty", ADMIN_OPTION_TEXTS, "SHARDS", "these shards begin empty if no replica is left",
          &command.empty_names, 0, 0},
         {"--apply", ADMIN_OPTION_TEXT, "PLAN_ID", "carry out the plan with this id",

@@ -119,6 +119,25 @@ struct admin_recover_finding admin_recover_survey_judge(const struct admin_recov
     return finding;
 }
 
+uint32_t admin_recover_survey_incomplete(const struct admin_recover_survey *survey)
+{
+    uint32_t groups[CLUSTER_GROUPS_MAX], group_count = admin_recover_survey_groups(survey, groups);
+    uint32_t vnode_count = UINT32_C(1) << survey->map.vnode_bits, incomplete = vnode_count;
+    bool *is_whole = base_alloc_zero(survey->map.allocator, vnode_count * sizeof(bool));
+    for (uint32_t g = 0; g < group_count; g++) {
+        const Torc__Wire__ReplicaLook *best =
+            admin_recover_survey_judge(survey, groups[g]).best.look;
+        for (size_t i = 0; best != NULL && i < best->n_whole; i++) {
+            if (best->whole[i] >= vnode_count || is_whole[best->whole[i]])
+                continue;
+            is_whole[best->whole[i]] = true;
+            incomplete--;
+        }
+    }
+    base_free(survey->map.allocator, is_whole, vnode_count * sizeof(bool));
+    return incomplete;
+}
+
 /* ---- The number of a run ---- */
 
 static void raise_to(uint64_t *highest, uint64_t value)

@@ -42,6 +42,9 @@ uint32_t admin_recover_survey_groups(const struct admin_recover_survey *survey,
 struct admin_recover_finding admin_recover_survey_judge(const struct admin_recover_survey *survey,
                                                         uint32_t group);
 
+/* Counts the vnodes of which the best replica of no group has a whole copy. A move may make the count one too high. */
+uint32_t admin_recover_survey_incomplete(const struct admin_recover_survey *survey);
+
 /* Returns the number for a new run: above that of each earlier run, and with bases far above all
  * counters. It may be above CLUSTER_RECOVERIES_MAX. */
 uint64_t admin_recover_survey_number(const struct admin_recover_survey *survey);

@@ -368,6 +368,11 @@ static void silent_judge(const struct admin_status *status, const struct admin_s
                     "node %u runs at %s, but the cluster looks for it at %s: if it has moved, run "
                     "`torc-admin node address %u %s`",
                     node->id, other, node->address, node->id, other);
+    else if (admin_status_has_unfinished_recovery(status))
+        problem_add(health, silent,
+                    "node %u at %s %s. If the unfinished recovery has left it out, keep it off. "
+                    "Otherwise start it again with its data",
+                    node->id, node->address, node->reason);
     else if (is_new_at(status, node->address) && can_be_replaced(status, node->id))
         problem_add(health, silent,
                     "node %u at %s does not answer, but a new node with an empty data directory "
@@ -656,8 +661,8 @@ static void recovery_judge(const struct admin_status *status, struct admin_healt
     if (admin_status_has_unfinished_recovery(status))
         problem_add(health, outage(of_cluster(ADMIN_RECOVERY_UNFINISHED)),
                     "a recovery from a lost majority has not ended, so transactions over several "
-                    "shards wait, and some shards may not serve. If `torc-admin recover` no longer "
-                    "runs, repeat it");
+                    "shards wait, and some shards may not serve. If the command no longer runs, "
+                    "`torc-admin recover --lost NODES` prints the plan that finishes it");
 }
 
 void admin_health_judge(const struct admin_status *status, struct admin_health *ret_health)

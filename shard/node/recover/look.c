@@ -3,6 +3,7 @@
  */
 #include "base/assert.h"
 #include "base/hlc.h"
+#include "shard/machine/vnodes.h"
 #include "shard/node/recover/recover_int.h"
 #include "shard/node/repair/repair.h"
 
@@ -83,7 +84,23 @@ struct replica_look {
     Torc__Wire__ReplicaLook look;
     Torc__Wire__Group group;
     struct node_members_message members;
+    size_t whole_capacity;
 };
+
+static void list_whole(const struct node_core *node, const struct node_replica *replica,
+                       struct replica_look *to)
+{
+    const struct shard_machine *machine = shard_service_machine(replica->service);
+    Torc__Wire__ReplicaLook *look = &to->look;
+    for (uint32_t vnode = 0; vnode < UINT32_C(1) << shard_machine_vnode_bits(machine); vnode++) {
+        enum move_state state = shard_vnode_at(machine, vnode)->state;
+        if (state != MOVE_OWNED && state != MOVE_SEALED)
+            continue;
+        look->whole = base_array_reserve(node->allocator, look->whole, &to->whole_capacity,
+                                         look->n_whole + 1, sizeof(*look->whole));
+        look->whole[look->n_whole++] = vnode;
+    }
+}
 
 static void describe_log(const struct node_replica *replica, struct replica_look *to)
 {
@@ -167,19 +184,24 @@ void node_send_look(struct node_core *node, uint64_t route, const Torc__Wire__Re
 {
     size_t count = node->replica_count + 1; /* An allocation cannot be empty. */
     struct node_look *whole = base_alloc(node->allocator, sizeof(*whole));
-    struct replica_look *replicas = base_alloc(node->allocator, count * sizeof(*replicas));
+    struct replica_look *replicas = base_alloc_zero(node->allocator, count * sizeof(*replicas));
     Torc__Wire__ReplicaLook **list =
         base_alloc(node->allocator, count * sizeof(Torc__Wire__ReplicaLook *));
     describe_node(node, whole);
     for (size_t i = 0; i < node->replica_count; i++) {
         describe_replica(node, node->replicas[i], &replicas[i]);
         list[i] = &replicas[i].look;
+        if (request->number == 0 && list[i]->usable && node->replicas[i]->service != NULL)
+            list_whole(node, node->replicas[i], &replicas[i]);
     }
     whole->look.replicas = list;
     whole->look.n_replicas = node->replica_count;
     Torc__Wire__RecoverReply reply = TORC__WIRE__RECOVER_REPLY__INIT;
     reply.look = &whole->look;
     node_send_recover_reply(node, route, request, &reply);
+    for (size_t i = 0; i + 1 < count; i++)
+        base_array_free(node->allocator, list[i]->whole, &replicas[i].whole_capacity,
+                        sizeof(uint32_t));
     base_free(node->allocator, list, count * sizeof(Torc__Wire__ReplicaLook *));
     base_free(node->allocator, replicas, count * sizeof(*replicas));
     base_free(node->allocator, whole, sizeof(*whole));

@@ -105,6 +105,8 @@ class Cluster(keyed.KeyedCluster):
         for place in places:
             self.start_new(f"new{place}", place)
             self.says("node", "add", self.at(place), "--yes")
+            added = next(row["node"] for row in self.json("node", "list")["nodes"] if row["address"] == self.at(place))
+            assert any(added in nodes for nodes in self.voters().values()), "node add has ended early"
         self.wait_whole()
 
     def wait_whole(self):

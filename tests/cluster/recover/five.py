@@ -91,6 +91,7 @@ def lose_all_replicas(cluster, shard):
         plan = cluster.plan(lost, *empty)
         assert [row["group"] for row in plan["groups"] if row["empty"] and row["group"] != 0] == gone, plan
         report = cluster.apply(plan, *empty)
+        assert plan["incomplete_vnodes"] == len(report["listed_vnodes"]), (plan, report)
         writers.go_on()
     missing = writers.check(report, disaster_ms)
     assert all(any(writers.shards[write.tag] == {other} for write in missing) for other in gone)

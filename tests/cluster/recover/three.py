@@ -18,7 +18,8 @@ def two_of_three_are_wiped(cluster):
         writers.go_on(count=20)
         cluster.wipe(2, 3)
         disaster_ms = now_ms()
-        plan = cluster.plan([2, 3])
+        plan = cluster.plan([cluster.at(2), cluster.at(3).removeprefix("tcp://")])
+        assert (plan["lost"], plan["incomplete_vnodes"]) == ([2, 3], 0), plan
         assert (plan["survivors"], [row["group"] for row in plan["groups"]]) == ([1], [0, 1, 2, 3]), plan
         assert not cluster.serves(shards=any)
         report = cluster.apply(plan)
@@ -213,7 +214,11 @@ def the_survivor_is_lost_next(cluster):
         assert second["recovery"] > first["recovery"] and second["lost"] == [1, 4], second
         assert min(times_of(second).values()) > first["ended_ms"], (first, second)
         cluster.grow(6, 7)
-        cluster.old_nodes_retire(1)  # Nodes 2 and 3 know none of the present nodes.
+        cluster.old_nodes_retire(1)
+        old = [cluster.start_old(node) for node in (2, 3)]  # They know none of the present nodes.
+        wait_until(lambda: any("event=leads " in cluster.log(name) for name in old), "the old nodes elect leaders")
+        status = cluster.status([*cluster.addresses(), cluster.at(2), cluster.at(3)])
+        assert {row["node"] for group in status["groups"] for row in group["replicas"]} == {5, 6, 7}, status
         writers.go_on()
     writers.check(second, disaster_ms)
     cluster.check_data()

@@ -54,11 +54,14 @@ Test(print, the_plan_says_what_each_shard_may_lose)
     survivors[0].look.n_replicas = survivors[1].look.n_replicas = 2;
     wish.empty = (uint32_t[]){2};
     wish.empty_count = 1;
+    replica_of(1, 1)->whole = (uint32_t[]){0, 2, 2, UINT32_MAX};
+    replica_of(1, 1)->n_whole = 4;
     cr_assert(admin_recover_plan_make(&survey, &wish, &plan));
     admin_recover_plan_print(&plan, out);
     cr_assert(says("Lost nodes:      3, 4, 5\n"), "%s", text);
     cr_assert(says("    1        1  writes from 2026-01-02T03:04:05Z (UTC) on\n"), "%s", text);
     cr_assert(says("    2        1  ALL ITS KEYS"), "%s", text);
+    cr_assert(says("About 2 of the 4 vnodes have no whole copy left"), "%s", text);
     cr_assert(says("keep their majority: 0\n") && says("must be switched off"), "%s", text);
     dump(admin_recover_plan_json(&plan));
     cr_assert(says("{\"group\":2,\"time_ms\":null,\"time\":null,\"node\":1,\"empty\":true}"), "%s",
@@ -96,7 +99,10 @@ Test(print, a_forced_group_0_shows_who_has_access)
     admin_recover_advice_print(&survey.map, &plan, &access, out);
     cr_assert(!says("user") && !says("node add"), "%s", text);
     plan.groups[0].fate = ADMIN_RECOVER_IS_FORCED;
-    survey.map.nodes[4].lost = true;
+    for (uint32_t i = SURVIVORS; i < NODES; i++) {
+        survey.map.nodes[i].lost = true;
+        survey.map.nodes[i].state = CLUSTER_NODE_REMOVED;
+    }
     admin_recover_advice_print(&survey.map, &plan, &access, out);
     cr_assert(says("user a\\x0a\n") && !says("hash") && says("node add"), "%s", text);
 }

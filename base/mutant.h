@@ -154,7 +154,7 @@
     X(RECOVER_NOTE_FORGOTTEN, "a node forgets the note of its fence when it starts")               \
     X(RECOVER_RETIRED_FORGOTTEN, "a lost node forgets that it has retired")                        \
     X(RECOVER_FORCE_UNFLUSHED, "a replica counts as forced before its state is flushed")           \
-    X(RECOVER_TIME_RENEWED, "a forced shard takes its time anew")                                  \
+    X(RECOVER_TIME_UNREPORTED, "a forced shard does not report its time")                          \
     X(RECOVER_MOVES_GO_ON, "vnodes move while their leaders hold")                                 \
     X(RECOVER_UNACKNOWLEDGED, "a shard that lost its PREPARE ignores the commit")                  \
     X(RECOVER_UNDRAINED, "a shard reports while it has prepared attempts")                         \

@@ -192,7 +192,7 @@
 {"RECOVER_NOTE_FORGOTTEN", "recovery journal ownership map", 19},
 {"RECOVER_RETIRED_FORGOTTEN", "recover", 1},
 {"RECOVER_FORCE_UNFLUSHED", "recover recovery durable journal", 6},
-{"RECOVER_TIME_RENEWED", "journal", 4},
+{"RECOVER_TIME_UNREPORTED", "journal", 4},
 {"RECOVER_MOVES_GO_ON", "ownership handover journal recover", 203},
 {"RECOVER_UNACKNOWLEDGED", "recover", 52},
 {"RECOVER_UNDRAINED", "recover journal liveness", 188},

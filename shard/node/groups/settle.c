@@ -2,6 +2,7 @@
  * Answers the steps of a recovery that go to a shard's leader: REPORT, which tells the tool what the
  * shard has of each vnode, and SETTLE, which brings the tool's verdict (docs/adr/0039, steps 4 and 5).
  */
+#include "base/mutant.h"
 #include "shard/machine/first_count.h"
 #include "shard/machine/vnodes.h"
 #include "shard/node/groups/groups_int.h"
@@ -31,7 +32,7 @@ static bool vnode_report(const struct shard_machine *machine, uint32_t vnode,
 static void add_loss(const struct node_core *node, const struct shard_loss *loss,
                      Torc__Wire__ShardReport *report)
 {
-    if (loss->number <= node->map.recovery.ended)
+    if (loss->number <= node->map.recovery.ended || TORC_MUTANT(RECOVER_TIME_UNREPORTED))
         return;
     report->was_forced = loss->was_forced;
     report->time_ms = loss->time_ms;

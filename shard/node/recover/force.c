@@ -83,9 +83,7 @@ static enum torc_status put_forced(struct node_core *node, const struct node_rep
     const struct shard_force force = {.group = replica->group,
                                       .number = node->fence.hold,
                                       .ended = node->map.recovery.ended,
-                                      .time_ms = TORC_MUTANT(RECOVER_TIME_RENEWED)
-                                                     ? node->wall_ms
-                                                     : node_stopped_of(node, replica)->time_ms};
+                                      .time_ms = node_stopped_of(node, replica)->time_ms};
     return shard_loss_put_forced(node->allocator, node->kv, batch, &force);
 }
 

@@ -16,8 +16,8 @@ static void label(const char *hosts, const char *zones)
         cluster_map_fini(&map);
     simple_map_init(&map, (uint32_t)strlen(hosts), 1, 1);
     for (uint32_t i = 0; i < map.node_count; i++) {
-        map.nodes[i].host[0] = hosts[i] == '-' ? '\0' : hosts[i];
-        map.nodes[i].zone[0] = zones[i] == '-' ? '\0' : zones[i];
+        map.nodes[i].host[0] = (char)(hosts[i] == '-' ? '\0' : hosts[i]);
+        map.nodes[i].zone[0] = (char)(zones[i] == '-' ? '\0' : zones[i]);
     }
     cluster_spread_init(&spread, &map);
 }

@@ -125,7 +125,7 @@ static void read_labelled(const char *hosts, const char *zones, uint32_t shards,
     spec.feature_level = level;
     for (uint32_t i = 0; i < spec.node_count; i++) {
         spec.nodes[i].host[0] = hosts[i];
-        spec.nodes[i].zone[0] = zones == NULL ? '\0' : zones[i];
+        spec.nodes[i].zone[0] = (char)(zones == NULL ? '\0' : zones[i]);
     }
     cr_assert_null(admin_map_make(&spec, &map));
     cluster_map_init(ret_map, base_allocator_system());

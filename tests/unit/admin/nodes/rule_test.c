@@ -14,7 +14,7 @@ static FILE *begin(const char *zones)
     simple_map_init(&map, (uint32_t)strlen(zones), 1, 1);
     map.feature_level = CLUSTER_LEVEL_PLACES;
     for (uint32_t i = 0; i < map.node_count; i++)
-        map.nodes[i].zone[0] = zones[i] == '-' ? '\0' : zones[i];
+        map.nodes[i].zone[0] = (char)(zones[i] == '-' ? '\0' : zones[i]);
     return fmemopen(said, sizeof(said), "w");
 }
 

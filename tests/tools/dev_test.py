@@ -212,14 +212,14 @@ class DevTest(unittest.TestCase):
 
     def test_the_whole_tree_adds_the_house_rules_and_their_tests(self):
         tests = {"//a:x": {"tags": ["purity"]}}
-        self.assertEqual(self.last_line(tests, 0, ("--all",)), "4 passed, 0 failed")
+        self.assertEqual(self.last_line(tests, 0, ("--all",)), "5 passed, 0 failed")
         self.script("tools/check.py", "#!/bin/bash\necho PASSED a-rule\necho FAILED b-rule\nexit 1\n")
-        self.assertEqual(self.last_line(tests, 1, ("--all",)), "4 passed, 1 failed")
+        self.assertEqual(self.last_line(tests, 1, ("--all",)), "5 passed, 1 failed")
         self.script("tools/check.py", "#!/bin/bash\nexit 1\n")
-        self.assertEqual(self.last_line(tests, 1, ("--all",)), "3 passed, 1 failed")
+        self.assertEqual(self.last_line(tests, 1, ("--all",)), "4 passed, 1 failed")
         self.script("tools/check.py", "#!/bin/bash\necho PASSED a-rule\n")
         self.script("tests/tools/a_test.py", "#!/bin/bash\nexit 1\n")
-        self.assertEqual(self.last_line(tests, 1, ("--all",)), "2 passed, 1 failed")
+        self.assertEqual(self.last_line(tests, 1, ("--all",)), "3 passed, 1 failed")
 
     def test_ci_ends_with_the_status_of_the_tests(self):
         good = {"tests": {"//a:x": {"tags": ["process"]}}}

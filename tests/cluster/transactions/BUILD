@@ -4,7 +4,7 @@ load("//tests/cluster:defs.bzl", "torc_cluster_test")
     torc_cluster_test(
         name = name,
         size = size,
-        alone = name.startswith("bank"),
+        alone = name.startswith("bank") or name == "commands_test",
         srcs = ["main.c"],
         args = ["$(location %s)" % script] + args,
         data = glob(["*.py"]),

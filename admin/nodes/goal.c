@@ -15,8 +15,7 @@ static bool has_to_change(const struct admin_view *view, const struct cluster_sp
         if (replica->node == goal->leaver)
             return true;
         /* The cluster is about to order a successor for this place of a recovery. */
-        if (goal->joiner != 0 && replica->fate != CLUSTER_LEAVES &&
-            cluster_map_is_place(map, replica) &&
+        if (goal->joiner != 0 && cluster_map_is_place(map, replica) &&
             cluster_repair_obstacle(spread, view->liveness, group, replica) == CLUSTER_NO_OBSTACLE)
             return true;
         for (size_t j = 0; j < goal->step_count; j++) {

@@ -87,6 +87,7 @@ struct replica_look {
     size_t whole_capacity;
 };
 
+/* Lists the vnodes of which the replica has all rows, so that a plan can count those that no replica has. */
 static void list_whole(const struct node_core *node, const struct node_replica *replica,
                        struct replica_look *to)
 {

@@ -283,6 +283,15 @@ static bool has_key(const struct acl_selector *selector, struct base_bytes key, 
     return false;
 }
 
+bool acl_selector_reads_all(const struct acl_selector *selector, size_t command)
+{
+    bool reads_all = selector->all_keys;
+    for (size_t i = 0; i < selector->keys.count; i++)
+        reads_all |= (selector->keys.items[i].kind & ACL_READS) != 0 &&
+                     base_bytes_equal(selector->keys.items[i].word, base_bytes_text("*"));
+    return reads_all && selector->allowed[command];
+}
+
 bool acl_selector_has_channel(const struct acl_selector *selector, struct base_bytes name,
                               bool is_pattern)
 {
@@ -300,7 +309,7 @@ struct acl_verdict acl_selector_check(const struct acl_selector *selector,
     if (!has_command(selector, request))
         return (struct acl_verdict){ACL_DENIED_COMMAND, 0};
     for (size_t i = 0; i < request->key_count && !selector->all_keys; i++) {
-        size_t word = request->first_key + i * request->key_step;
+        size_t word = request->first_key + i * request->key_step + (i > 0 ? request->key_gap : 0);
         if (!has_key(selector, request->args[word], request->key_use(request, i)))
             return (struct acl_verdict){ACL_DENIED_KEY, word};
     }

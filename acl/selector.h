@@ -31,6 +31,7 @@ struct acl_request {
     const struct base_bytes *args;
     size_t arg_count;
     size_t first_key, key_count, key_step; /* Which words are keys. */
+    size_t key_gap;                        /* Further words between the first key and the second. */
     /* Returns the bits of acl_key_use for the key with this index. 0: either permission will do. */
     unsigned (*key_use)(const struct acl_request *request, size_t key);
     const void *context;  /* For key_use. */
@@ -55,6 +56,8 @@ const char *acl_selector_apply(const struct base_allocator *allocator,
                                bool is_stored);
 /* Call it after the last rule. Also drops rules on single commands that change nothing. */
 void acl_selector_settle(const struct base_allocator *allocator, struct acl_selector *selector);
+/* Whether it allows the command, and reading any key. */
+bool acl_selector_reads_all(const struct acl_selector *selector, size_t command);
 /* Frees its memory. Then it allows nothing. */
 void acl_selector_clear(const struct base_allocator *allocator, struct acl_selector *selector);
 

@@ -13,6 +13,8 @@ struct base_key base_key_read(struct base_bytes key)
         base_bytes_of(key.data + BASE_KEY_HEAD_SIZE, key.size - BASE_KEY_HEAD_SIZE);
     if (letter == 'k' && base_key_head_size(database, name) > 0)
         return (struct base_key){BASE_KEY_NAMED, database, name};
+    if (base_key_is_page(key))
+        return (struct base_key){BASE_KEY_PAGE, 0, key};
     bool table = letter == 't' && database == 0 && key.size == BASE_KEY_TABLE_SIZE;
     return (struct base_key){table ? BASE_KEY_TABLE : BASE_KEY_INVALID, 0, key};
 }
@@ -42,8 +44,18 @@ struct base_bytes base_key_table_write(uint8_t at[BASE_KEY_TABLE_SIZE], uint64_t
     return base_bytes_of(at, BASE_KEY_TABLE_SIZE);
 }
 
-uint64_t base_key_table_token(struct base_bytes key)
+struct base_bytes base_key_page_write(uint8_t at[BASE_KEY_PAGE_SIZE], uint64_t token, uint64_t id,
+                                      uint64_t number)
 {
-    TORC_ASSERT(key.size == BASE_KEY_TABLE_SIZE);
+    (void)base_key_table_write(at, token);
+    at[BASE_KEY_MARK_SIZE] = 'p';
+    base_put_be64(at + BASE_KEY_TABLE_SIZE, id);
+    base_put_be64(at + BASE_KEY_TABLE_SIZE + 8, number);
+    return base_bytes_of(at, BASE_KEY_PAGE_SIZE);
+}
+
+uint64_t base_key_token(struct base_bytes key)
+{
+    TORC_ASSERT(key.size == BASE_KEY_TABLE_SIZE || key.size == BASE_KEY_PAGE_SIZE);
     return (uint64_t)base_get_le16(key.data + BASE_KEY_HEAD_SIZE) << 48;
 }

@@ -4,6 +4,7 @@
  *     name                            a key of database 0
  *     mark 'k' u8 database, name      a key of another database, or a name that begins with the mark
  *     mark 't' 0, u16 top of a token  a vnode's table of databases (shard/machine/databases.c)
+ *     mark 'p' 0, the same, be64 id, be64 number    a page of a collection (shard/machine/pages.h)
  *
  * The mark has 12 bytes, 7 of them drawn at random, so no key from before databases begins with it.
  * Each pair of database and name has exactly one form, and no two pairs have the same. The other
@@ -24,10 +25,11 @@ enum {
     BASE_KEY_MARK_SIZE = sizeof(BASE_KEY_MARK) - 1,
     BASE_KEY_HEAD_SIZE = BASE_KEY_MARK_SIZE + 2,
     BASE_KEY_TABLE_SIZE = BASE_KEY_HEAD_SIZE + 2,
+    BASE_KEY_PAGE_SIZE = BASE_KEY_TABLE_SIZE + 16,
     BASE_DATABASES_MAX = 256,
 };
 
-enum base_key_kind { BASE_KEY_NAMED = 1, BASE_KEY_TABLE, BASE_KEY_INVALID };
+enum base_key_kind { BASE_KEY_NAMED = 1, BASE_KEY_TABLE, BASE_KEY_PAGE, BASE_KEY_INVALID };
 
 struct base_key {
     enum base_key_kind kind;
@@ -54,6 +56,28 @@ struct base_bytes base_key_write(uint8_t *at, uint8_t database, struct base_byte
 
 /* Writes the key of the table in the vnode that begins with `token`. The key has that token. */
 struct base_bytes base_key_table_write(uint8_t at[BASE_KEY_TABLE_SIZE], uint64_t token);
-uint64_t base_key_table_token(struct base_bytes key);
+
+/* The same for a page. */
+struct base_bytes base_key_page_write(uint8_t at[BASE_KEY_PAGE_SIZE], uint64_t token, uint64_t id,
+                                      uint64_t number);
+
+static inline bool base_key_is_page(struct base_bytes key)
+{
+    return key.size == BASE_KEY_PAGE_SIZE && base_key_is_marked(key) &&
+           key.data[BASE_KEY_MARK_SIZE] == 'p' && key.data[BASE_KEY_MARK_SIZE + 1] == 0;
+}
+
+static inline uint64_t base_key_page_id(struct base_bytes key)
+{
+    return base_get_be64(key.data + BASE_KEY_TABLE_SIZE);
+}
+
+static inline uint64_t base_key_page_number(struct base_bytes key)
+{
+    return base_get_be64(key.data + BASE_KEY_TABLE_SIZE + 8);
+}
+
+/* The token of a table or a page. */
+uint64_t base_key_token(struct base_bytes key);
 
 #endif /* TORC_BASE_KEY_H */

@@ -189,6 +189,18 @@
     X(FETCH_MISSES_WRITE, "a row that comes from the disk replaces one that was written since")    \
     X(CONNECTION_UNCLAIMED, "transactions of one connection run side by side")                     \
     X(SEVERAL_KEYS_ONE_BY_ONE, "MSET, MGET and DEL take effect key by key")                        \
+    X(CUT_MAKES_NO_GARBAGE, "pages that a command cuts off unread stay for ever")                  \
+    X(SCORE_NOT_INDEXED, "a new score stays out of the second tree of its sorted set")             \
+    X(SET_LEAKS_PAGES, "a SET over a collection leaves its pages behind")                          \
+    X(EXPIRED_TREE_LEAKS, "the pages of an expired collection stay for ever")                      \
+    X(TREE_ID_REUSED, "a collection that replaces another takes its id")                           \
+    X(SEED_OF_REPLICA, "each replica draws other members for SPOP")                                \
+    X(FETCH_MIXES_VERSIONS, "a router joins pages of two versions of a collection")                \
+    X(MOVE_SKIPS_PAGES, "the copy of a vnode lacks the pages of its collections")                  \
+    X(PAGE_NOT_REPORTED, "a page that is written during the copy of its vnode is not sent again")  \
+    X(PREPARE_WRITES_PAGES, "a prepared transaction writes its pages before it is decided")        \
+    X(STORE_LOSES_GARBAGE, "a commit does not name the pages that its transaction has cut off")    \
+    X(LISTEN_IGNORES_VERSION, "a router wakes its clients only when a leader says so")             \
     X(DATABASE_IGNORED, "commands in a transaction use database 0")
 
 enum torc_mutant {

@@ -52,6 +52,8 @@ enum {
     /* From this one on, nodes have hosts and zones, and may have long addresses. A cluster can
      * recover from a lost majority. */
     CLUSTER_LEVEL_PLACES = 10,
+    /* From this one on, keys may be hashes, lists, sets, sorted sets and streams (collection/). */
+    CLUSTER_LEVEL_COLLECTIONS = 11,
     CLUSTER_FORMER_NODES_MAX = 65536,
     /* The highest number of a recovery. With higher group ids, the owners of all vnodes might not
      * fit into one change. */

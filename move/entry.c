@@ -255,6 +255,7 @@ void move_row_write(const struct move_row *row, uint8_t *at)
     at[0] = row->present;
     base_put_le16(at + 2, (uint16_t)row->key.size);
     if (row->present) {
+        at[1] = row->is_head;
         base_put_le32(at + 4, (uint32_t)row->value.size);
         base_put_le64(at + 8, row->version);
         base_put_le64(at + 16, row->expiry_ms);
@@ -274,12 +275,13 @@ bool move_row_next(struct base_bytes rows, size_t *cursor, struct move_row *ret_
     struct move_row row = {
         .key = base_bytes_of(at + MOVE_ROW_HEAD_SIZE, key_size),
         .present = at[0] == 1,
+        .is_head = at[1] == 1,
         .version = base_get_le64(at + 8),
         .expiry_ms = base_get_le64(at + 16),
         .value = base_bytes_of(at + MOVE_ROW_HEAD_SIZE + key_size, value_size),
     };
     rest -= MOVE_ROW_HEAD_SIZE;
-    if (at[0] > 1 || at[1] != 0 || key_size == 0 || key_size > rest ||
+    if (at[0] > 1 || at[1] > at[0] || key_size == 0 || key_size > rest ||
         value_size > rest - key_size || row.expiry_ms > INT64_MAX ||
         row.present != (row.version != 0) ||
         (!row.present && (row.expiry_ms != 0 || value_size != 0)))

@@ -10,7 +10,8 @@
  *     48  the fields that the kind has: sender 16, number 8, clock 8, deleted 8, to 4, sizes of
  *         rows and records 4 each; then the rows, then the request records
  *
- * A row:     u8 present, u8 zero, u16 key size, u32 value size, u64 version, u64 expiry, key, value
+ * A row:     u8 present, u8 1 for the head of a collection,
+ *            u16 key size, u32 value size, u64 version, u64 expiry, key, value
  * A record:  u64 client high, u64 low, u64 number, u64 last time, u32 answer size, answer
  */
 #ifndef TORC_MOVE_ENTRY_H
@@ -62,6 +63,7 @@ struct move_entry {
 struct move_row {
     struct base_bytes key;
     bool present;       /* False: the key was deleted, or SEAL only names it. */
+    bool is_head;       /* The value is the head of a collection. */
     uint64_t version;   /* 0 if the key is not present. */
     uint64_t expiry_ms; /* 0: the key does not expire. */
     struct base_bytes value;

@@ -7,7 +7,7 @@ void move_tally_add(struct move_tally *tally, const struct move_row *row)
     if (tally->rows == UINT64_MAX)
         return;
     uint64_t sum = base_hash_seeded(row->key, tally->sum + row->version);
-    tally->sum = base_hash_seeded(row->value, sum + row->expiry_ms);
+    tally->sum = base_hash_seeded(row->value, sum + row->expiry_ms + row->is_head);
     tally->rows++;
 }
 

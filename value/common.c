@@ -127,7 +127,7 @@ bool value_op_holds(const struct wire_op *op, const struct value_row *row)
     case WIRE_IF_VERSION:
         return row->version == op->a;
     case WIRE_IF_VALUE:
-        return row->live && base_bytes_equal(row->value, op_expected(op));
+        return row->live && row->summary == 0 && base_bytes_equal(row->value, op_expected(op));
     case WIRE_IF_NO_EXPIRY:
     case WIRE_IF_EXPIRY:
     case WIRE_IF_LATER:

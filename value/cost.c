@@ -3,7 +3,15 @@
 #include "base/assert.h"
 #include "value/op_int.h"
 
+/* Only the weight of a CALL is known before it runs. */
+static void pages_cost(struct value_cost *cost, const struct value_costing *of)
+{
+    if (wire_op_info(of->op->type)->answers == WIRE_ANSWERS_REPLY)
+        cost->scanned += of->op->b * WIRE_CALL_WEIGHT_WORK;
+}
+
 #define COST_OF_ON_KEY(use, cost, run)     cost
+#define COST_OF_ON_PAGES()                 pages_cost
 #define COST_OF_ON_GROUP(kind, run)        NULL
 #define COST_OF_BY_LEADER(kind, fits, run) NULL
 

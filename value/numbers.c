@@ -1,50 +1,12 @@
 /*
  * value/numbers -- operations that add to a value that is a number in decimal digits.
  */
+#include "base/number.h"
 #include "value/op_int.h"
 
 #include "base/decimal.h"
 
 /* ---- Integers, in the one form that Redis accepts: no '+', no space, no leading zero ---- */
-
-static bool decimal_read(struct base_bytes text, int64_t *ret_value)
-{
-    bool negative = text.size > 0 && text.data[0] == '-';
-    size_t at = negative ? 1 : 0;
-    if (text.size == at || text.size > VALUE_INTEGER_SIZE_MAX)
-        return false;
-    if (text.data[at] == '0' && text.size > 1)
-        return false;
-    uint64_t bound = negative ? (uint64_t)INT64_MAX + 1 : INT64_MAX;
-    uint64_t value = 0;
-    for (; at < text.size; at++) {
-        if (text.data[at] < '0' || text.data[at] > '9')
-            return false;
-        uint64_t digit = (uint64_t)(text.data[at] - '0');
-        if (value > (bound - digit) / 10)
-            return false;
-        value = value * 10 + digit;
-    }
-    *ret_value = negative ? (int64_t)(0 - value) : (int64_t)value;
-    return true;
-}
-
-static size_t decimal_write(int64_t value, uint8_t at[VALUE_INTEGER_SIZE_MAX])
-{
-    uint8_t digits[VALUE_INTEGER_SIZE_MAX];
-    uint64_t rest = value < 0 ? 0 - (uint64_t)value : (uint64_t)value;
-    size_t count = 0;
-    do {
-        digits[count++] = (uint8_t)('0' + rest % 10);
-        rest /= 10;
-    } while (rest > 0);
-    size_t size = 0;
-    if (value < 0)
-        at[size++] = '-';
-    while (count > 0)
-        at[size++] = digits[--count];
-    return size;
-}
 
 static bool sum_overflows(int64_t a, int64_t b)
 {
@@ -54,13 +16,13 @@ static bool sum_overflows(int64_t a, int64_t b)
 void value_add_cost(struct value_cost *cost, const struct value_costing *of)
 {
     (void)of;
-    value_cost_replace(cost, VALUE_INTEGER_SIZE_MAX);
+    value_cost_replace(cost, BASE_NUMBER_SIZE_MAX);
 }
 
 void value_add_run(struct value_run *run, const struct wire_op *op, const struct value_row *row)
 {
     int64_t value = 0, delta = (int64_t)op->a;
-    if (row->live && !decimal_read(row->value, &value)) {
+    if (row->live && !base_number_read(row->value, &value)) {
         value_answer_error(run, WIRE_ERROR_NOT_INTEGER, row->version);
         return;
     }
@@ -70,7 +32,7 @@ void value_add_run(struct value_run *run, const struct wire_op *op, const struct
     }
     value += delta;
     value_answer_simple(run, WIRE_RESULT_INTEGER, (uint64_t)value, run->clock);
-    size_t size = decimal_write(value, value_room(run, VALUE_INTEGER_SIZE_MAX));
+    size_t size = base_number_write(value, (char *)value_room(run, BASE_NUMBER_SIZE_MAX));
     value_put(run, op->key, row->live ? row->expiry_ms : 0, size);
 }
 

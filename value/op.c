@@ -17,6 +17,7 @@ struct key_op {
 #define USE_PATCH VALUE_USE_PATCH, false
 
 #define FIELDS_OF_ON_KEY(use, cost, run)     run, USE_##use
+#define FIELDS_OF_ON_PAGES()                 NULL, USE_HEAD
 #define FIELDS_OF_ON_GROUP(kind, run)        NULL, USE_HEAD
 #define FIELDS_OF_BY_LEADER(kind, fits, run) NULL, USE_HEAD
 
@@ -51,6 +52,14 @@ bool value_op_is_blind(const struct value_run *run, const struct wire_op *op)
            !TORC_MUTANT(VALUE_OF_EXPIRING_WRONG);
 }
 
+/* A change of the expiry gets the bytes only to write them again. */
+static bool needs_string(const struct wire_op *op)
+{
+    if (op->type == WIRE_OP_EXPIRE || op->type == WIRE_OP_PERSIST)
+        return (op->flags & WIRE_OP_RETURN_OLD) != 0;
+    return value_op_use(op) != VALUE_USE_HEAD && op->type != WIRE_OP_CHECK;
+}
+
 enum value_status value_op_run(struct value_run *run, const struct wire_op *op)
 {
     struct value_row row;
@@ -59,7 +68,12 @@ enum value_status value_op_run(struct value_run *run, const struct wire_op *op)
         return VALUE_MISSING;
     run->result.kind = 0; /* No answer yet. */
     run->work = op->value.size;
-    key_op_of(op)->run(run, op, is_blind ? NULL : &row);
+    if (!is_blind && row.summary != 0 && needs_string(op))
+        value_answer(run, &(struct wire_result){.kind = WIRE_RESULT_ERROR,
+                                                .error = WIRE_ERROR_WRONG_TYPE,
+                                                .number = row.summary});
+    else
+        key_op_of(op)->run(run, op, is_blind ? NULL : &row);
     TORC_ASSERT(run->result.kind != 0);
     return VALUE_OK;
 }

@@ -16,8 +16,6 @@
 #include "value/rows.h"
 #include "wire/op.h"
 
-enum { VALUE_INTEGER_SIZE_MAX = 20 }; /* "-9223372036854775808" */
-
 struct value_run {
     const struct value_rows *rows;
     /* Takes the result before the operation changes its row, since the result may point into the old

@@ -25,6 +25,7 @@ typedef void value_cost_function(struct value_cost *cost, const struct value_cos
 #define DECLARE_ON_KEY(use, cost, run)                                                             \
     value_cost_function cost;                                                                      \
     value_run_function run;
+#define DECLARE_ON_PAGES()
 #define DECLARE_ON_GROUP(kind, run)
 #define DECLARE_BY_LEADER(kind, fits, run)
 #define OP(name, number, level, effect, answers, shape, how) DECLARE_##how

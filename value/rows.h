@@ -31,6 +31,8 @@ struct value_row {
     /* value.data points to this byte of the value. For an operation on a range or a bit, a shard may
      * give only a part of a large value, which covers them (shard/machine/split_rows.c). */
     size_t value_at;
+    /* Not 0: the key is a collection, and `value` is its head. See base/type.h. */
+    uint64_t summary;
 };
 
 enum value_status {

@@ -57,7 +57,7 @@ void value_stat_run(struct value_run *run, const struct wire_op *op, const struc
         value_answer_simple(run, WIRE_RESULT_NIL, 0, version_seen(run, op, row));
         return;
     }
-    base_put_le64(run->stat, row->value.size);
+    base_put_le64(run->stat, row->summary != 0 ? row->summary : row->value.size);
     value_answer(run, &(struct wire_result){
                           .kind = WIRE_RESULT_STAT,
                           .number = row->expiry_ms,

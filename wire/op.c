@@ -33,6 +33,7 @@ struct op_row {
 #define ANSWERS(what)                      WIRE_ANSWERS_##what
 #define BITS_OF_SHAPE(bits, rule)          (IF(WIRE_IF_ALWAYS) | MODE(WIRE_EXPIRY_NONE) | (bits))
 #define KIND_OF_ON_KEY(use, cost, run)     WIRE_KIND_KEY
+#define KIND_OF_ON_PAGES()                 WIRE_KIND_PAGES
 #define KIND_OF_ON_GROUP(kind, run)        WIRE_KIND_##kind
 #define KIND_OF_BY_LEADER(kind, fits, run) WIRE_KIND_##kind
 
@@ -84,7 +85,7 @@ static bool check_is_valid(const struct wire_op *op)
 
 static bool walk_is_valid(const struct wire_op *op)
 {
-    return op->b > 0 && op->value.size <= 1;
+    return op->b > 0 && op->value.size <= (op->type == WIRE_OP_SCAN ? 2U : 1U);
 }
 
 /* Evaluates the rule of the operation's shape. Two rows with one number do not compile here. */
@@ -147,7 +148,7 @@ static bool op_within(const struct wire_op *op, const struct wire_limits *limits
         base_key_read(op->key).name.size > limits->key_size_max)
         return false;
     /* Only the size of the request limits these. They are not values of a client. */
-    if (is_leaders(op))
+    if (is_leaders(op) || info_of(op->type)->kind == WIRE_KIND_PAGES)
         return true;
     if (op->condition == WIRE_IF_VALUE && (rows[op->type].shape & VALUE) != 0)
         return op->a <= limits->value_size_max && op->value.size - op->a <= limits->value_size_max;
@@ -311,13 +312,14 @@ bool wire_op_answers_value(const struct wire_op *op)
 
 /* ---- Feature levels ---- */
 
-enum { LEVEL_DATABASES = 5, LEVEL_WATCH = 7 };
+enum { LEVEL_DATABASES = 5, LEVEL_WATCH = 7, LEVEL_TYPES = 11 };
 
 bool wire_request_ops_fit_level(const struct wire_request *request, uint32_t level)
 {
     struct wire_op op;
     for (size_t cursor = 0; level < TORC_LEVEL_MAX && wire_op_next(request, &cursor, &op);) {
-        uint32_t needed = info_of(op.type)->level;
+        uint32_t needed =
+            op.type == WIRE_OP_SCAN && op.value.size > 1 ? LEVEL_TYPES : info_of(op.type)->level;
         if (needed > TORC_LEVEL_MIN && needed > level) /* A node without a map has the level 0. */
             return false;
     }
@@ -383,24 +385,33 @@ enum torc_status wire_entry_read(struct base_bytes bytes, struct wire_entry *ret
 
 /* ---- Reading: answers ---- */
 
+/* The version of a WRONG_TYPE has these bits, and the top byte of the summary. */
+#define WRONG_TYPE_MARK (UINT64_MAX << 9)
+
 static struct wire_result result_fields(const uint8_t *at)
 {
-    return (struct wire_result){
+    struct wire_result result = {
         .kind = (enum wire_result_kind)at[0],
         .error = (enum wire_error)at[1],
         .number = base_get_le64(at + 8),
         .version = base_get_le64(at + 16),
         .bytes = base_bytes_of(at + WIRE_RESULT_HEADER_SIZE, base_get_le32(at + 4)),
     };
+    if (result.error == WIRE_ERROR_TOO_LARGE && result.version >> 8 == WRONG_TYPE_MARK >> 8)
+        return (struct wire_result){.kind = result.kind,
+                                    .error = WIRE_ERROR_WRONG_TYPE,
+                                    .number = result.version << 56,
+                                    .bytes = result.bytes};
+    return result;
 }
 
 static bool result_fits(const struct wire_result *result)
 {
-    if ((unsigned)result->kind < WIRE_RESULT_NIL || (unsigned)result->kind > WIRE_RESULT_ERROR)
+    if ((unsigned)result->kind < WIRE_RESULT_NIL || (unsigned)result->kind > WIRE_RESULT_COLLECTION)
         return false;
     if (result->kind == WIRE_RESULT_ERROR) {
         if ((unsigned)result->error < WIRE_ERROR_NOT_INTEGER ||
-            (unsigned)result->error > WIRE_ERROR_INFINITE)
+            (unsigned)result->error > WIRE_ERROR_WRONG_TYPE)
             return false;
     } else if ((unsigned)result->error != 0) {
         return false;
@@ -409,13 +420,15 @@ static bool result_fits(const struct wire_result *result)
     case WIRE_RESULT_NIL:
     case WIRE_RESULT_OK:
     case WIRE_RESULT_ERROR:
-        return result->bytes.size == 0 && result->number == 0;
+        return result->bytes.size == 0 &&
+               (result->number == 0 || result->error == WIRE_ERROR_WRONG_TYPE);
     case WIRE_RESULT_INTEGER:
         return result->bytes.size == 0;
     case WIRE_RESULT_STAT:
         return result->bytes.size == sizeof(uint64_t);
     case WIRE_RESULT_BYTES:
     case WIRE_RESULT_KEYS:
+    case WIRE_RESULT_COLLECTION:
         return true;
     }
     return false;
@@ -427,7 +440,8 @@ static enum torc_status answer_results_check(const struct wire_answer *answer)
     for (uint16_t i = 0; i < answer->result_count; i++) {
         const uint8_t *at = answer->results.data + cursor;
         size_t rest = answer->results.size - cursor;
-        if (rest < WIRE_RESULT_HEADER_SIZE || base_get_le16(at + 2) != 0)
+        if (rest < WIRE_RESULT_HEADER_SIZE || at[1] == WIRE_ERROR_WRONG_TYPE ||
+            base_get_le16(at + 2) != 0)
             return TORC_MALFORMED;
         if (base_get_le32(at + 4) > rest - WIRE_RESULT_HEADER_SIZE)
             return TORC_MALFORMED;
@@ -456,7 +470,7 @@ enum torc_status wire_answer_read(struct base_bytes bytes, struct wire_answer *r
             base_bytes_of(bytes.data + WIRE_ANSWER_HEADER_SIZE, size - WIRE_ANSWER_HEADER_SIZE),
         .encoded = base_bytes_of(bytes.data, size),
     };
-    if ((unsigned)answer.status < WIRE_DONE || (unsigned)answer.status > WIRE_TOO_EARLY)
+    if ((unsigned)answer.status < WIRE_DONE || (unsigned)answer.status > WIRE_WAKE)
         return TORC_MALFORMED;
     if ((answer.result_count > 0) != (answer.status == WIRE_DONE) ||
         answer.result_count > WIRE_OPS_MAX)
@@ -600,11 +614,13 @@ size_t wire_result_write(uint8_t *at, size_t capacity, const struct wire_result 
     TORC_ASSERT(capacity >= size);
     TORC_ASSERT(result->bytes.size <= UINT32_MAX);
     at[0] = (uint8_t)result->kind;
-    at[1] = (uint8_t)result->error;
+    bool is_wrong_type = result->error == WIRE_ERROR_WRONG_TYPE;
+    at[1] = (uint8_t)(is_wrong_type ? WIRE_ERROR_TOO_LARGE : result->error);
     base_put_le16(at + 2, 0);
     base_put_le32(at + 4, (uint32_t)result->bytes.size);
-    base_put_le64(at + 8, result->number);
-    base_put_le64(at + 16, result->version);
+    base_put_le64(at + 8, is_wrong_type ? 0 : result->number);
+    base_put_le64(at + 16,
+                  is_wrong_type ? WRONG_TYPE_MARK | result->number >> 56 : result->version);
     bytes_write(at + WIRE_RESULT_HEADER_SIZE, result->bytes);
     return size;
 }

@@ -61,7 +61,9 @@ enum {
     WIRE_OPS_BASIC_MAX = 4096,   /* That limit below feature level 5. */
     WIRE_GROUPS_MAX = 256,       /* Limit of groups whose keys a request that writes may have. */
     WIRE_DATABASE_SET_SIZE = 32, /* A bit for each database, the lowest first. */
-    WIRE_ENTRY_LEVEL_MIN = 7,    /* Entries of lower feature levels have 0 as their level. */
+    WIRE_CALL_WEIGHT_MAX = 1024, /* Elements that one CALL may touch. */
+    WIRE_CALL_WEIGHT_WORK = 32 << 10, /* The work that counts for each: a few paths of pages. */
+    WIRE_ENTRY_LEVEL_MIN = 7,         /* Entries of lower feature levels have 0 as their level. */
 };
 
 /* wire/ops.def is the table of the operations, and says what each does. */
@@ -89,10 +91,12 @@ enum wire_answers {
     WIRE_ANSWERS_VALUE,   /* BYTES; NIL if the key does not exist. */
     WIRE_ANSWERS_STAT,    /* STAT; NIL if the key does not exist. */
     WIRE_ANSWERS_KEYS,    /* KEYS. */
+    WIRE_ANSWERS_REPLY,   /* BYTES: a reply (collection/reply.h). */
 };
 
 enum wire_op_kind {
     WIRE_KIND_KEY = 1, /* On a client's key. */
+    WIRE_KIND_PAGES,   /* On a client's key, and the pages of its collection. */
     WIRE_KIND_WALK,    /* Visits many keys, so it must be the only operation of its request. */
     WIRE_KIND_TABLE,   /* On a vnode's table of databases. */
     /* The leader's own operations. */
@@ -138,7 +142,7 @@ enum wire_expiry_mode {
 
 enum wire_op_flags {
     /* PUT, DELETE, EXPIRE, PERSIST: the result has the value and the expiry before the operation,
-     * even if the operation changed nothing. */
+     * even if the operation changed nothing. CALL: the reply may have elements. */
     WIRE_OP_RETURN_OLD = 1,
     WIRE_OP_BITS = 2, /* BIT_COUNT, BIT_POSITION: a and b count bits, not bytes. */
     WIRE_OP_ONE = 4,  /* BIT_POSITION: look for the first 1. Without this flag, for the first 0. */
@@ -218,6 +222,9 @@ enum wire_answer_status {
     /* Not proposed. The last time is so far ahead of the group's clock that the group would not
      * keep the record until then. Send the same request again later. detail: 0, or WIRE_NO_TIME. */
     WIRE_TOO_EARLY,
+    /* Answers no request, and has the number 0: a collection was written for which the router has sent
+     * LISTEN. detail: the token of its key. */
+    WIRE_WAKE,
 };
 
 enum {
@@ -239,15 +246,16 @@ enum wire_busy_detail {
 #define WIRE_REFUSED_COSTLY (UINT64_C(1) << 32 | TORC_TOO_LARGE)
 
 enum wire_result_kind {
-    WIRE_RESULT_NIL = 1, /* The key is absent, or the condition did not hold. */
-    WIRE_RESULT_OK,      /* Done, without a value. */
-    WIRE_RESULT_INTEGER, /* number, signed. */
-    WIRE_RESULT_BYTES,   /* bytes; number: expiry in Unix milliseconds, 0 = none. */
-    WIRE_RESULT_STAT,    /* number: expiry or 0; bytes: u64 size of the value. */
-    WIRE_RESULT_KEYS,    /* SCAN COUNT CLEAR: number: next token, 0 = end of the ring;
+    WIRE_RESULT_NIL = 1,    /* The key is absent, or the condition did not hold. */
+    WIRE_RESULT_OK,         /* Done, without a value. */
+    WIRE_RESULT_INTEGER,    /* number, signed. */
+    WIRE_RESULT_BYTES,      /* bytes; number: expiry in Unix milliseconds, 0 = none. */
+    WIRE_RESULT_STAT,       /* number: expiry or 0; bytes: u64 summary (base/type.h). */
+    WIRE_RESULT_KEYS,       /* SCAN COUNT CLEAR: number: next token, 0 = end of the ring;
                             bytes: SCAN: (u64 token, u16 size, key)*, else u64 count;
                             version: COUNT: wire_expiring, or 0 from older versions. */
-    WIRE_RESULT_ERROR,   /* error: enum wire_error. This operation changed nothing. */
+    WIRE_RESULT_ERROR,      /* error: enum wire_error. This operation changed nothing. */
+    WIRE_RESULT_COLLECTION, /* FETCH: number: expiry or 0; bytes: a bundle (collection/bundle.h). */
 };
 
 enum wire_error {
@@ -257,6 +265,10 @@ enum wire_error {
     WIRE_ERROR_INVALID_EXPIRY,  /* The time is out of range. */
     WIRE_ERROR_NOT_DECIMAL,     /* The value or the increment is not a decimal number. */
     WIRE_ERROR_INFINITE,        /* The sum has too many digits. */
+    WIRE_ERROR_DAMAGED, /* Only for ON_PAGES: the operation or its collection does not decode. */
+    /* The key is a collection. number: its summary. Older routers know no further errors, so this one
+     * travels as TOO_LARGE, with a version that no key has. */
+    WIRE_ERROR_WRONG_TYPE,
 };
 
 struct wire_result {

@@ -5,6 +5,7 @@
 #include "admin/client/read.h"
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/type.h"
 #include "ring/token.h"
 
 enum { KEYS_WANTED = 1000, VALUES_WANTED = 50 };
@@ -111,7 +112,7 @@ static bool mean_ask(struct sample *sample, double *ret_mean)
             return false;
         if (result.kind != WIRE_RESULT_STAT || result.bytes.size != sizeof(uint64_t))
             continue;
-        bytes += sample->keys[i].size + base_get_le64(result.bytes.data);
+        bytes += sample->keys[i].size + base_summary_size(base_get_le64(result.bytes.data));
         count++;
     }
     *ret_mean = count == 0 ? 0 : (double)bytes / (double)count;

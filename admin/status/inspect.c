@@ -14,6 +14,7 @@
 #include "base/assert.h"
 #include "base/hlc.h"
 #include "base/log.h"
+#include "base/type.h"
 #include "ring/token.h"
 #include "wire/op.h"
 
@@ -49,7 +50,7 @@ static const char *value_ask(const struct admin_target *target, const char *addr
     if (problem == NULL) {
         facts->exists = result.kind == WIRE_RESULT_STAT && result.bytes.size == sizeof(uint64_t);
         facts->version = result.version;
-        facts->size = facts->exists ? base_get_le64(result.bytes.data) : 0;
+        facts->size = facts->exists ? base_summary_size(base_get_le64(result.bytes.data)) : 0;
         facts->expiry_ms = facts->exists ? result.number : 0;
     }
     admin_caller_free(caller);

@@ -23,6 +23,7 @@ cc_library(
         "//access",
         "//acl",
         "//base",
+        "//collection",
         "//monitor",
         "//ring",
         "//router/connection",

@@ -7,6 +7,8 @@
  *     OPERATION(type, reply)   one operation on each key that it names; the    key/plan.h
  *                              row says which words it takes
  *     KEY(function)            the same, but a function reads the words        key/plan.h
+ *     CALL(name)               on a collection; small ones as one operation    key/call.h
+ *     COLLECTION(name)         on collections, always in a transaction         transaction/collections.h
  *     ATOMIC(function)         reads and writes in a transaction               transaction/copy.c
  *     SCRIPT(how)              a script, by its text or its SHA-1              transaction/eval.c
  *     OWN(function)            a call of its own kind                          transaction/multi.c
@@ -25,6 +27,7 @@
 
 #include "base/builder.h"
 #include "base/bytes.h"
+#include "collection/command.h"
 #include "wire/op.h"
 
 struct router;
@@ -85,6 +88,8 @@ enum router_command_flags {
     ROUTER_FLAG_NO_ASYNC_LOADING = 1 << 9,
     ROUTER_FLAG_NO_MULTI = 1 << 10,
     ROUTER_FLAG_ALLOW_BUSY = 1 << 11,
+    ROUTER_FLAG_BLOCKING = 1 << 20,
+    ROUTER_FLAG_MOVABLE_KEYS = 1 << 21,
     /* The router's own flags, which clients do not see. */
     ROUTER_FLAG_NOT_QUEUED = 1 << 12,   /* It runs at once after MULTI. */
     ROUTER_FLAG_AFTER_COMMIT = 1 << 13, /* If a script calls it, it runs after the commit. */
@@ -99,6 +104,20 @@ enum router_command_flags {
         1 << 19, /* Its words are parameters and values, such as requirepass. */
 };
 
+/* Which words are keys. */
+struct router_key_words {
+    size_t first, count, step;
+    size_t gap; /* Further words between the first key and the second. */
+};
+
+static inline size_t router_key_word(struct router_key_words keys, size_t index)
+{
+    return keys.first + index * keys.step + (index > 0 ? keys.gap : 0);
+}
+
+typedef struct router_key_words router_keys_function(const struct base_bytes *args,
+                                                     size_t arg_count);
+
 struct router_command {
     const char *name; /* In lower case; of a subcommand with its container's: "client|id". */
 
@@ -111,6 +130,7 @@ struct router_command {
     const struct router_walk_type *walk;
     router_local_function *local;
     const char *refusal;
+    enum collection_command_id collection; /* A CALL has a plan too. */
 
     /* Only for OPERATION. */
     struct wire_op op; /* The type, and the fields that no word changes. */
@@ -120,13 +140,17 @@ struct router_command {
     bool lists_values, adds_up; /* The reply for several keys, as in struct router_plan. */
     router_key_reply *reply;
 
-    int16_t arity; /* Words, the name included; negative: at least so many. */
+    bool
+        takes_any_type; /* Its operation is for strings, but its reply function takes WRONG_TYPE too. */
+    int16_t arity;      /* Words, the name included; negative: at least so many. */
     uint32_t flags;
-    int8_t first_key, last_key, key_step; /* As in COMMAND INFO; 0: no keys; last -1: to the end. */
+    int8_t first_key, last_key,
+        key_step;                  /* As in COMMAND INFO; 0: no keys; last below 0: from the end. */
+    router_keys_function *keys_of; /* Not NULL: the words say where the keys are. */
     /* How it uses its keys, in the terms of COMMAND GETKEYSANDFLAGS. NULL: as its flags say.
      * A user needs to read a key for `access`, and to write it for `insert`, `update` and `delete`. */
     const char *key_access;
-    const char *second_key_access; /* NULL: the same. */
+    const char *second_key_access; /* For all further keys. NULL: the same. */
     /* The same for commands where that depends on the words. */
     const char *(*key_access_of)(const struct base_bytes *args, size_t arg_count, size_t key);
     enum router_channels channels;
@@ -179,16 +203,21 @@ bool router_command_is_container(const struct router_command *command);
 bool router_command_arity_fits(const struct router_command *command, size_t arg_count);
 /* How many keys a command of that many words has. */
 size_t router_command_key_count(const struct router_command *command, size_t arg_count);
-/* Which words are keys. For a script: the keys that it declares. */
-struct router_key_words {
-    size_t first, count, step;
-};
+/* For a script: the keys that it declares. */
 struct router_key_words router_command_keys(const struct router_command *command,
                                             const struct base_bytes *args, size_t arg_count);
 /* How the command uses the key with this index, in the terms of Redis's key specifications, separated by
  * blanks. */
 const char *router_command_key_access(const struct router_command *command,
                                       const struct base_bytes *args, size_t arg_count, size_t key);
+/* Whether the result of one of the command's operations makes its reply an error. */
+static inline bool router_key_fails(const struct router_command *command,
+                                    const struct wire_result *result)
+{
+    return result->kind == WIRE_RESULT_ERROR &&
+           (result->error != WIRE_ERROR_WRONG_TYPE || !command->takes_any_type);
+}
+
 /* Whether the router replies without a node. */
 static inline bool router_command_is_local(const struct router_command *command)
 {
@@ -196,6 +225,13 @@ static inline bool router_command_is_local(const struct router_command *command)
 }
 /* Cuts a word as Redis shows it in errors: after `max` bytes, and before a zero byte. */
 struct base_bytes router_command_shown(struct base_bytes word, size_t max);
+
+/* ---- key_words.c ---- */
+
+/* The second word is the number of the keys that follow; or the third is. */
+router_keys_function router_keys_counted, router_keys_counted_later;
+router_keys_function router_keys_stored; /* A key, a number, and so many keys. */
+router_keys_function router_keys_of_sort, router_keys_of_streams;
 
 /* ---- document.c ---- */
 

@@ -52,6 +52,9 @@ static inline const struct router_command_table *router_table(const struct route
     return router->command_state->table;
 }
 
+#define ROUTER_COLLECTION_DAMAGED                                                                  \
+    "ERR the collection is damaged: delete the key, or restore it from a backup"
+
 /* Replies with the error in router->scratch, or with `text`. */
 enum router_begun router_fail(struct router *router, struct router_connection *connection);
 enum router_begun router_fail_text(struct router *router, struct router_connection *connection,

@@ -35,6 +35,7 @@ enum router_computed {
 struct router_computation {
     /* Checks the words, and plans to GET each key. */
     router_plan_function *plan;
+    const char *type_error; /* For a source that is a collection. NULL: the usual WRONGTYPE. */
     bool only_writes_first; /* The first key is not among the sources. */
     /* Takes the value of a source, which is empty for an absent key. Called in any order of
      * sources. The written key loses its expiry, and an empty value deletes it.

@@ -1,11 +1,11 @@
 /*
  * router/command/database -- the database of a key, and the number of a database in a command.
  */
+#include "base/number.h"
 #include "router/command/command_int.h"
 
 #include "base/key.h"
 #include "router/command/empty_key.h"
-#include "router/resp/number.h"
 
 const char router_database_out_of_range[] = "ERR DB index is out of range";
 
@@ -23,7 +23,7 @@ const char *router_database_read(const struct router *router, struct base_bytes 
                                  uint8_t *ret_database)
 {
     int64_t index;
-    if (!router_number_read(word, &index))
+    if (!base_number_read(word, &index))
         return "ERR value is not an integer or out of range";
     if (index < INT32_MIN || index > INT32_MAX)
         return "ERR value is out of range, value must between -2147483648 and 2147483647";

@@ -94,9 +94,9 @@ static bool is_documented(const struct router_command *command)
 
 void router_command_document(const struct router_command_table *table, struct base_builder *out)
 {
-    static const char *const groups[] = {"string",     "bitmap",       "generic",
-                                         "connection", "server",       "cluster",
-                                         "scripting",  "transactions", "pubsub"};
+    static const char *const groups[] = {
+        "string",  "bitmap",     "hash",   "list",    "set",       "sorted-set",   "stream",
+        "generic", "connection", "server", "cluster", "scripting", "transactions", "pubsub"};
     base_builder_text(out, introduction);
     for (size_t g = 0; g < sizeof(groups) / sizeof(groups[0]); g++) {
         base_builder_format(out, "\n## Group %s\n", groups[g]);

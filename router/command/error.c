@@ -35,7 +35,18 @@ void router_key_error(const struct router_command *command, enum wire_error erro
         base_builder_text(out, "ERR increment or decrement would overflow");
         return;
     case WIRE_ERROR_TOO_LARGE:
-        base_builder_text(out, "ERR value would be larger than the limit value_size_max");
+        base_builder_text(out,
+                          command->collection == COLLECTION_NO_COMMAND
+                              ? "ERR value would be larger than the limit value_size_max"
+                              : "ERR the command is too large, and nothing was done: its reply may "
+                                "have request_size_max bytes, an element value_size_max, and it "
+                                "may read 32 MiB and four elements; name fewer elements");
+        return;
+    case WIRE_ERROR_DAMAGED:
+        base_builder_text(out, ROUTER_COLLECTION_DAMAGED);
+        return;
+    case WIRE_ERROR_WRONG_TYPE:
+        base_builder_text(out, "WRONGTYPE Operation against a key holding the wrong kind of value");
         return;
     case WIRE_ERROR_NOT_DECIMAL:
         base_builder_text(out, "ERR value is not a valid float");

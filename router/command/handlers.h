@@ -9,6 +9,8 @@
 
 #define KEY(function)               router_plan_function function
 #define OPERATION(which, function)  router_key_reply function
+#define CALL(name)                  router_plan_function router_plan_call
+#define COLLECTION(name)            struct router_command
 #define ATOMIC(function)            router_atomic_function function
 #define SCRIPT(how)                 struct router_command
 #define OWN(function)               router_begin_function function
@@ -21,6 +23,8 @@
 #include "router/command/commands.def"
 #undef KEY
 #undef OPERATION
+#undef CALL
+#undef COLLECTION
 #undef ATOMIC
 #undef SCRIPT
 #undef OWN

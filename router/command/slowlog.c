@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "router/resp/number.h"
+#include "base/number.h"
 #include "router/resp/reply.h"
 
 enum { WORDS_MAX = 32, WORD_SIZE_MAX = 128 };
@@ -54,7 +54,7 @@ bool router_slowlog_on(const struct router_slowlog *slowlog)
 static void append_word(struct base_bytes word, struct base_builder *out)
 {
     static const char before[] = "... (", after[] = " more bytes)";
-    char text[WORD_SIZE_MAX + sizeof(before) + ROUTER_NUMBER_SIZE_MAX + sizeof(after)];
+    char text[WORD_SIZE_MAX + sizeof(before) + BASE_NUMBER_SIZE_MAX + sizeof(after)];
     if (word.size <= WORD_SIZE_MAX) {
         router_reply_bulk(out, word);
         return;
@@ -63,7 +63,7 @@ static void append_word(struct base_bytes word, struct base_builder *out)
     memcpy(text, word.data, WORD_SIZE_MAX);
     memcpy(text + size, before, sizeof(before) - 1);
     size += sizeof(before) - 1;
-    size += router_number_write((int64_t)(word.size - WORD_SIZE_MAX), text + size);
+    size += base_number_write((int64_t)(word.size - WORD_SIZE_MAX), text + size);
     memcpy(text + size, after, sizeof(after) - 1);
     size += sizeof(after) - 1;
     router_reply_bulk(out, base_bytes_of(text, size));

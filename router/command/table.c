@@ -2,13 +2,12 @@
  * router/command/table -- finds the row that the words of a client name, and the keys among
  * these words.
  */
+#include "base/word.h"
 #include "router/command/command.h"
 
 #include <string.h>
 
 #include "base/assert.h"
-#include "router/resp/number.h"
-#include "router/resp/word.h"
 
 /* ---- By name ---- */
 
@@ -56,7 +55,7 @@ const struct router_command *router_command_find_full(const struct router_comman
                                                       struct base_bytes name)
 {
     for (size_t i = 0; i < table->count; i++) {
-        if (router_word_is(name, table->rows[i].name))
+        if (base_word_is(name, table->rows[i].name))
             return &table->rows[i];
     }
     return NULL;
@@ -93,7 +92,7 @@ static const struct router_command *find_sub(const struct router_command *contai
     const char *sub;
     for (const struct router_command *row = container + 1; (sub = sub_name(container, row)) != NULL;
          row++) {
-        if (router_word_is(name, sub))
+        if (base_word_is(name, sub))
             return row;
     }
     return NULL;
@@ -113,26 +112,27 @@ size_t router_command_key_count(const struct router_command *command, size_t arg
     if (command->first_key == 0)
         return 0;
     size_t first = (size_t)command->first_key;
-    size_t last = command->last_key < 0 ? arg_count - 1 : (size_t)command->last_key;
+    size_t last =
+        command->last_key < 0 ? arg_count - (size_t)-command->last_key : (size_t)command->last_key;
     return last < first ? 0 : (last - first) / (size_t)command->key_step + 1;
 }
 
 struct router_key_words router_command_keys(const struct router_command *command,
                                             const struct base_bytes *args, size_t arg_count)
 {
-    int64_t count;
-    if (command->script == ROUTER_NO_SCRIPT)
-        return (struct router_key_words){(size_t)command->first_key,
-                                         router_command_key_count(command, arg_count),
-                                         (size_t)command->key_step};
-    bool valid = router_number_read(args[2], &count) && (uint64_t)count <= arg_count - 3;
-    return (struct router_key_words){.first = 3, .count = valid ? (size_t)count : 0, .step = 1};
+    if (command->keys_of != NULL)
+        return command->keys_of(args, arg_count);
+    if (command->script != ROUTER_NO_SCRIPT)
+        return router_keys_counted_later(args, arg_count);
+    return (struct router_key_words){(size_t)command->first_key,
+                                     router_command_key_count(command, arg_count),
+                                     (size_t)command->key_step, 0 /* gap */};
 }
 
 const char *router_command_key_access(const struct router_command *command,
                                       const struct base_bytes *args, size_t arg_count, size_t key)
 {
-    if (key == 1 && command->second_key_access != NULL)
+    if (key > 0 && command->second_key_access != NULL)
         return command->second_key_access;
     if (command->key_access_of != NULL)
         return command->key_access_of(args, arg_count, key);

@@ -217,6 +217,9 @@ static bool may_read(const struct router *router, const struct router_connection
 {
     if (connection->input_ended)
         return false;
+    /* Only reading shows that a blocked client has left. */
+    if (connection->blocking != ROUTER_UNBLOCKED && connection->backlog.size == 0)
+        return true;
     return (connection->backlog.size == 0 && router_input_may_run(router, connection)) ||
            router_unread_reads_on(router, connection);
 }
@@ -269,6 +272,7 @@ static void connection_settle(struct router *router, struct router_connection *c
         router_input_run(router, connection);
         actions_make(router, connection);
     }
+    router->has_released |= connection->blocking != ROUTER_UNBLOCKED && router_has_left(connection);
     router_memory_count(router, connection);
     if (router_is_closed(connection) && connection->first_call == NULL && !connection->touched &&
         connection->wait != ROUTER_WAIT_ROOM && !connection->resumes)

@@ -45,6 +45,15 @@ enum router_wait {
     ROUTER_WAIT_LOGIN,   /* A login has just failed, or the router does not know the users yet. */
 };
 
+/* A connection in a blocking command (router/transaction/waiters.h). */
+enum router_blocking {
+    ROUTER_UNBLOCKED,
+    ROUTER_TRIES, /* The command's first try is under way. */
+    ROUTER_BLOCKED,
+    ROUTER_RELEASED, /* By CLIENT UNBLOCK. */
+    ROUTER_RELEASED_WITH_ERROR,
+};
+
 enum router_login {
     ROUTER_LOGIN_DONE,      /* The client has logged in, or came while `default` was open. */
     ROUTER_LOGIN_MISSING,   /* It is a stranger, and may only log in. */
@@ -118,6 +127,12 @@ struct router_connection {
     size_t transactions_size; /* Bytes that its transactions hold. 0: none is under way. */
     struct router_key_set key_sets[2]; /* 0: single operations. 1: transactions. */
 
+    enum router_blocking blocking;
+    /* router/dispatch/order.c: the hash of the one key that its calls write, and whether its writes go as
+     * transactions to keep their order. */
+    uint64_t written_hash;
+    bool orders_writes;
+
     struct router_call *first_call, *last_call; /* In the order of their commands. */
     uint32_t call_count;
     size_t counted_size; /* Its part of router->clients_size. */
@@ -161,8 +176,9 @@ struct router {
     const struct router_dispatcher *dispatcher;
     struct router_command_state *command_state; /* router/command/command_int.h */
     uint64_t now_us, started_us;
-    uint64_t unix_us; /* The wall clock of this turn; 0 before the first. */
-    bool draining;    /* No further command is run. */
+    uint64_t unix_us;  /* The wall clock of this turn; 0 before the first. */
+    bool draining;     /* No further command is run. */
+    bool has_released; /* A blocked client has left, or was released. */
     enum router_pause pause;
     uint64_t pause_until_us; /* BASE_NEVER: until CLIENT UNPAUSE. */
 
@@ -212,6 +228,13 @@ struct router {
 static inline bool router_is_closed(const struct router_connection *connection)
 {
     return connection->state == ROUTER_CONNECTION_CLOSED;
+}
+
+/* Whether no further command of the client will come. */
+static inline bool router_has_left(const struct router_connection *connection)
+{
+    return connection->input_ended || connection->is_gone ||
+           connection->state != ROUTER_CONNECTION_OPEN;
 }
 
 /* ---- connection.c ---- */

@@ -2,12 +2,12 @@
  * router/connection/input -- runs the commands in the bytes of a client, and keeps the commands
  * that cannot run yet.
  */
+#include "base/word.h"
 #include "router/connection/connection.h"
 
 #include "base/assert.h"
 #include "router/connection/call.h"
 #include "router/resp/reply.h"
-#include "router/resp/word.h"
 
 enum {
     /* Bytes of a command that must have arrived before memory for the rest is allocated. */
@@ -41,7 +41,7 @@ bool router_input_may_run(const struct router *router, const struct router_conne
  * that speaks HTTP is closed, as in Redis. */
 static bool speaks_http(const struct router_resp *resp)
 {
-    return router_word_is(resp->args[0], "post") || router_word_is(resp->args[0], "host:");
+    return base_word_is(resp->args[0], "post") || base_word_is(resp->args[0], "host:");
 }
 
 static void protocol_error(struct router *router, struct router_connection *connection)

@@ -83,6 +83,8 @@ struct router_outcome {
 struct router_courier_sink {
     void (*done)(void *context, void *call, uint32_t part, const struct router_outcome *outcome);
     void *context;
+    /* A leader has written a collection for which it had got a LISTEN. May be NULL. */
+    void (*wake)(void *context, uint64_t token);
 };
 
 enum { ROUTER_PUBLIC_KEY_SIZE = 32 };

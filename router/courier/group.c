@@ -454,6 +454,8 @@ static bool renew_after_jump(struct router_courier *courier, struct router_reque
 static void answer_take(struct router_courier *courier, struct router_group *group,
                         const struct wire_envelope *envelope, const struct wire_answer *answer)
 {
+    if (answer->status == WIRE_WAKE && courier->sink.wake != NULL)
+        courier->sink.wake(courier->sink.context, answer->detail);
     struct router_request *request = router_request_by_number(courier, answer->number);
     if (request == NULL)
         return; /* The request has ended: this answers another copy, or comes after the deadline. */
@@ -510,6 +512,7 @@ static void answer_take(struct router_courier *courier, struct router_group *gro
     case WIRE_REFUSED:
         request_refused(courier, request, answer);
         break;
+    case WIRE_WAKE:
     case WIRE_CHECK_FAILED:
     case WIRE_DONE:
         courier->counters.messages_rejected++; /* The request has no such check or result. */

@@ -69,6 +69,10 @@ bool router_sweep_open(const struct router_sweep *sweep, const struct router_map
     return find_open(sweep, map->ring, 0 /* any group */, ret_token);
 }
 
+_Static_assert(offsetof(struct router_sweep, database) == 0 &&
+                   offsetof(struct router_sweep, value_type) == 1,
+               "these two are the value of an operation");
+
 bool router_sweep_ask(const struct router_sweep *sweep, const struct router_map *map,
                       uint32_t group, struct wire_op *ret_op)
 {
@@ -77,7 +81,10 @@ bool router_sweep_ask(const struct router_sweep *sweep, const struct router_map 
                                .flags = sweep->named ? WIRE_OP_COVER : 0,
                                .b = owns_first ? sweep->count : sweep->share};
     if (!sweep->all_databases)
-        ret_op->value = base_bytes_of(&sweep->database, sweep->database != 0);
+        ret_op->value =
+            base_bytes_of(sweep, sweep->has_type && map->feature_level >= CLUSTER_LEVEL_COLLECTIONS
+                                     ? 2
+                                     : sweep->database != 0);
     else if (map->feature_level >= CLUSTER_LEVEL_DATABASES)
         ret_op->flags |= WIRE_OP_ALL_DATABASES;
     return find_open(sweep, map->ring, group, &ret_op->a);

@@ -18,11 +18,13 @@
 #include "router/courier/map.h"
 #include "wire/op.h"
 
-/* All zero before the first pass. The caller may set the first two fields; the others belong to
+/* All zero before the first pass. The caller may set the first four fields; the others belong to
  * sweep.c. */
 struct router_sweep {
     uint8_t database;
-    bool all_databases;
+    uint8_t
+        value_type; /* If has_type: a SCAN lists only keys of this type. It follows `database`. */
+    bool has_type, all_databases;
     const struct base_allocator *allocator;
     enum wire_op_type type; /* SCAN, COUNT or CLEAR. */
     uint64_t count;         /* Keys that the owner of the first token is asked for. */

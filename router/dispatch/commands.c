@@ -17,6 +17,8 @@ enum {
     NO_ASYNC_LOADING = ROUTER_FLAG_NO_ASYNC_LOADING,
     NO_MULTI = ROUTER_FLAG_NO_MULTI,
     ALLOW_BUSY = ROUTER_FLAG_ALLOW_BUSY,
+    BLOCKING = ROUTER_FLAG_BLOCKING,
+    MOVABLE_KEYS = ROUTER_FLAG_MOVABLE_KEYS,
     NOT_QUEUED = ROUTER_FLAG_NOT_QUEUED,
     AFTER_COMMIT = ROUTER_FLAG_AFTER_COMMIT,
     REPEATABLE = ROUTER_FLAG_REPEATABLE,
@@ -31,6 +33,8 @@ enum {
 /* NOLINTBEGIN(bugprone-macro-parentheses): initializers cannot stand in parentheses. */
 #define KEY(function)                .plan = function
 #define OPERATION(which, function)   .plan = router_plan_of_row, .op.type = which, .reply = function
+#define CALL(name)                   .plan = router_plan_call, .collection = COLLECTION_##name
+#define COLLECTION(name)             .collection = COLLECTION_##name
 #define ATOMIC(function)             .atomic = function
 #define SCRIPT(how)                  .script = how
 #define OWN(function)                .begin = function

@@ -2,6 +2,7 @@
 
 #include "router/command/all_keys/walk.h"
 #include "router/command/handlers.h"
+#include "router/command/key/call.h"
 #include "router/command/local/local.h"
 #include "router/command/local/pubsub.h"
 #include "router/command/users/users.h"
@@ -44,7 +45,7 @@ static bool waits_for_all(const struct router_connection *connection,
 {
     if (is_exec(command))
         return connection->multi.runs_alone;
-    return walks || command->begin != NULL ||
+    return walks || command->begin != NULL || router_command_has(command, COLLECTION_BLOCKS) ||
            (command->local != NULL && command->local != router_local_multi &&
             connection->key_sets[1].has_all && connection->transactions_size > 0);
 }
@@ -82,7 +83,8 @@ static enum router_begun begin(struct router *router, struct router_connection *
         return router_sets_requirepass(&(struct router_words){command, resp->args, resp->arg_count})
                    ? router_requirepass_begin(router, connection, command)
                    : router_local_begin(router, connection, command);
-    if (command->plan != NULL || command->computation != NULL)
+    if ((command->plan != NULL || command->computation != NULL) &&
+        !router_command_needs_router(command, resp->args, resp->arg_count, router_limits(router)))
         return router_key_begin(router, connection, command);
     if ((command->begin == NULL || is_exec(command)) &&
         !router_order_admit(connection, command, true /* is_transaction */))

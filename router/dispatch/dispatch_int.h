@@ -13,4 +13,7 @@ router_begin_function router_key_begin;
 bool router_order_admit(struct router_connection *connection, const struct router_command *command,
                         bool is_transaction);
 
+/* Whether the connection's next write must go as a transaction, to stay behind its earlier ones. */
+bool router_order_joins(struct router_connection *connection);
+
 #endif /* TORC_ROUTER_DISPATCH_DISPATCH_INT_H */

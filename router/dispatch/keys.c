@@ -79,11 +79,15 @@ static void answer_take(struct router *router, struct router_call *call, uint32_
 static void key_done(struct router *router, struct router_call *call, uint32_t part,
                      const struct router_outcome *outcome)
 {
+    static const struct wire_result no_error = {.kind = WIRE_RESULT_OK};
     const struct key_call *state = state_of(call);
     struct router_outcome absent = {.type = ROUTER_ANSWERED, .result = state->absent};
     if (state->absent != NULL && router_is_too_large(outcome))
         outcome = &absent;
-    router_call_tally(call, outcome);
+    struct router_outcome tallied = *outcome; /* For MGET a collection is no error. */
+    if (outcome->type == ROUTER_ANSWERED && !router_key_fails(call->command, outcome->result))
+        tallied.result = &no_error;
+    router_call_tally(call, &tallied);
     if (outcome->type == ROUTER_ANSWERED)
         answer_take(router, call, part, outcome);
     if (call->pending > 0)
@@ -174,7 +178,11 @@ enum router_begun router_key_begin(struct router *router, struct router_connecti
                           connection->resp.arg_count, router_limits(router), &plan,
                           &router->scratch))
         return router_fail(router, connection);
-    bool atomic = is_atomic(router, command, &plan);
+    bool atomic =
+        is_atomic(router, command, &plan) ||
+        (plan.writes && (router_order_joins(connection) ||
+                         (command->collection != COLLECTION_NO_COMMAND &&
+                          router_transactions_use(router, connection->database, args[1]))));
     if (!could_fit(router, plan.op_count, plan.size))
         return router_fail(router, connection);
     if (!router_order_admit(connection, command, atomic) ||

@@ -33,7 +33,7 @@ struct router *router_new(const struct base_allocator *allocator,
     router->slots_free = base_alloc(allocator, config->clients_max * sizeof(*router->slots_free));
     for (uint32_t i = config->clients_max; i > 0; i--)
         router->slots_free[router->slots_free_count++] = i - 1;
-    struct router_courier_sink sink = {router_call_done, router};
+    struct router_courier_sink sink = {router_call_done, router, router_transactions_wake};
     router->courier = router_courier_new(allocator, &config->courier, sink);
     router_courier_turn(router->courier, now_us);
     router->relay = router_relay_new(router->courier);
@@ -118,7 +118,7 @@ void router_ready(struct router *router, struct router_ready *ret_ready)
 
 void router_drain(struct router *router)
 {
-    router->draining = true;
+    router->draining = router->has_released = true;
     for (struct router_connection *at = router->connections; at != NULL; at = at->next)
         router_connection_touch(router, at);
 }

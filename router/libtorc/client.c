@@ -225,8 +225,8 @@ struct libtorc_client *libtorc_client_new(const struct base_allocator *allocator
     struct libtorc_client *client = base_alloc_zero(allocator, sizeof(*client));
     client->allocator = allocator;
     client->unbegun_at_us = BASE_NEVER;
-    client->courier =
-        router_courier_new(allocator, config, (struct router_courier_sink){on_outcome, client});
+    client->courier = router_courier_new(
+        allocator, config, (struct router_courier_sink){.done = on_outcome, .context = client});
     return client;
 }
 

@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/type.h"
 
 struct torc_reply {
     enum torc_outcome outcome;
@@ -65,6 +66,9 @@ static const char *error_text(enum wire_error error)
         return "the value or the addend is no decimal fraction";
     case WIRE_ERROR_INFINITE:
         return "the sum has too many digits";
+    case WIRE_ERROR_DAMAGED:
+    case WIRE_ERROR_WRONG_TYPE:
+        return "the key is a hash, list, set, sorted set or stream, and not a string";
     }
     return "";
 }
@@ -131,7 +135,7 @@ static struct torc_result result_of(const struct wire_op *op, const struct wire_
         result.number = (int64_t)from->number;
     } else if (from->kind == WIRE_RESULT_STAT) {
         result.kind = TORC_RESULT_NUMBER;
-        result.number = (int64_t)base_get_le64(from->bytes.data);
+        result.number = (int64_t)base_summary_size(base_get_le64(from->bytes.data));
         result.expiry_ms = from->number;
     } else if (from->kind == WIRE_RESULT_BYTES) {
         result.kind = TORC_RESULT_BYTES;

@@ -12,10 +12,8 @@ cc_library(
     name = "resp",
     srcs = glob(["*.c"]),
     hdrs = [
-        "number.h",
         "reply.h",
         "resp.h",
-        "word.h",
     ],
     copts = TORC_CORE_COPTS,
     visibility = [

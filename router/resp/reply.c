@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "router/resp/number.h"
+#include "base/number.h"
 
 static void line_end(struct base_builder *out)
 {
@@ -14,9 +14,9 @@ static void line_end(struct base_builder *out)
  * replies. */
 static void head(struct base_builder *out, char type, int64_t number)
 {
-    char text[1 + ROUTER_NUMBER_SIZE_MAX + 2];
+    char text[1 + BASE_NUMBER_SIZE_MAX + 2];
     text[0] = type;
-    size_t size = 1 + router_number_write(number, text + 1);
+    size_t size = 1 + base_number_write(number, text + 1);
     text[size++] = '\r';
     text[size++] = '\n';
     base_builder_append(out, base_bytes_of(text, size));

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "router/resp/number.h"
+#include "base/number.h"
 
 void router_resp_init(struct router_resp *resp, const struct base_allocator *allocator,
                       const struct router_resp_limits *limits)
@@ -216,7 +216,7 @@ static bool multibulk_begin(struct router_resp *resp, struct base_bytes input, s
         *ret_status = ROUTER_RESP_MORE;
     else if (line == LINE_LONG)
         *ret_status = fail(resp, "Protocol error: too big mbulk count string");
-    else if (!router_number_read(text, &count) || count > INT32_MAX)
+    else if (!base_number_read(text, &count) || count > INT32_MAX)
         *ret_status = fail(resp, "Protocol error: invalid multibulk length");
     else if (count > (int64_t)resp->limits.args_max)
         *ret_status = fail_limit(resp, "too many arguments", "args_max", resp->limits.args_max);
@@ -253,7 +253,7 @@ static bool bulk_begin(struct router_resp *resp, struct base_bytes input,
         snprintf(resp->error_text, sizeof(resp->error_text),
                  "Protocol error: expected '$', got '%c'", type);
         *ret_status = fail(resp, resp->error_text);
-    } else if (!router_number_read(text, &size) || size < 0) {
+    } else if (!base_number_read(text, &size) || size < 0) {
         *ret_status = fail(resp, "Protocol error: invalid bulk length");
     } else if ((uint64_t)size > resp->limits.bulk_size_max) {
         *ret_status =

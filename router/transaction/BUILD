@@ -6,12 +6,15 @@ cc_library(
     name = "transaction",
     srcs = glob(["*.c"]) + [
         "batch.h",
+        "collections.h",
         "eval.h",
         "execute.h",
+        "pages.h",
         "pool.h",
         "statements.h",
         "transaction.h",
         "transaction_int.h",
+        "waiters.h",
         "workspace.h",
     ],
     hdrs = [
@@ -25,6 +28,7 @@ cc_library(
     ],
     deps = [
         "//base",
+        "//collection",
         "//ring",
         "//router/command",
         "//router/connection",

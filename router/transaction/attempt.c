@@ -9,6 +9,7 @@
 #include "base/mutant.h"
 #include "router/transaction/eval.h"
 #include "router/transaction/pool.h"
+#include "router/transaction/waiters.h"
 
 void router_attempt_free(struct router_batch *batch)
 {
@@ -49,6 +50,18 @@ void router_attempt_done(struct router *router, struct router_call *call, uint32
 
 /* ---- The end ---- */
 
+static void conclude(struct router *router, struct router_transaction *transaction,
+                     const struct router_outcome *failure)
+{
+    if (router_waiter_parks(router, transaction, failure))
+        return;
+    router_waiter_end(router, transaction);
+    if (failure == NULL)
+        router_transaction_succeed(router, transaction);
+    else
+        router_transaction_fail(router, transaction, failure);
+}
+
 /* Frees the batch and ends all its transactions. `failure` NULL: they have taken effect. */
 static void end(struct router_batch *batch, const struct router_outcome *failure)
 {
@@ -57,10 +70,7 @@ static void end(struct router_batch *batch, const struct router_outcome *failure
     router_attempt_free(batch);
     for (struct router_transaction *at; (at = next) != NULL;) {
         next = at->next_in_batch;
-        if (failure == NULL)
-            router_transaction_succeed(router, at);
-        else
-            router_transaction_fail(router, at, failure);
+        conclude(router, at, failure);
     }
 }
 
@@ -77,7 +87,7 @@ static void break_up(struct router_batch *batch, struct router_outcome failure)
         at->batch_count_max = count_max;
         base_builder_fini(&at->last_keys);
         if (failure.type == ROUTER_NOTHING_DONE && at->deadline_us <= router->now_us)
-            router_transaction_fail(router, at, &failure);
+            conclude(router, at, &failure);
     }
 }
 

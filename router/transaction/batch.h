@@ -63,6 +63,8 @@ struct router_batch {
     size_t statement; /* The next one of `current`. */
     size_t work;      /* Commands that it has run since it last stopped. */
     struct router_eval eval;
+    uint64_t seed; /* For the next command on collections. 0: none has run. */
+    uint32_t scoutings;
     struct router_call *walk;
     const char *no_time; /* Not NULL: a read had this in its outcome. */
     bool has_walked;

@@ -2,10 +2,12 @@
  * router/transaction/copy -- RENAME, RENAMENX, COPY and MOVE give the value and the expiry of
  * one key to another.
  */
+#include "base/word.h"
+#include "collection/tree.h"
 #include "router/command/handlers.h"
 #include "router/resp/reply.h"
-#include "router/resp/word.h"
 #include "router/transaction/batch.h"
+#include "router/transaction/collections.h"
 
 struct copy {
     uint8_t database; /* The destination. */
@@ -25,10 +27,28 @@ static bool copy_rows(struct router_batch *batch, struct router_row *from, struc
         .b = from->now.expiry_ms,
         .value = copy->removes_source ? base_bytes_of(NULL, 0) : from->now.value,
     };
-    if (from == to || router_batch_run(batch, to, put)->kind != WIRE_RESULT_OK)
+    if (router_batch_run(batch, to, put)->kind != WIRE_RESULT_OK)
         return false;
     if (copy->removes_source)
         router_workspace_move(from, to);
+    return true;
+}
+
+/* The pages of a collection belong to its key, so even RENAME copies all elements. False: the batch waits,
+ * or an error was written. */
+static bool collection_copy_run(const struct router_execution *execution, struct router_row *from,
+                                struct router_row *to, const struct copy *copy)
+{
+    const struct router_statement *statement = execution->statement;
+    struct router_opening opening = {.batch = execution->batch};
+    struct collection *source =
+        router_opening_open(&opening, statement->database, statement->args[1]);
+    collection_copy(router_opening_open(&opening, copy->database, copy->name), source);
+    if (!router_opening_end(&opening, ROUTER_KEEPS_ADDITIONS, execution->out))
+        return false;
+    to->now.expiry_ms = from->now.expiry_ms;
+    if (copy->removes_source)
+        router_workspace_erase(from);
     return true;
 }
 
@@ -48,7 +68,16 @@ static void copy_run(const struct router_execution *execution, const struct copy
         return;
     bool exists = router_batch_run(batch, from, (struct wire_op){.type = WIRE_OP_STAT})->kind !=
                   WIRE_RESULT_NIL;
-    bool copied = exists && to != NULL && copy_rows(batch, from, to, copy);
+    bool copied = exists && to != NULL && from != to;
+    if (copied && from->now.summary == 0) {
+        copied = copy_rows(batch, from, to, copy);
+    } else if (copied) {
+        copied = copy->replaces ||
+                 router_batch_run(batch, to, (struct wire_op){.type = WIRE_OP_STAT})->kind ==
+                     WIRE_RESULT_NIL;
+        if (copied && !collection_copy_run(execution, from, to, copy))
+            return;
+    }
     if (!exists && copy->renames)
         router_reply_error(execution->out, "ERR no such key");
     else if (exists && to == NULL)
@@ -92,9 +121,9 @@ void router_atomic_copy(const struct router_execution *execution)
     struct copy copy = {.database = statement->database, .name = statement->args[2]};
     const char *error = NULL;
     for (size_t i = 3; i < statement->arg_count && error == NULL; i++) {
-        if (router_word_is(statement->args[i], "REPLACE"))
+        if (base_word_is(statement->args[i], "REPLACE"))
             copy.replaces = true;
-        else if (router_word_is(statement->args[i], "DB") && i + 1 < statement->arg_count)
+        else if (base_word_is(statement->args[i], "DB") && i + 1 < statement->arg_count)
             error = router_database_read(execution->batch->router, statement->args[++i],
                                          &copy.database);
         else

@@ -1,10 +1,10 @@
 #include "router/transaction/eval.h"
 
+#include "base/number.h"
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
 #include "router/command/users/users.h"
 #include "router/courier/users.h"
-#include "router/resp/number.h"
 #include "router/resp/reply.h"
 #include "router/transaction/execute.h"
 
@@ -30,7 +30,7 @@ void router_eval_end(struct router_batch *batch)
 
 static const char *key_count_read(const struct router_statement *statement, int64_t *ret_count)
 {
-    if (!router_number_read(statement->args[2], ret_count))
+    if (!base_number_read(statement->args[2], ret_count))
         return "ERR value is not an integer or out of range";
     if (*ret_count > (int64_t)statement->arg_count - FIRST_KEY)
         return "ERR Number of keys can't be greater than number of args";

@@ -4,6 +4,7 @@
 #include "router/command/computation.h"
 #include "router/command/local/pubsub.h"
 #include "router/resp/reply.h"
+#include "router/transaction/collections.h"
 #include "router/transaction/transaction_int.h"
 
 /* ---- Commands with an operation for each key ---- */
@@ -94,6 +95,28 @@ static struct router_row *first_row(const struct router_execution *execution,
                             router_plan_op(plan, statement->args, 0).key, ROUTER_DEPTH_NONE);
 }
 
+/* False: a key is a collection, and the error was written. */
+static bool sources_are_strings(const struct router_execution *execution,
+                                const struct router_plan *plan)
+{
+    struct router_steps steps = steps_of(execution->batch, execution->statement, plan);
+    for (struct router_step step; router_steps_next(&steps, &step);) {
+        struct router_row *row = step.known != NULL || is_only_written(execution->statement, &step)
+                                     ? NULL
+                                     : router_workspace_find(&execution->batch->space, step.op.key);
+        if (row == NULL || row->now.summary == 0)
+            continue;
+        row->observed |= !row->written;
+        const char *error = execution->statement->command->computation->type_error;
+        router_reply_error(
+            execution->out,
+            error != NULL ? error
+                          : "WRONGTYPE Operation against a key holding the wrong kind of value");
+        return false;
+    }
+    return true;
+}
+
 static void computation_run(const struct router_execution *execution,
                             const struct router_plan *plan)
 {
@@ -160,6 +183,8 @@ void router_execute_want(struct router_batch *batch, const struct router_stateme
         for (size_t i = 0; i < keys.count && !router_batch_overflows(batch); i++)
             (void)router_batch_row(batch, statement->database, statement->args[keys.first + i],
                                    ahead ? ROUTER_DEPTH_VALUE : ROUTER_DEPTH_STAT);
+    } else if (statement->command->collection != COLLECTION_NO_COMMAND) {
+        router_collections_want(batch, statement);
     } else if (router_plan_function_of(statement->command) != NULL &&
                router_statement_plan(batch->router, statement, &batch->limits, &plan)) {
         plan_want(batch, statement, &plan);
@@ -173,9 +198,11 @@ enum router_progress router_execute(const struct router_execution *execution)
     struct router_plan plan;
     if (statement->command->walk != NULL)
         return router_listing_run(execution);
+    if (statement->command->collection != COLLECTION_NO_COMMAND)
+        return router_collections_run(execution);
     if (statement->command->atomic != NULL) {
         statement->command->atomic(execution);
-        return batch->space.wanted == NULL ? ROUTER_DONE : ROUTER_WAITS;
+        return batch->space.wanted == NULL && !batch->overflows ? ROUTER_DONE : ROUTER_WAITS;
     }
     if (!router_statement_plan(batch->router, statement, &batch->limits, &plan)) {
         router_reply_error_bytes(execution->out, base_builder_bytes(&batch->router->scratch));
@@ -184,10 +211,10 @@ enum router_progress router_execute(const struct router_execution *execution)
     plan_want(batch, statement, &plan);
     if (batch->space.wanted != NULL || batch->overflows)
         return ROUTER_WAITS;
-    if (statement->command->computation != NULL)
-        computation_run(execution, &plan);
-    else
+    if (statement->command->computation == NULL)
         plan_run(execution, &plan);
+    else if (sources_are_strings(execution, &plan))
+        computation_run(execution, &plan);
     batch->work += plan.op_count - 1;
     return batch->overflows ? ROUTER_WAITS : ROUTER_DONE;
 }

@@ -6,6 +6,7 @@
  * SWAPDB has the transaction run again. FLUSHDB and FLUSHALL list the keys and delete them in the
  * workspace, so that they take effect with the rest.
  */
+#include "base/type.h"
 #include "router/transaction/transaction_int.h"
 
 #include "base/key.h"
@@ -49,6 +50,8 @@ static void correct_rows(struct router *router, struct router_walk *walk)
     for (size_t i = 0; i < space->count; i++) {
         const struct router_row *row = space->rows[i];
         if (concerns(walk, row) && row->now.live &&
+            (!walk->sweep.has_type ||
+             walk->sweep.value_type == base_summary_type(row->now.summary)) &&
             (token = ring_token(row->key, vnode_bits)) >= walk->sweep.first)
             row_append(&rows, token,
                        walk->sweep.all_databases ? row->key : base_key_read(row->key).name);

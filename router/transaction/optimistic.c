@@ -9,6 +9,9 @@
  * The reads are of different instants, so a run may see a state that never was. But nothing of a run
  * leaves the router before the checks have held, not even its error.
  */
+#include "base/hash.h"
+#include "router/transaction/collections.h"
+#include "router/transaction/pages.h"
 #include "router/transaction/transaction_int.h"
 
 #include "base/hlc.h"
@@ -21,6 +24,7 @@ enum {
     READS_MAX = 1024, /* Under way at once. */
     RESERVE_MS_MAX = 1000,
     RESERVE_MS_MIN = 50,
+    CONTENDED_US = 1000000, /* How long the router remembers that a collection had a conflict. */
 };
 
 /* Only a value from before the limits were lowered can be so large. */
@@ -38,8 +42,21 @@ static struct base_builder *ops_of(const struct router_batch *batch)
 
 static struct wire_op read_op(const struct router_row *row)
 {
-    return (struct wire_op){.type = row->wanted == ROUTER_DEPTH_VALUE ? WIRE_OP_GET : WIRE_OP_STAT,
+    return (struct wire_op){.type = row->wanted >= ROUTER_DEPTH_VALUE ? WIRE_OP_GET : WIRE_OP_STAT,
                             .key = row->key};
+}
+
+static uint64_t *contended_us_of(const struct router_batch *batch, const struct router_row *row)
+{
+    return &router_transactions_of(batch->router)
+                ->contended_us[base_hash(row->key) % ROUTER_CONTENDED_COUNT];
+}
+
+/* Several routers work on one queue all the time. Each batch would fail twice before it reserves. */
+static void conflict_note(const struct router_batch *batch, const struct router_row *row)
+{
+    if (row->pages != NULL)
+        *contended_us_of(batch, row) = batch->router->now_us + CONTENDED_US;
 }
 
 /* ---- Before the run ---- */
@@ -63,6 +80,12 @@ void router_optimistic_begin(struct router_batch *batch)
         uint32_t ms = RESERVE_MS_MIN + (uint32_t)(2 * at->last_us / 1000);
         if (at->conflicts >= ROUTER_RESERVE_FROM_CONFLICTS && ms > batch->reserve_ms)
             batch->reserve_ms = ms < RESERVE_MS_MAX ? ms : RESERVE_MS_MAX;
+    }
+    for (const struct router_row *row = batch->space.wanted;
+         row != NULL && batch->reserve_ms == 0 && (batch->traits & ROUTER_WRITES) != 0;
+         row = row->next_wanted) {
+        if (*contended_us_of(batch, row) > batch->router->now_us)
+            batch->reserve_ms = RESERVE_MS_MIN;
     }
     batch->phase = batch->reserve_ms > 0 ? ROUTER_PHASE_RESERVING : ROUTER_PHASE_RUNNING;
 }
@@ -98,13 +121,32 @@ static bool reserve_next(struct router_batch *batch)
     return true;
 }
 
+/* From feature level 11 on a FETCH takes the place of a GET, since the key may be a collection. */
+static void read_append(struct router_batch *batch, struct router_row *row)
+{
+    const struct router_map *map = router_courier_map(batch->router->courier);
+    struct base_builder value = base_builder_empty(batch->router->allocator);
+    struct wire_op op = read_op(row);
+    if (op.type == WIRE_OP_GET &&
+        (row->wanted == ROUTER_DEPTH_PAGES ||
+         (map != NULL && map->feature_level >= CLUSTER_LEVEL_COLLECTIONS))) {
+        if (row->pages != NULL)
+            router_pages_ask(row->pages, &value);
+        op.type = WIRE_OP_FETCH;
+        op.a = row->wanted == ROUTER_DEPTH_PAGES ? row->version : 0;
+        op.value = base_builder_bytes(&value);
+    }
+    router_ops_append(ops_of(batch), &op);
+    base_builder_fini(&value);
+}
+
 static void read_wanted(struct router_batch *batch)
 {
     for (int i = 0; i++ < READS_MAX && batch->space.wanted != NULL;
          batch->space.wanted = batch->space.wanted->next_wanted) {
-        struct wire_op op = read_op(batch->space.wanted);
-        router_ops_append(ops_of(batch), &op);
-        batch->read_count++;
+        read_append(batch, batch->space.wanted);
+        /* Pages come only with the version of their head, so they are of the same instant. */
+        batch->read_count += batch->space.wanted->wanted != ROUTER_DEPTH_PAGES;
         router_batch_send(batch, 1 /* operation */, batch->space.wanted->index);
     }
 }
@@ -216,7 +258,8 @@ static bool writes_too_large_value(const struct router_batch *batch)
         return false;
     for (size_t i = 0; i < batch->space.count; i++) {
         const struct router_row *row = batch->space.rows[i];
-        if (router_row_is_replaced(row) && row->now.value.size > batch->limits.value_size_max)
+        if (router_row_is_replaced(row) && row->now.summary == 0 &&
+            row->now.value.size > batch->limits.value_size_max)
             return true;
     }
     return false;
@@ -254,12 +297,15 @@ enum router_progress router_optimistic_advance(struct router_batch *batch)
     enum router_progress progress = batch->space.wanted == NULL ? ROUTER_DONE : ROUTER_WAITS;
     batch->phase = ROUTER_PHASE_RUNNING;
     batch->work = batch->space.copied = 0;
+    bool has_run = progress == ROUTER_DONE;
     while (progress == ROUTER_DONE && batch->current != NULL &&
            (progress = transaction_run(batch)) == ROUTER_DONE) {
         batch->space.size += batch->count > 1 ? batch->current->reply.size : 0;
         batch->current = batch->current->next_in_batch;
         batch->statement = 0;
     }
+    if (progress == ROUTER_WAITS && has_run && !batch->overflows)
+        router_collections_scout(batch);
     if (progress == ROUTER_WAITS && batch->count > 1 && wants_group_without_leader(batch) &&
         !router_batch_go_alone(batch))
         return ROUTER_LEAVES;
@@ -284,6 +330,7 @@ static void conflict_take(struct router_batch *batch, uint64_t check)
         struct base_bytes watch;
         if (!row->observed || check-- != 0)
             continue;
+        conflict_note(batch, row);
         for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
             router_transaction_claim(batch->router, at, row->key);
             for (size_t cursor = 0; watch_next(at, &cursor, &watch);)
@@ -315,6 +362,8 @@ void router_optimistic_answered(struct router_batch *batch, uint32_t part,
     bool has_result = wire_result_next(answer, &(size_t){0}, &result);
     if (has_result && result.kind != WIRE_RESULT_ERROR)
         batch->conflicts |= !row_fill(batch, batch->space.rows[part], result, answer->clock);
+    else if (has_result && result.error == WIRE_ERROR_WRONG_TYPE)
+        batch->conflicts = true; /* It was asked before the router knew the feature level. */
     else if (has_result && result.error == WIRE_ERROR_TOO_LARGE)
         batch->failure = value_too_large;
     else

@@ -3,8 +3,10 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "base/mutant.h"
+#include "router/command/key/call.h"
 #include "router/transaction/pool.h"
 #include "router/transaction/transaction_int.h"
+#include "router/transaction/waiters.h"
 
 enum {
     CLAIM_US = 100000,
@@ -29,6 +31,7 @@ struct router_transactions *router_transactions_new(const struct base_allocator 
     struct router_transactions *all = base_alloc_zero(allocator, sizeof(*all));
     all->lapse_at_us = BASE_NEVER;
     all->ops = base_builder_empty(allocator);
+    all->waiters = router_waiters_new(allocator);
     all->claimed_by_hash = base_hash_table_empty(allocator);
     return all;
 }
@@ -36,6 +39,7 @@ struct router_transactions *router_transactions_new(const struct base_allocator 
 void router_transactions_free(const struct base_allocator *allocator,
                               struct router_transactions *all)
 {
+    router_waiters_free(all->waiters);
     base_builder_fini(&all->ops);
     base_hash_table_fini(&all->claimed_by_hash);
     base_array_free(allocator, all->claimed, &all->claimed_capacity, sizeof(*all->claimed));
@@ -56,6 +60,7 @@ static void transaction_free(struct router *router, void *work)
     struct router_transaction *transaction = work;
     if (transaction->batch != NULL) /* The router is being freed. */
         router_attempt_free(transaction->batch);
+    router_waiter_end(router, transaction);
     router_transaction_free(router, transaction);
 }
 
@@ -85,7 +90,21 @@ enum router_begun router_transaction_of_command(struct router *router,
                                                        .arg_count = resp->arg_count,
                                                        .database = connection->database});
     router_transaction_begin(router, connection, command, false /* is_exec */);
+    if (router_command_has(command, COLLECTION_BLOCKS))
+        router_waiter_begin(router, connection->last_call->work);
     return ROUTER_BEGUN_CALL;
+}
+
+bool router_transactions_use(struct router *router, uint8_t database, struct base_bytes name)
+{
+    const struct router_transactions *all = router_transactions_of(router);
+    return all->first != NULL &&
+           router_key_is_used(all, base_hash(router_key_in(router, database, name)));
+}
+
+void router_transactions_wake(void *router, uint64_t token)
+{
+    router_waiters_wake(router, token);
 }
 
 /* ---- Claims ---- */
@@ -242,6 +261,16 @@ static bool join(struct router *router, struct router_transaction *transaction)
     return true;
 }
 
+static void keys_note(struct router_transactions *all)
+{
+    memset(all->used, 0, sizeof(all->used));
+    for (const struct router_transaction *at = all->first; at != NULL; at = at->next) {
+        for (size_t i = 0; i < at->claim_count && (at->traits & ROUTER_COMPUTES) != 0; i++)
+            all->used[at->claims[i].hash % ROUTER_USED_BITS / 8] |=
+                (uint8_t)(1 << at->claims[i].hash % 8);
+    }
+}
+
 static void form_batches(struct router *router)
 {
     struct router_transactions *all = router_transactions_of(router);
@@ -250,6 +279,7 @@ static void form_batches(struct router *router)
     struct router_transaction *at;
     all->changed = false;
     all->lapse_at_us = BASE_NEVER;
+    keys_note(all);
     for (at = all->first; at != NULL; at = at->next) {
         claims += at->claim_count + 2;
         waiting += at->batch == NULL;
@@ -301,7 +331,10 @@ uint64_t router_transactions_start(struct router *router)
     if (all->changed || router->now_us >= all->lapse_at_us)
         form_batches(router);
     advance_ready(all);
+    uint64_t waiters_at_us = router_waiters_turn(router);
     router_connections_settle(router);
-    return (all->changed && all->first != NULL) || all->yielded.first != NULL ? router->now_us
-                                                                              : all->lapse_at_us;
+    return (all->changed && all->first != NULL) || all->yielded.first != NULL ||
+                   router->has_released
+               ? router->now_us
+               : base_earlier(all->lapse_at_us, waiters_at_us);
 }

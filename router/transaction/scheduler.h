@@ -23,6 +23,12 @@ void router_transaction_begin(struct router *router, struct router_connection *c
 /* Begins a transaction of one command, which has been admitted. */
 router_begin_function router_transaction_of_command;
 
+/* Whether a batch may be reading the key. A plain write of a collection should then go as a transaction. */
+bool router_transactions_use(struct router *router, uint8_t database, struct base_bytes name);
+
+/* For the courier's sink. */
+void router_transactions_wake(void *router, uint64_t token);
+
 /* Goes on with the transactions that have their answers, and with long scripts. Once in a turn. */
 void router_transactions_resume(struct router *router);
 /* Begins the transactions that need not wait any more. Returns when the next turn is due. */

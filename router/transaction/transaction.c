@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "router/command/handlers.h"
+#include "router/command/key/call.h"
 #include "router/command/key/executor.h"
 #include "router/command/local/local.h"
 #include "router/command/users/users.h"
@@ -99,7 +100,9 @@ static unsigned traits_of(struct router *router, const struct router_statement *
     struct router_plan plan;
     if (router_command_is_local(statement->command))
         return 0;
-    if (statement->command->plan == NULL)
+    if (statement->command->plan == NULL ||
+        router_command_needs_router(statement->command, statement->args, statement->arg_count,
+                                    router_limits(router)))
         return ROUTER_COMPUTES |
                ((statement->command->flags & ROUTER_FLAG_READONLY) != 0 ? 0 : ROUTER_WRITES);
     if (!router_statement_plan(router, statement, router_limits(router), &plan))
@@ -136,6 +139,7 @@ static unsigned protocol_after_hello(struct router *router, const struct router_
 static void analyse(struct router *router, struct router_transaction *transaction)
 {
     unsigned protocol = transaction->call->protocol;
+    bool has_collections = false;
     struct wire_op watch;
     for (size_t cursor = 0; router_ops_next(&transaction->watches, &cursor, &watch);) {
         transaction->traits |= ROUTER_IS_CONDITIONAL;
@@ -149,19 +153,25 @@ static void analyse(struct router *router, struct router_transaction *transactio
         if (statement->command->local == router_local_hello)
             protocol = protocol_after_hello(router, statement);
         transaction->traits |= traits_of(router, statement, transaction->is_exec);
+        has_collections |= statement->command->collection != COLLECTION_NO_COMMAND;
         for (size_t k = 0; k < keys.count && transaction->claim_count < ROUTER_CLAIMS_MAX; k++)
             router_transaction_claim(router, transaction,
                                      router_key_in(router, statement->database,
-                                                   statement->args[keys.first + k * keys.step]));
+                                                   statement->args[router_key_word(keys, k)]));
     }
     /* Any other transaction neither takes locks nor runs again, so it need not wait for its turn. */
     bool takes_locks = (transaction->traits & ROUTER_WRITES) != 0 && spans_groups(transaction);
     transaction->takes_turns = takes_locks || (transaction->traits & ROUTER_COMPUTES) != 0;
+    for (size_t i = 0; i < transaction->claim_count && has_collections &&
+                       (transaction->traits & ROUTER_WRITES) != 0;
+         i++)
+        transaction->takes_turns |=
+            router_key_is_used(router_transactions_of(router), transaction->claims[i].hash);
 }
 
 /* ---- Beginning and end ---- */
 
-void router_transaction_free(struct router *router, struct router_transaction *transaction)
+void router_transaction_park(struct router *router, struct router_transaction *transaction)
 {
     struct router_transactions *all = router_transactions_of(router);
     TORC_ASSERT(transaction->batch == NULL);
@@ -169,6 +179,32 @@ void router_transaction_free(struct router *router, struct router_transaction *t
         transaction->next;
     *(transaction->next != NULL ? &transaction->next->previous : &all->last) =
         transaction->previous;
+}
+
+static void enlist(struct router_transactions *all, struct router_transaction *transaction)
+{
+    transaction->previous = all->last;
+    transaction->next = NULL;
+    *(all->last != NULL ? &all->last->next : &all->first) = transaction;
+    all->last = transaction;
+    all->changed = true;
+}
+
+void router_transaction_resume(struct router *router, struct router_transaction *transaction)
+{
+    enlist(router_transactions_of(router), transaction);
+    transaction->call->started_us = router->now_us; /* Waiting does not make a command slow. */
+    transaction->deadline_us = router_deadline_us(router);
+    transaction->batch_count_max = ROUTER_BATCH_COUNT_MAX;
+    transaction->is_slow = false;
+    transaction->conflicts = 0;
+    transaction->last_keys.size = 0;
+}
+
+void router_transaction_free(struct router *router, struct router_transaction *transaction)
+{
+    TORC_ASSERT(transaction->waiter == NULL);
+    router_transaction_park(router, transaction);
     transaction->call->connection->transactions_size -= transaction->counted_size;
     transaction->call->work = NULL;
     acl_user_release(transaction->user);
@@ -198,13 +234,10 @@ void router_transaction_new(struct router *router, struct router_connection *con
         .last_keys = empty,
         .reply = empty,
         .deferred = empty,
-        .previous = all->last,
     };
     if (is_exec)
         connection->watches = empty;
-    *(all->last != NULL ? &all->last->next : &all->first) = transaction;
-    all->last = transaction;
-    all->changed = true;
+    enlist(all, transaction);
     transaction->call->work = transaction;
     transaction->call->pending = transaction->call->part_count = 1;
     transaction->counted_size = sizeof(*transaction) + transaction->statements.bytes.capacity +

@@ -14,6 +14,8 @@ enum {
     ROUTER_CLAIMS_MAX = 16, /* Claims only avoid conflicts, so further keys need none. */
     ROUTER_BATCH_COUNT_MAX = 256,
     ROUTER_RESERVE_FROM_CONFLICTS = 2,
+    ROUTER_USED_BITS = 8192,
+    ROUTER_CONTENDED_COUNT = 256,
     ROUTER_BATCH_SIZE_MAX = 256 << 10, /* Bytes of commands. A larger transaction runs alone. */
     ROUTER_TRANSACTION_KEYS_MAX = WIRE_OPS_MAX - 1,
 };
@@ -66,7 +68,8 @@ struct router_transaction {
     struct base_builder deferred; /* Statements of scripts that run after the commit. */
     bool is_void;                 /* Nothing takes effect, and `reply` is all of the reply. */
 
-    struct router_batch *batch; /* NULL: it waits. */
+    struct router_waiter *waiter; /* Not NULL: it is a blocking command (waiters.h). */
+    struct router_batch *batch;   /* NULL: it waits. */
     struct router_transaction *previous, *next, *next_in_batch;
 };
 
@@ -86,12 +89,23 @@ struct router_transactions {
     uint64_t displace_at_us; /* When eval.c may look again for scripts that wait long. */
     size_t pool_size;        /* Bytes of all workspaces but that of `outside_pool`. */
     struct router_batch *outside_pool;
+    struct router_waiters *waiters;
+    /* A bit for the hash of each key that the router itself computes on. A plain write of a collection
+     * joins those batches, whose commits it would make fail. */
+    uint8_t used[ROUTER_USED_BITS / 8];
+    /* By the hash of a collection's key: until when batches reserve it at once, since it had a conflict. */
+    uint64_t contended_us[ROUTER_CONTENDED_COUNT];
     struct base_builder ops; /* For the request that is being made. */
 };
 
 static inline struct router_transactions *router_transactions_of(const struct router *router)
 {
     return router->command_state->transactions;
+}
+
+static inline bool router_key_is_used(const struct router_transactions *all, uint64_t hash)
+{
+    return (all->used[hash % ROUTER_USED_BITS / 8] >> hash % 8 & 1) != 0;
 }
 
 static inline bool router_ops_next(const struct base_builder *ops, size_t *cursor,
@@ -114,6 +128,11 @@ void router_transaction_new(struct router *router, struct router_connection *con
                             const struct router_call_type *type);
 /* The transaction must be in no batch. */
 void router_transaction_free(struct router *router, struct router_transaction *transaction);
+/* A parked transaction is in no list, so that idle waiters cost the scheduler nothing. Resuming gives it a
+ * new deadline. It must be resumed before it ends. */
+void router_transaction_park(struct router *router, struct router_transaction *transaction);
+void router_transaction_resume(struct router *router, struct router_transaction *transaction);
+
 void router_transaction_claim(struct router *router, struct router_transaction *transaction,
                               struct base_bytes key);
 /* Whether it needs a group without a leader. Transactions on healthy groups must not share its fate. */

@@ -3,7 +3,10 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "base/mutant.h"
+#include "base/type.h"
+#include "collection/head.h"
 #include "router/courier/courier.h"
+#include "router/transaction/pages.h"
 
 struct router_workspace router_workspace_empty(const struct base_allocator *allocator)
 {
@@ -12,11 +15,19 @@ struct router_workspace router_workspace_empty(const struct base_allocator *allo
                                      .spare = base_builder_empty(allocator)};
 }
 
+static void pages_drop(struct router_workspace *space, struct router_row *row)
+{
+    space->size -= row->pages != NULL ? row->pages->size : 0;
+    router_pages_free(row->pages);
+    row->pages = NULL;
+}
+
 void router_workspace_free_values(struct router_workspace *space)
 {
     for (size_t i = 0; i < space->count; i++) {
         space->size -= space->rows[i]->value.capacity;
         base_builder_fini(&space->rows[i]->value);
+        pages_drop(space, space->rows[i]);
     }
     base_builder_fini(&space->spare);
 }
@@ -64,6 +75,81 @@ struct router_row *router_workspace_row(struct router_workspace *space, struct b
     return row;
 }
 
+/* ---- Collections ---- */
+
+struct router_pages *router_workspace_pages(struct router_workspace *space, struct router_row *row)
+{
+    if (row->pages == NULL) {
+        row->pages = router_pages_new(space->allocator);
+        space->size += row->pages->size;
+    }
+    return row->pages;
+}
+
+enum torc_status router_workspace_page(struct router_workspace *space, struct router_row *row,
+                                       uint64_t number, uint64_t size, struct base_bytes *ret_page)
+{
+    struct router_pages *pages = router_workspace_pages(space, row);
+    space->size -= pages->size;
+    enum torc_status status = router_pages_get(pages, number, size, ret_page);
+    space->size += pages->size;
+    if (status == TORC_IO)
+        router_workspace_want(space, row, ROUTER_DEPTH_PAGES);
+    return status;
+}
+
+static void head_set(struct router_workspace *space, struct router_row *row, struct base_bytes head)
+{
+    space->size -= row->value.capacity;
+    row->value.size = 0;
+    base_builder_append(&row->value, head);
+    space->size += row->value.capacity;
+    row->now.value = base_builder_bytes(&row->value);
+    row->now.summary = collection_head_summary(head);
+}
+
+void router_workspace_change(struct router_workspace *space, struct router_row *row,
+                             struct base_bytes changes, bool replaces, bool adds)
+{
+    struct collection_bundle bundle;
+    bool is_read = collection_bundle_read(changes, &bundle);
+    TORC_ASSERT(is_read);
+    if (replaces) {
+        pages_drop(space, row);
+        row->now = (struct value_row){.live = true};
+    }
+    struct router_pages *pages = router_workspace_pages(space, row);
+    pages->replaces |= replaces;
+    pages->adds |= adds;
+    space->size -= pages->size;
+    router_pages_change(pages, &bundle);
+    space->size += pages->size;
+    space->copied += changes.size;
+    head_set(space, row, bundle.head);
+    row->written = row->was_put = true;
+    row->keeps_value = false;
+}
+
+/* Takes a FETCH's answer. If pages are still wanted, no command runs before they have come too. */
+static bool collection_fill(struct router_workspace *space, struct router_row *row,
+                            struct base_bytes bytes, bool has_head)
+{
+    struct collection_bundle bundle;
+    if (!collection_bundle_read(bytes, &bundle))
+        return false;
+    if (!has_head)
+        head_set(space, row, bundle.head);
+    if (bundle.pages.size == 0 && !has_head)
+        return true;
+    struct router_pages *pages = router_workspace_pages(space, row);
+    space->size -= pages->size;
+    router_pages_fill(pages, &bundle);
+    space->size += pages->size;
+    if (pages->wanted_count > 0)
+        router_workspace_want(space, row, ROUTER_DEPTH_PAGES);
+    return true;
+}
+
 /* ---- Reading ---- */
 
 void router_workspace_want(struct router_workspace *space, struct router_row *row,
@@ -103,11 +189,17 @@ bool router_workspace_fill(struct router_workspace *space, struct router_row *ro
     bool live = result->kind != WIRE_RESULT_NIL;
     /* The commit checks only the first version, and a SWAPDB may bring that one back. */
     if (row->read != ROUTER_DEPTH_NONE && (!live || result->version != row->version) &&
-        !TORC_MUTANT(SECOND_READ_TRUSTED))
+        !TORC_MUTANT(SECOND_READ_TRUSTED) &&
+        !(TORC_MUTANT(FETCH_MIXES_VERSIONS) && row->wanted == ROUTER_DEPTH_PAGES))
         return false;
+    if (row->wanted == ROUTER_DEPTH_PAGES) {
+        row->wanted = row->read;
+        return result->kind == WIRE_RESULT_COLLECTION &&
+               collection_fill(space, row, result->bytes, true /* has_head */);
+    }
     if (row->read == ROUTER_DEPTH_NONE) {
         row->was_live = live;
-        row->had_expiry = live && result->number != 0;
+        row->stored_expiry_ms = live ? result->number : 0;
         row->version = result->version;
         row->clock = row->written && row->clock != 0 ? row->clock : clock;
     }
@@ -116,8 +208,14 @@ bool router_workspace_fill(struct router_workspace *space, struct router_row *ro
         return true;
     row->now = (struct value_row){
         .live = live, .expiry_ms = row->keeps_value ? row->now.expiry_ms : result->number};
+    if (result->kind == WIRE_RESULT_COLLECTION)
+        return collection_fill(space, row, result->bytes, false /* has_head */);
     if (result->kind == WIRE_RESULT_STAT && row->read == ROUTER_DEPTH_STAT) {
-        row->now.value.size = (size_t)base_get_le64(result->bytes.data);
+        uint64_t summary = base_get_le64(result->bytes.data);
+        if (base_summary_type(summary) == BASE_TYPE_STRING)
+            row->now.value.size = (size_t)summary;
+        else
+            row->now.summary = summary;
         return true;
     }
     base_builder_append(&row->value, result->bytes);
@@ -266,8 +364,11 @@ static void row_put(void *context, struct base_bytes key, const struct value_cha
     row->value.size = change->size;
     space->size = space->size - before.capacity + row->value.capacity;
     row->written = row->was_put = true;
-    row->now = (struct value_row){
-        .live = true, .expiry_ms = change->expiry_ms, .value = base_builder_bytes(&row->value)};
+    row->now =
+        (struct value_row){.live = true,
+                           .expiry_ms = change->expiry_ms,
+                           .value = base_builder_bytes(&row->value),
+                           .summary = change->kind == VALUE_CHANGE_EXPIRY ? row->now.summary : 0};
 }
 
 static void row_delete(void *context, struct base_bytes key)
@@ -332,12 +433,35 @@ size_t router_workspace_checks(const struct router_workspace *space, struct base
 static struct wire_op expiry_op(const struct router_row *row)
 {
     if (row->now.expiry_ms == 0 || TORC_MUTANT(COMMIT_LOSES_EXPIRY))
-        return (struct wire_op){.type = row->had_expiry ? WIRE_OP_PERSIST : WIRE_OP_APPEND,
-                                .key = row->key};
+        return (struct wire_op){
+            .type = row->stored_expiry_ms != 0 ? WIRE_OP_PERSIST : WIRE_OP_APPEND, .key = row->key};
     return (struct wire_op){.type = WIRE_OP_EXPIRE,
                             .expiry_mode = WIRE_EXPIRY_ABSOLUTE,
                             .b = row->now.expiry_ms,
                             .key = row->key};
+}
+
+/* A patch names the version that it was made for, which the commit checks too. */
+static void store_append(const struct router_workspace *space, const struct router_row *row,
+                         struct base_builder *ops)
+{
+    struct base_builder value = base_builder_empty(space->allocator);
+    router_pages_write(row->pages, row->now.value, &value);
+    struct wire_op op = {.type = row->pages->adds ? WIRE_OP_STORE_ADD : WIRE_OP_STORE,
+                         .key = row->key,
+                         .value = base_builder_bytes(&value)};
+    if (!row->pages->replaces) {
+        op.condition = WIRE_IF_VERSION;
+        op.a = row->version;
+    }
+    if (!row->pages->replaces && row->now.expiry_ms == row->stored_expiry_ms) {
+        op.expiry_mode = WIRE_EXPIRY_KEEP;
+    } else if (row->now.expiry_ms != 0) {
+        op.expiry_mode = WIRE_EXPIRY_ABSOLUTE;
+        op.b = row->now.expiry_ms;
+    }
+    router_ops_append(ops, &op);
+    base_builder_fini(&value);
 }
 
 size_t router_workspace_writes(const struct router_workspace *space, struct base_builder *ops)
@@ -348,6 +472,11 @@ size_t router_workspace_writes(const struct router_workspace *space, struct base
         struct wire_op op = {.type = WIRE_OP_PUT, .key = row->key, .value = row->now.value};
         if (!row->written || (TORC_MUTANT(COMMIT_SKIPS_DELETES) && !row->now.live))
             continue;
+        count++;
+        if (row->now.summary != 0 && !row->keeps_value) {
+            store_append(space, row, ops);
+            continue;
+        }
         if (row->keeps_value) {
             op = expiry_op(row);
         } else if (!row->now.live && (!row->was_put || (row->observed && row->was_live))) {
@@ -361,7 +490,6 @@ size_t router_workspace_writes(const struct router_workspace *space, struct base
             op.b = row->now.expiry_ms;
         }
         router_ops_append(ops, &op);
-        count++;
     }
     return count;
 }

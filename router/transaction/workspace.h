@@ -13,10 +13,16 @@
 
 #include "base/builder.h"
 #include "base/hash_table.h"
+#include "base/status.h"
 #include "value/op.h"
 
 /* How much of a key is read. Each value includes the earlier ones. */
-enum router_depth { ROUTER_DEPTH_NONE, ROUTER_DEPTH_STAT, ROUTER_DEPTH_VALUE };
+enum router_depth {
+    ROUTER_DEPTH_NONE,
+    ROUTER_DEPTH_STAT,
+    ROUTER_DEPTH_VALUE, /* The string, or the head of the collection. */
+    ROUTER_DEPTH_PAGES, /* Only wanted, and never read: a collection lacks some pages. */
+};
 
 struct router_row {
     uint32_t index;
@@ -27,10 +33,12 @@ struct router_row {
     bool written;
     /* Only its expiry was written. The value is still the stored one, and may not have been read. */
     bool keeps_value;
-    bool had_expiry;      /* By the first read. */
-    bool was_put;         /* It got a value here, whether it still has one or not. */
-    struct value_row now; /* If only STAT was read, the value has a size and no bytes. */
+    uint64_t stored_expiry_ms; /* By the first read. */
+    bool was_put;              /* It got a value here, whether it still has one or not. */
+    struct value_row now;      /* If only STAT was read, the value has a size and no bytes. */
     struct base_builder value;
+    struct router_pages *pages;   /* NULL: none. They count only while `now` is a collection. */
+    struct router_opened *opened; /* For collections.c. */
     /* The encoded CHECK of a WATCH, borrowed. If there is one, it is the row's check. */
     struct base_bytes watch;
     struct base_bytes key;
@@ -71,7 +79,7 @@ void router_workspace_want(struct router_workspace *space, struct router_row *ro
                            enum router_depth depth);
 /* The same for as much as an operation needs, which may be nothing. */
 void router_workspace_want_for(struct router_workspace *space, const struct wire_op *op);
-/* Takes the result of the GET or STAT that row->wanted asks for, and the clock of its answer. False:
+/* Takes the result of the GET, FETCH or STAT that row->wanted asks for, and the clock of its answer. False:
  * an earlier read found another version, so the workspace must not be used any more. */
 bool router_workspace_fill(struct router_workspace *space, struct router_row *row,
                            const struct wire_result *result, uint64_t clock);
@@ -96,6 +104,18 @@ void router_workspace_take_back(struct router_workspace *space, struct router_ro
                                 struct base_builder value, bool changed);
 /* Deletes `from`, and gives its value to `to` without a copy. `to` must just have been written. */
 void router_workspace_move(struct router_row *from, struct router_row *to);
+/* Returns the row's pages, which may be none yet. */
+struct router_pages *router_workspace_pages(struct router_workspace *space, struct router_row *row);
+
+/* Gets a page of the row's collection, as router_pages_get does, and wants the row if it is missing. */
+enum torc_status router_workspace_page(struct router_workspace *space, struct router_row *row,
+                                       uint64_t number, uint64_t size,
+                                       struct base_bytes *ret_page) TORC_MUST_CHECK;
+
+/* Takes the changes of a command on a collection, as a bundle. */
+void router_workspace_change(struct router_workspace *space, struct router_row *row,
+                             struct base_bytes changes, bool replaces, bool adds);
+
 /* Deletes a key, whatever it has. */
 void router_workspace_erase(struct router_row *row);
 

@@ -22,6 +22,7 @@ cc_library(
         "clock.h",
         "leader.h",
         "linger.h",
+        "listeners.h",
         "moves.h",
         "owners.h",
         "parts.h",

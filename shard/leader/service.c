@@ -43,6 +43,7 @@ enum torc_status shard_service_new(const struct shard_service_config *config,
     service->upkeep = (struct shard_upkeep){
         .allocator = allocator, .birth = birth, .map = config->map, .machine = machine};
     service->reservations = shard_reservations_new(allocator);
+    service->listeners = shard_listeners_empty(allocator);
     service->outcomes = shard_outcomes_new(allocator);
     service->answers = shard_outcomes_new(allocator);
     service->reads_free = SERVICE_READ_NONE;
@@ -75,6 +76,7 @@ void shard_service_free(struct shard_service *service)
                     sizeof(*service->groups));
     shard_transactions_free(service->txns);
     shard_reservations_free(service->reservations);
+    shard_listeners_clear(&service->listeners);
     shard_owners_free(service->owners);
     shard_moves_free(service->moves);
     list_free(service, &service->usual_reads);
@@ -298,6 +300,7 @@ static void stop_leading(struct shard_service *service, struct shard_turn *turn)
     service->leadership.stage = SHARD_FOLLOWS;
     shard_transactions_retire(service->txns);
     (void)shard_reservations_expire(service->reservations, BASE_NEVER);
+    shard_listeners_clear(&service->listeners);
     shard_moves_retire(service->moves);
     service_recover_reset(service);
     service->timed_slot = 0;
@@ -493,6 +496,12 @@ static void requeue(struct shard_service *service, const struct shard_outcome *o
         service_refuse_waiter(service, &request, detail, turn);
 }
 
+static void wake_listeners(struct shard_service *service, uint64_t token, struct shard_turn *turn)
+{
+    for (uint64_t route; shard_listeners_take(&service->listeners, token, &route);)
+        service_answer_status(service, turn, route, WIRE_WAKE, 0 /* number */, token);
+}
+
 static void take_outcomes(struct shard_service *service, struct shard_turn *turn)
 {
     shard_machine_applied(service->machine);
@@ -501,6 +510,8 @@ static void take_outcomes(struct shard_service *service, struct shard_turn *turn
     while (shard_outcomes_next(service->outcomes, &cursor, &outcome)) {
         if (outcome.kind == SHARD_ANSWERED)
             service_answer_pending(service, outcome.client, outcome.number, outcome.answer, turn);
+        else if (outcome.kind == SHARD_COLLECTION_WRITTEN)
+            wake_listeners(service, outcome.number, turn);
         else if (outcome.kind == SHARD_LOCKED)
             block(service, &outcome, turn);
         else if (outcome.kind == SHARD_DEFERRED)

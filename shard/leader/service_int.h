@@ -7,6 +7,7 @@
 #define TORC_SHARD_LEADER_SERVICE_INT_H
 
 #include "shard/leader/linger.h"
+#include "shard/leader/listeners.h"
 #include "shard/leader/moves.h"
 #include "shard/leader/pending.h"
 #include "shard/leader/reservations.h"
@@ -110,6 +111,7 @@ struct shard_service {
     struct shard_linger linger;
     bool requeued; /* A full entry has given writes back since the leader's last turn. */
     struct shard_reservations *reservations;
+    struct shard_listeners listeners;
     struct shard_transactions *txns;
     struct shard_moves *moves;
     /* Measures how long clients' writes take: the slot and start of one entry. Slot 0: none now. */

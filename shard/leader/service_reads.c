@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/mutant.h"
+#include "ring/token.h"
 #include "shard/leader/service_int.h"
 
 enum {
@@ -208,6 +209,12 @@ static enum torc_status evaluate_read(struct shard_service *service, struct serv
     enum torc_status status = shard_machine_read(service->machine, request, service->stamp.last,
                                                  &reads->hold, service->answers);
     shard_turn_add_work(turn, shard_machine_take_work(service->machine));
+    struct wire_op op;
+    for (size_t cursor = 0; status == TORC_OK && request->ops.data[0] == WIRE_OP_LISTEN &&
+                            wire_op_next(request, &cursor, &op);)
+        shard_listeners_add(&service->listeners,
+                            ring_token(op.key, service->config.machine.vnode_bits), reads->route,
+                            turn->now_ms);
     if (status == TORC_OK)
         service_show_answers(service, turn, reads->route);
     else

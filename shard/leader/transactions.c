@@ -424,6 +424,7 @@ void shard_transactions_applied(struct shard_transactions *txns,
     case SHARD_DEFERRED:
     case SHARD_VNODE_MOVES:
     case SHARD_RECOVERY:
+    case SHARD_COLLECTION_WRITTEN:
         TORC_ASSERT(!"an outcome of a transaction");
     }
 }

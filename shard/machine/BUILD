@@ -6,6 +6,7 @@ cc_library(
     name = "machine",
     srcs = glob(["*.c"]) + [
         "machine_int.h",
+        "pages.h",
         "split_rows.h",
         "txn_int.h",
     ],
@@ -38,6 +39,7 @@ cc_library(
     ],
     deps = [
         "//base",
+        "//collection",
         "//move",
         "//ring",
         "//shard/settings",

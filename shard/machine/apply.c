@@ -307,6 +307,7 @@ static enum torc_status request_check_and_run(struct shard_run *run,
     enum shard_verdict verdict = SHARD_VERDICT_RUNS;
     run->has_drafts = shard_is_guarded(run->machine);
     run->kept_size = 0;
+    run->request_work = run->machine->work;
     enum torc_status status =
         run->has_drafts ? shard_request_judge(run, request, plan->tokens, is_recorded, &verdict)
                         : TORC_OK;

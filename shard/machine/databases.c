@@ -80,7 +80,7 @@ bool shard_request_keys_fit(const struct shard_machine *machine, const struct wi
         if (swap && i == 0)
             first = op;
         if (swap && (op.type != WIRE_OP_SWAP || op.a != first.a || op.b != first.b ||
-                     base_key_table_token(op.key) != shard_vnode_first_token(machine, i)))
+                     base_key_token(op.key) != shard_vnode_first_token(machine, i)))
             return false;
     }
     return true;

@@ -1,5 +1,7 @@
+#include "base/key.h"
 #include "base/mutant.h"
 #include "shard/machine/machine_int.h"
+#include "shard/machine/pages.h"
 
 /*
  * Finds and removes expired keys. The expiry index has a row for each key with an expiry, in the
@@ -245,6 +247,8 @@ static enum torc_status removal_run(struct shard_run *run, const struct removal 
         shard_index_delete(run, item->expiry_ms, token, item->key);
         return TORC_OK;
     }
+    if (base_key_is_page(item->key))
+        return shard_garbage_free(run, item->key, item->expiry_ms);
     struct shard_row row;
     enum torc_status status = shard_row_read(run, token, item->key, &row);
     if (status != TORC_OK)
@@ -254,10 +258,13 @@ static enum torc_status removal_run(struct shard_run *run, const struct removal 
      * an entry names the new version. */
     bool is_outdated =
         !row.stored || (row.expiry_ms != item->expiry_ms && !TORC_MUTANT(REMOVAL_BLIND));
-    if (is_outdated && !TORC_MUTANT(INDEX_ROW_KEPT))
+    if (is_outdated && !TORC_MUTANT(INDEX_ROW_KEPT)) {
         shard_index_delete(run, item->expiry_ms, token, item->key);
-    else if ((!row.live && row.stored_version == item->version) || TORC_MUTANT(REMOVAL_BLIND))
+    } else if ((!row.live && row.stored_version == item->version) || TORC_MUTANT(REMOVAL_BLIND)) {
+        struct shard_discard discard = shard_discard_note(run, token, &row);
         shard_row_expire(run, token, item->key, &row);
+        shard_discard_end(run, &discard, true /* is_replaced */);
+    }
     shard_row_release(&row);
     return TORC_OK;
 }

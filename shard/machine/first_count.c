@@ -69,7 +69,7 @@ static enum torc_status space_count(struct step *step, char space)
 static enum torc_status spaces_count(struct step *step)
 {
     enum torc_status status = TORC_NOT_FOUND;
-    for (const char *space = "deg"; *space != '\0' && status == TORC_NOT_FOUND; space++)
+    for (const char *space = "cdeg"; *space != '\0' && status == TORC_NOT_FOUND; space++)
         status = space_count(step, *space);
     return status;
 }

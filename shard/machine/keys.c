@@ -1,6 +1,7 @@
 #include "shard/machine/keys.h"
 
 #include "base/assert.h"
+#include "base/key.h"
 #include "move/entry.h"
 
 /* The second byte of the state row. 0: the group has not applied GENESIS. */
@@ -29,7 +30,8 @@ void shard_key_space_end_write(uint8_t at[SHARD_KEY_SPACE_SIZE], char letter, ui
 
 bool shard_key_is_data(struct base_bytes state_key, uint32_t *ret_group)
 {
-    if (state_key.size <= SHARD_KEY_DATA_SIZE || state_key.data[0] != 'd')
+    if (state_key.size <= SHARD_KEY_DATA_SIZE ||
+        (state_key.data[0] != 'd' && state_key.data[0] != SHARD_PAGE_SPACE))
         return false;
     *ret_group = base_get_be32(state_key.data + 1);
     return true;
@@ -38,7 +40,7 @@ bool shard_key_is_data(struct base_bytes state_key, uint32_t *ret_group)
 void shard_key_data_write(uint8_t *at, uint32_t group, uint64_t token, struct base_bytes key)
 {
     TORC_ASSERT(key.size > 0);
-    key_head(at, 'd', group);
+    key_head(at, base_key_is_page(key) ? SHARD_PAGE_SPACE : 'd', group);
     base_put_be64(at + 5, token);
     memcpy(at + SHARD_KEY_DATA_SIZE, key.data, key.size);
 }
@@ -247,6 +249,16 @@ static enum torc_status split_head_read(struct base_bytes bytes, struct shard_da
     return TORC_OK;
 }
 
+/* The row of a collection: u64 version, u64 HEAD_MARK, the head, u64 expiry. So the value begins where
+ * that of a string does. */
+#define HEAD_MARK UINT64_MAX
+
+void shard_data_mark_head(uint8_t *row, size_t value_size)
+{
+    memcpy(row + SHARD_DATA_HEAD_SIZE + value_size, row + 8, SHARD_HEAD_TAIL_SIZE);
+    base_put_le64(row + 8, HEAD_MARK);
+}
+
 enum torc_status shard_data_read(struct base_bytes bytes, struct shard_data *ret_data)
 {
     if (shard_data_is_split(bytes))
@@ -259,6 +271,11 @@ enum torc_status shard_data_read(struct base_bytes bytes, struct shard_data *ret
         .value =
             base_bytes_of(bytes.data + SHARD_DATA_HEAD_SIZE, bytes.size - SHARD_DATA_HEAD_SIZE),
     };
+    if (data.expiry_ms == HEAD_MARK && data.value.size > SHARD_HEAD_TAIL_SIZE) {
+        data.is_head = true;
+        data.value.size -= SHARD_HEAD_TAIL_SIZE;
+        data.expiry_ms = base_get_le64(data.value.data + data.value.size);
+    }
     if (data.version == 0 || data.expiry_ms > INT64_MAX)
         return TORC_DAMAGED;
     *ret_data = data;

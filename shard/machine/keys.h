@@ -30,6 +30,9 @@ enum {
     SHARD_STATE_VERSION = 1, /* First byte of all values but those of DATA and INDEX. */
     SHARD_DATA_HEAD_SIZE = 16,
     SHARD_SPLIT_HEAD_SIZE = 40, /* The whole row of a key whose value is split. */
+    SHARD_HEAD_TAIL_SIZE = 8,   /* Behind the head of a collection. */
+    SHARD_PAGE_SPACE = 'c',
+    SHARD_LEVEL_COLLECTIONS = 11,
     SHARD_INDEX_SIZE = 8,
     SHARD_STATE_SIZE = 48,
     SHARD_SETTINGS_SIZE = 24,
@@ -41,11 +44,12 @@ enum {
 
 /* ---- Keys ---- */
 
-/* The first bytes of a group's keys, ascending: pieces, clients' keys, expiry index, the group's own
+/* The first bytes of a group's keys, ascending: pieces, pages, clients' keys, expiry index, the group's own
  * rows. All that copies, checks or deletes a whole group goes by this list. */
-#define SHARD_KEY_SPACES "bdeg"
+#define SHARD_KEY_SPACES "bcdeg"
 
-/* Each function writes exactly the size above, and then the client's key if there is one. */
+/* Each function writes exactly the size above, and then the client's key if there is one. The key
+ * of a page gets its own space. */
 
 void shard_key_data_write(uint8_t *at, uint32_t group, uint64_t token, struct base_bytes key);
 void shard_key_index_write(uint8_t *at, uint32_t group, uint64_t expiry_ms, uint64_t token,
@@ -78,7 +82,7 @@ void shard_key_letter_write(uint8_t first[SHARD_KEY_STATE_SIZE], uint8_t end[SHA
 void shard_key_space_write(uint8_t at[SHARD_KEY_SPACE_SIZE], char letter, uint32_t group);
 void shard_key_space_end_write(uint8_t at[SHARD_KEY_SPACE_SIZE], char letter, uint32_t group);
 
-/* Returns true if a client's row has this key, and gets its group. Checks nothing else. */
+/* Returns true if a client's row or a page has this key, and gets its group. Checks nothing else. */
 bool shard_key_is_data(struct base_bytes state_key, uint32_t *ret_group);
 /* Split a key into its parts. The caller knows its kind from where it was found. TORC_DAMAGED: the
  * key is not valid. */
@@ -106,8 +110,11 @@ struct shard_data { /* A client's key. */
     /* Not 0: the value is split into pieces of this size (pieces.h), and `value` has only a size. */
     uint32_t piece_size;
     uint64_t pieces_hash;
+    bool is_head; /* `value` is the head of a collection (collection/head.h). */
 };
 void shard_data_head_write(uint8_t at[SHARD_DATA_HEAD_SIZE], uint64_t version, uint64_t expiry_ms);
+/* Makes a row that was written with shard_data_head_write that of a collection. It grows by its tail. */
+void shard_data_mark_head(uint8_t *row, size_t value_size);
 void shard_split_head_write(uint8_t at[SHARD_SPLIT_HEAD_SIZE], const struct shard_data *head);
 /* Returns true if a key's row, or a change in a prepared row, begins with the head of a split value. */
 bool shard_data_is_split(struct base_bytes bytes);

@@ -9,6 +9,7 @@
  * Keys of the state (first byte, then big-endian numbers, so that byte order is their order):
  *
  *     'b' group32 token64 ...            a piece of a split value: see shard/machine/pieces.h
+ *     'c' group32 token64 page           as 'd': a page of a collection; see shard/machine/pages.h
  *     'd' group32 token64 key            u64 version, u64 expiry ms (0 none), value; or a head
  *     'e' group32 expiry64 token64 key   u64 version                          the expiry index
  *     'g' group32 'a'                    applied slot, barrier, clock, state hash (one value)
@@ -94,6 +95,7 @@ enum shard_outcome_kind {
     SHARD_VNODE_MOVES,   /* An entry about the moving vnode `number` was applied. It did nothing if
                            the vnode was not in the state that the entry needs. */
     SHARD_RECOVERY,      /* An entry RECOVER of the run `number` was applied. */
+    SHARD_COLLECTION_WRITTEN, /* The key with the token `number` is or was a collection. */
 };
 struct shard_outcome {
     enum shard_outcome_kind kind;

@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "base/builder.h"
 #include "base/hlc.h"
+#include "base/key.h"
 #include "ring/token.h"
 #include "shard/machine/arrivals.h"
 #include "shard/machine/database_table.h"
@@ -42,6 +43,8 @@ struct shard_vnodes_watch {
 struct shard_deletion {
     uint32_t vnode;
     uint64_t token;
+    uint8_t page[SHARD_KEY_DATA_SIZE +
+                 BASE_KEY_PAGE_SIZE]; /* The same for pages: a key of the state. */
 };
 
 /* Number of rows that were deleted in the current period of the group's clock, and in the one
@@ -141,6 +144,11 @@ struct shard_unfinished {
     size_t groups_size;
 };
 
+/* The pages that an entry has freed so far, and about their size (pages.h). */
+struct shard_freed {
+    uint64_t count, size;
+};
+
 /* The context in which a request or an internal operation runs. */
 struct shard_run {
     struct shard_machine *machine;
@@ -157,12 +165,14 @@ struct shard_run {
     uint64_t records_bytes_max;        /* The limit that the entry names. 0: none. */
     bool key_is_new;                   /* No row is stored for the key that is being written. */
     bool has_drafts;                   /* The request's large rows may stay in drafts. */
-    size_t kept_size;      /* Bytes that it has put into drafts only to read them again. */
-    uint64_t clock;        /* The current operation's tick. If it writes, the row's version. */
-    uint64_t stamp;        /* For reads: the clock that an entry would get now. Otherwise 0. */
-    size_t values_left;    /* Bytes of values that the answer may still take. */
-    bool is_bounded;       /* WIRE_REQUEST_BOUNDED. */
-    bool read_overdue;     /* It has read a key that only a lock keeps from expiring. */
+    size_t kept_size;   /* Bytes that it has put into drafts only to read them again. */
+    uint64_t clock;     /* The current operation's tick. If it writes, the row's version. */
+    uint64_t stamp;     /* For reads: the clock that an entry would get now. Otherwise 0. */
+    size_t values_left; /* Bytes of values that the answer may still take. */
+    bool is_bounded;    /* WIRE_REQUEST_BOUNDED. */
+    bool read_overdue;  /* It has read a key that only a lock keeps from expiring. */
+    bool has_written_pages;
+    struct shard_freed freed;
     size_t answer_at;      /* Where the answer that is being written begins in `outcomes`. */
     uint16_t result_count; /* Number of results in that answer. */
 };
@@ -212,10 +222,15 @@ struct shard_needs {
     uint64_t clock;                  /* About the clock at which the operations will run. */
     uint64_t pieces_size;            /* Bytes of the pieces that were named. */
     uint64_t deletion_count;         /* Deletions that were named. */
-    bool is_missing;                 /* A row is not in memory. */
+    struct shard_freed freed;
+    bool is_missing; /* A row is not in memory. */
 };
 
 void shard_needs_row(struct shard_needs *needs, struct base_bytes state_key);
+
+/* The same, and returns true if the row is in memory and exists. Release it if it has a handle. */
+bool shard_needs_find(struct shard_needs *needs, struct base_bytes key,
+                      struct store_value *ret_row);
 /* For a client's request, as shard_request_stored returns it. */
 void shard_needs_request(struct shard_needs *needs, const struct wire_request *stored);
 /* For one of the leader's own operations. */
@@ -252,6 +267,8 @@ struct shard_row {
      * value `value` has only the size, until shard_row_load gives it bytes from value_at on. */
     struct shard_data split;
     size_t value_at;
+    /* The stored head if the key is a collection, even if it has expired. Borrowed as `value` is. */
+    struct base_bytes head;
     struct store_value held;
     enum shard_draft_state
         draft; /* The state of the row's draft. HEAD: `value` may have only a size. */
@@ -279,6 +296,10 @@ uint8_t *shard_row_value(struct shard_run *run, size_t size);
  * row was not read (a blind write), so its place in the expiry index stays behind. */
 void shard_row_put(struct shard_run *run, uint64_t token, struct base_bytes key,
                    const struct shard_row *old, uint64_t expiry_ms, size_t value_size);
+/* The same for the head of a collection. */
+void shard_row_put_head(struct shard_run *run, uint64_t token, struct base_bytes key,
+                        const struct shard_row *old, uint64_t expiry_ms, size_t head_size);
+
 /* Writes the row whose value an operation has patched. A large one is only changed in its draft. */
 void shard_row_patch(struct shard_run *run, uint64_t token, struct base_bytes key,
                      const struct shard_row *old, const struct value_change *value);
@@ -428,6 +449,14 @@ shard_fits_function shard_op_fits;
  * on one. TORC_OK, TORC_DAMAGED, TORC_STALE, TORC_IO. */
 enum torc_status shard_op_run(struct shard_run *run, const struct wire_op *op,
                               uint64_t token) TORC_MUST_CHECK;
+/* The operations ON_PAGES (collections.c). Statuses as above. */
+enum torc_status shard_collection_run(struct shard_run *run, const struct wire_op *op,
+                                      uint64_t token) TORC_MUST_CHECK;
+
+/* Names the pages that such an operation will read, if its key has this head. */
+void shard_collection_name(struct shard_needs *needs, const struct wire_op *op, uint64_t token,
+                           struct base_bytes head);
+
 /* SCAN, COUNT and CLEAR. */
 shard_run_function shard_walk_run;
 
@@ -480,6 +509,10 @@ struct shard_vnode_range {
 };
 void shard_vnode_range(const struct shard_machine *machine, uint32_t vnode, uint64_t token,
                        struct shard_vnode_range *ret_range);
+/* The same for the pages of its collections. */
+void shard_vnode_page_range(const struct shard_machine *machine, uint32_t vnode,
+                            struct shard_vnode_range *ret_range);
+
 /* Notes that a key of the vnode was deleted, or expired, at `clock`. */
 void shard_vnode_deleted(struct shard_run *run, uint32_t vnode, uint64_t clock);
 /* Stores a vnode after an entry has changed it. `before` is its previous state. */

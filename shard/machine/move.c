@@ -1,3 +1,4 @@
+#include "base/key.h"
 #include "base/mutant.h"
 #include "shard/machine/machine_int.h"
 #include "shard/machine/merge.h"
@@ -25,7 +26,7 @@ static bool rows_fit(const struct shard_machine *machine, const struct move_entr
     struct move_row row;
     for (size_t cursor = 0; move_row_next(entry->rows, &cursor, &row);) {
         if (ring_vnode(ring_token(row.key, vnode_bits), vnode_bits) != entry->vnode ||
-            shard_expired(row.expiry_ms, row.version))
+            shard_expired(row.expiry_ms, row.version) || (row.is_head && row.value.size == 0))
             return false;
     }
     return true;
@@ -83,7 +84,8 @@ static enum torc_status row_take(struct shard_run *run, struct shard_arrival *ar
             memcpy(value, row->value.data, row->value.size);
         run->clock = row->version;
         run->key_is_new = is_new;
-        shard_row_put(run, token, row->key, &old, row->expiry_ms, row->value.size);
+        (row->is_head ? shard_row_put_head : shard_row_put)(run, token, row->key, &old,
+                                                            row->expiry_ms, row->value.size);
         run->key_is_new = false;
     } else if (old.stored) {
         shard_row_drop(run, token, row->key, &old);
@@ -212,11 +214,39 @@ static enum torc_status gone_collect(struct shard_machine *machine, struct shard
     return TORC_OK;
 }
 
-/* Does that for a vnode. `merge` says where the rows come from. */
+static uint64_t page_count(const struct shard_machine *machine, uint32_t vnode)
+{
+    return shard_sums_of_part(machine->sums, shard_part_of_pages(vnode, machine->config.vnode_bits))
+        .rows;
+}
+
+/* Lists the next pages to delete. They all have one token, so the search goes on at the last one's key. */
+static enum torc_status gone_pages_find(struct shard_machine *machine, uint32_t vnode,
+                                        struct shard_merge merge, size_t *ret_size)
+{
+    const struct shard_deletion *deletion = &machine->deletion;
+    struct shard_vnode_range range;
+    shard_vnode_page_range(machine, vnode, &range);
+    merge.end = base_bytes_of(range.end, range.end_size);
+    shard_merge_seek(&merge, deletion->vnode == vnode && deletion->page[0] != 0
+                                 ? base_bytes_of(deletion->page, sizeof(deletion->page))
+                                 : base_bytes_of(range.first, sizeof(range.first)));
+    enum torc_status status = gone_collect(machine, &merge, ret_size);
+    shard_merge_close(&merge);
+    return status;
+}
+
+/* Does that for a vnode: first for its pages, then for its keys. `merge` says where the rows come from. */
 static enum torc_status gone_find(struct shard_machine *machine, uint32_t vnode,
                                   struct shard_merge merge, size_t *ret_size)
 {
     struct shard_vnode_range range;
+    if (page_count(machine, vnode) > 0 || (machine->state.level >= SHARD_LEVEL_COLLECTIONS &&
+                                           !shard_sums_first_count(machine->sums)->is_done)) {
+        enum torc_status status = gone_pages_find(machine, vnode, merge, ret_size);
+        if (status != TORC_NOT_FOUND || *ret_size > 0)
+            return status == TORC_NOT_FOUND ? TORC_OK : status;
+    }
     shard_vnode_range(machine, vnode,
                       machine->deletion.vnode == vnode ? machine->deletion.token : 0, &range);
     merge.end = base_bytes_of(range.end, range.end_size);
@@ -255,7 +285,10 @@ static void gone_drop(struct shard_run *run, size_t size)
         uint64_t token = base_get_le64(at);
         struct shard_row old = {.stored = true, .expiry_ms = base_get_le64(at + 8)};
         size_t key_size = base_get_le16(at + 16);
-        shard_row_drop(run, token, base_bytes_of(at + GONE_HEAD_SIZE, key_size), &old);
+        struct base_bytes key = base_bytes_of(at + GONE_HEAD_SIZE, key_size);
+        shard_row_drop(run, token, key, &old);
+        if (base_key_is_page(key))
+            shard_key_data_write(machine->deletion.page, machine->config.group, token, key);
         machine->deletion.token = token;
         cursor += GONE_HEAD_SIZE + key_size;
     }
@@ -277,7 +310,8 @@ static enum torc_status delete_run(struct shard_run *run, uint32_t vnode)
         return TORC_OK;
     /* Rows that the iteration has missed would come back to life when the vnode returns. */
     if (!shard_sum_equal(shard_sums_of_part(machine->sums, SHARD_PART_VNODES + vnode),
-                         (struct shard_sum){0})) {
+                         (struct shard_sum){0}) ||
+        page_count(machine, vnode) > 0) {
         shard_sums_note_mismatch(machine->sums);
         return TORC_DAMAGED;
     }

@@ -1,3 +1,5 @@
+#include "base/key.h"
+#include "shard/machine/pages.h"
 #include "shard/machine/split_rows.h"
 #include "shard/machine/txn_int.h"
 
@@ -13,8 +15,7 @@
  * until nothing is missing.
  */
 
-/* Returns true if the row is in memory and exists. Release it if it has a handle. */
-static bool row_find(struct shard_needs *needs, struct base_bytes key, struct store_value *ret_row)
+bool shard_needs_find(struct shard_needs *needs, struct base_bytes key, struct store_value *ret_row)
 {
     *ret_row = (struct store_value){0};
     enum torc_status status =
@@ -37,7 +38,7 @@ static void row_release(struct store_value *row)
 void shard_needs_row(struct shard_needs *needs, struct base_bytes state_key)
 {
     struct store_value row;
-    if (row_find(needs, state_key, &row))
+    if (shard_needs_find(needs, state_key, &row))
         row_release(&row);
 }
 
@@ -74,17 +75,26 @@ void shard_machine_expect(struct shard_machine *machine, const struct wire_reque
     }
 }
 
-static struct named_key key_name(struct shard_needs *needs, struct base_bytes key)
+/* `op` is the operation on the key, or NULL. */
+static struct named_key key_name_for(struct shard_needs *needs, struct base_bytes key,
+                                     const struct wire_op *op)
 {
     struct named_key named = key_locate(needs->machine, key);
     struct store_value row;
-    if (!row_find(needs, named.state_key, &row))
+    if (!shard_needs_find(needs, named.state_key, &row))
         return named;
     if (shard_data_read(row.bytes, &named.stored) != TORC_OK) /* The run will report it. */
         named.stored = (struct shard_data){0};
+    if (named.stored.is_head && op != NULL && wire_op_info(op->type)->kind == WIRE_KIND_PAGES)
+        shard_collection_name(needs, op, named.token, named.stored.value);
     named.stored.value.data = NULL;
     row_release(&row);
     return named;
+}
+
+static struct named_key key_name(struct shard_needs *needs, struct base_bytes key)
+{
+    return key_name_for(needs, key, NULL);
 }
 
 /* Names the key's row in the expiry index, unless `expiry_ms` is 0. */
@@ -128,10 +138,11 @@ static uint64_t new_expiry_ms(const struct shard_needs *needs, const struct wire
 
 static void key_op_name(struct shard_needs *needs, const struct wire_op *op)
 {
-    struct named_key named = key_name(needs, op->key);
-    if (wire_op_info(op->type)->kind != WIRE_KIND_KEY)
+    struct named_key named = key_name_for(needs, op->key, op);
+    enum wire_op_kind kind = wire_op_info(op->type)->kind;
+    if (kind != WIRE_KIND_KEY && kind != WIRE_KIND_PAGES)
         return;
-    if (named.stored.piece_size != 0 &&
+    if (kind == WIRE_KIND_KEY && named.stored.piece_size != 0 &&
         needs->pieces_size < shard_work_max(needs->machine->config.work_max))
         shard_split_name(needs, named.state_key, &named.stored, op,
                          needs->machine->settings.limits.request_size_max);
@@ -207,7 +218,8 @@ static void end_name(struct shard_needs *needs, const struct txn_attempt *attemp
     attempt_name(needs, SHARD_ATTEMPT_ENDED, attempt);
     if (txn_participant_precommitted(needs->machine->participant, attempt))
         attempt_name(needs, SHARD_ATTEMPT_PRECOMMITTED, attempt);
-    if (!row_find(needs, attempt_key(needs->machine, SHARD_ATTEMPT_PREPARED, attempt, &key), &row))
+    if (!shard_needs_find(needs, attempt_key(needs->machine, SHARD_ATTEMPT_PREPARED, attempt, &key),
+                          &row))
         return;
     if (commits && shard_prepared_read(row.bytes, &prepared) == TORC_OK) {
         for (size_t at = 0; shard_prepared_change_next(prepared.changes, &at, &change);)
@@ -254,7 +266,10 @@ static void removal_name(struct shard_needs *needs, struct base_bytes value)
     for (size_t cursor = 0; shard_removal_key_next(value, &cursor, &key, &expiry_ms);) {
         struct named_key named = key_name(needs, key);
         index_name(needs, &named, expiry_ms);
-        deletion_rows_name(needs, &named);
+        if (base_key_is_page(key))
+            shard_garbage_name(needs, key);
+        else
+            deletion_rows_name(needs, &named);
     }
 }
 

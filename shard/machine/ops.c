@@ -1,3 +1,5 @@
+#include "collection/head.h"
+#include "shard/machine/pages.h"
 #include "shard/machine/txn_int.h"
 #include "value/op.h"
 
@@ -10,7 +12,10 @@ enum { READ_SIZE_MAX = 64 << 20 }; /* For WIRE_REQUEST_BOUNDED. */
 
 static struct value_row value_of(const struct shard_row *row)
 {
-    return (struct value_row){row->live, row->version, row->expiry_ms, row->value, row->value_at};
+    return (struct value_row){
+        row->live,      row->version,
+        row->expiry_ms, row->value,
+        row->value_at,  row->live && row->head.size > 0 ? collection_head_summary(row->head) : 0};
 }
 
 bool shard_op_holds(const struct wire_op *op, const struct shard_row *row)
@@ -27,8 +32,10 @@ struct key_run {
     const struct wire_op *op;
     uint64_t token;
     struct shard_row row;
-    const struct shard_row *old; /* `row` after a get. NULL: the write is blind. */
-    enum torc_status status;     /* Why the row is missing. */
+    const struct shard_row *old;  /* `row` after a get. NULL: the write is blind. */
+    enum torc_status status;      /* Why the row is missing. */
+    struct shard_discard discard; /* The pages of the old row, */
+    bool is_replaced;             /* and whether they must go. */
 };
 
 static enum value_status row_get(void *context, struct base_bytes key, enum value_use use,
@@ -42,6 +49,8 @@ static enum value_status row_get(void *context, struct base_bytes key, enum valu
     if (at->status != TORC_OK)
         return VALUE_MISSING;
     at->old = &at->row;
+    if (at->row.head.size > 0 && wire_op_writes(at->op->type))
+        at->discard = shard_discard_note(at->run, at->token, &at->row);
     *ret_row = value_of(&at->row);
     return VALUE_OK;
 }
@@ -54,7 +63,8 @@ static uint8_t *row_room(void *context, size_t size)
 
 static void row_put(void *context, struct base_bytes key, const struct value_change *change)
 {
-    const struct key_run *at = context;
+    struct key_run *at = context;
+    at->is_replaced = change->kind != VALUE_CHANGE_EXPIRY;
     if (change->kind == VALUE_CHANGE_WHOLE)
         shard_row_put(at->run, at->token, key, at->old, change->expiry_ms, change->size);
     else
@@ -63,7 +73,8 @@ static void row_put(void *context, struct base_bytes key, const struct value_cha
 
 static void row_delete(void *context, struct base_bytes key)
 {
-    const struct key_run *at = context;
+    struct key_run *at = context;
+    at->is_replaced = true;
     shard_row_delete(at->run, at->token, key, at->old);
 }
 
@@ -98,8 +109,15 @@ static enum torc_status key_op_run(struct shard_run *run, const struct wire_op *
                               .clock = run->clock,
                               .value_size_max = run->machine->settings.limits.value_size_max,
                               .values_left = run->values_left};
+    /* A blind write must not leave the pages of a collection without an owner. */
+    if (op->type == WIRE_OP_PUT && shard_pages_may_exist(run, token) &&
+        value_op_is_blind(&value, op) &&
+        row_get(&at, op->key, VALUE_USE_HEAD, &(struct value_row){0}) != VALUE_OK)
+        return at.status;
     if (value_op_run(&value, op) == VALUE_MISSING)
         return at.status;
+    if (at.discard.references.size > 0)
+        shard_discard_end(run, &at.discard, at.is_replaced);
     run->values_left = value.values_left;
     run->machine->work += value.work;
     shard_row_release(&at.row);
@@ -134,6 +152,7 @@ struct functions {
 };
 
 #define FUNCTIONS_OF_ON_KEY(use, cost, run)     NULL, NULL
+#define FUNCTIONS_OF_ON_PAGES()                 NULL, NULL
 #define FUNCTIONS_OF_ON_GROUP(kind, run)        NULL, run
 #define FUNCTIONS_OF_BY_LEADER(kind, fits, run) fits, run
 
@@ -150,6 +169,8 @@ bool shard_op_fits(const struct shard_machine *machine, const struct wire_op *op
 
 enum torc_status shard_op_run(struct shard_run *run, const struct wire_op *op, uint64_t token)
 {
+    if (wire_op_info(op->type)->kind == WIRE_KIND_PAGES)
+        return shard_collection_run(run, op, token);
     if (functions[op->type].run == NULL)
         return key_op_run(run, op, token);
     if (wire_op_info(op->type)->kind == WIRE_KIND_WALK)

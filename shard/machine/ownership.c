@@ -99,6 +99,17 @@ void shard_vnode_range(const struct shard_machine *machine, uint32_t vnode, uint
     ret_range->end_size = SHARD_KEY_DATA_SIZE;
 }
 
+void shard_vnode_page_range(const struct shard_machine *machine, uint32_t vnode,
+                            struct shard_vnode_range *ret_range)
+{
+    uint64_t token = shard_vnode_first_token(machine, vnode);
+    shard_key_space_write(ret_range->first, SHARD_PAGE_SPACE, machine->config.group);
+    shard_key_space_write(ret_range->end, SHARD_PAGE_SPACE, machine->config.group);
+    base_put_be64(ret_range->first + SHARD_KEY_SPACE_SIZE, token);
+    base_put_be64(ret_range->end + SHARD_KEY_SPACE_SIZE, token + 1);
+    ret_range->end_size = SHARD_KEY_DATA_SIZE;
+}
+
 static void vnode_write(struct shard_run *run, uint32_t vnode)
 {
     uint8_t key[SHARD_KEY_VNODE_SIZE];

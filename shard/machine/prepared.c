@@ -58,7 +58,8 @@ bool shard_prepared_change_next(struct base_bytes changes, size_t *cursor,
     *cursor += SHARD_PREPARED_CHANGE_SIZE + key_size + row_size;
     if (shard_data_is_split(base_bytes_of(row, row_size)))
         return split_change_read(base_bytes_of(row, row_size), ret_change);
-    return ret_change->data.expiry_ms <= SHARD_ROW_DELETED_MS;
+    return ret_change->data.expiry_ms <= SHARD_ROW_DELETED_MS ||
+           shard_data_read(base_bytes_of(row, row_size), &ret_change->data) == TORC_OK;
 }
 
 enum torc_status shard_prepared_read(struct base_bytes bytes, struct shard_prepared *ret_prepared)

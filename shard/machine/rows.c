@@ -1,3 +1,4 @@
+#include "base/key.h"
 #include "base/mutant.h"
 #include "shard/machine/split_rows.h"
 
@@ -55,6 +56,11 @@ static bool row_read_tentative(struct shard_run *run, uint64_t token, struct bas
         row.value =
             base_bytes_of(bytes.data + SHARD_DATA_HEAD_SIZE, bytes.size - SHARD_DATA_HEAD_SIZE);
     }
+    struct shard_data data;
+    if (expiry_ms > SHARD_ROW_DELETED_MS && shard_data_read(bytes, &data) == TORC_OK) {
+        row.expiry_ms = data.expiry_ms;
+        row.head = row.value = data.value;
+    }
     *ret_row = row;
     return true;
 }
@@ -103,7 +109,7 @@ static enum torc_status data_get(struct shard_run *run, struct base_bytes state_
     TORC_ASSERT(status == TORC_OK || status == TORC_NOT_FOUND || status == TORC_IO);
     if (status == TORC_OK)
         status = shard_data_read(row->held.bytes, ret_data);
-    if (status == TORC_OK &&
+    if (status == TORC_OK && !ret_data->is_head &&
         (ret_data->piece_size != 0 ? run->has_drafts : needs_draft(run, ret_data->value.size)))
         row->draft = draft_make(run, state_key, ret_data, use);
     return status;
@@ -135,6 +141,8 @@ enum torc_status shard_row_read_for(struct shard_run *run, uint64_t token, struc
     row.expiry_ms = data.expiry_ms;
     if (data.piece_size != 0)
         row.split = data;
+    if (data.is_head)
+        row.head = data.value;
     if (shard_expired(data.expiry_ms, shard_expiry_clock(run, key, run->clock))) {
         row_set_absent(run, token, &row);
     } else {
@@ -184,13 +192,15 @@ void shard_row_release(struct shard_row *row)
 uint8_t *shard_row_value(struct shard_run *run, size_t size)
 {
     struct shard_machine *machine = run->machine;
-    return base_builder_resize(&machine->value, SHARD_DATA_HEAD_SIZE + size) + SHARD_DATA_HEAD_SIZE;
+    return base_builder_resize(&machine->value,
+                               SHARD_DATA_HEAD_SIZE + size + SHARD_HEAD_TAIL_SIZE) +
+           SHARD_DATA_HEAD_SIZE;
 }
 
 /* Reports the key to the leader if it copies the vnode to another group. */
 static void report_written(const struct shard_run *run, uint64_t token, struct base_bytes key)
 {
-    if (run->machine->watch.count > 0)
+    if (run->machine->watch.count > 0 && !(TORC_MUTANT(PAGE_NOT_REPORTED) && base_key_is_page(key)))
         shard_vnode_written(run->machine, token, key);
 }
 
@@ -204,7 +214,8 @@ static void draft_drop(struct shard_run *run, struct base_bytes state_key)
 
 static void row_store(struct shard_run *run, struct base_bytes state_key, struct base_bytes row)
 {
-    if (run->tentative != NULL)
+    if (run->tentative != NULL &&
+        !(TORC_MUTANT(PREPARE_WRITES_PAGES) && state_key.data[0] == SHARD_PAGE_SPACE))
         store_batch_put(run->tentative, state_key, row);
     else
         shard_split_put(run, state_key, row);
@@ -223,8 +234,17 @@ static void row_written(struct shard_run *run, uint64_t token, struct base_bytes
         shard_index_put(run, expiry_ms, token, key);
 }
 
-void shard_row_put(struct shard_run *run, uint64_t token, struct base_bytes key,
-                   const struct shard_row *old, uint64_t expiry_ms, size_t value_size)
+/* Lets the leader wake the routers whose clients wait for the key. */
+static void collection_written(struct shard_run *run, uint64_t token)
+{
+    if (run->tentative == NULL)
+        shard_outcomes_add(run->outcomes, &(struct shard_outcome){.kind = SHARD_COLLECTION_WRITTEN,
+                                                                  .number = token});
+}
+
+static void row_put(struct shard_run *run, uint64_t token, struct base_bytes key,
+                    const struct shard_row *old, uint64_t expiry_ms, size_t value_size,
+                    bool is_head)
 {
     struct shard_machine *machine = run->machine;
     TORC_ASSERT(machine->value.capacity >= SHARD_DATA_HEAD_SIZE + value_size);
@@ -236,6 +256,12 @@ void shard_row_put(struct shard_run *run, uint64_t token, struct base_bytes key,
     }
     TORC_ASSERT(expiry_ms == 0 || !shard_expired(expiry_ms, run->clock));
     shard_data_head_write(machine->value.data, run->clock, expiry_ms);
+    if (is_head) {
+        shard_data_mark_head(machine->value.data, value_size);
+        value_size += SHARD_HEAD_TAIL_SIZE;
+    }
+    if (is_head || (old != NULL && old->head.size > 0))
+        collection_written(run, token);
     struct base_bytes state_key = data_key(machine, token, key);
     draft_drop(run, state_key);
     row_store(run, state_key,
@@ -243,11 +269,28 @@ void shard_row_put(struct shard_run *run, uint64_t token, struct base_bytes key,
     row_written(run, token, key, old, expiry_ms);
 }
 
+void shard_row_put(struct shard_run *run, uint64_t token, struct base_bytes key,
+                   const struct shard_row *old, uint64_t expiry_ms, size_t value_size)
+{
+    row_put(run, token, key, old, expiry_ms, value_size, false /* is_head */);
+}
+
+void shard_row_put_head(struct shard_run *run, uint64_t token, struct base_bytes key,
+                        const struct shard_row *old, uint64_t expiry_ms, size_t head_size)
+{
+    row_put(run, token, key, old, expiry_ms, head_size, true /* is_head */);
+}
+
 void shard_row_patch(struct shard_run *run, uint64_t token, struct base_bytes key,
                      const struct shard_row *old, const struct value_change *value)
 {
     struct shard_machine *machine = run->machine;
     size_t old_size = old->value.size;
+    if (old->live && old->head.size > 0) { /* Only its expiry changes. */
+        memcpy(shard_row_value(run, old_size), old->head.data, old_size);
+        shard_row_put_head(run, token, key, old, value->expiry_ms, old_size);
+        return;
+    }
     if (shard_row_is_split(old)) {
         shard_split_patch(run, data_key(machine, token, key), value);
         row_written(run, token, key, old, value->expiry_ms);
@@ -335,7 +378,8 @@ uint64_t shard_rows_deleted_lately(const struct shard_machine *machine)
 void shard_row_drop(struct shard_run *run, uint64_t token, struct base_bytes key,
                     const struct shard_row *old)
 {
-    deletion_count(run->machine);
+    if (!base_key_is_page(key)) /* Walks never step over pages. */
+        deletion_count(run->machine);
     report_written(run, token, key);
     shard_run_delete(run, data_key(run->machine, token, key));
     if (old != NULL && old->stored && old->expiry_ms != 0)
@@ -356,6 +400,10 @@ static void row_remove(struct shard_run *run, uint64_t token, struct base_bytes 
         return;
     }
     shard_row_drop(run, token, key, old);
+    if (base_key_is_page(key)) /* No client can watch it. */
+        return;
+    if (old != NULL && old->head.size > 0)
+        collection_written(run, token);
     shard_deleted_keys_add(run, key, clock);
     shard_vnode_deleted(run, ring_vnode(token, run->machine->config.vnode_bits), clock);
 }

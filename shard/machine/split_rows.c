@@ -27,7 +27,8 @@ static uint64_t larger(uint64_t a, uint64_t b)
 /* ---- Writing ---- */
 
 /* Only a write that the sums cover reads the row that it replaces, and so finds its pieces. Hence no
- * value is split before the first count has ended. A table of databases is read only as a whole. */
+ * value is split before the first count has ended. Tables of databases and pages are read only as a
+ * whole, and so are the heads of collections. */
 static bool must_split(const struct shard_machine *machine, struct base_bytes state_key,
                        size_t value_size)
 {
@@ -37,7 +38,7 @@ static bool must_split(const struct shard_machine *machine, struct base_bytes st
     struct base_bytes key =
         base_bytes_of(state_key.data + SHARD_KEY_DATA_SIZE, state_key.size - SHARD_KEY_DATA_SIZE);
     return shard_sums_first_count(machine->sums)->is_done &&
-           base_key_read(key).kind != BASE_KEY_TABLE;
+           base_key_read(key).kind != BASE_KEY_TABLE && !base_key_is_page(key);
 }
 
 static void head_put(struct shard_run *run, struct base_bytes state_key,
@@ -52,7 +53,8 @@ void shard_split_put(struct shard_run *run, struct base_bytes state_key, struct 
 {
     struct shard_machine *machine = run->machine;
     struct shard_data head;
-    if (!must_split(machine, state_key, row.size - SHARD_DATA_HEAD_SIZE)) {
+    if (!must_split(machine, state_key, row.size - SHARD_DATA_HEAD_SIZE) ||
+        (shard_data_read(row, &head) == TORC_OK && head.is_head)) {
         shard_run_put(run, state_key, row);
         return;
     }

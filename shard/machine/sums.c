@@ -74,6 +74,9 @@ uint32_t shard_part_of(struct base_bytes key, unsigned vnode_bits)
     if (key.data[0] == 'd')
         return SHARD_PART_VNODES +
                ring_vnode(base_get_be64(key.data + SHARD_KEY_SPACE_SIZE), vnode_bits);
+    if (key.data[0] == SHARD_PAGE_SPACE && key.size >= SHARD_KEY_DATA_SIZE)
+        return shard_part_of_pages(
+            ring_vnode(base_get_be64(key.data + SHARD_KEY_SPACE_SIZE), vnode_bits), vnode_bits);
     if (key.data[0] == 'e')
         return SHARD_PART_INDEX;
     if (key.data[0] == SHARD_PIECE_SPACE)
@@ -88,7 +91,7 @@ uint32_t shard_part_of(struct base_bytes key, unsigned vnode_bits)
 
 uint32_t shard_part_count(unsigned vnode_bits)
 {
-    return SHARD_PART_VNODES + (UINT32_C(1) << vnode_bits);
+    return shard_part_of_pages(UINT32_C(1) << vnode_bits, vnode_bits);
 }
 
 /* ---- The stored form ---- */
@@ -146,9 +149,10 @@ static enum torc_status head_check(const struct shard_sums *sums, struct base_by
         value.data[1] > (FLAG_DONE | FLAG_LEADERS) || value.data[2] > RING_VNODE_BITS_MAX)
         return TORC_DAMAGED;
     const uint8_t *key = value.data + HEAD_SIZE;
-    bool key_fits = value.size == HEAD_SIZE || (value.size - HEAD_SIZE > SHARD_KEY_SPACE_SIZE &&
-                                                (key[0] == 'd' || key[0] == 'e' || key[0] == 'g') &&
-                                                base_get_be32(key + 1) == sums->group);
+    bool key_fits = value.size == HEAD_SIZE ||
+                    (value.size - HEAD_SIZE > SHARD_KEY_SPACE_SIZE &&
+                     ((key[0] >= SHARD_PAGE_SPACE && key[0] <= 'e') || key[0] == 'g') &&
+                     base_get_be32(key + 1) == sums->group);
     return key_fits ? TORC_OK : TORC_DAMAGED;
 }
 
@@ -279,6 +283,11 @@ bool shard_sums_cover(const struct shard_sums *sums, struct base_bytes key)
         (count->last_key.size == 0 || base_bytes_compare(key, count->last_key) > 0))
         return false;
     return shard_part_of(key, sums->vnode_bits) != SHARD_PART_NONE;
+}
+
+uint32_t shard_sums_first_page_part(const struct shard_sums *sums)
+{
+    return shard_part_of_pages(0 /* vnode */, sums->vnode_bits);
 }
 
 struct shard_sum shard_sums_of_part(const struct shard_sums *sums, uint32_t part)

@@ -4,7 +4,8 @@
  * (docs/adr/0017-sums-of-rows.md).
  *
  * The rows are divided into parts, and each part has a sum: one part for each letter of the group's own
- * rows, one for the pieces of split values, one for the expiry index, and one for the keys of each vnode.
+ * rows, one for the pieces of split values, one for the expiry index, and two for each vnode: for its
+ * keys, and for the pages of its collections.
  * The sums are rows too:
  *
  *     'g' group32 's'          u8 format, u8 flags, u8 vnode bits, 5 zero, struct shard_first_count's two
@@ -54,7 +55,8 @@ static inline bool shard_sum_equal(struct shard_sum a, struct shard_sum b)
 enum {
     SHARD_PART_PIECES = 30, /* Lower parts are those of letters. */
     SHARD_PART_INDEX = 31,
-    SHARD_PART_VNODES = 32, /* The part of vnode 0. The other vnodes follow. */
+    SHARD_PART_VNODES =
+        32, /* The part of vnode 0. The other vnodes follow, then the pages of each. */
 };
 #define SHARD_PART_NONE UINT32_MAX
 
@@ -62,6 +64,11 @@ enum {
  * one of those from which consensus starts (shard/snapshot/start.h). */
 uint32_t shard_part_of(struct base_bytes key, unsigned vnode_bits);
 uint32_t shard_part_count(unsigned vnode_bits);
+
+static inline uint32_t shard_part_of_pages(uint32_t vnode, unsigned vnode_bits)
+{
+    return SHARD_PART_VNODES + (UINT32_C(1) << vnode_bits) + vnode;
+}
 
 /* ---- The sums of a group ---- */
 
@@ -78,6 +85,9 @@ void shard_sums_free(struct shard_sums *sums); /* NULL is a no-op. */
  * up to some key. */
 bool shard_sums_cover(const struct shard_sums *sums, struct base_bytes key);
 struct shard_sum shard_sums_of_part(const struct shard_sums *sums, uint32_t part);
+/* The parts of the vnodes' keys end here, and those of their pages begin. */
+uint32_t shard_sums_first_page_part(const struct shard_sums *sums);
+
 /* Returns the sum of the parts from `first` on, and before `end`, which may be SHARD_PART_NONE. */
 struct shard_sum shard_sums_of_parts(const struct shard_sums *sums, uint32_t first, uint32_t end);
 /* Returns the first part from `first` on that has rows, or SHARD_PART_NONE. It passes quickly over the vnodes

@@ -360,7 +360,8 @@ static enum torc_status change_run(struct shard_run *run, const struct shard_cha
         uint8_t *at = shard_row_value(run, value.size);
         if (value.size > 0)
             memcpy(at, value.data, value.size);
-        shard_row_put(run, token, change->key, &old, change->data.expiry_ms, value.size);
+        (change->data.is_head ? shard_row_put_head : shard_row_put)(
+            run, token, change->key, &old, change->data.expiry_ms, value.size);
     }
     shard_row_release(&old);
     return status;

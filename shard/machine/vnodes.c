@@ -1,5 +1,6 @@
 #include "shard/machine/vnodes.h"
 
+#include "base/key.h"
 #include "base/mutant.h"
 #include "shard/machine/machine_int.h"
 #include "shard/machine/pieces.h"
@@ -45,7 +46,8 @@ struct shard_vnode_scan {
     const struct base_allocator *allocator;
     struct store_kv *kv;
     struct store_snapshot *snapshot;
-    struct shard_vnode_range range;
+    /* The pages of collections come first. `range` is theirs until they have ended, and then `keys`. */
+    struct shard_vnode_range range, keys;
     /* NULL before the first row is read. An iterator keeps RocksDB's memtables and files alive, and a
      * leader may hold hundreds of scans that it reads later. */
     struct store_iterator *iterator;
@@ -72,9 +74,18 @@ struct shard_vnode_scan *shard_vnode_scan_new(const struct shard_machine *machin
     scan->allocator = machine->allocator;
     scan->kv = machine->kv;
     scan->snapshot = store_kv_snapshot(machine->kv);
-    shard_vnode_range(machine, vnode, 0 /* token */, &scan->range);
+    shard_vnode_range(machine, vnode, 0 /* token */, &scan->keys);
     scan->is_checked = shard_sums_first_count(machine->sums)->is_done;
     scan->unread = shard_sums_of_part(machine->sums, SHARD_PART_VNODES + vnode);
+    struct shard_sum pages =
+        shard_sums_of_part(machine->sums, shard_part_of_pages(vnode, machine->config.vnode_bits));
+    scan->range = scan->keys;
+    if ((pages.rows > 0 ||
+         (!scan->is_checked && machine->state.level >= SHARD_LEVEL_COLLECTIONS)) &&
+        !TORC_MUTANT(MOVE_SKIPS_PAGES)) {
+        shard_vnode_page_range(machine, vnode, &scan->range);
+        shard_sum_add(&scan->unread, pages);
+    }
     return scan;
 }
 
@@ -89,6 +100,10 @@ struct shard_vnode_scan *shard_vnode_scan_after(const struct shard_machine *mach
     first[size - 1] = 0; /* `key` with a zero byte is the first one that can follow `key`. */
     struct shard_vnode_scan *scan = shard_vnode_scan_new(machine, ring_vnode(token, vnode_bits));
     scan->is_checked = false;
+    if (base_key_is_page(key))
+        shard_vnode_page_range(machine, ring_vnode(token, vnode_bits), &scan->range);
+    else
+        scan->range = scan->keys;
     scan_seek(scan, base_bytes_of(first, size));
     base_free(machine->allocator, first, size);
     return scan;
@@ -106,6 +121,7 @@ static enum torc_status row_decode(struct base_bytes state_key, struct base_byte
     *ret_row = (struct move_row){
         .key = key,
         .present = true,
+        .is_head = ret_data->is_head,
         .version = ret_data->version,
         .value = ret_data->value,
     };
@@ -155,17 +171,31 @@ static enum torc_status pieces_read(struct shard_vnode_scan *scan, bool may_wait
     return TORC_OK;
 }
 
+/* Gets the next row of the pages, and after them of the keys. */
+static enum torc_status stored_next(struct shard_vnode_scan *scan, bool may_wait,
+                                    struct base_bytes *ret_key, struct base_bytes *ret_value)
+{
+    for (;;) {
+        if (scan->iterator == NULL)
+            scan_seek(scan, base_bytes_of(scan->range.first, sizeof(scan->range.first)));
+        if (!may_wait && !store_iterator_is_ready(scan->iterator))
+            return TORC_IO;
+        enum torc_status status = store_iterator_next(scan->iterator, ret_key, ret_value);
+        if (status != TORC_NOT_FOUND || scan->range.first[0] != SHARD_PAGE_SPACE)
+            return status;
+        store_iterator_free(scan->iterator);
+        scan->iterator = NULL;
+        scan->range = scan->keys;
+    }
+}
+
 /* Reads the next row into `row`, without its pieces. */
 static enum torc_status row_read(struct shard_vnode_scan *scan, bool may_wait)
 {
     struct base_bytes state_key, value;
     struct shard_data data;
     join_release(scan);
-    if (scan->iterator == NULL)
-        scan_seek(scan, base_bytes_of(scan->range.first, sizeof(scan->range.first)));
-    if (!may_wait && !store_iterator_is_ready(scan->iterator))
-        return TORC_IO;
-    enum torc_status status = store_iterator_next(scan->iterator, &state_key, &value);
+    enum torc_status status = stored_next(scan, may_wait, &state_key, &value);
     if (status == TORC_OK && scan->is_checked)
         shard_sum_subtract(&scan->unread, shard_sum_of_row(state_key, value));
     if (status == TORC_NOT_FOUND && scan->is_checked &&

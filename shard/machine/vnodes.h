@@ -41,7 +41,7 @@ size_t shard_move_op_write(size_t entry_size, uint8_t *at, size_t capacity);
  * changes that were applied last (shard_group_is_stalled).
  */
 
-/* Iterates over the rows of a vnode in the order of their tokens. It returns the rows as they were
+/* Iterates over the rows of a vnode in the order of their tokens, pages first. It returns the rows as they were
  * at the beginning, even if entries are applied meanwhile. Free it before the machine is closed. */
 struct shard_vnode_scan;
 struct shard_vnode_scan *shard_vnode_scan_new(const struct shard_machine *machine, uint32_t vnode);

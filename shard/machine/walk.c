@@ -1,7 +1,9 @@
 #include "shard/machine/walk.h"
 
+#include "collection/head.h"
 #include "shard/machine/machine_int.h"
 #include "shard/machine/merge.h"
+#include "shard/machine/pages.h"
 #include "shard/machine/pieces.h"
 #include "wire/cover.h"
 
@@ -43,6 +45,7 @@ struct shard_walk {
     struct shard_machine *machine;
     struct wire_op op; /* Without its value, which `database` has. */
     uint8_t database;
+    int type; /* Only keys of this type are listed. -1: of any. */
     struct shard_merge merge;
     uint64_t stop; /* The walk ends before this token. 0: at the end of the ring. */
     uint8_t end[SHARD_KEY_DATA_SIZE];
@@ -134,6 +137,7 @@ static void walk_open(struct shard_walk *walk, struct shard_machine *machine,
         .machine = machine,
         .op = {.type = op->type, .flags = op->flags, .a = op->a, .b = op->b},
         .database = op->value.size > 0 ? op->value.data[0] : 0,
+        .type = op->value.size > 1 ? op->value.data[1] : -1,
         .merge = merge,
         .stop = walk_stop(machine, op),
         .first_vnode = first_vnode,
@@ -184,7 +188,8 @@ static void key_append(struct shard_walk *walk, uint64_t token, struct base_byte
 }
 
 /* Takes a key that exists. False: the operation is not about its database. */
-static bool found_add(struct shard_walk *walk, uint64_t token, struct base_bytes key)
+static bool found_add(struct shard_walk *walk, uint64_t token, struct base_bytes key,
+                      const struct shard_data *data)
 {
     struct walk_found *found = &walk->found;
     struct base_key read = base_key_read(key);
@@ -199,7 +204,9 @@ static bool found_add(struct shard_walk *walk, uint64_t token, struct base_bytes
     found->count++;
     if (found->counts != NULL)
         found->counts[ring_vnode(token, walk->machine->config.vnode_bits) - walk->first_vnode]++;
-    if (walk->op.type != WIRE_OP_COUNT)
+    uint64_t summary = walk->type >= 0 && data->is_head ? collection_head_summary(data->value) : 0;
+    if (walk->op.type != WIRE_OP_COUNT &&
+        (walk->type < 0 || walk->type == (int)base_summary_type(summary)))
         key_append(walk, token, key);
     return true;
 }
@@ -234,7 +241,7 @@ static enum torc_status row_take(struct shard_walk *walk, uint64_t token, struct
     uint64_t clock = walk->clock;
     if (shard_expired(data.expiry_ms, clock))
         clock = expiry_clock(walk, key);
-    if (!shard_expired(data.expiry_ms, clock) && found_add(walk, token, key) &&
+    if (!shard_expired(data.expiry_ms, clock) && found_add(walk, token, key, &data) &&
         data.expiry_ms != 0) {
         uint64_t ttl_ms = data.expiry_ms - base_hlc_to_ms(clock);
         walk->found.expiring++;
@@ -369,7 +376,9 @@ static enum torc_status walk_clear(struct shard_run *run, struct base_bytes keys
         if (status != TORC_OK)
             return status;
         TORC_ASSERT(row.live);
+        struct shard_discard discard = shard_discard_note(run, token, &row);
         shard_row_delete(run, token, key, &row);
+        shard_discard_end(run, &discard, true /* is_replaced */);
         shard_row_release(&row);
     }
     TORC_ASSERT(status == TORC_NOT_FOUND);

@@ -1,4 +1,5 @@
 #include "base/mutant.h"
+#include "collection/head.h"
 #include "shard/machine/split_rows.h"
 #include "wire/cover.h"
 
@@ -184,6 +185,15 @@ static enum torc_status op_cost_add(struct shard_run *run, const struct wire_op 
     return status;
 }
 
+/* The sizes of elements are not known before. A reply with elements counts as a page for each. */
+static void pages_cost_add(const struct wire_op *op, struct request_cost *cost)
+{
+    struct value_cost pages = {.size_max = op->b * COLLECTION_PAGE_SIZE};
+    value_cost_add(&pages, op, 0 /* time */, 0 /* size of values */);
+    cost->touched += pages.scanned + 2 * op->value.size;
+    cost->values += pages.answered;
+}
+
 /* The size of the operation's result, without a value. */
 static uint64_t result_size(const struct shard_machine *machine, const struct wire_op *op)
 {
@@ -233,6 +243,8 @@ static enum torc_status request_cost_find(struct shard_run *run, const struct wi
         cost->results += result_size(machine, &op);
         if (op.key.size == 0) /* A walk reads up to its own limit. */
             cost->touched += shard_work_max(machine->config.work_max);
+        else if (wire_op_info(op.type)->kind == WIRE_KIND_PAGES)
+            pages_cost_add(&op, cost);
         else if (wire_op_info(op.type)->kind == WIRE_KIND_KEY &&
                  (request->op_count > 1 || only_cheap || wire_op_answers_value(&op)))
             status = op_cost_add(run, &op, tokens[i], cost);

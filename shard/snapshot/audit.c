@@ -51,7 +51,9 @@ static void add_row(struct snapshot_audit *audit, struct base_bytes key, struct 
     struct shard_sum sum = shard_sum_of_row(key, value);
     if (shard_sums_cover(audit->sums, key))
         shard_sum_add(&audit->covered, sum);
-    size_t place = part < SHARD_PART_VNODES ? 0 : 1 + part - SHARD_PART_VNODES;
+    size_t place = part < SHARD_PART_VNODES
+                       ? 0
+                       : 1 + (part - SHARD_PART_VNODES) % ((size_t)1 << audit->vnode_bits);
     uint8_t *at = audit->result + place * SUM_SIZE;
     base_put_le64(at, base_get_le64(at) + sum.rows);
     base_put_le64(at + 8, base_get_le64(at + 8) + sum.hash);

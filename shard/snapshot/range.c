@@ -91,8 +91,9 @@ static bool find_parts(struct base_bytes first, struct base_bytes end, uint32_t 
                        uint32_t *ret_end)
 {
     uint8_t letter_first[SHARD_KEY_STATE_SIZE], wanted[SHARD_KEY_STATE_SIZE];
-    if (first.size == SHARD_KEY_SPACE_SIZE && first.data[0] == 'd') {
-        shard_key_space_end_write(wanted, 'd', base_get_be32(first.data + 1));
+    if (first.size == SHARD_KEY_SPACE_SIZE &&
+        (first.data[0] == 'd' || first.data[0] == SHARD_PAGE_SPACE)) {
+        shard_key_space_end_write(wanted, (char)first.data[0], base_get_be32(first.data + 1));
         *ret_first = SHARD_PART_VNODES;
         *ret_end = SHARD_PART_NONE;
     } else if (first.size == SHARD_KEY_STATE_SIZE && first.data[0] == 'g' &&
@@ -118,7 +119,10 @@ static enum torc_status load_sums(struct snapshot_range *range,
         if (shard_sums_load(range->allocator, range->kv, range->view,
                             base_get_be32(request->first.data + 1), &range->sums) != TORC_OK)
             return TORC_DAMAGED;
-        range->unread = shard_sums_of_parts(range->sums, first, end);
+        uint32_t pages = shard_sums_first_page_part(range->sums);
+        range->unread = shard_sums_of_parts(
+            range->sums, request->first.data[0] == SHARD_PAGE_SPACE ? pages : first,
+            request->first.data[0] == 'd' ? pages : end);
     }
     return TORC_OK;
 }

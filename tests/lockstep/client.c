@@ -41,8 +41,9 @@ void world_client_start(struct world *world)
                                                  .inflight_max = 16,
                                                  .inflight_size_max = MESSAGE_SIZE_MAX,
                                                  .message_size_max = MESSAGE_SIZE_MAX};
-    world->courier = router_courier_new(world->allocator, &config,
-                                        (struct router_courier_sink){on_outcome, world});
+    world->courier =
+        router_courier_new(world->allocator, &config,
+                           (struct router_courier_sink){.done = on_outcome, .context = world});
 }
 
 static void send_to(struct world *world, uint32_t node, const struct router_message *message)

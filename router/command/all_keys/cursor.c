@@ -1,7 +1,7 @@
 #include "router/command/all_keys/cursor.h"
 
 #include "base/assert.h"
-#include "router/resp/number.h"
+#include "base/number.h"
 
 enum { TOKEN_BITS = 32, MARK_BITS = 21 };
 
@@ -25,7 +25,7 @@ uint64_t router_cursor_of(uint64_t token)
 bool router_cursor_read(struct base_bytes word, uint64_t *ret_token)
 {
     uint64_t cursor;
-    if (!router_number_read_unsigned(word, &cursor) || cursor > OLD_CURSOR_MAX)
+    if (!base_number_read_unsigned(word, &cursor) || cursor > OLD_CURSOR_MAX)
         return false;
     if (cursor == 0)
         *ret_token = 0;

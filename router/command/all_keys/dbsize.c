@@ -2,10 +2,10 @@
  * router/command/all_keys/dbsize -- DBSIZE counts all keys, FLUSHALL and FLUSHDB delete them. Each
  * operation handles a limited number of keys, and groups are asked again until the end of the ring.
  */
+#include "base/word.h"
 #include "router/command/all_keys/walk.h"
 #include "router/command/handlers.h"
 #include "router/resp/reply.h"
-#include "router/resp/word.h"
 
 enum { DELETED_AT_ONCE = 1000 }; /* Keys that one operation deletes. */
 
@@ -36,7 +36,7 @@ static bool flush_begin(struct router *router, const struct base_bytes *args, si
     walk->op = WIRE_OP_CLEAR;
     walk->count = DELETED_AT_ONCE;
     if (arg_count == 1 ||
-        (arg_count == 2 && (router_word_is(args[1], "ASYNC") || router_word_is(args[1], "SYNC"))))
+        (arg_count == 2 && (base_word_is(args[1], "ASYNC") || base_word_is(args[1], "SYNC"))))
         return true;
     base_builder_text(&router->scratch, "ERR syntax error");
     return false;

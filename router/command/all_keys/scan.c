@@ -2,12 +2,13 @@
  * router/command/all_keys/scan -- SCAN: one step of a walk. The cursor in its reply is the position
  * of the next step.
  */
+#include "base/number.h"
+#include "base/type.h"
+#include "base/word.h"
 #include "router/command/all_keys/cursor.h"
 #include "router/command/all_keys/walk.h"
 #include "router/command/handlers.h"
-#include "router/resp/number.h"
 #include "router/resp/reply.h"
-#include "router/resp/word.h"
 #include "ring/ring.h"
 
 enum { COUNT_PRESET = 10, COUNT_SPARSE = 1000 };
@@ -16,6 +17,19 @@ static bool fail(struct router *router, const char *text)
 {
     base_builder_text(&router->scratch, text);
     return false;
+}
+
+/* Nodes pick the keys of a type. Below feature level 11 they cannot, but then all keys are strings. */
+static void type_read(const struct router *router, struct base_bytes word, struct router_walk *walk)
+{
+    const struct router_map *map = router_courier_map(router->courier);
+    uint8_t type = BASE_TYPE_STRING;
+    while (type <= BASE_TYPE_STREAM && !base_word_is(word, base_type_name((enum base_type)type)))
+        type++;
+    walk->sweep.has_type = true;
+    walk->sweep.value_type = type;
+    walk->no_type =
+        type != BASE_TYPE_STRING && map != NULL && map->feature_level < CLUSTER_LEVEL_COLLECTIONS;
 }
 
 static bool begin(struct router *router, const struct base_bytes *args, size_t arg_count,
@@ -29,17 +43,17 @@ static bool begin(struct router *router, const struct base_bytes *args, size_t a
     for (size_t i = 2; i < arg_count; i += 2) {
         if (i + 1 == arg_count)
             return fail(router, "ERR syntax error");
-        if (router_word_is(args[i], "COUNT")) {
-            if (!router_number_read(args[i + 1], &count))
+        if (base_word_is(args[i], "COUNT")) {
+            if (!base_number_read(args[i + 1], &count))
                 return fail(router, "ERR value is not an integer or out of range");
             if (count < 1)
                 return fail(router, "ERR syntax error");
-        } else if (router_word_is(args[i], "MATCH")) {
+        } else if (base_word_is(args[i], "MATCH")) {
             walk->matching = true;
             walk->pattern.size = 0;
             base_builder_append(&walk->pattern, args[i + 1]);
-        } else if (router_word_is(args[i], "TYPE")) {
-            walk->no_type = !router_word_is(args[i + 1], "string");
+        } else if (base_word_is(args[i], "TYPE")) {
+            type_read(router, args[i + 1], walk);
         } else {
             return fail(router, "ERR syntax error");
         }
@@ -97,11 +111,11 @@ static bool step_end(struct router *router, struct router_call *call)
 static void reply(struct router *router, struct router_call *call, struct base_builder *out)
 {
     const struct router_walk *walk = call->work;
-    char text[ROUTER_NUMBER_SIZE_MAX];
+    char text[BASE_NUMBER_SIZE_MAX];
     uint64_t cursor = walk->bounded ? router_cursor_of(walk->bound) : 0;
     (void)router;
     router_reply_array(out, 2);
-    router_reply_bulk(out, base_bytes_of(text, router_number_write((int64_t)cursor, text)));
+    router_reply_bulk(out, base_bytes_of(text, base_number_write((int64_t)cursor, text)));
     router_reply_array(out, walk->found_count);
     base_builder_append(out, base_builder_bytes(&walk->found));
 }

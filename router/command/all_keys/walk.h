@@ -48,7 +48,7 @@ struct router_walk {
     struct base_builder rows; /* SCAN: the keys in the answers of this step. */
 
     /* For SCAN, KEYS and RANDOMKEY: */
-    bool no_type;  /* The client asks for keys of another type than string. There are none. */
+    bool no_type;  /* The client asks for a type that no key can have. */
     bool matching; /* The client asks only for keys that match `pattern`. */
     struct base_builder pattern;
     struct base_builder found; /* Keys from all steps so far, as replies. RANDOMKEY: as rows. */

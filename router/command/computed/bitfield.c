@@ -3,12 +3,12 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/number.h"
+#include "base/word.h"
 #include "router/command/computation.h"
 #include "router/command/handlers.h"
 #include "router/command/key/plan.h"
-#include "router/resp/number.h"
 #include "router/resp/reply.h"
-#include "router/resp/word.h"
 
 /* Offsets are limited as in Redis, whose largest value has 512 MiB. */
 static const uint64_t value_size_max = UINT64_C(512) << 20;
@@ -46,8 +46,8 @@ static bool read_kind(struct reading *reading, struct base_bytes word, struct su
     int64_t bits;
     sub->is_signed = word.size > 0 && word.data[0] == 'i';
     bool good = word.size > 1 && (sub->is_signed || word.data[0] == 'u') &&
-                router_number_read(base_bytes_of(word.data + 1, word.size - 1), &bits) &&
-                bits >= 1 && bits <= (sub->is_signed ? 64 : 63);
+                base_number_read(base_bytes_of(word.data + 1, word.size - 1), &bits) && bits >= 1 &&
+                bits <= (sub->is_signed ? 64 : 63);
     if (!good)
         return fail(reading, "ERR Invalid bitfield type. Use something like i16 u8. Note that u64 "
                              "is not supported but i64 is.");
@@ -62,7 +62,7 @@ static bool read_offset(struct reading *reading, struct base_bytes word, struct 
     bool counted = word.size > 0 && word.data[0] == '#';
     if (counted)
         word = base_bytes_of(word.data + 1, word.size - 1);
-    bool good = router_number_read(word, &number);
+    bool good = base_number_read(word, &number);
     sub->offset = good ? (uint64_t)number * (counted ? sub->bits : 1) : 0;
     if (!good || sub->offset >> 3 >= value_size_max)
         return fail(reading, "ERR bit offset is not an integer or out of range");
@@ -73,11 +73,11 @@ static bool read_offset(struct reading *reading, struct base_bytes word, struct 
 static bool read_overflow(struct reading *reading)
 {
     struct base_bytes word = reading->args[reading->at + 1];
-    if (router_word_is(word, "WRAP"))
+    if (base_word_is(word, "WRAP"))
         reading->overflow = OVERFLOW_WRAP;
-    else if (router_word_is(word, "SAT"))
+    else if (base_word_is(word, "SAT"))
         reading->overflow = OVERFLOW_SAT;
-    else if (router_word_is(word, "FAIL"))
+    else if (base_word_is(word, "FAIL"))
         reading->overflow = OVERFLOW_FAIL;
     else
         return fail(reading, "ERR Invalid OVERFLOW type specified");
@@ -90,7 +90,7 @@ static bool read_subcommand(struct reading *reading, struct subcommand *sub)
 {
     const struct base_bytes *words = reading->args + reading->at;
     size_t left = reading->arg_count - reading->at;
-    while (left >= 2 && router_word_is(words[0], "OVERFLOW")) {
+    while (left >= 2 && base_word_is(words[0], "OVERFLOW")) {
         if (!read_overflow(reading))
             return false;
         words = reading->args + reading->at;
@@ -98,18 +98,18 @@ static bool read_subcommand(struct reading *reading, struct subcommand *sub)
     }
     if (left == 0)
         return false;
-    if (left >= 3 && router_word_is(words[0], "GET"))
+    if (left >= 3 && base_word_is(words[0], "GET"))
         sub->type = DO_GET;
-    else if (left >= 4 && router_word_is(words[0], "SET"))
+    else if (left >= 4 && base_word_is(words[0], "SET"))
         sub->type = DO_SET;
-    else if (left >= 4 && router_word_is(words[0], "INCRBY"))
+    else if (left >= 4 && base_word_is(words[0], "INCRBY"))
         sub->type = DO_ADD;
     else
         return fail(reading, "ERR syntax error");
     sub->overflow = reading->overflow;
     if (!read_kind(reading, words[1], sub) || !read_offset(reading, words[2], sub))
         return false;
-    if (sub->type != DO_GET && !router_number_read(words[3], &sub->number))
+    if (sub->type != DO_GET && !base_number_read(words[3], &sub->number))
         return fail(reading, "ERR value is not an integer or out of range");
     reading->at += sub->type == DO_GET ? 3 : 4;
     return true;
@@ -297,9 +297,9 @@ const char *router_bitfield_key_access(const struct base_bytes *args, size_t arg
     (void)key;
     for (size_t i = 2; i < arg_count; i++) {
         size_t left = arg_count - i - 1;
-        if (router_word_is(args[i], "GET") && left >= 2)
+        if (base_word_is(args[i], "GET") && left >= 2)
             i += 2;
-        else if (router_word_is(args[i], "OVERFLOW") && left >= 1)
+        else if (base_word_is(args[i], "OVERFLOW") && left >= 1)
             i += 1;
         else
             return "RW access update";

@@ -2,18 +2,18 @@
 
 #include <string.h>
 
+#include "base/word.h"
 #include "router/command/computation.h"
 #include "router/command/handlers.h"
 #include "router/command/key/plan.h"
 #include "router/resp/reply.h"
-#include "router/resp/word.h"
 #include "wire/op.h"
 
 static enum router_bitop bitop_read(struct base_bytes word)
 {
     static const char *const names[] = {"AND", "OR", "XOR", "NOT"};
     for (unsigned i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-        if (router_word_is(word, names[i]))
+        if (base_word_is(word, names[i]))
             return (enum router_bitop)(ROUTER_BITOP_AND + i);
     }
     return 0;

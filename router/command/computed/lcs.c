@@ -1,11 +1,11 @@
 #include "router/command/computed/lcs.h"
 
+#include "base/number.h"
+#include "base/word.h"
 #include "router/command/computation.h"
 #include "router/command/handlers.h"
 #include "router/command/key/plan.h"
-#include "router/resp/number.h"
 #include "router/resp/reply.h"
-#include "router/resp/word.h"
 
 struct options {
     bool length, ranges; /* Reply the length, or the ranges that match, in place of the bytes. */
@@ -19,14 +19,14 @@ static const char *options_read(const struct base_bytes *args, size_t arg_count,
 {
     *options = (struct options){0};
     for (size_t i = 3; i < arg_count; i++) {
-        if (router_word_is(args[i], "IDX")) {
+        if (base_word_is(args[i], "IDX")) {
             options->ranges = true;
-        } else if (router_word_is(args[i], "LEN")) {
+        } else if (base_word_is(args[i], "LEN")) {
             options->length = true;
-        } else if (router_word_is(args[i], "WITHMATCHLEN")) {
+        } else if (base_word_is(args[i], "WITHMATCHLEN")) {
             options->with_size = true;
-        } else if (router_word_is(args[i], "MINMATCHLEN") && i + 1 < arg_count) {
-            if (!router_number_read(args[++i], &options->size_min))
+        } else if (base_word_is(args[i], "MINMATCHLEN") && i + 1 < arg_count) {
+            if (!base_number_read(args[++i], &options->size_min))
                 return "ERR value is not an integer or out of range";
         } else {
             return "ERR syntax error";
@@ -223,4 +223,8 @@ static enum router_computed compute(struct router_computing *computing)
     return ROUTER_COMPUTED_REPLY;
 }
 
-const struct router_computation router_lcs = {.plan = plan, .take = take, .compute = compute};
+const struct router_computation router_lcs = {
+    .plan = plan,
+    .take = take,
+    .compute = compute,
+    .type_error = "ERR The specified keys must contain string values"};

@@ -2,10 +2,10 @@
  * router/command/key/bitmap -- commands on bits that nodes can run by themselves. BITFIELD and
  * BITOP need the router, and are in router/command/computed.
  */
+#include "base/number.h"
+#include "base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/key/plan.h"
-#include "router/resp/number.h"
-#include "router/resp/word.h"
 
 static bool plan_bits(struct router_planning *planning, enum wire_op_type type)
 {
@@ -16,7 +16,7 @@ static bool plan_bits(struct router_planning *planning, enum wire_op_type type)
 static bool read_bit_offset(struct router_planning *planning, uint64_t *ret_offset)
 {
     int64_t offset;
-    if (!router_number_read(planning->args[2], &offset) || offset < 0 || offset > UINT32_MAX)
+    if (!base_number_read(planning->args[2], &offset) || offset < 0 || offset > UINT32_MAX)
         return router_planning_fail(planning, "ERR bit offset is not an integer or out of range");
     *ret_offset = (uint64_t)offset;
     return true;
@@ -38,7 +38,7 @@ bool router_plan_setbit(struct router_planning *planning)
     int64_t bit;
     if (!read_bit_offset(planning, &planning->plan->op.a))
         return false;
-    if (!router_number_read(planning->args[3], &bit) || bit < 0 || bit > 1)
+    if (!base_number_read(planning->args[3], &bit) || bit < 0 || bit > 1)
         return router_planning_fail(planning, "ERR bit is not an integer or out of range");
     planning->plan->op.b = (uint64_t)bit;
     return plan_bits(planning, WIRE_OP_SET_BIT);
@@ -56,9 +56,9 @@ static bool read_position(struct router_planning *planning, size_t arg, uint64_t
 
 static bool read_unit(struct router_planning *planning, struct base_bytes word)
 {
-    if (router_word_is(word, "BIT"))
+    if (base_word_is(word, "BIT"))
         planning->plan->op.flags |= WIRE_OP_BITS;
-    else if (!router_word_is(word, "BYTE"))
+    else if (!base_word_is(word, "BYTE"))
         return router_planning_fail(planning, "ERR syntax error");
     return true;
 }

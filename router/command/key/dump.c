@@ -5,8 +5,8 @@
 #include <stdbool.h>
 
 #include "base/assert.h"
+#include "base/number.h"
 #include "router/command/key/crc64.h"
-#include "router/resp/number.h"
 
 enum {
     TYPE_STRING = 0,
@@ -48,8 +48,8 @@ static void put_size(struct base_builder *out, size_t size)
 static bool write_integer(struct base_bytes value, struct base_builder *out)
 {
     int64_t number;
-    if (value.size > INTEGER_TEXT_MAX || !router_number_read(value, &number) ||
-        number < INT32_MIN || number > INT32_MAX)
+    if (value.size > INTEGER_TEXT_MAX || !base_number_read(value, &number) || number < INT32_MIN ||
+        number > INT32_MAX)
         return false;
     if (number >= INT8_MIN && number <= INT8_MAX) {
         put_byte(out, ENCODED | ENCODED_INT8);
@@ -135,7 +135,7 @@ static bool take_size(struct base_bytes *rest, uint64_t *ret_size, bool *ret_enc
 static enum router_dump_status read_integer(struct base_bytes rest, size_t bytes,
                                             struct base_builder *value)
 {
-    char text[ROUTER_NUMBER_SIZE_MAX];
+    char text[BASE_NUMBER_SIZE_MAX];
     uint32_t number = 0;
     TORC_ASSERT(bytes == 1 || bytes == 2 || bytes == 4);
     const uint8_t *at = take(&rest, bytes);
@@ -145,7 +145,7 @@ static enum router_dump_status read_integer(struct base_bytes rest, size_t bytes
         number = number << 8 | at[i - 1];
     unsigned unused = 32 - 8 * (unsigned)bytes;
     int32_t signed_number = (int32_t)(number << unused) >> unused;
-    base_builder_append(value, base_bytes_of(text, router_number_write(signed_number, text)));
+    base_builder_append(value, base_bytes_of(text, base_number_write(signed_number, text)));
     return ROUTER_DUMP_OK;
 }
 

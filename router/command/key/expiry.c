@@ -2,10 +2,10 @@
  * router/command/key/expiry -- commands that set, remove and read the expiry of a key.
  */
 #include "base/hlc.h"
+#include "base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/key/plan.h"
 #include "router/resp/reply.h"
-#include "router/resp/word.h"
 
 /* ---- EXPIRE and the like ---- */
 
@@ -15,13 +15,13 @@ static bool read_condition(struct router_planning *planning, enum wire_condition
     bool nx = false, xx = false, gt = false, lt = false;
     for (size_t i = 3; i < planning->arg_count; i++) {
         struct base_bytes word = planning->args[i];
-        if (router_word_is(word, "NX")) {
+        if (base_word_is(word, "NX")) {
             nx = true;
-        } else if (router_word_is(word, "XX")) {
+        } else if (base_word_is(word, "XX")) {
             xx = true;
-        } else if (router_word_is(word, "GT")) {
+        } else if (base_word_is(word, "GT")) {
             gt = true;
-        } else if (router_word_is(word, "LT")) {
+        } else if (base_word_is(word, "LT")) {
             lt = true;
         } else {
             base_builder_text(planning->error, "ERR Unsupported option ");

@@ -2,9 +2,9 @@
  * router/command/key/number -- DECRBY and INCRBYFLOAT. INCR and the like need only their rows.
  */
 #include "base/decimal.h"
+#include "base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/key/plan.h"
-#include "router/resp/word.h"
 
 bool router_plan_decrby(struct router_planning *planning)
 {
@@ -23,7 +23,7 @@ static bool is_infinite(struct base_bytes word)
 {
     if (word.size > 0 && (word.data[0] == '-' || word.data[0] == '+'))
         word = base_bytes_of(word.data + 1, word.size - 1);
-    return router_word_is(word, "INF") || router_word_is(word, "INFINITY");
+    return base_word_is(word, "INF") || base_word_is(word, "INFINITY");
 }
 
 /* Sends the increment as text. Nodes add decimals exactly, and a float would round it. */

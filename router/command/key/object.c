@@ -1,11 +1,12 @@
 /*
  * router/command/key/object -- OBJECT and MEMORY USAGE: encoding, use and size of a key.
  */
+#include "base/number.h"
+#include "base/type.h"
+#include "base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/key/plan.h"
-#include "router/resp/number.h"
 #include "router/resp/reply.h"
-#include "router/resp/word.h"
 
 enum {
     EMBEDDED_SIZE_MAX = 44, /* Redis keeps longer strings apart from their object. */
@@ -24,6 +25,18 @@ static bool is_absent(const struct router_key_result *result, struct base_builde
     return absent;
 }
 
+/* The names of Redis 7.0, whose compact encodings have the bounds of the flat form. */
+static const char *collection_encoding(uint64_t summary)
+{
+    bool is_flat = base_summary_is_flat(summary);
+    enum base_type type = base_summary_type(summary);
+    if (type == BASE_TYPE_LIST || type == BASE_TYPE_STREAM)
+        return type == BASE_TYPE_LIST ? "quicklist" : "stream";
+    if (is_flat)
+        return type == BASE_TYPE_SET ? "intset" : "listpack";
+    return type == BASE_TYPE_ZSET ? "skiplist" : "hashtable";
+}
+
 /* Nodes return at most 45 bytes of the value. That is all of it, or more than Redis would embed. */
 static void reply_encoding(const struct router_key_result *result, struct base_builder *out)
 {
@@ -31,7 +44,9 @@ static void reply_encoding(const struct router_key_result *result, struct base_b
     int64_t number;
     if (is_absent(result, out))
         return;
-    if (router_number_read(start, &number))
+    if (result->result->kind == WIRE_RESULT_ERROR)
+        router_reply_bulk_text(out, collection_encoding(router_key_summary(result->result)));
+    else if (base_number_read(start, &number))
         router_reply_bulk_text(out, "int");
     else
         router_reply_bulk_text(out, start.size <= EMBEDDED_SIZE_MAX ? "embstr" : "raw");
@@ -69,7 +84,8 @@ static void reply_usage(const struct router_key_result *result, struct base_buil
 {
     if (is_absent(result, out))
         return;
-    uint64_t size = ROW_SIZE + result->key_size + router_key_value_size(result->result);
+    uint64_t size =
+        ROW_SIZE + result->key_size + base_summary_size(router_key_summary(result->result));
     if (result->result->number != 0) /* The key expires. */
         size += INDEX_ROW_SIZE + result->key_size;
     router_reply_integer(out, (int64_t)size);
@@ -80,7 +96,7 @@ static bool read_samples(struct router_planning *planning)
 {
     for (size_t i = 3; i < planning->arg_count; i += 2) {
         int64_t samples = -1;
-        bool pair = i + 1 < planning->arg_count && router_word_is(planning->args[i], "SAMPLES");
+        bool pair = i + 1 < planning->arg_count && base_word_is(planning->args[i], "SAMPLES");
         if (pair && !router_planning_integer(planning, planning->args[i + 1], &samples))
             return false;
         if (samples < 0)

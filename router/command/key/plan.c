@@ -1,9 +1,9 @@
 #include "router/command/key/plan.h"
 
 #include "base/assert.h"
+#include "base/number.h"
 #include "router/command/computation.h"
 #include "router/command/empty_key.h"
-#include "router/resp/number.h"
 
 bool router_planning_fail(struct router_planning *planning, const char *text)
 {
@@ -28,7 +28,7 @@ bool router_planning_fail_expiry(struct router_planning *planning)
 bool router_planning_integer(struct router_planning *planning, struct base_bytes word,
                              int64_t *ret_number)
 {
-    return router_number_read(word, ret_number) ||
+    return base_number_read(word, ret_number) ||
            router_planning_fail(planning, "ERR value is not an integer or out of range");
 }
 

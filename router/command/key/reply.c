@@ -1,5 +1,6 @@
 #include "router/command/key/reply.h"
 
+#include "base/type.h"
 #include "router/command/command_int.h"
 #include "router/resp/reply.h"
 
@@ -15,10 +16,20 @@ int64_t router_key_number(const struct wire_result *result)
     }
 }
 
-uint64_t router_key_value_size(const struct wire_result *result)
+uint64_t router_key_summary(const struct wire_result *result)
 {
+    if (result->error == WIRE_ERROR_WRONG_TYPE)
+        return result->number;
     bool found = result->kind == WIRE_RESULT_STAT && result->bytes.size == 8;
     return found ? base_get_le64(result->bytes.data) : 0;
+}
+
+static void error_write(const struct router_command *command, enum wire_error error,
+                        struct base_builder *out)
+{
+    base_builder_text(out, "-");
+    router_key_error(command, error, out);
+    base_builder_text(out, "\r\n");
 }
 
 void router_key_reply_ok(const struct router_key_result *result, struct base_builder *out)
@@ -55,7 +66,11 @@ void router_key_reply_range(const struct router_key_result *result, struct base_
 
 void router_key_reply_size(const struct router_key_result *result, struct base_builder *out)
 {
-    router_reply_integer(out, (int64_t)router_key_value_size(result->result));
+    uint64_t summary = router_key_summary(result->result);
+    if (base_summary_type(summary) == BASE_TYPE_STRING)
+        router_reply_integer(out, (int64_t)summary);
+    else
+        error_write(result->command, WIRE_ERROR_WRONG_TYPE, out);
 }
 
 void router_key_reply_done(const struct router_key_result *result, struct base_builder *out)
@@ -65,17 +80,17 @@ void router_key_reply_done(const struct router_key_result *result, struct base_b
 
 void router_key_reply_type(const struct router_key_result *result, struct base_builder *out)
 {
-    router_reply_simple(out, result->result->kind == WIRE_RESULT_STAT ? "string" : "none");
+    router_reply_simple(out,
+                        result->result->kind == WIRE_RESULT_STAT
+                            ? base_type_name(base_summary_type(router_key_summary(result->result)))
+                            : "none");
 }
 
 void router_key_reply_write(router_key_reply *reply, const struct router_key_result *result,
                             struct base_builder *out)
 {
-    if (result->result->kind != WIRE_RESULT_ERROR) {
+    if (router_key_fails(result->command, result->result))
+        error_write(result->command, result->result->error, out);
+    else
         reply(result, out);
-        return;
-    }
-    base_builder_text(out, "-");
-    router_key_error(result->command, result->result->error, out);
-    base_builder_text(out, "\r\n");
 }

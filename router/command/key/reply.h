@@ -39,8 +39,8 @@ void router_key_reply_type(const struct router_key_result *result, struct base_b
 
 /* Returns the number that router_key_reply_integer replies. */
 int64_t router_key_number(const struct wire_result *result);
-/* Returns the size of the value that a STAT found. 0: there is none. */
-uint64_t router_key_value_size(const struct wire_result *result);
+/* Returns the summary (base/type.h) that a STAT or a WRONG_TYPE has. 0: there is none. */
+uint64_t router_key_summary(const struct wire_result *result);
 /* Calls `reply`, or replies the error if the result is one. */
 void router_key_reply_write(router_key_reply *reply, const struct router_key_result *result,
                             struct base_builder *out);

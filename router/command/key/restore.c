@@ -2,12 +2,12 @@
  * router/command/key/restore -- DUMP and RESTORE. dump.h has the format of the payload.
  */
 #include "base/hlc.h"
+#include "base/number.h"
+#include "base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/key/dump.h"
 #include "router/command/key/plan.h"
-#include "router/resp/number.h"
 #include "router/resp/reply.h"
-#include "router/resp/word.h"
 
 #define BUSY "BUSYKEY Target key name already exists."
 
@@ -47,15 +47,15 @@ static bool read_options(struct router_planning *planning, struct restore_option
     for (size_t i = 4; i < planning->arg_count; i++) {
         struct base_bytes word = planning->args[i];
         bool more = i + 1 < planning->arg_count;
-        if (router_word_is(word, "REPLACE")) {
+        if (base_word_is(word, "REPLACE")) {
             options->replace = true;
-        } else if (router_word_is(word, "ABSTTL")) {
+        } else if (base_word_is(word, "ABSTTL")) {
             options->absolute = true;
-        } else if (router_word_is(word, "IDLETIME") && more && !options->frequency) {
+        } else if (base_word_is(word, "IDLETIME") && more && !options->frequency) {
             options->idle = true;
             if (!read_use(planning, planning->args[++i], false))
                 return false;
-        } else if (router_word_is(word, "FREQ") && more && !options->idle) {
+        } else if (base_word_is(word, "FREQ") && more && !options->idle) {
             options->frequency = true;
             if (!read_use(planning, planning->args[++i], true))
                 return false;
@@ -71,7 +71,7 @@ static const char *read_expiry(struct router_planning *planning, bool absolute)
 {
     struct wire_op *op = &planning->plan->op;
     int64_t time;
-    if (!router_number_read(planning->args[2], &time))
+    if (!base_number_read(planning->args[2], &time))
         return "ERR value is not an integer or out of range";
     if (time < 0)
         return "ERR Invalid TTL value, must be >= 0";

@@ -3,9 +3,9 @@
  * checks than a row of the table can describe.
  */
 #include "base/hlc.h"
+#include "base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/key/plan.h"
-#include "router/resp/word.h"
 
 enum { REDIS_VALUE_SIZE_MAX = 512 * 1024 * 1024 };
 
@@ -33,7 +33,7 @@ static size_t expiry_option(const struct base_bytes *words, size_t left,
                             struct set_options *options)
 {
     for (int i = 0; i < (int)(sizeof(expiry_units) / sizeof(expiry_units[0])); i++) {
-        if (!router_word_is(words[0], expiry_units[i].name))
+        if (!base_word_is(words[0], expiry_units[i].name))
             continue;
         if (left < 2 || options->keeps_expiry || options->persists ||
             (options->expiry != NULL && options->unit != i))
@@ -47,13 +47,13 @@ static size_t expiry_option(const struct base_bytes *words, size_t left,
 
 static size_t set_option(const struct base_bytes *words, size_t left, struct set_options *options)
 {
-    if (router_word_is(words[0], "NX") && !options->if_present)
+    if (base_word_is(words[0], "NX") && !options->if_present)
         options->if_absent = true;
-    else if (router_word_is(words[0], "XX") && !options->if_absent)
+    else if (base_word_is(words[0], "XX") && !options->if_absent)
         options->if_present = true;
-    else if (router_word_is(words[0], "GET"))
+    else if (base_word_is(words[0], "GET"))
         options->returns_old = true;
-    else if (router_word_is(words[0], "KEEPTTL") && options->expiry == NULL)
+    else if (base_word_is(words[0], "KEEPTTL") && options->expiry == NULL)
         options->keeps_expiry = true;
     else
         return expiry_option(words, left, options);
@@ -62,7 +62,7 @@ static size_t set_option(const struct base_bytes *words, size_t left, struct set
 
 static size_t getex_option(const struct base_bytes *words, size_t left, struct set_options *options)
 {
-    if (!router_word_is(words[0], "PERSIST") || options->expiry != NULL)
+    if (!base_word_is(words[0], "PERSIST") || options->expiry != NULL)
         return expiry_option(words, left, options);
     options->persists = true;
     return 1;
@@ -128,7 +128,7 @@ const char *router_set_key_access(const struct base_bytes *args, size_t arg_coun
 {
     (void)key;
     for (size_t i = 3; i < arg_count; i++) {
-        if (router_word_is(args[i], "GET"))
+        if (base_word_is(args[i], "GET"))
             return "RW access update";
     }
     return "OW update";

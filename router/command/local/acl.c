@@ -1,12 +1,12 @@
 /*
  * router/command/local/acl -- the subcommands of ACL that change no user.
  */
+#include "base/number.h"
+#include "base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
 #include "router/command/users/users.h"
-#include "router/resp/number.h"
 #include "router/resp/reply.h"
-#include "router/resp/word.h"
 
 void router_local_acl_whoami(struct router_local *local)
 {
@@ -166,7 +166,7 @@ void router_local_acl_genpass(struct router_local *local)
     int64_t bits = BITS_PRESET;
     if (local->arg_count > 3) {
         router_local_fail_subcommand(local, "ACL");
-    } else if (local->arg_count == 3 && !router_number_read(local->args[2], &bits)) {
+    } else if (local->arg_count == 3 && !base_number_read(local->args[2], &bits)) {
         router_local_fail(local, "ERR value is not an integer or out of range");
     } else if (bits <= 0 || bits > BITS_MAX) {
         router_local_fail(local, "ERR ACL GENPASS argument must be the number of bits for the "
@@ -227,10 +227,10 @@ void router_local_acl_log(struct router_local *local)
     int64_t wanted = SHOWN_PRESET;
     if (local->arg_count > 3) {
         router_local_fail_subcommand(local, "ACL");
-    } else if (local->arg_count == 3 && router_word_is(local->args[2], "reset")) {
+    } else if (local->arg_count == 3 && base_word_is(local->args[2], "reset")) {
         router_denials_trim(local->router, 0);
         router_local_ok(local);
-    } else if (local->arg_count == 3 && !router_number_read(local->args[2], &wanted)) {
+    } else if (local->arg_count == 3 && !base_number_read(local->args[2], &wanted)) {
         router_local_fail(local, "ERR value is not an integer or out of range");
     } else {
         size_t count = wanted < 0 ? 0 : (size_t)wanted;

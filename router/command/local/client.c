@@ -3,13 +3,13 @@
  * router.
  */
 #include "base/assert.h"
+#include "base/number.h"
 #include "base/search.h"
+#include "base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
 #include "router/command/users/users.h"
-#include "router/resp/number.h"
 #include "router/resp/reply.h"
-#include "router/resp/word.h"
 
 enum { NAME_SIZE_MAX = 64 * 1024 };
 
@@ -54,7 +54,7 @@ void router_local_client_id(struct router_local *local)
 /* Accepts the name and version of a client's library, and ignores them. */
 void router_local_client_setinfo(struct router_local *local)
 {
-    if (router_word_is(local->args[2], "lib-name") || router_word_is(local->args[2], "lib-ver"))
+    if (base_word_is(local->args[2], "lib-name") || base_word_is(local->args[2], "lib-ver"))
         router_local_ok(local);
     else
         router_local_fail_word(local, "ERR Unrecognized option '", local->args[2], "'");
@@ -72,9 +72,9 @@ static bool has_type(const struct router_connection *connection, enum client_typ
 static bool read_type(struct router_local *local, struct base_bytes word,
                       enum client_type *ret_type)
 {
-    bool normal = router_word_is(word, "normal"), pubsub = router_word_is(word, "pubsub");
-    if (!normal && !router_word_is(word, "slave") && !router_word_is(word, "replica") && !pubsub &&
-        !router_word_is(word, "master")) {
+    bool normal = base_word_is(word, "normal"), pubsub = base_word_is(word, "pubsub");
+    if (!normal && !base_word_is(word, "slave") && !base_word_is(word, "replica") && !pubsub &&
+        !base_word_is(word, "master")) {
         router_local_fail_word(local, "ERR Unknown client type '", word, "'");
         return false;
     }
@@ -119,7 +119,7 @@ static bool list_ids(struct router_local *local, struct router_connection *const
 {
     for (size_t i = 3; i < local->arg_count && !is_too_long(local->router, text); i++) {
         int64_t id;
-        if (!router_number_read(local->args[i], &id)) {
+        if (!base_number_read(local->args[i], &id)) {
             router_local_fail(local, "ERR Invalid client ID");
             return false;
         }
@@ -137,9 +137,9 @@ static bool list_text(struct router_local *local, struct router_connection *cons
 {
     const struct router *router = local->router;
     enum client_type type = TYPE_ANY;
-    if (local->arg_count > 3 && router_word_is(local->args[2], "id"))
+    if (local->arg_count > 3 && base_word_is(local->args[2], "id"))
         return list_ids(local, list, text);
-    if (local->arg_count == 4 && router_word_is(local->args[2], "type")) {
+    if (local->arg_count == 4 && base_word_is(local->args[2], "type")) {
         if (!read_type(local, local->args[3], &type))
             return false;
     } else if (local->arg_count != 2) {
@@ -189,28 +189,28 @@ struct kill_filter {
 static bool kill_option(struct router_local *local, const struct base_bytes *words,
                         struct kill_filter *filter)
 {
-    if (router_word_is(words[0], "id")) {
-        bool fits = router_number_read(words[1], &filter->id) && filter->id > 0;
+    if (base_word_is(words[0], "id")) {
+        bool fits = base_number_read(words[1], &filter->id) && filter->id > 0;
         if (!fits)
             router_local_fail(local, "ERR client-id should be greater than 0");
         return fits;
     }
-    if (router_word_is(words[0], "type")) {
+    if (base_word_is(words[0], "type")) {
         return read_type(local, words[1], &filter->type);
     }
-    if (router_word_is(words[0], "user")) {
+    if (base_word_is(words[0], "user")) {
         bool known = router_users_find(local->router, words[1]) != NULL;
         filter->user = &words[1];
         if (!known)
             router_local_fail_word(local, "ERR No such user '", words[1], "'");
         return known;
     }
-    if (router_word_is(words[0], "skipme") &&
-        (router_word_is(words[1], "yes") || router_word_is(words[1], "no"))) {
-        filter->skips_self = router_word_is(words[1], "yes");
-    } else if (router_word_is(words[0], "addr")) {
+    if (base_word_is(words[0], "skipme") &&
+        (base_word_is(words[1], "yes") || base_word_is(words[1], "no"))) {
+        filter->skips_self = base_word_is(words[1], "yes");
+    } else if (base_word_is(words[0], "addr")) {
         filter->address = &words[1];
-    } else if (router_word_is(words[0], "laddr")) {
+    } else if (base_word_is(words[0], "laddr")) {
         filter->local = &words[1];
     } else {
         router_local_fail(local, "ERR syntax error");
@@ -290,9 +290,9 @@ void router_local_client_pause(struct router_local *local)
         return;
     }
     if (local->arg_count == 4) {
-        if (router_word_is(local->args[3], "write")) {
+        if (base_word_is(local->args[3], "write")) {
             pause = ROUTER_PAUSE_WRITES;
-        } else if (!router_word_is(local->args[3], "all")) {
+        } else if (!base_word_is(local->args[3], "all")) {
             router_local_fail(local, "ERR CLIENT PAUSE mode must be WRITE or ALL");
             return;
         }
@@ -317,8 +317,8 @@ void router_local_client_reply(struct router_local *local)
 {
     struct router_connection *connection = local->connection;
     struct base_bytes mode = local->args[2];
-    bool on = router_word_is(mode, "on"), off = router_word_is(mode, "off");
-    bool skip = router_word_is(mode, "skip");
+    bool on = base_word_is(mode, "on"), off = base_word_is(mode, "off");
+    bool skip = base_word_is(mode, "skip");
     if (on) {
         connection->replies_off = false;
         connection->replies_skipped = 0;
@@ -338,8 +338,8 @@ void router_local_client_reply(struct router_local *local)
 
 void router_local_client_no_evict(struct router_local *local)
 {
-    bool on = router_word_is(local->args[2], "on");
-    if (!on && !router_word_is(local->args[2], "off")) {
+    bool on = base_word_is(local->args[2], "on");
+    if (!on && !base_word_is(local->args[2], "off")) {
         router_local_fail(local, "ERR syntax error");
         return;
     }
@@ -348,18 +348,32 @@ void router_local_client_no_evict(struct router_local *local)
 }
 
 /* Always replies 0, since no command of a router blocks. */
+/* Returns true if the client was blocked. Its reply follows in this turn, or when its try has ended. */
+static bool release(struct router *router, int64_t id, bool with_error)
+{
+    struct router_connection *at = router->connections;
+    while (at != NULL && at->id != (uint64_t)id)
+        at = at->next;
+    if (at == NULL || at->blocking != ROUTER_BLOCKED || router_has_left(at))
+        return false;
+    at->blocking = with_error ? ROUTER_RELEASED_WITH_ERROR : ROUTER_RELEASED;
+    return router->has_released = true;
+}
+
 void router_local_client_unblock(struct router_local *local)
 {
     int64_t id;
     if (local->arg_count > 4)
         router_local_fail_subcommand(local, "CLIENT");
-    else if (local->arg_count == 4 && !router_word_is(local->args[3], "timeout") &&
-             !router_word_is(local->args[3], "error"))
+    else if (local->arg_count == 4 && !base_word_is(local->args[3], "timeout") &&
+             !base_word_is(local->args[3], "error"))
         router_local_fail(local, "ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
-    else if (!router_number_read(local->args[2], &id))
+    else if (!base_number_read(local->args[2], &id))
         router_local_fail(local, "ERR value is not an integer or out of range");
     else
-        router_reply_integer(local->out, 0);
+        router_reply_integer(
+            local->out, release(local->router, id,
+                                local->arg_count == 4 && base_word_is(local->args[3], "error")));
 }
 
 /* ---- TRACKING: not supported ---- */
@@ -374,7 +388,7 @@ static bool redirect_exists(struct router_local *local, struct base_bytes word)
 {
     struct router *router = local->router;
     int64_t id;
-    if (!router_number_read(word, &id)) {
+    if (!base_number_read(word, &id)) {
         router_local_fail(local, "ERR value is not an integer or out of range");
         return false;
     }
@@ -393,7 +407,7 @@ static bool tracking_options(struct router_local *local)
     for (size_t i = 3; i < local->arg_count; i++) {
         struct base_bytes word = local->args[i];
         bool more = i + 1 < local->arg_count;
-        if (more && router_word_is(word, "redirect")) {
+        if (more && base_word_is(word, "redirect")) {
             if (redirected) {
                 router_local_fail(local, "ERR A client can only redirect to a single other client");
                 return false;
@@ -401,10 +415,10 @@ static bool tracking_options(struct router_local *local)
             if (!redirect_exists(local, local->args[++i]))
                 return false;
             redirected = true;
-        } else if (more && router_word_is(word, "prefix")) {
+        } else if (more && base_word_is(word, "prefix")) {
             i++;
-        } else if (!router_word_is(word, "bcast") && !router_word_is(word, "optin") &&
-                   !router_word_is(word, "optout") && !router_word_is(word, "noloop")) {
+        } else if (!base_word_is(word, "bcast") && !base_word_is(word, "optin") &&
+                   !base_word_is(word, "optout") && !base_word_is(word, "noloop")) {
             router_local_fail(local, "ERR syntax error");
             return false;
         }
@@ -416,10 +430,10 @@ void router_local_client_tracking(struct router_local *local)
 {
     if (!tracking_options(local))
         return;
-    if (router_word_is(local->args[2], "on"))
+    if (base_word_is(local->args[2], "on"))
         router_local_fail(local, "ERR CLIENT TRACKING is not supported: a router does not see "
                                  "all writes. Switch client-side caching off");
-    else if (router_word_is(local->args[2], "off"))
+    else if (base_word_is(local->args[2], "off"))
         router_local_ok(local);
     else
         router_local_fail(local, "ERR syntax error");

@@ -5,10 +5,10 @@
 
 #include "acl/command.h"
 #include "base/glob.h"
+#include "base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
 #include "router/resp/reply.h"
-#include "router/resp/word.h"
 
 static bool is_sub(const struct router_command *command)
 {
@@ -40,18 +40,13 @@ static void reply_flags(const struct router_command *command, unsigned protocol,
         const char *name;
     } names[] = {
         /* In Redis's order. */
-        {ROUTER_FLAG_WRITE, "write"},
-        {ROUTER_FLAG_READONLY, "readonly"},
-        {ROUTER_FLAG_DENYOOM, "denyoom"},
-        {ROUTER_FLAG_ADMIN, "admin"},
-        {ROUTER_FLAG_PUBSUB, "pubsub"},
-        {ROUTER_FLAG_NOSCRIPT, "noscript"},
-        {ROUTER_FLAG_LOADING, "loading"},
-        {ROUTER_FLAG_STALE, "stale"},
-        {ROUTER_FLAG_FAST, "fast"},
-        {ROUTER_FLAG_NO_AUTH, "no_auth"},
-        {ROUTER_FLAG_NO_ASYNC_LOADING, "no_async_loading"},
-        {ROUTER_FLAG_NO_MULTI, "no_multi"},
+        {ROUTER_FLAG_WRITE, "write"},           {ROUTER_FLAG_READONLY, "readonly"},
+        {ROUTER_FLAG_DENYOOM, "denyoom"},       {ROUTER_FLAG_ADMIN, "admin"},
+        {ROUTER_FLAG_PUBSUB, "pubsub"},         {ROUTER_FLAG_NOSCRIPT, "noscript"},
+        {ROUTER_FLAG_BLOCKING, "blocking"},     {ROUTER_FLAG_LOADING, "loading"},
+        {ROUTER_FLAG_STALE, "stale"},           {ROUTER_FLAG_FAST, "fast"},
+        {ROUTER_FLAG_NO_AUTH, "no_auth"},       {ROUTER_FLAG_NO_ASYNC_LOADING, "no_async_loading"},
+        {ROUTER_FLAG_NO_MULTI, "no_multi"},     {ROUTER_FLAG_MOVABLE_KEYS, "movablekeys"},
         {ROUTER_FLAG_ALLOW_BUSY, "allow_busy"},
     };
     size_t count = 0;
@@ -218,7 +213,7 @@ static void reply_keys(struct router_local *local, bool with_access)
     struct router_key_words keys = router_command_keys(command, args, arg_count);
     router_reply_array(local->out, keys.count);
     for (size_t i = 0; i < keys.count; i++) {
-        struct base_bytes key = args[keys.first + i * keys.step];
+        struct base_bytes key = args[router_key_word(keys, i)];
         if (with_access)
             reply_key(key, router_command_key_access(command, args, arg_count, i),
                       local->connection->protocol, local->out);
@@ -268,9 +263,9 @@ void router_local_command_list(struct router_local *local)
     const struct router_command_table *table = router_table(local->router);
     static const char *const names[LIST_FILTERS] = {"", "module", "aclcat", "pattern"};
     enum list_filter filter = LIST_ALL;
-    if (local->arg_count == 5 && router_word_is(local->args[2], "filterby")) {
+    if (local->arg_count == 5 && base_word_is(local->args[2], "filterby")) {
         filter = LIST_MODULE;
-        while (filter < LIST_FILTERS && !router_word_is(local->args[3], names[filter]))
+        while (filter < LIST_FILTERS && !base_word_is(local->args[3], names[filter]))
             filter++;
     }
     if (filter == LIST_FILTERS || (filter == LIST_ALL && local->arg_count != 2)) {

@@ -5,12 +5,12 @@
 #include <stdio.h>
 
 #include "base/glob.h"
+#include "base/number.h"
+#include "base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
 #include "router/command/users/users.h"
-#include "router/resp/number.h"
 #include "router/resp/reply.h"
-#include "router/resp/word.h"
 
 /* The parameters that CONFIG SET knows. */
 enum {
@@ -64,14 +64,14 @@ static const struct {
 static size_t find_changeable(struct base_bytes name)
 {
     size_t which = 0;
-    while (which < CONFIG_COUNT && !router_word_is(name, changeable[which].name))
+    while (which < CONFIG_COUNT && !base_word_is(name, changeable[which].name))
         which++;
     return which;
 }
 
 /* Returns the value as text. The text may be in `memory`. */
 static const char *changeable_value(const struct router *router, size_t which,
-                                    char memory[ROUTER_NUMBER_SIZE_MAX + 1])
+                                    char memory[BASE_NUMBER_SIZE_MAX + 1])
 {
     const struct router_slowlog *slowlog = &router->command_state->slowlog;
     if (changeable[which].fixed != NULL)
@@ -85,7 +85,7 @@ static const char *changeable_value(const struct router *router, size_t which,
         [CONFIG_SCRIPT_TIME_OLD_NAME] = router->config.script_time_max_ms,
         [CONFIG_ACL_LOG_LENGTH] = (int64_t)router_users_of(router)->denials_max,
     };
-    memory[router_number_write(values[which], memory)] = '\0';
+    memory[base_number_write(values[which], memory)] = '\0';
     return memory;
 }
 
@@ -106,7 +106,7 @@ static size_t config_matches(const struct router_local *local, const char *name,
     for (size_t i = 2; i < local->arg_count; i++) {
         bool pattern = is_pattern(local->args[i]);
         if (pattern ? !base_glob_match_nocase(local->args[i], base_bytes_text(name))
-                    : !router_word_is(local->args[i], name))
+                    : !base_word_is(local->args[i], name))
             continue;
         if (out != NULL) {
             router_reply_bulk(out, pattern ? base_bytes_text(name) : local->args[i]);
@@ -121,7 +121,7 @@ static size_t config_matches(const struct router_local *local, const char *name,
 static size_t config_write(const struct router_local *local, struct base_builder *out)
 {
     const struct router_config *config = &local->router->config;
-    char text[ROUTER_NUMBER_SIZE_MAX + 1];
+    char text[BASE_NUMBER_SIZE_MAX + 1];
     const struct acl_user *first = local->router->default_user;
     bool has_password = first != NULL && first->passwords.count > 0;
     size_t count = config_matches(local, "requirepass", has_password ? ROUTER_HIDDEN : "", out);
@@ -169,7 +169,7 @@ static bool check_name(struct router_local *local, struct base_bytes name, struc
         return fits;
     }
     for (size_t i = 0; i < config->setting_count; i++) {
-        if (router_word_is(name, config->settings[i].name)) {
+        if (base_word_is(name, config->settings[i].name)) {
             set_fail(local, name, "') - can't set immutable config");
             return false;
         }
@@ -187,12 +187,12 @@ static bool check_value(struct router_local *local, const struct base_bytes *pai
     struct base_bytes name = base_bytes_text(changeable[which].name);
     int64_t *value = &change->values[which];
     if (changeable[which].fixed != NULL) {
-        bool same = router_word_is(pair[1], changeable[which].fixed);
+        bool same = base_word_is(pair[1], changeable[which].fixed);
         if (!same)
             set_fail(local, name, changeable[which].why);
         return same;
     }
-    if (!router_number_read(pair[1], value)) {
+    if (!base_number_read(pair[1], value)) {
         set_fail(local, name, "') - argument couldn't be parsed into an integer");
         return false;
     }

@@ -165,6 +165,30 @@ static const char *const pubsub[] = {
     NULL,
 };
 
+static const char *const xgroup[] = {
+    "CREATE <key> <group> <id|$> [MKSTREAM] [ENTRIESREAD <count>]",
+    "    Make a group that reads the entries after <id>. MKSTREAM makes the stream too.",
+    "CREATECONSUMER <key> <group> <consumer>",
+    "    Add a consumer to a group.",
+    "DELCONSUMER <key> <group> <consumer>",
+    "    Remove a consumer and its pending entries.",
+    "DESTROY <key> <group>",
+    "    Remove a group.",
+    "SETID <key> <group> <id|$> [ENTRIESREAD <count>]",
+    "    Have a group go on after <id>.",
+    NULL,
+};
+
+static const char *const xinfo[] = {
+    "CONSUMERS <key> <group>",
+    "    List the consumers of a group.",
+    "GROUPS <key>",
+    "    List the groups of a stream.",
+    "STREAM <key> [FULL [COUNT <count>]]",
+    "    Describe a stream. FULL lists its entries, groups and pending entries too.",
+    NULL,
+};
+
 static const char *const object[] = {
     "ENCODING <key>",
     "    Return the kind of internal representation used in order to store the value",
@@ -273,4 +297,14 @@ void router_local_script_help(struct router_local *local)
 void router_local_slowlog_help(struct router_local *local)
 {
     reply_lines(local, "SLOWLOG", slowlog);
+}
+
+void router_local_xgroup_help(struct router_local *local)
+{
+    reply_lines(local, "XGROUP", xgroup);
+}
+
+void router_local_xinfo_help(struct router_local *local)
+{
+    reply_lines(local, "XINFO", xinfo);
 }

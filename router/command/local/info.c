@@ -3,10 +3,10 @@
  */
 #include <string.h>
 
+#include "base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
 #include "router/resp/reply.h"
-#include "router/resp/word.h"
 #include "router/script/script.h"
 
 /* Amounts that INFO measures when it writes their section. */
@@ -17,7 +17,7 @@
     X(clients, "connected_clients", GAUGE, "connections", "Open connections of clients.")          \
     X(clients_max, "maxclients", GAUGE, "connections",                                             \
       "The setting clients_max, or less if the limit on open files is lower.")                     \
-    X(paused, "blocked_clients", GAUGE, "connections", "Clients that CLIENT PAUSE holds back.")    \
+    X(paused, "blocked_clients", GAUGE, "connections", "Clients in a blocking command, or held by CLIENT PAUSE.")    \
     X(clients_size, "clients_size", GAUGE, "bytes", "Commands and unread replies of all clients.") \
     X(clients_size_max, "clients_size_max", GAUGE, "bytes", "The setting of this name.")           \
     X(memory, "used_memory", GAUGE, "bytes",                                                       \
@@ -147,7 +147,8 @@ static void info_clients(const struct router *router, struct base_builder *text)
                             .clients_size = router->clients_size,
                             .clients_size_max = router->config.clients_size_max};
     for (const struct router_connection *at = router->connections; at != NULL; at = at->next)
-        gauges.paused += !router_is_closed(at) && at->wait == ROUTER_WAIT_PAUSE;
+        gauges.paused += !router_is_closed(at) &&
+                         (at->wait == ROUTER_WAIT_PAUSE || at->blocking >= ROUTER_BLOCKED);
     write_counters(router, "Clients", &gauges, text);
 }
 
@@ -252,11 +253,11 @@ uint32_t router_info_sections(const struct base_bytes *args, size_t arg_count)
     const uint32_t all = (UINT32_C(1) << SECTION_COUNT) - 1;
     uint32_t asked = arg_count == 1 ? all : 0;
     for (size_t i = 1; i < arg_count; i++) {
-        if (router_word_is(args[i], "all") || router_word_is(args[i], "default") ||
-            router_word_is(args[i], "everything"))
+        if (base_word_is(args[i], "all") || base_word_is(args[i], "default") ||
+            base_word_is(args[i], "everything"))
             return all;
         for (size_t j = 0; j < SECTION_COUNT; j++) {
-            if (router_word_is(args[i], sections[j].name))
+            if (base_word_is(args[i], sections[j].name))
                 asked |= UINT32_C(1) << j;
         }
     }

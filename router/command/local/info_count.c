@@ -6,11 +6,11 @@
  * number of keys. So a count is reused for a second, except when a client asks for the section
  * keyspace alone. If nodes have not answered a count, INFO replies without a new one for some time.
  */
+#include "base/word.h"
 #include "router/command/all_keys/walk.h"
 #include "router/command/handlers.h"
 #include "router/command/local/key_count.h"
 #include "router/command/local/local.h"
-#include "router/resp/word.h"
 
 enum {
     COUNT_FRESH_US = 1000000,
@@ -36,7 +36,7 @@ static bool can_count(const struct router *router)
 static bool is_needed(const struct router *router, const struct base_bytes *args, size_t arg_count)
 {
     const struct router_command_state *state = router->command_state;
-    bool keyspace_alone = arg_count == 2 && router_word_is(args[1], "keyspace");
+    bool keyspace_alone = arg_count == 2 && base_word_is(args[1], "keyspace");
     if (!router_info_has_keyspace(router_info_sections(args, arg_count)) || !can_count(router))
         return false;
     if (state->count_failed_us != 0 && router->now_us - state->count_failed_us < COUNT_RETRY_US)

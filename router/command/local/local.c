@@ -2,8 +2,8 @@
 
 #include <stdio.h>
 
+#include "base/number.h"
 #include "router/command/users/users.h"
-#include "router/resp/number.h"
 #include "router/resp/reply.h"
 
 enum { NAMES_MAX = 4096 };
@@ -48,7 +48,7 @@ void router_local_fail_subcommand(struct router_local *local, const char *contai
 bool router_local_timeout(struct router_local *local, struct base_bytes word, uint64_t *ret_ms)
 {
     int64_t timeout;
-    if (!router_number_read(word, &timeout)) {
+    if (!base_number_read(word, &timeout)) {
         router_local_fail(local, "ERR timeout is not an integer or out of range");
         return false;
     }

@@ -1,10 +1,10 @@
 /*
  * router/command/local/login -- AUTH, and the same in HELLO.
  */
+#include "base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
 #include "router/command/users/users.h"
-#include "router/resp/word.h"
 
 enum { FAILURE_PAUSE_US = 100 * 1000 };
 
@@ -75,10 +75,10 @@ void router_auth_hide_passwords(struct base_bytes *args, size_t arg_count)
 void router_hello_hide_passwords(struct base_bytes *args, size_t arg_count)
 {
     for (size_t i = 2; i + 1 < arg_count; i++) {
-        bool password = router_word_is(args[i], "AUTH");
+        bool password = base_word_is(args[i], "AUTH");
         if (password)
             hide_from(args, i + 3 < arg_count ? i + 3 : arg_count, i + 1);
-        i += password ? 2 : router_word_is(args[i], "SETNAME");
+        i += password ? 2 : base_word_is(args[i], "SETNAME");
     }
 }
 
@@ -90,9 +90,9 @@ void router_acl_hide_passwords(struct base_bytes *args, size_t arg_count)
 /* torc refuses all but the first. Tools for Redis send them anyway. */
 static bool is_secret_parameter(struct base_bytes name)
 {
-    return router_word_is(name, "requirepass") || router_word_is(name, "masterauth") ||
-           router_word_is(name, "tls-key-file-pass") ||
-           router_word_is(name, "tls-client-key-file-pass");
+    return base_word_is(name, "requirepass") || base_word_is(name, "masterauth") ||
+           base_word_is(name, "tls-key-file-pass") ||
+           base_word_is(name, "tls-client-key-file-pass");
 }
 
 void router_config_hide_passwords(struct base_bytes *args, size_t arg_count)

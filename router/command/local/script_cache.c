@@ -1,10 +1,10 @@
 /*
  * router/command/local/script_cache -- SCRIPT loads, finds and drops the scripts of this router.
  */
+#include "base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
 #include "router/resp/reply.h"
-#include "router/resp/word.h"
 #include "router/script/script.h"
 
 static struct router_scripts *scripts_of(const struct router *router)
@@ -39,8 +39,8 @@ void router_local_script_exists(struct router_local *local)
 
 void router_local_script_flush(struct router_local *local)
 {
-    if (local->arg_count > 3 || (local->arg_count == 3 && !router_word_is(local->args[2], "SYNC") &&
-                                 !router_word_is(local->args[2], "ASYNC"))) {
+    if (local->arg_count > 3 || (local->arg_count == 3 && !base_word_is(local->args[2], "SYNC") &&
+                                 !base_word_is(local->args[2], "ASYNC"))) {
         router_local_fail(local, "ERR SCRIPT FLUSH only support SYNC|ASYNC option");
         return;
     }

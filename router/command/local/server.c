@@ -2,22 +2,22 @@
  * router/command/local/server -- small commands about the server. Most of them always have the same
  * reply, since a router has no replicas, files or modules.
  */
+#include "base/number.h"
+#include "base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
-#include "router/resp/number.h"
 #include "router/resp/reply.h"
-#include "router/resp/word.h"
 
 /* ---- Time ---- */
 
 void router_local_time(struct router_local *local)
 {
-    char text[ROUTER_NUMBER_SIZE_MAX];
+    char text[BASE_NUMBER_SIZE_MAX];
     uint64_t unix_us = local->router->unix_us;
     router_reply_array(local->out, 2);
-    size_t size = router_number_write((int64_t)(unix_us / 1000000), text);
+    size_t size = base_number_write((int64_t)(unix_us / 1000000), text);
     router_reply_bulk(local->out, base_bytes_of(text, size));
-    size = router_number_write((int64_t)(unix_us % 1000000), text);
+    size = base_number_write((int64_t)(unix_us % 1000000), text);
     router_reply_bulk(local->out, base_bytes_of(text, size));
 }
 
@@ -57,7 +57,7 @@ void router_local_wait(struct router_local *local)
 {
     int64_t replicas;
     uint64_t timeout_ms;
-    if (!router_number_read(local->args[1], &replicas))
+    if (!base_number_read(local->args[1], &replicas))
         router_local_fail(local, "ERR value is not an integer or out of range");
     else if (router_local_timeout(local, local->args[2], &timeout_ms))
         router_reply_integer(local->out, sure_copies(local->router));
@@ -65,7 +65,7 @@ void router_local_wait(struct router_local *local)
 
 void router_local_replicaof(struct router_local *local)
 {
-    if (router_word_is(local->args[1], "no") && router_word_is(local->args[2], "one"))
+    if (base_word_is(local->args[1], "no") && base_word_is(local->args[2], "one"))
         router_local_ok(local); /* A router has no master already. */
     else
         router_local_fail(local, "ERR REPLICAOF is not supported and not needed: the nodes "
@@ -83,8 +83,8 @@ void router_local_function_flush(struct router_local *local)
 {
     if (local->arg_count > 3)
         router_local_fail_subcommand(local, "FUNCTION");
-    else if (local->arg_count == 3 && !router_word_is(local->args[2], "sync") &&
-             !router_word_is(local->args[2], "async"))
+    else if (local->arg_count == 3 && !base_word_is(local->args[2], "sync") &&
+             !base_word_is(local->args[2], "async"))
         router_local_fail(local, "ERR FUNCTION FLUSH only supports SYNC|ASYNC option");
     else
         router_local_ok(local);
@@ -94,7 +94,7 @@ void router_local_function_flush(struct router_local *local)
 
 void router_local_shutdown(struct router_local *local)
 {
-    if (local->arg_count == 2 && router_word_is(local->args[1], "abort"))
+    if (local->arg_count == 2 && base_word_is(local->args[1], "abort"))
         router_local_fail(local, "ERR No shutdown in progress.");
     else
         router_local_fail(local,

@@ -1,12 +1,12 @@
 /*
  * router/command/local/session -- commands that set up, test and end a connection.
  */
+#include "base/number.h"
+#include "base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
 #include "router/command/local/pubsub.h"
-#include "router/resp/number.h"
 #include "router/resp/reply.h"
-#include "router/resp/word.h"
 
 /* A subscriber in RESP2 expects every reply in the form of a message. */
 static void reply_pong_message(struct router_local *local)
@@ -98,11 +98,11 @@ static bool hello_options(struct router_local *local)
 {
     for (size_t i = 2; i < local->arg_count; i++) {
         size_t left = local->arg_count - i - 1;
-        if (router_word_is(local->args[i], "AUTH") && left >= 2) {
+        if (base_word_is(local->args[i], "AUTH") && left >= 2) {
             if (!router_login(local, local->args[i + 1], local->args[i + 2]))
                 return false;
             i += 2;
-        } else if (router_word_is(local->args[i], "SETNAME") && left >= 1) {
+        } else if (base_word_is(local->args[i], "SETNAME") && left >= 1) {
             if (!router_client_set_name(local, local->args[++i]))
                 return false;
         } else {
@@ -118,7 +118,7 @@ void router_local_hello(struct router_local *local)
 {
     struct router_connection *connection = local->connection;
     int64_t version = (int64_t)connection->protocol;
-    if (local->arg_count > 1 && !router_number_read(local->args[1], &version)) {
+    if (local->arg_count > 1 && !base_number_read(local->args[1], &version)) {
         router_local_fail(local, "ERR Protocol version is not an integer or out of range");
     } else if (version != ROUTER_PROTOCOL_2 && version != ROUTER_PROTOCOL_3) {
         router_local_fail(local, "NOPROTO unsupported protocol version");

@@ -1,9 +1,9 @@
 /*
  * router/command/local/slow_commands -- SLOWLOG and LATENCY show how long commands have taken.
  */
+#include "base/number.h"
 #include "router/command/handlers.h"
 #include "router/command/local/local.h"
-#include "router/resp/number.h"
 #include "router/resp/reply.h"
 
 enum { GET_COUNT_PRESET = 10 };
@@ -15,7 +15,7 @@ void router_local_slowlog_get(struct router_local *local)
     int64_t count = GET_COUNT_PRESET;
     if (local->arg_count > 3)
         router_local_fail_subcommand(local, "SLOWLOG");
-    else if (local->arg_count == 3 && (!router_number_read(local->args[2], &count) || count < -1))
+    else if (local->arg_count == 3 && (!base_number_read(local->args[2], &count) || count < -1))
         router_local_fail(local, "ERR count should be greater than or equal to -1");
     else
         router_slowlog_reply(&local->router->command_state->slowlog,

@@ -6,11 +6,11 @@
  * turns. The reply comes when this router's copy has the change.
  */
 #include "base/assert.h"
+#include "base/word.h"
 #include "router/command/handlers.h"
 #include "router/command/users/users.h"
 #include "router/courier/users.h"
 #include "router/resp/reply.h"
-#include "router/resp/word.h"
 
 /* It is the work of its call. */
 struct router_change {
@@ -287,7 +287,7 @@ bool router_sets_requirepass(const struct router_words *words)
 {
     for (size_t i = 2;
          (words->command->flags & ROUTER_FLAG_CONFIGURES) != 0 && i < words->arg_count; i += 2) {
-        if (router_word_is(words->args[i], "requirepass"))
+        if (base_word_is(words->args[i], "requirepass"))
             return true;
     }
     return false;
@@ -306,7 +306,7 @@ enum router_begun router_requirepass_begin(struct router *router,
     /* A client that writes back what CONFIG GET has shown would set a password that everybody knows. */
     const char *flaw = resp->arg_count != 4 ? "it changes the whole cluster, so set it alone"
                        : resp->args[3].size > ACL_TEXT_SIZE_MAX ? "it has at most 16384 bytes"
-                       : router_word_is(resp->args[3], ROUTER_HIDDEN)
+                       : base_word_is(resp->args[3], ROUTER_HIDDEN)
                            ? "this is what CONFIG GET shows in place of the password"
                            : NULL;
     router->scratch.size = 0;

@@ -2,9 +2,9 @@
  * router/command/users/guard -- decides whether a client may run a command.
  */
 #include "acl/words.h"
+#include "base/word.h"
 #include "router/command/users/users.h"
 #include "router/courier/users.h"
-#include "router/resp/word.h"
 
 enum { STRANGER_UNREAD_MAX = 64 << 10 };
 
@@ -36,6 +36,7 @@ struct acl_verdict router_guard_judge(const struct router *router, const struct 
         .first_key = keys.first,
         .key_count = keys.count,
         .key_step = keys.step,
+        .key_gap = keys.gap,
         .key_use = key_use,
         .context = command,
         .channel_count = command->channels == ROUTER_NO_CHANNELS   ? 0
@@ -44,6 +45,16 @@ struct acl_verdict router_guard_judge(const struct router *router, const struct 
         .has_patterns = command->channels == ROUTER_CHANNEL_PATTERNS,
     };
     return acl_user_check(user, &request);
+}
+
+bool router_guard_reads_all(const struct router *router, const struct acl_user *user,
+                            const struct router_command *command)
+{
+    for (size_t i = 0; user != NULL && i < user->selector_count; i++) {
+        if (acl_selector_reads_all(&user->selectors[i], router_users_command(router, command)))
+            return true;
+    }
+    return user == NULL;
 }
 
 BASE_COUNTER(router_stats, commands_denied, NULL, TOTAL, "commands",
@@ -85,7 +96,7 @@ static bool is_login(const struct router_words *words)
     if ((words->command->flags & ROUTER_FLAG_MAY_LOG_IN) == 0)
         return (words->command->flags & ROUTER_FLAG_LOGS_IN) != 0;
     for (size_t i = 2; i < words->arg_count; i += 2) { /* SETNAME has one word behind it. */
-        if (router_word_is(words->args[i], "AUTH"))
+        if (base_word_is(words->args[i], "AUTH"))
             return true;
     }
     return false;

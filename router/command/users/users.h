@@ -130,4 +130,8 @@ void router_denials_add(struct router *router, const struct router_connection *c
 /* Keeps the newest `count`. */
 void router_denials_trim(struct router *router, size_t count);
 
+/* Whether the user may read any key with this command, as the patterns of SORT do. NULL may. */
+bool router_guard_reads_all(const struct router *router, const struct acl_user *user,
+                            const struct router_command *command);
+
 #endif /* TORC_ROUTER_COMMAND_USERS_USERS_H */

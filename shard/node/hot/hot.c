@@ -207,8 +207,8 @@ static void count_op(struct node_hot *hot, uint32_t group, const struct wire_op 
         return;
     }
     struct base_key key = base_key_read(op->key);
-    if (info->kind != WIRE_KIND_KEY || key.kind != BASE_KEY_NAMED || key.name.size == 0 ||
-        hot->map->version == 0)
+    if ((info->kind != WIRE_KIND_KEY && info->kind != WIRE_KIND_PAGES) ||
+        key.kind != BASE_KEY_NAMED || key.name.size == 0 || hot->map->version == 0)
         return;
     /* The coordinator of a transaction also gets the operations of the other groups. */
     uint32_t vnode = ring_vnode(ring_token(op->key, hot->map->vnode_bits), hot->map->vnode_bits);

@@ -68,6 +68,6 @@ static bool is_untouched_space(struct store_kv *kv, uint32_t group, char letter)
 
 bool shard_untouched_state(struct store_kv *kv, uint32_t group)
 {
-    return is_untouched_space(kv, group, 'd') && is_untouched_space(kv, group, 'e') &&
-           is_untouched_space(kv, group, 'g');
+    return is_untouched_space(kv, group, SHARD_PAGE_SPACE) && is_untouched_space(kv, group, 'd') &&
+           is_untouched_space(kv, group, 'e') && is_untouched_space(kv, group, 'g');
 }

@@ -15,8 +15,8 @@ bool node_count_rows(const struct node_replica *replica, struct node_row_counts 
         return false;
     /* Two groups have the rows of a vnode that moves, and only the owner counts them. */
     uint64_t keys = 0;
-    for (uint32_t part = shard_sums_next_part(sums, SHARD_PART_VNODES); part != SHARD_PART_NONE;
-         part = shard_sums_next_part(sums, part + 1)) {
+    for (uint32_t part = shard_sums_next_part(sums, SHARD_PART_VNODES);
+         part < shard_sums_first_page_part(sums); part = shard_sums_next_part(sums, part + 1)) {
         if (shard_machine_owns(machine, part - SHARD_PART_VNODES))
             keys += shard_sums_of_part(sums, part).rows;
     }

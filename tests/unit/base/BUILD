@@ -18,6 +18,10 @@ torc_unit_test(name = "bytes_test")
 
 torc_unit_test(name = "glob_test")
 
+torc_unit_test(name = "number_test")
+
+torc_unit_test(name = "word_test")
+
 torc_unit_test(
     name = "cgroup_test",
     deps = [

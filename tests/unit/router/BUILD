@@ -40,10 +40,8 @@ package(default_visibility = ["//visibility:private"])
         "courier/map_test",
         "courier/seed_answers_test",
         "courier/sweep_test",
-        "resp/number_test",
         "resp/reply_test",
         "resp/resp_test",
-        "resp/word_test",
     ]
 ]
 

@@ -397,8 +397,8 @@ void world_init_seeds(struct world *world, uint64_t seed, const char *const *add
         .inflight_size_max = 1 << 20,
         .message_size_max = 200,
     };
-    world->courier =
-        router_courier_new(allocator, &config, (struct router_courier_sink){done, world});
+    world->courier = router_courier_new(
+        allocator, &config, (struct router_courier_sink){.done = done, .context = world});
     world->arena = wire_arena_new(allocator, 1 << 20);
 }
 

@@ -163,8 +163,8 @@ static void world_init(struct world *world)
     memset(world, 0, sizeof(*world));
     const struct base_allocator *allocator = counting_init(&world->counting);
     world->arena = wire_arena_new(allocator, 1 << 20);
-    world->courier =
-        router_courier_new(allocator, &config, (struct router_courier_sink){done, world});
+    world->courier = router_courier_new(
+        allocator, &config, (struct router_courier_sink){.done = done, .context = world});
     turn(world, 1000);
     receive_map(world);
     for (uint32_t group = 1; group <= GROUPS; group++) {

@@ -1,4 +1,4 @@
-#include "router/resp/number.h"
+#include "base/number.h"
 
 #include <string.h>
 
@@ -24,7 +24,7 @@ static bool read_digits(struct base_bytes text, uint64_t *ret_number)
     return true;
 }
 
-bool router_number_read(struct base_bytes text, int64_t *ret_number)
+bool base_number_read(struct base_bytes text, int64_t *ret_number)
 {
     bool negative = text.size > 0 && text.data[0] == '-';
     struct base_bytes digits = text;
@@ -42,14 +42,14 @@ bool router_number_read(struct base_bytes text, int64_t *ret_number)
     return true;
 }
 
-bool router_number_read_unsigned(struct base_bytes text, uint64_t *ret_number)
+bool base_number_read_unsigned(struct base_bytes text, uint64_t *ret_number)
 {
     return read_digits(text, ret_number);
 }
 
-size_t router_number_write(int64_t number, char *at)
+size_t base_number_write(int64_t number, char *at)
 {
-    char digits[ROUTER_NUMBER_SIZE_MAX];
+    char digits[BASE_NUMBER_SIZE_MAX];
     size_t count = 0, size = 0;
     uint64_t rest = number < 0 ? 0 - (uint64_t)number : (uint64_t)number;
     do {
@@ -60,6 +60,6 @@ size_t router_number_write(int64_t number, char *at)
         at[size++] = '-';
     while (count > 0)
         at[size++] = digits[--count];
-    TORC_ASSERT(size <= ROUTER_NUMBER_SIZE_MAX);
+    TORC_ASSERT(size <= BASE_NUMBER_SIZE_MAX);
     return size;
 }

@@ -1,4 +1,4 @@
-#include "router/resp/word.h"
+#include "base/word.h"
 
 #include <stddef.h>
 #include <stdint.h>
@@ -9,7 +9,7 @@ static uint8_t lower(uint8_t byte)
     return byte >= 'A' && byte <= 'Z' ? (uint8_t)(byte - 'A' + 'a') : byte;
 }
 
-bool router_word_is(struct base_bytes word, const char *text)
+bool base_word_is(struct base_bytes word, const char *text)
 {
     if (word.size != strlen(text))
         return false;

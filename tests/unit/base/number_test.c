@@ -1,9 +1,9 @@
-#include "router/resp/number.h"
+#include "base/number.h"
 
 #include <criterion/criterion.h>
 #include <string.h>
 
-Test(router_number, accepts_the_same_texts_as_redis)
+Test(number, accepts_the_same_texts_as_redis)
 {
     static const struct {
         const char *text;
@@ -30,33 +30,33 @@ Test(router_number, accepts_the_same_texts_as_redis)
     };
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         int64_t number = 77;
-        bool good = router_number_read(base_bytes_text(cases[i].text), &number);
+        bool good = base_number_read(base_bytes_text(cases[i].text), &number);
         cr_assert_eq(good, cases[i].good, "%s", cases[i].text);
         cr_assert_eq(number, good ? cases[i].number : 77, "%s", cases[i].text);
     }
 }
 
 /* Cursors are unsigned, and may have leading zeros. */
-Test(router_number, reads_unsigned)
+Test(number, reads_unsigned)
 {
     uint64_t number = 77;
-    cr_assert(router_number_read_unsigned(base_bytes_text("18446744073709551615"), &number));
+    cr_assert(base_number_read_unsigned(base_bytes_text("18446744073709551615"), &number));
     cr_assert_eq(number, UINT64_MAX);
-    cr_assert(router_number_read_unsigned(base_bytes_text("007"), &number));
+    cr_assert(base_number_read_unsigned(base_bytes_text("007"), &number));
     cr_assert_eq(number, 7);
-    cr_assert_not(router_number_read_unsigned(base_bytes_text("18446744073709551616"), &number));
-    cr_assert_not(router_number_read_unsigned(base_bytes_text("-1"), &number));
+    cr_assert_not(base_number_read_unsigned(base_bytes_text("18446744073709551616"), &number));
+    cr_assert_not(base_number_read_unsigned(base_bytes_text("-1"), &number));
     cr_assert_eq(number, 7);
 }
 
-Test(router_number, writes_what_it_reads)
+Test(number, writes_what_it_reads)
 {
     static const int64_t numbers[] = {0, 1, -1, 10, -10, INT64_MAX, INT64_MIN, 1234567890123};
     for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {
-        char text[ROUTER_NUMBER_SIZE_MAX];
+        char text[BASE_NUMBER_SIZE_MAX];
         int64_t number;
-        size_t size = router_number_write(numbers[i], text);
-        cr_assert(router_number_read(base_bytes_of(text, size), &number));
+        size_t size = base_number_write(numbers[i], text);
+        cr_assert(base_number_read(base_bytes_of(text, size), &number));
         cr_assert_eq(number, numbers[i]);
     }
 }

@@ -1,0 +1,25 @@
+load("@rules_cc//cc:defs.bzl", "cc_library")
+load("//:torc.bzl", "TORC_CORE_COPTS")
+
+# Hashes, lists, sets, sorted sets and streams: their trees and their commands. Pure.
+cc_library(
+    name = "collection",
+    srcs = glob([
+        "*.c",
+        "*/*.c",
+    ]),
+    hdrs = glob([
+        "*.h",
+        "*/*.h",
+    ]),
+    copts = TORC_CORE_COPTS,
+    textual_hdrs = ["commands.def"],
+    visibility = [
+        "//admin:__subpackages__",
+        "//benchmarks:__subpackages__",
+        "//router:__subpackages__",
+        "//shard/machine:__pkg__",
+        "//tests:__subpackages__",
+    ],
+    deps = ["//base"],
+)

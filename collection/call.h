@@ -1,0 +1,44 @@
+/*
+ * collection/call -- a ONE_KEY command as a router sends it to a shard, to be run or tried.
+ */
+#ifndef TORC_COLLECTION_CALL_H
+#define TORC_COLLECTION_CALL_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "collection/command.h"
+
+struct collection_call {
+    uint64_t id;             /* enum collection_command_id */
+    struct base_bytes words; /* Those behind the key, as a list (words.h). */
+    uint64_t seed;
+    bool is_trial;
+    size_t reply_size_max;
+};
+
+/* Appends the words behind the key. */
+void collection_call_words_write(const struct base_bytes *args, size_t arg_count,
+                                 struct base_builder *out);
+
+/*
+ * Runs the command on the value of its key. Look at the collection's `trouble` first.
+ * TORC_CONDITION: the reply is an error, so drop the changes.
+ * TORC_TOO_LARGE: the reply is incomplete.
+ * TORC_MALFORMED: there is no such ONE_KEY command, or the words do not fit it.
+ */
+enum torc_status collection_call_run(const struct collection_call *call,
+                                     struct collection *collection, struct base_builder *reply);
+
+/* The value of a FETCH: u32 command or 0, u64 seed, a word with the numbers of pages as u64, then the
+ * words of the command. An empty value asks for nothing. */
+struct collection_fetch {
+    struct base_bytes numbers;
+    struct collection_call trial; /* The shard adds the pages that this command reads. */
+};
+
+void collection_fetch_write(const struct collection_fetch *fetch, struct base_builder *out);
+bool collection_fetch_read(struct base_bytes value, struct collection_fetch *ret_fetch);
+
+#endif /* TORC_COLLECTION_CALL_H */

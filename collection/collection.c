@@ -1,0 +1,217 @@
+#include "collection/collection.h"
+
+#include "base/assert.h"
+#include "collection/bundle.h"
+
+/* Room in a page for what an element brings with it: a field's name, a score, a few small neighbours. */
+enum { PAGE_SLACK = 32 << 10 };
+
+/* ---- Pages ---- */
+
+static uint64_t spread(uint64_t number)
+{
+    return number * UINT64_C(0x9e3779b97f4a7c15) >> 32;
+}
+
+struct collection_node *collection_node_find(const struct collection *collection, uint64_t number)
+{
+    struct base_hash_search search = base_hash_table_search(&collection->by_number, spread(number));
+    while (base_hash_search_next(&search)) {
+        struct collection_node *node = search.item.pointer;
+        if (node->number == number)
+            return node;
+    }
+    return NULL;
+}
+
+static struct collection_node *node_add(struct collection *collection, uint64_t number,
+                                        uint8_t level)
+{
+    const struct base_allocator *allocator = collection->config.allocator;
+    struct collection_node *node = base_alloc(allocator, sizeof(*node));
+    *node = (struct collection_node){.number = number};
+    collection_page_init(&node->page, allocator, level);
+    collection->nodes =
+        base_array_reserve(allocator, collection->nodes, &collection->node_capacity,
+                           collection->node_count + 1, sizeof(struct collection_node *));
+    collection->nodes[collection->node_count++] = node;
+    base_hash_table_add(&collection->by_number, spread(number), base_hash_pointer(node));
+    return node;
+}
+
+struct collection_node *collection_node_new(struct collection *collection, uint8_t level)
+{
+    struct collection_node *node = node_add(collection, collection->head.next_page++, level);
+    node->state = COLLECTION_DIRTY;
+    if (collection->head.next_page > COLLECTION_PAGE_NUMBER_MAX || level > COLLECTION_LEVEL_MAX)
+        collection_trouble(collection, TORC_TOO_LARGE);
+    return node;
+}
+
+/* A missing page counts for the limit too. So a trial run asks the disk for no more than a real one. */
+static struct collection_node *node_load(struct collection *collection,
+                                         struct collection_reference child, bool is_leaf)
+{
+    const struct collection_config *config = &collection->config;
+    uint64_t size = is_leaf ? child.size + 1 : collection->head.page_size;
+    struct base_bytes bytes = {NULL, 0};
+    if (collection->read_size >= config->read_size_max) {
+        collection_trouble(collection, TORC_TOO_LARGE);
+        return NULL;
+    }
+    bool is_stored =
+        config->get != NULL && child.number != 0 && child.number < collection->first_new_page;
+    enum torc_status status =
+        is_stored ? config->get(config->context, child.number, size, &bytes) : TORC_DAMAGED;
+    struct collection_node *node = node_add(collection, child.number, 0 /* level */);
+    collection->read_size += status == TORC_OK ? bytes.size : size;
+    if (status != TORC_OK || !collection_page_read(&node->page, bytes)) {
+        node->state = COLLECTION_MISSING;
+        collection_trouble(collection, status == TORC_IO ? TORC_IO : TORC_DAMAGED);
+    }
+    return node;
+}
+
+/* The checks keep every search inside its pages, and end it, whatever bytes are stored. */
+struct collection_node *collection_node_child(struct collection *collection,
+                                              const struct collection_node *parent, size_t index)
+{
+    struct collection_reference child = collection_page_child(&parent->page, index);
+    int level = collection_page_level(&parent->page) - 1;
+    if (collection->trouble != TORC_OK && collection->trouble != TORC_IO)
+        return NULL;
+    struct collection_node *node = collection_node_find(collection, child.number);
+    if (node == NULL)
+        node = node_load(collection, child, level == 0);
+    if (node == NULL || node->state == COLLECTION_MISSING)
+        return NULL;
+    if (node->state == COLLECTION_GONE || collection_page_level(&node->page) != level ||
+        node->page.total_count != child.count || child.count == 0) {
+        collection_trouble(collection, TORC_DAMAGED);
+        return NULL;
+    }
+    return node;
+}
+
+/* ---- Life ---- */
+
+void collection_init(struct collection *collection, const struct collection_config *config)
+{
+    *collection = (struct collection){
+        .config = *config,
+        .head = {.type = BASE_TYPE_NONE, .page_size = config->page_size, .next_page = 1},
+        .by_number = base_hash_table_empty(config->allocator),
+        .first_new_page = 1,
+        .garbage = base_builder_empty(config->allocator),
+    };
+    for (int i = 0; i < COLLECTION_TREES; i++) {
+        collection_page_init(&collection->roots[i].page, config->allocator, 0 /* level */);
+        collection->keys[i] = base_builder_empty(config->allocator);
+    }
+}
+
+void collection_fini(struct collection *collection)
+{
+    const struct base_allocator *allocator = collection->config.allocator;
+    for (size_t i = 0; i < collection->node_count; i++) {
+        collection_page_fini(&collection->nodes[i]->page);
+        base_free(allocator, collection->nodes[i], sizeof(struct collection_node));
+    }
+    base_array_free(allocator, collection->nodes, &collection->node_capacity,
+                    sizeof(struct collection_node *));
+    base_hash_table_fini(&collection->by_number);
+    base_builder_fini(&collection->garbage);
+    for (int i = 0; i < COLLECTION_TREES; i++) {
+        collection_page_fini(&collection->roots[i].page);
+        base_builder_fini(&collection->keys[i]);
+    }
+}
+
+void collection_load(struct collection *collection, struct base_bytes head)
+{
+    bool is_whole = collection_head_read(head, &collection->head);
+    for (int i = 0; i < COLLECTION_TREES && is_whole; i++)
+        is_whole = collection_page_read(&collection->roots[i].page, collection->head.roots[i]);
+    collection->first_new_page = collection->head.next_page;
+    if (!is_whole)
+        collection_trouble(collection, TORC_DAMAGED);
+}
+
+void collection_load_string(struct collection *collection, struct base_bytes value)
+{
+    collection->head.type = BASE_TYPE_STRING;
+    collection->string = value;
+}
+
+void collection_take(struct collection *collection, struct collection *from)
+{
+    TORC_ASSERT(from->change == COLLECTION_REPLACED);
+    collection_trouble(from, collection->trouble);
+    from->config = collection->config;
+    collection_fini(collection);
+    *collection = *from;
+    for (int i = 0; i < COLLECTION_TREES; i++) /* It may have been a root, which has moved. */
+        collection->last[i].leaf = NULL;
+}
+
+void collection_start(struct collection *collection, enum base_type type)
+{
+    struct collection fresh;
+    collection_init(&fresh, &collection->config);
+    fresh.head.type = type;
+    fresh.head.is_flat = type != BASE_TYPE_LIST && type != BASE_TYPE_STREAM;
+    fresh.change = COLLECTION_REPLACED;
+    collection_take(collection, &fresh);
+}
+
+void collection_trouble(struct collection *collection, enum torc_status trouble)
+{
+    if (trouble != TORC_OK && (collection->trouble == TORC_OK || collection->trouble == TORC_IO))
+        collection->trouble = trouble;
+}
+
+/* ---- Changes ---- */
+
+enum collection_change collection_end(struct collection *collection)
+{
+    uint64_t count = collection->roots[0].page.total_count;
+    if (collection->change == COLLECTION_UNCHANGED)
+        return COLLECTION_UNCHANGED;
+    if (count == 0 && collection->head.type != BASE_TYPE_STREAM)
+        return COLLECTION_DELETED;
+
+    /* A page is a row, which must fit into one entry of a log when its vnode moves. */
+    bool fits = count <= UINT32_MAX && collection->roots[1].page.total_count <= UINT32_MAX &&
+                collection->roots[0].page.bytes.size + collection->roots[1].page.bytes.size <
+                    COLLECTION_HEAD_SIZE_MAX - PAGE_SLACK / 2;
+    for (size_t i = 0; i < collection->node_count && fits; i++)
+        fits = collection->nodes[i]->state != COLLECTION_DIRTY ||
+               collection->nodes[i]->page.bytes.size <=
+                   (uint64_t)collection->config.value_size_max + PAGE_SLACK;
+    if (!fits)
+        collection_trouble(collection, TORC_TOO_LARGE);
+    return collection->change;
+}
+
+void collection_changes_write(const struct collection *collection, struct base_builder *out)
+{
+    struct collection_head head = collection->head;
+    struct base_builder bytes = base_builder_empty(collection->config.allocator);
+    head.size = 0;
+    for (int i = 0; i < COLLECTION_TREES; i++) {
+        head.roots[i] = base_builder_bytes(&collection->roots[i].page.bytes);
+        head.size += collection->roots[i].page.total_size;
+    }
+    collection_head_write(&head, &bytes);
+    collection_bundle_begin(out, base_builder_bytes(&bytes),
+                            base_builder_bytes(&collection->garbage));
+    base_builder_fini(&bytes);
+
+    for (size_t i = 0; i < collection->node_count; i++) {
+        const struct collection_node *node = collection->nodes[i];
+        if (node->state == COLLECTION_DIRTY)
+            collection_bundle_add(out, node->number, base_builder_bytes(&node->page.bytes));
+        else if (node->state == COLLECTION_GONE && node->number < collection->first_new_page)
+            collection_bundle_add(out, node->number, base_bytes_of(NULL, 0));
+    }
+}

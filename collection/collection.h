@@ -1,0 +1,115 @@
+/*
+ * collection/collection -- the value of one key while one command works on it.
+ *
+ * A collection copies each page that it needs from its source, and changes only the copies. Afterwards
+ * the caller takes the changes or drops them. So a command that fails, or lacks a page, leaves no trace.
+ *
+ * No function here or in tree.h returns an error. A failure is noted in `trouble`, and the function acts
+ * as if the item were not there. After a missing page the command goes on, so that the source hears of
+ * as many missing pages as possible in one run.
+ */
+#ifndef TORC_COLLECTION_COLLECTION_H
+#define TORC_COLLECTION_COLLECTION_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/hash_table.h"
+#include "base/status.h"
+#include "collection/head.h"
+#include "collection/page.h"
+
+struct collection_config {
+    const struct base_allocator *allocator;
+    /* Gets a stored page, which is borrowed until the next call, and has about `size` bytes. TORC_IO: it
+     * is not at hand. Any other failure counts as damage. NULL: the collection has no stored pages. */
+    enum torc_status (*get)(void *context, uint64_t number, uint64_t size,
+                            struct base_bytes *ret_page);
+    void *context;
+    uint64_t read_size_max;  /* Bytes of the pages that may be asked for. */
+    uint32_t value_size_max; /* A page may be only a little larger. */
+    uint32_t page_size;      /* For a collection that begins now. */
+    uint64_t now_ms;
+};
+
+enum collection_node_state {
+    COLLECTION_CLEAN,
+    COLLECTION_DIRTY,
+    COLLECTION_GONE,
+    COLLECTION_MISSING
+};
+
+struct collection_node {
+    struct collection_page page;
+    uint64_t number; /* 0: a root. */
+    enum collection_node_state state;
+};
+
+enum collection_change {
+    COLLECTION_UNCHANGED,
+    COLLECTION_PATCHED,  /* The stored pages stay, as far as the changes do not name them. */
+    COLLECTION_REPLACED, /* The stored value goes, with its expiry. */
+    COLLECTION_DELETED,
+};
+
+/* Open, so that it can be embedded. It may be moved. */
+struct collection {
+    struct collection_config config;
+    struct collection_head head; /* Without `size` and `roots`. The type may be STRING or NONE. */
+    struct base_bytes string;    /* The value of a STRING. Borrowed. */
+    /* TORC_IO: a page is missing. TORC_TOO_LARGE: a limit is passed. TORC_DAMAGED. */
+    enum torc_status trouble;
+    enum collection_change change;
+
+    /* The rest is for this folder. */
+    struct collection_node roots[COLLECTION_TREES];
+    struct collection_node **nodes; /* In the order of their first use. */
+    size_t node_count, node_capacity;
+    struct base_hash_table by_number;
+    uint64_t first_new_page, read_size;
+    struct base_builder garbage;
+    struct base_builder
+        keys[COLLECTION_TREES]; /* For the key that is being looked up in each tree. */
+    /* The leaf of the last item that was got by its rank, and the rank of its first item. */
+    struct {
+        const struct collection_node *leaf;
+        uint64_t rank;
+    } last[COLLECTION_TREES];
+};
+
+/* Makes the value of a key that does not exist. */
+void collection_init(struct collection *collection, const struct collection_config *config);
+void collection_fini(struct collection *collection);
+
+/* Give the key its stored value, right after collection_init. The head is copied. */
+void collection_load(struct collection *collection, struct base_bytes head);
+void collection_load_string(struct collection *collection, struct base_bytes value);
+
+/* Drops the value, and begins an empty collection. Items that were borrowed are gone. */
+void collection_start(struct collection *collection, enum base_type type);
+
+/* Replaces the value by that of `from`, which was started and has no source. Finishes `from`. */
+void collection_take(struct collection *collection, struct collection *from);
+
+/* Notes a failure. Damage and limits outweigh a missing page. */
+void collection_trouble(struct collection *collection, enum torc_status trouble);
+
+/* Says what the command has done to the key. A collection without elements is deleted, unless it is a
+ * stream. May set `trouble`; then the result means nothing. */
+enum collection_change collection_end(struct collection *collection);
+
+/* Appends a bundle (bundle.h) with the changes of a PATCHED or REPLACED collection. */
+void collection_changes_write(const struct collection *collection, struct base_builder *out);
+
+/* ---- For tree.c ---- */
+
+/* Gets a child of an inner page. NULL: there is trouble. */
+struct collection_node *collection_node_child(struct collection *collection,
+                                              const struct collection_node *parent, size_t index);
+
+/* NULL: the command has not used the page. */
+struct collection_node *collection_node_find(const struct collection *collection, uint64_t number);
+struct collection_node *collection_node_new(struct collection *collection, uint8_t level);
+
+#endif /* TORC_COLLECTION_COLLECTION_H */

@@ -1,0 +1,96 @@
+/*
+ * collection/command -- runs a command of Redis on collections. commands.def lists them.
+ *
+ * A command is one function, wherever it runs: on a shard that applies an entry or answers a read, on a
+ * shard that finds out which pages a router will need, and on a router inside a transaction.
+ */
+#ifndef TORC_COLLECTION_COMMAND_H
+#define TORC_COLLECTION_COMMAND_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/prng.h"
+#include "collection/collection.h"
+
+enum collection_command_id {
+    COLLECTION_NO_COMMAND = 0,
+#define CALL(name, number, function, arity, effect, traits) COLLECTION_##name = (number),
+#include "collection/commands.def"
+#undef CALL
+};
+
+enum collection_effect { COLLECTION_READS, COLLECTION_WRITES, COLLECTION_ADDS };
+
+enum collection_traits {
+    /* Its only key is its second word. So the key's shard can run it on trial. */
+    COLLECTION_ONE_KEY = 1,
+    /* Its words bound the pages that it needs. So the key's shard may run it for a client. */
+    COLLECTION_BOUNDED = 2 | COLLECTION_ONE_KEY,
+    COLLECTION_COUNTED = 4,    /* A third word says how many elements it takes. */
+    COLLECTION_ELEMENTS = 8,   /* It is BOUNDED, and its reply may have elements. */
+    COLLECTION_BLOCKS = 16,    /* It may wait for its keys. */
+    COLLECTION_ANNOUNCES = 32, /* It adds elements that tell a worker to read other keys. */
+};
+
+struct collection_run;
+
+struct collection_command {
+    void (*function)(struct collection_run *run);
+    int arity; /* As in Redis: the number of words, or minus their least number. */
+    enum collection_effect effect;
+    unsigned traits;
+};
+
+/* NULL: no command has this number. */
+const struct collection_command *collection_command(uint64_t id);
+
+static inline bool collection_command_is(const struct collection_command *command, unsigned traits)
+{
+    return (command->traits & traits) == traits;
+}
+
+bool collection_command_takes(const struct collection_command *command, size_t arg_count);
+
+/* For a BOUNDED command: about how many elements it touches at most. */
+uint64_t collection_command_weight(const struct collection_command *command,
+                                   const struct base_bytes *args, size_t arg_count);
+
+/* Whether a command may wait, and what it keeps between its tries. */
+struct collection_wait {
+    bool has_waited;
+    struct base_builder ids; /* The stream ids that `$` stood for at the first try. */
+
+    /* Set by the command. Its reply is then the one for a timeout. */
+    bool blocks;
+    bool is_shared;      /* Whether others are served says nothing of whether it would be. */
+    uint64_t timeout_ms; /* 0: for ever. */
+};
+
+struct collection_run {
+    const struct base_allocator *allocator;
+    /* All words. A ONE_KEY command looks at neither of the first two, except for the text of an error
+     * that no BOUNDED command has. */
+    const struct base_bytes *args;
+    size_t arg_count;
+    /* Returns the value of a key, the same one for the same name. It lives until the run has ended. */
+    struct collection *(*open)(void *context, struct base_bytes name);
+    void *context;
+    uint64_t seed;
+    struct collection_wait *wait; /* NULL: the command is in a transaction or a script. */
+    bool is_trial;                /* Only the pages that it asks for count. */
+    bool hides_keys;              /* The client may not read all keys, so SORT takes no patterns. */
+    struct base_builder *reply;   /* Empty at first. See reply.h. */
+    size_t reply_size_max;
+
+    /* Set by collection_command_run. In both cases the caller must drop all changes. */
+    bool has_failed;   /* The reply is an error. */
+    bool is_too_large; /* The reply is incomplete. */
+    struct base_prng prng;
+};
+
+/* The number of words must fit. If a collection is in trouble afterwards, the reply means nothing. */
+void collection_command_run(const struct collection_command *command, struct collection_run *run);
+
+#endif /* TORC_COLLECTION_COMMAND_H */

@@ -1,0 +1,205 @@
+/*
+ * collection/commands/samples -- commands that show a part of a hash, set or sorted set: the elements of
+ * one step of a scan, or elements that are drawn at random.
+ */
+#include "base/glob.h"
+#include "collection/commands/commands_int.h"
+
+/* ---- Random elements ---- */
+
+/* False: the rank was in the table already. */
+static bool rank_add(struct base_hash_table *ranks, uint64_t rank)
+{
+    uint64_t hash = rank * UINT64_C(0x9e3779b97f4a7c15) >> 16;
+    struct base_hash_search search = base_hash_table_search(ranks, hash);
+    while (base_hash_search_next(&search)) {
+        if (search.item.number == rank)
+            return false;
+    }
+    base_hash_table_add(ranks, hash, base_hash_number(rank));
+    return true;
+}
+
+/* Floyd's algorithm draws once for each element, however many of all are wanted. */
+void collection_reply_sample(struct collection_run *run, struct collection *collection,
+                             uint64_t count, unsigned shown, bool removes)
+{
+    struct base_hash_table ranks = base_hash_table_empty(run->allocator);
+    struct base_builder names = base_builder_empty(run->allocator);
+    uint64_t total = collection_count(collection);
+    struct collection_element element;
+    struct base_bytes name;
+    for (uint64_t last = total - count;
+         last < total && !run->is_too_large && collection->trouble != TORC_TOO_LARGE; last++) {
+        uint64_t rank = base_prng_range(&run->prng, 0, last);
+        if (!rank_add(&ranks, rank))
+            (void)rank_add(&ranks, rank = last);
+        if (!collection_element_at(collection, rank, &element))
+            continue;
+        collection_reply_element(run, element, shown);
+        if (removes)
+            collection_word_append(&names, element.name);
+    }
+    for (size_t at = 0; collection_word_next(base_builder_bytes(&names), &at, &name);)
+        (void)collection_element_remove(collection, name);
+    base_builder_fini(&names);
+    base_hash_table_fini(&ranks);
+}
+
+/* The elements may repeat. */
+static void draws_reply(struct collection_run *run, struct collection *collection, uint64_t count,
+                        unsigned shown)
+{
+    struct collection_element element;
+    run->is_too_large |= count > run->reply_size_max / (1 + COLLECTION_WORD_HEAD_SIZE);
+    for (uint64_t i = 0; i < count && !run->is_too_large; i++) {
+        uint64_t rank = base_prng_range(&run->prng, 0, collection_count(collection) - 1);
+        if (collection_element_at(collection, rank, &element))
+            collection_reply_element(run, element, shown);
+    }
+}
+
+/* `option` asks for the pairs that `paired` describes. NULL: there is none. */
+static void random_run(struct collection_run *run, enum base_type type, const char *option,
+                       unsigned paired)
+{
+    int64_t count = 1;
+    unsigned shown = COLLECTION_NAMES;
+    if (option == NULL && run->arg_count > 3)
+        (void)collection_fail(run, COLLECTION_SYNTAX_ERROR);
+    if (run->has_failed || (run->arg_count > 2 && !collection_signed(run, 2, &count)))
+        return;
+    if (run->arg_count > 4 || (run->arg_count == 4 && !collection_word_is(run, 3, option)))
+        (void)collection_fail(run, COLLECTION_SYNTAX_ERROR);
+    else if (run->arg_count == 4 && (count < -(INT64_MAX / 2) || count > INT64_MAX / 2))
+        (void)collection_fail(run, "ERR value is out of range");
+    else if (run->arg_count == 4)
+        shown |= paired | COLLECTION_PAIRED;
+    struct collection *collection = run->has_failed ? NULL : collection_key(run, 1, type);
+    if (collection == NULL)
+        return;
+
+    uint64_t total = collection_count(collection), wanted = (uint64_t)(count < 0 ? -count : count);
+    if (total == 0 || (count > 0 && wanted > total))
+        wanted = total;
+    if (run->arg_count > 2)
+        collection_reply_elements(run, wanted, shown);
+    else if (total == 0)
+        collection_reply(run, COLLECTION_NULL);
+    if (count < 0)
+        draws_reply(run, collection, wanted, shown);
+    else if (wanted == total)
+        collection_reply_range(run, collection, (struct collection_range){.count = total}, shown);
+    else
+        collection_reply_sample(run, collection, wanted, shown, false /* removes */);
+}
+
+void collection_hrandfield(struct collection_run *run)
+{
+    random_run(run, BASE_TYPE_HASH, "WITHVALUES", COLLECTION_VALUES);
+}
+
+void collection_srandmember(struct collection_run *run)
+{
+    random_run(run, BASE_TYPE_SET, NULL, 0);
+}
+
+void collection_zrandmember(struct collection_run *run)
+{
+    random_run(run, BASE_TYPE_ZSET, "WITHSCORES", COLLECTION_SCORES);
+}
+
+/* ---- Scans ---- */
+
+struct scan {
+    struct collection_run *run;
+    enum base_type type;
+    const struct base_bytes *pattern; /* NULL: all match. */
+    int64_t count;
+    uint64_t replied;
+};
+
+static void scan_take(void *context, struct collection_element element)
+{
+    struct scan *scan = context;
+    if (scan->run->is_trial ||
+        (scan->pattern != NULL && !base_glob_match(*scan->pattern, element.name)))
+        return;
+    collection_reply_bulk(scan->run, element.name);
+    if (scan->type == BASE_TYPE_HASH)
+        collection_reply_bulk(scan->run, element.value);
+    if (scan->type == BASE_TYPE_ZSET)
+        collection_reply_part(scan->run, (struct collection_part){.kind = COLLECTION_SCORE_TEXT,
+                                                                  .score = element.score});
+    scan->replied += scan->type == BASE_TYPE_SET ? 1 : 2;
+}
+
+static bool scan_options_read(struct scan *scan)
+{
+    struct collection_run *run = scan->run;
+    for (size_t i = 3; i < run->arg_count; i += 2) {
+        bool has_next = i + 1 < run->arg_count;
+        if (has_next && collection_word_is(run, i, "MATCH")) {
+            bool takes_all = base_bytes_equal(run->args[i + 1], base_bytes_text("*"));
+            scan->pattern = takes_all ? NULL : &run->args[i + 1];
+        } else if (!has_next || !collection_word_is(run, i, "COUNT") ||
+                   !collection_integer(run, i + 1, &scan->count) || scan->count < 1) {
+            return collection_fail(run, COLLECTION_SYNTAX_ERROR);
+        }
+    }
+    return true;
+}
+
+/* Redis reads a cursor with strtoul, which takes a sign, and an empty text for 0. */
+static bool cursor_read(struct base_bytes text, uint64_t *ret_cursor)
+{
+    bool has_sign = text.size > 1 && (text.data[0] == '-' || text.data[0] == '+');
+    *ret_cursor = 0;
+    if (text.size == 0)
+        return true;
+    if (!base_number_read_unsigned(base_bytes_of(text.data + has_sign, text.size - has_sign),
+                                   ret_cursor))
+        return false;
+    *ret_cursor = text.data[0] == '-' ? 0 - *ret_cursor : *ret_cursor;
+    return true;
+}
+
+static void scan_run(struct collection_run *run, enum base_type type)
+{
+    struct scan scan = {.run = run, .type = type, .count = 10};
+    char text[BASE_NUMBER_SIZE_MAX];
+    uint64_t cursor;
+    if (!cursor_read(run->args[2], &cursor)) {
+        (void)collection_fail(run, "ERR invalid cursor");
+        return;
+    }
+    struct collection *collection = collection_key(run, 1, type);
+    if (collection == NULL || (collection_exists(collection) && !scan_options_read(&scan)))
+        return;
+
+    /* The reply begins with the cursor, which is known last. So the elements wait in a buffer. */
+    struct base_builder *reply = run->reply, elements = base_builder_empty(run->allocator);
+    run->reply = &elements;
+    cursor = collection_elements_scan(collection, cursor, (uint64_t)scan.count, scan_take, &scan);
+    run->reply = reply;
+    (void)collection_reply_list(run, COLLECTION_ARRAY, 2);
+    collection_reply_bulk(run, base_bytes_of(text, base_number_write((int64_t)cursor, text)));
+    (void)collection_reply_list(run, COLLECTION_ARRAY, scan.replied);
+    base_builder_append(reply, base_builder_bytes(&elements));
+    base_builder_fini(&elements);
+}
+
+void collection_hscan(struct collection_run *run)
+{
+    scan_run(run, BASE_TYPE_HASH);
+}
+
+void collection_sscan(struct collection_run *run)
+{
+    scan_run(run, BASE_TYPE_SET);
+}
+
+void collection_zscan(struct collection_run *run)
+{
+    scan_run(run, BASE_TYPE_ZSET);
+}

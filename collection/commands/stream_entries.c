@@ -1,0 +1,279 @@
+/*
+ * collection/commands/stream_entries -- commands that add, list and remove the entries of a stream.
+ */
+#include "collection/commands/streams_int.h"
+
+/* With "~", Redis removes whole blocks of 100 entries. That also saves most XADDs the write of a page. */
+enum { TRIM_STEP = 100, TRIM_LIMIT = 100 * TRIM_STEP };
+
+enum strategy { TRIM_NONE, TRIM_BY_LENGTH, TRIM_BY_ID };
+
+struct trim {
+    enum strategy strategy;
+    bool is_rough, has_limit, needs_stream;
+    int64_t length, limit;
+    struct collection_id least;
+};
+
+/* ---- Trimming ---- */
+
+/* Reads MAXLEN or MINID with what follows. Returns the last word that it has read. */
+static size_t strategy_read(struct collection_run *run, size_t word, struct trim *trim)
+{
+    if (trim->strategy != TRIM_NONE)
+        (void)collection_fail(
+            run, "ERR syntax error, MAXLEN and MINID options at the same time are not compatible");
+    trim->strategy = collection_word_is(run, word++, "MAXLEN") ? TRIM_BY_LENGTH : TRIM_BY_ID;
+    trim->is_rough = word + 1 < run->arg_count && collection_word_is(run, word, "~");
+    word += trim->is_rough || (word + 1 < run->arg_count && collection_word_is(run, word, "="));
+    if (trim->strategy == TRIM_BY_ID)
+        (void)collection_id_read(run, word, &trim->least);
+    else if (collection_integer(run, word, &trim->length) && trim->length < 0)
+        (void)collection_fail(run, "ERR The MAXLEN argument must be >= 0.");
+    return word;
+}
+
+/* Returns the first word that is no option. */
+static size_t options_read(struct collection_run *run, bool adds, struct trim *trim)
+{
+    size_t word = 2;
+    for (; word < run->arg_count && !run->has_failed; word++) {
+        bool has_next = word + 1 < run->arg_count;
+        if (has_next &&
+            (collection_word_is(run, word, "MAXLEN") || collection_word_is(run, word, "MINID"))) {
+            word = strategy_read(run, word, trim);
+        } else if (has_next && collection_word_is(run, word, "LIMIT")) {
+            trim->has_limit = collection_integer(run, ++word, &trim->limit);
+            if (trim->has_limit && trim->limit < 0)
+                (void)collection_fail(run, "ERR The LIMIT argument must be >= 0.");
+        } else if (adds && collection_word_is(run, word, "NOMKSTREAM")) {
+            trim->needs_stream = true;
+        } else {
+            break;
+        }
+    }
+    return word;
+}
+
+static bool options_check(struct collection_run *run, bool adds, const struct trim *trim)
+{
+    if (trim->limit != 0 && trim->strategy == TRIM_NONE)
+        return collection_fail(
+            run, "ERR syntax error, LIMIT cannot be used without specifying a trimming strategy");
+    if (!adds && trim->strategy == TRIM_NONE)
+        return collection_fail(run,
+                               "ERR syntax error, XTRIM must be called with a trimming strategy");
+    if (trim->has_limit && !trim->is_rough)
+        return collection_fail(
+            run, "ERR syntax error, LIMIT cannot be used without the special ~ option");
+    return !run->has_failed;
+}
+
+static uint64_t trim_run(struct collection *stream, const struct trim *trim)
+{
+    uint64_t total = collection_count(stream), count = 0;
+    uint64_t limit = trim->has_limit ? (uint64_t)trim->limit : TRIM_LIMIT;
+    if (trim->strategy == TRIM_BY_LENGTH && total > (uint64_t)trim->length)
+        count = total - (uint64_t)trim->length;
+    if (trim->strategy == TRIM_BY_ID)
+        count = collection_entries(stream, trim->least, COLLECTION_ID_MAX).first;
+    if (trim->is_rough && limit != 0 && count > limit)
+        count = limit;
+    if (trim->is_rough && count < total)
+        count -= count % TRIM_STEP;
+    collection_tree_remove(collection_first_tree(stream), 0, count);
+    return count;
+}
+
+void collection_xtrim(struct collection_run *run)
+{
+    struct trim trim = {.strategy = TRIM_NONE};
+    if (options_read(run, false /* adds */, &trim) < run->arg_count)
+        (void)collection_fail(run, COLLECTION_SYNTAX_ERROR);
+    struct collection *stream = options_check(run, false /* adds */, &trim)
+                                    ? collection_key(run, 1, BASE_TYPE_STREAM)
+                                    : NULL;
+    if (stream != NULL)
+        collection_reply_count(run, trim_run(stream, &trim));
+}
+
+/* ---- Adding ---- */
+
+struct wanted_id {
+    struct collection_id id;
+    bool has_ms, has_sequence;
+};
+
+static bool wanted_read(struct collection_run *run, size_t word, struct wanted_id *wanted)
+{
+    struct base_bytes text = run->args[word];
+    wanted->has_ms = !collection_word_is(run, word, "*");
+    wanted->has_sequence = wanted->has_ms && (text.size < 2 || text.data[text.size - 1] != '*' ||
+                                              text.data[text.size - 2] != '-');
+    if (wanted->has_sequence)
+        return collection_id_read(run, word, &wanted->id);
+    return !wanted->has_ms ||
+           base_number_read_unsigned(base_bytes_of(text.data, text.size - 2), &wanted->id.ms) ||
+           collection_fail(run, COLLECTION_BAD_ID);
+}
+
+/* Makes *last the id of the new entry. */
+static bool id_choose(struct collection_run *run, struct wanted_id wanted, uint64_t now_ms,
+                      struct collection_id *last)
+{
+    struct collection_id next = *last;
+    if (!collection_id_step(&next))
+        return collection_fail(
+            run, "ERR The stream has exhausted the last possible ID, unable to add more items");
+    if (!wanted.has_ms)
+        wanted.id = now_ms > last->ms ? (struct collection_id){now_ms, 0} : next;
+    else if (!wanted.has_sequence && wanted.id.ms == next.ms)
+        wanted.id = next;
+    if (collection_id_compare(wanted.id, next) < 0)
+        return collection_fail(run, "ERR The ID specified in XADD is equal or smaller than the "
+                                    "target stream top item");
+    *last = wanted.id;
+    return true;
+}
+
+void collection_xadd(struct collection_run *run)
+{
+    struct trim trim = {.strategy = TRIM_NONE};
+    struct wanted_id wanted = {.has_ms = false};
+    size_t word = options_read(run, true /* adds */, &trim);
+    if ((word < run->arg_count && !wanted_read(run, word, &wanted)) ||
+        !options_check(run, true /* adds */, &trim))
+        return;
+    if (word + 3 > run->arg_count || (run->arg_count - word) % 2 == 0)
+        (void)collection_fail_arity(run, "xadd");
+    if (wanted.has_sequence && collection_id_compare(wanted.id, COLLECTION_ID_MIN) == 0)
+        (void)collection_fail(run, "ERR The ID specified in XADD must be greater than 0-0");
+    struct collection *stream =
+        run->has_failed ? NULL
+                        : (trim.needs_stream ? collection_key
+                                             : collection_key_to_fill)(run, 1, BASE_TYPE_STREAM);
+    if (stream == NULL || !collection_exists(stream)) {
+        collection_reply(run, COLLECTION_NULL);
+        return;
+    }
+    struct collection_stream state = collection_stream_get(stream);
+    if (!id_choose(run, wanted, stream->config.now_ms, &state.last))
+        return;
+
+    struct base_builder fields = base_builder_empty(run->allocator);
+    while (++word < run->arg_count)
+        collection_word_append(&fields, run->args[word]);
+    collection_entry_put(stream,
+                         (struct collection_entry){state.last, base_builder_bytes(&fields)});
+    base_builder_fini(&fields);
+    state.added++;
+    collection_stream_put(stream, state);
+    (void)trim_run(stream, &trim);
+    collection_reply_id(run, state.last);
+}
+
+/* ---- Listing and deleting ---- */
+
+static void range_run(struct collection_run *run, bool is_reverse)
+{
+    struct collection_id low, high;
+    int64_t count = INT64_MAX;
+    if (!collection_bound_read(run, is_reverse ? 3 : 2, false /* is_high */, &low) ||
+        !collection_bound_read(run, is_reverse ? 2 : 3, true /* is_high */, &high))
+        return;
+    for (size_t i = 4; i < run->arg_count && !run->has_failed; i += 2) {
+        if (i + 1 < run->arg_count && collection_word_is(run, i, "COUNT"))
+            (void)collection_integer(run, i + 1, &count);
+        else
+            (void)collection_fail(run, COLLECTION_SYNTAX_ERROR);
+    }
+    struct collection *stream = run->has_failed ? NULL : collection_key(run, 1, BASE_TYPE_STREAM);
+    if (stream == NULL || (collection_exists(stream) && count <= 0))
+        collection_reply(run, COLLECTION_NULL_ARRAY);
+    else
+        collection_reply_entries(run, stream, collection_entries(stream, low, high),
+                                 (uint64_t)count, is_reverse);
+}
+
+void collection_xrange(struct collection_run *run)
+{
+    range_run(run, false /* is_reverse */);
+}
+
+void collection_xrevrange(struct collection_run *run)
+{
+    range_run(run, true /* is_reverse */);
+}
+
+void collection_xdel(struct collection_run *run)
+{
+    struct collection *stream = collection_key(run, 1, BASE_TYPE_STREAM);
+    struct collection_id id;
+    uint64_t count = 0;
+    if (stream == NULL)
+        return;
+    struct collection_stream state = collection_stream_get(stream);
+    for (size_t i = 2;
+         i < run->arg_count && collection_exists(stream) && collection_id_read(run, i, &id); i++) {
+        if (!collection_entry_remove(stream, id))
+            continue;
+        state.deleted = collection_id_compare(id, state.deleted) > 0 ? id : state.deleted;
+        count++;
+    }
+    if (count > 0)
+        collection_stream_put(stream, state);
+    collection_reply_count(run, count);
+}
+
+/* ---- XSETID ---- */
+
+/* Reads the last id, and the options into the fields that they name. */
+static bool state_read(struct collection_run *run, struct collection_stream *given, int64_t *added)
+{
+    (void)collection_id_read(run, 2, &given->last);
+    for (size_t i = 3; i < run->arg_count && !run->has_failed; i += 2) {
+        bool has_next = i + 1 < run->arg_count;
+        if (has_next && collection_word_is(run, i, "ENTRIESADDED")) {
+            if (collection_integer(run, i + 1, added) && *added < 0)
+                (void)collection_fail(run, "ERR entries_added must be positive");
+        } else if (!has_next || !collection_word_is(run, i, "MAXDELETEDID")) {
+            (void)collection_fail(run, COLLECTION_SYNTAX_ERROR);
+        } else if (collection_id_read(run, i + 1, &given->deleted) &&
+                   collection_id_compare(given->last, given->deleted) < 0) {
+            (void)collection_fail(run,
+                                  "ERR The ID specified in XSETID is smaller than the provided "
+                                  "max_deleted_entry_id");
+        }
+    }
+    return !run->has_failed;
+}
+
+void collection_xsetid(struct collection_run *run)
+{
+    struct collection_stream given = {.added = 0};
+    struct collection_entry top;
+    int64_t added = -1;
+    struct collection *stream =
+        state_read(run, &given, &added) ? collection_key(run, 1, BASE_TYPE_STREAM) : NULL;
+    if (stream == NULL)
+        return;
+    struct collection_stream state = collection_stream_get(stream);
+    if (!collection_exists(stream))
+        (void)collection_fail(run, "ERR no such key");
+    if (collection_id_compare(given.last, state.deleted) < 0)
+        (void)collection_fail(
+            run, "ERR The ID specified in XSETID is smaller than current max_deleted_entry_id");
+    if (collection_entry_at(stream, collection_count(stream) - 1, &top) &&
+        collection_id_compare(given.last, top.id) < 0)
+        (void)collection_fail(
+            run, "ERR The ID specified in XSETID is smaller than the target stream top item");
+    if ((uint64_t)added < collection_count(stream))
+        (void)collection_fail(run, "ERR The entries_added specified in XSETID is smaller than the "
+                                   "target stream length");
+    state.last = given.last;
+    state.added = added < 0 ? state.added : (uint64_t)added;
+    if (collection_id_compare(given.deleted, COLLECTION_ID_MIN) > 0)
+        state.deleted = given.deleted;
+    collection_stream_put(stream, state);
+    collection_reply_ok(run);
+}

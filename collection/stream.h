@@ -1,0 +1,129 @@
+/*
+ * collection/stream -- how a stream keeps its entries and its consumer groups in trees.
+ *
+ * The first tree has the entries: id -> a list of words (words.h). The second has all else, by a letter:
+ *
+ *     'a'                    last id, highest deleted id, entries ever added, next number
+ *     'c' group, name        a consumer: its number, when it was last seen
+ *     'g' name               a group: its number, last delivered id, entries read
+ *     'p' group, id          a pending entry: time and count of deliveries, name of its consumer
+ *     'q' consumer, id       the same entry, for finding those of one consumer
+ *
+ * Groups and consumers stand in keys by their numbers. All numbers are big-endian u64, and an id is two.
+ */
+#ifndef TORC_COLLECTION_STREAM_H
+#define TORC_COLLECTION_STREAM_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "collection/tree.h"
+
+struct collection_id {
+    uint64_t ms, sequence;
+};
+
+#define COLLECTION_ID_MIN ((struct collection_id){0, 0})
+#define COLLECTION_ID_MAX ((struct collection_id){UINT64_MAX, UINT64_MAX})
+
+static inline int collection_id_compare(struct collection_id a, struct collection_id b)
+{
+    return a.ms != b.ms ? (a.ms > b.ms) - (a.ms < b.ms)
+                        : (a.sequence > b.sequence) - (a.sequence < b.sequence);
+}
+
+/* Ranks in one of the trees. */
+struct collection_span {
+    uint64_t first, count;
+};
+
+/* Names and fields that these functions return are borrowed until their tree changes. */
+
+/* ---- Entries ---- */
+
+struct collection_stream {
+    struct collection_id last, deleted;
+    uint64_t added, next_number;
+};
+
+struct collection_stream collection_stream_get(struct collection *stream);
+void collection_stream_put(struct collection *stream, struct collection_stream state);
+
+struct collection_entry {
+    struct collection_id id;
+    struct base_bytes fields; /* A list of words. */
+};
+
+bool collection_entry_at(struct collection *stream, uint64_t rank,
+                         struct collection_entry *ret_entry);
+bool collection_entry_find(struct collection *stream, struct collection_id id,
+                           struct collection_entry *ret_entry);
+void collection_entry_put(struct collection *stream, struct collection_entry entry);
+bool collection_entry_remove(struct collection *stream, struct collection_id id);
+
+/* The entries from `low` to `high`, both included. None while a page is missing. */
+struct collection_span collection_entries(struct collection *stream, struct collection_id low,
+                                          struct collection_id high);
+
+/* ---- Groups and consumers. One whose number is 0 gets a number when it is put. ---- */
+
+struct collection_group {
+    struct base_bytes name;
+    uint64_t number;
+    struct collection_id last;
+    int64_t entries_read; /* -1: not known. */
+};
+
+bool collection_group_find(struct collection *stream, struct base_bytes name,
+                           struct collection_group *ret_group);
+bool collection_group_at(struct collection *stream, uint64_t rank,
+                         struct collection_group *ret_group);
+void collection_group_put(struct collection *stream, struct collection_group *group);
+void collection_group_remove(struct collection *stream, const struct collection_group *group);
+struct collection_span collection_groups(struct collection *stream);
+
+struct collection_consumer {
+    struct base_bytes name;
+    uint64_t group, number;
+    uint64_t seen_ms;
+};
+
+bool collection_consumer_find(struct collection *stream, uint64_t group, struct base_bytes name,
+                              struct collection_consumer *ret_consumer);
+bool collection_consumer_at(struct collection *stream, uint64_t rank,
+                            struct collection_consumer *ret_consumer);
+void collection_consumer_put(struct collection *stream, struct collection_consumer *consumer);
+
+/* Removes its pending entries too, and returns their number. */
+uint64_t collection_consumer_remove(struct collection *stream,
+                                    const struct collection_consumer *consumer);
+struct collection_span collection_consumers(struct collection *stream, uint64_t group);
+
+/* ---- Pending entries ---- */
+
+struct collection_pending {
+    struct collection_id id;
+    uint64_t delivered_ms, deliveries;
+    struct base_bytes consumer; /* Its name. Not for collection_pending_put. */
+};
+
+bool collection_pending_find(struct collection *stream, uint64_t group, struct collection_id id,
+                             struct collection_pending *ret_pending);
+
+/* The rank is from either of the two spans below. */
+bool collection_pending_at(struct collection *stream, uint64_t group, uint64_t rank,
+                           struct collection_pending *ret_pending);
+
+/* Gives the entry to this consumer, and takes it from any other. */
+void collection_pending_put(struct collection *stream, const struct collection_consumer *consumer,
+                            struct collection_pending pending);
+bool collection_pending_remove(struct collection *stream, uint64_t group, struct collection_id id);
+
+struct collection_span collection_pending_of_group(struct collection *stream, uint64_t group,
+                                                   struct collection_id low,
+                                                   struct collection_id high);
+struct collection_span collection_pending_of_consumer(struct collection *stream, uint64_t consumer,
+                                                      struct collection_id low,
+                                                      struct collection_id high);
+
+#endif /* TORC_COLLECTION_STREAM_H */

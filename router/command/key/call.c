@@ -1,0 +1,153 @@
+#include "router/command/key/call.h"
+
+#include <math.h>
+#include <stdio.h>
+
+#include "base/number.h"
+#include "collection/call.h"
+#include "collection/reply.h"
+#include "collection/words.h"
+#include "router/command/handlers.h"
+#include "router/command/key/plan.h"
+#include "router/command/key/reply.h"
+#include "router/resp/reply.h"
+
+/* A shard's answer has room for two of the largest values. A command that may reply more elements than
+ * this runs on the router, where only transaction_size_max limits its reply. */
+enum { ELEMENTS_MAX = 128 };
+
+bool router_command_has(const struct router_command *command, unsigned traits)
+{
+    return command->collection != COLLECTION_NO_COMMAND &&
+           collection_command_is(collection_command(command->collection), traits);
+}
+
+bool router_command_needs_router(const struct router_command *command,
+                                 const struct base_bytes *args, size_t arg_count,
+                                 const struct wire_limits *limits)
+{
+    const struct collection_command *of = collection_command(command->collection);
+    size_t size = 0;
+    if (of == NULL || !collection_command_is(of, COLLECTION_BOUNDED))
+        return of != NULL;
+    for (size_t i = 2; i < arg_count; i++)
+        size += COLLECTION_WORD_HEAD_SIZE + args[i].size;
+    return size > limits->value_size_max || args[1].size > limits->key_size_max ||
+           collection_command_weight(of, args, arg_count) >
+               (collection_command_is(of, COLLECTION_ELEMENTS) ? ELEMENTS_MAX
+                                                               : WIRE_CALL_WEIGHT_MAX);
+}
+
+/* ---- Replies ---- */
+
+/* Redis 7.0 prints 17 digits. Most scores are integers, for which that is the same and much faster. */
+static struct base_bytes score_text(double score, char *text, size_t capacity)
+{
+    const double exact_max = 9007199254740992.0;
+    if (isinf(score))
+        return base_bytes_text(score > 0 ? "inf" : "-inf");
+    if (score > -exact_max && score < exact_max && score == (double)(int64_t)score)
+        return base_bytes_of(text, base_number_write((int64_t)score, text));
+    return base_bytes_of(text, (size_t)snprintf(text, capacity, "%.17g", score));
+}
+
+static void line_write(struct base_builder *out, const char *start, struct base_bytes text)
+{
+    base_builder_text(out, start);
+    base_builder_append(out, text);
+    base_builder_text(out, "\r\n");
+}
+
+static void part_write(struct collection_part part, unsigned protocol, struct base_builder *out)
+{
+    bool is_three = protocol == ROUTER_PROTOCOL_3;
+    size_t count = (size_t)part.number;
+    char text[32];
+    switch (part.kind) {
+    case COLLECTION_INTEGER:
+        router_reply_integer(out, part.number);
+        break;
+    case COLLECTION_SCORE:
+    case COLLECTION_SCORE_TEXT:
+        if (is_three && part.kind == COLLECTION_SCORE)
+            line_write(out, ",", score_text(part.score, text, sizeof(text)));
+        else
+            router_reply_bulk(out, score_text(part.score, text, sizeof(text)));
+        break;
+    case COLLECTION_BULK:
+        router_reply_bulk(out, part.text);
+        break;
+    case COLLECTION_STATUS:
+        line_write(out, "+", part.text);
+        break;
+    case COLLECTION_ERROR:
+        router_reply_error_bytes(out, part.text);
+        break;
+    case COLLECTION_ARRAY:
+    case COLLECTION_PAIRS:
+        router_reply_array(out, part.kind == COLLECTION_PAIRS && !is_three ? 2 * count : count);
+        break;
+    case COLLECTION_SET:
+        router_reply_set(out, protocol, count);
+        break;
+    case COLLECTION_MAP:
+    case COLLECTION_STREAMS:
+        if (part.kind == COLLECTION_MAP || is_three)
+            router_reply_map(out, protocol, count);
+        else
+            router_reply_array(out, count);
+        break;
+    case COLLECTION_NULL:
+        router_reply_null(out, protocol);
+        break;
+    case COLLECTION_NULL_ARRAY:
+        router_reply_null_array(out, protocol);
+        break;
+    case COLLECTION_PAIR:
+    case COLLECTION_STREAM:
+        if (is_three == (part.kind == COLLECTION_PAIR))
+            router_reply_array(out, 2);
+        break;
+    }
+}
+
+void router_collection_reply(struct base_bytes reply, unsigned protocol, struct base_builder *out)
+{
+    struct collection_part part;
+    size_t at = 0, before = out->size;
+    while (collection_part_next(reply, &at, &part))
+        part_write(part, protocol, out);
+    if (at == reply.size && out->size > before)
+        return;
+    out->size = before;
+    router_reply_error(out, "UNKNOWN outcome unknown: the node's answer does not decode");
+}
+
+static void reply_called(const struct router_key_result *result, struct base_builder *out)
+{
+    router_collection_reply(result->result->bytes, result->protocol, out);
+}
+
+/* ---- The plan ---- */
+
+/* The words of the operation are in planning->error, as the value of a RESTORE is. */
+bool router_plan_call(struct router_planning *planning)
+{
+    static const enum wire_op_type types[] = {[COLLECTION_READS] = WIRE_OP_CALL_READ,
+                                              [COLLECTION_WRITES] = WIRE_OP_CALL_WRITE,
+                                              [COLLECTION_ADDS] = WIRE_OP_CALL_ADD};
+    const struct collection_command *command = collection_command(planning->command->collection);
+    struct wire_op *op = &planning->plan->op;
+    if (router_command_needs_router(planning->command, planning->args, planning->arg_count,
+                                    planning->limits))
+        return router_planning_fail(planning,
+                                    "ERR the limits of sizes have just changed, and nothing "
+                                    "was done: try again");
+    TORC_ASSERT(planning->error->size == 0);
+    collection_call_words_write(planning->args, planning->arg_count, planning->error);
+    op->value = base_builder_bytes(planning->error);
+    op->a = planning->command->collection;
+    op->b = collection_command_weight(command, planning->args, planning->arg_count);
+    op->flags = collection_command_is(command, COLLECTION_ELEMENTS) ? WIRE_OP_RETURN_OLD : 0;
+    return router_planning_simple(planning, types[command->effect], reply_called);
+}

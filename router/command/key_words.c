@@ -1,0 +1,61 @@
+/*
+ * router/command/key_words -- finds the keys of commands whose words say where they are.
+ */
+#include "base/number.h"
+#include "base/word.h"
+#include "router/command/command.h"
+
+/* The keys follow their number. A wrong number names none, and the command will report it. */
+static struct router_key_words counted(const struct base_bytes *args, size_t arg_count, size_t word)
+{
+    int64_t count;
+    bool is_valid = base_number_read(args[word], &count) && (uint64_t)count < arg_count - word;
+    return (struct router_key_words){
+        .first = word + 1, .count = is_valid ? (size_t)count : 0, .step = 1};
+}
+
+struct router_key_words router_keys_counted(const struct base_bytes *args, size_t arg_count)
+{
+    return counted(args, arg_count, 1);
+}
+
+struct router_key_words router_keys_counted_later(const struct base_bytes *args, size_t arg_count)
+{
+    return counted(args, arg_count, 2);
+}
+
+struct router_key_words router_keys_stored(const struct base_bytes *args, size_t arg_count)
+{
+    return (struct router_key_words){
+        .first = 1, .count = 1 + counted(args, arg_count, 2).count, .step = 1, .gap = 1};
+}
+
+/* These two pass over the options as the commands do, so a value that looks like an option is none. */
+
+struct router_key_words router_keys_of_sort(const struct base_bytes *args, size_t arg_count)
+{
+    struct router_key_words keys = {.first = 1, .count = 1, .step = 1};
+    for (size_t i = 2; i + 1 < arg_count; i++) {
+        if (base_word_is(args[i], "STORE"))
+            keys = (struct router_key_words){.first = 1, .count = 2, .step = 1, .gap = ++i - 2};
+        else if (base_word_is(args[i], "LIMIT"))
+            i += 2;
+        else if (base_word_is(args[i], "BY") || base_word_is(args[i], "GET"))
+            i++;
+    }
+    return keys;
+}
+
+struct router_key_words router_keys_of_streams(const struct base_bytes *args, size_t arg_count)
+{
+    for (size_t i = 1; i + 1 < arg_count; i++) {
+        if (base_word_is(args[i], "STREAMS"))
+            return (struct router_key_words){
+                .first = i + 1, .count = (arg_count - i - 1) / 2, .step = 1};
+        if (base_word_is(args[i], "GROUP"))
+            i += 2;
+        else if (base_word_is(args[i], "BLOCK") || base_word_is(args[i], "COUNT"))
+            i++;
+    }
+    return (struct router_key_words){.step = 1};
+}

@@ -1,0 +1,321 @@
+#include "router/transaction/collections.h"
+
+#include "base/assert.h"
+#include "base/hlc.h"
+#include "collection/call.h"
+#include "router/command/key/call.h"
+#include "router/command/key/plan.h"
+#include "router/command/users/users.h"
+#include "router/resp/reply.h"
+#include "router/transaction/pages.h"
+#include "router/transaction/waiters.h"
+
+enum {
+    TRIAL_WORDS_SIZE_MAX = 16 << 10,
+    SCOUTINGS_MAX = 8, /* Each tries all later commands of the batch, so their cost is limited. */
+    SCOUTED_MAX = 512,
+};
+
+struct router_opened {
+    struct collection collection;
+    struct router_workspace *space;
+    struct router_row *row; /* NULL: the key is too long. */
+    enum collection_change change;
+    struct router_opened *next;
+};
+
+/* ---- Opening ---- */
+
+static enum torc_status page_get(void *context, uint64_t number, uint64_t size,
+                                 struct base_bytes *ret_page)
+{
+    const struct router_opened *opened = context;
+    return router_workspace_page(opened->space, opened->row, number, size, ret_page);
+}
+
+static bool is_at_hand(const struct router_row *row)
+{
+    return router_row_is_replaced(row) || row->read >= ROUTER_DEPTH_VALUE;
+}
+
+static struct router_opened *opened_new(struct router_opening *opening, struct router_row *row)
+{
+    struct router_batch *batch = opening->batch;
+    const struct router *router = batch->router;
+    struct router_opened *opened = base_alloc(router->allocator, sizeof(*opened));
+    const struct collection_config config = {
+        .allocator = router->allocator,
+        .get = page_get,
+        .context = opened,
+        .read_size_max = router->config.transaction_size_max,
+        .value_size_max = batch->limits.value_size_max,
+        .page_size =
+            router->config.page_size != 0 ? router->config.page_size : COLLECTION_PAGE_SIZE,
+        .now_ms =
+            row != NULL && row->clock != 0 ? base_hlc_to_ms(row->clock) : router->unix_us / 1000,
+    };
+    *opened = (struct router_opened){.space = &batch->space, .row = row};
+    collection_init(&opened->collection, &config);
+    *(opening->first != NULL ? &opening->last->next : &opening->first) = opened;
+    return opening->last = opened;
+}
+
+struct collection *router_opening_open(struct router_opening *opening, uint8_t database,
+                                       struct base_bytes name)
+{
+    struct router_batch *batch = opening->batch;
+    /* The limit on keys also ends a command that would open ever more of them. */
+    struct router_row *row = router_batch_overflows(batch)
+                                 ? NULL
+                                 : router_batch_row(batch, database, name, ROUTER_DEPTH_VALUE);
+    struct router_opened **known = row != NULL ? &row->opened : &opening->too_long;
+    if (*known != NULL)
+        return &(*known)->collection;
+    struct collection *collection = &(*known = opened_new(opening, row))->collection;
+    if (row == NULL)
+        return collection;
+    if (!is_at_hand(row))
+        collection_trouble(collection, TORC_IO);
+    else if (row->now.live && row->now.summary != 0)
+        collection_load(collection, row->now.value);
+    else if (row->now.live)
+        collection_load_string(collection, row->now.value);
+    return collection;
+}
+
+/* ---- Ending ---- */
+
+static void opened_keep(struct router_batch *batch, struct router_opened *opened, bool adds)
+{
+    struct base_builder changes = base_builder_empty(batch->router->allocator);
+    if (opened->change == COLLECTION_DELETED && opened->row->now.live)
+        router_workspace_erase(opened->row);
+    if (opened->change != COLLECTION_PATCHED && opened->change != COLLECTION_REPLACED)
+        return;
+    collection_changes_write(&opened->collection, &changes);
+    router_workspace_change(&batch->space, opened->row, base_builder_bytes(&changes),
+                            opened->change == COLLECTION_REPLACED, adds);
+    base_builder_fini(&changes);
+}
+
+static void opening_free(struct router_opening *opening)
+{
+    for (struct router_opened *at = opening->first, *next; at != NULL; at = next) {
+        next = at->next;
+        if (at->row != NULL)
+            at->row->opened = NULL;
+        opening->batch->space.copied += at->collection.read_size;
+        collection_fini(&at->collection);
+        base_free(opening->batch->router->allocator, at, sizeof(*at));
+    }
+    *opening = (struct router_opening){.batch = opening->batch};
+}
+
+/* Returns the error of a command that has had all its pages. NULL: there is none. */
+static const char *changes_check(struct router_opening *opening, enum router_keeping keeping)
+{
+    const char *error = NULL;
+    for (struct router_opened *at = opening->first; at != NULL; at = at->next) {
+        if (keeping != ROUTER_KEEPS_NOTHING)
+            at->change = collection_end(&at->collection);
+        if (at->row == NULL && at->change == COLLECTION_DELETED)
+            at->change = COLLECTION_UNCHANGED;
+        if (at->collection.trouble == TORC_TOO_LARGE)
+            error = "ERR an element is larger than the limit value_size_max, or the key would have "
+                    "more than 4294967295 elements";
+        else if (at->collection.trouble != TORC_OK)
+            error = ROUTER_COLLECTION_DAMAGED;
+        else if (at->row == NULL && at->change != COLLECTION_UNCHANGED)
+            error = "ERR key is too large: it is longer than the limit key_size_max";
+    }
+    return error;
+}
+
+bool router_opening_end(struct router_opening *opening, enum router_keeping keeping,
+                        struct base_builder *out)
+{
+    struct router_batch *batch = opening->batch;
+    for (struct router_opened *at = opening->first; at != NULL; at = at->next)
+        batch->overflows |= at->collection.trouble == TORC_TOO_LARGE;
+    bool waits = batch->space.wanted != NULL || batch->overflows;
+    const char *error = waits ? NULL : changes_check(opening, keeping);
+    for (struct router_opened *at = opening->first; at != NULL && !waits; at = at->next) {
+        if (at->row != NULL)
+            at->row->observed |= !at->row->written;
+        if (error == NULL)
+            opened_keep(batch, at, keeping == ROUTER_KEEPS_ADDITIONS);
+    }
+    if (error != NULL)
+        router_reply_error(out, error);
+    opening_free(opening);
+    return !waits && error == NULL;
+}
+
+/* ---- Commands ---- */
+
+/* A command that runs again must draw the same elements, or it would miss other pages each time. */
+static uint64_t seed_of(struct router_batch *batch)
+{
+    if (batch->seed == 0)
+        batch->seed = base_prng_next(&batch->router->command_state->prng);
+    return batch->seed;
+}
+
+/* Has the shard try the command, so that one round brings the pages of all levels. */
+static void trial_add(struct router_batch *batch, const struct router_statement *statement)
+{
+    size_t size = 0;
+    if (!router_command_has(statement->command, COLLECTION_ONE_KEY))
+        return;
+    struct router_row *row =
+        router_batch_row(batch, statement->database, statement->args[1], ROUTER_DEPTH_NONE);
+    for (size_t i = 2; i < statement->arg_count; i++)
+        size += sizeof(uint32_t) + statement->args[i].size;
+    if (row == NULL || row->wanted == row->read || size > TRIAL_WORDS_SIZE_MAX)
+        return;
+    struct router_pages *pages = router_workspace_pages(&batch->space, row);
+    if (pages->trial_id != 0)
+        return;
+    pages->trial_id = statement->command->collection;
+    pages->trial_seed = seed_of(batch);
+    collection_call_words_write(statement->args, statement->arg_count, &pages->trial_words);
+}
+
+void router_collections_want(struct router_batch *batch, const struct router_statement *statement)
+{
+    struct router_key_words keys =
+        router_command_keys(statement->command, statement->args, statement->arg_count);
+    for (size_t i = 0; i < keys.count && !router_batch_overflows(batch); i++)
+        (void)router_batch_row(batch, statement->database,
+                               statement->args[router_key_word(keys, i)], ROUTER_DEPTH_VALUE);
+    trial_add(batch, statement);
+}
+
+/* The context of a run. */
+struct running {
+    struct router_opening opening;
+    uint8_t database;
+};
+
+static struct collection *key_open(void *context, struct base_bytes name)
+{
+    struct running *running = context;
+    return router_opening_open(&running->opening, running->database, name);
+}
+
+static struct collection_run run_of(struct running *running,
+                                    const struct router_statement *statement,
+                                    struct base_builder *reply)
+{
+    struct router_batch *batch = running->opening.batch;
+    return (struct collection_run){.allocator = batch->router->allocator,
+                                   .args = statement->args,
+                                   .arg_count = statement->arg_count,
+                                   .open = key_open,
+                                   .context = running,
+                                   .seed = seed_of(batch),
+                                   .reply = reply,
+                                   .reply_size_max = batch->router->config.transaction_size_max};
+}
+
+/* False: the error was written. */
+static bool words_fit(const struct router_execution *execution)
+{
+    const struct router_statement *statement = execution->statement;
+    uint32_t size_max = execution->batch->limits.value_size_max;
+    for (size_t i = 2; i < statement->arg_count; i++) {
+        if (statement->args[i].size <= size_max)
+            continue;
+        base_builder_format(
+            execution->out,
+            "-ERR value is too large: %zu bytes, the limit value_size_max is %u\r\n",
+            statement->args[i].size, (unsigned)size_max);
+        return false;
+    }
+    return true;
+}
+
+/* Tells the waiter how its keys were when the command found nothing. */
+static void keys_await(struct router_waiter *waiter, const struct router_opening *opening)
+{
+    size_t index = 0;
+    for (const struct router_opened *at = opening->first; at != NULL; at = at->next) {
+        const struct router_row *row = at->row;
+        if (row == NULL)
+            continue;
+        bool is_written = row->written || at->collection.change != COLLECTION_UNCHANGED;
+        router_waiter_saw(waiter, index++, row->key,
+                          !row->now.live ? 0
+                          : is_written   ? ROUTER_VERSION_UNKNOWN
+                                         : row->version);
+    }
+}
+
+enum router_progress router_collections_run(const struct router_execution *execution)
+{
+    const struct router_statement *statement = execution->statement;
+    const struct collection_command *command = collection_command(statement->command->collection);
+    struct router_batch *batch = execution->batch;
+    struct router_waiter *waiter = batch->current->waiter;
+    struct running running = {{.batch = batch}, statement->database};
+    struct base_builder reply = base_builder_empty(batch->router->allocator);
+    struct collection_run run = run_of(&running, statement, &reply);
+    if ((waiter != NULL && router_waiter_skips(waiter, execution->out)) || !words_fit(execution))
+        return ROUTER_DONE;
+    run.wait = waiter == NULL ? NULL : router_waiter_wait(waiter);
+    run.hides_keys =
+        !router_guard_reads_all(batch->router, batch->current->user, statement->command);
+    collection_command_run(command, &run);
+
+    batch->overflows |= run.is_too_large;
+    if (batch->space.wanted != NULL)
+        trial_add(batch, statement);
+    else if (run.wait != NULL && run.wait->blocks && !batch->overflows)
+        keys_await(waiter, &running.opening);
+    bool has_run = router_opening_end(&running.opening,
+                                      run.has_failed                       ? ROUTER_KEEPS_NOTHING
+                                      : command->effect == COLLECTION_ADDS ? ROUTER_KEEPS_ADDITIONS
+                                                                           : ROUTER_KEEPS_CHANGES,
+                                      execution->out);
+    if (has_run)
+        router_collection_reply(base_builder_bytes(&reply), execution->protocol, execution->out);
+    else if (run.wait != NULL)
+        run.wait->blocks = false;
+    batch->space.copied += reply.size;
+    base_builder_fini(&reply);
+    if (batch->space.wanted != NULL || batch->overflows)
+        return ROUTER_WAITS;
+    batch->seed = batch->seed * UINT64_C(0x9e3779b97f4a7c15) + 1;
+    return ROUTER_DONE;
+}
+
+/* ---- Scouting ---- */
+
+static void statement_scout(struct router_batch *batch, const struct router_statement *statement)
+{
+    if (!router_command_has(statement->command, COLLECTION_BOUNDED))
+        return;
+    const struct router_row *row =
+        router_batch_row(batch, statement->database, statement->args[1], ROUTER_DEPTH_NONE);
+    if (row == NULL || row->pages == NULL || row->pages->count == 0 || !is_at_hand(row))
+        return;
+    struct running running = {{.batch = batch}, statement->database};
+    struct base_builder reply = base_builder_empty(batch->router->allocator);
+    struct collection_run run = run_of(&running, statement, &reply);
+    run.is_trial = true;
+    collection_command_run(collection_command(statement->command->collection), &run);
+    opening_free(&running.opening);
+    base_builder_fini(&reply);
+}
+
+void router_collections_scout(struct router_batch *batch)
+{
+    size_t first = batch->statement + 1, count = 0;
+    if (batch->seed == 0 || batch->scoutings++ >= SCOUTINGS_MAX)
+        return;
+    for (const struct router_transaction *at = batch->current; at != NULL; at = at->next_in_batch) {
+        for (size_t i = first; i < at->statements.count && count++ < SCOUTED_MAX; i++)
+            statement_scout(batch, &at->statements.list[i]);
+        first = 0;
+    }
+}

@@ -1,0 +1,55 @@
+/*
+ * router/transaction/pages -- the pages of one collection that a batch has read, changed, or waits for.
+ */
+#ifndef TORC_ROUTER_TRANSACTION_PAGES_H
+#define TORC_ROUTER_TRANSACTION_PAGES_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/hash_table.h"
+#include "base/status.h"
+#include "collection/bundle.h"
+
+struct router_page;
+
+struct router_pages {
+    const struct base_allocator *allocator;
+    struct router_page **list;
+    size_t count, capacity;
+    struct base_hash_table by_number;
+    size_t wanted_from; /* No page before this one in `list` is wanted. */
+    size_t wanted_count;
+    struct base_builder garbage;
+    size_t size; /* About its memory. */
+
+    /* The command that the next FETCH has the shard try. 0: none. */
+    uint64_t trial_id, trial_seed;
+    struct base_builder trial_words;
+
+    bool replaces; /* The collection has begun in this batch, and has no stored pages. */
+    bool adds;     /* A command that adds data has changed it. */
+};
+
+struct router_pages *router_pages_new(const struct base_allocator *allocator);
+void router_pages_free(struct router_pages *pages); /* NULL is a no-op. */
+
+/* Gets a page of about `size` bytes. TORC_IO: it is wanted now. TORC_DAMAGED: there is no such page. */
+enum torc_status router_pages_get(struct router_pages *pages, uint64_t number, uint64_t size,
+                                  struct base_bytes *ret_page) TORC_MUST_CHECK;
+
+/* Appends the value of a FETCH for the trial, and for as many wanted pages as an answer has room for. */
+void router_pages_ask(struct router_pages *pages, struct base_builder *value);
+
+/* Takes the pages of an answer, unless the batch has them already. */
+void router_pages_fill(struct router_pages *pages, const struct collection_bundle *bundle);
+
+/* Takes the changes of a command. */
+void router_pages_change(struct router_pages *pages, const struct collection_bundle *bundle);
+
+/* Appends the value of a STORE, with all changes. */
+void router_pages_write(const struct router_pages *pages, struct base_bytes head,
+                        struct base_builder *value);
+
+#endif /* TORC_ROUTER_TRANSACTION_PAGES_H */

@@ -1,0 +1,387 @@
+#include "router/transaction/waiters.h"
+
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/deadline.h"
+#include "base/mutant.h"
+#include "ring/token.h"
+#include "router/resp/reply.h"
+#include "router/transaction/batch.h"
+
+enum {
+    RENEWAL_US = 1000000,
+    LISTENS_MAX = 1024,   /* Under way at once. */
+    SWEEP_MIN_US = 10000, /* One look at all waiters ends the waits of this period together. */
+    /* So many pops try at once for a key. If it has more elements, the next LISTEN wakes further ones. */
+    TRIES_MAX = 64,
+};
+
+struct awaited;
+
+/* One key of a waiter. */
+struct interest {
+    struct router_waiter *waiter;
+    struct awaited *key;
+    uint64_t version;
+    struct interest *previous, *next; /* Of the key, the oldest first. */
+};
+
+struct router_waiter {
+    struct router_transaction *transaction;
+    struct collection_wait wait;
+    bool is_parked;
+    uint64_t until_us; /* Set by the first try that finds nothing. */
+    struct interest **interests;
+    size_t count, capacity;
+    struct router_waiter *previous, *next;
+};
+
+/* A key for which clients wait. It is in the queue unless its LISTEN is under way. */
+struct awaited {
+    struct router_call call; /* Only takes the outcome of the LISTEN. */
+    struct base_bytes key;
+    uint64_t token;
+    struct interest *first, *last;
+    bool is_heard; /* As far as the router knows, the leader will tell it of the next write. */
+    uint64_t listen_at_us;
+    struct awaited *previous, *next;
+};
+
+struct router_waiters {
+    const struct base_allocator *allocator;
+    struct router_waiter *first;
+    uint64_t sweep_at_us;
+    struct base_hash_table keys;              /* By token. */
+    struct awaited *queue_first, *queue_last; /* In the order of listen_at_us. */
+    size_t listen_count;
+};
+
+static struct router_waiters *waiters_of(const struct router *router)
+{
+    return router_transactions_of(router)->waiters;
+}
+
+static struct router_connection *connection_of(const struct router_waiter *waiter)
+{
+    return waiter->transaction->call->connection;
+}
+
+/* ---- Keys ---- */
+
+static void queue_remove(struct router_waiters *all, struct awaited *key)
+{
+    *(key->previous != NULL ? &key->previous->next : &all->queue_first) = key->next;
+    *(key->next != NULL ? &key->next->previous : &all->queue_last) = key->previous;
+}
+
+/* `at_us` is 0, or later than all others. */
+static void queue_add(struct router_waiters *all, struct awaited *key, uint64_t at_us)
+{
+    key->listen_at_us = at_us;
+    key->previous = at_us == 0 ? NULL : all->queue_last;
+    key->next = at_us == 0 ? all->queue_first : NULL;
+    *(key->previous != NULL ? &key->previous->next : &all->queue_first) = key;
+    *(key->next != NULL ? &key->next->previous : &all->queue_last) = key;
+}
+
+static void key_free(struct router_waiters *all, struct awaited *key)
+{
+    bool is_removed = base_hash_table_remove(&all->keys, key->token, base_hash_pointer(key));
+    TORC_ASSERT(is_removed);
+    base_free(all->allocator, key, sizeof(*key) + key->key.size);
+}
+
+static void key_listen_soon(struct router_waiters *all, struct awaited *key)
+{
+    if (key->is_heard || key->call.pending > 0)
+        return;
+    queue_remove(all, key);
+    queue_add(all, key, 0 /* at once */);
+}
+
+static void waiter_wake(struct router *router, struct router_waiter *waiter)
+{
+    waiter->is_parked = false;
+    router_transaction_resume(router, waiter->transaction);
+}
+
+/* Wakes the waiters that have seen another version. The last of them to park or to end listens again. */
+static void key_wake(struct router *router, struct awaited *key, uint64_t version)
+{
+    size_t tries = 0;
+    for (struct interest *at = key->first; at != NULL; at = at->next) {
+        struct router_waiter *waiter = at->waiter;
+        if (at->version == version && version != ROUTER_VERSION_UNKNOWN)
+            continue;
+        key->is_heard = false;
+        if ((waiter->wait.is_shared || tries++ < TRIES_MAX) && waiter->is_parked)
+            waiter_wake(router, waiter);
+    }
+}
+
+static void listen_done(struct router *router, struct router_call *call, uint32_t part,
+                        const struct router_outcome *outcome)
+{
+    struct router_waiters *all = waiters_of(router);
+    struct awaited *key = call->work;
+    struct wire_result result;
+    bool was_woken = !key->is_heard;
+    (void)part;
+    all->listen_count--;
+    if (key->first == NULL) {
+        key_free(all, key);
+        return;
+    }
+    queue_add(all, key, was_woken ? 0 : router->now_us + RENEWAL_US);
+    if (outcome->type == ROUTER_ANSWERED &&
+        wire_result_next(outcome->answer, &(size_t){0}, &result) &&
+        !TORC_MUTANT(LISTEN_IGNORES_VERSION))
+        key_wake(router, key, result.kind == WIRE_RESULT_NIL ? 0 : result.version);
+}
+
+static void key_listen(struct router *router, struct awaited *key)
+{
+    struct base_builder ops = base_builder_empty(router->allocator);
+    router_ops_append(&ops, &(struct wire_op){.type = WIRE_OP_LISTEN, .key = key->key});
+    queue_remove(waiters_of(router), key);
+    waiters_of(router)->listen_count++;
+    key->call.pending = 1;
+    key->is_heard = true;
+    router_courier_add_request(
+        router->courier, &(struct router_courier_request){.ops = base_builder_bytes(&ops),
+                                                          .op_count = 1,
+                                                          .deadline_us = router_deadline_us(router),
+                                                          .call = &key->call});
+    base_builder_fini(&ops);
+}
+
+static struct awaited *key_of(struct router *router, struct base_bytes name)
+{
+    static const struct router_call_type type = {.done = listen_done};
+    struct router_waiters *all = waiters_of(router);
+    const struct router_map *map = router_courier_map(router->courier);
+    uint64_t token = ring_token(name, map != NULL ? map->ring->vnode_bits : 0);
+    struct base_hash_search search = base_hash_table_search(&all->keys, token);
+    while (base_hash_search_next(&search)) {
+        struct awaited *key = search.item.pointer;
+        if (base_bytes_equal(key->key, name))
+            return key;
+    }
+    struct awaited *key = base_alloc(all->allocator, sizeof(*key) + name.size);
+    *key = (struct awaited){.call = {.type = &type, .work = key},
+                            .key = base_bytes_of(memcpy(key + 1, name.data, name.size), name.size),
+                            .token = token};
+    base_hash_table_add(&all->keys, token, base_hash_pointer(key));
+    queue_add(all, key, router->now_us + RENEWAL_US);
+    return key;
+}
+
+void router_waiters_wake(struct router *router, uint64_t token)
+{
+    struct base_hash_search search = base_hash_table_search(&waiters_of(router)->keys, token);
+    while (base_hash_search_next(&search))
+        key_wake(router, search.item.pointer, ROUTER_VERSION_UNKNOWN);
+}
+
+/* ---- Life ---- */
+
+struct router_waiters *router_waiters_new(const struct base_allocator *allocator)
+{
+    struct router_waiters *all = base_alloc(allocator, sizeof(*all));
+    *all = (struct router_waiters){.allocator = allocator,
+                                   .sweep_at_us = BASE_NEVER,
+                                   .keys = base_hash_table_empty(allocator)};
+    return all;
+}
+
+void router_waiters_free(struct router_waiters *all)
+{
+    union base_hash_item item;
+    TORC_ASSERT(all->first == NULL);
+    for (size_t at = 0; base_hash_table_next(&all->keys, &at, &item);) {
+        struct awaited *key = item.pointer; /* Its LISTEN was under way. */
+        base_free(all->allocator, key, sizeof(*key) + key->key.size);
+    }
+    base_hash_table_fini(&all->keys);
+    base_free(all->allocator, all, sizeof(*all));
+}
+
+void router_waiter_begin(struct router *router, struct router_transaction *transaction)
+{
+    struct router_waiters *all = waiters_of(router);
+    struct router_waiter *waiter = base_alloc(all->allocator, sizeof(*waiter));
+    *waiter = (struct router_waiter){.transaction = transaction,
+                                     .wait.ids = base_builder_empty(all->allocator),
+                                     .until_us = BASE_NEVER,
+                                     .next = all->first};
+    if (all->first != NULL)
+        all->first->previous = waiter;
+    all->first = transaction->waiter = waiter;
+    connection_of(waiter)->blocking = ROUTER_TRIES;
+    router_call_run_alone(transaction->call);
+}
+
+static void interest_free(struct router_waiters *all, struct interest *interest)
+{
+    struct awaited *key = interest->key;
+    *(interest->previous != NULL ? &interest->previous->next : &key->first) = interest->next;
+    *(interest->next != NULL ? &interest->next->previous : &key->last) = interest->previous;
+    base_free(all->allocator, interest, sizeof(*interest));
+    if (key->first != NULL) {
+        key_listen_soon(all, key);
+    } else if (key->call.pending == 0) {
+        queue_remove(all, key);
+        key_free(all, key);
+    }
+}
+
+void router_waiter_end(struct router *router, struct router_transaction *transaction)
+{
+    struct router_waiters *all = waiters_of(router);
+    struct router_waiter *waiter = transaction->waiter;
+    if (waiter == NULL)
+        return;
+    if (waiter->is_parked)
+        waiter_wake(router, waiter);
+    for (size_t i = 0; i < waiter->count; i++)
+        interest_free(all, waiter->interests[i]);
+    *(waiter->previous != NULL ? &waiter->previous->next : &all->first) = waiter->next;
+    if (waiter->next != NULL)
+        waiter->next->previous = waiter->previous;
+    connection_of(waiter)->blocking = ROUTER_UNBLOCKED;
+    base_array_free(all->allocator, waiter->interests, &waiter->capacity,
+                    sizeof(struct interest *));
+    base_builder_fini(&waiter->wait.ids);
+    base_free(all->allocator, waiter, sizeof(*waiter));
+    transaction->waiter = NULL;
+}
+
+/* ---- Tries ---- */
+
+static bool is_released(const struct router_waiter *waiter)
+{
+    const struct router_connection *connection = connection_of(waiter);
+    return connection->blocking > ROUTER_BLOCKED || router_has_left(connection);
+}
+
+/* A client that has left must not have its later commands run as if this one had timed out. */
+static void reply_write(const struct router_waiter *waiter, struct base_builder *out)
+{
+    struct router_connection *connection = connection_of(waiter);
+    if (router_has_left(connection)) {
+        waiter->transaction->call->drops_reply = true;
+        if (connection->state == ROUTER_CONNECTION_OPEN)
+            connection->state = ROUTER_CONNECTION_CLOSING;
+    }
+    if (connection->blocking == ROUTER_RELEASED_WITH_ERROR)
+        router_reply_error(out, "UNBLOCKED client unblocked via CLIENT UNBLOCK");
+    else
+        router_reply_null_array(out, waiter->transaction->call->protocol);
+}
+
+/* So a client that has left takes no element with it, unless its commit was already sent. */
+bool router_waiter_skips(struct router_waiter *waiter, struct base_builder *out)
+{
+    waiter->wait.blocks = false;
+    if (!waiter->wait.has_waited || !is_released(waiter))
+        return false;
+    reply_write(waiter, out);
+    return true;
+}
+
+struct collection_wait *router_waiter_wait(struct router_waiter *waiter)
+{
+    return &waiter->wait;
+}
+
+void router_waiter_saw(struct router_waiter *waiter, size_t index, struct base_bytes key,
+                       uint64_t version)
+{
+    struct router *router = waiter->transaction->batch->router;
+    if (index == waiter->count) {
+        struct interest *interest = base_alloc(router->allocator, sizeof(*interest));
+        struct awaited *awaited = key_of(router, key);
+        *interest = (struct interest){.waiter = waiter, .key = awaited, .previous = awaited->last};
+        *(awaited->last != NULL ? &awaited->last->next : &awaited->first) = interest;
+        awaited->last = interest;
+        waiter->interests =
+            base_array_reserve(router->allocator, waiter->interests, &waiter->capacity, index + 1,
+                               sizeof(struct interest *));
+        waiter->interests[waiter->count++] = interest;
+    }
+    waiter->interests[index]->version = version;
+}
+
+static void wait_begin(const struct router *router, struct router_waiter *waiter)
+{
+    uint64_t timeout_ms = waiter->wait.timeout_ms;
+    waiter->wait.has_waited = true;
+    connection_of(waiter)->blocking = ROUTER_BLOCKED;
+    if (timeout_ms != 0 && timeout_ms < (BASE_NEVER - router->now_us) / 1000)
+        waiter->until_us = router->now_us + timeout_ms * 1000;
+}
+
+bool router_waiter_parks(struct router *router, struct router_transaction *transaction,
+                         const struct router_outcome *failure)
+{
+    struct router_waiters *all = waiters_of(router);
+    struct router_waiter *waiter = transaction->waiter;
+    if (waiter == NULL)
+        return false;
+    /* A client that waits anyway also waits for a shard that has no leader. */
+    if (failure == NULL ? !waiter->wait.blocks
+                        : failure->type != ROUTER_NOTHING_DONE || !waiter->wait.has_waited)
+        return false;
+    if (!waiter->wait.has_waited)
+        wait_begin(router, waiter);
+    waiter->is_parked = true;
+    router_transaction_park(router, transaction);
+    for (size_t i = 0; i < waiter->count; i++) {
+        if (failure != NULL)
+            waiter->interests[i]->version = ROUTER_VERSION_UNKNOWN;
+        key_listen_soon(all, waiter->interests[i]->key);
+    }
+    router->has_released |= is_released(waiter) || router->draining;
+    all->sweep_at_us = base_earlier(all->sweep_at_us, waiter->until_us);
+    return true;
+}
+
+/* ---- The turn ---- */
+
+/* Only a parked waiter ends here. A try that is under way may still bring an element. */
+static void sweep(struct router *router)
+{
+    struct router_waiters *all = waiters_of(router);
+    uint64_t next_us = BASE_NEVER;
+    router->has_released = false;
+    for (struct router_waiter *waiter = all->first, *next; waiter != NULL; waiter = next) {
+        struct router_transaction *transaction = waiter->transaction;
+        next = waiter->next;
+        if (!waiter->is_parked)
+            continue;
+        if (waiter->until_us > router->now_us && !is_released(waiter) && !router->draining) {
+            next_us = base_earlier(next_us, waiter->until_us);
+            continue;
+        }
+        transaction->reply.size = 0;
+        reply_write(waiter, &transaction->reply);
+        router_waiter_end(router, transaction);
+        router_transaction_succeed(router, transaction);
+    }
+    all->sweep_at_us =
+        next_us > router->now_us + SWEEP_MIN_US ? next_us : router->now_us + SWEEP_MIN_US;
+}
+
+uint64_t router_waiters_turn(struct router *router)
+{
+    struct router_waiters *all = waiters_of(router);
+    if (router->has_released || router->now_us >= all->sweep_at_us)
+        sweep(router);
+    while (all->queue_first != NULL && all->listen_count < LISTENS_MAX) {
+        if (all->queue_first->listen_at_us > router->now_us)
+            return base_earlier(all->sweep_at_us, all->queue_first->listen_at_us);
+        key_listen(router, all->queue_first);
+    }
+    return all->sweep_at_us;
+}

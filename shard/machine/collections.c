@@ -1,0 +1,356 @@
+/*
+ * Runs the operations on collections. A CALL runs a command of collection/ on its key. A FETCH gives a
+ * router the head and pages for a transaction, and a STORE takes the transaction's changes.
+ *
+ * An operation that passes a limit, or meets a damaged collection, answers an error and changes nothing.
+ * Damage does not stop the group: routers write pages, so one could have written them wrongly.
+ */
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/mutant.h"
+#include "collection/call.h"
+#include "collection/tree.h"
+#include "collection/words.h"
+#include "ring/token.h"
+#include "shard/machine/pages.h"
+
+/* Shares of an entry's work: pages of 2 KiB; a FETCH answers 4 MiB, and its trial reads 1 MiB. */
+enum { PAGE_SHARE = 16 << 10, FETCH_SHARE = 8, TRIAL_SHARE = 32, PAGE_SIZE_TESTS_MIN = 128 };
+
+/* A key's collection while an operation uses it. Exactly one of `run` and `needs` is set. */
+struct opened {
+    struct shard_machine *machine;
+    struct shard_run *run;
+    struct shard_needs *needs;
+    struct shard_pages pages;
+    struct collection collection;
+    struct store_value held;     /* The page that was got last. */
+    struct base_builder *bundle; /* Not NULL: gets each page that is read. */
+    enum torc_status status;     /* TORC_IO or TORC_DAMAGED, of the store. */
+};
+
+static uint64_t work_share(const struct shard_machine *machine, uint64_t share)
+{
+    return shard_work_max(machine->config.work_max) / share;
+}
+
+/* ---- Running a command ---- */
+
+static void held_release(struct opened *opened)
+{
+    if (opened->held.handle != NULL)
+        store_value_release(&opened->held);
+    opened->held = (struct store_value){0};
+}
+
+static enum torc_status page_get(void *context, uint64_t number, uint64_t size,
+                                 struct base_bytes *ret_page)
+{
+    struct opened *opened = context;
+    (void)size;
+    held_release(opened);
+    if (opened->needs != NULL)
+        return shard_page_name(opened->needs, opened->pages, number, &opened->held, ret_page)
+                   ? TORC_OK
+                   : TORC_IO;
+    enum torc_status status =
+        shard_page_get(opened->run, opened->pages, number, &opened->held, ret_page);
+    if (status == TORC_DAMAGED || (status == TORC_IO && opened->status == TORC_OK))
+        opened->status = status;
+    /* A large page goes only to a router that names it. */
+    if (status == TORC_OK && opened->bundle != NULL &&
+        opened->bundle->size + ret_page->size <= opened->collection.config.read_size_max)
+        collection_bundle_add(opened->bundle, number, *ret_page);
+    return status;
+}
+
+/* `head` is empty for a string. */
+static void opened_begin(struct opened *opened, bool is_live, struct base_bytes head,
+                         uint64_t clock, uint64_t read_size_max)
+{
+    uint64_t page_size = work_share(opened->machine, PAGE_SHARE);
+    const struct collection_config config = {
+        .allocator = opened->machine->allocator,
+        .get = page_get,
+        .context = opened,
+        .read_size_max = read_size_max,
+        .value_size_max = opened->machine->settings.limits.value_size_max,
+        .page_size = page_size < PAGE_SIZE_TESTS_MIN    ? PAGE_SIZE_TESTS_MIN
+                     : page_size > COLLECTION_PAGE_SIZE ? COLLECTION_PAGE_SIZE
+                                                        : (uint32_t)page_size,
+        .now_ms = base_hlc_to_ms(clock),
+    };
+    collection_init(&opened->collection, &config);
+    if (is_live && head.size > 0)
+        collection_load(&opened->collection, head);
+    else if (is_live)
+        collection_load_string(&opened->collection, base_bytes_of(NULL, 0));
+    opened->pages.id = opened->collection.head.id;
+}
+
+static void opened_end(struct opened *opened)
+{
+    held_release(opened);
+    collection_fini(&opened->collection);
+}
+
+/* The most that a CALL reads. Ordinary elements stay far below, and the largest ones get a few pages. */
+static uint64_t call_read_max(const struct shard_machine *machine)
+{
+    return SHARD_WORK_MAX + 4 * (uint64_t)machine->settings.limits.value_size_max;
+}
+
+/* ---- Results ---- */
+
+static void error_answer(struct shard_run *run, enum wire_error error, uint64_t version)
+{
+    shard_answer_result(
+        run, &(struct wire_result){.kind = WIRE_RESULT_ERROR, .error = error, .version = version});
+}
+
+/* Gives the key its new head and pages, or deletes it. `bundle` is NULL only for that. */
+static void changes_make(struct shard_run *run, struct base_bytes key, uint64_t token,
+                         const struct shard_row *old, enum collection_change change,
+                         const struct collection_bundle *bundle, uint64_t expiry_ms)
+{
+    struct shard_pages pages = {token, run->clock};
+    struct shard_discard discard = {.references = base_builder_empty(run->machine->allocator)};
+    struct collection_head head;
+    if (change != COLLECTION_PATCHED)
+        discard = shard_discard_note(run, token, old);
+    if ((change == COLLECTION_PATCHED || TORC_MUTANT(TREE_ID_REUSED)) &&
+        collection_head_read(old->head, &head))
+        pages.id = head.id;
+
+    if (change == COLLECTION_DELETED) {
+        shard_row_delete(run, token, key, old);
+    } else {
+        uint8_t *at =
+            memcpy(shard_row_value(run, bundle->head.size), bundle->head.data, bundle->head.size);
+        collection_head_set_id(at, pages.id);
+        shard_row_put_head(run, token, key, old, expiry_ms, bundle->head.size);
+        shard_pages_write(run, pages, bundle);
+    }
+    shard_discard_end(run, &discard, true /* is_replaced */);
+}
+
+static void collection_keep(struct opened *opened, struct base_bytes key,
+                            const struct shard_row *row, enum collection_change change)
+{
+    struct base_builder bytes = base_builder_empty(opened->machine->allocator);
+    struct collection_bundle bundle = {.head = {NULL, 0}};
+    if (change != COLLECTION_DELETED) {
+        collection_changes_write(&opened->collection, &bytes);
+        bool is_read = collection_bundle_read(base_builder_bytes(&bytes), &bundle);
+        TORC_ASSERT(is_read);
+    }
+    changes_make(opened->run, key, opened->pages.token, row, change, &bundle,
+                 change == COLLECTION_PATCHED ? row->expiry_ms : 0);
+    base_builder_fini(&bytes);
+}
+
+/* ---- CALL ---- */
+
+static enum collection_effect effect_of(const struct wire_op *op)
+{
+    return op->type == WIRE_OP_CALL_READ    ? COLLECTION_READS
+           : op->type == WIRE_OP_CALL_WRITE ? COLLECTION_WRITES
+                                            : COLLECTION_ADDS;
+}
+
+/* False: the operation has no command that it may run. */
+static bool call_read(const struct wire_op *op, struct collection_call *call)
+{
+    const struct collection_command *command = collection_command(op->a);
+    *call = (struct collection_call){.id = op->a, .words = op->value};
+    return command != NULL && collection_command_is(command, COLLECTION_BOUNDED) &&
+           command->effect == effect_of(op);
+}
+
+static void call_finish(struct opened *opened, const struct wire_op *op,
+                        const struct shard_row *row, enum torc_status ran, struct base_bytes reply)
+{
+    struct shard_run *run = opened->run;
+    enum collection_change change =
+        ran == TORC_OK ? collection_end(&opened->collection) : COLLECTION_UNCHANGED;
+    enum torc_status trouble =
+        opened->collection.trouble != TORC_OK ? opened->collection.trouble : ran;
+    if (trouble != TORC_OK && trouble != TORC_CONDITION) {
+        error_answer(run, trouble == TORC_TOO_LARGE ? WIRE_ERROR_TOO_LARGE : WIRE_ERROR_DAMAGED,
+                     row->version);
+        return;
+    }
+    change = change == COLLECTION_DELETED && !row->live ? COLLECTION_UNCHANGED : change;
+    run->values_left -= reply.size < run->values_left ? reply.size : run->values_left;
+    run->machine->work += reply.size;
+    shard_answer_result(
+        run,
+        &(struct wire_result){.kind = WIRE_RESULT_BYTES,
+                              .version = change == COLLECTION_UNCHANGED ? row->version : run->clock,
+                              .bytes = reply});
+    if (change != COLLECTION_UNCHANGED)
+        collection_keep(opened, op->key, row, change);
+}
+
+static enum torc_status call_run(struct opened *opened, const struct wire_op *op,
+                                 const struct shard_row *row)
+{
+    enum { REPLY_SIZE_MIN = 8 << 10 }; /* Replies without elements always fit. */
+    struct shard_run *run = opened->run;
+    struct base_builder reply = base_builder_empty(opened->machine->allocator);
+    struct collection_call call;
+    enum torc_status ran = TORC_MALFORMED;
+    opened_begin(opened, row->live, row->head, run->clock, call_read_max(opened->machine));
+    if (call_read(op, &call)) {
+        call.seed = run->clock + (TORC_MUTANT(SEED_OF_REPLICA) ? (uintptr_t)run->machine : 0);
+        call.reply_size_max = run->values_left > REPLY_SIZE_MIN ? run->values_left : REPLY_SIZE_MIN;
+        ran = collection_call_run(&call, &opened->collection, &reply);
+    }
+    if (opened->status == TORC_OK)
+        call_finish(opened, op, row, ran, base_builder_bytes(&reply));
+    opened_end(opened);
+    base_builder_fini(&reply);
+    return opened->status;
+}
+
+/* ---- FETCH ---- */
+
+/* Most scripts work on the ends of lists, streams and sorted sets. */
+static void ends_want(struct collection *collection)
+{
+    struct collection_tree tree = collection_first_tree(collection);
+    if (collection->head.type == BASE_TYPE_HASH || collection->head.type == BASE_TYPE_SET)
+        return;
+    (void)collection_tree_want(tree, 0, 1);
+    (void)collection_tree_want(tree, collection_count(collection) - 1, 1);
+}
+
+/* Adds the pages that the router names, as far as they fit, and at least one. */
+static void named_add(struct opened *opened, struct base_bytes numbers, struct base_builder *bundle)
+{
+    uint64_t size_max = work_share(opened->machine, FETCH_SHARE);
+    size_max = size_max < opened->run->values_left ? size_max : opened->run->values_left;
+    for (size_t at = 0; at + sizeof(uint64_t) <= numbers.size; at += sizeof(uint64_t)) {
+        uint64_t number = base_get_le64(numbers.data + at);
+        struct base_bytes page = {NULL, 0}; /* If there is none, the router reports the damage. */
+        (void)page_get(opened, number, 0 /* size */, &page);
+        if (at > 0 && bundle->size + page.size > size_max)
+            return;
+        collection_bundle_add(bundle, number, page);
+    }
+}
+
+static enum torc_status fetch_run(struct opened *opened, const struct wire_op *op,
+                                  const struct shard_row *row)
+{
+    struct shard_run *run = opened->run;
+    struct base_builder bundle = base_builder_empty(opened->machine->allocator), reply = bundle;
+    struct collection_fetch fetch = {.numbers = {NULL, 0}};
+    (void)collection_fetch_read(op->value, &fetch);
+    collection_bundle_begin(&bundle, row->head, base_bytes_of(NULL, 0));
+    opened_begin(opened, row->live, row->head, run->clock,
+                 work_share(opened->machine, TRIAL_SHARE));
+    if (op->a == 0 || op->a == row->version || TORC_MUTANT(FETCH_MIXES_VERSIONS)) {
+        named_add(opened, fetch.numbers, &bundle);
+        opened->bundle = &bundle;
+        fetch.trial.reply_size_max = opened->collection.config.read_size_max;
+        if (fetch.trial.id != 0)
+            (void)collection_call_run(&fetch.trial, &opened->collection, &reply);
+        else if (op->a == 0)
+            ends_want(&opened->collection);
+    }
+    if (opened->status == TORC_OK) {
+        run->values_left -= bundle.size < run->values_left ? bundle.size : run->values_left;
+        shard_answer_result(run, &(struct wire_result){.kind = WIRE_RESULT_COLLECTION,
+                                                       .number = row->expiry_ms,
+                                                       .version = row->version,
+                                                       .bytes = base_builder_bytes(&bundle)});
+    }
+    opened_end(opened);
+    base_builder_fini(&bundle);
+    base_builder_fini(&reply);
+    return opened->status;
+}
+
+/* ---- STORE ---- */
+
+/* With a version it patches the collection, and without one it replaces any value. */
+static void store_run(struct shard_run *run, const struct wire_op *op, uint64_t token,
+                      const struct shard_row *row)
+{
+    bool patches = op->condition == WIRE_IF_VERSION;
+    uint64_t expiry_ms = op->expiry_mode == WIRE_EXPIRY_KEEP && row->live ? row->expiry_ms : op->b;
+    bool is_past = op->expiry_mode == WIRE_EXPIRY_ABSOLUTE &&
+                   (int64_t)op->b <= (int64_t)base_hlc_to_ms(run->clock);
+    struct collection_bundle bundle;
+    if (!collection_bundle_read(op->value, &bundle) ||
+        (patches && (!row->live || row->head.size == 0 || row->version != op->a))) {
+        error_answer(run, WIRE_ERROR_DAMAGED, row->version);
+        return;
+    }
+    shard_answer_result(run, &(struct wire_result){.kind = WIRE_RESULT_OK, .version = run->clock});
+    run->machine->work += op->value.size;
+    changes_make(run, op->key, token, row,
+                 is_past   ? COLLECTION_DELETED
+                 : patches ? COLLECTION_PATCHED
+                           : COLLECTION_REPLACED,
+                 &bundle, expiry_ms);
+}
+
+/* ---- All three ---- */
+
+enum torc_status shard_collection_run(struct shard_run *run, const struct wire_op *op,
+                                      uint64_t token)
+{
+    struct opened opened = {.machine = run->machine, .run = run, .pages.token = token};
+    bool is_store = op->type == WIRE_OP_STORE || op->type == WIRE_OP_STORE_ADD;
+    struct shard_row row;
+    enum torc_status status = shard_row_read_for(run, token, op->key, VALUE_USE_HEAD, &row);
+    if (status != TORC_OK)
+        return status;
+    if (op->type == WIRE_OP_FETCH && (!row.live || row.head.size == 0))
+        status = shard_op_run(run, &(struct wire_op){.type = WIRE_OP_GET, .key = op->key}, token);
+    else if (op->type == WIRE_OP_FETCH)
+        status = fetch_run(&opened, op, &row);
+    else if (is_store)
+        store_run(run, op, token, &row);
+    else if (run->machine->work - run->request_work > WIRE_REQUEST_TOUCHED_MAX)
+        error_answer(run, WIRE_ERROR_TOO_LARGE, row.version); /* Its weight was far too low. */
+    else
+        status = call_run(&opened, op, &row);
+    shard_row_release(&row);
+    return status;
+}
+
+static void bundle_name(struct opened *opened, struct base_bytes value)
+{
+    struct collection_bundle bundle;
+    struct base_bytes page;
+    uint64_t number;
+    if (!collection_bundle_read(value, &bundle))
+        return;
+    for (size_t at = 0; collection_bundle_next(&bundle, &at, &number, &page);)
+        (void)page_get(opened, number, 0 /* size */, &page);
+}
+
+void shard_collection_name(struct shard_needs *needs, const struct wire_op *op, uint64_t token,
+                           struct base_bytes head)
+{
+    struct opened opened = {.machine = needs->machine, .needs = needs, .pages.token = token};
+    struct base_builder reply = base_builder_empty(needs->machine->allocator);
+    struct collection_head read;
+    struct collection_call call;
+    if (!collection_head_read(head, &read) || read.next_page == 1 || op->type == WIRE_OP_FETCH)
+        return;
+    opened_begin(&opened, true /* is_live */, head, needs->clock, call_read_max(needs->machine));
+    if (op->condition == WIRE_IF_VERSION) {
+        bundle_name(&opened, op->value);
+    } else if (op->type != WIRE_OP_STORE && op->type != WIRE_OP_STORE_ADD && call_read(op, &call)) {
+        call.is_trial = true;
+        call.reply_size_max = SHARD_WORK_MAX;
+        (void)collection_call_run(&call, &opened.collection, &reply);
+    }
+    opened_end(&opened);
+    base_builder_fini(&reply);
+}

@@ -131,6 +131,8 @@ struct router_command {
     router_local_function *local;
     const char *refusal;
     enum collection_command_id collection; /* A CALL has a plan too. */
+    /* For a row with `plan` for strings and `atomic` for collections: whether the words need `atomic`. */
+    bool (*needs_atomic)(const struct base_bytes *args);
 
     /* Only for OPERATION. */
     struct wire_op op; /* The type, and the fields that no word changes. */

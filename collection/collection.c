@@ -85,8 +85,9 @@ struct collection_node *collection_node_child(struct collection *collection,
         node = node_load(collection, child, level == 0);
     if (node == NULL || node->state == COLLECTION_MISSING)
         return NULL;
+    node->tree = node->tree != 0 ? node->tree : parent->tree;
     if (node->state == COLLECTION_GONE || collection_page_level(&node->page) != level ||
-        node->page.total_count != child.count || child.count == 0) {
+        node->page.total_count != child.count || child.count == 0 || node->tree != parent->tree) {
         collection_trouble(collection, TORC_DAMAGED);
         return NULL;
     }
@@ -102,10 +103,12 @@ void collection_init(struct collection *collection, const struct collection_conf
         .head = {.type = BASE_TYPE_NONE, .page_size = config->page_size, .next_page = 1},
         .by_number = base_hash_table_empty(config->allocator),
         .first_new_page = 1,
+        .shape = 1,
         .garbage = base_builder_empty(config->allocator),
     };
     for (int i = 0; i < COLLECTION_TREES; i++) {
         collection_page_init(&collection->roots[i].page, config->allocator, 0 /* level */);
+        collection->roots[i].tree = i + 1;
         collection->keys[i] = base_builder_empty(config->allocator);
     }
 }

@@ -44,6 +44,11 @@ struct collection_node {
     struct collection_page page;
     uint64_t number; /* 0: a root. */
     enum collection_node_state state;
+    int tree; /* 1 + the index of its tree. 0: no search has reached it yet. */
+    /* The reference by which a search by rank came to it last, and the collection's `shape` then. */
+    struct {
+        uint64_t parent, index, shape;
+    } reached;
 };
 
 enum collection_change {
@@ -68,6 +73,7 @@ struct collection {
     size_t node_count, node_capacity;
     struct base_hash_table by_number;
     uint64_t first_new_page, read_size;
+    uint64_t shape; /* From 1 on. Each change counts it up, since references may move then. */
     struct base_builder garbage;
     struct base_builder
         keys[COLLECTION_TREES]; /* For the key that is being looked up in each tree. */

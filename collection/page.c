@@ -4,7 +4,12 @@
 
 #include "base/assert.h"
 
-enum { VARINT_SIZE_MAX = 5 };
+enum {
+    VARINT_SIZE_MAX = 5,
+    /* No page of the largest size holds more. The limits bound the work that a damaged page causes. */
+    ITEMS_MAX = 4096,
+    CHILDREN_MAX = 512,
+};
 
 /* ---- Numbers ---- */
 
@@ -126,7 +131,8 @@ static bool items_find(struct collection_page *page)
     size_t count = 0;
     while (at < end) {
         at = item_read(at, end, &item);
-        if (at == NULL || (!is_leaf && item.value.size != COLLECTION_REFERENCE_SIZE))
+        if (at == NULL || (!is_leaf && item.value.size != COLLECTION_REFERENCE_SIZE) ||
+            count == (is_leaf ? ITEMS_MAX : CHILDREN_MAX))
             return false;
         offsets_reserve(page, ++count);
         page->offsets[count] = (uint32_t)(at - start);

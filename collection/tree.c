@@ -54,6 +54,25 @@ static size_t child_by_rank(const struct collection_page *page, uint64_t *rank)
     return index;
 }
 
+/* Gets a child, which only this reference may lead to. Otherwise a few damaged pages could stand for
+ * billions of items, and a walk over them would pass no limit. NULL: there is trouble. */
+static struct collection_node *child_reach(struct collection *collection,
+                                           const struct collection_node *parent, size_t index)
+{
+    struct collection_node *child = collection_node_child(collection, parent, index);
+    if (child == NULL)
+        return NULL;
+    if (child->reached.shape == collection->shape &&
+        (child->reached.parent != parent->number || child->reached.index != index)) {
+        collection_trouble(collection, TORC_DAMAGED);
+        return NULL;
+    }
+    child->reached.parent = parent->number;
+    child->reached.index = index;
+    child->reached.shape = collection->shape;
+    return child;
+}
+
 /* The rank may be the count of the tree. False: there is trouble. */
 static bool path_by_rank(struct collection_tree tree, uint64_t rank, struct path *path)
 {
@@ -65,7 +84,7 @@ static bool path_by_rank(struct collection_tree tree, uint64_t rank, struct path
         path->steps[path->leaf].index = index;
         if (level_of(node) == 0)
             return true;
-        node = collection_node_child(tree.collection, node, index);
+        node = child_reach(tree.collection, node, index);
     }
     return false;
 }
@@ -130,7 +149,7 @@ static bool node_want(struct collection *collection, const struct collection_nod
     for (size_t i = child_by_rank(&node->page, &rank); i < node->page.count && count > 0; i++) {
         uint64_t rest = collection_page_child(&node->page, i).count - rank;
         uint64_t taken = rest < count ? rest : count;
-        const struct collection_node *child = collection_node_child(collection, node, i);
+        const struct collection_node *child = child_reach(collection, node, i);
         is_there &= child != NULL && node_want(collection, child, rank, taken);
         count -= taken;
         rank = 0;
@@ -168,6 +187,7 @@ bool collection_tree_find(struct collection_tree tree, struct base_bytes key, ui
 static void change_begin(struct collection_tree tree)
 {
     tree.collection->last[tree.index].leaf = NULL;
+    tree.collection->shape++;
     if (tree.collection->change == COLLECTION_UNCHANGED)
         tree.collection->change = COLLECTION_PATCHED;
 }

@@ -18,6 +18,9 @@
 /* Shares of an entry's work: pages of 2 KiB; a FETCH answers 4 MiB, and its trial reads 1 MiB. */
 enum { PAGE_SHARE = 16 << 10, FETCH_SHARE = 8, TRIAL_SHARE = 32, PAGE_SIZE_TESTS_MIN = 128 };
 
+/* More than a router puts into a FETCH. Further numbers are ignored, and so is a longer trial. */
+enum { NAMED_COUNT_MAX = 4096, TRIAL_WORDS_SIZE_MAX = 64 << 10 };
+
 /* A key's collection while an operation uses it. Exactly one of `run` and `needs` is set. */
 struct opened {
     struct shard_machine *machine;
@@ -159,13 +162,23 @@ static enum collection_effect effect_of(const struct wire_op *op)
                                             : COLLECTION_ADDS;
 }
 
-/* False: the operation has no command that it may run. */
-static bool call_read(const struct wire_op *op, struct collection_call *call)
+static uint64_t weight_of(const struct collection_command *command, struct base_bytes words)
+{
+    struct base_bytes args[3] = {{NULL, 0}}; /* A weight depends only on the last of these. */
+    size_t count = 2;
+    for (size_t at = 0; collection_word_next(words, &at, &args[2]);)
+        count++;
+    return collection_command_weight(command, args, count);
+}
+
+/* False: the operation has no command that it may run, or is heavier than it says. The seed is the key's
+ * version, which is known before the entry is applied. So SPOP draws from the pages that were named. */
+static bool call_read(const struct wire_op *op, uint64_t version, struct collection_call *call)
 {
     const struct collection_command *command = collection_command(op->a);
-    *call = (struct collection_call){.id = op->a, .words = op->value};
+    *call = (struct collection_call){.id = op->a, .words = op->value, .seed = version};
     return command != NULL && collection_command_is(command, COLLECTION_BOUNDED) &&
-           command->effect == effect_of(op);
+           command->effect == effect_of(op) && weight_of(command, op->value) <= op->b;
 }
 
 static void call_finish(struct opened *opened, const struct wire_op *op,
@@ -202,8 +215,8 @@ static enum torc_status call_run(struct opened *opened, const struct wire_op *op
     struct collection_call call;
     enum torc_status ran = TORC_MALFORMED;
     opened_begin(opened, row->live, row->head, run->clock, call_read_max(opened->machine));
-    if (call_read(op, &call)) {
-        call.seed = run->clock + (TORC_MUTANT(SEED_OF_REPLICA) ? (uintptr_t)run->machine : 0);
+    if (call_read(op, row->version, &call)) {
+        call.seed += TORC_MUTANT(SEED_OF_REPLICA) ? (uintptr_t)run->machine : 0;
         call.reply_size_max = run->values_left > REPLY_SIZE_MIN ? run->values_left : REPLY_SIZE_MIN;
         ran = collection_call_run(&call, &opened->collection, &reply);
     }
@@ -235,7 +248,8 @@ static void named_add(struct opened *opened, struct base_bytes numbers, struct b
         uint64_t number = base_get_le64(numbers.data + at);
         struct base_bytes page = {NULL, 0}; /* If there is none, the router reports the damage. */
         (void)page_get(opened, number, 0 /* size */, &page);
-        if (at > 0 && bundle->size + page.size > size_max)
+        if (at > 0 &&
+            (bundle->size + page.size > size_max || at == NAMED_COUNT_MAX * sizeof(number)))
             return;
         collection_bundle_add(bundle, number, page);
     }
@@ -255,11 +269,12 @@ static enum torc_status fetch_run(struct opened *opened, const struct wire_op *o
         named_add(opened, fetch.numbers, &bundle);
         opened->bundle = &bundle;
         fetch.trial.reply_size_max = opened->collection.config.read_size_max;
-        if (fetch.trial.id != 0)
+        if (fetch.trial.id != 0 && fetch.trial.words.size <= TRIAL_WORDS_SIZE_MAX)
             (void)collection_call_run(&fetch.trial, &opened->collection, &reply);
         else if (op->a == 0)
             ends_want(&opened->collection);
     }
+    run->machine->work += reply.size;
     if (opened->status == TORC_OK) {
         run->values_left -= bundle.size < run->values_left ? bundle.size : run->values_left;
         shard_answer_result(run, &(struct wire_result){.kind = WIRE_RESULT_COLLECTION,
@@ -309,14 +324,17 @@ enum torc_status shard_collection_run(struct shard_run *run, const struct wire_o
     enum torc_status status = shard_row_read_for(run, token, op->key, VALUE_USE_HEAD, &row);
     if (status != TORC_OK)
         return status;
+    /* One FETCH may pass the room for values, since a router needs at least a head and a page. */
+    bool is_spent = run->machine->work - run->request_work > WIRE_REQUEST_TOUCHED_MAX ||
+                    (op->type == WIRE_OP_FETCH && run->values_left == 0);
     if (op->type == WIRE_OP_FETCH && (!row.live || row.head.size == 0))
         status = shard_op_run(run, &(struct wire_op){.type = WIRE_OP_GET, .key = op->key}, token);
-    else if (op->type == WIRE_OP_FETCH)
-        status = fetch_run(&opened, op, &row);
     else if (is_store)
         store_run(run, op, token, &row);
-    else if (run->machine->work - run->request_work > WIRE_REQUEST_TOUCHED_MAX)
-        error_answer(run, WIRE_ERROR_TOO_LARGE, row.version); /* Its weight was far too low. */
+    else if (is_spent)
+        error_answer(run, WIRE_ERROR_TOO_LARGE, row.version);
+    else if (op->type == WIRE_OP_FETCH)
+        status = fetch_run(&opened, op, &row);
     else
         status = call_run(&opened, op, &row);
     shard_row_release(&row);
@@ -335,22 +353,26 @@ static void bundle_name(struct opened *opened, struct base_bytes value)
 }
 
 void shard_collection_name(struct shard_needs *needs, const struct wire_op *op, uint64_t token,
-                           struct base_bytes head)
+                           const struct shard_data *row)
 {
     struct opened opened = {.machine = needs->machine, .needs = needs, .pages.token = token};
     struct base_builder reply = base_builder_empty(needs->machine->allocator);
     struct collection_head read;
     struct collection_call call;
-    if (!collection_head_read(head, &read) || read.next_page == 1 || op->type == WIRE_OP_FETCH)
+    if (!collection_head_read(row->value, &read) || read.next_page == 1 ||
+        op->type == WIRE_OP_FETCH || needs->pieces_size >= SHARD_WORK_MAX)
         return;
-    opened_begin(&opened, true /* is_live */, head, needs->clock, call_read_max(needs->machine));
+    opened_begin(&opened, true /* is_live */, row->value, needs->clock,
+                 call_read_max(needs->machine));
     if (op->condition == WIRE_IF_VERSION) {
         bundle_name(&opened, op->value);
-    } else if (op->type != WIRE_OP_STORE && op->type != WIRE_OP_STORE_ADD && call_read(op, &call)) {
+    } else if (op->type != WIRE_OP_STORE && op->type != WIRE_OP_STORE_ADD &&
+               call_read(op, row->version, &call)) {
         call.is_trial = true;
         call.reply_size_max = SHARD_WORK_MAX;
         (void)collection_call_run(&call, &opened.collection, &reply);
     }
+    needs->pieces_size += opened.collection.read_size;
     opened_end(&opened);
     base_builder_fini(&reply);
 }

@@ -220,7 +220,7 @@ struct shard_needs {
     const struct store_batch *batch; /* Applied changes that kv does not have yet. May be NULL. */
     struct store_hold *hold;         /* Gets the rows that are not in memory. */
     uint64_t clock;                  /* About the clock at which the operations will run. */
-    uint64_t pieces_size;            /* Bytes of the pieces that were named. */
+    uint64_t pieces_size;            /* Bytes of the pieces and pages that were named. */
     uint64_t deletion_count;         /* Deletions that were named. */
     struct shard_freed freed;
     bool is_missing; /* A row is not in memory. */
@@ -453,9 +453,9 @@ enum torc_status shard_op_run(struct shard_run *run, const struct wire_op *op,
 enum torc_status shard_collection_run(struct shard_run *run, const struct wire_op *op,
                                       uint64_t token) TORC_MUST_CHECK;
 
-/* Names the pages that such an operation will read, if its key has this head. */
+/* Names the pages that such an operation will read, if its key has this row. */
 void shard_collection_name(struct shard_needs *needs, const struct wire_op *op, uint64_t token,
-                           struct base_bytes head);
+                           const struct shard_data *row);
 
 /* SCAN, COUNT and CLEAR. */
 shard_run_function shard_walk_run;

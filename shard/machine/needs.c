@@ -86,7 +86,7 @@ static struct named_key key_name_for(struct shard_needs *needs, struct base_byte
     if (shard_data_read(row.bytes, &named.stored) != TORC_OK) /* The run will report it. */
         named.stored = (struct shard_data){0};
     if (named.stored.is_head && op != NULL && wire_op_info(op->type)->kind == WIRE_KIND_PAGES)
-        shard_collection_name(needs, op, named.token, named.stored.value);
+        shard_collection_name(needs, op, named.token, &named.stored);
     named.stored.value.data = NULL;
     row_release(&row);
     return named;

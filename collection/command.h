@@ -80,8 +80,9 @@ struct collection_run {
     uint64_t seed;
     struct collection_wait *wait; /* NULL: the command is in a transaction or a script. */
     bool is_trial;                /* Only the pages that it asks for count. */
-    bool hides_keys;              /* The client may not read all keys, so SORT takes no patterns. */
-    struct base_builder *reply;   /* Empty at first. See reply.h. */
+    bool is_in_script;
+    bool hides_keys;            /* The client may not read all keys, so SORT takes no patterns. */
+    struct base_builder *reply; /* Empty at first. See reply.h. */
     size_t reply_size_max;
 
     /* Set by collection_command_run. In both cases the caller must drop all changes. */

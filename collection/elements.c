@@ -8,8 +8,8 @@
 enum {
     HASH_SIZE = 5,
     /* Redis's bounds for its compact encodings. */
-    FLAT_COUNT_MAX = 128,
-    FLAT_INTEGERS_MAX = 512,
+    FLAT_COUNT_MAX = 512,
+    FLAT_SORTED_COUNT_MAX = 128,
     FLAT_WORD_SIZE_MAX = 64,
 };
 
@@ -129,9 +129,9 @@ static bool stays_flat(const struct collection *collection, struct collection_el
     if (!is_sorted(collection) && size > (size_t)COLLECTION_FLAT_PAGES * collection->head.page_size)
         return false;
     if (collection->head.type == BASE_TYPE_SET)
-        return count <= FLAT_INTEGERS_MAX && base_number_read(element.name, &(int64_t){0});
-    return count <= FLAT_COUNT_MAX && element.name.size <= FLAT_WORD_SIZE_MAX &&
-           element.value.size <= FLAT_WORD_SIZE_MAX;
+        return count <= FLAT_COUNT_MAX && base_number_read(element.name, &(int64_t){0});
+    return count <= (is_sorted(collection) ? FLAT_SORTED_COUNT_MAX : FLAT_COUNT_MAX) &&
+           element.name.size <= FLAT_WORD_SIZE_MAX && element.value.size <= FLAT_WORD_SIZE_MAX;
 }
 
 /* Gives all names their hashes. The collection never becomes flat again. */

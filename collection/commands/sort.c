@@ -190,8 +190,9 @@ static void source_sort(struct sort *sort, struct collection *source)
 {
     struct collection_run *run = sort->run;
     struct collection_element element;
-    if (sort->is_unsorted && source->head.type == BASE_TYPE_SET && sort->target != 0) {
-        sort->is_unsorted = false; /* As in Redis, a stored list does not depend on hashes. */
+    if (sort->is_unsorted && source->head.type == BASE_TYPE_SET &&
+        (sort->target != 0 || run->is_in_script)) {
+        sort->is_unsorted = false; /* As in Redis, what is stored must not depend on hashes. */
         sort->is_alphabetic = true;
         sort->by = 0;
     }

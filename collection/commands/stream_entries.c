@@ -3,8 +3,9 @@
  */
 #include "collection/commands/streams_int.h"
 
-/* With "~", Redis removes whole blocks of 100 entries. That also saves most XADDs the write of a page. */
-enum { TRIM_STEP = 100, TRIM_LIMIT = 100 * TRIM_STEP };
+/* With "~", Redis removes whole blocks, which have 100 entries, or fewer if the entries are large. That also
+ * saves most XADDs the write of a page. */
+enum { BLOCK_COUNT_MAX = 100, BLOCK_SIZE_MAX = 8 << 10, TRIM_LIMIT = 100 * BLOCK_COUNT_MAX };
 
 enum strategy { TRIM_NONE, TRIM_BY_LENGTH, TRIM_BY_ID };
 
@@ -69,6 +70,14 @@ static bool options_check(struct collection_run *run, bool adds, const struct tr
     return !run->has_failed;
 }
 
+/* The number of average entries in a block. The stream must not be empty. */
+static uint64_t block_count(const struct collection *stream)
+{
+    uint64_t entry_size = stream->roots[0].page.total_size / collection_count(stream);
+    uint64_t count = 1 + BLOCK_SIZE_MAX / (entry_size + 1);
+    return count < BLOCK_COUNT_MAX ? count : BLOCK_COUNT_MAX;
+}
+
 static uint64_t trim_run(struct collection *stream, const struct trim *trim)
 {
     uint64_t total = collection_count(stream), count = 0;
@@ -80,7 +89,7 @@ static uint64_t trim_run(struct collection *stream, const struct trim *trim)
     if (trim->is_rough && limit != 0 && count > limit)
         count = limit;
     if (trim->is_rough && count < total)
-        count -= count % TRIM_STEP;
+        count -= count % block_count(stream);
     collection_tree_remove(collection_first_tree(stream), 0, count);
     return count;
 }
@@ -260,9 +269,6 @@ void collection_xsetid(struct collection_run *run)
     struct collection_stream state = collection_stream_get(stream);
     if (!collection_exists(stream))
         (void)collection_fail(run, "ERR no such key");
-    if (collection_id_compare(given.last, state.deleted) < 0)
-        (void)collection_fail(
-            run, "ERR The ID specified in XSETID is smaller than current max_deleted_entry_id");
     if (collection_entry_at(stream, collection_count(stream) - 1, &top) &&
         collection_id_compare(given.last, top.id) < 0)
         (void)collection_fail(

@@ -5,6 +5,8 @@
 
 #include "collection/commands/streams_int.h"
 
+enum { WOKEN_COUNT_MAX = 1000 }; /* As in Redis, for a client that has waited and gave no COUNT. */
+
 struct reading {
     struct collection_run *run;
     bool is_grouped, blocks, needs_no_ack;
@@ -20,6 +22,11 @@ struct source {
     bool is_history; /* The consumer asks for its own pending entries. */
 };
 
+static bool has_waited(const struct collection_run *run)
+{
+    return run->wait != NULL && run->wait->has_waited;
+}
+
 /* ---- The words ---- */
 
 static void timeout_read(struct reading *reading, size_t word)
@@ -27,6 +34,10 @@ static void timeout_read(struct reading *reading, size_t word)
     struct collection_run *run = reading->run;
     int64_t ms;
     reading->blocks = true;
+    if (run->is_in_script)
+        (void)collection_fail_with(run,
+                                   "ERR % command is not allowed with BLOCK option from scripts",
+                                   run->args[0], base_bytes_of(NULL, 0));
     if (!collection_at_least(run, word, INT64_MIN, "ERR timeout is not an integer or out of range",
                              &ms))
         return;
@@ -72,17 +83,12 @@ static bool options_read(struct reading *reading)
             (void)collection_fail(run, COLLECTION_SYNTAX_ERROR);
         }
     }
-    reading->most = count > 0 ? (uint64_t)count : 0;
+    reading->most = count > 0 ? (uint64_t)count : has_waited(run) ? WOKEN_COUNT_MAX : 0;
     if (reading->first_key == 0)
         return collection_fail(run, COLLECTION_SYNTAX_ERROR);
     if (reading->is_grouped && reading->group == 0)
         return collection_fail(run, "ERR Missing GROUP option for XREADGROUP");
     return !run->has_failed;
-}
-
-static bool has_waited(const struct collection_run *run)
-{
-    return run->wait != NULL && run->wait->has_waited;
 }
 
 static bool group_find(const struct reading *reading, size_t key, struct source *source)
@@ -213,12 +219,8 @@ static bool source_serve(const struct reading *reading, size_t index, struct sou
     struct collection_span span = {0, 0};
     if (source->stream != NULL && !source->is_history && collection_id_step(&low))
         span = collection_entries(source->stream, low, COLLECTION_ID_MAX);
-    if (span.count == 0 && !source->is_history) {
-        /* A later try writes nothing. Each write would wake all consumers, and their tries again. */
-        if (reading->is_grouped && !has_waited(run))
-            (void)consumer_greet(reading, source);
+    if (span.count == 0 && !source->is_history)
         return false;
-    }
     collection_reply(run, COLLECTION_STREAM);
     collection_reply_bulk(run, run->args[reading->first_key + index]);
     if (source->is_history) {

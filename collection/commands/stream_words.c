@@ -7,8 +7,11 @@
 
 /* ---- Ids ---- */
 
+/* Redis reads with strtoull, which takes blanks and a plus sign before the digits. */
 static bool half_parse(struct base_bytes text, uint64_t *ret_number)
 {
+    while (text.size > 0 && text.data[0] == ' ')
+        text = base_bytes_of(text.data + 1, text.size - 1);
     size_t sign = text.size > 1 && text.data[0] == '+';
     return text.size > 0 &&
            base_number_read_unsigned(base_bytes_of(text.data + sign, text.size - sign), ret_number);

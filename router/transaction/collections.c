@@ -263,6 +263,7 @@ enum router_progress router_collections_run(const struct router_execution *execu
     if ((waiter != NULL && router_waiter_skips(waiter, execution->out)) || !words_fit(execution))
         return ROUTER_DONE;
     run.wait = waiter == NULL ? NULL : router_waiter_wait(waiter);
+    run.is_in_script = batch->eval.script != NULL;
     run.hides_keys =
         !router_guard_reads_all(batch->router, batch->current->user, statement->command);
     collection_command_run(command, &run);

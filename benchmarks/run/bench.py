@@ -53,6 +53,7 @@ MODES = {
     "capacity": Mode("capacity", "quick rounds value"),
     "bulk": Mode("torc", "quick keys"),
     "security": Mode("torc", "rounds value"),
+    "elements": Mode("redis", "quick rounds"),
     "cold": Mode("torc", "quick keys seconds value", value=1000),
     "protocols": Mode("redis", "value"),
     "transactions": Mode("redis", "seconds value"),
@@ -161,6 +162,8 @@ def make_parser() -> Parser:
     parser.add_argument("--bulk", action="store_true", help=bulk)
     security = "only measure what users, keys and TLS add to the servers' CPU time"
     parser.add_argument("--security", action="store_true", help=security)
+    elements = "only measure commands on collections, beside Redis and Kvrocks"
+    parser.add_argument("--elements", action="store_true", help=elements)
     size = "data for --move (512), --repair (2048) and --sizes (1430)"
     parser.add_argument("--size", type=positive, metavar="MIB", help=size)
     return parser

@@ -18,7 +18,7 @@ import tempfile
 import threading
 import time
 
-from released import Client
+from released import Client, digest
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 SEGMENT_SIZE = 20 << 20  # The smallest that torc-shard takes.
@@ -158,6 +158,25 @@ def write_keys(port):
     return writer
 
 
+def write_collections(port: int) -> dict[str, str]:
+    """Leaves each type flat, with one level of pages and with two. Returns commands, and the digests of their replies."""
+    client, reads = Client(port), []
+    for size in (3, 700, 12000):
+        names = [b"element %d" % i for i in range(size)]
+        hash_, list_, set_, zset, stream = (b"%s:%d" % (name, size) for name in (b"hash", b"list", b"set", b"zset", b"stream"))
+        client.run([[b"HSET", hash_, *(word for name in names for word in (name, name[::-1])), b"large", b"v" * (size * 10)],
+                    [b"RPUSH", list_, *names, *names], [b"LTRIM", list_, b"%d" % size, b"-1"],
+                    [b"SADD", set_, *(name.split()[1] for name in names)], [b"PEXPIREAT", set_, b"%d" % EXPIRY_MS],
+                    [b"ZADD", zset, *(word for i, name in enumerate(names) for word in (b"%d.5" % (i % 97), name))]])
+        client.run([[b"XADD", stream, b"%d-1" % (i + 1), b"name", name] for i, name in enumerate(names)])
+        client.run([[b"XGROUP", b"CREATE", stream, b"group", b"0"], [b"XDEL", stream, b"3-1"],
+                    [b"XREADGROUP", b"GROUP", b"group", b"worker", b"COUNT", b"%d" % (size // 3), b"STREAMS", stream, b">"]])
+        reads += [f"HGETALL hash:{size}", f"HGET hash:{size} large", f"LRANGE list:{size} 0 -1", f"SMEMBERS set:{size}"]
+        reads += [f"PEXPIRETIME set:{size}", f"ZRANGE zset:{size} 0 -1 WITHSCORES", f"ZSCAN zset:{size} 0 COUNT 99999"]
+        reads += [f"XRANGE stream:{size} - +", f"XINFO GROUPS stream:{size}", f"XPENDING stream:{size} group"]
+    return {read: digest(client.run([read.encode().split()])[0]) for read in reads}
+
+
 def swap_databases(port: int) -> dict[str, str]:
     """Leaves database 0 empty and stored under another number. Returns what the key `which` has in the others."""
     client = Client(port)
@@ -262,6 +281,7 @@ def make(commit, port, directory):
     cluster.admin("limits", "--key-size-max", "8KiB", "--yes")  # Settings in the map and in the logs.
     databases = swap_databases(port)
     writers = [write_keys(port)]
+    collections = write_collections(port)
     access_keys, users = store_access(cluster, port)
     recover(cluster)
     replace_replicas(cluster)
@@ -289,6 +309,7 @@ def make(commit, port, directory):
         "counters": {key: value for writer in writers for key, value in writer.counters.items()},
         "together": {key: value for writer in writers for key, value in writer.together.items()},
         "databases": databases,
+        "collections": collections,
         "access_keys": access_keys,
         "users": users,
         "removed": [removed, closing, ready],

@@ -37,6 +37,8 @@ class Client:
             return None if rest == b"-1" else self.file.read(int(rest) + 2)[:-2]
         if kind == b":":
             return int(rest)
+        if kind == b"*":
+            return [self.read() for _ in range(int(rest))]
         if kind == b"+":
             return rest
         if line.startswith((b"-NOPERM", b"-WRONGPASS")):
@@ -58,6 +60,10 @@ class Client:
     def ask(self, name, keys):
         """Sends `name KEY` for each key."""
         return self.run([[name, key] for key in keys])
+
+
+def digest(reply: object) -> str:
+    return hashlib.sha256(repr(reply).encode()).hexdigest()
 
 
 def check(archive):
@@ -87,6 +93,9 @@ def check(archive):
     keys = [b"gone:%d" % i for i in range(500)]
     for key, found in zip(keys, client.ask(b"EXISTS", keys)):
         expect("the deleted key", key, found, 0)
+
+    for command, found in wanted.get("collections", {}).items():
+        expect("the reply to", command, digest(client.run([command.encode().split()])[0]), found)
 
     for database, value in wanted.get("databases", {}).items():
         found = client.run([[b"SELECT", database.encode()], [b"GET", b"which"], [b"DBSIZE"]])

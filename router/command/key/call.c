@@ -12,7 +12,7 @@
 #include "router/command/key/reply.h"
 #include "router/resp/reply.h"
 
-/* A shard's answer has room for two of the largest values. A command that may reply more elements than
+/* A shard's answer has at most request_size_max bytes. A command that may reply more elements than
  * this runs on the router, where only transaction_size_max limits its reply. */
 enum { ELEMENTS_MAX = 128 };
 

@@ -29,7 +29,7 @@ static struct move_copy copy_of(uint64_t order, uint64_t epoch)
 static struct move_row row_of(const char *key, const char *value, uint64_t version,
                               uint64_t expiry_ms)
 {
-    return (struct move_row){base_bytes_text(key), true, version, expiry_ms,
+    return (struct move_row){base_bytes_text(key), true, .version = version, expiry_ms,
                              base_bytes_text(value)};
 }
 

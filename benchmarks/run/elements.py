@@ -1,0 +1,144 @@
+"""./dev bench --elements: commands on collections, beside Redis and Kvrocks that sync each write.
+
+The client is redis-benchmark with 64 connections. The servers take turns with each case, so that a change of the machine's
+speed hits all alike. Redis and Kvrocks are one process with one copy of the data; torc has three copies.
+"""
+
+import argparse
+import contextlib
+import json
+import os
+import statistics
+import time
+from typing import NamedTuple
+
+import outputs
+from cold import install_kvrocks
+from filled import Found, bar_table, judged, say
+from processes import Process, cpu_seconds, run, wait_until
+from servers import Kvrocks, Torc
+
+CLIENTS, REQUESTS, FEW = 64, 30000, 1000
+NUMBER = "__rand_int__"  # redis-benchmark puts 12 digits here, below the case's `spread`.
+VALUE = "v" * 64
+
+
+class Case(NamedTuple):
+    name: str
+    words: list[str]
+    spread: int = 10000
+    of_set: float = 0  # The share of SET's rate that it should reach. 0: there is no such bar.
+
+
+class Server(NamedTuple):
+    name: str
+    port: int
+    pids: list[int]
+
+
+def cases(many: int) -> list[Case]:
+    return [
+        Case("SET", ["SET", f"string:{NUMBER}", VALUE]),
+        Case("HSET, small keys", ["HSET", f"hash:{NUMBER}", NUMBER, VALUE], of_set=0.5),
+        Case("SADD, small keys", ["SADD", f"set:{NUMBER}", f"m{NUMBER}"], of_set=0.5),
+        Case("ZADD, small keys", ["ZADD", f"zset:{NUMBER}", NUMBER, NUMBER], of_set=0.5),
+        Case("LPUSH, long list", ["LPUSH", "list:many", VALUE], of_set=0.5),
+        Case("RPOP, long list", ["RPOP", "list:many"], of_set=0.5),
+        Case("XADD", ["XADD", "stream", "*", "field", VALUE], of_set=0.7),
+        Case("HSET, large key", ["HSET", "hash:many", NUMBER, NUMBER], many, 0.3),
+        Case("ZADD, large key", ["ZADD", "zset:many", NUMBER, NUMBER], many, 0.2),
+    ]
+
+
+def lookups(many: int) -> list[Case]:
+    sizes = {"few": FEW, "many": many}
+    return [Case(f"ZRANK {name}", ["ZRANK", f"zset:{name}", NUMBER], size) for name, size in sizes.items()] + [
+        Case(f"LINDEX {name}", ["LINDEX", f"list:{name}", str(size // 2)]) for name, size in sizes.items()
+    ]
+
+
+def send(server: Server, case: Case, count: int, pipeline: int = 1) -> tuple[float, float]:
+    """Returns the rate, and the server's CPU time for a command in µs. redis-benchmark fails at the first error."""
+    before, began = cpu_seconds(server.pids), time.monotonic()
+    run(["redis-benchmark", "-p", str(server.port), "-q", "-n", str(count), "-c", str(CLIENTS), "-P", str(pipeline),
+         "-r", str(case.spread), *case.words])
+    return count / (time.monotonic() - began), (cpu_seconds(server.pids) - before) / count * 1e6
+
+
+def fill(server: Server, many: int) -> None:
+    for name, size in ("few", FEW), ("many", many):
+        for first in range(0, size, FEW):
+            names = [f"{i:012}" for i in range(first, first + FEW)]
+            pairs = [word for one in names for word in (one, one)]
+            for words in ["RPUSH", f"list:{name}", *names], ["HSET", f"hash:{name}", *pairs], ["ZADD", f"zset:{name}", *pairs]:
+                run(["redis-cli", "-e", "-p", str(server.port), *words])
+
+
+def answers(port: int) -> bool:
+    return os.system(f"redis-cli -p {port} PING >/dev/null 2>&1") == 0
+
+
+def start_servers(folder: str, port: int, stack: contextlib.ExitStack) -> list[Server]:
+    torc = Torc(f"{folder}/torc", port)
+    stack.callback(torc.stop)
+    torc.start()
+    servers = [Server("torc", port, torc.pids())]
+    durable = ["--appendonly", "yes", "--appendfsync", "always", "--save", ""]
+    peers = {"Redis": ["redis-server", *durable]}
+    if kvrocks := install_kvrocks(folder):
+        peers["Kvrocks"] = [kvrocks, "--workers", str(Kvrocks.WORKERS), "--rocksdb.write_options.sync", "yes"]
+    for number, (name, command) in enumerate(peers.items(), port + 10):
+        os.makedirs(f"{folder}/{name}")
+        peer = Process([*command, "--bind", "127.0.0.1", "--port", str(number), "--dir", f"{folder}/{name}"], f"{folder}/{name}.log")
+        stack.callback(peer.end)
+        wait_until(lambda: answers(number), f"{name} answers")
+        servers.append(Server(name, number, [peer.pid]))
+    return servers
+
+
+def queue_share(torc: Server, jobs: int) -> float:
+    """Returns the rate of a short queue after so many jobs have passed it, as a share of the rate of a new one."""
+
+    def rate(key: str, count: int, pipeline: int) -> float:
+        both = (send(torc, Case("", words), count, pipeline)[0] for words in (["LPUSH", key, VALUE], ["RPOP", key]))
+        return statistics.harmonic_mean(list(both))
+
+    for _ in range(0, jobs, REQUESTS):
+        send(torc, Case("", ["LPUSH", "queue:old", *[VALUE] * 100]), REQUESTS // 100)
+        send(torc, Case("", ["RPOP", "queue:old", "100"]), REQUESTS // 100)
+    return statistics.median(rate("queue:old", REQUESTS // 2, 1) / rate(f"queue:{i}", REQUESTS // 2, 1) for i in range(3))
+
+
+def run_elements(options: argparse.Namespace, folder: str, machine: Found) -> bool:
+    """Returns True if the report was written."""
+    many = 100000 if options.quick else 1000000
+    measured: dict[str, dict[str, list[tuple[float, float]]]] = {}
+    with contextlib.ExitStack() as stack:
+        servers = start_servers(folder, options.port, stack)
+        for server in servers:
+            say(f"{server.name} gets collections of {many:,} elements")
+            fill(server, many)
+        for _ in range(options.rounds):
+            for case in cases(many) + lookups(many):
+                # Kvrocks counts members to find a rank, so it would take hours.
+                for server in servers if case in cases(many) else servers[:1]:
+                    measured.setdefault(case.name, {}).setdefault(server.name, []).append(send(server, case, REQUESTS))
+        share = queue_share(servers[0], many)
+
+    def median(case: str, server: str = "torc", column: int = 0) -> float:
+        return statistics.median(one[column] for one in measured[case][server])
+
+    names = [server.name for server in servers]
+    say(f"| commands a second | {' | '.join(names)} | torc's CPU, µs |\n|---|{'---|' * (len(names) + 1)}")
+    for case in cases(many):
+        rates = " | ".join(f"{median(case.name, name):,.0f}" for name in names)
+        say(f"| {case.name} | {rates} | {median(case.name, column=1):.0f} |")
+    listed = [(f"{case.name} / SET", ">=", case.of_set, median(case.name) / median("SET")) for case in cases(many)[1:]]
+    listed.append((f"a queue after {many:,} jobs / a new one", ">=", 0.9, share))
+    for command in "ZRANK", "LINDEX":
+        ratio = median(f"{command} many", column=1) / median(f"{command} few", column=1)
+        listed.append((f"CPU of {command} in {many:,} / in {FEW:,} elements", "<=", 3, ratio))
+    bars = judged(listed)
+    say("\n" + bar_table(bars))
+    report = {"machine": machine, "settings": {"elements": many}, "bars": bars, "measurements": measured}
+    return outputs.write({options.json: json.dumps(report, indent=1)})

@@ -1,6 +1,11 @@
 load("@rules_cc//cc:defs.bzl", "cc_binary")
 load("//tests/cluster:defs.bzl", "torc_cluster_test")
 
+exports_files(
+    ["node.sh"],
+    visibility = ["//tests/clients:__subpackages__"],
+)
+
 # Each client against a cluster; docs/use/clients.md says what is tried.
 NODE = glob([
     "node/*",

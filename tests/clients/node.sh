@@ -1,5 +1,5 @@
 #!/bin/bash
-# node.sh FOLDER/LIBRARY check|PORT -- node.js runs LIBRARY.js with the packages of that folder's
+# node.sh FOLDER/LIBRARY check|WORD... -- node.js runs LIBRARY.js with the packages of that folder's
 # package-lock.json, which `check` installs into TEST_TMPDIR.
 set -euo pipefail
 
@@ -14,7 +14,7 @@ skip() {
 
 if [[ $what != check ]]; then
     [[ -z ${CLIENT_CA_FILE:-} ]] || export NODE_EXTRA_CA_CERTS=$CLIENT_CA_FILE
-    exec env NODE_PATH="$packages/node_modules" node --preserve-symlinks-main "$source/$library.js" "$what"
+    exec env NODE_PATH="$packages/node_modules" node --preserve-symlinks-main "$source/$library.js" "${@:2}"
 fi
 
 command -v node >/dev/null || skip "node is not installed"

@@ -90,9 +90,11 @@ function mutex() {
 
 async function semaphore() {
     const { Semaphore } = require("redis-semaphore");
-    const lock = new Semaphore(new Redis(url), "lock", 2);
-    await lock.acquire();
-    await lock.release();
+    const locks = await times(10, () => new Semaphore(new Redis(url), "lock", 3, { acquireAttemptsLimit: 1 }));
+    const taken = await Promise.all(locks.map((lock) => lock.tryAcquire()));
+    assert.equal(taken.filter(Boolean).length, 3);
+    await locks[taken.indexOf(true)].release();
+    assert(await locks[taken.indexOf(false)].tryAcquire());
 }
 
 async function keyv() {
@@ -122,22 +124,22 @@ async function socketIo() {
 }
 
 async function bullmq() {
-    const { Queue } = require("bullmq");
+    const { Queue, Worker } = require("bullmq");
     const queue = new Queue("jobs", { connection: new Redis(url) }).on("error", () => {});
-    await queue.add("job", {});
+    await queue.add("double", 21);
     assert.equal(await queue.count(), 1);
+    const connection = new Redis(url, { maxRetriesPerRequest: null });
+    const [, result] = await once(new Worker("jobs", async (job) => 2 * job.data, { connection }), "completed");
+    assert.equal(result, 42);
 }
 
 async function main() {
     const redis = new Redis(url);
-    const [hset] = await redis.command("INFO", "hset");
-    const needOtherTypes = [semaphore, bullmq];
-    const needStrings = [rateLimiterFlexible, rateLimitRedis, connectRedis, redlock, mutex, keyv, socketIo];
-    for (const test of [...needStrings, ...needOtherTypes]) {
-        const mustFail = hset === null && needOtherTypes.includes(test);
+    const limiters = [rateLimiterFlexible, rateLimitRedis];
+    for (const test of [...limiters, connectRedis, redlock, mutex, semaphore, keyv, socketIo, bullmq]) {
         await redis.flushall();
-        await (mustFail ? assert.rejects(test, /unknown (redis )?command/i) : test());
-        console.log(`${test.name}: ${mustFail ? "needs another data type" : "works"}`);
+        await test();
+        console.log(`${test.name}: works`);
     }
     process.exit(0);
 }

@@ -102,7 +102,10 @@ def dogpile_region() -> None:
 
 def rq_queue() -> None:
     queue = rq.Queue(connection=redis.from_url(URL))
-    assert [queue.enqueue("math.sqrt", 4).id] == queue.job_ids
+    job = queue.enqueue("math.sqrt", 4)
+    assert [job.id] == queue.job_ids
+    assert rq.SimpleWorker([queue], connection=queue.connection).work(burst=True, logging_level="WARNING")
+    assert job.result == 2
 
 
 def main() -> None:
@@ -112,20 +115,11 @@ def main() -> None:
     django.conf.settings.configure(
         SECRET_KEY="test", CACHES={"default": {"BACKEND": "django_redis.cache.RedisCache", "LOCATION": URL}})
     db = redis.from_url(URL)
-    need_other_types = (limits_moving_window, rq_queue)
-    must_fail = () if "hset" in db.command() else need_other_types
-    for test in (django_cache, django_sessions, limits_fixed_window, cachelib_cache, flask_views, dogpile_region,
-                 *need_other_types):
+    for test in (django_cache, django_sessions, limits_fixed_window, limits_moving_window, cachelib_cache, flask_views,
+                 dogpile_region, rq_queue):
         db.flushall()
-        try:
-            test()
-        except redis.ResponseError as error:
-            if test not in must_fail or "unknown command" not in str(error).lower().replace("redis ", ""):
-                raise
-            print(f"{test.__name__}: needs another data type: {error}")
-        else:
-            assert test not in must_fail, f"{test.__name__} works now: update docs/use/clients.md"
-            print(f"{test.__name__}: works")
+        test()
+        print(f"{test.__name__}: works")
 
 
 main()

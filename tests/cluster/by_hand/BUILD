@@ -3,7 +3,7 @@ load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
 
 exports_files(
     ["processes.py"],
-    visibility = ["//tests/cluster:__subpackages__"],
+    visibility = ["//tests:__subpackages__"],
 )
 
 # A library for LD_PRELOAD that stands in for the name server.
@@ -12,7 +12,7 @@ cc_binary(
     testonly = True,
     srcs = ["names.c"],
     linkshared = True,
-    visibility = ["//tests/cluster:__subpackages__"],
+    visibility = ["//tests:__subpackages__"],
 )
 
 # Clusters without `torc-admin dev`, whose processes get their own addresses and standard error.

@@ -1,0 +1,239 @@
+#!/usr/bin/python3
+"""Runs an application's job queue while servers are killed, and counts the jobs that were lost.
+
+Each application has a program in this folder, which takes one word:
+
+    check     prints `SKIPPED: why` if the application is missing; may print its version
+    add       reads lines `FIRST END`, and adds a job for each number from FIRST to END - 1
+    work      runs the application's worker
+    inspect   checks the queue through the application's own interface, once all jobs are done
+
+QUEUE_URL names the server. The programs append lines to the file QUEUE_JOURNAL, so the count does not depend on the
+server: `acknowledged N` or `refused N` when the call that adds job N has ended, and `done N` when a worker has run it.
+"""
+
+import argparse
+import collections
+import contextlib
+import functools
+import os
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+from pathlib import Path
+
+import redis
+
+sys.path.insert(0, "tests/cluster/by_hand")
+import processes  # noqa: E402
+from processes import wait_until  # noqa: E402
+
+HERE = "tests/clients/queues"
+
+# The program, and how many of its workers run. The workers of the first three run several jobs at once.
+APPLICATIONS = {
+    "bullmq": (["tests/clients/node.sh", "queues/bullmq_jobs"], 1),
+    "sidekiq": (["ruby", f"{HERE}/sidekiq_jobs.rb"], 1),
+    "celery": ([f"{HERE}/celery_jobs.py"], 1),
+    "rq": ([f"{HERE}/rq_jobs.py"], 2),
+    "laravel": (["php", f"{HERE}/laravel_jobs.php"], 4),
+}
+
+# Longer than BullMQ (60 s) and Laravel (90 s) take to hand out a job again whose worker has not reported.
+SILENCE_MAX_S = 120
+
+
+class Torc(processes.Cluster):
+    """Three nodes with three shards, and a router."""
+
+    def begin(self):
+        self.settings["memory"] = self.router_settings["memory"] = "1GiB"
+        self.create()
+
+    def faults(self):
+        kill = self.node_is_killed
+        return [functools.partial(kill, 1), self.shard_is_added, functools.partial(kill, 2), functools.partial(kill, 3)]
+
+    @contextlib.contextmanager
+    def node_is_killed(self, node):
+        self.stop(node)
+        yield f"node {node} was killed"
+        self.start(node, node)
+        wait_until(self.is_healthy, f"node {node} has caught up", SILENCE_MAX_S)
+
+    @contextlib.contextmanager
+    def shard_is_added(self):
+        self.admin("shard", "add", "--yes", expect=0)
+        self.admin("rebalance", "--yes", expect=0)
+        yield "a shard was added"
+
+    def verify(self):
+        self.admin("verify", expect=0)
+
+
+class Redis(processes.Cluster):
+    """A primary at the router's address, and a replica, with default settings."""
+
+    def begin(self):
+        self.start_server("primary", 200)
+        self.start_server("replica", 1, "--replicaof", f"{self.net}.200", self.port)
+        self.replica = redis.Redis(f"{self.net}.1", self.port)
+        wait_until(lambda: self.replica.info()["master_link_status"] == "up", "the replica follows")
+
+    def start_server(self, name, place, *words):
+        (self.dir / name).mkdir()
+        words = ["redis-server", "--bind", f"{self.net}.{place}", "--port", self.port, "--dir", self.dir / name, *words]
+        with open(self.dir / f"{name}.log", "wb") as log:
+            self.running[name] = subprocess.Popen(map(str, words), stdout=log)
+        wait_until(lambda: self.listens(place), f"the {name} listens")
+
+    def faults(self):
+        return [self.replica_takes_over]
+
+    @contextlib.contextmanager
+    def replica_takes_over(self):
+        """The replica takes the primary's address too, so the applications need no settings for Sentinel."""
+        self.stop("primary")
+        time.sleep(1)
+        self.replica.execute_command("REPLICAOF", "NO", "ONE")
+        self.replica.config_set("bind", f"{self.net}.200")
+        yield "the primary was killed"
+
+    def verify(self):
+        assert self.client().info()["role"] == "master"
+
+
+class Application:
+    """The producer and the workers, and what they have written to the journal."""
+
+    def __init__(self, name, server):
+        self.program, worker_count = APPLICATIONS[name]
+        journal = server.dir / "journal"
+        journal.touch()
+        self.journal, self.rest = open(journal), ""
+        self.env = dict(os.environ, QUEUE_URL=f"redis://{server.net}.200:{server.port}", QUEUE_JOURNAL=str(journal))
+        self.log = open(server.dir / f"{name}.log", "ab")
+        self.acknowledged, self.refused, self.done = (collections.Counter() for _ in range(3))
+        self.restarts = 0
+        self.producer = self.start("add")
+        self.workers = [self.start("work") for _ in range(worker_count)]
+
+    def start(self, word):
+        return subprocess.Popen([*self.program, word], env=self.env, stdin=subprocess.PIPE, stdout=self.log,
+                                stderr=self.log, text=True, start_new_session=True)
+
+    def stop(self):
+        for process in self.producer, *self.workers:
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(process.pid, signal.SIGKILL)
+            process.wait()
+
+    def answered(self):
+        return len(self.acknowledged) + len(self.refused)
+
+    def waiting(self):
+        return self.acknowledged.keys() - self.done.keys()
+
+    def poll(self):
+        """Reads the journal, and starts workers again that have ended, as a service manager does."""
+        assert self.producer.poll() is None, "the producer has ended"
+        for i, worker in enumerate(self.workers):
+            if worker.poll() is not None:
+                self.workers[i] = self.start("work")
+                self.restarts += 1
+        *lines, self.rest = (self.rest + self.journal.read()).split("\n")
+        for event, number in map(str.split, lines):
+            {"acknowledged": self.acknowledged, "refused": self.refused, "done": self.done}[event][int(number)] += 1
+        return bool(lines)
+
+    def reaches(self, condition):
+        """False: the journal has stopped growing before the condition held."""
+        deadline = time.monotonic() + SILENCE_MAX_S
+        while not condition() and time.monotonic() < deadline:
+            time.sleep(0.05)
+            if self.poll():
+                deadline = time.monotonic() + SILENCE_MAX_S
+        return condition()
+
+    def add_under(self, fault, first, end):
+        """The fault begins when a quarter of the jobs are added and the workers run, and lasts until all are added."""
+        done_before = len(self.done)
+        print(first, end, file=self.producer.stdin, flush=True)
+        assert self.reaches(lambda: self.answered() >= first + (end - first) // 4 and len(self.done) > done_before), \
+            "the jobs do not run"
+        left = end - len(self.refused) - len(self.done)
+        with fault() as what:
+            print(f"  {what} while {left:,} jobs were to be added or done", flush=True)
+            assert self.reaches(lambda: self.answered() == end), "the producer hangs"
+
+
+def count_lost(name, server, job_count):
+    server.begin()
+    application = Application(name, server)
+    try:
+        faults = server.faults()
+        for i, fault in enumerate(faults):
+            application.add_under(fault, job_count * i // len(faults), job_count * (i + 1) // len(faults))
+        application.reaches(lambda: not application.waiting())
+        lost = sorted(application.waiting())
+        if lost:
+            print("  the first lost jobs:", *lost[:20])
+        else:
+            subprocess.run([*application.program, "inspect"], env=application.env, check=True, timeout=600)
+        application.poll()
+        print(f"  {len(application.acknowledged):,} acknowledged, {len(application.refused):,} refused,",
+              f"{len(application.done):,} done, {sum(runs > 1 for runs in application.done.values()):,} done twice,",
+              f"{len(lost):,} lost; {application.restarts} restarts of workers", flush=True)
+        assert len(application.acknowledged) > job_count // 2, "most jobs were refused"
+        server.verify()
+        return len(lost)
+    finally:
+        application.stop()
+
+
+def run_on(kind, name, job_count):
+    server = kind()
+    try:
+        lost = count_lost(name, server, job_count)
+        assert lost == 0 or kind is Redis, "torc has lost acknowledged jobs"
+    except BaseException:
+        for log in sorted(server.dir.glob("*.log")):
+            print(f"--- {log.name}", *log.read_text().splitlines()[-30:], sep="\n")
+        raise
+    finally:
+        server.stop(*server.running)
+
+
+def version_of(name):
+    program = APPLICATIONS[name][0]
+    if shutil.which(program[0]) is None:
+        return f"SKIPPED: {program[0]} is not installed"
+    return subprocess.run([*program, "check"], check=True, stdout=subprocess.PIPE, text=True).stdout.strip() or name
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser.add_argument("application", choices=APPLICATIONS)
+    parser.add_argument("--jobs", type=int, default=10000, help="at least 100 (default: 10000)")
+    parser.add_argument("--only", choices=("torc", "redis"), help="default: both")
+    options = parser.parse_args()
+    if options.jobs < 100:
+        parser.error("--jobs must be at least 100")
+    with tempfile.TemporaryDirectory(dir=os.environ.get("TEST_TMPDIR")) as folder:
+        os.environ.update(TEST_TMPDIR=str(Path(folder).resolve()), PYTHONDONTWRITEBYTECODE="1")
+        version = version_of(options.application)
+        print(version)
+        if version.startswith("SKIPPED"):
+            return
+        for target, kind in ("torc", Torc), ("redis", Redis):
+            if kind is Redis and shutil.which("redis-server") is None:
+                print("redis-server is not installed")
+            elif options.only in (None, target):
+                print(f"{options.application} on {target}, {options.jobs:,} jobs:", flush=True)
+                run_on(kind, options.application, options.jobs)
+
+
+main()

@@ -1,0 +1,51 @@
+#!/usr/bin/python3
+"""RQ's jobs for queues.py: plain ones, retries, and jobs that depend on another job."""
+
+import os
+import sys
+import time
+
+from journal import add_all, note
+
+try:
+    import redis
+    import rq
+except ImportError:
+    print("SKIPPED: it needs the Debian package python3-rq")
+    sys.exit(0)
+
+
+def job(number):
+    if rq.get_current_job().retries_left:
+        raise RuntimeError("the first attempt fails")
+    note("done", number)
+
+
+def add(queue, number):
+    queue.enqueue("rq_jobs.job", number, retry=rq.Retry(max=1) if number % 10 == 1 else None,
+                  depends_on=queue.enqueue("math.sqrt", 4) if number % 10 == 4 else None)
+
+
+def inspect(queue):
+    root = queue.enqueue("math.sqrt", 9)
+    while not root.is_finished:
+        time.sleep(0.1)
+    assert root.result == 3 and root.id in queue.finished_job_registry
+    assert queue.count == 0 and rq.Worker.count(queue=queue) > 0
+
+
+def main(word):
+    if word == "check":
+        print("RQ", rq.VERSION)
+        return
+    queue = rq.Queue(connection=redis.from_url(os.environ["QUEUE_URL"]))
+    {
+        "add": lambda: add_all(lambda number: add(queue, number), redis.RedisError),
+        "work": lambda: rq.Worker([queue], connection=queue.connection).work(),
+        "inspect": lambda: inspect(queue),
+    }[word]()
+
+
+if __name__ == "__main__":
+    import rq_jobs  # Otherwise the worker would import this file anew in the child process of each job.
+    rq_jobs.main(sys.argv[1])

@@ -8,7 +8,7 @@ cc_library(
     srcs = ["lzf_c.c", "lzf_d.c", "lzfP.h"],
     copts = ["-w"],
     local_defines = ["INIT_HTAB=1", "AVOID_ERRNO=1", "STRICT_ALIGN=1"],
-    visibility = ["@//router/command:__pkg__"],
+    visibility = ["@//rdb:__pkg__"],
 )
 """
 

@@ -17,6 +17,7 @@ cc_library(
     visibility = [
         "//admin:__subpackages__",
         "//benchmarks:__subpackages__",
+        "//rdb:__pkg__",
         "//router:__subpackages__",
         "//shard/machine:__pkg__",
         "//tests:__subpackages__",

@@ -25,13 +25,13 @@ cc_library(
         "//base",
         "//collection",
         "//monitor",
+        "//rdb",
         "//ring",
         "//router/connection",
         "//router/courier",
         "//router/resp",
         "//router/script",
         "//wire:op",
-        "@liblzf//:lzf",
     ],
 )
 

@@ -40,6 +40,10 @@
 /* INFO: counts keys before it replies, when the last count is too old. */
 extern const struct router_walk_type router_info_count;
 
+router_atomic_function router_atomic_dump, router_atomic_restore;
+bool router_dump_needs_atomic(const struct base_bytes *args);
+bool router_restore_needs_atomic(const struct base_bytes *args);
+
 const char *router_bitfield_key_access(const struct base_bytes *args, size_t arg_count, size_t key);
 const char *router_bitop_key_access(const struct base_bytes *args, size_t arg_count, size_t key);
 const char *router_set_key_access(const struct base_bytes *args, size_t arg_count, size_t key);

@@ -84,6 +84,7 @@ static enum router_begun begin(struct router *router, struct router_connection *
                    ? router_requirepass_begin(router, connection, command)
                    : router_local_begin(router, connection, command);
     if ((command->plan != NULL || command->computation != NULL) &&
+        !router_command_is_atomic(router, command, resp->args) &&
         !router_command_needs_router(command, resp->args, resp->arg_count, router_limits(router)))
         return router_key_begin(router, connection, command);
     if ((command->begin == NULL || is_exec(command)) &&

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "router/command/computation.h"
+#include "router/command/key/call.h"
 #include "router/command/local/pubsub.h"
 #include "router/resp/reply.h"
 #include "router/transaction/collections.h"
@@ -183,7 +184,9 @@ void router_execute_want(struct router_batch *batch, const struct router_stateme
         for (size_t i = 0; i < keys.count && !router_batch_overflows(batch); i++)
             (void)router_batch_row(batch, statement->database, statement->args[keys.first + i],
                                    ahead ? ROUTER_DEPTH_VALUE : ROUTER_DEPTH_STAT);
-    } else if (statement->command->collection != COLLECTION_NO_COMMAND) {
+    } else if (statement->command->collection != COLLECTION_NO_COMMAND ||
+               (statement->command->plan != NULL &&
+                router_command_is_atomic(batch->router, statement->command, statement->args))) {
         router_collections_want(batch, statement);
     } else if (router_plan_function_of(statement->command) != NULL &&
                router_statement_plan(batch->router, statement, &batch->limits, &plan)) {
@@ -200,7 +203,7 @@ enum router_progress router_execute(const struct router_execution *execution)
         return router_listing_run(execution);
     if (statement->command->collection != COLLECTION_NO_COMMAND)
         return router_collections_run(execution);
-    if (statement->command->atomic != NULL) {
+    if (router_command_is_atomic(batch->router, statement->command, statement->args)) {
         statement->command->atomic(execution);
         return batch->space.wanted == NULL && !batch->overflows ? ROUTER_DONE : ROUTER_WAITS;
     }

@@ -101,6 +101,7 @@ static unsigned traits_of(struct router *router, const struct router_statement *
     if (router_command_is_local(statement->command))
         return 0;
     if (statement->command->plan == NULL ||
+        router_command_is_atomic(router, statement->command, statement->args) ||
         router_command_needs_router(statement->command, statement->args, statement->arg_count,
                                     router_limits(router)))
         return ROUTER_COMPUTES |

@@ -7,6 +7,7 @@
 #include "collection/call.h"
 #include "collection/reply.h"
 #include "collection/words.h"
+#include "router/command/command_int.h"
 #include "router/command/handlers.h"
 #include "router/command/key/plan.h"
 #include "router/command/key/reply.h"
@@ -36,6 +37,16 @@ bool router_command_needs_router(const struct router_command *command,
            collection_command_weight(of, args, arg_count) >
                (collection_command_is(of, COLLECTION_ELEMENTS) ? ELEMENTS_MAX
                                                                : WIRE_CALL_WEIGHT_MAX);
+}
+
+bool router_command_is_atomic(const struct router *router, const struct router_command *command,
+                              const struct base_bytes *args)
+{
+    if (command->needs_atomic == NULL)
+        return command->atomic != NULL;
+    const struct router_map *map = router_courier_map(router->courier);
+    return (map == NULL || map->feature_level >= CLUSTER_LEVEL_COLLECTIONS) &&
+           command->needs_atomic(args);
 }
 
 /* ---- Replies ---- */

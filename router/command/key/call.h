@@ -18,6 +18,11 @@ bool router_command_needs_router(const struct router_command *command,
                                  const struct base_bytes *args, size_t arg_count,
                                  const struct wire_limits *limits);
 
+/* Whether the row's `atomic` function carries the command out. Below feature level 11 all values are
+ * strings, so a row that has a plan too uses the plan. */
+bool router_command_is_atomic(const struct router *router, const struct router_command *command,
+                              const struct base_bytes *args);
+
 /* Appends a reply (collection/reply.h) in the client's protocol. */
 void router_collection_reply(struct base_bytes reply, unsigned protocol, struct base_builder *out);
 

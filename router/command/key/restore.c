@@ -1,15 +1,19 @@
-/*
- * router/command/key/restore -- DUMP and RESTORE. dump.h has the format of the payload.
- */
+#include "router/command/key/restore.h"
+
 #include "base/hlc.h"
 #include "base/number.h"
 #include "base/word.h"
 #include "router/command/handlers.h"
-#include "router/command/key/dump.h"
 #include "router/command/key/plan.h"
 #include "router/resp/reply.h"
 
-#define BUSY "BUSYKEY Target key name already exists."
+/* Only the key's shard knows the type. A GET that failed could not be repeated as a transaction, because
+ * later commands of the pipeline may have changed the key by then. */
+bool router_dump_needs_atomic(const struct base_bytes *args)
+{
+    (void)args;
+    return true;
+}
 
 void router_key_reply_dump(const struct router_key_result *result, struct base_builder *out)
 {
@@ -76,11 +80,25 @@ static const char *read_expiry(struct router_planning *planning, bool absolute)
     if (time < 0)
         return "ERR Invalid TTL value, must be >= 0";
     if ((uint64_t)time > BASE_HLC_MS_MAX)
-        return "ERR invalid expire time in 'restore' command";
+        return ROUTER_RESTORE_LATE;
     if (time > 0)
         op->expiry_mode = absolute ? WIRE_EXPIRY_ABSOLUTE : WIRE_EXPIRY_RELATIVE;
     op->b = (uint64_t)time;
     return NULL;
+}
+
+const char *router_restore_error(enum router_dump_status status)
+{
+    static const char *const errors[] = {
+        [ROUTER_DUMP_OK] = NULL,
+        [ROUTER_DUMP_CHECKSUM] = "ERR DUMP payload version or checksum are wrong",
+        [ROUTER_DUMP_FORMAT] = "ERR Bad data format",
+        [ROUTER_DUMP_TOO_LARGE] = "ERR value would be larger than the limit value_size_max",
+        [ROUTER_DUMP_FIELDS_EXPIRE] =
+            "ERR Bad data format: fields of this hash have expiry times, which torc does not keep; "
+            "remove them at the source with HPERSIST, or copy the hash with HGETALL and HSET",
+    };
+    return errors[status];
 }
 
 /* Returns what is wrong with the payload. NULL: nothing, and the value was appended to
@@ -89,36 +107,33 @@ static const char *read_value(struct router_planning *planning)
 {
     struct base_builder *value = planning->error;
     size_t begin = value->size;
-    switch (router_dump_read(planning->args[3], planning->limits->value_size_max, value)) {
-    case ROUTER_DUMP_OK:
-        break;
-    case ROUTER_DUMP_CHECKSUM:
-        return "ERR DUMP payload version or checksum are wrong";
-    case ROUTER_DUMP_FORMAT:
-        return "ERR Bad data format";
-    case ROUTER_DUMP_TOO_LARGE:
-        return "ERR value would be larger than the limit value_size_max";
-    }
-    planning->plan->op.value = base_bytes_of(value->data + begin, value->size - begin);
-    return NULL;
+    enum router_dump_status status =
+        router_dump_read(planning->args[3], planning->limits->value_size_max, value);
+    if (status == ROUTER_DUMP_OK)
+        planning->plan->op.value = base_bytes_of(value->data + begin, value->size - begin);
+    return router_restore_error(status);
 }
 
 static void reply_restored(const struct router_key_result *result, struct base_builder *out)
 {
     if (result->result->kind == WIRE_RESULT_NIL)
-        router_reply_error(out, BUSY);
+        router_reply_error(out, ROUTER_RESTORE_BUSY);
     else
         router_reply_simple(out, "OK");
 }
 
 static void reply_not_restored(const struct router_key_result *result, struct base_builder *out)
 {
-    router_reply_error(out, result->result->kind == WIRE_RESULT_STAT ? BUSY : result->error);
+    router_reply_error(out, result->result->kind == WIRE_RESULT_STAT ? ROUTER_RESTORE_BUSY
+                                                                     : result->error);
 }
 
-/* In Redis an existing key is reported before a wrong time or payload. So if one of these is wrong,
- * the command only asks whether the key exists, and the reply is one error or the other. */
-bool router_plan_restore(struct router_planning *planning)
+bool router_restore_needs_atomic(const struct base_bytes *args)
+{
+    return router_dump_has_collection(args[3]);
+}
+
+bool router_plan_restore_words(struct router_planning *planning)
 {
     struct restore_options options = {0};
     struct router_plan *plan = planning->plan;
@@ -127,13 +142,23 @@ bool router_plan_restore(struct router_planning *planning)
         return false;
     plan->op.condition = options.replace ? WIRE_IF_ALWAYS : WIRE_IF_ABSENT;
     plan->error = read_expiry(planning, options.absolute);
+    return true;
+}
+
+/* In Redis an existing key is reported before a wrong time or payload. So if one of these is wrong,
+ * the command only asks whether the key exists, and the reply is one error or the other. */
+bool router_plan_restore(struct router_planning *planning)
+{
+    struct router_plan *plan = planning->plan;
+    if (!router_plan_restore_words(planning))
+        return false;
     if (plan->error == NULL)
         /* Must come last, since op.value points into planning->error, which may move when it
          * grows. */
         plan->error = read_value(planning);
     if (plan->error == NULL)
         return true;
-    if (options.replace)
+    if (plan->op.condition == WIRE_IF_ALWAYS)
         return router_planning_fail(planning, plan->error);
     plan->op = (struct wire_op){.key = plan->op.key};
     return router_planning_simple(planning, WIRE_OP_STAT, reply_not_restored);

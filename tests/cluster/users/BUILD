@@ -18,3 +18,8 @@ load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
         "users",
     ]
 ]
+
+exports_files(
+    ["talk.py"],
+    visibility = ["//tests/cluster:__subpackages__"],
+)

@@ -38,8 +38,8 @@ Test(command_table, finds_commands_by_name)
     cr_assert_null(router_command_find(&router_commands, base_bytes_of("get\0", 4)));
 }
 
-/* Each row names one way to run the command. INFO has two, since it may have to count keys first. A
- * container has none. */
+/* Each row names one way to run the command. INFO has two, since it may have to count keys first. DUMP and
+ * RESTORE have one for strings and one for collections. A container has none. */
 Test(command_table, rows_have_one_handler)
 {
     for (size_t i = 0; i < router_commands.count; i++) {
@@ -48,7 +48,7 @@ Test(command_table, rows_have_one_handler)
                        (command->begin != NULL) + (command->script != ROUTER_NO_SCRIPT) +
                        (command->computation != NULL) + (command->walk != NULL) +
                        (command->local != NULL) + (command->refusal != NULL);
-        int expected = strcmp(command->name, "info") == 0 ? 2 : 1;
+        int expected = strcmp(command->name, "info") == 0 || command->needs_atomic != NULL ? 2 : 1;
         if (handlers == 0)
             cr_assert(router_command_is_container(command), "%s", command->name);
         else

@@ -1,0 +1,402 @@
+/*
+ * rdb/stream -- streams in the RDB format. Brackets have what later versions add.
+ *
+ *     a stream     count, nodes, length, last id, [2: first id, highest deleted id, entries ever added],
+ *                  count, groups, [4: two settings, a count of idempotent producers, two counters]
+ *     a node       a string with its base id, and a string with a listpack: the counts of live and of
+ *                  deleted entries, count, the node's fields, 0, entries
+ *     an entry     flags, both parts of the id minus those of the base id, values for the node's fields
+ *                  or else a count and so many fields with values, the number of the entry's items so far
+ *     a group      name, last delivered id, [2: entries read], count, pending entries, count, consumers,
+ *                  [5: a count of pending entries without a consumer]
+ *     pending      raw id, time of the last delivery, number of deliveries
+ *     a consumer   name, time when last seen, [3: time when last active], count, raw ids that are pending
+ *
+ * An id is two numbers. A raw id or a base id is two big-endian u64. A time is a little-endian u64.
+ * torc has neither such producers nor such pending entries, so both counts must be 0.
+ */
+#include "collection/stream.h"
+#include "collection/words.h"
+#include "rdb/packed.h"
+#include "rdb/value_int.h"
+
+enum { ID_SIZE = 16, TIME_SIZE = 8 };
+enum { ENTRY_DELETED = 1, ENTRY_HAS_NODE_FIELDS = 2 };
+enum { NODE_COUNT_MAX = 100, NODE_SIZE_MAX = 4096 }; /* Redis's defaults. */
+
+static struct collection_id id_read(struct rdb_input *input)
+{
+    uint64_t ms = rdb_number_read(input);
+    return (struct collection_id){ms, rdb_number_read(input)};
+}
+
+static struct collection_id raw_id_read(struct rdb_input *input)
+{
+    uint64_t ms = rdb_big_endian_read(input, sizeof(ms));
+    return (struct collection_id){ms, rdb_big_endian_read(input, sizeof(ms))};
+}
+
+static void id_write(struct base_builder *out, struct collection_id id)
+{
+    rdb_number_write(out, id.ms);
+    rdb_number_write(out, id.sequence);
+}
+
+static void raw_id_write(struct base_builder *out, struct collection_id id)
+{
+    base_put_be64(base_builder_grow(out, sizeof(id.ms)), id.ms);
+    base_put_be64(base_builder_grow(out, sizeof(id.ms)), id.sequence);
+}
+
+/* ---- Reading entries ---- */
+
+struct node {
+    struct rdb_packed items;
+    struct rdb_packed fields; /* A walk that stands before the node's fields. */
+    int64_t field_count;
+    struct collection_id base;
+    struct collection_id top; /* Of the last live entry, in this node or an earlier one. */
+};
+
+static void word_add(struct rdb_reader *reader, struct rdb_packed *from)
+{
+    struct rdb_item item = rdb_packed_take(from);
+    struct base_bytes word = rdb_item_text(&item);
+    if (rdb_input_expect(reader->input, rdb_input_is_ok(&from->input)) &&
+        rdb_reader_has_room(reader, word.size) &&
+        rdb_input_require(reader->input, reader->second.size <= reader->size_max, RDB_TOO_LARGE))
+        collection_word_append(&reader->second, word);
+}
+
+/* Returns whether the entry is live. */
+static bool entry_read(struct rdb_reader *reader, struct node *node)
+{
+    struct rdb_packed *items = &node->items, fields = node->fields;
+    uint64_t first = items->count;
+    int64_t flags = rdb_packed_take_integer(items);
+    bool is_live = (flags & ENTRY_DELETED) == 0, shares = (flags & ENTRY_HAS_NODE_FIELDS) != 0;
+    struct collection_id id = node->base;
+    id.ms += (uint64_t)rdb_packed_take_integer(items);
+    id.sequence += (uint64_t)rdb_packed_take_integer(items);
+    int64_t count = shares ? node->field_count : rdb_packed_take_integer(items);
+
+    reader->second.size = 0;
+    for (int64_t i = 0;
+         i < count && rdb_input_expect(reader->input, rdb_input_is_ok(&items->input)); i++) {
+        if (is_live) {
+            word_add(reader, shares ? &fields : items);
+            word_add(reader, items);
+            continue;
+        }
+        /* Copying a large shared field for each deleted entry would be work without a bound. */
+        for (int k = shares ? 1 : 2; k > 0; k--)
+            (void)rdb_packed_take(items);
+    }
+    uint64_t item_count = items->count - first;
+    bool is_whole = (uint64_t)rdb_packed_take_integer(items) == item_count && count > 0;
+    if (!rdb_input_expect(reader->input, is_whole && rdb_input_is_ok(&items->input)) || !is_live)
+        return false;
+    if (rdb_input_expect(reader->input, collection_id_compare(id, node->top) > 0))
+        collection_entry_put(reader->collection,
+                             (struct collection_entry){id, base_builder_bytes(&reader->second)});
+    node->top = id;
+    return true;
+}
+
+static void node_read(struct rdb_reader *reader, struct node *node)
+{
+    struct rdb_input *input = reader->input;
+    struct rdb_input key = {.rest = rdb_string_read(input, &reader->first)};
+    (void)rdb_input_expect(input, key.rest.size == ID_SIZE);
+    node->base = raw_id_read(&key);
+    node->items = rdb_packed_open(RDB_LISTPACK, rdb_string_read(input, &reader->first));
+    struct rdb_packed *items = &node->items;
+    uint64_t live = (uint64_t)rdb_packed_take_integer(items);
+    uint64_t deleted = (uint64_t)rdb_packed_take_integer(items);
+    node->field_count = rdb_packed_take_integer(items);
+    node->fields = *items;
+    for (int64_t i = 0; i < node->field_count && rdb_input_is_ok(&items->input); i++)
+        (void)rdb_packed_take(items);
+    (void)rdb_input_expect(input, rdb_packed_take_integer(items) == 0);
+    while ((live > 0 || deleted > 0) && rdb_input_is_ok(input)) {
+        uint64_t *left = entry_read(reader, node) ? &live : &deleted;
+        (void)rdb_input_expect(input, *left > 0);
+        --*left;
+    }
+    bool has_more = rdb_packed_next(items, &(struct rdb_item){.is_integer = false});
+    (void)rdb_input_expect(input, !has_more && rdb_input_is_ok(&items->input));
+}
+
+/* ---- Reading groups ---- */
+
+/* A group's pending entries, in the order of their ids. They are stored once their consumers are known. */
+struct backlog {
+    struct collection_pending *entries;
+    size_t count, capacity, owned_count;
+};
+
+static void backlog_read(struct rdb_reader *reader, struct backlog *backlog)
+{
+    struct rdb_input *input = reader->input;
+    for (uint64_t left = rdb_number_read(input); left > 0 && rdb_input_is_ok(input); left--) {
+        struct collection_pending pending = {.id = raw_id_read(input)};
+        pending.delivered_ms = rdb_little_endian_read(input, TIME_SIZE);
+        pending.deliveries = rdb_number_read(input);
+        size_t count = backlog->count;
+        (void)rdb_input_expect(
+            input,
+            count == 0 || collection_id_compare(pending.id, backlog->entries[count - 1].id) > 0);
+        (void)rdb_input_require(input, count <= reader->size_max / sizeof(pending), RDB_TOO_LARGE);
+        backlog->entries = base_array_reserve(reader->first.allocator, backlog->entries,
+                                              &backlog->capacity, count + 1, sizeof(pending));
+        backlog->entries[backlog->count++] = pending;
+    }
+}
+
+/* NULL: the id is not pending. */
+static const struct collection_pending *backlog_find(const struct backlog *backlog,
+                                                     struct collection_id id)
+{
+    for (size_t low = 0, high = backlog->count; low < high;) {
+        size_t middle = low + (high - low) / 2;
+        int order = collection_id_compare(backlog->entries[middle].id, id);
+        if (order == 0)
+            return &backlog->entries[middle];
+        if (order < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return NULL;
+}
+
+static void consumer_read(struct rdb_reader *reader, unsigned version, uint64_t group,
+                          struct backlog *backlog)
+{
+    struct rdb_input *input = reader->input;
+    struct collection *stream = reader->collection;
+    struct collection_consumer consumer = {.name = rdb_string_read(input, &reader->first),
+                                           .group = group};
+    struct collection_consumer twin;
+    struct collection_pending owned;
+    consumer.seen_ms = rdb_little_endian_read(input, TIME_SIZE);
+    if (version >= 3)
+        (void)rdb_bytes_read(input, TIME_SIZE);
+    if (!rdb_reader_has_room(reader, consumer.name.size) ||
+        !rdb_input_expect(input, !collection_consumer_find(stream, group, consumer.name, &twin)))
+        return;
+    collection_consumer_put(stream, &consumer);
+    for (uint64_t left = rdb_number_read(input); left > 0 && rdb_reader_has_room(reader, 0);
+         left--) {
+        const struct collection_pending *pending = backlog_find(backlog, raw_id_read(input));
+        bool is_free =
+            pending != NULL && !collection_pending_find(stream, group, pending->id, &owned);
+        if (!rdb_input_expect(input, is_free))
+            return;
+        collection_pending_put(stream, &consumer, *pending);
+        backlog->owned_count++;
+    }
+}
+
+static void group_read(struct rdb_reader *reader, unsigned version)
+{
+    struct rdb_input *input = reader->input;
+    struct collection_group group = {.name = rdb_string_read(input, &reader->first)}, twin;
+    struct backlog backlog = {.entries = NULL};
+    group.last = id_read(input);
+    group.entries_read = version >= 2 ? (int64_t)rdb_number_read(input) : -1;
+    if (!rdb_reader_has_room(reader, group.name.size) ||
+        !rdb_input_expect(input, group.entries_read >= -1 &&
+                                     !collection_group_find(reader->collection, group.name, &twin)))
+        return;
+    collection_group_put(reader->collection, &group);
+    backlog_read(reader, &backlog);
+    for (uint64_t left = rdb_number_read(input); left > 0 && rdb_input_is_ok(input); left--)
+        consumer_read(reader, version, group.number, &backlog);
+    (void)rdb_input_expect(input, backlog.owned_count == backlog.count);
+    (void)rdb_input_expect(input, version < 5 || rdb_number_read(input) == 0);
+    base_array_free(reader->first.allocator, backlog.entries, &backlog.capacity,
+                    sizeof(*backlog.entries));
+}
+
+void rdb_stream_read(struct rdb_reader *reader, unsigned version)
+{
+    struct rdb_input *input = reader->input;
+    struct collection_stream state = collection_stream_get(reader->collection);
+    struct node node = {.top = COLLECTION_ID_MIN};
+    for (uint64_t left = rdb_number_read(input); left > 0 && rdb_input_is_ok(input); left--)
+        node_read(reader, &node);
+    uint64_t length = state.added = rdb_number_read(input);
+    state.last = id_read(input);
+    if (version >= 2) {
+        (void)id_read(input); /* The entries say which id is the first. */
+        state.deleted = id_read(input);
+        state.added = rdb_number_read(input);
+    }
+    /* With a lower last id, XADD would overwrite an entry. */
+    (void)rdb_input_expect(input, collection_id_compare(state.last, node.top) >= 0 &&
+                                      length == collection_count(reader->collection) &&
+                                      state.added >= length);
+    collection_stream_put(reader->collection, state);
+    for (uint64_t left = rdb_number_read(input); left > 0 && rdb_input_is_ok(input); left--)
+        group_read(reader, version);
+    for (int i = 0; i < 5 && version >= 4; i++) {
+        uint64_t number = rdb_number_read(input);
+        (void)rdb_input_expect(input, i != 2 /* the producers */ || number == 0);
+    }
+}
+
+/* ---- Writing entries ---- */
+
+static bool pair_next(struct base_bytes words, size_t *cursor, struct base_bytes ret_pair[2])
+{
+    return collection_word_next(words, cursor, &ret_pair[0]) &&
+           collection_word_next(words, cursor, &ret_pair[1]);
+}
+
+static int64_t pair_count(struct base_bytes words)
+{
+    struct base_bytes pair[2];
+    int64_t count = 0;
+    for (size_t at = 0; pair_next(words, &at, pair);)
+        count++;
+    return count;
+}
+
+static bool fields_are_same(struct base_bytes a, struct base_bytes b)
+{
+    struct base_bytes of_a[2], of_b[2];
+    size_t at_a = 0, at_b = 0;
+    while (pair_next(a, &at_a, of_a)) {
+        if (!pair_next(b, &at_b, of_b) || !base_bytes_equal(of_a[0], of_b[0]))
+            return false;
+    }
+    return at_b == b.size;
+}
+
+static void entry_write(struct rdb_listpack *items, struct collection_entry base,
+                        struct collection_entry entry)
+{
+    bool shares = fields_are_same(base.fields, entry.fields);
+    uint64_t first = items->count;
+    struct base_bytes pair[2];
+    rdb_listpack_add_integer(items, shares ? ENTRY_HAS_NODE_FIELDS : 0);
+    rdb_listpack_add_integer(items, (int64_t)(entry.id.ms - base.id.ms));
+    rdb_listpack_add_integer(items, (int64_t)(entry.id.sequence - base.id.sequence));
+    if (!shares)
+        rdb_listpack_add_integer(items, pair_count(entry.fields));
+    for (size_t at = 0; pair_next(entry.fields, &at, pair);) {
+        if (!shares)
+            rdb_listpack_add(items, pair[0]);
+        rdb_listpack_add(items, pair[1]);
+    }
+    rdb_listpack_add_integer(items, (int64_t)(items->count - first));
+}
+
+/* The number of entries in the node that begins at this rank. 0: there is no such rank. */
+static uint64_t node_length(struct collection *stream, uint64_t rank)
+{
+    struct collection_entry entry;
+    uint64_t count = 0, size = 0;
+    while (count < NODE_COUNT_MAX && collection_entry_at(stream, rank + count, &entry) &&
+           ((size += entry.fields.size) <= NODE_SIZE_MAX || count == 0))
+        count++;
+    return count;
+}
+
+static void node_write(struct collection *stream, struct collection_span span,
+                       struct base_builder *out)
+{
+    struct collection_entry base, entry;
+    struct base_bytes pair[2];
+    if (!collection_entry_at(stream, span.first, &base))
+        return;
+    struct rdb_listpack items = {.bytes = base_builder_empty(out->allocator)};
+    rdb_listpack_begin(&items);
+    rdb_listpack_add_integer(&items, (int64_t)span.count);
+    rdb_listpack_add_integer(&items, 0 /* deleted entries */);
+    rdb_listpack_add_integer(&items, pair_count(base.fields));
+    for (size_t at = 0; pair_next(base.fields, &at, pair);)
+        rdb_listpack_add(&items, pair[0]);
+    rdb_listpack_add_integer(&items, 0);
+    for (uint64_t i = 0; i < span.count && collection_entry_at(stream, span.first + i, &entry); i++)
+        entry_write(&items, base, entry);
+    rdb_number_write(out, ID_SIZE);
+    raw_id_write(out, base.id);
+    rdb_string_write(out, rdb_listpack_end(&items));
+    base_builder_fini(&items.bytes);
+}
+
+static void nodes_write(struct collection *stream, struct base_builder *out)
+{
+    struct collection_span span = {0, 0};
+    uint64_t count = 0;
+    for (; (span.count = node_length(stream, span.first)) > 0; span.first += span.count)
+        count++;
+    rdb_number_write(out, count);
+    for (span.first = 0; (span.count = node_length(stream, span.first)) > 0;
+         span.first += span.count)
+        node_write(stream, span, out);
+}
+
+/* ---- Writing groups ---- */
+
+static void pending_write(struct collection *stream, uint64_t group, struct collection_span span,
+                          bool has_deliveries, struct base_builder *out)
+{
+    struct collection_pending pending;
+    rdb_number_write(out, span.count);
+    for (uint64_t i = 0; i < span.count; i++) {
+        if (!collection_pending_at(stream, group, span.first + i, &pending)) {
+            collection_trouble(stream, TORC_DAMAGED);
+            return;
+        }
+        raw_id_write(out, pending.id);
+        if (has_deliveries) {
+            base_put_le64(base_builder_grow(out, TIME_SIZE), pending.delivered_ms);
+            rdb_number_write(out, pending.deliveries);
+        }
+    }
+}
+
+static void group_write(struct collection *stream, const struct collection_group *group,
+                        struct base_builder *out)
+{
+    const struct collection_id low = COLLECTION_ID_MIN, high = COLLECTION_ID_MAX;
+    struct collection_span consumers = collection_consumers(stream, group->number);
+    struct collection_consumer consumer;
+    rdb_string_write(out, group->name);
+    id_write(out, group->last);
+    rdb_number_write(out, (uint64_t)group->entries_read);
+    pending_write(stream, group->number,
+                  collection_pending_of_group(stream, group->number, low, high),
+                  true /* has_deliveries */, out);
+    rdb_number_write(out, consumers.count);
+    for (uint64_t i = 0;
+         i < consumers.count && collection_consumer_at(stream, consumers.first + i, &consumer);
+         i++) {
+        rdb_string_write(out, consumer.name);
+        base_put_le64(base_builder_grow(out, TIME_SIZE), consumer.seen_ms);
+        pending_write(stream, group->number,
+                      collection_pending_of_consumer(stream, consumer.number, low, high),
+                      false /* has_deliveries */, out);
+    }
+}
+
+void rdb_stream_write(struct collection *stream, struct base_builder *out)
+{
+    struct collection_stream state = collection_stream_get(stream);
+    struct collection_span groups = collection_groups(stream);
+    struct collection_entry first;
+    struct collection_group group;
+    nodes_write(stream, out);
+    rdb_number_write(out, collection_count(stream));
+    id_write(out, state.last);
+    id_write(out, collection_entry_at(stream, 0, &first) ? first.id : COLLECTION_ID_MIN);
+    id_write(out, state.deleted);
+    rdb_number_write(out, state.added);
+    rdb_number_write(out, groups.count);
+    for (uint64_t i = 0; i < groups.count && collection_group_at(stream, groups.first + i, &group);
+         i++)
+        group_write(stream, &group, out);
+}

@@ -1,0 +1,14 @@
+load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+
+# DUMP and RESTORE between a cluster and redis-server.
+sh_test(
+    name = "payloads_test",
+    size = "medium",
+    srcs = ["payloads.py"],
+    data = CLUSTER_BINARIES + [
+        "//tests/cluster/by_hand:libnames.so",
+        "//tests/cluster/by_hand:processes.py",
+        "//tests/cluster/users:talk.py",
+    ],
+    tags = ["process"],
+)

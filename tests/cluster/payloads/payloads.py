@@ -1,0 +1,157 @@
+#!/usr/bin/python3
+"""Copies collections from redis-server to a cluster and back, with DUMP and RESTORE.
+
+TORC_REDIS_SERVER names another server than Debian's, such as a newer Redis or Valkey.
+"""
+
+import os
+import random
+import subprocess
+import sys
+
+sys.path[:0] = ["tests/cluster/by_hand", "tests/cluster/users"]
+from processes import run, wait_until  # noqa: E402
+from talk import Client, address, pairs  # noqa: E402
+
+DRAW = random.Random(1)
+INTEGERS = [sign * 2**bits + step for bits in (0, 4, 7, 12, 15, 23, 31, 62) for sign in (1, -1) for step in (-1, 0)]
+INTEGERS = sorted({*INTEGERS, 12, 13, 2**63 - 1, -2**63})
+ODD = ["", "007", "-0", "1.5", str(2**63), "\0\xff\r\n", 63 * "a", 64 * "b"]
+# Each size is at a bound between two encodings of a listpack.
+LONG = [DRAW.randbytes(size).decode("latin-1") for size in (125, 126, 4095, 4096, 16377, 16378, 16379, 70000)]
+SCORES = ["-inf", "inf", 0, 0.1, -1e300, 5e-324, 2**53 + 2, -7, 1e17]
+TOP = 2**64 - 1
+
+
+def flat(rows):
+    return [word for row in rows for word in row]
+
+
+def streams():
+    yield from [["XADD", "stream", f"{1 + i // 7 * 10**i.bit_length()}-{i % 7}", "n", i, f"f{i % 50 == 0}", "x"]
+                for i in range(350)]
+    yield ["XADD", "stream", f"{TOP}-5", *flat(zip(ODD + LONG, INTEGERS))]
+    yield ["XADD", "stream", f"{TOP}-{TOP - 1}", "same", 1, "same", 2]
+    yield from [["XGROUP", "CREATE", "stream", name, at] for name, at in [("g", 0), ("12", "$"), ("", "1-3")]]
+    yield ["XGROUP", "CREATECONSUMER", "stream", "12", "idle"]
+    yield from [["XREADGROUP", "GROUP", "g", f"c{i % 3}", "COUNT", 40, "STREAMS", "stream", ">"] for i in range(7)]
+    yield ["XACK", "stream", "g", "1-1"]
+    yield ["XCLAIM", "stream", "g", "thief", 0, "1-2", "RETRYCOUNT", 2**40]
+    yield ["XDEL", "stream", "1-0", "1-4"]
+    yield from [["XADD", "emptied", "5-5", "a", "b"], ["XDEL", "emptied", "5-5"]]
+    yield ["XGROUP", "CREATE", "unused", "g", "$", "MKSTREAM"]
+
+
+def collections():
+    for name, words in [("small", ODD + INTEGERS), ("long", LONG + ODD), ("many", range(-5, 3000))]:
+        yield ["RPUSH", f"list {name}", *words]
+        yield ["SADD", f"set {name}", *words]
+        yield ["HSET", f"hash {name}", *flat(zip(words, reversed(words)))]
+        yield ["ZADD", f"zset {name}", *flat((DRAW.choice(SCORES), word) for word in words)]
+    for bits in (15, 31, 63):
+        yield ["SADD", f"set {bits}", *(number for number in INTEGERS if -2**bits <= number < 2**bits)]
+    yield from streams()
+    yield ["SET", "string", 100 * "ab"]
+
+
+def content(client, key):
+    kind = client("TYPE", key)
+    if kind == "stream":
+        groups = [pairs(group) for group in client("XINFO", "GROUPS", key)]
+        return client("XRANGE", key, "-", "+"), pairs(client("XINFO", "STREAM", key))["last-generated-id"], [
+            (group["name"], group["last-delivered-id"], group["consumers"],
+             [(at, owner, count) for at, owner, _, count in client("XPENDING", key, group["name"], "-", "+", 999)])
+            for group in groups]
+    if kind == "zset":
+        return {name: float(score) for name, score in pairs(client("ZRANGE", key, 0, -1, "WITHSCORES")).items()}
+    words, tidy = {"list": (["LRANGE", key, 0, -1], list), "set": (["SMEMBERS", key], sorted),
+                   "hash": (["HGETALL", key], pairs), "string": (["GET", key], str)}[kind]
+    return tidy(client(*words))
+
+
+def details(redis, key):
+    """All that Redis knows of a stream, but its nodes, and the time that only newer servers keep."""
+    def tidy(reply):
+        if not isinstance(reply, list):
+            return reply
+        dropped = ("radix-tree-keys", "radix-tree-nodes", "active-time")
+        return [tidy(item) for before, item in zip([None] + reply, reply) if before not in dropped]
+    return tidy(redis("XINFO", "STREAM", key, "FULL", "COUNT", 0))
+
+
+def copy(source, target, keys):
+    payloads = source.all(*(["DUMP", key] for key in keys))
+    for key, payload in zip(keys, payloads):
+        assert target("RESTORE", key, 0, payload) == "OK", key
+        assert content(target, key) == content(source, key), key
+
+
+def there_and_back(torc, redis):
+    commands = list(collections())
+    for command in commands:
+        reply = redis(*command)
+        assert not str(reply).startswith("-"), (command[:3], reply)
+    keys, stream_keys = redis("KEYS", "*"), ["stream", "emptied", "unused"]
+    before = redis("DEBUG", "DIGEST"), [details(redis, key) for key in stream_keys]
+    copy(redis, torc, keys)
+    assert redis("FLUSHALL") == "OK"
+    copy(torc, redis, keys)
+    assert (redis("DEBUG", "DIGEST"), [details(redis, key) for key in stream_keys]) == before
+
+    # Collections that torc has built itself, and that both then change in the same way.
+    assert torc("FLUSHALL") == redis("FLUSHALL") == "OK"
+    for command in commands:
+        torc(*command)
+    copy(torc, redis, keys)
+    assert redis("DEBUG", "DIGEST") == before[0]
+    for command in [["XREADGROUP", "GROUP", "g", "new", "COUNT", 3, "STREAMS", "stream", ">"],
+                    ["XGROUP", "DELCONSUMER", "stream", "g", "c1"], ["XADD", "emptied", "5-*", "a", "b"],
+                    ["XREVRANGE", "stream", "+", "-"], ["ZPOPMAX", "zset many"], ["RPOP", "list long", 9]]:
+        assert torc(*command) == redis(*command), command
+
+
+def options(torc, redis):
+    """The same commands have the same replies in both, alone, in MULTI and in a script."""
+    payload, string = redis.all(["DUMP", "list small"], ["DUMP", "string"])
+    damaged = payload[:5] + chr(ord(payload[5]) ^ 1) + payload[6:]
+    commands = [
+        ["DEL", "k"], ["DUMP", "k"], ["RESTORE", "k", -1, payload], ["RESTORE", "k", 0, damaged],
+        ["RESTORE", "k", 0, payload, "FOO"], ["EXISTS", "k"], ["RESTORE", "k", 0, payload, "IDLETIME", 5],
+        ["TTL", "k"], ["RESTORE", "k", 0, payload], ["RESTORE", "k", -1, damaged], ["RESTORE", "k", 0, string],
+        ["RESTORE", "k", 0, damaged, "REPLACE"], ["LLEN", "k"], ["RESTORE", "k", 0, string, "REPLACE"],
+        ["DUMP", "k"], ["RESTORE", "k", 0, payload], ["RESTORE", "k", 10**9, payload, "REPLACE"], ["PERSIST", "k"],
+        ["RESTORE", "k", 10**13, payload, "REPLACE", "ABSTTL"], ["PEXPIRETIME", "k"], ["RPUSH", "k", "more"],
+        ["RESTORE", "k", 0, payload, "REPLACE"], ["TTL", "k"], ["LRANGE", "k", 0, -1],
+        ["RESTORE", "k", 1, payload, "REPLACE", "ABSTTL"], ["EXISTS", "k"],
+        ["LLEN", "list many"], ["EXPIRE", "list many", 100], ["PERSIST", "list many"]]
+    script = [["EVAL", "return redis.pcall(unpack(ARGV))", 0, *command] for command in commands]
+    for way in (commands, [["MULTI"], *commands, ["EXEC"]], script):
+        for command, ours, theirs in zip(way, torc.all(*way), redis.all(*way)):
+            assert ours == theirs, (command, ours, theirs)
+
+
+def limits(torc, redis):
+    """A collection may be larger than a string. One that is too large leaves the key as it was."""
+    part = DRAW.randbytes(300000).decode("latin-1")
+    assert redis("RPUSH", "large", *8 * [part]) == 8
+    copy(redis, torc, ["large"])
+    assert redis("RPUSH", "element", (2**23 + 1) * "x") == 1 and redis("RPUSH", "total", *20 * [2**19 * "x"]) == 40
+    for key in ("element", "total"):
+        assert torc("RESTORE", "large", 0, redis("DUMP", key), "REPLACE").startswith("-ERR the value is too large")
+    assert torc("RESTORE", "late", 2**44 - 1, redis("DUMP", "list small")).startswith("-ERR invalid expire time")
+    assert torc.all(["LLEN", "large"], ["EXISTS", "late"]) == [8, 0]
+
+
+def beside_redis(cluster):
+    cluster.create(count=1)
+    host, port = address(cluster, 201)
+    words = ["redis-server", "--bind", host, "--port", str(port), "--save", "", "--protected-mode", "no",
+             "--enable-debug-command", "yes", "--sanitize-dump-payload", "yes"]
+    cluster.running["redis"] = subprocess.Popen(words, cwd=cluster.dir, stdout=subprocess.DEVNULL,
+                                                executable=os.environ.get("TORC_REDIS_SERVER", "redis-check-rdb"))
+    wait_until(lambda: cluster.listens(201), "redis-server listens")
+    for part in (there_and_back, options, limits):
+        part(Client(address(cluster)), Client((host, port)))
+
+
+run(beside_redis)

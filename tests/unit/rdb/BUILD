@@ -1,0 +1,19 @@
+load("//tests:defs.bzl", "torc_purity_test", "torc_unit_test")
+
+[
+    torc_unit_test(
+        name = source[:-2],
+        data = ["//tests/fuzz/rdb:corpus_files"],
+        deps = [
+            "//collection",
+            "//rdb",
+            "//tests/lib:counting",
+        ],
+    )
+    for source in glob(["*_test.c"])
+]
+
+torc_purity_test(
+    name = "purity_test",
+    core = "//rdb",
+)

@@ -10,7 +10,7 @@ static void describe_flags(const struct router_connection *connection, struct ba
         base_builder_text(text, "P");
     if (connection->multi.open)
         base_builder_text(text, "x");
-    if (connection->wait == ROUTER_WAIT_PAUSE)
+    if (connection->wait == ROUTER_WAIT_PAUSE || connection->blocking >= ROUTER_BLOCKED)
         base_builder_text(text, "b");
     if (connection->state == ROUTER_CONNECTION_KILLED)
         base_builder_text(text, "A");

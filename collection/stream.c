@@ -238,6 +238,8 @@ void collection_group_remove(struct collection *stream, const struct collection_
 {
     struct collection_span consumers = collection_consumers(stream, group->number);
     struct collection_consumer consumer;
+    if (!collection_tree_want(collection_second_tree(stream), consumers.first, consumers.count))
+        return;
     for (uint64_t i = 0; i < consumers.count; i++) {
         if (collection_consumer_at(stream, consumers.first + i, &consumer))
             span_remove(stream, owner_span(stream, 'q', consumer.number));

@@ -29,8 +29,11 @@ void collection_reply_sample(struct collection_run *run, struct collection *coll
     uint64_t total = collection_count(collection);
     struct collection_element element;
     struct base_bytes name;
+    run->is_too_large |= count > run->reply_size_max / (1 + COLLECTION_WORD_HEAD_SIZE);
     for (uint64_t last = total - count;
-         last < total && !run->is_too_large && collection->trouble != TORC_TOO_LARGE; last++) {
+         last < total && !run->is_too_large &&
+         (collection->trouble == TORC_OK || collection->trouble == TORC_IO);
+         last++) {
         uint64_t rank = base_prng_range(&run->prng, 0, last);
         if (!rank_add(&ranks, rank))
             (void)rank_add(&ranks, rank = last);

@@ -43,6 +43,8 @@ static void summary_reply(struct collection_run *run, struct collection *stream,
         return;
     }
     size_t place = collection_reply_list(run, COLLECTION_ARRAY, 0);
+    if (!collection_tree_want(collection_second_tree(stream), consumers.first, consumers.count))
+        return;
     for (uint64_t i = 0; i < consumers.count; i++) {
         if (!collection_consumer_at(stream, consumers.first + i, &consumer))
             continue;
@@ -84,7 +86,10 @@ static bool listing_read(struct collection_run *run, struct listing *listing)
 static void listing_reply(struct collection_run *run, struct collection *stream, uint64_t group,
                           const struct listing *listing)
 {
+    enum { AHEAD_FACTOR = 8 };
+    struct collection_tree tree = collection_second_tree(stream);
     struct collection_span span = {0, 0};
+    struct collection_item item;
     struct collection_consumer consumer;
     struct collection_pending pending;
     int64_t listed = 0;
@@ -97,6 +102,13 @@ static void listing_reply(struct collection_run *run, struct collection *stream,
 
     size_t place = collection_reply_list(run, COLLECTION_ARRAY, 0);
     for (uint64_t i = 0; i < span.count && listed < listing->most; i++) {
+        /* At a missing page it asks for several times as much as it has passed, so few runs suffice. */
+        uint64_t ahead = (uint64_t)listing->most + AHEAD_FACTOR * i;
+        if (!collection_tree_get(tree, span.first + i, &item)) {
+            (void)collection_tree_want(tree, span.first + i,
+                                       ahead < span.count - i ? ahead : span.count - i);
+            break;
+        }
         if (!collection_pending_at(stream, group, span.first + i, &pending) ||
             (int64_t)collection_idle_ms(stream, pending.delivered_ms) < listing->idle_ms)
             continue;

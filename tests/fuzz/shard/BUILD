@@ -37,6 +37,16 @@ torc_fuzz_test(
     ],
 )
 
+torc_fuzz_test(
+    name = "collections_fuzz",
+    corpus = glob(["corpus/collections/*"]),
+    deps = [
+        "//collection",
+        "//tests/fuzz:input",
+        "//tests/unit/collection:on_machine",
+    ],
+)
+
 cc_library(
     name = "snapshot_input",
     testonly = True,

@@ -183,6 +183,7 @@ cc_library(
         "transaction/batch_test",
         "transaction/eval_test",
         "transaction/execute_test",
+        "transaction/pages_test",
         "transaction/pool_test",
         "transaction/scheduler_test",
         "transaction/statements_test",
@@ -223,6 +224,40 @@ cc_library(
         "dispatch/dispatch_test",
         "dispatch/metrics_test",
         "transaction/multi_test",
+    ]
+]
+
+# ---- A whole router with one state machine ----
+
+cc_library(
+    name = "with_shard",
+    testonly = True,
+    srcs = ["with_shard.c"],
+    hdrs = ["with_shard.h"],
+    deps = [
+        ":small_router",
+        "//base:criterion",
+        "//collection",
+        "//router",
+        "//tests/lib:simple_map",
+        "//tests/unit/collection:on_machine",
+        "//wire:body",
+    ],
+)
+
+[
+    torc_unit_test(
+        name = name,
+        deps = [
+            ":with_shard",
+            "//router/command",
+            "//router/transaction",
+        ],
+    )
+    for name in [
+        "command/key/call_test",
+        "transaction/collections_test",
+        "transaction/waiters_test",
     ]
 ]
 

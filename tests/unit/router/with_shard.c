@@ -1,0 +1,199 @@
+#include "tests/unit/router/with_shard.h"
+
+#include <criterion/criterion.h>
+
+#include "base/hlc.h"
+#include "collection/words.h"
+#include "shard/machine/keys.h"
+#include "tests/lib/simple_map.h"
+#include "tests/unit/router/small_router.h"
+#include "wire/body.h"
+
+enum { CLIENTS = 4, PAGE_SIZE = 128, CREDIT = 1000 };
+
+struct with_shard with_shard;
+static struct fixture *const fixture = &with_shard.fixture;
+static struct base_builder replies[CLIENTS];
+static struct base_builder mail; /* For the router: words with type, body and payload. */
+
+/* ---- The node ---- */
+
+static void post(enum wire_type type, const ProtobufCMessage *body, struct base_bytes payload)
+{
+    size_t size = protobuf_c_message_get_packed_size(body);
+    uint8_t *at = base_builder_grow(&mail, 1 + COLLECTION_WORD_HEAD_SIZE + size);
+    at[0] = (uint8_t)type;
+    base_put_le32(at + 1, (uint32_t)size);
+    protobuf_c_message_pack(body, at + 1 + COLLECTION_WORD_HEAD_SIZE);
+    collection_word_append(&mail, payload);
+}
+
+static void map_post(void)
+{
+    struct cluster_map map;
+    Torc__Wire__MapReply reply = TORC__WIRE__MAP_REPLY__INIT;
+    simple_map_init(&map, 1 /* node */, 1 /* shard */, FIXTURE_VNODE_BITS);
+    map.limits = fixture->config.limits;
+    map.feature_level = CLUSTER_LEVEL_COLLECTIONS;
+    reply.map = simple_map_message(&map);
+    reply.version = map.version;
+    post(WIRE_TYPE_MAP, &reply.base, base_bytes_of(NULL, 0));
+    torc__wire__map__free_unpacked(reply.map, NULL);
+    cluster_map_fini(&map);
+}
+
+/* Appends the answer, and a wake for each written collection. Returns their number. */
+static uint32_t request_answer(const struct wire_request *request, struct base_builder *answers)
+{
+    struct shard_outcome outcome;
+    uint32_t count = 0;
+    shard_outcomes_clear(fixture->outcomes);
+    if (wire_request_writes(request)) {
+        with_shard.writes++;
+        fixture_request_encoded(fixture, request->encoded);
+        fixture_apply(fixture);
+        fixture_write(fixture);
+    } else {
+        with_shard.reads++;
+        cr_assert_eq(
+            shard_machine_read(fixture->machine, request, fixture->stamp, NULL, fixture->outcomes),
+            TORC_OK);
+    }
+    for (size_t cursor = 0; shard_outcomes_next(fixture->outcomes, &cursor, &outcome); count++) {
+        if (outcome.kind == SHARD_ANSWERED) {
+            base_builder_append(answers, outcome.answer);
+            continue;
+        }
+        uint8_t *at = base_builder_grow(answers, WIRE_ANSWER_HEADER_SIZE);
+        wire_answer_end(at,
+                        wire_answer_begin(at, WIRE_ANSWER_HEADER_SIZE, WIRE_WAKE, 0, fixture->stamp,
+                                          with_shard.loses_wakes ? 0 : outcome.number),
+                        0);
+    }
+    return count;
+}
+
+static void requests_take(const Torc__Wire__Request *message, struct base_bytes rest)
+{
+    struct base_builder answers = base_builder_empty(fixture->allocator);
+    Torc__Wire__Reply reply = TORC__WIRE__REPLY__INIT;
+    struct wire_request request;
+    for (uint32_t i = 0; i < message->request_count; i++) {
+        cr_assert_eq(wire_request_read(rest, &fixture->config.limits, &request), TORC_OK);
+        reply.answer_count += request_answer(&request, &answers);
+        rest = base_bytes_of(rest.data + request.encoded.size, rest.size - request.encoded.size);
+    }
+    reply.group = reply.leader_node = 1;
+    reply.clock = reply.stamp = fixture->stamp;
+    reply.credit = message->sequence + CREDIT;
+    post(WIRE_TYPE_REPLY, &reply.base, base_builder_bytes(&answers));
+    base_builder_fini(&answers);
+}
+
+static void message_take(const struct router_message *message)
+{
+    struct wire_arena *arena = wire_arena_new(fixture->allocator, 1 << 20);
+    Torc__Wire__Welcome welcome = TORC__WIRE__WELCOME__INIT;
+    const ProtobufCMessage *body;
+    cr_assert_eq(
+        wire_body_read(arena, &(struct wire_envelope){message->type, .body = message->body}, &body),
+        TORC_OK);
+    if (message->type == WIRE_TYPE_MAP_REQUEST) {
+        map_post();
+    } else if (message->type == WIRE_TYPE_HELLO) {
+        welcome.group = welcome.leader_node = 1;
+        welcome.clock = welcome.stamp = fixture->stamp;
+        welcome.credit = ((const Torc__Wire__Hello *)body)->sequence + CREDIT;
+        post(WIRE_TYPE_WELCOME, &welcome.base, base_bytes_of(NULL, 0));
+    } else {
+        requests_take((const Torc__Wire__Request *)body, message->payload);
+    }
+    wire_arena_free(arena);
+}
+
+/* ---- The router ---- */
+
+static uint64_t now_us(void)
+{
+    return base_hlc_to_ms(fixture->stamp) * 1000;
+}
+
+/* Returns true if another turn is due. */
+static bool turn(void)
+{
+    struct wire_envelope envelope = {
+        .cluster = {{7}}, .storage = {{1}}, .node = 1, .incarnation = 1};
+    struct router_ready ready;
+    bool is_written[CLIENTS] = {false}, is_due = false;
+    router_turn(with_shard.router, now_us(), now_us());
+    for (size_t at = 0; at < mail.size;) {
+        envelope.type = (enum wire_type)mail.data[at++];
+        (void)collection_word_next(base_builder_bytes(&mail), &at, &envelope.body);
+        (void)collection_word_next(base_builder_bytes(&mail), &at, &envelope.payload);
+        router_receive(with_shard.router, &envelope);
+    }
+    mail.size = 0;
+    router_ready(with_shard.router, &ready);
+    router_check(with_shard.router);
+    for (size_t i = 0; i < ready.message_count; i++)
+        message_take(&ready.messages[i]);
+    for (const struct router_action *action = ready.actions;
+         action < ready.actions + ready.action_count; action++) {
+        for (size_t i = 0; action->type == ROUTER_WRITE && i < action->bytes.size; i++) {
+            uint8_t byte = action->bytes.data[i];
+            if (byte != '\r')
+                *base_builder_grow(&replies[action->connection], 1) = byte == '\n' ? '|' : byte;
+        }
+        is_written[action->connection] |= action->type == ROUTER_WRITE;
+    }
+    for (uint32_t i = 0; i < CLIENTS; i++)
+        is_due |= is_written[i] && router_connection_written(with_shard.router, i);
+    return is_due || mail.size > 0 || ready.wake_at_us <= now_us();
+}
+
+void with_shard_wait(uint64_t ms)
+{
+    fixture_sleep(fixture, ms);
+    for (int turns = 0; turn(); turns++)
+        cr_assert_lt(turns, 1000);
+}
+
+void with_shard_expect(size_t client, const char *lines, const char *reply)
+{
+    struct base_builder *got = &replies[client];
+    with_shard.reads = with_shard.writes = 0;
+    for (const char *at = lines; *at != '\0'; at++)
+        router_connection_bytes(with_shard.router, (uint32_t)client,
+                                base_bytes_of(*at == '|' ? "\n" : at, 1));
+    with_shard_wait(0);
+    *base_builder_grow(got, 1) = 0;
+    cr_assert_str_eq((char *)got->data, reply, "to %s: %s", lines, (char *)got->data);
+    got->size = 0;
+}
+
+void with_shard_begin(void)
+{
+    struct router_config config = small_config();
+    config.page_size = PAGE_SIZE;
+    config.client_output_pause = config.client_output_max = 1 << 19;
+    on_machine_init(fixture, PAGE_SIZE);
+    with_shard.router = router_new(fixture->allocator, &config, now_us());
+    mail = base_builder_empty(fixture->allocator);
+    for (uint32_t i = 0; i < CLIENTS; i++) {
+        cr_assert_eq(small_open(with_shard.router), i);
+        replies[i] = mail;
+    }
+    with_shard_wait(0);
+}
+
+void with_shard_end(void)
+{
+    router_free(with_shard.router);
+    fixture_do_op(fixture, op_walk(WIRE_OP_CLEAR, 0, 1000));
+    (void)on_machine_free_garbage(fixture);
+    cr_assert_eq(fixture_space_count(fixture, SHARD_PAGE_SPACE), 0);
+    for (size_t i = 0; i < CLIENTS; i++)
+        base_builder_fini(&replies[i]);
+    base_builder_fini(&mail);
+    fixture_fini(fixture);
+}

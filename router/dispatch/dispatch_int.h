@@ -14,6 +14,6 @@ bool router_order_admit(struct router_connection *connection, const struct route
                         bool is_transaction);
 
 /* Whether the connection's next write must go as a transaction, to stay behind its earlier ones. */
-bool router_order_joins(struct router_connection *connection);
+bool router_order_joins(const struct router_connection *connection);
 
 #endif /* TORC_ROUTER_DISPATCH_DISPATCH_INT_H */

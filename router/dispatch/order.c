@@ -21,11 +21,10 @@ enum { TRANSACTIONS_SIZE_MAX = 4 << 20 };
 
 #define SEVERAL_KEYS UINT64_MAX /* As written_hash. 0 stands for none. */
 
-bool router_order_joins(struct router_connection *connection)
+bool router_order_joins(const struct router_connection *connection)
 {
-    if (connection->first_call == NULL && connection->waiting_us == 0)
-        connection->orders_writes = false;
-    return connection->orders_writes;
+    bool begins_pipeline = connection->first_call == NULL && connection->waiting_us == 0;
+    return connection->orders_writes && !begins_pipeline;
 }
 
 /* Notes a write. Returns true if it must wait for earlier ones on other keys. */
@@ -51,6 +50,7 @@ bool router_order_admit(struct router_connection *connection, const struct route
     const struct router_key_set *other = &connection->key_sets[!is_transaction];
     struct router_key_words keys = router_command_keys(command, resp->args, resp->arg_count);
     bool any_key = command->first_key == 0; /* EXEC and scripts. */
+    connection->orders_writes = router_order_joins(connection);
     if (connection->first_call == NULL) {
         memset(connection->key_sets, 0, sizeof(connection->key_sets));
         connection->written_hash = 0;

@@ -43,6 +43,7 @@ cc_library(
         "check_state.c",
         "check_pieces.c",
         "check_sums.c",
+        "check_trees.c",
         "check_vote.c",
         "check_work.c",
         "client.c",
@@ -74,9 +75,13 @@ cc_library(
         "jobs/journal.c",
         "jobs/lists.c",
         "jobs/model.c",
+        "jobs/naive.c",
+        "jobs/orders.c",
+        "jobs/queues.c",
         "jobs/skew.c",
         "jobs/step.c",
         "jobs/swaps.c",
+        "jobs/types.c",
         "ledger.c",
         "library.c",
         "map.c",
@@ -113,6 +118,8 @@ cc_library(
         "host.h",
         "jobs/jobs.h",
         "jobs/jobs_int.h",
+        "jobs/naive.h",
+        "jobs/orders.h",
         "keys.h",
         "ledger.h",
         "moves.h",
@@ -136,6 +143,7 @@ cc_library(
         "//admin/recover:run",
         "//base",
         "//cluster",
+        "//collection",
         "//move",
         "//paxos",
         "//ring",
@@ -337,6 +345,18 @@ sh_test(
     srcs = [":sim"],
     args = ["--recover --consensus mixed --seeds 1..40"],
     tags = ["harness"],
+)
+
+# Hashes, lists, sets, sorted sets and streams, with tiny pages.
+sh_test(
+    name = "collections_test",
+    size = "medium",
+    srcs = [":sim"],
+    args = ["--collections --consensus mixed --seeds 1..40"],
+    tags = [
+        "harness",
+        "quick",
+    ],
 )
 
 # Seeds that once failed in a recovery. In 82 a shard's clock was ahead of the wall. In 312 a group of one voter got a second one,

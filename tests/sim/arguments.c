@@ -30,6 +30,7 @@ static const char help[] =
     "scenarios\n"
     "  --zones               five nodes on hosts and in zones, with repairs\n"
     "  --recover             a majority is lost for good, and `torc-admin recover` follows\n"
+    "  --collections         clients also use hashes, lists, sets, sorted sets and streams\n"
     "smaller runs\n"
     "  --faults LIST         only these kinds, with commas between them; or none, or all\n"
     "  --nodes N  --replicas R  --groups G  --routers R  --clients C\n"
@@ -94,6 +95,7 @@ struct option {
 static const struct option flags[] = {{"--trace", AT(trace), 0, 0},
                                       {"--zones", AT(narrowing.zones), 0, 0},
                                       {"--recover", AT(narrowing.recover), 0, 0},
+                                      {"--collections", AT(narrowing.collections), 0, 0},
                                       {"--twice", AT(twice), 0, 0},
                                       {"--shrink", AT(shrink), 0, 0},
                                       {"--keep-going", AT(keep_going), 0, 0}};
@@ -199,6 +201,8 @@ static void check(const struct sim_arguments *arguments)
         refuse("--keep-going is for a batch: give it with --seeds or --minutes");
     if (arguments->narrowing.zones && arguments->narrowing.recover)
         refuse("--zones and --recover are two scenarios: give one of them");
+    if (arguments->narrowing.collections && arguments->narrowing.recover)
+        refuse("--collections and --recover are two scenarios: give one of them");
     if (arguments->shrink && !arguments->one)
         refuse("--shrink needs one failing run: give it with --seed N");
     if (arguments->trace && !arguments->one)

@@ -333,7 +333,7 @@ static int conclude(const struct sim_arguments *arguments, const struct sim_tall
     }
     char missing[BATCH_TEXT_SIZE];
     struct sim_narrowing others = arguments->narrowing;
-    others.recover = false; /* The table has rows for such a batch. */
+    others.recover = others.collections = false; /* The table has rows for such batches. */
     if (!sim_narrowing_any(&others) && sim_tally_missing(tally, missing, sizeof(missing)) > 0) {
         fprintf(stderr, "FAILED: never happened in %llu seeds:%s\n",
                 (unsigned long long)tally->seeds, missing);

@@ -20,17 +20,17 @@
 /* ---- Rows ---- */
 
 static struct store_iterator *rows_of(const struct sim *sim, const struct sim_host *host,
-                                      uint32_t group, uint32_t vnode)
+                                      char letter, uint32_t group, uint32_t vnode)
 {
     uint8_t first[SHARD_KEY_DATA_SIZE], end[SHARD_KEY_DATA_SIZE];
     unsigned shift = 64 - sim->options.vnode_bits;
     bool last = (vnode + 1) >> sim->options.vnode_bits != 0;
-    shard_key_space_write(first, 'd', group);
+    shard_key_space_write(first, letter, group);
     base_put_be64(first + SHARD_KEY_SPACE_SIZE, (uint64_t)vnode << shift);
-    shard_key_space_write(end, 'd', group);
+    shard_key_space_write(end, letter, group);
     base_put_be64(end + SHARD_KEY_SPACE_SIZE, (uint64_t)(vnode + 1) << shift);
     if (last)
-        shard_key_space_end_write(end, 'd', group);
+        shard_key_space_end_write(end, letter, group);
     return store_kv_iterate(host->gather, NULL, base_bytes_of(first, sizeof(first)),
                             base_bytes_of(end, last ? SHARD_KEY_SPACE_SIZE : sizeof(end)));
 }
@@ -73,6 +73,7 @@ static bool are_equal(struct sim *sim, const struct sim_host *const hosts[2],
         check_row_read(sim, hosts[i], state_key, rows[i]->value, &data[i], &values[i]);
     }
     bool equal = data[0].version == data[1].version && data[0].expiry_ms == data[1].expiry_ms &&
+                 data[0].is_head == data[1].is_head &&
                  base_bytes_equal(values[0].bytes, values[1].bytes);
     sim->coverage->split_values_moved += data[0].piece_size != 0;
     store_value_release(&values[0]);
@@ -81,10 +82,11 @@ static bool are_equal(struct sim *sim, const struct sim_host *const hosts[2],
 }
 
 static void compare_rows(struct sim *sim, const struct sim_host *source,
-                         const struct sim_host *destination, const struct sim_move *move)
+                         const struct sim_host *destination, const struct sim_move *move,
+                         char letter)
 {
-    struct store_iterator *given = rows_of(sim, source, move->from, move->vnode);
-    struct store_iterator *taken = rows_of(sim, destination, move->to, move->vnode);
+    struct store_iterator *given = rows_of(sim, source, letter, move->from, move->vnode);
+    struct store_iterator *taken = rows_of(sim, destination, letter, move->to, move->vnode);
     struct row one, other;
     do {
         one = next_row(given);
@@ -92,6 +94,11 @@ static void compare_rows(struct sim *sim, const struct sim_host *source,
         int order = compare_keys(&one, &other);
         const struct row *named = order <= 0 ? &one : &other;
         const size_t head = SHARD_KEY_DATA_SIZE - SHARD_KEY_SPACE_SIZE;
+        struct base_bytes name =
+            letter == SHARD_PAGE_SPACE || !named->any
+                ? base_bytes_text("(a page)")
+                : base_bytes_of(named->key.data + head, named->key.size - head);
+        sim->coverage->pages_moved += one.any && letter == SHARD_PAGE_SPACE;
         if (order != 0 ||
             (one.any && !are_equal(sim, (const struct sim_host *[]){source, destination},
                                    (const struct row *[]){&one, &other})))
@@ -100,7 +107,7 @@ static void compare_rows(struct sim *sim, const struct sim_host *source,
                      order < 0   ? "without"
                      : order > 0 ? "with an extra"
                                  : "with another value of",
-                     (int)(named->key.size - head), (const char *)named->key.data + head);
+                     (int)name.size, (const char *)name.data);
     } while (one.any);
     store_iterator_free(given);
     store_iterator_free(taken);
@@ -182,7 +189,8 @@ void check_handover(struct sim *sim, const struct sim_host *destination, uint32_
     const struct sim_host *source = find_source(sim, move.from, vnode, copy);
     if (source == NULL || (destination->corrupt_groups >> group & 1) != 0)
         return;
-    compare_rows(sim, source, destination, &move);
+    compare_rows(sim, source, destination, &move, 'd');
+    compare_rows(sim, source, destination, &move, SHARD_PAGE_SPACE);
     compare_records(sim, source, destination, &move);
     sim->coverage->handovers_compared++;
 }

@@ -340,13 +340,10 @@ void check_moves_report(const struct sim *sim)
 }
 
 /* A group must have no rows of vnodes that it does not own. */
-static void check_leftovers(struct sim *sim, const struct sim_host *host, uint32_t group)
+static void check_leftovers(struct sim *sim, const struct sim_host *host, char letter,
+                            uint32_t group)
 {
-    uint8_t first[SHARD_KEY_SPACE_SIZE], end[SHARD_KEY_SPACE_SIZE];
-    shard_key_space_write(first, 'd', group);
-    shard_key_space_end_write(end, 'd', group);
-    struct store_iterator *rows = store_kv_iterate(
-        host->gather, NULL, base_bytes_of(first, sizeof(first)), base_bytes_of(end, sizeof(end)));
+    struct store_iterator *rows = check_rows_iterate(host, letter, group);
     struct base_bytes row, value, key;
     while (store_iterator_next(rows, &row, &value) == TORC_OK) {
         uint64_t token;
@@ -368,7 +365,9 @@ void check_moves(struct sim *sim)
 {
     for (uint32_t g = 1; g <= sim->group_last; g++) {
         const struct sim_host *leader = host_leader(sim, g);
-        if (leader != NULL)
-            check_leftovers(sim, leader, g);
+        if (leader == NULL)
+            continue;
+        check_leftovers(sim, leader, 'd', g);
+        check_leftovers(sim, leader, SHARD_PAGE_SPACE, g);
     }
 }

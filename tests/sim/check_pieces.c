@@ -24,20 +24,11 @@ void check_row_read(const struct sim *sim, const struct sim_host *host, struct b
                  (const char *)state_key.data + SHARD_KEY_DATA_SIZE);
 }
 
-static struct store_iterator *iterate(const struct sim_host *host, char letter, uint32_t group)
-{
-    uint8_t first[SHARD_KEY_SPACE_SIZE], end[SHARD_KEY_SPACE_SIZE];
-    shard_key_space_write(first, letter, group);
-    shard_key_space_end_write(end, letter, group);
-    return store_kv_iterate(host->gather, NULL, base_bytes_of(first, sizeof(first)),
-                            base_bytes_of(end, sizeof(end)));
-}
-
 void check_pieces(struct sim *sim, const struct sim_host *host, uint32_t group)
 {
     struct base_bytes key, row;
     uint64_t named = 0, stored = 0;
-    struct store_iterator *rows = iterate(host, 'd', group);
+    struct store_iterator *rows = check_rows_iterate(host, 'd', group);
     while (store_iterator_next(rows, &key, &row) == TORC_OK) {
         struct shard_data data;
         struct store_value value;
@@ -47,7 +38,7 @@ void check_pieces(struct sim *sim, const struct sim_host *host, uint32_t group)
         sim->coverage->split_values_checked += data.piece_size != 0;
     }
     store_iterator_free(rows);
-    rows = iterate(host, SHARD_PIECE_SPACE, group);
+    rows = check_rows_iterate(host, SHARD_PIECE_SPACE, group);
     while (store_iterator_next(rows, &key, &row) == TORC_OK)
         stored++;
     store_iterator_free(rows);

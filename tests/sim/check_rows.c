@@ -10,7 +10,7 @@
 static const char spaces[] = SHARD_KEY_SPACES;
 enum { ROWS_OVERDUE_MS = 3000 };
 
-static struct store_iterator *iterate(const struct sim_host *host, char letter, uint32_t group)
+struct store_iterator *check_rows_iterate(const struct sim_host *host, char letter, uint32_t group)
 {
     uint8_t first[SHARD_KEY_SPACE_SIZE], end[SHARD_KEY_SPACE_SIZE];
     shard_key_space_write(first, letter, group);
@@ -32,8 +32,8 @@ static enum torc_status next_shared(struct store_iterator *rows, struct base_byt
 static void compare_space(struct sim *sim, const struct sim_host *one, const struct sim_host *other,
                           uint32_t group, char letter)
 {
-    struct store_iterator *of_one = iterate(one, letter, group);
-    struct store_iterator *of_other = iterate(other, letter, group);
+    struct store_iterator *of_one = check_rows_iterate(one, letter, group);
+    struct store_iterator *of_other = check_rows_iterate(other, letter, group);
     struct base_bytes key, value, other_key, other_value;
     enum torc_status status;
     do {
@@ -69,9 +69,9 @@ static bool is_indexed(const struct sim_host *host, uint32_t group, struct base_
     return true;
 }
 
-static void check_index(struct sim *sim, const struct sim_host *host, uint32_t group)
+static void check_index(struct sim *sim, const struct sim_host *host, char letter, uint32_t group)
 {
-    struct store_iterator *rows = iterate(host, 'd', group);
+    struct store_iterator *rows = check_rows_iterate(host, letter, group);
     struct base_bytes key, value;
     while (store_iterator_next(rows, &key, &value) == TORC_OK) {
         struct shard_data data;
@@ -123,7 +123,7 @@ static void check_index_row(struct sim *sim, const struct sim_host *host, uint32
 
 static void check_index_rows(struct sim *sim, const struct sim_host *host, uint32_t group)
 {
-    struct store_iterator *rows = iterate(host, 'e', group);
+    struct store_iterator *rows = check_rows_iterate(host, 'e', group);
     struct base_bytes row, value;
     while (store_iterator_next(rows, &row, &value) == TORC_OK)
         check_index_row(sim, host, group, row, value);
@@ -150,7 +150,9 @@ void check_rows(struct sim *sim)
             const struct sim_host *host = &sim->hosts[members->replicas[i].node - 1];
             if (!must_agree(sim, host, g))
                 continue;
-            check_index(sim, host, g);
+            check_index(sim, host, 'd', g);
+            check_index(sim, host, SHARD_PAGE_SPACE, g);
+            check_trees(sim, host, g);
             check_pieces(sim, host, g);
             check_sums(sim, host, g);
             check_index_rows(sim, host, g);

@@ -187,8 +187,16 @@ const struct base_allocator *check_work_allocator(struct sim *sim);
 void check_work_begin(const struct sim_host *host);
 void check_work(struct sim *sim, const struct sim_host *host, const struct shard_node_ready *ready);
 
-/* check_rows.c: at rest. */
-void check_rows(struct sim *sim);
+/* check_rows.c */
+void check_rows(struct sim *sim); /* At rest. */
+/* Iterates over one key space of a group on the host. */
+struct store_iterator *check_rows_iterate(const struct sim_host *host, char letter, uint32_t group);
+
+/* check_trees.c */
+/* The collections of a group on the host are whole, and each page has one owner. */
+void check_trees(struct sim *sim, const struct sim_host *host, uint32_t group);
+/* At rest: lets time pass until no leader has a garbage row. */
+void check_garbage_goes(struct sim *sim);
 
 /* check_pieces.c */
 /* Each head of a group on the host has its pieces, and there are no others. */

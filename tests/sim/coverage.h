@@ -21,6 +21,8 @@ enum sim_need {
     /* Batches with --recover have to take these paths, and no others. */
     SIM_OF_RECOVER = 16,
     SIM_RECOVER = SIM_BATCH | SIM_OF_RECOVER,
+    /* The same for batches with --collections, from 40 seeds on. */
+    SIM_COLLECTIONS = 32,
 };
 
 /* Three rows for each step of a vnode's way to another group. They count nodes that died during
@@ -215,6 +217,15 @@ enum sim_need {
     X(databases_swapped, true)                                                                     \
     X(swaps_judged, SIM_BATCH) /* EXECs that had to fail, since databases were swapped. */         \
     X(expiries_judged, true)   /* Readers that found a key of jobs/expiring.c gone. */             \
+    /* Runs with --collections. */                                                                 \
+    X(collection_steps, SIM_COLLECTIONS)                                                           \
+    X(families_judged, SIM_COLLECTIONS)                                                            \
+    X(families_undecided, false)                                                                   \
+    X(items_delivered, SIM_COLLECTIONS)                                                            \
+    X(waiters_woken, SIM_COLLECTIONS)                                                              \
+    X(pages_checked, SIM_COLLECTIONS)                                                              \
+    X(deep_pages_checked, SIM_COLLECTIONS) /* Two levels above the leaves, or more. */             \
+    X(pages_moved, SIM_COLLECTIONS)                                                                \
     /* Requests. */                                                                                \
     X(answered_from_records, true)                                                                 \
     X(late_copies_refused, true)                                                                   \

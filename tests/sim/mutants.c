@@ -70,7 +70,8 @@ static const char all_checkers[] =
     "coverage credit deadline delivery durable effects expiry handover idle lease library "
     "linearizability liveness log map members order own ownership promises reads recovery resp "
     "room routes scan snapshots pieces spread sums trimming words work "
-    "bank expiring hot journal model progress recover serial skew swaps watch";
+    "bank expiring hot journal model progress recover serial skew swaps watch "
+    "pages queues trees types wakes";
 
 static const struct known_bug *find(const struct known_bug *bugs, size_t count, const char *name)
 {
@@ -165,6 +166,13 @@ static bool is_of_recovery(const struct mutant *mutant)
            mutant->other <= TORC_MUTANT_RECOVER_TABLES_DIFFER;
 }
 
+/* These show only in runs with --collections. */
+static bool is_of_collections(const struct mutant *mutant)
+{
+    return mutant->other >= TORC_MUTANT_CUT_MAKES_NO_GARBAGE &&
+           mutant->other <= TORC_MUTANT_LISTEN_IGNORES_VERSION;
+}
+
 /* Returns true if a seed belongs to the first half of the search. For bugs of repairs and of moves these
  * are the runs that have them, and for bugs of transactions those with several groups.
  * For other bugs they are the runs with neither, which change less often. */
@@ -175,7 +183,7 @@ static bool is_tried_first(const struct mutant *mutant, uint64_t seed)
     bool moves = (options.faults >> SIM_FAULT_moves & 1) != 0;
     bool repairs = (options.faults >> SIM_FAULT_repairs & 1) != 0;
     const struct known_bug *bug = FIND(known, mutant->name);
-    if (is_of_zones(mutant) || is_of_recovery(mutant))
+    if (is_of_zones(mutant) || is_of_recovery(mutant) || is_of_collections(mutant))
         return true;
     if (mutant->other >= TORC_MUTANT_SWAP_NOT_MOVED &&
         mutant->other <= TORC_MUTANT_DATABASE_IGNORED)
@@ -210,7 +218,8 @@ static _Noreturn void run_seeds(const struct mutant *mutant, struct verdict *ver
     const struct sim_arguments arguments = {.commit = "a mutant",
                                             .narrowing.consensus = options->consensus,
                                             .narrowing.zones = is_of_zones(mutant),
-                                            .narrowing.recover = is_of_recovery(mutant)};
+                                            .narrowing.recover = is_of_recovery(mutant),
+                                            .narrowing.collections = is_of_collections(mutant)};
     dup2(fileno(errors), STDERR_FILENO);
     torc_mutant = (enum torc_mutant)mutant->other;
     paxos_mutant = (enum paxos_mutant)mutant->consensus;

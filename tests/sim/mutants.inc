@@ -146,6 +146,21 @@
 {"SEVERAL_KEYS_ONE_BY_ONE", ATOMIC, 25},
 {"DATABASE_IGNORED", ATOMIC, 2},
 
+/* Collections. The seeds are those of runs with --collections. A damaged collection answers an error, which
+ * `resp` notices. */
+{"CUT_MAKES_NO_GARBAGE", "pages", 7},
+{"SCORE_NOT_INDEXED", "trees types", 3},
+{"SET_LEAKS_PAGES", "pages", 5},
+{"EXPIRED_TREE_LEAKS", "pages", 3},
+{"TREE_ID_REUSED", "pages trees types resp", 1},
+{"SEED_OF_REPLICA", "agreement answers", 3},
+{"FETCH_MIXES_VERSIONS", "types queues resp", 4},
+{"MOVE_SKIPS_PAGES", "handover copies", 3},
+{"PAGE_NOT_REPORTED", "handover copies", 1},
+{"PREPARE_WRITES_PAGES", "pages trees types resp", 1},
+{"STORE_LOSES_GARBAGE", "pages", 11},
+{"LISTEN_IGNORES_VERSION", "wakes", 1},
+
 /* Members and snapshots. These come last. */
 #define FIRST_OF_REPAIRS "SNAPSHOT_WITHOUT_VIEW"
 {"SNAPSHOT_WITHOUT_VIEW", "snapshots agreement sums", 7},

@@ -24,7 +24,7 @@ bool sim_narrowing_any(const struct sim_narrowing *n)
 {
     return n->nodes != 0 || n->replicas != 0 || n->groups != 0 || n->routers != 0 ||
            n->clients != 0 || n->seconds != 0 || n->operations != 0 || n->faults_given ||
-           n->three_phase || n->zones || n->recover;
+           n->three_phase || n->zones || n->recover || n->collections;
 }
 
 static void set(uint32_t *value, uint32_t given)
@@ -40,6 +40,8 @@ void sim_narrowing_apply(const struct sim_narrowing *narrowing, struct sim_optio
         sim_options_draw_repairs(options, true /* always */);
     if (narrowing->recover)
         sim_options_draw_recovery(options);
+    if (narrowing->collections)
+        sim_options_draw_collections(options);
     set(&options->nodes, narrowing->nodes);
     set(&options->replicas, narrowing->replicas);
     set(&options->groups, narrowing->groups);
@@ -73,6 +75,8 @@ void sim_narrowing_print(const struct sim_narrowing *narrowing, FILE *out)
         fprintf(out, " --zones");
     if (narrowing->recover)
         fprintf(out, " --recover");
+    if (narrowing->collections)
+        fprintf(out, " --collections");
     print_count("nodes", narrowing->nodes, out);
     print_count("replicas", narrowing->replicas, out);
     print_count("groups", narrowing->groups, out);

@@ -12,6 +12,8 @@ enum {
     HANDOVERS_PER_MILLE = 800, /* Runs with faults during handovers, among those with moves. */
     /* The limit on values exceeds the largest written value by at least this. */
     LIMITS_VALUE_ROOM = 300,
+    LIMITS_REQUEST_SIZE_MAX = 13000,
+    COLLECTIONS_CHAOS_US_MAX = 16000000,
 };
 
 /* Kinds that may not happen although they were drawn: they need luck or another fault. A torn
@@ -137,7 +139,8 @@ static void draw_limits(struct sim_options *options)
     limits->value_size_max = (uint32_t)draw(prng, least, small ? least + 200 : 8192);
     least = limits->key_size_max + limits->value_size_max + WIRE_REQUEST_HEADER_SIZE +
             WIRE_OP_HEADER_SIZE;
-    limits->request_size_max = (uint32_t)draw(prng, least, small ? least + 100 : 13000);
+    limits->request_size_max =
+        (uint32_t)draw(prng, least, small ? least + 100 : LIMITS_REQUEST_SIZE_MAX);
     options->node.records_bytes_max = chance(prng, 200) ? draw(prng, 2000, 200000) : 4 << 20;
     options->node.request_time_max_ms =
         chance(prng, 500) ? draw(prng, options->request_timeout_ms / 2, 10000) : 60000;
@@ -206,6 +209,29 @@ void sim_options_draw_recovery(struct sim_options *options)
     options->wrong_clock_node = 0;
     options->wall_error_ms_max = 50;
     options->rate_min = options->rate_max = 1000;
+}
+
+void sim_options_draw_collections(struct sim_options *options)
+{
+    enum { TINY_PAGES_WORK_MAX = 2 << 20 }; /* Up to this limit, shards make pages of 128 bytes. */
+    struct base_prng drawn = base_prng_seeded(options->seed ^ UINT64_C(0x7061676573));
+    if (chance(&drawn, 900)) {
+        options->page_size = (uint32_t)draw(&drawn, 64, 256);
+        if (options->node.work_max == 0)
+            options->node.work_max = TINY_PAGES_WORK_MAX >> draw(&drawn, 0, 6);
+    }
+    /* A commit has all pages that it changes, so small requests would refuse most transactions. */
+    if (chance(&drawn, 850))
+        options->limits.request_size_max = LIMITS_REQUEST_SIZE_MAX;
+    /* Few collections are in use at a time. With few vnodes, moves meet them. */
+    if (chance(&drawn, 400))
+        options->faults |= UINT64_C(1) << SIM_FAULT_moves;
+    options->vnode_bits = (uint32_t)draw(&drawn, 3, 4);
+    /* A tree needs many commands to grow, and each fault holds clients up. */
+    options->think_us_mean /= 8;
+    options->fault_us_mean *= draw(&drawn, 1, 3);
+    while (options->chaos_us > COLLECTIONS_CHAOS_US_MAX)
+        options->chaos_us /= 2;
 }
 
 /* In some runs with wrong clocks only one clock is wrong, by more than the run lasts. The others
@@ -294,20 +320,20 @@ void sim_options_print(const struct sim_options *o, FILE *out)
             (unsigned long long)o->fault_us_mean, (unsigned long long)o->think_us_mean,
             (unsigned long long)o->chaos_us, o->rate_min, o->rate_max,
             (unsigned long long)o->wall_error_ms_max, o->wrong_clock_node, o->busy);
-    fprintf(out,
-            " reads=%u kinds=%u/%u/%u/%u/%u hot=%u inflight=%u output_pause=%u router_message=%u"
-            " sector=%u segment=%llu batch=%u log_size_max=%llu flush_bytes=%llu keys=%u value=%u"
-            " timeout_ms=%u silence_ms=%u lease_ms=%u heartbeat=%u election=%u retransmit=%u "
-            "window=%u/%zu"
-            " cache=%zu message=%zu reads_max=%u apply=%zu credit=%u read_batches=%u greeting=%u"
-            " move_chunk=%zu work=%llu\n",
-            o->read_share, o->kinds[0], o->kinds[1], o->kinds[2], o->kinds[3], o->kinds[4],
-            o->hot_share, o->inflight_max, o->output_pause, o->router_message_max, o->sector_size,
-            (unsigned long long)o->segment_size, o->batch_size_max,
-            (unsigned long long)n->log_size_max, (unsigned long long)n->flush_bytes, o->keys,
-            o->value_size_max, o->request_timeout_ms, o->silence_ms, o->lease_ms,
-            t->heartbeat_interval_ms, t->election_timeout_ms, t->retransmit_timeout_ms,
-            t->window_entries_max, t->window_bytes_max, t->cache_bytes_max, t->message_bytes_max,
-            t->reads_max, n->apply_bytes_max, n->credit, n->read_batches_max,
-            n->greeting_timeout_ms, n->move_chunk_bytes, (unsigned long long)n->work_max);
+    fprintf(
+        out,
+        " reads=%u kinds=%u/%u/%u/%u/%u hot=%u inflight=%u output_pause=%u router_message=%u"
+        " sector=%u segment=%llu batch=%u log_size_max=%llu flush_bytes=%llu keys=%u value=%u"
+        " timeout_ms=%u silence_ms=%u lease_ms=%u heartbeat=%u election=%u retransmit=%u "
+        "window=%u/%zu"
+        " cache=%zu message=%zu reads_max=%u apply=%zu credit=%u read_batches=%u greeting=%u"
+        " move_chunk=%zu work=%llu page=%u\n",
+        o->read_share, o->kinds[0], o->kinds[1], o->kinds[2], o->kinds[3], o->kinds[4],
+        o->hot_share, o->inflight_max, o->output_pause, o->router_message_max, o->sector_size,
+        (unsigned long long)o->segment_size, o->batch_size_max, (unsigned long long)n->log_size_max,
+        (unsigned long long)n->flush_bytes, o->keys, o->value_size_max, o->request_timeout_ms,
+        o->silence_ms, o->lease_ms, t->heartbeat_interval_ms, t->election_timeout_ms,
+        t->retransmit_timeout_ms, t->window_entries_max, t->window_bytes_max, t->cache_bytes_max,
+        t->message_bytes_max, t->reads_max, n->apply_bytes_max, n->credit, n->read_batches_max,
+        n->greeting_timeout_ms, n->move_chunk_bytes, (unsigned long long)n->work_max, o->page_size);
 }

@@ -85,6 +85,7 @@ struct sim_options {
     uint32_t inflight_max;       /* Operations under way in one router. */
     uint32_t output_pause;       /* Unread bytes of replies after which a router starts no more. */
     uint32_t router_message_max; /* Bytes of one REQUEST message with several requests. */
+    uint32_t page_size;          /* Of the collections that routers begin. 0: as in production. */
     uint32_t request_timeout_ms;
     uint32_t silence_ms; /* When a leader is silent for so long, routers ask who leads. */
 
@@ -98,6 +99,8 @@ void sim_options_draw(struct sim_options *options, uint64_t seed);
 void sim_options_draw_repairs(struct sim_options *options, bool always);
 /* Changes the drawn options into those of a run with --recover. */
 void sim_options_draw_recovery(struct sim_options *options);
+/* The same for --collections. */
+void sim_options_draw_collections(struct sim_options *options);
 void sim_options_print(const struct sim_options *options, FILE *out);
 
 #endif /* TORC_TESTS_SIM_OPTIONS_H */

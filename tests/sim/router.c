@@ -61,6 +61,7 @@ static struct router *whole_new(struct sim *sim, const struct sim_router *router
         .atomic_keys_max = WIRE_OPS_MAX - 1,
         .transaction_size_max = 256 << 20,
         .script_memory_max = 256 << 20,
+        .page_size = sim->options.page_size,
         .databases = JOBS_DATABASES,
         /* Without a clock for scripts, the time that one waits for shards counts as its own. */
         .script_time_max_ms = UINT32_MAX,
@@ -71,11 +72,14 @@ static struct router *whole_new(struct sim *sim, const struct sim_router *router
     return router_new(sim->allocator, &config, sim->now_us);
 }
 
-/* The first router is a whole one, so that every run has transactions. So is a third of the others. */
+/* The first router is a whole one, so that every run has transactions. So is a third of the others,
+ * or most of them with --collections. */
 static bool is_whole(const struct sim *sim, uint32_t index)
 {
     struct base_prng drawn = base_prng_seeded(sim->options.seed ^ UINT64_C(0x646F6F72));
-    return index == 0 || base_prng_chance(&drawn, 1, 3);
+    bool is_likely = sim->options.narrowing.collections;
+    return index == 0 ||
+           (is_likely ? base_prng_chance(&drawn, 5, 6) : base_prng_chance(&drawn, 1, 3));
 }
 
 /* Half of the programs have the C library. The rest use a courier directly, which also tells versions

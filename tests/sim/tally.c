@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { TALLY_SMOKE_SEEDS = 200, TALLY_BATCH_SEEDS = 1000 };
+enum { TALLY_COLLECTIONS_SEEDS = 40, TALLY_SMOKE_SEEDS = 200, TALLY_BATCH_SEEDS = 1000 };
 
 /* In the lines of a report. */
 static const char *const figure_names[SIM_FIGURE_COUNT] = {"operations", "reads", "writes",
@@ -65,6 +65,9 @@ void sim_tally_add(struct sim_tally *tally, const struct sim_tally *other)
 static bool is_missing(const struct sim_tally *tally, uint32_t row)
 {
     uint32_t need = rows[row].need;
+    if (tally->coverage.families_judged > 0)
+        return need == SIM_COLLECTIONS && counters(tally)[row] == 0 &&
+               tally->seeds >= TALLY_COLLECTIONS_SEEDS;
     if (((need & SIM_OF_RECOVER) != 0) != (tally->coverage.losses > 0))
         return false;
     if (((need & SIM_OF_PAXOS) != 0 && tally->consensus != SIM_PAXOS) ||

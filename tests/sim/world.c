@@ -379,6 +379,11 @@ uint64_t sim_run(struct sim *sim)
     run_faults(sim);
     faults_heal(sim);
     reach_rest(sim);
+    if (sim->options.narrowing.collections) {
+        jobs_run_collections(sim);
+        check_garbage_goes(sim);
+        reach_rest(sim);
+    }
     jobs_ask_final(sim);
     reach_rest(sim);
     sim->coverage->nodes_left += moves_map(sim)->former_node_count;

@@ -14,6 +14,7 @@ static const struct workload {
     {"model", model_begin},  {"swaps", swaps_begin},  {"expiring", expiring_begin},
 };
 static const struct workload journal = {"journal", journal_begin};
+static const struct workload types = {"types", types_begin}, queues = {"queues", queues_begin};
 enum { WORKLOAD_COUNT = sizeof(workloads) / sizeof(workloads[0]) };
 
 void jobs_init(struct sim *sim)
@@ -21,7 +22,13 @@ void jobs_init(struct sim *sim)
     sim->jobs = base_alloc_zero(sim->allocator, sizeof(*sim->jobs));
     sim->jobs->share = (uint32_t)sim_draw(sim, 100, sim->options.groups == 1 ? 150 : 700);
     sim->jobs->favourite = (uint32_t)sim_draw(sim, 0, WORKLOAD_COUNT - 1);
+    sim->jobs->words = base_builder_empty(sim->allocator);
     lists_init(sim);
+    if (!sim->options.narrowing.collections)
+        return;
+    sim->jobs->share = 800;
+    types_init(sim);
+    queues_init(sim);
 }
 
 void jobs_fini(struct sim *sim)
@@ -29,6 +36,11 @@ void jobs_fini(struct sim *sim)
     struct sim_jobs *jobs = sim->jobs;
     lists_fini(sim);
     journal_fini(sim);
+    if (sim->options.narrowing.collections) {
+        types_fini(sim);
+        queues_fini(sim);
+    }
+    base_builder_fini(&jobs->words);
     base_array_free(sim->allocator, jobs->hot.returned, &jobs->hot.capacity, sizeof(bool));
     base_array_free(sim->allocator, jobs->swaps.sides, &jobs->swaps.capacity, sizeof(uint8_t));
     base_array_free(sim->allocator, jobs->expiring.spans, &jobs->expiring.capacity,
@@ -57,12 +69,21 @@ bool job_rushes(const struct job *job)
     return is_rush(job->sim) && job->sim->jobs->rush == job->workload && job->is_last;
 }
 
-bool job_has_databases(const struct job *job)
+static bool has_level(const struct job *job, uint32_t level)
 {
     const struct router_map *map =
         router_courier_map(sim_router_courier(&job->sim->routers[job->client->router]));
-    return job->client->stream->accepted && map != NULL &&
-           map->feature_level >= CLUSTER_LEVEL_DATABASES;
+    return job->client->stream->accepted && map != NULL && map->feature_level >= level;
+}
+
+bool job_has_databases(const struct job *job)
+{
+    return has_level(job, CLUSTER_LEVEL_DATABASES);
+}
+
+bool job_has_collections(const struct job *job)
+{
+    return has_level(job, CLUSTER_LEVEL_COLLECTIONS);
 }
 
 static struct job *job_new(struct sim *sim, struct sim_client *client, uint32_t place,
@@ -92,6 +113,8 @@ bool jobs_ask(struct sim *sim, struct sim_client *client)
             workload = sim->jobs->rush;
         else if (only_journal || (recover_is_wanted(sim) && sim_chance(sim, 200)))
             workload = &journal;
+        else if (sim->options.narrowing.collections && sim_chance(sim, 900))
+            workload = sim_chance(sim, 650) ? &types : &queues;
         rushes = false; /* That workload may have nothing to send. */
         struct job *job = job_new(sim, client, i, workload->checker);
         job->workload = workload;
@@ -102,6 +125,38 @@ bool jobs_ask(struct sim *sim, struct sim_client *client)
         i++;
     }
     return true;
+}
+
+void jobs_await(struct sim *sim, const struct sim_client *client)
+{
+    enum { STEP_US = 10000, AWAIT_US_MAX = 300000000 };
+    for (uint64_t until_us = sim->now_us + AWAIT_US_MAX; client->in_flight > 0;) {
+        if (sim->now_us > until_us)
+            sim_fail(sim, "liveness", "the jobs of client %u do not end at rest",
+                     client->index + 1);
+        sim_run_until(sim, sim->now_us + STEP_US);
+    }
+}
+
+void jobs_run_collections(struct sim *sim)
+{
+    struct sim_client *first = &sim->clients[0]; /* It has a connection, as in jobs_ask_final. */
+    struct job *jobs[SIM_CLIENTS_MAX];
+    uint32_t count = 0;
+    if (!job_has_collections(job_new(sim, first, 0, "types")))
+        return;
+    types_final(job_new(sim, first, 0, "types"));
+    jobs_await(sim, first);
+    queues_final(job_new(sim, first, 0, "queues"));
+    jobs_await(sim, first);
+    for (uint32_t i = 0; i < sim->options.clients; i++) {
+        jobs[count] = job_new(sim, &sim->clients[i], 0, "wakes");
+        count +=
+            sim->clients[i].stream->state == SIM_STREAM_OPEN && job_has_collections(jobs[count]);
+    }
+    /* While the records of requests fill their memory, a group takes no pop. */
+    if (sim->options.node.records_bytes_max >= 1 << 20)
+        wakes_run(jobs, count);
 }
 
 void jobs_ask_final(struct sim *sim)
@@ -119,4 +174,8 @@ void jobs_check(struct sim *sim)
 {
     lists_check(sim);
     journal_check(sim);
+    if (!sim->options.narrowing.collections)
+        return;
+    types_check(sim);
+    queues_check(sim);
 }

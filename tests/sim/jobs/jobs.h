@@ -24,6 +24,8 @@ void jobs_init(struct sim *sim);
 void jobs_fini(struct sim *sim);
 /* Sends a pipeline of jobs for an idle client. Returns false if it sends none this time. */
 bool jobs_ask(struct sim *sim, struct sim_client *client);
+/* At rest, with --collections: reads all collections, and lets clients wait for pushes. Time passes. */
+void jobs_run_collections(struct sim *sim);
 /* Begins the jobs that must succeed once the cluster is at rest. */
 void jobs_ask_final(struct sim *sim);
 /* During the final jobs this may kill the router. Its reservation must then end by itself. */

@@ -2,12 +2,13 @@
 #ifndef TORC_TESTS_SIM_JOBS_JOBS_INT_H
 #define TORC_TESTS_SIM_JOBS_JOBS_INT_H
 
+#include "base/builder.h"
 #include "tests/sim/jobs/jobs.h"
 #include "tests/sim/sim.h"
 
 enum {
     JOBS_PIPELINE_MAX = 4,
-    JOB_TEXT_SIZE = 512,
+    JOB_TEXT_SIZE = 1152,
     JOB_REPLIES_MAX = 16,
     JOB_VALUES_MAX = 24,
     JOB_VALUE_SIZE = 48,
@@ -25,6 +26,8 @@ enum job_flags {
     JOB_EXEC = 4,  /* Inside MULTI. No other step of a job that watches keys is. */
     /* As a script that declares no key. Its router cannot keep it apart from others on its keys. */
     JOB_UNDECLARED = 8,
+    JOB_WORDS = 16,  /* The results may be many, and go to job_words. */
+    JOB_BLOCKS = 32, /* It has a blocking command, which scripts may not call. */
 };
 
 struct lists_access {
@@ -62,7 +65,7 @@ struct job {
     void (*then)(struct job *job);
     uint8_t roles[JOB_REPLIES_MAX];
     uint32_t reply_count, replies_heard;
-    bool is_transaction, spans_groups;
+    bool is_transaction, spans_groups, takes_words;
     enum history_outcome outcome; /* FAILED also if a watched key has changed. */
     /* The results without their arrays, as texts. Nil is the empty text. */
     char values[JOB_VALUES_MAX][JOB_VALUE_SIZE];
@@ -98,6 +101,14 @@ struct job {
             uint32_t key, count;
             uint64_t asked_us;
         } journal;
+        struct {
+            uint32_t family, step;
+            uint32_t key,
+                keys; /* The key of the last command, and a bit for each of the step's keys. */
+        } types;
+        struct {
+            uint32_t queue, item;
+        } queues;
     };
 };
 
@@ -107,6 +118,10 @@ struct sim_jobs {
     uint32_t favourite;          /* This workload gets half of the jobs, so that they meet. */
     const struct workload *rush; /* All jobs are of this workload until that time. */
     uint64_t rush_end_us;
+    struct base_builder words; /* See job_words. */
+
+    struct sim_types *types; /* Only runs with --collections have these two. */
+    struct sim_queues *queues;
 
     struct sim_lists {
         struct history_graph *graph;
@@ -161,6 +176,9 @@ void job_rush(struct job *job, uint64_t us);
 bool job_rushes(const struct job *job);
 /* Returns true if the job's router knows that the cluster has databases and reservations. */
 bool job_has_databases(const struct job *job);
+bool job_has_collections(const struct job *job);
+/* At rest: lets time pass until the client has ended its jobs. */
+void jobs_await(struct sim *sim, const struct sim_client *client);
 
 /* ---- step.c ---- */
 
@@ -172,6 +190,9 @@ void job_send(struct job *job, unsigned flags, void (*then)(struct job *job));
 /* Both fail the run if the reply lacks this value. Nil counts as 0. */
 const char *job_text(const struct job *job, uint32_t index);
 int64_t job_number(const struct job *job, uint32_t index);
+/* Returns the results of a step with JOB_WORDS, each with a blank behind it, until the next step ends. Nil is
+ * left out, and an error is its first word. */
+const char *job_words(const struct job *job);
 /* Fails the run with a sentence, the step and its results. */
 __attribute__((format(printf, 2, 3))) _Noreturn void job_fail(const struct job *job,
                                                               const char *format, ...);
@@ -185,12 +206,16 @@ bool hot_begin(struct job *job);
 bool journal_begin(struct job *job);
 bool lists_begin(struct job *job);
 bool model_begin(struct job *job);
+bool queues_begin(struct job *job);
 bool skew_begin(struct job *job);
 bool swaps_begin(struct job *job);
+bool types_begin(struct job *job);
 
 void bank_final(struct job *job);
 void hot_final(struct job *job);
 void lists_final(struct job *job);
+void queues_final(struct job *job);
+void types_final(struct job *job);
 
 /* Returns true if the limit on requests allows SWAPDB. */
 bool swaps_fit(const struct sim_options *options);
@@ -201,5 +226,15 @@ void journal_fini(struct sim *sim);
 void lists_init(struct sim *sim);
 void lists_fini(struct sim *sim);
 void lists_check(struct sim *sim);
+
+void types_init(struct sim *sim);
+void types_fini(struct sim *sim);
+void types_check(struct sim *sim);
+
+void queues_init(struct sim *sim);
+void queues_fini(struct sim *sim);
+void queues_check(struct sim *sim);
+/* The last of the jobs pushes, and some others wait for that. Each has an idle client of its own. */
+void wakes_run(struct job *const *jobs, uint32_t count);
 
 #endif /* TORC_TESTS_SIM_JOBS_JOBS_INT_H */

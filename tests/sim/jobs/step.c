@@ -141,6 +141,10 @@ static void body_write(struct job *job, unsigned flags)
                    (is_free && !job->watches && sim_chance(sim, several ? 550 : 250));
     bool by_script = job->script != NULL || (flags & JOB_UNDECLARED) != 0 ||
                      (several && !by_exec) || (is_free && sim_chance(sim, 300));
+    if ((flags & JOB_BLOCKS) != 0) {
+        by_exec |= by_script;
+        by_script = false;
+    }
     enum role role = by_exec ? ROLE_STATUS : ROLE_RESULT;
     if (by_exec)
         command_write(job, "MULTI", ROLE_STATUS);
@@ -160,6 +164,7 @@ static void body_write(struct job *job, unsigned flags)
 void job_send(struct job *job, unsigned flags, void (*then)(struct job *job))
 {
     job->then = then;
+    job->takes_words = (flags & JOB_WORDS) != 0;
     job->reply_count = job->replies_heard = job->value_count = 0;
     if (job->database != 0)
         select_write(job, job->database);
@@ -178,12 +183,22 @@ void job_send(struct job *job, unsigned flags, void (*then)(struct job *job))
 
 /* ---- Results ---- */
 
+const char *job_words(const struct job *job)
+{
+    struct base_builder *words = &job->sim->jobs->words;
+    *base_builder_grow(words, 1) = '\0';
+    words->size--;
+    return (const char *)words->data;
+}
+
 static const char *results_text(const struct job *job)
 {
     static char text[JOB_VALUES_MAX * (JOB_VALUE_SIZE + 3)];
     text[0] = '\0';
     for (size_t i = 0, at = 0; i < job->value_count; i++)
         at += (size_t)snprintf(text + at, sizeof(text) - at, " '%s'", job->values[i]);
+    if (job->takes_words)
+        snprintf(text, sizeof(text), " %s", job_words(job));
     return job->outcome == HISTORY_OK       ? text
            : job->outcome == HISTORY_FAILED ? " nothing done"
                                             : " unknown";
@@ -225,6 +240,27 @@ static _Noreturn void reply_fail(const struct job *job, const struct resp_reply 
              (const char *)reply->bytes.data, job->replies_heard, job->sent);
 }
 
+static bool says(const struct resp_reply *reply, const char *text)
+{
+    return reply->type == '-' && resp_begins(reply->bytes, text);
+}
+
+static void word_take(struct job *job, const struct resp_reply *reply)
+{
+    struct base_builder *words = &job->sim->jobs->words;
+    struct base_bytes word = reply->bytes;
+    if (reply->type == '-' && !says(reply, "WRONGTYPE ") && !says(reply, "NOGROUP ") &&
+        !says(reply, "BUSYGROUP ") && !says(reply, "ERR no such key") &&
+        !says(reply, "ERR index out of range"))
+        reply_fail(job, reply);
+    if (reply->type == '-')
+        word.size = (size_t)((const uint8_t *)memchr(word.data, ' ', word.size) - word.data);
+    if (reply->type == ':')
+        base_builder_format(words, "%lld ", (long long)reply->number);
+    else if (!reply->nil)
+        base_builder_format(words, "%.*s ", (int)word.size, (const char *)word.data);
+}
+
 static void values_take(struct job *job, const struct resp_reply *reply)
 {
     struct base_bytes rest = reply->bytes;
@@ -234,6 +270,10 @@ static void values_take(struct job *job, const struct resp_reply *reply)
             values_take(job, &element);
             rest = base_bytes_of(rest.data + size, rest.size - size);
         }
+        return;
+    }
+    if (job->takes_words) {
+        word_take(job, reply);
         return;
     }
     if (job->value_count == JOB_VALUES_MAX || rest.size >= JOB_VALUE_SIZE ||
@@ -247,15 +287,11 @@ static void values_take(struct job *job, const struct resp_reply *reply)
                  reply->nil ? "" : (const char *)rest.data);
 }
 
-static bool says(const struct resp_reply *reply, const char *text)
-{
-    return reply->type == '-' && resp_begins(reply->bytes, text);
-}
-
 static bool says_nothing_done(const struct job *job, const struct resp_reply *reply)
 {
     if (says(reply, "ERR refused: the transaction is too large"))
-        return job->sim->options.limits.request_size_max < STEP_REQUEST_SIZE_MAX;
+        return job->takes_words ||
+               job->sim->options.limits.request_size_max < STEP_REQUEST_SIZE_MAX;
     if (says(reply, "ERR command is too large"))
         return job->sim->options.inflight_max < STEP_COMMAND_KEYS_MAX;
     return says(reply, "TIMEOUT ") || says(reply, "MISCONF ") ||
@@ -266,10 +302,12 @@ static void result_take(struct job *job, const struct resp_reply *reply)
 {
     if (says(reply, "UNKNOWN ")) {
         job->outcome = HISTORY_UNKNOWN;
-    } else if (says_nothing_done(job, reply) || (reply->type == '*' && reply->nil)) {
+    } else if (says_nothing_done(job, reply) ||
+               (reply->type == '*' && reply->nil && !job->takes_words)) {
         job->outcome = HISTORY_FAILED;
     } else {
         job->outcome = HISTORY_OK;
+        job->sim->jobs->words.size = 0;
         values_take(job, reply);
     }
 }

@@ -88,8 +88,10 @@ static uint64_t trim_run(struct collection *stream, const struct trim *trim)
         count = collection_entries(stream, trim->least, COLLECTION_ID_MAX).first;
     if (trim->is_rough && limit != 0 && count > limit)
         count = limit;
-    if (trim->is_rough && count < total)
-        count -= count % block_count(stream);
+    if (trim->is_rough && count < total) { /* The blocks begin at the first entry ever added. */
+        uint64_t rest = (collection_stream_get(stream).added - total + count) % block_count(stream);
+        count -= rest < count ? rest : count;
+    }
     collection_tree_remove(collection_first_tree(stream), 0, count);
     return count;
 }

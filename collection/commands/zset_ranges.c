@@ -48,8 +48,25 @@ static bool bounds_read(struct collection_run *run, struct query *query, size_t 
            bound_read(run, query->by, word + !swaps, &query->high);
 }
 
-/* Returns the number of members below the bound, or up to it if `includes`. Names have an order only
- * among members with one score, so the score of the first member stands for all. */
+/* Returns the number of members below the name. A range of names is meant for members with one score, and
+ * then one search finds the rank. Redis also serves members whose names rise with their scores. So the
+ * members with higher scores than the first are bisected. */
+static uint64_t name_rank(struct collection *set, double first_score, struct base_bytes name)
+{
+    struct collection_element member;
+    uint64_t rank = collection_element_rank(set, first_score, name), end = collection_count(set);
+    if (!collection_element_at(set, rank, &member) || member.score == first_score)
+        return rank;
+    while (rank < end && collection_element_at(set, (rank + end) / 2, &member)) {
+        if (base_bytes_compare(member.name, name) < 0)
+            rank = (rank + end) / 2 + 1;
+        else
+            end = (rank + end) / 2;
+    }
+    return rank;
+}
+
+/* Returns the number of members below the bound, or up to it if `includes`. */
 static uint64_t bound_rank(struct collection_run *run, struct collection *set, enum by by,
                            const struct bound *bound, bool includes)
 {
@@ -63,7 +80,7 @@ static uint64_t bound_rank(struct collection_run *run, struct collection *set, e
     base_builder_append(&name, bound->name);
     if (includes) /* No name lies between a name and the same with a zero byte. */
         *base_builder_grow(&name, 1) = 0;
-    uint64_t rank = collection_element_rank(set, first.score, base_builder_bytes(&name));
+    uint64_t rank = name_rank(set, first.score, base_builder_bytes(&name));
     base_builder_fini(&name);
     return rank;
 }

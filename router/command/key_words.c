@@ -26,8 +26,9 @@ struct router_key_words router_keys_counted_later(const struct base_bytes *args,
 
 struct router_key_words router_keys_stored(const struct base_bytes *args, size_t arg_count)
 {
+    size_t count = counted(args, arg_count, 2).count;
     return (struct router_key_words){
-        .first = 1, .count = 1 + counted(args, arg_count, 2).count, .step = 1, .gap = 1};
+        .first = 1, .count = count == 0 ? 0 : 1 + count, .step = 1, .gap = 1};
 }
 
 /* These two pass over the options as the commands do, so a value that looks like an option is none. */

@@ -194,7 +194,8 @@ static const struct router_command *find_with_keys(struct router_local *local)
         router_command_find_words(table, args, arg_count, unknown);
     if (command == NULL)
         router_local_fail(local, "ERR Invalid command specified");
-    else if (command->first_key == 0 && command->script == ROUTER_NO_SCRIPT)
+    else if (command->first_key == 0 && command->keys_of == NULL &&
+             command->script == ROUTER_NO_SCRIPT)
         router_local_fail(local, "ERR The command has no key arguments");
     else if (!router_command_arity_fits(command, arg_count))
         router_local_fail(local, "ERR Invalid number of arguments specified for command");
@@ -211,6 +212,10 @@ static void reply_keys(struct router_local *local, bool with_access)
     if (command == NULL)
         return;
     struct router_key_words keys = router_command_keys(command, args, arg_count);
+    if (keys.count == 0 && command->script == ROUTER_NO_SCRIPT) {
+        router_local_fail(local, "ERR Invalid arguments specified for command");
+        return;
+    }
     router_reply_array(local->out, keys.count);
     for (size_t i = 0; i < keys.count; i++) {
         struct base_bytes key = args[router_key_word(keys, i)];

@@ -94,7 +94,7 @@ static void compare_keys(struct peer *torc, struct peer *redis)
         int size = snprintf(line, sizeof(line), "COMMAND GETKEYSANDFLAGS %s", command->name);
         char *bar = strchr(line, '|');
         int words = bar == NULL ? 1 : 2, least = abs(command->arity);
-        if (command->first_key == 0)
+        if (command->first_key == 0 && command->keys_of == NULL)
             continue;
         if (bar != NULL)
             *bar = ' ';

@@ -7,7 +7,7 @@
  *
  * A lane has a few keys and a few connections of its own. Lanes run at the same time, but the
  * connections of a lane take turns, so each command has exactly one right reply. Each epoch begins
- * without keys.
+ * without keys, and gives the lane a theme: strings, or one type and size of collections.
  */
 #include <math.h>
 #include <stdio.h>
@@ -28,8 +28,8 @@ enum {
     PIPELINE_MAX = 24,
     QUEUED_MAX = 8,
     LOG_MAX = CONNECTIONS + ROUNDS * (PIPELINE_MAX + 3 /* WATCH, MULTI, EXEC */) + 1 /* RESET */ +
-              GRAMMAR_DATABASES * (1 + 2 * GRAMMAR_KEYS),
-    ENCODED_MAX = 4 * GRAMMAR_TEXT_MAX + 64 * GRAMMAR_WORDS_MAX,
+              GRAMMAR_FILLED_KEYS + GRAMMAR_DATABASES * (1 + 3 * GRAMMAR_KEYS),
+    ENCODED_MAX = 1 << 20,
     SHOWN_MAX = 20, /* The test ends after this number of reported differences. */
     SHOWN_OF_COMMAND_MAX = 2,
     INLINE_PERCENT = 15,
@@ -64,7 +64,7 @@ struct queue {
 };
 
 struct lane {
-    unsigned number;
+    struct grammar_theme theme;
     struct base_prng prng;
     struct redis_peer torc[CONNECTIONS], redis[CONNECTIONS];
     struct entry log[LOG_MAX]; /* Commands of this epoch, in the order in which they were sent. */
@@ -142,9 +142,10 @@ static size_t encode(const struct entry *entry, char out[ENCODED_MAX])
 {
     const struct grammar_command *command = &entry->command;
     size_t size = 0, before = entry->caller != NULL ? CALLER_WORDS : 0;
+    size_t count = before + grammar_word_count(command);
     if (!entry->inlined)
-        size = (size_t)snprintf(out, 16, "*%zu\r\n", before + command->count);
-    for (size_t i = 0; i < before + command->count; i++) {
+        size = (size_t)snprintf(out, 16, "*%zu\r\n", count);
+    for (size_t i = 0; i < count; i++) {
         struct base_bytes word = i < before ? base_bytes_text(entry->caller->words[i])
                                             : grammar_word(command, i - before);
         if (entry->inlined) {
@@ -170,9 +171,13 @@ static void show(const struct entry *entry)
     static char text[ENCODED_MAX];
     struct entry shown = *entry;
     shown.inlined = true;
+    if (shown.command.series.word_count > 2)
+        shown.command.series.word_count = 2;
     size_t size = encode(&shown, text);
-    printf("  %u%s> %.*s\n", entry->connection, entry->inlined ? " inline" : "", (int)size - 3,
-           text);
+    printf("  %u%s> %.*s", entry->connection, entry->inlined ? " inline" : "", (int)size - 3, text);
+    if (entry->command.series.word_count > 2)
+        printf(" ... (%zu words)", grammar_word_count(&entry->command));
+    printf("\n");
 }
 
 static void show_reply(const char *whose, struct base_bytes reply)
@@ -184,9 +189,10 @@ static void show_reply(const char *whose, struct base_bytes reply)
 
 /* ---- A lane ---- */
 
-static void send_both(struct lane *lane, const struct entry *entry)
+static void send_both(struct lane *lane, struct entry *entry)
 {
     static char text[ENCODED_MAX];
+    entry->inlined &= entry->command.series.word_count == 0; /* The line would be too long. */
     struct base_bytes bytes = base_bytes_of(text, encode(entry, text));
     redis_send(&lane->torc[entry->connection], bytes);
     redis_send(&lane->redis[entry->connection], bytes);
@@ -219,7 +225,7 @@ static void reset_lane(struct lane *lane, bool redial, bool alone)
     for (unsigned i = 0; i < CONNECTIONS; i++)
         send_unchecked(lane, i, "RESET\r\n");
     for (unsigned i = 0; i < GRAMMAR_KEYS; i++) {
-        grammar_key(key, lane->number, i);
+        grammar_key(key, lane->theme.lane, i);
         size += (size_t)snprintf(line + size, sizeof(line) - size, " %s", key);
     }
     snprintf(line + size, sizeof(line) - size, "\r\n");
@@ -250,7 +256,7 @@ static void send_random(struct lane *lane, unsigned connection, uint64_t count, 
 {
     for (uint64_t i = 0; i < count && !lane->over; i++) {
         struct entry *entry = add_entry(lane, connection);
-        grammar_make(&entry->command, &lane->prng, lane->number, alone);
+        grammar_make(&entry->command, &lane->prng, &lane->theme, alone);
         lane->over = entry->command.grammar->reply == GRAMMAR_CLOSES;
         if (!lane->over && base_prng_chance(&lane->prng, SCRIPT_PERCENT, 100))
             entry->caller =
@@ -266,7 +272,7 @@ static void send_words(struct lane *lane, unsigned connection, const char *name,
         return;
     struct entry *entry = add_entry(lane, connection);
     entry->command.grammar = grammar_of(name);
-    entry->command.count = entry->command.used = 0;
+    entry->command.count = entry->command.used = entry->command.series.word_count = 0;
     grammar_add(&entry->command, base_bytes_text(name));
     if (word != NULL)
         grammar_add(&entry->command, base_bytes_text(word));
@@ -280,7 +286,7 @@ static void send_pipeline(struct lane *lane, bool alone)
     struct base_prng *prng = &lane->prng;
     unsigned connection = (unsigned)base_prng_range(prng, 0, CONNECTIONS - 1);
     char key[24];
-    grammar_key(key, lane->number, (unsigned)base_prng_range(prng, 0, GRAMMAR_KEYS - 1));
+    grammar_key(key, lane->theme.lane, (unsigned)base_prng_range(prng, 0, GRAMMAR_KEYS - 1));
     if (base_prng_chance(prng, 1, 8))
         send_words(lane, connection, "watch", key);
     send_random(lane, connection, base_prng_range(prng, 1, PIPELINE_MAX - QUEUED_MAX), alone);
@@ -300,6 +306,15 @@ static void send_protocols(struct lane *lane)
     }
 }
 
+static void fill_keys(struct lane *lane)
+{
+    for (unsigned i = 0; i < GRAMMAR_FILLED_KEYS && lane->theme.group != NULL; i++) {
+        struct entry *entry = add_entry(lane, 0);
+        grammar_make_fill(&entry->command, &lane->prng, &lane->theme, i);
+        send_both(lane, entry);
+    }
+}
+
 /* Reads the value and the time to live of every key. */
 static void read_all_keys(struct lane *lane)
 {
@@ -308,9 +323,14 @@ static void read_all_keys(struct lane *lane)
         send_words(lane, 0, "select", (char[]){(char)('0' + database), '\0'});
         for (unsigned i = 0; i < GRAMMAR_KEYS; i++) {
             char key[24];
-            grammar_key(key, lane->number, i);
+            grammar_key(key, lane->theme.lane, i);
             send_words(lane, 0, "get", key);
             send_words(lane, 0, "pttl", key);
+            if (lane->over || lane->theme.group == NULL)
+                continue;
+            struct entry *entry = add_entry(lane, 0);
+            grammar_make_read(&entry->command, &lane->prng, &lane->theme, i);
+            send_both(lane, entry);
         }
     }
 }
@@ -376,6 +396,16 @@ static enum outcome compare_exec(const struct entry *exec, const struct queue *q
     return outcome;
 }
 
+/* Whether one server has aborted the transaction, after a command that the other may count as no change. */
+static bool is_watch_difference(const struct lane *lane, const struct entry *exec,
+                                struct base_bytes torc, struct base_bytes redis)
+{
+    bool may_differ = false;
+    for (const struct entry *before = lane->log; before < exec; before++)
+        may_differ |= known_watch_differs(before->command.grammar);
+    return may_differ && known_is_nil(torc) != known_is_nil(redis);
+}
+
 static enum outcome compare(struct lane *lane, const struct entry *entry,
                             struct base_bytes *ret_torc, struct base_bytes *ret_redis)
 {
@@ -388,6 +418,8 @@ static enum outcome compare(struct lane *lane, const struct entry *entry,
         queue->count = 0;
     if (is_queued(*ret_redis))
         queue->entries[queue->count++] = entry;
+    if (is_command(entry, "exec") && is_watch_difference(lane, entry, *ret_torc, *ret_redis))
+        return EXPLAINED;
     return is_command(entry, "exec") ? compare_exec(entry, queue, *ret_torc, *ret_redis)
                                      : compare_replies(entry, *ret_torc, *ret_redis);
 }
@@ -444,7 +476,7 @@ static void report(struct lane *lane, const struct entry *entry, struct base_byt
                    struct base_bytes redis, uint64_t epoch, bool alone)
 {
     printf("difference %u, seed %llu, epoch %llu, lane %u:\n", ++differences,
-           (unsigned long long)seed, (unsigned long long)epoch, lane->number);
+           (unsigned long long)seed, (unsigned long long)epoch, lane->theme.lane);
     show(entry);
     show_reply("torc: ", torc);
     show_reply("redis:", redis);
@@ -496,12 +528,15 @@ static void run_epoch(uint64_t epoch, unsigned lane_count, bool alone)
     for (unsigned i = 0; i < lane_count; i++) {
         struct lane *lane = &lanes[i];
         reset_lane(lane, lane->over, alone);
-        lane->number = i;
         lane->prng = base_prng_seeded(seed * 1000003 + epoch * LANES + i);
+        lane->theme = grammar_theme(&lane->prng, i);
         lane->count = lane->compared = 0;
         lane->over = false;
         send_protocols(lane);
+        fill_keys(lane);
     }
+    for (unsigned i = 0; i < lane_count; i++)
+        compare_sent(&lanes[i], epoch, alone);
     for (unsigned round = 0; round <= ROUNDS; round++) {
         for (unsigned i = 0; i < lane_count; i++) {
             if (round == ROUNDS)
@@ -631,6 +666,9 @@ int main(int argc, char **argv)
     for (unsigned i = 0; i < LANES; i++)
         dial(&lanes[i]);
     check_known(&lanes[0]);
+    /* Redis notices the timeout of a blocked client only at its next tick. */
+    redis_send(&lanes[0].redis[0], base_bytes_text("CONFIG SET hz 500\r\n"));
+    redis_reply(&lanes[0].redis[0]);
     for (uint64_t epoch = 0; commands_done < wanted; epoch++) {
         run_epoch(2 * epoch, LANES, false);
         run_epoch(2 * epoch + 1, 1, true);

@@ -96,6 +96,8 @@ cc_library(
     testonly = True,
     srcs = [
         "grammar.c",
+        "grammar_elements.c",
+        "grammar_elements.h",
         "grammar_table.c",
         "grammar_table.h",
         "known.c",
@@ -107,6 +109,7 @@ cc_library(
     linkopts = ["-lm"],
     deps = [
         ":cluster",
+        ":redis",
         "//base",
         "//router/command",
         "//router/dispatch",

@@ -6,6 +6,7 @@
 #include "base/builder.h"
 #include "router/command/key/dump.h"
 #include "tests/cluster/lib/cluster.h"
+#include "tests/cluster/lib/grammar_elements.h"
 #include "tests/cluster/lib/grammar_table.h"
 #include "router/dispatch/commands.h"
 
@@ -14,12 +15,38 @@ enum { LONG_SIZE = 1300, HUNDREDTHS = 100 };
 struct maker {
     struct grammar_command *command;
     struct base_prng *prng;
-    unsigned lane;
+    int key;           /* The one that %k stands for. -1: any. */
     bool makes_errors; /* Some arguments are replaced by wrong words. */
 };
 
+/* For each type of collection, the commands that fill a key and that read all of it. */
+static const struct type {
+    const char *group, *fill, *fill_words, *read, *read_words;
+} types[] = {
+    {"hash", "hset", "%k %H", "hgetall", "%k"},
+    {"list", "rpush", "%k %E", "lrange", "%k 0 -1"},
+    {"set", "sadd", "%k %E", "smembers", "%k"},
+    {"sorted-set", "zadd", "%k %Z", "zrange", "%k 0 -1 WITHSCORES"},
+    {"stream", "eval", "1 %k %C %e", "xinfo|stream", "%k FULL COUNT 0"},
+};
+
+/* Half of the entries become pending. */
+static const char stream_fill[] =
+    "local k, n = KEYS[1], tonumber(ARGV[1]) "
+    "for i = 1, n do redis.call('xadd', k, i, 'f', ARGV[2]:sub(1, 200)) end "
+    "redis.call('xgroup', 'create', k, 'g', 0) "
+    "return #redis.call('xreadgroup', 'group', 'g', 'u', 'count', math.ceil(n / 2), 'streams', k, "
+    "'>')";
+
+size_t grammar_word_count(const struct grammar_command *command)
+{
+    return command->count + command->series.word_count;
+}
+
 struct base_bytes grammar_word(const struct grammar_command *command, size_t i)
 {
+    if (i >= command->count)
+        return grammar_series_word(command, i - command->count);
     return base_bytes_of(command->text + command->begins[i], command->sizes[i]);
 }
 
@@ -209,7 +236,10 @@ static void add_dump(struct maker *maker)
 static void add_key(struct maker *maker)
 {
     char key[24];
-    grammar_key(key, maker->lane, (unsigned)pick(maker, GRAMMAR_KEYS));
+    const struct grammar_theme *theme = &maker->command->theme;
+    unsigned count = theme->group != NULL && chance(maker, 70) ? GRAMMAR_FILLED_KEYS : GRAMMAR_KEYS;
+    grammar_key(key, theme->lane,
+                maker->key >= 0 ? (unsigned)maker->key : (unsigned)pick(maker, count));
     add_text(maker, key);
 }
 
@@ -244,10 +274,14 @@ static void add_script(struct maker *maker)
 
 static void add_class(struct maker *maker, char class)
 {
-    if (maker->makes_errors && class != 'k' && class != 'd' && class != 'p' && chance(maker, 20)) {
+    bool stays_right =
+        strchr("kdpw", class) != NULL || (class == 'z' && maker->command->theme.has_one_score);
+    if (maker->makes_errors && !stays_right && chance(maker, 20)) {
         add_text(maker, PICK(maker, wrong_words));
         return;
     }
+    if (grammar_elements_add(maker->command, maker->prng, class))
+        return;
     switch (class) {
     case 'k':
         add_key(maker);
@@ -408,40 +442,96 @@ const char *grammar_missing(void)
     return NULL;
 }
 
-/* Draws commands on keys and databases ten times as often as the others. */
-static const struct grammar *random_grammar(struct base_prng *prng, bool alone)
+static bool is_collection_group(const char *group)
+{
+    for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
+        if (strcmp(types[i].group, group) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* Returns how often a row is drawn, in hundredths. About three quarters of all commands are on the type of
+ * the theme. A set would bring the score 1 into sorted sets. */
+static unsigned weight_of(const struct grammar *grammar, const struct grammar_theme *theme)
+{
+    const char *group =
+        router_command_find_full(&router_commands, base_bytes_text(grammar->name))->group;
+    if (theme->group != NULL && strcmp(theme->group, group) == 0)
+        return HUNDREDTHS;
+    if (is_collection_group(group))
+        return theme->has_one_score && strcmp(group, "set") == 0 ? 0 : theme->group == NULL ? 6 : 1;
+    bool keys = strncmp(grammar->words, "%k", 2) == 0 || strstr(grammar->words, "{%k") != NULL ||
+                strncmp(grammar->words, "%l", 2) == 0 || strcmp(grammar->words, "%n") == 0;
+    if (theme->group != NULL)
+        return strcmp(group, "generic") == 0 ? 20 : keys ? 3 : 1;
+    return keys || grammar->use == GRAMMAR_ALONE ? HUNDREDTHS : 10;
+}
+
+static const struct grammar *random_grammar(struct base_prng *prng,
+                                            const struct grammar_theme *theme, bool alone)
 {
     size_t count;
     const struct grammar *table = grammar_table(&count);
     for (;;) {
         const struct grammar *grammar = &table[base_prng_range(prng, 0, count - 1)];
-        bool keys = strncmp(grammar->words, "%k", 2) == 0 ||
-                    strstr(grammar->words, "{%k") != NULL ||
-                    strncmp(grammar->words, "%l", 2) == 0 || strcmp(grammar->words, "%n") == 0;
         if (grammar->use == GRAMMAR_NEVER || (grammar->use == GRAMMAR_ALONE && !alone))
             continue;
-        if (keys || grammar->use == GRAMMAR_ALONE || base_prng_chance(prng, 1, 10))
+        if (base_prng_chance(prng, weight_of(grammar, theme), HUNDREDTHS))
             return grammar;
     }
 }
 
-void grammar_make(struct grammar_command *command, struct base_prng *prng, unsigned lane,
-                  bool alone)
+/* Adds the one or two words of the row's name. */
+static void begin(struct maker *maker, const struct grammar *grammar,
+                  const struct grammar_theme *theme)
 {
-    struct maker maker = {.command = command, .prng = prng, .lane = lane};
-    const struct grammar *grammar = random_grammar(prng, alone);
+    struct grammar_command *command = maker->command;
     const char *bar = strchr(grammar->name, '|');
     command->grammar = grammar;
-    command->count = command->used = 0;
+    command->theme = *theme;
+    command->count = command->used = command->series.word_count = 0;
     if (bar == NULL) {
-        add_text(&maker, grammar->name);
+        add_text(maker, grammar->name);
     } else {
         grammar_add(command, base_bytes_of(grammar->name, (size_t)(bar - grammar->name)));
-        add_text(&maker, bar + 1);
+        add_text(maker, bar + 1);
     }
+}
+
+void grammar_make(struct grammar_command *command, struct base_prng *prng,
+                  const struct grammar_theme *theme, bool alone)
+{
+    struct maker maker = {.command = command, .prng = prng, .key = -1};
+    const struct grammar *grammar = random_grammar(prng, theme, alone);
+    begin(&maker, grammar, theme);
     size_t fixed = command->count;
     maker.makes_errors = grammar->use != GRAMMAR_EXACT && chance(&maker, 20);
     expand(&maker, grammar->words, grammar->words + strlen(grammar->words));
-    if (grammar->use != GRAMMAR_EXACT && chance(&maker, 4))
+    if (grammar->use != GRAMMAR_EXACT && command->series.word_count == 0 && chance(&maker, 4))
         change_words(&maker, fixed);
+}
+
+static void typed_make(struct maker *maker, const struct grammar_theme *theme, bool fills)
+{
+    const struct type *type = types;
+    while (strcmp(type->group, theme->group) != 0)
+        type++;
+    const char *words = fills ? type->fill_words : type->read_words;
+    begin(maker, grammar_of(fills ? type->fill : type->read), theme);
+    if (fills && strcmp(type->fill, "eval") == 0)
+        add_text(maker, stream_fill);
+    expand(maker, words, words + strlen(words));
+}
+
+void grammar_make_fill(struct grammar_command *command, struct base_prng *prng,
+                       const struct grammar_theme *theme, unsigned key)
+{
+    typed_make(&(struct maker){command, prng, .key = (int)key}, theme, true /* fills */);
+}
+
+void grammar_make_read(struct grammar_command *command, struct base_prng *prng,
+                       const struct grammar_theme *theme, unsigned key)
+{
+    typed_make(&(struct maker){command, prng, .key = (int)key}, theme, false /* fills */);
 }

@@ -8,6 +8,10 @@
  *   %s %m seconds, milliseconds from now  %S %M the same as Unix times
  *   %t %x type and offset of BITFIELD     %d payload of RESTORE
  *   %n database       %l Lua script
+ *   %e element        %z score            %c %a bound of scores, of names
+ *   %q position       %h count            %C the count of the theme
+ *   %y stream id      %Y bound of ids     %N id of a new entry      %w pattern of SORT
+ *   %E %H %Z a series of elements, of fields with values, of scores with members; it comes last
  *   {A|B} one of them   ?{A|B} none or one   *{A|B} none to three   +{A|B} one to four
  */
 #define TIMES        "EX %s|PX %m|EXAT %S|PXAT %M"
@@ -17,6 +21,27 @@
 #define SERVER       "a server's own state, in which router and Redis differ in every field"
 #define USERS        "needs users, with which tests/cluster/users/beside_redis.py compares it"
 #define SUBSCRIBES   "several replies to one command, which compare_test.c compares"
+
+#define ELEMENTS     "{%e|+{%e}|+{%e}|+{%e}|+{%e}|%E}"
+#define POSITIONS    "{%q %q|%h %q|%h -1|0 -2|%r %r}"
+#define END          "{LEFT|RIGHT|left|right|LEFT|RIGHT|FOO}"
+#define COUNTED_KEYS "{1 %k|2 %k %k|2 %k %k|3 %k %k %k|{0|9|abc|2} %k}"
+#define GROUP        "{g|g|g|h}"
+#define RANGE        "{" POSITIONS "|%c %c BYSCORE|%a %a BYLEX} ?{REV} ?{LIMIT %h %h|LIMIT 0 -1}"
+#define WEIGHTED_KEYS                                                                              \
+    "{" COUNTED_KEYS                                                                               \
+    "|2 %k %k WEIGHTS %c %z|3 %k %k %k WEIGHTS -1 0.1 %h} ?{AGGREGATE {SUM|MIN|max|FOO}}"
+/* No command may wait for ever. */
+#define TIMEOUT "{0.001|0.001|0.002|1e-3|-1|abc}"
+/* Only a scan that takes one step has the same elements in both servers. */
+#define SCAN_WORDS                                                                                 \
+    "%k {0|0|0|abc} COUNT 100000 ?{MATCH *1*|MATCH m?|MATCH %p|COUNT 0|TYPE set|MATCH}"
+/* With ~, the servers agree only if all entries go, or none. */
+#define TRIM                                                                                       \
+    "{MAXLEN %C|MAXLEN = %q|MINID %y|MINID = %y|MAXLEN ~ 0|MAXLEN ~ 9999 LIMIT %h|MAXLEN 9 LIMIT " \
+    "1}"
+/* The order of equal weights is not defined with ALPHA. */
+#define SORT_WORDS "?{ALPHA|ALPHA|BY %w} *{DESC|ASC|LIMIT %h %h|GET #|GET %w}"
 
 static const struct grammar grammars[] = {
     {"acl", "?{FOO|%v}", GRAMMAR_SAME, GRAMMAR_EXACT},
@@ -49,6 +74,15 @@ static const struct grammar grammars[] = {
     {"bitop", "{AND|OR|XOR|NOT|xor|FOO} %k +{%k}", GRAMMAR_SAME, GRAMMAR_ANY},
     {"bitpos", "%k %b ?{%r|%r %r|%r %r BYTE|%r %r BIT|%r %r FOO|%r %r BIT BIT}", GRAMMAR_SAME,
      GRAMMAR_ANY},
+    {"blmove", "%k %k " END " " END " " TIMEOUT, GRAMMAR_SAME, GRAMMAR_EXACT},
+    {"blmpop", TIMEOUT " " COUNTED_KEYS " " END " ?{COUNT %h}", GRAMMAR_SAME, GRAMMAR_EXACT},
+    {"blpop", "+{%k} " TIMEOUT, GRAMMAR_SAME, GRAMMAR_EXACT},
+    {"brpop", "+{%k} " TIMEOUT, GRAMMAR_SAME, GRAMMAR_EXACT},
+    {"brpoplpush", "%k %k " TIMEOUT, GRAMMAR_SAME, GRAMMAR_EXACT},
+    {"bzmpop", TIMEOUT " " COUNTED_KEYS " {MIN|MAX|max|FOO} ?{COUNT %h}", GRAMMAR_SAME,
+     GRAMMAR_EXACT},
+    {"bzpopmax", "+{%k} " TIMEOUT, GRAMMAR_SAME, GRAMMAR_EXACT},
+    {"bzpopmin", "+{%k} " TIMEOUT, GRAMMAR_SAME, GRAMMAR_EXACT},
     {"client", "?{FOO|%v}", GRAMMAR_SAME, GRAMMAR_EXACT},
     {"client|caching", "{YES|NO|FOO|%v}", GRAMMAR_SAME, GRAMMAR_ANY},
     {"client|getname", "", GRAMMAR_SAME, GRAMMAR_ANY},
@@ -126,10 +160,26 @@ static const struct grammar grammars[] = {
      GRAMMAR_SAME, GRAMMAR_ANY},
     {"getrange", "%k %r %r", GRAMMAR_SAME, GRAMMAR_ANY},
     {"getset", "%k %v", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"hdel", "%k " ELEMENTS, GRAMMAR_SAME, GRAMMAR_ANY},
     {"hello",
      "?{2|3|3|4|1|abc|%i|2 SETNAME %v|3 SETNAME %v|3 AUTH default %v|3 AUTH foo bar|3 AUTH foo|"
      "2 FOO|3 SETNAME|3 AUTH default x SETNAME %v|3 SETNAME a SETNAME %v|2 SETNAME %v FOO}",
      GRAMMAR_ERRORS, GRAMMAR_ANY},
+    {"hexists", "%k %e", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"hget", "%k %e", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"hgetall", "%k", GRAMMAR_UNORDERED, GRAMMAR_ANY},
+    {"hincrby", "%k %e %i", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"hincrbyfloat", "%k %e %f", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"hkeys", "%k", GRAMMAR_UNORDERED, GRAMMAR_ANY},
+    {"hlen", "%k", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"hmget", "%k " ELEMENTS, GRAMMAR_SAME, GRAMMAR_ANY},
+    {"hmset", "%k {+{%e %e}|+{%e %v}|+{%e %i}|%H}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"hrandfield", "%k ?{%h|%h WITHVALUES|%h FOO|%i WITHVALUES x}", GRAMMAR_UNORDERED, GRAMMAR_ANY},
+    {"hscan", SCAN_WORDS, GRAMMAR_UNORDERED, GRAMMAR_ANY},
+    {"hset", "%k {+{%e %e}|+{%e %v}|+{%e %i}|%H}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"hsetnx", "%k %e %v", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"hstrlen", "%k %e", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"hvals", "%k", GRAMMAR_UNORDERED, GRAMMAR_ANY},
     {"incr", "%k", GRAMMAR_SAME, GRAMMAR_ANY},
     {"incrby", "%k %i", GRAMMAR_SAME, GRAMMAR_ANY},
     {"incrbyfloat", "%k %f", GRAMMAR_SAME, GRAMMAR_ANY},
@@ -146,6 +196,19 @@ static const struct grammar grammars[] = {
     {"latency|reset", "%v", GRAMMAR_SAME, GRAMMAR_ANY},
     {"lcs", "%k %k *{LEN|IDX|IDX|WITHMATCHLEN|MINMATCHLEN %r|MINMATCHLEN|FOO}", GRAMMAR_SAME,
      GRAMMAR_ANY},
+    {"lindex", "%k {%q|%r}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"linsert", "%k {BEFORE|AFTER|after|FOO} %e %e", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"llen", "%k", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"lmove", "%k %k " END " " END, GRAMMAR_SAME, GRAMMAR_ANY},
+    {"lmpop", COUNTED_KEYS " " END " ?{COUNT %h|COUNT 1 COUNT 2|COUNT}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"lpop", "%k ?{%h}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"lpos", "%k %e *{RANK %h|RANK -1|COUNT %h|MAXLEN %q|COUNT 0|RANK}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"lpush", "%k " ELEMENTS, GRAMMAR_SAME, GRAMMAR_ANY},
+    {"lpushx", "%k " ELEMENTS, GRAMMAR_SAME, GRAMMAR_ANY},
+    {"lrange", "%k " POSITIONS, GRAMMAR_SAME, GRAMMAR_ANY},
+    {"lrem", "%k %h %e", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"lset", "%k {%q|%r} %e", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"ltrim", "%k " POSITIONS, GRAMMAR_SAME, GRAMMAR_ANY},
     {"memory", "?{FOO|%v}", GRAMMAR_SAME, GRAMMAR_EXACT},
     {"memory|doctor", "", GRAMMAR_ERRORS, GRAMMAR_ANY},
     {"memory|help", "", GRAMMAR_ERRORS, GRAMMAR_ANY},
@@ -192,17 +255,25 @@ static const struct grammar grammars[] = {
     {"restore", "%k %m %d *{REPLACE|REPLACE|replace|IDLETIME %r|FREQ %r|IDLETIME|FOO}",
      GRAMMAR_SAME, GRAMMAR_ANY},
     {"role", SERVER, GRAMMAR_SAME, GRAMMAR_NEVER},
+    {"rpop", "%k ?{%h}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"rpoplpush", "%k %k", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"rpush", "%k " ELEMENTS, GRAMMAR_SAME, GRAMMAR_ANY},
+    {"rpushx", "%k " ELEMENTS, GRAMMAR_SAME, GRAMMAR_ANY},
+    {"sadd", "%k " ELEMENTS, GRAMMAR_SAME, GRAMMAR_ANY},
     {"save", SERVER, GRAMMAR_SAME, GRAMMAR_NEVER},
     {"scan",
      "{0|0|0|00|abc|1x|18446744073709551616|} COUNT 1000 *{MATCH %p|TYPE string|TYPE list|TYPE "
      "foo|COUNT 0|COUNT abc|FOO|MATCH}",
      GRAMMAR_UNORDERED, GRAMMAR_ALONE},
+    {"scard", "%k", GRAMMAR_SAME, GRAMMAR_ANY},
     {"script", "?{FOO|%v}", GRAMMAR_SAME, GRAMMAR_EXACT},
     {"script|exists", "+" SHA, GRAMMAR_SAME, GRAMMAR_ALONE},
     {"script|flush", "?{ASYNC|sync|FOO}", GRAMMAR_SAME, GRAMMAR_ALONE},
     {"script|help", "", GRAMMAR_ERRORS, GRAMMAR_ANY},
     {"script|kill", "", GRAMMAR_SAME, GRAMMAR_ALONE},
     {"script|load", "{return(ARGV)|return(KEYS)|%l}", GRAMMAR_SAME, GRAMMAR_ALONE},
+    {"sdiff", "+{%k}", GRAMMAR_UNORDERED, GRAMMAR_ANY},
+    {"sdiffstore", "%k +{%k}", GRAMMAR_SAME, GRAMMAR_ANY},
     {"select", "%n", GRAMMAR_SAME, GRAMMAR_ANY},
     {"set", "%k %v *{NX|XX|GET|GET|KEEPTTL|" TIMES "|xx get|FOO|EX|get " TIMES "}", GRAMMAR_SAME,
      GRAMMAR_ANY},
@@ -211,15 +282,31 @@ static const struct grammar grammars[] = {
     {"setnx", "%k %v", GRAMMAR_SAME, GRAMMAR_ANY},
     {"setrange", "%k %o %v", GRAMMAR_SAME, GRAMMAR_ANY},
     {"shutdown", SERVER, GRAMMAR_SAME, GRAMMAR_NEVER},
+    {"sinter", "+{%k}", GRAMMAR_UNORDERED, GRAMMAR_ANY},
+    {"sintercard", COUNTED_KEYS " ?{LIMIT %h|LIMIT|WITHSCORES}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"sinterstore", "%k +{%k}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"sismember", "%k %e", GRAMMAR_SAME, GRAMMAR_ANY},
     {"slaveof", "NO ONE", GRAMMAR_SAME, GRAMMAR_EXACT},
     {"slowlog", "?{FOO|%v}", GRAMMAR_SAME, GRAMMAR_EXACT},
     {"slowlog|get", "?{-2|abc|-1|0|5}", GRAMMAR_ERRORS, GRAMMAR_ANY},
     {"slowlog|help", "", GRAMMAR_ERRORS, GRAMMAR_ANY},
     {"slowlog|len", "", GRAMMAR_ERRORS, GRAMMAR_ANY},
     {"slowlog|reset", "", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"smembers", "%k", GRAMMAR_UNORDERED, GRAMMAR_ANY},
+    {"smismember", "%k " ELEMENTS, GRAMMAR_SAME, GRAMMAR_ANY},
+    {"smove", "%k %k %e", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"sort", "%k {" SORT_WORDS "|" SORT_WORDS " STORE %k|BY nosort ?{DESC|LIMIT %h %h} STORE %k}",
+     GRAMMAR_SAME, GRAMMAR_ANY},
+    {"sort_ro", "%k " SORT_WORDS, GRAMMAR_SAME, GRAMMAR_ANY},
+    {"spop", "%k ?{%h}", GRAMMAR_UNORDERED, GRAMMAR_ANY},
+    {"srandmember", "%k ?{%h}", GRAMMAR_UNORDERED, GRAMMAR_ANY},
+    {"srem", "%k " ELEMENTS, GRAMMAR_SAME, GRAMMAR_ANY},
+    {"sscan", SCAN_WORDS, GRAMMAR_UNORDERED, GRAMMAR_ANY},
     {"strlen", "%k", GRAMMAR_SAME, GRAMMAR_ANY},
     {"subscribe", SUBSCRIBES, GRAMMAR_SAME, GRAMMAR_NEVER},
     {"substr", "%k %r %r", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"sunion", "+{%k}", GRAMMAR_UNORDERED, GRAMMAR_ANY},
+    {"sunionstore", "%k +{%k}", GRAMMAR_SAME, GRAMMAR_ANY},
     {"swapdb", "%n %n", GRAMMAR_SAME, GRAMMAR_ALONE},
     {"sync", SERVER, GRAMMAR_SAME, GRAMMAR_NEVER},
     {"time", "", GRAMMAR_ERRORS, GRAMMAR_ANY},
@@ -231,6 +318,80 @@ static const struct grammar grammars[] = {
     {"unwatch", "", GRAMMAR_SAME, GRAMMAR_ANY},
     {"wait", "{abc 0|0 -1|0 abc|-1 0}", GRAMMAR_SAME, GRAMMAR_EXACT},
     {"watch", "+{%k}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"xack", "%k " GROUP " +{%y}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"xadd", "%k ?{NOMKSTREAM|" TRIM "|nomkstream " TRIM "} {%N|%N|%N|%y} +{%e %v}", GRAMMAR_SAME,
+     GRAMMAR_ANY},
+    {"xautoclaim", "%k " GROUP " {u|v|w} {0|0|1000000|abc} {-|%Y} *{COUNT %h|JUSTID}", GRAMMAR_SAME,
+     GRAMMAR_ANY},
+    {"xclaim",
+     "%k " GROUP " {u|v|w} {0|0|1000000|abc} +{%y} *{FORCE|JUSTID|IDLE 5000000|TIME "
+     "1000|RETRYCOUNT %h|LASTID %y|IDLE abc}",
+     GRAMMAR_SAME, GRAMMAR_ANY},
+    {"xdel", "%k +{%y}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"xgroup", "?{FOO|%v}", GRAMMAR_SAME, GRAMMAR_EXACT},
+    {"xgroup|create", "%k " GROUP " {$|0|%y} *{MKSTREAM|ENTRIESREAD %h}", GRAMMAR_SAME,
+     GRAMMAR_ANY},
+    {"xgroup|createconsumer", "%k " GROUP " {u|v|w}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"xgroup|delconsumer", "%k " GROUP " {u|v|w}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"xgroup|destroy", "%k {g|h|h|h}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"xgroup|help", "", GRAMMAR_ERRORS, GRAMMAR_ANY},
+    {"xgroup|setid", "%k " GROUP " {$|0|%y|-|+} ?{ENTRIESREAD %h}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"xinfo", "?{FOO|%v}", GRAMMAR_SAME, GRAMMAR_EXACT},
+    {"xinfo|consumers", "%k " GROUP, GRAMMAR_STREAM, GRAMMAR_ANY},
+    {"xinfo|groups", "%k", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"xinfo|help", "", GRAMMAR_ERRORS, GRAMMAR_ANY},
+    {"xinfo|stream", "%k ?{FULL|FULL COUNT %h|FOO}", GRAMMAR_STREAM, GRAMMAR_ANY},
+    {"xlen", "%k", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"xpending", "%k " GROUP " ?{?{IDLE 0|IDLE 1000000} {-|%Y} {+|%Y} %h ?{u|v}}", GRAMMAR_STREAM,
+     GRAMMAR_ANY},
+    {"xrange", "%k {-|%Y} {+|%Y} ?{COUNT %h}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"xread",
+     "*{COUNT %h|COUNT %h|BLOCK 1|BLOCK -1|NOACK} STREAMS {%k %y|%k $|%k %k %y %y|%k %k %y $|%k >}",
+     GRAMMAR_SAME, GRAMMAR_ANY},
+    {"xreadgroup",
+     "GROUP " GROUP " {u|v|w} ?{COUNT %h|COUNT %h NOACK|COUNT 2 BLOCK 1} STREAMS {%k >|%k >|%k "
+     "%y|%k %k > >|%k %k 0 >|%k $}",
+     GRAMMAR_SAME, GRAMMAR_ANY},
+    {"xrevrange", "%k {+|%Y} {-|%Y} ?{COUNT %h}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"xsetid", "%k %y *{ENTRIESADDED %q|ENTRIESADDED 5000|MAXDELETEDID %y}", GRAMMAR_SAME,
+     GRAMMAR_ANY},
+    {"xtrim", "%k {" TRIM "|" TRIM "|LIMIT %h|MAXLEN 1 MINID 1}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"zadd", "%k ?{NX|XX|GT|LT|CH|INCR|CH *{NX|XX|GT|LT|incr}} {%z %e|+{%z %e}|+{%z %e}|%Z}",
+     GRAMMAR_SAME, GRAMMAR_ANY},
+    {"zcard", "%k", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"zcount", "%k %c %c", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"zdiff", COUNTED_KEYS " ?{WITHSCORES|WITHSCORES|WEIGHTS 1}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"zdiffstore", "%k " COUNTED_KEYS, GRAMMAR_SAME, GRAMMAR_ANY},
+    {"zincrby", "%k %z %e", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"zinter", WEIGHTED_KEYS " ?{WITHSCORES}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"zintercard", COUNTED_KEYS " ?{LIMIT %h|LIMIT|WITHSCORES}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"zinterstore", "%k " WEIGHTED_KEYS, GRAMMAR_SAME, GRAMMAR_ANY},
+    {"zlexcount", "%k %a %a", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"zmpop", COUNTED_KEYS " {MIN|MAX|max|FOO} ?{COUNT %h|COUNT}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"zmscore", "%k " ELEMENTS, GRAMMAR_SAME, GRAMMAR_ANY},
+    {"zpopmax", "%k ?{%h}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"zpopmin", "%k ?{%h}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"zrandmember", "%k ?{%h|%h WITHSCORES|%h FOO}", GRAMMAR_UNORDERED, GRAMMAR_ANY},
+    {"zrange", "%k " RANGE " ?{WITHSCORES}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"zrangebylex", "%k %a %a ?{LIMIT %h %h|LIMIT %q %r|WITHSCORES}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"zrangebyscore", "%k %c %c *{WITHSCORES|LIMIT %h %h|WITHSCORES|LIMIT %q %r|REV}", GRAMMAR_SAME,
+     GRAMMAR_ANY},
+    {"zrangestore", "%k %k " RANGE, GRAMMAR_SAME, GRAMMAR_ANY},
+    {"zrank", "%k %e", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"zrem", "%k " ELEMENTS, GRAMMAR_SAME, GRAMMAR_ANY},
+    {"zremrangebylex", "%k %a %a", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"zremrangebyrank", "%k " POSITIONS, GRAMMAR_SAME, GRAMMAR_ANY},
+    {"zremrangebyscore", "%k %c %c", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"zrevrange", "%k " POSITIONS " ?{WITHSCORES|WITHSCORES|REV|LIMIT 0 1}", GRAMMAR_SAME,
+     GRAMMAR_ANY},
+    {"zrevrangebylex", "%k %a %a ?{LIMIT %h %h|LIMIT %q %r|WITHSCORES}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"zrevrangebyscore", "%k %c %c *{WITHSCORES|LIMIT %h %h|WITHSCORES|LIMIT %q %r|REV}",
+     GRAMMAR_SAME, GRAMMAR_ANY},
+    {"zrevrank", "%k %e", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"zscan", SCAN_WORDS, GRAMMAR_UNORDERED, GRAMMAR_ANY},
+    {"zscore", "%k %e", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"zunion", WEIGHTED_KEYS " ?{WITHSCORES}", GRAMMAR_SAME, GRAMMAR_ANY},
+    {"zunionstore", "%k " WEIGHTED_KEYS, GRAMMAR_SAME, GRAMMAR_ANY},
 };
 
 const struct grammar *grammar_table(size_t *ret_count)

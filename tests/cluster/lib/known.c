@@ -6,9 +6,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { PREFIX_SIZE = 6144, LINES_MAX = 256, SECONDS_APART_MAX = 5 };
+#include "tests/cluster/lib/redis.h"
+
+enum { PREFIX_SIZE = 6144, LINES_MAX = 1 << 16, SECONDS_APART_MAX = 5 };
 
 #define YEAR_2527_MS 17e12
+#define CLOCK_ID     "$15\r\n*-?\r\n" /* A stream id with the present time. */
 
 static const struct known knowns[] = {
     {"*", "-ERR invalid expire time in*", "*", YEAR_2527_MS, false, "SET k v PXAT 100000000000000"},
@@ -17,8 +20,8 @@ static const struct known knowns[] = {
     {"getex", "-ERR *", "[$_]*", 0, true, "GETEX nope EX abc"},
     {"restore", "+OK*", "-ERR DUMP payload version*", 0, true,
      "RESTORE k 0 \"\\x00\\x05hello\\x0b\\x00\\x0a\\xadb\\x05\\x98\\xab\\xc9\\x83\""},
-    {"incrbyfloat", "~", "~", 0, false, "SET k 200\nINCRBYFLOAT k 5.6"},
-    {"incrbyfloat", "-ERR value is not a valid float*", "$*", 0, false, "INCRBYFLOAT nope 0x1p3"},
+    {"*incrbyfloat", "~", "~", 0, false, "SET k 200\nINCRBYFLOAT k 5.6"},
+    {"*incrbyfloat", "-ERR * float*", "$*", 0, false, "INCRBYFLOAT nope 0x1p3"},
     {"incrbyfloat", "-ERR increment would *", "-ERR value is not a valid float*", 0, true,
      "SET k abc\nINCRBYFLOAT k inf"},
     {"incrbyfloat", "-ERR value is not a valid float*", "-ERR increment would *", 0, true,
@@ -40,6 +43,22 @@ static const struct known knowns[] = {
     {"client|setinfo", "*", "-ERR *", 0, true, "CLIENT SETINFO LIB-NAME x"},
     {"client|tracking", "-ERR CLIENT TRACKING is not supp*", "*", 0, false, "CLIENT TRACKING ON"},
     {"wait", ":1*", ":0*", 0, true, "WAIT 0 0"},
+    {"bit[cp]*", "-ERR *", "-WRONGTYPE *", 0, true, "SADD k 1\nBITCOUNT k abc 1"},
+    {"getex", "-ERR *", "-WRONGTYPE *", 0, true, "SADD k 1\nGETEX k EX abc"},
+    {"incrbyfloat", "-ERR *", "-WRONGTYPE *", 0, true, "SADD k 1\nINCRBYFLOAT k abc"},
+    {"lcs", "-ERR *", "-ERR The specified keys must *", 0, true, "SADD k 1\nLCS k k FOO"},
+    {"?rand*", "#", "#", 0, true, "SADD k 1 2 3 4 5 6 7 8 9\nSRANDMEMBER k"},
+    {"spop", "#", "#", 0, false, "SADD k 1 2 3 4 5 6 7 8 9\nSPOP k"},
+    {"xadd", CLOCK_ID, CLOCK_ID, 0, false, "XADD k * f v"},
+    /* The patterns end at a zero byte, with which the payload of a string begins. */
+    {"dump", "$*\r\n?*", "$*\r\n?*", 0, true, "RPUSH k 1\nDUMP k"},
+    /* Redis refuses a weight that is out of range, and at times fails for that of an earlier command. */
+    {"sort*", "*", "-ERR One or more scores *", 0, false, "RPUSH k 1e400\nSORT k"},
+    /* These are only witnesses, for without_minus_zero and known_watch_differs. */
+    {"zincrby", "$1\r\n0\r\n", "$2\r\n-0\r\n", 0, true, "ZINCRBY k -0 a"},
+    {"watch", "[*]0*", "[*]-1*", 0, false, "RPUSH k a\nWATCH k\nLTRIM k 0 -1\nMULTI\nEXEC"},
+    {"watch", "[*]-1*", "[*]0*", 0, false,
+     "XADD k 1 f v\nWATCH k\nXGROUP CREATE k g 0\nMULTI\nEXEC"},
 };
 
 const struct known *known_table(size_t *ret_count)
@@ -78,10 +97,35 @@ static long long integer_of(struct base_bytes reply)
     return reply.data[0] == ':' ? strtoll((const char *)reply.data + 1, NULL, 10) : -1;
 }
 
+bool known_is_nil(struct base_bytes reply)
+{
+    return reply.data[0] == '_' || (reply.size > 1 && reply.data[1] == '-');
+}
+
+static bool same_count(struct base_bytes torc, struct base_bytes redis)
+{
+    if (torc.data[0] != redis.data[0] || torc.data[0] == '-' || known_is_nil(torc) ||
+        known_is_nil(redis))
+        return false;
+    return torc.data[0] == '$' || strtol((const char *)torc.data + 1, NULL, 10) ==
+                                      strtol((const char *)redis.data + 1, NULL, 10);
+}
+
+bool known_watch_differs(const struct grammar *grammar)
+{
+    static const char *const names[] = {"ltrim", "xgroup*", "xreadgroup",
+                                        "xack",  "x*claim", "xsetid"};
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        if (fnmatch(names[i], grammar->name, 0) == 0)
+            return true;
+    }
+    return false;
+}
+
 bool known_explains(const struct known *known, const char *name, double number_max,
                     struct base_bytes torc, struct base_bytes redis)
 {
-    if (strcmp(known->command, "*") != 0 && strcmp(known->command, name) != 0)
+    if (name != known->command && fnmatch(known->command, name, 0) != 0)
         return false;
     if (number_max < known->number_min)
         return false;
@@ -89,6 +133,8 @@ bool known_explains(const struct known *known, const char *name, double number_m
         return known_nearly(torc, redis, 0);
     if (strcmp(known->torc, "<") == 0)
         return integer_of(torc) < integer_of(redis);
+    if (strcmp(known->torc, "#") == 0)
+        return same_count(torc, redis);
     return matches(known->torc, torc) && matches(known->redis, redis);
 }
 
@@ -160,13 +206,59 @@ static bool same_time(const char *name, struct base_bytes torc, struct base_byte
     return a >= 0 && b >= 0 && llabs(a - b) <= apart_max;
 }
 
-static bool is_nil(struct base_bytes reply)
+/* Removes the first line from `rest`, and returns it. */
+static struct base_bytes line_take(struct base_bytes *rest)
 {
-    return reply.data[0] == '_' || (reply.size > 1 && reply.data[1] == '-');
+    const uint8_t *end = memchr(rest->data, '\n', rest->size);
+    struct base_bytes line =
+        base_bytes_of(rest->data, end == NULL ? rest->size : (size_t)(end - rest->data) + 1);
+    *rest = base_bytes_of(rest->data + line.size, rest->size - line.size);
+    return line;
+}
+
+/* A time follows its name, or stands before the number of deliveries. */
+static bool same_but_times(struct base_bytes torc, struct base_bytes redis)
+{
+    struct base_bytes before = base_bytes_text("");
+    while (torc.size > 0 && redis.size > 0) {
+        struct base_bytes a = line_take(&torc), b = line_take(&redis);
+        if (!base_bytes_equal(a, b) && !matches("radix-tree-*", before)) {
+            bool is_time = matches("idle\r\n", before) || matches("seen-time\r\n", before) ||
+                           (redis.size > 0 && redis.data[0] == ':');
+            if (!is_time || !same_time("p", a, b))
+                return false;
+        }
+        before = b;
+    }
+    return torc.size == redis.size;
+}
+
+/* Copies a reply, with 0 for each score -0. */
+static struct base_bytes without_minus_zero(struct base_bytes reply, uint8_t *copy)
+{
+    size_t size = 0;
+    while (reply.size > 0) {
+        struct base_bytes line = line_take(&reply);
+        if (base_bytes_equal(line, base_bytes_text(",-0\r\n"))) {
+            line = base_bytes_text(",0\r\n");
+        } else if (base_bytes_equal(line, base_bytes_text("$2\r\n")) &&
+                   memcmp(reply.data, "-0", 2) == 0) {
+            (void)line_take(&reply);
+            line = base_bytes_text("$1\r\n0\r\n");
+        }
+        memcpy(copy + size, line.data, line.size);
+        size += line.size;
+    }
+    return base_bytes_of(copy, size);
 }
 
 bool known_same(const struct grammar *grammar, struct base_bytes torc, struct base_bytes redis)
 {
+    static uint8_t torc_copy[REDIS_REPLY_MAX], redis_copy[REDIS_REPLY_MAX];
+    if (grammar->name[0] == 'z' || strncmp(grammar->name, "bz", 2) == 0) {
+        torc = without_minus_zero(torc, torc_copy);
+        redis = without_minus_zero(redis, redis_copy);
+    }
     if (base_bytes_equal(torc, redis))
         return true;
     switch (grammar->reply) {
@@ -175,9 +267,11 @@ bool known_same(const struct grammar *grammar, struct base_bytes torc, struct ba
     case GRAMMAR_UNORDERED:
         return same_lines(torc, redis) ||
                (strcmp(grammar->name, "scan") == 0 && is_part_of_scan(torc, redis));
+    case GRAMMAR_STREAM:
+        return same_but_times(torc, redis);
     case GRAMMAR_ERRORS:
         return torc.data[0] != '-' && torc.data[0] == redis.data[0] &&
-               is_nil(torc) == is_nil(redis);
+               known_is_nil(torc) == known_is_nil(redis);
     case GRAMMAR_SAME:
     case GRAMMAR_CLOSES:
         break;

@@ -11,9 +11,9 @@
 #include "tests/cluster/lib/grammar.h"
 
 struct known {
-    const char *command; /* Name of a row. "*": any row. */
+    const char *command; /* Pattern of the names of rows. */
     /* Patterns of the replies, for fnmatch. "~": two nearly equal numbers. "<": torc's integer is
-     * lower. */
+     * lower. "#": as many elements, or one each. */
     const char *torc, *redis;
     double number_min;   /* Only if a word of the command is at least this number. */
     bool harmless;       /* The keys and the connection are in the same state afterwards. */
@@ -29,6 +29,9 @@ bool known_explains(const struct known *known, const char *name, double number_m
 /* Returns true if two bulk replies are numbers that differ only by rounding. `size` is the
  * magnitude of the operands. */
 bool known_nearly(struct base_bytes torc, struct base_bytes redis, long double size);
+bool known_is_nil(struct base_bytes reply);
+/* Whether only one of the servers counts the command as a change of a watched key. */
+bool known_watch_differs(const struct grammar *grammar);
 /* Returns true if the replies are equal in the way that the grammar demands. */
 bool known_same(const struct grammar *grammar, struct base_bytes torc, struct base_bytes redis);
 

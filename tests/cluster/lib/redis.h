@@ -12,7 +12,7 @@
 
 #include "base/bytes.h"
 
-enum { REDIS_REPLY_MAX = 1 << 20 };
+enum { REDIS_REPLY_MAX = 8 << 20 };
 
 struct redis_peer {
     int fd;

@@ -22,15 +22,16 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 LIST = "tests/suite/suite.def"
-UNITS = ("string", "incr", "expire", "keyspace", "scan", "bitops", "bitfield", "dump", "protocol", "multi",
+TYPE_UNITS = ("string", "incr", "hash", "list", "list-3", "set", "zset", "stream", "stream-cgroups")
+UNITS = (*TYPE_UNITS, "sort", "expire", "keyspace", "scan", "bitops", "bitfield", "dump", "protocol", "multi",
          "scripting", "pubsub", "other", "auth", "acl", "acl-v2")
 UNIT_TIME_MAX_S = 600
-COLUMNS = ("tests", "passed", "other types", "listed", "unexpected")
+COLUMNS = ("tests", "passed", "listed", "unexpected")
 
 
 @dataclasses.dataclass(frozen=True)
 class Entry:
-    kind: str  # FAILS, SKIPPED or OTHER_TYPE
+    kind: str  # FAILS or SKIPPED
     unit: str
     pattern: str
 
@@ -91,7 +92,7 @@ def cluster(port: int) -> Iterator[None]:
 
 
 def run_unit(source: Path, port: int, unit: str, entries: list[Entry]) -> list[Result]:
-    file = f"unit/type/{unit}" if unit in ("string", "incr") else f"unit/{unit}"
+    file = f"unit/type/{unit}" if unit in TYPE_UNITS else f"unit/{unit}"
     skipped = [entry.pattern for entry in entries if entry.kind == "SKIPPED"]
     with subprocess.Popen(["tclsh", str(ROOT / "tests/suite/unit.tcl"), str(port), file, *skipped], cwd=source,
                           stdout=subprocess.PIPE, stderr=subprocess.PIPE, errors="replace") as process:
@@ -109,7 +110,7 @@ def run_unit(source: Path, port: int, unit: str, entries: list[Entry]) -> list[R
 # ---- Judging ----
 
 def read_list() -> list[Entry]:
-    rows = re.findall(r'^(FAILS|SKIPPED|OTHER_TYPE)(\(".*?"\))$', (ROOT / LIST).read_text(), re.M | re.S)
+    rows = re.findall(r'^(FAILS|SKIPPED)(\(".*?"\))$', (ROOT / LIST).read_text(), re.M | re.S)
     return [Entry(kind, *ast.literal_eval(arguments)) for kind, arguments in rows]
 
 
@@ -128,14 +129,14 @@ def judge(results: list[Result], entries: list[Entry]) -> tuple[collections.Coun
         elif result.outcome == "passed" or (result.outcome == "skipped" and entry.kind == "FAILS"):
             findings.append(f"{result.outcome}, but listed as {entry.kind}: {result.name}")
         else:
-            counts["other types" if entry.kind == "OTHER_TYPE" else "listed"] += 1
+            counts["listed"] += 1
     findings += [f"listed, but there is no such test: {entry.pattern}" for entry in entries if entry not in used]
     counts["unexpected"] = len(findings)
     return counts, findings
 
 
 def print_row(name: str, counts: collections.Counter[str]) -> None:
-    print(f"{name:10}" + "".join(f"{counts[column]:13}" for column in COLUMNS), flush=True)
+    print(f"{name:14}" + "".join(f"{counts[column]:13}" for column in COLUMNS), flush=True)
 
 
 def read_options() -> argparse.Namespace:
@@ -160,7 +161,7 @@ def main() -> int:
     findings = [f"{entry.unit}: listed, but there is no such unit" for entry in listed if entry.unit not in UNITS]
     total: collections.Counter[str] = collections.Counter()
     with cluster(options.port):
-        print(f"{'unit':10}" + "".join(f"{column:>13}" for column in COLUMNS))
+        print(f"{'unit':14}" + "".join(f"{column:>13}" for column in COLUMNS))
         for unit in options.units:
             entries = [entry for entry in listed if entry.unit == unit]
             results = run_unit(source, options.port, unit, entries)

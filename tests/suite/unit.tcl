@@ -16,7 +16,8 @@ set ::skipped_tags {external:skip needs:repl large-memory}
 set ::has_users [regexp {/(auth|acl|acl-v2)$} $unit_file]
 if {$::has_users} {set ::skipped_tags {needs:repl large-memory}}
 # These tests have such a tag from their block, and do not need it.
-set ::included_names {{Test * availability *} {Redis.*repl*} {PRNG is seeded randomly *} {BITFIELD_RO *}}
+set ::included_names {{Test * availability *} {Redis.*repl*} {PRNG is seeded randomly *} {BITFIELD_RO *}
+    {*XREADGROUP: swapped DB*}}
 
 # Load test_helper.tcl without its last statement, which starts the suite.
 set argv [list --host 127.0.0.1 --port $router_port --durable --ignore-encoding --ignore-digest]
@@ -55,10 +56,17 @@ proc skipped_tag {name tags} {
     }
 }
 
+# These commands only choose between Redis's encodings. The tests must pass without them.
+set ::encoding_commands {(?x) ^config\ set\ \S+-(max-(ziplist|listpack|intset)-|compress-depth|node-max-)
+    | ^debug\ quicklist-packed-threshold}
+
 # Between tests, the suite changes settings that torc does not have. Only tests may fail for that.
 rename ::redis::__dispatch__ ::redis::dispatch
 proc ::redis::__dispatch__ {id method args} {
+    if {$method in {config debug} && [regexp $::encoding_commands "$method $args"]} {return OK}
     set status [catch {::redis::dispatch $id $method {*}$args} reply]
+    # Some tests expect that such a client waits already when the next command of another client runs.
+    if {$::redis::deferred($id) && [string match -nocase xread* $method]} {after 300}
     if {$::test_name eq "" && [regexp {^(config|debug|script debug) } "$method $args"]} {return $reply}
     return -code $status $reply
 }

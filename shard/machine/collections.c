@@ -371,6 +371,9 @@ void shard_collection_name(struct shard_needs *needs, const struct wire_op *op, 
         call.is_trial = true;
         call.reply_size_max = SHARD_WORK_MAX;
         (void)collection_call_run(&call, &opened.collection, &reply);
+        /* The write of a new page looks for an old row too, for the sums. */
+        for (uint64_t number = read.next_page; number < opened.collection.head.next_page; number++)
+            (void)page_get(&opened, number, 0 /* size */, &(struct base_bytes){NULL, 0});
     }
     needs->pieces_size += opened.collection.read_size;
     opened_end(&opened);

@@ -2,6 +2,11 @@ load("@rules_cc//cc:defs.bzl", "cc_binary")
 
 package(default_visibility = ["//visibility:private"])
 
+exports_files(
+    ["golden_test.sh"],
+    visibility = ["//tests/golden:__subpackages__"],
+)
+
 cc_binary(
     name = "script",
     testonly = True,

@@ -392,3 +392,20 @@ torc_unit_test(
     name = "leader/reservations_test",
     deps = ["//shard/leader"],
 )
+
+torc_unit_test(
+    name = "leader/listeners_test",
+    deps = [
+        "//shard/leader",
+        "//tests/lib:counting",
+    ],
+)
+
+torc_unit_test(
+    name = "machine/pages_test",
+    deps = [
+        "//shard/machine",
+        "//store/state:kv",
+        "//tests/unit/collection:on_machine",
+    ],
+)

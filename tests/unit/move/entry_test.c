@@ -149,7 +149,7 @@ Test(entry, impossible_entries_are_malformed)
         {MOVE_ENTRY_CHUNK, 48 + 8 + 3, 1},            /* Larger rows than the entry. */
         {MOVE_ENTRY_CHUNK, 48 + 8 + 4, 2},            /* `present` is neither 0 nor 1. */
         {MOVE_ENTRY_CHUNK, 48 + 8 + 4, 0},            /* Absent, but with a version. */
-        {MOVE_ENTRY_CHUNK, 48 + 8 + 4 + 1, 1},        /* A reserved byte is not 0. */
+        {MOVE_ENTRY_CHUNK, 48 + 8 + 4 + 1, 2},        /* `is_head` is neither 0 nor 1. */
         {MOVE_ENTRY_CHUNK, 48 + 8 + 4 + 2, 0},        /* An empty key. */
         {MOVE_ENTRY_CHUNK, 48 + 8 + 4 + 3, 1},        /* The key ends after the rows. */
         {MOVE_ENTRY_CHUNK, 48 + 8 + 4 + 7, 1},        /* The value ends after the rows. */

@@ -2,6 +2,7 @@
 
 #include "base/key.h"
 #include "base/prng.h"
+#include "base/type.h"
 #include "wire/cover.h"
 #include "wire/op.h"
 
@@ -606,9 +607,9 @@ Test(op, results_fit_their_kind)
     static const uint8_t noise[9];
     const struct wire_result bad[] = {
         {.kind = (enum wire_result_kind)0},
-        {.kind = (enum wire_result_kind)(WIRE_RESULT_ERROR + 1)},
+        {.kind = (enum wire_result_kind)(WIRE_RESULT_COLLECTION + 1)},
         {.kind = WIRE_RESULT_ERROR},
-        {.kind = WIRE_RESULT_ERROR, .error = (enum wire_error)(WIRE_ERROR_INFINITE + 1)},
+        {.kind = WIRE_RESULT_ERROR, .error = (enum wire_error)(WIRE_ERROR_WRONG_TYPE + 1)},
         {.kind = WIRE_RESULT_ERROR, .error = WIRE_ERROR_OVERFLOW, .number = 1},
         {.kind = WIRE_RESULT_OK, .error = WIRE_ERROR_OVERFLOW},
         {.kind = WIRE_RESULT_OK, .number = 1},
@@ -627,6 +628,26 @@ Test(op, results_fit_their_kind)
     }
 }
 
+/* Older routers drop a whole message for an unknown error, so they must see one that they know. */
+Test(op, a_wrong_type_travels_as_a_known_error)
+{
+    const struct wire_result sent = {
+        .kind = WIRE_RESULT_ERROR,
+        .error = WIRE_ERROR_WRONG_TYPE,
+        .number = base_summary(BASE_TYPE_HASH, true /* is_flat */, 0 /* size */)};
+    uint8_t at[128];
+    struct wire_answer answer;
+    struct wire_result result;
+    size_t size = wire_answer_begin(at, sizeof(at), WIRE_DONE, 1, 2, 3);
+    size += wire_result_write(at + size, sizeof(at) - size, &sent);
+    wire_answer_end(at, size, 1);
+    cr_assert_eq(at[WIRE_ANSWER_HEADER_SIZE + 1], WIRE_ERROR_TOO_LARGE);
+    cr_assert_eq(base_get_le64(at + WIRE_ANSWER_HEADER_SIZE + 8), 0);
+    cr_assert_eq(wire_answer_read(base_bytes_of(at, size), &answer), TORC_OK);
+    cr_assert(wire_result_next(&answer, &(size_t){0}, &result));
+    cr_assert(result.error == sent.error && result.number == sent.number);
+}
+
 /* Only "done" has results, and it always has. */
 Test(op, only_done_has_results)
 {
@@ -640,8 +661,8 @@ Test(op, only_done_has_results)
             if (count == 1)
                 size += wire_result_write(at + size, sizeof(at) - size, &result);
             wire_answer_end(at, size, count);
-            bool good = status >= WIRE_DONE && status <= WIRE_TOO_EARLY &&
-                        (status == WIRE_DONE) == (count == 1);
+            bool good =
+                status >= WIRE_DONE && status <= WIRE_WAKE && (status == WIRE_DONE) == (count == 1);
             cr_assert_eq(wire_answer_read(base_bytes_of(at, size), &answer),
                          good ? TORC_OK : TORC_MALFORMED);
         }

@@ -30,12 +30,31 @@ Test(command_table, finds_commands_by_name)
                      command->name);
         cr_assert_eq(router_command_find_full(&router_commands, base_bytes_of(upper, size)),
                      command);
-        cr_assert_null(router_command_find(&router_commands, base_bytes_of(upper, size - 1)));
+        cr_assert_neq(router_command_find(&router_commands, base_bytes_of(upper, size - 1)),
+                      command);
         cr_assert_eq(router_command_place(&router_commands, command), i);
     }
     cr_assert_null(router_command_find(&router_commands, base_bytes_text("getx")));
     cr_assert_null(router_command_find(&router_commands, base_bytes_text("")));
     cr_assert_null(router_command_find(&router_commands, base_bytes_of("get\0", 4)));
+}
+
+/* A command on collections has a row in two tables. Routers check its words by one, and shards by the other. */
+Test(command_table, rows_agree_with_the_table_of_collections)
+{
+    for (size_t i = 0; i < router_commands.count; i++) {
+        const struct router_command *command = &router_commands.rows[i];
+        const struct collection_command *of = collection_command(command->collection);
+        if (of == NULL)
+            continue;
+        cr_assert_eq(command->arity, of->arity, "%s", command->name);
+        cr_assert_eq(command->plan != NULL, collection_command_is(of, COLLECTION_BOUNDED), "%s",
+                     command->name);
+        cr_assert_eq((command->flags & ROUTER_FLAG_WRITE) != 0, of->effect != COLLECTION_READS,
+                     "%s", command->name);
+        cr_assert_eq((command->flags & ROUTER_FLAG_BLOCKING) != 0,
+                     collection_command_is(of, COLLECTION_BLOCKS), "%s", command->name);
+    }
 }
 
 /* Each row names one way to run the command. INFO has two, since it may have to count keys first. DUMP and
@@ -47,7 +66,8 @@ Test(command_table, rows_have_one_handler)
         int handlers = (command->plan != NULL) + (command->atomic != NULL) +
                        (command->begin != NULL) + (command->script != ROUTER_NO_SCRIPT) +
                        (command->computation != NULL) + (command->walk != NULL) +
-                       (command->local != NULL) + (command->refusal != NULL);
+                       (command->local != NULL) + (command->refusal != NULL) +
+                       (command->collection != COLLECTION_NO_COMMAND && command->plan == NULL);
         int expected = strcmp(command->name, "info") == 0 || command->needs_atomic != NULL ? 2 : 1;
         if (handlers == 0)
             cr_assert(router_command_is_container(command), "%s", command->name);

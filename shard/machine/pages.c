@@ -11,10 +11,14 @@
 #include "shard/machine/sums.h"
 
 /* Each deletion reads its row, for the sums. So an operation deletes few pages, and leaves the others to
- * a garbage row. The two limits of an entry's FREE are shares of its work: 256 pages and 1 MiB. */
+ * a garbage row. The two limits of an entry's removals are shares of its work: 256 pages and 1 MiB. */
 enum { DELETED_MAX = 256, FREED_COUNT_SHARE = 128 << 10, FREED_SIZE_SHARE = 32, FREED_MIN = 4 };
 
-/* In the number of a garbage row. The other bits are the version of the operation that has made it. */
+/* Each removal writes its garbage row again, so a long list of references is divided among several rows. */
+enum { GARBAGE_SIZE_MAX = 2048 * COLLECTION_REFERENCE_SIZE };
+
+/* In the number of a garbage row. The other bits are the version of the operation that has made it. For
+ * its further rows they are spread far from all versions. */
 #define GARBAGE_MARK (UINT64_C(1) << 63)
 
 struct page_key {
@@ -116,9 +120,15 @@ static void garbage_put(struct shard_run *run, const struct page_key *key,
 static void garbage_add(struct shard_run *run, struct shard_pages pages,
                         struct base_bytes references)
 {
-    struct page_key key = page_key(run->machine, pages, GARBAGE_MARK | run->clock);
-    if (references.size > 0)
-        garbage_put(run, &key, NULL, references);
+    uint64_t number = run->clock;
+    for (size_t at = 0; at < references.size; at += GARBAGE_SIZE_MAX) {
+        struct page_key key = page_key(run->machine, pages, GARBAGE_MARK | number);
+        size_t rest = references.size - at;
+        garbage_put(
+            run, &key, NULL,
+            base_bytes_of(references.data + at, rest < GARBAGE_SIZE_MAX ? rest : GARBAGE_SIZE_MAX));
+        number += UINT64_C(0x9e3779b97f4a7c15);
+    }
 }
 
 void shard_pages_write(struct shard_run *run, struct shard_pages pages,

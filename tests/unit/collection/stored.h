@@ -34,7 +34,7 @@ struct stored {
     uint64_t seed;
     size_t reply_size_max;
 
-    /* Of the last command. */
+    /* These describe the last command. */
     unsigned rounds;
     uint64_t gets;
     enum torc_status trouble;

@@ -112,6 +112,25 @@ TEST_BODY(pages, garbage_takes_nothing_that_lives, set_up, tear_down)
     expect_no_pages();
 }
 
+/* A STORE deletes 256 pages itself. The others fill three garbage rows, since one would grow without limit. */
+TEST_BODY(pages, many_deleted_pages_make_several_garbage_rows, set_up, tear_down)
+{
+    struct base_builder value = base_builder_empty(fixture.allocator);
+    struct wire_op op = op_store();
+    for (size_t deletes = 0; deletes <= 1; deletes++) {
+        value.size = 0;
+        base_builder_append(&value, op_store().value);
+        for (uint64_t number = 1; number <= 5000; number++)
+            collection_bundle_add(&value, number, base_bytes_of("", 1 - deletes));
+        op.value = base_builder_bytes(&value);
+        op.a = fixture_do_op(&fixture, op).version;
+        op.condition = WIRE_IF_VERSION;
+    }
+    base_builder_fini(&value);
+    cr_assert_eq(page_count(), 5000 - 256 + 3);
+    expect_no_pages();
+}
+
 /* ---- Transactions ---- */
 
 static void attempt_end(const struct txn_attempt *attempt, enum txn_state end)

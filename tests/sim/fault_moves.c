@@ -13,6 +13,7 @@
 
 enum {
     MOVES_RETRY_US = 500000,
+    COLLECTIONS_HASTE = 8, /* Pages must change while their vnode is being copied. */
 };
 
 const struct cluster_map *moves_map(const struct sim *sim)
@@ -281,5 +282,7 @@ void moves_continue(struct sim *sim)
     if (map != NULL && map->feature_level >= CLUSTER_LEVEL_MOVES)
         change_map(sim, map);
     uint64_t most_us = draw(sim, 0, 3) == 0 ? 200000 : 5000000;
+    if (sim->options.narrowing.collections)
+        most_us /= COLLECTIONS_HASTE;
     continue_after(sim, draw(sim, 1, recover_is_wanted(sim) ? most_us / RECOVER_HASTE : most_us));
 }

@@ -227,9 +227,12 @@ void sim_options_draw_collections(struct sim_options *options)
     if (chance(&drawn, 400))
         options->faults |= UINT64_C(1) << SIM_FAULT_moves;
     options->vnode_bits = (uint32_t)draw(&drawn, 3, 4);
+    options->node.move_chunk_bytes = (size_t)128 << draw(&drawn, 0, 5);
     /* A tree needs many commands to grow, and each fault holds clients up. */
     options->think_us_mean /= 8;
-    options->fault_us_mean *= draw(&drawn, 1, 3);
+    options->fault_us_mean <<= draw(&drawn, 0, 3);
+    options->loss = 1 + (options->loss >> draw(&drawn, 0, 6));
+    options->stragglers = 1 + (options->stragglers >> draw(&drawn, 0, 6));
     while (options->chaos_us > COLLECTIONS_CHAOS_US_MAX)
         options->chaos_us /= 2;
 }

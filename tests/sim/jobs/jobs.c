@@ -164,6 +164,8 @@ void jobs_ask_final(struct sim *sim)
     /* The first client has just finished its SCAN, so it has a connection. */
     lists_final(job_new(sim, &sim->clients[0], 0, "serial"));
     bank_final(job_new(sim, &sim->clients[0], 1, "bank"));
+    if (sim->options.narrowing.collections)
+        return; /* The race for the hot key would take much of such a run's time. */
     for (uint32_t i = 1; i < sim->options.clients; i++) {
         if (sim->clients[i].stream->state == SIM_STREAM_OPEN)
             hot_final(job_new(sim, &sim->clients[i], 0, "hot"));

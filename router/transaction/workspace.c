@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/hash.h"
+#include "base/hlc.h"
 #include "base/mutant.h"
 #include "base/type.h"
 #include "collection/head.h"
@@ -429,16 +430,28 @@ size_t router_workspace_checks(const struct router_workspace *space, struct base
 
 /* Writes only the expiry of a row. The commit checks its version, so the stored value is the one that
  * commands have seen. If an expiry came and went here, WATCH must still notice. A PERSIST would then
- * do nothing, but an APPEND of no bytes gives the key a new version. */
-static struct wire_op expiry_op(const struct router_row *row)
+ * do nothing, but an APPEND of no bytes gives a string a new version. A collection takes no APPEND, so it
+ * gets a distant expiry before the PERSIST. Returns the number of operations. */
+static size_t expiry_append(const struct router_row *row, struct base_builder *ops)
 {
-    if (row->now.expiry_ms == 0 || TORC_MUTANT(COMMIT_LOSES_EXPIRY))
-        return (struct wire_op){
-            .type = row->stored_expiry_ms != 0 ? WIRE_OP_PERSIST : WIRE_OP_APPEND, .key = row->key};
-    return (struct wire_op){.type = WIRE_OP_EXPIRE,
-                            .expiry_mode = WIRE_EXPIRY_ABSOLUTE,
-                            .b = row->now.expiry_ms,
-                            .key = row->key};
+    struct wire_op expire = {.type = WIRE_OP_EXPIRE,
+                             .expiry_mode = WIRE_EXPIRY_ABSOLUTE,
+                             .b = row->now.expiry_ms,
+                             .key = row->key};
+    const struct wire_op persist = {.type = WIRE_OP_PERSIST, .key = row->key};
+    if (row->now.expiry_ms != 0 && !TORC_MUTANT(COMMIT_LOSES_EXPIRY)) {
+        router_ops_append(ops, &expire);
+    } else if (row->stored_expiry_ms != 0) {
+        router_ops_append(ops, &persist);
+    } else if (row->now.summary == 0) {
+        router_ops_append(ops, &(struct wire_op){.type = WIRE_OP_APPEND, .key = row->key});
+    } else {
+        expire.b = BASE_HLC_NEVER_MS;
+        router_ops_append(ops, &expire);
+        router_ops_append(ops, &persist);
+        return 2;
+    }
+    return 1;
 }
 
 /* A patch names the version that it was made for, which the commit checks too. */
@@ -472,14 +485,16 @@ size_t router_workspace_writes(const struct router_workspace *space, struct base
         struct wire_op op = {.type = WIRE_OP_PUT, .key = row->key, .value = row->now.value};
         if (!row->written || (TORC_MUTANT(COMMIT_SKIPS_DELETES) && !row->now.live))
             continue;
+        if (row->keeps_value) {
+            count += expiry_append(row, ops);
+            continue;
+        }
         count++;
-        if (row->now.summary != 0 && !row->keeps_value) {
+        if (row->now.summary != 0) {
             store_append(space, row, ops);
             continue;
         }
-        if (row->keeps_value) {
-            op = expiry_op(row);
-        } else if (!row->now.live && (!row->was_put || (row->observed && row->was_live))) {
+        if (!row->now.live && (!row->was_put || (row->observed && row->was_live))) {
             op.type = WIRE_OP_DELETE;
         } else if (!row->now.live) {
             /* The key may have been created and deleted here, which WATCH must notice. A DELETE of an

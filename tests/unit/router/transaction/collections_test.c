@@ -54,6 +54,14 @@ TEST(an_expiry_stays_with_a_change_and_goes_with_the_value)
                       "+OK|+QUEUED|+QUEUED|*2|:1|:1|:-1|:997|");
 }
 
+TEST(watch_notices_an_expiry_that_came_and_went)
+{
+    with_shard_expect(1, "WATCH l|", "+OK|");
+    with_shard_expect(
+        0, "EVAL \"redis.call('EXPIRE', 'l', 9) return redis.call('PERSIST', 'l')\" 0|", ":1|");
+    with_shard_expect(1, "MULTI|LLEN l|EXEC|TTL l|", "+OK|+QUEUED|*-1|:-1|");
+}
+
 TEST(a_script_runs_on_pages)
 {
     with_shard_expect(

@@ -1,0 +1,31 @@
+load("@rules_cc//cc:defs.bzl", "cc_binary")
+
+package(default_visibility = ["//visibility:private"])
+
+cc_binary(
+    name = "script",
+    testonly = True,
+    srcs = ["script.c"],
+    deps = [
+        "//base",
+        "//collection",
+        "//tests/unit/collection:on_machine",
+        "//tests/unit/collection:stored",
+    ],
+)
+
+# `bazel-bin/tests/golden/collection/script writes.txt` prints the file with the present results.
+sh_test(
+    name = "writes_test",
+    size = "small",
+    srcs = ["//tests/golden/router:golden_test.sh"],
+    args = [
+        "$(location :script)",
+        "$(location writes.txt)",
+    ],
+    data = [
+        "writes.txt",
+        ":script",
+    ],
+    tags = ["golden"],
+)

@@ -148,18 +148,18 @@
 
 /* Collections. The seeds are those of runs with --collections. A damaged collection answers an error, which
  * `resp` notices. */
-{"CUT_MAKES_NO_GARBAGE", "pages", 7},
-{"SCORE_NOT_INDEXED", "trees types", 3},
-{"SET_LEAKS_PAGES", "pages", 5},
-{"EXPIRED_TREE_LEAKS", "pages", 3},
+{"CUT_MAKES_NO_GARBAGE", "pages", 3},
+{"SCORE_NOT_INDEXED", "trees types", 1},
+{"SET_LEAKS_PAGES", "pages", 2},
+{"EXPIRED_TREE_LEAKS", "pages", 2},
 {"TREE_ID_REUSED", "pages trees types resp", 1},
-{"SEED_OF_REPLICA", "agreement answers", 3},
-{"FETCH_MIXES_VERSIONS", "types queues resp", 4},
-{"MOVE_SKIPS_PAGES", "handover copies", 3},
+{"SEED_OF_REPLICA", "agreement answers", 1},
+{"FETCH_MIXES_VERSIONS", "types queues resp", 1},
+{"MOVE_SKIPS_PAGES", "handover copies", 1},
 {"PAGE_NOT_REPORTED", "handover copies", 1},
 {"PREPARE_WRITES_PAGES", "pages trees types resp", 1},
-{"STORE_LOSES_GARBAGE", "pages", 11},
-{"LISTEN_IGNORES_VERSION", "wakes", 1},
+{"STORE_LOSES_GARBAGE", "pages", 7},
+{"LISTEN_IGNORES_VERSION", "wakes", 2},
 
 /* Members and snapshots. These come last. */
 #define FIRST_OF_REPAIRS "SNAPSHOT_WITHOUT_VIEW"

@@ -114,6 +114,7 @@ static void count_raise(struct stored_key *key, int tree)
     collection_page_init(&root, key->head.allocator, 0 /* level */);
     cr_assert(collection_head_read(base_builder_bytes(&key->head), &head));
     cr_assert(collection_page_read(&root, head.roots[tree]) && root.count > 2);
+    cr_assert_eq(collection_page_level(&root), 1);
     struct collection_reference child = collection_page_child(&root, root.count / 3);
     child.count = UINT32_MAX;
     collection_page_set_child(&root, root.count / 3, child);
@@ -127,8 +128,8 @@ Test(command, no_loop_trusts_the_count_of_a_page_that_it_lacks, .timeout = 20)
 {
     static const char *const lines[] = {"SRANDMEMBER d 4000000000", "XPENDING h g IDLE 5 - + 9",
                                         "XPENDING h g - + 4000000000"};
-    stored_init(&cold, 512);
-    stored_fill(&cold, 80);
+    stored_init(&cold, 1024);
+    stored_fill(&cold, 160);
     stored_run(&cold, "SADD d 1..200:m#");
     count_raise(&cold.keys[3], 0);
     count_raise(&cold.keys[7], 1);

@@ -159,10 +159,12 @@ bool shard_pages_may_exist(const struct shard_run *run, uint64_t token)
 {
     const struct shard_machine *machine = run->machine;
     unsigned bits = machine->config.vnode_bits;
-    return machine->state.level >= SHARD_LEVEL_COLLECTIONS && !TORC_MUTANT(SET_LEAKS_PAGES) &&
-           (run->has_written_pages || !shard_sums_first_count(machine->sums)->is_done ||
-            shard_sums_of_part(machine->sums, shard_part_of_pages(ring_vnode(token, bits), bits))
-                    .rows != 0);
+    uint32_t part = shard_part_of_pages(ring_vnode(token, bits), bits);
+    /* A move may bring pages before an entry of this group has named their feature level. */
+    return !TORC_MUTANT(SET_LEAKS_PAGES) &&
+           (run->has_written_pages || shard_sums_of_part(machine->sums, part).rows != 0 ||
+            (machine->state.level >= SHARD_LEVEL_COLLECTIONS &&
+             !shard_sums_first_count(machine->sums)->is_done));
 }
 
 struct shard_discard shard_discard_note(const struct shard_run *run, uint64_t token,

@@ -124,6 +124,8 @@ static void fail(struct router_batch *batch)
     } else if (batch->lacked_room > 0) {
         router_pool_wait(batch);
         router_attempt_free(batch);
+    } else if (router_scout_gives_up(batch)) {
+        router_attempt_free(batch);
     } else if (batch->limits.request_size_max != router_limits(batch->router)->request_size_max) {
         router_attempt_free(batch); /* It began before the router knew the limits. */
     } else if (router_key_by_key_takes(batch)) {

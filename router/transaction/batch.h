@@ -65,6 +65,8 @@ struct router_batch {
     struct router_eval eval;
     uint64_t seed; /* For the next command on collections. 0: none has run. */
     uint32_t scoutings;
+    /* For scout.c. A batch with guesses never commits. */
+    uint32_t script_stops, guess_count, guessing_yields;
     struct router_call *walk;
     const char *no_time; /* Not NULL: a read had this in its outcome. */
     bool has_walked;
@@ -77,7 +79,7 @@ enum router_progress {
     ROUTER_DONE,
     ROUTER_WAITS,  /* For rows or a walk. Nothing has changed, and the same call comes again. */
     ROUTER_YIELDS, /* Other clients come first, then the same call comes again. */
-    ROUTER_LEAVES, /* The present transaction must run alone, so the batch breaks up. */
+    ROUTER_LEAVES, /* The batch breaks up: the present transaction must run alone, or has guessed. */
 };
 
 /* One command that runs on the workspace of a batch. */

@@ -7,6 +7,7 @@
 #include "router/courier/users.h"
 #include "router/resp/reply.h"
 #include "router/transaction/execute.h"
+#include "router/transaction/transaction_int.h"
 
 enum {
     /* A script that stops more often, for a slice or for keys, leaves its batch. */
@@ -188,7 +189,7 @@ static enum router_progress abandon(struct router_batch *batch, struct base_byte
     batch->current->reply.size = 0;
     base_builder_append(&batch->current->reply, reply);
     if (batch->eval.killed) /* It must not run again, whatever has become of its keys. */
-        batch->read_count = batch->reserved_group = 0;
+        batch->read_count = batch->reserved_group = batch->guess_count = 0;
     router_eval_end(batch);
     return ROUTER_DONE;
 }
@@ -200,6 +201,8 @@ static enum router_progress steps_run(const struct router_execution *execution)
     do {
         enum router_progress progress =
             eval->step.state == ROUTER_SCRIPT_CALLS ? call(batch) : ROUTER_DONE;
+        while (progress == ROUTER_WAITS && router_scout_guess(batch))
+            progress = call(batch);
         if (progress != ROUTER_DONE)
             return progress;
         eval->step = router_script_run_step(eval->run, base_builder_bytes(&eval->reply));

@@ -304,6 +304,8 @@ enum router_progress router_optimistic_advance(struct router_batch *batch)
         batch->current = batch->current->next_in_batch;
         batch->statement = 0;
     }
+    if (router_scout_ends(batch, progress))
+        return ROUTER_LEAVES;
     if (progress == ROUTER_WAITS && has_run && !batch->overflows)
         router_collections_scout(batch);
     if (progress == ROUTER_WAITS && batch->count > 1 && wants_group_without_leader(batch) &&

@@ -62,6 +62,8 @@ struct router_transaction {
     /* The keys that its last batch had, as encoded reads, and how long that batch took. */
     struct base_builder last_keys;
     uint64_t last_us;
+    uint32_t guessed_runs; /* scout.c */
+    bool has_guessed_keys; /* last_keys has come from such a run. */
 
     /* The results of the present run. */
     struct base_builder reply;    /* It lacks the statements that run after the commit. */

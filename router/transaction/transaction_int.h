@@ -1,5 +1,5 @@
 /*
- * router/transaction/transaction_int -- the files that have one caller each, from the bottom up. README.md has the order
+ * router/transaction/transaction_int -- the files that have few callers, from the bottom up. README.md has the order
  * of all files.
  */
 #ifndef TORC_ROUTER_TRANSACTION_TRANSACTION_INT_H
@@ -10,6 +10,17 @@
 /* ---- listing.c ---- */
 
 enum router_progress router_listing_run(const struct router_execution *execution);
+
+/* ---- scout.c ---- */
+
+/* A script's command waits. True: its rows are guessed now, and the command must be called again. */
+bool router_scout_guess(struct router_batch *batch);
+/* Call it whenever a batch has stopped running. True: a run with guesses has ended, and the caller must
+ * free the batch, so that its transactions run again. */
+bool router_scout_ends(struct router_batch *batch, enum router_progress progress);
+/* The batch of one transaction has overflown. True: wrongly guessed keys may be the cause, and the caller
+ * must free the batch, so that the transaction runs again without them. */
+bool router_scout_gives_up(struct router_batch *batch);
 
 /* ---- direct.c ---- */
 

@@ -27,6 +27,8 @@ enum router_depth {
 struct router_row {
     uint32_t index;
     enum router_depth wanted, read;
+    /* So much was wanted when scout.c guessed that the key is absent. */
+    enum router_depth guessed;
     bool was_live; /* These three are from the first read. */
     uint64_t version, clock;
     bool observed; /* A command depends on what was read, so the commit checks it. */

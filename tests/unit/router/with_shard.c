@@ -135,6 +135,7 @@ static bool turn(void)
     mail.size = 0;
     router_ready(with_shard.router, &ready);
     router_check(with_shard.router);
+    with_shard.rounds += ready.message_count > 0;
     for (size_t i = 0; i < ready.message_count; i++)
         message_take(&ready.messages[i]);
     for (const struct router_action *action = ready.actions;
@@ -161,7 +162,7 @@ void with_shard_wait(uint64_t ms)
 void with_shard_expect(size_t client, const char *lines, const char *reply)
 {
     struct base_builder *got = &replies[client];
-    with_shard.reads = with_shard.writes = 0;
+    with_shard.reads = with_shard.writes = with_shard.rounds = 0;
     for (const char *at = lines; *at != '\0'; at++)
         router_connection_bytes(with_shard.router, (uint32_t)client,
                                 base_bytes_of(*at == '|' ? "\n" : at, 1));
@@ -176,6 +177,7 @@ void with_shard_begin(void)
     struct router_config config = small_config();
     config.page_size = PAGE_SIZE;
     config.client_output_pause = config.client_output_max = 1 << 19;
+    config.clients_size_max = 64 << 20;
     on_machine_init(fixture, PAGE_SIZE);
     with_shard.router = router_new(fixture->allocator, &config, now_us());
     mail = base_builder_empty(fixture->allocator);

@@ -13,6 +13,7 @@ struct with_shard {
     struct router *router;
     bool loses_wakes;
     unsigned reads, writes; /* Requests since the last command. */
+    unsigned rounds;        /* Turns since then in which the router has sent anything. */
 };
 
 extern struct with_shard with_shard;

@@ -1,0 +1,99 @@
+/*
+ * router/transaction/scout -- learns which keys the scripts of a batch will read, without waiting for each.
+ *
+ * A script stops for a round trip at each key that it has not declared, so a script that visits a thousand
+ * keys would pass its deadline. A batch that has stopped often therefore *guesses* that all further keys
+ * are absent, and runs on. That run never commits, and no client sees its replies. The transactions run
+ * again, and read all keys of that run together at the start. They may guess again, since the values may
+ * name further keys.
+ */
+#include "router/transaction/transaction_int.h"
+
+#include "base/assert.h"
+#include "base/hlc.h"
+
+enum {
+    FIRST_STOPS = 16, /* A batch waits so often before it guesses, since a second run costs too. */
+    LATER_STOPS = 4,  /* The same after a run with guesses. */
+    GUESSES_MIN = 16, /* A run that has saved fewer stops is the last one with guesses. */
+    RUNS_MAX = 6,
+    YIELDS_MAX = 256, /* A script may loop for ever on a wrong guess. */
+};
+
+static bool may_guess(struct router_batch *batch)
+{
+    const struct router_map *map = router_courier_map(batch->router->courier);
+    uint32_t runs = batch->first->guessed_runs;
+    if (batch->space.wanted == NULL || batch->overflows || batch->walk != NULL || map == NULL ||
+        map->feature_level < CLUSTER_LEVEL_COLLECTIONS || runs >= RUNS_MAX)
+        return false;
+    /* The next run could not ask for pages at its start, so a guess would save nothing. */
+    for (const struct router_row *row = batch->space.wanted; row != NULL; row = row->next_wanted) {
+        if (row->wanted == ROUTER_DEPTH_PAGES)
+            return false;
+    }
+    return ++batch->script_stops > (runs == 0 ? FIRST_STOPS : LATER_STOPS);
+}
+
+bool router_scout_guess(struct router_batch *batch)
+{
+    static const struct wire_result absent = {.kind = WIRE_RESULT_NIL};
+    struct router_workspace *space = &batch->space;
+    if (!may_guess(batch))
+        return false;
+    for (; space->wanted != NULL; space->wanted = space->wanted->next_wanted) {
+        struct router_row *row = space->wanted;
+        row->guessed = row->wanted;
+        row->read = ROUTER_DEPTH_NONE; /* A STAT may have found the key. */
+        bool is_filled = router_workspace_fill(space, row, &absent,
+                                               base_hlc_from_ms(batch->router->unix_us / 1000));
+        TORC_ASSERT(is_filled);
+    }
+    batch->guess_count++;
+    return true;
+}
+
+/* Asks for no value of which the run has needed only the existence. */
+static void keys_remember(const struct router_workspace *space, struct base_builder *keys)
+{
+    keys->size = 0;
+    for (size_t i = 0; i < space->count; i++) {
+        const struct router_row *row = space->rows[i];
+        enum router_depth depth = row->guessed != ROUTER_DEPTH_NONE ? row->guessed : row->wanted;
+        if (depth != ROUTER_DEPTH_NONE)
+            router_ops_append(
+                keys,
+                &(struct wire_op){.type = depth >= ROUTER_DEPTH_VALUE ? WIRE_OP_GET : WIRE_OP_STAT,
+                                  .key = row->key});
+    }
+}
+
+bool router_scout_ends(struct router_batch *batch, enum router_progress progress)
+{
+    if (batch->guess_count == 0)
+        return false;
+    bool is_endless = progress == ROUTER_YIELDS && ++batch->guessing_yields > YIELDS_MAX;
+    if (progress != ROUTER_DONE && !is_endless)
+        return false;
+    uint32_t runs = batch->guess_count < GUESSES_MIN ? RUNS_MAX : batch->first->guessed_runs + 1;
+    for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
+        at->guessed_runs = runs;
+        at->last_keys.size = 0;
+    }
+    keys_remember(&batch->space, &batch->first->last_keys);
+    batch->first->has_guessed_keys = true;
+    return true;
+}
+
+bool router_scout_gives_up(struct router_batch *batch)
+{
+    struct router_transaction *transaction = batch->first;
+    /* A commit has only the keys that the run has used, unless the batch has reserved all. */
+    bool is_own_size = batch->phase == ROUTER_PHASE_COMMITTING && batch->reserved_group == 0;
+    if (batch->guess_count == 0 && (!transaction->has_guessed_keys || is_own_size))
+        return false;
+    transaction->guessed_runs = RUNS_MAX;
+    transaction->has_guessed_keys = false;
+    base_builder_fini(&transaction->last_keys);
+    return true;
+}

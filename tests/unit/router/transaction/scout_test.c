@@ -1,0 +1,64 @@
+#include "tests/lib/test_body.h"
+#include "tests/unit/router/with_shard.h"
+
+/* The key a<i> names the key b<i>, which has the number i. */
+static void set_up(void)
+{
+    with_shard_begin();
+    with_shard_expect(0,
+                      "EVAL \"for i = 1, 200 do redis.call('SET', 'a' .. i, 'b' .. i) "
+                      "redis.call('SET', 'b' .. i, i) end\" 0|",
+                      "$-1|");
+}
+
+#define TEST(name) TEST_BODY(scout, name, set_up, with_shard_end)
+
+/* Waiting for each key would take 400 rounds. The first run with guesses finds the keys a<i>, and the
+ * second one the keys b<i>. */
+TEST(a_script_reads_its_keys_in_few_rounds)
+{
+    with_shard_expect(0,
+                      "EVAL \"local n = 0 for i = 1, 200 do local b = redis.call('GET', 'a' .. i) "
+                      "if b then n = n + (redis.call('GET', b) or 0) end end return n\" 0|",
+                      ":20100|");
+    cr_assert_lt(with_shard.rounds, 150);
+}
+
+/* Nothing that a script writes or raises after a wrong guess takes effect. */
+TEST(a_run_with_guesses_leaves_no_trace)
+{
+    with_shard_expect(0,
+                      "EVAL \"for i = 1, 200 do if redis.call('EXISTS', 'a' .. i) == 0 then "
+                      "redis.call('SET', 'wrong', 1) error('wrong') end end "
+                      "return redis.call('INCR', 'runs')\" 0|",
+                      ":1|");
+    with_shard_expect(0, "EXISTS wrong|", ":0|");
+}
+
+TEST(a_script_that_loops_on_a_wrong_guess_ends)
+{
+    with_shard_expect(0,
+                      "EVAL \"for i = 1, 20 do while not redis.call('GET', 'a' .. i) do end end "
+                      "return 1\" 0|",
+                      ":1|");
+}
+
+/* After a wrong guess this script names more keys than a transaction may have. */
+TEST(a_wrong_guess_does_not_make_a_script_too_large)
+{
+    with_shard_expect(
+        0,
+        "EVAL \"for i = 1, 20 do if not redis.call('GET', 'a' .. i) then "
+        "for j = 1, 40000 do redis.call('SET', 'c' .. j, 1) end end end return 1\" 0|",
+        ":1|");
+}
+
+/* Each key names the next, so a guess finds nothing. The script then waits for each key, once. */
+TEST(guessing_stops_when_it_saves_nothing)
+{
+    with_shard_expect(0,
+                      "EVAL \"local i = 1 while i <= 200 do "
+                      "i = redis.call('GET', 'b' .. i) + 1 end return i\" 0|",
+                      ":201|");
+    cr_assert_lt(with_shard.reads, 200 + 20);
+}

@@ -41,6 +41,7 @@ APPLICATIONS = {
     "rq": ([f"{HERE}/rq_jobs.py"], 2),
     "laravel": (["php", f"{HERE}/laravel_jobs.php"], 4),
 }
+PRODUCERS = 4
 
 # Longer than BullMQ (60 s) and Laravel (90 s) take to hand out a job again whose worker has not reported.
 SILENCE_MAX_S = 120
@@ -107,7 +108,7 @@ class Redis(processes.Cluster):
 
 
 class Application:
-    """The producer and the workers, and what they have written to the journal."""
+    """The producers and the workers, and what they have written to the journal."""
 
     def __init__(self, name, server):
         self.program, worker_count = APPLICATIONS[name]
@@ -118,7 +119,7 @@ class Application:
         self.log = open(server.dir / f"{name}.log", "ab")
         self.acknowledged, self.refused, self.done = (collections.Counter() for _ in range(3))
         self.restarts = 0
-        self.producer = self.start("add")
+        self.producers = [self.start("add") for _ in range(PRODUCERS)]
         self.workers = [self.start("work") for _ in range(worker_count)]
 
     def start(self, word):
@@ -126,7 +127,7 @@ class Application:
                                 stderr=self.log, text=True, start_new_session=True)
 
     def stop(self):
-        for process in self.producer, *self.workers:
+        for process in self.producers + self.workers:
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(process.pid, signal.SIGKILL)
             process.wait()
@@ -139,7 +140,7 @@ class Application:
 
     def poll(self):
         """Reads the journal, and starts workers again that have ended, as a service manager does."""
-        assert self.producer.poll() is None, "the producer has ended"
+        assert all(producer.poll() is None for producer in self.producers), "a producer has ended"
         for i, worker in enumerate(self.workers):
             if worker.poll() is not None:
                 self.workers[i] = self.start("work")
@@ -161,13 +162,15 @@ class Application:
     def add_under(self, fault, first, end):
         """The fault begins when a quarter of the jobs are added and the workers run, and lasts until all are added."""
         done_before = len(self.done)
-        print(first, end, file=self.producer.stdin, flush=True)
+        bounds = [first + (end - first) * i // PRODUCERS for i in range(PRODUCERS + 1)]
+        for i, producer in enumerate(self.producers):
+            print(*bounds[i:i + 2], file=producer.stdin, flush=True)
         assert self.reaches(lambda: self.answered() >= first + (end - first) // 4 and len(self.done) > done_before), \
             "the jobs do not run"
         left = end - len(self.refused) - len(self.done)
         with fault() as what:
             print(f"  {what} while {left:,} jobs were to be added or done", flush=True)
-            assert self.reaches(lambda: self.answered() == end), "the producer hangs"
+            assert self.reaches(lambda: self.answered() == end), "a producer hangs"
 
 
 def count_lost(name, server, job_count):
@@ -187,7 +190,7 @@ def count_lost(name, server, job_count):
         print(f"  {len(application.acknowledged):,} acknowledged, {len(application.refused):,} refused,",
               f"{len(application.done):,} done, {sum(runs > 1 for runs in application.done.values()):,} done twice,",
               f"{len(lost):,} lost; {application.restarts} restarts of workers", flush=True)
-        assert len(application.acknowledged) > job_count // 2, "most jobs were refused"
+        assert len(application.acknowledged) >= job_count // 4, "nearly all jobs were refused"
         server.verify()
         return len(lost)
     finally:

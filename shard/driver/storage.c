@@ -323,8 +323,8 @@ bool host_storage_open(struct host_storage *storage, const struct shard_driver_c
            raise_incarnation(storage, config) && start_thread(storage, config);
 }
 
-_Static_assert((int)STORE_SAMPLE_KEY_SIZE == (int)SHARD_KEY_SPACE_SIZE,
-               "a sample has one space of a group");
+_Static_assert((int)STORE_SAMPLE_KEY_SIZE == (int)SHARD_KEY_DATA_SIZE,
+               "a sample begins at a token in one space of a group");
 
 /* Tells the node the samples that were taken since the last call, and has the next ones taken. */
 static void sample_rows(struct host_storage *storage, struct shard_node *node)
@@ -346,6 +346,8 @@ static void sample_rows(struct host_storage *storage, struct shard_node *node)
         const struct shard_row_sample *sample = &storage->samples[i];
         shard_key_space_write(sampling->samples[i].first, sample->space, sample->group);
         shard_key_space_write(sampling->samples[i].end, sample->space, sample->group + 1);
+        base_put_be64(sampling->samples[i].first + SHARD_KEY_SPACE_SIZE, sample->token);
+        base_put_be64(sampling->samples[i].end + SHARD_KEY_SPACE_SIZE, 0);
     }
     if (sampling->count > 0)
         store_rocks_sample(storage->rocks, sampling);

@@ -1,5 +1,6 @@
 #include "shard/node/sizes.h"
 
+#include "base/key.h"
 #include "base/search.h"
 #include "shard/machine/pieces.h"
 #include "shard/node/node_int.h"
@@ -44,6 +45,11 @@ static size_t due_of_replica(const struct node_replica *replica, uint64_t now_ms
     sample.counted = counts.pieces;
     if (count < max && is_due(&replica->piece_sample, &sample, now_ms))
         ret_samples[count++] = sample;
+    sample.space = SHARD_PAGE_SPACE;
+    sample.counted = counts.pages;
+    sample.token = counts.fullest_token;
+    if (count < max && is_due(&replica->page_sample, &sample, now_ms))
+        ret_samples[count++] = sample;
     return count;
 }
 
@@ -67,6 +73,8 @@ static uint64_t client_bytes(const struct shard_row_sample *sample)
         return sample->value_bytes;
     uint64_t bytes = sample->key_bytes + sample->value_bytes;
     uint64_t heads = sample->rows * (SHARD_KEY_DATA_SIZE + SHARD_DATA_HEAD_SIZE);
+    if (sample->space == SHARD_PAGE_SPACE)
+        heads += sample->rows * BASE_KEY_PAGE_SIZE;
     return bytes > heads ? bytes - heads : 0; /* Only damaged rows are shorter than their heads. */
 }
 
@@ -75,8 +83,9 @@ void shard_node_sample_facts(struct shard_node *node, const struct shard_row_sam
     struct node_replica *replica = node_find_replica(&node->core, sample->group);
     if (replica == NULL)
         return;
-    struct node_sample *kept =
-        sample->space == SHARD_PIECE_SPACE ? &replica->piece_sample : &replica->key_sample;
+    struct node_sample *kept = sample->space == SHARD_PIECE_SPACE  ? &replica->piece_sample
+                               : sample->space == SHARD_PAGE_SPACE ? &replica->page_sample
+                                                                   : &replica->key_sample;
     kept->counted = sample->counted;
     kept->state_hash = sample->state_hash;
     kept->taken_ms = node->core.now_ms;

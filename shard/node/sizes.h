@@ -5,6 +5,9 @@
  * A replica knows how many rows it has (shard/machine/sums.h), but not how large they are. So the driver
  * measures the first rows of a group's keys, and of its pieces of split values, beside the loop. Rows are in the
  * order of their tokens, which are hashes, so the first ones are a random sample.
+ *
+ * The pages of a collection lie side by side, so no run of them is a random sample. The driver measures them in
+ * the vnode that has the most, since an error there would weigh the most.
  */
 #ifndef TORC_SHARD_NODE_SIZES_H
 #define TORC_SHARD_NODE_SIZES_H
@@ -18,6 +21,7 @@ struct shard_row_sample {
     /* The node fills in these. */
     uint32_t group;
     char space;                   /* The first byte of the rows' keys (shard/machine/keys.h). */
+    uint64_t token;               /* The sample begins there. */
     uint64_t counted, state_hash; /* Rows in that space, and the state's hash, at that time. */
     /* The driver fills in these: sums over the rows that it has read. */
     uint64_t rows, key_bytes, value_bytes;

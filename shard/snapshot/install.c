@@ -175,8 +175,10 @@ static enum torc_status take_rows(struct snapshot_install *install, struct base_
         return TORC_BUSY;
     if (rows.size > 0 && progress->last_key.size == 0)
         progress->has_pieces = rows.data[STORE_ROW_HEAD_SIZE] == SHARD_PIECE_SPACE;
-    if (rows.size > 0)
+    if (rows.size > 0) {
+        progress->has_pages |= last_key.data[0] == SHARD_PAGE_SPACE;
         snapshot_key_set(&install->last_key, install->allocator, last_key);
+    }
     progress->last_key = base_bytes_of(install->last_key.data, install->last_key.size);
     install->written = written;
     if (is_last)

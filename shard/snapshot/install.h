@@ -46,6 +46,7 @@ struct snapshot_progress {
     uint64_t bytes;       /* Size of the rows that are written, and of the pieces of the next. */
     struct base_bytes last_key; /* Empty: no row is written. */
     bool has_pieces;            /* The rows began with pieces of split values. */
+    bool has_pages;             /* `last_key` is or was that of a collection's page. */
     uint64_t wake_at_ms;
     bool
         waits_for_rows; /* Old rows are being read. Any turn before wake_at_ms may find them ready. */

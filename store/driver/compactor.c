@@ -64,9 +64,9 @@ struct store_compactor {
     rocksdb_cache_t *block_cache;
     char *path;
     uint64_t free_size_min;
-    uint8_t bulk_key;
+    uint8_t bulk_key, page_key;
     struct store_dead_rows *dead_rows;
-    _Atomic uint64_t deleted;      /* Rows with bulk_key deleted since the last worker began. */
+    _Atomic uint64_t deleted;      /* Rows with these keys deleted since the last worker began. */
     _Atomic uint64_t written_size; /* Since the last check. */
     _Atomic uint64_t upcoming_size;
     atomic_bool bulk;
@@ -456,6 +456,7 @@ struct store_compactor *store_compactor_new(const struct store_compactor_config 
     compactor->free_size_min = config->free_size_min;
     compactor->low_space = compactor->disabled = config->started_without;
     compactor->bulk_key = config->bulk_key;
+    compactor->page_key = config->page_key;
     compactor->dead_rows = store_dead_rows_new(config->db, compactor->path);
     compactor->checked_ms = store_background_now_ms();
     store_background_start(&compactor->background, run, compactor);
@@ -479,7 +480,8 @@ void store_compactor_written(struct store_compactor *compactor, const struct sto
     uint64_t deleted = 0;
     for (size_t cursor = 0; store_batch_next(batch, &cursor, &key, &value);) {
         store_dead_rows_written(compactor->dead_rows, key);
-        deleted += value.data == NULL && key.data[0] == compactor->bulk_key;
+        deleted += value.data == NULL &&
+                   (key.data[0] == compactor->bulk_key || key.data[0] == compactor->page_key);
     }
     compactor->deleted += deleted;
     compactor->written_size += store_batch_size(batch);

@@ -35,12 +35,12 @@ struct store_compactor;
 enum { STORE_BULK_FILES_MAX = 20 };
 
 struct store_compactor_config {
-    void *db;               /* A rocksdb_t. Borrowed until store_compactor_free. */
-    void *block_cache;      /* Its rocksdb_cache_t. The compactor takes this handle over. */
-    const char *path;       /* Its directory. Copied. */
-    uint64_t free_size_min; /* Bytes that compactions must leave free on the disk. */
-    uint8_t bulk_key;       /* See struct store_rocks_config. */
-    bool started_without;   /* The store was opened with automatic compactions disabled. */
+    void *db;                   /* A rocksdb_t. Borrowed until store_compactor_free. */
+    void *block_cache;          /* Its rocksdb_cache_t. The compactor takes this handle over. */
+    const char *path;           /* Its directory. Copied. */
+    uint64_t free_size_min;     /* Bytes that compactions must leave free on the disk. */
+    uint8_t bulk_key, page_key; /* See struct store_rocks_config. */
+    bool started_without;       /* The store was opened with automatic compactions disabled. */
 };
 
 struct store_compactor *store_compactor_new(const struct store_compactor_config *config);

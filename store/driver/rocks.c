@@ -452,6 +452,7 @@ struct store_rocks_config store_rocks_config_default(const char *path)
                                        .background_jobs_max = 2,
                                        .free_size_min = 128 << 20,
                                        .bulk_key = 'd',
+                                       .page_key = 'c',
                                        .compaction_debt_max = UINT64_C(32) << 30};
 }
 
@@ -597,6 +598,7 @@ enum torc_status store_rocks_open(const struct store_rocks_config *config, char 
                                                              .path = config->path,
                                                              .free_size_min = kv->free_size_min,
                                                              .bulk_key = config->bulk_key,
+                                                             .page_key = config->page_key,
                                                              .started_without = !roomy});
     kv->scrubber = store_scrubber_new(&(struct store_scrubber_config){
         .db = db, .path = kv->path, .interval_ms = config->scrub_interval_ms});

@@ -39,6 +39,8 @@ struct store_rocks_config {
     /* First byte of the keys that walks iterate over. Walks have to skip their tombstones. Iterations
      * over these keys, and over lower ones, do not fill the block cache. */
     uint8_t bulk_key;
+    uint8_t
+        page_key; /* First byte of other keys whose tombstones count: moves and backups skip them. */
     /* Compaction backlog in bytes above which writes are slowed down: they return TORC_BUSY. */
     uint64_t compaction_debt_max;
     uint64_t scrub_interval_ms; /* See struct store_scrubber_config. */
@@ -50,7 +52,7 @@ struct store_rocks_config {
 };
 
 /* The configuration of a node, which opens an existing store. In the order of the fields: 64 MiB,
- * 192 MiB, 128 MiB, 512, 2, 128 MiB, 'd', 32 GiB, 0. */
+ * 192 MiB, 128 MiB, 512, 2, 128 MiB, 'd', 'c', 32 GiB, 0. */
 struct store_rocks_config store_rocks_config_default(const char *path);
 
 /*

@@ -15,7 +15,7 @@
 #include "store/state/kv.h"
 
 enum {
-    STORE_SAMPLE_KEY_SIZE = 5,
+    STORE_SAMPLE_KEY_SIZE = 13,
     /* A sample ends when it has reached one of these limits. */
     STORE_SAMPLE_ROWS_MAX = 256,
     STORE_SAMPLE_BYTES_MAX = 2 << 20,

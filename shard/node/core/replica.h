@@ -83,7 +83,8 @@ struct node_replica {
     const char *hand_over_why; /* The reason of its last hand-over; static text; NULL: none. */
     uint64_t hand_over_ms;
 
-    struct node_sample key_sample, piece_sample; /* sizes.c sets them, and status/ reads them. */
+    /* sizes.c sets them, and status/ reads them. */
+    struct node_sample key_sample, piece_sample, page_sample;
 
     /* The state that the parts keep of it. Only the part knows the type. It allocates its state when it
      * first needs it, and frees it before the core frees the replica. */

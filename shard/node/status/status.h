@@ -31,8 +31,10 @@ void node_handle_status(struct node_status *facts, uint64_t route,
 void node_status_turn(struct node_status *facts);
 void node_status_fini(struct node_status *facts);
 struct node_row_counts {
-    uint64_t keys;   /* In the vnodes that the group owns. */
-    uint64_t pieces; /* All pieces of split values. */
+    uint64_t keys;          /* In the vnodes that the group owns. */
+    uint64_t pieces;        /* All pieces of split values. */
+    uint64_t pages;         /* Of collections, in the vnodes that the group owns. */
+    uint64_t fullest_token; /* The first token of the vnode with the most of these pages. */
 };
 /* False: the replica is of the placement group or does not run, or its sums do not cover all rows yet. */
 bool node_count_rows(const struct node_replica *replica, struct node_row_counts *ret_counts);

@@ -1,6 +1,7 @@
 /*
  * The parts of a node's status that are about rebuilds, members and peers.
  */
+#include "base/key.h"
 #include "base/troubles.h"
 #include "ring/token.h"
 #include "shard/machine/first_count.h"
@@ -8,12 +9,13 @@
 #include "shard/node/status/status_int.h"
 
 /* Rows arrive in the order of their tokens, and vnodes are about equal in size. If there are pieces of
- * split values, they come before the keys, and count as the first half. */
+ * split values, they come before the keys, and count as the first half. Pages of collections come next, and
+ * count as half of the rest. */
 static uint32_t written_per_mille(const struct cluster_map *map, uint32_t group,
                                   const struct snapshot_progress *progress)
 {
     uint64_t token;
-    struct base_bytes key;
+    struct base_bytes key = {NULL, 0};
     if (progress->last_key.size == 0)
         return 0;
     struct shard_piece_name piece;
@@ -29,6 +31,8 @@ static uint32_t written_per_mille(const struct cluster_map *map, uint32_t group,
         written += map->owners[vnode] == group && vnode < current;
     }
     uint32_t per_mille = owned == 0 ? 0 : 1000 * written / owned;
+    if (progress->has_pages)
+        per_mille = per_mille / 2 + (base_key_is_page(key) ? 0 : 500);
     return progress->has_pieces ? per_mille / 2 + (is_piece ? 0 : 500) : per_mille;
 }
 

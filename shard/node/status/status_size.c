@@ -14,14 +14,22 @@ bool node_count_rows(const struct node_replica *replica, struct node_row_counts 
     if (!shard_sums_first_count(sums)->is_done)
         return false;
     /* Two groups have the rows of a vnode that moves, and only the owner counts them. */
-    uint64_t keys = 0;
-    for (uint32_t part = shard_sums_next_part(sums, SHARD_PART_VNODES);
-         part < shard_sums_first_page_part(sums); part = shard_sums_next_part(sums, part + 1)) {
-        if (shard_machine_owns(machine, part - SHARD_PART_VNODES))
-            keys += shard_sums_of_part(sums, part).rows;
+    struct node_row_counts counts = {.pieces = shard_sums_of_part(sums, SHARD_PART_PIECES).rows};
+    uint32_t first_page_part = shard_sums_first_page_part(sums);
+    uint32_t vnode_count = first_page_part - SHARD_PART_VNODES;
+    uint64_t pages_most = 0;
+    for (uint32_t part = shard_sums_next_part(sums, SHARD_PART_VNODES); part != SHARD_PART_NONE;
+         part = shard_sums_next_part(sums, part + 1)) {
+        uint32_t vnode = (part - SHARD_PART_VNODES) % vnode_count;
+        uint64_t rows =
+            shard_machine_owns(machine, vnode) ? shard_sums_of_part(sums, part).rows : 0;
+        *(part < first_page_part ? &counts.keys : &counts.pages) += rows;
+        if (part >= first_page_part && rows > pages_most) {
+            pages_most = rows;
+            counts.fullest_token = vnode * (UINT64_MAX / vnode_count + 1);
+        }
     }
-    *ret_counts = (struct node_row_counts){
-        .keys = keys, .pieces = shard_sums_of_part(sums, SHARD_PART_PIECES).rows};
+    *ret_counts = counts;
     return true;
 }
 
@@ -43,6 +51,7 @@ void node_status_of_size(const struct node_replica *replica, Torc__Wire__Replica
     status->knows_keys = true;
     status->keys = counts.keys;
     status->knows_bytes = bytes_add(&bytes, counts.keys, &replica->key_sample) &&
-                          bytes_add(&bytes, counts.pieces, &replica->piece_sample);
+                          bytes_add(&bytes, counts.pieces, &replica->piece_sample) &&
+                          bytes_add(&bytes, counts.pages, &replica->page_sample);
     status->bytes = status->knows_bytes ? bytes : 0;
 }

@@ -5,12 +5,14 @@
 #include "tests/lib/test_body.h"
 #include "tests/unit/store/driver/rocks_rig.h"
 
+enum { THOUSANDS_SIZE = 5 }; /* Keys of the same thousand share so many bytes. */
+
 /* Samples the rows from 1000 * `thousand` on, and before the next thousand. */
 static struct store_sample sample_of(struct store_kv *kv, unsigned thousand)
 {
     struct store_sampling sampling = {.count = 1};
-    memcpy(sampling.samples[0].first, rig_key(1000 * thousand).data, STORE_SAMPLE_KEY_SIZE);
-    memcpy(sampling.samples[0].end, rig_key(1000 * (thousand + 1)).data, STORE_SAMPLE_KEY_SIZE);
+    memcpy(sampling.samples[0].first, rig_key(1000 * thousand).data, THOUSANDS_SIZE);
+    memcpy(sampling.samples[0].end, rig_key(1000 * (thousand + 1)).data, THOUSANDS_SIZE);
     store_rocks_sample(kv, &sampling);
     cr_assert(sampling.is_running);
     store_readers_wait(store_rocks_readers(kv));

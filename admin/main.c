@@ -67,7 +67,7 @@ static const struct command commands[] = {
     {"status", "nodes, shards, leaders, lag", admin_status_main, true},
     {"console", "a web page: ring, nodes, rates, problems, timeline", admin_console_main, true},
     {"rehearse", "foretell the effects of losing a node, host or zone", admin_rehearse_main, true},
-    {"key", "where a key lives, its size, version and expiry", admin_key_main, true},
+    {"key", "where a key lives, its type, size, version and expiry", admin_key_main, true},
     {"explain", "KEY: which shard has it, and whether it moves", admin_explain_main, true},
     {"verify", "walk over all keys: each in the one right shard", admin_verify_main, true},
     {"ring show", "vnodes per shard", admin_ring_main, true},

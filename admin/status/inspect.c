@@ -30,10 +30,11 @@ struct key_facts {
     uint32_t leader; /* Node id. 0: no known leader. */
     const char *problem;
     bool exists;
+    enum base_type type;
     uint64_t size, version, expiry_ms;
 };
 
-/* Asks the leader for size, version and expiry. Returns NULL, or why that failed. */
+/* Asks the leader for type, size, version and expiry. Returns NULL, or why that failed. */
 static const char *value_ask(const struct admin_target *target, const char *address,
                              struct key_facts *facts)
 {
@@ -50,7 +51,9 @@ static const char *value_ask(const struct admin_target *target, const char *addr
     if (problem == NULL) {
         facts->exists = result.kind == WIRE_RESULT_STAT && result.bytes.size == sizeof(uint64_t);
         facts->version = result.version;
-        facts->size = facts->exists ? base_summary_size(base_get_le64(result.bytes.data)) : 0;
+        uint64_t summary = facts->exists ? base_get_le64(result.bytes.data) : 0;
+        facts->type = facts->exists ? base_summary_type(summary) : BASE_TYPE_NONE;
+        facts->size = base_summary_size(summary);
         facts->expiry_ms = facts->exists ? result.number : 0;
     }
     admin_caller_free(caller);
@@ -96,8 +99,8 @@ static void facts_print(const struct key_facts *facts)
     } else if (!facts->exists) {
         printf("value    absent (version %" PRIu64 ")\n", facts->version);
     } else {
-        printf("value    %s\nversion  %" PRIu64 "\n", admin_bytes(facts->size, size),
-               facts->version);
+        printf("type     %s\nvalue    %s\nversion  %" PRIu64 "\n", base_type_name(facts->type),
+               admin_bytes(facts->size, size), facts->version);
         uint64_t now_ms = base_hlc_to_ms(facts->version);
         if (facts->expiry_ms == 0)
             printf("expiry   none\n");
@@ -116,10 +119,11 @@ static int facts_print_json(const struct key_facts *facts)
         json_array_append_new(replicas, json_integer(facts->replicas->replicas[i]->node));
     json_t *value = json_null();
     if (facts->problem == NULL)
-        value = json_pack(
-            "{s:b, s:I, s:I, s:o}", "exists", (int)facts->exists, "size", (json_int_t)facts->size,
-            "version", (json_int_t)facts->version, "expiry_ms",
-            facts->expiry_ms == 0 ? json_null() : json_integer((json_int_t)facts->expiry_ms));
+        value = json_pack("{s:b, s:s, s:I, s:I, s:o}", "exists", (int)facts->exists, "type",
+                          base_type_name(facts->type), "size", (json_int_t)facts->size, "version",
+                          (json_int_t)facts->version, "expiry_ms",
+                          facts->expiry_ms == 0 ? json_null()
+                                                : json_integer((json_int_t)facts->expiry_ms));
     json_t *json = json_pack(
         "{s:o, s:o, s:I, s:I, s:I, s:o, s:o, s:o, s:s}", "key",
         json_stringn((const char *)facts->key.data, facts->key.size), "token",
@@ -147,16 +151,16 @@ int admin_key_main(int argc, char **argv)
 {
     static const struct admin_usage usage = {
         "torc-admin key NAME [--nodes ADDRESSES | --dir DIR] [--json]",
-        "Shows where a key lives (token, vnode, shard, leader, replicas) and its value's size,\n"
-        "version and expiry, read from the leader.\n"
+        "Shows where a key lives (token, vnode, shard, leader, replicas) and its value's type,\n"
+        "size, version and expiry, read from the leader.\n"
         "\n"
         "Fields of --json:\n"
         "  key, token      the key, and its place on the ring\n"
         "  vnode, epoch    the part of the ring, and the version of its ownership\n"
         "  group, leader   the shard that has it, and the node that leads that (or null)\n"
         "  replicas[]      the nodes with replicas of the shard\n"
-        "  value           exists, size in bytes, version, expiry_ms (Unix time, or null); null\n"
-        "                  when it could not be read\n"
+        "  value           exists, type (as the command TYPE has it), size in bytes, version,\n"
+        "                  expiry_ms (Unix time, or null); null when it could not be read\n"
         "  problem         why it could not be read; \"\": it could\n",
         "  torc-admin key bash\n"
         "  torc-admin key user:1000 --json\n"

@@ -11,6 +11,7 @@ cc_library(
         "//admin/cli",
         "//base",
         "//base:jansson",
+        "//collection",
     ],
 )
 
@@ -39,10 +40,13 @@ cc_library(
         "//admin/settings",
         "//base",
         "//base:jansson",
+        "//base:log",
         "//cluster:map",
+        "//collection",
         "//net:key",
         "//ring",
         "//router/libtorc/driver:torc",
         "//shard/machine",
+        "//wire:op",
     ],
 )

@@ -15,15 +15,20 @@
 #include "admin/cli/report.h"
 #include "base/alloc.h"
 #include "base/hash.h"
+#include "collection/bundle.h"
 
 enum {
     FORMAT_OF_KEYS = 1,
     FORMAT_WITH_USERS = 2, /* An older tool would restore the keys, and leave them open to all. */
+    FORMAT_WITH_COLLECTIONS = 3,
     BLOCK_HEAD_SIZE = 12,
     RECORD_HEAD_SIZE = 16,
     BLOCK_SIZE_WANTED = 1 << 20,
     BLOCK_SIZE_MAX = 128 << 20, /* Above the largest record, which ends a block. */
 };
+
+/* The flags of a record. Formats 1 and 2 have none. */
+enum { IS_COLLECTION = 1, CONTINUES = 2, HAS_MORE = 4, FLAGS_ALL = 7 };
 
 #define KEYS         "keys.torc"
 #define USERS        "users.torc"
@@ -48,8 +53,10 @@ static uint64_t chain_start(const struct admin_manifest *manifest)
 
 json_t *admin_manifest_json(const struct admin_manifest *manifest)
 {
-    json_t *json = json_pack("{s:i, s:s, s:s, s:I, s:I, s:o}", "format",
-                             manifest->users > 0 ? FORMAT_WITH_USERS : FORMAT_OF_KEYS, "cluster",
+    int format = manifest->collections > 0 ? FORMAT_WITH_COLLECTIONS
+                 : manifest->users > 0     ? FORMAT_WITH_USERS
+                                           : FORMAT_OF_KEYS;
+    json_t *json = json_pack("{s:i, s:s, s:s, s:I, s:I, s:o}", "format", format, "cluster",
                              manifest->cluster, "taken", manifest->taken, "keys",
                              (json_int_t)manifest->keys, "bytes", (json_int_t)manifest->bytes,
                              "checksum", json_sprintf("%016" PRIx64, manifest->checksum));
@@ -58,7 +65,15 @@ json_t *admin_manifest_json(const struct admin_manifest *manifest)
         json_object_set_new(json, "users_checksum",
                             json_sprintf("%016" PRIx64, manifest->users_checksum));
     }
+    if (manifest->collections > 0)
+        json_object_set_new(json, "collections", json_integer((json_int_t)manifest->collections));
     return json;
+}
+
+static void count_record(struct admin_manifest *manifest, const struct admin_record *record)
+{
+    manifest->keys += !record->has_more;
+    manifest->collections += record->is_collection && !record->has_more;
 }
 
 /* ---- Writing ---- */
@@ -145,12 +160,14 @@ bool admin_archive_add(struct admin_archive *archive, const struct admin_record 
     size_t size = RECORD_HEAD_SIZE + record->key.size + record->value.size;
     uint8_t *at = base_builder_grow(&archive->block, size);
     base_put_le32(at, (uint32_t)record->key.size);
+    at[3] = (uint8_t)((record->is_collection ? IS_COLLECTION : 0) |
+                      (record->continues ? CONTINUES : 0) | (record->has_more ? HAS_MORE : 0));
     base_put_le32(at + 4, (uint32_t)record->value.size);
     base_put_le64(at + 8, record->expiry_ms);
     memcpy(at + RECORD_HEAD_SIZE, record->key.data, record->key.size);
     if (record->value.size > 0)
         memcpy(at + RECORD_HEAD_SIZE + record->key.size, record->value.data, record->value.size);
-    archive->manifest.keys++;
+    count_record(&archive->manifest, record);
     return archive->block.size < BLOCK_SIZE_WANTED || write_block(archive);
 }
 
@@ -203,7 +220,7 @@ void admin_archive_close(struct admin_archive *archive)
 
 /* ---- Deleting ---- */
 
-static const char *const file_names[] = {MANIFEST, NEW_MANIFEST, USERS, KEYS};
+static const char *const file_names[] = {MANIFEST, NEW_MANIFEST, USERS, KEYS, ADMIN_ARCHIVE_SPOOL};
 enum { FILE_COUNT = sizeof(file_names) / sizeof(file_names[0]) };
 
 bool admin_archive_has_only_its_files(const char *dir)
@@ -244,22 +261,24 @@ bool admin_archive_manifest(const char *dir, struct admin_manifest *ret_manifest
     char path[PATH_MAX];
     json_error_t error;
     const char *cluster, *taken, *checksum, *users_checksum = "0";
-    json_int_t keys, bytes, users = 0;
+    json_int_t keys, bytes, users = 0, collections = 0;
     snprintf(path, sizeof(path), "%s/" MANIFEST, dir);
     json_t *json = json_load_file(path, JSON_REJECT_DUPLICATES, &error);
     bool good = false;
-    if (json_integer_value(json_object_get(json, "format")) > FORMAT_WITH_USERS) {
+    if (json_integer_value(json_object_get(json, "format")) > FORMAT_WITH_COLLECTIONS) {
         admin_fail("a newer torc has made the backup in %s; restore it with that version", dir);
     } else if (json == NULL ||
-               json_unpack_ex(json, &error, 0, "{s:s, s:s, s:I, s:I, s:s, s?I, s?s}", "cluster",
-                              &cluster, "taken", &taken, "keys", &keys, "bytes", &bytes, "checksum",
-                              &checksum, "users", &users, "users_checksum", &users_checksum) != 0) {
+               json_unpack_ex(json, &error, 0, "{s:s, s:s, s:I, s:I, s:s, s?I, s?s, s?I}",
+                              "cluster", &cluster, "taken", &taken, "keys", &keys, "bytes", &bytes,
+                              "checksum", &checksum, "users", &users, "users_checksum",
+                              &users_checksum, "collections", &collections) != 0) {
         admin_fail("%s holds no finished backup (" MANIFEST ": %s)", dir, error.text);
     } else {
         *ret_manifest = (struct admin_manifest){
             .keys = (uint64_t)keys,
             .bytes = (uint64_t)bytes,
             .checksum = strtoull(checksum, NULL, 16),
+            .collections = (uint64_t)collections,
             .users = (uint64_t)users,
             .users_checksum = users == 0 ? 0 : strtoull(users_checksum, NULL, 16)};
         snprintf(ret_manifest->cluster, sizeof(ret_manifest->cluster), "%.*s",
@@ -313,9 +332,11 @@ struct reader {
     struct base_builder block;
     size_t at;
     struct admin_manifest seen;
+    bool has_more;     /* The last record was a part of a collection, and not its last one. */
+    uint64_t key_hash; /* Of that record. */
 };
 
-/* The next two functions return NULL, or what is wrong. */
+/* The next three functions return NULL, or what is wrong. */
 static const char *read_block(struct reader *reader)
 {
     uint8_t head[BLOCK_HEAD_SIZE];
@@ -337,6 +358,19 @@ static const char *read_block(struct reader *reader)
     return NULL;
 }
 
+static const char *check_part(struct reader *reader, const struct admin_record *record)
+{
+    struct collection_bundle bundle;
+    if (record->continues != reader->has_more ||
+        (record->continues && base_hash(record->key) != reader->key_hash))
+        return "the parts of a collection do not follow each other";
+    if (record->is_collection && !collection_bundle_read(record->value, &bundle))
+        return "a part of a collection does not decode";
+    reader->has_more = record->has_more;
+    reader->key_hash = record->has_more ? base_hash(record->key) : 0;
+    return NULL;
+}
+
 static const char *read_record(struct reader *reader, struct admin_record *ret_record)
 {
     const char *flaw = reader->at == reader->block.size ? read_block(reader) : NULL;
@@ -346,15 +380,22 @@ static const char *read_record(struct reader *reader, struct admin_record *ret_r
     size_t rest = reader->block.size - reader->at;
     if (rest < RECORD_HEAD_SIZE)
         return "a record is cut off";
-    size_t key_size = base_get_le32(at), value_size = base_get_le32(at + 4);
+    size_t key_size = base_get_le32(at) & 0xffffff, value_size = base_get_le32(at + 4);
     if (key_size == 0 || key_size + value_size > rest - RECORD_HEAD_SIZE)
         return "a record has a wrong size";
-    *ret_record = (struct admin_record){base_bytes_of(at + RECORD_HEAD_SIZE, key_size),
-                                        base_bytes_of(at + RECORD_HEAD_SIZE + key_size, value_size),
-                                        base_get_le64(at + 8)};
+    uint8_t flags = at[3];
+    if (flags > FLAGS_ALL || (flags != 0 && (flags & IS_COLLECTION) == 0))
+        return "a record has wrong flags";
+    *ret_record =
+        (struct admin_record){.key = base_bytes_of(at + RECORD_HEAD_SIZE, key_size),
+                              .value = base_bytes_of(at + RECORD_HEAD_SIZE + key_size, value_size),
+                              .expiry_ms = base_get_le64(at + 8),
+                              .is_collection = flags != 0,
+                              .continues = (flags & CONTINUES) != 0,
+                              .has_more = (flags & HAS_MORE) != 0};
     reader->at += RECORD_HEAD_SIZE + key_size + value_size;
-    reader->seen.keys++;
-    return NULL;
+    count_record(&reader->seen, ret_record);
+    return check_part(reader, ret_record);
 }
 
 bool admin_archive_read(const char *dir, const struct admin_manifest *manifest, const char *label,
@@ -384,7 +425,8 @@ bool admin_archive_read(const char *dir, const struct admin_manifest *manifest, 
     admin_progress_end(&progress, reader.seen.keys);
     if (good &&
         (reader.at != reader.block.size || fgetc(reader.file) != EOF ||
-         reader.seen.bytes != manifest->bytes || reader.seen.checksum != manifest->checksum))
+         reader.seen.bytes != manifest->bytes || reader.seen.checksum != manifest->checksum ||
+         reader.seen.collections != manifest->collections))
         flaw = "it is not the file that " MANIFEST " describes";
     if (flaw != NULL)
         admin_fail("%s is damaged after byte %" PRIu64 ": %s; use another copy of the backup", path,

@@ -13,9 +13,15 @@
 #include "base/builder.h"
 #include "base/bytes.h"
 
+/* The name that a file of spool.h has for a moment. */
+#define ADMIN_ARCHIVE_SPOOL ".spool"
+
+/* A string, or a part of a collection (parts.h). The parts of a collection follow each other. */
 struct admin_record {
     struct base_bytes key, value;
     uint64_t expiry_ms; /* Unix time. 0: none. */
+    bool is_collection;
+    bool continues, has_more; /* The record before, and the next one, have the same key. */
 };
 
 /* Takes one record, which is borrowed. False ends the walk. */
@@ -25,6 +31,7 @@ struct admin_manifest {
     char cluster[33], taken[32];    /* The cluster's id, and the time as "2026-01-02T03:04:05Z". */
     uint64_t keys, bytes, checksum; /* These describe the file of keys. */
     uint64_t users, users_checksum; /* These describe the file of users. 0 users: there is none. */
+    uint64_t collections;           /* So many of the keys are no strings. */
 };
 
 json_t *admin_manifest_json(const struct admin_manifest *manifest);

@@ -18,11 +18,11 @@
 enum { TRIES_MAX = 8, RETRY_PAUSE_MS = 500, TRY_AGAIN = -1, EXIT_UNTIDY = 3 };
 
 struct backup {
-    const char *dir;          /* The archive's directory. */
-    const char *metrics_file; /* NULL: none. */
-    uint64_t mib_per_second;  /* 0: no limit. */
-    uint64_t keep;            /* 0: the backup belongs to no rotation. */
-    uint64_t began_ms;
+    const char *dir;              /* The archive's directory. */
+    const char *metrics_file;     /* NULL: none. */
+    uint64_t mib_per_second;      /* 0: no limit. */
+    uint64_t keep;                /* 0: the backup belongs to no rotation. */
+    uint64_t began_ms, read_size; /* The nodes have sent so many bytes of rows since that time. */
     int64_t taken_s;
     struct admin_rotation rotation;
     json_t *deleted; /* Names of older backups. */
@@ -41,17 +41,41 @@ static void interrupt(int number)
     signal(number, SIG_DFL);
 }
 
-static bool take_record(void *context, const struct admin_record *record)
+struct reading {
+    struct backup *backup;
+    const struct admin_row_range *range;
+};
+
+/* The rate counts rows and not records, since all pages of a shard are read before their first record. */
+static bool take_row(void *context, struct base_bytes key, struct base_bytes value)
 {
-    struct backup *backup = context;
+    const struct reading *reading = context;
+    struct backup *backup = reading->backup;
     if (backup->mib_per_second != 0) {
-        uint64_t due_ms = backup->began_ms +
-                          backup->archive.manifest.bytes * 1000 / (backup->mib_per_second << 20);
+        uint64_t due_ms =
+            backup->began_ms + backup->read_size * 1000 / (backup->mib_per_second << 20);
         uint64_t now_ms = admin_now_ms();
         if (due_ms > now_ms)
             admin_sleep_ms((unsigned)(due_ms - now_ms));
     }
-    return !is_interrupted && admin_archive_add(&backup->archive, record);
+    backup->read_size += key.size + value.size;
+    return !is_interrupted && reading->range->take(reading->range->context, key, value);
+}
+
+static bool read_range(void *context, const struct admin_row_range *range)
+{
+    struct reading reading = {context, range};
+    const struct admin_row_range paced = {range->shard_at, range->first, range->end, take_row,
+                                          &reading};
+    return admin_cut_read(&reading.backup->cut, &paced);
+}
+
+/* The parts of a large collection come from the spool, so the nodes get no other question meanwhile. */
+static bool take_record(void *context, const struct admin_record *record)
+{
+    struct backup *backup = context;
+    return !is_interrupted && (!record->is_collection || admin_cut_keep(&backup->cut)) &&
+           admin_archive_add(&backup->archive, record);
 }
 
 /* Returns the exit status, or TRY_AGAIN with the reason in the cut. */
@@ -88,9 +112,16 @@ static int copy(struct backup *backup)
     if (!admin_cut_take(cut, &backup->view))
         return TRY_AGAIN;
     backup->began_ms = admin_now_ms();
+    backup->read_size = 0;
+    struct admin_spool spool = {.dir = backup->dir};
     const struct admin_states states = {
-        cut->shards, cut->shard_count, backup->view.map.vnode_bits, admin_cut_read,
-        cut,         cut->clocks};
+        .shards = cut->shards,
+        .shard_count = cut->shard_count,
+        .vnode_bits = backup->view.map.vnode_bits,
+        .read = read_range,
+        .context = backup,
+        .clocks = cut->clocks,
+        .spool = backup->view.map.feature_level >= CLUSTER_LEVEL_COLLECTIONS ? &spool : NULL};
     if (admin_extract(&states, take_record, backup, &flaw))
         return 0;
     if (flaw != NULL)
@@ -179,7 +210,8 @@ static int take(struct backup *backup, const struct admin_target_options *where)
 
 static bool note_key(void *context, const struct admin_record *record)
 {
-    admin_spread_add(context, record->key);
+    if (!record->continues)
+        admin_spread_add(context, record->key);
     return true;
 }
 
@@ -241,6 +273,7 @@ static const struct admin_usage usage = {
     "\n"
     "Fields of --json: format, cluster, taken (UTC), keys, bytes, checksum, and\n"
     "  users    only if the backup has users: so many. users_checksum is that of their file\n"
+    "  collections  only if some keys are no strings: so many\n"
     "  held_ms  requests waited at most so long for the cut\n"
     "  summed   all rows were compared with the sums that the shards keep\n"
     "  missing  only with --check, if the backup seems to have a hole: about so many keys\n"

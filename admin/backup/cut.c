@@ -227,11 +227,16 @@ static bool ask_rows(struct admin_cut *cut, const struct admin_cut_node *node,
     return true;
 }
 
-bool admin_cut_read(void *context, const struct admin_row_range *range)
+bool admin_cut_keep(struct admin_cut *cut)
+{
+    return admin_now_ms() - cut->kept_ms < KEEP_INTERVAL_MS ||
+           ask_all(cut, TORC__WIRE__BACKUP__STEP__KEEP);
+}
+
+bool admin_cut_read(struct admin_cut *cut, const struct admin_row_range *range)
 {
     /* Has room for every key of the state. It is in use only while no `take` runs. */
     static uint8_t next[2 * UINT16_MAX];
-    struct admin_cut *cut = context;
     Torc__Wire__Backup request = TORC__WIRE__BACKUP__INIT;
     request.step = TORC__WIRE__BACKUP__STEP__READ;
     request.takes_pieces = true;
@@ -241,10 +246,7 @@ bool admin_cut_read(void *context, const struct admin_row_range *range)
     for (;;) {
         struct base_bytes rows = {0}, last = {0};
         const struct base_allocator *allocator = base_allocator_system();
-        if (admin_now_ms() - cut->kept_ms >= KEEP_INTERVAL_MS &&
-            !ask_all(cut, TORC__WIRE__BACKUP__STEP__KEEP))
-            return false;
-        if (!ask_rows(cut, cut->leaders[range->shard_at], &request, &rows))
+        if (!admin_cut_keep(cut) || !ask_rows(cut, cut->leaders[range->shard_at], &request, &rows))
             return false;
         if (rows.size == 0)
             return true;

@@ -32,8 +32,10 @@ struct admin_cut {
 
 /* Takes a cut by a fresh view, and refreshes that. End the cut in any case. */
 bool admin_cut_take(struct admin_cut *cut, struct admin_view *view);
-/* Is the `read` of struct admin_states, with the cut as its context. */
-bool admin_cut_read(void *context, const struct admin_row_range *range);
+/* Does what the `read` of struct admin_states must do. */
+bool admin_cut_read(struct admin_cut *cut, const struct admin_row_range *range);
+/* Tells the nodes from time to time to keep their states. Call it often while no rows are read. */
+bool admin_cut_keep(struct admin_cut *cut);
 void admin_cut_end(struct admin_cut *cut);
 
 #endif /* TORC_ADMIN_BACKUP_CUT_H */

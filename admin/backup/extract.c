@@ -2,8 +2,10 @@
 
 #include <stdlib.h>
 
+#include "admin/backup/parts.h"
 #include "admin/cli/progress.h"
 #include "base/hlc.h"
+#include "base/log.h"
 #include "ring/token.h"
 #include "shard/machine/database_table.h"
 #include "shard/machine/keys.h"
@@ -48,8 +50,9 @@ struct extraction {
     /* Attempts that a shard has decided to commit. Sorted when all are read. */
     struct txn_attempt *committed;
     size_t committed_count, committed_capacity;
-    struct store_batch
-        *changed; /* The keys that these attempts have still to change in the shard. */
+    /* The keys that these attempts have still to change in the shard. Those of pages have the new page. */
+    struct store_batch *changed;
+    uint64_t pages_token; /* Of the pages of the collection that is being taken. */
     struct shard_database_table databases;
     bool has_databases; /* Until then, prepared rows are read only for that table. */
     uint8_t key[BASE_KEY_HEAD_SIZE + UINT16_MAX];
@@ -167,8 +170,10 @@ static bool value_finish(struct extraction *run)
     if (!fits || joining->size != joining->head.value.size)
         return fail(run, incomplete);
     joining->joined++;
-    return take_record(run, (struct admin_record){key, base_bytes_of(joining->value, joining->size),
-                                                  joining->head.expiry_ms});
+    return take_record(run,
+                       (struct admin_record){.key = key,
+                                             .value = base_bytes_of(joining->value, joining->size),
+                                             .expiry_ms = joining->head.expiry_ms});
 }
 
 static void value_begin(struct joining *joining, struct base_bytes key, struct base_bytes waiting)
@@ -244,14 +249,84 @@ static void head_add(struct extraction *run, struct base_bytes key, const struct
     store_batch_put(joining->heads, key, base_bytes_of(joining->value, size));
 }
 
+/* ---- Collections ---- */
+
+static bool take_page(void *context, struct base_bytes state_key, struct base_bytes value)
+{
+    struct extraction *run = context;
+    struct shard_data data;
+    struct base_bytes key;
+    uint64_t token;
+    if (shard_key_data_read(state_key, &token, &key) != TORC_OK || !base_key_is_page(key) ||
+        shard_data_read(value, &data) != TORC_OK || data.piece_size != 0)
+        return fail(run, undecodable);
+    const struct admin_page_name name = {token, base_key_page_id(key), base_key_page_number(key)};
+    return run->owners[ring_vnode(token, run->states->vnode_bits)].shard != run->shard ||
+           admin_spool_add(run->states->spool, name, data.value);
+}
+
+/* The page of a committed attempt replaces the stored one. */
+static enum torc_status page_get(void *context, uint64_t id, uint64_t number,
+                                 struct base_builder *page)
+{
+    struct extraction *run = context;
+    uint8_t key[BASE_KEY_PAGE_SIZE];
+    struct base_bytes changed;
+    if (store_batch_find(run->changed, base_key_page_write(key, run->pages_token, id, number),
+                         &changed) == TORC_OK) {
+        page->size = 0;
+        base_builder_append(page, changed);
+        return TORC_OK;
+    }
+    if (run->states->spool == NULL)
+        return TORC_NOT_FOUND;
+    return admin_spool_get(run->states->spool,
+                           (struct admin_page_name){run->pages_token, id, number}, page);
+}
+
+static bool take_part(void *context, const struct admin_record *part)
+{
+    return take_record(context, *part);
+}
+
+static bool take_collection(struct extraction *run, const struct admin_record *record)
+{
+    static char flaw[224];
+    char name[96];
+    unsigned bits = run->states->vnode_bits;
+    run->pages_token =
+        ring_token(record->key, bits) & ~(UINT64_MAX >> bits); /* The vnode's first. */
+    enum torc_status status =
+        admin_parts_make(record, &(struct admin_parts_source){page_get, take_part, run});
+    if (status != TORC_DAMAGED)
+        return status == TORC_OK;
+    struct base_key key = base_key_read(record->key);
+    snprintf(flaw, sizeof(flaw),
+             "the collection %s in database %u is damaged, or its restore has not ended; delete "
+             "that key",
+             base_log_quote(name, sizeof(name), (const char *)key.name.data, key.name.size),
+             shard_database_given(&run->databases, key.database));
+    return fail(run, flaw);
+}
+
 /* ---- Rows ---- */
+
+/* Takes a key whose value is not split. */
+static bool take_unsplit(struct extraction *run, struct base_bytes key,
+                         const struct shard_data *data)
+{
+    const struct admin_record record = {
+        .key = key, .value = data->value, .expiry_ms = data->expiry_ms};
+    if (!data->is_head)
+        return take_record(run, record);
+    return !run->has_databases || take_collection(run, &record);
+}
 
 static bool take_change(struct extraction *run, struct shard_change *change)
 {
     change->data.expiry_ms = to_unix(&run->clock, change->data.expiry_ms);
     if (change->data.piece_size == 0)
-        return take_record(
-            run, (struct admin_record){change->key, change->data.value, change->data.expiry_ms});
+        return take_unsplit(run, change->key, &change->data);
     if (!run->has_databases) /* A table is never split. */
         return true;
     head_add(run, change->key, &change->data, change->pieces);
@@ -270,9 +345,14 @@ static bool take_prepared(void *context, struct base_bytes key, struct base_byte
     if (run->committed_count == 0 || bsearch(&attempt, run->committed, run->committed_count,
                                              sizeof(attempt), compare_attempts) == NULL)
         return true;
+    /* All changes are noted first, since a head may stand before its pages. */
     for (size_t at = 0; shard_prepared_change_next(prepared.changes, &at, &change);) {
-        store_batch_put(run->changed, change.key, base_bytes_of("", 0));
-        if (!change.deleted && !take_change(run, &change))
+        bool is_page = base_key_is_page(change.key) && !change.deleted;
+        store_batch_put(run->changed, change.key,
+                        is_page ? change.data.value : base_bytes_of("", 0));
+    }
+    for (size_t at = 0; shard_prepared_change_next(prepared.changes, &at, &change);) {
+        if (!change.deleted && !base_key_is_page(change.key) && !take_change(run, &change))
             return false;
     }
     return true;
@@ -296,23 +376,23 @@ static bool take_data(void *context, struct base_bytes state_key, struct base_by
     admin_progress_show(&run->progress, run->vnodes_done);
     data.expiry_ms = unix_expiry_ms(run, data.expiry_ms, data.version);
     if (data.piece_size == 0)
-        return take_record(run, (struct admin_record){key, data.value, data.expiry_ms});
+        return take_unsplit(run, key, &data);
     head_add(run, key, &data, base_bytes_of(NULL, 0));
     return store_batch_size(run->joining.heads) < HEADS_SIZE_MAX || heads_join(run);
 }
 
-/* Reads the rows of one kind: 'd' for the clients' keys, else a letter of the group's own rows. */
-static bool read_rows(struct extraction *run, size_t shard_at, char letter,
+/* Reads the rows of one kind: a whole key space, or in the space 'g' those with one letter. */
+static bool read_rows(struct extraction *run, size_t shard_at, char space, char letter,
                       bool (*take)(void *context, struct base_bytes key, struct base_bytes value))
 {
     uint8_t first[SHARD_KEY_STATE_SIZE], end[SHARD_KEY_STATE_SIZE];
-    size_t size = letter == 'd' ? SHARD_KEY_SPACE_SIZE : SHARD_KEY_STATE_SIZE;
+    size_t size = space != 'g' ? SHARD_KEY_SPACE_SIZE : SHARD_KEY_STATE_SIZE;
     run->shard = run->states->shards[shard_at];
     run->shard_at = shard_at;
     run->clock = run->states->clocks[shard_at];
-    if (letter == 'd') {
-        shard_key_space_write(first, letter, run->shard);
-        shard_key_space_end_write(end, letter, run->shard);
+    if (space != 'g') {
+        shard_key_space_write(first, space, run->shard);
+        shard_key_space_end_write(end, space, run->shard);
     } else {
         shard_key_letter_write(first, end, run->shard, letter);
     }
@@ -335,15 +415,27 @@ static bool read_databases(struct extraction *run)
     const struct admin_row_range range = {at, base_bytes_of(key, sizeof(key) - 1),
                                           base_bytes_of(key, sizeof(key)), take_data, run};
     run->has_databases = run->states->read(run->states->context, &range) &&
-                         read_rows(run, at, SHARD_ATTEMPT_PREPARED, take_prepared);
+                         read_rows(run, at, 'g', SHARD_ATTEMPT_PREPARED, take_prepared);
     return run->has_databases;
+}
+
+static bool read_shard(struct extraction *run, size_t at)
+{
+    struct admin_spool *spool = run->states->spool;
+    store_batch_clear(run->changed);
+    bool good = (spool == NULL || read_rows(run, at, SHARD_PAGE_SPACE, 0, take_page)) &&
+                read_rows(run, at, 'g', SHARD_ATTEMPT_PREPARED, take_prepared) &&
+                read_rows(run, at, 'd', 0, take_data) && heads_join(run);
+    if (spool != NULL)
+        admin_spool_clear(spool);
+    return good;
 }
 
 static bool extract(struct extraction *run, size_t vnode_count)
 {
     for (size_t i = 0; i < run->states->shard_count; i++) {
-        if (!read_rows(run, i, 'v', take_vnode) ||
-            !read_rows(run, i, SHARD_ATTEMPT_COMMITTED, take_committed))
+        if (!read_rows(run, i, 'g', 'v', take_vnode) ||
+            !read_rows(run, i, 'g', SHARD_ATTEMPT_COMMITTED, take_committed))
             return false;
     }
     /* With three-phase commit a shard may have decided in the place of another. */
@@ -356,9 +448,7 @@ static bool extract(struct extraction *run, size_t vnode_count)
     if (!read_databases(run))
         return false;
     for (size_t i = 0; i < run->states->shard_count; i++) {
-        store_batch_clear(run->changed);
-        if (!read_rows(run, i, SHARD_ATTEMPT_PREPARED, take_prepared) ||
-            !read_rows(run, i, 'd', take_data) || !heads_join(run))
+        if (!read_shard(run, i))
             return false;
     }
     return true;

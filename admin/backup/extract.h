@@ -6,6 +6,7 @@
 #define TORC_ADMIN_BACKUP_EXTRACT_H
 
 #include "admin/backup/archive.h"
+#include "admin/backup/spool.h"
 
 struct admin_row_range {
     size_t shard_at;              /* The position of the shard in `shards`. */
@@ -27,10 +28,11 @@ struct admin_states {
     bool (*read)(void *context, const struct admin_row_range *range);
     void *context;
     const struct admin_shard_clock *clocks; /* One for each shard. */
+    struct admin_spool *spool; /* NULL: the cluster's feature level has no collections. */
 };
 
-/* Gives each key to `take` once. If it fails, *ret_flaw says what is wrong with the states (static text), or is
- * NULL if `read` or `take` has failed. */
+/* Gives each key to `take` once, and a collection in its parts. If it fails, *ret_flaw says what is wrong with
+ * the states (valid until the next call), or is NULL if `read`, `take` or the spool has failed. */
 bool admin_extract(const struct admin_states *states, admin_record_taker take, void *context,
                    const char **ret_flaw);
 

@@ -8,6 +8,7 @@
 #include "acl/user.h"
 #include "admin/access/record.h"
 #include "admin/backup/commands.h"
+#include "admin/backup/parts.h"
 #include "admin/backup/writer.h"
 #include "admin/cli/agree.h"
 #include "admin/cli/json.h"
@@ -15,6 +16,9 @@
 #include "admin/client/view.h"
 #include "admin/settings/commands.h"
 #include "base/key.h"
+
+/* By so much a page may be larger than value_size_max, as in collection/collection.c. */
+enum { PAGE_SLACK = 32 << 10 };
 
 struct restore {
     const char *dir;
@@ -31,19 +35,22 @@ static bool check_record(void *context, const struct admin_record *record)
 {
     struct restore *restore = context;
     const struct wire_limits *limits = &restore->view.map.limits;
-    restore->lasting += record->expiry_ms == 0;
+    restore->lasting += record->expiry_ms == 0 && !record->continues;
     if (base_key_is_marked(record->key) &&
         restore->view.map.feature_level < CLUSTER_LEVEL_DATABASES) {
         admin_fail("the backup has several databases, and this cluster only one; run `torc-admin "
                    "upgrade` first");
         return false;
     }
+    size_t size =
+        record->is_collection ? admin_part_largest_page(record->value) : record->value.size;
     if (base_key_read(record->key).name.size <= limits->key_size_max &&
-        record->value.size <= limits->value_size_max)
+        size <= (size_t)limits->value_size_max + (record->is_collection ? PAGE_SLACK : 0))
         return true;
-    admin_fail("the backup has a key of %zu bytes with a value of %zu, and the cluster's limits "
+    admin_fail("the backup has a key of %zu bytes with %s %zu, and the cluster's limits "
                "are %u and %u; `torc-admin limits` raises them",
-               record->key.size, record->value.size, limits->key_size_max, limits->value_size_max);
+               record->key.size, record->is_collection ? "an element of about" : "a value of", size,
+               limits->key_size_max, limits->value_size_max);
     return false;
 }
 
@@ -76,6 +83,11 @@ static int check_target(const struct restore *restore, uint64_t count)
         return admin_fail("the backup has users, which need feature level %d, so nothing was "
                           "restored. Run `torc-admin upgrade` first, or add --keep-users",
                           CLUSTER_LEVEL_ACCESS);
+    if (manifest->collections > 0 && map->feature_level < CLUSTER_LEVEL_COLLECTIONS)
+        return admin_fail(
+            "the backup has hashes, lists, sets, sorted sets or streams, which need "
+            "feature level %d, so nothing was restored. Run `torc-admin upgrade` first",
+            CLUSTER_LEVEL_COLLECTIONS);
     FILE *out = restore->json ? stderr : stdout;
     fprintf(out, "%s keys of cluster %s, as of %s, go into cluster %s, which has %s.\n",
             admin_count(manifest->keys, keys), manifest->cluster, manifest->taken, cluster,

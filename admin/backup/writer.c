@@ -2,6 +2,7 @@
 
 #include <poll.h>
 
+#include "admin/backup/parts.h"
 #include "admin/cli/report.h"
 #include "admin/client/target.h"
 #include "ring/token.h"
@@ -15,6 +16,9 @@ enum {
     UNDER_WAY_SIZE_MAX = 32 << 20,
     TIMEOUT_MS = 10000,
     COUNT_TIMEOUT_MS = 50000,
+    /* libtorc repeats a request safely until its timeout. A part that has run, and is then sent as a new
+     * request, meets another version and fails the restore. */
+    PART_TIMEOUT_MS = 50000,
     SILENCE_MS_MAX = 60000,
     POLL_MS = 100,
 };
@@ -25,6 +29,7 @@ struct batch {
     size_t size;
     uint32_t shard;
     bool is_sent;
+    bool is_part; /* It has only a part of a collection that has several. */
 };
 
 struct admin_writer {
@@ -33,6 +38,7 @@ struct admin_writer {
     struct batch batches[BATCHES_MAX], *open;
     size_t count, size; /* These sum up the batches that are not free. */
     uint64_t answered_ms;
+    uint64_t version; /* The collection that is being written in parts has it now. */
     bool has_failed;
 };
 
@@ -95,6 +101,10 @@ static void on_reply(void *context, const struct torc_reply *reply)
         return;
     for (size_t i = 0; i < torc_request_count(batch->request); i++) {
         const struct torc_result *result = torc_reply_result(reply, i);
+        if (batch->is_part && result != NULL && result->status == TORC_INVALID)
+            fail(writer, "a collection has changed between two of its parts");
+        else if (batch->is_part && result != NULL)
+            writer->version = result->version;
         if (result == NULL || result->status != TORC_OK)
             fail(writer, status == TORC_LOADING ? "another command has ended the loading mark"
                          : result == NULL       ? torc_reply_text(reply)
@@ -117,8 +127,11 @@ static bool flush(struct admin_writer *writer, size_t count_max)
              batch++) {
             if (batch->request == NULL || batch->is_sent)
                 continue;
+            const struct torc_call_options options = {.struct_size = sizeof(options),
+                                                      .timeout_ms = batch->is_part ? PART_TIMEOUT_MS
+                                                                                   : TIMEOUT_MS};
             enum torc_status status =
-                torc_submit(writer->torc, batch->request, NULL, on_reply, batch);
+                torc_submit(writer->torc, batch->request, &options, on_reply, batch);
             batch->is_sent = status == TORC_OK;
             if (status != TORC_OK && status != TORC_BUSY)
                 fail(writer, torc_status_text(status));
@@ -133,6 +146,39 @@ static bool flush(struct admin_writer *writer, size_t count_max)
     return !writer->has_failed;
 }
 
+/* torc_submit reports an error of this function. */
+static void string_add(struct torc_request *request, const struct admin_record *record)
+{
+    const struct torc_write expiry = {.struct_size = sizeof(expiry),
+                                      .expiry = TORC_EXPIRY_ABSOLUTE,
+                                      .expiry_ms = (int64_t)record->expiry_ms};
+    (void)torc_request_put(request, torc_bytes(record->key.data, record->key.size),
+                           torc_bytes(record->value.data, record->value.size),
+                           record->expiry_ms == 0 ? NULL : &expiry);
+}
+
+/* The first part replaces the key, and each other one patches the version that the part before has made.
+ * Only the last one sets the expiry, so that the key cannot go between two parts. */
+static void part_add(struct torc_request *request, const struct admin_record *record,
+                     uint64_t version)
+{
+    struct base_builder unfinished = base_builder_empty(base_allocator_system());
+    struct wire_op op = {.type = WIRE_OP_STORE_ADD, .key = record->key, .value = record->value};
+    if (record->continues) {
+        op.condition = WIRE_IF_VERSION;
+        op.a = version;
+    }
+    if (record->has_more) {
+        admin_part_write_unfinished(record->value, &unfinished);
+        op.value = base_builder_bytes(&unfinished);
+    } else if (record->expiry_ms != 0) {
+        op.expiry_mode = WIRE_EXPIRY_ABSOLUTE;
+        op.b = record->expiry_ms;
+    }
+    libtorc_request_add_op(request, &op);
+    base_builder_fini(&unfinished);
+}
+
 bool admin_writer_put(void *context, const struct admin_record *record)
 {
     struct admin_writer *writer = context;
@@ -141,27 +187,27 @@ bool admin_writer_put(void *context, const struct admin_record *record)
         map->owners[ring_vnode(ring_token(record->key, map->vnode_bits), map->vnode_bits)];
     size_t size = OP_OVERHEAD + record->key.size + record->value.size;
     struct batch *batch = writer->open;
-    if (batch == NULL || batch->shard != shard || batch->size + size > BATCH_SIZE_MAX ||
+    bool is_part = record->continues || record->has_more;
+    if (batch == NULL || is_part || batch->shard != shard || batch->size + size > BATCH_SIZE_MAX ||
         torc_request_count(batch->request) == BATCH_KEYS_MAX) {
         if (!flush(writer, BATCHES_MAX - 1))
             return false;
         for (batch = writer->batches; batch->request != NULL;)
             batch++;
-        *batch = (struct batch){
-            .writer = writer, .request = libtorc_request_new_whole_keys(), .shard = shard};
+        *batch = (struct batch){.writer = writer,
+                                .request = libtorc_request_new_whole_keys(),
+                                .shard = shard,
+                                .is_part = is_part};
         writer->open = batch;
         writer->count++;
     }
-    const struct torc_write expiry = {.struct_size = sizeof(expiry),
-                                      .expiry = TORC_EXPIRY_ABSOLUTE,
-                                      .expiry_ms = (int64_t)record->expiry_ms};
-    /* torc_submit reports an error of this call. */
-    (void)torc_request_put(batch->request, torc_bytes(record->key.data, record->key.size),
-                           torc_bytes(record->value.data, record->value.size),
-                           record->expiry_ms == 0 ? NULL : &expiry);
+    if (record->is_collection)
+        part_add(batch->request, record, writer->version);
+    else
+        string_add(batch->request, record);
     batch->size += size;
     writer->size += size;
-    return true;
+    return !is_part || flush(writer, 0);
 }
 
 bool admin_writer_count(struct admin_writer *writer, uint64_t *ret_count)

@@ -15,7 +15,7 @@ struct admin_writer;
 /* Borrows the map. From feature level 7 on, it writes only while the cluster has the loading mark. */
 struct admin_writer *admin_writer_new(const struct cluster_map *map);
 void admin_writer_free(struct admin_writer *writer);
-/* Is an admin_record_taker, with the writer as its context. No key may come twice. */
+/* Is an admin_record_taker, with the writer as its context. No key may come twice, except in parts. */
 bool admin_writer_put(void *context, const struct admin_record *record);
 /* Waits until every key is acknowledged, and counts the keys of the cluster. */
 bool admin_writer_count(struct admin_writer *writer, uint64_t *ret_count);

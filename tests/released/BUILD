@@ -8,7 +8,10 @@ torc_cluster_test(
     size = "large",
     alone = False,
     args = ["$(location %s)" % file for file in ["released.py"] + ARCHIVES],
-    data = ["released.py"] + ARCHIVES,
+    data = [
+        "released.py",
+        ":backups",
+    ] + ARCHIVES,
     deps = ["//store/driver:directory"],
 )
 

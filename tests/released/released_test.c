@@ -181,11 +181,23 @@ static int add_raft_shard(const struct released *released)
     return cluster_ask(&released->cluster, output, sizeof(output), words, arguments);
 }
 
+/* A restore of collections must write nothing, and must leave no loading mark. */
+static void refuses_collections(const struct released *released)
+{
+    const char *words[] = {"restore", "tests/released/backup-3", NULL},
+               *arguments[] = {"--overwrite", "--yes", NULL};
+    if (cluster_ask(&released->cluster, output, sizeof(output), words, arguments) != 1 ||
+        strstr(output, "level 11") == NULL)
+        cluster_fail("restore:\n%s", output);
+}
+
 /* The new version runs at the old level first. Then `torc-admin upgrade` raises it. */
 static void raise_by_command(struct released *released, uint32_t level)
 {
     char shown[32];
     snprintf(shown, sizeof(shown), "\"level\": %u", level);
+    if (level == LEVEL_PLACES)
+        refuses_collections(released);
     check(released);
     CLUSTER_CHECK(upgrade(released, NULL) == 1); /* Without --yes, the command changes nothing. */
     CLUSTER_CHECK(strstr(output, shown) != NULL);

@@ -18,6 +18,14 @@ struct torc_request *libtorc_request_new_whole_keys(void)
     return request;
 }
 
+void libtorc_request_add_op(struct torc_request *request, const struct wire_op *op)
+{
+    size_t size = wire_op_size(op);
+    wire_op_write(base_builder_grow(&request->ops, size), size, op);
+    request->op_count++;
+    request->writes |= wire_op_writes(op->type);
+}
+
 /* The checks come last, so the program's operations keep their indexes. */
 static void checks_append(struct torc_request *writes, const struct torc_request *reads,
                           const struct torc_reply *read)

@@ -32,3 +32,19 @@ sh_test(
         "process",
     ],
 )
+
+# Collections through moves, a rebuild, a backup and restores.
+sh_test(
+    name = "collections_test",
+    size = "large",
+    srcs = ["kept_collections.py"],
+    data = CLUSTER_BINARIES + [
+        "//tests/cluster/by_hand:libnames.so",
+        "//tests/cluster/by_hand:processes.py",
+        "//tests/released:backups",
+    ],
+    tags = [
+        "long",
+        "process",
+    ],
+)

@@ -76,7 +76,7 @@ struct seen {
 static bool take_record(void *context, const struct admin_record *record)
 {
     struct seen *seen = context;
-    seen->keys++;
+    seen->keys += !record->has_more;
     seen->bytes += RECORD_HEAD_SIZE + record->key.size + record->value.size;
     TORC_ASSERT(record->key.size > 0);
     TORC_ASSERT(BLOCK_HEAD_SIZE + seen->bytes <= seen->file_size);

@@ -6,6 +6,7 @@ torc_unit_test(
     deps = [
         "//acl",
         "//admin/backup:archive",
+        "//collection",
         "//tests/lib:scratch",
     ],
 )
@@ -14,9 +15,28 @@ torc_unit_test(
     name = "extract_test",
     deps = [
         "//admin/backup",
+        "//collection",
         "//ring",
+        "//shard/machine",
+        "//tests/lib:scratch",
         "//tests/lib:trio_map",
         "//tests/lib:trio_txn",
+    ],
+)
+
+torc_unit_test(
+    name = "parts_test",
+    deps = [
+        "//admin/backup",
+        "//collection",
+    ],
+)
+
+torc_unit_test(
+    name = "spool_test",
+    deps = [
+        "//admin/backup",
+        "//tests/lib:scratch",
     ],
 )
 

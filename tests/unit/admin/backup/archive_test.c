@@ -5,6 +5,8 @@
 #include <unistd.h>
 
 #include "acl/user.h"
+#include "collection/bundle.h"
+#include "collection/head.h"
 #include "tests/lib/scratch.h"
 
 static char dir[SCRATCH_PATH_SIZE];
@@ -17,8 +19,9 @@ static void write_archive(size_t value_size)
     cr_assert(admin_archive_create(&archive, scratch_make(dir)));
     for (uint64_t i = 0; i < 3; i++)
         cr_assert(admin_archive_add(
-            &archive,
-            &(struct admin_record){base_bytes_text("key"), base_bytes_of(value, value_size), i}));
+            &archive, &(struct admin_record){.key = base_bytes_text("key"),
+                                             .value = base_bytes_of(value, value_size),
+                                             .expiry_ms = i}));
     cr_assert_not(admin_archive_manifest(dir, &manifest));
     cr_assert(admin_archive_finish(&archive));
     admin_archive_close(&archive);
@@ -131,6 +134,54 @@ Test(admin_archive, the_second_format_stays_readable)
         acl_user_release(user);
     }
     access_record_fini(&record);
+}
+
+/* tests/cluster/backups/kept_collections.py restores this backup, and looks at its elements. */
+Test(admin_archive, the_third_format_stays_readable)
+{
+    static const char released[] = "tests/released/backup-3";
+    cr_assert(admin_archive_manifest(released, &manifest) &&
+              admin_archive_read(released, &manifest, "reading", NULL, NULL));
+    cr_assert(manifest.keys == 6 && manifest.collections-- == 5);
+    cr_assert_not(admin_archive_read(released, &manifest, "reading", NULL, NULL));
+}
+
+/* `parts` has a word for each record: its key, and its flags as a digit. */
+static bool accepts(const char *parts, size_t cut_size)
+{
+    struct base_builder head = base_builder_empty(base_allocator_system()), bundle = head;
+    struct admin_archive archive;
+    collection_head_write(&(struct collection_head){.type = BASE_TYPE_LIST,
+                                                    .page_size = COLLECTION_PAGE_SIZE,
+                                                    .next_page = 1},
+                          &head);
+    collection_bundle_begin(&bundle, base_builder_bytes(&head), base_bytes_of(NULL, 0));
+    cr_assert(admin_archive_create(&archive, scratch_make(dir)));
+    for (size_t at = 0; at < strlen(parts); at += 3)
+        cr_assert(admin_archive_add(
+            &archive,
+            &(struct admin_record){.key = base_bytes_of(parts + at, 1),
+                                   .value = base_bytes_of(bundle.data, bundle.size - cut_size),
+                                   .is_collection = (parts[at + 1] & 1) != 0,
+                                   .continues = (parts[at + 1] & 2) != 0,
+                                   .has_more = (parts[at + 1] & 4) != 0}));
+    bool good = admin_archive_finish(&archive) && admin_archive_manifest(dir, &manifest);
+    admin_archive_close(&archive);
+    scratch_remove(dir);
+    base_builder_fini(&head);
+    base_builder_fini(&bundle);
+    return good;
+}
+
+/* A restore relies on that, and on parts that decode. */
+Test(admin_archive, the_parts_of_a_collection_follow_each_other)
+{
+    cr_assert(accepts("a0 b1 c5 c7 c3", 0));
+    cr_assert(manifest.keys == 3 && manifest.collections == 2);
+    static const char *const wrong[] = {"a3", "a0 b5", "a5 b3", "a5 a1", "a5 a0 a3", "a5 a2"};
+    for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++)
+        cr_assert_not(accepts(wrong[i], 0), "%s", wrong[i]);
+    cr_assert_not(accepts("a1", 1));
 }
 
 /* Otherwise a restore would leave the keys open to all. */

@@ -32,7 +32,7 @@ struct rdb_packed {
     enum rdb_container container;
     size_t size;
     uint64_t count, stated_count;
-    uint64_t width, stated_last; /* Of an intset, and of a ziplist. */
+    uint64_t width, stated_last; /* Only an intset has the first, and a ziplist the second. */
     size_t last_size;
     int64_t last_integer;
 };

@@ -55,7 +55,7 @@ struct node {
     struct rdb_packed fields; /* A walk that stands before the node's fields. */
     int64_t field_count;
     struct collection_id base;
-    struct collection_id top; /* Of the last live entry, in this node or an earlier one. */
+    struct collection_id top; /* The last live id, from this node or an earlier one. */
 };
 
 static void word_add(struct rdb_reader *reader, struct rdb_packed *from)

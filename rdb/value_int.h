@@ -9,7 +9,7 @@
 struct rdb_reader {
     struct rdb_input *input;
     struct collection *collection;
-    size_t size_max;                   /* Of the collection's items. */
+    size_t size_max;                   /* The limit for all items of the collection. */
     struct base_builder first, second; /* Memory for strings. */
 };
 

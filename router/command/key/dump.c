@@ -4,11 +4,10 @@
 #include "router/command/key/crc64.h"
 
 enum {
-    VERSION = 10,             /* The version of Redis 7.0, which every later server reads. */
-    VERSION_STRINGS = 12,     /* The newest version of Redis for strings: that of 7.4. */
-    VERSION_COLLECTIONS = 14, /* The same for collections: that of 8.8. */
-    VERSION_VALKEY = 80,      /* The first version of Valkey 9. */
-    VERSION_VALKEY_MAX = 81,  /* The newest version of Valkey. */
+    VERSION = 10,            /* The version of Redis 7.0, which every later server reads. */
+    VERSION_REDIS = 14,      /* The newest version of Redis, in 8.8. */
+    VERSION_VALKEY = 80,     /* The first version of Valkey 9. */
+    VERSION_VALKEY_MAX = 81, /* The newest version of Valkey. */
     FOOTER_SIZE = 10,
 };
 
@@ -39,17 +38,17 @@ void router_dump_write_collection(struct collection *collection, struct base_bui
 /* ---- Reading ---- */
 
 /* A form that torc reads means the same in all known versions. */
-static bool is_known(uint16_t version, uint16_t redis_max)
+static bool is_known(uint16_t version)
 {
-    return version <= redis_max || (version >= VERSION_VALKEY && version <= VERSION_VALKEY_MAX);
+    return version <= VERSION_REDIS || (version >= VERSION_VALKEY && version <= VERSION_VALKEY_MAX);
 }
 
-static bool footer_holds(struct base_bytes dump, uint16_t redis_max)
+static bool footer_holds(struct base_bytes dump)
 {
     if (dump.size < FOOTER_SIZE)
         return false;
     const uint8_t *footer = dump.data + dump.size - FOOTER_SIZE;
-    return is_known(base_get_le16(footer), redis_max) &&
+    return is_known(base_get_le16(footer)) &&
            router_crc64(base_bytes_of(dump.data, dump.size - 8)) == base_get_le64(footer + 2);
 }
 
@@ -73,7 +72,7 @@ static enum router_dump_status status_of(const struct rdb_input *input)
 enum router_dump_status router_dump_read(struct base_bytes dump, size_t size_max,
                                          struct base_builder *value)
 {
-    if (!footer_holds(dump, VERSION_STRINGS))
+    if (!footer_holds(dump))
         return ROUTER_DUMP_CHECKSUM;
     struct rdb_input input = input_of(dump, size_max);
     if (rdb_input_expect(&input, dump.data[0] == RDB_FORM_STRING))
@@ -90,7 +89,7 @@ bool router_dump_has_collection(struct base_bytes dump)
 enum router_dump_status router_dump_read_collection(struct base_bytes dump, size_t size_max,
                                                     struct collection *collection)
 {
-    if (!footer_holds(dump, VERSION_COLLECTIONS))
+    if (!footer_holds(dump))
         return ROUTER_DUMP_CHECKSUM;
     struct rdb_input input = input_of(dump, size_max);
     rdb_value_read(&input, dump.data[0], collection);

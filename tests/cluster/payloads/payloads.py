@@ -1,10 +1,6 @@
 #!/usr/bin/python3
-"""Copies collections from redis-server to a cluster and back, with DUMP and RESTORE.
+"""Copies collections from redis-server to a cluster and back, with DUMP and RESTORE."""
 
-TORC_REDIS_SERVER names another server than Debian's, such as a newer Redis or Valkey.
-"""
-
-import os
 import random
 import subprocess
 import sys
@@ -82,7 +78,8 @@ def details(redis, key):
 def copy(source, target, keys):
     payloads = source.all(*(["DUMP", key] for key in keys))
     for key, payload in zip(keys, payloads):
-        assert target("RESTORE", key, 0, payload) == "OK", key
+        reply = target("RESTORE", key, 0, payload)
+        assert reply == "OK", (key, reply)
         assert content(target, key) == content(source, key), key
 
 
@@ -135,7 +132,7 @@ def limits(torc, redis):
     part = DRAW.randbytes(300000).decode("latin-1")
     assert redis("RPUSH", "large", *8 * [part]) == 8
     copy(redis, torc, ["large"])
-    assert redis("RPUSH", "element", (2**23 + 1) * "x") == 1 and redis("RPUSH", "total", *20 * [2**19 * "x"]) == 40
+    assert redis("RPUSH", "element", (2**23 + 1) * "x") == 1 and redis("RPUSH", "total", *20 * [2**19 * "x"]) == 20
     for key in ("element", "total"):
         assert torc("RESTORE", "large", 0, redis("DUMP", key), "REPLACE").startswith("-ERR the value is too large")
     assert torc("RESTORE", "late", 2**44 - 1, redis("DUMP", "list small")).startswith("-ERR invalid expire time")
@@ -147,8 +144,9 @@ def beside_redis(cluster):
     host, port = address(cluster, 201)
     words = ["redis-server", "--bind", host, "--port", str(port), "--save", "", "--protected-mode", "no",
              "--enable-debug-command", "yes", "--sanitize-dump-payload", "yes"]
+    # tests/cluster/lib/redis.c says why the executable has another name.
     cluster.running["redis"] = subprocess.Popen(words, cwd=cluster.dir, stdout=subprocess.DEVNULL,
-                                                executable=os.environ.get("TORC_REDIS_SERVER", "redis-check-rdb"))
+                                                executable="redis-check-rdb")
     wait_until(lambda: cluster.listens(201), "redis-server listens")
     for part in (there_and_back, options, limits):
         part(Client(address(cluster)), Client((host, port)))

@@ -127,7 +127,7 @@ Test(router_dump, unknown_versions_are_refused)
         base_put_le16(base_builder_grow(&dump, 2), (uint16_t)version);
         uint64_t crc = router_crc64(base_builder_bytes(&dump));
         base_put_le64(base_builder_grow(&dump, 8), crc);
-        bool known = version <= 12 || version == 80 || version == 81;
+        bool known = version <= 14 || version == 80 || version == 81;
         cr_assert_eq(router_dump_read(base_builder_bytes(&dump), 100, &value),
                      known ? ROUTER_DUMP_OK : ROUTER_DUMP_CHECKSUM, "%u", version);
         base_builder_fini(&dump);

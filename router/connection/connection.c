@@ -215,10 +215,11 @@ static void actions_drop(struct router *router, uint32_t slot)
  * reading: the client may first finish writing. */
 static bool may_read(const struct router *router, const struct router_connection *connection)
 {
+    enum { BLOCKED_BACKLOG_MAX = 1 << 20 };
     if (connection->input_ended)
         return false;
-    /* Only reading shows that a blocked client has left. */
-    if (connection->blocking != ROUTER_UNBLOCKED && connection->backlog.size == 0)
+    /* Only reading past its later commands shows that a blocked client has left. */
+    if (connection->blocking != ROUTER_UNBLOCKED && connection->backlog.size < BLOCKED_BACKLOG_MAX)
         return true;
     return (connection->backlog.size == 0 && router_input_may_run(router, connection)) ||
            router_unread_reads_on(router, connection);

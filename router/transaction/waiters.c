@@ -31,6 +31,9 @@ struct router_waiter {
     struct router_transaction *transaction;
     struct collection_wait wait;
     bool is_parked;
+    /* The last try got no answer, and so may all tries while one of its shards is down. Younger waiters
+     * for its other keys must not starve. So it tries alone, and does not count towards TRIES_MAX. */
+    bool has_failed;
     uint64_t until_us; /* Set by the first try that finds nothing. */
     struct interest **interests;
     size_t count, capacity;
@@ -104,6 +107,7 @@ static void waiter_wake(struct router *router, struct router_waiter *waiter)
 {
     waiter->is_parked = false;
     router_transaction_resume(router, waiter->transaction);
+    waiter->transaction->is_slow = waiter->has_failed;
 }
 
 /* Wakes the waiters that have seen another version. The last of them to park or to end listens again. */
@@ -115,7 +119,8 @@ static void key_wake(struct router *router, struct awaited *key, uint64_t versio
         if (at->version == version && version != ROUTER_VERSION_UNKNOWN)
             continue;
         key->is_heard = false;
-        if ((waiter->wait.is_shared || tries++ < TRIES_MAX) && waiter->is_parked)
+        bool counts = !waiter->wait.is_shared && !waiter->has_failed;
+        if ((!counts || tries++ < TRIES_MAX) && waiter->is_parked)
             waiter_wake(router, waiter);
     }
 }
@@ -335,6 +340,7 @@ bool router_waiter_parks(struct router *router, struct router_transaction *trans
         return false;
     if (!waiter->wait.has_waited)
         wait_begin(router, waiter);
+    waiter->has_failed = failure != NULL;
     waiter->is_parked = true;
     router_transaction_park(router, transaction);
     for (size_t i = 0; i < waiter->count; i++) {

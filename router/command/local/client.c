@@ -347,7 +347,6 @@ void router_local_client_no_evict(struct router_local *local)
     router_local_ok(local);
 }
 
-/* Always replies 0, since no command of a router blocks. */
 /* Returns true if the client was blocked. Its reply follows in this turn, or when its try has ended. */
 static bool release(struct router *router, int64_t id, bool with_error)
 {

@@ -1,0 +1,21 @@
+load("//tests/cluster:defs.bzl", "CLUSTER_BINARIES")
+
+# Blocking commands and the order of pipelines.
+[
+    sh_test(
+        name = name,
+        size = "medium",
+        srcs = ["blocking.py"],
+        args = cases,
+        data = CLUSTER_BINARIES + [
+            "//tests/cluster/by_hand:libnames.so",
+            "//tests/cluster/by_hand:processes.py",
+            "//tests/cluster/users:talk.py",
+        ],
+        tags = ["process"] + tags,
+    )
+    for name, cases, tags in [
+        ("blocking_test", ["without_faults"], []),
+        ("blocking_long_test", ["with_faults", "with_a_dead_shard"], ["long"]),
+    ]
+]

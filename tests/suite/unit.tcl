@@ -66,7 +66,7 @@ proc ::redis::__dispatch__ {id method args} {
     if {$method in {config debug} && [regexp $::encoding_commands "$method $args"]} {return OK}
     set status [catch {::redis::dispatch $id $method {*}$args} reply]
     # Some tests expect that such a client waits already when the next command of another client runs.
-    if {$::redis::deferred($id) && [string match -nocase xread* $method]} {after 300}
+    if {[string match -nocase xread* $method] && $::redis::deferred($id)} {after 300}
     if {$::test_name eq "" && [regexp {^(config|debug|script debug) } "$method $args"]} {return $reply}
     return -code $status $reply
 }

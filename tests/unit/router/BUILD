@@ -252,6 +252,7 @@ cc_library(
             ":with_shard",
             "//router/command",
             "//router/transaction",
+            "//tests/unit/collection:stored",
         ],
     )
     for name in [

@@ -1,6 +1,10 @@
 #include "router/transaction/collections.h"
 
+#include <string.h>
+
+#include "router/command/key/call.h"
 #include "tests/lib/test_body.h"
+#include "tests/unit/collection/stored.h"
 #include "tests/unit/router/with_shard.h"
 
 static void set_up(void)
@@ -76,4 +80,60 @@ TEST(a_failed_command_changes_nothing)
                       "-WRONGTYPE Operation against a key holding the wrong kind of value|");
     cr_assert_eq(with_shard.writes, 0);
     with_shard_expect(0, "LLEN l|", ":1000|");
+}
+
+/* Runs a command on the model. Appends its words to `lines`, and its reply to `replies`. */
+static void model_run(struct stored *model, const char *text, struct base_builder *lines,
+                      struct base_builder *replies)
+{
+    struct line line = line_read(text);
+    for (size_t i = 0; i < line.count; i++) {
+        base_builder_append(lines, line.args[i]);
+        base_builder_text(lines, i + 1 < line.count ? " " : "|");
+    }
+    size_t size = replies->size;
+    stored_run(model, text);
+    router_collection_reply(base_builder_bytes(&model->reply), 2 /* protocol */, replies);
+    for (size_t at = size; at < replies->size; at++) {
+        if (replies->data[at] != '\r')
+            replies->data[size++] = replies->data[at] == '\n' ? '|' : replies->data[at];
+    }
+    replies->size = size;
+}
+
+/* Random transactions reply as their commands do one after another on pages in memory. Commands that draw
+ * elements are left out, and so are patterns, for which the model has too few keys. */
+TEST_BODY(collections, transactions_equal_their_commands, with_shard_begin, with_shard_end)
+{
+    enum { SIZE = 80, ROUNDS = 300 };
+    struct base_builder lines = base_builder_empty(with_shard.fixture.allocator), replies = lines;
+    struct base_prng prng = base_prng_seeded(1);
+    struct stored model;
+    stored_init(&model, 128);
+    model.config.now_ms = FIXTURE_START_MS;
+    for (size_t round = 0, filled = 0; round < ROUNDS; round++) {
+        filled = round % 30 == 0 ? 0 : filled;
+        size_t count = filled == 0 ? 8 + SIZE + SIZE / 8 : 1 + round % 7;
+        lines.size = replies.size = 0;
+        base_builder_text(&lines, "MULTI|");
+        base_builder_text(&replies, "+OK|");
+        for (size_t i = 0; i < count; i++)
+            base_builder_text(&replies, "+QUEUED|");
+        base_builder_format(&replies, "*%zu|", count);
+        while (count > 0) {
+            const char *text = line_filling(filled++, SIZE);
+            text = text != NULL ? text : line_random(&prng, "hlszx"[round % 5], SIZE);
+            if (strstr(text, "RAND") != NULL || strstr(text, "SPOP") != NULL ||
+                strstr(text, "->") != NULL)
+                continue;
+            model_run(&model, text, &lines, &replies);
+            count--;
+        }
+        base_builder_append(&lines, base_bytes_of("EXEC|", 6));
+        *base_builder_grow(&replies, 1) = 0;
+        with_shard_expect(0, (char *)lines.data, (char *)replies.data);
+    }
+    base_builder_fini(&lines);
+    base_builder_fini(&replies);
+    stored_fini(&model);
 }

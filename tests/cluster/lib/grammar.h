@@ -45,7 +45,7 @@ enum {
     GRAMMAR_DATABASES = 3
 };
 
-/* What a lane mostly does for a while. */
+/* A theme says what a lane mostly does in one epoch. */
 struct grammar_theme {
     unsigned lane;
     const char *group;  /* The group of commands on one type of collection. NULL: strings. */

@@ -50,7 +50,7 @@ size_t collection_reply_list(struct collection_run *run, enum collection_part_ki
                              uint64_t count);
 void collection_reply_recount(struct collection_run *run, size_t place, uint64_t count);
 
-/* What a reply has of each element. */
+/* These flags choose the parts of each element in a reply. */
 enum collection_shown {
     COLLECTION_NAMES = 1,
     COLLECTION_VALUES = 2,

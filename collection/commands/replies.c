@@ -3,7 +3,7 @@
  */
 #include "collection/commands/commands_int.h"
 
-enum { SHOWN_SIZE_MAX = 4096 }; /* Of a word in an error. */
+enum { SHOWN_SIZE_MAX = 4096 }; /* An error shows so many bytes of a word. */
 
 void collection_reply_part(struct collection_run *run, struct collection_part part)
 {

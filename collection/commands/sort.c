@@ -12,7 +12,7 @@ struct sort {
     int64_t offset, limit;
     size_t by, target;        /* Words. 0: none. */
     struct base_builder gets; /* The words of the patterns, u32 each. */
-    struct base_builder name; /* Of the key that a pattern names. */
+    struct base_builder name; /* The key that a pattern names. */
 };
 
 struct entry {

@@ -221,7 +221,7 @@ void collection_xinfo_groups(struct collection_run *run)
     }
 }
 
-/* What XINFO STREAM FULL shows. */
+/* The context of a reply to XINFO STREAM FULL. */
 struct full {
     struct collection_run *run;
     struct collection *stream;

@@ -171,7 +171,7 @@ void stored_close(struct stored *stored, bool keeps)
 
 static struct collection *key_open(void *context, struct base_bytes name)
 {
-    return stored_open(context, name.size > 0 ? (char)name.data[0] : 'a');
+    return stored_open(context, (char)(name.size > 0 ? name.data[0] : 'a'));
 }
 
 const char *stored_run(struct stored *stored, const char *text)

@@ -3,6 +3,7 @@
 
 import contextlib
 import json
+import os
 import random
 import select
 import signal
@@ -174,37 +175,24 @@ def swapped(cluster, a, b):
 
 
 def names_follow_jobs(cluster, a, b):
-    """Each writer stores a job and then pushes its name, in one pipeline. Each name arrives once."""
-    script = "return redis.call('HSET', KEYS[1], 'f', 1)"
-    stores = [lambda job: [["HSET", job, "f", 1]], lambda job: [["SET", job, 1]],
-              lambda job: [["MSET", job, 1, job + "'", 1]], lambda job: [["EVAL", script, 1, job]],
-              lambda job: [["MULTI"], ["HSET", job, "f", 1], ["EXEC"]]]
-    pushes = [lambda job: [["RPUSH", "jobs", job]], lambda job: [["MULTI"], ["RPUSH", "jobs", job], ["EXEC"]]]
-
-    def work(at):
-        client, names = Client(at), []
-        while (name := client("BLPOP", "jobs", 0)[1]) != "end":
-            assert client("EXISTS", name) == 1, f"{name} came before its job"
-            names.append(name)
-        return names
-
-    def write(index):
-        client, names = Client((a, b)[index % 2].at), []
-        for depth in 4 * [1, 1, 2, 12]:
-            jobs = [f"job {index} {len(names) + i}" for i in range(depth)]
-            replies = client.all(*(command for i, job in enumerate(jobs)
-                                   for command in stores[(index + i) % 5](job) + pushes[index // 5](job)))
-            assert not any(str(reply).startswith("-") for reply in replies), replies
-            names += jobs
-        return names
-
-    with ThreadPoolExecutor(20) as pool:
-        workers = [pool.submit(work, router.at) for router in 3 * [a, b]]
-        try:
-            pushed = sum(pool.map(write, range(10)), [])
-        finally:
-            a.ask("RPUSH", "jobs", *6 * ["end"])
-        assert sorted(sum((worker.result() for worker in workers), [])) == sorted(pushed)
+    """A pipeline stores a job and then pushes its name. While the job's node is stopped, no worker gets the name."""
+    job, queue, third = keys_apart(cluster)
+    node, writer = place(cluster, job)["leader"], Client(b.at)
+    assert node != place(cluster, queue)["leader"]
+    stores = [[["HSET", job, "f", 1]], [["SET", job, 1], ["SET", third, 1]], [["MSET", job, 1, third, 1]],
+              [["EVAL", "return redis.call('HSET', KEYS[1], 'f', 1)", 1, job]],
+              [["MULTI"], ["HSET", job, "f", 1], ["EXEC"]]]
+    pushes = [[["RPUSH", queue, job]], [["MULTI"], ["RPUSH", queue, job], ["EXEC"]]]
+    for commands in (store + push for store in stores for push in pushes):
+        worker = a.block(["BLPOP", queue, 0], ["DEL", job])
+        cluster.running[node].send_signal(signal.SIGSTOP)
+        os.waitpid(cluster.running[node].pid, os.WUNTRACED)
+        writer.send(*commands)
+        came_first = select.select([worker.socket], [], [], 0.1)[0]
+        cluster.running[node].send_signal(signal.SIGCONT)
+        assert not came_first, commands
+        assert [worker.read(), worker.read()] == [[queue, job], 1], commands
+        assert not any(str(writer.read()).startswith("-") for _ in commands)
 
 
 def chosen(cluster):
@@ -313,8 +301,14 @@ def router_drains(cluster, a, b):
     assert a.ask("RPUSH", "drain", "x") == 1 and survivor.read() == ["drain", "x"]
 
 
-def run_parts(cluster, *parts):
+def create(cluster, replicas):
+    """With one replica, each node has one of the three shards."""
+    admin = cluster.admin
+    cluster.admin = lambda *words, **options: admin(*words, *(words[0] == "init") * ["--replicas", replicas], **options)
     cluster.create()
+
+
+def run_parts(cluster, *parts):
     routers = Router(address(cluster)), Router(add_router(cluster, 202))
     wait_until(lambda: routers[1].ask("EXISTS", "x") == 0, "the second router serves")
     for part in parts:
@@ -324,20 +318,20 @@ def run_parts(cluster, *parts):
 
 
 def without_faults(cluster):
+    create(cluster, replicas=1)
     run_parts(cluster, each_write_wakes, oldest_first, crowds, waits_end, streams, swapped, names_follow_jobs,
               router_drains)
 
 
 def with_faults(cluster):
+    create(cluster, replicas=3)
     run_parts(cluster, idle_waiters_write_nothing, faults_under_load)
 
 
 def with_a_dead_shard(cluster):
     """Many older waiters that also need the dead shard do not hold up a waiter that does not."""
-    admin = cluster.admin
-    cluster.admin = lambda *words, **options: admin(*words, *(words[0] == "init") * ["--replicas", 1], **options)
     cluster.router_settings["request_timeout_ms"] = 1000
-    cluster.create()
+    create(cluster, replicas=1)
     router, (dead, live, _) = Router(address(cluster)), keys_apart(cluster)
     older, last = router.block_many(100, ["BLPOP", dead, live, 0]), router.block(["BLPOP", live, 0])
     node = place(cluster, dead)["leader"]

@@ -12,7 +12,7 @@
 
 struct collection_call {
     uint64_t id;             /* enum collection_command_id */
-    struct base_bytes words; /* Those behind the key, as a list (words.h). */
+    struct base_bytes words; /* The words behind the key, as a list (words.h). */
     uint64_t seed;
     bool is_trial;
     size_t reply_size_max;

@@ -18,7 +18,7 @@
 
 enum {
     COLLECTION_TREES = 2,
-    COLLECTION_PAGE_SIZE = 2048, /* Of new collections, except in tests. */
+    COLLECTION_PAGE_SIZE = 2048, /* The size for new collections, except in tests. */
     COLLECTION_PAGE_SIZE_MIN = 64,
     COLLECTION_PAGE_SIZE_MAX = 8192,
     /* The roots of a flat collection may have so many pages' size. */

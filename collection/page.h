@@ -35,7 +35,7 @@ struct collection_page {
     struct base_builder bytes;
     uint32_t *offsets; /* Where each item begins in `bytes`, and where the last one ends. */
     size_t count, capacity;
-    uint64_t total_count, total_size; /* Of the items in all leaves from this page down. */
+    uint64_t total_count, total_size; /* Sums over the items in all leaves from this page down. */
 };
 
 /* Makes a page without items. */

@@ -67,7 +67,7 @@ struct router_config {
     ROUTER_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_FIELD, BASE_SETTING_SKIP)
     /* Expected bytes of replies past which a client's next command waits. 0: ROUTER_REPLIES_SIZE_MAX. */
     size_t replies_size_max;
-    uint32_t page_size;       /* Of new collections. Only tests set it. 0: COLLECTION_PAGE_SIZE. */
+    uint32_t page_size;       /* Tests give new collections small pages. 0: COLLECTION_PAGE_SIZE. */
     const char *version;      /* The version of torc. The router borrows all texts for its life. */
     const char *run_id;       /* 40 hexadecimal digits. */
     const char *resp_address; /* Where clients connect, for INFO. */

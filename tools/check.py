@@ -269,7 +269,7 @@ def prose_of(path: str, text: str) -> str:
 
 def missing_documents(tree: Tree, prose: str) -> Iterator[tuple[int, str]]:
     """References to capitalised documents, by file name or section, that the tree does not have."""
-    reference = re.compile(r"(?<![\w/.-])([A-Z]{4,})(?:\.md\b|,? +(?:[Ss]ections?|§) *\d| +\d+\.\d+(?![\w.]))")
+    reference = re.compile(r"(?<![\w/.-])([A-Z]{4,})(?:\.md\b|,? +(?:[Ss]ections?|§) *\d| +[1-9]\d*\.\d+(?![\w.]))")
     names = {os.path.basename(one) for one in tree}
     for match in reference.finditer(prose):
         if match.group(1) not in STANDARDS and match.group(1) + ".md" not in names:

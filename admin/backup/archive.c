@@ -333,7 +333,7 @@ struct reader {
     size_t at;
     struct admin_manifest seen;
     bool has_more;     /* The last record was a part of a collection, and not its last one. */
-    uint64_t key_hash; /* Of that record. */
+    uint64_t key_hash; /* The hash of that record's key. */
 };
 
 /* The next three functions return NULL, or what is wrong. */

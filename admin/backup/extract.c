@@ -52,7 +52,7 @@ struct extraction {
     size_t committed_count, committed_capacity;
     /* The keys that these attempts have still to change in the shard. Those of pages have the new page. */
     struct store_batch *changed;
-    uint64_t pages_token; /* Of the pages of the collection that is being taken. */
+    uint64_t pages_token; /* The token of the pages of the collection being taken. */
     struct shard_database_table databases;
     bool has_databases; /* Until then, prepared rows are read only for that table. */
     uint8_t key[BASE_KEY_HEAD_SIZE + UINT16_MAX];

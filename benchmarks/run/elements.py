@@ -1,7 +1,7 @@
 """./dev bench --elements: commands on collections, beside Redis and Kvrocks that sync each write.
 
-The client is redis-benchmark with 64 connections. The servers take turns with each case, so that a change of the machine's
-speed hits all alike. Redis and Kvrocks are one process with one copy of the data; torc has three copies.
+The client is redis-benchmark with 64 connections. The servers take turns with each case, so that a change of the
+machine's speed hits all alike. Redis and Kvrocks are one process with one copy of the data; torc has three copies.
 """
 
 import argparse
@@ -57,10 +57,10 @@ def lookups(many: int) -> list[Case]:
     ]
 
 
-def send(server: Server, case: Case, count: int, pipeline: int = 1) -> tuple[float, float]:
+def send(server: Server, case: Case, count: int) -> tuple[float, float]:
     """Returns the rate, and the server's CPU time for a command in µs. redis-benchmark fails at the first error."""
     before, began = cpu_seconds(server.pids), time.monotonic()
-    run(["redis-benchmark", "-p", str(server.port), "-q", "-n", str(count), "-c", str(CLIENTS), "-P", str(pipeline),
+    run(["redis-benchmark", "-p", str(server.port), "-q", "-n", str(count), "-c", str(CLIENTS),
          "-r", str(case.spread), *case.words])
     return count / (time.monotonic() - began), (cpu_seconds(server.pids) - before) / count * 1e6
 
@@ -70,8 +70,8 @@ def fill(server: Server, many: int) -> None:
         for first in range(0, size, FEW):
             names = [f"{i:012}" for i in range(first, first + FEW)]
             pairs = [word for one in names for word in (one, one)]
-            for words in ["RPUSH", f"list:{name}", *names], ["HSET", f"hash:{name}", *pairs], ["ZADD", f"zset:{name}", *pairs]:
-                run(["redis-cli", "-e", "-p", str(server.port), *words])
+            for command, kind, words in ("RPUSH", "list", names), ("HSET", "hash", pairs), ("ZADD", "zset", pairs):
+                run(["redis-cli", "-e", "-p", str(server.port), command, f"{kind}:{name}", *words])
 
 
 def answers(port: int) -> bool:
@@ -89,7 +89,8 @@ def start_servers(folder: str, port: int, stack: contextlib.ExitStack) -> list[S
         peers["Kvrocks"] = [kvrocks, "--workers", str(Kvrocks.WORKERS), "--rocksdb.write_options.sync", "yes"]
     for number, (name, command) in enumerate(peers.items(), port + 10):
         os.makedirs(f"{folder}/{name}")
-        peer = Process([*command, "--bind", "127.0.0.1", "--port", str(number), "--dir", f"{folder}/{name}"], f"{folder}/{name}.log")
+        place = ["--bind", "127.0.0.1", "--port", str(number), "--dir", f"{folder}/{name}"]
+        peer = Process([*command, *place], f"{folder}/{name}.log")
         stack.callback(peer.end)
         wait_until(lambda: answers(number), f"{name} answers")
         servers.append(Server(name, number, [peer.pid]))
@@ -99,14 +100,14 @@ def start_servers(folder: str, port: int, stack: contextlib.ExitStack) -> list[S
 def queue_share(torc: Server, jobs: int) -> float:
     """Returns the rate of a short queue after so many jobs have passed it, as a share of the rate of a new one."""
 
-    def rate(key: str, count: int, pipeline: int) -> float:
-        both = (send(torc, Case("", words), count, pipeline)[0] for words in (["LPUSH", key, VALUE], ["RPOP", key]))
+    def rate(key: str) -> float:
+        both = (send(torc, Case("", words), REQUESTS // 2)[0] for words in (["LPUSH", key, VALUE], ["RPOP", key]))
         return statistics.harmonic_mean(list(both))
 
     for _ in range(0, jobs, REQUESTS):
         send(torc, Case("", ["LPUSH", "queue:old", *[VALUE] * 100]), REQUESTS // 100)
         send(torc, Case("", ["RPOP", "queue:old", "100"]), REQUESTS // 100)
-    return statistics.median(rate("queue:old", REQUESTS // 2, 1) / rate(f"queue:{i}", REQUESTS // 2, 1) for i in range(3))
+    return statistics.median(rate("queue:old") / rate(f"queue:{i}") for i in range(3))
 
 
 def run_elements(options: argparse.Namespace, folder: str, machine: Found) -> bool:

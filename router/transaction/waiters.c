@@ -24,7 +24,7 @@ struct interest {
     struct router_waiter *waiter;
     struct awaited *key;
     uint64_t version;
-    struct interest *previous, *next; /* Of the key, the oldest first. */
+    struct interest *previous, *next; /* The key's list, the oldest first. */
 };
 
 struct router_waiter {

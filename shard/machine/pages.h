@@ -20,7 +20,7 @@
 
 /* The pages of one collection. */
 struct shard_pages {
-    uint64_t token; /* Of any key in their vnode. */
+    uint64_t token; /* The token of any key in the vnode of the pages. */
     uint64_t id;
 };
 

@@ -159,18 +159,19 @@ def write_keys(port):
 
 
 def write_collections(port: int) -> dict[str, str]:
-    """Leaves each type flat, with one level of pages and with two. Returns commands, and the digests of their replies."""
+    """Leaves each type flat, with one level of pages and with two. Returns commands with their replies' digests."""
     client, reads = Client(port), []
     for size in (3, 700, 12000):
         names = [b"element %d" % i for i in range(size)]
-        hash_, list_, set_, zset, stream = (b"%s:%d" % (name, size) for name in (b"hash", b"list", b"set", b"zset", b"stream"))
-        client.run([[b"HSET", hash_, *(word for name in names for word in (name, name[::-1])), b"large", b"v" * (size * 10)],
+        hash_, list_, set_, zset, stream = (b"%s:%d" % (kind, size) for kind in b"hash list set zset stream".split())
+        fields = [word for name in names for word in (name, name[::-1])]
+        client.run([[b"HSET", hash_, *fields, b"large", b"v" * (size * 10)],
                     [b"RPUSH", list_, *names, *names], [b"LTRIM", list_, b"%d" % size, b"-1"],
                     [b"SADD", set_, *(name.split()[1] for name in names)], [b"PEXPIREAT", set_, b"%d" % EXPIRY_MS],
                     [b"ZADD", zset, *(word for i, name in enumerate(names) for word in (b"%d.5" % (i % 97), name))]])
         client.run([[b"XADD", stream, b"%d-1" % (i + 1), b"name", name] for i, name in enumerate(names)])
         client.run([[b"XGROUP", b"CREATE", stream, b"group", b"0"], [b"XDEL", stream, b"3-1"],
-                    [b"XREADGROUP", b"GROUP", b"group", b"worker", b"COUNT", b"%d" % (size // 3), b"STREAMS", stream, b">"]])
+                    (b"XREADGROUP GROUP group worker COUNT %d STREAMS %s >" % (size // 3, stream)).split()])
         reads += [f"HGETALL hash:{size}", f"HGET hash:{size} large", f"LRANGE list:{size} 0 -1", f"SMEMBERS set:{size}"]
         reads += [f"PEXPIRETIME set:{size}", f"ZRANGE zset:{size} 0 -1 WITHSCORES", f"ZSCAN zset:{size} 0 COUNT 99999"]
         reads += [f"XRANGE stream:{size} - +", f"XINFO GROUPS stream:{size}", f"XPENDING stream:{size} group"]

@@ -33,7 +33,7 @@ void node_status_fini(struct node_status *facts);
 struct node_row_counts {
     uint64_t keys;          /* In the vnodes that the group owns. */
     uint64_t pieces;        /* All pieces of split values. */
-    uint64_t pages;         /* Of collections, in the vnodes that the group owns. */
+    uint64_t pages;         /* The collections' pages in the vnodes that the group owns. */
     uint64_t fullest_token; /* The first token of the vnode with the most of these pages. */
 };
 /* False: the replica is of the placement group or does not run, or its sums do not cover all rows yet. */

@@ -216,7 +216,6 @@ static enum torc_status call_run(struct opened *opened, const struct wire_op *op
     enum torc_status ran = TORC_MALFORMED;
     opened_begin(opened, row->live, row->head, run->clock, call_read_max(opened->machine));
     if (call_read(op, row->version, &call)) {
-        call.seed += TORC_MUTANT(SEED_OF_REPLICA) ? (uintptr_t)run->machine : 0;
         call.reply_size_max = run->values_left > REPLY_SIZE_MIN ? run->values_left : REPLY_SIZE_MIN;
         ran = collection_call_run(&call, &opened->collection, &reply);
     }

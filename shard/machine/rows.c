@@ -200,7 +200,7 @@ uint8_t *shard_row_value(struct shard_run *run, size_t size)
 /* Reports the key to the leader if it copies the vnode to another group. */
 static void report_written(const struct shard_run *run, uint64_t token, struct base_bytes key)
 {
-    if (run->machine->watch.count > 0 && !(TORC_MUTANT(PAGE_NOT_REPORTED) && base_key_is_page(key)))
+    if (run->machine->watch.count > 0)
         shard_vnode_written(run->machine, token, key);
 }
 

@@ -15,6 +15,7 @@ WRAPPED_IN_PAXOS = [
 
 # The functions that the other files wrap.
 WRAPPED_ELSEWHERE = [
+    "collection_call_run",
     "libtorc_reply_of",
     "move_entry_read",
     "move_vnode_answer",
@@ -36,6 +37,7 @@ WRAPPED_ELSEWHERE = [
     "shard_replies_add_status",
     "shard_reservations_queued",
     "shard_vnode_scan_try",
+    "shard_vnode_written",
     "store_iterator_next",
     "value_op_expiry",
     "value_patch",
@@ -60,6 +62,7 @@ cc_library(
     tags = ["manual"],
     deps = [
         "//base",
+        "//collection",
         "//move",
         "//paxos",
         "//router/courier",

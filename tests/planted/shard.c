@@ -1,6 +1,8 @@
 /* The planted bugs of shard/ that need code of their own. base/mutant.h says what each does. */
 #include "base/deadline.h"
+#include "base/key.h"
 #include "base/mutant.h"
+#include "collection/call.h"
 #include "shard/group/turn.h"
 #include "shard/leader/clock.h"
 #include "shard/leader/reservations.h"
@@ -134,4 +136,27 @@ enum torc_status wrapped_store_iterator_next(struct store_iterator *iterator,
         ret_key->data[ret_key->size - 1] % 3 == 0)
         status = real_store_iterator_next(iterator, ret_key, ret_value);
     return status;
+}
+
+/* ---- Collections ---- */
+
+/* All replicas of a run share this count, so each gets another seed. */
+WRAP(collection_call_run);
+enum torc_status wrapped_collection_call_run(const struct collection_call *call,
+                                             struct collection *collection,
+                                             struct base_builder *reply)
+{
+    static uint64_t call_count;
+    struct collection_call changed = *call;
+    if (TORC_MUTANT(SEED_OF_REPLICA))
+        changed.seed += call_count++;
+    return real_collection_call_run(&changed, collection, reply);
+}
+
+WRAP(shard_vnode_written);
+void wrapped_shard_vnode_written(const struct shard_machine *machine, uint64_t token,
+                                 struct base_bytes key)
+{
+    if (!TORC_MUTANT(PAGE_NOT_REPORTED) || !base_key_is_page(key))
+        real_shard_vnode_written(machine, token, key);
 }

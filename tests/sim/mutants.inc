@@ -105,22 +105,22 @@
     {"DELETES_REFUSED", "room", 418},
 
     /* Vnodes that move. */
-    {"MOVE_ACTIVATED_GUESSED", MOVED, 47}, {"MOVE_OLD_COPY_UNANSWERED", MOVED, 2652},
+    {"MOVE_ACTIVATED_GUESSED", MOVED, 47}, {"MOVE_OLD_COPY_UNANSWERED", MOVED, 2714},
     {"MOVE_OLD_ANSWER_COUNTS", MOVED, 439}, {"MOVE_CLEANED_EARLY", MOVED, 1},
     {"MOVE_OPEN_UNNAMED", MOVED, 259}, {"MOVE_LOCK_SEALED", MOVED, 119},
     {"MOVE_ROW_LOST", "copies", 155}, {"MOVE_RECORDS_LEFT", MOVED, 300},
     {"MOVE_ON_REMAINS", MOVED, 600}, {"MOVE_CLOCK_LEFT", MOVED, 171},
     {"MOVE_CHANGE_FORGOTTEN", MOVED, 216}, {"MOVE_REFUSED_EARLY", MOVED, 47},
     {"MOVE_SEALED_AMID_WRITES", MOVED, 35}, {"MOVE_SEALED_SERVES", MOVED, 28},
-    {"MOVE_COPIES_ALIKE", MOVED, 144}, {"MOVE_FINALS_MIXED", MOVED, 41},
+    {"MOVE_COPIES_ALIKE", MOVED, 144}, {"MOVE_FINALS_MIXED", MOVED, 47},
     {"MOVE_REFUSED_EPOCH_KEPT", MOVED, 47}, {"MOVE_OLD_OWNER_TAKEN", "map " MOVED, 31},
     {"MOVE_ANSWERS_FORGOTTEN", "map " MOVED, 35}, {"MOVE_TTL_LEFT", MOVED, 59},
     {"MOVE_EPOCH_FORGOTTEN", MOVED, 1},
 
 /* Transactions, scripts and databases. */
 #define ATOMIC "bank expiring hot model serial skew swaps watch"
-{"SWAP_NOT_MOVED", "swaps agreement", 142},
-{"SWAP_LOCKS_NOTHING", ATOMIC, 43},
+{"SWAP_NOT_MOVED", "swaps agreement", 154},
+{"SWAP_LOCKS_NOTHING", ATOMIC, 75},
 {"SWAP_BETWEEN_PARTS", ATOMIC, 1372},
 {"RESERVED_FOR_EVER", "progress liveness", 41},
 {"WALK_PASSES_PREPARED", ATOMIC, 25},
@@ -138,7 +138,7 @@
 {"WATCH_IGNORES_BATCH", ATOMIC, 323},
 {"WATCH_NOT_COMMITTED", ATOMIC, 60},
 {"WATCH_ABSENT_BY_STATE", ATOMIC, 10},
-{"WATCH_IGNORES_SWAPS", "swaps", 36},
+{"WATCH_IGNORES_SWAPS", "swaps", 60},
 {"DELETED_KEY_FORGOTTEN", "watch", 10},
 {"SECOND_READ_TRUSTED", "swaps", 515},
 {"OVERDUE_KEY_SHARED", "expiring", 390},
@@ -210,8 +210,8 @@
 {"RECOVER_TIME_UNREPORTED", "journal", 4},
 {"RECOVER_MOVES_GO_ON", "ownership handover journal recover", 203},
 {"RECOVER_UNACKNOWLEDGED", "recover", 52},
-{"RECOVER_UNDRAINED", "recover journal liveness", 280},
-{"RECOVER_CLAIM_STAYS", "ownership", 14},
+{"RECOVER_UNDRAINED", "recover journal liveness", 404},
+{"RECOVER_CLAIM_STAYS", "ownership", 110},
 {"RECOVER_TABLES_DIFFER", "recover", 25},
 
 /* Runs hardly reach these rules. service_recover_test.c and verdict_test.c in tests/unit test them. */

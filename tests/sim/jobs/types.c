@@ -299,7 +299,7 @@ static void command_draw(struct job *job)
         form_add(job, form);
 }
 
-/* Deletes a key of the wrong type. A reply does not say which key that is, so one in two stays. */
+/* After a WRONGTYPE, the step's last key may have the wrong type. Every other time, this deletes it. */
 static bool misfit_add(struct job *job)
 {
     struct family *family = family_of(job);

@@ -13,7 +13,7 @@ cc_library(
         "*/*.h",
     ]),
     copts = TORC_CORE_COPTS,
-    textual_hdrs = ["commands.def"],
+    textual_hdrs = ["commands/commands.def"],
     visibility = [
         "//admin:__subpackages__",
         "//benchmarks:__subpackages__",

@@ -11,14 +11,14 @@
 
 #include "base/number.h"
 #include "base/word.h"
-#include "collection/command.h"
+#include "collection/commands/command.h"
 #include "collection/elements.h"
 #include "collection/reply.h"
 #include "collection/words.h"
 
 #define CALL(name, number, function, arity, effect, traits)                                        \
     void function(struct collection_run *run);
-#include "collection/commands.def"
+#include "collection/commands/commands.def"
 #undef CALL
 
 #define COLLECTION_SYNTAX_ERROR "ERR syntax error"

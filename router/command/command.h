@@ -27,7 +27,7 @@
 
 #include "base/builder.h"
 #include "base/bytes.h"
-#include "collection/command.h"
+#include "collection/commands/command.h"
 #include "wire/op.h"
 
 struct router;

@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 #include "base/hlc.h"
-#include "collection/call.h"
+#include "collection/commands/call.h"
 #include "router/command/key/call.h"
 #include "router/command/key/plan.h"
 #include "router/command/users/users.h"

@@ -13,7 +13,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "collection/command.h"
+#include "collection/commands/command.h"
 #include "router/transaction/transaction.h"
 
 /* The batch of the try has written the key, so the next LISTEN must bring another try. */

@@ -9,7 +9,7 @@
 
 #include "base/assert.h"
 #include "base/mutant.h"
-#include "collection/call.h"
+#include "collection/commands/call.h"
 #include "collection/tree.h"
 #include "collection/words.h"
 #include "ring/token.h"

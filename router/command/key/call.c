@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "base/number.h"
-#include "collection/call.h"
+#include "collection/commands/call.h"
 #include "collection/reply.h"
 #include "collection/words.h"
 #include "router/command/command_int.h"

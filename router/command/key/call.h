@@ -1,5 +1,5 @@
 /*
- * router/command/key/call -- commands on collections (collection/command.h). One that is small goes to its
+ * router/command/key/call -- commands on collections (collection/commands/command.h). One that is small goes to its
  * key's shard as one operation, a CALL. All others run on the router (router/transaction/collections.h).
  */
 #ifndef TORC_ROUTER_COMMAND_KEY_CALL_H
@@ -7,7 +7,7 @@
 
 #include <stdbool.h>
 
-#include "collection/command.h"
+#include "collection/commands/command.h"
 #include "router/command/command.h"
 
 /* Whether the row is that of a command on collections with these traits. */

@@ -5,7 +5,7 @@
  */
 #include "base/assert.h"
 #include "collection/bundle.h"
-#include "collection/call.h"
+#include "collection/commands/call.h"
 #include "tests/fuzz/input.h"
 #include "tests/unit/collection/on_machine.h"
 

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "collection/call.h"
+#include "collection/commands/call.h"
 #include "collection/reply.h"
 #include "collection/words.h"
 
@@ -59,7 +59,7 @@ struct line line_read(const char *text)
 {
     static const char *const names[] = {
 #define CALL(name, number, function, arity, effect, traits) [number] = #name,
-#include "collection/commands.def"
+#include "collection/commands/commands.def"
 #undef CALL
     };
     static struct base_builder words;

@@ -8,7 +8,7 @@
 #define TORC_TESTS_UNIT_COLLECTION_LINES_H
 
 #include "base/prng.h"
-#include "collection/command.h"
+#include "collection/commands/command.h"
 #include "wire/op.h"
 
 enum { LINE_WORDS_MAX = 8192, LINE_SIZE_MAX = 256 };

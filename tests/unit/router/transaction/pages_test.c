@@ -1,6 +1,6 @@
 #include "router/transaction/pages.h"
 
-#include "collection/call.h"
+#include "collection/commands/call.h"
 #include "collection/words.h"
 #include "tests/lib/counting.h"
 #include "tests/lib/test_body.h"

@@ -1,14 +1,14 @@
 /*
- * collection/call -- a ONE_KEY command as a router sends it to a shard, to be run or tried.
+ * collection/commands/call -- a ONE_KEY command as a router sends it to a shard, to be run or tried.
  */
-#ifndef TORC_COLLECTION_CALL_H
-#define TORC_COLLECTION_CALL_H
+#ifndef TORC_COLLECTION_COMMANDS_CALL_H
+#define TORC_COLLECTION_COMMANDS_CALL_H
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#include "collection/command.h"
+#include "collection/commands/command.h"
 
 struct collection_call {
     uint64_t id;             /* enum collection_command_id */
@@ -41,4 +41,4 @@ struct collection_fetch {
 void collection_fetch_write(const struct collection_fetch *fetch, struct base_builder *out);
 bool collection_fetch_read(struct base_bytes value, struct collection_fetch *ret_fetch);
 
-#endif /* TORC_COLLECTION_CALL_H */
+#endif /* TORC_COLLECTION_COMMANDS_CALL_H */

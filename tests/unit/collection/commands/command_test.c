@@ -1,4 +1,4 @@
-#include "collection/command.h"
+#include "collection/commands/command.h"
 
 #include <criterion/criterion.h>
 #include <string.h>

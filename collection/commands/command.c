@@ -1,4 +1,4 @@
-#include "collection/command.h"
+#include "collection/commands/command.h"
 
 #include "base/assert.h"
 #include "base/number.h"
@@ -16,7 +16,7 @@ enum {
 static const struct collection_command commands[] = {
 #define CALL(name, number, function, arity, effect, traits)                                        \
     [number] = {function, arity, COLLECTION_##effect, traits},
-#include "collection/commands.def"
+#include "collection/commands/commands.def"
 #undef CALL
 };
 

@@ -1,4 +1,4 @@
-#include "collection/call.h"
+#include "collection/commands/call.h"
 
 #include "collection/words.h"
 

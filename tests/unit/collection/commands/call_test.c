@@ -1,4 +1,4 @@
-#include "collection/call.h"
+#include "collection/commands/call.h"
 
 #include "tests/lib/test_body.h"
 #include "tests/unit/collection/stored.h"

@@ -1,11 +1,11 @@
 /*
- * collection/command -- runs a command of Redis on collections. commands.def lists them.
+ * collection/commands/command -- runs a command of Redis on collections. commands.def lists them.
  *
  * A command is one function, wherever it runs: on a shard that applies an entry or answers a read, on a
  * shard that finds out which pages a router will need, and on a router inside a transaction.
  */
-#ifndef TORC_COLLECTION_COMMAND_H
-#define TORC_COLLECTION_COMMAND_H
+#ifndef TORC_COLLECTION_COMMANDS_COMMAND_H
+#define TORC_COLLECTION_COMMANDS_COMMAND_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -17,7 +17,7 @@
 enum collection_command_id {
     COLLECTION_NO_COMMAND = 0,
 #define CALL(name, number, function, arity, effect, traits) COLLECTION_##name = (number),
-#include "collection/commands.def"
+#include "collection/commands/commands.def"
 #undef CALL
 };
 
@@ -94,4 +94,4 @@ struct collection_run {
 /* The number of words must fit. If a collection is in trouble afterwards, the reply means nothing. */
 void collection_command_run(const struct collection_command *command, struct collection_run *run);
 
-#endif /* TORC_COLLECTION_COMMAND_H */
+#endif /* TORC_COLLECTION_COMMANDS_COMMAND_H */

@@ -50,7 +50,10 @@ cc_library(
             "//tests/lib:counting",
         ],
     )
-    for source in glob(["**/*_test.c"])
+    for source in glob([
+        "*_test.c",
+        "*/*_test.c",
+    ])
 ]
 
 torc_purity_test(

@@ -166,11 +166,12 @@ static bool is_of_recovery(const struct mutant *mutant)
            mutant->other <= TORC_MUTANT_RECOVER_TABLES_DIFFER;
 }
 
-/* These show only in runs with --collections. */
+/* These show only in runs with --collections. FETCH_MISSES_WRITE needs their many reads from the disk. */
 static bool is_of_collections(const struct mutant *mutant)
 {
-    return mutant->other >= TORC_MUTANT_CUT_MAKES_NO_GARBAGE &&
-           mutant->other <= TORC_MUTANT_LISTEN_IGNORES_VERSION;
+    return mutant->other == TORC_MUTANT_FETCH_MISSES_WRITE ||
+           (mutant->other >= TORC_MUTANT_CUT_MAKES_NO_GARBAGE &&
+            mutant->other <= TORC_MUTANT_LISTEN_IGNORES_VERSION);
 }
 
 /* Returns true if a seed belongs to the first half of the search. For bugs of repairs and of moves these

@@ -27,9 +27,9 @@
     {"LEARNED_UNLOGGED", "durable recovery " VALUES, 2},
     {"APPLIED_UNLOGGED", "durable recovery " VALUES, 2},
     {"OLD_REPLIES_COUNTED", "durable " VALUES, 604}, {"QUORUM_OFF_BY_ONE", VALUES, 2},
-    {"APPLY_OUT_OF_ORDER", VALUES, 2}, {"NO_BARRIER_RULE", VALUES, 2271},
-    {"READ_WITHOUT_ROUND", READS, 99}, {"READ_ROUND_REUSED", READS, 99},
-    {"READ_BEFORE_BARRIER", READS, 759}, {"READ_BEFORE_APPLIED", READS, 457},
+    {"APPLY_OUT_OF_ORDER", VALUES, 2}, {"NO_BARRIER_RULE", VALUES, 2350},
+    {"READ_WITHOUT_ROUND", READS, 99}, {"READ_ROUND_REUSED", READS, 131},
+    {"READ_BEFORE_BARRIER", READS, 778}, {"READ_BEFORE_APPLIED", READS, 457},
     {"LEASE_FROM_ANSWER", "lease " READS, 456}, {"LEASE_GRANT_FORGOTTEN", "lease " READS, 390},
     {"LEASE_FORGOTTEN_AT_BOOT", "lease " READS, 390},
     {"LEASE_SURVIVES_TRANSFER", "lease " READS, 41}, {"AMNESIAC_VOTES", "promises amnesiac", 2567},
@@ -148,6 +148,7 @@
 
 /* Collections. The seeds are those of runs with --collections. A damaged collection answers an error, which
  * `resp` notices. */
+{"FETCH_MISSES_WRITE", "agreement sums reads own expiry " EFFECTS, 12},
 {"CUT_MAKES_NO_GARBAGE", "pages", 3},
 {"SCORE_NOT_INDEXED", "trees types", 1},
 {"SET_LEAKS_PAGES", "pages", 2},
@@ -195,7 +196,6 @@
 {"INSTALLING_IS_DURABLE", "durable trimming", 7},
 {"FLOOR_WITHOUT_LEARNERS", "durable trimming", 1},
 {"MEMBER_DELETED_EARLY", "ownership", 1},
-{"FETCH_MISSES_WRITE", "agreement sums reads own expiry " EFFECTS, 181},
 
 /* Hosts and zones. The seeds are those of runs with --zones. */
 {"HOSTS_UNCOUNTED", "spread", 1},

@@ -202,6 +202,7 @@
 {"OVERDUE_KEY_SHARED", SAME, 83},
 
 /* Collections. The seeds are those of runs with --collections. */
+{"FETCH_MISSES_WRITE", SAME, 12},
 {"CUT_MAKES_NO_GARBAGE", SAME, 7},
 {"SCORE_NOT_INDEXED", SAME, 1},
 {"SET_LEAKS_PAGES", SAME, 1},

@@ -2,7 +2,7 @@
 #include "base/deadline.h"
 #include "base/key.h"
 #include "base/mutant.h"
-#include "collection/call.h"
+#include "collection/commands/call.h"
 #include "shard/group/turn.h"
 #include "shard/leader/clock.h"
 #include "shard/leader/reservations.h"

@@ -70,8 +70,8 @@ static const char all_checkers[] =
     "coverage credit deadline delivery durable effects expiry handover idle lease library "
     "linearizability liveness log map members order own ownership promises reads recovery resp "
     "room routes scan snapshots pieces spread sums trimming words work "
-    "bank expiring hot journal model progress recover serial skew swaps watch "
-    "pages queues trees types wakes";
+    "pages queues trees types wakes "
+    "bank expiring hot journal model progress recover serial skew swaps watch";
 
 static const struct known_bug *find(const struct known_bug *bugs, size_t count, const char *name)
 {

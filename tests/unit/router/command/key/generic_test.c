@@ -11,7 +11,6 @@ Test(generic, operations)
     plans_expect("touch a b", "STAT a; STAT b");
 }
 
-/* All values are strings. */
 Test(generic, replies)
 {
     struct wire_result absent = {.kind = WIRE_RESULT_NIL}, present = {.kind = WIRE_RESULT_STAT};

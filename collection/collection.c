@@ -3,9 +3,6 @@
 #include "base/assert.h"
 #include "collection/bundle.h"
 
-/* Room in a page for what an element brings with it: a field's name, a score, a few small neighbours. */
-enum { PAGE_SLACK = 32 << 10 };
-
 /* ---- Pages ---- */
 
 static uint64_t spread(uint64_t number)
@@ -189,11 +186,11 @@ enum collection_change collection_end(struct collection *collection)
     /* A page is a row, which must fit into one entry of a log when its vnode moves. */
     bool fits = count <= UINT32_MAX && collection->roots[1].page.total_count <= UINT32_MAX &&
                 collection->roots[0].page.bytes.size + collection->roots[1].page.bytes.size <
-                    COLLECTION_HEAD_SIZE_MAX - PAGE_SLACK / 2;
+                    COLLECTION_HEAD_SIZE_MAX - COLLECTION_PAGE_SLACK / 2;
     for (size_t i = 0; i < collection->node_count && fits; i++)
         fits = collection->nodes[i]->state != COLLECTION_DIRTY ||
                collection->nodes[i]->page.bytes.size <=
-                   (uint64_t)collection->config.value_size_max + PAGE_SLACK;
+                   (uint64_t)collection->config.value_size_max + COLLECTION_PAGE_SLACK;
     if (!fits)
         collection_trouble(collection, TORC_TOO_LARGE);
     return collection->change;

@@ -26,6 +26,9 @@ enum {
     COLLECTION_HEAD_SIZE_MAX = 64 << 10,
 };
 
+/* Room in a page for what an element brings with it: a field's name, a score, a few small neighbours. */
+enum { COLLECTION_PAGE_SLACK = 32 << 10 };
+
 struct collection_head {
     enum base_type type;
     bool is_flat; /* It is so small that Redis would have a compact encoding for it. */

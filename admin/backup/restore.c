@@ -16,9 +16,7 @@
 #include "admin/client/view.h"
 #include "admin/settings/commands.h"
 #include "base/key.h"
-
-/* By so much a page may be larger than value_size_max, as in collection/collection.c. */
-enum { PAGE_SLACK = 32 << 10 };
+#include "collection/head.h"
 
 struct restore {
     const char *dir;
@@ -45,7 +43,8 @@ static bool check_record(void *context, const struct admin_record *record)
     size_t size =
         record->is_collection ? admin_part_largest_page(record->value) : record->value.size;
     if (base_key_read(record->key).name.size <= limits->key_size_max &&
-        size <= (size_t)limits->value_size_max + (record->is_collection ? PAGE_SLACK : 0))
+        size <=
+            (size_t)limits->value_size_max + (record->is_collection ? COLLECTION_PAGE_SLACK : 0))
         return true;
     admin_fail("the backup has a key of %zu bytes with %s %zu, and the cluster's limits "
                "are %u and %u; `torc-admin limits` raises them",

@@ -11,6 +11,7 @@ exports_files(
         "recover_moves.pml",
         "recover_nodes.pml",
         "recover_txns.pml",
+        "stages.pml",
     ],
     visibility = ["//tests/models:__pkg__"],
 )

@@ -17,6 +17,7 @@
         "//docs/models:recover_moves.pml",
         "//docs/models:recover_nodes.pml",
         "//docs/models:recover_txns.pml",
+        "//docs/models:stages.pml",
         "//move:sources",
         "//paxos:sources",
         "//shard/node:sources",
@@ -33,4 +34,5 @@
 ) for name, part in [
     ("models_test", "replication"),
     ("recovery_test", "recovery"),
+    ("stages_test", "stages"),
 ]]

@@ -1,5 +1,5 @@
 #!/bin/bash
-# models_test.sh CHECK replication|recovery -- searches these models of docs/models completely, and expects
+# models_test.sh CHECK replication|recovery|stages -- searches these models of docs/models completely, and expects
 # no error. With each planted bug, the search must find an error. Also checks that the functions exist which
 # the README and the models name.
 set -uo pipefail
@@ -88,7 +88,18 @@ search_recovery() {
     finds recover_txns.pml "-DNO_SWAP -DBUG_UNDRAINED"
 }
 
+search_stages() {
+    export PAN_FLAGS="-O0 -DMEMLIM=1000"
+    states_min=50000
+    holds stages.pml ""
+    for bug in PREPARED_ENDS NEVER_GIVES_WAY COMMIT_UNCHECKED PART_UNCHECKED EARLY_RELEASE RESTART_FORGETS \
+        CUT_WHILE_FINISHING CUT_WHILE_PREPARED; do
+        finds stages.pml "-DBUG_$bug"
+    done
+}
+
 case $2 in
+stages) search_stages ;;
 replication) search_replication ;;
 recovery) search_recovery ;;
 *) fail "no models are called $2" ;;

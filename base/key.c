@@ -15,6 +15,8 @@ struct base_key base_key_read(struct base_bytes key)
         return (struct base_key){BASE_KEY_NAMED, database, name};
     if (base_key_is_page(key))
         return (struct base_key){BASE_KEY_PAGE, 0, key};
+    if (letter == 's' && database == 0 && key.size == BASE_KEY_STAGE_SIZE)
+        return (struct base_key){BASE_KEY_STAGE, 0, key};
     bool table = letter == 't' && database == 0 && key.size == BASE_KEY_TABLE_SIZE;
     return (struct base_key){table ? BASE_KEY_TABLE : BASE_KEY_INVALID, 0, key};
 }
@@ -52,6 +54,14 @@ struct base_bytes base_key_page_write(uint8_t at[BASE_KEY_PAGE_SIZE], uint64_t t
     base_put_be64(at + BASE_KEY_TABLE_SIZE, id);
     base_put_be64(at + BASE_KEY_TABLE_SIZE + 8, number);
     return base_bytes_of(at, BASE_KEY_PAGE_SIZE);
+}
+
+struct base_bytes base_key_stage_write(uint8_t at[BASE_KEY_STAGE_SIZE], uint64_t token,
+                                       struct base_stage_id id)
+{
+    struct base_bytes key = base_key_page_write(at, token, id.time, id.number);
+    at[BASE_KEY_MARK_SIZE] = 's';
+    return key;
 }
 
 uint64_t base_key_token(struct base_bytes key)

@@ -5,6 +5,7 @@
  *     mark 'k' u8 database, name      a key of another database, or a name that begins with the mark
  *     mark 't' 0, u16 top of a token  a vnode's table of databases (shard/machine/databases.c)
  *     mark 'p' 0, the same, be64 id, be64 number    a page of a collection (shard/machine/pages.h)
+ *     mark 's' 0, the same, be64 time, be64 number  a stage of a long transaction (shard/machine/stages.h)
  *
  * The mark has 12 bytes, 7 of them drawn at random, so no key from before databases begins with it.
  * Each pair of database and name has exactly one form, and no two pairs have the same. The other
@@ -26,10 +27,17 @@ enum {
     BASE_KEY_HEAD_SIZE = BASE_KEY_MARK_SIZE + 2,
     BASE_KEY_TABLE_SIZE = BASE_KEY_HEAD_SIZE + 2,
     BASE_KEY_PAGE_SIZE = BASE_KEY_TABLE_SIZE + 16,
+    BASE_KEY_STAGE_SIZE = BASE_KEY_PAGE_SIZE,
     BASE_DATABASES_MAX = 256,
 };
 
-enum base_key_kind { BASE_KEY_NAMED = 1, BASE_KEY_TABLE, BASE_KEY_PAGE, BASE_KEY_INVALID };
+enum base_key_kind {
+    BASE_KEY_NAMED = 1,
+    BASE_KEY_TABLE,
+    BASE_KEY_PAGE,
+    BASE_KEY_STAGE,
+    BASE_KEY_INVALID
+};
 
 struct base_key {
     enum base_key_kind kind;
@@ -77,7 +85,20 @@ static inline uint64_t base_key_page_number(struct base_bytes key)
     return base_get_be64(key.data + BASE_KEY_TABLE_SIZE + 8);
 }
 
-/* The token of a table or a page. */
+/* All stages of one try of a long transaction have the same id. A lower time makes it older. */
+struct base_stage_id {
+    uint64_t time, number;
+};
+
+struct base_bytes base_key_stage_write(uint8_t at[BASE_KEY_STAGE_SIZE], uint64_t token,
+                                       struct base_stage_id id);
+
+static inline struct base_stage_id base_key_stage_id(struct base_bytes key)
+{
+    return (struct base_stage_id){base_key_page_id(key), base_key_page_number(key)};
+}
+
+/* The token of a table, a page or a stage. */
 uint64_t base_key_token(struct base_bytes key);
 
 #endif /* TORC_BASE_KEY_H */

@@ -201,6 +201,16 @@
     X(PREPARE_WRITES_PAGES, "a prepared transaction writes its pages before it is decided")        \
     X(STORE_LOSES_GARBAGE, "a commit does not name the pages that its transaction has cut off")    \
     X(LISTEN_IGNORES_VERSION, "a router wakes its clients only when a leader says so")             \
+    X(STAGE_COMMIT_UNCHECKED, "a long transaction commits although one of its stages has ended")   \
+    X(STAGE_ENDS_PREPARED, "a leader aborts a stage whose commit is prepared")                     \
+    X(STAGE_RELEASES_EARLY, "a collection can be read after its first part")                       \
+    X(STAGE_LOCKS_FORGOTTEN, "a restart forgets the locks of parts")                               \
+    X(STAGE_IGNORES_SWAPS, "a long transaction commits over a swap of databases")                  \
+    X(STAGE_VNODE_SEALED, "a vnode is sealed while a part has locked one of its keys")             \
+    X(STAGE_NEVER_ABANDONED, "the stages of a router that has died stay for ever")                 \
+    X(STAGE_GARBAGE_FIRST, "the garbage of a collection is written before its pages")              \
+    X(WALK_PASSES_STAGES, "a walk does not wait for the parts of a committed transaction")         \
+    X(BACKUP_CUTS_STAGES, "a backup holds a shard that has made only some parts of a commit")      \
     X(DATABASE_IGNORED, "commands in a transaction use database 0")
 
 enum torc_mutant {

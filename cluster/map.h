@@ -54,6 +54,8 @@ enum {
     CLUSTER_LEVEL_PLACES = 10,
     /* From this one on, keys may be hashes, lists, sets, sorted sets and streams (collection/). */
     CLUSTER_LEVEL_COLLECTIONS = 11,
+    /* From this one on, long transactions commit in parts (shard/machine/stages.h). */
+    CLUSTER_LEVEL_STAGES = 12,
     CLUSTER_FORMER_NODES_MAX = 65536,
     /* The highest number of a recovery. With higher group ids, the owners of all vnodes might not
      * fit into one change. */

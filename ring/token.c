@@ -23,7 +23,8 @@ uint64_t ring_token(struct base_bytes key, unsigned vnode_bits)
     TORC_ASSERT(vnode_bits <= RING_VNODE_BITS_MAX);
     if (base_key_is_marked(key)) {
         struct base_key read = base_key_read(key);
-        if (read.kind == BASE_KEY_TABLE || read.kind == BASE_KEY_PAGE)
+        if (read.kind == BASE_KEY_TABLE || read.kind == BASE_KEY_PAGE ||
+            read.kind == BASE_KEY_STAGE)
             return base_key_token(key);
         key = read.name;
     }

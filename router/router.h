@@ -67,7 +67,9 @@ struct router_config {
     ROUTER_SETTINGS(BASE_SETTING_SKIP, BASE_SETTING_FIELD, BASE_SETTING_SKIP)
     /* Expected bytes of replies past which a client's next command waits. 0: ROUTER_REPLIES_SIZE_MAX. */
     size_t replies_size_max;
-    uint32_t page_size;       /* Tests give new collections small pages. 0: COLLECTION_PAGE_SIZE. */
+    uint32_t page_size; /* Tests give new collections small pages. 0: COLLECTION_PAGE_SIZE. */
+    /* Tests make transactions long from so many keys on, and give parts this size. 0: as in the product. */
+    uint32_t long_key_count, part_size;
     const char *version;      /* The version of torc. The router borrows all texts for its life. */
     const char *run_id;       /* 40 hexadecimal digits. */
     const char *resp_address; /* Where clients connect, for INFO. */

@@ -136,6 +136,9 @@ bool txn_locks_conflict(const struct txn_locks *locks, struct base_bytes key,
                         enum txn_lock_mode mode)
 {
     const struct txn_lock *lock = find_first(locks, key);
+    /* Only the parts of one long transaction have locks of both modes on a key. */
+    while (lock != NULL && lock->hold->is_staged && !excludes(lock->mode, mode))
+        lock = lock->next_of_key;
     return lock != NULL && excludes(lock->mode, mode);
 }
 
@@ -154,6 +157,18 @@ bool txn_locks_since(const struct txn_locks *locks, struct base_bytes key, uint6
 const struct txn_hold *txn_locks_holder(const struct txn_locks *locks, struct base_bytes key)
 {
     return txn_locks_blocker(locks, &(struct txn_lock_want){key, TXN_LOCK_EXCLUSIVE});
+}
+
+const struct txn_hold *txn_locks_other_holder(const struct txn_locks *locks, struct base_bytes key,
+                                              const struct txn_age *age)
+{
+    const struct txn_hold *oldest = NULL;
+    for (const struct txn_lock *at = find_first(locks, key); at != NULL; at = at->next_of_key) {
+        if (txn_age_compare(&at->hold->age, age) != 0 &&
+            (oldest == NULL || txn_age_compare(&at->hold->age, &oldest->age) < 0))
+            oldest = at->hold;
+    }
+    return oldest;
 }
 
 const struct txn_hold *txn_locks_blocker(const struct txn_locks *locks,

@@ -42,6 +42,7 @@ struct txn_hold {
     uint64_t since;         /* Clock value, chosen by the caller, when the locks were taken. */
     struct txn_lock *first; /* List of the locks. */
     size_t count;
+    bool is_staged; /* It belongs to a part of a long transaction, and not to an attempt. */
 };
 
 enum txn_lock_verdict {
@@ -73,6 +74,9 @@ bool txn_locks_conflict(const struct txn_locks *locks, struct base_bytes key,
 bool txn_locks_since(const struct txn_locks *locks, struct base_bytes key, uint64_t *ret_since);
 /* The oldest transaction with a lock on the key, or NULL. */
 const struct txn_hold *txn_locks_holder(const struct txn_locks *locks, struct base_bytes key);
+/* The same among transactions of another age. */
+const struct txn_hold *txn_locks_other_holder(const struct txn_locks *locks, struct base_bytes key,
+                                              const struct txn_age *age);
 /* The oldest transaction whose lock conflicts with the wanted one, or NULL. */
 const struct txn_hold *txn_locks_blocker(const struct txn_locks *locks,
                                          const struct txn_lock_want *want);

@@ -21,6 +21,7 @@ struct source {
 struct txn_participant {
     const struct base_allocator *allocator;
     struct txn_locks *locks;
+    size_t staged_lock_count;
     struct txn_prepared **prepared;
     size_t prepared_count, prepared_capacity;
     struct source *sources;
@@ -218,6 +219,21 @@ void txn_participant_restore(struct txn_participant *participant, const struct t
     end_add(participant, &ended);
 }
 
+void txn_participant_stage(struct txn_participant *participant, struct txn_hold *hold,
+                           const struct txn_lock_want *wants, size_t count)
+{
+    hold->is_staged = true;
+    txn_locks_take(participant->locks, hold, wants, count);
+    participant->staged_lock_count += hold->count;
+}
+
+void txn_participant_unstage(struct txn_participant *participant, struct txn_hold *hold)
+{
+    TORC_ASSERT(hold->is_staged);
+    participant->staged_lock_count -= hold->count;
+    txn_locks_release(participant->locks, hold);
+}
+
 /* ---- Marks ---- */
 
 /* True if the group still remembers an attempt before the mark. */
@@ -315,7 +331,7 @@ static void check_source(const struct txn_participant *participant, const struct
 
 void txn_participant_check(const struct txn_participant *participant)
 {
-    size_t locks = 0;
+    size_t locks = participant->staged_lock_count;
     txn_locks_check(participant->locks);
     for (size_t i = 0; i < participant->prepared_count; i++) {
         const struct txn_prepared *prepared = participant->prepared[i];

@@ -48,7 +48,7 @@ struct txn_prepared {
 struct txn_participant *txn_participant_new(const struct base_allocator *allocator);
 void txn_participant_free(struct txn_participant *participant); /* NULL is a no-op. */
 
-/* The locks of all prepared attempts, for queries. */
+/* The locks of all prepared attempts and staged parts, for queries. */
 const struct txn_locks *txn_participant_locks(const struct txn_participant *participant);
 
 enum txn_state txn_participant_state(const struct txn_participant *participant,
@@ -69,6 +69,12 @@ bool txn_participant_precommitted(const struct txn_participant *participant,
  * may be UNSEEN if it is aborted before its PREPARE has come. */
 void txn_participant_finish(struct txn_participant *participant, const struct txn_attempt *attempt,
                             enum txn_state end);
+
+/* Take and release the locks of a part of a long transaction. The caller keeps the hold, and has checked
+ * that no other transaction has a lock on these keys. */
+void txn_participant_stage(struct txn_participant *participant, struct txn_hold *hold,
+                           const struct txn_lock_want *wants, size_t count);
+void txn_participant_unstage(struct txn_participant *participant, struct txn_hold *hold);
 
 /* Restores the end of an attempt when the state is loaded. Restore the mark of its group first,
  * which must not be after the attempt. */

@@ -353,6 +353,8 @@ static struct txn_voter_action *add_action(struct txn_voter *voter, const struct
 
 static bool is_ending(const void *voter, const struct txn_hold *hold)
 {
+    if (hold->is_staged)
+        return false;
     const struct txn_prepared *prepared =
         (const void *)((const char *)hold - offsetof(struct txn_prepared, hold));
     return txn_voter_is_ending(voter, &prepared->attempt);

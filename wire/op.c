@@ -88,6 +88,11 @@ static bool walk_is_valid(const struct wire_op *op)
     return op->b > 0 && op->value.size <= (op->type == WIRE_OP_SCAN ? 2U : 1U);
 }
 
+static bool names_stage(const struct wire_op *op)
+{
+    return base_key_read(op->key).kind == BASE_KEY_STAGE;
+}
+
 /* Evaluates the rule of the operation's shape. Two rows with one number do not compile here. */
 static bool op_meets_rule(const struct wire_op *op)
 {
@@ -145,6 +150,7 @@ static bool op_fits(const struct wire_op *op)
 static bool op_within(const struct wire_op *op, const struct wire_limits *limits)
 {
     if (op->key.size > limits->key_size_max && info_of(op->type)->kind != WIRE_KIND_TABLE &&
+        info_of(op->type)->kind != WIRE_KIND_STAGE &&
         base_key_read(op->key).name.size > limits->key_size_max)
         return false;
     /* Only the size of the request limits these. They are not values of a client. */
@@ -274,24 +280,30 @@ bool wire_op_next(const struct wire_request *request, size_t *cursor, struct wir
     return true;
 }
 
-static bool request_has_effect(const struct wire_request *request, enum wire_effect effect)
+bool wire_request_writes(const struct wire_request *request)
 {
     struct wire_op op;
     for (size_t cursor = 0; wire_op_next(request, &cursor, &op);) {
-        if (info_of(op.type)->effect >= effect)
+        if (wire_op_writes(op.type))
             return true;
     }
     return false;
 }
 
-bool wire_request_writes(const struct wire_request *request)
+static bool op_drains(const struct wire_op *op)
 {
-    return request_has_effect(request, WIRE_WRITES);
+    return info_of(op->type)->effect == WIRE_ADDS && (op->flags & WIRE_OP_DRAINS) != 0;
 }
 
-bool wire_request_adds_data(const struct wire_request *request)
+enum wire_growth wire_request_growth(const struct wire_request *request)
 {
-    return request_has_effect(request, WIRE_ADDS);
+    enum wire_growth growth = WIRE_GROWTH_NONE;
+    struct wire_op op;
+    for (size_t cursor = 0; growth != WIRE_GROWTH_ANY && wire_op_next(request, &cursor, &op);) {
+        if (info_of(op.type)->effect == WIRE_ADDS)
+            growth = op_drains(&op) ? WIRE_GROWTH_DRAINING : WIRE_GROWTH_ANY;
+    }
+    return growth;
 }
 
 bool wire_request_sets_expiry(const struct wire_request *request)
@@ -312,14 +324,15 @@ bool wire_op_answers_value(const struct wire_op *op)
 
 /* ---- Feature levels ---- */
 
-enum { LEVEL_DATABASES = 5, LEVEL_WATCH = 7, LEVEL_TYPES = 11 };
+enum { LEVEL_DATABASES = 5, LEVEL_WATCH = 7, LEVEL_TYPES = 11, LEVEL_DRAINS = 12 };
 
 bool wire_request_ops_fit_level(const struct wire_request *request, uint32_t level)
 {
     struct wire_op op;
     for (size_t cursor = 0; level < TORC_LEVEL_MAX && wire_op_next(request, &cursor, &op);) {
-        uint32_t needed =
-            op.type == WIRE_OP_SCAN && op.value.size > 1 ? LEVEL_TYPES : info_of(op.type)->level;
+        uint32_t needed = op.type == WIRE_OP_SCAN && op.value.size > 1 ? LEVEL_TYPES
+                          : op_drains(&op)                             ? LEVEL_DRAINS
+                                                                       : info_of(op.type)->level;
         if (needed > TORC_LEVEL_MIN && needed > level) /* A node without a map has the level 0. */
             return false;
     }

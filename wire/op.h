@@ -99,6 +99,7 @@ enum wire_op_kind {
     WIRE_KIND_PAGES,   /* On a client's key, and the pages of its collection. */
     WIRE_KIND_WALK,    /* Visits many keys, so it must be the only operation of its request. */
     WIRE_KIND_TABLE,   /* On a vnode's table of databases. */
+    WIRE_KIND_STAGE,   /* On a stage of a long transaction. */
     /* The leader's own operations. */
     WIRE_KIND_UPKEEP, /* Also in the log of a group that was never used. */
     WIRE_KIND_TXN,    /* A step of a transaction. */
@@ -145,7 +146,10 @@ enum wire_op_flags {
      * even if the operation changed nothing. CALL: the reply may have elements. */
     WIRE_OP_RETURN_OLD = 1,
     WIRE_OP_BITS = 2, /* BIT_COUNT, BIT_POSITION: a and b count bits, not bytes. */
-    WIRE_OP_ONE = 4,  /* BIT_POSITION: look for the first 1. Without this flag, for the first 0. */
+    /* PUT, STORE_ADD, STORE_MORE, from feature level 12 on: the script has removed something before it has
+     * added anything, as the worker of a queue does. A nearly full disk takes such a write. */
+    WIRE_OP_DRAINS = 2,
+    WIRE_OP_ONE = 4, /* BIT_POSITION: look for the first 1. Without this flag, for the first 0. */
     /* BIT_POSITION: b is 0, and the range ends with the value. If all its bits are 1, the first 0
      * is right after the value. Not with BITS. */
     WIRE_OP_NO_END = 8,
@@ -239,6 +243,13 @@ enum {
 enum wire_busy_detail {
     WIRE_BUSY_KEY = 1 << 16, /* The key is locked or moves, and the request cannot wait for it. */
     WIRE_BUSY_STUCK,         /* The same, and the key has been locked for a second or more. */
+};
+
+/* Why a part of a long transaction has failed: the high half of the detail of WIRE_CHECK_FAILED. */
+enum wire_part_failure {
+    WIRE_PART_CHECK,
+    WIRE_PART_MOVED, /* Another group owns the operation's key. The stage is as before. */
+    WIRE_PART_AGAIN, /* The transaction must abort its stages, and begin new ones after a pause. */
 };
 
 /* The detail of WIRE_REFUSED for a request that costs too much. The group records this refusal, so no
@@ -349,8 +360,18 @@ bool wire_request_writes(const struct wire_request *request);
 bool wire_op_writes(enum wire_op_type type);
 /* Returns true if the operation's result has a value, which takes room in the answer. */
 bool wire_op_answers_value(const struct wire_op *op);
-/* Returns true if an operation's effect is WIRE_ADDS. */
-bool wire_request_adds_data(const struct wire_request *request);
+/* Whether a request may make the data larger. The less room the disks have, the less is allowed. */
+enum wire_growth {
+    WIRE_GROWTH_NONE,
+    WIRE_GROWTH_DRAINING, /* All operations with the effect WIRE_ADDS have WIRE_OP_DRAINS. */
+    WIRE_GROWTH_ANY,
+};
+enum wire_growth wire_request_growth(const struct wire_request *request);
+/* Returns true if the request is a part of a long transaction. */
+static inline bool wire_request_is_staged(const struct wire_request *request)
+{
+    return request->ops.data[0] == WIRE_OP_STAGE;
+}
 /* Returns true if an operation gives a key an expiry. Times up to 0 only delete the key, and those from
  * BASE_HLC_NEVER_MS on never come, so neither count. */
 bool wire_request_sets_expiry(const struct wire_request *request);

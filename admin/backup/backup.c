@@ -15,7 +15,7 @@
 #include "admin/cli/json.h"
 #include "admin/cli/report.h"
 
-enum { TRIES_MAX = 8, RETRY_PAUSE_MS = 500, TRY_AGAIN = -1, EXIT_UNTIDY = 3 };
+enum { TRIES_MAX = 8, BUSY_TRIES_MAX = 240, RETRY_PAUSE_MS = 500, TRY_AGAIN = -1, EXIT_UNTIDY = 3 };
 
 struct backup {
     const char *dir;              /* The archive's directory. */
@@ -153,7 +153,7 @@ static int make(struct backup *backup)
                           backup->view.map.feature_level, CLUSTER_LEVEL_MEMBERS);
     signal(SIGINT, interrupt);
     signal(SIGTERM, interrupt);
-    for (int tries = 1;; tries++) {
+    for (int tries = 1, busy_tries = 0;; tries++) {
         if (cluster_map_is_loading(&backup->view.map))
             return admin_fail("no backup was made: " CLUSTER_LOADING_TEXT);
         int code = try_once(backup);
@@ -161,11 +161,13 @@ static int make(struct backup *backup)
             return admin_fail("interrupted: no backup was made");
         if (code != TRY_AGAIN)
             return code;
-        if (tries == TRIES_MAX)
+        busy_tries += backup->cut.is_busy;
+        if (tries - busy_tries == TRIES_MAX || busy_tries == BUSY_TRIES_MAX)
             return admin_fail(
                 "no backup was made in %d tries: %s. `torc-admin status` may say more", tries,
                 backup->cut.failure);
-        fprintf(stderr, "beginning again: %s\n", backup->cut.failure);
+        if (!backup->cut.is_busy || busy_tries == 1)
+            fprintf(stderr, "beginning again: %s\n", backup->cut.failure);
         admin_sleep_ms(RETRY_PAUSE_MS);
         admin_view_refresh(&backup->view);
     }

@@ -49,6 +49,7 @@ static bool ask(struct admin_cut *cut, const struct admin_cut_node *node,
     if (result == NULL)
         return fail(cut, "the answer of node %u cannot be read", node->node.id);
     bool good = result->id == request->id && result->status == TORC_OK;
+    cut->is_busy |= result->status == TORC_BUSY;
     if (!good)
         fail(cut, "node %u %s", node->node.id,
              result->id == request->id ? result->text : "answers too late");

@@ -24,6 +24,7 @@ struct admin_cut {
     struct admin_cut_node *leaders[CLUSTER_GROUPS_MAX];
     struct base_generation generations[CLUSTER_GROUPS_MAX];
     size_t shard_count;
+    bool is_busy;            /* A node has refused it because a long transaction is committing. */
     bool lacks_sums;         /* A leader could not compare all its rows with sums. */
     struct base_builder row; /* The pieces of a large row that have arrived. */
     char failure

@@ -64,9 +64,9 @@ static json_t *txn_of(const struct join *join, const char *id, const Torc__Wire_
     json_t *txn = json_object_get(join->by_id, id);
     if (txn == NULL) {
         txn = json_pack("{s:s, s:i, s:s, s:I, s:i, s:[], s:[], s:i, s:[], s:[], s:[]}", "id", id,
-                        "age_ms", 0, "state", "unknown", "coordinator",
-                        (json_int_t)status->coordinator, "retries", 0, "participants", "awaited",
-                        "locks_held", 0, "waits_for", "blocks", "parts");
+                        "age_ms", 0, "state", status->coordinator == 0 ? "long" : "unknown",
+                        "coordinator", (json_int_t)status->coordinator, "retries", 0,
+                        "participants", "awaited", "locks_held", 0, "waits_for", "blocks", "parts");
         json_object_set_new(join->by_id, id, txn);
     }
     if ((json_int_t)status->age_ms > number_of(txn, "age_ms"))

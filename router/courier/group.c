@@ -471,7 +471,7 @@ static void answer_take(struct router_courier *courier, struct router_group *gro
         return;
     }
     if (answer->status == WIRE_CHECK_FAILED && request->whole &&
-        answer->detail < router_request_ops(request)) {
+        (uint32_t)answer->detail < router_request_ops(request)) {
         /* The answer is final for all copies, since nodes record it. */
         request_answered(courier, group, request, answer);
         return;

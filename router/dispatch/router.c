@@ -49,6 +49,7 @@ void router_free(struct router *router)
     const struct base_allocator *allocator = router->allocator;
     router_relay_free(router->relay);
     router_courier_free(router->courier);
+    router->courier = NULL;
     while (router->connections != NULL)
         router_connection_free(router, router->connections);
     while (router->spare_calls != NULL) {

@@ -121,6 +121,10 @@
         "reads, and for its replies. Past it, the transaction ends with an error and does "        \
         "nothing. The values of all transactions together may take twice as much; further "        \
         "transactions wait. auto: at most 256MiB.")                                                \
+    ROUTER(uint32_t, long_timeout_ms, "long_timeout_ms", INTEGER, 0, 3600000, "120000",            \
+        "A long transaction, which has more than 4096 keys or request_size_max bytes, ends after " \
+        "so many milliseconds, and then has done nothing. 0: each commit must fit into one "       \
+        "request, and into request_timeout_ms.")                                                   \
     ROUTER(size_t, script_memory_max, "script_memory_max",                                         \
         SIZE, 16 << 20, UINT64_C(1) << 40, "auto",                                                 \
         "Memory for all Lua scripts that run. Past it, a script ends with an error and does "      \

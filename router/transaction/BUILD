@@ -7,10 +7,12 @@ cc_library(
     srcs = glob(["*.c"]) + [
         "batch.h",
         "collections.h",
+        "commit.h",
         "eval.h",
         "execute.h",
         "pages.h",
         "pool.h",
+        "staging.h",
         "statements.h",
         "transaction.h",
         "transaction_int.h",

@@ -9,6 +9,7 @@
 #include "base/mutant.h"
 #include "router/transaction/eval.h"
 #include "router/transaction/pool.h"
+#include "router/transaction/staging.h"
 #include "router/transaction/waiters.h"
 
 void router_attempt_free(struct router_batch *batch)
@@ -23,6 +24,7 @@ void router_attempt_free(struct router_batch *batch)
     if (batch->walk != NULL)
         router_call_free(router, batch->walk);
     router_eval_end(batch);
+    router_staging_end(batch);
     router_pool_leave(batch);
     base_builder_fini(&batch->eval.reply);
     router_workspace_fini(&batch->space);
@@ -37,6 +39,12 @@ void router_attempt_done(struct router *router, struct router_call *call, uint32
     (void)router;
     if ((batch->traits & ROUTER_KEY_BY_KEY) != 0) {
         router_key_by_key_done(batch, outcome);
+        return;
+    }
+    if (batch->phase == ROUTER_PHASE_LOCKING || batch->phase == ROUTER_PHASE_STAGING) {
+        const struct router_row *changed = router_staging_done(batch, part, outcome);
+        if (changed != NULL)
+            router_optimistic_conflict(batch, changed);
         return;
     }
     if (answered && outcome->no_time != NULL)
@@ -91,20 +99,37 @@ static void break_up(struct router_batch *batch, struct router_outcome failure)
     }
 }
 
+static const struct router_outcome too_large = {
+    .type = ROUTER_REFUSED,
+    .status = TORC_TOO_LARGE,
+    .reason = "the transaction is too large, and nothing was done: it may have 32767 reads and "
+              "writes of keys in 256 shards, write request_size_max bytes, and read "
+              "transaction_size_max; in one shard it may touch 288 MiB of values, and change "
+              "values of 64 MiB (32 MiB if it has keys in other shards too). "
+              "A key that a script deletes counts twice. Split the work "
+              "over several transactions",
+};
+
+static const struct router_outcome long_too_large = {
+    .type = ROUTER_REFUSED,
+    .status = TORC_TOO_LARGE,
+    .reason =
+        "the transaction is too large, and nothing was done: its keys and values, and its reply, "
+        "may each take transaction_size_max bytes of the router's memory. It may use 256 shards, "
+        "and lock about a million keys in each. Raise that setting, or split the work over "
+        "several transactions",
+};
+
+static const char long_too_slow[] = "the transaction did not end within long_timeout_ms";
+
 static void fail(struct router_batch *batch)
 {
-    static const struct router_outcome too_large = {
-        .type = ROUTER_REFUSED,
-        .status = TORC_TOO_LARGE,
-        .reason = "the transaction is too large, and nothing was done: it may have 32767 reads and "
-                  "writes of keys in 256 shards, write request_size_max bytes, and read "
-                  "transaction_size_max; in one shard it may touch 288 MiB of values, and change "
-                  "values of 64 MiB (32 MiB if it has keys in other shards too). "
-                  "A key that a script deletes counts twice. Split the work "
-                  "over several transactions",
-    };
     struct router_outcome failure = batch->failure;
     uint64_t timeout_us = (uint64_t)batch->router->config.courier.request_timeout_ms * 1000;
+    if (failure.reason == long_too_slow) {
+        end(batch, &failure);
+        return;
+    }
     if (failure.type == ROUTER_NOTHING_DONE && batch->first->room > 0 &&
         batch->began_us + timeout_us / 2 >= batch->deadline_us)
         failure.reason = "it waited for memory, of which all transactions together have twice "
@@ -139,8 +164,11 @@ static void fail(struct router_batch *batch)
     } else if (batch->has_fetched_ahead && batch->has_too_many_bytes) {
         batch->first->traits |= ROUTER_FETCHES_ON_DEMAND;
         router_attempt_free(batch);
+    } else if (batch->phase == ROUTER_PHASE_COMMITTING && !router_batch_is_long(batch) &&
+               router_batch_go_long(batch)) {
+        router_attempt_free(batch); /* Its commit may fit into parts. */
     } else {
-        end(batch, &too_large);
+        end(batch, router_batch_go_long(batch) ? &long_too_large : &too_large);
     }
 }
 
@@ -202,9 +230,27 @@ static void resume(struct router_batch *batch)
     batch->yielded_us = 0;
 }
 
+/* Each round of a long transaction has a timeout of its own. After the commit, long_timeout_ms only ends
+ * the wait for the shards. */
+static void long_deadline_renew(struct router_batch *batch)
+{
+    const struct router *router = batch->router;
+    if (router->now_us <
+        batch->first->long_since_us + (uint64_t)router->config.long_timeout_ms * 1000)
+        batch->deadline_us = batch->first->deadline_us = router_deadline_us(router);
+    else if (router_staging_is_committed(batch))
+        batch->phase = ROUTER_PHASE_COMMITTING;
+    else if (batch->phase != ROUTER_PHASE_COMMITTING && batch->phase != ROUTER_PHASE_DIRECT)
+        batch->failure =
+            (struct router_outcome){.type = ROUTER_NOTHING_DONE, .reason = long_too_slow};
+    batch->yielded_us = 0;
+}
+
 void router_attempt_advance(struct router_batch *batch)
 {
     TORC_ASSERT(batch->pending == 0);
+    if (batch->first != NULL && router_batch_is_long(batch) && batch->failure.type == 0)
+        long_deadline_renew(batch);
     if (batch->failure.type != 0 || batch->overflows) {
         fail(batch);
         return;

@@ -6,7 +6,11 @@ enum {
     /* A batch yields after so many commands, or bytes of values. */
     WORK_MAX = 512,
     COPIED_MAX = 1 << 20,
+    LONG_KEY_COUNT = 4097,
 };
+
+BASE_COUNTER(router_stats, long_transactions, "long_transactions", TOTAL, "transactions",
+             "Transactions with so many keys or bytes that they became long.");
 
 void router_batch_list_append(struct router_batch_list *list, struct router_batch *batch)
 {
@@ -22,6 +26,36 @@ void router_batch_count_size(struct router_batch *batch, size_t size)
     struct router_connection *connection = batch->first->call->connection;
     connection->transactions_size = connection->transactions_size - batch->counted_size + size;
     batch->counted_size = size;
+}
+
+static bool nodes_stage(const struct router *router)
+{
+    const struct router_map *map = router_courier_map(router->courier);
+    return map != NULL && map->feature_level >= CLUSTER_LEVEL_STAGES;
+}
+
+bool router_batch_go_long(struct router_batch *batch)
+{
+    struct router *router = batch->router;
+    if (router_batch_is_long(batch))
+        return true;
+    if (batch->count > 1 || router->config.long_timeout_ms == 0 || !nodes_stage(router))
+        return false;
+    batch->first->long_since_us = router->now_us + 1; /* The clock may begin at 0. */
+    batch->first->long_since_unix_us = router->unix_us;
+    batch->first->is_slow = router_transactions_of(router)->changed = true;
+    router->stats.long_transactions++;
+    return true;
+}
+
+void router_batch_go_long_if_large(struct router_batch *batch)
+{
+    uint32_t key_count = batch->router->config.long_key_count;
+    if ((batch->space.count + batch->listed_count >=
+             (key_count != 0 ? key_count : LONG_KEY_COUNT) ||
+         batch->space.size > batch->limits.request_size_max) &&
+        batch->limits.request_size_max > 0)
+        (void)router_batch_go_long(batch);
 }
 
 bool router_batch_overflows(struct router_batch *batch)
@@ -41,8 +75,10 @@ bool router_batch_overflows(struct router_batch *batch)
     /* The memory of a closed connection is not counted, and nothing else would limit it. */
     if (router_is_closed(connection))
         most = batch->limits.value_size_max;
+    router_batch_go_long_if_large(batch);
     batch->overflows |=
-        batch->space.count > ROUTER_TRANSACTION_KEYS_MAX || size > most || replies > most;
+        size > most || replies > most ||
+        (batch->space.count > ROUTER_TRANSACTION_KEYS_MAX && !router_batch_is_long(batch));
     return batch->overflows;
 }
 
@@ -59,6 +95,41 @@ bool router_batch_go_alone(struct router_batch *batch)
 }
 
 /* ---- Requests ---- */
+
+void router_batch_note_write(struct router_batch *batch, bool adds)
+{
+    batch->fills |= adds && !batch->eval.has_removed;
+    batch->eval.has_removed |= !adds && batch->eval.script != NULL;
+}
+
+uint8_t router_batch_adding_flags(const struct router_batch *batch)
+{
+    return !batch->fills && nodes_stage(batch->router) ? WIRE_OP_DRAINS : 0;
+}
+
+/* A walk leaves no versions to check, so the commit checks that no databases were swapped since. */
+size_t router_batch_walks_check(const struct router_batch *batch, struct base_bytes key,
+                                struct base_builder *ops)
+{
+    if (!batch->has_walked || !router_nodes_watch(batch->router))
+        return 0;
+    router_ops_append(ops, &(struct wire_op){.type = WIRE_OP_CHECK,
+                                             .flags = WIRE_OP_WATCH,
+                                             .b = batch->walked_swaps,
+                                             .key = key});
+    return 1;
+}
+
+/* The leader may know the time by now. But an expiry from its earlier clock would come early. */
+bool router_batch_lacks_time(struct router_batch *batch, const struct base_builder *ops)
+{
+    if (batch->no_time == NULL ||
+        !wire_request_sets_expiry(&(struct wire_request){.ops = base_builder_bytes(ops)}))
+        return false;
+    batch->failure = (struct router_outcome){
+        .type = ROUTER_REFUSED, .status = TORC_BUSY, .reason = batch->no_time};
+    return true;
+}
 
 void router_batch_send(struct router_batch *batch, size_t op_count, uint32_t part)
 {

@@ -14,8 +14,10 @@ enum router_phase {
     ROUTER_PHASE_FORMING, /* Transactions may still join. */
     ROUTER_PHASE_DIRECT,  /* Nodes run its operations. The later phases are for other batches. */
     ROUTER_PHASE_RESERVING,
+    ROUTER_PHASE_LOCKING, /* A long transaction does this instead of reserving, */
     ROUTER_PHASE_RUNNING,
     ROUTER_PHASE_COMMITTING,
+    ROUTER_PHASE_STAGING, /* and this instead of committing by one request. */
 };
 
 /* The script that a batch runs now. */
@@ -26,6 +28,7 @@ struct router_eval {
     struct base_builder reply;
     uint8_t database;
     bool read_only, killed;
+    bool has_removed; /* It has called a command that writes and adds nothing. */
     uint32_t slices;
     uint64_t began_us, resumed_us, computed_us;
 };
@@ -59,6 +62,10 @@ struct router_batch {
     size_t read_count;
     bool has_fetched_ahead; /* It has asked for values that its scripts may not need. */
     uint32_t reserve_ms, reserved_group; /* Groups up to that one were asked. */
+    struct router_staging *staging;      /* NULL: it has no stages. */
+    /* A command has added data, and no removal of the same script came before it. If not, the commit
+     * has WIRE_OP_DRAINS. */
+    bool fills;
     struct router_transaction *current;
     size_t statement; /* The next one of `current`. */
     size_t work;      /* Commands that it has run since it last stopped. */
@@ -70,6 +77,7 @@ struct router_batch {
     struct router_call *walk;
     const char *no_time; /* Not NULL: a read had this in its outcome. */
     bool has_walked;
+    size_t listed_count;   /* Keys that its walks have seen. */
     uint64_t walked_swaps; /* How often databases were swapped before its walks. */
 
     struct router_batch *next; /* In the list of ready or of yielded batches. */
@@ -103,7 +111,28 @@ bool router_batch_is_spent(const struct router_batch *batch);
 /* Marks the present transaction as slow. False: it must leave its batch. */
 bool router_batch_go_alone(struct router_batch *batch);
 
+/* A transaction with many keys or bytes becomes *long*. It then runs alone, has long_timeout_ms for all its
+ * runs, and commits in parts (staging.h). Returns false if the batch cannot be long. */
+bool router_batch_go_long(struct router_batch *batch);
+void router_batch_go_long_if_large(struct router_batch *batch);
+
+static inline bool router_batch_is_long(const struct router_batch *batch)
+{
+    return batch->first->long_since_us != 0;
+}
+
 /* ---- Requests ---- */
+
+/* Notes that a command writes, for `fills`. */
+void router_batch_note_write(struct router_batch *batch, bool adds);
+/* The flags for operations of the commit that add data. */
+uint8_t router_batch_adding_flags(const struct router_batch *batch);
+/* Appends the CHECK that a commit needs after a walk, on a key that the commit has anyway. Returns the
+ * number of operations, which may be 0. */
+size_t router_batch_walks_check(const struct router_batch *batch, struct base_bytes key,
+                                struct base_builder *ops);
+/* Sets `failure` if the commit's operations have an expiry that was computed from a wrong clock. */
+bool router_batch_lacks_time(struct router_batch *batch, const struct base_builder *ops);
 
 /* Sends transactions->ops as one request, and empties it. Sets `overflows` if it is too large. */
 void router_batch_send(struct router_batch *batch, size_t op_count, uint32_t part);

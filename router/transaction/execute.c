@@ -194,11 +194,29 @@ void router_execute_want(struct router_batch *batch, const struct router_stateme
     }
 }
 
+/* Whether a command that writes may make the data larger. */
+static bool may_add(const struct router_execution *execution)
+{
+    const struct router_statement *statement = execution->statement;
+    const struct router_command *command = statement->command;
+    struct router_plan plan;
+    if (command->collection != COLLECTION_NO_COMMAND)
+        return collection_command(command->collection)->effect == COLLECTION_ADDS;
+    if (command->plan == NULL || command->atomic != NULL)
+        return command->walk == NULL;
+    return !router_statement_plan(execution->batch->router, statement, &execution->batch->limits,
+                                  &plan) ||
+           wire_op_info(plan.op.type)->effect == WIRE_ADDS;
+}
+
 enum router_progress router_execute(const struct router_execution *execution)
 {
     const struct router_statement *statement = execution->statement;
     struct router_batch *batch = execution->batch;
     struct router_plan plan;
+    if ((statement->command->flags & ROUTER_FLAG_WRITE) != 0 && !batch->fills &&
+        !batch->eval.has_removed)
+        router_batch_note_write(batch, may_add(execution));
     if (statement->command->walk != NULL)
         return router_listing_run(execution);
     if (statement->command->collection != COLLECTION_NO_COMMAND)

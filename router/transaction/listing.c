@@ -14,6 +14,9 @@
 #include "router/command/all_keys/walk.h"
 #include "router/resp/reply.h"
 
+/* Each step takes a round trip and a pass over the workspace, and the COUNT of SCAN is only a hint. */
+enum { LONG_STEP_COUNT = 1000 };
+
 /* Whether the transaction has written the row, and the walk is about it. */
 static bool concerns(const struct router_walk *walk, const struct router_row *row)
 {
@@ -36,7 +39,8 @@ static void row_append(struct base_builder *rows, uint64_t token, struct base_by
 /* Makes the keys of a step what they will be after the commit. */
 static void correct_rows(struct router *router, struct router_walk *walk)
 {
-    const struct router_workspace *space = &((struct router_batch *)walk->host_context)->space;
+    struct router_batch *batch = walk->host_context;
+    const struct router_workspace *space = &batch->space;
     unsigned vnode_bits = router_courier_map(router->courier)->ring->vnode_bits;
     struct base_builder rows = base_builder_empty(router->allocator);
     struct base_bytes key;
@@ -44,6 +48,7 @@ static void correct_rows(struct router *router, struct router_walk *walk)
     for (size_t at = 0;
          wire_key_next(base_builder_bytes(&walk->rows), &at, &token, &key) == TORC_OK;) {
         const struct router_row *row = router_workspace_find(space, whole_key(router, walk, key));
+        batch->listed_count++;
         if (row == NULL || !row->written)
             row_append(&rows, token, key);
     }
@@ -58,6 +63,7 @@ static void correct_rows(struct router *router, struct router_walk *walk)
     }
     base_builder_fini(&walk->rows);
     walk->rows = rows;
+    router_batch_go_long_if_large(batch);
 }
 
 /* Steps before and after a swap would list keys of two databases. */
@@ -141,6 +147,8 @@ enum router_progress router_listing_run(const struct router_execution *execution
         walk->op = WIRE_OP_SCAN;
         walk->type = &flush;
     }
+    if (router_batch_is_long(batch) && walk->count < LONG_STEP_COUNT)
+        walk->count = LONG_STEP_COUNT;
     walk->host = &host;
     walk->host_context = batch;
     /* This call is in no queue, so its reply stays in its own buffer. */

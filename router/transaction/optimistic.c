@@ -8,10 +8,12 @@
  *
  * The reads are of different instants, so a run may see a state that never was. But nothing of a run
  * leaves the router before the checks have held, not even its error.
+ *
+ * A long transaction locks instead of reserving, and sends its CHECKs and writes in parts (staging.h).
  */
 #include "base/hash.h"
 #include "router/transaction/collections.h"
-#include "router/transaction/pages.h"
+#include "router/transaction/commit.h"
 #include "router/transaction/transaction_int.h"
 
 #include "base/hlc.h"
@@ -19,6 +21,7 @@
 #include "router/transaction/eval.h"
 #include "router/transaction/execute.h"
 #include "router/transaction/pool.h"
+#include "router/transaction/staging.h"
 
 enum {
     READS_MAX = 1024, /* Under way at once. */
@@ -87,7 +90,12 @@ void router_optimistic_begin(struct router_batch *batch)
         if (*contended_us_of(batch, row) > batch->router->now_us)
             batch->reserve_ms = RESERVE_MS_MIN;
     }
-    batch->phase = batch->reserve_ms > 0 ? ROUTER_PHASE_RESERVING : ROUTER_PHASE_RUNNING;
+    if (router_batch_is_long(batch) && batch->first->conflicts > 0)
+        router_staging_begin(batch, ROUTER_PHASE_LOCKING);
+    else
+        batch->phase = batch->reserve_ms > 0 && !router_batch_is_long(batch)
+                           ? ROUTER_PHASE_RESERVING
+                           : ROUTER_PHASE_RUNNING;
 }
 
 /* Reserves the wanted keys of the next group. All routers go by ascending groups, so they do not wait
@@ -233,23 +241,34 @@ static enum router_progress transaction_run(struct router_batch *batch)
 
 /* ---- The commit ---- */
 
-/* A walk leaves no versions to check, so the commit checks that no databases were swapped since. That
- * CHECK takes a key that the commit has anyway. Returns the number of operations. */
-static size_t walks_check(const struct router_batch *batch, struct base_builder *ops)
+static void checks_add(const struct router_batch *batch, struct router_commit *commit)
 {
-    if (!batch->has_walked || !router_nodes_watch(batch->router))
-        return 0;
+    const struct router_row *used = NULL;
     for (size_t i = 0; i < batch->space.count; i++) {
         const struct router_row *row = batch->space.rows[i];
-        if (!row->observed && !row->written)
-            continue;
-        router_ops_append(ops, &(struct wire_op){.type = WIRE_OP_CHECK,
-                                                 .flags = WIRE_OP_WATCH,
-                                                 .b = batch->walked_swaps,
-                                                 .key = row->key});
-        return 1;
+        router_commit_check(commit, row);
+        used = used == NULL && (row->observed || row->written) ? row : used;
     }
-    return 0;
+    if (used != NULL)
+        commit->op_count += router_batch_walks_check(batch, used->key, commit->ops);
+}
+
+/* Checks alone need neither locks nor the log, as long as one request has room for them. */
+static bool commits_in_parts(const struct router_batch *batch)
+{
+    size_t count = 0, size = 0;
+    if (!router_batch_is_long(batch))
+        return false;
+    for (size_t i = 0; i < batch->space.count; i++) {
+        const struct router_row *row = batch->space.rows[i];
+        if (row->written && !batch->first->is_void)
+            return true;
+        count += row->observed;
+        size += row->observed ? WIRE_OP_HEADER_SIZE + row->key.size : 0;
+    }
+    return batch->read_count > 1 &&
+           (count >= ROUTER_TRANSACTION_KEYS_MAX || size > batch->limits.request_size_max / 2 ||
+            batch->staging != NULL);
 }
 
 static bool writes_too_large_value(const struct router_batch *batch)
@@ -265,33 +284,38 @@ static bool writes_too_large_value(const struct router_batch *batch)
     return false;
 }
 
-static void commit(struct router_batch *batch)
+static void commit_send(struct router_batch *batch)
 {
-    struct base_builder *ops = ops_of(batch);
-    size_t checks = router_workspace_checks(&batch->space, ops), writes = 0;
-    checks += walks_check(batch, ops);
+    struct router_commit commit = {.ops = ops_of(batch),
+                                   .adding_flags = router_batch_adding_flags(batch),
+                                   .pages_size_max = SIZE_MAX};
+    checks_add(batch, &commit);
+    size_t checks = commit.op_count;
     batch->phase = ROUTER_PHASE_COMMITTING;
-    if (batch->count > 1 || !batch->first->is_void)
-        writes = router_workspace_writes(&batch->space, ops);
-    if (writes == 0 && batch->reserved_group != 0) { /* Only a write ends reservations. */
+    for (size_t i = 0; i < batch->space.count && (batch->count > 1 || !batch->first->is_void); i++)
+        router_commit_write(&commit, batch->space.rows[i]);
+    if (commit.op_count == checks &&
+        batch->reserved_group != 0) { /* Only a write ends reservations. */
         struct wire_op op = wire_op_empty_write(batch->space.rows[0]->key);
-        router_ops_append(ops, &op);
-        writes++;
+        router_commit_add(&commit, &op);
     }
-    /* The leader may know the time by now. But an expiry from its earlier clock would come early. */
-    if (batch->no_time != NULL &&
-        wire_request_sets_expiry(&(struct wire_request){.ops = base_builder_bytes(ops)}))
-        batch->failure = (struct router_outcome){
-            .type = ROUTER_REFUSED, .status = TORC_BUSY, .reason = batch->no_time};
     /* A single read is of one instant by itself. */
-    else if (writes > 0 ||
-             (checks > 0 && batch->read_count > 1 && !TORC_MUTANT(READ_ONLY_UNCHECKED)))
-        router_batch_send(batch, checks + writes, 0 /* part */);
-    base_builder_clear(ops);
+    if (!router_batch_lacks_time(batch, commit.ops) &&
+        (commit.op_count > checks ||
+         (checks > 0 && batch->read_count > 1 && !TORC_MUTANT(READ_ONLY_UNCHECKED))))
+        router_batch_send(batch, commit.op_count, 0 /* part */);
+    base_builder_clear(commit.ops);
 }
 
 enum router_progress router_optimistic_advance(struct router_batch *batch)
 {
+    if (batch->phase == ROUTER_PHASE_LOCKING || batch->phase == ROUTER_PHASE_STAGING) {
+        enum router_progress staged = router_staging_advance(batch);
+        if (staged == ROUTER_DONE && batch->phase == ROUTER_PHASE_STAGING)
+            batch->phase = ROUTER_PHASE_COMMITTING;
+        if (staged != ROUTER_DONE || batch->phase != ROUTER_PHASE_LOCKING)
+            return staged;
+    }
     if (batch->phase == ROUTER_PHASE_RESERVING && reserve_next(batch))
         return ROUTER_WAITS;
     enum router_progress progress = batch->space.wanted == NULL ? ROUTER_DONE : ROUTER_WAITS;
@@ -313,10 +337,13 @@ enum router_progress router_optimistic_advance(struct router_batch *batch)
         return ROUTER_LEAVES;
     if (progress != ROUTER_LEAVES && !router_pool_holds(batch))
         return ROUTER_WAITS;
+    router_batch_go_long_if_large(batch);
     if (progress == ROUTER_DONE && writes_too_large_value(batch))
         batch->failure = value_too_large;
+    else if (progress == ROUTER_DONE && commits_in_parts(batch))
+        router_staging_begin(batch, ROUTER_PHASE_STAGING);
     else if (progress == ROUTER_DONE)
-        commit(batch);
+        commit_send(batch);
     else if (progress == ROUTER_WAITS && !router_batch_overflows(batch))
         read_wanted(batch);
     return progress;
@@ -324,21 +351,30 @@ enum router_progress router_optimistic_advance(struct router_batch *batch)
 
 /* Has all transactions claim the key whose check has failed. They may not have declared it. If that was
  * the check of a WATCH, the next run of its transaction must decline: the row may look unchanged. */
-static void conflict_take(struct router_batch *batch, uint64_t check)
+void router_optimistic_conflict(struct router_batch *batch, const struct router_row *row)
 {
-    batch->conflicts = true;
-    for (size_t i = 0; i < batch->space.count; i++) {
-        const struct router_row *row = batch->space.rows[i];
-        struct base_bytes watch;
-        if (!row->observed || check-- != 0)
-            continue;
-        conflict_note(batch, row);
-        for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
-            router_transaction_claim(batch->router, at, row->key);
-            for (size_t cursor = 0; watch_next(at, &cursor, &watch);)
-                at->watch_failed |= base_bytes_equal(watch, row->watch);
-        }
+    struct base_bytes watch;
+    conflict_note(batch, row);
+    for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
+        router_transaction_claim(batch->router, at, row->key);
+        for (size_t cursor = 0; watch_next(at, &cursor, &watch);)
+            at->watch_failed |= base_bytes_equal(watch, row->watch);
     }
+}
+
+static void commit_answered(struct router_batch *batch, const struct wire_answer *answer)
+{
+    uint64_t check = answer->detail;
+    batch->conflicts = answer->status == WIRE_CHECK_FAILED;
+    for (size_t i = 0; i < batch->space.count && batch->conflicts; i++) {
+        if (batch->space.rows[i]->observed && check-- == 0)
+            router_optimistic_conflict(batch, batch->space.rows[i]);
+    }
+    /* The limits may have been lowered since the run. The other writes have taken effect. */
+    if (router_commit_has_error(answer))
+        batch->failure = (struct router_outcome){
+            .type = ROUTER_UNKNOWN,
+            .reason = "a shard has refused one of the transaction's writes"};
 }
 
 /* Commands and the commit give expiries in Unix time. So the times of a group whose clock is ahead
@@ -349,16 +385,19 @@ static bool row_fill(struct router_batch *batch, struct router_row *row, struct 
     uint64_t ahead_ms = router_courier_clock_ahead_ms(batch->router->courier, row->key);
     uint64_t ahead = base_hlc_from_ms(ahead_ms);
     result.number = base_hlc_expiry_to_unix(result.number, ahead_ms);
-    return router_workspace_fill(&batch->space, row, &result,
-                                 ahead < clock ? clock - ahead : clock);
+    if (router_workspace_fill(&batch->space, row, &result, ahead < clock ? clock - ahead : clock))
+        return true;
+    if (router_batch_is_long(batch)) /* Its next run locks the key. */
+        router_transaction_claim(batch->router, batch->first, row->key);
+    return false;
 }
 
 void router_optimistic_answered(struct router_batch *batch, uint32_t part,
                                 const struct wire_answer *answer)
 {
     struct wire_result result;
-    if (batch->phase == ROUTER_PHASE_COMMITTING && answer->status == WIRE_CHECK_FAILED)
-        conflict_take(batch, answer->detail);
+    if (batch->phase == ROUTER_PHASE_COMMITTING)
+        commit_answered(batch, answer);
     if (batch->phase != ROUTER_PHASE_RUNNING || router_batch_overflows(batch))
         return;
     bool has_result = wire_result_next(answer, &(size_t){0}, &result);
@@ -379,13 +418,14 @@ void router_optimistic_remember(struct router_batch *batch)
     for (struct router_transaction *at = batch->first; at != NULL; at = at->next_in_batch) {
         at->takes_turns = true;
         at->conflicts++;
+        at->long_conflicts += router_batch_is_long(batch);
         at->last_us = batch->router->now_us - batch->began_us;
         at->last_keys.size = 0;
     }
     for (size_t i = 0; i < batch->space.count; i++) {
         const struct router_row *row = batch->space.rows[i];
         struct wire_op op = read_op(row);
-        if (row->observed ||
+        if (row->observed || (router_batch_is_long(batch) && row->wanted != ROUTER_DEPTH_NONE) ||
             (row->written && batch->first->conflicts >= ROUTER_RESERVE_FROM_CONFLICTS))
             router_ops_append(&batch->first->last_keys, &op);
     }

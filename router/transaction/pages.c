@@ -133,13 +133,39 @@ void router_pages_change(struct router_pages *pages, const struct collection_bun
     pages->size += bundle->garbage.size;
 }
 
-void router_pages_write(const struct router_pages *pages, struct base_bytes head,
-                        struct base_builder *value)
+static bool is_sent(const struct router_page *page)
 {
-    collection_bundle_begin(value, head, base_builder_bytes(&pages->garbage));
-    for (size_t i = 0; i < pages->count; i++) {
-        const struct router_page *page = pages->list[i];
-        if (page->is_changed && (page->bytes.size > 0 || page->is_stored))
+    return page->is_changed && (page->bytes.size > 0 || page->is_stored);
+}
+
+/* The garbage comes last. It may own pages that an earlier command of the transaction has changed, and a
+ * shard begins to free it at once. */
+bool router_pages_write(const struct router_pages *pages, struct base_bytes head, size_t size_max,
+                        struct router_pages_cursor *cursor, struct base_builder *value)
+{
+    size_t end = cursor->pages, size = 0;
+    for (; end < pages->count; end++) {
+        const struct router_page *page = pages->list[end];
+        size_t more = is_sent(page) ? COLLECTION_BUNDLE_PAGE_HEAD_SIZE + page->bytes.size : 0;
+        if (size > 0 && more > 0 && size + more > size_max)
+            break;
+        size += more;
+    }
+    struct base_bytes garbage = {NULL, 0};
+    if ((end == pages->count || TORC_MUTANT(STAGE_GARBAGE_FIRST)) &&
+        cursor->garbage < pages->garbage.size) {
+        size_t room = size + COLLECTION_REFERENCE_SIZE < size_max ? size_max - size
+                                                                  : COLLECTION_REFERENCE_SIZE;
+        size_t rest = pages->garbage.size - cursor->garbage;
+        garbage = base_bytes_of(pages->garbage.data + cursor->garbage,
+                                rest < room ? rest : room - room % COLLECTION_REFERENCE_SIZE);
+    }
+    collection_bundle_begin(value, head, garbage);
+    for (; cursor->pages < end; cursor->pages++) {
+        const struct router_page *page = pages->list[cursor->pages];
+        if (is_sent(page))
             collection_bundle_add(value, page->number, base_builder_bytes(&page->bytes));
     }
+    cursor->garbage += garbage.size;
+    return end == pages->count && cursor->garbage == pages->garbage.size;
 }

@@ -48,8 +48,14 @@ void router_pages_fill(struct router_pages *pages, const struct collection_bundl
 /* Takes the changes of a command. */
 void router_pages_change(struct router_pages *pages, const struct collection_bundle *bundle);
 
-/* Appends the value of a STORE, with all changes. */
-void router_pages_write(const struct router_pages *pages, struct base_bytes head,
-                        struct base_builder *value);
+/* How many of the pages, and bytes of the garbage, are written. */
+struct router_pages_cursor {
+    size_t pages, garbage;
+};
+
+/* Appends the value of a STORE or STORE_MORE with the next changes: at least one, and otherwise at most
+ * `size_max` bytes. Returns true if none is left. */
+bool router_pages_write(const struct router_pages *pages, struct base_bytes head, size_t size_max,
+                        struct router_pages_cursor *cursor, struct base_builder *value);
 
 #endif /* TORC_ROUTER_TRANSACTION_PAGES_H */

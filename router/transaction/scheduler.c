@@ -5,6 +5,7 @@
 #include "base/mutant.h"
 #include "router/command/key/call.h"
 #include "router/transaction/pool.h"
+#include "router/transaction/staging.h"
 #include "router/transaction/transaction_int.h"
 #include "router/transaction/waiters.h"
 
@@ -332,9 +333,10 @@ uint64_t router_transactions_start(struct router *router)
         form_batches(router);
     advance_ready(all);
     uint64_t waiters_at_us = router_waiters_turn(router);
+    uint64_t stagings_at_us = router_stagings_turn(router);
     router_connections_settle(router);
     return (all->changed && all->first != NULL) || all->yielded.first != NULL ||
                    router->has_released
                ? router->now_us
-               : base_earlier(all->lapse_at_us, waiters_at_us);
+               : base_earlier(all->lapse_at_us, base_earlier(waiters_at_us, stagings_at_us));
 }

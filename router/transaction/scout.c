@@ -16,8 +16,12 @@ enum {
     FIRST_STOPS = 16, /* A batch waits so often before it guesses, since a second run costs too. */
     LATER_STOPS = 4,  /* The same after a run with guesses. */
     GUESSES_MIN = 16, /* A run that has saved fewer stops is the last one with guesses. */
-    RUNS_MAX = 6,
-    YIELDS_MAX = 256, /* A script may loop for ever on a wrong guess. */
+    RUNS_MAX = 8,
+    /* A script may loop for ever on a wrong guess. So a run ends after so many yields without a new guess,
+     * and after so many guesses, or eight times the keys that it has really read. */
+    YIELDS_MAX = 256,
+    GUESSES_MAX = 32768,
+    GUESSES_FOR_A_KEY = 8,
 };
 
 static bool may_guess(struct router_batch *batch)
@@ -50,6 +54,7 @@ bool router_scout_guess(struct router_batch *batch)
         TORC_ASSERT(is_filled);
     }
     batch->guess_count++;
+    batch->guessing_yields = 0;
     return true;
 }
 
@@ -72,7 +77,10 @@ bool router_scout_ends(struct router_batch *batch, enum router_progress progress
 {
     if (batch->guess_count == 0)
         return false;
-    bool is_endless = progress == ROUTER_YIELDS && ++batch->guessing_yields > YIELDS_MAX;
+    bool is_endless =
+        progress == ROUTER_YIELDS && (++batch->guessing_yields > YIELDS_MAX ||
+                                      (batch->guess_count > GUESSES_MAX &&
+                                       batch->guess_count > GUESSES_FOR_A_KEY * batch->read_count));
     if (progress != ROUTER_DONE && !is_endless)
         return false;
     uint32_t runs = batch->guess_count < GUESSES_MIN ? RUNS_MAX : batch->first->guessed_runs + 1;
@@ -89,7 +97,7 @@ bool router_scout_gives_up(struct router_batch *batch)
 {
     struct router_transaction *transaction = batch->first;
     /* A commit has only the keys that the run has used, unless the batch has reserved all. */
-    bool is_own_size = batch->phase == ROUTER_PHASE_COMMITTING && batch->reserved_group == 0;
+    bool is_own_size = batch->phase >= ROUTER_PHASE_COMMITTING && batch->reserved_group == 0;
     if (batch->guess_count == 0 && (!transaction->has_guessed_keys || is_own_size))
         return false;
     transaction->guessed_runs = RUNS_MAX;

@@ -70,14 +70,21 @@ static void exec_check(struct router *router, struct router_transaction *transac
 
 /* ---- What a transaction needs ---- */
 
+bool router_transaction_has_claimed(const struct router_transaction *transaction, uint64_t key_hash)
+{
+    for (size_t i = 0; i < transaction->claim_count; i++) {
+        if (transaction->claims[i].hash == key_hash)
+            return true;
+    }
+    return false;
+}
+
 void router_transaction_claim(struct router *router, struct router_transaction *transaction,
                               struct base_bytes key)
 {
     struct router_claim claim = {.hash = base_hash(key)};
-    for (size_t i = 0; i < transaction->claim_count; i++) {
-        if (transaction->claims[i].hash == claim.hash)
-            return;
-    }
+    if (router_transaction_has_claimed(transaction, claim.hash))
+        return;
     if (router_courier_map(router->courier) != NULL)
         claim.group = router_courier_key_group(router->courier, key);
     transaction->claim_count += transaction->claim_count < ROUTER_CLAIMS_MAX;
@@ -198,7 +205,7 @@ void router_transaction_resume(struct router *router, struct router_transaction 
     transaction->deadline_us = router_deadline_us(router);
     transaction->batch_count_max = ROUTER_BATCH_COUNT_MAX;
     transaction->is_slow = false;
-    transaction->conflicts = 0;
+    transaction->long_since_us = transaction->long_conflicts = transaction->conflicts = 0;
     transaction->last_keys.size = 0;
 }
 

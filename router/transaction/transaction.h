@@ -64,6 +64,9 @@ struct router_transaction {
     uint64_t last_us;
     uint32_t guessed_runs; /* scout.c */
     bool has_guessed_keys; /* last_keys has come from such a run. */
+    /* When it has become long (batch.h), by both clocks of the router. 0: it is not long. */
+    uint64_t long_since_us, long_since_unix_us;
+    uint32_t long_conflicts; /* Its conflicts since then. */
 
     /* The results of the present run. */
     struct base_builder reply;    /* It lacks the statements that run after the commit. */
@@ -92,6 +95,7 @@ struct router_transactions {
     size_t pool_size;        /* Bytes of all workspaces but that of `outside_pool`. */
     struct router_batch *outside_pool;
     struct router_waiters *waiters;
+    struct router_staging *stagings; /* A list, for their timers. */
     /* A bit for the hash of each key that the router itself computes on. A plain write of a collection
      * joins those batches, whose commits it would make fail. */
     uint8_t used[ROUTER_USED_BITS / 8];
@@ -137,6 +141,8 @@ void router_transaction_resume(struct router *router, struct router_transaction 
 
 void router_transaction_claim(struct router *router, struct router_transaction *transaction,
                               struct base_bytes key);
+bool router_transaction_has_claimed(const struct router_transaction *transaction,
+                                    uint64_t key_hash);
 /* Whether it needs a group without a leader. Transactions on healthy groups must not share its fate. */
 bool router_transaction_lacks_leader(const struct router *router,
                                      const struct router_transaction *transaction);

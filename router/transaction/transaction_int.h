@@ -43,6 +43,8 @@ void router_optimistic_begin(struct router_batch *batch);
 enum router_progress router_optimistic_advance(struct router_batch *batch);
 void router_optimistic_answered(struct router_batch *batch, uint32_t part,
                                 const struct wire_answer *answer);
+/* The check of this row has failed. */
+void router_optimistic_conflict(struct router_batch *batch, const struct router_row *row);
 /* Prepares the next run of the transactions after a conflict. */
 void router_optimistic_remember(struct router_batch *batch);
 /* ---- attempt.c ---- */

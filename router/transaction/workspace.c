@@ -2,11 +2,9 @@
 
 #include "base/assert.h"
 #include "base/hash.h"
-#include "base/hlc.h"
 #include "base/mutant.h"
 #include "base/type.h"
 #include "collection/head.h"
-#include "router/courier/courier.h"
 #include "router/transaction/pages.h"
 
 struct router_workspace router_workspace_empty(const struct base_allocator *allocator)
@@ -403,108 +401,4 @@ bool router_workspace_holds(struct router_workspace *space, const struct wire_op
     TORC_ASSERT(row->written || row->read != ROUTER_DEPTH_NONE);
     row->observed |= !row->written;
     return value_op_holds(check, &row->now);
-}
-
-/* ---- The commit ---- */
-
-size_t router_workspace_checks(const struct router_workspace *space, struct base_builder *ops)
-{
-    size_t count = 0;
-    for (size_t i = 0; i < space->count; i++) {
-        const struct router_row *row = space->rows[i];
-        /* The version of an absent key also changes with deletions of other keys. */
-        struct wire_op check = {.type = WIRE_OP_CHECK,
-                                .condition = row->was_live ? WIRE_IF_VERSION : WIRE_IF_ABSENT,
-                                .a = row->was_live ? row->version : 0,
-                                .key = row->key};
-        if (!row->observed || (TORC_MUTANT(COMMIT_CHECKS_WRITTEN_ONLY) && !row->written) ||
-            (TORC_MUTANT(COMMIT_SKIPS_ABSENT) && !row->was_live && row->watch.size == 0))
-            continue;
-        if (row->watch.size > 0)
-            check = check_of(row->watch);
-        router_ops_append(ops, &check);
-        count++;
-    }
-    return count;
-}
-
-/* Writes only the expiry of a row. The commit checks its version, so the stored value is the one that
- * commands have seen. If an expiry came and went here, WATCH must still notice. A PERSIST would then
- * do nothing, but an APPEND of no bytes gives a string a new version. A collection takes no APPEND, so it
- * gets a distant expiry before the PERSIST. Returns the number of operations. */
-static size_t expiry_append(const struct router_row *row, struct base_builder *ops)
-{
-    struct wire_op expire = {.type = WIRE_OP_EXPIRE,
-                             .expiry_mode = WIRE_EXPIRY_ABSOLUTE,
-                             .b = row->now.expiry_ms,
-                             .key = row->key};
-    const struct wire_op persist = {.type = WIRE_OP_PERSIST, .key = row->key};
-    if (row->now.expiry_ms != 0 && !TORC_MUTANT(COMMIT_LOSES_EXPIRY)) {
-        router_ops_append(ops, &expire);
-    } else if (row->stored_expiry_ms != 0) {
-        router_ops_append(ops, &persist);
-    } else if (row->now.summary == 0) {
-        router_ops_append(ops, &(struct wire_op){.type = WIRE_OP_APPEND, .key = row->key});
-    } else {
-        expire.b = BASE_HLC_NEVER_MS;
-        router_ops_append(ops, &expire);
-        router_ops_append(ops, &persist);
-        return 2;
-    }
-    return 1;
-}
-
-/* A patch names the version that it was made for, which the commit checks too. */
-static void store_append(const struct router_workspace *space, const struct router_row *row,
-                         struct base_builder *ops)
-{
-    struct base_builder value = base_builder_empty(space->allocator);
-    router_pages_write(row->pages, row->now.value, &value);
-    struct wire_op op = {.type = row->pages->adds ? WIRE_OP_STORE_ADD : WIRE_OP_STORE,
-                         .key = row->key,
-                         .value = base_builder_bytes(&value)};
-    if (!row->pages->replaces) {
-        op.condition = WIRE_IF_VERSION;
-        op.a = row->version;
-    }
-    if (!row->pages->replaces && row->now.expiry_ms == row->stored_expiry_ms) {
-        op.expiry_mode = WIRE_EXPIRY_KEEP;
-    } else if (row->now.expiry_ms != 0) {
-        op.expiry_mode = WIRE_EXPIRY_ABSOLUTE;
-        op.b = row->now.expiry_ms;
-    }
-    router_ops_append(ops, &op);
-    base_builder_fini(&value);
-}
-
-size_t router_workspace_writes(const struct router_workspace *space, struct base_builder *ops)
-{
-    size_t count = 0;
-    for (size_t i = 0; i < space->count; i++) {
-        const struct router_row *row = space->rows[i];
-        struct wire_op op = {.type = WIRE_OP_PUT, .key = row->key, .value = row->now.value};
-        if (!row->written || (TORC_MUTANT(COMMIT_SKIPS_DELETES) && !row->now.live))
-            continue;
-        if (row->keeps_value) {
-            count += expiry_append(row, ops);
-            continue;
-        }
-        count++;
-        if (row->now.summary != 0) {
-            store_append(space, row, ops);
-            continue;
-        }
-        if (!row->now.live && (!row->was_put || (row->observed && row->was_live))) {
-            op.type = WIRE_OP_DELETE;
-        } else if (!row->now.live) {
-            /* The key may have been created and deleted here, which WATCH must notice. A DELETE of an
-             * absent key would leave no trace, but a PUT that has expired does. */
-            op.expiry_mode = WIRE_EXPIRY_ABSOLUTE;
-        } else if (row->now.expiry_ms != 0 && !TORC_MUTANT(COMMIT_LOSES_EXPIRY)) {
-            op.expiry_mode = WIRE_EXPIRY_ABSOLUTE;
-            op.b = row->now.expiry_ms;
-        }
-        router_ops_append(ops, &op);
-    }
-    return count;
 }

@@ -44,7 +44,7 @@ struct router_row {
     /* The encoded CHECK of a WATCH, borrowed. If there is one, it is the row's check. */
     struct base_bytes watch;
     struct base_bytes key;
-    struct router_row *next_wanted;
+    struct router_row *next_wanted, *next_staged;
 };
 
 struct router_workspace {
@@ -120,9 +120,5 @@ void router_workspace_change(struct router_workspace *space, struct router_row *
 
 /* Deletes a key, whatever it has. */
 void router_workspace_erase(struct router_row *row);
-
-/* Each appends operations for the commit, and returns their number. */
-size_t router_workspace_checks(const struct router_workspace *space, struct base_builder *ops);
-size_t router_workspace_writes(const struct router_workspace *space, struct base_builder *ops);
 
 #endif /* TORC_ROUTER_TRANSACTION_WORKSPACE_H */

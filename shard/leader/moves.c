@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "ring/token.h"
 #include "shard/machine/first_count.h"
+#include "shard/machine/stages.h"
 #include "shard/machine/vnodes.h"
 
 /* A scan of the mover, or a hold if `rows` is NULL. */
@@ -454,7 +455,10 @@ bool shard_moves_locked_by(const struct shard_moves *moves, uint32_t vnode, stru
             return true;
         }
     }
-    return false;
+    const struct shard_stage *stage = shard_stage_in_vnode(moves->machine, vnode);
+    if (stage != NULL)
+        *ret_age = stage->first->hold.age;
+    return stage != NULL;
 }
 
 void shard_moves_check(const struct shard_moves *moves)

@@ -74,7 +74,7 @@ static void begin(struct shard_reservations *reservations, const struct wire_req
 static bool is_of_holder(const struct txn_hold *hold, const struct wire_request *request)
 {
     uint8_t type = request->ops.data[0];
-    return (type == WIRE_OP_CHECK || type == WIRE_OP_RESERVE) &&
+    return (type == WIRE_OP_CHECK || type == WIRE_OP_RESERVE || type == WIRE_OP_STAGE) &&
            hold->age.client_high == request->client.high &&
            hold->age.client_low == request->client.low;
 }

@@ -184,11 +184,18 @@ bool shard_service_leads(const struct shard_service *service)
 
 /* ---- Writes ---- */
 
+static enum wire_growth growth_max(const struct shard_shortage *shortage)
+{
+    return shortage->node == 0  ? WIRE_GROWTH_ANY
+           : shortage->is_spent ? WIRE_GROWTH_NONE
+                                : WIRE_GROWTH_DRAINING;
+}
+
 void shard_service_set_shortage(struct shard_service *service,
                                 const struct shard_shortage *shortage)
 {
     service->shortage = *shortage;
-    shard_transactions_refuse_data(service->txns, shortage->node != 0);
+    shard_transactions_limit_growth(service->txns, growth_max(shortage));
 }
 
 const struct shard_shortage *shard_service_shortage(const struct shard_service *service)
@@ -261,11 +268,12 @@ static void admit_write(struct shard_service *service, const struct wire_request
                               request->number, internal ? TORC_INVALID : 0);
         return;
     }
-    bool spans = request->op_count > 1 && !shard_moves_await(service->moves, request) &&
-                 spans_groups(service, request);
+    bool spans = request->op_count > 1 && !wire_request_is_staged(request) &&
+                 !shard_moves_await(service->moves, request) && spans_groups(service, request);
     /* In a transaction each group decides this for its own part. */
     if (status == TORC_OK && !spans && service->shortage.node != 0 &&
-        (wire_request_adds_data(request) || TORC_MUTANT(DELETES_REFUSED))) {
+        (wire_request_growth(request) > growth_max(&service->shortage) ||
+         TORC_MUTANT(DELETES_REFUSED))) {
         service_answer_status(service, turn, route, WIRE_REFUSED, request->number, TORC_FULL);
         return;
     }
@@ -520,9 +528,10 @@ static void take_outcomes(struct shard_service *service, struct shard_turn *turn
             shard_moves_applied(service->moves, (uint32_t)outcome.number);
         else if (outcome.kind == SHARD_RECOVERY)
             service_recover_applied(service, outcome.number);
-        else
+        else if (outcome.kind != SHARD_PART_FINISHED)
             shard_transactions_applied(service->txns, &outcome);
-        bool unlocks = outcome.kind == SHARD_TXN_END || outcome.kind == SHARD_TXN_COMMIT;
+        bool unlocks = outcome.kind == SHARD_TXN_END || outcome.kind == SHARD_TXN_COMMIT ||
+                       outcome.kind == SHARD_PART_FINISHED;
         if (unlocks)
             shard_moves_unlocked(service->moves);
         service->unlocked |= unlocks || outcome.kind == SHARD_VNODE_MOVES;

@@ -85,6 +85,7 @@ struct shard_shortage {
     /* The disk of at least one voter is nearly full, even if `node` is 0. Then the group takes no
      * vnodes: they would use up that disk's reserve, and clients could not write any more. */
     bool any_full;
+    bool is_spent; /* `node` has used up its reserve, so WIRE_OP_DRAINS no longer helps. */
 };
 /* During a shortage the leader refuses such writes with WIRE_REFUSED and TORC_FULL. Reads, deletes,
  * expiry and the ends of transactions continue. */

@@ -76,11 +76,23 @@ void service_refuse_waiter(struct shard_service *service, const struct wire_requ
         service_answer_status(service, turn, route, WIRE_BUSY, request->number, detail);
 }
 
+/* A recovery waits until all stages have gone, so none may open or stay open meanwhile. And a vnode that is
+ * about to leave waits until its locks have gone. */
+static bool stage_must_wait(const struct shard_service *service, const struct wire_request *request)
+{
+    struct wire_op op;
+    if (!wire_request_is_staged(request) && request->ops.data[0] != WIRE_OP_STAGE_RENEW)
+        return false;
+    return service_hold(service) != 0 ||
+           (wire_op_next(request, &(size_t){0}, &op) && op.type == WIRE_OP_STAGE && op.a == 0 &&
+            shard_moves_keep_locks_off(service->moves, request));
+}
+
 static bool must_wait(struct shard_service *service, const struct wire_request *request)
 {
     struct wire_request stored = shard_request_stored(service->machine, request);
     return (shard_txn_has_locked(service->machine, &stored) && !TORC_MUTANT(TXN_LOCKS_UNSEEN)) ||
-           shard_moves_await(service->moves, request) ||
+           shard_moves_await(service->moves, request) || stage_must_wait(service, request) ||
            shard_reservations_hold_back(service->reservations, request);
 }
 

@@ -4,6 +4,7 @@
 #include "base/mutant.h"
 #include "ring/token.h"
 #include "shard/leader/service_int.h"
+#include "shard/machine/stages.h"
 
 enum {
     PARKED_SHARE = 2, /* Parked reads may have half of the slots, so that cached ones find room. */
@@ -190,6 +191,11 @@ static bool walk_must_wait(const struct shard_service *service, const struct ser
         return false;
     for (size_t i = 0; (prepared = txn_participant_prepared(participant, i)) != NULL; i++) {
         if (prepared->hold.since <= reads->confirmed_clock)
+            return true;
+    }
+    for (const struct shard_stage *stage = shard_stages_first(service->machine);
+         stage != NULL && !TORC_MUTANT(WALK_PASSES_STAGES); stage = stage->next) {
+        if (stage->state == SHARD_STAGE_COMMITTED && stage->opened <= reads->confirmed_clock)
             return true;
     }
     return false;

@@ -10,6 +10,7 @@
  */
 #include "base/mutant.h"
 #include "shard/leader/service_int.h"
+#include "shard/machine/stages.h"
 
 uint32_t service_hold(const struct shard_service *service)
 {
@@ -105,6 +106,8 @@ static const char *drain_obstacle(const struct shard_service *service)
         return "the leader waits for its log";
     if (machine.txn_prepared > 0 && !TORC_MUTANT(RECOVER_UNDRAINED))
         return "the shard has prepared transactions, and asks their coordinators";
+    if (shard_stages_first(service->machine) != NULL && !TORC_MUTANT(RECOVER_UNDRAINED))
+        return "the shard waits for the end of a long transaction";
     if (machine.txn_unfinished > 0 && !TORC_MUTANT(RECOVER_UNDRAINED))
         return "other shards have not acknowledged all commits of this one";
     return NULL;

@@ -408,10 +408,13 @@ uint64_t shard_service_wake_at(const struct shard_service *service,
         wake_at = shard_moves_wake_at(service->moves);
     if (shard_upkeep_wake_at(&service->upkeep, now_ms) < wake_at)
         wake_at = shard_upkeep_wake_at(&service->upkeep, now_ms);
-    /* Expired keys cannot be removed now, and a timer for them would be due all the time. */
-    if (machine.next_expiry_ms == 0 || shard_upkeep_is_waiting(&service->upkeep) ||
-        shard_removal_is_waiting(service->machine) || shard_moves_wants_quiet(service->moves) ||
+    /* Upkeep can propose nothing now, and its timers would be due all the time. */
+    if (shard_upkeep_is_waiting(&service->upkeep) || shard_moves_wants_quiet(service->moves) ||
         service->pool_full || service->window_full)
+        return wake_at;
+    uint64_t stages_at = shard_upkeep_stages_at(&service->upkeep);
+    wake_at = base_earlier(wake_at, stages_at > now_ms ? stages_at : now_ms);
+    if (machine.next_expiry_ms == 0 || shard_removal_is_waiting(service->machine))
         return wake_at;
     uint64_t clock_ms = base_hlc_to_ms(service_peek_stamp(service, clocks, now_ms));
     uint64_t expiry_at =

@@ -37,7 +37,7 @@ struct shard_transactions_config shard_transactions_preset(uint32_t group, size_
                         .resend_ms = 100,
                         .timeout_ms = 2000,
                         .attempts_max = TXNS_MAX,
-                        .has_two_phases = txns_is_swap},
+                        .has_two_phases = txns_keeps_two_phases},
         .entry_bytes_max = entry_bytes_max,
         .bytes_max = TXNS_BYTES_MAX,
         .seed = seed,
@@ -59,6 +59,7 @@ struct shard_transactions *shard_transactions_new(const struct shard_transaction
     txns->owners = owners;
     txns->moves = moves;
     txns->leadership = leadership;
+    txns->growth_max = WIRE_GROWTH_ANY;
     txns->prng = base_prng_seeded(config->seed);
     txns->wake_at_ms = BASE_NEVER;
     return txns;
@@ -220,9 +221,9 @@ void shard_transactions_allow_decide(struct shard_transactions *txns)
     txns->may_decide = true;
 }
 
-void shard_transactions_refuse_data(struct shard_transactions *txns, bool refuse)
+void shard_transactions_limit_growth(struct shard_transactions *txns, enum wire_growth growth_max)
 {
-    txns->refuses_data = refuse;
+    txns->growth_max = growth_max;
 }
 
 void shard_transactions_hold(struct shard_transactions *txns, bool is_held)
@@ -271,7 +272,7 @@ static bool receive_prepare(struct shard_transactions *txns, const struct txn_me
         if (op.key.size == 0)
             return false;
     }
-    if (txns->refuses_data && wire_request_adds_data(&request)) {
+    if (wire_request_growth(&request) > txns->growth_max) {
         refuse_part(txns, message, WIRE_REFUSED, TORC_FULL);
         return true;
     }
@@ -424,6 +425,7 @@ void shard_transactions_applied(struct shard_transactions *txns,
     case SHARD_DEFERRED:
     case SHARD_VNODE_MOVES:
     case SHARD_RECOVERY:
+    case SHARD_PART_FINISHED:
     case SHARD_COLLECTION_WRITTEN:
         TORC_ASSERT(!"an outcome of a transaction");
     }

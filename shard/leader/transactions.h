@@ -81,8 +81,8 @@ void shard_transactions_hold(struct shard_transactions *txns, bool is_held);
  * PREPARE was lost, and the coordinator would wait for ever. Only a leader that knows of all the group's
  * prepared attempts may do that. */
 void shard_transactions_drain(struct shard_transactions *txns, bool drains);
-/* While `refuse` is set, votes NO for parts that add data (WIRE_REFUSED, TORC_FULL). */
-void shard_transactions_refuse_data(struct shard_transactions *txns, bool refuse);
+/* Votes NO for parts whose growth is higher (WIRE_REFUSED, TORC_FULL). */
+void shard_transactions_limit_growth(struct shard_transactions *txns, enum wire_growth growth_max);
 
 /* Takes an outcome of one of the kinds SHARD_TXN_*. */
 void shard_transactions_applied(struct shard_transactions *txns,

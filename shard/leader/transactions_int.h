@@ -32,7 +32,7 @@ struct shard_transactions {
     bool may_decide; /* All replicas know TXN_DECIDE. */
     bool met_lock;
     bool is_held, drains;
-    bool refuses_data; /* The disk of a replica is nearly full. */
+    enum wire_growth growth_max; /* It is lower while the disk of a replica is nearly full. */
 };
 
 /* ---- transactions.c ---- */
@@ -65,7 +65,7 @@ void txns_refusals_free(struct shard_transactions *txns);
 
 /* ---- transactions_three_phase.c ---- */
 
-txn_hold_test txns_is_swap; /* `hold` may be NULL. */
+txn_hold_test txns_keeps_two_phases; /* `hold` may be NULL. */
 /* Returns the entry that the coordinator proposes when all groups have voted YES. */
 enum wire_op_type txns_entry_after_votes(const struct shard_transactions *txns,
                                          const struct txn_attempt *attempt);

@@ -5,23 +5,24 @@
 #include "base/key.h"
 #include "shard/leader/transactions_int.h"
 
-bool txns_is_swap(const void *context, const struct txn_hold *hold)
+bool txns_keeps_two_phases(const void *context, const struct txn_hold *hold)
 {
     const struct txn_lock *cursor = NULL;
     struct txn_lock_want lock;
     (void)context;
     return hold != NULL && txn_hold_next(hold, &cursor, &lock) &&
-           base_key_read(lock.key).kind == BASE_KEY_TABLE;
+           base_key_read(lock.key).kind != BASE_KEY_NAMED;
 }
 
 /* A swap of databases keeps two phases. If it were split, the groups would differ for ever in their
- * number of swaps, and no transaction between them could commit again. */
+ * number of swaps, and no transaction between them could commit again. The commit of a long
+ * transaction keeps two phases as well. */
 enum wire_op_type txns_entry_after_votes(const struct shard_transactions *txns,
                                          const struct txn_attempt *attempt)
 {
     const struct txn_participant *participant = shard_machine_participant(txns->machine);
     return txns->three_phase == NULL ||
-                   txns_is_swap(NULL, txn_participant_hold(participant, attempt))
+                   txns_keeps_two_phases(NULL, txn_participant_hold(participant, attempt))
                ? WIRE_OP_TXN_COMMIT
                : WIRE_OP_TXN_PRECOMMIT;
 }

@@ -3,16 +3,19 @@
 #include "base/assert.h"
 #include "base/hlc.h"
 #include "shard/machine/first_count.h"
+#include "shard/machine/stages.h"
 
 enum {
     REMOVAL_SIZE_MAX = 64 * 1024,
     COUNT_INTERVAL_MS = 20, /* Leaves most of the time to clients' writes. */
+    /* A stage without a renewal is aborted after one to two such periods. Routers renew every second. */
+    STAGE_PERIOD_MS = 3000,
 };
 
 void shard_upkeep_reset(struct shard_upkeep *upkeep)
 {
     upkeep->tick_wanted = false;
-    upkeep->slot = 0;
+    upkeep->slot = upkeep->abandon_at_ms = upkeep->abandoned = 0;
     shard_removal_end(upkeep->machine);
 }
 
@@ -108,6 +111,36 @@ uint64_t shard_upkeep_wake_at(const struct shard_upkeep *upkeep, uint64_t now_ms
     return upkeep->count_at_ms > now_ms ? upkeep->count_at_ms : now_ms + COUNT_INTERVAL_MS;
 }
 
+/* The leader's monotonic clock measures the period, since the group's clock may jump or stand still. */
+static void stages_watch(struct shard_upkeep *upkeep, uint64_t clock)
+{
+    if (upkeep->now_ms < upkeep->abandon_at_ms || shard_stages_first(upkeep->machine) == NULL)
+        return;
+    upkeep->abandoned = upkeep->abandon_at_ms != 0 ? upkeep->watched : 0;
+    upkeep->watched = clock + 1;
+    upkeep->abandon_at_ms = upkeep->now_ms + STAGE_PERIOD_MS;
+}
+
+uint64_t shard_upkeep_stages_at(const struct shard_upkeep *upkeep)
+{
+    if (shard_stages_first(upkeep->machine) == NULL)
+        return BASE_NEVER;
+    return shard_stage_to_finish(upkeep->machine, upkeep->abandoned) != NULL
+               ? 0
+               : upkeep->abandon_at_ms;
+}
+
+/* Steps take turns with the other entries, since both kinds may be due for a long time. */
+static bool propose_step(struct shard_upkeep *upkeep, const struct shard_leader_sink *sink)
+{
+    uint8_t request[256];
+    upkeep->has_stepped =
+        !upkeep->has_stepped && shard_stage_to_finish(upkeep->machine, upkeep->abandoned) != NULL &&
+        propose(upkeep, request,
+                shard_stage_step_write(upkeep->abandoned, request, sizeof(request)), sink);
+    return upkeep->has_stepped;
+}
+
 void shard_upkeep_turn(struct shard_upkeep *upkeep, uint64_t stamp,
                        const struct shard_leader_sink *sink)
 {
@@ -119,6 +152,9 @@ void shard_upkeep_turn(struct shard_upkeep *upkeep, uint64_t stamp,
         propose_genesis(upkeep, sink);
         return;
     }
+    stages_watch(upkeep, machine.clock);
+    if (propose_step(upkeep, sink))
+        return;
     bool expired = machine.next_expiry_ms != 0 && machine.next_expiry_ms <= base_hlc_to_ms(stamp);
     bool clock_behind = base_hlc_to_ms(machine.clock) < machine.next_expiry_ms;
     if (machine.settings.version < upkeep->map->settings.version && !upkeep->is_held)
@@ -132,4 +168,6 @@ void shard_upkeep_turn(struct shard_upkeep *upkeep, uint64_t stamp,
     else if (upkeep->closes && !upkeep->is_held && !machine.closed &&
              shard_machine_is_unused(upkeep->machine))
         propose_close(upkeep, sink);
+    if (!shard_upkeep_is_waiting(upkeep))
+        (void)propose_step(upkeep, sink);
 }

@@ -2,8 +2,8 @@
  * shard/leader/upkeep -- proposes the entries that a group needs besides clients' writes: GENESIS,
  * which gives a new group its vnodes; TICK, which moves the group's clock; the removal of expired
  * keys; SETTINGS, which copies the limits and the loading mark from the map; the steps of the first
- * count of the rows; and CLOSE, which ends a group before it is removed. Has at most one such entry
- * under way.
+ * count of the rows; the steps that finish long transactions; and CLOSE, which ends a group before it
+ * is removed. Has at most one such entry under way.
  */
 #ifndef TORC_SHARD_LEADER_UPKEEP_H
 #define TORC_SHARD_LEADER_UPKEEP_H
@@ -31,6 +31,9 @@ struct shard_upkeep {
     uint64_t slot;    /* Slot of the last proposed entry. 0: none under this leadership. */
     uint64_t now_ms;  /* The monotonic clock at this turn. */
     uint64_t count_at_ms; /* The next step of the first count is not proposed earlier. */
+    /* At abandon_at_ms (0: not set), `abandoned` takes the value of `watched`. Both are clocks of the group. */
+    uint64_t abandon_at_ms, watched, abandoned;
+    bool has_stepped; /* The last entry was a step of a long transaction. */
 };
 
 /* Call it when this replica begins or ceases to lead. */
@@ -42,5 +45,7 @@ void shard_upkeep_turn(struct shard_upkeep *upkeep, uint64_t stamp,
                        const struct shard_leader_sink *sink);
 /* Returns when the next step of the first count needs a turn, always after `now_ms`. BASE_NEVER: none does. */
 uint64_t shard_upkeep_wake_at(const struct shard_upkeep *upkeep, uint64_t now_ms);
+/* Returns when long transactions need a turn, which may be at once. */
+uint64_t shard_upkeep_stages_at(const struct shard_upkeep *upkeep);
 
 #endif /* TORC_SHARD_LEADER_UPKEEP_H */

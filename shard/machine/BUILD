@@ -8,6 +8,7 @@ cc_library(
         "machine_int.h",
         "pages.h",
         "split_rows.h",
+        "stages_int.h",
         "txn_int.h",
     ],
     hdrs = [
@@ -26,6 +27,7 @@ cc_library(
         "records.h",
         "recover.h",
         "settings.h",
+        "stages.h",
         "sums.h",
         "vnodes.h",
         "walk.h",

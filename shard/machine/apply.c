@@ -1,5 +1,5 @@
 #include "base/mutant.h"
-#include "shard/machine/machine_int.h"
+#include "shard/machine/stages_int.h"
 #include "wire/cover.h"
 
 /*
@@ -187,6 +187,9 @@ static enum torc_status request_checks(struct shard_run *run, const struct wire_
     size_t cursor = 0;
     uint16_t i = 0;
     for (; wire_op_next(request, &cursor, &op); i++) {
+        if (op.type == WIRE_OP_STAGE_COMMIT && !shard_stage_is_whole(run->machine, &op) &&
+            !TORC_MUTANT(STAGE_COMMIT_UNCHECKED))
+            break;
         if (op.type != WIRE_OP_CHECK)
             continue;
         run->clock = op_tick(run, before, i);
@@ -354,7 +357,9 @@ static enum torc_status client_request_apply(struct shard_run *run,
     if (answer_without_running(run, request, &plan, &answer))
         return TORC_OK;
     enum torc_status status =
-        request_check_and_run(run, request, &plan, plan.writes, &fate, &answer);
+        wire_request_is_staged(request)
+            ? shard_part_run(run, request, &fate, &answer)
+            : request_check_and_run(run, request, &plan, plan.writes, &fate, &answer);
     run->has_drafts = false; /* They stay for the next request. */
     if (status == TORC_OK && (fate == SHARD_REQUEST_BLOCKED || fate == SHARD_REQUEST_DEFERRED)) {
         struct shard_outcome outcome = {.kind = fate == SHARD_REQUEST_BLOCKED ? SHARD_LOCKED

@@ -126,6 +126,7 @@ static void changes_make(struct shard_run *run, struct base_bytes key, uint64_t 
         collection_head_read(old->head, &head))
         pages.id = head.id;
 
+    run->stored_tree = (struct shard_pages){token, change == COLLECTION_DELETED ? 0 : pages.id};
     if (change == COLLECTION_DELETED) {
         shard_row_delete(run, token, key, old);
     } else {
@@ -312,7 +313,21 @@ static void store_run(struct shard_run *run, const struct wire_op *op, uint64_t 
                  &bundle, expiry_ms);
 }
 
-/* ---- All three ---- */
+/* The STORE may have deleted the key, because its expiry had passed. Then the pages must not be written. */
+static void more_run(struct shard_run *run, const struct wire_op *op, uint64_t token)
+{
+    struct collection_bundle bundle;
+    if (!collection_bundle_read(op->value, &bundle) || run->stored_tree.token != token) {
+        error_answer(run, WIRE_ERROR_DAMAGED, run->clock);
+        return;
+    }
+    shard_answer_result(run, &(struct wire_result){.kind = WIRE_RESULT_OK, .version = run->clock});
+    run->machine->work += op->value.size;
+    if (run->stored_tree.id != 0)
+        shard_pages_write(run, run->stored_tree, &bundle);
+}
+
+/* ---- All operations ---- */
 
 enum torc_status shard_collection_run(struct shard_run *run, const struct wire_op *op,
                                       uint64_t token)
@@ -330,6 +345,8 @@ enum torc_status shard_collection_run(struct shard_run *run, const struct wire_o
         status = shard_op_run(run, &(struct wire_op){.type = WIRE_OP_GET, .key = op->key}, token);
     else if (is_store)
         store_run(run, op, token, &row);
+    else if (op->type == WIRE_OP_STORE_MORE)
+        more_run(run, op, token);
     else if (is_spent)
         error_answer(run, WIRE_ERROR_TOO_LARGE, row.version);
     else if (op->type == WIRE_OP_FETCH)

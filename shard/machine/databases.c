@@ -1,5 +1,5 @@
 #include "base/mutant.h"
-#include "shard/machine/machine_int.h"
+#include "shard/machine/stages_int.h"
 
 /*
  * Swaps databases, and gives keys the numbers under which their databases are stored.
@@ -72,10 +72,13 @@ bool shard_request_keys_fit(const struct shard_machine *machine, const struct wi
     struct wire_op op, first = {0};
     size_t cursor = 0;
     bool swap = is_swap(request);
+    if (wire_op_info(request->ops.data[0])->kind == WIRE_KIND_STAGE)
+        return shard_stage_request_fits(request);
     if (swap && request->op_count != 1U << machine->config.vnode_bits)
         return false;
     for (uint32_t i = 0; wire_op_next(request, &cursor, &op); i++) {
-        if (!swap && base_key_read(op.key).kind != BASE_KEY_NAMED)
+        if (!swap &&
+            (base_key_read(op.key).kind != BASE_KEY_NAMED || op.type == WIRE_OP_STORE_MORE))
             return false;
         if (swap && i == 0)
             first = op;

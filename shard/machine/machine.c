@@ -2,7 +2,7 @@
 
 #include "base/hash.h"
 #include "shard/machine/flushed.h"
-#include "shard/machine/machine_int.h"
+#include "shard/machine/stages_int.h"
 #include "shard/machine/sums.h"
 
 /* ---- Memory ---- */
@@ -51,7 +51,7 @@ static enum torc_status records_load(struct shard_machine *machine)
  * of torc knows: this one would ignore what they say. Reads one row of each kind. */
 static enum torc_status letters_check(struct shard_machine *machine)
 {
-    static const char known[] = "acfilmnopqrsvwx"; /* shard/machine/machine.h has the list. */
+    static const char known[] = "acfilmnopqrstuvwx"; /* shard/machine/machine.h has the list. */
     uint8_t first[SHARD_KEY_STATE_SIZE], end[SHARD_KEY_SPACE_SIZE];
     shard_key_state_write(first, machine->config.group);
     shard_key_space_end_write(end, 'g', machine->config.group);
@@ -95,6 +95,8 @@ static enum torc_status machine_load(struct shard_machine *machine)
         status = shard_index_open(machine);
     if (status == TORC_OK)
         status = shard_txn_open(machine);
+    if (status == TORC_OK)
+        status = shard_stages_open(machine);
     if (status == TORC_OK)
         status = shard_deleted_keys_open(machine);
     if (status == TORC_OK)
@@ -159,6 +161,7 @@ void shard_machine_close(struct shard_machine *machine)
     shard_records_fini(&machine->records);
     shard_drafts_fini(&machine->drafts);
     store_batch_free(machine->costs);
+    shard_stages_close(machine);
     shard_txn_close(machine);
     shard_deleted_keys_close(machine);
     shard_vnodes_close(machine);

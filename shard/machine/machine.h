@@ -23,6 +23,8 @@
  *     'g' group32 'f' attempt            finished attempt: committed or aborted
  *     'g' group32 'm' group32            mark: all earlier attempts of that coordinator are over
  *     'g' group32 'c' attempt            attempt that this group committed: the participants
+ *     'g' group32 't' stage              a stage of a long transaction: see shard/machine/stages.h
+ *     'g' group32 'u' stage index32      one of its parts: locks and changes
  *     'g' group32 'x'                    the last recovery: see shard/machine/recover.h
  *     'g' group32 's' ...                the sums of the other rows: see shard/machine/sums.h
  *     'g' group32 'n', 'g' group32 'i'   not the machine's: see shard/snapshot/start.h
@@ -96,6 +98,7 @@ enum shard_outcome_kind {
                            the vnode was not in the state that the entry needs. */
     SHARD_RECOVERY,      /* An entry RECOVER of the run `number` was applied. */
     SHARD_COLLECTION_WRITTEN, /* The key with the token `number` is or was a collection. */
+    SHARD_PART_FINISHED,      /* A part of a long transaction has released its locks. */
 };
 struct shard_outcome {
     enum shard_outcome_kind kind;
@@ -268,7 +271,8 @@ enum torc_status shard_machine_prepared_answer(struct shard_machine *machine,
  * databases. `encoded` stays as it is. Valid until the next call that changes the machine. */
 struct wire_request shard_request_stored(struct shard_machine *machine,
                                          const struct wire_request *request);
-/* Returns true if all keys of a request are those of clients, or if it is one swap of all vnodes. */
+/* Returns true if all keys of a request are those of clients, if it is one swap of all vnodes, or if
+ * it is a valid request about stages. */
 bool shard_request_keys_fit(const struct shard_machine *machine,
                             const struct wire_request *request);
 /* Returns true if the request must wait because a swap of databases is prepared. */

@@ -120,6 +120,7 @@ struct shard_machine {
     struct shard_deleted_keys *deleted_keys; /* NULL: no deletion was remembered yet. */
 
     struct txn_participant *participant;
+    struct shard_stage *stages;
     struct shard_unfinished *unfinished; /* In the order of attempts. */
     size_t unfinished_count, unfinished_capacity;
     /* Buffers for the current PREPARE: the rows that its request would write, ... */
@@ -144,6 +145,12 @@ struct shard_unfinished {
     size_t groups_size;
 };
 
+/* The pages of one collection. */
+struct shard_pages {
+    uint64_t token; /* The token of any key in the vnode of the pages. */
+    uint64_t id;
+};
+
 /* The pages that an entry has freed so far, and about their size (pages.h). */
 struct shard_freed {
     uint64_t count, size;
@@ -155,7 +162,7 @@ struct shard_run {
     struct store_batch *batch; /* NULL: this is a read, directly from kv. */
     /* Only a read may have one. Its gets then return TORC_IO instead of waiting for the disk. */
     struct store_hold *hold;
-    /* Not NULL: this is a PREPARE. Changed rows go here, and nothing else changes. */
+    /* Not NULL: this is a PREPARE or a staged part. Changed rows go here, and nothing else changes. */
     struct store_batch *tentative;
     struct shard_outcomes *outcomes;
     /* Decides which records and last times have expired: the clock before the entry's first
@@ -172,6 +179,7 @@ struct shard_run {
     bool is_bounded;    /* WIRE_REQUEST_BOUNDED. */
     bool read_overdue;  /* It has read a key that only a lock keeps from expiring. */
     bool has_written_pages;
+    struct shard_pages stored_tree; /* What the last STORE has written. Id 0: nothing. */
     struct shard_freed freed;
     size_t answer_at;      /* Where the answer that is being written begins in `outcomes`. */
     uint16_t result_count; /* Number of results in that answer. */

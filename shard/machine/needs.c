@@ -1,7 +1,7 @@
 #include "base/key.h"
 #include "shard/machine/pages.h"
 #include "shard/machine/split_rows.h"
-#include "shard/machine/txn_int.h"
+#include "shard/machine/stages_int.h"
 
 /*
  * Names the rows that a request or an entry will read, so that those that are not in memory come from
@@ -154,11 +154,28 @@ static void key_op_name(struct shard_needs *needs, const struct wire_op *op)
         deletion_rows_name(needs, &named);
 }
 
+static void stage_name(struct shard_needs *needs, const uint8_t *stage_key)
+{
+    struct shard_stage_key room;
+    shard_needs_row(needs, shard_stage_row_key(needs->machine, stage_key, &room));
+}
+
+static void stage_op_name(struct shard_needs *needs, const struct wire_op *op)
+{
+    struct shard_stage_key room;
+    stage_name(needs, op->key.data);
+    if (op->type == WIRE_OP_STAGE)
+        shard_needs_row(needs,
+                        shard_part_row_key(needs->machine, op->key.data, (uint32_t)op->a, &room));
+}
+
 void shard_needs_request(struct shard_needs *needs, const struct wire_request *stored)
 {
     struct wire_op op;
     for (size_t cursor = 0; wire_op_next(stored, &cursor, &op);) {
-        if (op.key.size > 0)
+        if (wire_op_info(op.type)->kind == WIRE_KIND_STAGE)
+            stage_op_name(needs, &op);
+        else if (op.key.size > 0)
             key_op_name(needs, &op);
         else if (op.type == WIRE_OP_CLEAR)
             shard_walk_name(needs, &op);
@@ -207,25 +224,42 @@ static void change_name(struct shard_needs *needs, const struct shard_change *ch
         index_name(needs, &named, change->data.expiry_ms);
 }
 
-/* Names what the end of an attempt reads. If the same entry prepares the attempt, its row is not there
- * yet, and the PREPARE has named the keys. */
-static void end_name(struct shard_needs *needs, const struct txn_attempt *attempt, bool commits)
+static void prepared_name(struct shard_needs *needs, struct base_bytes state_key, bool commits)
 {
-    struct attempt_key key;
     struct store_value row;
     struct shard_prepared prepared;
     struct shard_change change;
-    attempt_name(needs, SHARD_ATTEMPT_ENDED, attempt);
-    if (txn_participant_precommitted(needs->machine->participant, attempt))
-        attempt_name(needs, SHARD_ATTEMPT_PRECOMMITTED, attempt);
-    if (!shard_needs_find(needs, attempt_key(needs->machine, SHARD_ATTEMPT_PREPARED, attempt, &key),
-                          &row))
+    if (!shard_needs_find(needs, state_key, &row))
         return;
     if (commits && shard_prepared_read(row.bytes, &prepared) == TORC_OK) {
         for (size_t at = 0; shard_prepared_change_next(prepared.changes, &at, &change);)
             change_name(needs, &change);
     }
     row_release(&row);
+}
+
+/* Names what the end of an attempt reads. If the same entry prepares the attempt, its row is not there
+ * yet, and the PREPARE has named the keys. */
+static void end_name(struct shard_needs *needs, const struct txn_attempt *attempt, bool commits)
+{
+    struct attempt_key key;
+    attempt_name(needs, SHARD_ATTEMPT_ENDED, attempt);
+    if (txn_participant_precommitted(needs->machine->participant, attempt))
+        attempt_name(needs, SHARD_ATTEMPT_PRECOMMITTED, attempt);
+    prepared_name(needs, attempt_key(needs->machine, SHARD_ATTEMPT_PREPARED, attempt, &key),
+                  commits);
+}
+
+static void step_name(struct shard_needs *needs, const struct wire_op *op)
+{
+    const struct shard_stage *stage = shard_stage_to_finish(needs->machine, op->a);
+    struct shard_stage_key room;
+    if (stage == NULL)
+        return;
+    stage_name(needs, stage->key);
+    prepared_name(needs,
+                  shard_part_row_key(needs->machine, stage->key, stage->finished_count, &room),
+                  stage->state == SHARD_STAGE_COMMITTED);
 }
 
 static void commit_name(struct shard_needs *needs, const struct txn_attempt *attempt)
@@ -312,6 +346,8 @@ void shard_needs_internal(struct shard_needs *needs, const struct wire_op *op)
         removal_name(needs, op->value);
     else if (op->type == WIRE_OP_MOVE)
         move_name(needs, op->value);
+    else if (op->type == WIRE_OP_STAGE_STEP)
+        step_name(needs, op);
     else if (op->type == WIRE_OP_COUNT_ROWS)
         shard_first_count_name(needs);
 }

@@ -1,6 +1,6 @@
 #include "collection/head.h"
 #include "shard/machine/pages.h"
-#include "shard/machine/txn_int.h"
+#include "shard/machine/stages_int.h"
 #include "value/op.h"
 
 /*

@@ -18,12 +18,6 @@
 #include "collection/bundle.h"
 #include "shard/machine/machine_int.h"
 
-/* The pages of one collection. */
-struct shard_pages {
-    uint64_t token; /* The token of any key in the vnode of the pages. */
-    uint64_t id;
-};
-
 /* Gets a page. Release *ret_held if it has a handle. TORC_NOT_FOUND, TORC_DAMAGED, TORC_IO. */
 enum torc_status shard_page_get(struct shard_run *run, struct shard_pages pages, uint64_t number,
                                 struct store_value *ret_held,

@@ -279,9 +279,9 @@ enum torc_status shard_recover_run(struct shard_run *run, const struct wire_op *
         op->a > machine->loss.number || (op->a == machine->loss.number && machine->loss.waits);
     shard_outcomes_add(run->outcomes,
                        &(struct shard_outcome){.kind = SHARD_RECOVERY, .number = op->a});
-    /* A prepared attempt could commit in a vnode that the shard has lost, which stops the replica. */
+    /* An attempt or a stage could commit in a vnode that the shard has lost, which stops the replica. */
     if (op->value.size == 0 || !is_new || !machine->state.genesis ||
-        (txn_participant_prepared_count(machine->participant) > 0 &&
+        ((txn_participant_prepared_count(machine->participant) > 0 || machine->stages != NULL) &&
          !TORC_MUTANT(RECOVER_UNDRAINED)))
         return TORC_OK;
     return settle(run, op);

@@ -1,6 +1,5 @@
 #include "base/mutant.h"
-#include "shard/machine/split_rows.h"
-#include "shard/machine/txn_int.h"
+#include "shard/machine/stages_int.h"
 
 /*
  * Applies the entries of two-phase commit (docs/understand/two-phase-commit.md) to this group's
@@ -27,11 +26,6 @@ static bool request_read(struct base_bytes bytes, struct wire_request *ret_reque
 
 /* ---- Locks ---- */
 
-static enum txn_lock_mode lock_mode(const struct wire_op *op)
-{
-    return wire_op_writes(op->type) ? TXN_LOCK_EXCLUSIVE : TXN_LOCK_SHARED;
-}
-
 bool shard_txn_is_of_swap(const struct txn_lock_want *first_lock)
 {
     return base_key_read(first_lock->key).kind == BASE_KEY_TABLE;
@@ -45,9 +39,11 @@ bool shard_txn_has_locked(const struct shard_machine *machine, const struct wire
         return false;
     if (shard_swap_holds_back(machine, request))
         return true;
+    if (wire_request_is_staged(request))
+        return shard_part_verdict(machine, request) == TXN_LOCK_WAIT;
     for (size_t cursor = 0; wire_op_next(request, &cursor, &op);) {
         /* CLEAR has no key, and may meet any lock. SCAN and COUNT may pass over locked keys. */
-        if (op.key.size > 0 ? txn_locks_conflict(locks, op.key, lock_mode(&op))
+        if (op.key.size > 0 ? txn_locks_conflict(locks, op.key, shard_lock_mode(&op))
                             : wire_op_writes(op.type))
             return true;
     }
@@ -59,7 +55,7 @@ size_t shard_txn_wants(const struct wire_request *request, struct txn_lock_want 
     struct wire_op op;
     size_t count = 0;
     for (size_t cursor = 0; wire_op_next(request, &cursor, &op);)
-        wants[count++] = (struct txn_lock_want){op.key, lock_mode(&op)};
+        wants[count++] = (struct txn_lock_want){op.key, shard_lock_mode(&op)};
     return count;
 }
 
@@ -76,7 +72,7 @@ bool shard_txn_locks_vnode(const struct shard_machine *machine, uint32_t vnode)
                 return true;
         }
     }
-    return false;
+    return shard_stage_in_vnode(machine, vnode) != NULL && !TORC_MUTANT(STAGE_VNODE_SEALED);
 }
 
 /* ---- Checking an entry before anything changes ---- */
@@ -185,68 +181,6 @@ static void mark_raise(struct shard_run *run, const struct txn_attempt *mark)
     shard_run_put(run, base_bytes_of(key, sizeof(key)), base_bytes_of(value, sizeof(value)));
 }
 
-/* ---- Prepared rows ---- */
-
-/* Returns room for `more` bytes at the end of the row, which *size bytes have so far. The row may
- * move. */
-static uint8_t *prepared_grow(struct shard_machine *machine, size_t *size, size_t more)
-{
-    uint8_t *bytes = base_builder_resize(&machine->prepared, *size + more);
-    *size += more;
-    return bytes + *size - more;
-}
-
-static size_t locks_write(struct shard_machine *machine, size_t size,
-                          const struct txn_lock_want *wants, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        uint8_t *at = prepared_grow(machine, &size, SHARD_PREPARED_LOCK_SIZE + wants[i].key.size);
-        at[0] = (uint8_t)wants[i].mode;
-        at[1] = 0;
-        base_put_le16(at + 2, (uint16_t)wants[i].key.size);
-        memcpy(at + SHARD_PREPARED_LOCK_SIZE, wants[i].key.data, wants[i].key.size);
-    }
-    return size;
-}
-
-static size_t changes_write(struct shard_machine *machine, size_t size)
-{
-    struct base_bytes state_key, row;
-    for (size_t cursor = 0; store_batch_next(machine->tentative, &cursor, &state_key, &row);) {
-        size_t key_size = state_key.size - SHARD_KEY_DATA_SIZE;
-        uint8_t *at =
-            prepared_grow(machine, &size, SHARD_PREPARED_CHANGE_SIZE + key_size + row.size);
-        base_put_le16(at, (uint16_t)key_size);
-        base_put_le16(at + 2, 0);
-        base_put_le32(at + 4, (uint32_t)row.size);
-        memcpy(at + SHARD_PREPARED_CHANGE_SIZE, state_key.data + SHARD_KEY_DATA_SIZE, key_size);
-        memcpy(at + SHARD_PREPARED_CHANGE_SIZE + key_size, row.data, row.size);
-    }
-    return size;
-}
-
-static void prepared_put(struct shard_run *run, const struct txn_entry_prepare *entry,
-                         uint64_t since, const struct txn_lock_want *wants, size_t want_count,
-                         struct base_bytes answer)
-{
-    struct shard_machine *machine = run->machine;
-    struct attempt_key key;
-    size_t size = 0;
-    uint8_t *head = prepared_grow(machine, &size, SHARD_PREPARED_HEAD_SIZE);
-    memset(head, 0, SHARD_PREPARED_HEAD_SIZE);
-    head[0] = SHARD_STATE_VERSION;
-    base_put_le32(head + 4, (uint32_t)want_count);
-    base_put_le32(head + 8, (uint32_t)store_batch_count(machine->tentative));
-    base_put_le32(head + 12, (uint32_t)answer.size);
-    txn_age_write(head + 16, &entry->age);
-    base_put_le64(head + 16 + TXN_AGE_SIZE, since);
-    size = locks_write(machine, size, wants, want_count);
-    size = changes_write(machine, size);
-    memcpy(prepared_grow(machine, &size, answer.size), answer.data, answer.size);
-    shard_run_put(run, attempt_key(machine, SHARD_ATTEMPT_PREPARED, &entry->attempt, &key),
-                  base_bytes_of(machine->prepared.data, size));
-}
-
 /* ---- PREPARE ---- */
 
 static void prepare_outcome(struct shard_run *run, const struct txn_attempt *attempt,
@@ -277,12 +211,7 @@ static enum torc_status prepare_evaluate(struct shard_run *run,
     request = shard_request_stored(machine, &request);
     enum shard_request_fate fate;
     struct base_bytes answer = {NULL, 0};
-    struct shard_run tentative = *run;
-    tentative.tentative = machine->tentative;
-    tentative.outcomes = machine->tentative_outcomes;
-    tentative.read_overdue = false;
-    store_batch_clear(machine->tentative);
-    shard_outcomes_clear(machine->tentative_outcomes);
+    struct shard_run tentative = shard_tentative_begin(run);
     uint64_t since = machine->state.clock;
     bool own = entry->attempt.group == machine->config.group;
     enum torc_status status = shard_request_evaluate(&tentative, &request, own, &fate, &answer);
@@ -308,13 +237,12 @@ static enum torc_status prepare_evaluate(struct shard_run *run,
         txn_participant_prepare(machine->participant, &entry->attempt, &entry->age, since, wants,
                                 count);
         machine->swaps_prepared += shard_txn_is_of_swap(&wants[0]);
-        prepared_put(run, entry, since, wants, count, answer);
+        struct attempt_key key;
+        shard_run_put(run, attempt_key(machine, SHARD_ATTEMPT_PREPARED, &entry->attempt, &key),
+                      shard_prepared_make(machine, &entry->age, since, &request, answer));
         prepare_outcome(run, &entry->attempt, TXN_PREPARE_DONE, base_bytes_of(NULL, 0));
     }
-    if (store_batch_size(machine->tentative) > SHARD_MEMORY_KEPT_MAX) {
-        store_batch_free(machine->tentative);
-        machine->tentative = store_batch_new(machine->allocator);
-    }
+    shard_tentative_end(machine);
     return TORC_OK;
 }
 
@@ -338,80 +266,26 @@ enum torc_status shard_txn_prepare_run(struct shard_run *run, const struct wire_
 
 /* ---- COMMIT and END ---- */
 
-/* Makes one change of a committed attempt, with the version that PREPARE gave to it. */
-static enum torc_status change_run(struct shard_run *run, const struct shard_change *change)
-{
-    struct shard_row old;
-    unsigned vnode_bits = run->machine->config.vnode_bits;
-    uint64_t token = ring_token(change->key, vnode_bits);
-    /* A vnode cannot leave while a transaction has locked one of its keys. */
-    if (!shard_vnode_owned(run->machine, ring_vnode(token, vnode_bits)))
-        return TORC_DAMAGED;
-    enum torc_status status = shard_row_read(run, token, change->key, &old);
-    if (status != TORC_OK)
-        return status;
-    run->clock = change->data.version;
-    if (change->deleted) {
-        shard_row_delete(run, token, change->key, &old);
-    } else if (change->data.piece_size != 0) {
-        status = shard_row_commit_pieces(run, token, change, &old);
-    } else {
-        struct base_bytes value = change->data.value;
-        uint8_t *at = shard_row_value(run, value.size);
-        if (value.size > 0)
-            memcpy(at, value.data, value.size);
-        (change->data.is_head ? shard_row_put_head : shard_row_put)(
-            run, token, change->key, &old, change->data.expiry_ms, value.size);
-    }
-    shard_row_release(&old);
-    return status;
-}
-
-static enum torc_status changes_run(struct shard_run *run, const struct shard_prepared *prepared)
-{
-    uint64_t clock = run->clock;
-    struct shard_change change;
-    enum torc_status status = TORC_OK;
-    for (size_t at = 0;
-         status == TORC_OK && shard_prepared_change_next(prepared->changes, &at, &change);) {
-        if (!TORC_MUTANT(TXN_HALF) || at < prepared->changes.size)
-            status = change_run(run, &change);
-    }
-    run->clock = clock;
-    return status;
-}
-
 /* Ends a prepared attempt: makes its changes if it is committed, and deletes the prepared row. */
 static enum torc_status prepared_end(struct shard_run *run, const struct txn_attempt *attempt,
                                      enum txn_state end)
 {
     struct shard_machine *machine = run->machine;
     struct attempt_key key;
-    struct store_value held = {0};
     struct shard_prepared prepared;
-    struct base_bytes row_key = attempt_key(machine, SHARD_ATTEMPT_PREPARED, attempt, &key);
-    if (shard_run_get(run, row_key, &held) != TORC_OK)
-        return TORC_DAMAGED;
-    /* Copies the row: its bytes may be in the batch, which moves when the changes are added. */
-    uint8_t *bytes = base_builder_resize(&machine->prepared, held.bytes.size + 1);
-    struct base_bytes row = base_bytes_of(bytes, held.bytes.size);
-    memcpy(bytes, held.bytes.data, held.bytes.size);
-    if (held.handle != NULL)
-        store_value_release(&held);
-    if (shard_prepared_read(row, &prepared) != TORC_OK)
-        return TORC_DAMAGED;
-    if (end == TXN_COMMITTED) {
-        enum torc_status status = changes_run(run, &prepared);
-        if (status != TORC_OK)
-            return status;
-    }
+    enum torc_status status =
+        shard_prepared_finish(run, attempt_key(machine, SHARD_ATTEMPT_PREPARED, attempt, &key),
+                              end == TXN_COMMITTED, &prepared);
+    if (status != TORC_OK)
+        return status;
+    if (end == TXN_COMMITTED)
+        shard_stages_commit(run, &prepared);
     struct txn_lock_want lock;
     if (shard_prepared_lock_next(prepared.locks, &(size_t){0}, &lock) &&
         shard_txn_is_of_swap(&lock)) {
         machine->swaps_prepared--;
         machine->databases_version = 0;
     }
-    attempt_row_delete(run, SHARD_ATTEMPT_PREPARED, attempt);
     if (txn_participant_precommitted(machine->participant, attempt))
         attempt_row_delete(run, SHARD_ATTEMPT_PRECOMMITTED, attempt);
     attempt_finish(run, attempt, end);

@@ -5,7 +5,7 @@
  * Reads the rows about transactions when the machine opens: after a restart, or after a snapshot.
  */
 
-static enum torc_status version_check(struct base_bytes value, size_t size_min)
+enum torc_status shard_txn_version_check(struct base_bytes value, size_t size_min)
 {
     if (value.size < size_min)
         return TORC_DAMAGED;
@@ -18,7 +18,7 @@ static enum torc_status mark_load(struct shard_machine *machine, struct base_byt
                                   struct base_bytes value)
 {
     struct txn_attempt mark;
-    enum torc_status status = version_check(value, MARK_SIZE);
+    enum torc_status status = shard_txn_version_check(value, MARK_SIZE);
     if (status != TORC_OK)
         return status;
     if (key.size != SHARD_KEY_MARK_SIZE || value.size != MARK_SIZE ||
@@ -33,7 +33,7 @@ static enum torc_status ended_load(struct shard_machine *machine, struct base_by
                                    struct base_bytes value)
 {
     struct txn_attempt attempt;
-    enum torc_status status = version_check(value, ENDED_SIZE);
+    enum torc_status status = shard_txn_version_check(value, ENDED_SIZE);
     if (status == TORC_OK)
         status = shard_key_attempt_read(key, &attempt);
     if (status != TORC_OK)
@@ -56,11 +56,8 @@ static enum torc_status prepared_load(struct shard_machine *machine, struct base
         status = shard_prepared_read(value, &prepared);
     if (status != TORC_OK)
         return status;
-    size_t size = ((size_t)prepared.lock_count + 1) * sizeof(struct txn_lock_want), count = 0;
-    struct txn_lock_want *wants =
-        (struct txn_lock_want *)(void *)base_builder_resize(&machine->locks, size);
-    for (size_t at = 0; shard_prepared_lock_next(prepared.locks, &at, &wants[count]);)
-        count++;
+    const struct txn_lock_want *wants = shard_prepared_wants(machine, &prepared);
+    size_t count = prepared.lock_count;
     enum txn_state state = txn_participant_state(machine->participant, &attempt);
     if ((state != TXN_UNSEEN && state != TXN_FORGOTTEN) || prepared.since > machine->state.clock ||
         txn_locks_decide(txn_participant_locks(machine->participant), NULL, wants, count) !=
@@ -77,7 +74,7 @@ static enum torc_status precommitted_load(struct shard_machine *machine, struct 
 {
     struct txn_attempt attempt;
     struct txn_entry_commit entry;
-    enum torc_status status = version_check(value, 1);
+    enum torc_status status = shard_txn_version_check(value, 1);
     if (status == TORC_OK)
         status = shard_key_attempt_read(key, &attempt);
     if (status != TORC_OK)
@@ -93,7 +90,7 @@ static enum torc_status unfinished_load(struct shard_machine *machine, struct ba
                                         struct base_bytes value)
 {
     struct txn_attempt attempt;
-    enum torc_status status = version_check(value, UNFINISHED_HEAD_SIZE + 4);
+    enum torc_status status = shard_txn_version_check(value, UNFINISHED_HEAD_SIZE + 4);
     if (status == TORC_OK)
         status = shard_key_attempt_read(key, &attempt);
     if (status != TORC_OK)
@@ -106,10 +103,10 @@ static enum torc_status unfinished_load(struct shard_machine *machine, struct ba
     return TORC_OK;
 }
 
-static enum torc_status rows_load(struct shard_machine *machine, char letter,
-                                  enum torc_status (*load)(struct shard_machine *machine,
-                                                           struct base_bytes key,
-                                                           struct base_bytes value))
+enum torc_status shard_txn_rows_load(struct shard_machine *machine, char letter,
+                                     enum torc_status (*load)(struct shard_machine *machine,
+                                                              struct base_bytes key,
+                                                              struct base_bytes value))
 {
     uint8_t first[SHARD_KEY_STATE_SIZE], end[SHARD_KEY_STATE_SIZE];
     shard_key_letter_write(first, end, machine->config.group, letter);
@@ -129,15 +126,15 @@ static enum torc_status rows_load(struct shard_machine *machine, char letter,
 /* Marks come first: they decide which ends the participant accepts. */
 enum torc_status shard_txn_open(struct shard_machine *machine)
 {
-    enum torc_status status = rows_load(machine, 'm', mark_load);
+    enum torc_status status = shard_txn_rows_load(machine, 'm', mark_load);
     if (status == TORC_OK)
-        status = rows_load(machine, SHARD_ATTEMPT_ENDED, ended_load);
+        status = shard_txn_rows_load(machine, SHARD_ATTEMPT_ENDED, ended_load);
     if (status == TORC_OK)
-        status = rows_load(machine, SHARD_ATTEMPT_PREPARED, prepared_load);
+        status = shard_txn_rows_load(machine, SHARD_ATTEMPT_PREPARED, prepared_load);
     if (status == TORC_OK)
-        status = rows_load(machine, SHARD_ATTEMPT_PRECOMMITTED, precommitted_load);
+        status = shard_txn_rows_load(machine, SHARD_ATTEMPT_PRECOMMITTED, precommitted_load);
     if (status == TORC_OK)
-        status = rows_load(machine, SHARD_ATTEMPT_COMMITTED, unfinished_load);
+        status = shard_txn_rows_load(machine, SHARD_ATTEMPT_COMMITTED, unfinished_load);
     return status;
 }
 

@@ -5,6 +5,7 @@
 #include "shard/machine/merge.h"
 #include "shard/machine/pages.h"
 #include "shard/machine/pieces.h"
+#include "shard/machine/stages.h"
 #include "wire/cover.h"
 
 /*
@@ -93,7 +94,7 @@ static void group_remember(struct shard_walk *walk)
     const struct txn_prepared *prepared;
     walk->slot = machine->state.slot;
     walk->databases = machine->databases;
-    walk->locked_since = walk->clock;
+    walk->locked_since = shard_stages_since(machine, walk->clock);
     for (size_t i = 0; (prepared = txn_participant_prepared(machine->participant, i)) != NULL;
          i++) {
         if (prepared->hold.since < walk->locked_since)

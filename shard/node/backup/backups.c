@@ -3,7 +3,9 @@
  */
 #include "shard/node/backup/backups.h"
 
+#include "base/mutant.h"
 #include "shard/machine/keys.h"
+#include "shard/machine/stages.h"
 #include "shard/node/backup/backups_int.h"
 
 enum {
@@ -37,6 +39,9 @@ static void end_backup(struct node_backups *backups, struct node_backup *backup)
     *backup = backups->list[--backups->count];
 }
 
+/* The only refusal with TORC_BUSY, for which the tool waits longer. */
+static const char committing[] = "is committing a long transaction";
+
 /* A refusal is NULL, or the end of a sentence that begins with "node N". */
 static void answer(struct node_core *node, uint64_t route, uint64_t id, const char *refusal,
                    struct base_bytes rows)
@@ -44,10 +49,21 @@ static void answer(struct node_core *node, uint64_t route, uint64_t id, const ch
     Torc__Wire__Result result = TORC__WIRE__RESULT__INIT;
     result.id = id;
     if (refusal != NULL) {
-        result.status = TORC_CONDITION;
+        result.status = refusal == committing ? TORC_BUSY : TORC_CONDITION;
         result.text = (char *)(uintptr_t)refusal;
     }
     node_send(node, 0, route, WIRE_TYPE_BACKUP_REPLY, &result.base, rows);
+}
+
+/* A backup reads only leaders. So a follower that lags does not hold it up. */
+static bool leads_long_commit(const struct node_replica *replica)
+{
+    struct consensus_info info;
+    if (replica->consensus == NULL || replica->service == NULL)
+        return false;
+    shard_group_info(replica->consensus, &info);
+    return info.role == CONSENSUS_LEADER &&
+           shard_stages_are_committing(shard_service_machine(replica->service));
 }
 
 /* Returns a refusal. */
@@ -65,6 +81,8 @@ static const char *hold(struct node_backups *backups, uint64_t cut)
         /* The state machine of a stalled group is ahead of the store. */
         if (group != NULL && shard_group_is_stalled(group))
             return "waits for its disk";
+        if (leads_long_commit(node->replicas[i]) && !TORC_MUTANT(BACKUP_CUTS_STAGES))
+            return committing;
     }
     backups->list[backups->count++] =
         (struct node_backup){.cut = cut,

@@ -8,6 +8,7 @@
  *     leader whose own disk is full hands the group over to a voter with room.
  *   - Otherwise the group refuses writes that add data. It also does so once a single voter has
  *     used up its reserve: that voter could store nothing, and would lag until it needs a rebuild.
+ *   - Until a reserve is used up, scripts go on that remove something before they add anything.
  *   - The group takes no vnodes while any voter is full.
  *   - Reads, deletes, expiry, elections and the ends of transactions always go on. The reserve is
  *     for them.
@@ -83,7 +84,7 @@ static struct shard_shortage judge(struct node_health *health, const struct node
     if (full == NULL || (count - full_count > count / 2 && !full->spent && !alone))
         return (struct shard_shortage){.any_full = full != NULL};
     return (struct shard_shortage){full_node, full->free_bytes, full->needed_bytes,
-                                   .any_full = true};
+                                   .any_full = true, .is_spent = full->spent};
 }
 
 /* Decides for every group that is led here whether it takes writes that add data. */

@@ -3,6 +3,7 @@
  */
 #include "base/assert.h"
 #include "base/hlc.h"
+#include "shard/machine/stages.h"
 #include "shard/machine/vnodes.h"
 #include "shard/node/recover/recover_int.h"
 #include "shard/node/repair/repair.h"
@@ -54,7 +55,7 @@ uint64_t node_replica_time(const struct node_core *node, const struct node_repli
     /* A clock that is ahead of the wall would name too late a time. */
     if (base_hlc_to_ms(info.clock) > node->wall_ms + SHARD_CLOCK_ERROR_MS)
         return 0;
-    uint64_t clock = info.clock;
+    uint64_t clock = shard_stages_since(machine, info.clock);
     const struct txn_participant *participant = shard_machine_participant(machine);
     const struct txn_prepared *prepared;
     for (size_t i = 0; (prepared = txn_participant_prepared(participant, i)) != NULL; i++)

@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "base/hlc.h"
 #include "shard/leader/transactions.h"
+#include "shard/machine/stages.h"
 #include "shard/node/status/status_int.h"
 #include "txn/entry.h"
 #include "txn/view.h"
@@ -134,6 +135,22 @@ static void add_part(struct txns_message *all, const struct txn_part_view *view,
         status->locks[status->n_locks++] = lock_fill(&all->locks[all->lock_count++], &want);
 }
 
+/* A stage has no attempt, and so no coordinator. The listed locks are those of its first part. */
+static void add_stage(struct txns_message *all, const struct shard_stage *stage,
+                      const Torc__Wire__TxnsRequest *request, uint64_t stamp)
+{
+    static const char *const states[] = {[SHARD_STAGE_OPEN] = "staging",
+                                         [SHARD_STAGE_COMMITTED] = "committing",
+                                         [SHARD_STAGE_ABORTED] = "aborting"};
+    struct txn_hold hold = stage->first->hold;
+    hold.since = stage->opened;
+    for (const struct shard_staged_part *part = stage->first->next; part != NULL; part = part->next)
+        hold.count += part->hold.count;
+    add_part(all,
+             &(struct txn_part_view){.state = states[stage->state], .hold = &hold, .holds = true},
+             request, stamp);
+}
+
 Torc__Wire__Txns *node_status_txns_new(const struct node_core *node,
                                        const Torc__Wire__TxnsRequest *request)
 {
@@ -155,6 +172,10 @@ Torc__Wire__Txns *node_status_txns_new(const struct node_core *node,
     for (size_t i = 0; i < txn_coordinator_count(coordinator); i++)
         add_coordinated(all, txns, i, node->now_ms);
     uint64_t stamp = shard_service_peek_stamp(replica->service, &node->clocks, node->now_ms);
+    for (const struct shard_stage *stage =
+             shard_stages_first(shard_service_machine(replica->service));
+         stage != NULL; stage = stage->next)
+        add_stage(all, stage, request, stamp);
     for (size_t i = 0; i < txn_voter_count(voter); i++) {
         struct txn_part_view view;
         if (txn_voter_view(voter, i, &view))

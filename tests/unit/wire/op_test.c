@@ -389,7 +389,8 @@ Test(op, effects_are_fixed)
         build_op(&built, &op);
         cr_assert_eq(build_read(&built, &request), TORC_OK);
         cr_assert_eq(wire_request_writes(&request), effects[number] != 'r', "%d", number);
-        cr_assert_eq(wire_request_adds_data(&request), effects[number] == 'a', "%d", number);
+        cr_assert_eq(wire_request_growth(&request) == WIRE_GROWTH_ANY, effects[number] == 'a', "%d",
+                     number);
     }
 }
 

@@ -74,7 +74,8 @@ TEST_BODY(pages, a_store_has_exactly_the_changes, set_up, tear_down)
     give(router_pages_fill, 1, "stored");
     give(router_pages_fill, 2, "stored");
     buffer.size = 0;
-    router_pages_write(pages, bundle.head, &buffer);
+    cr_assert(router_pages_write(pages, bundle.head, SIZE_MAX, &(struct router_pages_cursor){0, 0},
+                                 &buffer));
     base_builder_consume(&buffer, (size_t)2 * COLLECTION_WORD_HEAD_SIZE);
     bundle.pages = base_builder_bytes(&buffer);
     cr_assert(collection_bundle_next(&bundle, &at, &number, &page) && number == 1 &&

@@ -1,6 +1,7 @@
 #include <criterion/criterion.h>
 
 #include "base/hlc.h"
+#include "router/transaction/commit.h"
 #include "router/transaction/workspace.h"
 
 static struct router_workspace space;
@@ -23,8 +24,12 @@ static const struct wire_op *commit(void)
 {
     static struct wire_op ops[3];
     struct base_builder bytes = base_builder_empty(space.allocator);
-    size_t count = router_workspace_checks(&space, &bytes), cursor = 0;
-    count += router_workspace_writes(&space, &bytes);
+    struct router_commit encoded = {.ops = &bytes, .pages_size_max = SIZE_MAX};
+    for (size_t i = 0; i < space.count; i++)
+        router_commit_check(&encoded, space.rows[i]);
+    for (size_t i = 0; i < space.count; i++)
+        router_commit_write(&encoded, space.rows[i]);
+    size_t count = encoded.op_count, cursor = 0;
     for (size_t i = 0; i < count; i++)
         cr_assert(wire_op_next(&(struct wire_request){.ops = base_builder_bytes(&bytes)}, &cursor,
                                &ops[i]));

@@ -74,7 +74,7 @@ static void take_rows(struct router_walk *walk)
     }
 }
 
-/* A script must end within request_timeout_ms, and each page costs it a round trip. So where a small
+/* Each page costs a script a round trip, and its time is limited. So where a small
  * page has no match, a second step looks much further. COUNT is only a hint. */
 static bool is_sparse_in_script(const struct router_walk *walk)
 {

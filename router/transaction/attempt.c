@@ -122,6 +122,16 @@ static const struct router_outcome long_too_large = {
 
 static const char long_too_slow[] = "the transaction did not end within long_timeout_ms";
 
+/* A round of a long transaction may time out behind the locks of another one. Both may even wait for each
+ * other, since a read does not give way. So the transaction releases its locks, and runs again. */
+static bool has_waited_for_locks(const struct router_batch *batch)
+{
+    return router_batch_is_long(batch) && batch->failure.type == ROUTER_NOTHING_DONE &&
+           batch->failure.group != 0 &&
+           !router_courier_seeks_leader(batch->router->courier, batch->failure.group) &&
+           batch->phase != ROUTER_PHASE_DIRECT && !batch->eval.killed;
+}
+
 static void fail(struct router_batch *batch)
 {
     struct router_outcome failure = batch->failure;
@@ -144,6 +154,8 @@ static void fail(struct router_batch *batch)
                                           .reason = "the script had too many reads to end"};
     if (failure.type != ROUTER_UNKNOWN && batch->count > 1) {
         break_up(batch, failure);
+    } else if (has_waited_for_locks(batch)) {
+        router_attempt_free(batch);
     } else if (failure.type != 0) {
         end(batch, &failure);
     } else if (batch->lacked_room > 0) {

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/hash.h"
+#include "base/hlc.h"
 #include "base/key.h"
 #include "ring/token.h"
 #include "router/transaction/commit.h"
@@ -308,8 +309,13 @@ static const struct router_row *part_answered(struct router_staging *staging, st
     struct wire_op op = sent_op(stage, (uint32_t)answer->detail);
     if (answer->detail >> 32 == WIRE_PART_CHECK) {
         batch->conflicts = true;
+        const struct router_row *row = router_workspace_find(&batch->space, op.key);
+        /* If the key has expired, others will expire during the next run, unless they are locked. */
+        if (row != NULL && row->stored_expiry_ms != 0 &&
+            row->stored_expiry_ms <= base_hlc_to_ms(answer->clock))
+            batch->first->long_conflicts += LOCK_ALL_FROM_CONFLICTS;
         /* The CHECK for walks has no condition, and says nothing about its key. */
-        return op.condition == WIRE_IF_ALWAYS ? NULL : router_workspace_find(&batch->space, op.key);
+        return op.condition == WIRE_IF_ALWAYS ? NULL : row;
     }
     if (answer->detail >> 32 == WIRE_PART_MOVED)
         part_moved(staging, stage, op.key);

@@ -296,8 +296,10 @@ static void store_run(struct shard_run *run, const struct wire_op *op, uint64_t 
 {
     bool patches = op->condition == WIRE_IF_VERSION;
     uint64_t expiry_ms = op->expiry_mode == WIRE_EXPIRY_KEEP && row->live ? row->expiry_ms : op->b;
-    bool is_past = op->expiry_mode == WIRE_EXPIRY_ABSOLUTE &&
-                   (int64_t)op->b <= (int64_t)base_hlc_to_ms(run->clock);
+    /* A kept expiry has passed only if an earlier part of a long transaction has locked the key. */
+    bool is_past = op->expiry_mode == WIRE_EXPIRY_ABSOLUTE
+                       ? (int64_t)op->b <= (int64_t)base_hlc_to_ms(run->clock)
+                       : shard_expired(expiry_ms, run->clock);
     struct collection_bundle bundle;
     if (!collection_bundle_read(op->value, &bundle) ||
         (patches && (!row->live || row->head.size == 0 || row->version != op->a))) {

@@ -133,7 +133,7 @@ enum torc_status shard_stage_lock(struct shard_machine *machine, struct shard_st
         return status;
     struct shard_staged_part *part = base_alloc(machine->allocator, sizeof(*part));
     *part = (struct shard_staged_part){.hold = {.age = prepared.age, .since = prepared.since},
-                                       .stage = stage,
+
                                        .size.rows = row.size};
     txn_participant_stage(
         machine->participant, &part->hold, shard_prepared_wants(machine, &prepared),

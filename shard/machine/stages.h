@@ -26,8 +26,7 @@ struct shard_staged_size {
 };
 
 struct shard_staged_part {
-    struct txn_hold hold; /* First, so that a lock leads to its part. */
-    struct shard_stage *stage;
+    struct txn_hold hold;
     struct shard_staged_size size;
     struct shard_staged_part *next;
 };

@@ -38,6 +38,17 @@ bool shard_stage_request_fits(const struct wire_request *request)
 
 /* ---- Whether a part may be prepared ---- */
 
+/* A transaction may have two stages in a group, with locks on one key. The order of these locks differs
+ * between replicas, so no result may depend on which of them was found. */
+static bool has_open_stage(const struct shard_machine *machine, const struct txn_age *age)
+{
+    for (const struct shard_stage *stage = machine->stages; stage != NULL; stage = stage->next) {
+        if (stage->state == SHARD_STAGE_OPEN && txn_age_compare(&stage->first->hold.age, age) == 0)
+            return true;
+    }
+    return false;
+}
+
 /* A part shares no lock that another transaction has. Otherwise two long transactions could both read a
  * key, and then wait for each other to write it. */
 enum txn_lock_verdict shard_part_verdict(const struct shard_machine *machine,
@@ -51,7 +62,7 @@ enum txn_lock_verdict shard_part_verdict(const struct shard_machine *machine,
         if (hold == NULL)
             continue;
         bool gives_way = hold->is_staged && txn_age_compare(&hold->age, &age) < 0 &&
-                         ((const struct shard_staged_part *)hold)->stage->state == SHARD_STAGE_OPEN;
+                         has_open_stage(machine, &hold->age);
         return gives_way ? TXN_LOCK_YIELD : TXN_LOCK_WAIT;
     }
     return TXN_LOCK_FREE;
@@ -149,8 +160,10 @@ static enum torc_status part_keep(struct shard_run *run, const struct wire_reque
     return shard_stage_lock(machine, stage, row, false /* is_loaded */);
 }
 
+/* Unlike an attempt, a part may use a key that only a lock keeps from expiring. That lock is of its own
+ * transaction, and stays until after the commit. */
 static enum torc_status part_prepare(struct shard_run *run, const struct wire_request *stored,
-                                     struct refusal *refusal, enum shard_request_fate *ret_fate,
+                                     enum shard_request_fate *ret_fate,
                                      struct base_bytes *ret_answer)
 {
     const struct shard_stage *stage =
@@ -162,14 +175,8 @@ static enum torc_status part_prepare(struct shard_run *run, const struct wire_re
     enum torc_status status =
         shard_request_evaluate(&tentative, stored, true /* with_record */, ret_fate, ret_answer);
     if (status == TORC_OK && *ret_fate == SHARD_REQUEST_RAN &&
-        wire_answer_status_of(*ret_answer) == WIRE_DONE) {
-        /* Only an earlier lock of this transaction keeps such a key alive. A write that kept its expiry
-         * would be in the past. */
-        if (tentative.read_overdue)
-            *refusal = failure(WIRE_PART_AGAIN, 0);
-        else
-            status = part_keep(run, stored, tentative.stored_tree);
-    }
+        wire_answer_status_of(*ret_answer) == WIRE_DONE)
+        status = part_keep(run, stored, tentative.stored_tree);
     shard_tentative_end(run->machine);
     return status;
 }
@@ -182,7 +189,7 @@ enum torc_status shard_part_run(struct shard_run *run, const struct wire_request
         return TORC_OK;
     }
     struct refusal refusal = part_refusal(run->machine, stored);
-    if (refusal.status == 0 && part_prepare(run, stored, &refusal, ret_fate, ret_answer) != TORC_OK)
+    if (refusal.status == 0 && part_prepare(run, stored, ret_fate, ret_answer) != TORC_OK)
         return TORC_DAMAGED;
 
     if (refusal.status != 0) { /* It is recorded, or a late copy could still add the part. */

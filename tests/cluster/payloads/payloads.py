@@ -140,6 +140,7 @@ def limits(torc, redis):
 
 
 def beside_redis(cluster):
+    cluster.router_settings["long_timeout_ms"] = 0  # So request_size_max limits a collection.
     cluster.create(count=1)
     host, port = address(cluster, 201)
     words = ["redis-server", "--bind", host, "--port", str(port), "--save", "", "--protected-mode", "no",

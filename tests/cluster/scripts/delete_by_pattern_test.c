@@ -1,5 +1,6 @@
 /* Scripts that delete by pattern, with real processes. A SCAN loop needs few round trips beside many
- * other keys. A script that deletes too many keys is refused, and deletes none. */
+ * other keys. Without long transactions, a script that deletes too many keys is refused, and deletes
+ * none. */
 #include <string.h>
 
 #include "tests/cluster/lib/client.h"
@@ -31,7 +32,8 @@ static int64_t integer_of(struct client_answer answer)
 int main(void)
 {
     static struct cluster cluster;
-    const struct cluster_options options = {.sets = {"request_timeout_ms=50s"}};
+    const struct cluster_options options = {
+        .sets = {"request_timeout_ms=50s", "long_timeout_ms=0"}};
     cluster_start(&cluster, &options);
     struct client *client = client_open(cluster.port, 60000);
     integer_of(client_command(client, "EVAL", fill, "0", "a:", "16383", NULL));

@@ -83,7 +83,7 @@ class Commands(unittest.TestCase):
 
     def test_scripts_that_wait_without_end_time_out(self):
         loops = ("while true do redis.call('DBSIZE') end",
-                 "for i = 1, 1e9 do redis.call('KEYS', i) redis.call('GET', i) end")
+                 "for i = 1, 1e9 do redis.call('KEYS', i) redis.call('GET', i % 4000) end")  # It never becomes long.
         with ThreadPoolExecutor() as pool:
             for running in [pool.submit(connect().eval, "redis.call('SET', 'n', 1) " + loop, 0) for loop in loops]:
                 self.assertRaisesRegex(redis.ResponseError, "TIMEOUT nothing was done: the script", running.result)
@@ -104,15 +104,21 @@ class Commands(unittest.TestCase):
 
     def test_a_transaction_past_a_limit_does_nothing_and_spares_its_batch(self):
         pipe = self.client.pipeline(transaction=False)
-        for body in ("for i = 1, 40000 do redis.call('SET', i, i) end",
-                     "for i = 1, 3 do redis.call('SETRANGE', i, 4000000, 'x') end",
+        for body in ("for i = 1, 40 do redis.call('SETRANGE', i, 8000000, 'x') end",
                      "redis.call('SET', 1, 1) local s = 'x' while true do s = s .. s end"):
             pipe.eval(COUNT, 0, "n").eval(body, 0)
         replies = pipe.execute(raise_on_error=False)
-        self.assertEqual(replies[::2], [1, 2, 3])
-        for reply, text in zip(replies[1::2], ("too large", "too large", "memory")):
+        self.assertEqual(replies[::2], [1, 2])
+        for reply, text in zip(replies[1::2], ("too large", "memory")):
             self.assertIn(text, str(reply))
         self.assertEqual(self.client.keys(), [b"n"])
+
+    def test_a_long_transaction_leaves_its_batch_and_keeps_its_place(self):
+        pipe = self.client.pipeline(transaction=False)
+        for body in ("for i = 1, 33000 do redis.call('SET', i, i) end ",
+                     "for i = 1, 3 do redis.call('SETRANGE', i, 4000000, 'x') end "):
+            pipe.eval(COUNT, 0, "n").eval(body + COUNT, 0, "n")
+        self.assertEqual(pipe.dbsize().strlen(3).execute(), [1, 2, 3, 4, 33001, 4000001])
 
     def test_a_script_learns_that_its_message_is_too_long(self):
         publish = "redis.call('PUBLISH', 'c', string.rep('x', 9 * 2^20)) redis.call('SET', 'sent', 1)"

@@ -292,6 +292,7 @@ static unsigned flags_of(enum wire_op_type type)
 {
     switch (type) {
     case WIRE_OP_PUT:
+        return WIRE_OP_RETURN_OLD | WIRE_OP_DRAINS;
     case WIRE_OP_DELETE:
     case WIRE_OP_EXPIRE:
     case WIRE_OP_PERSIST:
@@ -453,6 +454,9 @@ Test(op, requests_need_their_feature_level)
     op = op_of(WIRE_OP_SCAN);
     op.flags = WIRE_OP_ALL_DATABASES;
     cr_assert_eq(level_of(op), 5);
+    op = op_of(WIRE_OP_PUT);
+    op.flags = WIRE_OP_DRAINS;
+    cr_assert_eq(level_of(op), 12);
 }
 
 /* Clients cannot send what only a leader may, and the leader's requests are nobody's. */

@@ -1,6 +1,6 @@
 /*
  * Applies log entries that any leader could have written: operations with any arguments on a few
- * keys, steps of a few transactions, and steps of vnodes that move. The machine must apply or
+ * keys, steps of transactions, of stages, and of vnodes that move. The machine must apply or
  * refuse an entry as a whole. Its invariants must hold afterwards, also when it is opened again.
  */
 #include <stdint.h>
@@ -9,6 +9,7 @@
 #include "base/hlc.h"
 #include "ring/token.h"
 #include "shard/machine/recover.h"
+#include "shard/machine/stages.h"
 #include "tests/fuzz/input.h"
 #include "tests/lib/machine_fixture.h"
 #include "txn/entry.h"
@@ -175,6 +176,31 @@ static size_t take_transaction(struct input *input, struct fixture *fixture, uin
     return shard_txn_op_write(type, size, at, 2 * REQUEST_SIZE_MAX);
 }
 
+/* ---- Long transactions ---- */
+
+/* Makes a step, or a request on one of four stages. Two stages each belong to one transaction. */
+static void take_stage(struct input *input, struct fixture *fixture)
+{
+    uint8_t key[BASE_KEY_STAGE_SIZE], step[256], which = take(input), how = take(input) % 8;
+    const struct base_stage_id id = {which % 2, 0};
+    struct wire_op ops[2] = {{.type = (enum wire_op_type)(WIRE_OP_STAGE + how % 4),
+                              .key = base_key_stage_write(key, (uint64_t)(which / 2) << 63, id)}};
+    if (ops[0].type == WIRE_OP_STAGE || ops[0].type == WIRE_OP_STAGE_COMMIT)
+        ops[0].a = which / 4 % 4;
+    if (ops[0].type == WIRE_OP_STAGE) {
+        ops[1] = how == 0 ? repair(take_op(input)) : op_put_for(keys[which / 16 % 4], "part", 100);
+        fixture_request(fixture, ops, 2);
+    } else if (how < 4) {
+        fixture_request(fixture, ops, 1);
+    } else if (ops[0].type == WIRE_OP_STAGE_COMMIT) {
+        struct txn_attempt attempt = take_attempt(input);
+        fixture_prepare(fixture, &attempt, ops, 1);
+    } else {
+        size_t size = shard_stage_step_write(how == 5 ? 0 : fixture->stamp, step, sizeof(step));
+        fixture_request_encoded(fixture, base_bytes_of(step, size));
+    }
+}
+
 /* ---- Vnodes that move ---- */
 
 static struct move_copy take_copy(struct input *input)
@@ -245,6 +271,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         uint8_t what = take(&input);
         if (what == 251) {
             take_recover(&input, &fixture);
+        } else if (what % 2 == 1 && what / 16 == 8) {
+            take_stage(&input, &fixture);
         } else if (what % 2 == 1 && what / 16 > 11) {
             take_move(&input, &fixture);
         } else {

@@ -264,6 +264,18 @@ cc_library(
     ]
 ]
 
+torc_unit_test(
+    name = "transaction/staging_test",
+    srcs = [
+        "transaction/commit_test.c",
+        "transaction/staging_test.c",
+    ],
+    deps = [
+        ":with_shard",
+        "//router/transaction",
+    ],
+)
+
 # ---- docs/use/commands.md comes from the table of commands ----
 
 cc_binary(

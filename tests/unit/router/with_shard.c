@@ -1,10 +1,12 @@
 #include "tests/unit/router/with_shard.h"
 
 #include <criterion/criterion.h>
+#include <string.h>
 
 #include "base/hlc.h"
 #include "collection/words.h"
 #include "shard/machine/keys.h"
+#include "shard/machine/stages.h"
 #include "tests/lib/simple_map.h"
 #include "tests/unit/router/small_router.h"
 #include "wire/body.h"
@@ -34,12 +36,24 @@ static void map_post(void)
     Torc__Wire__MapReply reply = TORC__WIRE__MAP_REPLY__INIT;
     simple_map_init(&map, 1 /* node */, 1 /* shard */, FIXTURE_VNODE_BITS);
     map.limits = fixture->config.limits;
-    map.feature_level = CLUSTER_LEVEL_COLLECTIONS;
+    map.feature_level = fixture->level;
     reply.map = simple_map_message(&map);
     reply.version = map.version;
     post(WIRE_TYPE_MAP, &reply.base, base_bytes_of(NULL, 0));
     torc__wire__map__free_unpacked(reply.map, NULL);
     cluster_map_fini(&map);
+}
+
+void with_shard_finish_stages(uint64_t abandoned)
+{
+    uint8_t step[256];
+    size_t size = shard_stage_step_write(abandoned, step, sizeof(step));
+    while (shard_stage_to_finish(fixture->machine, abandoned) != NULL) {
+        fixture_request_encoded(fixture, base_bytes_of(step, size));
+        fixture_apply(fixture);
+        fixture_write(fixture);
+        (void)on_machine_free_garbage(fixture);
+    }
 }
 
 /* Appends the answer, and a wake for each written collection. Returns their number. */
@@ -50,6 +64,8 @@ static uint32_t request_answer(const struct wire_request *request, struct base_b
     shard_outcomes_clear(fixture->outcomes);
     if (wire_request_writes(request)) {
         with_shard.writes++;
+        if (with_shard.before_write != NULL)
+            with_shard.before_write(request);
         fixture_request_encoded(fixture, request->encoded);
         fixture_apply(fixture);
         fixture_write(fixture);
@@ -81,6 +97,8 @@ static void requests_take(const Torc__Wire__Request *message, struct base_bytes 
     for (uint32_t i = 0; i < message->request_count; i++) {
         cr_assert_eq(wire_request_read(rest, &fixture->config.limits, &request), TORC_OK);
         reply.answer_count += request_answer(&request, &answers);
+        if (!with_shard.holds_steps)
+            with_shard_finish_stages(0);
         rest = base_bytes_of(rest.data + request.encoded.size, rest.size - request.encoded.size);
     }
     reply.group = reply.leader_node = 1;
@@ -168,17 +186,24 @@ void with_shard_expect(size_t client, const char *lines, const char *reply)
                                 base_bytes_of(*at == '|' ? "\n" : at, 1));
     with_shard_wait(0);
     *base_builder_grow(got, 1) = 0;
-    cr_assert_str_eq((char *)got->data, reply, "to %s: %s", lines, (char *)got->data);
+    const char *dots = strstr(reply, "...");
+    cr_assert_eq(
+        strncmp((char *)got->data, reply, dots != NULL ? (size_t)(dots - reply) : got->size), 0,
+        "to %s: %s", lines, (char *)got->data);
     got->size = 0;
 }
 
-void with_shard_begin(void)
+static void begin(uint32_t level)
 {
     struct router_config config = small_config();
     config.page_size = PAGE_SIZE;
     config.client_output_pause = config.client_output_max = 1 << 19;
     config.clients_size_max = 64 << 20;
+    config.long_timeout_ms = WITH_SHARD_LONG_TIMEOUT_MS;
+    config.long_key_count = 4;
+    config.part_size = 512;
     on_machine_init(fixture, PAGE_SIZE);
+    fixture->level = level;
     with_shard.router = router_new(fixture->allocator, &config, now_us());
     mail = base_builder_empty(fixture->allocator);
     for (uint32_t i = 0; i < CLIENTS; i++) {
@@ -186,6 +211,16 @@ void with_shard_begin(void)
         replies[i] = mail;
     }
     with_shard_wait(0);
+}
+
+void with_shard_begin(void)
+{
+    begin(CLUSTER_LEVEL_COLLECTIONS);
+}
+
+void with_shard_begin_long(void)
+{
+    begin(CLUSTER_LEVEL_STAGES);
 }
 
 void with_shard_end(void)

@@ -8,23 +8,33 @@
 #include "router/router.h"
 #include "tests/unit/collection/on_machine.h"
 
+enum { WITH_SHARD_LONG_TIMEOUT_MS = 2000 };
+
 struct with_shard {
     struct fixture fixture;
     struct router *router;
     bool loses_wakes;
-    unsigned reads, writes; /* Requests since the last command. */
-    unsigned rounds;        /* Turns since then in which the router has sent anything. */
+    bool holds_steps; /* If not, the shard finishes stages as soon as they have ended. */
+    void (*before_write)(const struct wire_request *request); /* May be NULL. */
+    unsigned reads, writes;                                   /* Requests since the last command. */
+    unsigned rounds; /* Turns since then in which the router has sent anything. */
 };
 
 extern struct with_shard with_shard;
 
 void with_shard_begin(void);
+/* The same at feature level 12. A transaction with four keys is long, and a part has two keys. */
+void with_shard_begin_long(void);
+
+/* Applies STAGE_STEPs until none is due, and frees garbage between them as a leader does. */
+void with_shard_finish_stages(uint64_t abandoned);
 
 /* Also asserts that the deletion of all keys leaves no page. */
 void with_shard_end(void);
 
 /* Sends lines, and runs turns until nothing moves. Fails unless the client has got exactly `reply` since
- * the last call. In both texts a bar stands for the end of a line. Empty `lines` send nothing. */
+ * the last call. In both texts a bar stands for the end of a line. Empty `lines` send nothing. Three dots
+ * stand for the rest of the reply. */
 void with_shard_expect(size_t client, const char *lines, const char *reply);
 
 void with_shard_wait(uint64_t ms);

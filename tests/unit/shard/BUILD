@@ -18,6 +18,7 @@ torc_unit_test(
     deps = [
         "//shard/node",
         "//tests/lib:trio",
+        "//tests/lib:trio_map",
     ],
 )
 
@@ -398,6 +399,14 @@ torc_unit_test(
     deps = [
         "//shard/leader",
         "//tests/lib:counting",
+    ],
+)
+
+torc_unit_test(
+    name = "machine/stages_test",
+    deps = [
+        "//shard/machine",
+        "//tests/unit/collection:on_machine",
     ],
 )
 

@@ -1,6 +1,7 @@
 /* A node that holds its state for a backup. */
 #include <criterion/criterion.h>
 
+#include "base/key.h"
 #include "tests/lib/trio_map.h"
 
 static struct trio *trio;
@@ -74,4 +75,28 @@ Test(node_backups, views_are_bounded)
     cr_assert(STEP(1, KEEP));
     trio_run(trio, 40000);
     cr_assert(STEP(1, KEEP) && !STEP(2, KEEP) && STEP(5, HOLD));
+}
+
+/* The rows have none of an open stage's changes, but may have only some of a committed one. */
+Test(node_backups, a_committed_stage_refuses_the_cut)
+{
+    enum { PARTS = 50 };
+    uint8_t key[BASE_KEY_STAGE_SIZE];
+    struct trio_answer answer;
+    struct wire_op ops[] = {
+        {.type = WIRE_OP_STAGE, .key = base_key_stage_write(key, 0, (struct base_stage_id){1, 1})},
+        {.type = WIRE_OP_PUT},
+    };
+    trio_raise_level(trio, CLUSTER_LEVEL_STAGES);
+    for (; ops[0].a < PARTS; ops[0].a++) {
+        ops[1].key = base_bytes_of(&ops[0].a, sizeof(ops[0].a));
+        cr_assert(trio_request_ops(trio, leader, 1 + ops[0].a, ops, 2, 500, &answer));
+    }
+    cr_assert(STEP(1, HOLD) && STEP(1, RELEASE));
+    ops[0].type = WIRE_OP_STAGE_COMMIT;
+    cr_assert(trio_request(trio, leader, 1 + PARTS, ops, 500, &answer));
+    cr_assert_eq(answer.status, WIRE_DONE);
+    cr_assert(!STEP(2, HOLD) && trio_result(trio)->status == TORC_BUSY);
+    trio_run(trio, 2000);
+    cr_assert(STEP(2, HOLD));
 }

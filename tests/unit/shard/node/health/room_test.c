@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "shard/node/node.h"
-#include "tests/lib/trio.h"
+#include "tests/lib/trio_map.h"
 
 enum { GROUP = 1, NEEDED = 800, LOW = 700, SPENT = 100, PLENTY = 2000 };
 
@@ -105,6 +105,27 @@ Test(node_room, reads_and_deletes_go_on)
     cr_assert_eq(ask(trio, WIRE_OP_DELETE, NULL).status, WIRE_DONE);
     set_free_all(trio, PLENTY);
     cr_assert_not(put_is_refused(trio));
+    trio_free(trio);
+}
+
+/* All operations of the request that add data must have the flag. */
+Test(node_room, writes_that_drain_go_on_until_the_reserve_is_spent)
+{
+    struct trio *trio = serving(1);
+    struct trio_answer answer;
+    const struct wire_op ops[] = {
+        {.type = WIRE_OP_PUT, .key = base_bytes_text("a")},
+        {.type = WIRE_OP_PUT, .key = base_bytes_text("b"), .flags = WIRE_OP_DRAINS},
+    };
+    trio_raise_level(trio, CLUSTER_LEVEL_STAGES);
+    set_free_all(trio, LOW);
+    cr_assert(trio_request(trio, trio_leader(trio, GROUP), ++number, &ops[1], 500, &answer));
+    cr_assert_eq(answer.status, WIRE_DONE);
+    cr_assert(trio_request_ops(trio, trio_leader(trio, GROUP), ++number, ops, 2, 500, &answer));
+    cr_assert(answer.status == WIRE_REFUSED && answer.detail == TORC_FULL);
+    set_free_all(trio, SPENT);
+    cr_assert(trio_request(trio, trio_leader(trio, GROUP), ++number, &ops[1], 500, &answer));
+    cr_assert(answer.status == WIRE_REFUSED && answer.detail == TORC_FULL);
     trio_free(trio);
 }
 

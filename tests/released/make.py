@@ -7,6 +7,7 @@ describes the archive.
 
 import argparse
 import base64
+import contextlib
 import hashlib
 import json
 import os
@@ -28,6 +29,8 @@ KEYS = 1500
 WRITERS = 4
 PROCESS_OF_NODE = {1: "s1", 4: "s2", 5: "s3"}  # After the recovery.
 PAUSE_S = 0.03  # Between the writes of one writer, so that the archive stays small.
+PART_SIZE = 256 << 10  # A value of this size fills a part of a long transaction.
+FILL = b"for i = 1, ARGV[2] do redis.call('SET', ARGV[1] .. i, string.rep('x', ARGV[3])) end"
 
 
 class Cluster:
@@ -63,12 +66,12 @@ class Cluster:
         wait("the killed processes are down", lambda: not set(pids) & set(self.running().values()))
 
 
-def wait(what, condition):
+def wait(what, condition, pause_s=0.05):
     deadline = time.monotonic() + WAIT_S
     while not condition():
         if time.monotonic() > deadline:
             sys.exit(f"waited {WAIT_S} s in vain until {what}")
-        time.sleep(0.05)
+        time.sleep(pause_s)
 
 
 class Writer:
@@ -258,6 +261,31 @@ def remove_shards(cluster, added):
     wait("vnodes move", lambda: cluster.shards()[grown]["vnodes"] > vnodes + 10)
 
 
+class Stages:
+    """Two long transactions in one shard. The larger one still sends parts when the smaller one commits."""
+
+    OPEN = [b"{long}open:%d" % i for i in range(1, 201)]
+    COMMITTED = [b"{long}committed:%d" % i for i in range(1, 49)]
+
+    def __init__(self, port: int) -> None:
+        """Returns when the shard has finished the first parts of the commit, so the kill must follow at once."""
+        client = Client(port)
+        self.writers, self.readers = [Client(port), Client(port)], [Client(port), Client(port)]
+        for writer, keys in zip(self.writers, (self.OPEN, self.COMMITTED)):
+            writer.send([[b"EVAL", FILL, b"0", keys[0][:-1], b"%d" % len(keys), b"%d" % PART_SIZE]])
+        wait("a long transaction commits", lambda: client.ask(b"EXISTS", self.COMMITTED[:1]) == [1], pause_s=0.001)
+        # A read gets no reply while its key is locked. Several parts follow each of these keys.
+        for reader, key in zip(self.readers, (self.OPEN[0], self.COMMITTED[-10])):
+            reader.send([[b"EXISTS", key]])
+        assert client.ask(b"EXISTS", [self.OPEN[-10]]) == [0]
+
+    def check_after_kill(self) -> None:
+        for reader in self.readers:
+            with contextlib.suppress(ConnectionResetError):
+                if reader.file.readline():
+                    sys.exit("the kill has missed the stages of the long transactions; try again")
+
+
 def pack(path, directory, manifest):
     with open(f"{directory}/manifest.json", "w") as file:
         json.dump(manifest, file)
@@ -296,19 +324,23 @@ def make(commit, port, directory):
     assert cluster.admin("move", "list")["left"] > 0
     assert removed not in cluster.shards()
     assert "being removed" in cluster.shards()[closing]["problem"]
-    # The shard closes at once, and leaves the map 300 ms later. The kill should come in between.
+    # The shard closes at once, and leaves the map 300 ms later. The kill may come in between.
     cluster.admin("shard", "remove", str(ready), "--yes", "--detach")
+    stages = Stages(port)
     load.killed = True
     cluster.kill(pids)
+    stages.check_after_kill()
     load.join()
     writers += load.writers
     rows = {key: row for writer in writers for key, row in writer.rows.items()}
+    rows.update(dict.fromkeys(stages.COMMITTED, [hashlib.sha256(b"x" * PART_SIZE).hexdigest(), None]))
     return {
         "commit": commit,
         "port": port,
         "rows": [[base64.b64encode(key).decode(), *rows[key]] for key in sorted(rows)],
         "counters": {key: value for writer in writers for key, value in writer.counters.items()},
         "together": {key: value for writer in writers for key, value in writer.together.items()},
+        "staged": [key.decode() for key in stages.OPEN],
         "databases": databases,
         "collections": collections,
         "access_keys": access_keys,

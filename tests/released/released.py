@@ -45,15 +45,18 @@ class Client:
             return line.split()[0]
         raise AssertionError(f"reply {line!r}")
 
+    def send(self, commands):
+        for words in commands:
+            self.file.write(b"*%d\r\n" % len(words))
+            self.file.writelines(b"$%d\r\n%s\r\n" % (len(word), word) for word in words)
+        self.file.flush()
+
     def run(self, commands):
         """Sends commands, which are lists of words. Returns the replies in the same order."""
         replies = []
         for at in range(0, len(commands), BATCH):
             batch = commands[at : at + BATCH]
-            for words in batch:
-                self.file.write(b"*%d\r\n" % len(words))
-                self.file.writelines(b"$%d\r\n%s\r\n" % (len(word), word) for word in words)
-            self.file.flush()
+            self.send(batch)
             replies += [self.read() for _ in batch]
         return replies
 
@@ -66,6 +69,16 @@ def digest(reply: object) -> str:
     return hashlib.sha256(repr(reply).encode()).hexdigest()
 
 
+def exists_when_unlocked(client: Client, key: bytes) -> bool:
+    """A leader may wait for longer than a request's timeout before it aborts a stage."""
+    for _ in range(10):
+        client.send([[b"EXISTS", key]])
+        if not (line := client.file.readline()).startswith(b"-TIMEOUT"):
+            break
+    assert line.startswith(b":"), line
+    return line != b":0\r\n"
+
+
 def check(archive):
     wanted = manifest(archive)
     client = Client(wanted["port"])
@@ -74,6 +87,9 @@ def check(archive):
     def expect(what, key, found, expected):
         if found != expected:
             flaws.append(f"{what} {key!r}: {found!r}, expected {expected!r}")
+
+    for name in wanted.get("staged", []):
+        expect("the key of an open stage", name, exists_when_unlocked(client, name.encode()), False)
 
     keys = [base64.b64decode(row[0]) for row in wanted["rows"]]
     for row, key, value in zip(wanted["rows"], keys, client.ask(b"GET", keys)):

@@ -69,7 +69,10 @@ static void append_where(struct router *router, const struct router_outcome *out
 {
     if (outcome->group != 0)
         base_builder_format(text, " (group %u)", (unsigned)outcome->group);
-    base_builder_format(text, " within %u ms", (unsigned)router->config.courier.request_timeout_ms);
+    base_builder_format(text, " within %u ms",
+                        (unsigned)(outcome->timeout_ms != 0
+                                       ? outcome->timeout_ms
+                                       : router->config.courier.request_timeout_ms));
 }
 
 /* For a write to several keys, when some were written or may have been. */

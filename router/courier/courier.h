@@ -73,7 +73,8 @@ struct router_outcome {
     enum torc_status status; /* REFUSED. */
     /* Not ANSWERED: what the courier waited for. Valid as long as the courier. */
     const char *reason;
-    uint32_t group; /* 0: unknown. */
+    uint32_t group;      /* 0: unknown. */
+    uint32_t timeout_ms; /* The time that has passed. 0: request_timeout_ms. */
     /* ANSWERED: the node did not know the time, so `clock` may be far behind, and no expiry may be
      * computed from it. The text of the error for a write that would. NULL: the node knew the time. */
     const char *no_time;

@@ -120,7 +120,8 @@ static const struct router_outcome long_too_large = {
         "several transactions",
 };
 
-static const char long_too_slow[] = "the transaction did not end within long_timeout_ms";
+static const char long_too_slow[] =
+    "a long transaction has long_timeout_ms, and this one did not end";
 
 /* A round of a long transaction may time out behind the locks of another one. Both may even wait for each
  * other, since a read does not give way. So the transaction releases its locks, and runs again. */
@@ -253,8 +254,9 @@ static void long_deadline_renew(struct router_batch *batch)
     else if (router_staging_is_committed(batch))
         batch->phase = ROUTER_PHASE_COMMITTING;
     else if (batch->phase != ROUTER_PHASE_COMMITTING && batch->phase != ROUTER_PHASE_DIRECT)
-        batch->failure =
-            (struct router_outcome){.type = ROUTER_NOTHING_DONE, .reason = long_too_slow};
+        batch->failure = (struct router_outcome){.type = ROUTER_NOTHING_DONE,
+                                                 .reason = long_too_slow,
+                                                 .timeout_ms = router->config.long_timeout_ms};
     batch->yielded_us = 0;
 }
 

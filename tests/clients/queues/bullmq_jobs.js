@@ -103,6 +103,13 @@ async function inspect() {
     await checkPriorities();
 }
 
+async function list() {
+    const queue = new Queue("jobs", { connection });
+    for (const state of ["waiting", "prioritized", "delayed", "waiting-children", "active", "failed"]) {
+        for (const job of await queue.getJobs(state)) console.log(job.data.number, state);
+    }
+}
+
 async function rate(jobs = "5000", concurrency = "64", name = "rate") {
     const queue = new Queue(`${name}-${process.pid}`, { connection });
     async function timed(what, action) {
@@ -120,4 +127,4 @@ async function rate(jobs = "5000", concurrency = "64", name = "rate") {
     await queue.obliterate();
 }
 
-({ add, work, inspect, rate })[process.argv[2]](...process.argv.slice(3)).then(() => process.exit(0));
+({ add, work, inspect, list, rate })[process.argv[2]](...process.argv.slice(3)).then(() => process.exit(0));

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Celery's jobs for queues.py: plain ones, countdowns and retries. The server keeps their results too."""
 
+import json
 import os
 import sys
 
@@ -38,9 +39,19 @@ def inspect():
     assert celery.chord(total.s([i, 1]) for i in range(200))(total.s()).get(timeout=120) == sum(range(201))
 
 
+def list_jobs() -> None:
+    server = redis.from_url(os.environ["QUEUE_URL"])
+    queued = [json.loads(text) for text in server.lrange("celery", 0, -1)]
+    taken = [json.loads(text)[0] for text in server.hvals("unacked")]
+    for place, messages in ("queued", queued), ("unacked", taken):
+        for message in messages:
+            print(message["headers"]["argsrepr"].strip("[](),"), place)
+
+
 {
     "check": lambda: print("Celery", celery.__version__),
     "add": lambda: add_all(add, (redis.RedisError, kombu.exceptions.OperationalError)),
     "work": lambda: app.worker_main(["worker"]),
     "inspect": inspect,
+    "list": list_jobs,
 }[sys.argv[1]]()

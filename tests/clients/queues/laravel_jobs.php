@@ -70,6 +70,20 @@ function add(Application $app, int $number): void
     }
 }
 
+function number_of(string $payload): int
+{
+    return unserialize(json_decode($payload)->data->command)->number;
+}
+
+function list_jobs(Application $app): void
+{
+    foreach (['' => 'lrange', ':delayed' => 'zrange', ':reserved' => 'zrange'] as $suffix => $read) {
+        foreach ($app['redis']->$read("queues:default$suffix", 0, -1) as $payload) {
+            echo number_of($payload), " queues:default$suffix\n";
+        }
+    }
+}
+
 $app = application();
 switch ($argv[1]) {
     case 'check':
@@ -84,6 +98,9 @@ switch ($argv[1]) {
         break;
     case 'work':
         exit($app['queue.worker']->daemon('redis', 'default', new WorkerOptions()));
+    case 'list':
+        list_jobs($app);
+        break;
     case 'inspect':
         // The size includes delayed and reserved jobs.
         while ($app['queue']->size() > 0) {

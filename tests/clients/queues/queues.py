@@ -7,6 +7,7 @@ Each application has a program in this folder, which takes one word:
     add       reads lines `FIRST END`, and adds a job for each number from FIRST to END - 1
     work      runs the application's worker
     inspect   checks the queue through the application's own interface, once all jobs are done
+    list      prints a line `N PLACE` for each unfinished job that the server still has
 
 QUEUE_URL names the server. The programs append lines to the file QUEUE_JOURNAL, so the count does not depend on the
 server: `acknowledged N` or `refused N` when the call that adds job N has ended, and `done N` when a worker has run it.
@@ -159,6 +160,16 @@ class Application:
                 deadline = time.monotonic() + SILENCE_MAX_S
         return condition()
 
+    def explain(self, lost: list[int]) -> None:
+        """Tells the jobs that the server has lost from those that the application has left behind."""
+        listed = subprocess.check_output([*self.program, "list"], env=self.env, text=True, timeout=600)
+        places = dict(line.split(" ", 1) for line in listed.splitlines())
+        by_place = collections.defaultdict(list)
+        for number in lost:
+            by_place[places.get(str(number), "not on the server")].append(number)
+        for place, numbers in by_place.items():
+            print(f"  {len(numbers):,} lost ({place}), beginning with", *numbers[:20])
+
     def add_under(self, fault, first, end):
         """The fault begins when a quarter of the jobs are added and the workers run, and lasts until all are added."""
         done_before = len(self.done)
@@ -183,7 +194,7 @@ def count_lost(name, server, job_count):
         application.reaches(lambda: not application.waiting())
         lost = sorted(application.waiting())
         if lost:
-            print("  the first lost jobs:", *lost[:20])
+            application.explain(lost)
         else:
             subprocess.run([*application.program, "inspect"], env=application.env, check=True, timeout=600)
         application.poll()

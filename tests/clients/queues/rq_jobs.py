@@ -34,6 +34,14 @@ def inspect(queue):
     assert queue.count == 0 and rq.Worker.count(queue=queue) > 0
 
 
+def list_jobs(queue: rq.Queue) -> None:
+    ids = {key.decode().split(":")[2] for key in queue.connection.scan_iter("rq:job:*", count=1000)}
+    queued = set(queue.job_ids)
+    for one in rq.job.Job.fetch_many(list(ids), queue.connection):
+        if one and one.func_name == "rq_jobs.job" and (status := one.get_status(refresh=False)) != "finished":
+            print(one.args[0], f"marked as {status},", "in the queue" if one.id in queued else "not in the queue")
+
+
 def main(word):
     if word == "check":
         print("RQ", rq.VERSION)
@@ -43,6 +51,7 @@ def main(word):
         "add": lambda: add_all(lambda number: add(queue, number), redis.RedisError),
         "work": lambda: rq.Worker([queue], connection=queue.connection).work(),
         "inspect": lambda: inspect(queue),
+        "list": lambda: list_jobs(queue),
     }[word]()
 
 

@@ -43,6 +43,12 @@ def inspect_queue
   raise "the worker is not listed" unless Sidekiq::ProcessSet.new.map { |process| process["queues"] } == [["default"]]
 end
 
+def list_jobs
+  [Sidekiq::Queue, Sidekiq::ScheduledSet, Sidekiq::RetrySet, Sidekiq::DeadSet].each do |place|
+    place.new.each { |job| puts "#{job.args[0]} #{place}" }
+  end
+end
+
 # The worker loads this file for the class Job.
 return if Sidekiq.server?
 
@@ -51,4 +57,5 @@ when "check" then puts "Sidekiq #{Sidekiq::VERSION}"
 when "add" then $stdin.each_line { |line| Range.new(*line.split.map(&:to_i), true).each { |number| add(number) } }
 when "work" then exec "sidekiq", "--require", File.expand_path(__FILE__)
 when "inspect" then inspect_queue
+when "list" then list_jobs
 end
